@@ -86,7 +86,6 @@ struct bucket_mover {
 	enum err collect_error;
 	uint64_t erase_wanted, erase_done;
 	enum err erase_error;
-	bool is_listed; /* the packs have been compared with the store; only the thread sets it */
 	uint32_t pack_bytes, seen_packs;
 	uint64_t backlog, old_backlog; /* old: it was there before, and slows nobody down */
 };
@@ -373,7 +372,7 @@ static enum err list_packs(struct bucket_mover *m, struct inventory *found)
 	wr_bytes(&m->unreadable, wr_view(&found->unknown));
 	lock(m);
 	m->status.unknown_objects = found->unknown.len / sizeof(struct inventory_object);
-	m->is_listed = true;
+	m->status.is_listed = true;
 	announce(m);
 	return m->unreadable.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
@@ -730,7 +729,7 @@ static enum err upload(struct bucket_mover *m)
 static enum err work(struct bucket_mover *m)
 {
 	const enum err auditing = take_wish(m, BUCKET_AUDIT) ? audit(m)
-				  : m->is_listed             ? ERR_OK
+				  : m->status.is_listed      ? ERR_OK
 							     : look_for_packs(m);
 
 	if (mode_of(m) != BUCKET_ON)
@@ -917,7 +916,7 @@ struct bucket_mover_status bucket_mover_status(struct bucket_mover *m)
 	struct bucket_mover_status s = m->status;
 	const uint64_t backlog = m->old_backlog + m->backlog;
 	const bool may_find_packs =
-		s.mode == BUCKET_TAKING_OVER || (s.mode == BUCKET_ON && !m->is_listed);
+		s.mode == BUCKET_TAKING_OVER || (s.mode == BUCKET_ON && !s.is_listed);
 
 	unlock(m);
 	s.backlog = s.mode == BUCKET_OFF ? 0 : s.mode == BUCKET_ON ? backlog : UINT64_MAX;

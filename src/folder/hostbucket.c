@@ -388,22 +388,24 @@ struct hostbucket_status hostbucket_status(struct host *h)
 		return (struct hostbucket_status){.state = HOSTBUCKET_NONE};
 	const struct usage_totals t = usage_totals(remote_usage(&b->remote));
 	const bool is_leaving = m.is_leaving;
-	struct hostbucket_status s = {
-		.state = is_leaving ? HOSTBUCKET_LEAVING : HOSTBUCKET_ACTIVE,
-		.error = m.error,
-		.disk_full = m.error == ERR_NOSPC && m.is_local,
-		.failing_since_ms = m.error ? m.failing_since_ms : 0,
-		.objects = t.remote_packs,
-		.bucket_bytes = t.remote_size,
-		.live_bytes = t.remote_live,
-		.obsolete_bytes = m.unused_bytes,
-		.pending_bytes = is_leaving ? t.remote_size : t.allocated,
-		.log_pending = !is_leaving && (m.mode != BUCKET_ON || bucket_log_pending(b->log)),
-		.cached_bytes = t.cached,
-		.damaged_objects = count_damaged(h),
-		.unknown_objects = m.unknown_objects,
-		.take_overs = m.take_overs,
-		.requests = objects_requests(b->remote.objects)};
+	/* The first listing may start a take-over, which uploads the log again. */
+	const bool is_starting = m.mode != BUCKET_ON || !m.is_listed;
+	struct hostbucket_status s = {.state = is_leaving ? HOSTBUCKET_LEAVING : HOSTBUCKET_ACTIVE,
+				      .error = m.error,
+				      .disk_full = m.error == ERR_NOSPC && m.is_local,
+				      .failing_since_ms = m.error ? m.failing_since_ms : 0,
+				      .objects = t.remote_packs,
+				      .bucket_bytes = t.remote_size,
+				      .live_bytes = t.remote_live,
+				      .obsolete_bytes = m.unused_bytes,
+				      .pending_bytes = is_leaving ? t.remote_size : t.allocated,
+				      .log_pending = !is_leaving &&
+						     (is_starting || bucket_log_pending(b->log)),
+				      .cached_bytes = t.cached,
+				      .damaged_objects = count_damaged(h),
+				      .unknown_objects = m.unknown_objects,
+				      .take_overs = m.take_overs,
+				      .requests = objects_requests(b->remote.objects)};
 
 	memcpy(s.leftover, m.leftover, sizeof(s.leftover));
 	if (m.error)

@@ -30,7 +30,7 @@ struct hostbucket_status {
 	uint64_t live_bytes; /* the part of bucket_bytes that is in use */
 	uint64_t obsolete_bytes; /* in objects that are about to be deleted */
 	uint64_t pending_bytes; /* still to be uploaded; while leaving, to be downloaded */
-	bool log_pending; /* some changes are not in the bucket yet */
+	bool log_pending; /* some changes are not in the bucket yet, or it has not been listed */
 	uint64_t cached_bytes; /* local copies of what is in the bucket */
 	uint64_t damaged_objects; /* found missing or damaged, and not yet repaired */
 	uint64_t unknown_objects; /* packs in the bucket that this store cannot read */

@@ -679,20 +679,6 @@ static void forget_objects(void)
 	forget_index();
 }
 
-static bool knows_all_objects(void *arg)
-{
-	const bool knows_all = status().objects == fake_objects_count(bucket, REMOTE_PREFIX);
-
-	return is_uploaded(arg) && knows_all;
-}
-
-/* After a start, the uploads may be complete before the bucket has been listed. */
-static void await_take_over(void)
-{
-	upload();
-	until(knows_all_objects);
-}
-
 static void test_a_take_over_uses_the_repaired_copy(void **state)
 {
 	(void)state;
@@ -718,7 +704,7 @@ static void test_a_start_finds_forgotten_objects(void **state)
 	const uint64_t objects = status().objects;
 
 	forget_objects();
-	await_take_over();
+	upload();
 	assert_int_equal(status().unknown_objects, 0);
 	assert_int_equal(fake_objects_count(bucket, REMOTE_PREFIX), objects);
 	assert_int_equal(status().objects, objects);
@@ -752,7 +738,7 @@ static void test_forgotten_objects_are_found_whatever_fails(void **state)
 		fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
 		fake_objects_fail_nth(bucket, FAKE_ALL, n, FAKE_AFTER, ERR_REFUSED);
 		reopen();
-		await_take_over();
+		upload();
 		assert_int_equal(status().objects, fake_objects_count(bucket, REMOTE_PREFIX));
 	}
 	fake_objects_fail_nth(bucket, FAKE_ALL, 0, FAKE_AFTER, ERR_OK);
@@ -791,7 +777,7 @@ static void test_a_running_copy_of_the_store_stops_this_one(void **state)
 	OK(bucket_claim_check(objects, &copy, problem));
 	drop_cache();
 	forget_objects();
-	await_take_over();
+	upload();
 	assert_int_equal(bucket_claim_check(objects, &copy, problem), ERR_BUSY);
 
 	generation = 0; /* the copy is restarted, and finds objects too */
