@@ -13,6 +13,7 @@
  *
  * I1  Downloads start in the order of their deadlines, so no reader waits longer than its timeout.
  * I2  A download is freed only when it has ended and no thread is waiting for it.
+ * I3  A damaged block is not written to the cache, which may have its last good copy.
  */
 #include "store/remote/downloads.h"
 #include "os/clock.h"
@@ -52,6 +53,7 @@ struct downloads {
 	pthread_mutex_t mutex;
 	pthread_cond_t ended;
 	struct download *newest;
+	unsigned running; /* downloads that are queued, or that a thread still works on */
 };
 
 /* ---- the list, under the mutex ---- */
@@ -142,10 +144,9 @@ static enum err fetch_entries(const struct download *w, const struct pack_table 
 	return e;
 }
 
-static enum err fetch(const struct download *w, struct remote_span *span)
+static enum err fetch(const struct download *w, struct tablefile *f, struct remote_span *span)
 {
-	auto_tablefile f = {0};
-	const enum err e = offload_table(remote_offload(w->owner->c.remote), w->range.pack, &f);
+	const enum err e = offload_table(remote_offload(w->owner->c.remote), w->range.pack, f);
 
 	if (e == ERR_NOENT)
 		return offload_is_remote(remote_offload(w->owner->c.remote), w->range.pack)
@@ -153,12 +154,37 @@ static enum err fetch(const struct download *w, struct remote_span *span)
 			       : ERR_OK;
 	if (e)
 		return e;
-	const uint32_t first = pack_table_find(&f.table, w->range.from);
-	const uint32_t end = pack_table_find(&f.table, w->range.to);
+	const uint32_t first = pack_table_find(&f->table, w->range.from);
+	const uint32_t end = pack_table_find(&f->table, w->range.to);
 
 	if (first < end)
-		return fetch_entries(w, &f.table, first, end, span);
+		return fetch_entries(w, &f->table, first, end, span);
 	return w->is_ahead ? ERR_OK : ERR_NOENT; /* the reader's block has been dropped */
+}
+
+/* Write the part [from, to) of the pack to the cache. */
+static void cache_range(const struct download *w, uint32_t from, uint32_t to)
+{
+	if (from < to)
+		offload_cache(remote_offload(w->owner->c.remote), w->range.pack, from,
+			      (struct bytes){w->span.bytes + (from - w->span.offset), to - from});
+}
+
+/* I3 */
+static void cache_good_blocks(const struct download *w, const struct pack_table *t)
+{
+	const uint32_t end = pack_table_find(t, w->range.to);
+	uint32_t from = w->span.offset;
+
+	for (uint32_t k = pack_table_find(t, from); k < end; k++) {
+		const struct pack_table_entry entry = pack_table_at(t, k);
+
+		if (remote_span_has(&w->span, entry.offset, entry.head.len))
+			continue;
+		cache_range(w, from, entry.offset);
+		from = pack_table_end(&entry);
+	}
+	cache_range(w, from, w->span.offset + w->span.len);
 }
 
 /* Return the error that a program gets. */
@@ -175,7 +201,8 @@ static void run(void *arg)
 	struct downloads *d = w->owner;
 	const uint32_t pack = w->range.pack;
 	struct remote_span span = {0};
-	const enum err e = fetch(w, &span);
+	auto_tablefile f = {0};
+	const enum err e = fetch(w, &f, &span);
 
 	if (e) {
 		free(span.bytes);
@@ -198,11 +225,12 @@ static void run(void *arg)
 		   reader_error(e) == ERR_DAMAGED ? ERR_OK : reader_error(e));
 	wr_fini(&tags);
 	if (span.len && w->deadline_usec)
-		offload_cache(remote_offload(d->c.remote), pack, span.offset,
-			      (struct bytes){span.bytes, span.len});
+		cache_good_blocks(w, &f.table);
 	(void)pthread_mutex_lock(&d->mutex);
 	w->waiters--;
 	prune(d, MEMORY_BYTES);
+	if (--d->running == 0)
+		(void)pthread_cond_broadcast(&d->ended);
 	(void)pthread_mutex_unlock(&d->mutex);
 }
 
@@ -222,6 +250,7 @@ static struct download *submit(struct downloads *d, struct download model)
 	}
 	w->next = d->newest;
 	d->newest = w;
+	d->running++;
 	return w;
 }
 
@@ -369,6 +398,14 @@ enum err downloads_wait_pack(struct downloads *d, uint32_t no)
 	(void)pthread_mutex_lock(&d->mutex);
 	return await(
 		d, submit(d, (struct download){.range = {.pack = no, .to = PACK_TABLE_PACK_MAX}}));
+}
+
+void downloads_wait_idle(struct downloads *d)
+{
+	(void)pthread_mutex_lock(&d->mutex);
+	while (d->running)
+		(void)pthread_cond_wait(&d->ended, &d->mutex);
+	(void)pthread_mutex_unlock(&d->mutex);
 }
 
 void downloads_forget(struct downloads *d)

@@ -35,7 +35,11 @@ enum err downloads_wait(struct downloads *d, uint64_t addr) MUST_USE;
 /* The same for a whole pack, with one request.  This has the errors of remote_get(). */
 enum err downloads_wait_pack(struct downloads *d, uint32_t no) MUST_USE;
 
-/* Free the memory of the downloads that have ended. */
+/* Wait until no download is running.  A download wakes its readers before it writes to the cache,
+ * and others may be reading ahead.  Call it without the folder lock. */
+void downloads_wait_idle(struct downloads *d);
+
+/* Free the memory of the downloads that have ended, except those that a thread still uses. */
 void downloads_forget(struct downloads *d);
 
 #endif

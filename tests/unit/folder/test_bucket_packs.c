@@ -266,6 +266,7 @@ static void set(void)
 
 static void drop_cache(void)
 {
+	downloads_wait_idle(host->downloads);
 	(void)offload_make_room(packs_offload(files_packs(host->files)), UINT64_MAX / 4);
 	downloads_forget(host->downloads);
 	reader_forget(host->reader);
@@ -353,7 +354,10 @@ static void test_the_disk_becomes_a_cache(void **state)
 
 	upload();
 	assert_true(status().bucket_bytes > UINT64_C(12) * MIB);
-	drop_cache(); /* before any read, because a download fills the cache after it has ended */
+	OK(check_all());
+	OK(host_space(host, &space));
+	assert_true(space.pack_bytes <= config.policy.cache_size);
+	drop_cache();
 	OK(hostbucket_remote_bytes(host, inode_of(large), &remote));
 	assert_int_equal(remote, sizes[large]);
 	const uint64_t gets = fake_objects_requests(bucket, FAKE_GET);
@@ -362,9 +366,6 @@ static void test_the_disk_becomes_a_cache(void **state)
 	assert_int_equal(fake_objects_requests(bucket, FAKE_GET), gets + 1);
 	OK(hostbucket_remote_bytes(host, inode_of(large), &remote));
 	assert_true(remote > UINT64_C(10) * MIB);
-	OK(check_all());
-	OK(host_space(host, &space));
-	assert_true(space.pack_bytes <= config.policy.cache_size);
 }
 
 static void test_a_sequential_read_takes_few_requests(void **state)
@@ -491,6 +492,33 @@ static void test_a_bad_object_is_repaired_from_the_cache(void **state)
 	assert_int_equal(scrub(), 0);
 }
 
+static void test_a_bad_download_spares_the_good_cached_copy(void **state)
+{
+	(void)state;
+	const unsigned first = put(50 * KIB);
+
+	put(300 * KIB);
+	put(50 * KIB);
+	set();
+	flip("00000001", 25 * KIB); /* the first file and the last */
+	flip("00000001", 380 * KIB);
+	fake_objects_corrupt(bucket, object(0), 300 * KIB); /* the second file */
+	/* Fail the request after the download, so that the repair comes after its write. */
+	fake_objects_fail_nth(bucket, FAKE_GET, 2, FAKE_BEFORE, ERR_UNREACHABLE);
+	OK(check_start(first, sizes[first]));
+	downloads_wait_idle(host->downloads);
+	downloads_forget(host->downloads);
+	fake_objects_outage(bucket, FAKE_ALL, ERR_UNREACHABLE);
+	OK(check_all());
+	fake_objects_fail_nth(bucket, FAKE_GET, 0, FAKE_BEFORE, ERR_OK);
+	fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
+	(void)scrub(); /* the background may have repaired the block already */
+	assert_int_equal(status().damaged_objects, 0);
+	upload();
+	drop_cache();
+	OK(check_all());
+}
+
 static void test_damage_is_found_and_can_go_away(void **state)
 {
 	(void)state;
@@ -504,7 +532,6 @@ static void test_damage_is_found_and_can_go_away(void **state)
 	fake_objects_corrupt(bucket, object(0), 100 * KIB);
 	assert_int_equal(scrub(), 0);
 	assert_int_equal(status().damaged_objects, 0);
-	reopen(); /* the thread of the damaged download may still hold its bytes */
 	drop_cache();
 	OK(check_all());
 }
@@ -896,6 +923,7 @@ int main(int argc, char **argv)
 		TEST(test_an_edit_reads_its_base_from_the_bucket),
 		TEST(test_a_bad_cached_copy_is_downloaded_again),
 		TEST(test_a_bad_object_is_repaired_from_the_cache),
+		TEST(test_a_bad_download_spares_the_good_cached_copy),
 		TEST(test_damage_is_found_and_can_go_away),
 		TEST(test_a_listing_finds_a_missing_object),
 		TEST(test_a_wrong_bucket_is_no_damage),
