@@ -67,6 +67,11 @@ enum checkpoint_verdict {
 	VERDICT_APPROVED,
 	VERDICT_MISMATCH
 };
+/* A history has nothing that ended before start_ms, or longer ago than keep_ms. */
+struct checkpoint_reach {
+	int64_t start_ms;
+	int64_t keep_ms; /* 0: no limit */
+};
 /* What a member says about itself.  Only the report with the highest serial counts. */
 struct checkpoint_report {
 	struct folder_id folder;
@@ -80,6 +85,9 @@ struct checkpoint_report {
 	enum checkpoint_verdict verdict;
 	uint64_t floor; /* it has no bundles below the checkpoint with this number */
 	uint64_t erased; /* it has completed the purges up to this checkpoint */
+	struct checkpoint_reach history;
+	struct checkpoint_reach
+		stored; /* of the history that its last purge has left in its files */
 	bool hurry; /* a user waits for the members' acknowledgements */
 };
 void checkpoint_format_put_report(struct wr *w, const struct checkpoint_report *r,
@@ -100,7 +108,7 @@ enum checkpoint_message_kind {
 	CHECKPOINT_LACK /* id */
 };
 #define CHECKPOINT_INDEX_ENTRY 16 /* the start of a device id, and a serial */
-#define CHECKPOINT_REPORT_BYTES 315
+#define CHECKPOINT_REPORT_BYTES 347
 #define CHECKPOINT_ASK_MAX 8 /* parts */
 struct checkpoint_message {
 	enum checkpoint_message_kind kind;

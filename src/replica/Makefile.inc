@@ -38,6 +38,7 @@ libcore_a_SOURCES += \
 	src/replica/node_parts.c src/replica/node_parts.h \
 	src/replica/node_purge.c src/replica/node_purge.h src/replica/node_purge_impl.h \
 	src/replica/node_purge_run.c src/replica/node_purge_run.h \
+	src/replica/node_reach.c src/replica/node_reach.h \
 	src/replica/node_rescue.c src/replica/node_rescue.h \
 	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_manifest.c src/replica/node_manifest.h \

@@ -402,7 +402,7 @@ static enum err take_refusal(struct node *n, enum history_wire_reason reason)
 
 static enum err close_gap(struct node *n, int64_t start_ms)
 {
-	node_collect_history_grew(n);
+	node_collect_history_fetched(n);
 	return save(n, &(struct history_gap){.start_ms = start_ms});
 }
 

@@ -20,10 +20,12 @@
 #include "replica/checkpoint/maker.h"
 #include "replica/checkpoint/part_sync.h"
 #include "replica/node_base.h"
+#include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
+#include "replica/node_reach.h"
 #include "replica/node_trigger.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/rescue/unseen.h"
@@ -67,6 +69,7 @@ struct node_checkpoint {
 	uint64_t due_usec, clear_usec;
 	uint64_t report_changes; /* that plan() has been scheduled for */
 	uint32_t roster_records;
+	uint64_t collections; /* rounds of the collector that has_new_reach() has seen */
 	struct checkpoint_id told_mismatch;
 };
 
@@ -277,6 +280,7 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 	const struct checkpoint_id base = node_base_id(n);
 	struct checkpoint_report r = *reports_own(c->reports);
 
+	node_reach_update(n, &r);
 	if (candidate && !is_same(candidate, &r.candidate) && r.verdict == VERDICT_APPROVED)
 		r.earlier = r.candidate;
 	if (candidate) {
@@ -1035,6 +1039,23 @@ enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 	return part_sync_on_message(&c->sync, &n->step, from, &m);
 }
 
+/* Return true if a round of the collector has just outdated this device's report. */
+static bool has_new_reach(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	struct collect_report collected;
+
+	node_collect_report(n, &collected);
+	if (collected.rounds == c->collections)
+		return false;
+	const struct checkpoint_report *own = reports_own(c->reports);
+	struct checkpoint_report next = *own;
+
+	c->collections = collected.rounds;
+	node_reach_update(n, &next);
+	return memcmp(&next.history, &own->history, sizeof(next.history)) != 0;
+}
+
 /* Return when to plan again after a step, or UINT64_MAX. */
 static uint64_t replan_time(struct node *n, const struct event *ev)
 {
@@ -1078,6 +1099,8 @@ enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 	} else if (c->hurry_usec > n->now && n->step.acts->journal.len) {
 		stable_hurry(n->stable, &n->step);
 	}
+	if (ev->kind == EV_TICK && !c->job && has_new_reach(n))
+		node_checkpoint_wake(n);
 	if (!c->job) {
 		schedule(c, replan_time(n, ev));
 		c->roster_records = roster_records(n->roster);
@@ -1147,11 +1170,14 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 
 	*ret = (struct checkpoint_member){.device = m->device,
 					  .is_self = agreement_is_self(&c->agreement, m),
+					  .has_tree = roster_has_tree(m),
 					  .has_report = r->serial != 0,
 					  .blocker = blocker_of(n, m),
 					  .base = r->base.number,
 					  .floor = r->floor,
-					  .erased = r->erased};
+					  .erased = r->erased,
+					  .history = r->history,
+					  .stored = r->stored};
 	memcpy(ret->name, m->name, sizeof(ret->name));
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);

@@ -52,9 +52,11 @@ struct checkpoint_member {
 	struct device_id device;
 	char name[MEMBER_NAME_MAX + 1];
 	bool is_self, is_connected;
+	bool has_tree;
 	bool has_report; /* false after a recovery from a bucket, which has no reports */
 	enum checkpoint_blocker blocker;
 	uint64_t base, floor, erased; /* as in its last report */
+	struct checkpoint_reach history, stored; /* the same */
 };
 /* Step through the members, with *cursor 0 at first.  Returns false after the last one. */
 bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkpoint_member *ret);

@@ -38,6 +38,9 @@
 #define WANTS_MAX 4096 /* nodes that one round fetches */
 #define OPENED_BYTES (16u << 10) /* in the journal; then a step decrypts no further node */
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
+#define OVERDUE_MS                                                                                 \
+	INT64_C(3600000) /* by which history may outlast the retention time unreported             \
+			  */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
 enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING };
@@ -80,6 +83,7 @@ struct node_collect {
 	uint64_t tickets, served;
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
+	struct collect_reach reach; /* all zeros: not known */
 	const struct vector *stable; /* by which the state was measured */
 	uint64_t rounds, productive_rounds, freed_bytes;
 	struct map *refusals; /* name of a missing node -> the members that do not have it */
@@ -349,6 +353,12 @@ void node_collect_history_grew(struct node *n)
 	schedule(n, delay_usec(n));
 }
 
+void node_collect_history_fetched(struct node *n)
+{
+	n->collect->reach = (struct collect_reach){0};
+	schedule(n, MIN(delay_usec(n), START_USEC));
+}
+
 void node_collect_stable(struct node *n, const struct vector *stable)
 {
 	const struct node_collect *c = n->collect;
@@ -584,6 +594,22 @@ static bool measures_state(const struct job *job)
 	       (!job->request.trust_clock || !job->request.dry_run);
 }
 
+static void note_reach(struct node *n, const struct job *job)
+{
+	struct collect_reach *reach = &n->collect->reach;
+	const int64_t began_ms = job->config.lifetime.wall_ms, keep_ms = n->config.keep_ms;
+
+	if (job->result.lacks_history) {
+		*reach = (struct collect_reach){0};
+		return;
+	}
+	reach->start_ms = MAX(MIN(job->result.first_end_ms, began_ms), 1);
+	reach->expired_ms = keep_ms ? began_ms - keep_ms : 0;
+	reach->keep_ms = reach->start_ms < reach->expired_ms - OVERDUE_MS ? 0 : keep_ms;
+	if (job->kind == JOB_REQUEST || reach->requested_ms > reach->start_ms)
+		reach->requested_ms = reach->start_ms;
+}
+
 static void end_job(struct node *n, bool complete)
 {
 	struct node_collect *c = n->collect;
@@ -606,6 +632,7 @@ static void end_job(struct node *n, bool complete)
 		c->stable = vector_ref(job->config.lifetime.stable);
 	}
 	if (complete && !job->request.dry_run) {
+		note_reach(n, job);
 		c->rounds++;
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
@@ -855,6 +882,12 @@ void node_collect_answer(const struct node *n, struct collect_report *ret)
 void node_collect_report(const struct node *n, struct collect_report *ret)
 {
 	fill_report(n->collect, &n->collect->state, ret);
+}
+
+bool node_collect_reach(const struct node *n, struct collect_reach *ret)
+{
+	*ret = n->collect->reach;
+	return ret->start_ms != 0;
 }
 
 enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret)

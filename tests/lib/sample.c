@@ -373,6 +373,7 @@ static void make_checkpoint_report(struct wr *w)
 				      .roster_records = 4,
 				      .base.number = 1,
 				      .candidate.number = 2,
+				      .history = {SAMPLE_WALL_MS, INT64_C(30) * 86400000},
 				      .verdict = VERDICT_APPROVED};
 	struct sign_pair p;
 

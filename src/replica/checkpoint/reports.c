@@ -18,6 +18,7 @@
 #define ECHOES_MAX 16 /* two running copies of a store would answer each other for ever */
 #define SAVES_PER_STEP 64
 #define BODY_BYTES_MAX (CHECKPOINT_REPORT_BYTES + sizeof(uint64_t))
+#define SHORT_REPORT_BYTES 315 /* an earlier format, without the reach of the history */
 #define ENTRY_BYTES_MAX (BODY_BYTES_MAX + 8)
 
 struct stored_report {
@@ -149,6 +150,12 @@ static struct bytes report_in(struct bytes body)
 	return body;
 }
 
+/* Return true for a saved report that is ignored.  Its device signs a new one. */
+static bool is_short(struct bytes body)
+{
+	return body.len == SHORT_REPORT_BYTES || body.len == SHORT_REPORT_BYTES + sizeof(uint64_t);
+}
+
 static enum err keep_saved(struct reports *r, struct bytes body)
 {
 	if (body.len == BODY_BYTES_MAX)
@@ -169,7 +176,7 @@ static enum err put_row(struct reports *r, const struct device_id *d, struct byt
 static enum err load_row(void *reports, struct bytes key, struct bytes value)
 {
 	(void)key;
-	return keep_saved(reports, value);
+	return is_short(value) ? ERR_OK : keep_saved(reports, value);
 }
 
 enum err reports_load(struct reports *r)
@@ -183,6 +190,8 @@ enum err reports_replay(struct reports *r, struct bytes body)
 {
 	struct checkpoint_report report;
 
+	if (is_short(body))
+		return ERR_OK;
 	if (checkpoint_format_get_report(report_in(body), &report))
 		return fail(ERR_DAMAGED);
 	if (report.serial <= reports_of(r, &report.device)->serial)
@@ -199,7 +208,9 @@ bool reports_needs(const struct reports *r, struct bytes body)
 						     ? NULL
 						     : find(r, &report.device);
 
-	return !stored || stored->is_unsaved || stored->report.serial <= report.serial;
+	if (!stored)
+		return !is_short(body);
+	return stored->is_unsaved || stored->report.serial <= report.serial;
 }
 
 static enum err save(struct reports *r, struct step *s, const struct stored_report *stored)
@@ -250,7 +261,9 @@ static bool says_the_same(const struct checkpoint_report *a, const struct checkp
 	return !checkpoint_format_compare(&a->base, &b->base) &&
 	       !checkpoint_format_compare(&a->candidate, &b->candidate) &&
 	       !checkpoint_format_compare(&a->earlier, &b->earlier) && a->verdict == b->verdict &&
-	       a->floor == b->floor && a->erased == b->erased && a->hurry == b->hurry;
+	       a->floor == b->floor && a->erased == b->erased && a->hurry == b->hurry &&
+	       memcmp(&a->history, &b->history, sizeof(a->history)) == 0 &&
+	       memcmp(&a->stored, &b->stored, sizeof(a->stored)) == 0;
 }
 
 /* A restored store may first meet peers that are outdated too.  Its reports must not replace a lost
@@ -268,11 +281,13 @@ static uint64_t next_serial(const struct checkpoint_report *old,
 			    const struct checkpoint_report *new)
 {
 	const uint64_t numbers[] = {new->verdict, new->floor, new->erased, new->hurry};
+	const struct checkpoint_reach reaches[] = {new->history, new->stored};
 	struct hash hash;
 
 	hash_blake_all((struct bytes[]){BYTES_OF(new->base.hash.b), BYTES_OF(new->candidate.hash.b),
-					BYTES_OF(new->roster.b), BYTES_OF(numbers)},
-		       4, &hash);
+					BYTES_OF(new->roster.b), BYTES_OF(numbers),
+					BYTES_OF(reaches)},
+		       5, &hash);
 	return MAX((old->serial >> SERIAL_HASH_BITS) + 1, least_counter(new)) << SERIAL_HASH_BITS |
 	       bytes_get_u32(hash.b) >> (32 - SERIAL_HASH_BITS);
 }

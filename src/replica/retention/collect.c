@@ -155,7 +155,7 @@ struct collect *collect_new(const struct collect_config *config)
 
 	c->config = *config;
 	c->view = config->lifetime.view;
-	c->result.oldest_ms = INT64_MAX;
+	c->result.oldest_ms = c->result.first_end_ms = INT64_MAX;
 	c->has_unread = c->result.lacks_history = history_gap_is_open(config->kv);
 	c->spares_all = c->has_unread && may_have_inherited(c);
 	step_key_init(&c->known_row, TABLE_KNOWN);
@@ -337,6 +337,14 @@ static enum err note_unstable(struct collect *c, const struct history_version *e
 	return ERR_OK;
 }
 
+static void note_left(struct collect *c, const struct history_version *ended,
+		      enum collect_class class)
+{
+	if (class != COLLECT_BASE && class != COLLECT_HELD)
+		c->result.first_end_ms =
+			MIN(c->result.first_end_ms, MIN(ended->since_ms, ended->until_ms));
+}
+
 /* Mark a version that is no longer current.  ended says when and by which record it ended. */
 static enum err mark_past(struct collect *c, const struct head *version,
 			  const struct history_version *ended, enum collect_class class)
@@ -423,7 +431,9 @@ static enum err mark_removed(struct collect *c, const struct inode_row *file)
 			reason = COLLECT_ALERT;
 		if (reason == COLLECT_GARBAGE && may_be_reused(c, version))
 			reason = COLLECT_PREDECESSOR;
-		e = mark_past(c, version, &removal, with_bases(c, version, reason));
+		reason = with_bases(c, version, reason);
+		note_left(c, &removal, reason);
+		e = mark_past(c, version, &removal, reason);
 	}
 	return e;
 }
@@ -527,6 +537,8 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 			     !(c->result.lacks_history && refers_to_blocks(version->h.content));
 
 	c->result.expired_versions += expires;
+	if (!expires)
+		note_left(c, version, class);
 	const enum err e = mark_past(c, &version->h, version, class);
 
 	if (e || !expires || c->config.dry_run)
@@ -560,6 +572,8 @@ static enum err mark_next_in_history(struct collect *c)
 		return c->view->bad;
 	if (found == HISTORY_FOUND_END)
 		c->phase = RESCUED;
+	if (found == HISTORY_FOUND_NAME)
+		note_left(c, &version, COLLECT_RETAINED);
 	if (found == HISTORY_FOUND_HELD)
 		return reachable_mark(c->reachable, version.h.content, held);
 	return found == HISTORY_FOUND_VERSION ? mark_version(c, &version) : ERR_OK;

@@ -45,6 +45,9 @@ struct collect_result {
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
+	/* When the first of the versions and names that are left ended, or INT64_MAX.  Conflict
+	 * bases and held changes do not count. */
+	int64_t first_end_ms;
 	struct inode_id unreadable_file; /* a file or conflict copy whose node is lost, or zeros */
 	struct unreadable unread; /* the version to report, if any lacks a manifest node */
 	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */

@@ -961,11 +961,18 @@ enum history_found history_scan(struct view *v, struct rkey *at,
 		ret->h.content = rd_bytes(&r, rd_left(&r));
 		return damaged(v, &r) ? HISTORY_FOUND_END : HISTORY_FOUND_HELD;
 	}
-	if (expiry) {
-		sweep_row(v, at, wr_view(&ret->raw), expiry, true);
-		rows_flush(v);
-	}
-	return HISTORY_FOUND_OTHER;
+	if (!expiry)
+		return HISTORY_FOUND_OTHER;
+	struct history_name name;
+
+	sweep_row(v, at, wr_view(&ret->raw), expiry, true);
+	rows_flush(v);
+	if (at->b[1] != ROW_NAME || !history_read_name(v, at, wr_view(&ret->raw), &name) ||
+	    name.since_ms < expiry->cutoff_ms)
+		return HISTORY_FOUND_OTHER;
+	ret->since_ms = name.since_ms;
+	ret->until_ms = name.until_ms;
+	return HISTORY_FOUND_NAME;
 }
 
 bool history_next_held(struct view *v, struct rkey *at, struct bytes *ret)

@@ -188,6 +188,7 @@ enum history_found {
 	HISTORY_FOUND_END,
 	HISTORY_FOUND_VERSION,
 	HISTORY_FOUND_HELD, /* by history_hold(); only the content and the date are set */
+	HISTORY_FOUND_NAME, /* with an expiry, if it has not expired; only the two dates are set */
 	HISTORY_FOUND_OTHER
 };
 /*
