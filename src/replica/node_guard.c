@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "base/map.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
 
 #define SWEEP_DELAY_USEC (UINT64_C(30) * 1000 * 1000)
 #define SWEEP_STEP_USEC (UINT64_C(50) * 1000)
@@ -49,6 +50,13 @@ static int64_t on_local_ms(void *node, const struct device_id *author, const str
 	return is_same(author, self(n)) ? r->wall_ms : n->dated_ms;
 }
 
+static bool on_is_in_base(void *node, struct dot dot)
+{
+	const struct node *n = node;
+
+	return log_base_has_dot(n->log, dot);
+}
+
 /* A change that was rejected, and is applied because others built on it, needs a new decision. */
 static bool on_warns(void *node, const struct record *r)
 {
@@ -90,6 +98,7 @@ bool node_guard_init(struct node *n)
 					.files = n->config.brake.files,
 					.device = on_device,
 					.local_ms = on_local_ms,
+					.is_in_base = on_is_in_base,
 					.warns = on_warns,
 					.changed = on_changed,
 					.restored = on_restored};

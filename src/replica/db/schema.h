@@ -33,8 +33,9 @@
  * it.
  * 14 The inode of a promoted copy marks its first version.
  * 15 The tree has the marks of saved edits.
+ * 16 The guard records where the change began that a device is undoing.
  */
-#define SCHEMA_VERSION 15
+#define SCHEMA_VERSION 16
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

@@ -62,6 +62,7 @@ static void author_fields(struct fields *f, struct alert_author *a)
 			       &a->swept,
 			       &a->restore_mark.inc,
 			       &a->restore_mark.op,
+			       &a->restore_from,
 			       &a->restore_first,
 			       &a->restore_last};
 	int64_t *const t[] = {&a->clock.author_ms, &a->clock.local_ms, &a->run_ms, &a->restore_ms};

@@ -73,6 +73,7 @@ struct alert_author {
 	uint64_t swept; /* the entries before this position belong to alerts, or are deleted */
 	bool prune; /* there may be too many decided changes */
 	struct dot restore_mark; /* the device's latest DECISION_RESTORING */
+	uint64_t restore_from; /* the change that it undoes wrote nothing before this timestamp */
 	uint64_t restore_first,
 		restore_last; /* the timestamps that the marks of one day apply to */
 	int64_t restore_ms; /* the wall time of the first of them */
@@ -87,6 +88,8 @@ struct alert_rules {
 	bool (*device)(void *arg, uint64_t life, struct device_id *ret);
 	/* Return the local time at which a record is applied.  A replay must give the same. */
 	int64_t (*local_ms)(void *arg, const struct device_id *author, const struct record *r);
+	/* Return true if a record is within the base, so that its entry may be missing. */
+	bool (*is_in_base)(void *arg, struct dot dot);
 	/* Return true if a mass change that includes this record raises an alert. */
 	bool (*warns)(void *arg, const struct record *r);
 	/* Called when an entry was written.  news: an alert may have appeared or ended. */

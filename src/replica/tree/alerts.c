@@ -10,6 +10,7 @@
  * I2  if author.growing, the newest change starts at author.first and ends at author.last
  */
 #include "replica/tree/alerts.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/tree/facts.h"
 
@@ -127,11 +128,22 @@ bool alerts_is_restored(struct view *v, const struct origin *version)
 	return device_of(v, version->dot.inc, &d) && is_restored(v, &d, version->t);
 }
 
-static bool may_remove(struct view *v, const struct inode_row *i)
+/*
+ * Return true if a record may belong to a change that began at the timestamp from, although no row
+ * says so.  A checkpoint has no entries, and its cut may lie between a change and the rejection.
+ */
+static bool may_be_truncated(struct view *v, uint64_t from, struct dot dot, uint64_t t)
+{
+	return t >= from && v->alert_rules->is_in_base(v->alert_rules->arg, dot);
+}
+
+static bool may_remove(struct view *v, const struct inode_row *i, uint64_t from)
 {
 	struct alert_change c;
 	struct device_id d;
 
+	if (may_be_truncated(v, from, (struct dot){i->id.inc, i->id.op}, i->born.t))
+		return true;
 	if (!device_of(v, i->born.inc, &d))
 		return false;
 	if (is_restored(v, &d, i->born.t) ||
@@ -174,33 +186,37 @@ static uint64_t position_of(struct view *v, const struct device_id *d, struct in
 }
 
 /* A file that was rewritten twice is restored in two steps, so a restored version may go, too. */
-static bool may_replace(struct view *v, struct inode_id file, const struct origin *version)
+static bool may_replace(struct view *v, struct inode_id file, const struct origin *version,
+			uint64_t from)
 {
 	struct device_id d;
 
+	if (may_be_truncated(v, from, version->dot, version->t))
+		return true;
 	if (!device_of(v, version->dot.inc, &d))
 		return false;
 	return is_in_change(v, &d, version->t) || is_restored(v, &d, version->t) ||
 	       is_in_change(v, &d, position_of(v, &d, file, version));
 }
 
-static bool may_replace_all(struct view *v, const struct inode_row *i)
+static bool may_replace_all(struct view *v, const struct inode_row *i, uint64_t from)
 {
 	for (uint32_t k = 0; k < i->heads_count; k++)
-		if (!may_replace(v, i->id, &i->heads[k].o))
+		if (!may_replace(v, i->id, &i->heads[k].o, from))
 			return false;
 	return i->heads_count > 0;
 }
 
-static bool is_restoring(struct view *v, const struct record *r, const struct inode_row *i)
+static bool is_restoring(struct view *v, const struct record *r, const struct inode_row *i,
+			 uint64_t from)
 {
 	/* A write first removes again the names that only a conflict had kept. */
-	if (r->kind == REC_LINK && r->link.has_prev && may_replace_all(v, i))
+	if (r->kind == REC_LINK && r->link.has_prev && may_replace_all(v, i, from))
 		return true;
 	if (r->kind != REC_CONTENT)
-		return (r->kind == REC_LINK && r->link.has_place) || may_remove(v, i);
+		return (r->kind == REC_LINK && r->link.has_place) || may_remove(v, i, from);
 	for (uint32_t k = 0; k < i->heads_count; k++)
-		if (is_base(r, i->heads[k].o.dot) && !may_replace(v, i->id, &i->heads[k].o))
+		if (is_base(r, i->heads[k].o.dot) && !may_replace(v, i->id, &i->heads[k].o, from))
 			return false;
 	return true;
 }
@@ -210,15 +226,19 @@ bool alerts_is_restoring(struct view *v, const struct record *r)
 	auto_inode i = {0};
 
 	v->bad = ERR_OK;
-	return v->alert_rules && cells_inode(v, r->inode, &i) && is_restoring(v, r, &i);
+	/* The brake does not trust the range in a mark: no author may release its own changes. */
+	return v->alert_rules && cells_inode(v, r->inode, &i) && is_restoring(v, r, &i, UINT64_MAX);
 }
 
-static void note_mark(struct view *v, const struct device_id *by, const struct record *r)
+static void note_mark(struct view *v, const struct device_id *by, const struct record *r,
+		      const struct decision *d)
 {
 	struct alert_author a;
 
 	(void)alert_rows_author(v, by, &a);
 	a.restore_mark = r->dot;
+	/* A file that is renamed over another is created before the first entry. */
+	a.restore_from = d->first - MIN(d->first, hlc_from_ms(TEMPORARY_MS));
 	/* The records of one step have consecutive timestamps. */
 	a.restore_last = MIN(r->t, POSITION_MAX) + DECISION_RESTORING_OPS;
 	if (!a.restore_first || !author_clock_within(a.restore_ms, r->wall_ms, RESTORE_DAY_MS)) {
@@ -468,7 +488,7 @@ static bool needs_entry(struct view *v, const struct record *r, struct alert_aut
 	(void)alert_rows_author(v, &d, a);
 	if (is_young(v, a, r, i) && is_temporary(a, r, i))
 		return false;
-	if (decision_marks(a->restore_mark, r) && is_restoring(v, r, i))
+	if (decision_marks(a->restore_mark, r) && is_restoring(v, r, i, a->restore_from))
 		return false;
 	return describe(v, r, i, e);
 }
@@ -566,7 +586,7 @@ static void note_decision(struct view *v, const struct record *r, const struct d
 	if (!device_of(v, r->dot.inc, &by))
 		return;
 	if (d->kind == DECISION_RESTORING) {
-		note_mark(v, &by, r);
+		note_mark(v, &by, r, d);
 		return;
 	}
 	decide(v, d);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_alerts.c - alerts about mass changes, decisions on them, and members with other settings */
 #include "brakefix.h"
+#include "pair_steps.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
 #include "replica/tree/past.h"
@@ -915,6 +918,78 @@ static void test_a_rejection_excuses_nothing_else(void **state)
 	pair_fini(&p);
 }
 
+/* A has no guard, so it proposes a checkpoint during an alert of B. */
+static void begin_without_guard(struct pair *p)
+{
+	char name[16];
+
+	pair_init_checkpoints(p, ROLE_WRITER, UINT32_MAX);
+	restart_with(&p->b, true);
+	for (unsigned k = 0; k < FILES; k++) {
+		name_of(k, name);
+		(void)pair_put(&p->a, name, bytes_text(name));
+	}
+	pair_link(p);
+	pass(p, HOUR);
+}
+
+static void truncate_logs(struct side *s)
+{
+	struct event ev = {.kind = EV_TRUNCATE_LOGS, .truncation.trust_clock = true};
+	const enum err e = pair_step(s, &ev);
+
+	assert_true(e == ERR_OK || e == ERR_REFUSED); /* a writer makes no new checkpoint */
+	pair_steps_pass(s->pair, 150);
+	assert_int_equal(node_floor_number(s->node), 1);
+}
+
+static uint64_t counted_files(struct side *s)
+{
+	struct alert_author author;
+
+	(void)alert_rows_author(node_view(s->node), id_of(s), &author);
+	return author.files;
+}
+
+/* A truncation drops the entries of a change, and replays its rejection. */
+static void test_rejection_of_a_truncated_change_does_not_count(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	for (enum damage how = 0; how < DAMAGES; how++) {
+		begin_without_guard(&p);
+		damage(&p.a, how, 0, MASS);
+		assert_int_equal(node_checkpoint_request(p.a.node), ERR_OK);
+		pair_steps_pass(&p, 150);
+		(void)reject(&p.b, &p.a);
+		pass(&p, HOUR);
+		truncate_logs(&p.b);
+		assert_no_alerts(&p);
+		assert_int_equal(counted_files(&p.b), 0);
+		assert_original(&p.b, 0, FILES);
+		pair_fini(&p);
+	}
+}
+
+/* During a rejection, edits of older versions in the base count, and of newer ones after it. */
+static void test_a_base_excuses_nothing_else(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin_without_guard(&p);
+	add_files(&p);
+	pair_steps_checkpoint(&p);
+	damage(&p.a, REMOVE, 0, MANY - 10);
+	pass(&p, HOUR);
+	damage(&p.a, REWRITE, MANY - 5, MANY);
+	assert_in_range(reject_steps(&p.b, &p.a, 1)->restored.count, 1, MANY - 11);
+	damage(&p.b, REWRITE, MANY - 10, MANY);
+	assert_int_equal(counted_files(&p.b), 10);
+	pair_fini(&p);
+}
+
 static void test_decision_format(void **state)
 {
 	const struct decision d = {DECISION_REJECTED, {{7}}, 0x0102, 0x0304, 5};
@@ -968,6 +1043,8 @@ int main(void)
 		cmocka_unit_test(test_holder_follows_a_rejection),
 		cmocka_unit_test(test_failed_quarantine_raises_an_alert),
 		cmocka_unit_test(test_a_rejection_excuses_nothing_else),
+		cmocka_unit_test(test_rejection_of_a_truncated_change_does_not_count),
+		cmocka_unit_test(test_a_base_excuses_nothing_else),
 		cmocka_unit_test(test_decision_format),
 	};
 
