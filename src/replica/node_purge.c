@@ -20,7 +20,6 @@
 #include "replica/node_impl.h"
 #include "replica/node_purge_impl.h"
 #include "replica/retention/purge_plan.h"
-#include "replica/tree/notes.h"
 
 #define TAGS_MAX 50
 #define TAG_BYTES 10
@@ -303,26 +302,6 @@ enum err node_purge_add_request(struct node_purge *p, const struct purge_request
 	if (!e)
 		e = remember_deleted(p, request->list, now_t);
 	return e ? e : remember_tag(p, request->tag, now_ms);
-}
-
-/* The members do not report how much history they keep, so any of them may have all of it. */
-int64_t node_purge_unknown_before_ms(const struct node *n, int64_t start_ms)
-{
-	int64_t stated_ms = 0;
-	uint32_t first = 0;
-	struct hash hash;
-	const struct member_record *founding = roster_next_said(n->roster, &first, &hash);
-
-	(void)!notes_stated_start(n->kv, &stated_ms); /* the index reports its own failures */
-	start_ms = MAX(start_ms, stated_ms);
-	if (!founding || start_ms <= founding->wall_ms)
-		return 0;
-	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
-
-	for (uint32_t k = 0; k < roster_count(n->roster); k++)
-		if (roster_at(n->roster, k) != self && roster_has_tree(roster_at(n->roster, k)))
-			return start_ms;
-	return 0;
 }
 
 struct bytes node_purge_pending(struct node *n)

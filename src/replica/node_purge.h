@@ -50,9 +50,6 @@ bool node_purge_was_asked(const struct node *n, uint16_t tag, int64_t since_ms);
 /* Return true if this device has requested the purge of an inode while that was deleted, and not
  * before the removal with the timestamp removed_t. */
 bool node_purge_was_deleted(const struct node *n, struct inode_id inode, uint64_t removed_t);
-/* Return the time before which another member may have history that this device lacks, or 0.
- * start_ms is the start of the history as far as the owner knows; a new index has lost that. */
-int64_t node_purge_unknown_before_ms(const struct node *n, int64_t start_ms);
 /* Append the list of all that this device has requested, or is erasing. */
 void node_purge_put_lists(const struct node *n, struct wr *to);
 /* Call purge_plan_work() on the present tree. */

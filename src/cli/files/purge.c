@@ -28,6 +28,12 @@ static bool is_done(const json_t *result)
 	return field_flag(json_object_get(result, "purge"), "erased");
 }
 
+/* Return true if a member may have older versions in its history or in its store's files. */
+static bool may_be_left(const json_t *result)
+{
+	return json_array_size(json_object_get(result, "older_history")) > 0;
+}
+
 static bool has_obstacle(const json_t *result)
 {
 	json_t *problems = json_array();
@@ -122,15 +128,23 @@ static enum exits fail_revived(char *take_revived, const char *path)
 	return x;
 }
 
+static enum exits fail_left(const json_t *result, const char *path)
+{
+	return client_fail(EXIT_PARTLY,
+			   "the purge may have missed older versions. %s, run: peerfs purge %s",
+			   show_purge_has_older_history(result)
+				   ? "When the named devices have dropped them"
+				   : "The members have dropped them. To overwrite them",
+			   output_quote(path));
+}
+
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
-	const char *done = field_number(result, "unknown_before_ms")
-				   ? "purged on all devices, as far as this device's history goes"
-				   : "purged on all devices";
+	const bool is_purged = is_done(result) && !may_be_left(result);
 
 	output_say("%s%s is %s:", exists ? "the history of " : "", path,
-		   is_done(result) ? done : "not purged everywhere yet");
+		   is_purged ? "purged on all devices" : "not purged everywhere yet");
 	show_purge_devices(result);
 	problem_print_all(json_object_get(result, "problems"));
 	if (exists)
@@ -154,16 +168,19 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		(void)show_purge_add_obstacles(problems, result, field_text(result, "folder"));
 		show_purge_add_slow_members(problems, result);
 	}
+	show_purge_add_older_history(problems, result);
 	(void)json_object_set_new(result, "problems", problems);
-	(void)json_object_set_new(result, "done", json_boolean(!x && !revived));
+	(void)json_object_set_new(result, "done",
+				  json_boolean(!x && !revived && !may_be_left(result)));
 	if (output_is_json()) {
 		output_document(result);
 	} else {
 		print_result(result, path);
 	}
-	show_purge_unknown_history(result);
 	if (revived)
 		return fail_revived(revived, path);
+	if (!x && may_be_left(result))
+		return fail_left(result, path);
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",
@@ -176,9 +193,10 @@ static enum exits confirm_and_start(json_t *plan, const char *path)
 {
 	json_t *started;
 
-	if (!output_is_json())
+	if (!output_is_json()) {
 		show_purge_plan(plan);
-	show_purge_unknown_history(plan);
+		show_purge_older_history(plan);
+	}
 	if (output_is_json() || !confirm_is_possible())
 		return client_fail(EXIT_USAGE,
 				   "nothing was purged, because a purge cannot be undone "
@@ -198,32 +216,48 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 {
 	if (output_is_json()) {
 		output_document(plan);
-	} else if (field_flag(plan, "new")) {
+		return EXIT_DONE;
+	}
+	if (field_flag(plan, "new")) {
 		show_purge_plan(plan);
 	} else {
 		output_say("a purge of %s has been requested:", path);
 		show_purge_devices(plan);
 		show_purge_revived(plan);
 	}
-	show_purge_unknown_history(plan);
+	show_purge_older_history(plan);
 	return EXIT_DONE;
 }
 
-static enum exits refuse_empty(const json_t *plan, const char *path)
+/* This device has nothing to erase, but another member may have. */
+static enum exits fail_unknown(json_t *plan, const char *path)
 {
-	const char *why = "no such file, now or in this device's history. To list what was removed "
-			  "from a directory, run: peerfs versions DIR";
+	json_t *problems = json_array();
 
-	if (field_flag(plan, "exists"))
-		why = field_number(plan, "unknown_before_ms")
-			      ? "this device has no history of it, and current contents are never "
-				"purged."
-			      : "this device has no history of it. Current contents are never "
-				"purged, so delete or replace the file first.";
-	const enum exits x = client_fail(EXIT_NO_SUCH, "cannot purge %s: %s", path, why);
+	show_purge_add_older_history(problems, plan);
+	(void)json_object_set_new(plan, "problems", problems);
+	(void)json_object_set_new(plan, "done", json_false());
+	if (output_is_json())
+		output_document(plan);
+	else
+		problem_print_all(problems);
+	return client_fail(
+		EXIT_PARTLY,
+		"cannot purge %s: this device has no history of it, but another member may have",
+		path);
+}
 
-	show_purge_unknown_history(plan);
-	return x;
+static enum exits refuse_empty(json_t *plan, const char *path)
+{
+	if (show_purge_has_older_history(plan))
+		return fail_unknown(plan, path);
+	return client_fail(
+		EXIT_NO_SUCH, "cannot purge %s: %s", path,
+		field_flag(plan, "exists")
+			? "this device has no history of it. Current contents are never "
+			  "purged, so delete or replace the file first."
+			: "no such file, now or in this device's history. To list what was "
+			  "removed from a directory, run: peerfs versions DIR");
 }
 
 static enum exits run_plan(const struct purge_options *options, json_t *plan, const char *path,

@@ -6,6 +6,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define PRINTED_MAX 30 /* lines of one list */
@@ -81,17 +82,58 @@ void show_purge_revived(const json_t *plan)
 	free(path);
 }
 
-void show_purge_unknown_history(const json_t *plan)
+bool show_purge_has_older_history(const json_t *plan)
 {
-	const uint64_t before_ms = field_number(plan, "unknown_before_ms");
+	const json_t *member;
+	size_t i;
 
-	if (before_ms)
-		output_warn("this device's history is complete only since %s. Other members may "
-			    "still have versions that were deleted or replaced before then, and a "
-			    "purge from here can miss those. To check, run peerfs versions there. "
-			    "Then purge on an admin that lists the version, or drop all history on "
-			    "each other member with: peerfs gc %s --older-than 0",
-			    wording_time(before_ms).text, output_quote(field_text(plan, "folder")));
+	json_array_foreach(json_object_get(plan, "older_history"), i, member)
+	{
+		if (!field_flag(member, "dropped"))
+			return true;
+	}
+	return false;
+}
+
+static void add_older_member(json_t *problems, const json_t *plan, const json_t *member)
+{
+	const uint64_t days = field_number(plan, "history_days");
+	json_t *p = problem_add(
+		problems, PROBLEM_PURGE,
+		"%s may have versions from before %s, which a purge from here cannot find",
+		wording_member(member), wording_time(field_number(plan, "unknown_before_ms")).text);
+
+	problem_explain(
+		p,
+		"This device's history begins at that time. Run the purge on an admin that "
+		"has the longer history instead, or drop the older versions of all files on "
+		"%s and run the purge here again.%s%s",
+		wording_member(member), days ? " If it is named again, use --older-than 0." : "",
+		field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
+	problem_fix(p, "To drop them, run on that device",
+		    "peerfs gc %s --older-than %" PRIu64 "%s",
+		    output_quote(field_text(plan, "folder")), days, days ? "d" : "");
+}
+
+void show_purge_add_older_history(json_t *problems, const json_t *plan)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(plan, "older_history"), i, member)
+	{
+		if (!field_flag(member, "dropped"))
+			add_older_member(problems, plan, member);
+	}
+}
+
+void show_purge_older_history(const json_t *plan)
+{
+	json_t *problems = json_array();
+
+	show_purge_add_older_history(problems, plan);
+	problem_print_all(problems);
+	json_decref(problems);
 }
 
 static void print_file(const json_t *file)
@@ -170,13 +212,20 @@ static void print_remains(const json_t *plan)
 
 void show_purge_plan(const json_t *plan)
 {
-	const json_t *files = json_object_get(plan, "files");
+	const json_t *files = json_object_get(plan, "files"), *member;
+	size_t k;
 
 	output_say("To be erased from the history of \"%s\" on every device:",
 		   field_text(plan, "folder"));
 	for (size_t i = 0; i < MIN(json_array_size(files), (size_t)PRINTED_MAX); i++)
 		print_file(json_array_get(files, i));
 	print_rest(field_number(plan, "file_count"));
+	json_array_foreach(json_object_get(plan, "older_history"), k, member)
+	{
+		if (field_flag(member, "dropped"))
+			output_say("  the older history that %s has dropped, but not overwritten",
+				   wording_member(member));
+	}
 	print_remains(plan);
 	show_purge_revived(plan);
 }

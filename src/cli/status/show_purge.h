@@ -16,8 +16,12 @@ char *show_purge_path(const json_t *plan, const json_t *file);
 char *show_purge_revived_path(const json_t *plan);
 /* Print a sentence about that file, if there is one. */
 void show_purge_revived(const json_t *plan);
-/* Warn if other members may have older versions than a plan could find, and name the remedy. */
-void show_purge_unknown_history(const json_t *plan);
+/* Return true if a member retains older history than a plan could search. */
+bool show_purge_has_older_history(const json_t *plan);
+/* Add a note with the remedy for each such member. */
+void show_purge_add_older_history(json_t *problems, const json_t *plan);
+/* Print those notes. */
+void show_purge_older_history(const json_t *plan);
 
 /* The following functions take an object with the keys "purge" and "checkpoints". */
 

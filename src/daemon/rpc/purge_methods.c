@@ -12,6 +12,7 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_purge.h"
+#include "replica/node_reach.h"
 #include "replica/retention/purge_plan.h"
 #include <inttypes.h>
 
@@ -21,6 +22,9 @@
 #define CALL_MS 500
 #define REST_MS 50
 #define DIGEST_TEXT 17
+#define DAY_MS INT64_C(86400000)
+#define MARGIN_MS                                                                                  \
+	INT64_C(3600000) /* so that a gc with history_days is still enough a little later */
 
 struct job {
 	struct folder *folder;
@@ -56,16 +60,66 @@ static bool was_asked(const struct job *job)
 	return was;
 }
 
-/* Return the time before which another member may have history that a plan cannot find, or 0. */
-static int64_t unknown_before_ms(struct host *h)
+static json_t *older_member_json(const struct checkpoint_member *m, bool has_dropped)
 {
-	const int64_t start_ms = hosthistory_start_ms(h);
+	char id[2 * sizeof(m->device.b) + 1];
+
+	ids_hex(BYTES_OF(m->device.b), id);
+	return json_pack("{s:s, s:s, s:b, s:b}", "name", m->name, "device", id, "dropped",
+			 has_dropped, "too_old", m->blocker == BLOCKER_OLD_VERSION);
+}
+
+/*
+ * Add the members that may have history from before this device's, which no plan can find.  If the
+ * path is purged, a member that has finished is judged by what that purge has left in its files.
+ */
+static void add_older_history(struct host *h, bool is_purged, json_t *answer)
+{
+	const int64_t known_ms = hosthistory_start_ms(h), now_ms = host_wall_ms(h);
+	json_t *members = json_array();
+	struct checkpoint_member m;
+	struct purge_status purge;
 
 	host_lock(h);
-	const int64_t before_ms = node_purge_unknown_before_ms(host_node(h), start_ms);
+	struct node *n = host_node(h);
+	const int64_t start_ms = node_reach_own_start_ms(n, known_ms);
 
+	node_purge_status(n, &purge);
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+		const bool has_finished =
+			is_purged && !purge.is_requested && m.erased >= purge.number;
+
+		if (!m.is_self && m.has_tree &&
+		    node_reach_is_before(has_finished ? m.stored : m.history, start_ms, now_ms))
+			(void)json_array_append_new(
+				members,
+				older_member_json(
+					&m, !node_reach_is_before(m.history, start_ms, now_ms)));
+	}
 	host_unlock(h);
-	return before_ms;
+	const bool has_any = json_array_size(members) > 0;
+
+	(void)json_object_set_new(answer, "older_history", members);
+	(void)json_object_set_new(answer, "unknown_before_ms",
+				  json_integer(has_any ? start_ms : 0));
+	(void)json_object_set_new(
+		answer, "history_days",
+		json_integer(has_any ? MAX(now_ms - start_ms - MARGIN_MS, 0) / DAY_MS : 0));
+}
+
+/* Return true if the older history has been dropped everywhere since the path was purged.  Only
+ * another purge overwrites it. */
+static bool must_repeat(const json_t *answer)
+{
+	const json_t *members = json_object_get(answer, "older_history"), *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!json_is_true(json_object_get(member, "dropped")))
+			return false;
+	}
+	return json_array_size(members) > 0;
 }
 
 static enum err make_plan(struct job *job, bool finds_sharers)
@@ -204,10 +258,10 @@ static json_t *plan_json(struct host *h, const struct purge_result *result)
 	bool exists = false;
 
 	digest_of(result, digest);
-	json_t *plan = json_pack(
-		"{s:i, s:i, s:o, s:b, s:b, s:b, s:s}", "versions", 0, "bytes", 0, "shared",
-		sharers_json(result), "shared_more", result->has_more_sharers, "shared_unknown",
-		result->is_sharing_unknown, "new", result->has_news, "plan", digest);
+	json_t *plan =
+		json_pack("{s:i, s:i, s:o, s:b, s:b, s:s}", "versions", 0, "bytes", 0, "shared",
+			  sharers_json(result), "shared_more", result->has_more_sharers,
+			  "shared_unknown", result->is_sharing_unknown, "plan", digest);
 
 	for (uint32_t k = 0; k < result->item_count; k++) {
 		const struct purge_item *item = &result->items[k];
@@ -243,11 +297,17 @@ static bool is_saved(void *host)
 	return status.is_saved;
 }
 
-static enum err start(const struct job *job, const struct purge_result *result)
+static enum err start(const struct job *job, struct bytes list)
 {
 	const struct eventcount_limits limits = {.timeout_ms = SAVE_MS, .rest_ms = 1};
 	struct host *h = job->folder->host;
-	struct purge_request ask = {.what = PURGE_ASK, .list = result->list, .tag = job->tag};
+	uint8_t room[PURGE_ENTRY_BYTES];
+	struct wr nothing = {.at = room, .room = sizeof(room)};
+
+	/* A purge needs an entry.  This one erases no history, but the members still overwrite. */
+	purge_list_put(&nothing, &(struct purge_entry){INODE_ROOT, 0, 0});
+	struct purge_request ask = {
+		.what = PURGE_ASK, .list = list.len ? list : wr_view(&nothing), .tag = job->tag};
 	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
 
 	if (e)
@@ -315,7 +375,11 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 				      request->path);
 	json_t *plan = plan_json(h, result);
 
-	e = request->start && result->has_news ? start(job, result) : ERR_OK;
+	add_older_history(h, !result->has_news && was_asked(job), plan);
+	const bool is_new = result->has_news || must_repeat(plan);
+
+	(void)json_object_set_new(plan, "new", json_boolean(is_new));
+	e = request->start && is_new ? start(job, result->list) : ERR_OK;
 	if (e) {
 		json_decref(plan);
 		return explain(request->path, e, say);
@@ -324,7 +388,6 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked(job)));
 	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
-	(void)json_object_set_new(*ret, "unknown_before_ms", json_integer(unknown_before_ms(h)));
 	add_state(job->folder, *ret);
 	hosterase_retry(h);
 	return EXIT_DONE;
@@ -369,6 +432,7 @@ enum exits purge_methods_wait(struct daemon *d, const char *folder, json_t **ret
 	if (!x) {
 		*ret = json_object();
 		add_state(f, *ret);
+		add_older_history(f->host, true, *ret);
 	}
 	loop_put(d->loop, f);
 	return x;

@@ -516,54 +516,85 @@ def an_earlier_purge_does_not_cover_a_new_file(make):
 
 
 @helper
-def check_warning(text):
+def check_names_beta(text):
     text = " ".join(text.split())
-    assert "Other members may still have versions" in text, text
-    assert "purge on an admin that lists" in text and "gc docs --older-than 0" in text, text
+    assert "beta may have versions from before" in text, text
+    assert "on an admin that has the longer history" in text, text
+    assert "peerfs gc docs --older-than 0" in text and "purged on all" not in text, text
+
+
+@helper
+def drop_history_on_the_admin(make):
+    """Return an admin that has forgotten a removed secret, a member that has not, and a search."""
+    a, b = pair(make)
+    search = Search(a, MARK)
+    save(a, "file", MARK)
+    save(a, "replaced", b"first")
+    same(a, b)
+    os.unlink(a.path("file"))
+    save(a, "replaced", b"second")
+    same(a, b)
+    assert "beta" not in a.run("purge", a.path("file"), "--dry-run") + a.error
+    a.run("gc", "docs", "--older-than", "0")
+    return a, b, search
+
+
+@helper
+def drop_history_on_the_member(a, b):
+    b.run("gc", "docs", "--older-than", "0")
+
+    def is_reported():
+        plan = a.run("purge", a.path("file"), "--dry-run", code=None)
+        return "may have versions" not in plan
+    eventually(is_reported, what="the report")
+
+
+@pytest.mark.slow(20)
+def names_a_member_that_has_a_forgotten_file(make):
+    a, b, _ = drop_history_on_the_admin(make)
+    for name in "file", "replaced":
+        check_names_beta(a.run("purge", a.path(name), "--yes", code=3))
+    result = purge(a, "file", "--yes", code=3)
+    assert not result["done"] and [m["name"] for m in result["older_history"]] == ["beta"]
+    drop_history_on_the_member(a, b)
+    assert "beta" not in a.run("purge", a.path("file"), "--yes", code=10) + a.error
 
 
 @pytest.mark.slow(30)
-def warns_if_other_members_may_have_more_history(make):
-    a, b = pair(make)
-    for name in "removed", "replaced":
-        save(a, name, b"secret")
-    same(a, b)
-    os.unlink(a.path("removed"))
-    save(a, "replaced", b"clean")
-    same(a, b)
-    a.run("purge", a.path("removed"), "--dry-run")
-    assert not a.error, a.error
-    a.run("gc", "docs", "--older-than", "0")
-    for name in "removed", "replaced":
-        a.run("purge", a.path(name), "--yes", code=10)
-        check_warning(a.error)
-        assert "replace the file first" not in a.error, a.error
-
-    save(a, "removed", b"x")
-    os.unlink(a.path("removed"))
-    terminal = Terminal(a, "purge", a.path("removed"))
-    terminal.expect("Other members may still have versions")
+def overwrites_older_history_once_the_member_has_dropped_it(make):
+    a, b, search = drop_history_on_the_admin(make)
+    save(a, "file", b"x")
+    os.unlink(a.path("file"))
+    terminal = Terminal(a, "purge", a.path("file"))
+    terminal.expect("beta may have versions")
     terminal.expect("[y/N]")
     terminal.type("y\n")
-    assert "as far as this device's history goes" in terminal.finish(0)
-    assert purge(a, "removed")["unknown_before_ms"]
-    check_warning(a.error)
-    assert versions(b, "removed") == [6]
+    check_names_beta(terminal.finish(3))
+    result = purge(a, "file", code=3)
+    assert result["purge"]["erased"] and not result["done"] and not result["new"]
+    assert versions(b, "file") == [len(MARK)]
 
-    assert 6 in versions(b, "replaced")
-    save(a, "replaced", b"new")  # in place, so the purge lists the inode that beta knows
-    purge(a, "replaced", "--yes")
-    assert versions(b, "replaced") == [3]
+    drop_history_on_the_member(a, b)
+    assert search.find(files_of(b))
+    text = a.run("purge", a.path("file"), "--yes")
+    assert "beta has dropped" in text and "purged on all devices" in text and not a.error, text
+    check_no_traces(search, a, b)
+    result = purge(a, "file")
+    assert result["done"] and not result["new"] and not result["older_history"]
 
+
+@pytest.mark.slow(20)
+def an_admin_with_the_longer_history_purges_everything(make):
+    a, b, search = drop_history_on_the_admin(make)
     a.stop()
     shutil.rmtree(os.path.join(store_of(a), "index"))
     a.start()
-    assert purge(a, "removed")["unknown_before_ms"]
+    check_names_beta(a.run("purge", a.path("file"), "--yes", code=3))
     a.run("role", "beta", "admin")
-    eventually(lambda: b.run("purge", b.path("removed"), "--dry-run", code=None) and not b.code,
+    eventually(lambda: b.run("purge", b.path("file"), "--dry-run", code=None) and not b.code,
                what="the new role")
-    assert not purge(b, "removed", "--yes")["unknown_before_ms"]
-    b.run("versions", b.path("removed"), code=10)
+    assert purge(b, "file", "--yes")["done"] and not b.error
+    check_no_traces(search, a, b)
 
 
 @pytest.mark.slow(15)

@@ -64,11 +64,33 @@ static void test_a_file_is_named_with_the_reason(void **state)
 	}
 }
 
+static void test_members_with_older_history_are_named(void **state)
+{
+	json_t *plan = json_pack("{s:s, s:i, s:i, s:[{s:s, s:b}, {s:s, s:b}]}", "folder", "docs",
+				 "unknown_before_ms", 1, "history_days", 6, "older_history", "name",
+				 "nas", "dropped", true, "name", "laptop", "too_old", true);
+	json_t *problems = json_array();
+
+	(void)state;
+	show_purge_add_older_history(problems, plan);
+	assert_int_equal(json_array_size(problems), 1);
+	const json_t *note = json_array_get(problems, 0);
+
+	assert_non_null(strstr(field_text(note, "text"), "laptop may have versions"));
+	assert_non_null(strstr(field_text(note, "detail"), "First upgrade"));
+	assert_string_equal(
+		field_text(json_array_get(json_object_get(note, "fixes"), 0), "command"),
+		"peerfs gc docs --older-than 6d");
+	json_decref(problems);
+	json_decref(plan);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_program_is_still_writing),
 		cmocka_unit_test(test_data_is_missing),
+		cmocka_unit_test(test_members_with_older_history_are_named),
 		cmocka_unit_test(test_a_file_is_named_with_the_reason),
 	};
 
