@@ -893,8 +893,13 @@ bool node_collect_reach(const struct node *n, struct collect_reach *ret)
 enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret)
 {
 	const struct unreadable *unread = &n->collect->state.result.unread;
+	const struct unreadable *past = &n->collect->state.result.unread_past;
 	bool is_hidden;
 
+	if (inode_none(unread->file) && !inode_none(past->file) && !has_plaintext(n, &past->node)) {
+		*ret = past->file;
+		return COLLECT_OBSTACLE_HISTORY;
+	}
 	if (!unreadable_find(n->view, unread, ret, &is_hidden) ||
 	    mapping_has(n->kv, &unread->node) != ERR_NOENT)
 		return COLLECT_OBSTACLE_NONE;

@@ -44,6 +44,7 @@ enum collect_obstacle {
 	COLLECT_OBSTACLE_NONE,
 	COLLECT_OBSTACLE_AWAITED, /* a member that has not answered may have the node */
 	COLLECT_OBSTACLE_LOST, /* no member can read the file */
+	COLLECT_OBSTACLE_HISTORY, /* the node is of a replaced or deleted version of the file */
 	COLLECT_OBSTACLE_DUPLICATE /* the lost node is of an equal version behind the file's own */
 };
 /* Find a file or conflict copy whose manifest node the last round lacked, and say why.  The user

@@ -258,7 +258,7 @@ static enum collect_obstacle find_obstacle(struct world *w, struct inode_id *ret
 			continue;
 		const enum collect_obstacle why = node_collect_find_obstacle(n->node, ret);
 
-		if (why && why != COLLECT_OBSTACLE_AWAITED &&
+		if (why && why != COLLECT_OBSTACLE_AWAITED && why != COLLECT_OBSTACLE_HISTORY &&
 		    view_is_shown(node_view(w->nodes[0].node), *ret))
 			return why;
 	}

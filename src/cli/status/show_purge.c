@@ -331,6 +331,19 @@ static void add_awaited(json_t *problems, const char *path, const char *folder)
 	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
 }
 
+static void add_awaited_history(json_t *problems, const char *path, const char *folder)
+{
+	json_t *p = problem_add(problems, PROBLEM_PURGE,
+				"a purge waits for a part of a deleted or replaced version of %s",
+				output_quote(path));
+
+	problem_explain(
+		p, "That version may reuse contents of the purged files. The purge continues "
+		   "when all members have connected. If they meet only through a helper, purge "
+		   "that path too, which gives up its history.");
+	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+}
+
 static void add_duplicate(json_t *problems, const char *path)
 {
 	json_t *p = problem_add(problems, PROBLEM_PURGE,
@@ -349,10 +362,13 @@ static void add_lost(json_t *problems, const char *path)
 		problem_add(problems, PROBLEM_PURGE,
 			    "a purge waits for %s, which no member can read", output_quote(path));
 
-	problem_explain(p, "The device that wrote it has left the folder or lost it, and it may "
-			   "reuse contents of the purged files. To get the file back, invite that "
-			   "device again. To give it up, remove or replace the file. The purge "
-			   "then continues.");
+	problem_explain(p,
+			"The device that wrote it has left the folder or lost it, and it may "
+			"reuse contents of the purged files. To get the file back, invite that "
+			"device again. To give it up, remove or replace the file. The purge "
+			"then continues. If another device had saved the same contents, they are "
+			"not lost: after the removal, peerfs versions lists that version, and "
+			"peerfs restore --at brings it back.");
 }
 
 static void add_unreadable(json_t *problems, const json_t *file, const char *folder)
@@ -361,6 +377,8 @@ static void add_unreadable(json_t *problems, const json_t *file, const char *fol
 
 	if (field_is(file, "why", "awaited"))
 		add_awaited(problems, path, folder);
+	else if (field_is(file, "why", "history"))
+		add_awaited_history(problems, path, folder);
 	else if (field_is(file, "why", "duplicate"))
 		add_duplicate(problems, path);
 	else

@@ -8,10 +8,13 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_purge.h"
+#include "replica/tree/history_purge.h"
 #include "replica/tree/past.h"
 #include <stdlib.h>
 
 #define REVIVED_MAX 100 /* that are listed */
+#define YIELD_ROWS 256
+#define DELETED_DEPTH_MAX 32 /* deleted directories in a path that is named */
 
 /* ---- purged files that have come back ---- */
 
@@ -122,30 +125,74 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 	return err_text(files.error);
 }
 
+/* Find the name that a deleted inode lost last.  Call it under the folder lock, which it yields. */
+static bool find_last_name(struct host *h, struct inode_id id, struct history_name *ret)
+{
+	struct walk names = history_purge_names(NULL);
+	struct history_name name;
+	bool found = false;
+
+	for (uint32_t rows = 1; history_names_next(node_view(host_node(h)), &names, &name);
+	     rows++) {
+		if (inode_equal(name.inode, id) && (!found || name.until.t > ret->until.t)) {
+			*ret = name;
+			found = true;
+		}
+		if (rows % YIELD_ROWS)
+			continue;
+		host_yield(h);
+		names.ended = 0; /* it may be about another view */
+	}
+	return found;
+}
+
+/* Get the path at which a file is, or was last.  Returns false if that is not known. */
+static bool find_path(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX])
+{
+	size_t below = PATHS_ENTRY_MAX - 1; /* the deleted names are collected at the end */
+	struct history_name name;
+	struct shown entry;
+
+	ret[0] = ret[below] = 0;
+	for (unsigned depth = 0; !inode_equal(id, INODE_ROOT); depth++, id = name.parent) {
+		if (!view_find(node_view(host_node(h)), id, &entry)) {
+			tell_path_of(node_view(host_node(h)), &entry, ret, below);
+			break;
+		}
+		if (depth == DELETED_DEPTH_MAX || !find_last_name(h, id, &name) ||
+		    name.name_len + 1u >= below)
+			return false;
+		below -= name.name_len + 1u;
+		ret[below] = '/';
+		memcpy(ret + below + 1, name.name, name.name_len);
+	}
+	memmove(ret + strlen(ret), ret + below, PATHS_ENTRY_MAX - below);
+	return true;
+}
+
 /* Describe a file whose missing manifest node delays the purge, or return NULL. */
-static json_t *unreadable_json(struct node *n, const struct purge_status *purge)
+static json_t *unreadable_json(struct host *h, const struct purge_status *purge)
 {
 	static const char *const reasons[] = {[COLLECT_OBSTACLE_AWAITED] = "awaited",
 					      [COLLECT_OBSTACLE_LOST] = "lost",
+					      [COLLECT_OBSTACLE_HISTORY] = "history",
 					      [COLLECT_OBSTACLE_DUPLICATE] = "duplicate"};
 	char path[PATHS_ENTRY_MAX];
 	struct inode_id id;
-	struct shown file;
 
 	if (purge->phase != PURGE_UNREAD)
 		return NULL;
-	const enum collect_obstacle obstacle = node_collect_find_obstacle(n, &id);
+	const enum collect_obstacle obstacle = node_collect_find_obstacle(host_node(h), &id);
 
-	if (!obstacle || view_find(node_view(n), id, &file))
+	if (!obstacle || !find_path(h, id, path))
 		return NULL;
 	json_t *entry = json_pack("{s:s}", "why", reasons[obstacle]);
 
-	tell_path_of(node_view(n), &file, path, sizeof(path));
 	tell_put(entry, "path", path + (path[0] == '/'));
 	return entry;
 }
 
-static json_t *progress_json(struct host *h)
+static json_t *progress_json(struct host *h, bool names_file)
 {
 	struct purge_status purge;
 	bool is_done = false;
@@ -156,7 +203,7 @@ static json_t *progress_json(struct host *h)
 	json_t *devices = purge.number || purge.is_requested
 				  ? devices_json(host_node(h), &purge, &is_done)
 				  : NULL;
-	json_t *unreadable = devices ? unreadable_json(host_node(h), &purge) : NULL;
+	json_t *unreadable = devices && names_file ? unreadable_json(h, &purge) : NULL;
 
 	host_unlock(h);
 	if (!devices)
@@ -173,7 +220,7 @@ static json_t *progress_json(struct host *h)
 
 bool purge_status_is_erased(struct host *h)
 {
-	json_t *progress = progress_json(h);
+	json_t *progress = progress_json(h, false);
 	const bool is_erased = !progress || json_is_true(json_object_get(progress, "erased"));
 
 	json_decref(progress);
@@ -182,7 +229,7 @@ bool purge_status_is_erased(struct host *h)
 
 json_t *purge_status_json(struct host *h)
 {
-	json_t *status = progress_json(h);
+	json_t *status = progress_json(h, true);
 
 	if (!status)
 		return NULL;

@@ -83,6 +83,7 @@ struct collect {
 	struct map *bases; /* base_key() -> nothing */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
+	struct inode_id marked_past; /* the file of that version, or zeros if it is current */
 	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
@@ -117,12 +118,17 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 
 	c->has_unread |= !lost;
 	c->spares_all |= !lost && mark.class >= COLLECT_KEPT && may_have_inherited(c);
+	/* The node belongs to the version that was marked last (I1). */
+	const bool is_past = !inode_none(c->marked_past);
+
+	if (mark.version.inc && is_past && (!lost || c->phase < REMOVED))
+		c->result.unread_past =
+			(struct unreadable){c->marked_past, mark.version, node->name, lost};
 	if (e || c->phase >= REMOVED || mark.class == COLLECT_CACHE)
 		return e;
-	/* The node belongs to the version that was marked last (I1). */
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
 	c->result.delays_purge = c->config.is_purging;
-	if (mark.version.inc)
+	if (mark.version.inc && !is_past)
 		unreadable_choose(c->view, &c->result.unread,
 				  &(struct unreadable){c->file, mark.version, node->name, lost});
 	return ERR_OK;
@@ -359,9 +365,11 @@ static enum err mark_past(struct collect *c, const struct head *version,
 				   .youth = youth_of(c, ended->since_ms) & 7,
 				   .relied_on = relied_on,
 				   .complete = needs_manifest(c, &version->o, class),
-				   .confirmed = confirmed};
+				   .confirmed = confirmed,
+				   .version = version->o.dot};
 	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
 
+	c->marked_past = ended->inode;
 	c->result.has_predecessors |= class == COLLECT_PREDECESSOR;
 	if (c->config.block && class == COLLECT_GARBAGE) /* a listing has only live blocks */
 		return ERR_OK;
@@ -443,6 +451,7 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 	const enum collect_class class = c->config.current(c->config.arg, file->id);
 	enum err e = ERR_OK;
 
+	c->marked_past = (struct inode_id){0};
 	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
 		const struct reach mark = {.class = class & 15,
 					   .relied_on = true,

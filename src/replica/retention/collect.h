@@ -50,6 +50,7 @@ struct collect_result {
 	int64_t first_end_ms;
 	struct inode_id unreadable_file; /* a file or conflict copy whose node is lost, or zeros */
 	struct unreadable unread; /* the version to report, if any lacks a manifest node */
+	struct unreadable unread_past; /* a replaced or deleted version that keeps blocks here */
 	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */

@@ -315,6 +315,30 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
         assert read(path) == (b"new" if remedy == "replace" else old + b"edit")
 
 
+@pytest.mark.slow(30)
+def names_a_deleted_file_that_it_waits_for(make):
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    name = "top/sub/file"
+    os.makedirs(b.path("top/sub"))
+    old = save(b, name, random.randbytes(12 << 20))
+    with open(b.path(name), "ab") as file:
+        file.write(b"edit")
+    for device in a, c:
+        eventually(lambda: os.path.exists(device.path(name))
+                   and os.path.getsize(device.path(name)) > len(old), what="the edit")
+    b.stop()
+    a.run("retire", "beta", "docs")
+    assert purge(a, name, "--yes", code=3)["purge"]["unreadable"]["path"] == name
+    c.stop()
+    shutil.rmtree(a.path("top/sub"))
+    eventually(lambda: a.status()["purge"].get("unreadable") == {"path": name, "why": "history"},
+               what="the deleted file is named")
+    c.start()
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
+
+
 @pytest.mark.slow(20)
 def names_an_absent_member_and_continues_after_a_restart(make):
     a, b = pair(make)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_purge.c - when a purge is ready for the erasure of files, and when it must wait */
+#include "codec/hlc.h"
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -358,17 +359,15 @@ static void test_a_replaced_file_is_no_longer_named(void **state)
 		assert_false(inode_equal(named, secret));
 }
 
-/* Let both members write the same contents, so that B's version is hidden behind that of A. */
-static void check_names_duplicate(bool is_new_file)
+/* Let both members write the same contents, and retire B.  Return the name of the file. */
+static const char *write_twice(bool is_new_file, bool shows_b)
 {
-	struct shown shown;
-
 	share_secret(bytes_text("secret"));
 	const char *name = is_new_file ? "g" : "f";
 
 	pair_unlink(&p);
 	for (int k = 0; k < 2; k++) {
-		struct side *writer = k == is_new_file ? &p.b : &p.a;
+		struct side *writer = k == (is_new_file != shows_b) ? &p.b : &p.a;
 
 		if (is_new_file)
 			pair_put(writer, name, chunks(LARGE));
@@ -380,6 +379,14 @@ static void check_names_duplicate(bool is_new_file)
 	pair_steps_pass(&p, 2);
 	retire_b();
 	assert_int_equal(pair_conflicts(&p.a), 0);
+	return name;
+}
+
+static void check_names_duplicate(bool is_new_file)
+{
+	const char *name = write_twice(is_new_file, false);
+	struct shown shown;
+
 	OK(pair_lookup(&p.a, name, &shown));
 	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_DUPLICATE), shown.id));
 	pair_put(&p.a, "copy", chunks(LARGE));
@@ -398,6 +405,47 @@ static void test_a_purge_names_a_duplicate_file(void **state)
 {
 	(void)state;
 	check_names_duplicate(true);
+}
+
+/* Follow the advice for a lost file: remove it, and restore a version by its time. */
+static void check_equal_survives(bool is_new_file)
+{
+	const struct past_dir root = {1, {INODE_ROOT}};
+	const char *name = write_twice(is_new_file, true);
+	struct past_versions listed = {0};
+	struct past_version version = {0};
+	struct past_entry entry;
+	int64_t written_ms = 0;
+
+	purge_until_delayed(COLLECT_OBSTACLE_LOST);
+	OK(pair_unlink_name(&p.a, name));
+	pair_steps_pass(&p, 150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+	assert_true(stored_blocks() > LARGE);
+	struct node *n = p.a.node;
+
+	OK(past_versions(n->view, &root, bytes_text(name), &listed));
+	for (uint32_t k = 0; k < listed.count && !written_ms; k++)
+		if (log_is_own(n->log, listed.at[k].dot.inc, &p.a.config.device.pub))
+			written_ms = listed.at[k].shown_ms;
+	past_versions_fini(&listed);
+	OK(past_lookup(n->view, &root, bytes_text(name), hlc_last_of_ms(written_ms), &entry));
+	OK(past_version(n->view, entry.inode, hlc_last_of_ms(written_ms), &version));
+	assert_true(log_is_own(n->log, version.dot.inc, &p.a.config.device.pub));
+	assert_int_equal(manifest_size(past_bytes(&version)), LARGE * PAIR_CHUNK);
+	past_version_fini(&version);
+}
+
+static void test_an_equal_version_survives_the_removal_of_a_lost_one(void **state)
+{
+	(void)state;
+	check_equal_survives(false);
+}
+
+static void test_an_equal_file_survives_the_removal_of_a_lost_one(void **state)
+{
+	(void)state;
+	check_equal_survives(true);
 }
 
 /* The advice for a duplicate is to copy the file, which needs the version that is shown. */
@@ -440,9 +488,8 @@ static void test_a_file_is_lost_if_its_duplicate_is_lost_too(void **state)
 }
 
 /* A never learns that no member has the node, because it has no session with one of them. */
-static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **state)
+static void write_awaited_edit(void)
 {
-	(void)state;
 	write_unreadable_edit(false);
 	struct side *relay = pair_add(&p, "relay"), *distant = pair_add(&p, "distant");
 
@@ -455,9 +502,32 @@ static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **s
 	pair_meet(&p.a, relay);
 	pair_connect(relay, distant);
 	pair_steps_pass(&p, 2);
+}
+
+static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **state)
+{
+	(void)state;
+	write_awaited_edit();
 	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_AWAITED), secret));
 	OK(pair_unlink_name(&p.a, "f"));
 	pair_steps_pass(&p, 2);
+	request_purge();
+	pair_steps_pass(&p, 150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+static void test_a_purge_names_a_deleted_file(void **state)
+{
+	struct inode_id named;
+
+	(void)state;
+	write_awaited_edit();
+	purge_until_delayed(COLLECT_OBSTACLE_AWAITED);
+	OK(pair_unlink_name(&p.a, "f"));
+	pair_steps_pass(&p, 300);
+	assert_int_equal(phase(), PURGE_UNREAD);
+	assert_int_equal(node_collect_find_obstacle(p.a.node, &named), COLLECT_OBSTACLE_HISTORY);
+	assert_true(inode_equal(named, secret));
 	request_purge();
 	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
@@ -542,6 +612,9 @@ int main(void)
 		TEST(test_a_file_is_lost_if_its_duplicate_is_lost_too),
 		TEST(test_a_purge_names_a_file_although_a_member_cannot_be_asked),
 		TEST(test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere),
+		TEST(test_an_equal_version_survives_the_removal_of_a_lost_one),
+		TEST(test_an_equal_file_survives_the_removal_of_a_lost_one),
+		TEST(test_a_purge_names_a_deleted_file),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
 	};
 
