@@ -86,8 +86,7 @@ struct checkpoint_report {
 	uint64_t floor; /* it has no bundles below the checkpoint with this number */
 	uint64_t erased; /* it has completed the purges up to this checkpoint */
 	struct checkpoint_reach history;
-	struct checkpoint_reach
-		stored; /* of the history that its last purge has left in its files */
+	struct checkpoint_reach stored; /* the history that its last purge left in its files */
 	bool hurry; /* a user waits for the members' acknowledgements */
 };
 void checkpoint_format_put_report(struct wr *w, const struct checkpoint_report *r,

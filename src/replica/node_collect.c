@@ -38,9 +38,8 @@
 #define WANTS_MAX 4096 /* nodes that one round fetches */
 #define OPENED_BYTES (16u << 10) /* in the journal; then a step decrypts no further node */
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
-#define OVERDUE_MS                                                                                 \
-	INT64_C(3600000) /* by which history may outlast the retention time unreported             \
-			  */
+/* History may outlast the retention time by this much without being reported. */
+#define OVERDUE_MS INT64_C(3600000)
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
 enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING };

@@ -42,8 +42,8 @@ static struct checkpoint_reach present_reach(const struct node *n,
 
 	if (history_gap_is_open(n->kv))
 		return (struct checkpoint_reach){0}; /* I2 */
-	if (!node_collect_reach(n,
-				&found)) /* a restart may have lost the result of a purge's round */
+	/* A restart may have lost the result of a purge's round. */
+	if (!node_collect_reach(n, &found))
 		return node_purge_erased(n) > last->erased ? (struct checkpoint_reach){0} : stated;
 	/* A new folder needs no reports until history expires or is dropped. */
 	if (!last->serial && !found.requested_ms && found.expired_ms <= founded_ms(n))
