@@ -41,6 +41,17 @@ enum err content_discard(struct content *c, struct step *s, struct file *f)
 	return e;
 }
 
+static enum err restore_name(struct content *c, struct step *s, struct inode_id inode)
+{
+	const struct emitter em = outbox_emitter(c->k.outbox);
+
+	outbox_begin(c->k.outbox, s);
+	const enum err e = local_put_back(c->k.view, &em, inode);
+	const enum err ended = outbox_end(c->k.outbox);
+
+	return e ? e : ended;
+}
+
 static enum err emit_version(struct content *c, struct step *s, struct file *f,
 			     struct bytes manifest)
 {
@@ -55,7 +66,14 @@ static enum err emit_version(struct content *c, struct step *s, struct file *f,
 					 .mtime_ns = w->mtime_ns,
 					 .content = wr_view(&f->manifest)};
 	w->at.span = (struct outbox_span){w->since, w->closed};
-	return outbox_emit_at(c->k.outbox, s, &w->at, &r);
+	const bool had_name = !content_is_unnamed(c, f->inode);
+
+	e = outbox_emit_at(c->k.outbox, s, &w->at, &r);
+	if (e || !had_name || !content_is_unnamed(c, f->inode))
+		return e;
+	/* The version has seen a removal, and has replaced the edit that kept the file.  It relied
+	 * on a later name, which a rebuild has taken out of the tree since the commit. */
+	return restore_name(c, s, f->inode);
 }
 
 static enum err mark_beside(struct content *c, struct step *s, struct work *w,
