@@ -13,6 +13,7 @@
 #include "purging.h"
 #include "replica/node_backfill.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
 #include "replica/rescue/unseen.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/conflicts.h"
@@ -678,6 +679,17 @@ static bool is_given_up_for(const struct simnode *n, const struct record *remova
 	       view_is_shown(node_view(n->node), removal->link.prev.parent);
 }
 
+/* Return true if the author of x had given the number of an earlier bundle y to a bundle of its own
+ * that the node lacks.  The vector of x then counts that bundle, and says nothing about y. */
+static bool has_reused_number(const struct simnode *n, const struct seen *x, const struct seen *y)
+{
+	for (struct seen *s = n->w->oracle->bundles; s < x; s++)
+		if (s > y && s->node == x->node && s->b->head.inc == y->b->head.inc &&
+		    s->b->head.seq == y->b->head.seq && !oracle_holds(n, s))
+			return true;
+	return false;
+}
+
 /* Return true if a file was moved to a name, and no removal can have been meant to delete it. */
 static bool is_moved_to(const struct simnode *n, const struct told *name)
 {
@@ -691,10 +703,30 @@ static bool is_moved_to(const struct simnode *n, const struct told *name)
 			return false;
 		if (is_given_up_for(n, x.r, name->r))
 			is_moved = true;
-		else if (!knew(n, name, x.r))
+		else if (!knew(n, name, x.r) || has_reused_number(n, name->in, x.in))
 			return false;
 	}
 	return is_moved;
+}
+
+/* Return true if a file was created in a bundle whose number the base has for another bundle.
+ * The members skip all records about that file, and its author saves it under another id. */
+static bool is_creation_abandoned(const struct simnode *n, struct inode_id file)
+{
+	const struct oracle *o = n->w->oracle;
+	bool is_abandoned = false;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
+			if (r->kind != REC_INODE || !inode_equal(r->inode, file))
+				continue;
+			if (oracle_holds(n, s))
+				return false;
+			is_abandoned |= log_base_has(
+				n->node->log, (struct where){s->b->head.inc, s->b->head.seq});
+		}
+	}
+	return is_abandoned;
 }
 
 /* Check that each moved file has a name.  check_version() takes any removal of a name for the end
@@ -706,7 +738,8 @@ static void check_moves(const struct simnode *n)
 
 		if (r->kind != REC_LINK || !r->link.has_place || r->link.pinned ||
 		    inode_derived(r->inode) || reg_live_name(node_view(n->node), r->inode, NULL) ||
-		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y))
+		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y) ||
+		    is_creation_abandoned(n, r->inode))
 			continue;
 		oracle_say_records(n->w, r->inode);
 		world_fail(n->w, "node %u: lost: inode %llx.%llu was moved, and has no name", n->no,
