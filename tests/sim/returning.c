@@ -7,7 +7,7 @@
  * device that had seen them has removed their file.
  *
  * I1  a version that the checkpoint has is not written again, unless its file never had a name
- *     in the checkpoint's tree
+ *     in the checkpoint's tree, or the device has removed a name after a link that is left out
  * I2  a file that the checkpoint has deleted does not come back under its own name
  */
 #include "returning.h"
@@ -15,6 +15,7 @@
 #include "codec/rescue_entry.h"
 #include "replica/node_backfill.h"
 #include "replica/node_base.h"
+#include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_rescue.h"
@@ -135,6 +136,39 @@ static bool has_only_skipped_names(const struct simnode *n, struct inode_id file
 	return has_any;
 }
 
+static bool has_removed_name_after(const struct simnode *n, const struct seen *in,
+				   const struct record *name)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (const struct seen *s = in + 1; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (s->node == n->no && s->b->head.inc != in->b->head.inc &&
+			    r->kind == REC_LINK && !r->link.has_place &&
+			    inode_equal(r->inode, name->inode))
+				return true;
+	return false;
+}
+
+/* Return true if a node has named a file in a bundle whose number the checkpoint that it loads has
+ * for another bundle, and has removed a name of that file in a later log. */
+static bool relies_on_abandoned_name(const struct simnode *n, struct inode_id file)
+{
+	const struct checkpoint *c = node_checkpoint_to_load(n->node);
+	const struct oracle *o = n->w->oracle;
+
+	for (const struct seen *s = o->bundles; c && s < o->bundles + o->bundles_count; s++) {
+		if (s->node != n->no || checkpointing_load_has(n, s) ||
+		    s->b->head.seq > vector_get(c->head.cut, s->b->head.inc))
+			continue;
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_LINK && r->link.has_place &&
+			    inode_equal(r->inode, file) && has_removed_name_after(n, s, r))
+				return true;
+	}
+	return false;
+}
+
 /* Check a saved edit against a record in the bundles of the checkpoint. */
 static void check_not_saved(struct simnode *n, const struct record *r,
 			    const struct rescue_entry *saved)
@@ -162,7 +196,8 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
-	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, saved.self.inode))
+	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, saved.self.inode) ||
+	    relies_on_abandoned_name(n, saved.self.inode))
 		return;
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (n->liar || s->lie || !checkpointing_load_has(n, s))

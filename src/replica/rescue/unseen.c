@@ -183,6 +183,44 @@ static bool is_unseen(const struct unseen *u, const struct inode_row *inode, str
 	       (inode->type != TYPE_DIR && is_nameless_in_checkpoint(u, inode->id));
 }
 
+/* Return true if this device has removed a name of a file after a time, outside a given log. */
+static bool is_unlinked_in_other_log(const struct unseen *u, struct inode_id id, uint64_t t,
+				     uint64_t log)
+{
+	struct walk names = cells_links(id);
+	auto_link link = {0};
+	struct where in;
+
+	while (cells_links_next(u->view, &names, &link))
+		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
+			if (!h->has_place && h->o.t > t &&
+			    log_is_own(u->log, h->o.dot.inc, u->config.self) &&
+			    log_dots_find(u->log, h->o.dot, &in) && in.inc != log)
+				return true;
+	return false;
+}
+
+/*
+ * Return true if this device has named a file in a bundle whose number the checkpoint has for
+ * another bundle, and has then removed another name.  The load drops the rest of that log, but the
+ * members apply a later log, so its removal can delete the file.
+ */
+static bool may_lose_last_name(const struct unseen *u, struct inode_id id)
+{
+	struct walk names = cells_links(id);
+	auto_link link = {0};
+	struct where in;
+
+	while (cells_links_next(u->view, &names, &link))
+		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
+			if (h->has_place && !log_base_has_dot(u->dots.log, h->o.dot) &&
+			    log_is_own(u->log, h->o.dot.inc, u->config.self) &&
+			    log_dots_find(u->log, h->o.dot, &in) && log_base_has(u->dots.log, in) &&
+			    is_unlinked_in_other_log(u, id, h->o.t, in.inc))
+				return true;
+	return false;
+}
+
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
 {
 	while (!inode_equal(dir, INODE_ROOT)) {
@@ -279,7 +317,9 @@ static enum err scan_next(struct unseen *u, struct wr *found)
 	} else {
 		return ERR_OK;
 	}
-	return is_unseen(u, &inode, entry.dot) ? add_entry(u, &inode, entry, found) : u->view->bad;
+	if (is_unseen(u, &inode, entry.dot) || may_lose_last_name(u, inode.id))
+		return add_entry(u, &inode, entry, found);
+	return u->view->bad;
 }
 
 /* Returns ERR_AGAIN until the last inode has been looked at. */

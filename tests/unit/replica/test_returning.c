@@ -617,6 +617,55 @@ static void test_a_file_linked_into_a_dropped_dir_stays(void **state)
 	assert_int_equal(count(&p.a, "link", "known"), 1);
 }
 
+/* B links a file in a bundle whose number the checkpoint has for another bundle. */
+static void link_in_abandoned_bundle(bool is_deleted)
+{
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "known", bytes_text("known"));
+	pair_put(&p.b, "first", bytes_text("base"));
+	pair_steps_pass(&p, 1);
+	const struct side image = p.b;
+
+	pair_put(&p.b, "second", bytes_text("seen"));
+	if (is_deleted)
+		OK(pair_unlink_name(&p.a, "known"));
+	checkpoint();
+	pair_steps_restore(&p.b, &image);
+	link_into(&p.b, id_of(&p.b, "known"), INODE_ROOT, "link");
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+}
+
+/* B removes the old name in a new log, which the members apply. */
+static void test_a_file_whose_new_name_is_abandoned_is_saved(void **state)
+{
+	(void)state;
+	link_in_abandoned_bundle(false);
+	const uint64_t old_log = log_current(p.b.node->log);
+
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	for (unsigned k = 0; log_current(p.b.node->log) == old_log; k++) {
+		assert_true(k < 10000);
+		creep();
+	}
+	OK(pair_unlink_name(&p.b, "known"));
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "", "known"), 1);
+	assert_int_equal(count(&p.a, "link (conflict ", "known"), 1);
+}
+
+static void test_an_abandoned_name_does_not_revive_a_deleted_file(void **state)
+{
+	(void)state;
+	link_in_abandoned_bundle(true);
+	OK(pair_unlink_name(&p.b, "known"));
+	pair_link(&p);
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "", "known"), 0);
+}
+
 static void test_a_dir_moved_into_a_dropped_dir_keeps_its_files(void **state)
 {
 	(void)state;
@@ -1241,6 +1290,8 @@ int main(void)
 		TEST(test_a_file_moved_into_a_dropped_dir_stays),
 		TEST(test_a_file_moved_over_a_dropped_file_stays),
 		TEST(test_a_file_linked_into_a_dropped_dir_stays),
+		TEST(test_a_file_whose_new_name_is_abandoned_is_saved),
+		TEST(test_an_abandoned_name_does_not_revive_a_deleted_file),
 		TEST(test_a_dir_moved_into_a_dropped_dir_keeps_its_files),
 		TEST(test_a_moved_file_stays_if_its_author_never_returns),
 		TEST(test_a_conflict_copy_moved_into_a_dropped_dir_stays),
