@@ -73,9 +73,11 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 			announce_usec = UINT64_MAX;
 		}
 		show_progress(result);
-		const enum exits x = client_once(
-			false, "purge_wait",
-			json_pack("{s:s}", "name", field_text(result, "folder")), &state);
+		const enum exits x =
+			client_once(false, "purge_wait",
+				    json_pack("{s:s, s:b}", "name", field_text(result, "folder"),
+					      "remains", field_flag(result, "remains")),
+				    &state);
 
 		if (x)
 			return x;
@@ -130,26 +132,37 @@ static enum exits fail_revived(char *take_revived, const char *path)
 
 static enum exits fail_left(const json_t *result, const char *path)
 {
-	return client_fail(EXIT_PARTLY,
-			   "the purge may have missed older versions. %s, run: peerfs purge %s",
-			   show_purge_has_older_history(result)
-				   ? "When the named devices have dropped them"
-				   : "The members have dropped them. To overwrite them",
-			   output_quote(path));
+	return client_fail(
+		EXIT_PARTLY, "the purge may have missed older versions. %s, run: peerfs purge %s",
+		show_purge_has_older_history(result) ? "When the named devices have dropped them"
+						     : "They have been dropped. To overwrite them",
+		output_quote(path));
 }
 
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
-	const bool is_purged = is_done(result) && !may_be_left(result);
+	const char *state = is_done(result) && !may_be_left(result) ? "purged on all devices"
+								    : "not purged everywhere yet";
 
-	output_say("%s%s is %s:", exists ? "the history of " : "", path,
-		   is_purged ? "purged on all devices" : "not purged everywhere yet");
+	if (field_flag(result, "remains"))
+		output_say("the remains of expired and dropped history are %s:", state);
+	else
+		output_say("%s%s is %s:", exists ? "the history of " : "", path, state);
 	show_purge_devices(result);
 	problem_print_all(json_object_get(result, "problems"));
 	if (exists)
 		output_say("Current contents were not changed. Check that they no longer have what "
 			   "you wanted to erase.");
+}
+
+/* The path may be misspelled, so say this last, and also with --json. */
+static void warn_not_found(const json_t *result, const char *path)
+{
+	output_warn(
+		"%s%s was not found in the history. The remains of all expired and dropped "
+		"history were erased instead. If you meant another path, it has not been purged.",
+		field_flag(result, "exists") ? "an earlier version of " : "", path);
 }
 
 static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
@@ -181,6 +194,8 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		return fail_revived(revived, path);
 	if (!x && may_be_left(result))
 		return fail_left(result, path);
+	if (!x && field_flag(result, "remains"))
+		warn_not_found(result, path);
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",
@@ -221,7 +236,11 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 	if (field_flag(plan, "new")) {
 		show_purge_plan(plan);
 	} else {
-		output_say("a purge of %s has been requested:", path);
+		output_say(field_flag(plan, "remains")
+				   ? "%s has no history. A purge of the remains of expired and "
+				     "dropped history has been requested:"
+				   : "a purge of %s has been requested:",
+			   path);
 		show_purge_devices(plan);
 		show_purge_revived(plan);
 	}

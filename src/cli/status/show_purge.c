@@ -95,6 +95,19 @@ bool show_purge_has_older_history(const json_t *plan)
 	return false;
 }
 
+/* Without a retention time, this device's history always begins after the member's gc. */
+static void advise_retention(json_t *problem, const json_t *plan)
+{
+	char key[256];
+
+	if (!json_is_false(json_object_get(plan, "keeps_history")))
+		return;
+	(void)snprintf(key, sizeof(key), "folder.%s.keep_versions", field_text(plan, "folder"));
+	problem_fix(problem,
+		    "keep_versions is 0 here. Raise it until the purge is done. First run here",
+		    "peerfs config set %s 1d", output_quote(key));
+}
+
 static void add_older_member(json_t *problems, const json_t *plan, const json_t *member)
 {
 	const uint64_t days = field_number(plan, "history_days");
@@ -103,14 +116,23 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 		"%s may have versions from before %s, which a purge from here cannot find",
 		wording_member(member), wording_time(field_number(plan, "unknown_before_ms")).text);
 
-	problem_explain(
-		p,
-		"This device's history begins at that time. Run the purge on an admin that "
-		"has the longer history instead, or drop the older versions of all files on "
-		"%s and run the purge here again.%s%s",
-		wording_member(member), days ? " If it is named again, use --older-than 0." : "",
-		field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
-	problem_fix(p, "To drop them, run on that device",
+	if (field_flag(member, "self"))
+		problem_explain(p, "An earlier gc has dropped their names, but had to keep the "
+				   "versions, for example because a member was not connected. The "
+				   "other members may have to run gc again afterwards.");
+	else
+		problem_explain(
+			p,
+			"This device's history begins at that time. Run the purge on an admin that "
+			"has the longer history instead, or drop the older versions of all files "
+			"on %s and run the purge here again.%s%s",
+			wording_member(member),
+			days ? " If it is named again, use --older-than 0." : "",
+			field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
+	advise_retention(p, plan);
+	problem_fix(p,
+		    field_flag(member, "self") ? "To drop them, run here"
+					       : "To drop them, run on that device",
 		    "peerfs gc %s --older-than %" PRIu64 "%s",
 		    output_quote(field_text(plan, "folder")), days, days ? "d" : "");
 }
@@ -210,11 +232,33 @@ static void print_remains(const json_t *plan)
 	print_rest(json_array_size(kept));
 }
 
+static void print_not_found(const json_t *plan)
+{
+	const bool exists = field_flag(plan, "exists");
+
+	output_say("%s%s was not found in the history of \"%s\".",
+		   exists ? "An earlier version of " : "", bytes_at(plan, "path").text,
+		   field_text(plan, "folder"));
+	output_say("If it has expired or was dropped, the stores may still have remains of it.");
+	output_say("To be erased instead, on every device:");
+	output_say("  the remains of all expired and dropped history");
+	if (exists)
+		output_say("  any earlier versions at that path that only other devices have");
+	output_say("Current contents and the retained versions of other files stay.");
+	if (exists)
+		output_say("To purge the current contents, delete or replace the file first.");
+}
+
 void show_purge_plan(const json_t *plan)
 {
 	const json_t *files = json_object_get(plan, "files"), *member;
 	size_t k;
 
+	if (field_flag(plan, "remains")) {
+		print_not_found(plan);
+		show_purge_revived(plan);
+		return;
+	}
 	output_say("To be erased from the history of \"%s\" on every device:",
 		   field_text(plan, "folder"));
 	for (size_t i = 0; i < MIN(json_array_size(files), (size_t)PRINTED_MAX); i++)

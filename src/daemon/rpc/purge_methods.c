@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: MIT
-/* purge_methods.c - see purge_methods.h.  replica/node_purge.c has the design. */
+/*
+ * purge_methods.c - see purge_methods.h.  replica/node_purge.c has the design.
+ *
+ * History that has expired, or was dropped or thinned, stays in the unused bytes of the stores'
+ * files.  No plan finds these remains, but every purge overwrites them.  A path without history is
+ * therefore purged too, if a member may have remains.  The answer says so, because the path may
+ * just as well be misspelled.
+ */
 #include "daemon/rpc/purge_methods.h"
 #include "base/format.h"
 #include "daemon/folders_impl.h"
@@ -14,6 +21,7 @@
 #include "replica/node_purge.h"
 #include "replica/node_reach.h"
 #include "replica/retention/purge_plan.h"
+#include "replica/tree/thin.h"
 #include <inttypes.h>
 
 #define LISTED_MAX 1000 /* files in an answer */
@@ -31,6 +39,8 @@ struct job {
 	const char *path; /* from the root of the folder */
 	size_t mount_len; /* of the part before it */
 	uint16_t tag;
+	int64_t complete_since_ms; /* history of the path that ended earlier may be missing here */
+	bool is_for_remains; /* nothing was found at the path */
 	struct wr earlier;
 	struct purge_plan *plan; /* NULL if no directory is or was above the path */
 };
@@ -46,18 +56,60 @@ static uint16_t tag_of(struct node *n, const char *path)
 	return (uint16_t)hash_xxh(bytes_text(path), hash_xxh(ids_key(key, present.id), 0));
 }
 
+/* A request for the remains has its own tag, so that a repeated command still reports it as such.
+ */
+static uint16_t request_tag(const struct job *job, bool is_for_remains)
+{
+	return is_for_remains ? (uint16_t)~job->tag : job->tag;
+}
+
 /* An earlier request covers the path only if no history has been lost that could show later files.
  */
-static bool was_asked(const struct job *job)
+static bool was_asked(const struct job *job, bool is_for_remains)
 {
 	struct host *h = job->folder->host;
-	const int64_t complete_since_ms = hosthistory_start_ms(h);
 
 	host_lock(h);
-	const bool was = node_purge_was_asked(host_node(h), job->tag, complete_since_ms);
+	const bool was = node_purge_was_asked(host_node(h), request_tag(job, is_for_remains),
+					      job->complete_since_ms);
 
 	host_unlock(h);
 	return was;
+}
+
+/* Return the time before which thinning may have removed versions of a plan's files, or 0. */
+static int64_t thinned_before_ms(struct host *h, const struct purge_result *result)
+{
+	struct thin_state thinning;
+
+	host_lock(h);
+	const bool has_thinned =
+		thin_get_state(node_view(host_node(h)), &thinning) && thinning.horizon_ms;
+
+	host_unlock(h);
+	for (uint32_t k = 0; has_thinned && k < result->item_count; k++)
+		if (result->items[k].type == TYPE_FILE &&
+		    result->items[k].entry.versions_t < thinning.horizon_t)
+			return thinning.horizon_ms - THIN_HOURLY_AFTER_MS + 1;
+	return 0;
+}
+
+/* Return true if a member's files may have history of the path that is missing here.  The files
+ * never expire, so only the start of their reach counts. */
+static bool may_have_remains(const struct job *job)
+{
+	struct host *h = job->folder->host;
+	struct checkpoint_member m;
+	bool may = false;
+
+	host_lock(h);
+	struct node *n = host_node(h);
+	const int64_t start_ms = node_reach_own_start_ms(n, job->complete_since_ms);
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
+		may |= m.has_tree && m.stored.start_ms < start_ms;
+	host_unlock(h);
+	return may;
 }
 
 static json_t *older_member_json(const struct checkpoint_member *m, bool has_dropped)
@@ -65,32 +117,57 @@ static json_t *older_member_json(const struct checkpoint_member *m, bool has_dro
 	char id[2 * sizeof(m->device.b) + 1];
 
 	ids_hex(BYTES_OF(m->device.b), id);
-	return json_pack("{s:s, s:s, s:b, s:b}", "name", m->name, "device", id, "dropped",
-			 has_dropped, "too_old", m->blocker == BLOCKER_OLD_VERSION);
+	return json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", m->name, "device", id, "self",
+			 m->is_self, "dropped", has_dropped, "too_old",
+			 m->blocker == BLOCKER_OLD_VERSION);
 }
 
+enum stage {
+	STAGE_NOT_PURGED,
+	STAGE_PURGED, /* a request covers the path */
+	STAGE_REMAINS_PURGED, /* the same, but it had found nothing there */
+	STAGE_REMAINS_AWAITED /* the same, and the command is waiting for it */
+};
+
 /*
- * Add the members that may have history from before this device's, which no plan can find.  If the
- * path is purged, a member that has finished is judged by what that purge has left in its files.
+ * Return the reach by which a member is judged, or NULL if it does not count.  Once the member has
+ * finished, that is the history which the purge has left in its files.
+ *
+ * This device counts only after a purge of the remains: a gc may have dropped the name of a file
+ * and had to keep its versions.  A gc also states a start that is slightly too early, which must
+ * not fail the command that is waiting.
  */
-static void add_older_history(struct host *h, bool is_purged, json_t *answer)
+static const struct checkpoint_reach *reach_of(struct node *n, const struct checkpoint_member *m,
+					       enum stage stage)
+{
+	struct purge_status purge;
+
+	node_purge_status(n, &purge);
+	const bool has_finished = stage != STAGE_NOT_PURGED && !purge.is_requested &&
+				  (m->is_self ? node_purge_erased(n) : m->erased) >= purge.number;
+
+	if (!m->is_self)
+		return has_finished ? &m->stored : &m->history;
+	if (!has_finished || stage == STAGE_PURGED)
+		return NULL;
+	return stage == STAGE_REMAINS_AWAITED ? &m->history : &m->stored;
+}
+
+/* Add the members that may have history from before this device's, which no plan can find. */
+static void add_older_history(struct host *h, enum stage stage, json_t *answer)
 {
 	const int64_t known_ms = hosthistory_start_ms(h), now_ms = host_wall_ms(h);
 	json_t *members = json_array();
 	struct checkpoint_member m;
-	struct purge_status purge;
 
 	host_lock(h);
 	struct node *n = host_node(h);
 	const int64_t start_ms = node_reach_own_start_ms(n, known_ms);
 
-	node_purge_status(n, &purge);
 	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
-		const bool has_finished =
-			is_purged && !purge.is_requested && m.erased >= purge.number;
+		const struct checkpoint_reach *reach = reach_of(n, &m, stage);
 
-		if (!m.is_self && m.has_tree &&
-		    node_reach_is_before(has_finished ? m.stored : m.history, start_ms, now_ms))
+		if (m.has_tree && reach && node_reach_is_before(*reach, start_ms, now_ms))
 			(void)json_array_append_new(
 				members,
 				older_member_json(
@@ -100,6 +177,8 @@ static void add_older_history(struct host *h, bool is_purged, json_t *answer)
 	const bool has_any = json_array_size(members) > 0;
 
 	(void)json_object_set_new(answer, "older_history", members);
+	(void)json_object_set_new(answer, "keeps_history",
+				  json_boolean(host_policy(h).keep_ms != 1));
 	(void)json_object_set_new(answer, "unknown_before_ms",
 				  json_integer(has_any ? start_ms : 0));
 	(void)json_object_set_new(
@@ -147,9 +226,9 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 }
 
 /* The bounds of names follow the clock, so they are left out. */
-static void digest_of(const struct purge_result *result, char ret[DIGEST_TEXT])
+static void digest_of(const struct purge_result *result, bool is_for_remains, char ret[DIGEST_TEXT])
 {
-	uint64_t digest = 0;
+	uint64_t digest = is_for_remains;
 
 	for (size_t k = 0; k < purge_list_count(result->list); k++) {
 		const struct purge_entry e = purge_list_at(result->list, k);
@@ -254,14 +333,11 @@ static json_t *sharers_json(const struct purge_result *result)
 static json_t *plan_json(struct host *h, const struct purge_result *result)
 {
 	json_t *kept = json_array();
-	char digest[DIGEST_TEXT];
 	bool exists = false;
 
-	digest_of(result, digest);
-	json_t *plan =
-		json_pack("{s:i, s:i, s:o, s:b, s:b, s:s}", "versions", 0, "bytes", 0, "shared",
-			  sharers_json(result), "shared_more", result->has_more_sharers,
-			  "shared_unknown", result->is_sharing_unknown, "plan", digest);
+	json_t *plan = json_pack("{s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0, "shared",
+				 sharers_json(result), "shared_more", result->has_more_sharers,
+				 "shared_unknown", result->is_sharing_unknown);
 
 	for (uint32_t k = 0; k < result->item_count; k++) {
 		const struct purge_item *item = &result->items[k];
@@ -306,8 +382,9 @@ static enum err start(const struct job *job, struct bytes list)
 
 	/* A purge needs an entry.  This one erases no history, but the members still overwrite. */
 	purge_list_put(&nothing, &(struct purge_entry){INODE_ROOT, 0, 0});
-	struct purge_request ask = {
-		.what = PURGE_ASK, .list = list.len ? list : wr_view(&nothing), .tag = job->tag};
+	struct purge_request ask = {.what = PURGE_ASK,
+				    .list = list.len ? list : wr_view(&nothing),
+				    .tag = request_tag(job, job->is_for_remains)};
 	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
 
 	if (e)
@@ -353,6 +430,35 @@ static enum exits explain(const char *path, enum err e, struct folders_say *say)
 	return folders_failed(say, exits_of(e), "cannot purge %s: %s", path, err_text(e));
 }
 
+/* Decide what the request is for, and add that to the plan.  Returns true if it needs a purge. */
+static bool decide(struct job *job, const struct purge_result *result, json_t *plan)
+{
+	struct host *h = job->folder->host;
+	const int64_t start_ms = hosthistory_start_ms(h), thinned_ms = thinned_before_ms(h, result);
+
+	job->complete_since_ms = MAX(start_ms, thinned_ms);
+	if (result->has_news) {
+		add_older_history(h, STAGE_NOT_PURGED, plan);
+		return true;
+	}
+	if (was_asked(job, false)) {
+		add_older_history(h, STAGE_PURGED, plan);
+		return must_repeat(plan);
+	}
+	const bool is_found = json_array_size(json_object_get(plan, "files")) > 0;
+
+	if (!is_found && was_asked(job, true)) {
+		job->is_for_remains = true;
+		add_older_history(h, STAGE_REMAINS_PURGED, plan);
+		return must_repeat(plan);
+	}
+	add_older_history(h, STAGE_NOT_PURGED, plan);
+	job->is_for_remains = !is_found &&
+			      !json_array_size(json_object_get(plan, "older_history")) &&
+			      may_have_remains(job);
+	return job->is_for_remains;
+}
+
 static enum exits run_job(struct job *job, const struct purge_methods_request *request,
 			  json_t **ret, struct folders_say *say)
 {
@@ -367,25 +473,28 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 		return explain(request->path, e, say);
 	const struct purge_result *result = job->plan ? purge_plan_result(job->plan) : &nothing;
 
-	digest_of(result, digest);
-	if (request->expected && strcmp(request->expected, digest) != 0)
+	json_t *plan = plan_json(h, result);
+	const bool is_new = decide(job, result, plan);
+
+	digest_of(result, job->is_for_remains, digest);
+	if (request->expected && strcmp(request->expected, digest) != 0) {
+		json_decref(plan);
 		return folders_failed(say, EXIT_FAILED,
 				      "nothing was purged, because %s has changed meanwhile. Run "
 				      "the command again.",
 				      request->path);
-	json_t *plan = plan_json(h, result);
-
-	add_older_history(h, !result->has_news && was_asked(job), plan);
-	const bool is_new = result->has_news || must_repeat(plan);
-
+	}
+	tell_put(plan, "plan", digest);
 	(void)json_object_set_new(plan, "new", json_boolean(is_new));
+	(void)json_object_set_new(plan, "remains", json_boolean(job->is_for_remains));
 	e = request->start && is_new ? start(job, result->list) : ERR_OK;
 	if (e) {
 		json_decref(plan);
 		return explain(request->path, e, say);
 	}
 	*ret = plan;
-	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked(job)));
+	(void)json_object_set_new(*ret, "requested",
+				  json_boolean(was_asked(job, job->is_for_remains)));
 	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
 	add_state(job->folder, *ret);
@@ -418,8 +527,8 @@ static bool is_done(void *host)
 	return purge_status_is_erased(host);
 }
 
-enum exits purge_methods_wait(struct daemon *d, const char *folder, json_t **ret,
-			      struct folders_say *say)
+enum exits purge_methods_wait(struct daemon *d, const char *folder, bool is_for_remains,
+			      json_t **ret, struct folders_say *say)
 {
 	const struct eventcount_limits limits = {.timeout_ms = CALL_MS, .rest_ms = REST_MS};
 	struct folder *f = loop_get(d->loop, folder);
@@ -432,7 +541,8 @@ enum exits purge_methods_wait(struct daemon *d, const char *folder, json_t **ret
 	if (!x) {
 		*ret = json_object();
 		add_state(f, *ret);
-		add_older_history(f->host, true, *ret);
+		add_older_history(f->host, is_for_remains ? STAGE_REMAINS_AWAITED : STAGE_PURGED,
+				  *ret);
 	}
 	loop_put(d->loop, f);
 	return x;

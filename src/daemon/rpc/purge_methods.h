@@ -14,8 +14,9 @@ struct purge_methods_request {
 enum exits purge_methods_run(struct daemon *d, const struct purge_methods_request *request,
 			     json_t **ret, struct folders_say *say);
 
-/* Wait for half a second, or until the last purge is complete, and describe its state. */
-enum exits purge_methods_wait(struct daemon *d, const char *folder, json_t **ret,
-			      struct folders_say *say);
+/* Wait for half a second, or until the last purge is complete, and describe its state.
+ * is_for_remains is the key "remains" of the plan. */
+enum exits purge_methods_wait(struct daemon *d, const char *folder, bool is_for_remains,
+			      json_t **ret, struct folders_say *say);
 
 #endif

@@ -228,8 +228,10 @@ static enum exits on_purge(struct asked *a)
 static enum exits on_purge_wait(struct asked *a)
 {
 	const char *name = text_in(a, "name");
+	const bool is_for_remains = json_is_true(json_object_get(a->parameters, "remains"));
 
-	return name ? purge_methods_wait(a->d, name, &a->result, &a->say) : lacking(a, "name");
+	return name ? purge_methods_wait(a->d, name, is_for_remains, &a->result, &a->say)
+		    : lacking(a, "name");
 }
 
 /* ---- contents ---- */

@@ -8,8 +8,10 @@ import json
 import os
 import random
 import shutil
+import shlex
 import signal
 import subprocess
+import time
 
 import pytest
 
@@ -536,7 +538,143 @@ def an_earlier_purge_does_not_cover_a_new_file(make):
     purge(a, "file", "--yes", code=10)
     os.unlink(a.path("file"))
     a.run("gc", "docs", "--older-than", "0")
-    purge(a, "file", "--yes", code=10)
+    result = purge(a, "file", "--yes")
+    assert result["new"] and result["remains"], result
+
+
+@helper
+def check_not_found(device, name, *options):
+    """Purge a path that has no history.  The command must say what it has erased instead."""
+    text = device.run("purge", device.path(name), *options)
+    assert "the remains of expired and dropped history are purged on all" in text, text
+    assert f"{name} is purged" not in text, text
+    assert f"{name} was not found in the history" in device.error, device.error
+
+
+@helper
+def save_and_remove_secret(a, *others):
+    save(a, NAME, marked(100000))
+    save(a, NAME, MARK)
+    if others:
+        same(a, *others)
+    os.unlink(a.path(NAME))
+
+
+@helper
+def follow_advice(admin, *members):
+    """Purge the secret, and run the advised commands.  Return the names of their devices."""
+    devices = {device.name: device for device in (admin, *members)}
+    result = purge(admin, NAME, "--yes", code=3)
+    named = [m["name"] for m in result["older_history"] if not m["dropped"]]
+    ran_on = []
+    for name, problem in zip(named, result["problems"], strict=True):
+        for fix in problem["fixes"]:
+            device = admin if fix["text"].endswith("here") else devices[name]
+            device.run(*shlex.split(fix["command"])[1:])
+            ran_on.append(device.name)
+        eventually(lambda: f"{name} may have versions" not in admin.run(
+            "purge", admin.path(NAME), "--dry-run", code=None), what="the report")
+    return ran_on
+
+
+@pytest.mark.slow(15)
+def erases_the_remains_of_a_file_that_gc_has_dropped(make):
+    a = make("alpha")
+    a.create()
+    search = Search(a, MARK)
+    save_and_remove_secret(a)
+    search.sample_blocks(files_of(a))
+    a.run("gc", "docs", "--older-than", "0")
+    old = write_bystanders(a)
+    assert "To be erased instead" in a.run("purge", a.path(NAME), "--dry-run")
+    a.run("purge", a.path(NAME), code=2)
+    assert search.find(files_of(a)) and "purge" not in a.status()
+
+    terminal = Terminal(a, "purge", a.path(NAME))
+    terminal.expect("was not found in the history")
+    terminal.expect("[y/N]")
+    terminal.type("y\n")
+    assert "were erased instead" in terminal.finish(0)
+    check_no_traces(search, a)
+    check_history(a, old)
+    check_not_found(a, NAME)
+    purge(a, "misspelled", "--yes", code=10)
+
+
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("keep_versions", ["30d", "0"])
+def the_advice_about_older_history_leaves_no_trace(make, keep_versions):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    a.run("config", "set", "folder.docs.keep_versions", keep_versions)
+    save_and_remove_secret(a, b)
+    same(a, b)
+    a.run("gc", "docs", *([] if keep_versions == "0" else ["--older-than", "0"]))
+    assert follow_advice(a, b) == (["alpha", "beta"] if keep_versions == "0" else ["beta"])
+    check_not_found(a, NAME, "--yes")
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(30)
+def names_itself_if_gc_had_to_keep_the_versions(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    save(a, NAME, marked(100000))
+    save(a, NAME, MARK + marked(100000))
+    same(a, b)
+    b.run("pause")
+    eventually(lambda: not a.connected(), what="the disconnection")
+    os.unlink(a.path(NAME))
+    a.run("gc", "docs", "--older-than", "0", code=3)
+    b.run("resume")
+    same(a, b)
+    for name in "beta", "alpha", "beta":
+        assert follow_advice(a, b) == [name]
+    check_not_found(a, NAME, "--yes")
+    check_no_traces(search, a, b)
+
+
+@helper
+def boot_at(device, seconds):
+    """Restart a daemon with its clock at that time."""
+    device.stop()
+    link = os.path.join(device.home, "data", "shift")
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(link)
+    os.symlink(str(seconds - int(time.time())), link)
+    device.environ |= {"LD_PRELOAD": SHIM, "SHIM_CLOCK": link,
+                       "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    device.start()
+
+
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("fate", ["expired", "thinned"])
+def erases_the_remains_of_old_versions(make, fate):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    past_the_hour = (int(time.time()) // 3600 + 1) * 3600 + 300
+    for device in a, b:
+        boot_at(device, past_the_hour)
+    save(a, "file", b"first")
+    save(a, "file", b"second")
+    purge(a, "file", "--yes")  # This must not cover the later versions.
+    save(a, "file", MARK)
+    save(a, "file", b"harmless")
+    if fate == "expired":
+        os.unlink(a.path("file"))
+    same(a, b)
+    for device in a, b:
+        boot_at(device, past_the_hour + (40 if fate == "expired" else 9) * 86400)
+    eventually(a.connected, what="a connection")
+    for device in a, b:
+        device.run("gc", "docs")
+    if fate == "thinned":
+        purge(a, "misspelled", "--yes", code=10)
+    eventually(lambda: "To be erased instead" in a.run(
+        "purge", a.path("file"), "--dry-run", code=None), what="the report")
+    assert search.find(files_of(a))
+    check_not_found(a, "file", "--yes")
+    check_no_traces(search, a, b)
 
 
 @helper
@@ -581,7 +719,7 @@ def names_a_member_that_has_a_forgotten_file(make):
     result = purge(a, "file", "--yes", code=3)
     assert not result["done"] and [m["name"] for m in result["older_history"]] == ["beta"]
     drop_history_on_the_member(a, b)
-    assert "beta" not in a.run("purge", a.path("file"), "--yes", code=10) + a.error
+    assert "beta" not in a.run("purge", a.path("file"), "--dry-run") + a.error
 
 
 @pytest.mark.slow(30)
