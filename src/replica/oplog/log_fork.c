@@ -303,6 +303,13 @@ static bool branch_with(struct log *l, struct where *in, struct bundle_tag tag)
 	return false;
 }
 
+/* Return true if a cause is found by its number alone, because it is within the base.  A rebuild
+ * from the floor uses the live base, or it would drop bundles that fitted only because of that. */
+static bool is_found_by_number(const struct log *l, struct where in)
+{
+	return log_base_has(l->live ? l->live : l, in);
+}
+
 /* A bundle that some bundle names: *in becomes the one held.  ERR_AGAIN: it is not. */
 static enum err named(struct log *l, struct where *in, const struct bundle_tag *tag)
 {
@@ -312,7 +319,7 @@ static enum err named(struct log *l, struct where *in, const struct bundle_tag *
 
 	if (in->seq > have && !f)
 		return ERR_AGAIN;
-	if (in->seq <= have && (log_base_has(l, *in) || tag_equal(log_tag(l, *in), *tag)))
+	if (in->seq <= have && (is_found_by_number(l, *in) || tag_equal(log_tag(l, *in), *tag)))
 		return ERR_OK;
 	if (bundle_tag_none(tag)) { /* it means no branch */
 		in->seq = f ? MIN(in->seq, f->at.seq) : in->seq;

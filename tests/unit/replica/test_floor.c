@@ -59,6 +59,12 @@ static void checkpoint(void)
 	assert_true(log_base_number(p.a.node->log) > before);
 }
 
+static void creep(void)
+{
+	if (!pair_run_one(&p))
+		pair_wait(&p, 4000);
+}
+
 static void truncate_now(struct side *s)
 {
 	struct event ev = {.kind = EV_TRUNCATE_LOGS, .truncation.trust_clock = true};
@@ -323,9 +329,37 @@ static void fork_log(void)
 	assert_int_equal(log_forks(p.a.node->log), 1);
 }
 
+/* B's new log follows a bundle that A never gets, because the base has another with its number. */
+static void follow_abandoned_bundle(void)
+{
+	const struct side image = p.b;
+	struct inode_id dir;
+
+	pair_put(&p.b, "seen", bytes_text("first"));
+	pair_steps_pass(&p, 1);
+	OK(pair_unlink_name(&p.b, "seen"));
+	pair_steps_pass(&p, 1);
+	OK(pair_mkdir(&p.a, "unseen", &dir));
+	checkpoint();
+	pair_steps_restore(&p.b, &image);
+	OK(pair_mkdir(&p.b, "abandoned", &dir));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	const uint64_t old_log = log_current(p.b.node->log);
+
+	pair_link(&p);
+	for (unsigned k = 0; log_current(p.b.node->log) == old_log; k++) {
+		assert_true(k < 10000);
+		creep();
+	}
+	pair_edit(&p.b, "file", bytes_text("in a new log"));
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	assert_int_equal(log_forks(p.a.node->log), 0);
+}
+
 static void test_the_history_within_the_base_survives_past_rebuilds(void **state)
 {
-	static void (*const troubles[])(void) = {accept_late, fork_log};
+	static void (*const troubles[])(void) = {accept_late, fork_log, follow_abandoned_bundle};
 
 	(void)state;
 	for (size_t k = 0; k < 2 * ARRAY_LEN(troubles); k++) {
@@ -429,12 +463,6 @@ static struct side *begin_with_three(void)
 	(void)pair_connect(&p.a, &p.b);
 	pair_steps_pass(&p, 10);
 	return c;
-}
-
-static void creep(void)
-{
-	if (!pair_run_one(&p))
-		pair_wait(&p, 4000);
 }
 
 /* B edits a revived file after it has approved the checkpoint, and before it adopts it. */
