@@ -121,15 +121,27 @@ static bool is_wanted(const struct unseen *u, struct dot dot)
 	return is_own || (u->phase == SCAN_LIVE && (u->has_abandoned || may_be_dropped(u, dot)));
 }
 
+/* Return true if the scanned tree still has the name that a link record gave a file. */
+static bool has_name_of(const struct unseen *u, const struct record *r)
+{
+	auto_link link = {0};
+
+	return cells_link(u->view, r->inode, r->link.name, &link) && link.count &&
+	       link.heads[0].has_place;
+}
+
 /*
  * Return true if the checkpoint has given a file a name from the bundle that created it, and has
- * not removed one after that from the same bundle.  The tree lacks the dots of replaced names, so
- * this reads the bundle.  Returns false if that fails, which at worst saves a file needlessly.
+ * not removed one after that from the same bundle.  If it has skipped an earlier name, a removal in
+ * any bundle counts, because this device may have relied on the skipped name.
+ *
+ * The tree lacks the dots of replaced names, so this reads the bundle.  Returns false if that
+ * fails, which at worst saves a file needlessly.
  */
 static bool is_named_by_first_bundle(const struct unseen *u, struct inode_id id)
 {
 	const struct node_io *io = u->config.scratch.io;
-	bool is_named = false;
+	bool is_named = false, has_skipped = false;
 	auto_wr buffer = {0};
 	struct arrival a;
 	struct bundle *b;
@@ -142,16 +154,20 @@ static bool is_named_by_first_bundle(const struct unseen *u, struct inode_id id)
 	if (!raw || io->read(io->arg, a.at, raw, a.len) ||
 	    io->open_bundle(io->arg, wr_view(&buffer), &b))
 		return false;
-	for (const struct record *r = b->records; r < b->records + b->count; r++)
-		if (r->kind == REC_LINK && inode_equal(r->inode, id) &&
-		    log_base_has_dot(u->dots.log, r->dot))
-			is_named = r->link.has_place;
+	for (const struct record *r = b->records; r < b->records + b->count; r++) {
+		if (r->kind != REC_LINK || !inode_equal(r->inode, id))
+			continue;
+		if (log_base_has_dot(u->dots.log, r->dot))
+			is_named = r->link.has_place && (!has_skipped || has_name_of(u, r));
+		else
+			has_skipped = true;
+	}
 	bundle_free(b);
 	return is_named;
 }
 
 /*
- * Return true if the checkpoint has the record that created a file, but has never given it a name.
+ * Return true if the checkpoint has the record that created a file, but none of its current names.
  * That happens if the file was created in a directory that an earlier checkpoint had dropped: the
  * members skip the link record, and apply the versions to a file that nobody can see.
  *

@@ -5,9 +5,9 @@
  * The search covers the live tree.  If the device was retired, that tree has lost its last edits,
  * so the search then also computes the tree that the device had, in the spare tables.  Edits that
  * were rejected, or that followed a revocation or the loss of write access, are left out.  A
- * version also counts as lacking if the checkpoint has its record, but has skipped every name of
- * its file.  So does any author's version if the checkpoint has left out a name that this device
- * gave the file before it removed another.
+ * version also counts as lacking if the checkpoint has its record, but has skipped every name that
+ * its file still has.  So does any author's version if the checkpoint has left out a name that this
+ * device gave the file before it removed another.
  *
  * Other devices normally save their own versions.  A device that was restored from a backup cannot,
  * so this one may have the only copy.  If the checkpoint lacks a record that no bundle can bring

@@ -774,6 +774,55 @@ static void test_a_file_that_left_a_dropped_dir_and_went_back_stays(void **state
 	OK(pair_lookup(&p.a, "third", &found));
 }
 
+/* The members apply only the second name and its removal, and a checkpoint has both. */
+static void test_a_file_left_only_in_a_dropped_dir_is_saved(void **state)
+{
+	(void)state;
+	for (int cuts = 0; cuts < 4; cuts++) {
+		if (cuts)
+			pair_fini(&p);
+		const struct inode_id dir = restore_with_dropped_dir();
+		const struct inode_id file = make_symlink(&p.b, dir, "first");
+		struct shown found;
+
+		if (cuts & 1)
+			OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+		link_into(&p.b, file, INODE_ROOT, "second");
+		if (cuts & 2)
+			OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+		OK(pair_unlink_name(&p.b, "second"));
+		publish_and_leave(pair_put(&p.b, "last", bytes_text("last")));
+		pair_start(&p.b);
+		pair_let_in(&p.a, &p.b, ROLE_WRITER);
+		pair_steps_pass(&p, 90);
+		pair_same(&p);
+		OK(view_lookup(p.a.node->view, id_of(&p.a, "dir"), bytes_text("first"), &found));
+	}
+}
+
+/* The members delete the file under its second name, which B renames without knowing that. */
+static void test_a_file_that_left_a_dropped_dir_stays_deleted(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+	struct shown found;
+
+	link_into(&p.b, make_symlink(&p.b, dir, "first"), INODE_ROOT, "second");
+	OK(pair_step(&p.b, &(struct event){.kind = EV_UNLINK,
+					   .name = {.dir = dir, .name = bytes_text("first")}}));
+	publish_and_leave(pair_put(&p.b, "last", bytes_text("last")));
+	OK(pair_unlink_name(&p.a, "second"));
+	checkpoint();
+	OK(pair_unlink_name(&p.a, "later"));
+	checkpoint();
+	pair_start(&p.b);
+	OK(pair_rename(&p.b, "second", "third"));
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	assert_int_equal(pair_lookup(&p.a, "third", &found), ERR_NOENT);
+}
+
 /* ---- forks that a load takes back ---- */
 
 /* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
@@ -1298,6 +1347,8 @@ int main(void)
 		TEST(test_a_new_file_moved_over_a_dropped_file_is_not_duplicated),
 		TEST(test_a_file_created_in_a_dropped_dir_keeps_its_path),
 		TEST(test_a_file_that_left_a_dropped_dir_and_went_back_stays),
+		TEST(test_a_file_left_only_in_a_dropped_dir_is_saved),
+		TEST(test_a_file_that_left_a_dropped_dir_stays_deleted),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
