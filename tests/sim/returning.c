@@ -392,7 +392,7 @@ void returning_check_skipped(struct world *w)
 				   s->node);
 }
 
-static bool has_copy(struct world *w, const struct record *version)
+bool returning_has_copy(struct world *w, const struct record *version)
 {
 	struct oracle *o = w->oracle;
 	struct hash sum;
@@ -415,7 +415,7 @@ bool returning_has_saved(struct world *w, const struct seen *in, const struct re
 		return false;
 	/* Its author writes the copy after the load, so that may come later than the record. */
 	return !w->healed || is_ended_by_author(w->oracle, in->node, version) ||
-	       has_copy(w, version);
+	       returning_has_copy(w, version);
 }
 
 bool returning_lacks_history(const struct simnode *n)

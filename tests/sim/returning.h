@@ -26,6 +26,8 @@ void returning_skipped(struct simnode *n, uint64_t inc);
 void returning_check_skipped(struct world *w);
 /* Return true if a version in such a log is safe although the members have skipped its record. */
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version);
+/* Return true if another file has got the contents of a version. */
+bool returning_has_copy(struct world *w, const struct record *version);
 /* Return true if a device has yet to fetch the history before its checkpoint. */
 bool returning_lacks_history(const struct simnode *n);
 /* Return true if a device refuses writes until it has loaded a checkpoint. */

@@ -729,6 +729,26 @@ static bool is_creation_abandoned(const struct simnode *n, struct inode_id file)
 	return is_abandoned;
 }
 
+/* Return true if a file got a name, and all earlier ones, in a directory that a base had dropped.
+ * The members skip those names, so its author must have saved a copy if it could. */
+static bool is_saved_orphan(const struct simnode *n, const struct told *name)
+{
+	bool has_version = false, has_copy = false;
+
+	for (struct told x = {0}; next_told(n, &x);) {
+		if (!inode_equal(x.r->inode, name->r->inode))
+			continue;
+		if (x.r->kind == REC_LINK && x.r->link.has_place && x.r->t <= name->r->t &&
+		    !returning_may_be_skipped(n->w, x.r))
+			return false;
+		if (x.r->kind == REC_CONTENT && !x.r->content.dropped) {
+			has_version = true;
+			has_copy |= returning_has_copy(n->w, x.r);
+		}
+	}
+	return has_copy || !has_version || !n->w->healed || is_never_rescued(n->w, name->in);
+}
+
 /* Check that each moved file has a name.  check_version() takes any removal of a name for the end
  * of a version.  A file of a forked log may go by another id, and a promotion may be skipped. */
 static void check_moves(const struct simnode *n)
@@ -739,7 +759,7 @@ static void check_moves(const struct simnode *n)
 		if (r->kind != REC_LINK || !r->link.has_place || r->link.pinned ||
 		    inode_derived(r->inode) || reg_live_name(node_view(n->node), r->inode, NULL) ||
 		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y) ||
-		    is_creation_abandoned(n, r->inode))
+		    is_creation_abandoned(n, r->inode) || is_saved_orphan(n, &y))
 			continue;
 		oracle_say_records(n->w, r->inode);
 		world_fail(n->w, "node %u: lost: inode %llx.%llu was moved, and has no name", n->no,
