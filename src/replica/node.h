@@ -280,6 +280,8 @@ uint64_t node_branch(struct node *n, uint64_t inc, uint32_t k);
 /* Which bundle is held under a number; zeros: none. */
 struct bundle_tag node_tag(struct node *n, struct where in);
 uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max);
+/* Return true if node_aside() lists a log with ASIDE_BRAKE. */
+bool node_has_braked_log(struct node *n);
 #define NODE_PARTS_MAX                                                                             \
 	64 /* of directories that are shown as one, so many are pinned or kept with it */
 struct node_holding { /* of a file; or, but for copies, of a directory */

@@ -581,6 +581,16 @@ uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 	return count;
 }
 
+/* brake_count() cannot answer this.  It also counts accepted bundles that a rebuild has held again
+ * (see node_accept_remember()), until the roster next changes. */
+bool node_has_braked_log(struct node *n)
+{
+	for (uint32_t k = 0; k < log_incs(n->log); k++)
+		if (is_braked(n, log_inc_at(n->log, k)))
+			return true;
+	return false;
+}
+
 /* ---- logs that have forked ---- */
 
 uint32_t node_forks(struct node *n, struct node_fork *ret, uint32_t max)

@@ -546,7 +546,7 @@ bool node_checkpoint_has_applied(struct node *n, const struct checkpoint *x)
 
 static bool awaits_decision(struct node *n)
 {
-	if (!brake_count(n->brake) && !alerts_are_pending(n->view, n->step.wall_ms))
+	if (!node_has_braked_log(n) && !alerts_are_pending(n->view, n->step.wall_ms))
 		return false;
 	n->checkpoint->activity = CHECKPOINT_AWAITS_DECISION;
 	schedule(n->checkpoint, n->now + RETRY_USEC);
