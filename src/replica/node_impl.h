@@ -52,6 +52,7 @@ struct node_keep { /* node_keep.c */
 	bool kept_united; /* the same for what this device keeps */
 	const struct vector *promised; /* what was applied then; owned */
 	uint64_t promised_failed; /* duty_state.failed_changes then */
+	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */
 };
 struct node_rules { /* node_rules.c */
 	bool due; /* a tick is wanted, to compare the roster's statements with the facts */

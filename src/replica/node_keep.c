@@ -23,6 +23,7 @@
 #define PIN_NAMES_MAX 8 /* of one file */
 #define DAMAGED_ROWS_MAX 16384 /* that node_damaged_packs() reads */
 #define HEAL_WANTS_MAX (FETCH_WANTS_MAX - 4096) /* the rest is for readers */
+#define REVIEW_USEC UINT64_C(2000000) /* from a change of the tree to review_wants() */
 
 /* ---- pins ---- */
 
@@ -383,6 +384,12 @@ void node_keep_fini(struct node *n)
 	vector_unref(n->keep.promised);
 }
 
+static bool awaits_held_files(const struct node_keep *k)
+{
+	return duty_state(k->duties[DUTY_PINS]).awaited ||
+	       duty_state(k->duties[DUTY_KEEPS]).awaited;
+}
+
 void node_keep_touched(void *node, struct inode_id id)
 {
 	struct node *n = node;
@@ -393,6 +400,8 @@ void node_keep_touched(void *node, struct inode_id id)
 	node_collect_touched(n, id);
 	evict_touched(k->evict, id);
 	node_helpers_touched(n, id);
+	if (!k->review_usec && awaits_held_files(k))
+		k->review_usec = n->step.now + REVIEW_USEC;
 	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
 	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)) ||
 	    (!k->is_local_step && working_set_touched(k->working_set, id)))
@@ -524,6 +533,20 @@ static enum err update_working_set(struct node *n)
 	return e;
 }
 
+static uint64_t review_deadline(const struct node *n)
+{
+	return n->keep.review_usec && !fetch_peers(n->fetch) ? n->keep.review_usec : UINT64_MAX;
+}
+
+/* Make the duties look at their files again.  Without a peer, nothing else ends the wait for the
+ * blocks of a file that has been removed, replaced or moved away. */
+static void review_wants(struct node *n)
+{
+	n->keep.review_usec = 0;
+	if (awaits_held_files(&n->keep))
+		fetch_drop_duties(n->fetch, &n->step);
+}
+
 enum err node_keep_tick(struct node *n)
 {
 	struct node_keep *k = &n->keep;
@@ -532,6 +555,8 @@ enum err node_keep_tick(struct node *n)
 	enum err e = node_cache_tick(n);
 
 	k->evict_may_journal = false;
+	if (review_deadline(n) <= n->step.now)
+		review_wants(n);
 	for (size_t d = 0; d < DUTIES && !e; d++)
 		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			e = duty_work(k->duties[d], &n->step);
@@ -550,6 +575,7 @@ uint64_t node_keep_deadline(const struct node *n)
 	uint64_t due =
 		k->united || k->kept_united || promise_is_due(n) ? 0 : node_cache_deadline(n);
 
+	due = MIN(due, review_deadline(n));
 	for (size_t d = 0; d < DUTIES; d++)
 		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			due = MIN(due, duty_deadline(k->duties[d]));

@@ -106,6 +106,34 @@ static struct node_keeping keeping(struct side *s)
 	return k;
 }
 
+static void check_stops_fetching(enum event_kind duty)
+{
+	struct pair p;
+
+	pair_init(&p, ROLE_WRITER);
+	(void)pair_put(&p.a, "f", contents(1));
+	(void)pair_put(&p.a, "g", contents(2));
+	rest(&p);
+	pair_unlink(&p);
+	hold(&p.b, duty, INODE_ROOT);
+	rest(&p);
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+	rest(&p);
+	assert_true(keeping(&p.b).fetching);
+	assert_int_equal(pair_unlink_name(&p.b, "g"), ERR_OK);
+	rest(&p);
+	assert_false(keeping(&p.b).fetching);
+	assert_int_equal(keeping(&p.b).lacking, 0);
+	pair_fini(&p);
+}
+
+static void a_device_without_peers_stops_fetching_a_removed_file(void **state)
+{
+	(void)state;
+	check_stops_fetching(EV_KEEP);
+	check_stops_fetching(EV_PIN);
+}
+
 static void streamed_blocks_are_not_held(void **state)
 {
 	struct pair p;
@@ -533,6 +561,7 @@ int main(void)
 		cmocka_unit_test(later_evictions_do_not_walk_the_tree),
 		cmocka_unit_test(a_queued_file_is_judged_again),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
+		cmocka_unit_test(a_device_without_peers_stops_fetching_a_removed_file),
 		cmocka_unit_test(a_full_helper_relays_and_stores_later),
 		cmocka_unit_test(the_stream_buffer_is_bounded),
 	};
