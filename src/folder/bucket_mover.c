@@ -631,9 +631,6 @@ static enum err take_over(struct bucket_mover *m)
 		       "files, run: peerfs status",
 		       m->r->store, (unsigned long long)unreadable);
 	(void)reclaim_request(m->c.reclaim); /* it counts the live bytes of the new packs */
-	lock(m);
-	m->status.take_overs++;
-	unlock(m);
 	(void)pthread_mutex_lock(&m->mode_lock);
 	const struct bucket_mover_status s = bucket_mover_status(m);
 

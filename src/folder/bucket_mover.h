@@ -88,7 +88,6 @@ struct bucket_mover_status {
 	bool is_auditing;
 	bool is_listed; /* the packs have been compared with the store; only the thread sets it */
 	uint64_t unused_bytes, unknown_objects;
-	uint32_t take_overs; /* that have ended since the start */
 	char leftover[OBJECTS_NAME_MAX]; /* an object that the last erasure could not use, or empty
 					  */
 	uint64_t backlog; /* for struct cache_policy */

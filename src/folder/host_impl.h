@@ -69,7 +69,6 @@ struct host_erase { /* hosterase.c; under the lock */
 	uint64_t number; /* node_purge_files_due() */
 	uint64_t ticket; /* of the reclaimer; or the last segment of the data log that must go */
 	uint64_t retry_usec;
-	uint32_t take_overs; /* of the bucket, when a collection was last requested */
 	uint8_t stage;
 	bool is_queued; /* a job of the pool is waiting or running */
 	bool had_bucket; /* when the packs were erased */

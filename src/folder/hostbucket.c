@@ -404,7 +404,6 @@ struct hostbucket_status hostbucket_status(struct host *h)
 				      .cached_bytes = t.cached,
 				      .damaged_objects = count_damaged(h),
 				      .unknown_objects = m.unknown_objects,
-				      .take_overs = m.take_overs,
 				      .requests = objects_requests(b->remote.objects)};
 
 	memcpy(s.leftover, m.leftover, sizeof(s.leftover));

@@ -34,7 +34,6 @@ struct hostbucket_status {
 	uint64_t cached_bytes; /* local copies of what is in the bucket */
 	uint64_t damaged_objects; /* found missing or damaged, and not yet repaired */
 	uint64_t unknown_objects; /* packs in the bucket that this store cannot read */
-	uint32_t take_overs; /* that have ended since the folder was opened */
 	char leftover[OBJECTS_NAME_MAX]; /* an object that stopped the last erasure, or empty */
 	uint64_t requests; /* since the folder was opened */
 };

@@ -7,7 +7,7 @@
  * one stage after another.  It ends when a stage has to wait, and is started again later.
  *
  * A take-over of the bucket can add purged blocks after the replica has collected its own.  The
- * replica is then asked to collect again, and the later stages are repeated.
+ * replica then repeats the purge under a new number, and all stages begin again.
  */
 #include "folder/hosterase.h"
 #include "folder/host_impl.h"
@@ -62,22 +62,6 @@ static enum err erase_data_log(struct host *h, struct host_erase *state)
 	return ERR_BUSY;
 }
 
-/* The job is not started again before the replica has ended the collection. */
-static enum err collect_added_blocks(struct host *h, struct host_erase *state)
-{
-	struct purge_request again = {.what = PURGE_COLLECT_AGAIN, .number = state->number};
-	const uint32_t take_overs = hostbucket_status(h).take_overs;
-
-	if (take_overs == state->take_overs)
-		return ERR_OK;
-	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &again});
-
-	if (e)
-		return e;
-	state->take_overs = take_overs;
-	return ERR_TIMEDOUT;
-}
-
 /* Packs that come back from a bucket bring their unused bytes with them. */
 static enum err erase_packs(struct host *h, struct host_erase *state)
 {
@@ -100,15 +84,11 @@ static enum err erase_bucket(struct host *h, struct host_erase *state)
 {
 	const enum hostbucket_state bucket = hostbucket_status(h).state;
 
-	if (bucket == HOSTBUCKET_ACTIVE) {
-		const enum err e = hostbucket_erase(h, &state->ticket);
-
-		if (hostbucket_status(h).take_overs == state->take_overs)
-			return e;
-	}
+	if (bucket == HOSTBUCKET_ACTIVE)
+		return hostbucket_erase(h, &state->ticket);
 	if (bucket == HOSTBUCKET_NONE && !state->had_bucket)
 		return ERR_OK;
-	state->stage = HOSTERASE_COLLECT;
+	state->stage = HOSTERASE_PACKS;
 	state->ticket = 0;
 	return ERR_AGAIN;
 }
@@ -146,13 +126,10 @@ static enum err erase_index(struct host *h, struct host_erase *state)
 
 static enum err run_stages(struct host *h, struct host_erase *state)
 {
-	static stage_fn *const stages[] = {[HOSTERASE_START] = start,
-					   [HOSTERASE_DATA_LOG] = erase_data_log,
-					   [HOSTERASE_COLLECT] = collect_added_blocks,
-					   [HOSTERASE_PACKS] = erase_packs,
-					   [HOSTERASE_BUCKET] = erase_bucket,
-					   [HOSTERASE_JOURNAL] = erase_journal,
-					   [HOSTERASE_INDEX] = erase_index};
+	static stage_fn *const stages[] = {
+		[HOSTERASE_START] = start,           [HOSTERASE_DATA_LOG] = erase_data_log,
+		[HOSTERASE_PACKS] = erase_packs,     [HOSTERASE_BUCKET] = erase_bucket,
+		[HOSTERASE_JOURNAL] = erase_journal, [HOSTERASE_INDEX] = erase_index};
 
 	while (!h->journal.stopping) {
 		const enum err e = stages[state->stage](h, state);
@@ -222,7 +199,7 @@ uint64_t hosterase_stepped(struct host *h, uint64_t now_usec)
 	if (!number || h->erase.is_queued || h->journal.stopping || !h->pool || !h->reclaim)
 		return UINT64_MAX;
 	if (number != h->erase.number)
-		h->erase = (struct host_erase){.number = number, .take_overs = h->erase.take_overs};
+		h->erase = (struct host_erase){.number = number};
 	if (now_usec < h->erase.retry_usec)
 		return h->erase.retry_usec;
 	h->erase.is_queued = !pool_submit(h->pool, job, h);

@@ -179,7 +179,7 @@ static enum err save_row(struct node *n, uint8_t row, const struct wr *value)
 	return put_row(n, row, wr_view(value));
 }
 
-static enum err save_state(struct node *n)
+enum err node_purge_save_state(struct node *n)
 {
 	struct node_purge *p = n->purge;
 	auto_wr value = {0};
@@ -213,7 +213,7 @@ static enum err save_deleted(struct node *n)
 
 enum err node_purge_save(struct node *n)
 {
-	enum err e = n->purge->is_state_changed ? save_state(n) : ERR_OK;
+	enum err e = n->purge->is_state_changed ? node_purge_save_state(n) : ERR_OK;
 
 	if (!e && n->purge->is_request_changed)
 		e = save_request(n);

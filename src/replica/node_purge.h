@@ -18,12 +18,15 @@ struct purge_plan;
  * The argument of EV_PURGE.  PURGE_ASK returns ERR_REFUSED if this device is no admin,
  * ERR_MALFORMED, and ERR_TOOBIG if too many inodes wait for a purge.  The next tick writes it to
  * the journal.
+ *
+ * PURGE_REPEAT begins the last purge again, if there is one.  Send it after adding blocks that may
+ * have been purged.  If the purge was complete, the step writes the change to the journal.
  */
 struct purge_request {
-	enum { PURGE_ASK, PURGE_COLLECT_AGAIN, PURGE_FILES_ERASED } what;
+	enum { PURGE_ASK, PURGE_REPEAT, PURGE_FILES_ERASED } what;
 	struct bytes list; /* ASK: borrowed */
 	uint16_t tag; /* ASK: a checksum of the path, for node_purge_was_asked() */
-	uint64_t number; /* otherwise: from node_purge_files_due() */
+	uint64_t number; /* FILES_ERASED: from node_purge_files_due() */
 };
 
 enum purge_phase {
@@ -59,8 +62,7 @@ uint64_t node_purge_now(const struct node *n);
 /*
  * Return a number if the rows and blocks of a purge are gone, or 0.  The owner must then remove all
  * unused bytes from the store's files, and answer with PURGE_FILES_ERASED.  It must begin again if
- * it gets another number.  If it has added blocks, it answers with PURGE_COLLECT_AGAIN instead, and
- * waits until the number is returned again.
+ * it gets another number.
  */
 uint64_t node_purge_files_due(const struct node *n);
 

@@ -42,6 +42,8 @@ enum err node_purge_add_request(struct node_purge *p, const struct purge_request
 /* Add the list of a checkpoint to what is being erased.  If the checkpoint is the base, also take
  * the list out of the request. */
 enum err node_purge_add_list(struct node_purge *p, struct bytes list, bool is_base) MUST_USE;
+/* Write the row of struct purge_state, and its journal entry. */
+enum err node_purge_save_state(struct node *n) MUST_USE;
 /* Write the rows that have changed, and their journal entries. */
 enum err node_purge_save(struct node *n) MUST_USE;
 

@@ -18,6 +18,11 @@
  * checkpoint, it cannot know the lists of all purges in between.  It gives up its whole history
  * instead, and fetches that of the members.
  *
+ * A device that joins has no purged rows, but it still goes through the phases unless it knows that
+ * the last purge is complete.  It may get purged blocks from a member or a bucket, and its lists
+ * decide what a helper frees.  Those blocks must stay while a file may reuse them, and must then be
+ * erased.  After a take-over of a bucket, every device repeats the last purge.
+ *
  * I1  A purge is reported as erased only after the owner has erased the files, which it begins
  *     after the last row and block have gone.
  */
@@ -56,6 +61,31 @@ static bool has_nothing(const struct node *n)
 {
 	return n->purge->phase == PURGE_IDLE && vector_covers(NULL, log_held(n->log)) &&
 	       !has_blocks(n);
+}
+
+static bool have_members_erased(struct node *n)
+{
+	struct checkpoint_member m;
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
+		if (m.erased < n->purge->seen && roster_role(n->roster, &m.device) != ROLE_HELPER)
+			return false;
+	return true;
+}
+
+/* Return true if there are other members, and all of them have reported the last purge as erased.
+ */
+static bool is_complete_elsewhere(struct node *n)
+{
+	struct checkpoint_member m;
+	bool has_others = false;
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+		if (!m.is_self && m.erased < n->purge->seen)
+			return false;
+		has_others |= !m.is_self;
+	}
+	return has_others;
 }
 
 /* ---- adoption ---- */
@@ -107,11 +137,11 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 		return e;
 	p->seen = c->head.purged;
 	p->is_state_changed = true;
-	if (is_new_here) {
+	if (is_new_here && is_complete_elsewhere(n)) {
 		p->erased = p->seen;
 		return ERR_OK;
 	}
-	p->has_missed |= !is_known;
+	p->has_missed |= !is_known && !is_new_here;
 	node_purge_enter(p, PURGE_TRUNCATING);
 	return ERR_OK;
 }
@@ -231,16 +261,6 @@ static void end_collection(struct node *n)
 		n->purge->due_usec = MAX(n->purge->due_usec, report.rested_usec);
 }
 
-static bool have_members_erased(struct node *n)
-{
-	struct checkpoint_member m;
-
-	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
-		if (m.erased < n->purge->seen && roster_role(n->roster, &m.device) != ROLE_HELPER)
-			return false;
-	return true;
-}
-
 static uint64_t helper_rounds(const struct node *n)
 {
 	struct node_lists_report report;
@@ -308,18 +328,31 @@ static enum err on_request(struct node *n, const struct purge_request *request)
 	return e == ERR_VERSION ? ERR_OK : e; /* it waits for an upgrade */
 }
 
+/* The previous owner of a bucket may not have completed the last purge. */
+static enum err repeat(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	if (!p->seen)
+		return ERR_OK;
+	node_purge_enter(p, PURGE_TRUNCATING);
+	if (p->erased < p->seen)
+		return ERR_OK;
+	p->erased = p->seen - 1;
+	node_checkpoint_wake(n);
+	return node_purge_save_state(n);
+}
+
 enum err node_purge_run_on_event(struct node *n, struct event *ev)
 {
 	struct node_purge *p = n->purge;
 
 	if (ev->purge->what == PURGE_ASK)
 		return on_request(n, ev->purge);
+	if (ev->purge->what == PURGE_REPEAT)
+		return repeat(n);
 	if (!ev->purge->number || ev->purge->number != node_purge_files_due(n)) /* I1 */
 		return ERR_OK;
-	if (ev->purge->what == PURGE_COLLECT_AGAIN) {
-		node_purge_enter(p, own_role(n) == ROLE_HELPER ? PURGE_LISTING : PURGE_COLLECTING);
-		return ERR_OK;
-	}
 	p->erased = p->seen;
 	p->is_state_changed = true;
 	wr_fini(&p->list);

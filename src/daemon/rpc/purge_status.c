@@ -80,9 +80,8 @@ static const char *step_of(const struct purge_status *purge, struct hosterase_st
 					     [PURGE_LISTING] = "lists"};
 	static const char *const stages[] = {
 		[HOSTERASE_START] = "recent_writes", [HOSTERASE_DATA_LOG] = "recent_writes",
-		[HOSTERASE_COLLECT] = "contents",    [HOSTERASE_PACKS] = "packs",
-		[HOSTERASE_BUCKET] = "bucket",       [HOSTERASE_JOURNAL] = "journal",
-		[HOSTERASE_INDEX] = "index"};
+		[HOSTERASE_PACKS] = "packs",         [HOSTERASE_BUCKET] = "bucket",
+		[HOSTERASE_JOURNAL] = "journal",     [HOSTERASE_INDEX] = "index"};
 
 	if (purge->is_requested)
 		return "checkpoint";

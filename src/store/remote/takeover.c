@@ -9,8 +9,11 @@
  *     find no version that refers to a chunk.
  * I2  Of two copies of a block, the newer one is used, because it may have replaced a damaged one.
  *     The ids of objects rise with time, also across take-overs.
+ * I3  The replica repeats its last purge after it has got the blocks, because they may include
+ *     purged ones.
  */
 #include "store/remote/takeover.h"
+#include "replica/node_purge.h"
 #include "replica/transfer/mapping.h"
 
 #define TAIL_BYTES (64u << 10) /* holds the nodes and the table of most objects */
@@ -187,6 +190,13 @@ static uint32_t numbers_needed(struct remote *r, const struct inventory_object *
 	return MAX(count, MIN(highest - MIN(highest, last), (UINT32_MAX - last) / 2));
 }
 
+static enum err repeat_purge(struct remote *r)
+{
+	struct purge_request request = {.what = PURGE_REPEAT};
+
+	return r->folder.step(r->folder.arg, &(struct event){.kind = EV_PURGE, .purge = &request});
+}
+
 enum err takeover_run(struct remote *r, const struct inventory *inventory, struct wr *unreadable)
 {
 	const struct inventory_object *objects = (void *)inventory->unknown.at;
@@ -205,5 +215,7 @@ enum err takeover_run(struct remote *r, const struct inventory *inventory, struc
 	}
 	if (!e)
 		e = add_blocks(r, SEAL_CHUNK); /* I1 */
+	if (!e)
+		e = repeat_purge(r); /* I3 */
 	return e ? e : index_flush(r->folder.index);
 }

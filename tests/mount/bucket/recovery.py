@@ -15,8 +15,10 @@ from buckets import (MIB, Keeper, check_files, disk_usage, keeper_and_laptop, lo
 from devices import PATIENCE, eventually, helper, read, same, tree, write
 from moments import mark, past
 from stepped import Stepped
+from traces import Search, bucket_files, check_purged
 
 pytestmark = pytest.mark.devices
+SECRET = b"hush-81d4c60e3a"
 
 
 class Spare(Keeper):
@@ -181,6 +183,20 @@ def from_the_bucket_of_a_helper(make):
     check_files(spare, files)
 
 
+def write_secret(device):
+    """Write a file of several chunks, which is too small to have a separate chunk list."""
+    contents = b"".join(SECRET + random.randbytes(2000) for _ in range(300))
+    write(device.path("secret"), contents)
+    return contents
+
+
+def await_secret(size, *devices):
+    """Wait for a version of the secret without fetching its contents."""
+    paths = [device.path("secret") for device in devices]
+    eventually(lambda: all(os.path.exists(path) and os.path.getsize(path) == size
+                           for path in paths), what="the version")
+
+
 def log_bytes(server):
     return sum(len(server.get(name)) for name in log_objects(server))
 
@@ -234,6 +250,77 @@ def from_a_truncated_log(make, role):
     spare.unmount()
     spare.stop()
     assert "no problems found" in spare.run("fsck", "docs")
+
+
+@pytest.mark.slow(30)
+@pytest.mark.parametrize("remedy", ["invite", "delete"])
+def while_a_purge_waits_for_a_file(make, remedy):
+    """The file reuses the purged chunks, and only its retired author has its chunk list."""
+    server = start_server(make)
+    keeper, laptop = keeper_and_laptop(make, server)
+    key = print_key(keeper)
+    search = Search(keeper, SECRET)
+    laptop.configure(working_set="0")
+    secret = write_secret(keeper)
+    relay = make("relay", Keeper)
+    relay.join(keeper.invite())
+    await_secret(len(secret), laptop, relay)
+    eventually(lambda: relay.connected() == 2, what="the connections")
+    with open(laptop.path("secret"), "rb") as file:
+        os.pread(file.fileno(), 1, len(secret) - 1)  # an append needs only the last chunk
+    keeper.upload()
+    keeper.stop()
+    tail = random.randbytes(12 * MIB)
+    with open(laptop.path("secret"), "ab") as file:
+        file.write(tail)
+    await_secret(len(secret + tail), relay)
+    laptop.stop()
+    keeper.start()
+    await_secret(len(secret + tail), keeper)
+    keeper.run("retire", "laptop", "docs")
+    keeper.run("purge", keeper.path("secret"), "--yes", code=3)
+    eventually(lambda: not keeper.bucket()["pending_bytes"] and not keeper.bucket()["log_pending"],
+               what="the truncated log")
+    lose(keeper, relay)
+
+    spare = spare_for(make, server, key)
+    spare.recover()
+    spare.run("revoke", "keeper", "--yes")
+    spare.run("revoke", "relay", "--yes")
+    spare.run("gc", "docs", code=None)
+    assert search.find(bucket_files(server))
+    eventually(lambda: "a purge waits for secret" in spare.run("status", code=None),
+               what="the name of the file")
+    if remedy == "invite":
+        laptop.start()
+        laptop.run("join", spare.invite())
+        eventually(lambda: spare.status()["purge"]["done"], what="the purge")
+        assert read(spare.path("secret")) == secret + tail
+    else:
+        os.unlink(spare.path("secret"))
+        check_purged(search, spare, spare, server)
+    spare.upload()
+
+
+@pytest.mark.slow(30)
+def a_member_takes_over_a_bucket_that_has_purged_blocks(make):
+    """The member has completed the purge, and the keeper was lost before it."""
+    server = start_server(make)
+    admin, keeper, _ = admin_and_keeper(make)
+    join_as_keeper(keeper, admin)
+    keeper.use(server)
+    search = Search(admin, SECRET)
+    write_secret(admin)
+    files = put(admin, other=MIB)
+    promised(admin)
+    lose(keeper)
+    os.unlink(admin.path("secret"))
+    admin.run("revoke", "keeper", "--yes")
+    admin.run("purge", admin.path("secret"), "--yes")
+    assert search.find(bucket_files(server))
+    admin.use(server, "--take-over")
+    check_purged(search, admin, admin, server)
+    check_files(admin, files)
 
 
 @pytest.mark.slow(20)

@@ -742,7 +742,7 @@ static void test_a_start_finds_forgotten_objects(void **state)
 
 	reopen();
 	upload();
-	assert_int_equal(status().take_overs, 0);
+	/* Another take-over would have renewed the claim. */
 	assert_int_equal(fake_objects_requests(bucket, FAKE_PUT | FAKE_REMOVE), writes);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_purge.c - when a purge is ready for the erasure of files, and when it must wait */
+#include "codec/features.h"
 #include "codec/hlc.h"
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
@@ -179,32 +180,21 @@ static void test_a_later_base_has_the_other_branch(void **state)
 	assert_true(node_purge_files_due(p.a.node) > 0); /* that erasure may have kept it */
 }
 
-static void test_the_owner_can_have_the_collection_repeated(void **state)
-{
-	struct purge_status status;
-
-	(void)state;
-	purge_beside_quarantine(1);
-	const uint64_t due = node_purge_files_due(p.a.node);
-
-	send((struct purge_request){.what = PURGE_COLLECT_AGAIN, .number = due});
-	send((struct purge_request){.what = PURGE_FILES_ERASED, .number = due}); /* too early */
-	node_purge_status(p.a.node, &status);
-	assert_int_equal(status.phase, PURGE_COLLECTING);
-	pair_steps_pass(&p, 150);
-	assert_int_equal(node_purge_files_due(p.a.node), due);
-}
-
-static uint64_t stored_blocks(void)
+static uint64_t blocks_of(const struct side *s)
 {
 	struct hash name = {{0}};
 	uint64_t addr, count = 0;
 	uint32_t stored;
 	uint8_t kind;
 
-	while (!mapping_next_piece(p.a.kv, &name, &addr, &kind, &stored))
+	while (!mapping_next_piece(s->kv, &name, &addr, &kind, &stored))
 		count++;
 	return count;
+}
+
+static uint64_t stored_blocks(void)
+{
+	return blocks_of(&p.a);
 }
 
 static struct bytes chunks(size_t count)
@@ -251,12 +241,17 @@ static void write_unreadable_edit(bool is_conflict)
 	retire_b();
 }
 
-static enum purge_phase phase(void)
+static enum purge_phase phase_of(const struct side *s)
 {
 	struct purge_status status;
 
-	node_purge_status(p.a.node, &status);
+	node_purge_status(s->node, &status);
 	return status.phase;
+}
+
+static enum purge_phase phase(void)
+{
+	return phase_of(&p.a);
 }
 
 static void purge_earlier_versions(void)
@@ -569,13 +564,12 @@ static void store_completeness(void *arg, bool complete)
 	*(int *)arg = complete;
 }
 
-static bool has_complete_list(void)
+static bool has_complete_list(const struct side *s)
 {
 	int complete = -1;
 
-	OK(node_collect_list(p.a.node,
-			     &(struct collect_listener){&complete, ignore_block, ignore_node,
-							store_completeness}));
+	OK(node_collect_list(s->node, &(struct collect_listener){&complete, ignore_block,
+								 ignore_node, store_completeness}));
 	pair_steps_pass(&p, 10);
 	assert_int_not_equal(complete, -1);
 	return complete;
@@ -586,12 +580,130 @@ static void test_helpers_get_no_list_while_a_purge_waits(void **state)
 {
 	(void)state;
 	write_unreadable_edit(false);
-	assert_true(has_complete_list());
+	assert_true(has_complete_list(&p.a));
 	purge_until_delayed(COLLECT_OBSTACLE_LOST);
-	assert_false(has_complete_list());
+	assert_false(has_complete_list(&p.a));
 	OK(pair_unlink_name(&p.a, "f"));
 	pair_steps_pass(&p, 150);
-	assert_true(has_complete_list());
+	assert_true(has_complete_list(&p.a));
+}
+
+static void erase_files(struct side *s)
+{
+	struct purge_request done = {.what = PURGE_FILES_ERASED,
+				     .number = node_purge_files_due(s->node)};
+
+	assert_true(done.number > 0);
+	OK(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &done}));
+	pair_steps_pass(&p, 2);
+	assert_int_equal(phase_of(s), PURGE_IDLE);
+}
+
+/* Purge a file, until both members have only their files left to erase. */
+static void purge_until_files_are_due(void)
+{
+	share_secret(chunks(2));
+	OK(pair_unlink_name(&p.a, "f"));
+	pair_steps_pass(&p, 2);
+	request_purge();
+	pair_steps_pass(&p, 150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+static void test_a_repetition_voids_the_running_erasure(void **state)
+{
+	(void)state;
+	purge_until_files_are_due();
+	const uint64_t due = node_purge_files_due(p.a.node);
+
+	send((struct purge_request){.what = PURGE_REPEAT});
+	assert_int_equal(node_purge_files_due(p.a.node), 0);
+	pair_steps_pass(&p, 150);
+	send((struct purge_request){.what = PURGE_FILES_ERASED, .number = due});
+	erase_files(&p.a);
+}
+
+static void test_the_repetition_of_a_complete_purge_survives_a_crash(void **state)
+{
+	(void)state;
+	purge_until_files_are_due();
+	erase_files(&p.a);
+	const uint64_t erased = node_purge_erased(p.a.node);
+
+	pair_unlink(&p);
+	send((struct purge_request){.what = PURGE_REPEAT});
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	assert_true(node_purge_erased(p.a.node) < erased);
+	pair_steps_pass(&p, 150);
+	erase_files(&p.a);
+	assert_int_equal(node_purge_erased(p.a.node), erased);
+}
+
+static struct side *join_during_wait(void)
+{
+	write_unreadable_edit(false);
+	purge_until_delayed(COLLECT_OBSTACLE_LOST);
+	struct side *joiner = pair_add(&p, "joiner");
+
+	pair_let_in(&p.a, joiner, ROLE_ADMIN);
+	pair_steps_pass(&p, 150);
+	return joiner;
+}
+
+/* The joiner may outlive A, and have its bucket or its helper. */
+static void test_a_joiner_takes_part_in_a_purge_that_waits(void **state)
+{
+	(void)state;
+	struct side *joiner = join_during_wait();
+
+	pair_unlink(&p);
+	pair_steps_admit(joiner, MEMBER_RETIRE, &p.a);
+	pair_steps_pass(&p, 150);
+	assert_int_equal(phase_of(joiner), PURGE_UNREAD);
+	assert_false(has_complete_list(joiner));
+	OK(pair_unlink_name(joiner, "f"));
+	pair_steps_pass(&p, 150);
+	erase_files(joiner);
+}
+
+static void test_a_joining_helper_erases_the_purged_blocks_that_it_gets(void **state)
+{
+	(void)state;
+	struct side *inviter = join_during_wait(), *helper = pair_add(&p, "helper");
+
+	p.a.features = helper->features = FEATURE_BLOCK_LISTS;
+	pair_let_in(inviter, helper, ROLE_HELPER);
+	pair_steps_pass(&p, 30);
+	assert_int_equal(blocks_of(helper), 0);
+	pair_unlink(&p);
+	pair_meet(inviter, &p.a);
+	pair_steps_pass(&p, 2);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, inviter);
+	pair_unlink(&p);
+	pair_meet(&p.a, helper);
+	pair_steps_pass(&p, 30);
+	assert_true(blocks_of(helper) > LARGE);
+	OK(pair_unlink_name(&p.a, "f"));
+	pair_steps_pass(&p, 150);
+	erase_files(&p.a);
+	pair_steps_pass(&p, 150);
+	erase_files(helper);
+	assert_int_equal(blocks_of(helper), 0);
+}
+
+static void test_a_joiner_skips_a_complete_purge(void **state)
+{
+	(void)state;
+	purge_until_files_are_due();
+	erase_files(&p.a);
+	erase_files(&p.b);
+	struct side *joiner = pair_add(&p, "joiner");
+
+	pair_let_in(&p.a, joiner, ROLE_WRITER);
+	pair_steps_pass(&p, 30);
+	assert_int_equal(phase_of(joiner), PURGE_IDLE);
+	assert_int_equal(node_purge_erased(joiner->node), node_purge_erased(p.a.node));
 }
 
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
@@ -602,7 +714,6 @@ int main(void)
 		TEST(test_a_branch_is_longer_than_the_quarantined_one),
 		TEST(test_the_base_moves_before_the_files_are_erased),
 		TEST(test_a_later_base_has_the_other_branch),
-		TEST(test_the_owner_can_have_the_collection_repeated),
 		TEST(test_a_purge_waits_for_an_unreadable_file),
 		TEST(test_a_purge_names_an_unreadable_conflict_copy),
 		TEST(test_a_purge_names_a_conflict_copy_that_lacks_a_lower_node),
@@ -616,6 +727,11 @@ int main(void)
 		TEST(test_an_equal_file_survives_the_removal_of_a_lost_one),
 		TEST(test_a_purge_names_a_deleted_file),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
+		TEST(test_a_repetition_voids_the_running_erasure),
+		TEST(test_the_repetition_of_a_complete_purge_survives_a_crash),
+		TEST(test_a_joiner_takes_part_in_a_purge_that_waits),
+		TEST(test_a_joining_helper_erases_the_purged_blocks_that_it_gets),
+		TEST(test_a_joiner_skips_a_complete_purge),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
