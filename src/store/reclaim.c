@@ -177,15 +177,22 @@ static bool is_count_due(struct reclaim *r)
 				      MAX(t.allocated + t.remote_size, RECOUNT_BYTES_MIN);
 }
 
-static enum err count_live(struct reclaim *r)
+/* Count the live bytes.  Blocks that the index may not know yet count as live, so *ret_is_exact
+ * says whether only the last pack can have any. */
+static enum err count_live(struct reclaim *r, bool *ret_is_exact)
 {
 	const struct rewrite_folder *f = &r->c.folder;
+	const uint64_t last_start = (uint64_t)packs_last(r->packs) << 32;
 	enum err e = f->lock(f->arg);
 
 	if (e)
 		return e;
 	r->counted_to = (struct hash){{0}};
-	usage_count_begin(r->usage, marks_low(f->marks));
+	marks_wrote(f->marks, last_start); /* a take-over adds packs without writing a block */
+	const uint64_t limit = marks_low(f->marks);
+
+	*ret_is_exact = limit >= last_start;
+	usage_count_begin(r->usage, limit);
 	f->unlock(f->arg);
 	e = rewrite_scan_index(f, count_block, r);
 	if (e)
@@ -382,10 +389,13 @@ static enum err run_pass(struct reclaim *r, bool holes_only, bool requested, boo
 	/* A void may need space, on a copy-on-write file system, when an unlink does not. */
 	if (holes_only || (punching && punching != ERR_NOSPC))
 		return punching;
-	enum err e = requested || is_count_due(r) ? count_live(r) : ERR_OK;
+	bool is_exact = false;
+	enum err e = requested || is_count_due(r) ? count_live(r, &is_exact) : ERR_OK;
 
 	if (e)
 		return e;
+	if (erases && !is_exact)
+		return ERR_AGAIN;
 	files_reserve_begin(r->c.folder.files);
 	(void)pthread_mutex_lock(&r->rewriting);
 	e = rewrite_packs(r, requested);

@@ -706,9 +706,8 @@ static void forget_objects(void)
 	forget_index();
 }
 
-static void test_a_take_over_uses_the_repaired_copy(void **state)
+static void take_over_two_copies(void)
 {
-	(void)state;
 	put(900 * KIB);
 	set();
 	fake_objects_corrupt(bucket, object(0), 100 * KIB);
@@ -717,8 +716,32 @@ static void test_a_take_over_uses_the_repaired_copy(void **state)
 	drop_cache();
 	forget_objects();
 	OK(hostbucket_set(host, true, problem));
+}
+
+static void test_a_take_over_uses_the_repaired_copy(void **state)
+{
+	(void)state;
+	take_over_two_copies();
 	OK(hostbucket_collect(host, collect_blocks(), PATIENCE_MS));
 	OK(check_all());
+}
+
+static uint64_t erasure;
+
+static bool has_erased_packs(void *arg)
+{
+	(void)arg;
+	return !reclaim_erasure_result(host->reclaim, erasure);
+}
+
+/* An unused copy has no row, so only a count shows that its object must be rewritten. */
+static void test_an_erasure_counts_the_objects_of_a_take_over(void **state)
+{
+	(void)state;
+	take_over_two_copies();
+	erasure = reclaim_request_erasure(host->reclaim);
+	until(has_erased_packs);
+	assert_in_range(status().live_bytes, 900 * KIB, 915 * KIB);
 }
 
 static void test_a_start_finds_forgotten_objects(void **state)
@@ -934,6 +957,7 @@ int main(int argc, char **argv)
 		TEST(test_small_objects_are_merged),
 		TEST(test_unset_brings_everything_back),
 		TEST(test_a_take_over_uses_the_repaired_copy),
+		TEST(test_an_erasure_counts_the_objects_of_a_take_over),
 		TEST(test_a_start_finds_forgotten_objects),
 		TEST(test_forgotten_objects_are_found_whatever_fails),
 		TEST(test_unset_leaves_no_forgotten_object),
