@@ -12,6 +12,7 @@
  */
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
+#include "replica/node_base.h"
 #include "replica/node_collect.h"
 #include "replica/node_events.h"
 #include "replica/node_floor_start.h"
@@ -104,8 +105,8 @@ struct node *node_new(struct kv *kv, const struct node_config *c)
 	n->tidy_due = UINT64_MAX;
 	rng_init(&n->rng, c->seed);
 	n->git = node_git_new();
-	n->collect = node_collect_new(
-		&(struct node_collect_hooks){node_tidy_acked, node_keep_class, node_keep_stored});
+	n->collect = node_collect_new(&(struct node_collect_hooks){
+		node_tidy_acked, node_keep_class, node_keep_stored, node_base_awaits_editors});
 	if (n->kv && n->git && n->collect && build(n))
 		return n;
 	node_free(n);

@@ -230,20 +230,6 @@ static bool is_fragmentary(const struct node *n, int64_t start_ms)
 	return is_partial(n, start_ms) && start_ms >= MAX(base_ms, 0) - CLOCK_SLACK_MS;
 }
 
-/* Return true if a member may publish an edit of a version that ended within the base: I4. */
-static bool may_be_edited(const struct node *n)
-{
-	const struct checkpoint_head *base = &node_base_get(n)->head;
-
-	if (vector_covers(base->seen, base->cut))
-		return false;
-	struct vector *stable = stable_vector(n->stable, log_applied(n->log));
-	const bool is_stable = vector_covers(stable, log_base_cut(n->log));
-
-	vector_unref(stable);
-	return !is_stable;
-}
-
 /* Return true if a member has supplied all history that has not expired. */
 static bool has_fetched_all(const struct node *n)
 {
@@ -431,7 +417,7 @@ static enum err begin_search(struct node *n, int64_t start_ms)
 
 static enum err take_last_page(struct node *n, int64_t start_ms)
 {
-	if (!is_partial(n, start_ms) && !may_be_edited(n))
+	if (!is_partial(n, start_ms) && !node_base_awaits_editors(n)) /* I4 */
 		return close_gap(n, start_ms);
 	const enum err e = dismiss_source(n->backfill);
 
@@ -651,7 +637,7 @@ static uint64_t close_usec(struct node *n)
 {
 	if (!has_tree(n, &n->config.device.pub))
 		return 0;
-	return may_be_edited(n) ? UINT64_MAX : give_up_usec(n);
+	return node_base_awaits_editors(n) ? UINT64_MAX : give_up_usec(n);
 }
 
 /* Return the time of the next action: to ask the peer *ret, or to give up if that is NULL. */
@@ -739,7 +725,7 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 					.is_partial = is_partial(n, b->gap.start_ms),
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};
-	ret->awaits_members = b->gap.is_open && is_usable(n) && may_be_edited(n);
+	ret->awaits_members = b->gap.is_open && is_usable(n) && node_base_awaits_editors(n);
 	if (ret->awaits_members && b->has_searched)
 		ret->is_incomplete = false;
 	if (!ret->is_incomplete || !b->asked_usec || refusal_of(b, &b->source).delay_usec)

@@ -35,6 +35,19 @@ bool node_base_precedes_purge(const struct node *n, const struct checkpoint *c)
 	       checkpoint_format_compare(&c->head.parent, &base) == 0;
 }
 
+bool node_base_awaits_editors(const struct node *n)
+{
+	const struct checkpoint *base = node_base_get(n);
+
+	if (!base || vector_covers(base->head.seen, base->head.cut))
+		return false;
+	struct vector *stable = stable_vector(n->stable, log_applied(n->log));
+	const bool is_stable = vector_covers(stable, log_base_cut(n->log));
+
+	vector_unref(stable);
+	return !is_stable;
+}
+
 enum err node_base_set(struct node *n, const struct checkpoint *c, int64_t date_ms, bool is_load)
 {
 	struct checkpoint *x = c ? checkpoints_find(n->checkpoints, &c->id) : NULL;

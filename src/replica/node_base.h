@@ -11,6 +11,8 @@ const struct checkpoint *node_base_get(const struct node *n); /* or NULL */
 struct checkpoint_id node_base_id(const struct node *n); /* number 0 without a base */
 /* Return true if a checkpoint has the list of the only purge since the base. */
 bool node_base_precedes_purge(const struct node *n, const struct checkpoint *c);
+/* Return true if another member may publish an edit of a version that ended within the base. */
+bool node_base_awaits_editors(const struct node *n);
 
 /* Make a checkpoint the base, without a journal entry.  is_load forces a rebuild.  NULL removes the
  * base.  date_ms becomes its date, unless it has been adopted before. */

@@ -24,6 +24,7 @@
 #include "replica/node_purge.h"
 #include "replica/node_thin.h"
 #include "replica/tree/alerts.h"
+#include "replica/tree/history_purge.h"
 #include <stdlib.h>
 
 #define SECOND_USEC UINT64_C(1000000)
@@ -527,6 +528,27 @@ static enum err begin_round(struct node *n)
 	return job->round ? ERR_OK : fail(ERR_NOMEM);
 }
 
+/* Return true if a member may still edit a version that a purge has dropped from the history.  Such
+ * a version has ended within the base, and its file is still in the registers. */
+static bool may_edit_purged(struct node *n)
+{
+	auto_wr buffer = {0};
+
+	if (!n->collect->hooks.base_awaits_editors(n))
+		return false;
+	n->view->bad = ERR_OK;
+	const struct bytes list = history_purge_state(n->view, &buffer).list;
+
+	for (size_t k = 0; k < purge_list_count(list); k++) {
+		auto_inode row = {0};
+
+		if (cells_inode(n->view, purge_list_at(list, k).inode, &row) &&
+		    row.type == TYPE_FILE)
+			return true;
+	}
+	return n->view->bad != ERR_OK;
+}
+
 static enum err begin_job(struct node *n)
 {
 	struct job *job = &n->collect->job;
@@ -540,6 +562,7 @@ static enum err begin_job(struct node *n)
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
 		.is_purging = node_purge_is_collecting(n),
+		.may_edit_purged = may_edit_purged(n),
 		.reclaim_bytes = job->request.reclaim_bytes,
 		.arg = n,
 		.current = n->collect->hooks.current,

@@ -93,6 +93,7 @@ struct node_collect_hooks {
 	enum collect_class (*current)(void *node, struct inode_id file); /* struct collect_config */
 	/* Forget the damage of a block.  Its bytes are freed unless they are at this address. */
 	enum err (*forget_damage)(struct node *n, const struct hash *name, uint64_t addr);
+	bool (*base_awaits_editors)(const struct node *n); /* node_base.h */
 };
 struct node_collect *node_collect_new(const struct node_collect_hooks *hooks); /* NULL: no memory */
 void node_collect_free(struct node_collect *c); /* accepts NULL */

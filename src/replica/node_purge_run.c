@@ -193,13 +193,27 @@ static bool has_dropped_history(const struct node *n)
 	       node_floor_is_settled(n);
 }
 
+/* Return true if a version was still current at the floor, or was written after it.  The journal
+ * has such a version anyway, and a member may be editing it. */
+static bool has_outlived_floor(void *node, const struct history_version *version)
+{
+	struct node *n = node;
+	const struct checkpoint *floor = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
+
+	return floor && lifetime_may_be_edited(&(struct lifetime){.log = n->log,
+								  .outbox = n->outbox,
+								  .stable = floor->head.cut},
+					       version);
+}
+
 /* A new index may have found purged rows in journal entries that were not compacted yet. */
 static enum err forget_rows(struct node *n)
 {
 	struct node_purge *p = n->purge;
 	const enum err e = p->is_history_done
 				   ? working_set_forget_names(n->keep.working_set, &p->used_at)
-				   : history_purge_rows(n->view, wr_view(&p->list), &p->history_at);
+				   : history_purge_rows(n->view, wr_view(&p->list),
+							has_outlived_floor, n, &p->history_at);
 
 	p->due_usec = 0;
 	if (e)

@@ -29,7 +29,8 @@
  * of them share may be found through only one, which is enough: it is no younger than any of them.
  *
  * A purge deletes versions whatever reuses them, and then no row tells which blocks they had. Until
- * it has collected those, no block is dropped while a version that may be edited lacks a node.
+ * it has collected those, no block is dropped while a version that may be edited lacks a node, or
+ * while a member may still edit a purged version.
  *
  * After loading a checkpoint, the versions that a device does not know yet count as missing nodes.
  * One of them may be unreadable, so the expired rows that refer to blocks stay until all are known.
@@ -127,7 +128,7 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 	if (e || c->phase >= REMOVED || mark.class == COLLECT_CACHE)
 		return e;
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
-	c->result.delays_purge = c->config.is_purging;
+	c->result.delays_purge |= c->config.is_purging;
 	if (mark.version.inc && !is_past)
 		unreadable_choose(c->view, &c->result.unread,
 				  &(struct unreadable){c->file, mark.version, node->name, lost});
@@ -163,6 +164,7 @@ struct collect *collect_new(const struct collect_config *config)
 	c->view = config->lifetime.view;
 	c->result.oldest_ms = c->result.first_end_ms = INT64_MAX;
 	c->has_unread = c->result.lacks_history = history_gap_is_open(config->kv);
+	c->result.delays_purge = config->may_edit_purged;
 	c->spares_all = c->has_unread && may_have_inherited(c);
 	step_key_init(&c->known_row, TABLE_KNOWN);
 	c->reachable = reachable_new(config->kv, &hooks);

@@ -27,6 +27,7 @@ struct collect_config {
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
+	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
 	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
 	void *arg;
 	/* Return COLLECT_CACHE, COLLECT_KEPT or COLLECT_UNCOPIED for a file that has a name. */
@@ -51,7 +52,7 @@ struct collect_result {
 	struct inode_id unreadable_file; /* a file or conflict copy whose node is lost, or zeros */
 	struct unreadable unread; /* the version to report, if any lacks a manifest node */
 	struct unreadable unread_past; /* a replaced or deleted version that keeps blocks here */
-	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */
+	bool delays_purge; /* a missing manifest node or a coming edit may use purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */

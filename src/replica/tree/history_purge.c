@@ -75,7 +75,9 @@ bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey 
 	       history_purge_has_name(list, &name);
 }
 
-enum err history_purge_rows(struct view *v, struct bytes list, struct rkey *at)
+enum err history_purge_rows(struct view *v, struct bytes list,
+			    bool (*spares)(void *arg, const struct history_version *version),
+			    void *arg, struct rkey *at)
 {
 	bool more = list.len > 0;
 	auto_wr value = {0};
@@ -84,8 +86,14 @@ enum err history_purge_rows(struct view *v, struct bytes list, struct rkey *at)
 	if (!at->len)
 		*at = rows_key(TABLE_HISTORY);
 	for (uint32_t rows = 0; more && rows < HISTORY_SWEEP_ROWS; rows++) {
+		struct history_version version;
+
 		more = rows_next(v, at, 1, true, at, &value);
-		if (more && history_purge_has_row(v, list, at, wr_view(&value)))
+		if (!more || !history_purge_has_row(v, list, at, wr_view(&value)))
+			continue;
+		if (at->b[1] != ROW_VERSION ||
+		    !history_read_version(v, at, wr_view(&value), &version) ||
+		    !spares(arg, &version))
 			rows_del(v, at);
 	}
 	rows_flush(v);

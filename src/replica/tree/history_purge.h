@@ -31,8 +31,10 @@ struct walk history_purge_names(const struct inode_id *parent);
  */
 struct purge_state history_purge_state(struct view *v, struct wr *buffer);
 
-/* Delete some of the rows that a list erases.  at->len is 0 at first.  Returns ERR_AGAIN if it must
- * be called again. */
-enum err history_purge_rows(struct view *v, struct bytes list, struct rkey *at) MUST_USE;
+/* Delete some of the rows that a list erases, except the versions for which spares() returns true.
+ * at->len is 0 at first.  Returns ERR_AGAIN if it must be called again. */
+enum err history_purge_rows(struct view *v, struct bytes list,
+			    bool (*spares)(void *arg, const struct history_version *version),
+			    void *arg, struct rkey *at) MUST_USE;
 
 #endif

@@ -547,6 +547,73 @@ static void test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere(void *
 	assert_true(stored_blocks() > LARGE);
 }
 
+static void meet(struct side *x, struct side *y)
+{
+	pair_meet(x, y);
+	pair_steps_pass(&p, 20);
+}
+
+/* Let A purge a deleted file, which B's concurrent edit brings back.  Returns a third member, whose
+ * acknowledgement lets A make the checkpoint at its next meeting with B. */
+static struct side *purge_revived_file(void)
+{
+	share_secret(bytes_text("secret"));
+	struct side *c = pair_add(&p, "c");
+
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pair_steps_pass(&p, 2);
+	meet(&p.a, &p.b);
+	pair_unlink(&p);
+	OK(pair_unlink_name(&p.a, "f"));
+	request_purge();
+	pair_edit(&p.b, "f", chunks(LARGE));
+	for (int round = 0; round < 2; round++) {
+		publish(&p.a); /* A waits twice for the acknowledgements if it has new changes */
+		meet(&p.a, &p.b);
+		meet(&p.b, c);
+	}
+	return c;
+}
+
+/* B empties the file while C has it open.  C has none of the chunks that its edit reuses. */
+static void check_spares_edited_version(bool ends_within_checkpoint)
+{
+	struct side *c = purge_revived_file();
+
+	if (!ends_within_checkpoint)
+		meet(&p.a, &p.b);
+	const uint64_t edited = pair_open(c, secret, true);
+	const uint64_t emptied = pair_open(&p.b, secret, true);
+
+	OK(pair_truncate(&p.b, emptied, 0));
+	OK(pair_close(&p.b, emptied, true));
+	meet(&p.b, c); /* A can count their acknowledgements only together with that change */
+	meet(&p.a, &p.b);
+	pair_connect(&p.b, c);
+	pair_steps_pass(&p, 150);
+	assert_true(node_floor_number(p.b.node) > 0);
+	assert_true(blocks_of(&p.b) > LARGE);
+	assert_int_equal(node_purge_files_due(p.b.node) == 0, ends_within_checkpoint);
+	OK(pair_write(c, edited, 0, bytes_text("edit")));
+	OK(pair_close(c, edited, true));
+	pair_steps_pass(&p, 150);
+	assert_int_equal(pair_conflicts(&p.b), 1);
+	assert_true(node_purge_files_due(p.b.node) > 0);
+	assert_true(blocks_of(&p.b) >= LARGE);
+}
+
+static void test_a_purge_waits_for_an_edit_of_a_revived_file(void **state)
+{
+	(void)state;
+	check_spares_edited_version(true);
+}
+
+static void test_a_purge_spares_a_version_that_ends_after_its_checkpoint(void **state)
+{
+	(void)state;
+	check_spares_edited_version(false);
+}
+
 static void ignore_block(void *arg, const struct hash *name)
 {
 	(void)arg;
@@ -723,6 +790,8 @@ int main(void)
 		TEST(test_a_file_is_lost_if_its_duplicate_is_lost_too),
 		TEST(test_a_purge_names_a_file_although_a_member_cannot_be_asked),
 		TEST(test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere),
+		TEST(test_a_purge_waits_for_an_edit_of_a_revived_file),
+		TEST(test_a_purge_spares_a_version_that_ends_after_its_checkpoint),
 		TEST(test_an_equal_version_survives_the_removal_of_a_lost_one),
 		TEST(test_an_equal_file_survives_the_removal_of_a_lost_one),
 		TEST(test_a_purge_names_a_deleted_file),
