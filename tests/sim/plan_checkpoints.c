@@ -342,6 +342,24 @@ static void draw_checkpoints(struct draft *d, const struct options *o)
 		draw_forger(d, any_follower(d));
 }
 
+void plan_checkpoints_add_return(struct plan *p, uint64_t seed, uint64_t from, uint64_t len)
+{
+	const uint64_t start = from + SIM_SECOND;
+	struct draft d = {.dice = {dice_mix(seed)},
+			  .p = p,
+			  .pauses = {{start, start + len}},
+			  .pause_count = 1};
+
+	if (!any_follower(&d))
+		return;
+	if (chance(&d, 2) && !plan_has(p, ITEM_DISMISS, ITEM_INVITE_AGAIN)) {
+		spare_inviter(p);
+		draw_absence(&d, any_follower(&d));
+	} else if (p->nodes[p->count - 1].role != ROLE_HELPER) {
+		draw_old_image(&d, any_follower(&d));
+	}
+}
+
 void plan_checkpoints_draw(struct plan *p, const struct options *o)
 {
 	struct draft d = {.dice = {dice_mix(o->seed ^ 0x6370)}, .p = p};
