@@ -571,7 +571,7 @@ static bool is_in_nameless_file(const struct simnode *n, const struct record *r)
 }
 
 /* Return true if a former member has written to a file or directory that the base has dropped, and
- * the history has that version.  It may expire there like any other version. */
+ * the history has that version.  It may expire there or be purged, like any other version. */
 static bool is_former_members_edit(const struct simnode *n, const struct told *version)
 {
 	const struct record *r = version->r;
@@ -582,7 +582,9 @@ static bool is_former_members_edit(const struct simnode *n, const struct told *v
 		return false;
 	if (is_in_nameless_file(n, r))
 		return true;
-	if (may_lack_history(n->w, n->no) && returning_has_skipped_file(n, r->inode))
+	const bool is_purged = purging_concerns(n->w, r) && checkpointing_base_has(n, version->in);
+
+	if ((is_purged || may_lack_history(n->w, n->no)) && returning_has_skipped_file(n, r->inode))
 		return true;
 	return history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
