@@ -10,8 +10,8 @@
  *  3. adopts its own proposal, once all members have approved it;
  *  4. makes a proposal, if it is an admin and one is due.
  *
- * I1  a device adopts only a checkpoint that it has approved, unless it has not caught up since its
- *     admission and therefore has nothing to verify it with, or all members have lost a later base
+ * I1  a device adopts only a checkpoint that it has approved, unless it was not a member then and
+ *     lacks the bundles or the base to verify it with, or all members have lost a later base
  * I2  the own report never names an older base than it has named before, unless no member has
  *     that one any more
  */
@@ -638,13 +638,18 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : node_base_adopt(n, x);
 	}
-	if (h >= HOLDS_ALL) {
+	/* A checkpoint that this device has missed may have dropped files.  The members have
+	 * skipped later records about them, so the same bundles give another tree on this device's
+	 * base. */
+	const bool may_differ =
+		h == HAS_OTHERS || (h >= HOLDS_ALL && !is_same(&x->head.parent, &base));
+	const bool must_trust = is_newcomer(n) || x->id.number < reports_lost(c->reports) ||
+				(may_differ && !was_member_at(n, x)); /* I1 */
+
+	if (h >= HOLDS_ALL && !(may_differ && must_trust)) {
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : verify(n, x);
 	}
-	const bool must_trust = is_newcomer(n) || x->id.number < reports_lost(c->reports) ||
-				(h == HAS_OTHERS && !was_member_at(n, x)); /* I1 */
-
 	if (must_trust && !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
 		return offer_load(n, x);
 	c->is_behind = true;
