@@ -248,6 +248,19 @@ static struct record false_link(struct simnode *n)
 	return r;
 }
 
+/*
+ * Return true if a record needs a promoted copy whose promotion the liar has not seen.  Only the
+ * members that already have the copy would apply it.  peerfs-security(7) lists this as a way to
+ * make trees differ, so simulated liars do not write such records.
+ */
+static bool needs_unseen_copy(const struct simnode *n, const struct record *r)
+{
+	const struct inode_id needed = r->kind == REC_INODE ? r->ino.origin_inode : r->inode;
+
+	return r->kind <= REC_CONTENT && inode_equal(needed, n->liar->inode) &&
+	       inode_derived(needed) && !oracle_knows_inode(n, needed);
+}
+
 /* What no honest device writes, though each record by itself is sound. */
 static void put_nonsense(struct simnode *n, struct wr *body)
 {
@@ -286,7 +299,8 @@ static void put_nonsense(struct simnode *n, struct wr *body)
 		r.unknown = bytes_text("?");
 		break;
 	}
-	if (l->others.inc && !inode_none(l->inode) && !inode_equal(l->inode, INODE_ROOT))
+	if (l->others.inc && !inode_none(l->inode) && !inode_equal(l->inode, INODE_ROOT) &&
+	    !needs_unseen_copy(n, &r))
 		put(n, body, &r);
 	wr_fini(&manifest);
 }

@@ -604,6 +604,23 @@ bool oracle_any_record(const struct simnode *n, struct dot *dot, struct inode_id
 	return false;
 }
 
+bool oracle_knows_inode(const struct simnode *n, struct inode_id inode)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (uint32_t k = 0; k < o->bundles_count; k++) {
+		const struct bundle *b = o->bundles[k].b;
+
+		if (o->bundles[k].lie ||
+		    vector_get(node_vector(n->node), b->head.inc) < b->head.seq)
+			continue;
+		for (uint32_t j = 0; j < b->count; j++)
+			if (inode_equal(b->records[j].inode, inode))
+				return true;
+	}
+	return false;
+}
+
 /* ---- restarts ---- */
 
 /* All bundles of a rebuild share one limit of work.  It may therefore hold one that was applied

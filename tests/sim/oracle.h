@@ -44,9 +44,11 @@ bool oracle_honest(const struct world *w, uint64_t inc); /* made by an honest de
 /* Count the bundles that honest devices have made, without the nodes in the bit mask except. */
 uint32_t oracle_bundles(const struct world *w, uint64_t except);
 /* A bundle that a liar made up.  Any record of others that it holds, for it to refer to, or also of
- * those that it does not (forks): these have views differ, which is known.  False: none. */
+ * those that it does not (forks).  False: none. */
 void oracle_lie(struct simnode *n, struct bytes raw);
 bool oracle_any_record(const struct simnode *n, struct dot *dot, struct inode_id *inode);
+/* Return true if a node has applied an honest bundle with a record about an inode. */
+bool oracle_knows_inode(const struct simnode *n, struct inode_id inode);
 void oracle_synced(struct simnode *n);
 void oracle_power_cut(struct simnode *n); /* after its disk lost what it lost */
 void oracle_gone(struct simnode *n); /* it died before a step's journal was appended */
