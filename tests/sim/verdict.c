@@ -692,6 +692,22 @@ static bool has_reused_number(const struct simnode *n, const struct seen *x, con
 	return false;
 }
 
+/* Return true if a removal is skipped because a checkpoint had dropped its file after an earlier
+ * removal.  The author still had the file, because an edit or a rename had revived it there. */
+static bool follows_final_removal(const struct simnode *n, const struct told *removal)
+{
+	const struct record *r = removal->r;
+
+	if (!returning_has_skipped_file(n, r->inode) ||
+	    (checkpointing_base_has(n, removal->in) && !returning_may_be_skipped(n->w, r)))
+		return false;
+	for (struct told x = {0}; next_told(n, &x);)
+		if (x.r->kind == REC_LINK && !x.r->link.has_place && x.r->t < r->t &&
+		    inode_equal(x.r->inode, r->inode) && checkpointing_base_has(n, x.in))
+			return true;
+	return false;
+}
+
 /* Return true if a file was moved to a name, and no removal can have been meant to delete it. */
 static bool is_moved_to(const struct simnode *n, const struct told *name)
 {
@@ -704,7 +720,7 @@ static bool is_moved_to(const struct simnode *n, const struct told *name)
 		if (name_id_compare(x.r->link.name, name->r->link.name) == 0)
 			return false;
 		if (is_given_up_for(n, x.r, name->r))
-			is_moved = true;
+			is_moved |= !follows_final_removal(n, &x);
 		else if (!knew(n, name, x.r) || has_reused_number(n, name->in, x.in))
 			return false;
 	}
