@@ -19,6 +19,7 @@
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_rescue.h"
+#include "replica/oplog/log_base.h"
 #include "replica/tree/cells.h"
 
 bool returning_may_be_skipped(const struct world *w, const struct record *r)
@@ -326,9 +327,12 @@ bool returning_explains(struct world *w, const struct closed *c)
 	return false;
 }
 
+/* Return true if a member gave up its base, and had not finished loading one when it wrote a
+ * bundle.  A load sets the base at its start, but replaces the tree only at its end. */
 static bool precedes_return_to_base(const struct simnode *n, const struct seen *s)
 {
-	return n->gave_up_base && (s->precedes_load || !n->node || !node_base_get(n->node));
+	return n->gave_up_base && (s->precedes_load || !n->node || !node_base_get(n->node) ||
+				   log_base_is_ahead(n->node->log));
 }
 
 static bool has_skippable_record(const struct world *w, uint64_t inc)
