@@ -620,7 +620,9 @@ static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 		    (i->applied < i->seq && !was_member_at(n, x)))
 			return true;
 	}
-	return (!is_clean && outbox_count(n->outbox)) || !has_seen(n, x->head.seen);
+	const bool is_editing = !node_idle(n) || content_has_writers(n->content);
+
+	return (!is_clean && is_editing) || !has_seen(n, x->head.seen);
 }
 
 static enum err follow(struct node *n, const struct checkpoint *x)

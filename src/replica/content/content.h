@@ -161,6 +161,7 @@ void content_held(struct content *c, struct oldest *ret);
 enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
 			 bool *any) MUST_USE;
 bool content_is_open(struct content *c, struct inode_id inode);
+bool content_has_writers(struct content *c); /* any file is open for writing */
 bool content_busy(struct content *c, struct inode_id inode); /* open, or being written */
 /* Show each manifest that a file or its drafts rely on, until show fails.  file 0: of all files. */
 enum err content_each_manifest(struct content *c, uint64_t file,

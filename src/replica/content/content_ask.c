@@ -376,6 +376,14 @@ uint64_t content_works(const struct content *c)
 	return c->works - sidecars_count(c->sidecars) - c->resting;
 }
 
+bool content_has_writers(struct content *c)
+{
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->writers)
+			return true;
+	return false;
+}
+
 void content_ends(struct content *c, bool ended)
 {
 	c->ended = ended;
