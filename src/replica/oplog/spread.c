@@ -255,6 +255,8 @@ static bool differs(struct log *log, struct where last, const uint8_t *head)
 	       memcmp(head, ours.b, WIRE_HEAD) != 0;
 }
 
+/* A peer's own request is a vector with an earlier head, which may differ too.  If that counted as
+ * a new branch, each request would cause two more. */
 enum err spread_compare_heads(struct spread *p, struct step *s, struct peer *with)
 {
 	const struct vector *v = with->received.vector;
@@ -264,7 +266,7 @@ enum err spread_compare_heads(struct spread *p, struct step *s, struct peer *wit
 		struct where at = v->at[k];
 
 		if (!differs(p->log, at, with->received.heads.at + (size_t)k * WIRE_HEAD) ||
-		    vector_get(with->asked, at.inc) == at.seq)
+		    vector_get(with->asked, at.inc) >= at.seq)
 			continue;
 		const struct vector *asked = vector_with(with->asked, at.inc, at.seq);
 

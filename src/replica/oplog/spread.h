@@ -95,8 +95,7 @@ struct peer {
 	bool features_unchecked; /* they show fewer rules than the roster states: node_rules.c */
 	bool greeted; /* its vector is known */
 	bool owes; /* our vector has changed since it was told */
-	const struct vector *asked; /* logs whose bundles it was asked for again, and its last of
-				       them; owned */
+	const struct vector *asked; /* the highest head of each log that caused a request; owned */
 	uint8_t hash[64], secret[32];
 	const struct vector *theirs; /* owned */
 	struct vector_delta_base received; /* its last VECTOR, with the deltas since */
