@@ -167,6 +167,16 @@ bool content_busy(struct content *c, struct inode_id inode); /* open, or being w
 enum err content_each_manifest(struct content *c, uint64_t file,
 			       enum err (*show)(void *arg, struct bytes manifest),
 			       void *arg) MUST_USE;
+struct content_draft {
+	struct inode_id inode;
+	struct bytes base; /* encoded manifest, borrowed; may be empty */
+	struct dot dot; /* this and the timestamp are zero until the draft is committed */
+	uint64_t t;
+};
+/* Append the number of each file that has a draft, as a u64. */
+void content_list_drafts(struct content *c, struct wr *files);
+/* Describe the oldest draft of a file.  Return false if it has none, or the file is gone. */
+bool content_get_draft(struct content *c, uint64_t file, struct content_draft *ret);
 /* Return true if an edit has given a removed file its name back since the previous call. */
 bool content_take_relinked(struct content *c);
 /* Return true if a version is open for writing, or is the base of a draft. */

@@ -423,6 +423,25 @@ enum err content_each_manifest(struct content *c, uint64_t file,
 	return e;
 }
 
+void content_list_drafts(struct content *c, struct wr *files)
+{
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->sealing || f->active)
+			wr_u64(files, f->no);
+}
+
+bool content_get_draft(struct content *c, uint64_t file, struct content_draft *ret)
+{
+	const struct file *f = content_file(c, file);
+
+	if (!f || !(f->sealing || f->active))
+		return false;
+	const struct work *w = f->sealing ? f->sealing : f->active;
+
+	*ret = (struct content_draft){w->inode, wr_view(&w->base), w->at.dot, w->at.t};
+	return true;
+}
+
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version)
 {
 	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)

@@ -4,6 +4,7 @@
  *
  *	LIST       list the stored blocks; only these can be dropped
  *	SEALERS    wait for versions whose sealing began before the write barrier was on
+ *	DRAFTS     mark the bases of drafts, and then the open files
  *	CONFLICTS  find the bases of conflicts
  *	FILES      mark the heads of the files that have a name, or whose removal is not stable
  *	EDITABLE   mark the versions in the history whose end is not stable
@@ -27,6 +28,7 @@
  * COLLECT_PREDECESSOR.  Later versions are collected as usual.  Only the versions that a member may
  * still edit count for this, because an edit inherits the nodes of its base.  A node that several
  * of them share may be found through only one, which is enough: it is no younger than any of them.
+ * A draft counts too, because the version that it is based on may have ended, in any file.
  *
  * A purge deletes versions whatever reuses them, and then no row tells which blocks they had. Until
  * it has collected those, no block is dropped while a version that may be edited lacks a node, or
@@ -61,6 +63,7 @@
 enum phase {
 	LIST,
 	SEALERS,
+	DRAFTS,
 	CONFLICTS,
 	FILES,
 	EDITABLE,
@@ -82,12 +85,14 @@ struct collect {
 	uint64_t barrier_usec; /* when the write barrier was turned on */
 	struct conflicts *conflicts;
 	struct map *bases; /* base_key() -> nothing */
+	struct wr drafts; /* file numbers, for the phase DRAFTS */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
 	struct inode_id marked_past; /* the file of that version, or zeros if it is current */
 	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
+	size_t drafts_done; /* bytes */
 	struct inode_id file;
 	struct rkey editable_row;
 	size_t removed_done; /* bytes */
@@ -183,6 +188,7 @@ void collect_free(struct collect *c)
 	reachable_free(c->reachable);
 	conflicts_free(c->conflicts);
 	map_free(c->bases);
+	wr_fini(&c->drafts);
 	wr_fini(&c->removed);
 	wr_fini(&c->touched);
 	vector_unref(c->awaited);
@@ -263,6 +269,28 @@ static enum err list(struct collect *c, const struct step *s)
 static bool waits_for_sealers(const struct collect *c)
 {
 	return c->phase == SEALERS && content_seals_since(c->config.content, c->barrier_usec);
+}
+
+static enum err mark_next_draft(struct collect *c)
+{
+	struct rd files = rd_of(wr_view(&c->drafts));
+	struct reach mark = in_use;
+	struct content_draft draft;
+
+	if (c->drafts_done == c->drafts.len) {
+		c->phase = CONFLICTS;
+		return content_each_manifest(c->config.content, 0, mark_open, c);
+	}
+	(void)rd_span(&files, c->drafts_done);
+	c->drafts_done += sizeof(uint64_t);
+	if (!content_get_draft(c->config.content, rd_u64(&files), &draft))
+		return ERR_OK;
+	/* Until a draft is committed, a copy may give it any version as its base. */
+	c->marked_t = draft.t ? draft.t : UINT64_MAX;
+	c->marked_past = draft.inode;
+	mark.complete = true;
+	mark.version = draft.dot;
+	return reachable_mark(c->reachable, draft.base, mark);
 }
 
 static struct bytes base_key(struct dot version, uint8_t ret[INODE_ID_LEN])
@@ -726,8 +754,11 @@ static enum err advance(struct collect *c, struct step *s)
 	case LIST:
 		return list(c, s);
 	case SEALERS:
-		c->phase = CONFLICTS;
-		return content_each_manifest(c->config.content, 0, mark_open, c);
+		c->phase = DRAFTS;
+		content_list_drafts(c->config.content, &c->drafts);
+		return c->drafts.bad ? fail(ERR_NOMEM) : ERR_OK;
+	case DRAFTS:
+		return mark_next_draft(c);
 	case CONFLICTS:
 		return find_base(c);
 	case FILES:

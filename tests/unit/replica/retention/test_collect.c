@@ -574,6 +574,38 @@ static void an_unreadable_copy_keeps_its_original(void **state)
 	}
 }
 
+/* The copy is only a draft, and the file that it shares an unreadable version with is removed. */
+static void a_draft_keeps_the_predecessors_of_its_base(void **state)
+{
+	struct event copy = {.kind = EV_COPY, .copy.len = UINT32_MAX};
+	struct shown entry;
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	retire_and_expire(&p);
+	assert_int_equal(pair_lookup(&p.a, "f", &entry), ERR_OK);
+	const struct inode_id target = pair_put(&p.a, "copy", chunks(0, 0));
+
+	p.a.hold_seals = true;
+	copy.copy.from = pair_open(&p.a, entry.id, false);
+	copy.copy.file = pair_open(&p.a, target, true);
+	assert_int_equal(pair_step(&p.a, &copy), ERR_OK);
+	assert_int_equal(pair_close(&p.a, copy.copy.from, false), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	assert_int_equal(collect(&p.a, everything).freed_blocks, 0);
+
+	assert_int_equal(pair_close(&p.a, copy.copy.file, true), ERR_OK);
+	pair_seal_fails(&p.a, ERR_AGAIN);
+	p.a.hold_seals = false;
+	(void)pair_put(&p.a, "later", chunks(300, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "later"), ERR_OK);
+	const struct collect_result result = collect(&p.a, everything);
+
+	assert_int_equal(result.freed_blocks, 3);
+	assert_true(inode_equal(result.unread_past.file, target));
+}
+
 static void an_unreadable_copy_keeps_an_original_that_has_a_tombstone(void **state)
 {
 	auto_pair p;
@@ -1280,6 +1312,7 @@ int main(void)
 		cmocka_unit_test(a_node_that_nobody_has_blocks_no_other_file),
 		cmocka_unit_test(an_unreadable_file_keeps_its_earlier_versions),
 		cmocka_unit_test(an_unreadable_copy_keeps_its_original),
+		cmocka_unit_test(a_draft_keeps_the_predecessors_of_its_base),
 		cmocka_unit_test(an_unreadable_copy_keeps_an_original_that_has_a_tombstone),
 		cmocka_unit_test(a_file_that_is_written_anew_is_complete_on_its_author),
 		cmocka_unit_test(files_that_share_a_partly_fetched_manifest_keep_its_base),
