@@ -7,7 +7,8 @@
  * device that had seen them has removed their file.
  *
  * I1  a version that the checkpoint has is not written again, unless its file never had a name
- *     in the checkpoint's tree, or the device has removed a name after a link that is left out
+ *     in the checkpoint's tree, the device has removed a name after a link that is left out, or it
+ *     knows of the file's deletion, and a name that is left out has revived the file
  * I2  a file that the checkpoint has deleted does not come back under its own name
  */
 #include "returning.h"
@@ -170,6 +171,28 @@ static bool relies_on_abandoned_name(const struct simnode *n, struct inode_id fi
 	return false;
 }
 
+/* Return true if a node holds a removal of a file that the checkpoint to load has, and the
+ * file has got a name that this checkpoint lacks. */
+static bool has_revived(const struct simnode *n, struct inode_id file)
+{
+	const struct oracle *o = n->w->oracle;
+	bool has_removal = false, has_name = false;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
+			if (r->kind != REC_LINK || !inode_equal(r->inode, file))
+				continue;
+			const bool is_within = checkpointing_load_has(n, s);
+
+			if (r->link.has_place)
+				has_name |= !is_within || returning_may_be_skipped(n->w, r);
+			else
+				has_removal |= is_within && oracle_holds(n, s);
+		}
+	}
+	return has_removal && has_name;
+}
+
 /* Check a saved edit against a record in the bundles of the checkpoint. */
 static void check_not_saved(struct simnode *n, const struct record *r,
 			    const struct rescue_entry *saved)
@@ -198,7 +221,8 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
 	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, saved.self.inode) ||
-	    relies_on_abandoned_name(n, saved.self.inode))
+	    relies_on_abandoned_name(n, saved.self.inode) ||
+	    (!saved.is_new && has_revived(n, saved.self.inode)))
 		return;
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (n->liar || s->lie || !checkpointing_load_has(n, s))
@@ -411,6 +435,12 @@ bool returning_has_copy(struct world *w, const struct record *version)
 			     (w->nodes[s->node].rejected && is_quarantined(w, s))))
 				return true;
 	return false;
+}
+
+bool returning_awaits_joiner(const struct simnode *n, const struct seen *in, struct inode_id file)
+{
+	return !n->w->healed && n->w->p->nodes[in->node].late && !in->precedes_load &&
+	       returning_has_skipped_file(n, file);
 }
 
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version)

@@ -26,6 +26,9 @@ void returning_skipped(struct simnode *n, uint64_t inc);
 void returning_check_skipped(struct world *w);
 /* Return true if a version in such a log is safe although the members have skipped its record. */
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version);
+/* Return true if a joiner wrote a bundle about a file that a node's base has dropped, and can still
+ * load a checkpoint and save that file. */
+bool returning_awaits_joiner(const struct simnode *n, const struct seen *in, struct inode_id file);
 /* Return true if another file has got the contents of a version. */
 bool returning_has_copy(struct world *w, const struct record *version);
 /* Return true if a device has yet to fetch the history before its checkpoint. */

@@ -636,7 +636,8 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    is_former_members_edit(n, version) || precedes_all_history(n, r))
+	    is_former_members_edit(n, version) || precedes_all_history(n, r) ||
+	    (returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
@@ -692,22 +693,6 @@ static bool has_reused_number(const struct simnode *n, const struct seen *x, con
 	return false;
 }
 
-/* Return true if a removal is skipped because a checkpoint had dropped its file after an earlier
- * removal.  The author still had the file, because an edit or a rename had revived it there. */
-static bool follows_final_removal(const struct simnode *n, const struct told *removal)
-{
-	const struct record *r = removal->r;
-
-	if (!returning_has_skipped_file(n, r->inode) ||
-	    (checkpointing_base_has(n, removal->in) && !returning_may_be_skipped(n->w, r)))
-		return false;
-	for (struct told x = {0}; next_told(n, &x);)
-		if (x.r->kind == REC_LINK && !x.r->link.has_place && x.r->t < r->t &&
-		    inode_equal(x.r->inode, r->inode) && checkpointing_base_has(n, x.in))
-			return true;
-	return false;
-}
-
 /* Return true if a file was moved to a name, and no removal can have been meant to delete it. */
 static bool is_moved_to(const struct simnode *n, const struct told *name)
 {
@@ -720,7 +705,7 @@ static bool is_moved_to(const struct simnode *n, const struct told *name)
 		if (name_id_compare(x.r->link.name, name->r->link.name) == 0)
 			return false;
 		if (is_given_up_for(n, x.r, name->r))
-			is_moved |= !follows_final_removal(n, &x);
+			is_moved = true;
 		else if (!knew(n, name, x.r) || has_reused_number(n, name->in, x.in))
 			return false;
 	}
@@ -748,18 +733,40 @@ static bool is_creation_abandoned(const struct simnode *n, struct inode_id file)
 }
 
 /* Return true if a file got a name, and all earlier ones, in a directory that a base had dropped.
- * The members skip those names, so its author must have saved a copy if it could. */
-static bool is_saved_orphan(const struct simnode *n, const struct told *name)
+ */
+static bool is_orphan(const struct simnode *n, const struct told *name)
+{
+	for (struct told x = {0}; next_told(n, &x);)
+		if (x.r->kind == REC_LINK && x.r->link.has_place && x.r->t <= name->r->t &&
+		    inode_equal(x.r->inode, name->r->inode) && !returning_may_be_skipped(n->w, x.r))
+			return false;
+	return true;
+}
+
+/* Return true if a name is skipped because a checkpoint had dropped its file after a removal.  The
+ * author still had the file, because an edit or a rename had revived it there. */
+static bool is_revived(const struct simnode *n, const struct told *name)
+{
+	const struct record *r = name->r;
+
+	if (!returning_has_skipped_file(n, r->inode) ||
+	    (checkpointing_base_has(n, name->in) && !returning_may_be_skipped(n->w, r)))
+		return false;
+	for (struct told x = {0}; next_told(n, &x);)
+		if (x.r->kind == REC_LINK && !x.r->link.has_place && x.r->t < r->t &&
+		    inode_equal(x.r->inode, r->inode) && checkpointing_base_has(n, x.in))
+			return true;
+	return false;
+}
+
+/* Return true if the author of a skipped name has saved a copy of the file, or could not yet. */
+static bool is_saved(const struct simnode *n, const struct told *name)
 {
 	bool has_version = false, has_copy = false;
 
 	for (struct told x = {0}; next_told(n, &x);) {
-		if (!inode_equal(x.r->inode, name->r->inode))
-			continue;
-		if (x.r->kind == REC_LINK && x.r->link.has_place && x.r->t <= name->r->t &&
-		    !returning_may_be_skipped(n->w, x.r))
-			return false;
-		if (x.r->kind == REC_CONTENT && !x.r->content.dropped) {
+		if (x.r->kind == REC_CONTENT && !x.r->content.dropped &&
+		    inode_equal(x.r->inode, name->r->inode)) {
 			has_version = true;
 			has_copy |= returning_has_copy(n->w, x.r);
 		}
@@ -777,7 +784,8 @@ static void check_moves(const struct simnode *n)
 		if (r->kind != REC_LINK || !r->link.has_place || r->link.pinned ||
 		    inode_derived(r->inode) || reg_live_name(node_view(n->node), r->inode, NULL) ||
 		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y) ||
-		    is_creation_abandoned(n, r->inode) || is_saved_orphan(n, &y))
+		    is_creation_abandoned(n, r->inode) ||
+		    ((is_orphan(n, &y) || is_revived(n, &y)) && is_saved(n, &y)))
 			continue;
 		oracle_say_records(n->w, r->inode);
 		world_fail(n->w, "node %u: lost: inode %llx.%llu was moved, and has no name", n->no,

@@ -3,7 +3,8 @@
  * unseen.c - see unseen.h
  *
  *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
- *	COMPARE      find out whether the checkpoint has abandoned records that were applied here
+ *	CHECK_SEEN   find out whether this device knows all deletions that the checkpoint has
+ *dropped COMPARE      find out whether the checkpoint has abandoned records that were applied here
  *	SCAN_LIVE    look at each inode of the live tree
  *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables,
  *	             and then the records that are still unpublished
@@ -17,6 +18,8 @@
 #include "replica/oplog/log_rebuild.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/holding.h"
+#include "replica/tree/reg.h"
+#include "replica/tree/snapshot.h"
 #include <stdlib.h>
 
 #define STEP_INODES 1024
@@ -24,7 +27,7 @@
 #define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
 #define BUNDLE_BYTE_WORK 4 /* the view's work that reading one byte of a bundle counts as */
 
-enum phase { READ_DOTS, COMPARE, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
+enum phase { READ_DOTS, CHECK_SEEN, COMPARE, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
 
 struct unseen {
 	struct unseen_config config;
@@ -36,6 +39,7 @@ struct unseen {
 	} dots;
 	uint32_t part; /* the next one to read */
 	struct dot run; /* the last one that was compared */
+	bool knows_deletions; /* it has applied all records in the checkpoint's seen vector */
 	bool has_abandoned;
 	const struct vector *ended_branches; /* see log_rebuild_ended_branches() */
 	struct scratch *scratch;
@@ -46,6 +50,8 @@ struct unseen {
 	struct log *log;
 	struct inode_id inode;
 	uint32_t head; /* the next one of that inode; UINT32_MAX: there is none */
+	struct wr files; /* the ids in the part that was read last */
+	size_t files_at; /* the offset of the first id that the scan has not passed */
 };
 
 struct unseen *unseen_new(const struct unseen_config *config)
@@ -71,6 +77,7 @@ void unseen_free(struct unseen *u)
 	if (!u)
 		return;
 	scratch_free(u->scratch);
+	wr_fini(&u->files);
 	vector_unref(u->saved);
 	vector_unref(u->saved_after);
 	vector_unref(u->ended_branches);
@@ -100,6 +107,8 @@ static void begin_scan(struct unseen *u, enum phase phase, struct view *view, st
 	u->log = log;
 	u->inode = (struct inode_id){0, 0};
 	u->head = UINT32_MAX;
+	u->part = 0;
+	u->files_at = u->files.len;
 }
 
 /* Return true if the load may drop the bundle of a record in the live tree. */
@@ -237,6 +246,95 @@ static bool may_lose_last_name(const struct unseen *u, struct inode_id id)
 	return false;
 }
 
+/* Return true if a file has a name that the checkpoint lacks, and that this device must save. */
+static bool has_unseen_name(const struct unseen *u, struct inode_id id)
+{
+	struct walk names = cells_links(id);
+	auto_link link = {0};
+
+	while (cells_links_next(u->view, &names, &link))
+		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
+			if (h->has_place && is_wanted(u, h->o.dot) &&
+			    !log_base_has_dot(u->dots.log, h->o.dot))
+				return true;
+	return false;
+}
+
+/* Return true if the tree has applied a deletion of a file that had seen all its versions. */
+static bool is_discarded(const struct unseen *u, const struct inode_row *inode)
+{
+	for (uint32_t k = 0; k < inode->discards_count; k++) {
+		const struct origin *discard = &inode->discards[k];
+		uint32_t seen = 0;
+
+		while (seen < inode->heads_count &&
+		       reg_saw(u->view, discard, &inode->heads[seen].o))
+			seen++;
+		if (seen == inode->heads_count && log_base_has_dot(u->dots.log, discard->dot))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Return true if an unseen name has revived a file, provided that the checkpoint has
+ * dropped that file.  The device must have applied the deletion; otherwise it has merely renamed a
+ * file that is deleted.  A later rename replaces the removal, so the names cannot tell that.
+ *
+ * A promoted copy has an older version, and the checkpoint may lack it because it is new.
+ */
+static bool may_be_revived(const struct unseen *u, const struct inode_row *inode,
+			   struct dot version)
+{
+	const bool knows_deletion =
+		(u->knows_deletions && !inode_derived(inode->id)) || is_discarded(u, inode);
+
+	return inode->type != TYPE_DIR && knows_deletion &&
+	       log_base_has_dot(u->dots.log, version) && has_unseen_name(u, inode->id);
+}
+
+/* Replace u->files with the files in the next part.  Returns ERR_NODATA after the last part. */
+static enum err read_files(struct unseen *u)
+{
+	struct checkpoints *all = u->config.scratch.checkpoints;
+	const struct checkpoint *c = checkpoints_find(all, &u->config.checkpoint);
+	enum checkpoint_part_kind kind;
+	auto_wr page = {0};
+
+	if (!c)
+		return ERR_STALE;
+	if (u->part == c->parts)
+		return ERR_NODATA;
+	const enum err e = checkpoints_open(all, c, u->part++, &kind, &page);
+
+	if (e) /* the key has opened the first part, and ERR_NOENT would end the scan */
+		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
+	wr_reset(&u->files);
+	u->files_at = 0;
+	return kind == PART_TREE ? snapshot_list_files(wr_view(&page), &u->files) : ERR_OK;
+}
+
+/* Find out whether the checkpoint's tree lacks a file.  Within a scan, the ids must not descend.
+ * Returns ERR_AGAIN after reading a part. */
+static enum err find_missing(struct unseen *u, struct inode_id id, bool *ret)
+{
+	for (; u->files_at < u->files.len; u->files_at += INODE_ID_LEN) {
+		struct rd r = rd_of((struct bytes){u->files.at + u->files_at, INODE_ID_LEN});
+		const int order = inode_compare(ids_rd_key_inode(&r), id);
+
+		if (order >= 0) {
+			*ret = order > 0;
+			return ERR_OK;
+		}
+	}
+	const enum err e = read_files(u);
+
+	if (e != ERR_NODATA)
+		return e ? e : ERR_AGAIN;
+	*ret = true;
+	return ERR_OK;
+}
+
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
 {
 	while (!inode_equal(dir, INODE_ROOT)) {
@@ -333,9 +431,16 @@ static enum err scan_next(struct unseen *u, struct wr *found)
 	} else {
 		return ERR_OK;
 	}
-	if (is_unseen(u, &inode, entry.dot) || may_lose_last_name(u, inode.id))
-		return add_entry(u, &inode, entry, found);
-	return u->view->bad;
+	bool is_at_risk = is_unseen(u, &inode, entry.dot) || may_lose_last_name(u, inode.id);
+	enum err e = ERR_OK;
+
+	if (!is_at_risk && may_be_revived(u, &inode, entry.dot))
+		e = find_missing(u, inode.id, &is_at_risk);
+	if (e == ERR_AGAIN)
+		u->head = k;
+	if (e)
+		return e;
+	return is_at_risk ? add_entry(u, &inode, entry, found) : u->view->bad;
 }
 
 /* Returns ERR_AGAIN until the last inode has been looked at. */
@@ -529,11 +634,36 @@ static enum err read_dots(struct unseen *u)
 		e = import_part(u, c);
 	if (e != ERR_NODATA)
 		return e;
-	u->phase = COMPARE;
+	u->phase = CHECK_SEEN;
 	e = log_pages_import_end(u->dots.log);
 	if (e)
 		return e;
 	return log_rebuild_ended_branches(u->config.scratch.live, u->dots.log, &u->ended_branches);
+}
+
+/* A checkpoint drops only the files that were deleted within its seen vector. */
+static enum err check_seen(struct unseen *u)
+{
+	const struct checkpoint *c =
+		checkpoints_find(u->config.scratch.checkpoints, &u->config.checkpoint);
+
+	if (!c)
+		return ERR_STALE;
+	for (uint32_t k = 0; k < STEP_RUNS; k++) {
+		struct where in;
+		const enum err e = log_base_next_run(u->dots.log, &u->run, &in);
+
+		if (e && e != ERR_NOENT)
+			return e;
+		if (!e && (in.seq > vector_get(c->head.seen, in.inc) ||
+			   log_applied_dot(u->config.scratch.live, u->run)))
+			continue;
+		u->knows_deletions = e == ERR_NOENT;
+		u->run = (struct dot){0, 0};
+		u->phase = COMPARE;
+		break;
+	}
+	return ERR_OK;
 }
 
 /*
@@ -578,6 +708,8 @@ static enum err advance(struct unseen *u, struct wr *found)
 	switch (u->phase) {
 	case READ_DOTS:
 		return read_dots(u);
+	case CHECK_SEEN:
+		return check_seen(u);
 	case COMPARE:
 		return compare(u);
 	case SCAN_LIVE:

@@ -823,6 +823,135 @@ static void test_a_file_that_left_a_dropped_dir_stays_deleted(void **state)
 	assert_int_equal(pair_lookup(&p.a, "third", &found), ERR_NOENT);
 }
 
+/* ---- revived files ---- */
+
+static struct side *add_first_release(const char *name)
+{
+	struct side *old = pair_add(&p, name);
+
+	pair_stop(old);
+	old->config.rules = old->config.checkpoint_bytes = 0;
+	old->config.io = (struct node_io){.arg = NULL};
+	pair_start(old);
+	return old;
+}
+
+static void upgrade(struct side *s)
+{
+	s->config.rules = p.a.config.rules;
+	s->config.checkpoint_bytes = p.a.config.checkpoint_bytes;
+	restart(s);
+}
+
+/* Let a checkpoint drop the file "deleted".  A device of the first release writes no discard. */
+static void delete_and_drop(bool has_discard)
+{
+	begin(ROLE_WRITER);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_put(&p.a, "before", bytes_text("renamed"));
+	pair_put(&p.a, "deleted", bytes_text("kept"));
+	pair_put(&p.a, "after", bytes_text("renamed"));
+	pair_steps_pass(&p, 1);
+	struct side *remover = has_discard ? pair_add(&p, "third") : add_first_release("third");
+
+	pair_let_in(&p.a, remover, ROLE_WRITER);
+	pair_steps_pass(&p, 1);
+	OK(pair_unlink_name(remover, "deleted"));
+	pair_steps_pass(&p, 5);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, remover);
+	pair_unlink(&p);
+	checkpoint();
+}
+
+/* Let a device of the first release join, and rename all files before the deletion arrives. */
+static struct side *join_and_rename(void)
+{
+	struct event invite = {.kind = EV_INVITE,
+			       .invite = {.role = ROLE_WRITER, .expires_ms = INT64_MAX}};
+	struct side *old = add_first_release("old");
+	struct shown found;
+
+	memset(invite.invite.secret, 0xff, sizeof(invite.invite.secret));
+	OK(pair_step(&p.a, &invite));
+	p.ends[0] = &p.a;
+	p.ends[1] = old;
+	pair_link_to_join(&p, invite.invite.secret);
+	for (unsigned k = 0; pair_lookup(old, "after", &found); k++) {
+		assert_true(k < 10000);
+		creep();
+	}
+	OK(pair_rename(old, "before", "first"));
+	OK(pair_rename(old, "deleted", "revived"));
+	OK(pair_rename(old, "after", "last"));
+	return old;
+}
+
+static void assert_revived_copies(struct side *old, unsigned copies)
+{
+	pair_steps_pass(&p, 90);
+	assert_int_not_equal(log_base_number(old->node->log), 0);
+	for (int k = 0; k < 2; k++) {
+		assert_int_equal(count(p.ends[k], "moved (conflict old ", "kept"), copies);
+		assert_int_equal(count(p.ends[k], "", "kept"), copies);
+	}
+}
+
+static void test_a_revived_file_is_saved(void **state)
+{
+	(void)state;
+	for (int has_discard = 0; has_discard <= 1; has_discard++) {
+		if (has_discard)
+			pair_fini(&p);
+		delete_and_drop(has_discard);
+		struct side *old = join_and_rename();
+
+		pair_steps_pass(&p, 5);
+		OK(pair_rename(old, "revived", "moved"));
+		pair_steps_pass(&p, 150);
+		assert_int_equal(count(&p.a, "moved", "kept"), 1);
+		upgrade(old);
+		pair_link(&p);
+		assert_revived_copies(old, 1);
+		assert_int_equal(pair_entries(&p.a), 3);
+	}
+}
+
+/* The device misses the deletion of another file that it has renamed, which must stay deleted. */
+static void test_a_retired_device_saves_only_the_file_that_it_revived(void **state)
+{
+	(void)state;
+	delete_and_drop(true);
+	struct side *old = join_and_rename();
+
+	OK(pair_rename(old, "revived", "moved"));
+	pair_steps_pass(&p, 5);
+	pair_unlink(&p);
+	OK(pair_rename(old, "last", "unseen"));
+	pair_steps_admit(&p.a, MEMBER_RETIRE, old);
+	OK(pair_unlink_name(&p.a, "last"));
+	pair_steps_pass(&p, 5);
+	checkpoint();
+	upgrade(old);
+	pair_let_in(&p.a, old, ROLE_WRITER);
+	assert_revived_copies(old, 1);
+	assert_int_equal(pair_entries(&p.a), 2);
+}
+
+static void test_a_rename_without_the_deletion_revives_nothing(void **state)
+{
+	(void)state;
+	delete_and_drop(true);
+	struct side *old = join_and_rename();
+
+	pair_unlink(&p);
+	OK(pair_rename(old, "revived", "moved"));
+	pair_steps_admit(&p.a, MEMBER_RETIRE, old);
+	pair_steps_pass(&p, 5); /* A returns to its base, and no longer sends the deletion */
+	upgrade(old);
+	pair_let_in(&p.a, old, ROLE_WRITER);
+	assert_revived_copies(old, 0);
+}
+
 /* ---- forks that a load takes back ---- */
 
 /* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
@@ -1349,6 +1478,9 @@ int main(void)
 		TEST(test_a_file_that_left_a_dropped_dir_and_went_back_stays),
 		TEST(test_a_file_left_only_in_a_dropped_dir_is_saved),
 		TEST(test_a_file_that_left_a_dropped_dir_stays_deleted),
+		TEST(test_a_revived_file_is_saved),
+		TEST(test_a_retired_device_saves_only_the_file_that_it_revived),
+		TEST(test_a_rename_without_the_deletion_revives_nothing),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
