@@ -31,20 +31,27 @@ bool returning_may_be_skipped(const struct world *w, const struct record *r)
 		       (struct bytes){(const uint8_t *)&r->dot, sizeof(r->dot)}, &unused);
 }
 
-/* Return true if a loaded tree lacks an inode, and no record after the checkpoint can create it. */
+/* Return true if a loaded tree lacks an inode, and no record after the checkpoint can create it.
+ * The creation is in several bundles if a power failure made its author seal it again. */
 static bool is_dropped(const struct simnode *n, struct inode_id id)
 {
 	const struct oracle *o = n->w->oracle;
+	const struct record *creation = NULL;
 	auto_inode inode = {0};
 
 	if (inode_equal(id, INODE_ROOT) || cells_inode(node_view(n->node), id, &inode))
 		return false;
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			if (r->kind == REC_INODE && inode_equal(r->inode, id))
-				return checkpointing_base_has(n, s) ||
-				       returning_may_be_skipped(n->w, r);
-	return true;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
+			if (r->kind != REC_INODE || !inode_equal(r->inode, id) ||
+			    (creation && dot_compare(r->dot, creation->dot) != 0))
+				continue;
+			if (checkpointing_base_has(n, s) || returning_may_be_skipped(n->w, r))
+				return true;
+			creation = r;
+		}
+	}
+	return !creation;
 }
 
 static bool refers_to_dropped(const struct simnode *n, const struct record *r)
