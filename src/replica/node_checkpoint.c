@@ -394,9 +394,15 @@ static bool awaits_admin(const struct node *n, const struct checkpoint_id *id)
 	return has_admin;
 }
 
+/* A restored device may report a later base than it has.  Its report cannot approve an older
+ * checkpoint (I2), so it must first load that base or give it up. */
 static bool may_follow(void *node, const struct checkpoint_id *id)
 {
-	return !awaits_author(node, id) && !awaits_admin(node, id) && is_usable(node, id);
+	struct node *n = node;
+
+	if (checkpoint_format_compare(id, &reports_own(n->checkpoint->reports)->base) < 0)
+		return false;
+	return !awaits_author(n, id) && !awaits_admin(n, id) && is_usable(n, id);
 }
 
 static bool may_begin_job(struct node *n)
