@@ -183,12 +183,13 @@ bool node_checkpoint_needs(struct node *n, const struct compact_entry *entry)
 	return checkpoints_needs(n->checkpoints, entry->kind, entry->body, entry->at);
 }
 
-/* Return true if a checkpoint may have what the base has purged. */
+/* Return true if a checkpoint after the base may have what the base has purged.  A rival of that
+ * purge may be a purge itself, of other files and with any number. */
 static bool lacks_purge(const struct node *n, const struct checkpoint_id *id)
 {
 	const struct checkpoint *base = node_base_get(n), *x = checkpoints_find(n->checkpoints, id);
 
-	return base && x && x->head.purged < base->head.purged;
+	return base && x && MIN(x->head.purged, x->head.parent.number) < base->head.purged;
 }
 
 static bool is_wanted(const struct node *n, const struct checkpoint_id *id)
