@@ -597,7 +597,9 @@ bool log_base_has_dot(struct log *l, struct dot dot)
 	return found;
 }
 
-enum err log_base_next_run(struct log *l, struct dot *dot, struct where *ret_in)
+/* A record that waits for a draft is published after later ones, so a log can have the last dot of
+ * a joined run and lack an earlier one. */
+enum err log_base_next_run(struct log *l, struct log *other, struct dot *dot, struct where *ret_in)
 {
 	struct step_key k;
 	struct bytes key, value;
@@ -611,6 +613,16 @@ enum err log_base_next_run(struct log *l, struct dot *dot, struct where *ret_in)
 		return e;
 	if (key.len != k.len)
 		return fail(ERR_DAMAGED);
-	*dot = (struct dot){bytes_get_be64(key.at + 1), bytes_get_be64(key.at + 9)};
+	struct rd r = rd_of(value);
+	struct dot first = {bytes_get_be64(key.at + 1), rd_u64(&r)};
+	const uint64_t last = bytes_get_be64(key.at + 9);
+
+	if (first.inc == dot->inc)
+		first.op = MAX(first.op, dot->op + 1);
+	const struct log_span span = find(other, TABLE_DOTS, first);
+
+	if (!is_in_run(&span, first))
+		return fail(ERR_DAMAGED);
+	*dot = (struct dot){first.inc, MIN(last, span.to)};
 	return log_dots_find(l, *dot, ret_in) ? ERR_OK : fail(ERR_DAMAGED);
 }

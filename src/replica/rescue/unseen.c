@@ -3,8 +3,8 @@
  * unseen.c - see unseen.h
  *
  *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
- *	CHECK_SEEN   find out whether this device knows all deletions that the checkpoint has
- *dropped COMPARE      find out whether the checkpoint has abandoned records that were applied here
+ *	CHECK_SEEN   find out whether this device knows the deletions of all dropped files
+ *	COMPARE      find out whether the checkpoint has abandoned records that were applied here
  *	SCAN_LIVE    look at each inode of the live tree
  *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables,
  *	             and then the records that are still unpublished
@@ -644,6 +644,7 @@ static enum err read_dots(struct unseen *u)
 /* A checkpoint drops only the files that were deleted within its seen vector. */
 static enum err check_seen(struct unseen *u)
 {
+	struct log *live = u->config.scratch.live;
 	const struct checkpoint *c =
 		checkpoints_find(u->config.scratch.checkpoints, &u->config.checkpoint);
 
@@ -651,12 +652,12 @@ static enum err check_seen(struct unseen *u)
 		return ERR_STALE;
 	for (uint32_t k = 0; k < STEP_RUNS; k++) {
 		struct where in;
-		const enum err e = log_base_next_run(u->dots.log, &u->run, &in);
+		const enum err e = log_base_next_run(u->dots.log, live, &u->run, &in);
 
 		if (e && e != ERR_NOENT)
 			return e;
-		if (!e && (in.seq > vector_get(c->head.seen, in.inc) ||
-			   log_applied_dot(u->config.scratch.live, u->run)))
+		if (!e &&
+		    (in.seq > vector_get(c->head.seen, in.inc) || log_applied_dot(live, u->run)))
 			continue;
 		u->knows_deletions = e == ERR_NOENT;
 		u->run = (struct dot){0, 0};
@@ -688,7 +689,7 @@ static enum err compare(struct unseen *u)
 
 	for (uint32_t k = 0; k < STEP_RUNS; k++) {
 		struct where in;
-		const enum err e = log_base_next_run(live, &u->run, &in);
+		const enum err e = log_base_next_run(live, u->dots.log, &u->run, &in);
 
 		if (e && e != ERR_NOENT)
 			return e;

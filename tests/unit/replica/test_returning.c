@@ -360,6 +360,44 @@ static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **sta
 	assert_lost_changes_are_back();
 }
 
+/* Later records overtake the version of an open file.  A joiner has them all in one run. */
+static void test_an_abandoned_version_that_was_overtaken_is_saved(void **state)
+{
+	struct inode_id dir;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	const uint64_t file = pair_open(&p.b, pair_put(&p.b, "slow", bytes_text("base")), true);
+
+	pair_steps_pass(&p, 5);
+	p.b.hold_seals = true;
+	OK(pair_write(&p.b, file, 0, bytes_text("lost")));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	OK(pair_mkdir(&p.b, "dir", &dir));
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(&p.a), 2);
+	const struct side image = p.a;
+	struct side *c = pair_add(&p, "third");
+
+	pair_seal_now(&p.b);
+	pair_steps_pass(&p, 5);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_unlink(&p);
+	checkpoint();
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	assert_int_equal(count(c, "slow", "lost"), 1);
+	pair_steps_restore(&p.a, &image);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	checkpoint();
+	pair_put(&p.a, "later", bytes_text("seen"));
+	checkpoint();
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	assert_int_equal(count(&p.a, "slow (conflict ", "lost"), 1);
+	assert_int_equal(count(c, "slow (conflict ", "lost"), 1);
+}
+
 /* ---- versions that several devices have ---- */
 
 /* Delete the files in A's root whose names begin with a prefix. */
@@ -1462,6 +1500,7 @@ int main(void)
 		TEST(test_the_versions_of_an_abandoned_base_are_saved),
 		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
 		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
+		TEST(test_an_abandoned_version_that_was_overtaken_is_saved),
 		TEST(test_a_second_device_saves_only_what_the_first_lacked),
 		TEST(test_a_backup_that_is_restored_twice_saves_its_edits_once),
 		TEST(test_a_renamed_file_is_not_saved_as_nameless),
