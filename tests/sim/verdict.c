@@ -625,6 +625,24 @@ static bool precedes_all_history(const struct simnode *n, const struct record *r
 	return false;
 }
 
+/* Return true if a skipped version is in the history, and a promoted conflict copy of its file has
+ * the same contents.  Its author then writes no second copy. */
+static bool equals_promoted_copy(const struct simnode *n, const struct record *r,
+				 const struct hash *sum)
+{
+	struct hash other;
+
+	if (!returning_may_be_skipped(n->w, r) || !remembered(n, r))
+		return false;
+	for (struct told x = {0}; next_told(n, &x);)
+		if (!x.in->lie && x.r->kind == REC_INODE && x.r->ino.has_origin &&
+		    inode_equal(x.r->ino.origin_inode, r->inode) &&
+		    oracle_content_sum(n->w, x.r->ino.origin.content, &other) &&
+		    memcmp(&other, sum, sizeof(other)) == 0)
+			return true;
+	return false;
+}
+
 static void check_version(const struct simnode *n, const struct tree *t, const struct told *version)
 {
 	const struct record *r = version->r;
@@ -636,7 +654,8 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    is_former_members_edit(n, version) || precedes_all_history(n, r) ||
+	    equals_promoted_copy(n, r, &sum) || is_former_members_edit(n, version) ||
+	    precedes_all_history(n, r) ||
 	    (returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
 		return;
 	oracle_say_records(w, r->inode);
