@@ -39,7 +39,7 @@ struct unseen {
 	} dots;
 	uint32_t part; /* the next one to read */
 	struct dot run; /* the last one that was compared */
-	bool knows_deletions; /* it has applied all records in the checkpoint's seen vector */
+	const struct vector *seen; /* the checkpoint's; NULL unless all its records are applied */
 	bool has_abandoned;
 	const struct vector *ended_branches; /* see log_rebuild_ended_branches() */
 	struct scratch *scratch;
@@ -80,6 +80,7 @@ void unseen_free(struct unseen *u)
 	wr_fini(&u->files);
 	vector_unref(u->saved);
 	vector_unref(u->saved_after);
+	vector_unref(u->seen);
 	vector_unref(u->ended_branches);
 	log_free(u->dots.log);
 	view_free(u->dots.view);
@@ -108,7 +109,6 @@ static void begin_scan(struct unseen *u, enum phase phase, struct view *view, st
 	u->inode = (struct inode_id){0, 0};
 	u->head = UINT32_MAX;
 	u->part = 0;
-	u->files_at = u->files.len;
 }
 
 /* Return true if the load may drop the bundle of a record in the live tree. */
@@ -246,22 +246,9 @@ static bool may_lose_last_name(const struct unseen *u, struct inode_id id)
 	return false;
 }
 
-/* Return true if a file has a name that the checkpoint lacks, and that this device must save. */
-static bool has_unseen_name(const struct unseen *u, struct inode_id id)
-{
-	struct walk names = cells_links(id);
-	auto_link link = {0};
-
-	while (cells_links_next(u->view, &names, &link))
-		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
-			if (h->has_place && is_wanted(u, h->o.dot) &&
-			    !log_base_has_dot(u->dots.log, h->o.dot))
-				return true;
-	return false;
-}
-
-/* Return true if the tree has applied a deletion of a file that had seen all its versions. */
-static bool is_discarded(const struct unseen *u, const struct inode_row *inode)
+/* Return true if a name has seen a deletion of its file that had seen all versions. */
+static bool saw_discard(const struct unseen *u, const struct inode_row *inode,
+			const struct origin *name)
 {
 	for (uint32_t k = 0; k < inode->discards_count; k++) {
 		const struct origin *discard = &inode->discards[k];
@@ -270,27 +257,48 @@ static bool is_discarded(const struct unseen *u, const struct inode_row *inode)
 		while (seen < inode->heads_count &&
 		       reg_saw(u->view, discard, &inode->heads[seen].o))
 			seen++;
-		if (seen == inode->heads_count && log_base_has_dot(u->dots.log, discard->dot))
+		if (seen == inode->heads_count && log_base_has_dot(u->dots.log, discard->dot) &&
+		    reg_saw(u->view, name, discard))
 			return true;
 	}
 	return false;
 }
 
+/* Return true if a name has seen the deletions of all files that the checkpoint has dropped. */
+static bool saw_all_deletions(const struct unseen *u, const struct origin *name)
+{
+	return u->seen && log_base_has_seen(u->log, u->seen, reg_bundle_of(u->view, name).inc,
+					    rows_vector(u->view, name->vec));
+}
+
 /*
- * Return true if an unseen name has revived a file, provided that the checkpoint has
- * dropped that file.  The device must have applied the deletion; otherwise it has merely renamed a
- * file that is deleted.  A later rename replaces the removal, so the names cannot tell that.
+ * Return true if a file must be saved in case the checkpoint has dropped it: the file was revived,
+ * and then got a name that the checkpoint lacks.  That name must have seen the deletion; otherwise
+ * its author has merely renamed a file that is deleted.  The name may have replaced the removal, so
+ * the removals cannot tell that.
+ *
+ * A quarantined name does not count.  It has replaced no file on the members, and they may have
+ * deleted this file again and freed its blocks.
  *
  * A promoted copy has an older version, and the checkpoint may lack it because it is new.
  */
 static bool may_be_revived(const struct unseen *u, const struct inode_row *inode,
 			   struct dot version)
 {
-	const bool knows_deletion =
-		(u->knows_deletions && !inode_derived(inode->id)) || is_discarded(u, inode);
+	struct walk names = cells_links(inode->id);
+	auto_link link = {0};
 
-	return inode->type != TYPE_DIR && knows_deletion &&
-	       log_base_has_dot(u->dots.log, version) && has_unseen_name(u, inode->id);
+	if (u->phase != SCAN_LIVE || inode->type == TYPE_DIR ||
+	    !log_base_has_dot(u->dots.log, version))
+		return false;
+	while (cells_links_next(u->view, &names, &link))
+		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
+			if (h->has_place && is_wanted(u, h->o.dot) &&
+			    !log_base_has_dot(u->dots.log, h->o.dot) &&
+			    (saw_discard(u, inode, &h->o) ||
+			     (!inode_derived(inode->id) && saw_all_deletions(u, &h->o))))
+				return true;
+	return false;
 }
 
 /* Replace u->files with the files in the next part.  Returns ERR_NODATA after the last part. */
@@ -314,7 +322,7 @@ static enum err read_files(struct unseen *u)
 	return kind == PART_TREE ? snapshot_list_files(wr_view(&page), &u->files) : ERR_OK;
 }
 
-/* Find out whether the checkpoint's tree lacks a file.  Within a scan, the ids must not descend.
+/* Find out whether the checkpoint's tree lacks a file.  The ids must not descend.
  * Returns ERR_AGAIN after reading a part. */
 static enum err find_missing(struct unseen *u, struct inode_id id, bool *ret)
 {
@@ -659,7 +667,7 @@ static enum err check_seen(struct unseen *u)
 		if (!e &&
 		    (in.seq > vector_get(c->head.seen, in.inc) || log_applied_dot(live, u->run)))
 			continue;
-		u->knows_deletions = e == ERR_NOENT;
+		u->seen = e == ERR_NOENT ? vector_ref(c->head.seen) : NULL;
 		u->run = (struct dot){0, 0};
 		u->phase = COMPARE;
 		break;

@@ -8,7 +8,7 @@
  * version also counts as lacking if the checkpoint has its record, but has skipped every name that
  * its file still has.  So does any author's version if the checkpoint has left out a name that this
  * device gave the file before it removed another, or if the checkpoint has dropped a deleted file
- * that this device shows under a name of its own, although it has applied the deletion.
+ * that this device has named in the live tree after it had applied the deletion.
  *
  * Other devices normally save their own versions.  A device that was restored from a backup cannot,
  * so this one may have the only copy.  If the checkpoint lacks a record that no bundle can bring

@@ -961,6 +961,7 @@ static void test_a_retired_device_saves_only_the_file_that_it_revived(void **sta
 	delete_and_drop(true);
 	struct side *old = join_and_rename();
 
+	pair_steps_pass(&p, 5);
 	OK(pair_rename(old, "revived", "moved"));
 	pair_steps_pass(&p, 5);
 	pair_unlink(&p);
@@ -988,6 +989,48 @@ static void test_a_rename_without_the_deletion_revives_nothing(void **state)
 	upgrade(old);
 	pair_let_in(&p.a, old, ROLE_WRITER);
 	assert_revived_copies(old, 0);
+}
+
+static void test_a_rename_before_the_deletion_arrives_saves_nothing(void **state)
+{
+	(void)state;
+	for (int has_discard = 0; has_discard <= 1; has_discard++) {
+		if (has_discard)
+			pair_fini(&p);
+		delete_and_drop(has_discard);
+		struct side *old = join_and_rename();
+
+		OK(pair_rename(old, "revived", "moved"));
+		pair_steps_pass(&p, 150);
+		upgrade(old);
+		pair_link(&p);
+		assert_revived_copies(old, 0);
+	}
+}
+
+/* B's last rename has seen the first deletion, but not the second. */
+static void test_a_revived_file_that_was_deleted_again_stays_deleted(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "deleted", bytes_text("kept"));
+	pair_steps_pass(&p, 5);
+	pair_unlink(&p);
+	OK(pair_unlink_name(&p.a, "deleted"));
+	OK(pair_rename(&p.b, "deleted", "revived"));
+	pair_link(&p);
+	pair_steps_pass(&p, 5);
+	pair_unlink(&p);
+	OK(pair_rename(&p.b, "revived", "moved"));
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	OK(pair_unlink_name(&p.a, "revived"));
+	pair_steps_pass(&p, 5);
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	assert_int_not_equal(log_base_number(p.b.node->log), 0);
+	assert_int_equal(pair_entries(&p.a), 0);
+	assert_int_equal(pair_entries(&p.b), 0);
 }
 
 /* ---- forks that a load takes back ---- */
@@ -1520,6 +1563,8 @@ int main(void)
 		TEST(test_a_revived_file_is_saved),
 		TEST(test_a_retired_device_saves_only_the_file_that_it_revived),
 		TEST(test_a_rename_without_the_deletion_revives_nothing),
+		TEST(test_a_rename_before_the_deletion_arrives_saves_nothing),
+		TEST(test_a_revived_file_that_was_deleted_again_stays_deleted),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
