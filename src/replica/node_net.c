@@ -20,6 +20,13 @@ static const char *name_of(struct node *n, const struct device_id *d)
 	return m ? m->name : "an unknown device";
 }
 
+static bool is_former_member(const struct node *n, const struct device_id *d)
+{
+	const struct roster_member *m = roster_find(n->roster, d);
+
+	return m && m->role == ROLE_NONE;
+}
+
 /* ---- roster ---- */
 
 /* No invitation is used in silence. */
@@ -113,10 +120,12 @@ static enum err end_join(struct node *n, struct peer *inviter)
 }
 
 /* A former member has had its keys all along, and may not know that it was removed.  It is admitted
- * when the inviter has sent records, and they leave it a role.  They may arrive in parts. */
+ * when the inviter has sent records, and they leave both devices a role.  They may arrive in parts.
+ */
 static enum err end_rejoin(struct node *n, struct peer *inviter)
 {
-	if (!n->admitted || roster_role(n->roster, &n->config.device.pub) == ROLE_NONE)
+	if (!n->admitted || roster_role(n->roster, &n->config.device.pub) == ROLE_NONE ||
+	    is_former_member(n, &inviter->device))
 		return ERR_OK;
 	return step_act(&n->step, ACT_JOINED) ? end_join(n, inviter) : fail(ERR_NOMEM);
 }
@@ -423,6 +432,9 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 		return ask_to_join(n, p);
 	if (p->joining)
 		return ERR_OK;
+	/* The device may have been removed since the handshake authorized it. */
+	if (is_former_member(n, &p->device))
+		return node_net_part_with(n, p, ERR_REFUSED);
 	node_pieces_up(n, p);
 	return spread_greet(n->spread, &n->step, p);
 }
@@ -479,24 +491,28 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 	return e ? e : roster_sync_on_digest(&n->roster_sync, &n->step, p, &theirs->roster);
 }
 
-/* Return true if an inviter has admitted this former member, but a concurrent record removes it. */
-static bool is_removed_again(struct node *n, const struct peer *p)
+/* Return true if an inviter has admitted this former member, but a concurrent record removes one of
+ * the two devices. */
+static bool is_rejoin_void(struct node *n, const struct peer *p)
 {
 	return p && p->we_join && n->admitted &&
-	       roster_role(n->roster, &n->config.device.pub) == ROLE_NONE;
+	       (roster_role(n->roster, &n->config.device.pub) == ROLE_NONE ||
+		is_former_member(n, &p->device));
 }
 
 /* The inviter lacks the record that removes this device, or one of its ancestors, and may have no
  * other source.  Until it has them, it counts this device as a member and no invitation works. */
 static enum err give_up_rejoin(struct node *n, struct peer *inviter)
 {
-	static const char why[] = "this device was removed again while it was joining";
+	const char *why = is_former_member(n, &inviter->device)
+				  ? "the inviting device is no longer a member"
+				  : "this device was removed again while it was joining";
 	struct action *a = step_act(&n->step, ACT_REFUSED);
 
 	if (!a)
 		return fail(ERR_NOMEM);
 	a->refused.code = REFUSE_REVOKED;
-	memcpy(a->refused.text, why, sizeof(why));
+	memcpy(a->refused.text, why, strlen(why) + 1);
 	const enum err e = roster_role(n->roster, &inviter->device) == ROLE_NONE
 				   ? ERR_OK
 				   : roster_sync_send_all(&n->roster_sync, &n->step, inviter);
@@ -509,7 +525,7 @@ enum err node_net_on_vector(struct node *n, struct event *ev)
 	struct peer *p = member_of(n, ev), *sender = spread_find(n->spread, ev->peer);
 	struct vector_delta_base theirs;
 
-	if (is_removed_again(n, sender)) { /* the inviter's vector follows its last record */
+	if (is_rejoin_void(n, sender)) { /* the inviter's vector follows its last record */
 		vector_unref(ev->vector.take_applied);
 		return give_up_rejoin(n, sender);
 	}

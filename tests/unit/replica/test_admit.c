@@ -477,6 +477,42 @@ static void test_found(void **state)
 	wr_fini(&journal);
 }
 
+static void test_removed_during_handshake(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	pair_unlink(&p);
+	assert_int_equal(admit(&p, MEMBER_REMOVE, ROLE_NONE), ERR_OK);
+	pair_link(&p);
+	assert_int_equal(p.a.did[ACT_DROP], 1);
+	for (uint32_t k = 0; k < p.queue_count; k++)
+		assert_ptr_not_equal(p.queue[k].to, &p.b);
+	pair_fini(&p);
+}
+
+/* A member uses the invitation of an admin that does not know of its own removal. */
+static void test_removed_inviter(void **state)
+{
+	const uint8_t secret[32] = {9};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_ADMIN);
+	pair_unlink(&p);
+	assert_int_equal(admit(&p, MEMBER_REMOVE, ROLE_NONE), ERR_OK);
+	assert_int_equal(invite(&p.b, 9, ROLE_WRITER, WALL_MS + 1000000), ERR_OK);
+	p.ends[0] = &p.b;
+	p.ends[1] = &p.a;
+	pair_link_to_join(&p, secret);
+	pair_run(&p);
+	assert_int_equal(p.a.did[ACT_JOINED], 0);
+	assert_int_equal(p.a.refused, REFUSE_REVOKED);
+	assert_int_equal(p.a.did[ACT_DROP], 1);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -495,6 +531,8 @@ int main(void)
 		cmocka_unit_test(test_removed_while_connected),
 		cmocka_unit_test(test_removed_is_let_be),
 		cmocka_unit_test(test_found),
+		cmocka_unit_test(test_removed_during_handshake),
+		cmocka_unit_test(test_removed_inviter),
 	};
 
 	seal_use_fake(true);
