@@ -85,6 +85,7 @@ struct bundle {
 	struct record_arena *arena; /* owned */
 	struct record *records; /* owned; in and vec still unset */
 	uint32_t count;
+	uint64_t session; /* that delivered it; set by the replica */
 };
 void bundle_free(struct bundle *b); /* accepts NULL and half-built */
 /* Decode plain (owned by b, len bytes) into b->records; ERR_MALFORMED, ERR_NOMEM. */

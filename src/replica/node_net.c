@@ -130,24 +130,6 @@ static enum err end_rejoin(struct node *n, struct peer *inviter)
 	return step_act(&n->step, ACT_JOINED) ? end_join(n, inviter) : fail(ERR_NOMEM);
 }
 
-static bool is_held_by_no_peer(void *spread, const struct bundle *b)
-{
-	for (uint32_t k = 0; k < spread_count(spread); k++)
-		if (vector_get(spread_at(spread, k)->theirs, b->head.inc) >= b->head.seq)
-			return false;
-	return true;
-}
-
-/* Return true if a bundle's author has left, and no peer can send the bundles that it waits for. */
-static bool is_abandoned(void *node, const struct bundle *b)
-{
-	const struct node *n = node;
-
-	return roster_has(n->roster, &b->head.roster) &&
-	       roster_role(n->roster, &b->head.device) == ROLE_NONE &&
-	       is_held_by_no_peer(n->spread, b);
-}
-
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
 static enum err roster_grew(struct node *n, const struct peer *from)
 {
@@ -176,7 +158,6 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 		e = roster_sync_push(&n->roster_sync, &n->step, from);
 	if (!e)
 		e = part_with_strangers(n);
-	log_drop_waiting(n->log, is_abandoned, n);
 	spread_owe(n->spread);
 	if (!e)
 		e = node_accept_decided(n);
@@ -439,9 +420,12 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	return spread_greet(n->spread, &n->step, p);
 }
 
-static bool names_unknown_record(void *roster, const struct bundle *b)
+static bool is_held_by_no_peer(void *spread, const struct bundle *b)
 {
-	return !roster_has(roster, &b->head.roster);
+	for (uint32_t k = 0; k < spread_count(spread); k++)
+		if (vector_get(spread_at(spread, k)->theirs, b->head.inc) >= b->head.seq)
+			return false;
+	return true;
 }
 
 void node_net_drop_unheld(struct node *n)
@@ -455,9 +439,7 @@ enum err node_net_on_down(struct node *n, struct event *ev)
 	fetch_down(n->fetch, ev->peer);
 	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, ev->peer);
-	/* The record may have been lost with that peer, and the bundle would wait for ever. */
-	log_drop_waiting(n->log, names_unknown_record, n->roster);
-	log_drop_waiting(n->log, is_abandoned, n);
+	n->waiting_due |= log_waiting(n->log) > 0; /* for drop_orphans() */
 	return ERR_OK;
 }
 
@@ -590,6 +572,20 @@ uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *
 	return p ? vector_delta_peek(&p->received, &ev->gossip->gossip, log_current(n->log)) : 0;
 }
 
+static bool is_orphan(void *spread, const struct bundle *b)
+{
+	return b->session != NODE_IMPORT_PEER && !spread_find(spread, b->session);
+}
+
+/* Drop the waiting bundles whose session has ended, unless a later step, a rebuild or the end of a
+ * rate limit may still apply them.  The sender may have had the only copy of their causes or roster
+ * records.  They were not acknowledged, so a member that has them sends them again. */
+static void drop_orphans(struct node *n)
+{
+	if (!n->waiting_due && !log_stray(n->log) && brake_deadline(n->brake) == UINT64_MAX)
+		log_drop_waiting(n->log, is_orphan, n->spread);
+}
+
 /* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */
 enum err node_net_apply_waiting(struct node *n)
 {
@@ -609,6 +605,7 @@ enum err node_net_apply_waiting(struct node *n)
 		if (more)
 			spread_owe(n->spread);
 	}
+	drop_orphans(n);
 	if (!e && log_doubt(n->log, &doubted))
 		e = spread_again(n->spread, &n->step, NULL, doubted);
 	return e;
@@ -650,6 +647,7 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		bundle_free(b);
 		return e;
 	}
+	b->session = ev->peer;
 	e = log_take(n->log, &n->step, &judge, b, &verdict);
 	bool doubted = log_doubt(n->log, &in);
 	if (doubted) {

@@ -153,6 +153,8 @@ static void test_a_rest(void **state)
 	pair_link(&p);
 	pair_run(&p);
 	assert_int_equal(pair_entries(&p.a), 1);
+	pair_unlink(&p); /* the waiting bundle does not need its sender */
+	pair_run(&p);
 	pair_wait(&p, 500 * 1000);
 	assert_int_equal(pair_entries(&p.a), 2);
 	assert_int_equal(aside(&p.a, held), 0);
@@ -180,6 +182,7 @@ static void test_what_waited_goes_by_parts(void **state)
 	free(first.at);
 	assert_true(pair_run_one(&p));
 	assert_in_range(pair_entries(&p.a), OUTBOX_CUT_RECORDS / 2, BUNDLE_RECORDS_STEP / 2);
+	pair_unlink(&p); /* the waiting bundles do not need their sender */
 	pair_run(&p);
 	assert_int_equal(pair_entries(&p.a), MANY);
 	pair_fini(&p);
