@@ -609,19 +609,24 @@ static bool were_all_restored_past(const struct world *w, const struct seen *s)
 	return true;
 }
 
-/* Return true if a version was replaced within the base, and restores have taken that part of the
- * history from all members.  The node must say that its history is partial. */
-static bool precedes_all_history(const struct simnode *n, const struct record *r)
+/* Return true if a version was replaced or moved to a promoted copy within the base, and restores
+ * have taken that part of the history from all members.  The node must say that its history is
+ * partial, and must show the contents unless they were knowingly replaced. */
+static bool precedes_all_history(const struct simnode *n, const struct tree *t,
+				 const struct record *r, const struct hash *sum)
 {
 	struct backfill_status status;
 
 	if (!n->has_loaded)
 		return false;
 	node_backfill_status(n->node, &status);
-	for (struct told x = {0}; status.is_partial && next_told(n, &x);)
-		if (oracle_replaces(x.r, r) && checkpointing_base_has(n, x.in) &&
-		    were_all_restored_past(n->w, x.in))
-			return superseded_anywhere(n, r);
+	for (struct told x = {0}; status.is_partial && next_told(n, &x);) {
+		if (!(oracle_replaces(x.r, r) || promotes(x.r, r)) ||
+		    !checkpointing_base_has(n, x.in) || !were_all_restored_past(n->w, x.in))
+			continue;
+		if (superseded_anywhere(n, r) || (promotes(x.r, r) && shown(n->w, t, sum)))
+			return true;
+	}
 	return false;
 }
 
@@ -655,7 +660,7 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
 	    equals_promoted_copy(n, r, &sum) || is_former_members_edit(n, version) ||
-	    precedes_all_history(n, r) ||
+	    precedes_all_history(n, t, r, &sum) ||
 	    (returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
 		return;
 	oracle_say_records(w, r->inode);
