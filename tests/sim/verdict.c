@@ -119,7 +119,7 @@ bool oracle_each_conflict(struct simnode *n, show_conflict *show, void *arg)
 
 struct conflict_sum {
 	struct hash sum;
-	bool with_bases; /* no history has expired */
+	bool with_bases; /* the compared nodes have the same history */
 };
 
 static void sum_conflict(void *arg, const struct conflict *c, const struct past_version *base)
@@ -224,29 +224,38 @@ static bool all_have_history(const struct world *w)
 	return !w->purged.len;
 }
 
+static bool lacks_lost_version(const struct simnode *n, const struct simnode *other);
+
+/* Return true if two nodes have the same history, and so must find the same bases of conflicts. */
+static bool have_same_history(const struct simnode *a, const struct simnode *b)
+{
+	return all_have_history(a->w) && !lacks_lost_version(a, b) && !lacks_lost_version(b, a);
+}
+
 static void check_same(struct world *w)
 {
-	struct hash first = {{0}}, first_conflicts = {{0}};
+	struct hash first = {{0}};
 
 	for (uint32_t k = 0; k < w->count && !w->failed; k++) {
 		if (!world_counts(w, k))
 			continue;
-		struct conflict_sum conflicts = {.with_bases = all_have_history(w)};
+		const bool with_bases = have_same_history(&w->nodes[0], &w->nodes[k]);
+		struct conflict_sum conflicts = {.with_bases = with_bases};
+		struct conflict_sum expected = conflicts;
 		struct hash digest;
 		oracle_check(&w->nodes[k]);
 		needed_check(&w->nodes[k]);
 		if (!oracle_digest(&w->nodes[k], &digest) ||
-		    !oracle_each_conflict(&w->nodes[k], sum_conflict, &conflicts)) {
+		    !oracle_each_conflict(&w->nodes[k], sum_conflict, &conflicts) ||
+		    !oracle_each_conflict(&w->nodes[0], sum_conflict, &expected)) {
 			world_fail(w, "node %u: digest or conflicts fail", k);
 			return;
 		}
-		if (k == 0) {
+		if (k == 0)
 			first = digest;
-			first_conflicts = conflicts.sum;
-		}
 		if (memcmp(&first, &digest, sizeof(digest)) != 0)
 			tell_difference(w, k, "views");
-		else if (memcmp(&first_conflicts, &conflicts.sum, sizeof(conflicts.sum)) != 0)
+		else if (memcmp(&expected.sum, &conflicts.sum, sizeof(conflicts.sum)) != 0)
 			tell_difference(w, k, "conflicts");
 	}
 }
@@ -609,23 +618,51 @@ static bool were_all_restored_past(const struct world *w, const struct seen *s)
 	return true;
 }
 
-/* Return true if a version was replaced or moved to a promoted copy within the base, and restores
- * have taken that part of the history from all members.  The node must say that its history is
- * partial, and must show the contents unless they were knowingly replaced. */
-static bool precedes_all_history(const struct simnode *n, const struct tree *t,
-				 const struct record *r, const struct hash *sum)
+static bool reports_partial_history(const struct simnode *n)
 {
 	struct backfill_status status;
 
 	if (!n->has_loaded)
 		return false;
 	node_backfill_status(n->node, &status);
-	for (struct told x = {0}; status.is_partial && next_told(n, &x);) {
-		if (!(oracle_replaces(x.r, r) || promotes(x.r, r)) ||
-		    !checkpointing_base_has(n, x.in) || !were_all_restored_past(n->w, x.in))
-			continue;
-		if (superseded_anywhere(n, r) || (promotes(x.r, r) && shown(n->w, t, sum)))
+	return status.is_partial;
+}
+
+/* Return true if record x has replaced a version or moved it to a promoted copy within the base,
+ * and restores have taken that part of the history from all members. */
+static bool ends_in_lost_history(const struct simnode *n, const struct told *x,
+				 const struct record *r)
+{
+	return (oracle_replaces(x->r, r) || promotes(x->r, r)) &&
+	       checkpointing_base_has(n, x->in) && were_all_restored_past(n->w, x->in);
+}
+
+/* Return true if a version has ended in the lost history.  The node must say that its history is
+ * partial, and must show the contents unless they were knowingly replaced. */
+static bool precedes_all_history(const struct simnode *n, const struct tree *t,
+				 const struct record *r, const struct hash *sum)
+{
+	if (!reports_partial_history(n))
+		return false;
+	for (struct told x = {0}; next_told(n, &x);)
+		if (ends_in_lost_history(n, &x, r) &&
+		    (superseded_anywhere(n, r) || (promotes(x.r, r) && shown(n->w, t, sum))))
 			return true;
+	return false;
+}
+
+/* Return true if a node lacks a version that has ended in the lost history, and another node has
+ * it. A restored device has such a version if it has replaced it again before loading the base. */
+static bool lacks_lost_version(const struct simnode *n, const struct simnode *other)
+{
+	if (!reports_partial_history(n))
+		return false;
+	for (struct told y = {0}; next_told(n, &y);) {
+		if (y.r->kind != REC_CONTENT || remembered(n, y.r) || !remembered(other, y.r))
+			continue;
+		for (struct told x = {0}; next_told(n, &x);)
+			if (ends_in_lost_history(n, &x, y.r))
+				return true;
 	}
 	return false;
 }
