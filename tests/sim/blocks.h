@@ -14,6 +14,7 @@ struct block {
 	/* For needed.c: */
 	uint64_t dropped_at; /* w->steps when it was last dropped without another copy */
 	uint64_t lost_at; /* the same, but not counting copies that a helper had not promised */
+	uint64_t author_freed_at; /* w->steps when its author first freed it, or 0 */
 	uint32_t dropped_by;
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	uint64_t restored_on; /* the nodes that showed it after they had undone a mass change */

@@ -203,12 +203,19 @@ static bool lacks_manifest_node(struct simnode *n, const struct block_list *list
 	return false;
 }
 
+/* Return true if a node must treat a block as its own.  An author that has freed a block and then
+ * fetches it again is only a cache for it, unless the author was restored from an image. */
+static bool holds_as_author(const struct simnode *n, const struct block *block)
+{
+	return block->author == n->no && (block->author_freed_at == n->w->steps || n->was_restored);
+}
+
 /* A cache may drop the chunks of a replaced version before it has read the manifest of the next.
  * It relies on their author, which breaks that trust if it is restored from an image. */
 static bool has_relied_on_author(struct simnode *n, const struct block_list *list,
 				 const struct block *block)
 {
-	if (!block->excused || block->author == n->no || n->has_kept)
+	if (!block->excused || holds_as_author(n, block) || n->has_kept)
 		return false;
 	for (uint32_t k = 0; k < list->count; k++)
 		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
@@ -974,6 +981,8 @@ void needed_freed(struct simnode *n, const struct action *a)
 	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
 	if (!block || is_duplicate || n->liar || (block->vanished && n->role != ROLE_HELPER))
 		return;
+	if (block->author == n->no && !block->author_freed_at)
+		block->author_freed_at = w->steps;
 	/* The simulator lets a disk keep the blocks that belong to a lost part of its journal. */
 	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
 	if (n->role == ROLE_HELPER ? !judge_on_helper(n, block) : blocks_has_copy(n, block))
