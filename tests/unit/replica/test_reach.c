@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* test_reach.c - a member never reports less history than it has */
 #include "pair_steps.h"
-#include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
 #include "replica/node_reach.h"
+#include "replica/retention/history_gap.h"
 #include "replica/retention/purge_plan.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -211,6 +211,15 @@ static void test_a_gc_that_has_to_keep_a_version(void **state)
 	assert_false(has_before(&p.b, start_ms));
 }
 
+static void open_gap(struct side *s)
+{
+	struct history_gap gap = {.is_open = true, .has_own = true};
+	auto_wr encoded = {0};
+
+	history_gap_encode(&encoded, &gap);
+	OK(history_gap_put(s->kv, wr_view(&encoded), &gap));
+}
+
 static void test_a_member_that_fetches_history_promises_nothing(void **state)
 {
 	(void)state;
@@ -220,7 +229,7 @@ static void test_a_member_that_fetches_history_promises_nothing(void **state)
 	pair_steps_checkpoint(&p);
 	collect(&p.b, 0, false);
 	assert_false(has_before(&p.b, start_ms));
-	OK(node_backfill_begin(p.b.node, true));
+	open_gap(&p.b);
 	node_checkpoint_wake(p.b.node);
 	pair_steps_pass(&p, 10);
 	assert_true(has_before(&p.b, start_ms));
