@@ -21,6 +21,7 @@
  * I1  unapplied has every held bundle that is not applied, in order of arrival
  */
 #include "base/room.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/log_impl.h"
 
 void log_accept_fini(struct log *l)
@@ -394,9 +395,14 @@ enum err log_look_back(struct log *l, struct step *s, const struct bundle *b, bo
 		       bool *stray)
 {
 	const struct vector *vec = b->count ? b->records[0].vec : NULL; /* all have one */
-	struct vector *f;
-	enum err e = view_forgot(l->view, &f);
+	struct vector *stored;
+	enum err e = view_forgot(l->view, &stored);
+	/* The exceptions below apply to single logs, which a folded vector does not list. */
+	struct vector *f = vector_unfold(log_ended_bind(l, stored));
 
+	if (!e && stored && !f)
+		e = fail(ERR_NOMEM);
+	vector_unref(stored);
 	*stray = !e && f && lost;
 	for (uint32_t k = 0; !e && f && k < f->count && !*stray; k++) {
 		uint64_t seen = vector_get(vec, f->at[k].inc);
