@@ -9,6 +9,7 @@
  */
 #include "replica/oplog/log_rebuild.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/log_impl.h"
 
 #define AGAIN_KEY_BUNDLE 17 /* offset of the bundle in a key of TABLE_AGAIN */
@@ -287,9 +288,12 @@ enum err log_rebuild_ended_branches(struct log *live, struct log *base, const st
 /* Return true if the log of a bundle, or a log that it follows, has or has seen another bundle. */
 static bool line_has_seen(const struct log *l, struct where in, struct where cause)
 {
-	for (const struct log_inc *i; (i = log_inc_of(l, in.inc)); in = i->follows)
-		if ((in.inc == cause.inc ? in.seq : vector_get(i->top, cause.inc)) >= cause.seq)
+	for (const struct log_inc *i; (i = log_inc_of(l, in.inc)); in = i->follows) {
+		const struct vector *top = log_ended_bind(l, i->top);
+
+		if ((in.inc == cause.inc ? in.seq : vector_get(top, cause.inc)) >= cause.seq)
 			return true;
+	}
 	return false;
 }
 
