@@ -420,7 +420,8 @@ static void begin_rewrite(struct run *run)
 	run->phase = PHASE_REWRITE;
 }
 
-/* Both also shrink in the background after a truncation, and a checkpoint adds to them. */
+/* Measure the journal and the index.  A run is measured as a whole, because its rounds and its
+ * checkpoint add to both, and both shrink in the background after a truncation. */
 static void put_metadata(struct run *run, const char *journal_key, const char *index_key)
 {
 	struct files_space space;
@@ -442,7 +443,6 @@ static void begin_checkpoint(struct run *run, const struct space_request *reques
 		run->phase = PHASE_DONE;
 		return;
 	}
-	put_metadata(run, "journal_before", "index_before");
 	(void)json_object_set_new(run->answer, "checkpoints_before", checkpoint_status_json(h));
 	run->floor = floor_of(h);
 	(void)!host_step(h, &ev);
@@ -566,11 +566,12 @@ static enum err start(struct run *run, const struct space_request *request)
 	if (!wait_for(run, CALL_MS, try_start))
 		return ERR_OK;
 	(void)host_settle(h, CALL_MS); /* members can acknowledge only what is published */
-	if (!run->has_waited)
+	if (!run->has_waited) {
 		(void)json_object_set_new(run->answer, "returned_before",
 					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
-	if (!run->has_waited)
+		put_metadata(run, "journal_before", "index_before");
 		put(run->answer, "data_log_freed", free_data_log(h, request));
+	}
 	note_erased(h, request);
 	const enum err e = host_step(h, &ev);
 
