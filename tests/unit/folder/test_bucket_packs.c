@@ -706,22 +706,26 @@ static void forget_objects(void)
 	forget_index();
 }
 
-static void take_over_two_copies(void)
+/* Return the bytes of one copy, whose padding depends on the folder key. */
+static uint64_t take_over_two_copies(void)
 {
 	put(900 * KIB);
 	set();
+	const uint64_t one_copy = status().live_bytes;
+
 	fake_objects_corrupt(bucket, object(0), 100 * KIB);
 	assert_int_equal(scrub(), 1);
 	upload();
 	drop_cache();
 	forget_objects();
 	OK(hostbucket_set(host, true, problem));
+	return one_copy;
 }
 
 static void test_a_take_over_uses_the_repaired_copy(void **state)
 {
 	(void)state;
-	take_over_two_copies();
+	(void)take_over_two_copies();
 	OK(hostbucket_collect(host, collect_blocks(), PATIENCE_MS));
 	OK(check_all());
 }
@@ -738,10 +742,11 @@ static bool has_erased_packs(void *arg)
 static void test_an_erasure_counts_the_objects_of_a_take_over(void **state)
 {
 	(void)state;
-	take_over_two_copies();
+	const uint64_t one_copy = take_over_two_copies();
+
 	erasure = reclaim_request_erasure(host->reclaim);
 	until(has_erased_packs);
-	assert_in_range(status().live_bytes, 900 * KIB, 915 * KIB);
+	assert_int_equal(status().live_bytes, one_copy);
 }
 
 static void test_a_start_finds_forgotten_objects(void **state)
