@@ -163,6 +163,7 @@ struct node {
 	bool disputes_due; /* the next tick removes disputed files again */
 	bool tidy_busy; /* something waits only for a program that has it open */
 	bool tidy_unaware; /* likewise, what is acknowledged */
+	bool tidy_withheld; /* tidy_unaware at the last tick; other callers update only that flag */
 	const struct vector *tidy_seen; /* applied, when stable was last told; owned */
 	uint32_t tidy_aside; /* bundles set aside then */
 	struct sink sink; /* of node_work_map() */

@@ -5,7 +5,8 @@
  * Part of node.c (node_impl.h).  oplog/stable tells what every member has applied, tree/forget what
  * may go below that; here is when to look.  What a step removed is looked at TIDY_USEC later; what
  * waits for other members, when one of them has acknowledged more; for own records, when the next
- * bundle is out; for a program that has it open, when a file is closed.  Nothing else wakes.
+ * bundle is out; for a program that has it open, when a file is closed.  While an open file holds
+ * the acknowledgement back, the look is repeated every TIDY_USEC.  Nothing else wakes.
  *
  * Discard records are written only while every member supports them, but a device that does not may
  * be admitted at the same time.  It would keep the disputed files (tree/discards.c).  While there
@@ -201,6 +202,9 @@ enum err node_tidy_tick(struct node *n)
 	struct vector *mine = node_tidy_acked(n);
 	if (!mine)
 		return fail(ERR_NOMEM);
+	if (n->tidy_withheld)
+		stable_stir(n->stable, &n->step, false);
+	n->tidy_withheld = n->tidy_unaware;
 	e = stable_tick(n->stable, &n->step, mine, &news);
 	if (!e && write_state_is_started(&n->write) && (news || n->tidy_due <= n->step.now)) {
 		struct vector *stable = stable_vector(n->stable, mine);
@@ -209,6 +213,9 @@ enum err node_tidy_tick(struct node *n)
 			node_collect_stable(n, stable);
 		vector_unref(stable);
 	}
+	/* The hold can end without a close or a new bundle, as when missing blocks arrive. */
+	if (n->tidy_withheld)
+		n->tidy_due = MIN(n->tidy_due, n->step.now + TIDY_USEC);
 	vector_unref(mine);
 	return e;
 }
@@ -244,7 +251,7 @@ void node_tidy_note(struct node *n, const struct event *ev)
 				  ev->kind == EV_COPY || ev->kind == EV_RESTORE ||
 				  (ev->kind == EV_SEALED && !n->sealing_shown);
 	bool some = n->step.acts->journal.len || ev->kind == EV_START;
-	if (some || ((n->tidy_busy || n->tidy_unaware) && ev->kind == EV_RELEASE))
+	if (some || (n->tidy_busy && ev->kind == EV_RELEASE))
 		n->tidy_due = MIN(n->tidy_due, n->step.now + TIDY_USEC);
 	if (n->tidy_unaware && ev->kind == EV_RELEASE)
 		stable_stir(n->stable, &n->step, false);
