@@ -324,7 +324,7 @@ static uint64_t delay_usec(const struct node *n)
 static void schedule(struct node *n, uint64_t usec)
 {
 	if (n->config.keep_ms)
-		n->collect->due_usec = MIN(n->collect->due_usec, n->step.now + usec);
+		n->collect->due_usec = MIN(n->collect->due_usec, n->now + usec);
 }
 
 /* Schedule a round for the next expiry.  The hourly tick of the history calls this again, so that

@@ -19,6 +19,7 @@
 #include "replica/node_rebuild.h"
 #include "replica/checkpoint/loader.h"
 #include "replica/node_base.h"
+#include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
@@ -389,6 +390,7 @@ static enum err announce(struct node *n)
 	n->forks_told = MIN(n->forks_told, log_forks(n->log)); /* the base may have ended some */
 	n->git_rescan = true;
 	n->tidy_due = MIN(n->tidy_due, n->now + TIDY_USEC); /* tombstones are back */
+	node_collect_history_grew(n); /* the base may have dropped files that a round had to keep */
 	node_accept_look(n);
 	struct action *all = step_act(&n->step, ACT_NOTIFY);
 
