@@ -452,23 +452,29 @@ bool content_is_version(struct content *c, const struct file *f, struct bytes ma
 	return same;
 }
 
+/* Return true if the tree has no inode with this id.  view_stat() cannot tell: a file that was made
+ * from a conflict copy is shown as that copy again if a load or a rebuild drops its creation. */
+static bool lacks_inode(struct content *c, struct inode_id inode)
+{
+	struct view_attr a;
+	auto_inode row = {0};
+	const enum err e = view_stat(c->k.view, inode, &a);
+
+	return e ? e == ERR_NOENT : inode_derived(inode) && !cells_inode(c->k.view, inode, &row);
+}
+
 /* Return true if a checkpoint has dropped an inode, so that no record can refer to it.  The records
  * of an incarnation that has ended are published anyway, for quarantine. */
 static bool is_dropped(struct content *c, struct inode_id inode)
 {
-	struct view_attr a;
-
-	return !c->ended && view_stat(c->k.view, inode, &a) == ERR_NOENT;
+	return !c->ended && lacks_inode(c, inode);
 }
 
 /* Return true if the tree lacks an inode only until the next rebuild decides on it.  The tree hides
  * the unpublished records of an incarnation that has ended, but the next one may publish them. */
 static bool awaits_rebuild(struct content *c, struct inode_id inode)
 {
-	struct view_attr a;
-
-	return c->ended && !outbox_is_limited(c->k.outbox) &&
-	       view_stat(c->k.view, inode, &a) == ERR_NOENT;
+	return c->ended && !outbox_is_limited(c->k.outbox) && lacks_inode(c, inode);
 }
 
 static void retry_later(struct content *c, const struct step *s, struct work *w)
