@@ -241,6 +241,11 @@ static bool is_tick_due(void *host)
 /* During a recovery nothing else gives the replica its ticks. */
 enum err import_load(struct host *h, const struct import_floor *floor, const atomic_bool *stop)
 {
+	/* Let the replica drop an incomplete checkpoint, whose parts would survive a purge. */
+	const enum err ended = step_message(h, CHECKPOINT_LACK, bytes_text(""));
+
+	if (ended)
+		return ended;
 	for (bool goes_on = true; goes_on;) {
 		if (stop && *stop)
 			return ERR_CLOSED;

@@ -59,6 +59,7 @@ struct node_checkpoint {
 	struct checkpoint_id tried; /* it can be loaded */
 	struct checkpoint_id imported; /* from a bucket, which holds only adopted ones */
 	bool is_behind;
+	bool is_drop_due; /* a job or a rebuild has delayed node_base_drop_unused() */
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
 	uint32_t withdrawals; /* of own proposals, since the base has changed */
@@ -153,6 +154,11 @@ const struct checkpoint *node_checkpoint_to_load(const struct node *n)
 bool node_checkpoint_is_behind(const struct node *n)
 {
 	return (n->checkpoint->is_behind && !is_outdated(n)) || log_base_is_ahead(n->log);
+}
+
+bool node_checkpoint_is_drop_due(const struct node *n)
+{
+	return n->checkpoint->is_drop_due;
 }
 
 /* ---- the journal ---- */
@@ -968,6 +974,7 @@ static enum err advance(struct node *n)
 	struct node_checkpoint *c = n->checkpoint;
 
 	c->due_usec = UINT64_MAX;
+	c->is_drop_due = is_running(n);
 	if (!is_running(n) || is_outdated(n))
 		cancel_job(c);
 	if (!is_running(n)) {
@@ -982,8 +989,13 @@ static enum err advance(struct node *n)
 	e = plan(n);
 	if (!e && may_speak(c) && !log_base_is_ahead(n->log))
 		e = issue(n, NULL, VERDICT_NONE);
-	if (e || c->job || generations_is_claimed(n->generations))
+	if (e || c->job)
 		return e;
+	if (generations_is_claimed(n->generations)) {
+		schedule(c, n->now + RECHECK_USEC);
+		return ERR_OK;
+	}
+	c->is_drop_due = false;
 	return node_base_drop_unused(n, is_wanted);
 }
 

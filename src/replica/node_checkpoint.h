@@ -79,6 +79,8 @@ bool node_checkpoint_has_applied(struct node *n, const struct checkpoint *x);
 bool node_checkpoint_may_truncate(struct node *n);
 /* Tell the module that the state of node_floor.c, node_rescue.c or node_purge.c has changed. */
 void node_checkpoint_wake(struct node *n);
+/* Return true while unused checkpoints may still be stored.  A compaction would keep them. */
+bool node_checkpoint_is_drop_due(const struct node *n);
 /* Return true while a checkpoint is being fetched or loaded that will replace the tree. */
 bool node_checkpoint_is_behind(const struct node *n);
 

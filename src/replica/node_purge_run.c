@@ -12,7 +12,7 @@
  *	    `--on a helper--> AWAITS_MEMBERS --> LISTING -------------------^
  *
  * The phase is not stored.  Each one can be repeated, and a restart begins with the first.  So does
- * a purge during which a compaction might spare a bundle within the floor.
+ * a purge during which the tree is rebuilt, or a compaction might spare a bundle within the floor.
  *
  * A device that loads the successor of its base takes the list before the load.  With any other
  * checkpoint, it cannot know the lists of all purges in between.  It gives up its whole history
@@ -170,7 +170,8 @@ static bool is_truncated(const struct node *n)
 {
 	return node_floor_number(n) >= n->purge->seen && !node_floor_is_busy(n) && !n->unsettled &&
 	       !node_checkpoint_is_behind(n) && !generations_is_claimed(n->generations) &&
-	       !generations_has_garbage(n->generations) && !node_floor_spares_branch(n);
+	       !generations_has_garbage(n->generations) && !node_floor_spares_branch(n) &&
+	       !node_checkpoint_is_drop_due(n);
 }
 
 static bool must_truncate_again(const struct node *n)
@@ -179,8 +180,10 @@ static bool must_truncate_again(const struct node *n)
 
 	if (phase <= PURGE_TRUNCATING)
 		return false;
-	/* A rebuild copies rows while it runs, and ends a round of the collector. */
-	return (n->unsettled && phase < PURGE_AWAITS_MEMBERS) || node_floor_spares_branch(n);
+	/* A rebuild copies rows while it runs, and ends a round of the collector.  On a later base
+	 * it also drops the versions that forget_rows() has spared, which a member may be editing.
+	 */
+	return (n->unsettled && own_role(n) != ROLE_HELPER) || node_floor_spares_branch(n);
 }
 
 /*

@@ -257,6 +257,12 @@ enum err part_sync_import(struct part_sync *p, struct step *s, const struct chec
 			  struct checkpoint_id *id)
 {
 	struct checkpoint *c = checkpoints_find(p->checkpoints, id);
+
+	if (m->kind == CHECKPOINT_LACK) {
+		if (c && c->stored < c->parts)
+			*id = (struct checkpoint_id){.number = 0};
+		return ERR_OK;
+	}
 	const enum err e = m->kind == CHECKPOINT_HEAD ? store_head(p, s, m->bytes, &c)
 						      : store_part(p, s, c, m->bytes);
 

@@ -44,7 +44,8 @@ enum err part_sync_fetch(struct part_sync *p, struct step *s, const struct check
 			 struct checkpoint **ret) MUST_USE;
 void part_sync_stop(struct part_sync *p);
 /* Store a head, or the next part of checkpoint *id, from a bucket.  A head sets *id.  Whatever is
- * invalid or out of order is ignored. */
+ * invalid or out of order is ignored.  CHECKPOINT_LACK says that the bucket has no more parts, and
+ * clears *id if the checkpoint is incomplete. */
 enum err part_sync_import(struct part_sync *p, struct step *s, const struct checkpoint_message *m,
 			  struct checkpoint_id *id) MUST_USE;
 /* Handle the messages from CHECKPOINT_ASK on.  Returns ERR_MALFORMED if the peer is faulty. */

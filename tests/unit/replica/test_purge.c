@@ -3,10 +3,12 @@
 #include "codec/features.h"
 #include "codec/hlc.h"
 #include "pair_steps.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
 #include <setjmp.h>
@@ -666,6 +668,159 @@ static void erase_files(struct side *s)
 	assert_int_equal(phase_of(s), PURGE_IDLE);
 }
 
+static void request_truncation(struct side *s)
+{
+	const enum err e = pair_step(s, &(struct event){.kind = EV_TRUNCATE_LOGS});
+
+	assert_true(e == ERR_OK || e == ERR_REFUSED); /* only an admin also makes a checkpoint */
+}
+
+/* The version ends after the purge's checkpoint but within the next, so a rebuild drops its row. */
+static void test_a_rebuild_during_the_erasure_spares_an_edited_version(void **state)
+{
+	(void)state;
+	struct side *c = purge_revived_file();
+
+	meet(&p.a, &p.b);
+	const uint64_t session = pair_connect(&p.b, c);
+
+	pair_steps_pass(&p, 150);
+	const uint64_t floor = node_floor_number(p.b.node);
+	struct purge_request done = {.what = PURGE_FILES_ERASED,
+				     .number = node_purge_files_due(p.b.node)};
+
+	assert_true(done.number > 0);
+	pair_disconnect(&p, session);
+	publish(&p.a);
+	request_truncation(&p.a);
+	meet(&p.b, c);
+	const uint64_t edited = pair_open(c, secret, true);
+	const uint64_t emptied = pair_open(&p.b, secret, true);
+
+	OK(pair_truncate(&p.b, emptied, 0));
+	OK(pair_close(&p.b, emptied, true));
+	meet(&p.b, c);
+	meet(&p.a, &p.b);
+	pair_connect(&p.b, c);
+	pair_steps_pass(&p, 150);
+	request_truncation(&p.b);
+	pair_steps_pass(&p, 30);
+	assert_true(node_floor_number(p.b.node) > floor);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_PURGE, .purge = &done}));
+	pair_steps_pass(&p, 2);
+	OK(pair_step(&p.b,
+		     &(struct event){.kind = EV_COLLECT, .collect.request.older_than_ms = -1}));
+	pair_steps_pass(&p, 30);
+	assert_true(blocks_of(&p.b) > LARGE);
+	OK(pair_write(c, edited, 0, bytes_text("edit")));
+	OK(pair_close(c, edited, true));
+	pair_steps_pass(&p, 150);
+	erase_files(&p.b);
+	assert_int_equal(pair_conflicts(&p.b), 1);
+	assert_true(blocks_of(&p.b) >= LARGE);
+}
+
+static void import(enum checkpoint_message_kind kind, struct bytes bytes)
+{
+	struct event ev = {.kind = EV_CHECKPOINT, .peer = NODE_IMPORT_PEER};
+	auto_wr body = {0};
+
+	checkpoint_format_put_message(&body,
+				      &(struct checkpoint_message){.kind = kind, .bytes = bytes});
+	ev.body = wr_view(&body);
+	OK(pair_step(&p.a, &ev));
+}
+
+/* Restore A from a backup, and import a later checkpoint except for its last part. */
+static struct checkpoint_id import_partly(void)
+{
+	pair_init_checkpoints(&p, ROLE_NONE, UINT32_MAX);
+	secret = publish(&p.a);
+	const struct side *backup = pair_copy(&p.a);
+	auto_wr head = {0}, parts = {0};
+	size_t ends[8] = {0};
+
+	checkpoint();
+	checkpoint();
+	const struct checkpoint *later = node_base_get(p.a.node);
+	const struct checkpoint_id id = later->id;
+	const uint32_t count = later->parts - 1;
+
+	assert_true(count < ARRAY_LEN(ends));
+	wr_bytes(&head, wr_view(&later->raw));
+	for (uint32_t k = 0; k < count; k++) {
+		OK(checkpoints_read(p.a.node->checkpoints, later, k, &parts));
+		ends[k + 1] = parts.len;
+	}
+	pair_steps_restore(&p.a, backup);
+	import(CHECKPOINT_HEAD, wr_view(&head));
+	for (uint32_t k = 0; k < count; k++)
+		import(CHECKPOINT_PART, (struct bytes){parts.at + ends[k], ends[k + 1] - ends[k]});
+	pair_steps_pass(&p, 2);
+	assert_int_equal(checkpoints_find(p.a.node->checkpoints, &id)->stored, count);
+	return id;
+}
+
+static void end_import_and_purge(void)
+{
+	struct shown file;
+
+	import(CHECKPOINT_LACK, bytes_text(""));
+	OK(view_find(p.a.node->view, secret, &file));
+	file.name[file.name_len] = 0;
+	OK(pair_unlink_name(&p.a, (const char *)file.name));
+	request_purge();
+	pair_steps_pass(&p, 150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+static void test_a_purge_leaves_no_partly_imported_checkpoint(void **state)
+{
+	(void)state;
+	const struct checkpoint_id rival = import_partly();
+
+	end_import_and_purge();
+	assert_null(checkpoints_find(p.a.node->checkpoints, &rival));
+}
+
+/* Restart A from an earlier index, which has the frames before from.  Its rebuild takes a while. */
+static void restart_with_slow_rebuild(struct kv *rows, uint32_t from)
+{
+	struct side *a = &p.a;
+	struct actions actions = {0};
+
+	pair_stop(a);
+	a->hold_rebuilds = true;
+	a->config.seed[sizeof(p.seeds)]++;
+	a->kv = rows;
+	a->node = pair_replay(a, from, a->frames_count, rows);
+	OK(pair_step(a, &(struct event){.kind = EV_START}));
+	assert_non_null(a->node->rebuild);
+	pair_wait(&p, SECOND / 10);
+	for (const struct pair_frame *f = a->frames; f < a->frames + a->frames_count; f++)
+		OK(node_rebuild_frame(a->node, f->at, (struct bytes){a->journal.at + f->at, f->len},
+				      pair_replay_open, a));
+	OK(node_rebuild_end(a->node, &actions));
+	actions_fini(&actions);
+	a->hold_rebuilds = false;
+}
+
+/* The journal does not record a drop, and no checkpoint is dropped during a rebuild. */
+static void test_an_erasure_waits_until_a_rival_is_dropped(void **state)
+{
+	(void)state;
+	const struct checkpoint_id rival = import_partly();
+	const uint32_t frames = p.a.frames_count;
+	struct kv *rows = pair_rows_copy(p.a.kv);
+
+	end_import_and_purge();
+	restart_with_slow_rebuild(rows, frames);
+	for (int k = 0; k < 10000 && phase() != PURGE_ERASING_FILES; k++)
+		pair_wait(&p, SECOND / 1000);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+	assert_null(checkpoints_find(p.a.node->checkpoints, &rival));
+}
+
 /* Purge a file, until both members have only their files left to erase. */
 static void purge_until_files_are_due(void)
 {
@@ -796,6 +951,9 @@ int main(void)
 		TEST(test_an_equal_file_survives_the_removal_of_a_lost_one),
 		TEST(test_a_purge_names_a_deleted_file),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
+		TEST(test_a_rebuild_during_the_erasure_spares_an_edited_version),
+		TEST(test_a_purge_leaves_no_partly_imported_checkpoint),
+		TEST(test_an_erasure_waits_until_a_rival_is_dropped),
 		TEST(test_a_repetition_voids_the_running_erasure),
 		TEST(test_the_repetition_of_a_complete_purge_survives_a_crash),
 		TEST(test_a_joiner_takes_part_in_a_purge_that_waits),
