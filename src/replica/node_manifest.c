@@ -4,17 +4,24 @@
 #include "replica/node_impl.h"
 
 /* Validate the plaintext here, because later readers of the index trust it. */
-enum err node_manifest_take(struct node *n, const struct hash *name, struct bytes plain)
+static enum err validate(struct bytes plain)
 {
 	struct entry *scratch = calloc(MANIFEST_NODE_MAX, sizeof(*scratch));
 	uint8_t depth;
 	uint32_t count;
-	size_t mark;
 
 	if (!scratch)
 		return fail(ERR_NOMEM);
-	enum err e = node_decode(plain, &depth, scratch, &count);
+	const enum err e = node_decode(plain, &depth, scratch, &count);
 	free(scratch);
+	return e;
+}
+
+enum err node_manifest_take(struct node *n, const struct hash *name, struct bytes plain)
+{
+	const enum err e = validate(plain);
+	size_t mark;
+
 	if (e)
 		return e;
 	struct wr *w = step_entry(&n->step, J_NODE, &mark);
@@ -24,21 +31,87 @@ enum err node_manifest_take(struct node *n, const struct hash *name, struct byte
 	return mapping_put_node(n->kv, name, plain);
 }
 
-enum err node_manifest_open(struct node *n, const struct hash *name)
+/* Decrypt a stored node.  The caller frees *ret.  Returns ERR_NOENT if the node is not here or
+ * cannot be read. */
+static enum err decrypt(struct node *n, const struct hash *name, uint8_t **ret, size_t *len)
 {
 	const struct node_io *io = &n->config.io;
-	uint8_t kind, *plain = NULL;
+	uint8_t kind;
 	uint64_t addr;
 	uint32_t stored;
-	size_t len = 0;
-	enum err e = mapping_piece(n->kv, name, &addr, &kind, &stored);
+	const enum err e = mapping_piece(n->kv, name, &addr, &kind, &stored);
 
 	if (e)
 		return e;
 	if (kind != SEAL_NODE || !io->open_node ||
-	    io->open_node(io->arg, name, addr, stored, &plain, &len))
+	    io->open_node(io->arg, name, addr, stored, ret, len))
 		return ERR_NOENT;
+	return ERR_OK;
+}
+
+enum err node_manifest_open(struct node *n, const struct hash *name)
+{
+	uint8_t *plain = NULL;
+	size_t len = 0;
+	enum err e = decrypt(n, name, &plain, &len);
+
+	if (e)
+		return e;
 	e = node_manifest_take(n, name, (struct bytes){plain, len});
 	free(plain);
 	return e == ERR_MALFORMED || e == ERR_VERSION ? ERR_NOENT : e;
+}
+
+/* A view of the index that also has the plaintext of every stored node. */
+struct overlay {
+	struct node *n;
+	struct hash name; /* of the last node that was decrypted */
+	uint8_t *plain; /* its plaintext, or NULL */
+	size_t len;
+};
+
+static enum err overlay_load(struct overlay *o, const uint8_t *name)
+{
+	uint8_t *plain = NULL;
+
+	if (o->plain && memcmp(o->name.b, name, HASH_LEN) == 0)
+		return ERR_OK;
+	free(o->plain);
+	o->plain = NULL;
+	memcpy(o->name.b, name, HASH_LEN);
+	enum err e = decrypt(o->n, &o->name, &plain, &o->len);
+
+	if (e)
+		return e;
+	e = validate((struct bytes){plain, o->len});
+	if (e) {
+		free(plain);
+		return e == ERR_NOMEM ? e : ERR_NOENT;
+	}
+	o->plain = plain;
+	return ERR_OK;
+}
+
+static enum err overlay_get(void *self, struct bytes key, struct bytes *ret)
+{
+	struct overlay *o = self;
+	enum err e = kv_get(o->n->kv, key, ret);
+
+	if (e != ERR_NOENT || key.len != 1 + HASH_LEN || key.at[0] != TABLE_NODE)
+		return e;
+	e = overlay_load(o, key.at + 1);
+	if (!e)
+		*ret = (struct bytes){o->plain, o->len};
+	return e;
+}
+
+enum err node_manifest_below(struct node *n, const struct hash *name, struct span range,
+			     mapping_show *show, void *arg)
+{
+	static const struct kv_ops ops = {.get = overlay_get};
+	struct overlay o = {.n = n};
+	const enum err e = mapping_below(&(struct kv){&ops, &o}, name, range, show, arg);
+
+	free(o.plain);
+	return e;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* node_manifest.h - put the plaintext of a manifest node into the journal and the index */
+/* node_manifest.h - decrypt manifest nodes, and put their plaintext into the journal and the index
+ */
 #ifndef NODE_MANIFEST_H
 #define NODE_MANIFEST_H
 
 #include "base/err.h"
 #include "base/ids.h"
+#include "replica/transfer/mapping.h"
 
 struct node;
 
@@ -13,5 +15,9 @@ struct node;
 enum err node_manifest_take(struct node *n, const struct hash *name, struct bytes plain) MUST_USE;
 /* Decrypt and record a stored node.  Returns ERR_NOENT if it is not here or cannot be read. */
 enum err node_manifest_open(struct node *n, const struct hash *name) MUST_USE;
+/* Call mapping_below(), and decrypt the stored nodes whose plaintext the index lacks, as it may
+ * after a crash.  Nothing is recorded, so a step that must not write can call this. */
+enum err node_manifest_below(struct node *n, const struct hash *name, struct span range,
+			     mapping_show *show, void *arg) MUST_USE;
 
 #endif

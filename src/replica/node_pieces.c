@@ -15,6 +15,19 @@ void node_pieces_up(struct node *n, const struct peer *p)
 
 /* ---- asked for ---- */
 
+struct request {
+	struct node *n;
+	struct peer *from;
+	bool urgent;
+};
+
+static enum err supply_block(void *arg, const struct missing *m)
+{
+	const struct request *r = arg;
+
+	return supply_add(r->n->supply, &r->n->step, r->from, &m->name, r->urgent);
+}
+
 static enum err on_want(struct node *n, struct peer *from, const struct event *ev,
 			const struct hash *name)
 {
@@ -27,7 +40,15 @@ static enum err on_want(struct node *n, struct peer *from, const struct event *e
 		return ERR_OK;
 	if (e && e != ERR_NOENT)
 		return e;
-	return supply_add(n->supply, &n->step, from, name, urgent, ev->names.below);
+	e = supply_add(n->supply, &n->step, from, name, urgent);
+	if (e || !ev->names.below.len)
+		return e;
+	e = mapping_has(n->kv, name);
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	struct request request = {n, from, urgent};
+
+	return node_manifest_below(n, name, ev->names.below, supply_block, &request);
 }
 
 static enum err on_offer(struct node *n, struct peer *from, struct event ev)

@@ -221,7 +221,7 @@ static enum err start(struct relay *r, struct step *s, const struct request *req
 		if (!e || e == ERR_EXIST)
 			return ERR_OK;
 	}
-	return supply_add(r->c.supply, s, to, &request->name, urgent, (struct span){0, 0});
+	return supply_add(r->c.supply, s, to, &request->name, urgent);
 }
 
 static enum err send_block(struct relay *r, struct step *s, struct peer *to, struct bytes sealed,
@@ -256,7 +256,7 @@ void relay_settled(struct relay *r, struct step *s, uint64_t waiter, const struc
 	if (sealed.len)
 		(void)!send_block(r, s, to, sealed, urgent);
 	else
-		(void)!supply_add(r->c.supply, s, to, name, urgent, (struct span){0, 0});
+		(void)!supply_add(r->c.supply, s, to, name, urgent);
 }
 
 /*

@@ -60,36 +60,17 @@ static enum err say_no(struct step *s, const struct order *o, bool urgent)
 	return e;
 }
 
-struct adding {
-	struct supply *u;
-	struct step *s;
-	struct peer *to;
-	bool urgent;
-};
-
-static enum err add(void *arg, const struct missing *m)
-{
-	const struct adding *a = arg;
-	const struct order o = {a->to->session, m->name};
-	struct wr *w = &a->u->queue[a->to->class][!a->urgent].orders;
-
-	if (a->to->queued == SUPPLY_QUEUED_MAX)
-		return say_no(a->s, &o, a->urgent);
-	wr_raw(w, &o, sizeof(o));
-	a->to->queued += !w->bad;
-	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
-}
-
 enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
-		    bool urgent, struct span below)
+		    bool urgent)
 {
-	struct adding a = {u, s, to, urgent};
-	enum err e = add(&a, &(struct missing){.name = *name});
+	const struct order o = {to->session, *name};
+	struct wr *w = &u->queue[to->class][!urgent].orders;
 
-	if (e || !below.len)
-		return e;
-	e = mapping_has(u->kv, name);
-	return !e ? mapping_below(u->kv, name, below, add, &a) : e == ERR_NOENT ? ERR_OK : e;
+	if (to->queued == SUPPLY_QUEUED_MAX)
+		return say_no(s, &o, urgent);
+	wr_raw(w, &o, sizeof(o));
+	to->queued += !w->bad;
+	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
 static enum err send(struct supply *u, struct step *s, const struct order *o, bool urgent)

@@ -20,10 +20,9 @@ void supply_limit(struct supply *u, enum ratelimit_class c,
 		  uint64_t rate); /* bytes a second; 0: any */
 /* Return the upload limit of a class, for blocks that are sent in another way. */
 struct ratelimit *supply_pace(struct supply *u, enum ratelimit_class c);
-/* A piece is to go to a peer, or NO if it is not here by then; so is what a node has over that
- * range of its bytes (len 0: nothing).  ERR_NOMEM, ERR_IO. */
+/* Queue a block for a peer, which gets NO if the block is not here by then.  Returns ERR_NOMEM. */
 enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
-		    bool urgent, struct span below) MUST_USE;
+		    bool urgent) MUST_USE;
 /* At the end of a step: ACT_SEND_PIECE, and ACT_SEND of NO.  ERR_NOMEM, ERR_IO. */
 enum err supply_pump(struct supply *u, struct step *s) MUST_USE;
 uint64_t supply_deadline(const struct supply *u);
