@@ -400,6 +400,8 @@ void checkpointing_journaled(struct simnode *n)
 			note_base(n, COUNT_LOADED);
 		else if (entry.kind == J_RESCUE)
 			returning_saved(n, &entry);
+		else if (entry.kind == J_RESCUED && node_checkpoint_to_load(n->node))
+			returning_searched(n);
 	}
 }
 

@@ -468,7 +468,8 @@ void oracle_restored(struct simnode *n)
 	closed_drop(n, any_closed); /* what came after the image was given up */
 	drafts_truncate(n, 0); /* the numbers of the image's drafts may have been reused */
 	for (uint32_t k = l.from; k < l.to; k++)
-		o->bundles[k].may_be_lost |= o->bundles[k].node == n->no;
+		if (o->bundles[k].node == n->no)
+			o->bundles[k].may_be_lost = o->bundles[k].author_lacks = true;
 	if (o->lines_count == o->lines_room) {
 		o->lines_room = o->lines_room ? o->lines_room * 2 : 4;
 		o->lines = realloc(o->lines, o->lines_room * sizeof(*o->lines));

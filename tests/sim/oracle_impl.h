@@ -15,6 +15,9 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
 	bool precedes_load; /* its author has loaded a checkpoint since */
+	/* Its author was restored from an older image, and has not held it before any load since.
+	 */
+	bool author_lacks;
 	bool awaits_excuse; /* a member has skipped records of its log: returning_skipped() */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;

@@ -106,6 +106,16 @@ void returning_loaded(struct simnode *n)
 	}
 }
 
+void returning_searched(const struct simnode *n)
+{
+	struct oracle *o = n->w->oracle;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (s->node == n->no && s->author_lacks &&
+		    oracle_holds_within(n, s, node_vector(n->node)))
+			s->author_lacks = false;
+}
+
 void returning_checkpointed(const struct simnode *n, const struct seen *s)
 {
 	if (!n->liar && node_base_get(n->node) && !checkpointing_base_has(n, s))

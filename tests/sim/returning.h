@@ -8,6 +8,8 @@
 
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
+/* Note that a node has searched its tree for the edits that a load could lose. */
+void returning_searched(const struct simnode *n);
 /* Note that a node has made a checkpoint that has a bundle. */
 void returning_checkpointed(const struct simnode *n, const struct seen *s);
 

@@ -550,11 +550,14 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 }
 
 /* Return true if the author of a bundle cannot save its versions as conflict copies: it was revoked
- * before it loaded a checkpoint, or it was removed and has not returned to load one. */
+ * before it loaded a checkpoint, it was removed and has not returned to load one, or a restore has
+ * taken the bundle from it. */
 static bool is_never_rescued(const struct world *w, const struct seen *in)
 {
 	const struct simnode *author = &w->nodes[in->node];
 
+	if (in->author_lacks)
+		return true;
 	if (!author->removed)
 		return false;
 	if (in->precedes_load)
@@ -579,9 +582,10 @@ static bool is_in_nameless_file(const struct simnode *n, const struct record *r)
 	return false;
 }
 
-/* Return true if a former member has written to a file or directory that the base has dropped, and
- * the history has that version.  It may expire there or be purged, like any other version. */
-static bool is_former_members_edit(const struct simnode *n, const struct told *version)
+/* Return true if a device that cannot save a version wrote it to a file or directory that the base
+ * has dropped, and the history has that version.  It may expire there or be purged, like any other
+ * version. */
+static bool is_unsaved_in_history(const struct simnode *n, const struct told *version)
 {
 	const struct record *r = version->r;
 	struct walk versions = history_versions(r->inode, r->t);
@@ -696,7 +700,7 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    equals_promoted_copy(n, r, &sum) || is_former_members_edit(n, version) ||
+	    equals_promoted_copy(n, r, &sum) || is_unsaved_in_history(n, version) ||
 	    precedes_all_history(n, t, r, &sum) ||
 	    (returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
 		return;
