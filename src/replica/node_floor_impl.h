@@ -18,6 +18,7 @@ struct floor_export { /* of what the next floor must not lose */
 	struct checkpoint_id target; /* number 0: no export is under way */
 	bool is_load, has_history, has_uses;
 	uint64_t purged; /* of the base, at the beginning */
+	uint64_t erased; /* the last purge that this device had completed at the beginning */
 	uint64_t from; /* journal offset of the beginning */
 	struct covered *covered; /* by the target of a truncation; owned */
 	struct snapshot_cursor history, uses;

@@ -133,6 +133,7 @@ static enum err begin_export(struct node *n, const struct checkpoint *c, bool is
 				   .has_history =
 					   !n->have_keys || (is_load && has_missed_purge(n, c)),
 				   .purged = purged_in_base(n),
+				   .erased = node_purge_erased(n),
 				   .from = n->step.journal_at,
 				   .uses = {.key_len = 1, .key = {TABLE_USED}}};
 	if (x->has_history || (is_load && !log_held(n->log)))
@@ -140,12 +141,16 @@ static enum err begin_export(struct node *n, const struct checkpoint *c, bool is
 	return covered_new(n->checkpoints, c, &x->covered);
 }
 
-/* Export the next page for a checkpoint.  Returns ERR_AGAIN until the export is complete. */
+/*
+ * Export the next page for a checkpoint.  Returns ERR_AGAIN until the export is complete.  It
+ * begins again when a purge ends, because its pages lack the versions that the purge has spared.
+ */
 static enum err export_some(struct node *n, const struct checkpoint *c, bool is_load)
 {
 	struct floor_export *x = &n->floor->export;
 	const bool goes_on = checkpoint_format_compare(&x->target, &c->id) == 0 &&
-			     x->is_load == is_load && x->purged == purged_in_base(n);
+			     x->is_load == is_load && x->purged == purged_in_base(n) &&
+			     x->erased == node_purge_erased(n);
 	enum err e = goes_on ? ERR_OK : begin_export(n, c, is_load);
 
 	if (!e && !x->has_history)

@@ -7,10 +7,12 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
+#include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
+#include "replica/tree/history_rows.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -675,48 +677,105 @@ static void request_truncation(struct side *s)
 	assert_true(e == ERR_OK || e == ERR_REFUSED); /* only an admin also makes a checkpoint */
 }
 
-/* The version ends after the purge's checkpoint but within the next, so a rebuild drops its row. */
-static void test_a_rebuild_during_the_erasure_spares_an_edited_version(void **state)
+/* A version that ends after the purge's checkpoint but within the next, and that C still edits */
+struct late_edit {
+	struct side *c;
+	uint64_t file, floor, session;
+	struct purge_request done; /* of the erasure that B has begun */
+};
+
+static struct late_edit edit_during_erasure(void)
 {
-	(void)state;
 	struct side *c = purge_revived_file();
 
 	meet(&p.a, &p.b);
 	const uint64_t session = pair_connect(&p.b, c);
 
 	pair_steps_pass(&p, 150);
-	const uint64_t floor = node_floor_number(p.b.node);
-	struct purge_request done = {.what = PURGE_FILES_ERASED,
-				     .number = node_purge_files_due(p.b.node)};
+	struct late_edit edit = {
+		.c = c,
+		.floor = node_floor_number(p.b.node),
+		.done = {.what = PURGE_FILES_ERASED, .number = node_purge_files_due(p.b.node)}};
 
-	assert_true(done.number > 0);
+	assert_true(edit.done.number > 0);
+	for (int k = 0; k < 8; k++) { /* history that an export reaches after the secret */
+		const uint64_t other = pair_open(&p.b, publish(&p.b), true);
+
+		OK(pair_truncate(&p.b, other, 0));
+		OK(pair_close(&p.b, other, true));
+	}
+	pair_steps_pass(&p, 20);
 	pair_disconnect(&p, session);
 	publish(&p.a);
 	request_truncation(&p.a);
 	meet(&p.b, c);
-	const uint64_t edited = pair_open(c, secret, true);
+	edit.file = pair_open(c, secret, true);
 	const uint64_t emptied = pair_open(&p.b, secret, true);
 
 	OK(pair_truncate(&p.b, emptied, 0));
 	OK(pair_close(&p.b, emptied, true));
 	meet(&p.b, c);
 	meet(&p.a, &p.b);
-	pair_connect(&p.b, c);
+	edit.session = pair_connect(&p.b, c);
 	pair_steps_pass(&p, 150);
-	request_truncation(&p.b);
-	pair_steps_pass(&p, 30);
-	assert_true(node_floor_number(p.b.node) > floor);
-	OK(pair_step(&p.b, &(struct event){.kind = EV_PURGE, .purge = &done}));
-	pair_steps_pass(&p, 2);
+	return edit;
+}
+
+static void collect_and_save(const struct late_edit *edit)
+{
+	assert_true(node_floor_number(p.b.node) > edit->floor);
 	OK(pair_step(&p.b,
 		     &(struct event){.kind = EV_COLLECT, .collect.request.older_than_ms = -1}));
 	pair_steps_pass(&p, 30);
 	assert_true(blocks_of(&p.b) > LARGE);
-	OK(pair_write(c, edited, 0, bytes_text("edit")));
-	OK(pair_close(c, edited, true));
+	OK(pair_write(edit->c, edit->file, 0, bytes_text("edit")));
+	OK(pair_close(edit->c, edit->file, true));
 	pair_steps_pass(&p, 150);
-	erase_files(&p.b);
 	assert_int_equal(pair_conflicts(&p.b), 1);
+}
+
+static void test_a_rebuild_during_the_erasure_spares_an_edited_version(void **state)
+{
+	(void)state;
+	struct late_edit edit = edit_during_erasure();
+
+	request_truncation(&p.b);
+	pair_steps_pass(&p, 30);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_PURGE, .purge = &edit.done}));
+	pair_steps_pass(&p, 2);
+	collect_and_save(&edit);
+	erase_files(&p.b);
+	assert_true(blocks_of(&p.b) >= LARGE);
+}
+
+static bool has_exported_secret(const struct side *s)
+{
+	const struct snapshot_cursor *at = &s->node->floor->export.history;
+
+	return at->key_len > HISTORY_KEY_HEAD + INODE_ID_LEN && at->key[0] == TABLE_HISTORY &&
+	       at->key[1] == ROW_VERSION &&
+	       memcmp(at->key + HISTORY_KEY_HEAD, &secret, INODE_ID_LEN) > 0;
+}
+
+static void test_an_export_that_outlasts_a_purge_has_an_edited_version(void **state)
+{
+	(void)state;
+	struct late_edit edit = edit_during_erasure();
+
+	p.b.node->config.checkpoint_bytes = 1; /* one row in each page */
+	request_truncation(&p.b);
+	for (int k = 0; k < 10000 && !has_exported_secret(&p.b); k++)
+		pair_wait(&p, SECOND / 1000);
+	assert_true(has_exported_secret(&p.b));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_PURGE, .purge = &edit.done}));
+	pair_steps_pass(&p, 30);
+	pair_disconnect(&p, edit.session);
+	pair_unlink(&p);
+	pair_stop(&p.b);
+	pair_start(&p.b);
+	pair_meet(&p.b, edit.c);
+	pair_steps_pass(&p, 30);
+	collect_and_save(&edit);
 	assert_true(blocks_of(&p.b) >= LARGE);
 }
 
@@ -952,6 +1011,7 @@ int main(void)
 		TEST(test_a_purge_names_a_deleted_file),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
 		TEST(test_a_rebuild_during_the_erasure_spares_an_edited_version),
+		TEST(test_an_export_that_outlasts_a_purge_has_an_edited_version),
 		TEST(test_a_purge_leaves_no_partly_imported_checkpoint),
 		TEST(test_an_erasure_waits_until_a_rival_is_dropped),
 		TEST(test_a_repetition_voids_the_running_erasure),
