@@ -426,8 +426,10 @@ static enum err import_checkpoint(struct bucket_log *l, struct strays *s)
 		return e;
 	s->stage = IMPORT_PARTS;
 	e = import_once(l, s);
-	if (e)
+	if (e) {
+		(void)!import_end_parts(l->host);
 		return e;
+	}
 	e = import_load(l->host, &s->floor, &l->is_stopped);
 	return e == ERR_NODATA ? ERR_OK : locally(l, e);
 }

@@ -238,11 +238,15 @@ static bool is_tick_due(void *host)
 	return ms_until_tick(host) == 0;
 }
 
+enum err import_end_parts(struct host *h)
+{
+	return step_message(h, CHECKPOINT_LACK, bytes_text(""));
+}
+
 /* During a recovery nothing else gives the replica its ticks. */
 enum err import_load(struct host *h, const struct import_floor *floor, const atomic_bool *stop)
 {
-	/* Let the replica drop an incomplete checkpoint, whose parts would survive a purge. */
-	const enum err ended = step_message(h, CHECKPOINT_LACK, bytes_text(""));
+	const enum err ended = import_end_parts(h);
 
 	if (ended)
 		return ended;

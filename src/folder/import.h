@@ -34,6 +34,9 @@ enum err import_find_floor(struct host *h, struct bytes entries, struct import_f
 			   uint64_t *missing) MUST_USE;
 enum err import_parts(struct host *h, struct bytes entries,
 		      const struct import_floor *floor) MUST_USE;
+/* Let the replica drop the checkpoint if it is incomplete, because its parts would survive a purge.
+ * import_load() does this too.  Call it if the import fails before that. */
+enum err import_end_parts(struct host *h) MUST_USE;
 /* Wait until the replica has made the checkpoint its base.  Returns ERR_NODATA if it will not,
  * and ERR_CLOSED once *stop is set.  stop may be NULL. */
 enum err import_load(struct host *h, const struct import_floor *floor,

@@ -635,6 +635,43 @@ static void test_an_old_backup_loads_the_checkpoint_of_the_bucket(void **state)
 	assert_history_is_recoverable();
 }
 
+static bool has_partial_checkpoint(void)
+{
+	const struct checkpoint *c;
+	bool has = false;
+
+	host_lock(host);
+	for (size_t k = 0; (c = checkpoints_at(host_node(host)->checkpoints, k)); k++)
+		has |= c->stored > 0 && c->stored < c->parts;
+	host_unlock(host);
+	return has;
+}
+
+/* Its parts would survive a purge, and there is no retry if the bucket is unset. */
+static void test_a_failed_import_leaves_no_partial_checkpoint(void **state)
+{
+	(void)state;
+	back_up();
+	for (size_t bytes = 0; bytes < FULL_BYTES + FULL_BYTES / 8; bytes += VALUE_BYTES)
+		change(VALUE_BYTES);
+	assert_true(floorfix_truncate(host, 0));
+	upload();
+	assert_int_equal(count_objects(), 2);
+	const struct hash newer = digest_of(host);
+
+	restore_backup();
+	/* Each object is read once to find the checkpoint, and once for its parts. */
+	fake_objects_fail_nth(bucket, FAKE_GET, 4, FAKE_BEFORE, ERR_UNREACHABLE);
+	assert_int_equal(bucket_log_upload(uploader), ERR_UNREACHABLE);
+	for (int k = 0; k < 10; k++)
+		OK(host_step(host, &(struct event){.kind = EV_TICK}));
+	assert_false(has_partial_checkpoint());
+	upload();
+	const struct hash adopted = digest_of(host);
+
+	assert_memory_equal(&adopted, &newer, sizeof(newer));
+}
+
 /* Let the recovered device publish a directory, and upload it.  Returns the hash of its bundle. */
 static struct hash publish_on_new_device(void)
 {
@@ -841,6 +878,7 @@ int main(void)
 		TEST(test_the_log_shrinks_with_a_truncation),
 		TEST(test_every_request_may_fail_after_a_truncation),
 		TEST(test_an_old_backup_loads_the_checkpoint_of_the_bucket),
+		TEST(test_a_failed_import_leaves_no_partial_checkpoint),
 		TEST(test_a_truncation_drops_a_branch_beside_a_quarantined_one),
 		TEST(test_an_erasure_drops_a_branch_that_was_uploaded_before_a_rebuild),
 		TEST(test_all_keys_are_recovered_after_rotations),
