@@ -56,6 +56,7 @@ struct job {
 	uint64_t steps; /* of the round */
 	struct collect_result result; /* of its last round, with the totals of all */
 	const struct vector *awaited;
+	const struct vector *later_stable; /* reported while it ran, or NULL; owned */
 	struct missing *wants;
 	uint32_t wants_count, wants_capacity, wants_settled;
 	uint32_t wants_lost; /* that the round has treated as lost already */
@@ -109,6 +110,7 @@ static void free_job(struct job *job)
 	vector_unref(job->config.lifetime.stable);
 	vector_unref(job->config.horizon);
 	vector_unref(job->awaited);
+	vector_unref(job->later_stable);
 	free(job->wants);
 	*job = (struct job){.kind = JOB_NONE};
 }
@@ -359,7 +361,7 @@ void node_collect_history_fetched(struct node *n)
 	schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
-void node_collect_stable(struct node *n, const struct vector *stable)
+static void schedule_if_more_stable(struct node *n, const struct vector *stable)
 {
 	const struct node_collect *c = n->collect;
 	const struct vector *awaited = c->state.awaited;
@@ -368,8 +370,20 @@ void node_collect_stable(struct node *n, const struct vector *stable)
 	for (uint32_t k = 0; awaited && k < awaited->count; k++)
 		more |= vector_get(stable, awaited->at[k].inc) >
 			vector_get(c->stable, awaited->at[k].inc);
-	if (more && !c->job.kind)
+	if (more)
 		schedule(n, DELAY_MIN_USEC);
+}
+
+void node_collect_stable(struct node *n, const struct vector *stable)
+{
+	struct job *job = &n->collect->job;
+
+	if (!job->kind) {
+		schedule_if_more_stable(n, stable);
+		return;
+	}
+	vector_unref(job->later_stable);
+	job->later_stable = vector_ref(stable);
 }
 
 void node_collect_reclaim(struct node *n, uint64_t bytes)
@@ -670,6 +684,8 @@ static void end_job(struct node *n, bool complete)
 	}
 	if (!job->request.dry_run && !measures_state(job)) /* the state is out of date */
 		schedule(n, DELAY_MIN_USEC);
+	if (job->later_stable)
+		schedule_if_more_stable(n, job->later_stable);
 	free_job(job);
 	schedule_expiry(n);
 	if (kind == JOB_LISTING)

@@ -1223,6 +1223,33 @@ static void a_folder_that_is_never_quiet_is_collected(void **state)
 	assert_complete(&p.a, "f");
 }
 
+static void an_acknowledgement_may_arrive_during_a_round(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	settle(&p);
+	pair_unlink(&p);
+	pair_edit(&p.a, "f", chunks(10, 3));
+	expire(&p);
+	assert_int_equal(blocks(&p.a), 6);
+	add_garbage(&p.a, 10 * GARBAGE);
+	const uint64_t ticket = request(&p.a, (struct collect_request){.older_than_ms = -1});
+
+	tick(&p.a, false);
+	pair_link(&p);
+	for (int k = 0; k < 4; k++) {
+		while (pair_run_one(&p))
+			continue;
+		pair_wait(&p, 10 * SECOND_MS * 1000);
+	}
+	assert_false(node_collect_done(p.a.node, ticket));
+	settle(&p);
+	assert_int_equal(blocks(&p.a), 3);
+}
+
 static void a_second_unread_edit_may_arrive_at_any_step(void **state)
 {
 	(void)state;
@@ -1338,6 +1365,7 @@ int main(void)
 		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),
 		cmocka_unit_test(a_block_that_the_sealer_has_found_stays),
 		cmocka_unit_test(a_folder_that_is_never_quiet_is_collected),
+		cmocka_unit_test(an_acknowledgement_may_arrive_during_a_round),
 		cmocka_unit_test(a_second_unread_edit_may_arrive_at_any_step),
 		cmocka_unit_test(repeated_nodes_are_followed_once),
 	};
