@@ -165,9 +165,23 @@ enum err brake_load(struct brake *b)
 	return kv_each(b->kv, BYTES_OF(rows), load, b);
 }
 
+/*
+ * A log can have a second hold while an accepted one is still listed.  Both share one row, which
+ * the release deletes (I2).  Release the second hold too and journal it again, so that a replay has
+ * the same result whether it begins with both holds or with that row.
+ */
 enum err brake_release(struct brake *b, struct step *s, uint64_t inc)
 {
-	return decide(b, s, &(struct braked){.inc = inc});
+	const struct braked none = {.inc = inc};
+	enum err e = decide(b, s, &none);
+	const struct braked *left = held_of(b, inc);
+
+	if (e || !left)
+		return e;
+	const struct braked second = *left;
+
+	e = decide(b, s, &none);
+	return e ? e : decide(b, s, &second);
 }
 
 uint32_t brake_count(const struct brake *b)

@@ -276,14 +276,14 @@ static void test_forks_without_end(void **state)
 	(void)state;
 	begin(&p, &at[0]);
 	for (int k = 0; k < LONG; k++) {
-		snprintf(name, sizeof(name), "line %d", k);
+		(void)snprintf(name, sizeof(name), "line %d", k);
 		at[k + 1] = at[k];
 		line[k] = bundle(&p, &at[k + 1], name);
 		tell(&p, &p.a, &line[k]);
 	}
 	const uint32_t before = p.a.rebuilt;
 	for (int k = LONG; k-- > 0;) {
-		snprintf(name, sizeof(name), "beside %d", k);
+		(void)snprintf(name, sizeof(name), "beside %d", k);
 		struct wr other = bundle(&p, &at[k], name);
 		tell(&p, &p.a, &other);
 		wr_fini(&other);
@@ -502,7 +502,7 @@ static void test_expelled_before_the_fork_is_known(void **state)
 
 static void name_of(unsigned k, char name[16])
 {
-	snprintf(name, 16, "file%02u", k);
+	(void)snprintf(name, 16, "file%02u", k);
 }
 
 /* One that removes files of A's, from that one on. */
@@ -786,6 +786,66 @@ static void test_decided_about_another_branch(void **state)
 	end_braked(&y);
 }
 
+/* Return true if the brake holds a log after a start from the index as it was before a frame. */
+static bool holds_after_start(struct side *s, uint32_t frame)
+{
+	struct kv *rows = pair_rows_copy(s->frames[frame - 1].rows);
+	struct node *n = pair_replay(s, frame, s->frames_count, rows);
+	const bool holds = node_has_braked_log(n);
+
+	node_free(n);
+	kv_free_map(rows);
+	return holds;
+}
+
+/* An acceptance arrives before the bundle that it names, so the first hold stays listed until the
+ * roster changes again.  Its release must not erase a second hold on the same branch. */
+static void test_second_hold_on_a_branch_survives_a_restart(void **state)
+{
+	struct wr later[3];
+	struct brakes y;
+
+	(void)state;
+	begin_braked(&y);
+	struct branch first = y.at[1], last = y.at[5];
+	struct wr other = bundle(&y.p, &first, "other");
+
+	for (unsigned k = 0; k < 3; k++)
+		later[k] = removal(&y.p, &last, (4 + k) * EACH);
+	hears_log(&y);
+	assert_int_equal(decides(&y.p, &y.p.a, MEMBER_ACCEPT), ERR_OK);
+	pair_meet(y.c, &y.p.b);
+	for (int k = 1; k <= 3; k++)
+		tell(&y.p, y.c, &y.said[k]);
+	tell(&y.p, y.c, &other);
+	tell(&y.p, y.c, &y.said[4]);
+	pair_meet(&y.p.a, y.c);
+	while (y.p.queue_count) {
+		y.c->deaf = y.p.queue[0].at[0] == WIRE_BUNDLE;
+		(void)pair_run_one(&y.p);
+	}
+	y.c->deaf = false;
+	pair_meet(&y.p.a, y.c);
+	pair_run(&y.p);
+	assert_int_equal(held_by(y.c), 0);
+	y.c->watch = true;
+	const uint32_t watched = y.c->frames_count;
+
+	pair_meet(y.c, &y.p.b);
+	for (unsigned k = 0; k < 3; k++) {
+		tell(&y.p, y.c, &later[k]);
+		wr_fini(&later[k]);
+	}
+	pair_let_in(&y.p.a, pair_add(&y.p, "fourth"), ROLE_READER);
+	pair_meet(&y.p.a, y.c);
+	pair_run(&y.p);
+	assert_int_equal(held_by(y.c), 1);
+	for (uint32_t frame = y.c->frames_count; frame > watched; frame--)
+		assert_true(holds_after_start(y.c, frame));
+	wr_fini(&other);
+	end_braked(&y);
+}
+
 /* Begin a session, and drop the bundles for A, and for B if both_are_full, as a full disk does. */
 static void meet_with_full_disks(struct pair *p, bool both_are_full)
 {
@@ -853,6 +913,7 @@ int main(void)
 		cmocka_unit_test(test_decided_by_another_name),
 		cmocka_unit_test(test_decided_without_knowing_of_the_fork),
 		cmocka_unit_test(test_decided_about_another_branch),
+		cmocka_unit_test(test_second_hold_on_a_branch_survives_a_restart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
