@@ -28,6 +28,7 @@ struct offload {
 	atomic_bool has_remote; /* a pack is or was remote */
 	struct offload_source *_Atomic source;
 	_Atomic uint64_t cache_size, keep_free;
+	_Atomic uint64_t restores;
 	pthread_mutex_t mutex; /* I1 */
 };
 
@@ -232,12 +233,19 @@ static int open_copy(struct offload *o, uint32_t no)
 	return openat(o->dirfd, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 }
 
-void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes range)
+uint64_t offload_restores(struct offload *o)
+{
+	return o->restores;
+}
+
+void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes range,
+		   uint64_t restores)
 {
 	if (o->look)
 		return;
 	(void)pthread_mutex_lock(&o->mutex);
-	auto_fd fd = offload_is_remote(o, no) && make_room(o, range.len) ? open_copy(o, no) : -1;
+	const bool is_current = restores == o->restores && offload_is_remote(o, no);
+	auto_fd fd = is_current && make_room(o, range.len) ? open_copy(o, no) : -1;
 
 	if (fd >= 0)
 		(void)write_copy(o, no, fd, offset, range);
@@ -309,6 +317,7 @@ enum err offload_restore(struct offload *o, uint32_t no, struct bytes contents)
 	(void)pthread_mutex_lock(&o->mutex);
 	const enum err e = restore(o, no, contents);
 
+	o->restores += !e;
 	(void)pthread_mutex_unlock(&o->mutex);
 	return e;
 }

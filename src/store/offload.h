@@ -53,8 +53,15 @@ void offload_set_limits(struct offload *o, uint64_t cache_size, uint64_t keep_fr
  * false if that is impossible. */
 bool offload_make_room(struct offload *o, uint64_t bytes);
 
-/* Cache a range of a remote pack, if it fits.  It must hold whole blocks with their headers. */
-void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes range);
+/* Return how many packs have become local again since the start. */
+uint64_t offload_restores(struct offload *o);
+/*
+ * Cache a range of a remote pack, if it fits.  It must hold whole blocks with their headers.
+ * restores is the result of offload_restores() before the download.  If that has changed, nothing
+ * is cached, because the pack may have been uploaded again without blocks that a purge has erased.
+ */
+void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes range,
+		   uint64_t restores);
 
 /* ---- moving packs ---- each is durable on success */
 

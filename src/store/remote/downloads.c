@@ -37,6 +37,7 @@ struct download {
 	struct downloads *owner;
 	struct range range;
 	uint64_t deadline_usec; /* 0: it is a whole pack, and has no deadline */
+	uint64_t restores; /* offload_restores() before the request */
 	bool is_ahead; /* no reader had asked for it */
 	bool leads_on; /* its first reader starts further downloads */
 	struct wr tags;
@@ -167,7 +168,8 @@ static void cache_range(const struct download *w, uint32_t from, uint32_t to)
 {
 	if (from < to)
 		offload_cache(remote_offload(w->owner->c.remote), w->range.pack, from,
-			      (struct bytes){w->span.bytes + (from - w->span.offset), to - from});
+			      (struct bytes){w->span.bytes + (from - w->span.offset), to - from},
+			      w->restores);
 }
 
 /* I3 */
@@ -244,6 +246,7 @@ static struct download *submit(struct downloads *d, struct download model)
 		return NULL;
 	*w = model;
 	w->owner = d;
+	w->restores = offload_restores(remote_offload(d->c.remote));
 	if (!d->pool || pool_submit(d->pool, run, w)) { /* I1 */
 		free(w);
 		return NULL;

@@ -16,6 +16,7 @@
 #include "store/remote/sweep.h"
 #include <fcntl.h>
 #include <glob.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -749,6 +750,62 @@ static void test_an_erasure_counts_the_objects_of_a_take_over(void **state)
 	assert_int_equal(status().live_bytes, one_copy);
 }
 
+#define SLOW_TAG UINT64_MAX
+static sem_t has_arrived, may_continue;
+
+static void delay_download(void *h, const uint64_t *tags, size_t count, enum err e)
+{
+	if (!count || tags[0] != SLOW_TAG) {
+		hosthands_downloaded(h, tags, count, e);
+		return;
+	}
+	(void)sem_post(&has_arrived);
+	(void)sem_wait(&may_continue);
+}
+
+/* Return bytes from the first block of the first pack, or zeros if the disk lacks them. */
+static uint64_t sample_first_pack(void)
+{
+	glob_t found = in_packs("00000001");
+	auto_fd fd = found.gl_pathc ? open(found.gl_pathv[0], O_RDONLY | O_CLOEXEC) : -1;
+	uint64_t sample = 0;
+
+	(void)!pread(fd, &sample, sizeof(sample), 2 * KIB);
+	globfree(&found);
+	return sample;
+}
+
+static void test_a_slow_download_does_not_bring_erased_bytes_back(void **state)
+{
+	(void)state;
+	const unsigned secret = put(6 * KIB);
+
+	put(2 * MIB);
+	const uint64_t sample = sample_first_pack();
+
+	(void)sem_init(&has_arrived, 0, 0);
+	(void)sem_init(&may_continue, 0, 0);
+	host->on_download = delay_download;
+	set();
+	drop_cache();
+	OK(downloads_request(host->downloads, UINT64_C(1) << 32 | PACK_HEAD, SLOW_TAG));
+	(void)sem_wait(&has_arrived);
+	OK(hostbucket_unset(host));
+	until(has_left);
+	remove_file(secret);
+	(void)collect_blocks();
+	erasure = reclaim_request_erasure(host->reclaim);
+	until(has_erased_packs);
+	set();
+	const uint64_t erased = sample_first_pack();
+
+	(void)sem_post(&may_continue);
+	downloads_wait_idle(host->downloads);
+	assert_int_not_equal(erased, sample);
+	assert_int_not_equal(sample_first_pack(), sample);
+	OK(check_all());
+}
+
 static void test_a_start_finds_forgotten_objects(void **state)
 {
 	(void)state;
@@ -963,6 +1020,7 @@ int main(int argc, char **argv)
 		TEST(test_unset_brings_everything_back),
 		TEST(test_a_take_over_uses_the_repaired_copy),
 		TEST(test_an_erasure_counts_the_objects_of_a_take_over),
+		TEST(test_a_slow_download_does_not_bring_erased_bytes_back),
 		TEST(test_a_start_finds_forgotten_objects),
 		TEST(test_forgotten_objects_are_found_whatever_fails),
 		TEST(test_unset_leaves_no_forgotten_object),
