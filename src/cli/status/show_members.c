@@ -131,9 +131,9 @@ static void print_exposure(const json_t *folder)
 	const bool was_helper = field_is(folder, "former_role", "helper");
 
 	if (stranded)
-		output_say("  It was a keeper, and may have the only copy of %s.%s",
-			   format_count(stranded, "file", "files").text,
-			   was_helper ? "" : " Copy them from it if you can.");
+		output_say("  It may have the only copy of %s neither here nor on a keeper.%s",
+			   format_count(stranded, "file that is", "files that are").text,
+			   was_helper ? "" : " Copy from it what you need.");
 	if (was_helper) {
 		output_say("  It had only encrypted data.");
 	} else {

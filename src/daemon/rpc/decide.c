@@ -367,13 +367,13 @@ static bool has_left(struct folder *f, const struct device_id *device)
 	return has;
 }
 
-static bool is_keeper(struct folder *f, const struct device_id *device)
+static bool is_sheet(struct folder *f, const struct device_id *device)
 {
 	struct found *r = look(f);
 	bool is = false;
 
 	for (uint32_t k = 0; r && k < r->members_count; k++)
-		is |= r->members[k].keeps &&
+		is |= r->members[k].sheet &&
 		      memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
 	free(r);
 	return is;
@@ -399,13 +399,13 @@ static enum exits check_helper(struct folder *f, const struct device_id *helper,
 }
 
 /* Tell what a removed member was.  The files are counted last, so that a revocation never waits. */
-static void add_former(struct folder *f, const struct device_id *device, enum role role, bool kept,
-		       json_t *result)
+static void add_former(struct folder *f, const struct device_id *device, enum role role,
+		       bool has_store, json_t *result)
 {
 	uint64_t files = 0;
 
 	tell_put(result, "former_role", role_text(role));
-	if (kept && !stranded_count(f->host, device, &files))
+	if (has_store && !stranded_count(f->host, device, &files))
 		(void)json_object_set_new(result, "stranded_files",
 					  json_integer((json_int_t)files));
 }
@@ -447,7 +447,7 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 
 	if (x)
 		return x;
-	const bool kept = helper_kept || is_keeper(f, &ev->member.subject);
+	const bool has_store = was != ROLE_NONE && !is_sheet(f, &ev->member.subject);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
 	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
 
@@ -461,7 +461,7 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 			   err_text(e));
 	*ret = seated(f, ev);
 	if (ev->member.what != MEMBER_ROLE)
-		add_former(f, &ev->member.subject, was, kept, *ret);
+		add_former(f, &ev->member.subject, was, has_store, *ret);
 	return EXIT_DONE;
 }
 

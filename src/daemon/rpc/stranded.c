@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* stranded.c - the files that may be lost when a keeper is removed: see stranded.h */
+/* stranded.c - the files that may be lost when a member is removed: see stranded.h */
 #include "daemon/rpc/stranded.h"
 #include "folder/tour.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* stranded.h - the files that may be lost when a keeper is removed */
+/* stranded.h - the files that may be lost when a member is removed */
 #ifndef PEERFS_STRANDED_H
 #define PEERFS_STRANDED_H
 

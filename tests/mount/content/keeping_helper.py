@@ -98,7 +98,7 @@ def a_forced_removal_counts_the_files(make):
     put(laptop, "evicted", MIB)
     laptop.run("wait", "docs", "--copies", "1")
     laptop.run("evict", "docs")
-    assert "may have the only copy of 1 file." in laptop.run("retire", "server", "--force")
+    assert "may have the only copy of 1 file " in laptop.run("retire", "server", "--force")
     eventually(lambda: "It was a keeper" in server.run("status", code=None), what="the notice")
 
 
