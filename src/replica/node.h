@@ -243,7 +243,8 @@ bool node_lacks_key(const struct node *n); /* for bundles that have come */
  * estimate; ERR_DAMAGED. */
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret) MUST_USE;
 /* mapping_names() and mapping_pieces().  The first: ERR_NOENT at the end; ERR_DAMAGED. */
-enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to) MUST_USE;
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to,
+		    bool *lacks_node) MUST_USE;
 enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to) MUST_USE;
 struct node_counts {
 	uint64_t inodes; /* also those that are only remembered */

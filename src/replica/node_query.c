@@ -341,13 +341,15 @@ enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
 	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED) : mapping_local(n->kv, &m, ret);
 }
 
-enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to)
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to,
+		    bool *lacks_node)
 {
 	struct manifest m;
 
 	if (manifest_decode(manifest, &m))
 		return fail(ERR_DAMAGED);
-	return m.is_inline || *off >= m.size ? ERR_NOENT : mapping_names(n->kv, &m, off, to);
+	return m.is_inline || *off >= m.size ? ERR_NOENT
+					     : mapping_names(n->kv, &m, off, to, lacks_node);
 }
 
 enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to)

@@ -5,6 +5,10 @@
  * The names of all pieces that are here, and that the tree needs, are offered to the members that
  * are connected, a message at a time: what each of them lacks is a last copy.  Earlier versions do
  * not count, for as a rule nobody fetches them.  A helper cannot tell, and offers all.
+ *
+ * A manifest node that is not here may refer to any stored block, such as those of an earlier
+ * version.  If a file lacks one and no keeper has confirmed it, a member offers all blocks too.
+ * If one of them is only here, it fetches the nodes and checks the files again.
  */
 #include "daemon/rpc/depart.h"
 #include "base/format.h"
@@ -28,6 +32,8 @@ struct departing {
 	uint32_t paths_count;
 	uint64_t alone; /* files of which something is only here */
 	char first[PATHS_ENTRY_MAX], last[PATHS_ENTRY_MAX]; /* of those */
+	char unlisted[PATHS_ENTRY_MAX]; /* a file that lacks a node and a keeper, or empty */
+	bool fetches_nodes;
 	enum err err;
 };
 
@@ -124,17 +130,25 @@ static void offer(struct departing *p)
 	p->paths_count = 0;
 }
 
-/* The next names of a file.  ERR_NOENT: there are no more. */
-static enum err take_names(struct departing *p, const struct tour_item *e, uint64_t *off)
+/* The next names of a file.  ERR_NOENT: there are no more.  *ret_unlisted is set if a missing node
+ * hides some, and no keeper has confirmed the file. */
+static enum err take_names(struct departing *p, const struct tour_item *e, uint64_t *off,
+			   bool *ret_unlisted)
 {
 	struct node *n = host_node(p->f->host);
 	const size_t had = p->names.len / HASH_LEN;
+	struct node_holding holding;
 	struct node_stat st;
+	bool lacks_node = false;
 
 	host_lock(p->f->host);
 	enum err err = node_stat(n, e->inode, 0, &st);
 	if (!err)
-		err = st.a.content.len ? node_names(n, st.a.content, off, &p->names) : ERR_NOENT;
+		err = st.a.content.len ? node_names(n, st.a.content, off, &p->names, &lacks_node)
+				       : ERR_NOENT;
+	if (lacks_node)
+		node_holding(n, e->file, &holding);
+	*ret_unlisted = lacks_node && !holding.copies;
 	host_unlock(p->f->host);
 	if (p->names.len / HASH_LEN == had)
 		return err;
@@ -145,16 +159,57 @@ static enum err take_names(struct departing *p, const struct tour_item *e, uint6
 	return err;
 }
 
+struct loading {
+	struct host *host;
+	struct event event;
+	enum err result;
+};
+
+static bool test_loaded(void *arg)
+{
+	struct loading *l = arg;
+	const uint64_t before = l->event.load.off;
+
+	l->result = host_step(l->host, &l->event);
+	return l->result != ERR_AGAIN || l->event.load.off != before;
+}
+
+/* Fetch the manifest nodes of a file.  Return true if all of them are here afterwards. */
+static bool fetch_nodes(struct departing *p, struct inode_id inode)
+{
+	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
+	struct event open = {.kind = EV_OPEN, .open.inode = inode};
+	struct loading l = {p->f->host, {.kind = EV_LOAD, .load.nodes_only = true}, ERR_BUSY};
+
+	if (host_step(l.host, &open))
+		return false;
+	l.event.load.file = open.open.file;
+	while (l.result == ERR_BUSY || l.result == ERR_AGAIN)
+		if (!host_wait(l.host, limits, test_loaded, &l))
+			l.result = ERR_TIMEDOUT;
+	return !host_release(l.host, open.open.file, false) && !l.result;
+}
+
 static void offer_file(void *arg, const struct tour_item *e)
 {
 	struct departing *p = arg;
 	enum err err = e->a.type == TYPE_FILE ? ERR_OK : ERR_NOENT;
+	bool may_fetch = p->fetches_nodes, is_unlisted;
 	uint64_t off = 0;
 
 	for (uint32_t looks = 0; !err && !p->err && looks < LOOKS_MAX; looks++) {
+		const uint64_t before = off;
+
 		if (p->names.len / HASH_LEN + MANIFEST_DEPTH_MAX + 1 > WIRE_NAMES_MAX)
 			offer(p);
-		err = take_names(p, e, &off);
+		err = take_names(p, e, &off, &is_unlisted);
+		if (!is_unlisted || p->unlisted[0])
+			continue;
+		if (may_fetch && fetch_nodes(p, e->inode))
+			off = before;
+		else
+			(void)snprintf(p->unlisted, sizeof(p->unlisted), "%s", e->path);
+		may_fetch = false;
 	}
 	if (err != ERR_NOENT) /* what cannot be looked at may be nowhere else */
 		note_alone(p, e->path);
@@ -165,21 +220,45 @@ static void skipped(void *arg, const char *path)
 	note_alone(arg, path);
 }
 
-static enum err offer_all(struct departing *p)
+static enum err offer_files(struct departing *p)
 {
 	const struct tour_visitor v = {.arg = p, .entry = offer_file, .skipped = skipped};
-	struct hash after = {{0}};
 	uint64_t count = 0;
-	enum err e = p->role == ROLE_HELPER ? ERR_OK : tour(p->f->host, &v, &count);
+	const enum err e = tour(p->f->host, &v, &count);
 
-	do {
-		offer(p);
-		host_lock(p->f->host);
-		if (!e && p->role == ROLE_HELPER)
-			e = node_pieces(host_node(p->f->host), &after, WIRE_NAMES_MAX, &p->names);
-		host_unlock(p->f->host);
-	} while (!e && !p->err && p->names.len);
+	offer(p);
 	return e ? e : p->err;
+}
+
+/* Offer all stored blocks, until one is found that no member has. */
+static enum err offer_store(struct departing *p)
+{
+	struct hash after = {{0}};
+
+	while (!p->err && !p->alone) {
+		host_lock(p->f->host);
+		const enum err e =
+			node_pieces(host_node(p->f->host), &after, WIRE_NAMES_MAX, &p->names);
+
+		host_unlock(p->f->host);
+		if (e || !p->names.len)
+			return e;
+		offer(p);
+	}
+	return p->err;
+}
+
+/* Set p->alone if a file may have contents that only this device has.  p->unlisted then names the
+ * file whose missing node may refer to them, or is empty if they are known to be needed. */
+static enum err offer_member(struct departing *p)
+{
+	p->alone = 0;
+	p->unlisted[0] = 0;
+	const enum err e = offer_files(p);
+
+	if (p->alone)
+		p->unlisted[0] = 0;
+	return !e && p->unlisted[0] ? offer_store(p) : e;
 }
 
 /* ---- whether it may ---- */
@@ -225,6 +304,42 @@ static enum exits check_ignored(struct daemon *d, struct folder *f, struct folde
 			      "cannot leave \"%s\": it has ignored files, which exist only on this "
 			      "device. Move them out of the folder, or add --force to delete them.",
 			      f->name);
+}
+
+static enum exits check_contents(struct departing *p, struct folders_say *s)
+{
+	const char *name = p->f->name;
+	const bool is_helper = p->role == ROLE_HELPER;
+	enum err e = is_helper ? offer_store(p) : offer_member(p);
+
+	if (!e && p->alone && p->unlisted[0]) {
+		p->fetches_nodes = true;
+		e = offer_member(p);
+	}
+	if (e)
+		return unknown(name, e, s);
+	if (!p->alone)
+		return EXIT_DONE;
+	if (is_helper)
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this helper stores contents that no "
+				      "connected member has. Connect the other members or another "
+				      "helper, or add --force to delete the contents.",
+				      name);
+	if (!p->unlisted[0])
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": %s on no other connected member, for example "
+			"%s. Adding --force deletes the only copy. To save it, run this on "
+			"another member: peerfs pin %s && peerfs wait %s --pulled",
+			name, format_count(p->alone, "file is", "files are").text, p->first, name,
+			name);
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"cannot leave \"%s\": no connected member can read %s, which may reuse "
+		"contents that only this device has. Connect or invite the device that "
+		"wrote the file, or remove the file. Adding --force deletes the contents.",
+		name, p->unlisted);
 }
 
 static enum exits check(struct departing *p, struct folders_say *s)
@@ -274,23 +389,7 @@ static enum exits check(struct departing *p, struct folders_say *s)
 				      "changes. Adding --force deletes the changes that only this "
 				      "device has. To see who is connected, run: peerfs peers",
 				      name);
-	e = offer_all(p);
-	if (e)
-		return unknown(name, e, s);
-	if (p->alone && p->role == ROLE_HELPER)
-		return folders_failed(s, EXIT_LAST_COPY,
-				      "cannot leave \"%s\": this helper stores contents that no "
-				      "connected member has. Connect the other members or another "
-				      "helper, or add --force to delete the contents.",
-				      name);
-	if (!p->alone)
-		return EXIT_DONE;
-	return folders_failed(s, EXIT_LAST_COPY,
-			      "cannot leave \"%s\": %s on no other connected member, for example "
-			      "%s. Adding --force deletes the only copy. To save it, run this on "
-			      "another member: peerfs pin %s && peerfs wait %s --pulled",
-			      name, format_count(p->alone, "file is", "files are").text, p->first,
-			      name, name);
+	return check_contents(p, s);
 }
 
 /* Members hang up on one that has left. */

@@ -57,7 +57,7 @@ static enum err add_blocks(struct pass *p, struct inode_id shown, struct inode_i
 	    (*off && dot_compare(*version, st.a.version) != 0))
 		return ERR_AGAIN;
 	*version = st.a.version;
-	return st.a.content.len ? node_names(n, st.a.content, off, &p->names) : ERR_NOENT;
+	return st.a.content.len ? node_names(n, st.a.content, off, &p->names, NULL) : ERR_NOENT;
 }
 
 static void offer_file(struct pass *p, struct inode_id shown, struct inode_id file)

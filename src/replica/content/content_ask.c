@@ -525,38 +525,47 @@ bool content_is_outdated(struct content *c, uint64_t file)
 	const struct file *f = content_file(c, file);
 
 	return f && (!is_on_visible_version(c, f) || content_is_unnamed(c, f->inode)) &&
-	       lacks_blocks(c, f);
+	       content_lacks_blocks(c, wr_view(&f->manifest));
 }
 
 struct loading {
 	struct content *content;
+	bool nodes_only;
 	struct missing first; /* that is not here */
 };
+
+static enum err find_block(const struct loading *l, const struct missing *block)
+{
+	if (l->nodes_only && block->kind != SEAL_NODE)
+		return ERR_OK;
+	return mapping_has(l->content->k.kv, &block->name);
+}
 
 static enum err stop_at_missing(void *arg, const struct missing *block)
 {
 	struct loading *l = arg;
 
 	l->first = *block;
-	return mapping_has(l->content->k.kv, &block->name);
+	return find_block(l, block);
 }
 
 static enum err want_if_missing(void *arg, const struct missing *block)
 {
-	const struct content *c = arg;
+	const struct loading *l = arg;
 	const struct missing alone = {
 		.name = block->name, .kind = block->kind, .stored = block->stored};
-	const enum err e = mapping_has(c->k.kv, &block->name);
+	const enum err e = find_block(l, block);
 
 	if (e != ERR_NOENT)
 		return e;
-	return fetch_want(c->k.fetch, &alone, FETCH_AHEAD, (struct waiter){WAITER_RESTORE, 0});
+	return fetch_want(l->content->k.fetch, &alone, FETCH_AHEAD,
+			  (struct waiter){WAITER_RESTORE, 0});
 }
 
 enum err content_load_version(struct content *c, struct event *ev)
 {
 	const struct file *f = content_file(c, ev->load.file);
-	struct loading loading = {.content = c};
+	struct loading loading = {.content = c, .nodes_only = ev->load.nodes_only};
 	struct mapping_walk walk = {
 		.show = stop_at_missing, .arg = &loading, .off = ev->load.off, .looks = LOAD_LOOKS};
 	struct manifest m;
@@ -577,7 +586,7 @@ enum err content_load_version(struct content *c, struct event *ev)
 								      : fail(ERR_UNREACHABLE);
 	ev->load.awaited = loading.first.name;
 	walk = (struct mapping_walk){
-		.show = want_if_missing, .arg = c, .off = walk.off, .looks = LOAD_LOOKS};
+		.show = want_if_missing, .arg = &loading, .off = walk.off, .looks = LOAD_LOOKS};
 	e = mapping_walk(c->k.kv, &m, &walk);
 	return e && e != ERR_FULL ? e : ERR_AGAIN;
 }

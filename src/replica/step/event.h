@@ -401,6 +401,7 @@ struct event {
 		} collect;
 		struct {
 			uint64_t file;
+			bool nodes_only; /* leave out the chunks */
 			/* Zeros at first, and then the results of the previous step: */
 			uint64_t off; /* all blocks before it are here */
 			struct hash awaited; /* the block at off, which was requested */

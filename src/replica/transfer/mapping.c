@@ -260,7 +260,8 @@ static enum err top_over(const struct manifest *m, uint64_t off, struct entry *r
 	return ERR_OK;
 }
 
-enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, struct wr *to)
+enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, struct wr *to,
+		       bool *lacks_node)
 {
 	struct missing lacks;
 	struct entry e = {0};
@@ -278,6 +279,8 @@ enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, s
 						   : fail(ERR_DAMAGED);
 	}
 	*off = at + e.len;
+	if (lacks_node && e.kind == ENTRY_NODE)
+		*lacks_node = true;
 	return err != ERR_AGAIN ? err : to->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 

@@ -85,9 +85,10 @@ enum err mapping_next_piece(struct kv *kv, struct hash *name, uint64_t *addr, ui
  * of them; zeros: from the first on.  ERR_NOMEM, ERR_IO. */
 enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to) MUST_USE;
 /* Append the names of the chunk over byte *off of a version and of the nodes that begin with it, as
- * far as they are here; *off moves behind it, or behind a node that is missing. */
-enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off,
-		       struct wr *to) MUST_USE;
+ * far as they are here; *off moves behind it, or behind a node that is missing.  The latter sets
+ * *lacks_node, which may be NULL. */
+enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, struct wr *to,
+		       bool *lacks_node) MUST_USE;
 enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
 /* ERR_NOENT: it is not known, or has another plaintext. */
 enum err mapping_node_is(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;

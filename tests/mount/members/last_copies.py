@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from devices import eventually, pair, read, same, write
+from devices import eventually, helper, pair, read, same, write
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
@@ -30,3 +30,41 @@ def a_removal_is_silent_if_everything_is_here(make):
     write(b.path("file"), random.randbytes(MIB))
     same(a, b)
     assert "only copy" not in a.run("revoke", "beta")
+
+
+@helper
+def append_elsewhere(make):
+    """Only beta has most chunks of the file, and only alpha has its chunk list."""
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    old, tail = random.randbytes(12 * MIB), random.randbytes(12 * MIB)
+    write(b.path("file"), old)
+    eventually(lambda: os.path.exists(a.path("file"))
+               and os.path.getsize(a.path("file")) == len(old), what="the file")
+    with open(a.path("file"), "ab") as file:
+        file.write(tail)
+    eventually(lambda: not a.status()["files_unsealed"], what="the version")
+    eventually(lambda: os.path.getsize(b.path("file")) == len(old + tail), what="the edit")
+    return a, b, old + tail
+
+
+def leave_fetches_a_missing_chunk_list(make):
+    a, b, contents = append_elsewhere(make)
+    b.run("leave", "docs", code=13)
+    assert "1 file is on no other connected member" in b.error, b.error
+    assert read(a.path("file")) == contents
+    b.run("leave", "docs")
+
+
+def leave_keeps_the_chunks_that_a_lost_list_may_name(make):
+    a, b, contents = append_elsewhere(make)
+    c = make("gamma")
+    c.run("config", "set", "folder.docs.working_set", "0")
+    c.join(a.invite())
+    eventually(lambda: c.connected() == 2 and os.path.exists(c.path("file"))
+               and os.path.getsize(c.path("file")) == len(contents), what="gamma")
+    a.stop()
+    b.run("leave", "docs", code=13)
+    assert "no connected member can read file" in b.error, b.error
+    os.unlink(b.path("file"))
+    b.run("leave", "docs")
