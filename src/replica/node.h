@@ -158,6 +158,8 @@ enum err node_work_map(struct node *n, uint64_t work, uint64_t off, uint64_t len
 /* Unless it is SQLITE_NONE, the work is such a journal: answer with sealed.recovery. */
 enum sqlite_kind node_work_journal(struct node *n, uint64_t work);
 uint64_t node_work_size(struct node *n, uint64_t work);
+struct waiting_draft; /* the next function is waiting_drafts_next() of content/waiting_drafts.h */
+bool node_next_waiting_draft(struct node *n, uint64_t after, struct waiting_draft *ret);
 /* The base chunk (or hole) that starts at off and may be taken over as it is; ERR_NOENT. */
 enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct entry *ret) MUST_USE;
 /* A chunk or node with the kind and plaintext id of e that is stored here; ERR_NOENT.  A node must

@@ -15,6 +15,7 @@
 #include "replica/node_events.h"
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
+#include "replica/content/waiting_drafts.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -122,6 +123,11 @@ static enum err on_expire_drafts(struct node *n, struct event *ev)
 {
 	(void)ev;
 	return content_expire_drafts(n->content, &n->step);
+}
+
+static enum err on_discard_draft(struct node *n, struct event *ev)
+{
+	return waiting_drafts_discard(n->content, &n->step, ev->draft);
 }
 
 /* A peer that has loaded a checkpoint may have dropped a bundle that waits here, and the bundles
@@ -401,6 +407,7 @@ static const struct event_type types[] = {
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},
+	[EV_DISCARD_DRAFT] = {on_discard_draft, .room = ROOM_STEP},
 	[EV_COLLECT_HELPERS] = {node_lists_on_collect, .room = NEVER_WRITES},
 	[EV_LOAD] = {on_load, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},

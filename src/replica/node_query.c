@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* node_query.c - questions about a node; none changes anything.  Part of node.c (node_impl.h). */
+#include "replica/content/waiting_drafts.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 
@@ -108,6 +109,11 @@ enum err node_work_map(struct node *n, uint64_t work, uint64_t off, uint64_t len
 	map->count = sink.count;
 	map->missing_count = sink.missing_count;
 	return !e && sink.missing_count ? ERR_AGAIN : e;
+}
+
+bool node_next_waiting_draft(struct node *n, uint64_t after, struct waiting_draft *ret)
+{
+	return waiting_drafts_next(n->content, after, ret);
 }
 
 uint64_t node_work_size(struct node *n, uint64_t work)

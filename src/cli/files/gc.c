@@ -224,3 +224,21 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 	json_decref(names);
 	return worst;
 }
+
+enum exits gc_discard_edit(const char *folder, const char *path)
+{
+	json_t *names;
+	enum exits x = client_folders(folder, &names);
+
+	if (x)
+		return x;
+	json_t *request = json_pack("{s:O}", "name", json_array_get(names, 0));
+
+	json_decref(names);
+	client_path(request, "path", path);
+	x = client_once(false, "discard_edit", request, NULL);
+	if (x)
+		return x;
+	output_say("discarded the edit of %s", output_quote(path));
+	return gc_run(folder, NULL, false);
+}

@@ -9,4 +9,7 @@
 /* folder is NULL for all folders, and older_than is NULL for keep_versions. */
 enum exits gc_run(const char *folder, const char *older_than, bool dry_run);
 
+/* Discard the waiting edit of a removed file, and then collect.  path is as status shows it. */
+enum exits gc_discard_edit(const char *folder, const char *path);
+
 #endif

@@ -173,16 +173,29 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 	}
 }
 
+static void check_waiting_edit(json_t *problems, const json_t *facts, const char *folder)
+{
+	const json_t *edit = json_object_get(facts, "waiting_edit");
+	const char *path = field_text(edit, "path");
+	const bool is_removed = field_flag(edit, "removed");
+
+	if (!field_flag(facts, "seal_waiting"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_WAITING,
+				"changes to %s%s are sent when the rest of it has been fetched",
+				is_removed ? "the removed file " : "",
+				edit ? output_quote(path) : "a file");
+
+	if (edit)
+		show_purge_advise_on_edit(p, path, is_removed, folder);
+}
+
 static void check_hindrances(json_t *problems, const json_t *facts)
 {
 	const json_t *process;
 	json_t *p;
 	size_t i;
 
-	if (field_flag(facts, "seal_waiting"))
-		(void)problem_add(
-			problems, PROBLEM_WAITING,
-			"changes to a file are sent when the rest of it has been fetched");
 	json_array_foreach(json_object_get(facts, "slowed"), i, process)
 	{
 		p = problem_add(problems, PROBLEM_SLOWED,
@@ -207,6 +220,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	bucket_facts_diagnose(problems, facts, folder);
 	check_membership(problems, facts, folder);
 	check_keys(problems, facts, folder);
+	check_waiting_edit(problems, facts, folder);
 	check_hindrances(problems, facts);
 	if (field_text(facts, "ignore_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,

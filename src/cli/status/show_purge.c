@@ -415,6 +415,31 @@ static void add_lost(json_t *problems, const char *path)
 			"peerfs restore --at brings it back.");
 }
 
+void show_purge_advise_on_edit(json_t *problem, const char *path, bool is_removed,
+			       const char *folder)
+{
+	problem_explain(
+		problem,
+		"Connect a device that has the file, or invite it again if it has left. Until "
+		"then, the edit is only on this device, and it can keep old versions from "
+		"being freed or purged.");
+	problem_fix(problem,
+		    is_removed ? "To give up the edit, run"
+			       : "To give up the file, remove it and run",
+		    "peerfs gc %s --discard-edit %s", output_quote(folder), output_quote(path));
+}
+
+static void add_edit(json_t *problems, const json_t *file, const char *folder)
+{
+	const char *path = field_text(file, "path");
+	json_t *p =
+		problem_add(problems, PROBLEM_PURGE,
+			    "a purge waits for an edit of %s, which needs the rest of that file",
+			    output_quote(path));
+
+	show_purge_advise_on_edit(p, path, field_flag(file, "removed"), folder);
+}
+
 static void add_unreadable(json_t *problems, const json_t *file, const char *folder)
 {
 	const char *path = field_text(file, "path");
@@ -423,6 +448,8 @@ static void add_unreadable(json_t *problems, const json_t *file, const char *fol
 		add_awaited(problems, path, folder);
 	else if (field_is(file, "why", "history"))
 		add_awaited_history(problems, path, folder);
+	else if (field_is(file, "why", "edit"))
+		add_edit(problems, file, folder);
 	else if (field_is(file, "why", "duplicate"))
 		add_duplicate(problems, path);
 	else
@@ -477,6 +504,8 @@ bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char 
 
 	if (field_is(purge, "step", "checkpoint") || field_is(purge, "step", "truncating")) {
 		add_checkpoint_obstacles(problems, json_object_get(state, "checkpoints"), folder);
+		if (json_object_get(purge, "unreadable"))
+			add_unreadable(problems, json_object_get(purge, "unreadable"), folder);
 		return json_array_size(problems) > before;
 	}
 	if (field_text(purge, "bucket_object")[0])

@@ -23,6 +23,10 @@ void show_purge_add_older_history(json_t *problems, const json_t *plan);
 /* Print those notes. */
 void show_purge_older_history(const json_t *plan);
 
+/* Explain how to end the wait of an edit for the rest of its file. */
+void show_purge_advise_on_edit(json_t *problem, const char *path, bool is_removed,
+			       const char *folder);
+
 /* The following functions take an object with the keys "purge" and "checkpoints". */
 
 /* Add a note for each reason why the purge cannot advance by itself.  Returns true if there is one.

@@ -19,6 +19,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/gitconflict.c src/daemon/rpc/gitconflict.h \
 	src/daemon/rpc/health.c src/daemon/rpc/health.h \
 	src/daemon/rpc/held_files.c src/daemon/rpc/held_files.h \
+	src/daemon/rpc/last_path.c src/daemon/rpc/last_path.h \
 	src/daemon/rpc/meter.c src/daemon/rpc/meter.h \
 	src/daemon/rpc/metrics.c src/daemon/rpc/metrics.h \
 	src/daemon/rpc/purge_methods.c src/daemon/rpc/purge_methods.h \
@@ -32,4 +33,5 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/stranded.c src/daemon/rpc/stranded.h \
 	src/daemon/rpc/survey.c src/daemon/rpc/survey.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
-	src/daemon/rpc/unavailable.c src/daemon/rpc/unavailable.h
+	src/daemon/rpc/unavailable.c src/daemon/rpc/unavailable.h \
+	src/daemon/rpc/waiting_edits.c src/daemon/rpc/waiting_edits.h

@@ -4,6 +4,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/bucket_methods.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/waiting_edits.h"
 #include "os/watchers.h"
 
 static void put_flag(json_t *object, const char *key, bool value)
@@ -42,6 +43,10 @@ static void add_store(struct host *host, json_t *object)
 	put_error(object, "seal_error",
 		  health.seal_error == ERR_AGAIN ? ERR_OK : health.seal_error);
 	put_flag(object, "seal_waiting", health.seal_error == ERR_AGAIN);
+	json_t *edit = health.seal_error == ERR_AGAIN ? waiting_edits_json(host) : NULL;
+
+	if (edit)
+		(void)json_object_set_new(object, "waiting_edit", edit);
 	put_flag(object, "logs_to_journal", report_uses_journal());
 }
 

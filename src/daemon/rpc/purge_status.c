@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: MIT
 /* purge_status.c - see purge_status.h.  The names of the steps are part of the interface. */
 #include "daemon/rpc/purge_status.h"
+#include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/waiting_edits.h"
 #include "folder/hostbucket.h"
 #include "folder/hosterase.h"
 #include "os/paths.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_purge.h"
-#include "replica/tree/history_purge.h"
 #include "replica/tree/past.h"
 #include <stdlib.h>
 
 #define REVIVED_MAX 100 /* that are listed */
-#define YIELD_ROWS 256
-#define DELETED_DEPTH_MAX 32 /* deleted directories in a path that is named */
 
 /* ---- purged files that have come back ---- */
 
@@ -124,51 +123,6 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 	return err_text(files.error);
 }
 
-/* Find the name that a deleted inode lost last.  Call it under the folder lock, which it yields. */
-static bool find_last_name(struct host *h, struct inode_id id, struct history_name *ret)
-{
-	struct walk names = history_purge_names(NULL);
-	struct history_name name;
-	bool found = false;
-
-	for (uint32_t rows = 1; history_names_next(node_view(host_node(h)), &names, &name);
-	     rows++) {
-		if (inode_equal(name.inode, id) && (!found || name.until.t > ret->until.t)) {
-			*ret = name;
-			found = true;
-		}
-		if (rows % YIELD_ROWS)
-			continue;
-		host_yield(h);
-		names.ended = 0; /* it may be about another view */
-	}
-	return found;
-}
-
-/* Get the path at which a file is, or was last.  Returns false if that is not known. */
-static bool find_path(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX])
-{
-	size_t below = PATHS_ENTRY_MAX - 1; /* the deleted names are collected at the end */
-	struct history_name name;
-	struct shown entry;
-
-	ret[0] = ret[below] = 0;
-	for (unsigned depth = 0; !inode_equal(id, INODE_ROOT); depth++, id = name.parent) {
-		if (!view_find(node_view(host_node(h)), id, &entry)) {
-			tell_path_of(node_view(host_node(h)), &entry, ret, below);
-			break;
-		}
-		if (depth == DELETED_DEPTH_MAX || !find_last_name(h, id, &name) ||
-		    name.name_len + 1u >= below)
-			return false;
-		below -= name.name_len + 1u;
-		ret[below] = '/';
-		memcpy(ret + below + 1, name.name, name.name_len);
-	}
-	memmove(ret + strlen(ret), ret + below, PATHS_ENTRY_MAX - below);
-	return true;
-}
-
 /* Describe a file whose missing manifest node delays the purge, or return NULL. */
 static json_t *unreadable_json(struct host *h, const struct purge_status *purge)
 {
@@ -183,11 +137,34 @@ static json_t *unreadable_json(struct host *h, const struct purge_status *purge)
 		return NULL;
 	const enum collect_obstacle obstacle = node_collect_find_obstacle(host_node(h), &id);
 
-	if (!obstacle || !find_path(h, id, path))
+	if (!obstacle || !last_path_find(h, id, path))
 		return NULL;
-	json_t *entry = json_pack("{s:s}", "why", reasons[obstacle]);
+	struct waiting_draft draft;
+	const bool is_edit = obstacle == COLLECT_OBSTACLE_HISTORY &&
+			     waiting_edits_find(host_node(h), id, &draft);
+	json_t *entry =
+		is_edit ? json_pack("{s:s, s:b}", "why", "edit", "removed", draft.is_removed)
+			: json_pack("{s:s}", "why", reasons[obstacle]);
 
 	tell_put(entry, "path", path + (path[0] == '/'));
+	return entry;
+}
+
+/* A waiting edit keeps this device from acknowledging later changes, which a checkpoint needs. */
+static json_t *checkpoint_edit_json(struct host *h, const struct purge_status *purge)
+{
+	struct checkpoint_status checkpoint;
+
+	host_lock(h);
+	node_checkpoint_status(host_node(h), &checkpoint);
+	host_unlock(h);
+	if (!purge->is_requested || checkpoint.activity != CHECKPOINT_AWAITS_ACKS ||
+	    host_health(h).seal_error != ERR_AGAIN)
+		return NULL;
+	json_t *entry = waiting_edits_json(h);
+
+	if (entry)
+		(void)json_object_set_new(entry, "why", json_string("edit"));
 	return entry;
 }
 
@@ -207,6 +184,8 @@ static json_t *progress_json(struct host *h, bool names_file)
 	host_unlock(h);
 	if (!devices)
 		return NULL;
+	if (names_file && !unreadable)
+		unreadable = checkpoint_edit_json(h, &purge);
 	const struct hostbucket_status bucket = hostbucket_status(h);
 	const bool has_leftover = purge.phase == PURGE_ERASING_FILES &&
 				  files.stage == HOSTERASE_BUCKET && bucket.leftover[0];

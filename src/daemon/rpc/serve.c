@@ -22,6 +22,7 @@
 #include "daemon/rpc/resident.h"
 #include "daemon/rpc/space.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/waiting_edits.h"
 #include "daemon/unopened.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
@@ -325,6 +326,15 @@ static enum exits on_gc(struct asked *a)
 		return lacking(a, "older_than_ms");
 	return request.folder ? space_collect(a->d, &request, &a->result, &a->say)
 			      : lacking(a, "name");
+}
+
+static enum exits on_discard_edit(struct asked *a)
+{
+	const char *name = text_in(a, "name"), *path = path_in(a, "path", 0);
+
+	if (!name || !path)
+		return lacking(a, name ? "path" : "name");
+	return waiting_edits_discard(a->d, name, path, &a->say);
 }
 
 static enum exits on_reload(struct asked *a)
@@ -774,6 +784,7 @@ static const struct {
 	{"wait", on_wait},
 	{"scrub", on_scrub},
 	{"gc", on_gc},
+	{"discard_edit", on_discard_edit},
 	{"purge", on_purge},
 	{"purge_wait", on_purge_wait},
 	{"reload", on_reload},

@@ -475,12 +475,12 @@ static enum err require_block(void *kv, const struct missing *block)
 	return mapping_has(kv, &block->name);
 }
 
-static bool lacks_blocks(struct content *c, const struct file *f)
+bool content_lacks_blocks(struct content *c, struct bytes manifest)
 {
 	struct mapping_walk walk = {.show = require_block, .arg = c->k.kv, .looks = PRESENCE_LOOKS};
 	struct manifest m;
 
-	if (manifest_decode(wr_view(&f->manifest), &m) || m.is_inline)
+	if (manifest_decode(manifest, &m) || m.is_inline)
 		return false;
 	return mapping_walk(c->k.kv, &m, &walk) || walk.blind || walk.off < m.size;
 }
@@ -514,7 +514,7 @@ bool content_borrows(struct content *c, bool *ret_edits_replaced)
 		if (!edits_replaced_version(c, f))
 			continue;
 		*ret_edits_replaced = true;
-		if (lacks_blocks(c, f))
+		if (content_lacks_blocks(c, wr_view(&f->manifest)))
 			return true;
 	}
 	return false;

@@ -107,6 +107,8 @@ enum err content_mark_held(struct content *c, struct file *f) MUST_USE; /* the r
 /* Set the state of a sidecar in memory and in its row.  f becomes a sidecar if it is none. */
 enum err content_put_sidecar(struct content *c, struct file *f,
 			     const struct sidecar_state *is) MUST_USE;
+/* Return true unless all blocks of a version are known to be here. */
+bool content_lacks_blocks(struct content *c, struct bytes manifest);
 /* content_cut.c */
 /* Store the active work of a held database or a sidecar in chunks, without making it a version. */
 enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_USE;

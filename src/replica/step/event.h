@@ -148,6 +148,7 @@ enum event_kind {
 		   */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_EXPIRE_DRAFTS, /* the user erases the history: content_expire_drafts() */
+	EV_DISCARD_DRAFT, /* draft: the user gives it up; see waiting_drafts_discard() */
 	EV_COLLECT_HELPERS, /* make helpers collect garbage now: node_lists.h */
 	EV_LOAD, /* load: store all blocks of an open version; see content_load_version() */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
@@ -185,6 +186,7 @@ struct event {
 	uint64_t peer; /* network events: the session */
 	bool by_daemon; /* an operation that no program on the mount asked for */
 	union {
+		uint64_t draft; /* its number */
 		struct {
 			struct inode_id dir;
 			struct bytes name;

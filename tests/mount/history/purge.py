@@ -318,6 +318,49 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
 
 
 @pytest.mark.slow(30)
+@pytest.mark.parametrize("step", ["checkpoint", "unread"])
+def names_an_edit_that_cannot_be_stored(make, step):
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    save(a, "secret", marked(100000))
+    os.unlink(a.path("secret"))
+    os.mkdir(b.path("sub"))
+    save(b, "sub/my file", random.randbytes(12 << 20))
+    path = a.path("sub/my file")
+    eventually(lambda: os.path.exists(path), what="the file")
+    b.stop()
+    a.run("retire", "beta", "docs")
+    if step == "unread":
+        purge(a, "secret", "--yes", code=3)
+    with open(path, "r+b", buffering=0) as file:
+        file.seek(1 << 20)
+        file.write(bytes(range(256)) * 16)
+    advice = "peerfs gc docs --discard-edit 'sub/my file'"
+    command = shlex.split(advice)[1:]
+    eventually(lambda: advice in a.run("status", code=None), what="the advice")
+    a.run(*command, code=9)
+    assert "Remove it first" in a.error
+    with open(path, "rb"):
+        os.unlink(path)
+        a.run(*command, code=9)
+        assert "Close it first" in a.error
+    a.run("gc", "docs", "--discard-edit", "secret", code=10)
+    a.run(*command, "--dry-run", code=2)
+    if step == "unread":
+        eventually(lambda: a.status()["purge"].get("unreadable", {}).get("why") == "edit",
+                   what="the edit is named")
+    said = a.run("purge", a.path("secret"), "--yes", code=3)
+    assert a.status()["purge"]["step"] == step
+    assert "a purge waits for an edit of 'sub/my file'" in said and advice in said, said
+
+    a.run(*command)
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
+    a.kill()
+    a.start()
+    assert not a.status()["files_unsealed"] and not os.listdir(a.path("sub"))
+
+
+@pytest.mark.slow(30)
 def names_a_deleted_file_that_it_waits_for(make):
     a, b = pair(make)
     c = make("gamma")

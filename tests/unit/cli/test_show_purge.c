@@ -48,6 +48,7 @@ static void test_a_file_is_named_with_the_reason(void **state)
 	static const char *const texts[][2] = {
 		{"awaited", "a purge waits for another member to send a part of f"},
 		{"duplicate", "a purge waits for a duplicate of f that no member can read"},
+		{"edit", "a purge waits for an edit of f, which needs the rest of that file"},
 		{"history", "a purge waits for a part of a deleted or replaced version of f"},
 		{"lost", "a purge waits for f, which no member can read"}};
 

@@ -3,6 +3,7 @@
  */
 #include "pair.h"
 #include "replica/content/content.h"
+#include "replica/content/waiting_drafts.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -357,6 +358,41 @@ static void test_a_write_into_absent_bytes(void **state)
 	assert_int_equal(p.a.did[ACT_SEND_PIECE], 1); /* the chunk written into, and no other */
 	memcpy(data + PAIR_CHUNK + 3, "new", 3);
 	expect(&p.a, "f", BYTES_OF(data));
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+static void test_a_waiting_draft_is_discarded(void **state)
+{
+	static uint8_t data[3 * PAIR_CHUNK];
+	struct event discard = {.kind = EV_DISCARD_DRAFT};
+	struct waiting_draft draft;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	memset(data, 7, sizeof(data));
+	const struct inode_id inode = pair_put(&p.a, "f", BYTES_OF(data));
+
+	pair_run(&p);
+	pair_unlink(&p);
+	const uint64_t file = pair_open(&p.b, inode, true);
+
+	assert_int_equal(pair_write(&p.b, file, PAIR_CHUNK + 3, TEXT("new")), ERR_OK);
+	assert_int_equal(pair_close(&p.b, file, true), ERR_OK);
+	pair_run(&p);
+	assert_true(node_next_waiting_draft(p.b.node, 0, &draft));
+	discard.draft = draft.number;
+	assert_int_equal(pair_step(&p.b, &discard), ERR_EXIST);
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+	assert_int_equal(pair_step(&p.b, &discard), ERR_OK);
+	assert_int_equal(pair_step(&p.b, &discard), ERR_NOENT);
+	assert_int_equal(node_unsealed(p.b.node), 0);
+	pair_put(&p.b, "later", TEXT("bytes"));
+	pair_link(&p);
+	pair_run(&p);
+	assert_true(node_idle(p.b.node));
+	expect(&p.a, "later", TEXT("bytes"));
 	pair_same(&p);
 	pair_fini(&p);
 }
@@ -787,6 +823,7 @@ int main(void)
 		cmocka_unit_test(test_a_sealing_that_fails),
 		cmocka_unit_test(test_a_removed_file_that_does_not_fit),
 		cmocka_unit_test(test_a_write_into_absent_bytes),
+		cmocka_unit_test(test_a_waiting_draft_is_discarded),
 		cmocka_unit_test(test_empty),
 		cmocka_unit_test(test_touch),
 		cmocka_unit_test(test_a_write_over_two_absent_chunks),
