@@ -190,18 +190,18 @@ enum err checkpoint_format_get_part(struct bytes from, struct checkpoint_part *r
 
 /* ---- reports ---- */
 
-static void put_reach(struct wr *w, struct checkpoint_reach reach)
+static void put_range(struct wr *w, struct history_range range)
 {
-	wr_u64(w, (uint64_t)reach.start_ms);
-	wr_u64(w, (uint64_t)reach.keep_ms);
+	wr_u64(w, (uint64_t)range.start_ms);
+	wr_u64(w, (uint64_t)range.keep_ms);
 }
 
-static struct checkpoint_reach get_reach(struct rd *r)
+static struct history_range get_range(struct rd *r)
 {
 	const uint64_t start_ms = rd_u64(r), keep_ms = rd_u64(r);
 
 	r->bad |= start_ms > INT64_MAX || keep_ms > INT64_MAX;
-	return (struct checkpoint_reach){(int64_t)start_ms, (int64_t)keep_ms};
+	return (struct history_range){(int64_t)start_ms, (int64_t)keep_ms};
 }
 
 void checkpoint_format_put_report(struct wr *w, const struct checkpoint_report *r,
@@ -220,8 +220,8 @@ void checkpoint_format_put_report(struct wr *w, const struct checkpoint_report *
 	checkpoint_format_put_id(w, &r->earlier);
 	wr_u64(w, r->floor);
 	wr_u64(w, r->erased);
-	put_reach(w, r->history);
-	put_reach(w, r->stored);
+	put_range(w, r->history);
+	put_range(w, r->stored);
 	wr_u8(w, (uint8_t)r->verdict);
 	wr_u8(w, r->hurry ? REPORT_HURRY : 0);
 	sign_from(w, start, device);
@@ -246,8 +246,8 @@ enum err checkpoint_format_get_report(struct bytes from, struct checkpoint_repor
 	report.earlier = checkpoint_format_get_id(&r);
 	report.floor = rd_u64(&r);
 	report.erased = rd_u64(&r);
-	report.history = get_reach(&r);
-	report.stored = get_reach(&r);
+	report.history = get_range(&r);
+	report.stored = get_range(&r);
 	const uint8_t verdict = rd_u8(&r), flags = rd_u8(&r);
 
 	if (!rd_done(&r) || !report.serial || verdict > VERDICT_MISMATCH || flags > REPORT_HURRY ||

@@ -68,7 +68,7 @@ enum checkpoint_verdict {
 	VERDICT_MISMATCH
 };
 /* A history has nothing that ended before start_ms, or longer ago than keep_ms. */
-struct checkpoint_reach {
+struct history_range {
 	int64_t start_ms;
 	int64_t keep_ms; /* 0: no limit */
 };
@@ -85,8 +85,8 @@ struct checkpoint_report {
 	enum checkpoint_verdict verdict;
 	uint64_t floor; /* it has no bundles below the checkpoint with this number */
 	uint64_t erased; /* it has completed the purges up to this checkpoint */
-	struct checkpoint_reach history;
-	struct checkpoint_reach stored; /* the history that its last purge left in its files */
+	struct history_range history;
+	struct history_range stored; /* the history that its last purge left in its files */
 	bool hurry; /* a user waits for the members' acknowledgements */
 };
 void checkpoint_format_put_report(struct wr *w, const struct checkpoint_report *r,

@@ -36,9 +36,9 @@ libcore_a_SOURCES += \
 	src/replica/node_floor_raise.c src/replica/node_floor_raise.h \
 	src/replica/node_floor_start.c src/replica/node_floor_start.h \
 	src/replica/node_parts.c src/replica/node_parts.h \
+	src/replica/node_history_range.c src/replica/node_history_range.h \
 	src/replica/node_purge.c src/replica/node_purge.h src/replica/node_purge_impl.h \
 	src/replica/node_purge_run.c src/replica/node_purge_run.h \
-	src/replica/node_reach.c src/replica/node_reach.h \
 	src/replica/node_rescue.c src/replica/node_rescue.h \
 	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_manifest.c src/replica/node_manifest.h \

@@ -22,10 +22,10 @@
 #include "replica/node_base.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
+#include "replica/node_history_range.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
-#include "replica/node_reach.h"
 #include "replica/node_trigger.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/rescue/unseen.h"
@@ -70,7 +70,7 @@ struct node_checkpoint {
 	uint64_t due_usec, clear_usec;
 	uint64_t report_changes; /* that plan() has been scheduled for */
 	uint32_t roster_records;
-	uint64_t collections; /* rounds of the collector that has_new_reach() has seen */
+	uint64_t collections; /* rounds of the collector that has_new_range() has seen */
 	struct checkpoint_id told_mismatch;
 };
 
@@ -287,7 +287,7 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 	const struct checkpoint_id base = node_base_id(n);
 	struct checkpoint_report r = *reports_own(c->reports);
 
-	node_reach_update(n, &r);
+	node_history_range_update(n, &r);
 	if (candidate && !is_same(candidate, &r.candidate) && r.verdict == VERDICT_APPROVED)
 		r.earlier = r.candidate;
 	if (candidate) {
@@ -1066,7 +1066,7 @@ enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 }
 
 /* Return true if a round of the collector has just outdated this device's report. */
-static bool has_new_reach(struct node *n)
+static bool has_new_range(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
 	struct collect_report collected;
@@ -1078,7 +1078,7 @@ static bool has_new_reach(struct node *n)
 	struct checkpoint_report next = *own;
 
 	c->collections = collected.rounds;
-	node_reach_update(n, &next);
+	node_history_range_update(n, &next);
 	return memcmp(&next.history, &own->history, sizeof(next.history)) != 0;
 }
 
@@ -1125,7 +1125,7 @@ enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 	} else if (c->hurry_usec > n->now && n->step.acts->journal.len) {
 		stable_hurry(n->stable, &n->step);
 	}
-	if (ev->kind == EV_TICK && !c->job && has_new_reach(n))
+	if (ev->kind == EV_TICK && !c->job && has_new_range(n))
 		node_checkpoint_wake(n);
 	if (!c->job) {
 		schedule(c, replan_time(n, ev));

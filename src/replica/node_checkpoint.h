@@ -56,7 +56,7 @@ struct checkpoint_member {
 	bool has_report; /* false after a recovery from a bucket, which has no reports */
 	enum checkpoint_blocker blocker;
 	uint64_t base, floor, erased; /* as in its last report */
-	struct checkpoint_reach history, stored; /* the same */
+	struct history_range history, stored; /* the same */
 };
 /* Step through the members, with *cursor 0 at first.  Returns false after the last one. */
 bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkpoint_member *ret);

@@ -84,7 +84,7 @@ struct node_collect {
 	uint64_t tickets, served;
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
-	struct collect_reach reach; /* all zeros: not known */
+	struct collect_range range; /* all zeros: not known */
 	const struct vector *stable; /* by which the state was measured */
 	uint64_t rounds, productive_rounds, freed_bytes;
 	struct map *refusals; /* name of a missing node -> the members that do not have it */
@@ -357,7 +357,7 @@ void node_collect_history_grew(struct node *n)
 
 void node_collect_history_fetched(struct node *n)
 {
-	n->collect->reach = (struct collect_reach){0};
+	n->collect->range = (struct collect_range){0};
 	schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
@@ -630,20 +630,20 @@ static bool measures_state(const struct job *job)
 	       (!job->request.trust_clock || !job->request.dry_run);
 }
 
-static void note_reach(struct node *n, const struct job *job)
+static void note_range(struct node *n, const struct job *job)
 {
-	struct collect_reach *reach = &n->collect->reach;
+	struct collect_range *range = &n->collect->range;
 	const int64_t began_ms = job->config.lifetime.wall_ms, keep_ms = n->config.keep_ms;
 
 	if (job->result.lacks_history) {
-		*reach = (struct collect_reach){0};
+		*range = (struct collect_range){0};
 		return;
 	}
-	reach->start_ms = MAX(MIN(job->result.first_end_ms, began_ms), 1);
-	reach->expired_ms = keep_ms ? began_ms - keep_ms : 0;
-	reach->keep_ms = reach->start_ms < reach->expired_ms - OVERDUE_MS ? 0 : keep_ms;
-	if (job->kind == JOB_REQUEST || reach->requested_ms > reach->start_ms)
-		reach->requested_ms = reach->start_ms;
+	range->start_ms = MAX(MIN(job->result.first_end_ms, began_ms), 1);
+	range->expired_ms = keep_ms ? began_ms - keep_ms : 0;
+	range->keep_ms = range->start_ms < range->expired_ms - OVERDUE_MS ? 0 : keep_ms;
+	if (job->kind == JOB_REQUEST || range->requested_ms > range->start_ms)
+		range->requested_ms = range->start_ms;
 }
 
 static void end_job(struct node *n, bool complete)
@@ -668,7 +668,7 @@ static void end_job(struct node *n, bool complete)
 		c->stable = vector_ref(job->config.lifetime.stable);
 	}
 	if (complete && !job->request.dry_run) {
-		note_reach(n, job);
+		note_range(n, job);
 		c->rounds++;
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
@@ -922,9 +922,9 @@ void node_collect_report(const struct node *n, struct collect_report *ret)
 	fill_report(n->collect, &n->collect->state, ret);
 }
 
-bool node_collect_reach(const struct node *n, struct collect_reach *ret)
+bool node_collect_range(const struct node *n, struct collect_range *ret)
 {
-	*ret = n->collect->reach;
+	*ret = n->collect->range;
 	return ret->start_ms != 0;
 }
 

@@ -31,14 +31,14 @@ void node_collect_answer(const struct node *n, struct collect_report *ret);
 /* Get the state of the store by the configured retention, as of the last round that measured it. */
 void node_collect_report(const struct node *n, struct collect_report *ret);
 
-struct collect_reach { /* of the history that a round has left */
+struct collect_range { /* of the history that a round has left */
 	int64_t start_ms; /* nothing in it ended before this time */
 	int64_t keep_ms; /* the retention time, or 0 if something has outlasted it */
 	int64_t expired_ms; /* what ended before this time had expired; 0: nothing expires */
 	int64_t requested_ms; /* the earliest start_ms since the last EV_COLLECT, or 0 */
 };
-/* Get the reach after the last round.  Returns false if no round has seen all of the history. */
-bool node_collect_reach(const struct node *n, struct collect_reach *ret);
+/* Get the range after the last round.  Returns false if no round has seen all of the history. */
+bool node_collect_range(const struct node *n, struct collect_range *ret);
 
 enum collect_obstacle {
 	COLLECT_OBSTACLE_NONE,

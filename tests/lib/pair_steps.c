@@ -3,6 +3,7 @@
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
+#include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,6 +53,16 @@ void pair_steps_admit(struct side *admin, enum member_kind what, const struct si
 			   .member = {what, subject->config.device.pub, ROLE_NONE}};
 
 	assert_int_equal(pair_step(admin, &ev), ERR_OK);
+}
+
+void pair_steps_erase_files(struct pair *p, struct side *s)
+{
+	struct purge_request done = {.what = PURGE_FILES_ERASED,
+				     .number = node_purge_files_due(s->node)};
+
+	assert_true(done.number > 0);
+	assert_int_equal(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &done}), ERR_OK);
+	pair_steps_pass(p, 2);
 }
 
 void pair_steps_restore(struct side *s, const struct side *image)

@@ -18,6 +18,8 @@ void pair_steps_pass(struct pair *p, unsigned seconds);
 void pair_steps_checkpoint(struct pair *p);
 /* Let an admin retire or remove a member, or accept or reject its changes. */
 void pair_steps_admit(struct side *admin, enum member_kind what, const struct side *subject);
+/* Tell a device that the files of its store are erased, which its purge must be waiting for. */
+void pair_steps_erase_files(struct pair *p, struct side *s);
 /* End the link, and restart a device from an image, which is an earlier copy of its side. */
 void pair_steps_restore(struct side *s, const struct side *image);
 

@@ -18,8 +18,8 @@
 #include "folder/hosterase.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
+#include "replica/node_history_range.h"
 #include "replica/node_purge.h"
-#include "replica/node_reach.h"
 #include "replica/retention/purge_plan.h"
 #include "replica/tree/thin.h"
 #include <inttypes.h>
@@ -95,7 +95,7 @@ static int64_t thinned_before_ms(struct host *h, const struct purge_result *resu
 }
 
 /* Return true if a member's files may have history of the path that is missing here.  The files
- * never expire, so only the start of their reach counts. */
+ * never expire, so only the start of their range counts. */
 static bool may_have_remains(const struct job *job)
 {
 	struct host *h = job->folder->host;
@@ -104,7 +104,7 @@ static bool may_have_remains(const struct job *job)
 
 	host_lock(h);
 	struct node *n = host_node(h);
-	const int64_t start_ms = node_reach_own_start_ms(n, job->complete_since_ms);
+	const int64_t start_ms = node_history_range_own_start_ms(n, job->complete_since_ms);
 
 	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
 		may |= m.has_tree && m.stored.start_ms < start_ms;
@@ -130,15 +130,15 @@ enum stage {
 };
 
 /*
- * Return the reach by which a member is judged, or NULL if it does not count.  Once the member has
+ * Return the range by which a member is judged, or NULL if it does not count.  Once the member has
  * finished, that is the history which the purge has left in its files.
  *
  * This device counts only after a purge of the remains: a gc may have dropped the name of a file
  * and had to keep its versions.  A gc also states a start that is slightly too early, which must
  * not fail the command that is waiting.
  */
-static const struct checkpoint_reach *reach_of(struct node *n, const struct checkpoint_member *m,
-					       enum stage stage)
+static const struct history_range *range_of(struct node *n, const struct checkpoint_member *m,
+					    enum stage stage)
 {
 	struct purge_status purge;
 
@@ -162,16 +162,16 @@ static void add_older_history(struct host *h, enum stage stage, json_t *answer)
 
 	host_lock(h);
 	struct node *n = host_node(h);
-	const int64_t start_ms = node_reach_own_start_ms(n, known_ms);
+	const int64_t start_ms = node_history_range_own_start_ms(n, known_ms);
 
 	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
-		const struct checkpoint_reach *reach = reach_of(n, &m, stage);
+		const struct history_range *range = range_of(n, &m, stage);
 
-		if (m.has_tree && reach && node_reach_is_before(*reach, start_ms, now_ms))
+		if (m.has_tree && range && node_history_range_is_before(*range, start_ms, now_ms))
 			(void)json_array_append_new(
 				members,
-				older_member_json(
-					&m, !node_reach_is_before(m.history, start_ms, now_ms)));
+				older_member_json(&m, !node_history_range_is_before(
+							      m.history, start_ms, now_ms)));
 	}
 	host_unlock(h);
 	const bool has_any = json_array_size(members) > 0;

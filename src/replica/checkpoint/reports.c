@@ -281,7 +281,7 @@ static uint64_t next_serial(const struct checkpoint_report *old,
 			    const struct checkpoint_report *new)
 {
 	const uint64_t numbers[] = {new->verdict, new->floor, new->erased, new->hurry};
-	const struct checkpoint_reach reaches[] = {new->history, new->stored};
+	const struct history_range reaches[] = {new->history, new->stored};
 	struct hash hash;
 
 	hash_blake_all((struct bytes[]){BYTES_OF(new->base.hash.b), BYTES_OF(new->candidate.hash.b),

@@ -93,9 +93,9 @@ UNIT_TESTS += \
 	tests/unit/replica/test_load \
 	tests/unit/replica/test_neighbours \
 	tests/unit/replica/test_returning \
+	tests/unit/replica/test_history_range \
 	tests/unit/replica/test_node \
 	tests/unit/replica/test_purge \
-	tests/unit/replica/test_reach \
 	tests/unit/replica/test_rebuild \
 	tests/unit/replica/test_team \
 	tests/unit/replica/test_thin \

@@ -661,12 +661,7 @@ static void test_helpers_get_no_list_while_a_purge_waits(void **state)
 
 static void erase_files(struct side *s)
 {
-	struct purge_request done = {.what = PURGE_FILES_ERASED,
-				     .number = node_purge_files_due(s->node)};
-
-	assert_true(done.number > 0);
-	OK(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &done}));
-	pair_steps_pass(&p, 2);
+	pair_steps_erase_files(&p, s);
 	assert_int_equal(phase_of(s), PURGE_IDLE);
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-/* test_reach.c - a member never reports less history than it has */
+/* test_history_range.c - a member never reports less history than it has */
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
+#include "replica/node_history_range.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
-#include "replica/node_reach.h"
 #include "replica/retention/history_gap.h"
 #include "replica/retention/purge_plan.h"
 #include <setjmp.h>
@@ -87,7 +87,7 @@ static struct checkpoint_member report_of(const struct side *s)
 
 static bool has_before(const struct side *s, int64_t start_ms)
 {
-	return node_reach_is_before(report_of(s).history, start_ms, now_ms());
+	return node_history_range_is_before(report_of(s).history, start_ms, now_ms());
 }
 
 /* Request a purge that erases no history, and wait until only the files are left to erase. */
@@ -102,20 +102,10 @@ static void begin_purge(void)
 	pair_steps_pass(&p, 150);
 }
 
-static void erase_files(struct side *s)
-{
-	struct purge_request done = {.what = PURGE_FILES_ERASED,
-				     .number = node_purge_files_due(s->node)};
-
-	assert_true(done.number > 0);
-	OK(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &done}));
-	pair_steps_pass(&p, 2);
-}
-
 static bool stores_before(int64_t start_ms)
 {
 	assert_int_equal(report_of(&p.b).erased, node_purge_erased(p.b.node));
-	return node_reach_is_before(report_of(&p.b).stored, start_ms, now_ms());
+	return node_history_range_is_before(report_of(&p.b).stored, start_ms, now_ms());
 }
 
 static void test_expiry_alone_changes_no_report(void **state)
@@ -124,14 +114,14 @@ static void test_expiry_alone_changes_no_report(void **state)
 	begin(KEEP_MS);
 	remove_secret();
 	assert_false(report_of(&p.b).has_report);
-	assert_int_equal(node_reach_own_start_ms(p.a.node, now_ms() - KEEP_MS), 0);
-	struct checkpoint_reach first = {0};
+	assert_int_equal(node_history_range_own_start_ms(p.a.node, now_ms() - KEEP_MS), 0);
+	struct history_range first = {0};
 
 	for (unsigned day = 0; day < 8; day++) {
 		pair_put(&p.a, "g", bytes_text("g"));
 		OK(pair_unlink_name(&p.a, "g"));
 		pass_hours(24);
-		const struct checkpoint_reach stated = report_of(&p.b).history;
+		const struct history_range stated = report_of(&p.b).history;
 
 		if (!first.start_ms)
 			first = stated;
@@ -243,11 +233,11 @@ static void test_dropped_history_is_stored_until_the_next_purge(void **state)
 
 	begin_purge();
 	collect(&p.b, 0, false);
-	erase_files(&p.b);
+	pair_steps_erase_files(&p, &p.b);
 	assert_false(has_before(&p.b, start_ms));
 	assert_true(stores_before(start_ms));
 	begin_purge();
-	erase_files(&p.b);
+	pair_steps_erase_files(&p, &p.b);
 	assert_false(stores_before(start_ms));
 }
 
@@ -263,7 +253,7 @@ static void test_a_restart_before_the_report_of_a_purge(void **state)
 	pair_stop(&p.b);
 	pair_start(&p.b);
 	pair_steps_pass(&p, 10);
-	erase_files(&p.b);
+	pair_steps_erase_files(&p, &p.b);
 	pair_stop(&p.b);
 	pair_start(&p.b);
 	pair_link(&p);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * node_reach.c - how far back the histories of the members go
+ * node_history_range.c - how far back the histories of the members go
  *
  * A purge finds files in the admin's history, so it can miss what only other members retain.  Each
  * member therefore reports a start and a retention time.  Its history has nothing that ended before
@@ -11,13 +11,13 @@
  * A purge ends with such a round.  A member that has learned of a change late, or does not trust
  * its clock yet, keeps rows beyond its retention time.  It then states no retention time.
  *
- * Dropped rows stay in the store's files.  The report therefore has a second reach, for the history
+ * Dropped rows stay in the store's files.  The report therefore has a second range, for the history
  * that the last purge has left in those.
  *
  * I1  expiry alone never changes the report: only a requested round moves the start forward
  * I2  zeros promise nothing
  */
-#include "replica/node_reach.h"
+#include "replica/node_history_range.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
@@ -34,33 +34,33 @@ static int64_t founded_ms(const struct node *n)
 	return founding ? founding->wall_ms : 0;
 }
 
-static struct checkpoint_reach present_reach(const struct node *n,
-					     const struct checkpoint_report *last)
+static struct history_range present_range(const struct node *n,
+					  const struct checkpoint_report *last)
 {
-	const struct checkpoint_reach stated = last->history;
-	struct collect_reach found;
+	const struct history_range stated = last->history;
+	struct collect_range found;
 
 	if (history_gap_is_open(n->kv))
-		return (struct checkpoint_reach){0}; /* I2 */
+		return (struct history_range){0}; /* I2 */
 	/* A restart may have lost the result of a purge's round. */
-	if (!node_collect_reach(n, &found))
-		return node_purge_erased(n) > last->erased ? (struct checkpoint_reach){0} : stated;
+	if (!node_collect_range(n, &found))
+		return node_purge_erased(n) > last->erased ? (struct history_range){0} : stated;
 	/* A new folder needs no reports until history expires or is dropped. */
 	if (!last->serial && !found.requested_ms && found.expired_ms <= founded_ms(n))
 		return stated;
 	if (stated.start_ms && stated.keep_ms == found.keep_ms &&
 	    stated.start_ms >= found.requested_ms && stated.start_ms <= found.start_ms)
 		return stated; /* I1 */
-	return (struct checkpoint_reach){found.start_ms, found.keep_ms};
+	return (struct history_range){found.start_ms, found.keep_ms};
 }
 
-static struct checkpoint_reach further(struct checkpoint_reach a, struct checkpoint_reach b)
+static struct history_range further(struct history_range a, struct history_range b)
 {
-	return (struct checkpoint_reach){MIN(a.start_ms, b.start_ms),
-					 a.keep_ms && b.keep_ms ? MAX(a.keep_ms, b.keep_ms) : 0};
+	return (struct history_range){MIN(a.start_ms, b.start_ms),
+				      a.keep_ms && b.keep_ms ? MAX(a.keep_ms, b.keep_ms) : 0};
 }
 
-void node_reach_update(const struct node *n, struct checkpoint_report *report)
+void node_history_range_update(const struct node *n, struct checkpoint_report *report)
 {
 	struct purge_status purge;
 
@@ -68,12 +68,12 @@ void node_reach_update(const struct node *n, struct checkpoint_report *report)
 	/* The truncation has written the history into the journal, where a later gc leaves it. */
 	if (report->floor < purge.number && node_floor_number(n) >= purge.number)
 		report->stored = report->history;
-	report->history = present_reach(n, report);
+	report->history = present_range(n, report);
 	if (report->erased < purge.number)
 		report->stored = further(report->stored, report->history);
 }
 
-int64_t node_reach_own_start_ms(const struct node *n, int64_t known_ms)
+int64_t node_history_range_own_start_ms(const struct node *n, int64_t known_ms)
 {
 	int64_t stated_ms = 0;
 
@@ -83,7 +83,7 @@ int64_t node_reach_own_start_ms(const struct node *n, int64_t known_ms)
 	return start_ms > founded_ms(n) ? start_ms : 0;
 }
 
-bool node_reach_is_before(struct checkpoint_reach reach, int64_t start_ms, int64_t now_ms)
+bool node_history_range_is_before(struct history_range range, int64_t start_ms, int64_t now_ms)
 {
-	return reach.start_ms < start_ms && (!reach.keep_ms || reach.keep_ms > now_ms - start_ms);
+	return range.start_ms < start_ms && (!range.keep_ms || range.keep_ms > now_ms - start_ms);
 }
