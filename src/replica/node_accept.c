@@ -531,6 +531,11 @@ enum err node_accept_remember(struct node *n)
 {
 	for (uint32_t k = 0; k < brake_count(n->brake); k++) {
 		const struct where in = stands(n, brake_at(n->brake, k));
+
+		/* A replay that stopped at a fork lacks later logs.  Without the log's author,
+		 * granted() would take that device's own roster records for an acceptance. */
+		if (!log_find(n->log, in.inc))
+			continue;
 		const uint64_t seq = granted(n, in.inc, false);
 
 		if (seq < in.seq || seq <= vector_get(n->let_go, in.inc))
