@@ -18,6 +18,7 @@ struct block {
 	uint32_t dropped_by;
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	uint64_t restored_on; /* the nodes that showed it after they had undone a mass change */
+	uint64_t freed_by_keepers; /* the present or former keepers that have freed it */
 	bool lost; /* a member has dropped the last copy, and none has published it since */
 	bool excused; /* no collector could know that it is needed */
 	bool promised; /* the helper stored it while it had a promise, and still does */

@@ -231,8 +231,51 @@ static bool is_dismissed_cache(const struct simnode *n)
 	       plan_has(n->w->p, ITEM_KEEP, ITEM_EVICT);
 }
 
+static bool is_judged(const struct simnode *n)
+{
+	return n->node && !n->dying && !n->liar && n->role != ROLE_HELPER && !n->left &&
+	       !n->w->failed;
+}
+
+static bool shows_block(struct simnode *n, const struct block *block)
+{
+	char why[256];
+	struct tree *t = is_judged(n) ? tree_of(n, why, sizeof(why)) : NULL;
+	bool shows = false;
+
+	for (uint32_t k = 0; t && k < t->count; k++) {
+		const struct block_list *list =
+			blocks_of(n->w, (struct bytes){t->at[k].content, t->at[k].content_len});
+
+		for (uint32_t j = 0; j < list->count; j++)
+			shows |= list->at[j] == block;
+	}
+	tree_drop(t);
+	return shows;
+}
+
+/* A restored device may show a version that the others have replaced and a keeper has collected.
+ * It cannot know that, and evicts the version under the promise that its image has. */
+static bool has_relied_on_keeper(struct simnode *n, const struct block *block)
+{
+	const uint64_t others = block->freed_by_keepers & ~(UINT64_C(1) << n->no);
+
+	if (!n->restored || !others)
+		return false;
+	for (struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++)
+		if ((!m->stale || (others >> m->no & 1)) && shows_block(m, block))
+			return false;
+	return true;
+}
+
+enum use {
+	USE_PRIVATE, /* other devices cannot know that the node uses the version */
+	USE_SHARED, /* they must keep the version, too */
+	USE_SHOWN /* the same, and the node may evict it */
+};
+
 /* Return a block of a version that a node needs and cannot get, or NULL. */
-static const struct block *find_lost(struct simnode *n, struct bytes manifest, bool shared)
+static const struct block *find_lost(struct simnode *n, struct bytes manifest, enum use use)
 {
 	const struct block_list *list = blocks_of(n->w, manifest);
 
@@ -241,9 +284,10 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, b
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
 		const bool own = was_just_lost(n->w, block) && block->dropped_by == n->no &&
-				 !has_relied_on_author(n, list, block) && !is_dismissed_cache(n);
+				 !has_relied_on_author(n, list, block) && !is_dismissed_cache(n) &&
+				 !(use == USE_SHOWN && has_relied_on_keeper(n, block));
 
-		if (block->lost && (own || (shared && !block->excused && !n->stale)) &&
+		if (block->lost && (own || (use != USE_PRIVATE && !block->excused && !n->stale)) &&
 		    !blocks_has_copy(n, block))
 			return block;
 	}
@@ -256,10 +300,9 @@ static void report_loss(struct simnode *n, const char *user, const struct block 
 		   n->no, user, block->name.b[0], block->name.b[1], block->dropped_by);
 }
 
-/* If shared is false, other devices cannot know that the node uses the version. */
-static void require(struct simnode *n, struct bytes manifest, bool shared, const char *user)
+static void require(struct simnode *n, struct bytes manifest, enum use use, const char *user)
 {
-	const struct block *block = find_lost(n, manifest, shared);
+	const struct block *block = find_lost(n, manifest, use);
 
 	if (block)
 		report_loss(n, user, block);
@@ -320,7 +363,8 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	const bool shared =
 		c->s.kind == SHOWN_COPY && w->needed->given_up_ms == INT64_MIN &&
 		true_ms(w) + slack_ms(w, false) < MIN(needed_shortest_retention_ms(w), DAY_MS);
-	const struct block *block = find_lost(n, past_bytes(base), shared);
+	const struct block *block =
+		find_lost(n, past_bytes(base), shared ? USE_SHARED : USE_PRIVATE);
 
 	/* An edit through an old handle can make a conflict after its base has expired. */
 	if (!block || !was_just_lost(w, block))
@@ -342,12 +386,6 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	report_loss(n, "the base of a conflict", block);
 }
 
-static bool is_judged(const struct simnode *n)
-{
-	return n->node && !n->dying && !n->liar && n->role != ROLE_HELPER && !n->left &&
-	       !n->w->failed;
-}
-
 /* Return false if an open file is only read, or if its own device may have removed it. */
 static bool may_publish(struct simnode *n, const struct shadow *s)
 {
@@ -366,7 +404,7 @@ void needed_check(struct simnode *n)
 		const struct leaf *l = &t->at[k];
 
 		(void)snprintf(text, sizeof(text), "/%s", l->path);
-		require(n, (struct bytes){l->content, l->content_len}, true, text);
+		require(n, (struct bytes){l->content, l->content_len}, USE_SHOWN, text);
 	}
 	tree_drop(t);
 	(void)oracle_each_conflict(n, require_base, n);
@@ -374,7 +412,8 @@ void needed_check(struct simnode *n)
 		const struct file *f = content_file(n->node->content, s->file);
 
 		if (f && (s->writers || s->handles) && !f->active && !f->sealing)
-			require(n, wr_view(&f->manifest), may_publish(n, s), "an open file");
+			require(n, wr_view(&f->manifest),
+				may_publish(n, s) ? USE_SHARED : USE_PRIVATE, "an open file");
 	}
 }
 
@@ -866,23 +905,6 @@ void needed_check_unreadable(struct simnode *n, struct inode_id file)
 
 /* ---- steps ---- */
 
-static bool shows_block(struct simnode *n, const struct block *block)
-{
-	char why[256];
-	struct tree *t = is_judged(n) ? tree_of(n, why, sizeof(why)) : NULL;
-	bool shows = false;
-
-	for (uint32_t k = 0; t && k < t->count; k++) {
-		const struct block_list *list =
-			blocks_of(n->w, (struct bytes){t->at[k].content, t->at[k].content_len});
-
-		for (uint32_t j = 0; j < list->count; j++)
-			shows |= list->at[j] == block;
-	}
-	tree_drop(t);
-	return shows;
-}
-
 /* Return true if all members show a file with the block, and no keeper has it. */
 static bool awaits_keeper(struct world *w, const struct block *block)
 {
@@ -983,6 +1005,7 @@ void needed_freed(struct simnode *n, const struct action *a)
 		return;
 	if (block->author == n->no && !block->author_freed_at)
 		block->author_freed_at = w->steps;
+	block->freed_by_keepers |= (uint64_t)n->has_kept << n->no;
 	/* The simulator lets a disk keep the blocks that belong to a lost part of its journal. */
 	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
 	if (n->role == ROLE_HELPER ? !judge_on_helper(n, block) : blocks_has_copy(n, block))
