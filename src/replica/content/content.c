@@ -222,13 +222,14 @@ static void touched(struct content *c, struct step *s, struct work *w)
 /*
  * A conflict copy is a version of its file, and gone when somebody replaces that or shows an equal
  * one before it.  So who writes to it makes a file of it first, and what is written does not go
- * with the version; nor does it if that is gone already.
+ * with the version; nor does it if that is gone already.  A copy that has become a file and was
+ * removed is treated like any removed file, even after a checkpoint has dropped its inode.
  */
 static enum err own_copy(struct content *c, struct step *s, const struct file *f)
 {
 	struct emitter em = outbox_emitter(c->k.outbox);
 
-	if (!inode_derived(f->inode))
+	if (!inode_derived(f->inode) || (f->was_removed && content_is_gone(c, f->inode)))
 		return ERR_OK;
 	outbox_begin(c->k.outbox, s);
 	enum err e = local_own(c->k.view, &em, f->inode, f->copy);
@@ -657,7 +658,10 @@ enum err content_before(struct content *c)
 	enum err e = ERR_OK;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
+		struct stamp born;
+
 		content_note_name(c, f);
+		f->was_removed |= !f->named && !view_born(c->k.view, f->inode, &born);
 		e = content_place_before_rebuild(c, f);
 		if (e || !f->named || (!f->active && !f->writers) || f->seen_known)
 			continue;
@@ -700,6 +704,7 @@ enum err content_recheck(struct content *c, struct step *s)
 		e = content_place_after_rebuild(c, f);
 		const bool has_lost_name = look_for_name(c, f);
 
+		f->was_removed &= content_is_unnamed(c, f->inode);
 		f->owed |= has_lost_name;
 		/* If the name was in a quarantined record, the next version may have seen the
 		 * removal that now counts.  It must then bring a name of its own. */

@@ -35,6 +35,7 @@ struct file {
 	bool robbed;
 	bool kept; /* when it last had a name, that was by an edit alone, or as a conflict copy */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
+	bool was_removed; /* it had an inode but no name before a rebuild, and got no name by it */
 	struct sidecar *sidecar; /* it is a SQLite journal file; owned */
 	struct image *image; /* it only gives the sealer an image of a database; owned */
 	/* A database; content_database.c sets these. */
