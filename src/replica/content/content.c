@@ -284,7 +284,9 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	e = w->base.bad ? fail(ERR_NOMEM) : work_store_static(c->k.kv, w);
 	if (!e)
 		e = work_store(c->k.kv, w);
-	return e ? e : content_mark_old_place(c, s, f);
+	if (!e)
+		e = content_mark_old_place(c, s, f);
+	return e || newborn ? e : content_protect_new_draft(c, s, f);
 }
 
 enum err content_begin_work(struct content *c, struct step *s, struct file *f)

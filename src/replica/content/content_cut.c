@@ -76,15 +76,11 @@ static enum err emit_version(struct content *c, struct step *s, struct file *f,
 	return restore_name(c, s, f->inode);
 }
 
-static enum err mark_beside(struct content *c, struct step *s, struct work *w,
-			    const struct place *at)
+static void journal_beside(struct step *s, const struct work *w, const struct place *at)
 {
 	size_t mark;
-	struct wr *j;
+	struct wr *j = step_entry(s, J_BESIDE, &mark);
 
-	if (!w)
-		return ERR_OK;
-	j = step_entry(s, J_BESIDE, &mark);
 	if (j) {
 		wr_u64(j, w->no);
 		wr_u64(j, at->parent.inc);
@@ -92,6 +88,14 @@ static enum err mark_beside(struct content *c, struct step *s, struct work *w,
 		wr_bytes(j, at->name);
 		step_entry_end(s, mark);
 	}
+}
+
+static enum err mark_beside(struct content *c, struct step *s, struct work *w,
+			    const struct place *at)
+{
+	if (!w)
+		return ERR_OK;
+	journal_beside(s, w, at);
 	return work_put_beside(c->k.kv, w, at);
 }
 
@@ -174,6 +178,7 @@ enum err content_place_before_rebuild(struct content *c, struct file *f)
  * Protect an uncommitted draft from a crash if the new tree has taken its file's last name.  The
  * next start could not tell it from the draft of an unlinked file.  A swap cannot write to the
  * journal, but its rows are committed together, and a start without them repeats the rebuild.
+ * content_protect_new_draft() covers a file that has no name before that rebuild either.
  */
 static enum err protect_draft(struct content *c, const struct file *f)
 {
@@ -185,6 +190,20 @@ static enum err protect_draft(struct content *c, const struct file *f)
 		return ERR_OK;
 	if (old)
 		at = (struct place){old->at, {old->name, old->name_len}};
+	return work_store_beside(c->k.kv, f->active, &at);
+}
+
+enum err content_protect_new_draft(struct content *c, struct step *s, const struct file *f)
+{
+	struct shown now;
+
+	if (f->active->beside || !outbox_has_unapplied(c->k.outbox) ||
+	    view_find(c->k.view, f->inode, &now))
+		return ERR_OK;
+	const struct place at = {now.at, {now.name, now.name_len}};
+
+	/* The draft in memory gets no mark, so an unlink still discards it. */
+	journal_beside(s, f->active, &at);
 	return work_store_beside(c->k.kv, f->active, &at);
 }
 

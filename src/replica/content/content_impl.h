@@ -116,6 +116,10 @@ enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_U
 enum err content_discard(struct content *c, struct step *s, struct file *f) MUST_USE; /* active */
 /* Mark the drafts of a file, to become files beside f->old_place if the inode has no name. */
 enum err content_mark_old_place(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* Store the file's name with a draft that has just begun, if the tree lacks changes that are in the
+ * journal.  A replay may apply them, and then the file may have no name during the whole start. */
+enum err content_protect_new_draft(struct content *c, struct step *s,
+				   const struct file *f) MUST_USE;
 /* A rebuild drops an inode whose creation is quarantined.  These set f->old_place if a program
  * may still write to such a file.  Call the second while f->named is still that of the old tree. */
 enum err content_place_before_rebuild(struct content *c, struct file *f) MUST_USE;

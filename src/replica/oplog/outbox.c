@@ -501,6 +501,11 @@ bool outbox_is_limited(const struct outbox *o)
 	return log_own_limited(o->log);
 }
 
+bool outbox_has_unapplied(const struct outbox *o)
+{
+	return log_unapplied(o->log) > 0;
+}
+
 enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 {
 	const struct log_inc *i = log_find(o->log, log_home(o->log, at->dot.inc));

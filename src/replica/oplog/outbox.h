@@ -79,6 +79,8 @@ bool outbox_is_own(void *outbox, uint64_t life); /* a life of the current incarn
 bool outbox_is_foreign(void *outbox, uint64_t life); /* not known as a life of this device */
 /* Return true if new records will be quarantined.  They may then refer to unknown inodes. */
 bool outbox_is_limited(const struct outbox *o);
+/* Return true if the log holds bundles that are not in the tree. */
+bool outbox_has_unapplied(const struct outbox *o);
 /*
  * The same after a crash: the version may have been published under its dot all the same, by a life
  * of this device that the journal has lost, and what is sealed now need not have the same bytes. So

@@ -405,6 +405,28 @@ static void a_rebuild_starts_from_the_base_and_keeps_its_history(void **state)
 	pair_fini(&p);
 }
 
+static void an_unlink_discards_a_draft_while_changes_are_held_back(void **state)
+{
+	struct pair p;
+	struct shown entry;
+
+	(void)state;
+	struct side *c = set_up(&p);
+	struct rebuild r = begin(c);
+
+	assert_int_equal(finish(&r), ERR_OK);
+	assert_true(log_unapplied(c->node->log) > 0);
+	assert_int_equal(pair_lookup(c, "early", &entry), ERR_OK);
+	const uint64_t file = pair_open(c, entry.id, true);
+
+	assert_int_equal(pair_write(c, file, 0, bytes_text("unwanted")), ERR_OK);
+	assert_int_equal(pair_unlink_name(c, "early"), ERR_OK);
+	assert_int_equal(pair_close(c, file, true), ERR_OK);
+	assert_converges(c);
+	assert_int_equal(pair_entries(c), 0);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -416,6 +438,7 @@ int main(void)
 		cmocka_unit_test(a_rebuild_gives_up_the_spare_tables_to_a_later_claim),
 		cmocka_unit_test(a_busy_writer_neither_restarts_a_rebuild_nor_delays_the_swap),
 		cmocka_unit_test(a_rebuild_starts_from_the_base_and_keeps_its_history),
+		cmocka_unit_test(an_unlink_discards_a_draft_while_changes_are_held_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
