@@ -321,8 +321,45 @@ static bool is_edit_of(const struct record *x, const struct record *version)
 	       (x->kind == REC_CONTENT || !inode_equal(x->inode, version->inode));
 }
 
-/* Return true if a version was no longer current for its author, because of an edit that was then
- * quarantined.  Both must still be in quarantine, from where they can be accepted. */
+static bool is_known_to(const struct world *w, uint32_t author, const struct seen *s)
+{
+	return s->node == author ? s->precedes_load : has_built_on(w, author, s);
+}
+
+static bool knows_removal_of(const struct world *w, uint32_t author, const struct record *name)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_LINK && !x->link.has_place && x->t > name->t &&
+			    inode_equal(x->inode, name->inode) &&
+			    name_id_compare(x->link.name, name->link.name) == 0 &&
+			    is_known_to(w, author, s))
+				return true;
+	return false;
+}
+
+/* Return true if a record removes a name of a version's file, and the version's author knows of no
+ * name that remains.  The first release deletes a file in this way, without a discard record. */
+static bool is_last_unlink(const struct world *w, uint32_t author, const struct record *x,
+			   const struct record *version)
+{
+	const struct oracle *o = w->oracle;
+
+	if (x->kind != REC_LINK || x->link.has_place || !inode_equal(x->inode, version->inode))
+		return false;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_LINK && r->link.has_place &&
+			    inode_equal(r->inode, x->inode) && is_known_to(w, author, s) &&
+			    !knows_removal_of(w, author, r))
+				return false;
+	return true;
+}
+
+/* Return true if a version was no longer current for its author, because of an edit or a deletion
+ * that was then quarantined.  Both must still be in quarantine, from where they can be accepted. */
 static bool is_under_quarantined_edit(const struct world *w, const struct seen *in,
 				      const struct record *version)
 {
@@ -331,8 +368,12 @@ static bool is_under_quarantined_edit(const struct world *w, const struct seen *
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (s->lie || !is_quarantined(w, s))
 			continue;
+		const bool has_seen = vector_get(s->vec, in->b->head.inc) >= in->b->head.seq;
+
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
-			if (is_edit_of(x, version) && has_built_on(w, in->node, s))
+			if ((is_edit_of(x, version) ||
+			     (has_seen && is_last_unlink(w, in->node, x, version))) &&
+			    has_built_on(w, in->node, s))
 				return is_quarantined(w, in);
 	}
 	return false;
