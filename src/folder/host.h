@@ -251,6 +251,7 @@ struct host_health {
 	enum err index_error; /* the index cannot be read or written */
 	enum err seal_error; /* a version cannot be sealed; ERR_AGAIN: it waits for contents */
 	bool disk_full;
+	bool withholds; /* files have held back the acknowledgement for more than a moment */
 };
 
 /* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */

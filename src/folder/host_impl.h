@@ -95,6 +95,7 @@ struct host_faults { /* hosthealth.c; under the lock, except for the atomic fiel
 	enum err stop_error;
 	uint64_t seal_work; /* the last one that failed */
 	enum err seal_error;
+	uint64_t withheld_usec; /* since when files hold back the acknowledgement, or 0 */
 	_Atomic enum err private_error;
 	atomic_bool no_space; /* a write was refused, and hosttime.c has not seen space since */
 	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */

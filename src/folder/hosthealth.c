@@ -3,9 +3,11 @@
 #include "folder/admission.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
+#include "replica/node_open_files.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
+#define MOMENT_USEC (30 * UINT64_C(1000000)) /* an acknowledgement may be this late unreported */
 
 const char *host_stop_text(enum host_stop stop)
 {
@@ -34,6 +36,10 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 
 void hosthealth_stepped(struct host *h, const struct event *ev)
 {
+	if (!node_open_files_withhold(h->node))
+		h->health.withheld_usec = 0;
+	else if (!h->health.withheld_usec)
+		h->health.withheld_usec = clock_usec();
 	if (ev->kind == EV_SEALED && ev->sealed.err == ERR_NOSPC)
 		h->health.no_space = true;
 	if (ev->kind != EV_SEALED || (!ev->sealed.err && ev->sealed.work != h->health.seal_work))
@@ -92,6 +98,8 @@ struct host_health host_health(struct host *h)
 	host_lock(h);
 	ret.stop = h->health.stop;
 	ret.stop_error = h->health.stop_error;
+	ret.withholds =
+		h->health.withheld_usec && clock_usec() - h->health.withheld_usec >= MOMENT_USEC;
 	if (h->health.seal_error && node_work_size(h->node, h->health.seal_work))
 		ret.seal_error = h->health.seal_error;
 	host_unlock(h);

@@ -29,6 +29,7 @@ libcore_a_SOURCES += \
 	src/replica/node_local.c \
 	src/replica/node_net.c \
 	src/replica/node_notes.c \
+	src/replica/node_open_files.c src/replica/node_open_files.h \
 	src/replica/node_backfill.c src/replica/node_backfill.h \
 	src/replica/node_checkpoint.c src/replica/node_checkpoint.h \
 	src/replica/floor.c src/replica/floor.h \

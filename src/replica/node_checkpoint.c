@@ -1162,6 +1162,11 @@ void node_checkpoint_status(struct node *n, struct checkpoint_status *ret)
 	}
 }
 
+bool node_checkpoint_is_requested(const struct node *n)
+{
+	return n->checkpoint->trigger.has_request || has_admin_in_hurry(n->checkpoint);
+}
+
 static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_member *m)
 {
 	const struct node_checkpoint *c = n->checkpoint;

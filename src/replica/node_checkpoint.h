@@ -39,6 +39,8 @@ struct checkpoint_status {
 	uint64_t done, total; /* bytes, while fetching */
 };
 void node_checkpoint_status(struct node *n, struct checkpoint_status *ret);
+/* Return true if a user waits for a checkpoint, on this device or on an admin that has said so. */
+bool node_checkpoint_is_requested(const struct node *n);
 
 enum checkpoint_blocker {
 	BLOCKER_NONE,

@@ -190,6 +190,47 @@ static void check_waiting_edit(json_t *problems, const json_t *facts, const char
 		show_purge_advise_on_edit(p, path, is_removed, folder);
 }
 
+static const char *hold_text(const json_t *file)
+{
+	if (field_is(file, "why", "purged"))
+		return "Its contents cannot be erased while it is open.";
+	if (field_is(file, "why", "writes"))
+		return "Its writes may be stored together with the purged contents.";
+	if (field_is(file, "why", "removed"))
+		return "Another device has removed or replaced it, but the program can still write "
+		       "to it. This device therefore cannot confirm the latest changes.";
+	return "Another device has changed it, but the program can still write to the old version. "
+	       "This device therefore cannot confirm the latest changes.";
+}
+
+static void check_open_files(json_t *problems, const json_t *facts)
+{
+	const json_t *open = json_object_get(facts, "open_files"), *file;
+	const enum problem_kind kind =
+		field_flag(open, "awaited") ? PROBLEM_OPEN_FILE : PROBLEM_WAITING;
+	const char *mount = field_text(facts, "mount");
+	size_t i;
+
+	json_array_foreach(json_object_get(open, "files"), i, file)
+	{
+		const char *path = field_text(file, "path");
+		json_t *p = problem_add(
+			problems, kind, "%s until a program on this device closes %s",
+			kind == PROBLEM_OPEN_FILE ? "a purge or checkpoint waits"
+						  : "checkpoints and purges cannot finish",
+			path[0] ? output_quote(path) : "a deleted file");
+
+		problem_explain(p, "%s Close the file, or quit the program.", hold_text(file));
+		/* The path may belong to another file by now, so fuser needs the whole mount. */
+		if (mount[0])
+			problem_fix(p, "To list the programs that use the folder", "fuser -vm %s",
+				    output_quote(mount));
+	}
+	if (field_flag(open, "more"))
+		(void)problem_add(problems, kind,
+				  "more files must be closed; they are listed after these are");
+}
+
 static void check_hindrances(json_t *problems, const json_t *facts)
 {
 	const json_t *process;
@@ -221,6 +262,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	check_membership(problems, facts, folder);
 	check_keys(problems, facts, folder);
 	check_waiting_edit(problems, facts, folder);
+	check_open_files(problems, facts);
 	check_hindrances(problems, facts);
 	if (field_text(facts, "ignore_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,

@@ -53,6 +53,7 @@ static const struct {
 	[PROBLEM_LOADING] = {"loading", WARNING, "loading"},
 	[PROBLEM_SAVED_EDITS] = {"saved_edits", WARNING, attention},
 	[PROBLEM_PURGE_REVIVED] = {"purge_revived", WARNING, "a purged file is back"},
+	[PROBLEM_OPEN_FILE] = {"open_file", WARNING, attention},
 	[PROBLEM_STRAY_FILES] = {"stray_files", WARNING, attention},
 	[PROBLEM_MISSING_KEY] = {"missing_key", WARNING, attention},
 	[PROBLEM_KEY_EXPOSED] = {"key_exposed", WARNING, attention},

@@ -3,9 +3,13 @@
 #include "daemon/rpc/health.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/bucket_methods.h"
+#include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/waiting_edits.h"
+#include "folder/hosterase.h"
 #include "os/watchers.h"
+#include "replica/node_open_files.h"
+#include "replica/node_purge.h"
 
 static void put_flag(json_t *object, const char *key, bool value)
 {
@@ -29,6 +33,47 @@ static json_t *stop_json(const struct host_health *health)
 				      err_text(health->stop_error)));
 }
 
+static bool purge_waits_for_writes(struct host *host)
+{
+	const struct hosterase_status files = hosterase_status(host);
+
+	return node_purge_files_due(host_node(host)) && files.stage == HOSTERASE_DATA_LOG &&
+	       files.error == ERR_BUSY;
+}
+
+/* Add the open files that delay a checkpoint or a purge.  It is normal that a file holds back the
+ * acknowledgement for a moment, so that counts only if it lasts or if a user waits. */
+static void add_open_files(struct host *host, bool has_lasted, json_t *object)
+{
+	static const char *const reasons[] = {[HOLD_REMOVED] = "removed",
+					      [HOLD_REPLACED] = "replaced",
+					      [HOLD_PURGED] = "purged",
+					      [HOLD_WRITES] = "writes"};
+	char path[PATHS_ENTRY_MAX];
+	struct hold_list holds;
+
+	host_lock(host);
+	const bool is_awaited = node_open_files_are_awaited(host_node(host));
+	const struct holds_query query = {.acknowledgement = has_lasted || is_awaited,
+					  .data_log = purge_waits_for_writes(host)};
+
+	node_open_files_list(host_node(host), query, &holds);
+	json_t *files = holds.count ? json_array() : NULL;
+
+	for (uint32_t k = 0; k < holds.count; k++) {
+		json_t *file = json_pack("{s:s}", "why", reasons[holds.files[k].reason]);
+
+		if (last_path_find(host, holds.files[k].inode, path))
+			tell_put(file, "path", path + (path[0] == '/'));
+		(void)json_array_append_new(files, file);
+	}
+	host_unlock(host);
+	if (files)
+		(void)json_object_set_new(object, "open_files",
+					  json_pack("{s:b, s:b, s:o}", "awaited", is_awaited,
+						    "more", holds.has_more, "files", files));
+}
+
 static void add_store(struct host *host, json_t *object)
 {
 	const struct host_health health = host_health(host);
@@ -47,6 +92,7 @@ static void add_store(struct host *host, json_t *object)
 
 	if (edit)
 		(void)json_object_set_new(object, "waiting_edit", edit);
+	add_open_files(host, health.withholds, object);
 	put_flag(object, "logs_to_journal", report_uses_journal());
 }
 
@@ -87,9 +133,9 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 
 json_t *health_json(struct daemon *d, struct folder *f)
 {
-	static const char *const keys[] = {"name",         "store",   "role",
-					   "revoked",      "retired", "duplicate_keys",
-					   "ignore_error", "slowed",  "freshness_unknown"};
+	static const char *const keys[] = {
+		"name",           "store",        "role",   "revoked",           "retired",
+		"duplicate_keys", "ignore_error", "slowed", "freshness_unknown", "mount"};
 	json_t *folder = tell_folder(d, f->name), *object = json_object();
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)

@@ -827,7 +827,7 @@ enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
 
 	*any = false;
 	for (const struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
-		if (!f->robbed || !f->seen_known || !(f->writers || f->active || f->sealing))
+		if (!content_misses_removal(f))
 			continue;
 		*any = true;
 		const uint64_t seq = vector_get(*acked, own);

@@ -501,7 +501,7 @@ static bool would_be_saved_as_copy(struct content *c, const struct file *f)
 	return f->old_place && content_is_unnamed(c, f->inode);
 }
 
-static bool edits_replaced_version(struct content *c, const struct file *f)
+bool content_edits_replaced(struct content *c, const struct file *f)
 {
 	return (f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
 	       !f->image && (!is_on_visible_version(c, f) || would_be_saved_as_copy(c, f));
@@ -511,7 +511,7 @@ bool content_borrows(struct content *c, bool *ret_edits_replaced)
 {
 	*ret_edits_replaced = false;
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
-		if (!edits_replaced_version(c, f))
+		if (!content_edits_replaced(c, f))
 			continue;
 		*ret_edits_replaced = true;
 		if (content_lacks_blocks(c, wr_view(&f->manifest)))

@@ -79,6 +79,12 @@ static inline bool content_is_delayed(const struct file *f)
 	return f->active && f->active->delayed;
 }
 
+/* Return true if a file may still get a version that has not seen another device's removal. */
+static inline bool content_misses_removal(const struct file *f)
+{
+	return f->robbed && f->seen_known && (f->writers || f->active || f->sealing);
+}
+
 /* content.c */
 struct file **content_bucket(struct content *c, struct inode_id i);
 struct file *content_file(struct content *c, uint64_t no); /* NULL: no such file */
@@ -110,6 +116,8 @@ enum err content_put_sidecar(struct content *c, struct file *f,
 			     const struct sidecar_state *is) MUST_USE;
 /* Return true unless all blocks of a version are known to be here. */
 bool content_lacks_blocks(struct content *c, struct bytes manifest);
+/* Return true if a file may still get a version that is based on one which is no longer current. */
+bool content_edits_replaced(struct content *c, const struct file *f);
 /* content_cut.c */
 /* Store the active work of a held database or a sidecar in chunks, without making it a version. */
 enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_USE;

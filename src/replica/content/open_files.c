@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+/* open_files.c - what the files that programs have open hold back: see open_files.h */
+#include "replica/content/open_files.h"
+#include "replica/content/content_impl.h"
+
+void open_files_each(struct content *c, void (*show)(void *arg, const struct open_file *file),
+		     void *arg)
+{
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		if (!f->opens || f->sidecar || f->image)
+			continue;
+		/* Without a writer, only a draft can hold back the acknowledgement, and closing the
+		 * file would not help.  waiting_drafts.c reports that draft. */
+		const struct open_file file = {
+			.inode = f->inode,
+			.misses_removal = f->writers && content_misses_removal(f),
+			.borrows = f->writers && content_edits_replaced(c, f) &&
+				   content_lacks_blocks(c, wr_view(&f->manifest)),
+			.keeps_data_log =
+				f->stays || f->held || (f->active && content_is_gone(c, f->inode))};
+
+		show(arg, &file);
+	}
+}

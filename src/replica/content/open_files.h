@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* open_files.h - find out what the files that programs have open hold back */
+#ifndef OPEN_FILES_H
+#define OPEN_FILES_H
+
+#include "replica/content/content.h"
+
+struct open_file {
+	struct inode_id inode;
+	/* Either of these two holds back this device's acknowledgement. */
+	bool misses_removal; /* see content_unaware() */
+	bool borrows; /* see content_borrows() */
+	bool keeps_data_log; /* its writes may stay in the data log until it is closed */
+};
+
+/* Show each open file.  An inode is shown once for each of its versions that is open.  The callback
+ * must not step the node. */
+void open_files_each(struct content *c, void (*show)(void *arg, const struct open_file *file),
+		     void *arg);
+
+#endif
