@@ -225,9 +225,37 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 	return worst;
 }
 
+/* Return true if a relative path goes above the directory in which it starts. */
+static bool leads_outside(const char *path)
+{
+	size_t depth = 0;
+
+	while (*path) {
+		const size_t len = strcspn(path, "/");
+
+		if (len == 2 && strncmp(path, "..", len) == 0) {
+			if (!depth)
+				return true;
+			depth--;
+		} else if (len != 1 || *path != '.') {
+			depth++;
+		}
+		path += len + strspn(path + len, "/");
+	}
+	return false;
+}
+
 enum exits gc_discard_edit(const char *folder, const char *path)
 {
 	json_t *names;
+
+	if (path[0] == '/' || leads_outside(path))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot discard the edit of %s: the path %s. Give it relative to "
+			"the top of the folder, as peerfs status shows it",
+			output_quote(path),
+			path[0] == '/' ? "is absolute" : "leads outside the folder");
 	enum exits x = client_folders(folder, &names);
 
 	if (x)
