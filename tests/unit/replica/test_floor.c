@@ -600,6 +600,61 @@ static void test_ended_logs_leave_the_vectors(void **state)
 	assert_int_equal(pair_entries(&p.b), entries);
 }
 
+/* ---- open conflict copies ---- */
+
+/* Let A lose a conflict with B, and return the copy.  A still has the file open as *loser. */
+static struct shown make_conflict(uint64_t *loser)
+{
+	struct shown file, copy;
+
+	pair_unlink(&p);
+	OK(pair_lookup(&p.a, "file", &file));
+	*loser = pair_open(&p.a, file.id, true);
+	OK(pair_write(&p.a, *loser, 0, bytes_text("loser")));
+	OK(pair_step(&p.a, &(struct event){.kind = EV_CUT}));
+	pair_wait(&p, SECOND);
+	pair_edit(&p.b, "file", bytes_text("winner"));
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 5);
+	OK(view_next(node_view(p.a.node), INODE_ROOT, bytes_text("file"), &copy));
+	assert_int_equal(copy.kind, SHOWN_COPY);
+	return copy;
+}
+
+/* Turn the copy into an ordinary file, and remove that. */
+static void rename_and_unlink(struct side *s, const struct shown *copy)
+{
+	char name[NAME_BYTES_MAX + 1] = {0};
+
+	memcpy(name, copy->name, copy->name_len);
+	OK(pair_rename(s, name, "former copy"));
+	OK(pair_unlink_name(s, "former copy"));
+	pair_steps_pass(&p, 5);
+}
+
+static void test_a_write_does_not_bring_back_a_dropped_copy(void **state)
+{
+	struct stamp born;
+	uint64_t loser;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	const struct shown copy = make_conflict(&loser);
+	const uint64_t file = pair_open(&p.a, copy.id, true);
+
+	OK(pair_close(&p.a, loser, true));
+	rename_and_unlink(&p.a, &copy);
+	checkpoint();
+	truncate_now(&p.a);
+	assert_int_equal(view_born(node_view(p.a.node), copy.id, &born), ERR_NOENT);
+	OK(pair_write(&p.a, file, 0, bytes_text("late")));
+	OK(pair_close(&p.a, file, true));
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(&p.a), 1);
+	assert_int_equal(node_unsealed(p.a.node), 0);
+	pair_same(&p);
+}
+
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
@@ -621,6 +676,7 @@ int main(void)
 		TEST(test_an_edit_during_an_adoption_needs_no_load),
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
+		TEST(test_a_write_does_not_bring_back_a_dropped_copy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
