@@ -655,6 +655,41 @@ static void test_a_write_does_not_bring_back_a_dropped_copy(void **state)
 	pair_same(&p);
 }
 
+/* B holds a copy open.  A revocation undoes the copy's removal, and A replaces its version. */
+static void test_a_write_is_saved_if_the_removal_of_a_copy_was_undone(void **state)
+{
+	struct shown entry;
+	uint64_t loser;
+
+	(void)state;
+	struct side *c = begin_with_three();
+
+	pair_disconnect(&p, p.extra[0].session);
+	const struct shown copy = make_conflict(&loser);
+
+	(void)pair_open(&p.b, copy.id, false);
+	pair_meet(&p.b, c);
+	pair_steps_pass(&p, 5);
+	rename_and_unlink(c, &copy);
+	assert_int_equal(pair_entries(&p.b), 1);
+	pair_steps_admit(&p.a, MEMBER_REMOVE, c);
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(&p.b), 2);
+
+	const uint64_t file = pair_open(&p.b, copy.id, true);
+
+	OK(pair_write(&p.a, loser, 0, bytes_text("again")));
+	OK(pair_close(&p.a, loser, true));
+	pair_steps_pass(&p, 5);
+	assert_false(view_is_shown(node_view(p.b.node), copy.id));
+	OK(pair_write(&p.b, file, 0, bytes_text("saved")));
+	OK(pair_close(&p.b, file, true));
+	pair_steps_pass(&p, 5);
+	OK(view_find(node_view(p.a.node), copy.id, &entry));
+	pair_same(&p);
+}
+
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
@@ -677,6 +712,7 @@ int main(void)
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 		TEST(test_a_write_does_not_bring_back_a_dropped_copy),
+		TEST(test_a_write_is_saved_if_the_removal_of_a_copy_was_undone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
