@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_members.c - the commands that manage the members of a folder */
+#include "base/format.h"
 #include "cli/bucket/bucket_options.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
@@ -111,8 +112,56 @@ static enum exits run_role(const struct call *call)
 	return change_member(call, call->args[1], command_arg(call, 2));
 }
 
+static void warn_about_folder(const char *device, const json_t *folder)
+{
+	const uint64_t files = field_number(folder, "stranded_files");
+	const bool is_complete = field_flag(folder, "complete");
+
+	if (files)
+		output_warn("\"%s\" may have the only copy of %s%s in \"%s\"", device,
+			    is_complete ? "" : "at least ",
+			    format_count(files, "file", "files").text, field_text(folder, "name"));
+	else if (!is_complete)
+		output_warn("\"%s\" may have the only copy of some files in \"%s\"; not all "
+			    "files were checked",
+			    device, field_text(folder, "name"));
+}
+
+/*
+ * Warn if the device may have the only copy of files.  This is a request of its own, because an
+ * older daemon would ignore a dry-run parameter and revoke.  No failure prevents the revocation.
+ */
+static void warn_about_last_copies(const char *device, const char *folder)
+{
+	json_t *answer = NULL, *result;
+	struct paths paths;
+	char why[512];
+	struct ctl c;
+	size_t i;
+
+	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
+		return;
+	const enum err e =
+		ctl_ask(&c, "stranded",
+			json_pack("{s:s, s:s*}", "device", device, "folder", folder), -1, &answer);
+	const json_t *parameters = json_object_get(answer, "parameters");
+
+	ctl_close(&c);
+	if (e || field_number(parameters, "exit") == EXIT_VERSION)
+		output_warn("\"%s\" may have the only copy of some files; the running daemon "
+			    "cannot count them",
+			    device);
+	json_array_foreach(json_object_get(parameters, "folders"), i, result)
+	{
+		warn_about_folder(device, result);
+	}
+	json_decref(answer);
+}
+
 static enum exits run_revoke(const struct call *call)
 {
+	if (must_ask(call))
+		warn_about_last_copies(call->args[0], command_arg(call, 1));
 	const enum exits x = ask_about_device(
 		call, "Revoke",
 		"A revoked device keeps the files that it has, but can neither read nor make\n"

@@ -12,11 +12,13 @@
 #include "daemon/rpc/held_files.h"
 #include "daemon/rpc/stranded.h"
 #include "daemon/rpc/tell.h"
+#include "os/clock.h"
 #include <stdarg.h>
 #include <stdlib.h>
 
 #define ASIDE_MAX 256 /* incarnations told */
 #define REBUILD_WAIT_MS 60000
+#define PREVIEW_USEC 1000000 /* for counting stranded files before a removal */
 
 struct found { /* in one folder */
 	struct folder *folder;
@@ -379,6 +381,16 @@ static bool is_sheet(struct folder *f, const struct device_id *device)
 	return is;
 }
 
+/* Return true if the device is a member that can have files, which a recovery key cannot. */
+static bool may_have_files(struct folder *f, const struct device_id *device)
+{
+	host_lock(f->host);
+	const enum role role = node_role(host_node(f->host), device);
+
+	host_unlock(f->host);
+	return role != ROLE_NONE && !is_sheet(f, device);
+}
+
 /* Refuse to remove a helper on whose promise members may have evicted the other copies. */
 static enum exits check_helper(struct folder *f, const struct device_id *helper,
 			       struct folders_say *s)
@@ -447,7 +459,7 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 
 	if (x)
 		return x;
-	const bool has_store = was != ROLE_NONE && !is_sheet(f, &ev->member.subject);
+	const bool has_store = may_have_files(f, &ev->member.subject);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
 	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
 
@@ -502,5 +514,37 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 	ids_hex(BYTES_OF(member.device.b), id);
 	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(member.name), "device", id,
 			    "folders", list);
+	return EXIT_DONE;
+}
+
+static json_t *preview_stranded(struct folder *f, const struct device_id *device, uint64_t deadline)
+{
+	uint64_t files;
+	const enum err e = stranded_count_until(f->host, device, deadline, &files);
+
+	return json_pack("{s:o, s:I, s:b}", "name", tell_text(f->name), "stranded_files",
+			 (json_int_t)files, "complete", e == ERR_OK);
+}
+
+enum exits decide_stranded(struct daemon *d, const char *device, const char *folder,
+			   json_t **result, struct folders_say *s)
+{
+	const struct decide_seat ask = {.device = device, .folder = folder, .what = MEMBER_REMOVE};
+	const uint64_t deadline = clock_usec() + PREVIEW_USEC;
+	struct node_member member = {.role = ROLE_NONE};
+	const enum exits x = find_member(d, &ask, &member, s);
+	struct folder *f;
+
+	if (x)
+		return x;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		if ((!folder || strcmp(f->name, folder) == 0) && may_have_files(f, &member.device))
+			(void)json_array_append_new(list,
+						    preview_stranded(f, &member.device, deadline));
+		loop_put(d->loop, f);
+	}
+	*result = json_pack("{s:o}", "folders", list);
 	return EXIT_DONE;
 }

@@ -37,4 +37,12 @@ struct decide_seat {
 enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
 		       struct folders_say *say);
 
+/*
+ * Count the files that a removal would strand, and change nothing.  The count ends after a second,
+ * so that it cannot delay a revocation.  *result: {"folders": [{"name", "stranded_files",
+ * "complete"}]}.  The errors are EXIT_NO_SUCH and EXIT_USAGE, as in decide_seat().
+ */
+enum exits decide_stranded(struct daemon *d, const char *device, const char *folder,
+			   json_t **result, struct folders_say *say);
+
 #endif

@@ -589,6 +589,14 @@ static enum exits on_retire(struct asked *a)
 	return seat(a, MEMBER_RETIRE);
 }
 
+static enum exits on_stranded(struct asked *a)
+{
+	const char *device = text_in(a, "device");
+
+	return device ? decide_stranded(a->d, device, text_in(a, "folder"), &a->result, &a->say)
+		      : lacking(a, "device");
+}
+
 static enum exits on_join(struct asked *a)
 {
 	struct folders_joining how = {.invitation = text_in(a, "invitation"),
@@ -772,6 +780,7 @@ static const struct {
 	{"role", on_role},
 	{"revoke", on_revoke},
 	{"retire", on_retire},
+	{"stranded", on_stranded},
 	{"look", on_look},
 	{"uninvite", on_uninvite},
 	{"sheet", on_sheet},

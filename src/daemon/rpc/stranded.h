@@ -12,4 +12,11 @@
  */
 enum err stranded_count(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
 
+/*
+ * Count as stranded_count() does, but stop when clock_usec() reaches the deadline.  The result is
+ * then ERR_CANCELED.  After any error, *ret is the number of files found so far.
+ */
+enum err stranded_count_until(struct host *h, const struct device_id *leaving, uint64_t deadline,
+			      uint64_t *ret) MUST_USE;
+
 #endif

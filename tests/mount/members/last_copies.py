@@ -6,14 +6,16 @@ import random
 
 import pytest
 
-from devices import eventually, helper, pair, read, same, write
+from devices import PEERFS, eventually, helper, pair, read, same, write
+from released import Released
+from terminal import Terminal
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
 
 
-@pytest.mark.parametrize("command", ["revoke", "retire"])
-def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
+@helper
+def with_one_file_only_on_beta(make):
     a, b = pair(make, working_set="0")
     a.run("config", "set", "folder.docs.working_set", "0")
     write(b.path("fetched"), random.randbytes(MIB))
@@ -22,7 +24,38 @@ def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
     eventually(lambda: os.path.exists(a.path("absent")), what="the files")
     read(a.path("fetched"))
     assert not b.status()["keeps"]
+    return a
+
+
+@helper
+def question(device):
+    """Return the output of a revocation up to its question, and decline."""
+    terminal = Terminal(device, "revoke", "beta").expect("[y/N]")
+    text = terminal.text
+    terminal.type("n\n").finish(code=1)
+    return text
+
+
+@pytest.mark.parametrize("command", ["revoke", "retire"])
+def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
+    a = with_one_file_only_on_beta(make)
     assert "may have the only copy of 1 file " in a.run(command, "beta")
+
+
+def the_warning_precedes_the_question(make):
+    a = with_one_file_only_on_beta(make)
+    assert '"beta" may have the only copy of 1 file in "docs"' in question(a)
+    read(a.path("absent"))
+    assert "only copy" not in question(a)
+
+
+def an_older_daemon_revokes_only_after_the_answer(make):
+    a, b = make("alpha", Released), make("beta")
+    a.create()
+    b.join(a.invite())
+    a.install(os.path.dirname(PEERFS))
+    assert "the running daemon cannot count them" in question(a)
+    Terminal(a, "revoke", "beta").expect("[y/N]").type("y\n").finish()
 
 
 def a_removal_is_silent_if_everything_is_here(make):
