@@ -230,12 +230,13 @@ enum err work_drop(struct kv *kv, struct extents *x, const struct work *w)
 enum err work_store_beside(struct kv *kv, const struct work *w, const struct place *at)
 {
 	struct step_key k;
-	uint8_t room[INODE_ID_LEN + NAME_BYTES_MAX];
+	uint8_t room[INODE_ID_LEN + 1 + NAME_BYTES_MAX];
 	struct wr value = {.at = room, .room = sizeof(room)};
 
 	assert(at->name.len && at->name.len <= NAME_BYTES_MAX);
 	wr_u64(&value, at->parent.inc);
 	wr_u64(&value, at->parent.op);
+	wr_u8(&value, (uint8_t)at->name.len);
 	wr_bytes(&value, at->name);
 	work_key(&k, w->no, 'p');
 	return kv_put(kv, step_key_view(&k), wr_view(&value));
@@ -288,8 +289,8 @@ static enum err read_beside(struct kv *kv, struct work *w)
 	struct rd r = rd_of(value);
 	w->beside_dir.inc = rd_u64(&r);
 	w->beside_dir.op = rd_u64(&r);
-	struct bytes name = rd_bytes(&r, rd_left(&r));
-	if (r.bad || !name_ok(name))
+	struct bytes name = rd_bytes(&r, rd_u8(&r));
+	if (!rd_done(&r) || !name_ok(name))
 		return fail(ERR_DAMAGED);
 	w->beside = true;
 	w->beside_len = (uint8_t)name.len;

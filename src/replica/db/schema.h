@@ -34,8 +34,9 @@
  * 14 The inode of a promoted copy marks its first version.
  * 15 The tree has the marks of saved edits.
  * 16 The guard records where the change began that a device is undoing.
+ * 17 The place of a draft has the length of its name.
  */
-#define SCHEMA_VERSION 16
+#define SCHEMA_VERSION 17
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
