@@ -7,8 +7,9 @@
  * device that had seen them has removed their file.
  *
  * I1  a version that the checkpoint has is not written again, unless its file never had a name
- *     in the checkpoint's tree, the device has removed a name after a link that is left out, or it
- *     knows of the file's deletion, and a name that is left out has revived the file
+ *     in the checkpoint's tree (as far as a restored store can know), the device has removed a name
+ *     after a link that is left out, or it knows of the file's deletion, and a name that is left
+ *     out has revived the file
  * I2  a file that the checkpoint has deleted does not come back under its own name
  */
 #include "returning.h"
@@ -136,20 +137,24 @@ static bool has_creation(const struct simnode *n, struct inode_id file)
 	return false;
 }
 
-/* Return true if the checkpoint that a node loads has skipped all names of a file. */
-static bool has_only_skipped_names(const struct simnode *n, struct inode_id file)
+/* Return true if the checkpoint that a node loads has skipped all names of a saved file.
+ * Unless the node takes the file for a new one, names that its store lacks do not count.
+ */
+static bool has_only_skipped_names(const struct simnode *n, const struct rescue_entry *saved)
 {
 	const struct oracle *o = n->w->oracle;
+	const struct inode_id file = saved->self.inode;
 	bool has_any = false;
 
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
 			if (r->kind != REC_LINK || !r->link.has_place ||
 			    !inode_equal(r->inode, file) || !checkpointing_load_has(n, s))
 				continue;
-			if (!returning_may_be_skipped(n->w, r))
+			if (returning_may_be_skipped(n->w, r))
+				has_any = true;
+			else if (saved->is_new || oracle_holds(n, s))
 				return false;
-			has_any = true;
 		}
 	}
 	return has_any;
@@ -237,7 +242,7 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
-	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, saved.self.inode) ||
+	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, &saved) ||
 	    relies_on_abandoned_name(n, saved.self.inode) ||
 	    (!saved.is_new && has_revived(n, saved.self.inode)))
 		return;

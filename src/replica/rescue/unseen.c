@@ -3,7 +3,8 @@
  * unseen.c - see unseen.h
  *
  *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
- *	CHECK_SEEN   find out whether this device knows the deletions of all dropped files
+ *	CHECK_SEEN   find out whether this device knows the deletions of all dropped files,
+ *	             and all of its own records in the checkpoint
  *	COMPARE      find out whether the checkpoint has abandoned records that were applied here
  *	SCAN_LIVE    look at each inode of the live tree
  *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables,
@@ -40,6 +41,7 @@ struct unseen {
 	uint32_t part; /* the next one to read */
 	struct dot run; /* the last one that was compared */
 	const struct vector *seen; /* the checkpoint's; NULL unless all its records are applied */
+	bool lacks_own; /* the checkpoint has a record of this device that is not applied here */
 	bool has_abandoned;
 	const struct vector *ended_branches; /* see log_rebuild_ended_branches() */
 	struct scratch *scratch;
@@ -365,11 +367,17 @@ static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
 /*
  * Return true if an inode was created unseen, under a name that did not exist.  A file that an
  * editor renames over another is a new inode too, but it inherits the name id.
+ *
+ * A restored store cannot tell that a file in the checkpoint has never had a name there.  The
+ * records that the store lacks may have moved the file out of a dropped directory, and deleted it.
  */
 static bool is_new(const struct unseen *u, const struct inode_row *inode, const struct shown *s)
 {
-	return !inode_derived(inode->id) && !s->suffixed &&
-	       is_unseen(u, inode, (struct dot){inode->id.inc, inode->id.op}) &&
+	const struct dot creation = {inode->id.inc, inode->id.op};
+
+	if (u->lacks_own && log_base_has_dot(u->dots.log, creation))
+		return false;
+	return !inode_derived(inode->id) && !s->suffixed && is_unseen(u, inode, creation) &&
 	       (s->kind == SHOWN_DIR || s->n.t >= inode->born.t);
 }
 
@@ -643,34 +651,37 @@ static enum err read_dots(struct unseen *u)
 	if (e != ERR_NODATA)
 		return e;
 	u->phase = CHECK_SEEN;
+	u->seen = vector_ref(c->head.seen);
 	e = log_pages_import_end(u->dots.log);
 	if (e)
 		return e;
 	return log_rebuild_ended_branches(u->config.scratch.live, u->dots.log, &u->ended_branches);
 }
 
-/* A checkpoint drops only the files that were deleted within its seen vector. */
+/* Look for records of the checkpoint that are not applied here.  A checkpoint drops only the files
+ * that were deleted within its seen vector. */
 static enum err check_seen(struct unseen *u)
 {
 	struct log *live = u->config.scratch.live;
-	const struct checkpoint *c =
-		checkpoints_find(u->config.scratch.checkpoints, &u->config.checkpoint);
 
-	if (!c)
-		return ERR_STALE;
 	for (uint32_t k = 0; k < STEP_RUNS; k++) {
 		struct where in;
 		const enum err e = log_base_next_run(u->dots.log, live, &u->run, &in);
 
-		if (e && e != ERR_NOENT)
+		if (e == ERR_NOENT) {
+			u->run = (struct dot){0, 0};
+			u->phase = COMPARE;
+			break;
+		}
+		if (e)
 			return e;
-		if (!e &&
-		    (in.seq > vector_get(c->head.seen, in.inc) || log_applied_dot(live, u->run)))
+		if (log_applied_dot(live, u->run))
 			continue;
-		u->seen = e == ERR_NOENT ? vector_ref(c->head.seen) : NULL;
-		u->run = (struct dot){0, 0};
-		u->phase = COMPARE;
-		break;
+		u->lacks_own |= log_is_own(u->dots.log, u->run.inc, u->config.self);
+		if (in.seq <= vector_get(u->seen, in.inc)) {
+			vector_unref(u->seen);
+			u->seen = NULL;
+		}
 	}
 	return ERR_OK;
 }
