@@ -193,6 +193,19 @@ static bool relies_on_abandoned_name(const struct simnode *n, struct inode_id fi
 	return false;
 }
 
+/* Return true if a node holds a record in any bundle.  A restored store seals the records that were
+ * unpublished in its backup again, so the checkpoint may have them in a bundle that it lacks. */
+static bool holds_record(const struct simnode *n, struct dot dot)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (dot_compare(r->dot, dot) == 0 && oracle_holds(n, s))
+				return true;
+	return false;
+}
+
 /* Return true if a node holds a removal of a file that the checkpoint to load has, and the
  * file has got a name that this checkpoint lacks. */
 static bool has_revived(const struct simnode *n, struct inode_id file)
@@ -209,7 +222,7 @@ static bool has_revived(const struct simnode *n, struct inode_id file)
 			if (r->link.has_place)
 				has_name |= !is_within || returning_may_be_skipped(n->w, r);
 			else
-				has_removal |= is_within && oracle_holds(n, s);
+				has_removal |= is_within && holds_record(n, r->dot);
 		}
 	}
 	return has_removal && has_name;
