@@ -33,6 +33,8 @@
  *     history for expired, and free blocks that only it has
  * I4  the gap stays open while a member may still edit a version that ended within the base,
  *     because the edit refers to that version's blocks, and its row may not have come
+ * I5  the gap stays open when this device is removed, because it may be invited again without
+ *     having to load another checkpoint
  */
 #include "replica/node_backfill.h"
 #include "base/map.h"
@@ -139,6 +141,14 @@ static bool has_tree(const struct node *n, const struct device_id *device)
 	return member && roster_has_tree(member);
 }
 
+/* Return true if this device keeps a history.  A former member with keys does too (I5). */
+static bool keeps_history(const struct node *n)
+{
+	const struct device_id *self = &n->config.device.pub;
+
+	return has_tree(n, self) || (roster_role(n->roster, self) == ROLE_NONE && n->have_keys);
+}
+
 /* Return true if this device lacks no history that it expects from another member. */
 static bool can_serve(const struct history_gap *gap)
 {
@@ -188,7 +198,7 @@ enum err node_backfill_begin(struct node *n, bool keeps_own)
 	const int64_t base_ms = base ? MIN(base->head.wall_ms, now_ms) : now_ms;
 	const bool has_own = keeps_own && can_serve(&b->gap);
 
-	if (!has_tree(n, &n->config.device.pub))
+	if (!keeps_history(n))
 		return ERR_OK;
 	struct map *refusals = map_new();
 
@@ -580,7 +590,7 @@ static bool may_have_source(const struct node *n)
 /* Return true if this device has only fragments, and a waiting member may have others. */
 static bool awaits_fragments(const struct node *n)
 {
-	if (!has_tree(n, &n->config.device.pub) || !is_fragmentary(n, n->backfill->gap.start_ms))
+	if (!keeps_history(n) || !is_fragmentary(n, n->backfill->gap.start_ms))
 		return false;
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *member = roster_at(n->roster, k);
@@ -635,7 +645,7 @@ static uint64_t give_up_usec(struct node *n)
 /* Return when to close the gap without another page. */
 static uint64_t close_usec(struct node *n)
 {
-	if (!has_tree(n, &n->config.device.pub))
+	if (!keeps_history(n))
 		return 0;
 	return node_base_awaits_editors(n) ? UINT64_MAX : give_up_usec(n);
 }
