@@ -9,7 +9,7 @@
  * Rows: TABLE_WORK number 's' -> inode, since, base manifest, seen (what never changes)
  *       TABLE_WORK number 'd' -> size, mtime, base limit, journal, closed,
  *                                cut: dot, clock, vector, bases
- *       TABLE_WORK number 'p' -> parent, length, name: where it will stand beside, if it will
+ *       TABLE_WORK number 'p' -> parent, length, name: where its conflict copy goes, if any
  *       TABLE_WORK number 'j' -> of a sidecar: its state (sidecars.h)
  */
 #ifndef WORK_H
