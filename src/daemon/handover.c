@@ -29,7 +29,8 @@ struct handover {
 
 bool handover_takes(unsigned long format)
 {
-	return format == HANDOVER_FORMAT || format == 5; /* which has no private replicas */
+	/* Format 5 has no private replicas, and 6 has fewer facts about open files. */
+	return format >= 5 && format <= HANDOVER_FORMAT;
 }
 
 /* Through exec(), or not. */

@@ -14,7 +14,7 @@
 
 /* Of all that is in it, down to content/content_hand.c.  A daemon takes what it can read: see
  * handover_takes(). */
-#define HANDOVER_FORMAT 6
+#define HANDOVER_FORMAT 7
 bool handover_takes(unsigned long format);
 
 struct handover_folder {

@@ -71,3 +71,16 @@ void pair_steps_restore(struct side *s, const struct side *image)
 	pair_put_back(s, image);
 	pair_start(s);
 }
+
+void pair_steps_hand_over(struct pair *p, struct side *s)
+{
+	struct wr files = {0};
+
+	pair_unlink(p);
+	node_hand_over(s->node, &files);
+	assert_false(files.bad);
+	s->files = wr_view(&files);
+	pair_stop(s);
+	pair_start(s);
+	wr_fini(&files);
+}

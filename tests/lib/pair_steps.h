@@ -22,5 +22,7 @@ void pair_steps_admit(struct side *admin, enum member_kind what, const struct si
 void pair_steps_erase_files(struct pair *p, struct side *s);
 /* End the link, and restart a device from an image, which is an earlier copy of its side. */
 void pair_steps_restore(struct side *s, const struct side *image);
+/* End the link, and restart a device as `peerfs daemon restart` does.  Its files stay open. */
+void pair_steps_hand_over(struct pair *p, struct side *s);
 
 #endif

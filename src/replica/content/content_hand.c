@@ -11,6 +11,10 @@
  * flags u8, version, works being written and sealed u64 each (0: none), manifest length u32,
  * manifest, with HAS_SEEN a vector, and with IS_COPY what put_copy() writes.  A change of it is a
  * new HANDOVER_FORMAT (daemon/handover.h).
+ *
+ * Since format 7, each file is preceded by EXTENDED u64, and followed by the facts that the tree
+ * loses when a checkpoint drops the inode: flags u8, with HAS_ATTRIBUTES what put_attributes()
+ * writes, and with HAS_OLD_PLACE a directory's inode, a name length u8 and the name.
  */
 #include "replica/content/content_impl.h"
 
@@ -24,6 +28,19 @@ enum {
 	IS_COPY = 64,
 	IS_KEPT = 128
 };
+
+#define EXTENDED 0 /* no file has this number */
+enum { WAS_REMOVED = 1, HAS_ATTRIBUTES = 2, HAS_OLD_PLACE = 4 };
+
+static void put_attributes(const struct file *f, struct wr *to)
+{
+	wr_u32(to, f->was.mode);
+	wr_u8(to, f->was.has_owner);
+	wr_u32(to, f->was.uid);
+	wr_u32(to, f->was.gid);
+	wr_u64(to, (uint64_t)f->was.mtime_ns);
+	wr_u64(to, (uint64_t)f->was.ctime_ns);
+}
 
 /* A conflict copy may have ended: then the tree does not know how it was shown. */
 static void put_copy(const struct file *f, struct wr *to)
@@ -41,12 +58,22 @@ static void put_copy(const struct file *f, struct wr *to)
 	wr_raw(to, s->name, s->name_len);
 	wr_u8(to, (uint8_t)s->nominal_len);
 	wr_raw(to, s->nominal, s->nominal_len);
-	wr_u32(to, f->was.mode);
-	wr_u8(to, f->was.has_owner);
-	wr_u32(to, f->was.uid);
-	wr_u32(to, f->was.gid);
-	wr_u64(to, (uint64_t)f->was.mtime_ns);
-	wr_u64(to, (uint64_t)f->was.ctime_ns);
+	put_attributes(f, to);
+}
+
+static void put_extension(const struct file *f, struct wr *to)
+{
+	const struct shown *place = f->old_place;
+
+	wr_u8(to, (uint8_t)((f->was_removed ? WAS_REMOVED : 0) |
+			    (f->was.type ? HAS_ATTRIBUTES : 0) | (place ? HAS_OLD_PLACE : 0)));
+	if (f->was.type)
+		put_attributes(f, to);
+	if (!place)
+		return;
+	ids_key_inode(to, place->at);
+	wr_u8(to, (uint8_t)place->name_len);
+	wr_raw(to, place->name, place->name_len);
 }
 
 void content_hand_over(const struct content *c, struct wr *to)
@@ -55,6 +82,7 @@ void content_hand_over(const struct content *c, struct wr *to)
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
 		if (f->image) /* the successor makes a new one */
 			continue;
+		wr_u64(to, EXTENDED);
 		wr_u64(to, f->no);
 		ids_key_inode(to, f->inode);
 		wr_u32(to, f->opens);
@@ -73,6 +101,7 @@ void content_hand_over(const struct content *c, struct wr *to)
 			vector_encode(to, f->seen);
 		if (f->copy)
 			put_copy(f, to);
+		put_extension(f, to);
 	}
 }
 
@@ -100,6 +129,16 @@ static struct dot rd_dot(struct rd *r)
 	return d;
 }
 
+static void take_attributes(struct file *f, struct rd *r)
+{
+	f->was.mode = rd_u32(r);
+	f->was.has_owner = rd_u8(r);
+	f->was.uid = rd_u32(r);
+	f->was.gid = rd_u32(r);
+	f->was.mtime_ns = (int64_t)rd_u64(r);
+	f->was.ctime_ns = (int64_t)rd_u64(r);
+}
+
 static enum err take_copy(struct file *f, struct rd *r)
 {
 	struct shown *s = f->copy ? f->copy : malloc(sizeof(*s));
@@ -118,18 +157,33 @@ static enum err take_copy(struct file *f, struct rd *r)
 	rd_copy(r, s->name, s->name_len);
 	s->nominal_len = rd_u8(r);
 	rd_copy(r, s->nominal, s->nominal_len);
-	f->was.mode = rd_u32(r);
-	f->was.has_owner = rd_u8(r);
-	f->was.uid = rd_u32(r);
-	f->was.gid = rd_u32(r);
-	f->was.mtime_ns = (int64_t)rd_u64(r);
-	f->was.ctime_ns = (int64_t)rd_u64(r);
+	take_attributes(f, r);
+	return ERR_OK;
+}
+
+static enum err take_extension(struct file *f, struct rd *r)
+{
+	const uint8_t flags = rd_u8(r);
+
+	f->was_removed = flags & WAS_REMOVED;
+	if (flags & HAS_ATTRIBUTES)
+		take_attributes(f, r);
+	if (!(flags & HAS_OLD_PLACE))
+		return ERR_OK;
+	free(f->old_place);
+	f->old_place = calloc(1, sizeof(*f->old_place));
+	if (!f->old_place)
+		return fail(ERR_NOMEM);
+	f->old_place->at = ids_rd_key_inode(r);
+	f->old_place->name_len = rd_u8(r);
+	rd_copy(r, f->old_place->name, f->old_place->name_len);
 	return ERR_OK;
 }
 
 static enum err take_one(struct content *c, struct rd *r)
 {
-	const uint64_t no = rd_u64(r);
+	const uint64_t first = rd_u64(r);
+	const uint64_t no = first == EXTENDED ? rd_u64(r) : first;
 	const struct inode_id inode = ids_rd_key_inode(r);
 	const uint32_t opens = rd_u32(r);
 	const uint32_t writers = rd_u32(r);
@@ -170,6 +224,8 @@ static enum err take_one(struct content *c, struct rd *r)
 	e = content_remember(c, f, &a);
 	if (!e && flags & IS_COPY)
 		e = take_copy(f, r);
+	if (!e && first == EXTENDED)
+		e = take_extension(f, r);
 	return e ? e : content_file_base(f, manifest, version);
 }
 

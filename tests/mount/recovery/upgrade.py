@@ -14,6 +14,7 @@ import threading
 import pytest
 
 from devices import FULL, PATIENCE, PEERFS, eventually, pair, read, same, write
+from released import Released
 
 libc = ctypes.CDLL(None, use_errno=True)
 RESTARTS = 100 if FULL else 20
@@ -147,6 +148,13 @@ def nobody_notices(make):
     pid = one.pid()
     go_on_over(one, works(one), lambda: one.run("daemon", "restart"), RESTARTS)
     assert one.pid() == pid
+
+
+def programs_survive_an_upgrade_from_the_first_release(make):
+    """The new daemon reads the open files in hand-over format 6."""
+    one = make("one", Released)
+    one.create()
+    go_on_over(one, works(one), one.upgrade, 1)
 
 
 def places_and_locks(make):

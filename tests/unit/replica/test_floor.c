@@ -632,12 +632,11 @@ static void rename_and_unlink(struct side *s, const struct shown *copy)
 	pair_steps_pass(&p, 5);
 }
 
-static void test_a_write_does_not_bring_back_a_dropped_copy(void **state)
+static void write_to_dropped_copy(bool hands_over)
 {
 	struct stamp born;
 	uint64_t loser;
 
-	(void)state;
 	begin(ROLE_WRITER);
 	const struct shown copy = make_conflict(&loser);
 	const uint64_t file = pair_open(&p.a, copy.id, true);
@@ -647,12 +646,28 @@ static void test_a_write_does_not_bring_back_a_dropped_copy(void **state)
 	checkpoint();
 	truncate_now(&p.a);
 	assert_int_equal(view_born(node_view(p.a.node), copy.id, &born), ERR_NOENT);
+	if (hands_over) {
+		pair_steps_hand_over(&p, &p.a);
+		pair_link(&p);
+	}
 	OK(pair_write(&p.a, file, 0, bytes_text("late")));
 	OK(pair_close(&p.a, file, true));
 	pair_steps_pass(&p, 5);
 	assert_int_equal(pair_entries(&p.a), 1);
 	assert_int_equal(node_unsealed(p.a.node), 0);
 	pair_same(&p);
+}
+
+static void test_a_write_does_not_bring_back_a_dropped_copy(void **state)
+{
+	(void)state;
+	write_to_dropped_copy(false);
+}
+
+static void test_a_dropped_copy_stays_removed_after_a_hand_over(void **state)
+{
+	(void)state;
+	write_to_dropped_copy(true);
 }
 
 /* B holds a copy open.  A revocation undoes the copy's removal, and A replaces its version. */
@@ -712,6 +727,7 @@ int main(void)
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 		TEST(test_a_write_does_not_bring_back_a_dropped_copy),
+		TEST(test_a_dropped_copy_stays_removed_after_a_hand_over),
 		TEST(test_a_write_is_saved_if_the_removal_of_a_copy_was_undone),
 	};
 

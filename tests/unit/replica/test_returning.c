@@ -360,6 +360,37 @@ static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **sta
 	assert_lost_changes_are_back();
 }
 
+/* B loads a checkpoint that lacks a file which it has open.  The next daemon gets the write. */
+static void test_an_open_file_keeps_its_place_across_a_hand_over(void **state)
+{
+	struct node_stat after;
+	struct shown entry;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	const struct side image = p.b;
+
+	change_files(&p.a);
+	checkpoint();
+	pair_steps_restore(&p.b, &image);
+	OK(pair_lookup(&p.b, "deleted", &entry));
+	const uint64_t file = pair_open(&p.b, entry.id, true);
+
+	pair_link(&p);
+	pair_steps_pass(&p, 90);
+	assert_int_equal(pair_entries(&p.b), 1);
+	pair_steps_hand_over(&p, &p.b);
+	OK(node_stat(p.b.node, entry.id, file, &after));
+	assert_int_equal(after.a.mode, 0644);
+	pair_link(&p);
+	OK(pair_write(&p.b, file, 0, bytes_text("mine")));
+	OK(pair_close(&p.b, file, true));
+	pair_steps_pass(&p, 5);
+	assert_int_equal(count(&p.a, "deleted (conflict", "mine"), 1);
+	pair_same(&p);
+}
+
 /* Later records overtake the version of an open file.  A joiner has them all in one run. */
 static void test_an_abandoned_version_that_was_overtaken_is_saved(void **state)
 {
@@ -1565,6 +1596,7 @@ int main(void)
 		TEST(test_a_rename_without_the_deletion_revives_nothing),
 		TEST(test_a_rename_before_the_deletion_arrives_saves_nothing),
 		TEST(test_a_revived_file_that_was_deleted_again_stays_deleted),
+		TEST(test_an_open_file_keeps_its_place_across_a_hand_over),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
