@@ -7,9 +7,9 @@
 #include "replica/node_purge_impl.h"
 
 struct search {
-	struct holds_query query;
+	struct blocker_query query;
 	struct bytes purged; /* the list of a purge that waits for open files, or empty */
-	struct hold_list *holds;
+	struct blocker_list *blockers;
 };
 
 static bool is_purged(struct bytes list, struct inode_id inode)
@@ -20,42 +20,42 @@ static bool is_purged(struct bytes list, struct inode_id inode)
 	return false;
 }
 
-static void add(struct hold_list *holds, struct inode_id inode, enum hold_reason reason)
+static void add(struct blocker_list *blockers, struct inode_id inode, enum blocker_reason reason)
 {
-	for (uint32_t k = 0; k < holds->count; k++)
-		if (inode_equal(holds->files[k].inode, inode))
+	for (uint32_t k = 0; k < blockers->count; k++)
+		if (inode_equal(blockers->files[k].inode, inode))
 			return;
-	if (holds->count == HOLD_LIST_MAX) {
-		holds->has_more = true;
+	if (blockers->count == BLOCKERS_MAX) {
+		blockers->has_more = true;
 		return;
 	}
-	holds->files[holds->count].inode = inode;
-	holds->files[holds->count++].reason = reason;
+	blockers->files[blockers->count].inode = inode;
+	blockers->files[blockers->count++].reason = reason;
 }
 
-static void add_if_holding(void *search, const struct open_file *file)
+static void add_if_blocking(void *search, const struct open_file *file)
 {
 	const struct search *s = search;
 
 	if (is_purged(s->purged, file->inode))
-		add(s->holds, file->inode, HOLD_PURGED);
+		add(s->blockers, file->inode, BLOCKER_PURGED);
 	else if (s->query.acknowledgement && file->misses_removal)
-		add(s->holds, file->inode, HOLD_REMOVED);
+		add(s->blockers, file->inode, BLOCKER_REMOVED);
 	else if (s->query.acknowledgement && file->borrows)
-		add(s->holds, file->inode, HOLD_REPLACED);
+		add(s->blockers, file->inode, BLOCKER_REPLACED);
 	else if (s->query.data_log && file->keeps_data_log)
-		add(s->holds, file->inode, HOLD_WRITES);
+		add(s->blockers, file->inode, BLOCKER_WRITES);
 }
 
-void node_open_files_list(struct node *n, struct holds_query query, struct hold_list *ret)
+void node_open_files_list(struct node *n, struct blocker_query query, struct blocker_list *ret)
 {
-	struct search s = {.query = query, .holds = ret};
+	struct search s = {.query = query, .blockers = ret};
 
-	*ret = (struct hold_list){0};
+	*ret = (struct blocker_list){0};
 	if (n->purge->phase == PURGE_IN_USE)
 		s.purged = wr_view(&n->purge->list);
 	if (query.acknowledgement || query.data_log || s.purged.len)
-		open_files_each(n->content, add_if_holding, &s);
+		open_files_each(n->content, add_if_blocking, &s);
 }
 
 bool node_open_files_withhold(const struct node *n)

@@ -5,29 +5,29 @@
 
 #include "replica/node.h"
 
-#define HOLD_LIST_MAX 20 /* files that are listed */
+#define BLOCKERS_MAX 20 /* files that are listed */
 
-enum hold_reason {
-	HOLD_REMOVED, /* it is open for writing, and another device has taken its last name */
-	HOLD_REPLACED, /* it is open for writing on an old version that is not completely here */
-	HOLD_PURGED, /* it is being purged */
-	HOLD_WRITES /* its writes may be in a part of the data log that a purge must erase */
+enum blocker_reason {
+	BLOCKER_REMOVED, /* it is open for writing, and another device has taken its last name */
+	BLOCKER_REPLACED, /* it is open for writing on an old version that is not completely here */
+	BLOCKER_PURGED, /* it is being purged */
+	BLOCKER_WRITES /* its writes may be in a part of the data log that a purge must erase */
 };
-struct hold_list {
+struct blocker_list {
 	uint32_t count;
 	bool has_more;
 	struct {
 		struct inode_id inode;
-		enum hold_reason reason;
-	} files[HOLD_LIST_MAX];
+		enum blocker_reason reason;
+	} files[BLOCKERS_MAX];
 };
-struct holds_query {
-	bool acknowledgement; /* include HOLD_REMOVED and HOLD_REPLACED */
-	bool data_log; /* include HOLD_WRITES */
+struct blocker_query {
+	bool acknowledgement; /* include BLOCKER_REMOVED and BLOCKER_REPLACED */
+	bool data_log; /* include BLOCKER_WRITES */
 };
 
 /* List the files that a program must close.  Each inode is listed once. */
-void node_open_files_list(struct node *n, struct holds_query query, struct hold_list *ret);
+void node_open_files_list(struct node *n, struct blocker_query query, struct blocker_list *ret);
 
 /* Return true if a file held back the acknowledgement when that was last computed.  It takes
  * constant time. */

@@ -45,25 +45,25 @@ static bool purge_waits_for_writes(struct host *host)
  * acknowledgement for a moment, so that counts only if it lasts or if a user waits. */
 static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 {
-	static const char *const reasons[] = {[HOLD_REMOVED] = "removed",
-					      [HOLD_REPLACED] = "replaced",
-					      [HOLD_PURGED] = "purged",
-					      [HOLD_WRITES] = "writes"};
+	static const char *const reasons[] = {[BLOCKER_REMOVED] = "removed",
+					      [BLOCKER_REPLACED] = "replaced",
+					      [BLOCKER_PURGED] = "purged",
+					      [BLOCKER_WRITES] = "writes"};
 	char path[PATHS_ENTRY_MAX];
-	struct hold_list holds;
+	struct blocker_list blockers;
 
 	host_lock(host);
 	const bool is_awaited = node_open_files_are_awaited(host_node(host));
-	const struct holds_query query = {.acknowledgement = has_lasted || is_awaited,
-					  .data_log = purge_waits_for_writes(host)};
+	const struct blocker_query query = {.acknowledgement = has_lasted || is_awaited,
+					    .data_log = purge_waits_for_writes(host)};
 
-	node_open_files_list(host_node(host), query, &holds);
-	json_t *files = holds.count ? json_array() : NULL;
+	node_open_files_list(host_node(host), query, &blockers);
+	json_t *files = blockers.count ? json_array() : NULL;
 
-	for (uint32_t k = 0; k < holds.count; k++) {
-		json_t *file = json_pack("{s:s}", "why", reasons[holds.files[k].reason]);
+	for (uint32_t k = 0; k < blockers.count; k++) {
+		json_t *file = json_pack("{s:s}", "why", reasons[blockers.files[k].reason]);
 
-		if (last_path_find(host, holds.files[k].inode, path))
+		if (last_path_find(host, blockers.files[k].inode, path))
 			tell_put(file, "path", path + (path[0] == '/'));
 		(void)json_array_append_new(files, file);
 	}
@@ -71,7 +71,7 @@ static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 	if (files)
 		(void)json_object_set_new(object, "open_files",
 					  json_pack("{s:b, s:b, s:o}", "awaited", is_awaited,
-						    "more", holds.has_more, "files", files));
+						    "more", blockers.has_more, "files", files));
 }
 
 static void add_store(struct host *host, json_t *object)
