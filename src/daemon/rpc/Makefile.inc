@@ -15,6 +15,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/depart.c src/daemon/rpc/depart.h \
 	src/daemon/rpc/deposit.c src/daemon/rpc/deposit.h \
 	src/daemon/rpc/events.c src/daemon/rpc/events.h \
+	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \
 	src/daemon/rpc/guard.c src/daemon/rpc/guard.h \
 	src/daemon/rpc/gitconflict.c src/daemon/rpc/gitconflict.h \
 	src/daemon/rpc/health.c src/daemon/rpc/health.h \

@@ -14,6 +14,7 @@
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
+#include "daemon/rpc/file_load.h"
 #include "folder/tour.h"
 #include <stdlib.h>
 
@@ -159,35 +160,18 @@ static enum err take_names(struct departing *p, const struct tour_item *e, uint6
 	return err;
 }
 
-struct loading {
-	struct host *host;
-	struct event event;
-	enum err result;
-};
-
-static bool test_loaded(void *arg)
-{
-	struct loading *l = arg;
-	const uint64_t before = l->event.load.off;
-
-	l->result = host_step(l->host, &l->event);
-	return l->result != ERR_AGAIN || l->event.load.off != before;
-}
-
 /* Fetch the manifest nodes of a file.  Return true if all of them are here afterwards. */
 static bool fetch_nodes(struct departing *p, struct inode_id inode)
 {
 	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
 	struct event open = {.kind = EV_OPEN, .open.inode = inode};
-	struct loading l = {p->f->host, {.kind = EV_LOAD, .load.nodes_only = true}, ERR_BUSY};
+	struct host *h = p->f->host;
 
-	if (host_step(l.host, &open))
+	if (host_step(h, &open))
 		return false;
-	l.event.load.file = open.open.file;
-	while (l.result == ERR_BUSY || l.result == ERR_AGAIN)
-		if (!host_wait(l.host, limits, test_loaded, &l))
-			l.result = ERR_TIMEDOUT;
-	return !host_release(l.host, open.open.file, false) && !l.result;
+	const enum err e = file_load(h, open.open.file, true, limits);
+
+	return !host_release(h, open.open.file, false) && !e;
 }
 
 static void offer_file(void *arg, const struct tour_item *e)

@@ -11,6 +11,7 @@
 #include "base/format.h"
 #include "base/treewalk.h"
 #include "codec/manifest.h"
+#include "daemon/rpc/file_load.h"
 #include "daemon/rpc/meter.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
@@ -153,38 +154,20 @@ static enum err set_mtime(struct host *h, struct inode_id inode, int64_t ns)
 	return host_step(h, &ev);
 }
 
-struct load_attempt {
-	struct host *host;
-	struct event event;
-	enum err result;
-};
-
-static bool try_load(void *arg)
-{
-	struct load_attempt *a = arg;
-	const uint64_t before = a->event.load.off;
-
-	a->result = host_step(a->host, &a->event);
-	return a->result != ERR_AGAIN || a->event.load.off != before;
-}
-
 /* Open the version of a thing, and fetch the blocks that are not here.  The caller releases
  * *ret_file unless it is 0, also after an error.  Until then, no collection drops the blocks. */
 static enum err load(struct host *h, const struct thing *t, uint64_t *ret_file)
 {
 	const struct eventcount_limits limits = {.timeout_ms = READ_MS, .rest_ms = READ_REST_MS};
 	struct event open = {.kind = EV_OPEN, .open = {.inode = t->file, .version = t->version}};
-	struct load_attempt a = {.host = h, .event.kind = EV_LOAD, .result = ERR_BUSY};
-	const enum err e = host_step(h, &open);
+	enum err e = host_step(h, &open);
 
 	if (e)
 		return e == ERR_NOENT ? ERR_NODATA : e;
-	*ret_file = a.event.load.file = open.open.file;
-	while (a.result == ERR_BUSY || a.result == ERR_AGAIN)
-		if (!host_wait(h, limits, try_load, &a))
-			return fail(ERR_UNREACHABLE);
+	*ret_file = open.open.file;
+	e = file_load(h, open.open.file, false, limits);
 	/* The others may drop their copies, so these must outlive a power failure. */
-	return a.result ? a.result : files_pack_sync(host_files(h));
+	return e ? e : files_pack_sync(host_files(h));
 }
 
 static bool needs_load(struct host *h, const struct place *at, const struct thing *t)
