@@ -97,6 +97,17 @@ enum err barrier_committed(struct content *c, struct step *s, struct file *f)
 	return e || f->writers ? e : add(&c->barriers, w);
 }
 
+enum err barrier_merging(struct content *c, struct step *s, struct file *f)
+{
+	const struct work *first = f->sealing->is_barrier ? f->sealing : f->active;
+
+	if (!first || !first->is_barrier)
+		return ERR_OK;
+	const enum err e =
+		set_closed(c, s, f->sealing, first->closed ? first->closed : first->at.t);
+	return e ? e : add(&c->barriers, f->sealing);
+}
+
 void barrier_ingested(const struct step *s, struct file *f)
 {
 	if (f->active && f->active->is_barrier)

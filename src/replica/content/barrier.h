@@ -34,6 +34,10 @@ enum err barrier_closing(struct content *c, struct step *s, const struct event *
 /* Note that the draft f->sealing has just been committed. */
 enum err barrier_committed(struct content *c, struct step *s, struct file *f) MUST_USE;
 
+/* Note that f->sealing is about to lose its clock and be merged with f->active, if there is one.
+ * The merged draft keeps the place of the older barrier. */
+enum err barrier_merging(struct content *c, struct step *s, struct file *f) MUST_USE;
+
 /* Note that an ingestion of f has ended, so that its next draft could be committed. */
 void barrier_ingested(const struct step *s, struct file *f);
 

@@ -910,9 +910,12 @@ static bool may_be_mended(struct content *c, const struct file *f)
 /* Damaged bytes are never published; nor must they hold up for ever what replaces them. */
 static enum err write_on(struct content *c, struct step *s, struct file *f)
 {
-	journal_work(s, J_UNCUT, f->sealing);
-	enum err e = content_uncut(c, f);
+	enum err e = barrier_merging(c, s, f);
 
+	if (e)
+		return e;
+	journal_work(s, J_UNCUT, f->sealing);
+	e = content_uncut(c, f);
 	content_wake(c, s, f->inode);
 	return e || f->writers ? e : content_cut(c, s, f);
 }

@@ -294,6 +294,54 @@ static void a_stalled_file_holds_nothing_up(void **state)
 	}
 }
 
+/* The damaged version is committed again together with the next one, at a later clock.  The remote
+ * change gives it another vector, and therefore another bundle. */
+static void a_repaired_version_keeps_its_place(void **state)
+{
+	struct pair p;
+	(void)state;
+
+	for (int crash = 0; crash < 2; crash++) {
+		begin(&p);
+		const struct inode_id data = pair_put(&p.a, "data", bytes_text("1"));
+		mark(&p.a, "marker");
+		close_file(&p.a, write_at(&p.a, data, 1));
+		mark(&p.b, "remote");
+		pair_run(&p);
+		pair_seal_fails(&p.a, ERR_DAMAGED);
+		if (crash)
+			restart(&p);
+		run_in_order(&p, "data", 2, "marker");
+		ingest(&p.a, 0);
+		run_in_order(&p, "data", 2, "marker");
+		assert_int_equal(size_on(&p.b, "marker"), 0);
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
+/* A stall ends the first version's barrier.  Another file's barrier preserves the second one's. */
+static void a_repair_keeps_the_place_of_the_second_close(void **state)
+{
+	struct pair p;
+	(void)state;
+
+	begin(&p);
+	const struct inode_id data = pair_put(&p.a, "data", bytes_text("1"));
+	(void)pair_put(&p.a, "other", bytes_text("1"));
+	close_file(&p.a, write_at(&p.a, data, 1));
+	mark(&p.a, "marker");
+	pair_seal_fails(&p.a, ERR_IO);
+	pair_wait(&p, CONTENT_RETRY_USEC);
+	ingest(&p.a, 0);
+	pair_seal_fails(&p.a, ERR_DAMAGED);
+	run_in_order(&p, "data", 2, "marker");
+	ingest(&p.a, 0);
+	run_in_order(&p, "data", 2, "marker");
+	assert_int_equal(size_on(&p.b, "marker"), 0);
+	pair_fini(&p);
+}
+
 /* The outbox looks at so many waiting records in parts, and must not resume after the file's. */
 static void order_holds_among_thousands_of_waiting_records(void **state)
 {
@@ -382,6 +430,8 @@ int main(void)
 		cmocka_unit_test(a_stream_of_closes_does_not_starve),
 		cmocka_unit_test(an_open_file_holds_nothing_up),
 		cmocka_unit_test(a_stalled_file_holds_nothing_up),
+		cmocka_unit_test(a_repaired_version_keeps_its_place),
+		cmocka_unit_test(a_repair_keeps_the_place_of_the_second_close),
 		cmocka_unit_test(reopened_files_share_their_grace_period),
 		cmocka_unit_test(a_file_with_an_absent_base_holds_nothing_up),
 		cmocka_unit_test(order_holds_among_thousands_of_waiting_records),
