@@ -163,13 +163,15 @@ static enum err on_bundle_sealed(struct node *n, struct event *ev)
 	return e;
 }
 
-/* Apply bundles that waited for the roster or a later step.  They may endorse quarantined ones. */
+/* Apply bundles that waited for the roster or a later step.  They may endorse quarantined ones.
+ * They may also remove an open file, which the rest of the tick must know before it acknowledges
+ * them. */
 static enum err apply_late(struct node *n)
 {
 	enum err e = node_net_apply_waiting(n);
 
 	node_accept_look(n);
-	return e;
+	return e ? e : content_removed(n->content, &n->step);
 }
 
 static enum err on_start(struct node *n, struct event *ev)
