@@ -36,6 +36,14 @@ static inline uint64_t dice_below(struct dice *d, uint64_t bound)
 	return dice_u64(d) % bound;
 }
 
+/* Return a time between 2^low and 2^high microseconds.  All magnitudes are equally likely. */
+static inline uint64_t dice_duration(struct dice *d, unsigned low, unsigned high)
+{
+	const uint64_t least = UINT64_C(1) << (low + dice_below(d, high - low));
+
+	return least + dice_below(d, least);
+}
+
 static inline void dice_bytes(struct dice *d, void *to, size_t len)
 {
 	uint8_t *p = to;

@@ -287,6 +287,9 @@ void faults_item(struct world *w, uint32_t k)
 	case ITEM_LIE:
 		liar_acts(n);
 		break;
+	case ITEM_HAND_OVER:
+		simnode_hand_over(n);
+		break;
 	case ITEM_AUDIT:
 		oracle_audit(n);
 		break;

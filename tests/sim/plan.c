@@ -67,7 +67,8 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_FORGE] = "forge",
 					      [ITEM_MISREPORT] = "misreport",
 					      [ITEM_SECRET] = "secret",
-					      [ITEM_PURGE] = "purge"};
+					      [ITEM_PURGE] = "purge",
+					      [ITEM_HAND_OVER] = "hand-over"};
 
 const char *plan_kind_text(enum item_kind k)
 {

@@ -30,6 +30,7 @@ struct options {
 	bool helper; /* every world collects, and has a helper that is a keeper or has a size limit
 		      */
 	bool checkpoints; /* devices make checkpoints and truncate their logs */
+	bool hands_over; /* daemons restart while files stay open */
 };
 
 enum item_kind {
@@ -96,6 +97,8 @@ enum item_kind {
 	ITEM_MISREPORT, /* a liar sends a false report */
 	ITEM_SECRET, /* a file with a marked name and marked contents is written */
 	ITEM_PURGE, /* peerfs purge, of any file */
+	/* worlds with hand-overs */
+	ITEM_HAND_OVER, /* peerfs daemon restart */
 	ITEM_KINDS
 };
 struct item {

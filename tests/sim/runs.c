@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* runs.c - see runs.h */
 #include "runs.h"
+#include "plan_hand_overs.h"
 #include "shrink.h"
 #include "vary.h"
 #include "world.h"
@@ -34,7 +35,7 @@ static void seed_done(struct shared *s, bool bad)
 	s->seed++;
 }
 
-static void plan_of(const struct order *r, uint64_t seed, struct plan *ret)
+static void draw_or_read(const struct order *r, uint64_t seed, struct plan *ret)
 {
 	struct options o = r->o;
 	unsigned line;
@@ -54,6 +55,13 @@ static void plan_of(const struct order *r, uint64_t seed, struct plan *ret)
 		vary_plan(ret, seed);
 	else
 		ret->seed += seed - r->o.seed;
+}
+
+static void plan_of(const struct order *r, uint64_t seed, struct plan *ret)
+{
+	draw_or_read(r, seed, ret);
+	if (r->o.hands_over)
+		plan_hand_overs_add(ret, seed);
 }
 
 static int once(const struct order *r, uint64_t seed, uint64_t *trace)
@@ -108,11 +116,11 @@ static void tell_again(const struct order *r, uint64_t seed)
 		printf(" --nodes %u", r->o.nodes);
 	if (r->o.steps)
 		printf(" --steps %u", r->o.steps);
-	printf("%s%s%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
+	printf("%s%s%s%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
 	       r->o.mixed ? " --mixed" : "", r->o.roles ? " --roles" : "",
 	       r->o.forks ? " --forks" : "", r->o.unsynced ? " --unsynced" : "",
 	       r->o.collects ? " --collect" : "", r->o.helper ? " --helper" : "",
-	       r->o.checkpoints ? " --checkpoints" : "");
+	       r->o.checkpoints ? " --checkpoints" : "", r->o.hands_over ? " --hand-over" : "");
 }
 
 static void shrink_seed(const struct order *r, uint64_t seed)

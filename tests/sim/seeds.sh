@@ -24,6 +24,7 @@ varied --runs $((seeds / 50)) --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --helper || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --checkpoints || exit 1
 "$sim" --seed 1 --runs $((seeds / 250)) --small --checkpoints --twice || exit 1
+"$sim" --seed 1 --runs $((seeds / 50)) --small --mixed --checkpoints --hand-over || exit 1
 log=$(mktemp) # a long run goes on behind what its file tells
 trap 'rm -f "$log"' EXIT
 for runs in 1 600; do

@@ -305,7 +305,7 @@ static void conclude(struct simnode *n, const struct event *ev, bool dies)
 		done = MIN(done, n->crash_done - 1);
 	}
 	if (!dies) {
-		rebuilding_start(n, ev->kind == EV_START);
+		rebuilding_start(n, ev->kind == EV_START && !n->may_serve);
 		done = n->acts.count;
 	}
 	for (uint32_t k = 0; k < done && !w->failed; k++) {
@@ -515,7 +515,8 @@ static void note_revived_pieces(struct simnode *n)
 			p->state = SIMPIECE_STORED;
 }
 
-void simnode_start(struct simnode *n)
+/* Start a device.  files is empty unless the previous daemon has handed over. */
+static void start(struct simnode *n, struct bytes files)
 {
 	struct event ev = {.kind = EV_START};
 	size_t journal;
@@ -536,8 +537,11 @@ void simnode_start(struct simnode *n)
 	load_index(n, &journal, &piece);
 	n->config.io = simio_of(n);
 	enum err e = replay(n, journal, piece);
+	n->may_serve = files.len && journal && !e; /* as in folder/hoststart.c */
 	if (e == ERR_DAMAGED && journal && n->w->checkpointing) /* it may precede a load */
 		e = replay_into_new_index(n);
+	if (!e && files.len)
+		e = node_take_over(n->node, files);
 	if (e) {
 		world_fail(n->w, "node %u: replay: %s", n->no, err_text(e));
 		return;
@@ -556,6 +560,11 @@ void simnode_start(struct simnode *n)
 	needed_started(n);
 	roaming_started(n);
 	world_say(n->w, "node %u is up", n->no);
+}
+
+void simnode_start(struct simnode *n)
+{
+	start(n, (struct bytes){NULL, 0});
 }
 
 void simnode_found(struct simnode *n)
@@ -599,6 +608,16 @@ static void free_node(struct simnode *n)
 	n->digest_at = n->checked_at = 0;
 }
 
+static void end_daemon(struct simnode *n)
+{
+	oracle_cut_off(n);
+	free_node(n);
+	kv_free_map(n->kv);
+	n->kv = NULL;
+	n->life++;
+	simnet_gone(n);
+}
+
 void simnode_end(struct simnode *n, enum simnode_end how)
 {
 	static const char *const ways[] = {"is killed", "loses power", "stops"};
@@ -617,13 +636,35 @@ void simnode_end(struct simnode *n, enum simnode_end how)
 		n->restored |= n->w->p->unsynced;
 		n->stale |= n->restored;
 	}
-	oracle_cut_off(n);
-	free_node(n);
-	kv_free_map(n->kv);
-	n->kv = NULL;
-	n->life++;
+	end_daemon(n);
 	simfile_forget(n);
-	simnet_gone(n);
+}
+
+/* Return true if "peerfs restore" is running.  A daemon waits for commands before it hands over. */
+static bool runs_command(const struct simnode *n)
+{
+	for (const struct timer *t = n->w->heap; t < n->w->heap + n->w->heap_count; t++)
+		if (t->kind == TIMER_UNDO && t->node == n->no && t->life == n->life)
+			return true;
+	return false;
+}
+
+void simnode_hand_over(struct simnode *n)
+{
+	auto_wr files = {0};
+
+	if (!n->node || n->dying || n->stopping || n->full_until || runs_command(n))
+		return;
+	world_say(n->w, "node %u hands over", n->no);
+	oracle_ends(n, false);
+	n->armed = CRASH_NONE;
+	simnode_commit(n);
+	node_hand_over(n->node, &files);
+	assert(!files.bad);
+	end_daemon(n);
+	start(n, wr_view(&files));
+	for (uint32_t k = 0; k < n->parked_count; k++) /* the mount repeats the waiting reads */
+		world_timer_of(n, TIMER_READ, 10)->a = n->parked[k].tag;
 }
 
 static void snapshot_drop(struct snapshot *snap)

@@ -15,6 +15,8 @@ void simnode_lose_index(struct simnode *n); /* it is killed, and starts with a n
 /* Give a device all rules.  If it runs, it is killed and starts again after len. */
 void simnode_upgrade(struct simnode *n, uint64_t len);
 void simnode_stop(struct simnode *n); /* ask for a clean stop; it ends when the node is idle */
+/* Restart a device at once, as "peerfs daemon restart" does.  Its files stay open. */
+void simnode_hand_over(struct simnode *n);
 void simnode_sync(struct simnode *n);
 void simnode_image(struct simnode *n); /* of its disk, while it runs */
 /* It goes down; up again after len.  files: one by one, which the daemon can tell. */

@@ -6,17 +6,9 @@
 #define CHANGES_MAX 12
 #define BURST_MAX 6
 
-/* Return a time between 2^low and 2^high microseconds.  All magnitudes are equally likely. */
-static uint64_t any_duration(struct dice *d, unsigned low, unsigned high)
-{
-	const uint64_t least = UINT64_C(1) << (low + dice_below(d, high - low));
-
-	return least + dice_below(d, least);
-}
-
 static uint64_t time_near(struct dice *d, uint64_t at)
 {
-	const uint64_t distance = any_duration(d, 3, 25);
+	const uint64_t distance = dice_duration(d, 3, 25);
 
 	return dice_below(d, 3) ? at + distance : at - MIN(at, distance);
 }
@@ -54,7 +46,7 @@ static void add_burst(struct plan *p, struct dice *d, struct item near)
 
 		*plan_add(p) =
 			(struct item){.at = at, .kind = kind, .node = node, .arg = dice_u64(d)};
-		at += any_duration(d, 10, 24);
+		at += dice_duration(d, 10, 24);
 	}
 }
 
@@ -70,9 +62,9 @@ static struct item any_fault(const struct plan *p, struct dice *d)
 	    (i.kind == ITEM_COLLECT && !p->collects))
 		i.kind = ITEM_COMMIT;
 	if (i.kind == ITEM_AWAY || i.kind == ITEM_FULL) {
-		i.len = any_duration(d, 13, 25);
+		i.len = dice_duration(d, 13, 25);
 	} else if (i.kind >= ITEM_POWER && i.kind <= ITEM_STOP) {
-		i.len = any_duration(d, 13, 22);
+		i.len = dice_duration(d, 13, 22);
 		i.waits = p->checkpoint_bytes && !dice_below(d, 3);
 	}
 	return i;
@@ -101,7 +93,7 @@ static void change_item(struct plan *p, struct dice *d, struct item *i)
 	} else if (percent < 45 && p->checkpoint_bytes) {
 		const uint64_t from = time_near(d, i->at);
 
-		plan_checkpoints_add_return(p, dice_u64(d), from, any_duration(d, 23, 27));
+		plan_checkpoints_add_return(p, dice_u64(d), from, dice_duration(d, 23, 27));
 	} else {
 		add_near(p, d, *i, percent < 65 ? any_edit(p, d) : any_fault(p, d));
 	}
@@ -110,7 +102,7 @@ static void change_item(struct plan *p, struct dice *d, struct item *i)
 static void change_world(struct plan *p, struct dice *d)
 {
 	if (!dice_below(d, 8))
-		p->delay_usec = dice_below(d, 4) ? any_duration(d, 9, 18) : 0;
+		p->delay_usec = dice_below(d, 4) ? dice_duration(d, 9, 18) : 0;
 	if (!dice_below(d, 8))
 		p->unsynced = !p->unsynced;
 	if (!dice_below(d, 8) && p->checkpoint_bytes)

@@ -93,6 +93,7 @@ struct simnode {
 	struct hash digest;
 	uint64_t tree_at, digest_at, checked_at; /* 0: never */
 	bool stopping, joining; /* joining: it asks to be let in when it meets node 0 */
+	bool may_serve; /* the rebuild at its start may run in slices */
 	bool admitted; /* it has been a member */
 	bool left; /* by its own word, which nobody may have heard */
 	bool limited; /* an admin changed its role, or sent it away, at some time */
