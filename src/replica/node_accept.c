@@ -259,9 +259,10 @@ static enum err on_look(void *arg, struct step *s, const struct bundle *b, bool 
 	enum err e = brakes(n, s, b, hold);
 
 	n->work_spent = view_work(n->view) - began;
-	if (e || *hold || later || n->cuts_due) /* a crash left versions that are cut first */
+	if (e || *hold || later)
 		return e;
-	return content_cut_before(n->content, s, b);
+	/* The drafts of the previous run are committed first, but its files may still be open. */
+	return content_cut_before(n->content, s, b, !n->cuts_due);
 }
 
 static bool on_pending(void *arg, struct dot dot)

@@ -99,8 +99,10 @@ void content_expire_draft(struct content *c, uint64_t work);
 enum err content_expire_drafts(struct content *c, struct step *s) MUST_USE;
 enum err content_cut_all(struct content *c, struct step *s) MUST_USE;
 /* Another device's bundle is about to be applied.  What was written here to files that it removes
- * becomes a version first, which has not seen that: so it stays, as any edit does. */
-enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b) MUST_USE;
+ * becomes a version first, which has not seen that: so it stays, as any edit does.  Without
+ * may_commit, the drafts become such versions later. */
+enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b,
+			    bool may_commit) MUST_USE;
 /* It was applied.  Who holds a file for writing that lost its last name by that may go on: what is
  * written then has not seen the removal either. */
 enum err content_removed(struct content *c, struct step *s) MUST_USE;

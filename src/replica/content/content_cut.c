@@ -881,7 +881,8 @@ static enum err cut_inode(struct content *c, struct step *s, struct inode_id i)
 	return e;
 }
 
-enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b)
+enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b,
+			    bool may_commit)
 {
 	enum err e = ERR_OK;
 
@@ -889,7 +890,7 @@ enum err content_cut_before(struct content *c, struct step *s, const struct bund
 		const struct record *r = &b->records[k];
 		if (r->kind != REC_LINK || r->link.has_place)
 			continue;
-		e = cut_inode(c, s, r->inode);
+		e = may_commit ? cut_inode(c, s, r->inode) : ERR_OK;
 		if (!e)
 			e = note_holders(c, r->inode);
 	}
