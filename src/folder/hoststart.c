@@ -796,7 +796,9 @@ static void close_all(struct host *h, struct wr *files)
 	h->pool = NULL;
 	if (files) {
 		hosthands_put_missed(h, files);
+		host_lock(h); /* the thread of the index runs */
 		node_hand_over(h->node, files);
+		host_unlock(h);
 	}
 	enum err e = h->dead ? ERR_OK : index_flush(h->index);
 	if (!e)

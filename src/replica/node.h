@@ -74,7 +74,7 @@ enum err node_load(struct node *n) MUST_USE;
  * name.  hand_over(): after the last step; to->bad: no memory.  take_over(): after replay, before
  * EV_START; ERR_DAMAGED: these are not files of this folder as it stands; the node is of no use.
  */
-void node_hand_over(const struct node *n, struct wr *to);
+void node_hand_over(struct node *n, struct wr *to);
 enum err node_take_over(struct node *n, struct bytes files) MUST_USE;
 /* In place of that, after a crash: EV_OPEN once more for a program that has held the file since
  * that version was shown.  ERR_STALE: another device has changed it since, or nothing is left of

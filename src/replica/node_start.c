@@ -235,12 +235,19 @@ enum err node_begin(struct node *n)
 	n->keys_due = admit_keys_due(n->roster, &n->config.device.pub);
 	log_end_life(n->log); /* a copy of this store may be started, too */
 	node_accept_look(n);
+	const enum err e = content_review_names(n->content); /* see node_hand_over() */
+
+	if (e)
+		return e;
 	/* What a crash left may be cut before the tree stands. */
 	return n->unsettled && content_works(n->content) ? begin_life(n) : node_start_over(n);
 }
 
-void node_hand_over(const struct node *n, struct wr *to)
+void node_hand_over(struct node *n, struct wr *to)
 {
+	/* A successor with a new index may begin with the tree that the due rebuild would make. */
+	if (n->unsettled && content_before(n->content))
+		to->bad = true;
 	content_hand_over(n->content, to);
 }
 

@@ -697,20 +697,37 @@ enum err content_removed(struct content *c, struct step *s)
 	return e;
 }
 
+/* Compare a file with a new tree.  content_before() has noted what the old one showed. */
+static enum err review_name(struct content *c, struct file *f)
+{
+	const enum err e = content_place_after_rebuild(c, f);
+	const bool has_lost_name = look_for_name(c, f);
+
+	f->was_removed &= content_is_unnamed(c, f->inode);
+	f->owed |= has_lost_name;
+	/* If the name was in a quarantined record, the next version may have seen the
+	 * removal that now counts.  It must then bring a name of its own. */
+	f->kept |= has_lost_name && c->ended;
+	return e;
+}
+
+enum err content_review_names(struct content *c)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f))
+		if (f->named)
+			e = review_name(c, f);
+	return e;
+}
+
 enum err content_recheck(struct content *c, struct step *s)
 {
 	enum err e = ERR_OK;
 	bool news;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
-		e = content_place_after_rebuild(c, f);
-		const bool has_lost_name = look_for_name(c, f);
-
-		f->was_removed &= content_is_unnamed(c, f->inode);
-		f->owed |= has_lost_name;
-		/* If the name was in a quarantined record, the next version may have seen the
-		 * removal that now counts.  It must then bring a name of its own. */
-		f->kept |= has_lost_name && c->ended;
+		e = review_name(c, f);
 		if (!e && !f->stale)
 			e = content_changed(c, s, f->inode, &news);
 	}

@@ -114,6 +114,9 @@ enum err content_changed(struct content *c, struct step *s, struct inode_id inod
  */
 enum err content_before(struct content *c) MUST_USE;
 enum err content_recheck(struct content *c, struct step *s) MUST_USE;
+/* Do that for the names alone, if the previous daemon has called content_before() and then handed
+ * over.  Otherwise nothing happens. */
+enum err content_review_names(struct content *c) MUST_USE;
 enum err content_tick(struct content *c, struct step *s) MUST_USE;
 uint64_t content_deadline(const struct content *c);
 void content_settled(struct content *c, struct step *s, uint64_t work,
