@@ -224,6 +224,8 @@ static void touched(struct content *c, struct step *s, struct work *w)
  * one before it.  So who writes to it makes a file of it first, and what is written does not go
  * with the version; nor does it if that is gone already.  A copy that has become a file and was
  * removed is treated like any removed file, even after a checkpoint has dropped its inode.
+ * If a load or a rebuild has dropped a copy that cannot be brought back, the draft becomes a new
+ * file beside the old place, as for any other dropped file.
  */
 static enum err own_copy(struct content *c, struct step *s, const struct file *f)
 {
@@ -234,6 +236,9 @@ static enum err own_copy(struct content *c, struct step *s, const struct file *f
 	outbox_begin(c->k.outbox, s);
 	enum err e = local_own(c->k.view, &em, f->inode, f->copy);
 	enum err e2 = outbox_end(c->k.outbox);
+
+	if (e == ERR_STALE && content_would_save_as_copy(c, f))
+		e = ERR_OK;
 	return e ? e : e2;
 }
 

@@ -495,16 +495,10 @@ static bool is_on_visible_version(struct content *c, const struct file *f)
 	return f->stays || f->held || bytes_equal(a.content, wr_view(&f->manifest));
 }
 
-/* Return true if a file has lost its name, and its next version would become a new file. */
-static bool would_be_saved_as_copy(struct content *c, const struct file *f)
-{
-	return f->old_place && content_is_unnamed(c, f->inode);
-}
-
 bool content_edits_replaced(struct content *c, const struct file *f)
 {
 	return (f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
-	       !f->image && (!is_on_visible_version(c, f) || would_be_saved_as_copy(c, f));
+	       !f->image && (!is_on_visible_version(c, f) || content_would_save_as_copy(c, f));
 }
 
 bool content_borrows(struct content *c, bool *ret_edits_replaced)

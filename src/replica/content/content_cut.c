@@ -135,6 +135,11 @@ enum err content_mark_old_place(struct content *c, struct step *s, struct file *
 	return e ? e : mark_once(c, s, f->active, &at);
 }
 
+bool content_would_save_as_copy(struct content *c, const struct file *f)
+{
+	return f->old_place && content_is_unnamed(c, f->inode);
+}
+
 static bool may_be_written(const struct file *f)
 {
 	return !f->sidecar && !f->image && (f->writers || f->active || f->sealing);

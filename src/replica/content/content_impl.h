@@ -124,6 +124,8 @@ enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_U
 enum err content_discard(struct content *c, struct step *s, struct file *f) MUST_USE; /* active */
 /* Mark the drafts of a file, to become files beside f->old_place if the inode has no name. */
 enum err content_mark_old_place(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* Return true if a file has lost its name, and its next version would become a new file. */
+bool content_would_save_as_copy(struct content *c, const struct file *f);
 /* Store the file's name with a draft that has just begun, if the tree lacks changes that are in the
  * journal.  A replay may apply them, and then the file may have no name during the whole start. */
 enum err content_protect_new_draft(struct content *c, struct step *s,
