@@ -412,6 +412,9 @@ void oracle_power_cut(struct simnode *n)
 	for (uint32_t k = 0; k < o->closed_count; k++)
 		if (o->closed[k].node == n->no)
 			o->closed[k].sealed = o->closed[k].seal_synced;
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (n->w->p->unsynced && s->node == n->no && s->at >= n->disk.journal.len)
+			s->lost_unsynced = true;
 	o->before[n->no].known = false;
 }
 

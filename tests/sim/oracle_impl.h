@@ -18,6 +18,7 @@ struct seen { /* a bundle that left the sealer of its author */
 	/* Its author was restored from an older image, and has not held it before any load since.
 	 */
 	bool author_lacks;
+	bool lost_unsynced; /* by its author in a power failure, although it may have been sent */
 	bool awaits_excuse; /* a member has skipped records of its log: returning_skipped() */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;

@@ -469,12 +469,25 @@ static bool may_be_outdated(const struct world *w, uint64_t inc)
 	return false;
 }
 
+/* Return true if a node's base lacks a bundle that its author has lost in a power failure.  Like a
+ * restored device, the author can approve a checkpoint before the bundle comes back to it. */
+static bool is_lost_outside_base(const struct simnode *n, uint64_t inc, uint64_t seq)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (s->b->head.inc == inc && s->b->head.seq == seq && s->lost_unsynced &&
+		    node_base_get(n->node) && !checkpointing_base_has(n, s))
+			return true;
+	return false;
+}
+
 /* Only its load shows that a joiner was outdated, and its bundle can reach a member before that. */
-void returning_skipped(struct simnode *n, uint64_t inc)
+void returning_skipped(struct simnode *n, uint64_t inc, uint64_t seq)
 {
 	struct oracle *o = n->w->oracle;
 
-	if (may_be_outdated(n->w, inc))
+	if (may_be_outdated(n->w, inc) || is_lost_outside_base(n, inc, seq))
 		return;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (s->b->head.inc == inc && n->w->p->nodes[s->node].late &&

@@ -21,9 +21,9 @@ bool returning_may_be_skipped(const struct world *w, const struct record *r);
 bool returning_has_skipped_file(const struct simnode *n, struct inode_id file);
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
-/* Note that a node has skipped records of an honest log.  The run fails unless their author has
- * missed a checkpoint, which may therefore have dropped the files that they concern. */
-void returning_skipped(struct simnode *n, uint64_t inc);
+/* Note that a node has skipped records of an honest bundle.  The run fails unless their author has
+ * missed a checkpoint or lost the bundle, so that a checkpoint may have dropped their files. */
+void returning_skipped(struct simnode *n, uint64_t inc, uint64_t seq);
 /* Check at the end of a run the skipped records that could not be judged at once. */
 void returning_check_skipped(struct world *w);
 /* Return true if a version in such a log is safe although the members have skipped its record. */

@@ -157,7 +157,7 @@ static void seal_bundle(struct simnode *n, const struct action *a)
 /* Among honest devices nobody writes about what others do not know, or know no more. */
 static void reports(struct simnode *n, const char *text)
 {
-	unsigned long long inc;
+	unsigned long long inc, seq;
 
 	world_say(n->w, "node %u reports: %s", n->no, text);
 	if (n->liar)
@@ -165,10 +165,10 @@ static void reports(struct simnode *n, const char *text)
 	if (strstr(text, "alert: mass change"))
 		needed_alert_arose(n);
 	bool skipped = strstr(text, "refer to files that do not exist") != NULL;
-	if (skipped && sscanf(text, "%*[^(](batch %llx", &inc) != 1)
+	if (skipped && sscanf(text, "%*[^(](batch %llx.%llu", &inc, &seq) != 2)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
 	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc))
-		returning_skipped(n, inc);
+		returning_skipped(n, inc, seq);
 	/* Only a restored, returning or still joining device writes below the stable line. */
 	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
 	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) &&
