@@ -10,7 +10,11 @@
 static enum err set_one(struct node *n, const struct emitter *em, struct inode_id inode,
 			struct attr_value v)
 {
-	return local_set(n->view, em, inode, &v);
+	const enum err e = local_set(n->view, em, inode, &v);
+
+	if (e != ERR_NOENT || !content_set_dropped(n->content, inode, &v))
+		return e;
+	return v.field == ATTR_XATTR ? fail(ERR_NOTSUP) : ERR_OK;
 }
 
 static enum err emit_setattr(struct node *n, const struct emitter *em, struct event *ev)

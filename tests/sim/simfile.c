@@ -295,18 +295,6 @@ void simfile_space(struct simnode *n)
 
 /* ---- contents ---- */
 
-/* A conflict copy cannot be written to whose version was set aside or has expired meanwhile. */
-static bool may_refuse(struct simnode *n, uint64_t file, enum err e)
-{
-	const struct inode_id id = shadow_of(n, file)->inode;
-	struct node_aside some;
-	struct stamp born;
-
-	return may_fail(n, e) || (e == ERR_STALE && inode_derived(id) &&
-				  view_born(node_view(n->node), id, &born) == ERR_NOENT &&
-				  (n->w->p->collects || node_aside(n->node, &some, 1)));
-}
-
 static void shadow_changed(struct simnode *n, struct shadow *s)
 {
 	s->changed = true;
@@ -357,7 +345,7 @@ static void write_once(struct simnode *n, uint64_t file)
 		ev.write.off = off = 0;
 	}
 	enum err e = simnode_step(n, &ev);
-	if (e && !may_refuse(n, file, e))
+	if (e && !may_fail(n, e))
 		world_fail(w, "node %u: write says %s", n->no, err_text(e));
 	else if (!e)
 		shadow_write(n, shadow_of(n, file), off, wr_view(&data));
@@ -383,7 +371,7 @@ static void zero_once(struct simnode *n, uint64_t file)
 		  (unsigned long long)file, (unsigned long long)ev.zero.len,
 		  (unsigned long long)ev.zero.off, err_text(e));
 	if (e) {
-		if (!may_refuse(n, file, e))
+		if (!may_fail(n, e))
 			world_fail(n->w, "node %u: zero says %s", n->no, err_text(e));
 		return;
 	}
@@ -424,7 +412,7 @@ static void truncate_once(struct simnode *n, uint64_t file)
 	world_say(n->w, "node %u: truncate file %llu to %llu: %s", n->no, (unsigned long long)file,
 		  (unsigned long long)ev.truncate.size, err_text(e));
 	if (e) {
-		if (!may_refuse(n, file, e))
+		if (!may_fail(n, e))
 			world_fail(n->w, "node %u: truncate says %s", n->no, err_text(e));
 		return;
 	}

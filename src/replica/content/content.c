@@ -106,13 +106,18 @@ enum err content_file_base(struct file *f, struct bytes manifest, struct dot ver
 	return f->manifest.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
+static void remember_attributes(struct file *f, const struct view_attr *a)
+{
+	f->was = *a;
+	f->was.content = f->was.target = (struct bytes){0};
+	f->was.nlink = 0; /* it is asked for when there is no name any more */
+}
+
 enum err content_remember(struct content *c, struct file *f, const struct view_attr *a)
 {
 	struct shown s;
 
-	f->was = *a;
-	f->was.content = f->was.target = (struct bytes){0};
-	f->was.nlink = 0; /* it is asked for when there is no name any more */
+	remember_attributes(f, a);
 	if (!inode_derived(f->inode) || view_find(c->k.view, f->inode, &s) || s.kind != SHOWN_COPY)
 		return ERR_OK;
 	f->copy = malloc(sizeof(s));
@@ -224,10 +229,11 @@ static void touched(struct content *c, struct step *s, struct work *w)
  * one before it.  So who writes to it makes a file of it first, and what is written does not go
  * with the version; nor does it if that is gone already.  A copy that has become a file and was
  * removed is treated like any removed file, even after a checkpoint has dropped its inode.
- * If a load or a rebuild has dropped a copy that cannot be brought back, the draft becomes a new
- * file beside the old place, as for any other dropped file.
+ * If the copy cannot be brought back, the draft becomes a new file beside the old place, as for any
+ * dropped file.  Only a truncation by path gets ERR_STALE, which makes the kernel repeat the
+ * lookup.
  */
-static enum err own_copy(struct content *c, struct step *s, const struct file *f)
+static enum err own_copy(struct content *c, struct step *s, struct file *f)
 {
 	struct emitter em = outbox_emitter(c->k.outbox);
 
@@ -237,8 +243,8 @@ static enum err own_copy(struct content *c, struct step *s, const struct file *f
 	enum err e = local_own(c->k.view, &em, f->inode, f->copy);
 	enum err e2 = outbox_end(c->k.outbox);
 
-	if (e == ERR_STALE && content_would_save_as_copy(c, f))
-		e = ERR_OK;
+	if (e == ERR_STALE && (f->writers || content_would_save_as_copy(c, f)))
+		e = content_keep_place_of_copy(f);
 	return e ? e : e2;
 }
 
@@ -358,8 +364,7 @@ enum err content_made(struct content *c, struct step *s, struct event *ev)
 	return e;
 }
 
-/* A conflict copy that is shown no more, and was made no file: one has names, or had. */
-static bool is_past_copy(struct content *c, struct inode_id i)
+bool content_is_past_copy(struct content *c, struct inode_id i)
 {
 	struct view_attr a;
 
@@ -382,7 +387,7 @@ enum err content_open(struct content *c, struct event *ev)
 {
 	struct file *f;
 
-	if (ev->open.write && is_past_copy(c, ev->open.inode))
+	if (ev->open.write && content_is_past_copy(c, ev->open.inode))
 		return fail(ERR_STALE);
 	enum err e = content_file_get(c, ev->open.inode, &f);
 	if (e)
@@ -607,6 +612,28 @@ enum err content_touch(struct content *c, struct step *s, struct inode_id inode,
 	return work_store(c->k.kv, w);
 }
 
+bool content_set_dropped(struct content *c, struct inode_id inode, const struct attr_value *v)
+{
+	struct view_attr a;
+
+	if (!content_is_open(c, inode) || view_stat(c->k.view, inode, &a) != ERR_NOENT)
+		return false;
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode) {
+		if (!inode_equal(f->inode, inode))
+			continue;
+		if (v->field == ATTR_MODE)
+			f->was.mode = v->mode;
+		if (v->field == ATTR_TIMES)
+			f->was.mtime_ns = v->mtime_ns;
+		if (v->field == ATTR_OWNER) {
+			f->was.has_owner = true;
+			f->was.uid = v->owner.uid;
+			f->was.gid = v->owner.gid;
+		}
+	}
+	return true;
+}
+
 enum err content_release(struct content *c, struct step *s, struct event *ev)
 {
 	struct file *f = content_file(c, ev->file.file);
@@ -665,8 +692,11 @@ enum err content_before(struct content *c)
 	enum err e = ERR_OK;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
+		struct view_attr a;
 		struct stamp born;
 
+		if (!view_stat(c->k.view, f->inode, &a)) /* the new tree may lack the inode */
+			remember_attributes(f, &a);
 		content_note_name(c, f);
 		f->was_removed |= !f->named && !view_born(c->k.view, f->inode, &born);
 		e = content_place_before_rebuild(c, f);

@@ -72,6 +72,9 @@ enum err content_copy(struct content *c, struct step *s, struct event *ev) MUST_
  * or there is none: an attribute record is needed too. */
 enum err content_touch(struct content *c, struct step *s, struct inode_id inode, uint64_t file,
 		       int64_t mtime_ns, bool *ret) MUST_USE;
+/* Set the mode, owner or time of an open file whose inode is no longer in the tree.  The value is
+ * kept in memory, and other attributes are not kept.  Return false if inode is no such file. */
+bool content_set_dropped(struct content *c, struct inode_id inode, const struct attr_value *v);
 /*
  * The last name of inode, at that place, is about to go by a local operation.  What was written to
  * it over an older version than the one shown, is closed and has not been sealed is then no part of

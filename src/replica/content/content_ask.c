@@ -82,7 +82,7 @@ enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 	enum err e = sidecars_is_id(inode) ? stat_sidecar(c, inode, &st.a)
 					   : view_stat(c->k.view, inode, &st.a);
 
-	if (e == ERR_NOENT && f && (f->was.version.inc || (f->old_place && f->was.type))) {
+	if (e == ERR_NOENT && f && f->was.type) {
 		st.a = f->was;
 		e = ERR_OK;
 	}
@@ -498,7 +498,9 @@ static bool is_on_visible_version(struct content *c, const struct file *f)
 bool content_edits_replaced(struct content *c, const struct file *f)
 {
 	return (f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
-	       !f->image && (!is_on_visible_version(c, f) || content_would_save_as_copy(c, f));
+	       !f->image &&
+	       (!is_on_visible_version(c, f) || content_would_save_as_copy(c, f) ||
+		content_is_past_copy(c, f->inode));
 }
 
 bool content_borrows(struct content *c, bool *ret_edits_replaced)

@@ -156,6 +156,15 @@ static enum err remember_place(struct file *f, const struct place *at)
 	return ERR_OK;
 }
 
+enum err content_keep_place_of_copy(struct file *f)
+{
+	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+
+	if (f->copy)
+		at = (struct place){f->copy->at, {f->copy->nominal, f->copy->nominal_len}};
+	return f->old_place ? ERR_OK : remember_place(f, &at);
+}
+
 static void forget_place(struct file *f)
 {
 	free(f->old_place);

@@ -18,8 +18,8 @@ struct file {
 	uint32_t opens, writers;
 	struct wr manifest; /* encoded, of the version it stands on; empty: none yet */
 	struct dot version;
-	/* When it was opened, without what is borrowed: nobody else knows that of a conflict copy
-	 * that has ended. */
+	/* The attributes at the open or before the last rebuild, without the borrowed fields.  They
+	 * are used when the tree lacks the inode.  See also content_set_dropped(). */
 	struct view_attr was;
 	struct shown *copy; /* how it was shown then, if it was one; owned */
 	struct shown *old_place; /* see content_note_places(); owned; or NULL */
@@ -102,6 +102,8 @@ void content_settle(struct content *c, struct file *f); /* I2 */
 uint64_t content_size(const struct file *f);
 /* Whether what is written to f is published even if its inode has no name. */
 bool content_is_owed(const struct content *c, const struct file *f);
+/* Return true for a conflict copy that is no longer shown, and has not become an ordinary file. */
+bool content_is_past_copy(struct content *c, struct inode_id i);
 void content_note_due(struct content *c, uint64_t at);
 /* Contents of a work up to size are those of manifest from where they ended. */
 enum err content_apply_copy(struct content *c, struct file *f, struct bytes manifest,
@@ -124,6 +126,8 @@ enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_U
 enum err content_discard(struct content *c, struct step *s, struct file *f) MUST_USE; /* active */
 /* Mark the drafts of a file, to become files beside f->old_place if the inode has no name. */
 enum err content_mark_old_place(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* Give a conflict copy that cannot be brought back an old place, unless it has one. */
+enum err content_keep_place_of_copy(struct file *f) MUST_USE;
 /* Return true if a file has lost its name, and its next version would become a new file. */
 bool content_would_save_as_copy(struct content *c, const struct file *f);
 /* Store the file's name with a draft that has just begun, if the tree lacks changes that are in the

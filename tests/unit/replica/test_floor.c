@@ -705,6 +705,164 @@ static void test_a_write_is_saved_if_the_removal_of_a_copy_was_undone(void **sta
 	pair_same(&p);
 }
 
+/* Write to an open copy that cannot be brought back, and expect one new file on both devices. */
+static void assert_write_is_saved(struct side *s, uint64_t file, const char *want)
+{
+	const uint32_t entries = pair_entries(s);
+	bool holds_back_acks = false;
+	auto_wr got = {0};
+	struct shown saved;
+
+	(void)content_borrows(s->node->content, &holds_back_acks);
+	assert_true(holds_back_acks);
+	OK(pair_truncate(s, file, 4));
+	OK(pair_write(s, file, 0, bytes_text("X")));
+	OK(pair_close(s, file, true));
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(s), entries + 1);
+	assert_int_equal(pair_conflicts(s), 1);
+	OK(view_next(node_view(pair_other(s)->node), INODE_ROOT, bytes_text("file"), &saved));
+	OK(pair_read(pair_other(s), pair_open(pair_other(s), saved.id, false), 0, 100, 0, &got));
+	assert_true(bytes_equal(wr_view(&got), bytes_text(want)));
+	pair_same(&p);
+}
+
+static void write_to_copy_of_removed_file(bool truncates)
+{
+	struct shown next_copy;
+	struct stamp born;
+	uint64_t loser;
+
+	begin(ROLE_WRITER);
+	const struct shown copy = make_conflict(&loser);
+	const uint64_t file = pair_open(&p.a, copy.id, true);
+
+	OK(pair_write(&p.a, loser, 0, bytes_text("again")));
+	OK(pair_close(&p.a, loser, true));
+	pair_steps_pass(&p, 5);
+	OK(view_next(node_view(p.b.node), INODE_ROOT, bytes_text("file"), &next_copy));
+	rename_and_unlink(&p.b, &next_copy);
+	OK(pair_unlink_name(&p.b, "file"));
+	pair_steps_pass(&p, 5);
+	if (truncates) {
+		checkpoint();
+		truncate_now(&p.a);
+		assert_int_equal(view_born(node_view(p.a.node), copy.file, &born), ERR_NOENT);
+		pair_steps_hand_over(&p, &p.a);
+		pair_link(&p);
+	}
+	assert_write_is_saved(&p.a, file, "Xose");
+}
+
+static void test_a_write_to_a_copy_of_a_removed_file_is_saved(void **state)
+{
+	(void)state;
+	write_to_copy_of_removed_file(false);
+}
+
+static void test_a_write_to_a_copy_of_a_dropped_file_is_saved(void **state)
+{
+	(void)state;
+	write_to_copy_of_removed_file(true);
+}
+
+/* The copy's version stays in the registers, hidden by an equal one. */
+static void test_a_write_to_a_hidden_copy_of_a_removed_file_is_saved(void **state)
+{
+	struct shown copy;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_unlink(&p);
+	pair_edit(&p.a, "file", bytes_text("loser"));
+	pair_wait(&p, SECOND);
+	pair_edit(&p.b, "file", bytes_text("other"));
+	p.b.hold_seals = true;
+	pair_edit(&p.b, "file", bytes_text("loser"));
+	pair_link(&p);
+	pair_steps_pass(&p, 5);
+	OK(view_next(node_view(p.a.node), INODE_ROOT, bytes_text("file"), &copy));
+	const uint64_t file = pair_open(&p.a, copy.id, true);
+
+	pair_seal_now(&p.b);
+	pair_steps_pass(&p, 5);
+	OK(pair_unlink_name(&p.b, "file"));
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(&p.a), 0);
+	assert_write_is_saved(&p.a, file, "Xose");
+}
+
+static void test_a_write_to_a_quarantined_copy_is_saved(void **state)
+{
+	struct shown copy;
+
+	(void)state;
+	struct side *c = begin_with_three();
+
+	pair_disconnect(&p, p.extra[0].session);
+	pair_unlink(&p);
+	pair_edit(c, "file", bytes_text("loser"));
+	pair_wait(&p, SECOND);
+	pair_edit(&p.b, "file", bytes_text("winner"));
+	pair_meet(&p.b, c);
+	pair_steps_pass(&p, 5);
+	OK(view_next(node_view(p.b.node), INODE_ROOT, bytes_text("file"), &copy));
+	assert_int_equal(copy.kind, SHOWN_COPY);
+	const uint64_t file = pair_open(&p.b, copy.id, true);
+
+	pair_steps_admit(&p.a, MEMBER_REMOVE, c);
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 5);
+	assert_false(view_is_shown(node_view(p.b.node), copy.id));
+	assert_write_is_saved(&p.b, file, "Xose");
+}
+
+/* ---- attributes of open files ---- */
+
+static void test_a_dropped_open_file_keeps_its_attributes(void **state)
+{
+	struct event set = {.kind = EV_SETATTR, .setattr = {.set_mode = true, .mode = 0640}};
+	struct event xattr = {.kind = EV_XATTR};
+	struct inode_id inode;
+	struct node_stat st;
+	struct stamp born;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	OK(pair_make(&p.a, "temporary", &inode));
+	const uint64_t file = pair_open(&p.a, inode, true);
+
+	set.setattr.inode = xattr.xattr.inode = inode;
+	OK(pair_step(&p.a, &set));
+	OK(pair_step(&p.a, &(struct event){.kind = EV_CUT}));
+	OK(pair_unlink_name(&p.a, "temporary"));
+	pair_steps_pass(&p, 5);
+	checkpoint();
+	truncate_now(&p.a);
+	assert_int_equal(view_born(node_view(p.a.node), inode, &born), ERR_NOENT);
+	OK(node_stat(p.a.node, inode, file, &st));
+	assert_int_equal(st.a.mode, 0640);
+
+	set.setattr.mode = 0600;
+	set.setattr.set_owner = set.setattr.set_mtime = true;
+	set.setattr.uid = 7;
+	set.setattr.gid = 8;
+	set.setattr.mtime_ns = 9;
+	OK(pair_step(&p.a, &set));
+	OK(node_stat(p.a.node, inode, file, &st));
+	assert_true(st.a.mode == 0600 && st.a.has_owner && st.a.uid == 7 && st.a.gid == 8);
+	assert_true(st.mtime_ns == 9 && st.a.nlink == 0);
+	xattr.xattr.key = xattr.xattr.value = bytes_text("user.key");
+	assert_int_equal(pair_step(&p.a, &xattr), ERR_NOTSUP);
+
+	OK(pair_truncate(&p.a, file, 3));
+	OK(pair_close(&p.a, file, true));
+	assert_int_equal(pair_step(&p.a, &set), ERR_NOENT);
+	pair_steps_pass(&p, 5);
+	assert_int_equal(pair_entries(&p.a), 1);
+	pair_same(&p);
+}
+
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
@@ -729,6 +887,11 @@ int main(void)
 		TEST(test_a_write_does_not_bring_back_a_dropped_copy),
 		TEST(test_a_dropped_copy_stays_removed_after_a_hand_over),
 		TEST(test_a_write_is_saved_if_the_removal_of_a_copy_was_undone),
+		TEST(test_a_write_to_a_copy_of_a_removed_file_is_saved),
+		TEST(test_a_write_to_a_copy_of_a_dropped_file_is_saved),
+		TEST(test_a_write_to_a_hidden_copy_of_a_removed_file_is_saved),
+		TEST(test_a_write_to_a_quarantined_copy_is_saved),
+		TEST(test_a_dropped_open_file_keeps_its_attributes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
