@@ -361,6 +361,15 @@ static bool left_at(const struct log *l, uint64_t inc, uint64_t seq)
 	return false;
 }
 
+/* Return true if a held bundle has no tag.  A checkpoint omits old tags, so a tree that was built
+ * from one lacks them after that base is given up, until the rebuild. */
+static bool lacks_tag(struct log *l, struct where in)
+{
+	const struct bundle_tag tag = log_tag(l, in);
+
+	return bundle_tag_none(&tag);
+}
+
 /* Where the bundle stands: p->in, and whether it begins a branch, of a fork that was known or not.
  */
 static enum err stand(struct log *l, const struct bundle_head *h, const struct hash *hash,
@@ -376,6 +385,8 @@ static enum err stand(struct log *l, const struct bundle_head *h, const struct h
 		bool known = in->seq <= have;
 		if (known && (log_base_has(l, *in) || tag_equal(log_tag(l, *in), self)))
 			return ERR_EXIST;
+		if (known && lacks_tag(l, *in))
+			return ERR_AGAIN;
 		if (known && !(f && in->seq > f->at.seq)) { /* another under its number */
 			if (!tag_equal(parent_tag(l, *in), prev)) {
 				log_doubts(l, (struct where){in->inc, in->seq - 1});
