@@ -758,6 +758,26 @@ static bool has_reused_number(const struct simnode *n, const struct seen *x, con
 	return false;
 }
 
+/* Return true if the author of x had lost an earlier record of its own in a power failure, and had
+ * neither sealed it again nor got it back.  knew() assumes that only a restore can cause that. */
+static bool has_lost_unsynced(const struct simnode *n, const struct seen *x, const struct record *r)
+{
+	const struct oracle *o = n->w->oracle;
+	bool has_lost = false;
+
+	for (const struct seen *s = o->bundles; s <= x; s++) {
+		for (uint32_t k = 0; s->node == x->node && k < s->b->count; k++) {
+			if (dot_compare(s->b->records[k].dot, r->dot) != 0)
+				continue;
+			if (!s->lost_unsynced || s == x || goes_on_from(o, x, s) ||
+			    counted(n, x, s))
+				return false;
+			has_lost = true;
+		}
+	}
+	return has_lost;
+}
+
 /* Return true if a file was moved to a name, and no removal can have been meant to delete it. */
 static bool is_moved_to(const struct simnode *n, const struct told *name)
 {
@@ -771,7 +791,8 @@ static bool is_moved_to(const struct simnode *n, const struct told *name)
 			return false;
 		if (is_given_up_for(n, x.r, name->r))
 			is_moved = true;
-		else if (!knew(n, name, x.r) || has_reused_number(n, name->in, x.in))
+		else if (!knew(n, name, x.r) || has_reused_number(n, name->in, x.in) ||
+			 has_lost_unsynced(n, name->in, x.r))
 			return false;
 	}
 	return is_moved;
