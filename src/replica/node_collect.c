@@ -235,16 +235,6 @@ static enum err on_unread(void *node, const struct missing *block, bool *ret_los
 	return ERR_OK;
 }
 
-static bool has_plaintext(const struct node *n, const struct hash *name)
-{
-	struct step_key key;
-	struct bytes plain;
-
-	step_key_init(&key, TABLE_NODE);
-	step_key_raw(&key, name->b, HASH_LEN);
-	return !kv_get(n->kv, step_key_view(&key), &plain);
-}
-
 /* Decrypt wanted nodes whose blocks are here.  A new index finds blocks in the packs whose
  * plaintext the journal lacks, and no other member may have them. */
 static enum err open_stored_nodes(struct node *n)
@@ -255,7 +245,8 @@ static enum err open_stored_nodes(struct node *n)
 
 	for (uint32_t k = 0; k < job->wants_count && journal->len < limit; k++) {
 		const struct hash *name = &job->wants[k].name;
-		const enum err e = has_plaintext(n, name) ? ERR_OK : node_manifest_open(n, name);
+		const enum err e =
+			mapping_has_node(n->kv, name) ? ERR_OK : node_manifest_open(n, name);
 
 		if (e && e != ERR_NOENT)
 			return e;
@@ -278,7 +269,7 @@ static enum err fetch_nodes(struct node *n)
 		const struct missing *node = &c->job.wants[k];
 		struct bytes refusals;
 
-		if (has_plaintext(n, &node->name))
+		if (mapping_has_node(n->kv, &node->name))
 			continue;
 		if (!map_get(c->refusals, BYTES_OF(node->name.b), &refusals))
 			e = map_put(c->refusals, BYTES_OF(node->name.b),
@@ -304,7 +295,7 @@ static bool has_progressed(struct node *n)
 
 	for (uint32_t k = 0; k < c->job.wants_count; k++) {
 		const struct hash *name = &c->job.wants[k].name;
-		const bool came = has_plaintext(n, name);
+		const bool came = mapping_has_node(n->kv, name);
 
 		if (came && c->refusals)
 			(void)map_del(c->refusals, BYTES_OF(name->b));
@@ -934,7 +925,8 @@ enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id
 	const struct unreadable *past = &n->collect->state.result.unread_past;
 	bool is_hidden;
 
-	if (inode_none(unread->file) && !inode_none(past->file) && !has_plaintext(n, &past->node)) {
+	if (inode_none(unread->file) && !inode_none(past->file) &&
+	    !mapping_has_node(n->kv, &past->node)) {
 		*ret = past->file;
 		return COLLECT_OBSTACLE_HISTORY;
 	}

@@ -954,16 +954,29 @@ static void report_unsealed(struct content *c, struct step *s, struct work *w, e
 				       : "It will be retried");
 }
 
+/* Return true if a block that the sealer has missed is here now.  It must not be requested again:
+ * without a peer, the draft would wait for it for ever. */
+static bool has_arrived(struct content *c, const struct missing *block)
+{
+	return block->kind == SEAL_NODE ? mapping_has_node(c->k.kv, &block->name)
+					: !mapping_has(c->k.kv, &block->name);
+}
+
 static enum err seal_later(struct content *c, struct step *s, struct file *f,
 			   const struct event *ev)
 {
 	struct work *w = f->sealing;
+	bool any_arrived = false;
 
 	if ((ev->sealed.err == ERR_DAMAGED || (ev->sealed.err == ERR_NOSPC && w->expendable)) &&
 	    may_be_mended(c, f))
 		return write_on(c, s, f);
 	w->lacks = 0;
 	for (uint32_t k = 0; k < ev->sealed.missing_count; k++) {
+		if (has_arrived(c, &ev->sealed.missing[k])) {
+			any_arrived = true;
+			continue;
+		}
 		struct waiter who = {WAITER_WORK, w->no};
 		enum err e = fetch_want(c->k.fetch, &ev->sealed.missing[k], FETCH_DEMAND, who);
 		w->lacks += e == ERR_OK;
@@ -972,8 +985,10 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 	}
 	if (!w->lacks) {
 		const uint64_t in_vain = ev->sealed.err == ERR_DAMAGED ? s->now - w->begun_usec : 0;
-		w->retry_usec =
-			s->now + MAX(CONTENT_RETRY_USEC, MIN(10 * in_vain, CONTENT_RETRY_MAX_USEC));
+		const uint64_t pause =
+			MAX(CONTENT_RETRY_USEC, MIN(10 * in_vain, CONTENT_RETRY_MAX_USEC));
+
+		w->retry_usec = s->now + (any_arrived ? 0 : pause);
 		content_note_due(c, w->retry_usec);
 	}
 	report_unsealed(c, s, w, ev->sealed.err);

@@ -179,6 +179,15 @@ enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes p
 	return kv_put(kv, step_key_view(&k), plain);
 }
 
+bool mapping_has_node(struct kv *kv, const struct hash *name)
+{
+	struct step_key k;
+	struct bytes plain;
+
+	name_key(&k, TABLE_NODE, name);
+	return !kv_get(kv, step_key_view(&k), &plain);
+}
+
 enum err mapping_node_is(struct kv *kv, const struct hash *name, struct bytes plain)
 {
 	struct step_key k;

@@ -90,6 +90,8 @@ enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct
 enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, struct wr *to,
 		       bool *lacks_node) MUST_USE;
 enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
+/* Return true if the index has the plaintext of a manifest node.  Its block need not be here. */
+bool mapping_has_node(struct kv *kv, const struct hash *name);
 /* ERR_NOENT: it is not known, or has another plaintext. */
 enum err mapping_node_is(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
 /* Known contents: plaintext id -> entry. */

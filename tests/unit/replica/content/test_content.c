@@ -362,6 +362,56 @@ static void test_a_write_into_absent_bytes(void **state)
 	pair_fini(&p);
 }
 
+/* A read fetches a block after the sealer has missed it, and before the sealer says so.  Then the
+ * only peer goes away. */
+static void miss_a_block_that_arrives(size_t chunks, uint8_t kind)
+{
+	static uint8_t data[(MANIFEST_ROOT_MAX + 1) * PAIR_CHUNK];
+	const struct bytes contents = {data, chunks * PAIR_CHUNK};
+	struct piece pieces[4];
+	struct missing missing;
+	struct node_map map = {pieces, &missing, ARRAY_LEN(pieces), 1};
+	struct event sealed = {.kind = EV_SEALED};
+	struct pair p;
+
+	pair_init(&p, ROLE_WRITER);
+	memset(data, 7, sizeof(data));
+	const struct inode_id inode = pair_put(&p.a, "f", contents);
+
+	pair_run(&p);
+	p.b.hold_seals = true;
+	const uint64_t file = pair_open(&p.b, inode, true);
+
+	assert_int_equal(pair_write(&p.b, file, 3, TEXT("xxx")), ERR_OK);
+	assert_int_equal(pair_close(&p.b, file, true), ERR_OK);
+	assert_int_equal(p.b.works_count, 1);
+	assert_int_equal(node_work_map(p.b.node, p.b.works[0], 0, PAIR_CHUNK, &map), ERR_AGAIN);
+	assert_int_equal(missing.kind, kind);
+	memset(data + 3, 'x', 3);
+	expect(&p.b, "f", contents);
+	pair_unlink(&p);
+	sealed.sealed.work = p.b.works[0];
+	sealed.sealed.err = ERR_AGAIN;
+	sealed.sealed.missing = &missing;
+	sealed.sealed.missing_count = 1;
+	p.b.works_count = 0;
+	p.b.hold_seals = false;
+	assert_int_equal(pair_step(&p.b, &sealed), ERR_OK);
+	pair_wait(&p, CONTENT_RETRY_USEC / 2);
+	assert_int_equal(node_unsealed(p.b.node), 0);
+	pair_link(&p);
+	pair_run(&p);
+	expect(&p.a, "f", contents);
+	pair_fini(&p);
+}
+
+static void test_a_draft_does_not_wait_for_a_block_that_is_here(void **state)
+{
+	(void)state;
+	miss_a_block_that_arrives(3, SEAL_CHUNK);
+	miss_a_block_that_arrives(MANIFEST_ROOT_MAX + 1, SEAL_NODE);
+}
+
 static void test_a_waiting_draft_is_discarded(void **state)
 {
 	static uint8_t data[3 * PAIR_CHUNK];
@@ -823,6 +873,7 @@ int main(void)
 		cmocka_unit_test(test_a_sealing_that_fails),
 		cmocka_unit_test(test_a_removed_file_that_does_not_fit),
 		cmocka_unit_test(test_a_write_into_absent_bytes),
+		cmocka_unit_test(test_a_draft_does_not_wait_for_a_block_that_is_here),
 		cmocka_unit_test(test_a_waiting_draft_is_discarded),
 		cmocka_unit_test(test_empty),
 		cmocka_unit_test(test_touch),
