@@ -21,6 +21,7 @@
 #include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
+#include "replica/node_manifest.h"
 #include "replica/node_parts.h"
 #include "replica/node_rebuild.h"
 #include "replica/tree/thin.h"
@@ -375,7 +376,9 @@ enum err node_replay(struct node *n, uint64_t at, struct bytes payload,
 enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind, uint64_t addr,
 			   uint32_t stored)
 {
-	return mapping_put_piece(n->kv, name, kind, addr, stored);
+	const enum err e = kind == SEAL_NODE ? node_manifest_replayed(n, name) : ERR_OK;
+
+	return e ? e : mapping_put_piece(n->kv, name, kind, addr, stored);
 }
 
 /* ---- what every step ends with ---- */

@@ -235,8 +235,8 @@ static enum err on_unread(void *node, const struct missing *block, bool *ret_los
 	return ERR_OK;
 }
 
-/* Decrypt wanted nodes whose blocks are here.  A new index finds blocks in the packs whose
- * plaintext the journal lacks, and no other member may have them. */
+/* Decrypt wanted nodes whose blocks are here.  They could not be read at the start, for
+ * example for lack of their key, and no other member may have them. */
 static enum err open_stored_nodes(struct node *n)
 {
 	const struct job *job = &n->collect->job;

@@ -26,6 +26,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_lists.h"
+#include "replica/node_manifest.h"
 #include "replica/node_parts.h"
 #include "replica/node_purge_run.h"
 #include "replica/node_thin.h"
@@ -176,8 +177,10 @@ static enum err apply_late(struct node *n)
 
 static enum err on_start(struct node *n, struct event *ev)
 {
-	enum err e = content_database_start(n->databases, &n->step);
+	enum err e = node_manifest_recover(n);
 
+	if (!e)
+		e = content_database_start(n->databases, &n->step);
 	if (!e)
 		e = node_keep_begin(n);
 	if (!e)

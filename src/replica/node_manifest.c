@@ -62,6 +62,58 @@ enum err node_manifest_open(struct node *n, const struct hash *name)
 	return e == ERR_MALFORMED || e == ERR_VERSION ? ERR_NOENT : e;
 }
 
+/* ---- recovery ---- */
+
+/* The rows TABLE_STATE STATE_REPLAYED name have no value.  They are in the index because it commits
+ * during a replay: after an interruption, the next replay does not see those blocks again. */
+static const uint8_t replayed_rows[] = {TABLE_STATE, STATE_REPLAYED};
+
+enum err node_manifest_replayed(struct node *n, const struct hash *name)
+{
+	struct step_key key;
+
+	step_key_init(&key, TABLE_STATE);
+	step_key_u8(&key, STATE_REPLAYED);
+	step_key_raw(&key, name->b, HASH_LEN);
+	return kv_put(n->kv, step_key_view(&key), (struct bytes){name->b, 0});
+}
+
+static enum err restore_plaintext(struct node *n, const struct hash *name)
+{
+	uint8_t *plain = NULL;
+	size_t len = 0;
+	enum err e = decrypt(n, name, &plain, &len);
+
+	if (!e)
+		e = validate((struct bytes){plain, len});
+	if (!e)
+		e = mapping_put_node(n->kv, name, (struct bytes){plain, len});
+	free(plain);
+	return e == ERR_NOENT || e == ERR_MALFORMED || e == ERR_VERSION ? ERR_OK : e;
+}
+
+static enum err recover_node(void *node, struct bytes key, struct bytes value)
+{
+	struct node *n = node;
+	struct hash name;
+
+	(void)value;
+	if (key.len != sizeof(replayed_rows) + HASH_LEN)
+		return fail(ERR_DAMAGED);
+	memcpy(name.b, key.at + sizeof(replayed_rows), HASH_LEN);
+	const bool skip = mirror_is_helper(&n->mirror) || mapping_has_node(n->kv, &name);
+	const enum err e = skip ? ERR_OK : restore_plaintext(n, &name);
+
+	return e ? e : kv_del(n->kv, key);
+}
+
+enum err node_manifest_recover(struct node *n)
+{
+	return kv_each(n->kv, BYTES_OF(replayed_rows), recover_node, n);
+}
+
+/* ---- walks ---- */
+
 /* A view of the index that also has the plaintext of every stored node. */
 struct overlay {
 	struct node *n;

@@ -15,8 +15,14 @@ struct node;
 enum err node_manifest_take(struct node *n, const struct hash *name, struct bytes plain) MUST_USE;
 /* Decrypt and record a stored node.  Returns ERR_NOENT if it is not here or cannot be read. */
 enum err node_manifest_open(struct node *n, const struct hash *name) MUST_USE;
-/* Call mapping_below(), and decrypt the stored nodes whose plaintext the index lacks, as it may
- * after a crash.  Nothing is recorded, so a step that must not write can call this. */
+/* Note that a replay has found a node in the packs.  The journal may have lost its plaintext. */
+enum err node_manifest_replayed(struct node *n, const struct hash *name) MUST_USE;
+/* Decrypt those nodes whose plaintext the index still lacks after the replay.  Nodes that cannot be
+ * read are skipped.  Nothing is written to the journal, so this also works on a full disk. */
+enum err node_manifest_recover(struct node *n) MUST_USE;
+/* Call mapping_below(), and decrypt the stored nodes whose plaintext the index lacks, because they
+ * could not be read at the start.  Nothing is recorded, so a step that must not write can call
+ * this. */
 enum err node_manifest_below(struct node *n, const struct hash *name, struct span range,
 			     mapping_show *show, void *arg) MUST_USE;
 

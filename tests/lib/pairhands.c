@@ -83,9 +83,26 @@ static enum err io_open(void *side, struct bytes sealed, uint8_t **ret, size_t *
 	return e;
 }
 
+static enum err io_open_node(void *side, const struct hash *name, uint64_t addr, uint32_t stored,
+			     uint8_t **ret, size_t *len)
+{
+	struct side *s = side;
+	struct wr plain = {0};
+
+	(void)name;
+	assert_true(addr + stored <= s->packs.len);
+	const struct bytes sealed = {s->packs.at + addr, stored};
+	const enum err e = pair_open_piece(s, sealed, SEAL_NODE, &plain);
+
+	if (!e)
+		*ret = wr_take(&plain, len);
+	wr_fini(&plain);
+	return e;
+}
+
 struct node_io pair_io(struct side *s)
 {
-	return (struct node_io){s, io_read, pair_replay_open, io_seal, io_open, NULL};
+	return (struct node_io){s, io_read, pair_replay_open, io_seal, io_open, io_open_node};
 }
 
 void pair_read_piece(struct side *s, const struct piece *p, struct wr *w)

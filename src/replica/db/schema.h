@@ -35,8 +35,9 @@
  * 15 The tree has the marks of saved edits.
  * 16 The guard records where the change began that a device is undoing.
  * 17 The place of a draft has the length of its name.
+ * 18 The manifest nodes that a replay has found in the packs are listed until the start.
  */
-#define SCHEMA_VERSION 17
+#define SCHEMA_VERSION 18
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
@@ -96,6 +97,7 @@
 	X(STATE_CUSTODY,    'o') /* custody: the bundles held when custody last changed */ \
 	X(STATE_HELD,       'h') /* helper_cache: blocks that this helper has acknowledged */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
+	X(STATE_REPLAYED,   'n') /* node_manifest: nodes that may lack their plaintext */ \
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
 	X(STATE_FORK,       'f') /* log_fork: known forks */ \
 	X(STATE_BRAKE,      'k') /* brake: incarnations that the mass-change guard holds */ \

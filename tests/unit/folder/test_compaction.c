@@ -558,13 +558,21 @@ static void test_collected_blocks_do_not_come_back(void **state)
 	assert_true(host_settle(host, 60000));
 	(void)compact();
 	restart();
-	assert_true(count_rows(TABLE_NODE) > 0 && count_rows(TABLE_KNOWN) > 16);
+	const uint64_t nodes = count_rows(TABLE_NODE);
+
+	assert_true(nodes > 0 && count_rows(TABLE_KNOWN) > 16);
 	host_lock(host);
 	OK(kv_each(index_kv(host->index), bytes_text("N"), drop_row, index_kv(host->index)));
 	OK(kv_each(index_kv(host->index), bytes_text("k"), drop_row, index_kv(host->index)));
 	host_unlock(host);
 	assert_true(compact() > 16 * ENTRY_BYTES);
 	restart();
+	assert_int_equal(count_rows(TABLE_NODE), nodes); /* from their blocks, while those exist */
+	host_close(host);
+	paths_remove(in_store("packs"));
+	assert_int_equal(mkdir(in_store("packs"), 0700), 0);
+	OK(host_forget_index(store));
+	OK(host_open(&config, &host));
 	assert_int_equal(count_rows(TABLE_NODE) + count_rows(TABLE_KNOWN), 0);
 	host_close(host);
 }

@@ -412,6 +412,63 @@ static void test_a_draft_does_not_wait_for_a_block_that_is_here(void **state)
 	miss_a_block_that_arrives(MANIFEST_ROOT_MAX + 1, SEAL_NODE);
 }
 
+/* B fetches a file.  A power failure then takes the end of its journal, with the plaintext of the
+ * manifest nodes, and leaves the blocks in its packs.  B stays offline. */
+static void lose_plaintext_of_nodes(bool has_draft, bool interrupts_start)
+{
+	static uint8_t data[(MANIFEST_ROOT_MAX + 1) * PAIR_CHUNK];
+	struct pair p;
+
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	memset(data, 7, sizeof(data));
+	const struct inode_id inode = pair_put(&p.a, "f", BYTES_OF(data));
+
+	pair_run(&p);
+	if (has_draft) {
+		assert_int_equal(pair_write(&p.b, pair_open(&p.b, inode, true), 3, TEXT("xxx")),
+				 ERR_OK);
+		memset(data + 3, 'x', 3);
+	}
+	struct side image = p.b;
+
+	expect(&p.b, "f", BYTES_OF(data));
+	pair_unlink(&p);
+	image.packs.len = p.b.packs.len;
+	image.pieces_count = p.b.pieces_count;
+	pair_put_back(&p.b, &image);
+	if (interrupts_start) { /* the index has the whole replay, which is not repeated */
+		const uint32_t end = p.b.frames_count;
+
+		p.b.kv = kv_new_map();
+		node_free(pair_replay(&p.b, 0, end, p.b.kv));
+		p.b.pieces_count = 0;
+		p.b.node = pair_replay(&p.b, end, end, p.b.kv);
+		p.b.pieces_count = image.pieces_count;
+		assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_START}), ERR_OK);
+	} else {
+		pair_start(&p.b);
+	}
+	assert_int_equal(node_unsealed(p.b.node), 0);
+	expect(&p.b, "f", BYTES_OF(data));
+	pair_link(&p);
+	pair_run(&p);
+	expect(&p.a, "f", BYTES_OF(data));
+	pair_fini(&p);
+}
+
+static void test_a_read_uses_stored_nodes_after_a_power_failure(void **state)
+{
+	(void)state;
+	lose_plaintext_of_nodes(false, false);
+	lose_plaintext_of_nodes(false, true);
+}
+
+static void test_a_draft_uses_stored_nodes_after_a_power_failure(void **state)
+{
+	(void)state;
+	lose_plaintext_of_nodes(true, false);
+}
+
 static void test_a_waiting_draft_is_discarded(void **state)
 {
 	static uint8_t data[3 * PAIR_CHUNK];
@@ -874,6 +931,8 @@ int main(void)
 		cmocka_unit_test(test_a_removed_file_that_does_not_fit),
 		cmocka_unit_test(test_a_write_into_absent_bytes),
 		cmocka_unit_test(test_a_draft_does_not_wait_for_a_block_that_is_here),
+		cmocka_unit_test(test_a_read_uses_stored_nodes_after_a_power_failure),
+		cmocka_unit_test(test_a_draft_uses_stored_nodes_after_a_power_failure),
 		cmocka_unit_test(test_a_waiting_draft_is_discarded),
 		cmocka_unit_test(test_empty),
 		cmocka_unit_test(test_touch),
