@@ -168,8 +168,25 @@ bool oracle_digest(struct simnode *n, struct hash *ret)
 	return true;
 }
 
+/* Return true if a node joined late, and a vector lacks a bundle that precedes its admission. */
+static bool is_early(const struct world *w, uint32_t node, const struct vector *vec)
+{
+	const struct oracle *o = w->oracle;
+
+	for (uint32_t k = 0; w->p->nodes[node].late && k < o->joined[node]; k++) {
+		const struct bundle_head *before = &o->bundles[k].b->head;
+
+		if (vector_get(vec, before->inc) < before->seq)
+			return true;
+	}
+	return false;
+}
+
 void oracle_step(struct simnode *n)
 {
+	/* A record can wait in the outbox while later ones that build on it are published. */
+	if (outbox_count(n->node->outbox) && is_early(n->w, n->no, node_vector(n->node)))
+		n->w->oracle->joiner_wrote_early = true;
 	if (n->steps % BUDGETS_EVERY == 0)
 		check_budgets(n);
 	if (!n->liar)
@@ -441,15 +458,10 @@ bool oracle_joiner_wrote_early(const struct world *w)
 {
 	const struct oracle *o = w->oracle;
 
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (uint32_t k = 0; w->p->nodes[s->node].late && k < o->joined[s->node]; k++) {
-			const struct bundle_head *before = &o->bundles[k].b->head;
-
-			if (vector_get(s->vec, before->inc) < before->seq)
-				return true;
-		}
-	}
-	return false;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (is_early(w, s->node, s->vec))
+			return true;
+	return o->joiner_wrote_early;
 }
 
 void oracle_image(struct simnode *n)

@@ -62,6 +62,7 @@ struct oracle {
 	struct before before[SIM_NODES_MAX];
 	uint32_t images[SIM_NODES_MAX]; /* bundles there were when its image was made */
 	uint32_t joined[SIM_NODES_MAX]; /* bundles there were when it became a member */
+	bool joiner_wrote_early; /* a record, which need not be in a bundle yet */
 	struct line *lines;
 	uint32_t lines_count, lines_room;
 };
