@@ -880,10 +880,23 @@ static bool has_name_conflict(struct view *v, struct inode_id file, struct name_
 	return false;
 }
 
+/* Return true if the history has an earlier version of the file than the one that a key names. */
+static bool has_earlier_version(struct view *v, const struct rkey *k)
+{
+	struct rd key = {.at = k->b + 2, .end = k->b + k->len};
+	const struct inode_id file = ids_rd_key_inode(&key);
+	const uint64_t t = ~ids_rd_key_name(&key).t;
+	struct walk w = history_versions(file, t - 1);
+	auto_past earlier = {0};
+
+	return history_versions_next(v, &w, &earlier);
+}
+
 /*
  * Return true if only the collector of contents may delete a row, or if the row still serves it.
  * The removal of a name dates the file's last versions, and leads to the base of a conflict.  So
- * does the origin of a copy, which is a conflict for as long as its name is pinned.
+ * does the origin of a copy, which is a conflict for as long as its name is pinned.  Without the
+ * list of versions that an edit follows, a version that its author only saw could become the base.
  */
 static bool is_for_collector(struct view *v, const struct rkey *k)
 {
@@ -892,6 +905,8 @@ static bool is_for_collector(struct view *v, const struct rkey *k)
 
 	if (k->b[1] == ROW_ORIGIN)
 		return has_placed_name(v, ids_rd_key_inode(&key), true);
+	if (k->b[1] == ROW_FOLLOWS)
+		return has_earlier_version(v, k);
 	if (k->b[1] != ROW_REMOVED)
 		return k->b[1] == ROW_VERSION;
 	const struct name_id name = ids_rd_key_name(&key);

@@ -588,6 +588,65 @@ static void test_base_of_kept(void **state)
 	fix_free(f);
 }
 
+/* Run a whole sweep after everything has expired.  It leaves the versions to the collector. */
+static void expire_all(struct fix *f)
+{
+	struct history_sweep sweep = {.has_collector = true};
+
+	do
+		assert_int_equal(history_sweep(f->v, &sweep, sweep.due_usec, INT64_C(1) << 44, 1),
+				 ERR_OK);
+	while (sweep.at.len);
+}
+
+/* Device 2 writes through an old handle, past a version that it has seen and then drops.  This
+ * device removes the file, or moves it aside.  The base stays the same when the history expires. */
+static void test_base_outlasts_expiry(void **state)
+{
+	(void)state;
+	for (int renamed = 0; renamed < 2; renamed++) {
+		struct fix *f = fix_new();
+		struct vector *saw = vector_with(NULL, 1, 1);
+		struct origin followed[HISTORY_FOLLOWS_MAX];
+		auto_past version = {0};
+		auto_inode file = {0};
+
+		f->v->hooks.where = in_first;
+		const struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "base");
+		const struct dot base = version_of(f, i);
+		assert_int_equal(fix_content(f, i, "passed over"), ERR_OK);
+		const struct dot passed = version_of(f, i);
+		struct record drop = {
+			.kind = REC_CONTENT,
+			.inode = i,
+			.content = {.dropped = true, .bases = &passed, .bases_count = 1}};
+
+		f->ops = 2000;
+		if (renamed) {
+			move_name(f, INODE_ROOT, "f", "f~");
+			(void)fix_make(f, TYPE_FILE, INODE_ROOT, "f", "here");
+		} else {
+			assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("f")),
+					 ERR_OK);
+		}
+		foreign_edit(f, i, 1, &base, saw, "there");
+		assert_int_equal(fix_foreign(f, &drop, 2, 2, f->t + 10, saw), ERR_OK);
+		bases_are(f, "base");
+		expire_all(f);
+		bases_are(f, "base");
+
+		/* The row that leads to the base expires once the earlier versions are gone. */
+		struct walk w = history_versions(i, UINT64_MAX);
+		while (history_versions_next(f->v, &w, &version))
+			assert_int_equal(history_delete(f->v, &version), ERR_OK);
+		expire_all(f);
+		assert_true(cells_inode(f->v, i, &file));
+		assert_int_equal(history_follows(f->v, i, &file.heads[0].o, followed), 0);
+		vector_unref(saw);
+		fix_free(f);
+	}
+}
+
 /* A file that has versions of its own is put over one that is edited there: none of its versions
  * is the base, although both had seen them. */
 static void test_base_of_replaced(void **state)
@@ -811,6 +870,7 @@ int main(void)
 		cmocka_unit_test(test_base_of_safe_saves),
 		cmocka_unit_test(test_base_of_aside_saves),
 		cmocka_unit_test(test_base_of_kept),
+		cmocka_unit_test(test_base_outlasts_expiry),
 		cmocka_unit_test(test_base_of_replaced),
 		cmocka_unit_test(test_base_after_they_met),
 		cmocka_unit_test(test_settle_keeps_what_is_shown),
