@@ -690,13 +690,20 @@ static bool settles_after_retry(struct world *w)
 	       run(w, SILENCE, converged);
 }
 
-/* It still is, but for what devices say to each other now and then. */
-static void still_converged(struct world *w)
+/* A device that has just loaded a checkpoint may search for older history for longer than MEET. */
+static bool settles_after_load(struct world *w, uint64_t loads)
+{
+	return w->counts[COUNT_LOADED] != loads && settles(w);
+}
+
+/* Check that the world is still converged, apart from periodic messages.  loads is the number of
+ * checkpoints that had been loaded before the preceding wait. */
+static void still_converged(struct world *w, uint64_t loads)
 {
 	char why[256];
 
 	if (run(w, MEET, converged) || w->failed || settles_after_rescue(w) ||
-	    settles_after_retry(w))
+	    settles_after_retry(w) || settles_after_load(w, loads))
 		return;
 	(void)world_converged(w, why, sizeof(why));
 	world_fail(w, "no longer converged: %s", why);
@@ -737,16 +744,18 @@ static void silence(struct world *w)
 	    !(plan_lies(w->p) && w->nodes[0].node && node_has_old_member(w->nodes[0].node)))
 		world_fail(w, "somebody wrote though all was quiet");
 	if (!plan_lies(w->p))
-		still_converged(w);
+		still_converged(w, loads);
 }
 
 /* All that was removed is forgotten, everywhere, and all show the same as before. */
 static void forgetting(struct world *w)
 {
+	const uint64_t loads = w->counts[COUNT_LOADED];
+
 	(void)retire_the_unheard(w);
 	if (!run(w, FORGET_LIMIT, oracle_forgotten) && !w->failed)
 		world_fail(w, "removals are still remembered");
-	still_converged(w);
+	still_converged(w, loads);
 	if (!w->failed)
 		oracle_end(w);
 }
