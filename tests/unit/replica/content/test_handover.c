@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_handover.c - files that are open go on in the next daemon as if it were the same */
-#include "pair.h"
+#include "pair_steps.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -9,18 +9,6 @@
 #undef fail
 
 #define TEXT(s) bytes_text(s)
-
-static void next_daemon(struct side *s)
-{
-	struct wr files = {0};
-
-	node_hand_over(s->node, &files);
-	assert_false(files.bad);
-	s->files = wr_view(&files);
-	pair_stop(s);
-	pair_start(s);
-	wr_fini(&files);
-}
 
 static void reads(struct side *s, uint64_t file, const char *want)
 {
@@ -46,11 +34,11 @@ static void test_a_file_without_a_name(void **state)
 	assert_int_equal(pair_write(&p.a, f, 0, TEXT("kept")), ERR_OK);
 	assert_int_equal(pair_unlink_name(&p.a, "gone"), ERR_OK);
 	for (int k = 0; k < 3; k++) {
-		next_daemon(&p.a);
+		pair_steps_hand_over(&p, &p.a);
 		reads(&p.a, f, "kept");
 	}
 	assert_int_equal(pair_write(&p.a, f, 4, TEXT(" on")), ERR_OK);
-	next_daemon(&p.a);
+	pair_steps_hand_over(&p, &p.a);
 	reads(&p.a, f, "kept on");
 	assert_int_equal(pair_close(&p.a, f, true), ERR_OK);
 	node_counts(p.a.node, &c);
@@ -71,7 +59,7 @@ static void test_a_file_that_is_written(void **state)
 	uint64_t f = pair_open(&p.a, i, true);
 	assert_int_equal(pair_write(&p.a, f, 0, TEXT("half")), ERR_OK);
 	const uint32_t sealed = p.a.did[ACT_SEAL];
-	next_daemon(&p.a);
+	pair_steps_hand_over(&p, &p.a);
 	assert_int_equal(p.a.did[ACT_SEAL], sealed);
 	assert_int_equal(pair_write(&p.a, f, 4, TEXT(" whole")), ERR_OK);
 	assert_int_equal(pair_close(&p.a, f, true), ERR_OK);
@@ -97,7 +85,7 @@ static void test_a_file_that_is_sealed(void **state)
 	f = pair_open(&p.a, i, true);
 	assert_int_equal(pair_write(&p.a, f, 5, TEXT(" second")), ERR_OK);
 	p.a.works_count = 0; /* what the old one had in hand came to nothing */
-	next_daemon(&p.a);
+	pair_steps_hand_over(&p, &p.a);
 	assert_int_equal(p.a.works_count, 1);
 	reads(&p.a, f, "first second");
 	pair_seal_now(&p.a);
@@ -127,7 +115,7 @@ static void test_an_older_version(void **state)
 	uint64_t new = pair_open(&p.a, at.id, false);
 	assert_int_not_equal(old, new);
 	pair_unlink(&p);
-	next_daemon(&p.a);
+	pair_steps_hand_over(&p, &p.a);
 	reads(&p.a, old, "old");
 	reads(&p.a, new, "newer");
 	assert_int_equal(node_stat(p.a.node, at.id, old, &st), ERR_OK);
@@ -161,7 +149,7 @@ static void test_a_copy_that_ends(void **state)
 	assert_int_equal(view_next(node_view(p.a.node), INODE_ROOT, TEXT("f"), &e), ERR_OK);
 	assert_int_equal(e.kind, SHOWN_COPY);
 	uint64_t copy = pair_open(&p.a, e.id, false);
-	next_daemon(&p.a);
+	pair_steps_hand_over(&p, &p.a);
 	ev.name.dir = INODE_ROOT;
 	ev.name.name = (struct bytes){e.name, e.name_len};
 	assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
@@ -169,7 +157,7 @@ static void test_a_copy_that_ends(void **state)
 		reads(&p.a, copy, "them");
 		assert_int_equal(node_stat(p.a.node, e.id, copy, &st), ERR_OK);
 		assert_true(st.size == 4 && st.a.nlink == 0 && st.a.type == TYPE_FILE);
-		next_daemon(&p.a);
+		pair_steps_hand_over(&p, &p.a);
 	}
 	assert_int_equal(pair_close(&p.a, copy, false), ERR_OK);
 	pair_fini(&p);
