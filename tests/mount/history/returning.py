@@ -501,6 +501,27 @@ def restored_in_place(make):
     restored(make, in_place=True)
 
 
+def open_file_survives_a_load_and_a_restart(make):
+    """A write to an open file that a checkpoint lacks is saved, also by the next daemon."""
+    a, b = pair(make)
+    os.mkdir(b.path("dir"))
+    write(b.path("dir/log"), b"base,")
+    same(a, b)
+    back_up(b)
+    os.unlink(a.path("dir/log"))
+    checkpoint(a, b)
+    restore(b, in_place=False)
+    with open(b.path("dir/log"), "ab", buffering=0) as log:
+        b.run("resume")
+        eventually(lambda: os.path.exists(b.path("tick")) and not os.listdir(b.path("dir")),
+                   what="the checkpoint")
+        b.run("daemon", "restart")
+        log.write(b"late")
+    eventually(lambda: contents(a, "dir/log (conflict beta ") == [b"base,late"], what="the copy")
+    assert len(os.listdir(a.path("dir"))) == 1
+    same(a, b)
+
+
 def conflict_with_itself(make):
     """A conflict between a device's edits before and after a restore blames no other device."""
     a, b = pair(make)
