@@ -127,6 +127,7 @@ static void print_facts(const json_t *folder)
 {
 	const json_t *member;
 	size_t i;
+	const bool is_removed = field_flag(folder, "revoked") || field_flag(folder, "retired");
 
 	if (field_text(folder, "mount")[0]) {
 		print_label("Mount");
@@ -136,11 +137,11 @@ static void print_facts(const json_t *folder)
 	print_copies(folder);
 	print_store(folder);
 	print_bucket(json_object_get(folder, "bucket"));
-	print_log(folder);
+	if (!is_removed)
+		print_log(folder);
 	print_label("Members");
-	output_say(
-		"this device, %s",
-		wording_role(field_flag(folder, "revoked") ? "none" : field_text(folder, "role")));
+	output_say("this device, %s",
+		   wording_role(is_removed ? "none" : field_text(folder, "role")));
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
 		print_label("");
