@@ -26,6 +26,7 @@
 #include <unistd.h>
 
 #define CLOSE_MS 5000
+#define REJOIN_SETTLE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
 #define KEEP_VERSIONS_DAYS 30
 
@@ -617,6 +618,9 @@ static enum exits rejoin(struct daemon *d, struct folder *f, const struct invita
 				      "cannot join \"%s\" again: the folder is paused. Run: peerfs "
 				      "resume %s",
 				      f->name, f->name);
+	/* A log's first bundle names the roster.  If that had the new admission, the members would
+	 * apply the offline changes instead of quarantining them. */
+	(void)host_settle(f->host, REJOIN_SETTLE_MS);
 	join_wait_init(&j, d->loop, i, patient);
 	memcpy(hj.secret, i->secret, sizeof(hj.secret));
 	enum err e = loop_rejoin(d->loop, f,

@@ -53,7 +53,9 @@ def joins_again(make):
     write(a.path("later"), b"later")
     b.run("resume")
     eventually(lambda: b.status()["retired"], what="the retirement")
-    assert "peerfs join" in b.run("status", code=None)
+    text = b.run("status", code=None)
+    assert "peerfs join" in text and "this device, no longer a member" in text, text
+    assert "not truncated" not in text, text
     used = a.invite()
     make("gamma").join(used)
     b.run("join", used, b.dir, code=9)
@@ -67,6 +69,23 @@ def joins_again(make):
     a.run("accept", "beta")
     eventually(lambda: os.path.exists(a.path("offline")), what="the accepted edit")
     assert sorted(same(a, b)) == ["back", "later", "offline", "old"]
+
+
+@pytest.mark.parametrize("command", ["retire", "revoke"])
+def first_changes_are_quarantined(make, command):
+    """It makes no difference that the device had never sent a change before its removal."""
+    a, b = pair(make)
+    write(a.path("old"), b"old")
+    same(a, b)
+    b.run("pause")
+    write(b.path("offline"), b"only here")
+    os.unlink(b.path("old"))
+    a.run(command, "beta", "--force")
+    come_back(a, b)
+    eventually(lambda: a.status()["set_aside"] or os.listdir(a.dir) != ["old"], what="the changes")
+    assert os.listdir(a.dir) == ["old"]
+    a.run("accept", "beta")
+    eventually(lambda: os.listdir(a.dir) == ["offline"], what="the accepted changes")
 
 
 @helper
