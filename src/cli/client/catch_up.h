@@ -8,8 +8,8 @@
 
 /*
  * Wait with a progress bar, for five minutes after a checkpoint has arrived at most.  The daemon
- * catches up in any case.  If the folder has yet to be loaded from a checkpoint, it returns
- * EXIT_NO_SPACE or EXIT_NOT_HERE, without a message.
+ * catches up in any case.  Returns EXIT_NO_SPACE if a full disk stops that, and EXIT_NOT_HERE if
+ * the folder has yet to be loaded from a checkpoint, both without a message.
  */
 enum exits catch_up(struct ctl *c, const char *folder);
 

@@ -399,7 +399,12 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	(void)json_object_set_new(o, "retired", json_boolean(removal == REMOVAL_RETIRED));
 	add_space(o, f->host);
 	rule_status_add(f, o);
-	(void)json_object_set_new(o, "checkpoints", checkpoint_status_json(f->host));
+	json_t *checkpoints = checkpoint_status_json(f->host);
+
+	/* A full disk may refuse even the announcement of a checkpoint. */
+	if (behind && host_health(f->host).disk_full)
+		(void)json_object_set_new(checkpoints, "needs_space", json_true());
+	(void)json_object_set_new(o, "checkpoints", checkpoints);
 	free(p);
 	return o;
 }

@@ -105,6 +105,27 @@ def join_returns_when_the_checkpoint_is_loaded(make):
     assert tree(c.dir) == tree(a.dir)
 
 
+@pytest.mark.slow(10)
+def join_fails_if_the_disk_has_no_room_for_any_change(make):
+    a = make("alpha")
+    a.create()
+    write(a.path("file"), b"text")
+    gc(a, "--older-than", "0")
+    b = make("beta")
+    stores = os.path.dirname(store_of(b))
+    os.makedirs(stores, exist_ok=True)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=64m,mode=700", "small", stores])
+    try:
+        write(stores + "/filler", bytes((64 << 20) - (300 << 10)))
+        b.run("join", a.invite(), b.dir, code=11)
+        assert "cannot load the files" in b.error, b.error
+        os.truncate(stores + "/filler", 0)
+        eventually(lambda: os.listdir(b.dir) == ["file"], what="the files")
+    finally:
+        b.close()
+        subprocess.call(["umount", "-l", stores])
+
+
 @pytest.mark.full
 @pytest.mark.slow(20)
 def join_fails_if_the_checkpoint_does_not_fit(make):
