@@ -67,12 +67,17 @@ struct host_git { /* hostgit.c; under the lock */
 };
 struct host_erase { /* hosterase.c; under the lock */
 	uint64_t number; /* node_purge_files_due() */
-	uint64_t ticket; /* of the reclaimer; or the last segment of the data log that must go */
+	uint64_t ticket; /* of the stage's request; or the last segment or batch that must go */
 	uint64_t retry_usec;
 	uint8_t stage;
+	uint8_t rounds; /* of dropping tombstones */
 	bool is_queued; /* a job of the pool is waiting or running */
 	bool had_bucket; /* when the packs were erased */
 	enum err error; /* of the last attempt */
+};
+struct host_ignored { /* hosterase.c */
+	pthread_mutex_t mutex; /* protects host and its struct host_erase; taken before its lock */
+	struct host *host; /* the store of ignored files, or NULL unless it is open */
 };
 struct host_cards { /* hostcards.c; under the lock */
 	uint64_t saved; /* node_cards_serial() of the file */
@@ -144,6 +149,7 @@ struct host {
 	} offer; /* host_offer() */
 	struct host_care care;
 	struct host_erase erase;
+	struct host_ignored ignored;
 	struct host_cards cards;
 	struct host_git git;
 	struct host_journal journal;

@@ -8,6 +8,10 @@
  *
  * A take-over of the bucket can add purged blocks after the replica has collected its own.  The
  * replica then repeats the purge under a new number, and all stages begin again.
+ *
+ * Programs pass shared contents through ignored files, such as git's config.lock or an editor's
+ * swap file.  The last stage therefore takes the store of ignored files through the same stages.
+ * Only a mount may open that store, because it knows which deleted files are still in use.
  */
 #include "folder/hosterase.h"
 #include "folder/host_impl.h"
@@ -15,12 +19,15 @@
 #include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/paths.h"
+#include "replica/node_collect.h"
 #include "replica/node_purge.h"
 #include <fcntl.h>
 
 #define POLL_USEC UINT64_C(200000) /* while another thread works */
 #define BUSY_USEC UINT64_C(2000000)
 #define RETRY_USEC UINT64_C(30000000)
+#define TOMBSTONE_ROUNDS 32
 
 /* A stage returns ERR_TIMEDOUT while another thread works on it. */
 typedef enum err stage_fn(struct host *h, struct host_erase *state);
@@ -60,6 +67,63 @@ static enum err erase_data_log(struct host *h, struct host_erase *state)
 		return old.exist ? ERR_TIMEDOUT : ERR_OK;
 	(void)host_settle(h, 0);
 	return ERR_BUSY;
+}
+
+/*
+ * A round waits for the batches of tombstones that exist at its start (replica/tree/forget.c).  A
+ * directory follows in the round after its entries.  The list never empties while programs keep
+ * deleting files or hold a deleted one open, so the rounds are limited.  Call it under the lock.
+ */
+static enum err watch_tombstones(struct host *h, struct host_erase *state)
+{
+	struct forgetting left;
+	const enum err e = h->dead ? fail(ERR_IO) : view_forgetting(node_view(h->node), &left);
+
+	if (e || !left.listed)
+		return e;
+	if (h->journal.queued) /* a compaction holds all tombstones back */
+		return ERR_TIMEDOUT;
+	if (left.first > state->ticket) {
+		if (state->rounds++ == TOMBSTONE_ROUNDS)
+			return ERR_OK;
+		state->ticket = left.last;
+	}
+	node_purge_hurry_tombstones(h->node);
+	host_schedule_tick(h, 0);
+	return ERR_TIMEDOUT;
+}
+
+static enum err drop_tombstones(struct host *h, struct host_erase *state)
+{
+	if (!h->c.is_private)
+		return ERR_OK;
+	(void)host_settle(h, 0); /* a batch waits for the versions that were begun before it */
+	host_lock(h);
+	const enum err e = watch_tombstones(h, state);
+
+	host_unlock(h);
+	return e;
+}
+
+static enum err collect(struct host *h, struct host_erase *state)
+{
+	struct event ev = {.kind = EV_COLLECT,
+			   .collect.request = {.older_than_ms = 0, .trust_clock = true}};
+
+	if (!h->c.is_private)
+		return ERR_OK;
+	if (!state->ticket) {
+		const enum err e = host_step(h, &ev);
+
+		if (e)
+			return e;
+		state->ticket = ev.collect.ticket;
+	}
+	host_lock(h);
+	const bool is_done = node_collect_done(h->node, state->ticket), is_dead = h->dead;
+
+	host_unlock(h);
+	return is_dead ? fail(ERR_IO) : is_done ? ERR_OK : ERR_TIMEDOUT;
 }
 
 /* Packs that come back from a bucket bring their unused bytes with them. */
@@ -116,25 +180,58 @@ static enum err sync_directories(const struct host *h)
 
 static enum err erase_index(struct host *h, struct host_erase *state)
 {
-	struct purge_request done = {.what = PURGE_FILES_ERASED, .number = state->number};
-	enum err e = index_compact(h->index, true);
+	(void)state;
+	const enum err e = index_compact(h->index, true);
 
-	if (!e)
-		e = sync_directories(h);
-	return e ? e : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &done});
+	return e ? e : sync_directories(h);
+}
+
+static enum err run_stages(struct host *h, struct host_erase *state);
+
+static enum err erase_ignored(struct host *h, struct host_erase *state)
+{
+	char path[PATHS_MAX + sizeof(FILES_PRIVATE) + 1];
+
+	(void)snprintf(path, sizeof(path), "%s/%s", h->store, FILES_PRIVATE);
+	if (!files_are_in(path))
+		return ERR_OK;
+	(void)pthread_mutex_lock(&h->ignored.mutex);
+	struct host *ignored = h->ignored.host;
+
+	if (ignored && (!state->ticket || ignored->erase.number != state->number))
+		ignored->erase = (struct host_erase){.number = state->number};
+	state->ticket = ignored != NULL;
+	const enum err e = ignored ? run_stages(ignored, &ignored->erase) : ERR_NOTSUP;
+
+	(void)pthread_mutex_unlock(&h->ignored.mutex);
+	return e;
+}
+
+static enum err finish(struct host *h, struct host_erase *state)
+{
+	struct purge_request done = {.what = PURGE_FILES_ERASED, .number = state->number};
+
+	return h->c.is_private ? ERR_OK
+			       : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &done});
 }
 
 static enum err run_stages(struct host *h, struct host_erase *state)
 {
-	static stage_fn *const stages[] = {
-		[HOSTERASE_START] = start,           [HOSTERASE_DATA_LOG] = erase_data_log,
-		[HOSTERASE_PACKS] = erase_packs,     [HOSTERASE_BUCKET] = erase_bucket,
-		[HOSTERASE_JOURNAL] = erase_journal, [HOSTERASE_INDEX] = erase_index};
+	static stage_fn *const stages[] = {[HOSTERASE_START] = start,
+					   [HOSTERASE_DATA_LOG] = erase_data_log,
+					   [HOSTERASE_TOMBSTONES] = drop_tombstones,
+					   [HOSTERASE_COLLECT] = collect,
+					   [HOSTERASE_PACKS] = erase_packs,
+					   [HOSTERASE_BUCKET] = erase_bucket,
+					   [HOSTERASE_JOURNAL] = erase_journal,
+					   [HOSTERASE_INDEX] = erase_index,
+					   [HOSTERASE_IGNORED] = erase_ignored,
+					   [HOSTERASE_DONE] = finish};
 
 	while (!h->journal.stopping) {
 		const enum err e = stages[state->stage](h, state);
 
-		if (e || state->stage == HOSTERASE_INDEX)
+		if (e || state->stage == HOSTERASE_DONE)
 			return e;
 		if (state->stage++ != HOSTERASE_START)
 			state->ticket = 0;
@@ -163,7 +260,7 @@ static void job(void *host)
 	const enum err e = run_stages(h, &state);
 	const bool has_failed = e && e != ERR_TIMEDOUT && e != ERR_AGAIN;
 
-	if (has_failed && e != ERR_BUSY && e != ERR_NOTEMPTY && e != state.error)
+	if (has_failed && e != ERR_BUSY && e != ERR_NOTEMPTY && e != ERR_NOTSUP && e != state.error)
 		report(REPORT_WARN, "%s: cannot complete a purge: %s. Run: peerfs status", h->store,
 		       err_text(e));
 	state.error = has_failed ? e : ERR_OK;
@@ -190,6 +287,15 @@ void hosterase_retry(struct host *h)
 		schedule_attempt(h);
 	}
 	host_unlock(h);
+}
+
+void hosterase_set_ignored(struct host *h, struct host *ignored)
+{
+	(void)pthread_mutex_lock(&h->ignored.mutex);
+	h->ignored.host = ignored;
+	(void)pthread_mutex_unlock(&h->ignored.mutex);
+	if (ignored)
+		hosterase_retry(h);
 }
 
 uint64_t hosterase_stepped(struct host *h, uint64_t now_usec)

@@ -8,10 +8,14 @@
 enum hosterase_stage {
 	HOSTERASE_START,
 	HOSTERASE_DATA_LOG,
+	HOSTERASE_TOMBSTONES, /* this and the next have work only in the store of ignored files */
+	HOSTERASE_COLLECT,
 	HOSTERASE_PACKS,
 	HOSTERASE_BUCKET,
 	HOSTERASE_JOURNAL,
-	HOSTERASE_INDEX
+	HOSTERASE_INDEX,
+	HOSTERASE_IGNORED, /* ERR_NOTSUP: it waits until the folder is mounted */
+	HOSTERASE_DONE
 };
 struct hosterase_status {
 	enum hosterase_stage stage;
@@ -27,6 +31,10 @@ uint64_t hosterase_stepped(struct host *h, uint64_t now_usec);
 
 /* Repeat a failed stage at once, and forget its error.  Call it without the folder lock. */
 void hosterase_retry(struct host *h);
+
+/* Name the open store of a folder's ignored files, or NULL before that store is closed.  It waits
+ * for a stage that is running in the previous one.  Call it without the folder locks. */
+void hosterase_set_ignored(struct host *h, struct host *ignored);
 
 /* Compact the index if that halves it.  Call it without the folder lock. */
 enum err hosterase_shrink_index(struct host *h) MUST_USE;

@@ -5,6 +5,7 @@
  * I1  it is there whole or not at all: it is made, and removed, under another name
  */
 #include "folder/host_impl.h"
+#include "folder/hosterase.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include <fcntl.h>
@@ -75,6 +76,7 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 		return e;
 	}
 	(*ret)->parent = of;
+	hosterase_set_ignored(of, *ret);
 	return ERR_OK;
 }
 

@@ -16,6 +16,7 @@
 #include "base/format.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
+#include "folder/hosterase.h"
 #include "folder/hostio.h"
 #include "folder/hostplain.h"
 #include "folder/hostrebuild_job.h"
@@ -600,6 +601,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	arrivals_init(&h->arrivals);
 	(void)pthread_mutex_init(&h->small, NULL);
 	(void)pthread_mutex_init(&h->journal.mutex, NULL);
+	(void)pthread_mutex_init(&h->ignored.mutex, NULL);
 	(void)pthread_mutex_init(&h->trim_lock, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
 	clock_cond_init(&h->stepped);
@@ -640,6 +642,7 @@ static void host_free(struct host *h)
 	(void)pthread_cond_destroy(&h->rebuilt);
 	(void)pthread_rwlock_destroy(&h->front_lock);
 	(void)pthread_mutex_destroy(&h->trim_lock);
+	(void)pthread_mutex_destroy(&h->ignored.mutex);
 	(void)pthread_mutex_destroy(&h->small);
 	(void)pthread_mutex_destroy(&h->journal.mutex);
 	(void)pthread_mutex_destroy(&h->out_mutex);
@@ -784,6 +787,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 static void close_all(struct host *h, struct wr *files)
 {
+	if (h->parent)
+		hosterase_set_ignored(h->parent, NULL);
 	hostrebuild_job_stop(h);
 	if (h->plain)
 		plain_stop(h->plain);

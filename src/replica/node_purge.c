@@ -327,6 +327,11 @@ uint64_t node_purge_now(const struct node *n)
 	return t;
 }
 
+void node_purge_hurry_tombstones(struct node *n)
+{
+	n->tidy_due = 0;
+}
+
 /* ---- adoption ---- */
 
 bool node_purge_is_ready(const struct node *n) /* I1 */

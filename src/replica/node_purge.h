@@ -65,6 +65,8 @@ uint64_t node_purge_now(const struct node *n);
  * it gets another number.
  */
 uint64_t node_purge_files_due(const struct node *n);
+/* Let the next tick drop the tombstones that it can, instead of waiting for the usual delay. */
+void node_purge_hurry_tombstones(struct node *n);
 
 /* ---- for the other parts of the node ---- */
 

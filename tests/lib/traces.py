@@ -60,14 +60,16 @@ def check_purged(search, admin, keeper, server):
 
 
 class Search:
-    def __init__(self, device, mark):
-        """Take the keys from a member, which is stopped for that."""
+    def __init__(self, device, mark, part="."):
+        """Take the keys from a member, which is stopped for that.  With the part "private", they
+        are the keys of its ignored files."""
         self.mark = mark
         self.samples = set()
         self.output = ctypes.create_string_buffer(BYTES_MAX)
         device.stop()
+        store = os.path.join(store_of(device), part)
         with tempfile.TemporaryDirectory() as scratch:
-            lines = subprocess.check_output([STORE_KEYS, store_of(device), scratch],
+            lines = subprocess.check_output([STORE_KEYS, store, scratch],
                                             env=device.environ, text=True).splitlines()
         device.start()
         self.keys = {(int(words[0]), kind): bytes.fromhex(words[kind])

@@ -292,6 +292,7 @@ static const char *step_text(const json_t *purge)
 		{"bucket", "rewriting the bucket"},
 		{"journal", "rewriting the journal"},
 		{"index", "rewriting the index"},
+		{"ignored", "erasing the remains of ignored files"},
 	};
 
 	for (size_t k = 0; k < ARRAY_LEN(steps); k++)
@@ -456,6 +457,13 @@ static void add_unreadable(json_t *problems, const json_t *file, const char *fol
 		add_lost(problems, path);
 }
 
+static void explain_ignored(json_t *problem, const json_t *purge, const char *folder)
+{
+	problem_explain(problem, "Lock files and swap files can hold the purged contents.");
+	if (field_is(purge, "error", "the folder is not mounted"))
+		problem_fix(problem, "Run", "peerfs mount %s", output_quote(folder));
+}
+
 /* Add the reason why this device cannot finish, if it has one. */
 static void add_own_obstacle(json_t *problems, const json_t *purge, const char *folder)
 {
@@ -474,6 +482,8 @@ static void add_own_obstacle(json_t *problems, const json_t *purge, const char *
 	} else if (field_is(purge, "step", "recent_writes")) {
 		problem_explain(p, "Its writes are stored together with the purged contents. The "
 				   "purge continues when the program closes the file.");
+	} else if (field_is(purge, "step", "ignored")) {
+		explain_ignored(p, purge, folder);
 	} else if (field_is(purge, "step", "unread")) {
 		problem_explain(p, "This device lacks a part of the history or of a large file, so "
 				   "it cannot tell which contents are still in use. The purge "

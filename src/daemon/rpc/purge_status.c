@@ -79,8 +79,10 @@ static const char *step_of(const struct purge_status *purge, struct hosterase_st
 					     [PURGE_LISTING] = "lists"};
 	static const char *const stages[] = {
 		[HOSTERASE_START] = "recent_writes", [HOSTERASE_DATA_LOG] = "recent_writes",
+		[HOSTERASE_TOMBSTONES] = "packs",    [HOSTERASE_COLLECT] = "packs",
 		[HOSTERASE_PACKS] = "packs",         [HOSTERASE_BUCKET] = "bucket",
-		[HOSTERASE_JOURNAL] = "journal",     [HOSTERASE_INDEX] = "index"};
+		[HOSTERASE_JOURNAL] = "journal",     [HOSTERASE_INDEX] = "index",
+		[HOSTERASE_IGNORED] = "ignored",     [HOSTERASE_DONE] = "index"};
 
 	if (purge->is_requested)
 		return "checkpoint";
@@ -116,6 +118,8 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 		return NULL;
 	if (files.error == ERR_BUSY)
 		return "a program is still writing to a file or database in this folder";
+	if (files.error == ERR_NOTSUP && files.stage == HOSTERASE_IGNORED)
+		return "the folder is not mounted";
 	if (files.error == ERR_UNREACHABLE && files.stage == HOSTERASE_BUCKET)
 		return "the bucket cannot be reached";
 	if (files.error == ERR_NOTEMPTY && files.stage == HOSTERASE_BUCKET)

@@ -560,6 +560,8 @@ void forget_count(struct view *v, struct forgetting *ret)
 	*ret = (struct forgetting){0};
 	while (batch_next(v, &w, &x)) {
 		ret->listed = true;
+		ret->first = ret->first ? ret->first : x.no;
+		ret->last = x.no;
 		ret->inodes += x.inodes;
 		waiting += x.state == BATCH_DATED;
 		open = x.state == BATCH_OPEN;

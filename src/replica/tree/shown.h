@@ -130,6 +130,7 @@ struct forgetting {
 	bool listed; /* there is something that may be forgotten some day */
 	uint64_t inodes; /* of so many */
 	bool ready; /* some of it waits for a look, neither for own records nor for members */
+	uint64_t first, last; /* the numbers of the oldest and the newest batch, or 0 */
 };
 
 /* What local operations hand their records to. */
