@@ -79,6 +79,26 @@ def eventually(check, seconds=PATIENCE, what="condition", pause=None):
         time.sleep(min(0.005 + waited / 4, 0.5) if pause is None else pause)  # between two looks
 
 
+def thread_states(pid):
+    """Return the set of state letters that /proc shows for the threads of a process."""
+    return {read(f"/proc/{pid}/task/{thread}/stat").rpartition(b") ")[2][:1].decode()
+            for thread in os.listdir(f"/proc/{pid}/task")}
+
+
+def freeze(pid):
+    """Stop a process, and return when it no longer runs.
+
+    SIGSTOP goes to one thread, and the others keep working until that one gets a processor.
+    A thread that is blocked in the kernel is not awaited: it stops before it returns from there.
+    """
+    def is_frozen():
+        states = thread_states(pid)
+        return "T" in states and "R" not in states
+
+    os.kill(pid, signal.SIGSTOP)
+    eventually(is_frozen, what=f"process {pid} to stop")
+
+
 ports = itertools.count(20000)  # below those that the kernel gives out
 
 

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import time
 
-from devices import Device, eventually
+from devices import Device, eventually, freeze
 
 NETWORK = "10.77.0."
 PORT = 27182
@@ -174,7 +174,7 @@ class Node(Device):
 
     def freeze(self):
         """Its links stay open: the kernel takes what others send, and the daemon reads it later."""
-        os.kill(self.daemon, signal.SIGSTOP)
+        freeze(self.daemon)
 
     def thaw(self):
         os.kill(self.daemon, signal.SIGCONT)

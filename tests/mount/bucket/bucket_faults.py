@@ -9,7 +9,7 @@ import time
 import pytest
 
 from buckets import MIB, check_files, keeper_and_laptop, put, start_server
-from devices import FULL, eventually, read
+from devices import FULL, eventually, freeze, read
 
 pytestmark = pytest.mark.devices
 
@@ -34,7 +34,10 @@ def an_outage(make, how):
     keeper.upload()
     keeper.run("umount", "docs")
     keeper.start()
-    server.process.send_signal(signal.SIGKILL if how == "killed" else signal.SIGSTOP)
+    if how == "killed":
+        server.process.kill()
+    else:
+        freeze(server.process.pid)
 
     check_read_fails(keeper, "cold")
     check_files(keeper, cached)

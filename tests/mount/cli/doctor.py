@@ -13,7 +13,7 @@ import tempfile
 
 import clocks
 import pytest
-from devices import Device, eventually, pair, read, skip, write
+from devices import Device, eventually, freeze, pair, read, skip, write
 from findings import FOUND, apply_fix, await_problem, cure, examine, failures
 from keeping_helper import enlist
 from platforms import NFS, beside, imitate, mounted
@@ -202,7 +202,7 @@ def dead_and_hidden_mounts(make):
 def a_frozen_daemon(make):
     a = make("alpha")
     a.create()
-    os.kill(a.pid(), signal.SIGSTOP)
+    freeze(a.pid())
     for fix in examine(a, "--timeout", "1")["daemon_hangs"]["fixes"]:
         apply_fix(a, fix)
     assert not failures(a)
@@ -218,7 +218,7 @@ def a_frozen_mount(make):
     os.mkdir(a.path("store"))
     b.run("config", "set", "folder.other.store", a.path("store"))
     pid = a.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         found = examine(b, "--timeout", "1")
         assert "did not finish" in found["unchecked"]["text"]

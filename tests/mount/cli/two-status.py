@@ -8,12 +8,11 @@ import os
 import random
 import shlex
 import shutil
-import signal
 import subprocess
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, helper, pair, read, write
+from devices import PATIENCE, PEERFS, eventually, freeze, helper, pair, read, write
 from terminal import Terminal
 
 MIB = 1 << 20
@@ -406,7 +405,7 @@ def an_interrupted_adoption(make):
     with subprocess.Popen([PEERFS, "create", "docs", a.dir, "--adopt"], env=a.environ,
                           stdout=subprocess.DEVNULL) as adoption:
         eventually(lambda: os.path.ismount(a.dir) and os.listdir(a.dir), what="the first file")
-        adoption.send_signal(signal.SIGSTOP)
+        freeze(adoption.pid)
         try:
             expect(a, "adopting files, and not safe", "are being adopted")
         finally:

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import time
 
-from devices import eventually, helper, pair, read, write
+from devices import eventually, freeze, helper, pair, read, write
 
 cache = importlib.import_module("two-cache")
 
@@ -157,7 +157,7 @@ def only_a_real_run_waits_and_says_so(make):
     save(a, "file", 4 * MIB)
     gc(a)
     pid = b.pid()
-    os.kill(pid, signal.SIGSTOP)  # it stays connected, and confirms nothing
+    freeze(pid)  # it stays connected, and confirms nothing
     try:
         os.unlink(a.path("file"))
         began = time.monotonic()
@@ -195,7 +195,7 @@ def a_confirmation_during_the_round_counts(make):
     save(a, "file", 4 * MIB)
     gc(a)
     pid = b.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         os.unlink(a.path("file"))
         collecting = gc_call(a, None)["next"]

@@ -13,7 +13,7 @@ import signal
 import subprocess
 import sys
 
-from devices import PATIENCE, eventually, pair, read, write
+from devices import PATIENCE, eventually, freeze, pair, read, write
 
 nearby = importlib.import_module("two-nearby")
 HOUR = "3600"
@@ -60,9 +60,8 @@ def errors(p):
 def stopped(device):
     """Connected still, and silent."""
     pid = device.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
-        eventually(lambda: b"(stopped)" in read(f"/proc/{pid}/status"), what="the stop")
         yield
     finally:
         os.kill(pid, signal.SIGCONT)

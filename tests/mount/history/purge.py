@@ -16,7 +16,7 @@ import time
 import pytest
 
 from buckets import Keeper, lone_keeper, start_server
-from devices import PEERFS, eventually, helper, pair, read, same, write
+from devices import PEERFS, eventually, freeze, helper, pair, read, same, write
 from released import Released
 from terminal import Terminal
 from traces import Search, bucket_files, check_purged, files_of, store_of
@@ -961,7 +961,7 @@ def names_a_connected_member_that_does_not_answer(make):
     save(a, "file", b"secret")
     same(a, b)
     pid = b.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         os.unlink(a.path("file"))
         text = a.run("purge", a.path("file"), "--yes", "--timeout", "1s", code=7)

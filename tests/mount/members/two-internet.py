@@ -7,7 +7,7 @@ import shutil
 import signal
 
 import pytest
-from devices import eventually, read, skip, write
+from devices import eventually, freeze, read, skip, write
 from network import Machine, RandomRouter, ReleasedMachine, Router, put_at_home, switch
 from terminal import Terminal
 
@@ -91,7 +91,7 @@ def revocation_ends_circuits(make):
     south, west = team.add_member("south"), team.add_member("west")
     await_route(south, west, "server")
     pid = west.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         team.admin.run("revoke", "south")
         eventually(lambda: not south.connected(), 10, "the end of all of south's sessions")

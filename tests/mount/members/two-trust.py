@@ -14,7 +14,7 @@ import threading
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, pair, read, same, tree, write
+from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, tree, write
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -184,7 +184,7 @@ def two_leave_at_once(make):
     pids, asks = [d.pid() for d in (a, b)], [socket.socket(socket.AF_UNIX) for _ in range(2)]
     try:
         for pid, d, s in zip(pids, (a, b), asks):
-            os.kill(pid, signal.SIGSTOP)
+            freeze(pid)
             s.connect(os.path.join(d.home, "run", "ctl.sock"))
             s.sendall(b'{"method": "leave", "parameters": {"name": "docs"}}\0')
     finally:
@@ -446,7 +446,7 @@ def a_poke_that_lags(make):
     poke = a.poke()
     handle = os.pidfd_open(poke)
     try:
-        signal.pidfd_send_signal(handle, signal.SIGSTOP)
+        freeze(poke)
         a.run("daemon", "restart")
         eventually(lambda: a.ended(poke), what="its end")
     finally:

@@ -9,7 +9,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from conform import fails
-from devices import eventually, helper, read, write
+from devices import eventually, freeze, helper, read, write
 from offline import alone, sealed, stopped
 
 FILES = 2000
@@ -109,9 +109,8 @@ def lookups_side_by_side(make):
         subprocess.check_call(["mount", "-t", "fusectl", "fusectl", control])
     waiting = f"{control}/{os.minor(os.stat(a.dir).st_dev)}/waiting"
     with ThreadPoolExecutor(8) as pool:
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
-            eventually(lambda: b"(stopped)" in read(f"/proc/{pid}/status"), what="the stop")
             for name in "abcdefgh":
                 pool.submit(os.path.exists, a.path(name))
             eventually(lambda: int(read(waiting)) >= 4, what="several lookups")

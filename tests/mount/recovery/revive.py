@@ -11,7 +11,7 @@ import subprocess
 
 import pytest
 
-from devices import FULL, PEERFS, eventually, helper, read, same, write
+from devices import FULL, PEERFS, eventually, freeze, helper, read, same, write
 from manager import Unit
 from upgrade import Work, exchange, go_on_over, works
 
@@ -190,7 +190,7 @@ def an_order_is_not_carried_out(make):
     same(one, other)
     found = []
     eventually(lambda: one.status()["inotify"] and not found.append(poker(one)), what="events")
-    os.kill(found[-1], signal.SIGSTOP)
+    freeze(found[-1])
     try:
         os.unlink(other.path("f"))
         same(one, other)

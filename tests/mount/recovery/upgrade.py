@@ -13,7 +13,7 @@ import threading
 
 import pytest
 
-from devices import FULL, PATIENCE, PEERFS, eventually, pair, read, same, write
+from devices import FULL, PATIENCE, PEERFS, eventually, freeze, pair, read, same, write
 from released import Released
 
 libc = ctypes.CDLL(None, use_errno=True)
@@ -221,7 +221,7 @@ def what_others_do(make):
     eventually(lambda: not os.path.exists(two.path("theirs")) and read(two.path("moved")) == b"newer")
     eventually(two.connected, what="a connection")
     pid = one.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     got = []
     reader = threading.Thread(target=lambda: got.append(read(two.path("far"))), daemon=True)
     reader.start()

@@ -14,7 +14,7 @@ import pytest
 
 import machine
 import s3
-from devices import PATIENCE, eventually, read, skip, write
+from devices import PATIENCE, eventually, freeze, read, skip, write
 from helper_unit import Service
 from s3_calls import (DRIVER, PROGRAM, Client, clean_environment, connected, expect, processes,
                       run_program)
@@ -94,7 +94,7 @@ def the_worker_ends_with_its_supervisor():
 def a_frozen_worker_costs_only_the_timeout():
     with serving() as (_, client):
         worker = processes(client.directory)[1]
-        os.kill(worker, signal.SIGSTOP)
+        freeze(worker)
         expect(client.get("a", 0, 4, seconds=0.3), "TIMEDOUT", "peerfs-s3")
         expect(client.put("b", bytes(8 << 20), seconds=0.3), "TIMEDOUT", "peerfs-s3")
         os.kill(worker, signal.SIGCONT)

@@ -19,7 +19,7 @@ import threading
 
 import pytest
 
-from devices import PATIENCE, eventually, pair, read, same, soon, tree, write
+from devices import PATIENCE, eventually, freeze, pair, read, same, soon, tree, write
 
 
 def names_and_attributes(make):
@@ -306,7 +306,7 @@ def as_it_arrives(a, b, name, there, here):
     eventually(lambda: a.settled() and b.settled(), what="quiet")
     os.stat(b.path(name))
     doer = threading.Thread(target=here, args=(b.path(name),))
-    os.kill(pid, signal.SIGSTOP)  # so both wait for it when it goes on
+    freeze(pid)  # so both wait for it when it goes on
     try:
         there(a.path(name))
         doer.start()
@@ -393,7 +393,7 @@ def removed_and_back(make):
     os.rmdir(b.path("d"))
     os.rename(b.path("by"), b.path("over"))
     pid = b.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         a.start()
         write(a.path("d", "unseen"), b"1")
@@ -420,7 +420,7 @@ def waiting_reads_hold_up_nobody(make):
     eventually(lambda: sorted(os.listdir(b.path("far"))) == sorted(same_names), what="names")
     eventually(lambda: b.settled() and a.settled(), what="quiet")
     pid = a.pid()
-    os.kill(pid, signal.SIGSTOP)  # connected still, and silent
+    freeze(pid)  # connected still, and silent
     try:
         readers = [subprocess.Popen(["cat", b.path("far", str(k))], stdout=subprocess.DEVNULL,
                                     stderr=subprocess.DEVNULL) for k in range(files)]

@@ -22,8 +22,8 @@ import threading
 import pytest
 
 from adopting import Ordinary
-from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, pair, read, same, skip,
-                     write)
+from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, freeze, pair, read, same,
+                     skip, write)
 from inotify import Watch
 
 AT_FDCWD = -100
@@ -513,7 +513,7 @@ def flood(make):
     eventually(lambda: os.path.isdir(b.path("d")), what="d")
     w = Watch(b.path("d"))
     (pid,) = b.pokes()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     names = [f"{k}" for k in range(5000)]
     try:
         for name in names:
@@ -554,7 +554,7 @@ def changed_here_between(make):
 
     names = ["on its way", "waits"]  # the order about it, when the process stands still
     (pid,) = b.pokes()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         for name in names:
             come_and_go(a.path("d", name), b.path("d", name))

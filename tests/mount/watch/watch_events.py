@@ -17,7 +17,7 @@ import pytest
 
 from alerts import FILES, share
 from conform import fails
-from devices import PATIENCE, PEERFS, eventually, pair, read, same, write
+from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, write
 from released import Released
 from rest import falls_asleep
 from watching import HOSTILE, Follower, connect, diverge, make_conflicts, provoke_warning
@@ -65,7 +65,7 @@ def restart(make):
         make_conflicts(a, b, ["first"])
         stream.wait("conflict")
         diverge(a, b, ["second"])
-        stream.process.send_signal(signal.SIGSTOP)
+        freeze(stream.process.pid)
         a.run("daemon", "restart")
         provoke_warning(a)
         a.run("resume")
@@ -198,7 +198,7 @@ def stopped_reader(make):
     with Follower(a, "events", "--json") as stopped, Follower(a, "events", "--json") as running:
         stopped.wait("watching")
         running.wait("watching")
-        stopped.process.send_signal(signal.SIGSTOP)
+        freeze(stopped.process.pid)
         make_conflicts(a, b, names)
         running.wait("conflict", len(names))
         with contextlib.closing(connect(a)) as deaf:
@@ -256,7 +256,7 @@ def notifications(make):
     diverge(a, b, names)
     with Follower(a, "events", "--notify", "--json", environ={"PATH": a.home}) as stream:
         stream.wait("watching")
-        stream.process.send_signal(signal.SIGSTOP)  # a busy machine must not split the burst
+        freeze(stream.process.pid)  # a busy machine must not split the burst
         a.run("resume")
         eventually(lambda: a.status()["conflicts"] == len(names), what="the conflicts")
         stream.process.send_signal(signal.SIGCONT)

@@ -9,7 +9,7 @@ import shutil
 import signal
 import subprocess
 
-from devices import PATIENCE, PEERFS, SOURCE, eventually, pair, read, skip, write
+from devices import PATIENCE, PEERFS, SOURCE, eventually, freeze, pair, read, skip, write
 from watching import HOSTILE, Follower, make_conflicts
 
 GUIDE = read(SOURCE + "/docs/monitoring.md").decode()
@@ -89,7 +89,7 @@ def served(make):
         assert get(url, Host="localhost:27183")[0] == 200
         assert get(url, Host="127.0.0.1.example.org")[0] == 403 and get(url, "/x")[0] == 404
         pid = a.pid()
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             assert parse(get(url)[1]) == {"peerfs_up": 0}
         finally:

@@ -11,7 +11,7 @@ import termios
 
 import pytest
 
-from devices import eventually, pair, read, write
+from devices import eventually, freeze, pair, read, write
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
@@ -108,7 +108,7 @@ def frozen_daemon(make):
     a = make("alpha")
     a.create()
     pid = a.pid()
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     try:
         top = Terminal(a, "top", "--once", "--interval", "0.1s")
         top.expect("the daemon is not answering")
