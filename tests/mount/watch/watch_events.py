@@ -174,6 +174,8 @@ def a_departure_is_no_error(make):
         other.wait("watching")
         c.join(a.invite())
         eventually(lambda: c.status()["connected"] == 2, what="both sessions")
+        stream.wait("joined")  # a very short membership is not reported
+        other.wait("joined")
         c.run("leave", "docs", "--yes")
         for events in stream, other:
             assert events.wait("left")["name"] == "gamma"
