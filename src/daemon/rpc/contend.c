@@ -640,6 +640,21 @@ static enum err remove_all(struct host *h, const struct group *g)
 	return e;
 }
 
+/* Give the entry that has stayed the contested name, if only copies were left.  The rename is a
+ * separate step, because EV_SETTLE would replace a file that has taken the name meanwhile. */
+static enum err take_free_name(struct host *h, const struct group *g, int32_t which)
+{
+	if (name_holder(g) >= 0 || g->beside || g->placed)
+		return ERR_OK;
+	return host_step(h, &(struct event){.kind = EV_RENAME,
+					    .by_daemon = true,
+					    .rename = {.from_dir = g->dir,
+						       .to_dir = g->dir,
+						       .from = name_of(&g->at[which]),
+						       .to = {g->file, g->file_len},
+						       .flags = LOCAL_NOREPLACE}});
+}
+
 /* Keep one entry.  If it is the conflict copy of a file with hard links, the file gets its
  * contents: a rename would leave the other links with the version that lost. */
 static enum err keep_one(struct host *h, const struct group *g, int32_t which)
@@ -691,7 +706,7 @@ static void set_path(struct ending *x, const struct shown *s)
 	host_unlock(x->folder->host);
 }
 
-static enum exits to_base(struct ending *x)
+static enum exits to_base(struct ending *x, const struct listed *l)
 {
 	struct host *h = x->folder->host;
 	const struct group *g = x->g;
@@ -714,6 +729,8 @@ static enum exits to_base(struct ending *x)
 	enum err e = settle(h, g, which, &base);
 
 	past_version_fini(&base);
+	if (!e && !l->repo)
+		e = take_free_name(h, g, which);
 	if (e == ERR_BUSY) /* it is that one, and no other of the group */
 		set_path(x, &g->at[which]);
 	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
@@ -757,7 +774,7 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 		return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 	}
 	if (strcmp(keep, "base") == 0)
-		return to_base(x);
+		return to_base(x, l);
 	enum exits bad = EXIT_DONE;
 
 	if (is_side(keep) && (l->is_ref ? only_copies && x->g->count == 1 : l->whole))
@@ -767,6 +784,8 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 	if (bad)
 		return bad;
 	e = which < 0 ? settle(h, x->g, which, NULL) : keep_one(h, x->g, which);
+	if (!e && which >= 0 && !l->repo)
+		e = take_free_name(h, x->g, which);
 	if (!e && x->g->at[0].type == TYPE_DIR && !x->ask->all) /* else those are asked for, too */
 		e = settle_below(h, &x->all, x->g);
 	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;

@@ -207,6 +207,45 @@ def retired(make):
     assert not changed, changed
 
 
+def a_chosen_copy_of_a_deleted_file_gets_its_name_back(make):
+    a, b = pair(make)
+    names = ["mine", "theirs", "named.txt", "both", "directory"]
+    for name in names:
+        write(b.path(name), b"base")
+    checkpoint(a, b)
+    b.run("pause")
+    for name in names:
+        write(b.path(name), b"offline " + name.encode())
+    stored(b)
+    a.run("retire", "beta", "--force")
+    for name in names:
+        os.unlink(a.path(name))
+    checkpoint(a)
+    come_back(a, b)
+    eventually(lambda: a.status()["conflicts"] == len(names), what="the copies")
+    os.mkdir(a.path("directory"))
+    before = same(a, b)
+    copies = {name.split()[0]: name for name in before if "(conflict beta " in name}
+
+    def resolve(device, name, keep, code=0):
+        return device.run("resolve", device.path(copies[name]), "--keep", keep, code=code)
+
+    for device, keep in (a, "mine"), (b, "theirs"), (b, "base"):
+        resolve(device, "mine", keep, code=8)
+    assert same(a, b) == before
+    assert resolve(b, "mine", "mine") == "resolved mine\n"
+    assert read(b.path("mine")) == b"offline mine"
+    resolve(a, "theirs", "theirs")
+    resolve(a, "named", copies["named"])
+    resolve(b, "both", "both")
+    resolve(b, "directory", copies["directory"])
+    for name in names[:3]:
+        before[name] = before.pop(copies[name.split(".")[0]])
+    assert same(a, b) == before
+    eventually(lambda: not a.status()["conflicts"] and not b.status()["conflicts"],
+               what="the end of the conflicts")
+
+
 def revoked(make):
     """What a revoked device wrote stays quarantined, also when it loads a checkpoint."""
     a, b = pair(make)
