@@ -298,6 +298,15 @@ void hosterase_set_ignored(struct host *h, struct host *ignored)
 		hosterase_retry(h);
 }
 
+void hosterase_visit_ignored(struct host *h, void (*visit)(struct host *ignored, void *arg),
+			     void *arg)
+{
+	(void)pthread_mutex_lock(&h->ignored.mutex);
+	if (h->ignored.host)
+		visit(h->ignored.host, arg);
+	(void)pthread_mutex_unlock(&h->ignored.mutex);
+}
+
 uint64_t hosterase_stepped(struct host *h, uint64_t now_usec)
 {
 	const uint64_t number = h->dead ? 0 : node_purge_files_due(h->node);

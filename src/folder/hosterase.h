@@ -36,6 +36,11 @@ void hosterase_retry(struct host *h);
  * for a stage that is running in the previous one.  Call it without the folder locks. */
 void hosterase_set_ignored(struct host *h, struct host *ignored);
 
+/* Call visit() with the store of ignored files, if that is open.  The store stays open meanwhile.
+ * It waits for a stage that is running there.  Call it without the folder locks. */
+void hosterase_visit_ignored(struct host *h, void (*visit)(struct host *ignored, void *arg),
+			     void *arg);
+
 /* Compact the index if that halves it.  Call it without the folder lock. */
 enum err hosterase_shrink_index(struct host *h) MUST_USE;
 

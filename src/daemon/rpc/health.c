@@ -33,45 +33,73 @@ static json_t *stop_json(const struct host_health *health)
 				      err_text(health->stop_error)));
 }
 
-static bool purge_waits_for_writes(struct host *host)
+static bool purge_waits_for_writes(struct host *host, enum hosterase_stage stage)
 {
 	const struct hosterase_status files = hosterase_status(host);
 
-	return node_purge_files_due(host_node(host)) && files.stage == HOSTERASE_DATA_LOG &&
+	return node_purge_files_due(host_node(host)) && files.stage == stage &&
 	       files.error == ERR_BUSY;
+}
+
+struct open_list {
+	json_t *files;
+	bool has_more;
+};
+
+/* Append the files of one store that a program must close.  Call it under that store's lock. */
+static void list_open_files(struct host *host, struct blocker_query query, bool is_ignored,
+			    struct open_list *list)
+{
+	static const char *const reasons[] = {[BLOCKER_REMOVED] = "removed",
+					      [BLOCKER_REPLACED] = "replaced",
+					      [BLOCKER_PURGED] = "purged",
+					      [BLOCKER_WRITES] = "writes"};
+	const size_t room = BLOCKERS_MAX - json_array_size(list->files);
+	char path[PATHS_ENTRY_MAX];
+	struct blocker_list blockers;
+
+	node_open_files_list(host_node(host), query, &blockers);
+	list->has_more |= blockers.has_more || blockers.count > room;
+	for (uint32_t k = 0; k < MIN(blockers.count, room); k++) {
+		const struct inode_id id = blockers.files[k].inode;
+		json_t *file = json_pack("{s:s}", "why", reasons[blockers.files[k].reason]);
+
+		if (is_ignored ? last_path_find_ignored(host, id, path)
+			       : last_path_find(host, id, path))
+			tell_put(file, "path", path + (path[0] == '/'));
+		(void)json_array_append_new(list->files, file);
+	}
+}
+
+static void list_ignored_files(struct host *ignored, void *list)
+{
+	host_lock(ignored);
+	list_open_files(ignored, (struct blocker_query){.data_log = true}, true, list);
+	host_unlock(ignored);
 }
 
 /* Add the open files that delay a checkpoint or a purge.  It is normal that a file holds back the
  * acknowledgement for a moment, so that counts only if it lasts or if a user waits. */
 static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 {
-	static const char *const reasons[] = {[BLOCKER_REMOVED] = "removed",
-					      [BLOCKER_REPLACED] = "replaced",
-					      [BLOCKER_PURGED] = "purged",
-					      [BLOCKER_WRITES] = "writes"};
-	char path[PATHS_ENTRY_MAX];
-	struct blocker_list blockers;
+	struct open_list list = {.files = json_array()};
 
 	host_lock(host);
 	const bool is_awaited = node_open_files_are_awaited(host_node(host));
-	const struct blocker_query query = {.acknowledgement = has_lasted || is_awaited,
-					    .data_log = purge_waits_for_writes(host)};
+	const bool waits_for_ignored = purge_waits_for_writes(host, HOSTERASE_IGNORED);
+	const struct blocker_query query = {
+		.acknowledgement = has_lasted || is_awaited,
+		.data_log = purge_waits_for_writes(host, HOSTERASE_DATA_LOG)};
 
-	node_open_files_list(host_node(host), query, &blockers);
-	json_t *files = blockers.count ? json_array() : NULL;
-
-	for (uint32_t k = 0; k < blockers.count; k++) {
-		json_t *file = json_pack("{s:s}", "why", reasons[blockers.files[k].reason]);
-
-		if (last_path_find(host, blockers.files[k].inode, path))
-			tell_put(file, "path", path + (path[0] == '/'));
-		(void)json_array_append_new(files, file);
-	}
+	list_open_files(host, query, false, &list);
 	host_unlock(host);
-	if (files)
+	if (waits_for_ignored)
+		hosterase_visit_ignored(host, list_ignored_files, &list);
+	if (json_array_size(list.files))
 		(void)json_object_set_new(object, "open_files",
-					  json_pack("{s:b, s:b, s:o}", "awaited", is_awaited,
-						    "more", blockers.has_more, "files", files));
+					  json_pack("{s:b, s:b, s:O}", "awaited", is_awaited,
+						    "more", list.has_more, "files", list.files));
+	json_decref(list.files);
 }
 
 static void add_store(struct host *host, json_t *object)

@@ -2,6 +2,7 @@
 /* last_path.c - the path at which a file is, or was last: see last_path.h */
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
+#include "replica/tree/cells.h"
 #include "replica/tree/history_purge.h"
 
 #define YIELD_ROWS 256
@@ -28,7 +29,31 @@ static bool find_last_name(struct host *h, struct inode_id id, struct history_na
 	return found;
 }
 
-bool last_path_find(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX])
+/* Set the parent and the name in *ret from the tombstone of a deleted inode. */
+static bool find_in_tombstone(struct host *h, struct inode_id id, struct history_name *ret)
+{
+	struct walk links = cells_links(id);
+	auto_link link = {0};
+	uint64_t last_t = 0;
+
+	while (cells_links_next(node_view(host_node(h)), &links, &link)) {
+		const struct link_head *head = link.heads; /* one writer leaves one head */
+
+		if (!link.count || !head->has_prev || head->o.t < last_t ||
+		    bytes_prefix(head->prev.name, bytes_text(NAME_UNNAMED_PREFIX)))
+			continue;
+		last_t = head->o.t;
+		ret->parent = head->prev.parent;
+		ret->name_len = (uint16_t)head->prev.name.len;
+		memcpy(ret->name, head->prev.name.at, head->prev.name.len);
+	}
+	return last_t > 0;
+}
+
+typedef bool name_finder(struct host *h, struct inode_id id, struct history_name *ret);
+
+static bool find_path(struct host *h, struct inode_id id, name_finder *find_name,
+		      char ret[PATHS_ENTRY_MAX])
 {
 	size_t below = PATHS_ENTRY_MAX - 1; /* the deleted names are collected at the end */
 	struct history_name name;
@@ -40,7 +65,7 @@ bool last_path_find(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX
 			tell_path_of(node_view(host_node(h)), &entry, ret, below);
 			break;
 		}
-		if (depth == DELETED_DEPTH_MAX || !find_last_name(h, id, &name) ||
+		if (depth == DELETED_DEPTH_MAX || !find_name(h, id, &name) ||
 		    name.name_len + 1u >= below)
 			return false;
 		below -= name.name_len + 1u;
@@ -49,4 +74,14 @@ bool last_path_find(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX
 	}
 	memmove(ret + strlen(ret), ret + below, PATHS_ENTRY_MAX - below);
 	return true;
+}
+
+bool last_path_find(struct host *h, struct inode_id id, char ret[PATHS_ENTRY_MAX])
+{
+	return find_path(h, id, find_last_name, ret);
+}
+
+bool last_path_find_ignored(struct host *ignored, struct inode_id id, char ret[PATHS_ENTRY_MAX])
+{
+	return find_path(ignored, id, find_in_tombstone, ret);
 }

@@ -2,6 +2,7 @@
 """A purge erases the remains of deleted ignored files, and keeps the ignored files that exist."""
 
 import concurrent.futures
+import contextlib
 import os
 import random
 import shutil
@@ -99,6 +100,36 @@ def waits_until_the_folder_is_mounted(make):
     b.run("mount", "docs", b.dir)
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
     check(b, search, kept)
+
+
+@pytest.mark.slow(15)
+def names_the_deleted_ignored_files_that_it_waits_for(make):
+    a, _, _ = start(make)
+    write(a.path("secret"), MARK)
+    a.run("wait")
+    os.unlink(a.path("secret"))
+    os.makedirs(a.path("d", "gone.swp"))
+    names = ["d/gone.swp/log", "d/open.swp", "top.swp"]
+
+    def named():
+        return sorted(file["path"] for file in a.status().get("open_files", {}).get("files", []))
+
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(open(a.path("harmless.swp"), "wb"))
+        for name in names:
+            file = stack.enter_context(open(a.path(name), "wb", buffering=0))
+            os.unlink(a.path(name))
+            file.write(marked(100_000))
+            os.fsync(file.fileno())
+        os.rmdir(a.path("d", "gone.swp"))
+        a.run("purge", a.path("secret"), "--yes", "--timeout", "0", code=None)
+        eventually(lambda: named() == names, what="the report")
+        assert a.status()["purge"]["step"] == "ignored"
+        for command in "status", "doctor":
+            text = " ".join(a.run(command, code=None).split())
+            assert all(f"a program on this device closes {name}" in text for name in names), text
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
+    assert not named()
 
 
 @pytest.mark.slow(20)
