@@ -33,6 +33,29 @@ static struct shown_path bytes_at(const json_t *object, const char *key)
 	return path;
 }
 
+/* A file that comes from O_TMPFILE or from an ignored name is created under a random name. */
+static bool is_internal(const char *name)
+{
+	const size_t len = strlen(NAME_UNNAMED_PREFIX);
+
+	return strncmp(name, NAME_UNNAMED_PREFIX, len) == 0 && name[len] &&
+	       !name[len + strspn(name + len, "0123456789abcdef")];
+}
+
+/* Return a file's path, or a description if it is listed under an internal name. */
+static struct shown_path label_of(const json_t *file)
+{
+	const struct shown_path path = bytes_at(file, "path");
+	const char *slash = strrchr(path.text, '/');
+	struct shown_path label;
+
+	if (!is_internal(slash ? slash + 1 : path.text))
+		return path;
+	(void)snprintf(label.text, sizeof(label.text), "a former or temporary file in %.*s/",
+		       slash ? (int)(slash - path.text) : 1, slash ? path.text : ".");
+	return label;
+}
+
 /* Return the absolute form of a file's path, or NULL without memory.  The caller frees it. */
 static char *absolute(const char *mount, const json_t *file)
 {
@@ -175,10 +198,9 @@ static void print_file(const json_t *file)
 	const char *slash = field_is(file, "type", "dir") ? "/" : "";
 
 	if (!versions)
-		output_say("  %s%s (%s): %s", bytes_at(file, "path").text, slash, state,
-			   names.text);
+		output_say("  %s%s (%s): %s", label_of(file).text, slash, state, names.text);
 	else
-		output_say("  %s (%s): %s, %s%s%s", bytes_at(file, "path").text, state, count.text,
+		output_say("  %s (%s): %s, %s%s%s", label_of(file).text, state, count.text,
 			   format_bytes(field_number(file, "bytes")).text,
 			   field_number(file, "names") ? "; " : "",
 			   field_number(file, "names") ? names.text : "");
@@ -200,8 +222,7 @@ static void print_shared(const json_t *plan)
 	json_array_foreach(shared, i, file)
 	{
 		output_say("  %s (%s)",
-			   field_text(file, "path")[0] ? bytes_at(file, "path").text
-						       : "a deleted file",
+			   field_text(file, "path")[0] ? label_of(file).text : "a deleted file",
 			   field_flag(file, "current") ? "current version" : "history");
 	}
 	if (field_flag(plan, "shared_more"))
@@ -211,25 +232,52 @@ static void print_shared(const json_t *plan)
 			   "contents.");
 }
 
-static void print_remains(const json_t *plan)
+static void print_kept_name(const json_t *kept)
 {
-	const json_t *kept = json_object_get(plan, "kept_names");
+	const struct shown_path path = bytes_at(kept, "path"), name = bytes_at(kept, "name");
+	const char *dir = "the name of the deleted directory that it was in";
 
-	print_shared(plan);
-	if (!json_array_size(kept))
-		return;
-	output_say("These keep a former name while they exist. To erase it, replace them by copies "
-		   "and purge again:");
-	for (size_t i = 0; i < MIN(json_array_size(kept), (size_t)PRINTED_MAX); i++) {
-		const json_t *name = json_array_get(kept, i);
+	if (!field_flag(kept, "in_deleted_directory"))
+		output_say("  %s keeps \"%s\"", path.text, name.text);
+	else if (is_internal(name.text))
+		output_say("  %s keeps %s", path.text, dir);
+	else
+		output_say("  %s keeps \"%s\", and %s", path.text, name.text, dir);
+}
 
-		output_say("  %s keeps \"%s\"%s", bytes_at(name, "path").text,
-			   bytes_at(name, "name").text,
-			   field_flag(name, "in_deleted_directory")
-				   ? ", and the name of the deleted directory that it was in"
-				   : "");
+static void print_kept_names(const json_t *plan)
+{
+	const json_t *kept;
+	size_t i, count = 0;
+	bool has_deleted_dir = false;
+
+	json_array_foreach(json_object_get(plan, "kept_names"), i, kept)
+	{
+		/* An internal name reveals nothing. */
+		if (is_internal(field_text(kept, "name")) &&
+		    !field_flag(kept, "in_deleted_directory"))
+			continue;
+		if (!count)
+			output_say("These entries keep a former name while they exist:");
+		if (count++ < PRINTED_MAX)
+			print_kept_name(kept);
+		has_deleted_dir |= field_flag(kept, "in_deleted_directory");
 	}
-	print_rest(json_array_size(kept));
+	print_rest(count);
+	if (!count)
+		return;
+	/* A copy that is renamed into place would keep a former name again. */
+	output_say("To erase such a name, move the entry out of the folder and back to the same "
+		   "path.");
+	output_say("Then purge that path, which also erases the entry's earlier versions.");
+	if (!has_deleted_dir)
+		return;
+	/* After this purge, no path leads to that directory. */
+	output_say("To erase a deleted directory's name, move the entry before you purge that "
+		   "directory.");
+	output_say("If it is already purged, move the entry, drop all history on every device, and "
+		   "purge again:");
+	output_say("  peerfs gc %s --older-than 0", output_quote(field_text(plan, "folder")));
 }
 
 static void print_not_found(const json_t *plan)
@@ -270,7 +318,8 @@ void show_purge_plan(const json_t *plan)
 			output_say("  the older history that %s has dropped, but not overwritten",
 				   wording_member(member));
 	}
-	print_remains(plan);
+	print_shared(plan);
+	print_kept_names(plan);
 	show_purge_revived(plan);
 }
 

@@ -234,6 +234,81 @@ def a_file_that_moved_away_keeps_its_later_history(make):
     a.run("versions", a.path("old"), code=10)
 
 
+def describes_files_that_have_an_internal_name(make):
+    a = make("alpha")
+    a.create()
+    search = Search(a, MARK)
+    os.mkdir(a.path("d"))
+
+    def save_without_name(directory, contents, name):
+        with open(os.open(a.path(directory), os.O_TMPFILE | os.O_WRONLY), "wb", 0) as file:
+            file.write(contents)
+            subprocess.check_call(["ln", "-L", "/dev/stdin", a.path(directory, "new")], stdin=file)
+        eventually(lambda: not a.status()["files_unsealed"], what="a version")
+        os.rename(a.path(directory, "new"), a.path(directory, name))
+
+    save_without_name("d", MARK, "file")
+    save_without_name("d", b"clean", "file")
+    save_without_name(".", MARK, "top")
+    os.unlink(a.path("top"))
+    text = a.run("purge", a.path("d"), "--dry-run")
+    assert "  a former or temporary file in d/ (deleted): 1 version, 15 bytes" in text, text
+    assert ".unnamed" not in text and "  a former or temporary file in ./ (history)" in text, text
+    assert purge(a, ".", "--dry-run")["versions"] == 2
+    text = a.run("purge", a.dir, "--yes")
+    assert ".unnamed" not in text and "file in ./ (deleted): 1 version" in text, text
+    check_no_traces(search, a)
+
+
+@helper
+def move_out_and_back(device, name):
+    outside = os.path.join(device.home, "outside")
+    subprocess.check_call(["mv", device.path(name), outside])
+    subprocess.check_call(["mv", outside, device.path(name)])
+
+
+@pytest.mark.slow(15)
+@pytest.mark.parametrize("file", [NAME, NAME + "/f"], ids=["file", "directory"])
+def the_advice_about_a_kept_name_erases_it(make, file):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    os.makedirs(os.path.dirname(a.path(file)), exist_ok=True)
+    save(a, file, b"harmless")
+    os.rename(a.path(NAME), a.path("plain"))
+    before = same(a, b)
+    text = a.run("purge", a.path(NAME), "--yes")
+    assert f'plain keeps "{NAME}"' in text and search.find(files_of(a)), text
+    assert "move the entry out of the folder and back to the same path" in text, text
+    move_out_and_back(a, "plain")
+    text = a.run("purge", a.path("plain"), "--yes")
+    assert " keeps " not in text and same(a, b) == before, text
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(15)
+@pytest.mark.parametrize("first", ["--dry-run", "--yes"])
+def the_advice_about_a_deleted_directory_erases_its_name(make, first):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    os.makedirs(a.path(NAME, "d"))
+    save(a, NAME + "/d/f", b"harmless")
+    os.rename(a.path(NAME, "d"), a.path("plain"))
+    os.rmdir(a.path(NAME))
+    before = same(a, b)
+    text = a.run("purge", a.path(NAME), first)
+    assert "move the entry before you purge that directory" in text, text
+    assert "  peerfs gc docs --older-than 0" in text, text
+    move_out_and_back(a, "plain")
+    assert same(a, b) == before
+    if first == "--yes":
+        for device in (a, b):
+            device.run("gc", "docs", "--older-than", "0")
+        eventually(lambda: "may have versions" not in a.run(
+            "purge", a.path(NAME), "--dry-run", code=None), what="the report")
+    a.run("purge", a.path(NAME), "--yes")
+    check_no_traces(search, a, b)
+
+
 def names_the_other_hard_link(make):
     a = make("alpha")
     a.create()
