@@ -71,6 +71,46 @@ static void offer_fixes(json_t *problem, const json_t *folder)
 		offer_keeper(problem, folder);
 }
 
+json_t *safety_describe_lost(const json_t *paths, uint64_t count)
+{
+	const size_t listed = json_array_size(paths);
+
+	if (!listed)
+		return NULL;
+	json_t *names = json_string("");
+
+	for (size_t i = 0; names && i < listed; i++) {
+		json_t *longer =
+			json_sprintf("%s%s%s", json_string_value(names), i ? ", " : "",
+				     output_quote(field_text(json_array_get(paths, i), "path")));
+
+		json_decref(names);
+		names = longer;
+	}
+	const bool has_more = count > listed;
+	json_t *text = !names ? NULL
+			      : json_sprintf("Not readable here: %s%s%s%s. If no member has a "
+					     "file, copy it from the device that wrote it, restore "
+					     "an earlier version, or remove it.",
+					     json_string_value(names), has_more ? " and " : "",
+					     has_more ? format_number(count - listed).text : "",
+					     has_more ? " more" : "");
+
+	json_decref(names);
+	return text;
+}
+
+static void name_lost_files(json_t *problem, const json_t *safety, uint64_t count)
+{
+	json_t *text = safety_describe_lost(json_object_get(safety, "no_holder_paths"), count);
+	const char *detail = field_text(problem, "detail");
+
+	if (text)
+		problem_explain(problem, "%s%s%s", detail, detail[0] ? " " : "",
+				json_string_value(text));
+	json_decref(text);
+}
+
 /* Add one problem for each class that has files.  Returns true if there is any. */
 static bool check_classes(json_t *problems, const json_t *folder)
 {
@@ -91,6 +131,8 @@ static bool check_classes(json_t *problems, const json_t *folder)
 		if (classes[i].detail && field_number(folder, "members") > 1 &&
 		    field_number(sum, "bytes") > INLINE_BYTES_MAX)
 			problem_explain(p, "%s", classes[i].detail);
+		if (classes[i].kind == PROBLEM_NO_HOLDER)
+			name_lost_files(p, safety, field_number(sum, "files"));
 		offer_fixes(p, folder);
 		any = true;
 	}

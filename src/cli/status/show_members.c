@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_members.c - the text of peers, devices, role, revoke and retire */
 #include "cli/client/field.h"
+#include "cli/status/safety.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -129,11 +130,18 @@ static void print_exposure(const json_t *folder)
 {
 	const uint64_t stranded = field_number(folder, "stranded_files");
 	const bool was_helper = field_is(folder, "former_role", "helper");
+	json_t *lost = safety_describe_lost(json_object_get(folder, "stranded_paths"), stranded);
 
 	if (stranded)
 		output_say("  It may have the only copy of %s neither here nor on a keeper.%s",
 			   format_count(stranded, "file that is", "files that are").text,
 			   was_helper ? "" : " Copy from it what you need.");
+	if (lost) {
+		output_say("    %s", json_string_value(lost));
+		output_say("    To ask the connected members: peerfs fetch %s",
+			   output_quote(field_text(folder, "name")));
+	}
+	json_decref(lost);
 	if (was_helper) {
 		output_say("  It had only encrypted data.");
 	} else {

@@ -396,7 +396,7 @@ static enum exits check_helper(struct folder *f, const struct device_id *helper,
 			       struct folders_say *s)
 {
 	uint64_t files = 0;
-	const enum err e = stranded_count(f->host, helper, &files);
+	const enum err e = stranded_count(f->host, helper, NULL, &files);
 
 	if (e)
 		return say(s, exits_of(e), "cannot check the files of \"%s\": %s", f->name,
@@ -414,12 +414,16 @@ static enum exits check_helper(struct folder *f, const struct device_id *helper,
 static void add_former(struct folder *f, const struct device_id *device, enum role role,
 		       bool has_store, json_t *result)
 {
+	json_t *paths = json_array();
 	uint64_t files = 0;
 
 	tell_put(result, "former_role", role_text(role));
-	if (has_store && !stranded_count(f->host, device, &files))
+	if (has_store && !stranded_count(f->host, device, paths, &files)) {
 		(void)json_object_set_new(result, "stranded_files",
 					  json_integer((json_int_t)files));
+		(void)json_object_set(result, "stranded_paths", paths);
+	}
+	json_decref(paths);
 }
 
 /* *ret stays if the device is no member there. */

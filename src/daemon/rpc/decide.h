@@ -25,8 +25,9 @@ enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
  * [NAME...]} or {"name", "failed": TEXT}]}; unaware: members that are not connected, and have not
  * heard. EXIT_NO_SUCH; EXIT_USAGE: the name fits several; EXIT_REFUSED: this device is no admin, it
  * is the one to go, or no admin would be left.  If it was done in some folder, failures are in the
- * result.  A removal adds "former_role", and for a device "stranded_files" (stranded.h).  It fails
- * with EXIT_LAST_COPY if there are any and it is a keeping helper: its store is unreadable then.
+ * result.  A removal adds "former_role", and for a device "stranded_files" and "stranded_paths"
+ * (stranded.h).  It fails with EXIT_LAST_COPY if there are any and it is a keeping helper: its
+ * store is unreadable then.
  */
 struct decide_seat {
 	const char *device, *folder;

@@ -803,7 +803,9 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 static void add_safety(struct spot_of *p, json_t *o, bool quick)
 {
 	const struct node_keeping *k = &p->keeping;
-	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000)};
+	json_t *lost = json_array();
+	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000),
+			   .no_holder_paths = lost};
 
 	const bool all_kept = k->complete && k->complete == k->keepers;
 
@@ -824,11 +826,12 @@ static void add_safety(struct spot_of *p, json_t *o, bool quick)
 	json_decref(s.damaged_paths);
 	(void)json_object_set_new(
 		o, "safety",
-		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b}", "copies", (int)s.copies,
+		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o}", "copies", (int)s.copies,
 			  "copies_wanted", (int)k->wanted, "keepers", (int)k->keepers, "whole",
 			  s.whole, "only_here_files", (json_int_t)s.only_here.files,
 			  "only_here_bytes", (json_int_t)s.only_here.bytes, "unkept",
-			  survey_unkept_json(&s), "needs_keeper", unassigned));
+			  survey_unkept_json(&s), "needs_keeper", unassigned, "no_holder_paths",
+			  lost));
 	(void)json_object_set_new(o, "databases", databases_json(p->f->host));
 	put_flag(o, "keeps", k->keeps);
 	put_flag(o, "has_promise", k->has_promise);

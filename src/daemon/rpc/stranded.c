@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: MIT
 /* stranded.c - the files that may be lost when a member is removed: see stranded.h */
 #include "daemon/rpc/stranded.h"
+#include "daemon/rpc/survey.h"
+#include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
+#include "replica/node_copies.h"
 
 struct count {
 	struct host *host;
 	const struct device_id *leaving;
 	uint64_t files;
+	json_t *paths; /* or NULL */
+	size_t without_author; /* entries at the start of paths */
 	uint64_t deadline;
 	bool is_late;
 };
@@ -24,6 +29,24 @@ static bool has_other_keeper(const struct count *c, struct inode_id file)
 	return holding.copies > (is_one ? 1 : 0);
 }
 
+static void add_path(struct count *c, const struct tour_item *item)
+{
+	if (!c->paths || c->without_author == SURVEY_LOST_MAX)
+		return;
+	host_lock(c->host);
+	const enum node_copies copies =
+		node_copies_of(host_node(c->host), item->inode, item->file, true);
+
+	host_unlock(c->host);
+	const size_t at =
+		copies == NODE_COPIES_AUTHOR_LEFT ? c->without_author++ : json_array_size(c->paths);
+	json_t *entry = json_object();
+
+	tell_put(entry, "path", item->path);
+	(void)json_array_insert_new(c->paths, at, entry);
+	(void)json_array_remove(c->paths, SURVEY_LOST_MAX);
+}
+
 static void on_entry(void *arg, const struct tour_item *item)
 {
 	struct count *c = arg;
@@ -34,8 +57,10 @@ static void on_entry(void *arg, const struct tour_item *item)
 		return;
 	const enum err e = host_residency(c->host, item->inode, 0, &here);
 
-	if (e ? e != ERR_NOENT : here.local < here.size)
+	if (e ? e != ERR_NOENT : here.local < here.size) {
 		c->files++;
+		add_path(c, item);
+	}
 }
 
 static void on_skipped(void *arg, const char *path)
@@ -43,19 +68,28 @@ static void on_skipped(void *arg, const char *path)
 	(void)arg, (void)path; /* tour() counts it */
 }
 
+static enum err count_files(struct count *c, uint64_t *ret)
+{
+	const struct tour_visitor visitor = {
+		.arg = c, .entry = on_entry, .skipped = on_skipped, .stop = &c->is_late};
+	const enum err e = tour(c->host, &visitor, &c->files);
+
+	*ret = c->files;
+	return !e && c->is_late ? ERR_CANCELED : e;
+}
+
 enum err stranded_count_until(struct host *h, const struct device_id *leaving, uint64_t deadline,
 			      uint64_t *ret)
 {
 	struct count c = {.host = h, .leaving = leaving, .deadline = deadline};
-	const struct tour_visitor visitor = {
-		.arg = &c, .entry = on_entry, .skipped = on_skipped, .stop = &c.is_late};
-	const enum err e = tour(h, &visitor, &c.files);
 
-	*ret = c.files;
-	return !e && c.is_late ? ERR_CANCELED : e;
+	return count_files(&c, ret);
 }
 
-enum err stranded_count(struct host *h, const struct device_id *leaving, uint64_t *ret)
+enum err stranded_count(struct host *h, const struct device_id *leaving, json_t *paths,
+			uint64_t *ret)
 {
-	return stranded_count_until(h, leaving, UINT64_MAX, ret);
+	struct count c = {.host = h, .leaving = leaving, .paths = paths, .deadline = UINT64_MAX};
+
+	return count_files(&c, ret);
 }

@@ -4,13 +4,19 @@
 #define PEERFS_STRANDED_H
 
 #include "folder/host.h"
+#include <jansson.h>
 
 /*
  * Count the files that are not completely on this device, and that no keeper except `leaving` has
  * confirmed.  A file that cannot be examined counts too.  Call it without the lock.  The errors are
  * those of tour().
+ *
+ * Unless `paths` is NULL, up to SURVEY_LOST_MAX of the files are put into that empty array.  Those
+ * whose author has left come first, because any other file is probably still on its author's
+ * device.
  */
-enum err stranded_count(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
+enum err stranded_count(struct host *h, const struct device_id *leaving, json_t *paths,
+			uint64_t *ret) MUST_USE;
 
 /*
  * Count as stranded_count() does, but stop when clock_usec() reaches the deadline.  The result is

@@ -61,6 +61,18 @@ static enum survey_unkept classify(enum node_copies copies, bool is_local, bool 
 	return copies == NODE_COPIES_ELSEWHERE ? UNKEPT_ALSO_ELSEWHERE : UNKEPT_UNKNOWN;
 }
 
+static void add_unkept(struct survey *s, enum survey_unkept class, uint64_t size, const char *path)
+{
+	add(&s->unkept[class], size);
+	if (class != UNKEPT_NO_HOLDER || !s->no_holder_paths ||
+	    s->unkept[class].files > SURVEY_LOST_MAX)
+		return;
+	json_t *entry = json_object();
+
+	tell_put(entry, "path", path);
+	(void)json_array_append_new(s->no_holder_paths, entry);
+}
+
 static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
 {
 	uint64_t bytes;
@@ -86,7 +98,7 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 								  h.kept || v->keeper_has_stopped);
 	host_unlock(v->h);
 	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
-		add(&s->unkept[classify(others, local >= size, h.kept)], size);
+		add_unkept(s, classify(others, local >= size, h.kept), size, path);
 	add(&s->all, size);
 	add_in_bucket(v, shown, local);
 	s->copies = MIN(s->copies, h.copies);

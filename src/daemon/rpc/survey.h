@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #define SURVEY_PATHS_MAX 100 /* of damaged files */
+#define SURVEY_LOST_MAX 10 /* listed files that no member may have */
 
 struct survey_sum {
 	uint64_t files, bytes;
@@ -26,6 +27,7 @@ struct survey { /* zeroed, but for what is asked */
 	uint64_t files_max; /* asked: stop after more files than this; 0: no limit */
 	bool stops_below; /* asked: at the first file with fewer copies than the next */
 	uint32_t enough;
+	json_t *no_holder_paths; /* asked: a borrowed array for files of that class; or NULL */
 	bool whole; /* all files were looked at */
 	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
 	struct survey_sum all;

@@ -42,6 +42,34 @@ def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
     assert "may have the only copy of 1 file " in a.run(command, "beta")
 
 
+@pytest.mark.parametrize("command", ["revoke", "retire"])
+def a_removal_and_status_name_the_files(make, command):
+    a = with_one_file_only_on_beta(make)
+    words = "Not readable here: absent.", "from the device that wrote it", "peerfs fetch docs"
+    text = a.run(command, "beta")
+    assert all(part in text for part in words), text
+    eventually(lambda: all(part in a.run("status") for part in words), what="the file's name")
+
+
+def the_list_is_short_and_begins_with_the_files_of_the_removed_device(make):
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    c = make("gamma")
+    c.join(a.invite())
+    for number in range(12):
+        write(b.path(f"beta-{number}"), random.randbytes(MIB))
+    for name in "a", "z":
+        write(c.path(name), random.randbytes(MIB))
+    eventually(lambda: [entry.stat().st_size for entry in os.scandir(a.dir)] == [MIB] * 14,
+               what="the files")
+    folder = a.json("revoke", "beta")["folders"][0]
+    assert folder["stranded_files"] == 14
+    assert [file["path"][:5] for file in folder["stranded_paths"]] == ["beta-"] * 10
+    eventually(lambda: " and 2 more." in a.run("status"), what="a complete count")
+    text = a.run("revoke", "gamma")
+    assert " and 4 more." in text, text
+
+
 def the_warning_precedes_the_question(make):
     a = with_one_file_only_on_beta(make)
     assert '"beta" may have the only copy of 1 file in "docs"' in question(a)
