@@ -681,8 +681,7 @@ json_t *diagnose_other_members(const json_t *peers, const char *folder)
 void diagnose_folder(json_t *folder, const json_t *members)
 {
 	const char *name = field_text(folder, "name");
-	const bool is_member = !field_is(folder, "role", "none") &&
-			       !field_flag(folder, "revoked") && !field_flag(folder, "retired");
+	const bool is_member = wording_is_member(folder);
 	json_t *problems = json_array();
 	const json_t *adoption;
 	size_t i;

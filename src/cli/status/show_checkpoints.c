@@ -152,7 +152,7 @@ json_t *show_checkpoints_summary(const json_t *folder)
 	const json_t *blocker = lasting_blocker(checkpoints);
 	const struct phrase since = format_bytes(field_number(checkpoints, "log_bytes"));
 
-	if (!checkpoints || field_flag(checkpoints, "loading"))
+	if (!checkpoints || field_flag(checkpoints, "loading") || !wording_is_member(folder))
 		return NULL;
 	if (!field_flag(checkpoints, "enabled") && field_flag(folder, "compatible"))
 		return json_string("never truncated, because the folder is in compatible mode");
@@ -218,5 +218,7 @@ void show_checkpoints_collected(const json_t *result)
 		output_say("  a checkpoint was made, from which new devices start");
 	if (field_flag(checkpoints, "log_truncated"))
 		output_say("  the log of changes was truncated");
-	print_obstacles(checkpoints, field_text(result, "name"), field_is(result, "role", "admin"));
+	if (wording_is_member(result))
+		print_obstacles(checkpoints, field_text(result, "name"),
+				field_is(result, "role", "admin"));
 }

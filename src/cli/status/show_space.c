@@ -345,6 +345,18 @@ static void print_unacknowledged(const json_t *folder)
 	json_decref(problems);
 }
 
+static void print_former_member(const json_t *retained, const char *folder)
+{
+	const uint64_t bytes = field_number(retained, "unacknowledged");
+
+	if (bytes)
+		output_say("  not freed: %s of old versions, whose removal was never confirmed",
+			   format_bytes(bytes).text);
+	output_say("  this device is no longer a member, so it gets no more confirmations or "
+		   "checkpoints");
+	output_say("    To see what to do: peerfs status %s", output_quote(folder));
+}
+
 void show_space_collected(const json_t *folder, bool shortens_history)
 {
 	const char *name = field_text(folder, "name");
@@ -379,7 +391,10 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 	print_retained(retained, name);
 	print_unread(retained, name);
 	print_unreadable(retained);
-	print_unacknowledged(folder);
+	if (wording_is_member(folder))
+		print_unacknowledged(folder);
+	else
+		print_former_member(retained, name);
 	show_checkpoints_collected(folder);
 	output_say("  the store takes %s",
 		   format_bytes(field_number(json_object_get(folder, "space"), "total")).text);

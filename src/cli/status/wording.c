@@ -61,6 +61,12 @@ const char *wording_member(const json_t *member)
 	return field_text(member, field_text(member, "name")[0] ? "name" : "device");
 }
 
+bool wording_is_member(const json_t *folder)
+{
+	return !field_is(folder, "role", "none") && !field_flag(folder, "revoked") &&
+	       !field_flag(folder, "retired");
+}
+
 bool wording_is_reachable(const json_t *member)
 {
 	return field_flag(member, "connected") || field_is(member, "route", "relayed");

@@ -26,6 +26,9 @@ const char *wording_member(const json_t *member);
  * among the members or cannot be typed as it is shown. */
 struct phrase wording_member_word(const json_t *member, const json_t *members);
 
+/* Return true unless a folder from the answer of "status" or "gc" has removed this device. */
+bool wording_is_member(const json_t *folder);
+
 /* Return true if a member from the answer of "peers" is connected, directly or through another. */
 bool wording_is_reachable(const json_t *member);
 

@@ -9,7 +9,26 @@
 #include "replica/node_rescue.h"
 #include "replica/node_rules.h"
 
-static json_t *blockers_json(struct node *n)
+/*
+ * Return true if a checkpoint was requested, but cannot begin because no member is connected. After
+ * a start, the replica stays idle and names no blocker until it has heard from a member.
+ */
+static bool is_isolated(struct node *n, const struct checkpoint_status *s)
+{
+	return s->has_request && s->activity == CHECKPOINT_IDLE && !node_has_member_session(n);
+}
+
+static bool next_member(struct node *n, const struct checkpoint_status *s, uint32_t *cursor,
+			struct checkpoint_member *ret)
+{
+	if (!node_checkpoint_next_member(n, cursor, ret))
+		return false;
+	if (!ret->blocker && !ret->is_self && is_isolated(n, s))
+		ret->blocker = BLOCKER_NO_ACK;
+	return true;
+}
+
+static json_t *blockers_json(struct node *n, const struct checkpoint_status *s)
 {
 	static const char *const reasons[] = {[BLOCKER_OLD_VERSION] = "too_old",
 					      [BLOCKER_NO_ACK] = "no_acknowledgement",
@@ -20,7 +39,7 @@ static json_t *blockers_json(struct node *n)
 	char id[2 * sizeof(m.device.b) + 1];
 	json_t *list = json_array();
 
-	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+	for (uint32_t cursor = 0; next_member(n, s, &cursor, &m);) {
 		if (!m.blocker)
 			continue;
 		ids_hex(BYTES_OF(m.device.b), id);
@@ -75,7 +94,7 @@ json_t *checkpoint_status_json(struct host *h)
 	node_checkpoint_status(n, &s);
 	node_rules_report(n, clock_usec(), &rules);
 	const uint64_t floor = node_floor_number(n);
-	json_t *blockers = blockers_json(n), *aftermath = aftermath_json(n);
+	json_t *blockers = blockers_json(n, &s), *aftermath = aftermath_json(n);
 
 	host_unlock(h);
 	json_t *object =
@@ -97,12 +116,12 @@ struct delays {
 	uint64_t waiting, blocking; /* members */
 };
 
-static struct delays count_delays(struct node *n)
+static struct delays count_delays(struct node *n, const struct checkpoint_status *s)
 {
 	struct delays count = {0};
 	struct checkpoint_member m;
 
-	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+	for (uint32_t cursor = 0; next_member(n, s, &cursor, &m);) {
 		if (m.blocker == BLOCKER_OLD_VERSION || m.blocker == BLOCKER_MISMATCH ||
 		    (m.blocker && !m.is_self && !m.is_connected))
 			count.blocking++;
@@ -119,7 +138,7 @@ enum checkpoint_progress checkpoint_status_progress(struct host *h, uint32_t *re
 
 	host_lock(h);
 	node_checkpoint_status(n, &s);
-	const struct delays delays = count_delays(n);
+	const struct delays delays = count_delays(n, &s);
 	const bool is_truncating = node_floor_is_busy(n) || s.has_spare_rows;
 	const uint64_t floor = node_floor_number(n);
 

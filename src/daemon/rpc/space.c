@@ -716,6 +716,10 @@ static void put_end(const struct daemon *d, struct run *run)
 	host_lock(h);
 	tell_put(run->answer, "role", role_text(node_role(host_node(h), &d->device.pub)));
 	host_unlock(h);
+	const enum removal removal = loop_own_removal(d->loop, run->folder);
+
+	(void)json_object_set_new(run->answer, "revoked", json_boolean(removal == REMOVAL_REVOKED));
+	(void)json_object_set_new(run->answer, "retired", json_boolean(removal == REMOVAL_RETIRED));
 	/* host_health() shrinks the reserve to fit the smaller store, so it precedes the sizes. */
 	(void)json_object_set_new(run->answer, "disk_full", json_boolean(host_health(h).disk_full));
 	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));

@@ -85,6 +85,40 @@ def gc_does_not_wait_for_an_absent_member(make):
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
 
 
+def gc_does_not_wait_if_no_member_has_connected_since_the_start(make):
+    a, b = pair(make)
+    pid = a.pid()
+    b.stop()
+    a.run("umount", a.dir)
+    a.stop()
+    eventually(lambda: a.ended(pid), what="the daemon's end")
+    a.start()
+    change(a)
+    text = a.run("gc", "docs")
+    assert "not truncated: beta is not connected" in text, text
+    assert "waiting for the members" not in a.error, a.error
+    b.start()
+    eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
+
+
+@pytest.mark.parametrize("command, state", [("revoke", "revoked"), ("retire", "retired")])
+def gc_on_a_removed_device_blames_no_member(make, command, state):
+    a, b = pair(make)
+    change(a)
+    assert gc(a)["made"]
+    b.run("pause")
+    write(b.path("large"), os.urandom(1 << 20))
+    change(b)
+    os.unlink(b.path("large"))
+    a.run(command, "beta")
+    b.run("resume")
+    eventually(lambda: b.status()[state], what="the notice")
+    text = b.run("gc", "docs", "--older-than", "0", code=3)
+    assert "this device is no longer a member" in text and "not freed" in text, text
+    assert "alpha" not in text and "admin" not in text, text
+    assert "not truncated" not in b.run("status")
+
+
 def a_compatible_folder_truncates_nothing(make):
     a = make("alpha")
     a.run("create", "docs", a.dir, "--compatible")
