@@ -225,6 +225,9 @@ void show_versions(const json_t *answer)
 	json_array_foreach(versions, i, item) print_version(item);
 	json_array_foreach(ended, i, item)
 		print_former_entry(item, mount, field_text(item, "name"));
+	if (field_flag(answer, "awaits_history"))
+		output_warn("the list may be incomplete, because this device has not fetched all "
+			    "of the history yet. To see what it waits for, run: peerfs status");
 	if (json_array_size(ended) || json_array_size(versions) || is_gone)
 		return;
 	if (is_dir)

@@ -51,12 +51,24 @@ static json_t *blockers_json(struct node *n, const struct checkpoint_status *s)
 	return list;
 }
 
+static bool awaits_history(const struct backfill_status *backfill)
+{
+	return backfill->is_fetching ||
+	       (backfill->is_incomplete && (!backfill->has_own || backfill->is_partial));
+}
+
+bool checkpoint_status_awaits_history(const struct node *n)
+{
+	struct backfill_status backfill;
+
+	node_backfill_status(n, &backfill);
+	return awaits_history(&backfill);
+}
+
 static const char *history_state(const struct backfill_status *backfill)
 {
-	if (backfill->is_fetching)
-		return "fetching";
-	if (backfill->is_incomplete && (!backfill->has_own || backfill->is_partial))
-		return "waiting";
+	if (awaits_history(backfill))
+		return backfill->is_fetching ? "fetching" : "waiting";
 	return backfill->is_partial ? "partial" : "complete";
 }
 

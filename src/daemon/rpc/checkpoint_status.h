@@ -9,6 +9,9 @@
 /* Return the object "checkpoints" of peerfs(1).  Call it without the folder lock. */
 json_t *checkpoint_status_json(struct host *h);
 
+/* Return true while history is still to arrive after a load.  Call it under the folder lock. */
+bool checkpoint_status_awaits_history(const struct node *n);
+
 enum checkpoint_progress {
 	CHECKPOINT_PROGRESS_DONE,
 	CHECKPOINT_PROGRESS_WORKING, /* on this device */

@@ -15,6 +15,8 @@
 #include "base/treewalk.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include <inttypes.h>
@@ -635,8 +637,10 @@ enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
 	(void)json_object_set_new(o, "mount", json_stringn(path, (size_t)(rest - path)));
 	host_lock(f->host);
 	enum err e = add_versions(host_node(f->host), rest, o, &dir);
+	const bool awaits_history = checkpoint_status_awaits_history(host_node(f->host));
 
 	host_unlock(f->host);
+	(void)json_object_set_new(o, "awaits_history", json_boolean(awaits_history));
 	if (!e && dir.count) {
 		json_t *list = json_array();
 
@@ -649,6 +653,12 @@ enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
 		return EXIT_DONE;
 	}
 	json_decref(o);
+	if (awaits_history && (e == ERR_NOENT || e == ERR_NOTDIR || e == ERR_NODATA))
+		return folders_failed(
+			say, EXIT_NO_SUCH,
+			"%s: no such file or directory, but this device has not fetched all of the "
+			"history yet. To see what it waits for, run: peerfs status",
+			path);
 	return say_absent(path, 0, &none, e, say);
 }
 

@@ -139,6 +139,35 @@ def join_returns_when_the_checkpoint_is_loaded(make):
     assert tree(c.dir) == tree(a.dir)
 
 
+def versions_warns_until_the_history_has_arrived(make):
+    """Only beta has the history.  A device that joins again waits for it without a time limit."""
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    change(a, 1)
+    same(a, b, c)
+    a.run("retire", "gamma")
+    eventually(lambda: c.status()["retired"], what="the notice")
+    change(a, 2)
+    same(a, b)
+    os.unlink(a.path("file-1"))
+    same(a, b)
+    gc(a)  # beta confirms sooner for a checkpoint than for a collection
+    eventually(lambda: gc(a, "--older-than", "0")["truncated"], what="the truncation")
+    b.stop()
+    eventually(lambda: not a.connected(), what="the end of the connection")
+    c.join(a.invite())
+    eventually(lambda: c.status()["checkpoints"]["history"] == "waiting", what="the load")
+    for name, code in ("file-0", 0), ("file-1", 10):
+        c.run("versions", c.path(name), code=code)
+        assert "has not fetched all of the history yet" in c.error, c.error
+    b.start()
+    eventually(lambda: c.status()["checkpoints"]["history"] == "complete", what="the history")
+    for name in "file-0", "file-1":
+        c.run("versions", c.path(name))
+        assert not c.error, c.error
+
+
 @pytest.mark.slow(10)
 def join_fails_if_the_disk_has_no_room_for_any_change(make):
     a = make("alpha")
