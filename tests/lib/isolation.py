@@ -62,6 +62,8 @@ def inside(item, file, scratch):
     os.chmod(scratch, 0o1777)
     os.environ["TMPDIR"] = tempfile.tempdir = scratch
     devices.loopback_up()
+    # A shell's background job ignores SIGINT, and the commands under test would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     marker = item.get_closest_marker("machine")
     if not marker:
         run_and_save(item, file)
