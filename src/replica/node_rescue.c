@@ -55,6 +55,7 @@ struct node_rescue {
 	enum phase phase;
 	uint64_t due_usec;
 	uint64_t phase_usec; /* when the phase began */
+	uint64_t session_usec; /* when the latest session began */
 	uint64_t retry_usec; /* no search begins before */
 	struct unseen *search;
 	struct checkpoint_id searched;
@@ -494,12 +495,59 @@ static bool has_caught_up(const struct node *n)
 	return !n->waiting_due;
 }
 
+/*
+ * Return true if applied bundles of this device may still be quarantined.  The limit of a
+ * retirement is a number, so it also accepts the bundles that a restored store has written under
+ * the same numbers, until the fork is found.  Copies would follow those bundles into quarantine.
+ */
+static bool may_be_on_limited_branch(struct node *n)
+{
+	const struct device_id *self = &n->config.device.pub;
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+		const struct vector *vec;
+
+		if (memcmp(&i->device, self, sizeof(*self)) != 0 ||
+		    i->applied <= vector_get(log_base_cut(n->log), i->inc) ||
+		    roster_limit(n->roster, self, &i->born, i->inc) == UINT64_MAX)
+			continue;
+		for (uint32_t next = 0; (vec = roster_grant(n->roster, &next, false, NULL));)
+			if (log_meant_is_missing(n->log, vec, i->inc))
+				return true;
+	}
+	return false;
+}
+
+static bool is_only_member(const struct node *n)
+{
+	uint32_t members = 0;
+
+	for (uint32_t k = 0; k < roster_count(n->roster); k++)
+		members += roster_at(n->roster, k)->role != ROLE_NONE &&
+			   !roster_at(n->roster, k)->sheet;
+	return members <= 1;
+}
+
+/* Return when to conclude that no member has another branch of this device's log.  Vectors do not
+ * tell branches of equal length apart, so a session must also have had time to compare them. */
+static uint64_t no_other_branch_usec(const struct node *n)
+{
+	const struct node_rescue *r = n->rescue;
+
+	if (!spread_count(n->spread) || !stable_all_hold_the_same(n->stable))
+		return UINT64_MAX;
+	return MAX(r->phase_usec, r->session_usec) + CATCH_UP_USEC;
+}
+
 static uint64_t write_usec(struct node *n)
 {
 	const struct node_rescue *r = n->rescue;
 
 	if (r->state.written == r->state.end || (r->needs_write_access && !node_may_write(n)))
 		return UINT64_MAX;
+	if (may_be_on_limited_branch(n) && !is_only_member(n))
+		return no_other_branch_usec(n);
 	return has_caught_up(n) ? 0 : r->phase_usec + CATCH_UP_USEC;
 }
 
@@ -702,6 +750,8 @@ enum err node_rescue_end_step(struct node *n, const struct event *ev)
 		r->retry_usec = n->now + RETRY_USEC; /* the user must be able to delete files */
 		give_up_search(n);
 	}
+	if (ev->kind == EV_UP)
+		r->session_usec = n->now;
 	if (ev->kind == EV_DOWN) /* the request may have failed only for that reason */
 		r->awaited = (struct hash){{0}};
 	r->due_usec = next_due_usec(n);

@@ -253,6 +253,9 @@ struct vector *log_held_as_one(const struct log *l);
  */
 enum err log_meant_tell(struct log *l, struct vector **vec) MUST_USE;
 uint64_t log_meant(struct log *l, const struct vector *vec, uint64_t inc);
+/* Return true if a vector of the roster counts a log up to a bundle after the base that is not
+ * held.  The held bundles with lower or equal numbers may then turn out to be another branch. */
+bool log_meant_is_missing(struct log *l, const struct vector *vec, uint64_t inc);
 /* Whether a vector counts bundles of a log beyond the point where that has forked since. */
 bool log_fork_since(const struct log *l, const struct vector *vec);
 /* What a record of this device and its vector say in terms of branches; what they point to is

@@ -11,6 +11,7 @@
  * the same among its entries (codec/member.h).
  */
 #include "codec/member.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 
 #define TOLD_MAX 1024 /* logs; of more no tags are told, for a record of the roster is small */
@@ -103,6 +104,19 @@ static struct where meant(struct log *l, const struct vector *vec, struct where 
 	else if (i && in.seq <= i->seq)
 		in.seq = 0; /* another has its place, of a fork that will be found */
 	return in;
+}
+
+bool log_meant_is_missing(struct log *l, const struct vector *vec, uint64_t inc)
+{
+	const struct where in = {inc, vector_get(vec, inc)};
+	struct where there;
+
+	if (!in.seq || !tells(vec) || log_base_has(l, in))
+		return false;
+	for (uint32_t k = 0; log_meant_next(l, in, &k, &there);)
+		if (names(l, vec, there))
+			return false;
+	return true;
 }
 
 /* How much of inc whoever has seen that bundle has seen, by the logs that its own branches off. */

@@ -490,8 +490,7 @@ bool stable_awaits_former_members(const struct stable *st)
 	return memcmp(&roster, &st->given_up_under, sizeof(roster)) != 0;
 }
 
-/* Return true if every other member has this device's roster and exactly its bundles. */
-static bool all_hold_the_same(const struct stable *st)
+bool stable_all_hold_the_same(const struct stable *st)
 {
 	for (uint32_t k = 0; k < roster_count(st->c.roster); k++) {
 		const struct roster_member *m = roster_at(st->c.roster, k);
@@ -692,7 +691,7 @@ enum err stable_tick(struct stable *st, struct step *s, const struct vector *ack
 	roster_digest(st->c.roster, &st->roster);
 	enum err e = settle_waiting(st, news);
 
-	if (stable_awaits_former_members(st) && all_hold_the_same(st)) {
+	if (stable_awaits_former_members(st) && stable_all_hold_the_same(st)) {
 		st->given_up_under = st->roster;
 		*news = true;
 	}

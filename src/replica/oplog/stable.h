@@ -78,6 +78,8 @@ uint64_t stable_deadline(const struct stable *st);
 uint64_t stable_aside(const struct stable *st, const struct device_id *by);
 /* Return true if bundles of a former member are missing and may still come. */
 bool stable_awaits_former_members(const struct stable *st);
+/* Return true if every other member has this device's roster and holds as many bundles. */
+bool stable_all_hold_the_same(const struct stable *st);
 /* What every member has applied, and before which we lack nothing.  Owned; NULL: no memory. */
 struct vector *stable_vector(const struct stable *st, const struct vector *acked);
 

@@ -295,6 +295,122 @@ static void test_quarantined_edits_are_saved_at_the_next_checkpoint(void **state
 	}
 }
 
+static void put_bundles(const char *prefix, unsigned bundles)
+{
+	for (unsigned k = 0; k < bundles; k++) {
+		char name[32];
+
+		(void)snprintf(name, sizeof(name), "%s%u", prefix, k);
+		pair_put(&p.b, name, bytes_text(prefix));
+		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+		pair_steps_pass(&p, 2);
+	}
+}
+
+/* Return an image of B that precedes a checkpoint, but has all bundles of B's log within it. */
+static struct side take_image_and_checkpoint(void)
+{
+	begin(ROLE_WRITER);
+	put_files();
+	const struct side image = p.b;
+
+	change_files(&p.a);
+	checkpoint();
+	return image;
+}
+
+/* B sends three bundles to A.  It is then restored, reuses their numbers offline, and is retired.
+ */
+static void fork_and_retire(const struct side *image, unsigned bundles)
+{
+	put_bundles("before", 3);
+	pair_steps_restore(&p.b, image);
+	pair_edit(&p.b, "deleted", bytes_text("mine"));
+	put_bundles("after", bundles);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+}
+
+/* Invite B again, and end the link before it has received any bundle after the checkpoint. */
+static void load_without_link(void)
+{
+	pair_let_in(&p.a, &p.b, ROLE_ADMIN);
+	for (unsigned k = 0; k < 10000 && !rescue(&p.b).is_read_only; k++)
+		creep();
+	assert_true(rescue(&p.b).is_read_only);
+	pair_unlink(&p);
+	pair_steps_pass(&p, 30);
+}
+
+static void assert_branch_rescued(unsigned bundles)
+{
+	assert_int_equal(count(&p.b, "after", "after"), bundles);
+	assert_int_equal(count(&p.b, "deleted (conflict second ", "mine"), 1);
+	assert_int_equal(rescue(&p.b).unchecked, 0);
+}
+
+/* The retirement seems to accept B's new branch until the other one arrives. */
+static void test_edits_in_a_branch_that_the_retirement_did_not_mean_are_saved(void **state)
+{
+	(void)state;
+	for (unsigned bundles = 1; bundles <= 4; bundles++) {
+		if (bundles > 1)
+			pair_fini(&p);
+		const struct side image = take_image_and_checkpoint();
+
+		fork_and_retire(&image, bundles);
+		load_without_link();
+		pair_link(&p);
+		pair_steps_pass(&p, 30);
+		pair_same(&p);
+		assert_int_equal(count(&p.b, "before", "before"), 3);
+		assert_branch_rescued(bundles);
+	}
+}
+
+static void test_saving_waits_for_the_member_that_has_the_other_branch(void **state)
+{
+	(void)state;
+	const struct side image = take_image_and_checkpoint();
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pair_steps_pass(&p, 30);
+	pair_meet(&p.a, &p.b);
+	fork_and_retire(&image, 1);
+	load_without_link();
+	pair_meet(c, &p.b);
+	pair_steps_pass(&p, 90);
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 30);
+	assert_branch_rescued(1);
+}
+
+static void test_edits_are_saved_if_no_member_has_the_other_branch(void **state)
+{
+	(void)state;
+	const struct side image = take_image_and_checkpoint(), of_a = p.a;
+
+	fork_and_retire(&image, 1);
+	load_without_link();
+	pair_steps_restore(&p.a, &of_a);
+	pair_link(&p);
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	assert_branch_rescued(1);
+}
+
+static void test_the_last_member_saves_its_edits_without_the_other_branch(void **state)
+{
+	(void)state;
+	const struct side image = take_image_and_checkpoint();
+
+	fork_and_retire(&image, 1);
+	load_without_link();
+	pair_steps_admit(&p.b, MEMBER_RETIRE, &p.a);
+	pair_steps_pass(&p, 30);
+	assert_branch_rescued(1);
+}
+
 /* ---- versions that their author has lost ---- */
 
 /* A writes files that B receives.  A then goes back to an image, and continues without B. */
@@ -1570,6 +1686,10 @@ int main(void)
 		TEST(test_a_retired_device_keeps_its_edits),
 		TEST(test_revoked_and_rejected_edits_stay_out),
 		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
+		TEST(test_edits_in_a_branch_that_the_retirement_did_not_mean_are_saved),
+		TEST(test_saving_waits_for_the_member_that_has_the_other_branch),
+		TEST(test_edits_are_saved_if_no_member_has_the_other_branch),
+		TEST(test_the_last_member_saves_its_edits_without_the_other_branch),
 		TEST(test_quarantined_edits_are_saved_at_the_next_checkpoint),
 		TEST(test_the_versions_of_an_abandoned_base_are_saved),
 		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
