@@ -9,6 +9,7 @@
 #include "timing.h"
 #include "codec/features.h"
 #include "codec/hlc.h"
+#include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "replica/tree/past.h"
 #include "replica/tree/times.h"
@@ -130,6 +131,19 @@ static int64_t check_dates(struct simnode *n, struct bytes name, int64_t made_ms
 	return a.mtime_ns;
 }
 
+/* Return true if a record with a timestamp after t has put a name into the root at time_ms. */
+static bool is_later_change(const struct oracle *o, uint64_t t, int64_t time_ms)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_LINK && r->t > t && r->wall_ms == time_ms &&
+			    r->link.has_place && inode_equal(r->link.place.parent, INODE_ROOT))
+				return true;
+	return false;
+}
+
+/* Make a directory in the root, and check how all nodes date it.  The change may make a checkpoint
+ * due, and a device that loads the checkpoint may then save its edits in the root. */
 static void check_change(struct simnode *author, void (*settle)(struct world *w))
 {
 	struct world *w = author->w;
@@ -142,13 +156,19 @@ static void check_change(struct simnode *author, void (*settle)(struct world *w)
 	if (!is_up(author) || simnode_step(author, &ev) || !is_up(author))
 		return;
 	const int64_t made_ms = ev.wall_ms - author->skew_ms;
-	const int64_t mtime_ns = check_dates(author, ev.make.name, made_ms);
+	const int64_t mtime_ms = check_dates(author, ev.make.name, made_ms) / 1000000;
+	uint64_t op, made_t;
+
+	outbox_clock(author->node->outbox, &op, &made_t);
 	settle(w);
-	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
-		if (hears_all(n) &&
-		    !view_lookup(node_view(n->node), INODE_ROOT, ev.make.name, &s) &&
-		    check_dates(n, ev.make.name, made_ms) / 1000000 != mtime_ns / 1000000)
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		if (!hears_all(n) || view_lookup(node_view(n->node), INODE_ROOT, ev.make.name, &s))
+			continue;
+		const int64_t shown_ms = check_dates(n, ev.make.name, made_ms) / 1000000;
+
+		if (shown_ms != mtime_ms && !is_later_change(w->oracle, made_t, shown_ms))
 			world_fail(w, "node %u: the root's mtime differs from its author's", n->no);
+	}
 }
 
 void timing_finale(struct world *w, void (*settle)(struct world *w))
