@@ -892,19 +892,34 @@ static bool has_earlier_version(struct view *v, const struct rkey *k)
 	return history_versions_next(v, &w, &earlier);
 }
 
+/* Return true if a copy was made of a version that is still in the history of its file. */
+static bool has_original(struct view *v, struct inode_id copy)
+{
+	struct origin original = {0};
+	struct inode_id file;
+
+	if (history_origin(v, copy, &file, &original.dot))
+		complete_origins(v, file, UINT64_MAX, &original, 1);
+	return original.t != 0;
+}
+
 /*
  * Return true if only the collector of contents may delete a row, or if the row still serves it.
  * The removal of a name dates the file's last versions, and leads to the base of a conflict.  So
  * does the origin of a copy, which is a conflict for as long as its name is pinned.  Without the
  * list of versions that an edit follows, a version that its author only saw could become the base.
+ * Without the origin of a copy, the version that was that copy could become the base.
  */
 static bool is_for_collector(struct view *v, const struct rkey *k)
 {
 	struct rd key = {.at = k->b + 2, .end = k->b + k->len};
 	auto_inode i = {0};
 
-	if (k->b[1] == ROW_ORIGIN)
-		return has_placed_name(v, ids_rd_key_inode(&key), true);
+	if (k->b[1] == ROW_ORIGIN) {
+		const struct inode_id copy = ids_rd_key_inode(&key);
+
+		return has_placed_name(v, copy, true) || has_original(v, copy);
+	}
 	if (k->b[1] == ROW_FOLLOWS)
 		return has_earlier_version(v, k);
 	if (k->b[1] != ROW_REMOVED)

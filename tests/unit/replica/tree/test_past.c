@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_past.c - what stood where and when, which versions a name had, and what two had both seen */
+#include "replica/tree/ancestor.h"
 #include "replica/tree/history.h"
 #include "replica/tree/past.h"
 #include "replica/tree/reg.h"
@@ -647,6 +648,51 @@ static void test_base_outlasts_expiry(void **state)
 	}
 }
 
+static void delete_version(struct fix *f, struct inode_id i, struct dot dot)
+{
+	auto_past version = {0};
+
+	assert_true(ancestor_version(f->v, i, dot, &version));
+	assert_int_equal(history_delete(f->v, &version), ERR_OK);
+}
+
+/* Both sides have seen a conflict copy that was then removed, and their base has been collected.
+ * The copy's version does not become the base when the history expires. */
+static void test_removed_copy_is_no_base(void **state)
+{
+	(void)state;
+	struct fix *f = fix_new();
+	struct vector *saw = vector_with(NULL, 1, 1);
+	struct shown copy = {0};
+	struct inode_id file;
+	struct dot dot;
+
+	f->v->hooks.where = in_first;
+	const struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "base");
+	const struct dot base = version_of(f, i);
+	assert_int_equal(fix_content(f, i, "passed over"), ERR_OK);
+	const struct dot passed = version_of(f, i);
+
+	delete_version(f, i, base);
+	foreign_edit(f, i, 1, &base, saw, "first old handle");
+	find_conflict(f, &copy);
+	assert_int_equal(
+		local_unlink(f->v, &f->e, INODE_ROOT, (struct bytes){copy.name, copy.name_len}),
+		ERR_OK);
+	foreign_edit(f, i, 2, &base, saw, "second old handle");
+	bases_are(f, NULL);
+	expire_all(f);
+	bases_are(f, NULL);
+
+	/* The origin of the copy expires once its version is gone, although others remain. */
+	assert_int_equal(fix_content(f, i, "later"), ERR_OK);
+	delete_version(f, i, passed);
+	expire_all(f);
+	assert_false(history_origin(f->v, copy.id, &file, &dot));
+	vector_unref(saw);
+	fix_free(f);
+}
+
 /* A file that has versions of its own is put over one that is edited there: none of its versions
  * is the base, although both had seen them. */
 static void test_base_of_replaced(void **state)
@@ -871,6 +917,7 @@ int main(void)
 		cmocka_unit_test(test_base_of_aside_saves),
 		cmocka_unit_test(test_base_of_kept),
 		cmocka_unit_test(test_base_outlasts_expiry),
+		cmocka_unit_test(test_removed_copy_is_no_base),
 		cmocka_unit_test(test_base_of_replaced),
 		cmocka_unit_test(test_base_after_they_met),
 		cmocka_unit_test(test_settle_keeps_what_is_shown),
