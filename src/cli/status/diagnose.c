@@ -107,7 +107,8 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 	}
 	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
 			   "already on this device can be read. Changes that it had not sent, and "
-			   "those made since, exist only here.");
+			   "those made since, exist only here. It may also have the only copy of "
+			   "files that the members list, but have never read.");
 	if (field_flag(facts, "retired"))
 		problem_fix(p, "To come back, ask an admin for an invitation, then run",
 			    "peerfs join");

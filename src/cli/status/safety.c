@@ -88,13 +88,15 @@ json_t *safety_describe_lost(const json_t *paths, uint64_t count)
 		names = longer;
 	}
 	const bool has_more = count > listed;
-	json_t *text = !names ? NULL
-			      : json_sprintf("Not readable here: %s%s%s%s. If no member has a "
-					     "file, copy it from the device that wrote it, restore "
-					     "an earlier version, or remove it.",
-					     json_string_value(names), has_more ? " and " : "",
-					     has_more ? format_number(count - listed).text : "",
-					     has_more ? " more" : "");
+	json_t *text =
+		!names ? NULL
+		       : json_sprintf("Not readable here: %s%s%s%s. If no member has a "
+				      "file, copy it from the device that wrote it, or invite that "
+				      "device again if it was retired. Otherwise restore an "
+				      "earlier version, if there is one, or remove the file.",
+				      json_string_value(names), has_more ? " and " : "",
+				      has_more ? format_number(count - listed).text : "",
+				      has_more ? " more" : "");
 
 	json_decref(names);
 	return text;

@@ -332,7 +332,7 @@ def revoked_while_offline(make):
     write(b.path("late"), b"only here")
     a.run("revoke", "beta")
     b.run("resume")
-    expect(b, "this device was revoked", "exist only here")
+    expect(b, "this device was revoked", "exist only here", "only copy of files that the members")
     b.run("wait", "docs", "--timeout", "60", code=4)
     b.run("leave", "docs", code=13)
     assert "was revoked" in b.error and "peerfs leave docs --force" in b.error, b.error

@@ -45,7 +45,7 @@ def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
 @pytest.mark.parametrize("command", ["revoke", "retire"])
 def a_removal_and_status_name_the_files(make, command):
     a = with_one_file_only_on_beta(make)
-    words = "Not readable here: absent.", "from the device that wrote it", "peerfs fetch docs"
+    words = "Not readable here: absent.", "invite that device again", "peerfs fetch docs"
     text = a.run(command, "beta")
     assert all(part in text for part in words), text
     eventually(lambda: all(part in a.run("status") for part in words), what="the file's name")
