@@ -510,6 +510,17 @@ static bool awaits_rebuild(struct content *c, struct inode_id inode)
 	return c->ended && !outbox_is_limited(c->k.outbox) && lacks_inode(c, inode);
 }
 
+/*
+ * Return true if no vector lets a draft bring its removed file back.  A restored store may have got
+ * the file from records that the members accepted in another bundle.  The draft's vector lacks that
+ * bundle, and adding it could make the version see the removal.
+ */
+static bool cannot_revive(struct content *c, const struct file *f)
+{
+	return !c->ended && content_is_unnamed(c, f->inode) &&
+	       outbox_misses_creation(c->k.outbox, f->sealing->at.vec, f->inode);
+}
+
 static void retry_later(struct content *c, const struct step *s, struct work *w)
 {
 	w->retry_usec = s->now + CONTENT_RETRY_USEC;
@@ -525,8 +536,8 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 	const bool staged = !w->at.t || (w->held && !content_is_unnamed(c, f->inode) &&
 					 content_is_version(c, f, manifest));
 	const bool was_robbed = f->robbed;
-	const bool beside =
-		!staged && (is_dropped(c, f->inode) || (w->beside && content_is_gone(c, f->inode)));
+	const bool beside = !staged && (is_dropped(c, f->inode) || cannot_revive(c, f) ||
+					(w->beside && content_is_gone(c, f->inode)));
 
 	if (!staged && !beside && awaits_rebuild(c, f->inode)) {
 		retry_later(c, s, f->sealing);

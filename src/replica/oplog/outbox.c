@@ -316,6 +316,19 @@ static enum err cover_references(struct outbox *o, struct record *r)
 	return ERR_OK;
 }
 
+bool outbox_misses_creation(struct outbox *o, const struct vector *vec, struct inode_id inode)
+{
+	const struct record r = {.kind = REC_CONTENT, .inode = inode, .vec = vec};
+
+	if (log_fork_pending(o->log))
+		return false;
+	const struct vector *covering = log_dots_cover(o->log, &r, is_pending, o);
+	const bool misses = !covering || !vector_covers(vec, covering);
+
+	vector_unref(covering);
+	return misses;
+}
+
 /* Apply a record, unless its incarnation has ended.  A fork may change its ids. */
 static enum err apply(struct outbox *o, struct record *r)
 {

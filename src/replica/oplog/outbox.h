@@ -81,6 +81,9 @@ bool outbox_is_foreign(void *outbox, uint64_t life); /* not known as a life of t
 bool outbox_is_limited(const struct outbox *o);
 /* Return true if the log holds bundles that are not in the tree. */
 bool outbox_has_unapplied(const struct outbox *o);
+/* Return true if a vector lacks every accepted bundle that created an inode, so that the members
+ * would skip a version with that vector.  Also return true if there is no memory to find out. */
+bool outbox_misses_creation(struct outbox *o, const struct vector *vec, struct inode_id inode);
 /*
  * The same after a crash: the version may have been published under its dot all the same, by a life
  * of this device that the journal has lost, and what is sealed now need not have the same bytes. So
