@@ -815,19 +815,20 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 		e = find_bases(c, f);
 	if (e)
 		return e;
-	outbox_reserve(c->k.outbox, s, &w->at);
-	if (w->changed_ms) /* closing changes no file's ctime */
-		w->at.wall_ms = MAX(w->changed_ms, MIN(ctime_ms(c, f->inode), s->wall_ms));
 	/* It has no name here for want of the version before, which a removal had not seen, or
 	 * because one came when the view was made again: nor has this version seen that. */
 	if (!gone && f->seen_known && content_is_unnamed(c, f->inode)) {
 		earlier = f->seen;
 		is_earlier = true;
 	}
-	if (is_earlier) {
-		vector_unref(w->at.vec);
-		w->at.vec = vector_ref(earlier);
-	}
+	if (is_earlier)
+		e = outbox_reserve_earlier(c->k.outbox, s, earlier, &w->at);
+	else
+		outbox_reserve(c->k.outbox, s, &w->at);
+	if (e)
+		return e;
+	if (w->changed_ms) /* closing changes no file's ctime */
+		w->at.wall_ms = MAX(w->changed_ms, MIN(ctime_ms(c, f->inode), s->wall_ms));
 	w->cut = true;
 	f->sealing = w;
 	f->active = NULL;

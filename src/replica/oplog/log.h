@@ -140,9 +140,10 @@ bool log_own_limited(struct log *l);
 bool log_own_forked(struct log *l);
 /* An operation of this device has seen vec (borrowed), and what it makes will say so. */
 void log_note_own(struct log *l, const struct vector *vec);
-/* What is applied, without the current incarnation, as far as that is accepted; a reference; NULL:
- * nothing. */
-enum err log_seen_accepted(const struct log *l, const struct vector **ret) MUST_USE;
+/* Set *ret to vec without the bundles that are not accepted.  The caller owns the reference.  NULL
+ * is the empty vector. */
+enum err log_accepted_part(const struct log *l, const struct vector *vec,
+			   const struct vector **ret) MUST_USE;
 /* One begins, which has seen what is applied as far as that is accepted: in a replay more is
  * applied than was in the tree then. */
 void log_note_own_now(struct log *l);

@@ -72,9 +72,9 @@ void log_note_own(struct log *l, const struct vector *vec)
 static uint64_t work_out(const struct log *l, const struct log_inc *i);
 static void review_limits(struct log *l);
 
-enum err log_seen_accepted(const struct log *l, const struct vector **ret)
+enum err log_accepted_part(const struct log *l, const struct vector *vec, const struct vector **ret)
 {
-	struct vector *v = vector_ref(l->seen);
+	struct vector *v = vector_ref(vec);
 
 	for (uint32_t k = 0; v && k < l->incs_count; k++) {
 		uint64_t seq = vector_get(v, l->incs[k].inc), allowed = work_out(l, &l->incs[k]);
@@ -85,7 +85,7 @@ enum err log_seen_accepted(const struct log *l, const struct vector **ret)
 		v = less;
 	}
 	*ret = v;
-	return v || !l->seen ? ERR_OK : fail(ERR_NOMEM);
+	return v || !vec ? ERR_OK : fail(ERR_NOMEM);
 }
 
 void log_note_own_now(struct log *l)
@@ -93,7 +93,7 @@ void log_note_own_now(struct log *l)
 	const struct vector *v;
 
 	review_limits(l); /* a replay does not do that when the roster changes */
-	if (log_seen_accepted(l, &v))
+	if (log_accepted_part(l, l->seen, &v))
 		l->stray = true; /* as in log_note_own() */
 	else
 		log_note_own(l, v);

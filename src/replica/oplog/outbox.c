@@ -478,20 +478,37 @@ enum err outbox_end(struct outbox *o)
 	return step_sound(s);
 }
 
-void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret)
+static void reserve(struct outbox *o, struct step *s, const struct vector *take,
+		    struct reserved *ret)
 {
 	assert(log_life(o->log));
 	ret->dot = (struct dot){log_life(o->log), o->next_op++};
 	ret->t = o->last_t = next_t(o, s);
 	ret->wall_ms = s->wall_ms;
-	ret->vec = vector_ref(log_seen(o->log));
+	ret->vec = take;
 	log_note_own(o->log, ret->vec);
 	ret->own_seq = own_seq(o);
 }
 
+void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret)
+{
+	reserve(o, s, vector_ref(log_seen(o->log)), ret);
+}
+
+enum err outbox_reserve_earlier(struct outbox *o, struct step *s, const struct vector *vec,
+				struct reserved *ret)
+{
+	const struct vector *accepted;
+	const enum err e = log_accepted_part(o->log, log_ended_bind(o->log, vec), &accepted);
+
+	if (!e)
+		reserve(o, s, accepted, ret);
+	return e;
+}
+
 enum err outbox_seen(const struct outbox *o, const struct vector **ret)
 {
-	return log_seen_accepted(o->log, ret);
+	return log_accepted_part(o->log, log_seen(o->log), ret);
 }
 
 bool outbox_is_own(void *outbox, uint64_t life)

@@ -73,7 +73,11 @@ struct reserved {
 	struct outbox_span span; /* set by the caller, for outbox_emit_at() */
 };
 void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret);
-/* What that would have seen, as far as it is accepted: log_seen_accepted(). */
+/* Reserve a version that has seen only the bundles in vec, which is borrowed.  Bundles that were
+ * quarantined since vec was taken are left out, because the version would bring them back. */
+enum err outbox_reserve_earlier(struct outbox *o, struct step *s, const struct vector *vec,
+				struct reserved *ret) MUST_USE;
+/* Set *ret to the accepted part of the vector that outbox_reserve() would use now. */
 enum err outbox_seen(const struct outbox *o, const struct vector **ret) MUST_USE;
 bool outbox_is_own(void *outbox, uint64_t life); /* a life of the current incarnation */
 bool outbox_is_foreign(void *outbox, uint64_t life); /* not known as a life of this device */
