@@ -15,6 +15,7 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
 	bool precedes_load; /* its author has loaded a checkpoint since */
+	bool was_applied_at_load; /* in its author's tree, after that device's last load */
 	/* Its author was restored from an older image, and has not held it before any load since.
 	 */
 	bool author_lacks;

@@ -102,6 +102,8 @@ void returning_loaded(struct simnode *n)
 		n->awaits_rescue = false;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		s->precedes_load |= s->node == n->no;
+		if (s->node == n->no)
+			s->was_applied_at_load = oracle_holds(n, s);
 		if (s->node == n->no && !checkpointing_base_has(n, s))
 			note_skippable(n, s);
 	}
@@ -397,12 +399,33 @@ static bool is_under_quarantined_edit(const struct world *w, const struct seen *
 	return false;
 }
 
-/* Return true if a retirement since its author's last load has quarantined a bundle. */
+/* Return true if a bundle is quarantined in a branch of a log that forked at its first bundle.
+ * Such a branch has no trunk that dates it, so every earlier retirement limits it. */
+static bool is_in_undated_branch(const struct world *w, const struct seen *s)
+{
+	struct log *log = w->nodes[0].node->log;
+	const struct bundle_tag wanted = bundle_tag_of(&s->b->hash);
+
+	for (uint32_t k = 0; k < log_unapplied(log); k++) {
+		const struct where in = log_unapplied_at(log, k)->in;
+		const struct where trunk = log_find(log, in.inc)->trunk;
+		const struct bundle_tag tag = log_tag(log, in);
+
+		if (memcmp(&tag, &wanted, sizeof(tag)) == 0)
+			return trunk.inc && trunk.seq == 0;
+	}
+	return false;
+}
+
+/* Return true if a retirement has quarantined a bundle since its author's last load. */
 static bool awaits_next_load(const struct world *w, const struct seen *s)
 {
 	const struct simnode *author = &w->nodes[s->node];
 
-	return author->was_only_retired && author->awaits_rescue && is_quarantined(w, s);
+	if (!author->was_only_retired)
+		return false;
+	return (author->awaits_rescue && is_quarantined(w, s)) ||
+	       (s->was_applied_at_load && is_in_undated_branch(w, s));
 }
 
 bool returning_explains(struct world *w, const struct closed *c)

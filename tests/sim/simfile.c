@@ -349,8 +349,8 @@ static void write_once(struct simnode *n, uint64_t file)
 		world_fail(w, "node %u: write says %s", n->no, err_text(e));
 	else if (!e)
 		shadow_write(n, shadow_of(n, file), off, wr_view(&data));
-	world_say(w, "node %u: write file %llu: %u bytes at %llu", n->no, (unsigned long long)file,
-		  ev.write.len, (unsigned long long)off);
+	world_say(w, "node %u: write file %llu: %u bytes at %llu: %s", n->no,
+		  (unsigned long long)file, ev.write.len, (unsigned long long)off, err_text(e));
 	wr_fini(&data);
 }
 
