@@ -1058,7 +1058,7 @@ void oracle_audit(struct simnode *n)
 	else if (node_idle(n->node) && node_settled(n->node) &&
 		 node_role(n->node, &n->config.device.pub) != ROLE_HELPER)
 		check_versions(n, t);
-	if (t && n->config.rules && node_idle(n->node))
+	if (t && n->config.rules && node_idle(n->node) && node_settled(n->node))
 		check_kept(n, t);
 	tree_drop(t);
 }
