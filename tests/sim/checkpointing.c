@@ -182,6 +182,7 @@ static void dismiss(struct simnode *n)
 	if (!n->no || !n->admitted || n->left || !is_ready(admin) || simnode_step(admin, &ev))
 		return;
 	needed_roster_changed(admin);
+	needed_removed(admin, n);
 	n->was_only_retired = what == MEMBER_RETIRE && (!n->limited || n->was_only_retired);
 	n->awaits_rescue = true;
 	n->limited = n->removed = n->stale = n->dismissed = true;

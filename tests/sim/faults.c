@@ -80,6 +80,8 @@ static void admit(struct world *w, struct simnode *by, enum item_kind kind)
 	of->left |= e == ERR_OK && by == of;
 	if (e == ERR_OK) {
 		needed_roster_changed(by);
+		if (kind != ITEM_ROLE)
+			needed_removed(by, of);
 		of->removed |= kind != ITEM_ROLE;
 		of->stale |= of->removed;
 		of->returning &= kind == ITEM_ROLE;

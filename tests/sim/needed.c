@@ -60,6 +60,8 @@ struct needed {
 	uint64_t jumpers; /* bit mask of the nodes whose clocks have jumped */
 	bool clocks_mislead; /* a jump may look like time that has passed */
 	uint64_t unheard[SIM_NODES_MAX]; /* bit mask of the nodes whose rejection a node lacks */
+	uint64_t deciders; /* bit mask of the nodes that have changed the roster */
+	struct hash last_decision[SIM_NODES_MAX]; /* the last record of their roster then */
 };
 
 static int64_t true_ms(const struct world *w)
@@ -590,7 +592,24 @@ void needed_supply(struct simnode *n, const struct timer *t)
 
 void needed_roster_changed(struct simnode *by)
 {
+	struct needed *o = by->w->needed;
+	struct hash hash;
+
 	if (by->stale)
+		excuse(blocks_all(by->w));
+	if (!by->node)
+		return;
+	o->deciders |= UINT64_C(1) << by->no;
+	for (uint32_t k = 0; roster_next_said(by->node->roster, &k, &hash);)
+		o->last_decision[by->no] = hash;
+}
+
+void needed_removed(struct simnode *by, struct simnode *n)
+{
+	const struct needed *o = by->w->needed;
+
+	if (by->node && (o->deciders >> n->no & 1) &&
+	    !roster_has(by->node->roster, &o->last_decision[n->no]))
 		excuse(blocks_all(by->w));
 }
 

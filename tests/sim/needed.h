@@ -30,6 +30,8 @@ void needed_clock_jumped(struct simnode *n, int64_t by_ms);
 void needed_started(struct simnode *n);
 /* A node has changed the roster, which may make a superseded version current again. */
 void needed_roster_changed(struct simnode *by);
+/* An admin has removed a node.  Nobody waits any more for its decisions that the admin lacks. */
+void needed_removed(struct simnode *by, struct simnode *n);
 void needed_store_lost(struct simnode *helper); /* with the blocks that were promised for it */
 void needed_alert_arose(struct simnode *n);
 void needed_reverts(struct simnode *by); /* a mass change that it has an alert about */
