@@ -134,6 +134,8 @@ uint64_t log_waiting(const struct log *l); /* bundles that wait for their causes
 void log_drop_waiting(struct log *l, bool (*drops)(void *arg, const struct bundle *b), void *arg);
 /* How many bundles of an incarnation may be applied, if their causes are; UINT64_MAX: all. */
 uint64_t log_allowed(struct log *l, const struct log_inc *i);
+/* Return how many bundles of an earlier log the log inc follows, directly or through other logs. */
+uint64_t log_followed(const struct log *l, uint64_t inc, uint64_t earlier);
 /* Whether the current incarnation is limited: what is written in it is not accepted any more. */
 bool log_own_limited(struct log *l);
 /* Whether it has forked: another life of this device goes on under its numbers. */

@@ -267,15 +267,20 @@ enum err log_end_unused(struct log *l, uint64_t inc)
 	return kv_del(l->kv, step_key_view(&k));
 }
 
-bool log_descends(const struct log *l, uint64_t inc, struct where a)
+uint64_t log_followed(const struct log *l, uint64_t inc, uint64_t earlier)
 {
 	const struct log_inc *i = log_inc_of(l, inc);
 
 	for (; i;
 	     i = log_inc_of(l, i->follows.inc)) /* that was held before: there are no circles */
-		if (i->follows.inc == a.inc)
-			return a.seq && a.seq <= i->follows.seq; /* 0: not published by then */
-	return false;
+		if (i->follows.inc == earlier)
+			return i->follows.seq;
+	return 0;
+}
+
+bool log_descends(const struct log *l, uint64_t inc, struct where a)
+{
+	return a.seq && a.seq <= log_followed(l, inc, a.inc); /* 0: not published by then */
 }
 
 /* ---- expected logs ---- */

@@ -542,8 +542,12 @@ enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 
 	if (at->dot.inc == log_life(o->log))
 		return ERR_OK;
-	if (i && i->applied && i->inc != log_current(o->log)) {
-		struct vector *vec = vector_with(at->vec, i->inc, i->applied);
+	/* A restored store has not seen the bundles that it got back after it had left that log. */
+	const uint64_t seen =
+		i ? MIN(i->applied, log_followed(o->log, log_current(o->log), i->inc)) : 0;
+
+	if (seen) {
+		struct vector *vec = vector_with(at->vec, i->inc, seen);
 		if (!vec)
 			return fail(ERR_NOMEM);
 		vector_unref(at->vec);
