@@ -213,7 +213,10 @@ static bool holds_record(const struct simnode *n, struct dot dot)
 static bool has_revived(const struct simnode *n, struct inode_id file)
 {
 	const struct oracle *o = n->w->oracle;
-	bool has_removal = false, has_name = false;
+	const struct vector *unused;
+	/* A name stays unpublished while an edit of its file waits for missing blocks. */
+	bool has_name = outbox_name_after(n->node->outbox, file, 0, &unused);
+	bool has_removal = false;
 
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
