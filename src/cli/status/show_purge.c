@@ -232,6 +232,28 @@ static void print_shared(const json_t *plan)
 			   "contents.");
 }
 
+static void print_other_paths(const json_t *plan)
+{
+	const json_t *paths = json_object_get(plan, "other_paths"), *entry;
+	size_t i;
+
+	if (!json_array_size(paths))
+		return;
+	output_say("The files were also at other paths, whose history may have more versions of "
+		   "them.");
+	output_say("That history stays. To see and erase it, run:");
+	json_array_foreach(paths, i, entry)
+	{
+		char *path = show_purge_path(plan, entry);
+
+		if (path)
+			output_say("  peerfs purge %s", output_quote(path));
+		free(path);
+	}
+	if (field_flag(plan, "other_paths_more"))
+		output_say("  and more. To list them, purge these paths before this one.");
+}
+
 static void print_kept_name(const json_t *kept)
 {
 	const struct shown_path path = bytes_at(kept, "path"), name = bytes_at(kept, "name");
@@ -319,6 +341,7 @@ void show_purge_plan(const json_t *plan)
 				   wording_member(member));
 	}
 	print_shared(plan);
+	print_other_paths(plan);
 	print_kept_names(plan);
 	show_purge_revived(plan);
 }

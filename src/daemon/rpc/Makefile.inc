@@ -24,6 +24,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/meter.c src/daemon/rpc/meter.h \
 	src/daemon/rpc/metrics.c src/daemon/rpc/metrics.h \
 	src/daemon/rpc/purge_methods.c src/daemon/rpc/purge_methods.h \
+	src/daemon/rpc/purge_other_paths.c src/daemon/rpc/purge_other_paths.h \
 	src/daemon/rpc/purge_status.c src/daemon/rpc/purge_status.h \
 	src/daemon/rpc/recall.c src/daemon/rpc/recall.h \
 	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \

@@ -12,6 +12,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health.h"
+#include "daemon/rpc/purge_other_paths.h"
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
@@ -484,6 +485,7 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 				      "the command again.",
 				      request->path);
 	}
+	purge_other_paths_add(h, result->list, wr_view(&job->earlier), plan);
 	tell_put(plan, "plan", digest);
 	(void)json_object_set_new(plan, "new", json_boolean(is_new));
 	(void)json_object_set_new(plan, "remains", json_boolean(job->is_for_remains));
