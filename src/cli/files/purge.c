@@ -251,15 +251,26 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 /* This device has nothing to erase, but another member may have. */
 static enum exits fail_unknown(json_t *plan, const char *path)
 {
+	const bool was_requested = field_flag(plan, "requested_earlier");
 	json_t *problems = json_array();
 
 	show_purge_add_older_history(problems, plan);
 	(void)json_object_set_new(plan, "problems", problems);
 	(void)json_object_set_new(plan, "done", json_false());
+	if (was_requested && !output_is_json()) {
+		output_say("a purge of %s was requested earlier:", path);
+		show_purge_devices(plan);
+	}
 	if (output_is_json())
 		output_document(plan);
 	else
 		problem_print_all(problems);
+	if (was_requested)
+		return client_fail(EXIT_PARTLY,
+				   "cannot check the purge of %s again, because this device has "
+				   "dropped history since. Follow the advice about older versions "
+				   "only if that purge gave it too, or if the path was used again.",
+				   path);
 	return client_fail(
 		EXIT_PARTLY,
 		"cannot purge %s: this device has no history of it, but another member may have",

@@ -78,6 +78,15 @@ static bool was_asked(const struct job *job, bool is_for_remains)
 	return was;
 }
 
+/* Return true if the path was purged, but too early for the request to cover it. */
+static bool was_asked_earlier(const struct job *job)
+{
+	struct job ever = *job;
+
+	ever.complete_since_ms = INT64_MIN;
+	return was_asked(&ever, false) && !was_asked(job, false);
+}
+
 /* Return the time before which thinning may have removed versions of a plan's files, or 0. */
 static int64_t thinned_before_ms(struct host *h, const struct purge_result *result)
 {
@@ -497,6 +506,7 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	*ret = plan;
 	(void)json_object_set_new(*ret, "requested",
 				  json_boolean(was_asked(job, job->is_for_remains)));
+	(void)json_object_set_new(*ret, "requested_earlier", json_boolean(was_asked_earlier(job)));
 	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
 	add_state(job->folder, *ret);

@@ -840,6 +840,24 @@ def names_a_member_that_has_a_forgotten_file(make):
     assert "beta" not in a.run("purge", a.path("file"), "--dry-run") + a.error
 
 
+@pytest.mark.slow(20)
+def reports_a_purge_from_before_a_gc(make):
+    """The admin's history begins after its request, and the member's before it."""
+    a, b = pair(make)
+    write_bystanders(a)
+    save(a, "file", MARK)
+    os.unlink(a.path("file"))
+    assert purge(a, "file", "--yes")["done"]
+    save(a, "notes", b"later")
+    same(a, b)
+    a.run("gc", "docs", "--older-than", "0")
+    text = a.run("purge", a.path("file"), code=3)
+    assert "was requested earlier:" in text and "  beta: erased" in text, text
+    assert "only if that purge" in a.error and "cannot purge" not in a.error, a.error
+    assert purge(a, "file", code=3)["requested_earlier"]
+    assert not purge(a, "misspelled", code=3)["requested_earlier"]
+
+
 @pytest.mark.slow(30)
 def overwrites_older_history_once_the_member_has_dropped_it(make):
     a, b, search = drop_history_on_the_admin(make)
