@@ -63,11 +63,31 @@ static void print_list(const char *label, const json_t *list, size_t limit)
 		output_say("  and %s more", format_number(count - shown).text);
 }
 
+static bool has_lost_path(const json_t *list)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(list, "paths"), i, entry)
+	{
+		const char *path = field_text(entry, "path");
+
+		if (strcmp(path, "...") == 0 || strncmp(path, ".../", strlen(".../")) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void print_set_aside(const json_t *files, const char *device, const char *folder)
 {
 	print_list("set aside the removal of", json_object_get(files, "removed"), EXAMPLES);
 	print_list("set aside the changes to", json_object_get(files, "changed"), PATHS_SHOWN);
 	print_list("set aside the creation of", json_object_get(files, "created"), PATHS_SHOWN);
+	if (has_lost_path(json_object_get(files, "removed")) ||
+	    has_lost_path(json_object_get(files, "changed")) ||
+	    has_lost_path(json_object_get(files, "created")))
+		output_say("\"...\" stands for a file or directory that was deleted meanwhile, or "
+			   "for a very long path.");
 	output_say("Earlier changes from %s that were already applied are not undone. To get "
 		   "earlier versions back, see: peerfs help restore",
 		   device);

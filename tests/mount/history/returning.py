@@ -385,6 +385,21 @@ def open_files_of_a_revoked_device(make):
     assert b.run("conflicts") == "no conflicts\n" and read(b.path(copies[1])) == b"base,below"
 
 
+def rejection_explains_a_lost_path(make):
+    a, b = pair(make)
+    write(b.path("deleted"), b"base")
+    checkpoint(a, b)
+    b.run("pause")
+    write(b.path("deleted"), b"offline")
+    stored(b)
+    a.run("retire", "beta", "--force")
+    os.unlink(a.path("deleted"))
+    come_back(a, b)
+    eventually(lambda: "peerfs reject beta" in a.run("status", code=None), what="the quarantine")
+    text = a.run("reject", "beta", "--yes")
+    assert '  ...\n"..." stands for a file or directory that was deleted' in text, text
+
+
 def rejection_lasts(make):
     """Rejected changes stay rejected after another retirement, and after a later acceptance."""
     a, b = pair(make)
