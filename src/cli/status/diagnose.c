@@ -105,15 +105,19 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 			    "peerfs leave --force %s", output_quote(folder));
 		return;
 	}
-	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
-			   "already on this device can be read. Changes that it had not sent, and "
-			   "those made since, exist only here. It may also have the only copy of "
-			   "files that the members list, but have never read.");
+	problem_explain(p,
+			"It no longer sends or receives changes, and the folder is read-only here. "
+			"Only the contents that are already on this device can be read. Changes "
+			"that it had not sent exist only here. It may also have the only copy of "
+			"files that the members list, but have never read.");
 	if (field_flag(facts, "retired"))
 		problem_fix(p, "To come back, ask an admin for an invitation, then run",
 			    "peerfs join");
-	problem_fix(p, "Copy out the files that you need, then run", "peerfs leave --force %s",
-		    output_quote(folder));
+	problem_fix(p,
+		    field_flag(facts, "retired")
+			    ? "To leave instead, copy out the files that you need, then run"
+			    : "Copy out the files that you need, then run",
+		    "peerfs leave --force %s", output_quote(folder));
 }
 
 static void check_duplicate_key(json_t *problems, const json_t *duplicate, const char *folder)

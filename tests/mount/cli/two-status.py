@@ -317,11 +317,15 @@ def removed_devices_are_told(make):
     eventually(lambda: a.connected() == 2, what="the connections")
     a.run("revoke", "beta")
     a.run("retire", "gamma")
-    text = expect(b, "this device was revoked", "peerfs leave --force docs",
+    text = expect(b, "this device was revoked", "read-only", "peerfs leave --force docs",
                   "this device, no longer a member")
     assert list(problems(b)) == ["revoked"] and "writer: connected" not in text
     assert "has revoked this device" in b.run("why", b.dir)
-    expect(c, "this device was retired")
+    expect(c, "this device was retired", "read-only", "To leave instead")
+    for device in b, c:
+        with pytest.raises(OSError) as refusal:
+            write(device.path("late"), b"refused")
+        assert refusal.value.errno == errno.EROFS
     assert c.status()["verdict"] == "retired" and "beta" not in a.run("status")
 
 
