@@ -742,7 +742,7 @@ static enum err review_name(struct content *c, struct file *f)
 	f->owed |= has_lost_name;
 	/* If the name was in a quarantined record, the next version may have seen the
 	 * removal that now counts.  It must then bring a name of its own. */
-	f->kept |= has_lost_name && c->ended;
+	f->kept |= has_lost_name && (c->ended || outbox_has_unapplied(c->k.outbox));
 	return e;
 }
 

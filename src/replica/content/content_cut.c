@@ -221,6 +221,14 @@ enum err content_protect_new_draft(struct content *c, struct step *s, const stru
 	return work_store_beside(c->k.kv, f->active, &at);
 }
 
+/* Return true if a quarantine may have taken the file's last name.  This device may have
+ * acknowledged the removal that now counts, so a checkpoint can drop the inode at any time. */
+static bool is_unnamed_by_quarantine(struct content *c, const struct file *f)
+{
+	return f->named && !c->ended && outbox_has_unapplied(c->k.outbox) &&
+	       content_is_unnamed(c, f->inode);
+}
+
 enum err content_place_after_rebuild(struct content *c, struct file *f)
 {
 	const enum err e = protect_draft(c, f);
@@ -228,7 +236,11 @@ enum err content_place_after_rebuild(struct content *c, struct file *f)
 
 	if (e || !f->old_place || c->is_paused) /* a load ends with content_review_places() */
 		return e;
-	if (view_stat(c->k.view, f->inode, &attr))
+	const bool is_quarantined = is_unnamed_by_quarantine(c, f);
+
+	if (is_quarantined)
+		f->named = f->robbed = f->owed = false; /* so that a version becomes a copy */
+	if (is_quarantined || view_stat(c->k.view, f->inode, &attr))
 		content_note_due(c, 0); /* a swap cannot write to the journal, but a tick can */
 	else if (f->named || !content_is_unnamed(c, f->inode))
 		forget_place(f);
