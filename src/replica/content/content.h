@@ -189,6 +189,8 @@ bool content_get_draft(struct content *c, uint64_t file, struct content_draft *r
 bool content_take_relinked(struct content *c);
 /* Return true if a version is open for writing, or is the base of a draft. */
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
+/* Return true if a version is open in any way, as its file or as a conflict copy. */
+bool content_is_open_at(struct content *c, struct inode_id inode, struct dot version);
 /* Return true if an attempt to seal a version is under way that began at usec or before. */
 bool content_seals_since(const struct content *c, uint64_t usec);
 /* Return true if the sealing of a draft has failed, or waits for blocks of its base. */

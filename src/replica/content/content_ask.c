@@ -442,6 +442,20 @@ bool content_get_draft(struct content *c, uint64_t file, struct content_draft *r
 	return true;
 }
 
+static bool has_file_at(struct content *c, struct inode_id inode, struct dot version)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (inode_equal(f->inode, inode) && dot_compare(f->version, version) == 0)
+			return true;
+	return false;
+}
+
+bool content_is_open_at(struct content *c, struct inode_id inode, struct dot version)
+{
+	return has_file_at(c, inode, version) ||
+	       has_file_at(c, hash_copy_id(inode, version), version);
+}
+
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version)
 {
 	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)

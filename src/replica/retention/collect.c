@@ -455,6 +455,21 @@ static bool may_be_reused(const struct collect *c, const struct head *version)
 	return version->o.t < c->unreadable_t && refers_to_blocks(version->content);
 }
 
+/* Return true if an expired version must stay because it is open.  The mark of an open file does
+ * not fetch missing manifest nodes, and this device may have the last copy of their chunks. */
+static bool is_open_with_nodes(const struct collect *c, struct inode_id file,
+			       const struct head *version)
+{
+	struct manifest root;
+
+	if (manifest_decode(version->content, &root) || root.is_inline)
+		return false;
+	for (uint32_t k = 0; k < root.count; k++)
+		if (root.at[k].kind == ENTRY_NODE)
+			return content_is_open_at(c->config.content, file, version->o.dot);
+	return false;
+}
+
 static enum err mark_removed(struct collect *c, const struct inode_row *file)
 {
 	struct history_version removal = {0};
@@ -467,6 +482,8 @@ static enum err mark_removed(struct collect *c, const struct inode_row *file)
 
 		if (reason == COLLECT_GARBAGE && may_be_in_others_alert(c, version, &removal))
 			reason = COLLECT_ALERT;
+		if (reason == COLLECT_GARBAGE && is_open_with_nodes(c, file->id, version))
+			reason = COLLECT_OPEN;
 		if (reason == COLLECT_GARBAGE && may_be_reused(c, version))
 			reason = COLLECT_PREDECESSOR;
 		reason = with_bases(c, version, reason);
@@ -567,6 +584,8 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 	/* The edit will make a conflict, and the row leads to its base. */
 	if (class == COLLECT_GARBAGE &&
 	    content_is_edited(c->config.content, version->inode, version->h.o.dot))
+		class = COLLECT_OPEN;
+	if (class == COLLECT_GARBAGE && is_open_with_nodes(c, version->inode, &version->h))
 		class = COLLECT_OPEN;
 	if (class == COLLECT_GARBAGE && may_be_reused(c, &version->h))
 		class = COLLECT_PREDECESSOR;
