@@ -21,6 +21,7 @@ struct block {
 	uint64_t freed_by_keepers; /* the present or former keepers that have freed it */
 	bool lost; /* a member has dropped the last copy, and none has published it since */
 	bool excused; /* no collector could know that it is needed */
+	bool supplied; /* a member got it from a backup, after no member had had it */
 	bool promised; /* the helper stored it while it had a promise, and still does */
 	bool vanished; /* with the helper's store, so members may evict it before they hear of that
 			*/

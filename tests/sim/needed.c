@@ -576,7 +576,7 @@ void needed_supply(struct simnode *n, const struct timer *t)
 	struct hash name;
 
 	memcpy(&name, t->bytes, sizeof(name));
-	const struct block *block = blocks_find(n->w, &name);
+	struct block *block = blocks_find(n->w, &name);
 
 	if (n->dying || !content_works(n->node->content) || !mapping_has(n->node->kv, &name))
 		return;
@@ -587,6 +587,7 @@ void needed_supply(struct simnode *n, const struct timer *t)
 	world_say(n->w, "node %u: gets a block from a backup", n->no);
 	if (block->plain)
 		excuse_dropped_below(n->w, block);
+	block->supplied = true;
 	blocks_supply(n, block);
 }
 
@@ -858,6 +859,18 @@ static bool has_others_history(const struct simnode *n)
 	return n->was_restored && n->has_loaded;
 }
 
+/* A device that has heard from every member that a manifest node is lost does not wait for it
+ * before it drops the chunks of an old version. */
+static bool lacks_supplied_node(struct simnode *n, const struct block_list *list)
+{
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && list->at[k]->supplied &&
+		    !was_just_dropped(n->w, list->at[k]) &&
+		    !mapping_has_node(n->node->kv, &list->at[k]->name))
+			return true;
+	return false;
+}
+
 static void check_version(struct simnode *n, struct seen *in, const struct record *version)
 {
 	struct world *w = n->w;
@@ -868,6 +881,10 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 	    lacks_manifest_node(n, blocks_of(w, contents_of(version))))
 		return;
 	const struct ending end = ending_of(n, in, version);
+
+	if (end.ended_ms != INT64_MAX && n->role != ROLE_HELPER &&
+	    lacks_supplied_node(n, blocks_of(w, contents_of(version))))
+		return;
 	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
 	const bool own = in->node == n->no && block->author == n->no && !has_others_history(n) &&
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
