@@ -550,6 +550,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	l->base.is_suspect = (snapshot_take_revival(l->view) || l->base.is_suspect) && !*undone;
 	if (!e && is_doubtful && !*undone)
 		e = log_look_back(l, s, b, lost, &stray);
+	stray |= l->stray; /* the bundle may build on one that waits for the rebuild */
 	if (!e && bad && !stray && !*undone && !s->replaying)
 		step_report(s, true,
 			    "skipped changes that refer to files that do not exist (batch "

@@ -410,10 +410,8 @@ enum err log_look_back(struct log *l, struct step *s, const struct bundle *b, bo
 			 !(seen == 0 && log_descends(l, b->head.inc, f->at[k]));
 	}
 	vector_unref(f);
-	if (e || !*stray) {
-		*stray = l->stray; /* the bundle may build on one that waits for the rebuild */
+	if (e || !*stray)
 		return e;
-	}
 	l->stray = true;
 	if (!s->replaying)
 		step_report(s, false,
