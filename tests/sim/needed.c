@@ -413,9 +413,12 @@ void needed_check(struct simnode *n)
 	for (const struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++) {
 		const struct file *f = content_file(n->node->content, s->file);
 
-		if (f && (s->writers || s->handles) && !f->active && !f->sealing)
-			require(n, wr_view(&f->manifest),
-				may_publish(n, s) ? USE_SHARED : USE_PRIVATE, "an open file");
+		if (!f || !(s->writers || s->handles) || f->active || f->sealing)
+			continue;
+		if (may_publish(n, s))
+			require(n, wr_view(&f->manifest), USE_SHARED, "an open file");
+		else if (!lost_manifest_node_earlier(n, wr_view(&f->manifest)))
+			require(n, wr_view(&f->manifest), USE_PRIVATE, "an open file");
 	}
 }
 
