@@ -474,6 +474,11 @@ static void finish_checkpoint(struct run *run)
 {
 	if (!wait_for(run, CALL_MS, is_checkpoint_over))
 		return;
+	/* An acknowledgement can complete the members' agreement.  The replica notices that only at
+	 * its next tick, and looks idle until then. */
+	(void)!host_step(run->folder->host, &(struct event){.kind = EV_TICK});
+	if (!is_checkpoint_over(run))
+		return;
 	if (floor_of(run->folder->host) > run->floor)
 		run->phase = PHASE_START_AGAIN;
 	else

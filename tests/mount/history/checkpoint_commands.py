@@ -47,6 +47,16 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
     same(a, b)
 
 
+def gc_waits_for_the_first_truncation(make):
+    """That truncation changes the roster, so it can follow a member's acknowledgement."""
+    a, b = pair(make)
+    change(a)
+    change(a)
+    same(a, b)
+    assert gc(a, "--older-than", "0")["log_truncated"]
+    assert len(a.json("versions", a.path("file-0"))["versions"]) == 1
+
+
 def a_truncation_does_not_bring_back_what_gc_has_deleted(make):
     a, b = pair(make)
     change(a)
