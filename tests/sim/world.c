@@ -681,13 +681,24 @@ static bool settles_after_rescue(struct world *w)
 	return w->counts[COUNT_LOADED] && undecided(w) && settles(w);
 }
 
-/* A helper that has lost its store asks each member for each missing block in turn.  On a slow
- * network that takes longer than MEET, and it is repeated at growing intervals if nobody has them.
- */
+/* Return true if the tree needs a block that has been freed everywhere, for an accepted reason. */
+static bool has_excused_loss(struct world *w)
+{
+	const struct block_list *all = blocks_all(w);
+
+	for (uint32_t k = 0; k < all->count; k++)
+		if (all->at[k]->lost && all->at[k]->excused)
+			return true;
+	return false;
+}
+
+/* A keeper, or a helper that has lost its store, asks each member for each missing block in turn.
+ * On a slow network that takes longer than MEET, and it is repeated at growing intervals if nobody
+ * has them. */
 static bool settles_after_retry(struct world *w)
 {
-	return plan_has(w->p, ITEM_LOSE_STORE, ITEM_LOSE_STORE) && !simnet_silent(w) &&
-	       run(w, SILENCE, converged);
+	return (plan_has(w->p, ITEM_LOSE_STORE, ITEM_LOSE_STORE) || has_excused_loss(w)) &&
+	       !simnet_silent(w) && run(w, SILENCE, converged);
 }
 
 /* A device that has just loaded a checkpoint may search for older history for longer than MEET. */
