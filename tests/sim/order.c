@@ -18,6 +18,19 @@ static void note_close(struct order_check *order, struct node *n, const struct e
 		.inode = f->inode, .draft = w->no, .clock = clock, .journal_at = ev->journal_at};
 }
 
+/* Return the file that has the closed draft, or NULL.  After a restart, a later draft can get the
+ * number of one that has been ingested. */
+static const struct file *file_of(struct content *c, const struct order_close *close)
+{
+	const struct file *f = content_file_of_work(c, close->draft);
+
+	if (!f)
+		return NULL;
+	const struct work *w = f->active && f->active->no == close->draft ? f->active : f->sealing;
+
+	return w->journal_at <= close->journal_at ? f : NULL;
+}
+
 static bool is_stuck(const struct file *f)
 {
 	return (f->active && (f->writers || !f->sealing)) ||
@@ -52,7 +65,7 @@ static bool follows_promotion(const struct outbox *o, const struct order_close *
 static bool is_excused(struct node *n, const struct order_close *close)
 {
 	struct content *c = n->content;
-	const struct file *own = content_file_of_work(c, close->draft);
+	const struct file *own = file_of(c, close);
 
 	if ((own && own->sealing && own->sealing->beside) || follows_promotion(n->outbox, close))
 		return true;
@@ -72,7 +85,7 @@ static bool is_excused(struct node *n, const struct order_close *close)
 /* Return whether the close has records that are neither published nor in the current bundle. */
 static bool is_pending(struct node *n, struct order_close *close, bool count_taken)
 {
-	const struct file *f = content_file_of_work(n->content, close->draft);
+	const struct file *f = file_of(n->content, close);
 	const struct outbox *o = n->outbox;
 
 	if (f && f->sealing && f->sealing->no == close->draft)
