@@ -91,6 +91,7 @@ static void print_set_aside(const json_t *files, const char *device, const char 
 	output_say("Earlier changes from %s that were already applied are not undone. To get "
 		   "earlier versions back, see: peerfs help restore",
 		   device);
+	output_say("If %s saved copies of its changes when it returned, the copies stay.", device);
 	output_say("To apply the rejected changes after all, run: peerfs accept %s %s",
 		   output_quote(device), output_quote(folder));
 }

@@ -231,7 +231,8 @@ void show_versions(const json_t *answer)
 	if (json_array_size(ended) || json_array_size(versions) || is_gone)
 		return;
 	if (is_dir)
-		output_say("nothing was removed from this directory or moved out of it");
+		output_say("the history has nothing that was removed from this directory or moved "
+			   "out of it");
 	else
 		output_say("a %s has no versions", field_text(answer, "type"));
 }

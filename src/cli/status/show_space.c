@@ -265,8 +265,8 @@ static void print_retained(const json_t *retained, const char *folder)
 		{"retention", "of history is too recent", "To free all history", "gc",
 		 " --older-than 0"},
 		{"mass_changes", "can undo a mass change", "To decide about it", "status", ""},
-		{"held_changes", "belongs to quarantined changes", "To decide about them", "status",
-		 ""},
+		{"held_changes", "stays in case held, quarantined or rejected changes are accepted",
+		 "To see them", "status", ""},
 		{"conflicts", "is the base of unresolved conflicts", "To list them", "conflicts",
 		 ""},
 		{"open", "belongs to removed or replaced files that a program has open", NULL, NULL,
@@ -366,6 +366,7 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 	const bool dry_run = field_flag(folder, "dry_run");
 	const bool is_helper = field_flag(json_object_get(folder, "space"), "helper");
 	const uint64_t erased = field_number(folder, "erased");
+	const bool awaits_members = json_array_size(json_object_get(retained, "members")) > 0;
 
 	if (freed)
 		output_say("%s: %s %s", name, dry_run ? "would free about" : "freed",
@@ -373,7 +374,8 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 	else
 		output_say("%s: nothing %s freed", name, dry_run ? "would be" : "was");
 	if (versions)
-		output_say("  %s %s deleted from the history",
+		output_say("  %s%s %s deleted from the history",
+			   dry_run && awaits_members ? "at least " : "",
 			   format_count(versions, "old version", "old versions").text,
 			   dry_run         ? "would be"
 			   : versions == 1 ? "was"

@@ -152,6 +152,22 @@ def waits_for_a_connected_member(make):
     assert packs_bytes(a) // MIB == 0
 
 
+def a_dry_run_says_if_its_count_may_be_too_low(make):
+    a, b = pair(make)
+    save(a, "file", MIB)
+    save(a, "file", MIB)
+    gc(a)
+    assert "\n  1 old version would be" in a.run("gc", "--older-than", "0", "--dry-run")
+    pid = b.pid()
+    freeze(pid)
+    try:
+        save(a, "file", MIB)
+        text = a.run("gc", "--older-than", "0", "--dry-run")
+        assert "\n  at least 1 old version would be" in text, text
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 def only_a_real_run_waits_and_says_so(make):
     a, b = pair(make)
     save(a, "file", 4 * MIB)

@@ -57,6 +57,15 @@ def gc_waits_for_the_first_truncation(make):
     assert len(a.json("versions", a.path("file-0"))["versions"]) == 1
 
 
+def versions_does_not_deny_a_removal_that_gc_has_dropped(make):
+    a = make("alpha")
+    a.create()
+    change(a)
+    os.unlink(a.path("file-0"))
+    gc(a, "--older-than", "0")
+    assert a.run("versions", a.dir).startswith("the history has nothing that was removed")
+
+
 def a_truncation_does_not_bring_back_what_gc_has_deleted(make):
     a, b = pair(make)
     change(a)

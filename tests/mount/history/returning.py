@@ -400,6 +400,27 @@ def rejection_explains_a_lost_path(make):
     assert '  ...\n"..." stands for a file or directory that was deleted' in text, text
 
 
+def rejection_says_what_stays(make):
+    a, b = pair(make)
+    checkpoint(a, b)
+    b.run("pause")
+    write(b.path("new"), os.urandom(100000))
+    stored(b)
+    a.run("retire", "beta", "--force")
+    write(a.path("other"), b"other")
+    checkpoint(a)
+    come_back(a, b)
+    eventually(lambda: "peerfs reject beta" in a.run("status", code=None), what="the quarantine")
+    eventually(lambda: os.path.exists(a.path("new")), what="the saved file")
+    text = a.run("reject", "beta", "--yes")
+    assert "  new\n" in text and "the copies stay" in text, text
+    assert read(a.path("new")) == read(b.path("new"))
+    os.unlink(a.path("new"))
+    same(a, b)
+    text = b.run("gc", "docs", "--older-than", "0")
+    assert "rejected changes are accepted" in text and "To decide" not in text, text
+
+
 def rejection_lasts(make):
     """Rejected changes stay rejected after another retirement, and after a later acceptance."""
     a, b = pair(make)
