@@ -238,6 +238,10 @@ static void lookup_time(fuse_req_t req, const char *name)
 		callers_find(m->callers, fuse_req_ctx(req)->pid, &caller);
 		time_ms = pasttimes_resolve(m->past.times, caller.pid, bytes_text(name), time_ms,
 					    clock_usec());
+		/* An instant includes its whole millisecond.  Let that end, or else the caller's
+		 * next change could still appear in the tree. */
+		if (time_ms == folder_ms)
+			clock_sleep_until(clock_usec() + 1000);
 	}
 	const enum err e = pasttree_root(&m->past.tree, bytes_text(name), time_ms, &root);
 

@@ -10,6 +10,7 @@
  */
 #include "os/clock.h"
 #include <assert.h>
+#include <errno.h>
 #include <time.h>
 
 static uint64_t usec_of(clockid_t which)
@@ -57,4 +58,12 @@ struct timespec clock_at(uint64_t usec)
 struct timespec clock_in_ms(uint64_t ms)
 {
 	return clock_at(clock_usec() + ms * 1000);
+}
+
+void clock_sleep_until(uint64_t usec)
+{
+	const struct timespec until = clock_at(usec);
+
+	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL) == EINTR)
+		continue;
 }

@@ -19,4 +19,7 @@ void clock_cond_init(pthread_cond_t *c);
 struct timespec clock_at(uint64_t usec);
 struct timespec clock_in_ms(uint64_t ms);
 
+/* Sleep until clock_usec() has reached usec.  A signal does not end the sleep. */
+void clock_sleep_until(uint64_t usec);
+
 #endif

@@ -3,7 +3,6 @@
 #include "os/eventcount.h"
 #include "base/bytes.h"
 #include "os/clock.h"
-#include <errno.h>
 #include <time.h>
 
 #define REST_FACTOR 4
@@ -52,14 +51,6 @@ static void await_change(struct eventcount *events, uint64_t seen, uint64_t dead
 	(void)pthread_mutex_unlock(&events->mutex);
 }
 
-static void rest_until(uint64_t usec)
-{
-	const struct timespec until = clock_at(usec);
-
-	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL) == EINTR)
-		continue;
-}
-
 bool eventcount_wait(struct eventcount *events, struct eventcount_limits limits,
 		     bool (*test)(void *arg), void *arg)
 {
@@ -79,7 +70,7 @@ bool eventcount_wait(struct eventcount *events, struct eventcount_limits limits,
 
 		if (now >= deadline)
 			return false;
-		rest_until(MIN(now + rest, deadline)); /* I3 */
+		clock_sleep_until(MIN(now + rest, deadline)); /* I3 */
 		await_change(events, seen, deadline);
 	}
 }

@@ -168,6 +168,18 @@ def a_relative_time_is_fresh_for_each_process_and_fixed_within_it(make):
     os.close(held)
 
 
+def the_tree_of_now_has_the_change_before_its_lookup_and_not_the_one_after(make):
+    """Many of the rounds take less than a millisecond.  Each future year is a new name for now."""
+    a = alone(make)
+    for year in range(2100, 2200):
+        os.mkdir(a.path(f"before {year}"))
+        top = os.open(past(a, f"{year}-01-01"), os.O_RDONLY)
+        os.mkdir(a.path(f"after {year}"))
+        names = os.listdir(top)
+        os.close(top)
+        assert [name for name in names if name.endswith(str(year))] == [f"before {year}"]
+
+
 def erased_history_is_refused_and_open_files_go_on(make):
     a = alone(make)
     data = os.urandom(2 * MIB)
