@@ -48,7 +48,7 @@ bench_network_delay_LDADD = libbench.a
 EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py
 EXTRA_DIST += bench/network/gossip.py
 noinst_PROGRAMS += bench/network/churn
-bench_network_churn_SOURCES = bench/network/churn.c tests/lib/crowd.c tests/lib/crowd.h
+bench_network_churn_SOURCES = bench/network/churn.c tests/lib/crowd.c tests/lib/crowd.h $(FAKE_SUITE)
 bench_network_churn_LDADD = libbench.a $(CORE_LIBS)
 EXTRA_DIST += bench/network/punch.py
 

@@ -11,6 +11,7 @@
  * Each replica holds the whole roster, so 1,000 members need 7 GB of memory and about four minutes.
  */
 #include "crowd.h"
+#include "fake_suite.h"
 #include "figure.h"
 #include <stdio.h>
 #include <stdlib.h>

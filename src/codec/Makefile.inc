@@ -27,7 +27,7 @@ libcore_a_SOURCES += \
 	src/codec/record.c src/codec/record.h \
 	src/codec/history_wire.c src/codec/history_wire.h \
 	src/codec/rescue_entry.c src/codec/rescue_entry.h \
-	src/codec/seal.c src/codec/seal.h \
+	src/codec/seal.c src/codec/seal.h src/codec/seal_impl.h \
 	src/codec/seen.c src/codec/seen.h \
 	src/codec/segment.c src/codec/segment.h \
 	src/codec/sqlite.c src/codec/sqlite.h \

@@ -14,33 +14,12 @@
 #include "codec/seal.h"
 #include "codec/aead.h"
 #include "codec/manifest.h"
+#include "codec/seal_impl.h"
 #include <sodium.h>
-#include <stdatomic.h>
-
-enum suite { SUITE_XCHACHA = 1, SUITE_FAKE = 255 };
 
 #define FLAGS (SEAL_ZSTD | SEAL_PADDED)
-#define SEAL_BOUND 16 /* header bytes before the nonce */
-#define AD_LEN (SEAL_BOUND + HASH_LEN)
 
 static const uint8_t magic[4] = {'P', 'F', 'S', 'C'};
-
-/*
- * The one process-wide switch in this room: the simulator sets it before it makes its first node,
- * and runs thousands of them for which real signatures would be most of the time.  The daemon
- * never sets it, and so refuses suite 255.
- */
-static atomic_bool fake;
-
-void seal_use_fake(bool on)
-{
-	atomic_store_explicit(&fake, on, memory_order_relaxed);
-}
-
-static bool is_fake(void)
-{
-	return atomic_load_explicit(&fake, memory_order_relaxed);
-}
 
 static void derive(uint8_t to[KEY_LEN], uint64_t number, const char context[8],
 		   const uint8_t from[KEY_LEN])
@@ -95,26 +74,13 @@ static void ad_make(uint8_t ad[AD_LEN], const uint8_t *head, const struct folder
 	memcpy(ad + SEAL_BOUND, folder->b, HASH_LEN);
 }
 
-/* Suite 255: no damage passes, whoever means to can make any. */
-static void fake_hash(struct bytes of, uint64_t seed, uint8_t *to, size_t len)
+static void real_encrypt(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes body,
+			 uint8_t *block)
 {
-	const uint64_t h = hash_xxh(of, seed);
+	auto_aead a = {.ad = {ad, AD_LEN}};
 
-	for (size_t k = 0; k < len; k += 8)
-		bytes_put_u64(to + k, h + k);
-}
-
-/* The body stays readable, the tag is a keyed hash over all that the real one binds. */
-static void fake_tag(const uint8_t *key, const uint8_t ad[AD_LEN], const uint8_t *nonce,
-		     struct bytes body, uint8_t tag[SEAL_TAG])
-{
-	uint8_t all[KEY_LEN + AD_LEN + SEAL_NONCE + 8];
-
-	memcpy(all, key, KEY_LEN);
-	memcpy(all + KEY_LEN, ad, AD_LEN);
-	memcpy(all + KEY_LEN + AD_LEN, nonce, SEAL_NONCE);
-	fake_hash(body, 0, all + KEY_LEN + AD_LEN + SEAL_NONCE, 8);
-	fake_hash(BYTES_OF(all), 0, tag, SEAL_TAG);
+	aead_set_xchacha(&a, key, block + SEAL_BOUND);
+	aead_encrypt(&a, body, block + SEAL_HEAD);
 }
 
 /*
@@ -143,23 +109,14 @@ void seal_piece(struct wr *w, const struct seal_keys *k, const struct folder_id 
 		return;
 	memcpy(p, magic, sizeof(magic));
 	p[4] = SEAL_VERSION;
-	p[5] = is_fake() ? SUITE_FAKE : SUITE_XCHACHA;
+	p[5] = seal_suite()->id;
 	p[6] = (uint8_t)kind;
 	p[7] = flags;
 	put_u32(p + 8, k->epoch);
 	put_u32(p + 12, plain_len);
 	memcpy(p + SEAL_BOUND, nonce, SEAL_NONCE);
 	ad_make(ad, p, folder);
-	if (p[5] == SUITE_XCHACHA) {
-		auto_aead a = {.ad = BYTES_OF(ad)};
-
-		aead_set_xchacha(&a, key_of(k, kind), nonce);
-		aead_encrypt(&a, body, p + SEAL_HEAD);
-		return;
-	}
-	if (body.len)
-		memcpy(p + SEAL_HEAD, body.at, body.len);
-	fake_tag(key_of(k, kind), ad, nonce, body, p + SEAL_HEAD + body.len);
+	seal_suite()->encrypt(key_of(k, kind), ad, body, p);
 }
 
 enum err seal_peek(struct bytes sealed, struct seal_info *ret)
@@ -174,7 +131,7 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret)
 		return fail(ERR_MALFORMED);
 	if (!mark || memcmp(mark, magic, sizeof(magic)) != 0)
 		return fail(ERR_MALFORMED);
-	if (version != SEAL_VERSION || suite != (is_fake() ? SUITE_FAKE : SUITE_XCHACHA)) /* I2 */
+	if (version != SEAL_VERSION || suite != seal_suite()->id) /* I2 */
 		return fail(ERR_VERSION);
 	i.kind = rd_u8(&r);
 	i.flags = rd_u8(&r);
@@ -186,22 +143,6 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret)
 		return fail(ERR_MALFORMED);
 	*ret = i;
 	return ERR_OK;
-}
-
-static bool fake_open(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes sealed,
-		      const struct aead_output *out)
-{
-	struct bytes body = {sealed.at + SEAL_HEAD, sealed.len - SEAL_OVERHEAD};
-	uint8_t tag[SEAL_TAG];
-
-	fake_tag(key, ad, sealed.at + SEAL_BOUND, body, tag);
-	if (memcmp(tag, body.at + body.len, SEAL_TAG) != 0)
-		return false;
-	if (out->head_len)
-		memcpy(out->head, body.at, out->head_len);
-	if (body.len > out->head_len)
-		memcpy(out->rest, body.at + out->head_len, body.len - out->head_len);
-	return true;
 }
 
 static bool real_open(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes sealed,
@@ -226,7 +167,6 @@ enum err seal_open_split(struct bytes sealed, const struct seal_keys *k,
 {
 	struct seal_info i;
 	uint8_t ad[AD_LEN];
-	bool ok;
 	enum err e = seal_peek(sealed, &i);
 
 	if (e)
@@ -234,11 +174,7 @@ enum err seal_open_split(struct bytes sealed, const struct seal_keys *k,
 	if (i.kind != kind || i.epoch != k->epoch)
 		return fail(ERR_FORGED);
 	ad_make(ad, sealed.at, folder);
-	if (is_fake())
-		ok = fake_open(key_of(k, kind), ad, sealed, out);
-	else
-		ok = real_open(key_of(k, kind), ad, sealed, out);
-	if (!ok)
+	if (!seal_suite()->decrypt(key_of(k, kind), ad, sealed, out))
 		return fail(ERR_FORGED);
 	*ret = i;
 	return ERR_OK;
@@ -279,61 +215,36 @@ void sign_pair_init(struct sign_pair *p, const uint8_t seed[32])
 	crypto_sign_seed_keypair(p->pub.b, p->secret, seed);
 }
 
-static void fake_sign(const struct device_id *by, struct bytes of, uint8_t sig[SIG_LEN])
+static void real_sign(const struct sign_pair *p, struct bytes of, uint8_t sig[SIG_LEN])
 {
-	uint64_t who = hash_xxh(BYTES_OF(by->b), 0);
-
-	fake_hash(of, who, sig, SIG_LEN);
+	crypto_sign_detached(sig, NULL, of.at, of.len, p->secret);
 }
 
-/* As long as a real one: the recipient, a tag over it and the message, the message. */
-static void fake_box(uint8_t *to, const struct device_id *who, struct bytes msg)
+static bool real_verify(const struct device_id *by, struct bytes of, const uint8_t sig[SIG_LEN])
 {
-	memcpy(to, who->b, sizeof(who->b));
-	fake_hash(msg, hash_xxh(BYTES_OF(who->b), 1), to + sizeof(who->b), SEAL_TAG);
-	if (msg.len)
-		memcpy(to + BOX_OVERHEAD, msg.at, msg.len);
-}
-
-static bool fake_box_open(const struct device_id *mine, struct bytes box, uint8_t *out)
-{
-	uint8_t want[BOX_OVERHEAD];
-	struct bytes msg = {box.at + BOX_OVERHEAD, box.len - BOX_OVERHEAD};
-
-	static_assert(BOX_OVERHEAD == sizeof(*mine) + SEAL_TAG, "as long as a real one");
-	memcpy(want, mine->b, sizeof(mine->b));
-	fake_hash(msg, hash_xxh(BYTES_OF(mine->b), 1), want + sizeof(mine->b), SEAL_TAG);
-	if (memcmp(want, box.at, sizeof(want)) != 0)
-		return false;
-	if (msg.len)
-		memcpy(out, msg.at, msg.len);
-	return true;
+	return crypto_sign_verify_detached(sig, of.at, of.len, by->b) == 0;
 }
 
 void sign_make(const struct sign_pair *p, struct bytes of, uint8_t sig[SIG_LEN])
 {
-	if (is_fake())
-		fake_sign(&p->pub, of, sig);
-	else
-		crypto_sign_detached(sig, NULL, of.at, of.len, p->secret);
+	seal_suite()->sign(p, of, sig);
 }
 
 bool sign_ok(const struct device_id *by, struct bytes of, const uint8_t sig[SIG_LEN])
 {
-	uint8_t want[SIG_LEN];
-
-	if (!is_fake())
-		return crypto_sign_verify_detached(sig, of.at, of.len, by->b) == 0;
-	fake_sign(by, of, want);
-	return memcmp(want, sig, SIG_LEN) == 0;
+	return seal_suite()->verify(by, of, sig);
 }
 
 /* libsodium's sealed box, but that the ephemeral key comes from a seed: nothing draws its own
  * randomness here. */
-static bool box_make(uint8_t *to, const uint8_t pub[32], struct bytes msg, const uint8_t seed[32])
+static bool box_make(uint8_t *to, const struct device_id *who, struct bytes msg,
+		     const uint8_t seed[32])
 {
 	uint8_t secret[crypto_box_SECRETKEYBYTES], nonce[crypto_box_NONCEBYTES], both[64];
+	uint8_t pub[crypto_box_PUBLICKEYBYTES];
 
+	if (crypto_sign_ed25519_pk_to_curve25519(pub, who->b))
+		return false;
 	static_assert(BOX_OVERHEAD == crypto_box_SEALBYTES, "key and tag");
 	static_assert(crypto_box_SEEDBYTES == 32, "a seed");
 	crypto_box_seed_keypair(to, secret, seed);
@@ -348,39 +259,31 @@ static bool box_make(uint8_t *to, const uint8_t pub[32], struct bytes msg, const
 enum err seal_box(struct wr *w, const struct device_id *to, struct bytes msg,
 		  const uint8_t seed[32])
 {
-	uint8_t pub[crypto_box_PUBLICKEYBYTES];
-
-	if (!is_fake() && crypto_sign_ed25519_pk_to_curve25519(pub, to->b))
-		return fail(ERR_MALFORMED);
 	size_t before = w->len;
 	uint8_t *p = wr_span(w, msg.len + BOX_OVERHEAD);
 	if (!p)
 		return fail(ERR_NOMEM);
-	if (is_fake()) {
-		fake_box(p, to, msg);
-		return ERR_OK;
-	}
-	if (!box_make(p, pub, msg, seed)) {
+	if (!seal_suite()->box(p, to, msg, seed)) {
 		w->len = before;
 		return fail(ERR_MALFORMED);
 	}
 	return ERR_OK;
 }
 
-enum err seal_box_open(const struct sign_pair *mine, struct bytes box, uint8_t *out)
+static enum err box_open(const struct sign_pair *mine, struct bytes box, uint8_t *out)
 {
 	uint8_t pub[32], secret[32];
-
-	if (box.len < BOX_OVERHEAD)
-		return fail(ERR_MALFORMED);
-	if (is_fake())
-		return fake_box_open(&mine->pub, box, out) ? ERR_OK : fail(ERR_FORGED);
 	enum err e = seal_x25519(mine, pub, secret);
 	if (e)
 		return e;
 	bool ok = crypto_box_seal_open(out, box.at, box.len, pub, secret) == 0;
 	sodium_memzero(secret, sizeof(secret));
 	return ok ? ERR_OK : fail(ERR_FORGED);
+}
+
+enum err seal_box_open(const struct sign_pair *mine, struct bytes box, uint8_t *out)
+{
+	return box.len < BOX_OVERHEAD ? fail(ERR_MALFORMED) : seal_suite()->unbox(mine, box, out);
 }
 
 enum err seal_x25519(const struct sign_pair *p, uint8_t pub[32], uint8_t secret[32])
@@ -392,4 +295,19 @@ enum err seal_x25519(const struct sign_pair *p, uint8_t pub[32], uint8_t secret[
 	memcpy(pub, key, sizeof(key));
 	crypto_sign_ed25519_sk_to_curve25519(secret, p->secret);
 	return ERR_OK;
+}
+
+const struct seal_suite seal_real_suite = {
+	.id = 1,
+	.encrypt = real_encrypt,
+	.decrypt = real_open,
+	.sign = real_sign,
+	.verify = real_verify,
+	.box = box_make,
+	.unbox = box_open,
+};
+
+__attribute__((weak)) const struct seal_suite *seal_suite(void)
+{
+	return &seal_real_suite;
 }

@@ -3,8 +3,7 @@
  * seal.h - signatures, sealing and opening: the one home of those calls
  *
  * Suite 1: XChaCha20-Poly1305 with 24 random bytes of nonce, Ed25519, BLAKE2b-256.
- * Suite 255: keyed hashes in their stead, for the simulator alone; a process chooses once, with
- * seal_use_fake(), and the daemon never does.  All calls are pure but for that choice.
+ * Suite 255 exists only in tests (seal_impl.h).  All calls are pure.
  *
  * A sealed piece: magic "PFSC" 4, version u8, suite u8, kind u8, flags u8 (1: plaintext is
  * zstd, 2: padded), epoch u32, plain length u32 (after inflation; if padded, rounded up), nonce 24,
@@ -88,7 +87,5 @@ enum err seal_box(struct wr *w, const struct device_id *to, struct bytes msg,
 enum err seal_box_open(const struct sign_pair *mine, struct bytes box, uint8_t *out) MUST_USE;
 /* Static X25519 pair for Noise from the device's Ed25519 pair. */
 enum err seal_x25519(const struct sign_pair *p, uint8_t pub[32], uint8_t secret[32]) MUST_USE;
-
-void seal_use_fake(bool fake); /* simulator only */
 
 #endif

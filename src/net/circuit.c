@@ -33,7 +33,6 @@ struct circuits {
 	struct circuit_claim *claims;
 	uv_timer_t timer;
 	uint64_t timer_ms; /* when the timer is due, or UINT64_MAX */
-	bool allows_private;
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -295,8 +294,7 @@ static void offer_relay(struct circuits *s, struct conn *c)
 	const struct circuit_relay_ops *ops = &s->ops.relay;
 
 	c->circuits.is_relay = c->dialled && !c->relay_only && c->route.path == LINK_DIRECT &&
-			       (c->features & FEATURE_CIRCUITS) &&
-			       (s->allows_private || is_public(c));
+			       (c->features & FEATURE_CIRCUITS) && is_public(c);
 	if (!c->circuits.is_relay && !c->relay_only)
 		return;
 	c->circuits.is_helper = ops->role(ops->arg, c->folder, &c->who) == ROLE_HELPER;
@@ -398,11 +396,6 @@ enum err circuit_enable(struct link *l, const struct circuit_ops *ops)
 	l->circuits = s;
 	l->hooks = &hooks;
 	return ERR_OK;
-}
-
-void circuit_allow_private(struct link *l)
-{
-	l->circuits->allows_private = true;
 }
 
 static struct conn *find_joiners_session(struct link *l, uint32_t folder)

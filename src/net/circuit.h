@@ -35,7 +35,4 @@ void circuit_review(struct link *l);
  */
 bool circuit_joined(struct link *l, uint32_t folder);
 
-/* Also use relays at private addresses.  For tests. */
-void circuit_allow_private(struct link *l);
-
 #endif

@@ -226,11 +226,6 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	return ERR_OK;
 }
 
-void link_times(struct link *l, const struct link_times *t)
-{
-	l->times = *t;
-}
-
 void link_handle_closed(struct link *l)
 {
 	assert(l->handles);

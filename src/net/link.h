@@ -146,11 +146,10 @@ struct link_stats {
 	uint64_t sent, received; /* bytes on the wire, of all its connections */
 	uint64_t rtt_usec; /* of the last keepalive or 0 */
 };
-/* Other times than the constants above: for tests, right after link_new(). */
+/* The timeouts of a link.  link_new() sets them to the constants above. */
 struct link_times {
 	uint32_t half_open_ms, keepalive_ms, dead_ms, retry_min_ms, retry_max_ms;
 };
-void link_times(struct link *l, const struct link_times *t);
 bool link_stats(struct link *l, uint64_t session, struct link_stats *ret);
 
 #endif

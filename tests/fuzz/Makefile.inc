@@ -95,11 +95,11 @@ tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_checkpoint_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_member_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_node_SOURCES = tests/fuzz/fuzz_node.c tests/fuzz/hostile.c tests/fuzz/hostile.h \
-	$(FUZZ_COMPOSE)
+	$(FUZZ_COMPOSE) $(FAKE_SUITE)
 tests_fuzz_fuzz_node_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_noise_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_pairing_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
-tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOSE) \
+tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOSE) $(FAKE_SUITE) \
 	tests/fuzz/serial.c tests/fuzz/serial.h tests/fuzz/snapshot.c tests/fuzz/snapshot.h
 tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_SERIAL_WRAPS) \
 	-Wl,--wrap=link_send,--wrap=link_promise,--wrap=link_close,--wrap=link_keep,--wrap=link_forget

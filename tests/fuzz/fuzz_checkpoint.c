@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_checkpoint.c - heads, parts, reports and messages; a cut followed by a page of logs */
+#include "fake_suite.h"
 #include "recode.h"
 #include "replica/oplog/log_pages.h"
 

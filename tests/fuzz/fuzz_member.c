@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_member.c - roster records, the keys in their boxes, acknowledgements, cards */
+#include "fake_suite.h"
 #include "recode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

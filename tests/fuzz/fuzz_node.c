@@ -13,6 +13,7 @@
  * With NETWORK, some instructions send composed messages or let time pass instead.  A member that
  * has signed an acknowledgement may write against it, so the trees are not compared after one.
  */
+#include "fake_suite.h"
 #include "hostile.h"
 #include "replica/node_cache.h"
 #include <assert.h>

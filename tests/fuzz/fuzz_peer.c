@@ -14,6 +14,7 @@
  */
 #include "codec/manifest.h"
 #include "compose.h"
+#include "fake_suite.h"
 #include "folder/inbox.h"
 #include "net/flow.h"
 #include "net/hello.h"

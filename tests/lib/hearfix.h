@@ -7,6 +7,7 @@
 #ifndef HEARFIX_H
 #define HEARFIX_H
 
+#include "fake_suite.h"
 #include "replica/node.h"
 #include "replica/oplog/log.h"
 #include "replica/step/step.h"

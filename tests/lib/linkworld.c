@@ -2,6 +2,7 @@
 /* linkworld.c - see linkworld.h; the owners of both sides, who check what every owner may rely on
  */
 #include "linkworld.h"
+#include "net/link_impl.h"
 
 /* ---- the owner ---- */
 
@@ -201,4 +202,9 @@ void world_send(struct side *s, enum link_class class, uint8_t kind, size_t len)
 {
 	assert_int_equal(link_send(s->link, s->session, class, world_pattern(kind, len), len),
 			 ERR_OK);
+}
+
+void link_times(struct link *l, const struct link_times *t)
+{
+	l->times = *t;
 }

@@ -49,6 +49,8 @@ struct world {
 	struct folder_id folder;
 };
 
+/* Replace the timeouts of a link. */
+void link_times(struct link *l, const struct link_times *t);
 extern const struct link_times world_quick; /* what both sides start with */
 
 struct world *world_new(void); /* two listening sides, A with seed 1 and B with seed 2 */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* hearer.c - a node that only hears, and those who write what it hears */
 #include "hearer.h"
+#include "fake_suite.h"
 #include "replay.h"
 #include "replica/node_impl.h"
 #include "replica/node_rebuild.h"

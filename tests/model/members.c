@@ -21,6 +21,7 @@
  *
  * Operations and decisions print ok or no.
  */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replay.h"
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
-	tests/sim/sim.c \
+	tests/sim/sim.c $(FAKE_SUITE) \
 	tests/sim/aging.c tests/sim/aging.h \
 	tests/sim/blob.h \
 	tests/sim/blocks.c tests/sim/blocks.h \

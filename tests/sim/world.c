@@ -15,6 +15,7 @@
 #include "blocks.h"
 #include "checkpointing.h"
 #include "deciding.h"
+#include "fake_suite.h"
 #include "faults.h"
 #include "helping.h"
 #include "liar.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_bundle.c - bundles: order, signature, the delta, and the records inside */
+#include "fake_suite.h"
 #include "recode.h"
 #include "sample.h"
 #include <setjmp.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_member.c - roster records, their signatures and limits; names, roles, keys */
+#include "fake_suite.h"
 #include "recode.h"
 #include "sample.h"
 #include <setjmp.h>

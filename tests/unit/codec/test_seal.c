@@ -2,6 +2,7 @@
 /* test_seal.c - seals, signatures, boxes, and keys: what opens, and all that must not */
 #include "base/rng.h"
 #include "ciphers.h"
+#include "fake_suite.h"
 #include "sample.h"
 #include <setjmp.h>
 #include <sodium.h>

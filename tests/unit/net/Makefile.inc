@@ -9,6 +9,7 @@ UNIT_TESTS += \
 	tests/unit/net/test_probe
 
 tests_unit_net_test_bulk_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_circuit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=nets_is_private
 tests_unit_net_test_circuit_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_hello_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_net_test_hello_LDADD = $(TEST_SYS_LIBS)

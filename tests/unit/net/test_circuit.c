@@ -12,6 +12,14 @@
 
 enum { RELAY, ALPHA, BETA, DEVICES };
 
+/* Only a device at a public address is used as a relay, so let loopback count as public. */
+bool is_never_private(const char *name) __asm__("__wrap_nets_is_private");
+bool is_never_private(const char *name)
+{
+	(void)name;
+	return false;
+}
+
 struct device {
 	struct team *team;
 	struct link *link;
@@ -142,7 +150,6 @@ static struct team *team_new(bool automatic)
 		if (!automatic && d != &t->at[RELAY])
 			continue;
 		assert_int_equal(circuit_enable(d->link, &circuits), ERR_OK);
-		circuit_allow_private(d->link);
 	}
 	return t;
 }

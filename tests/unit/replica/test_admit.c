@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_admit.c - who is let in, who is not, and what those may do who only read */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/admit.h"
 #include "replica/db/schema.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_keep.c - a node's history: how long it is kept, read, and brought back */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/tree/past.h"
 #include <setjmp.h>

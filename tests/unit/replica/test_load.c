@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_load.c - a start from the rows of the index: with all of them, or not at all */
 #include "failing.h"
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/db/schema.h"
 #include "replica/node_impl.h"

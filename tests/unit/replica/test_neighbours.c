@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_neighbours.c - a large folder has few sessions, stays connected, and can read everything */
 #include "crowd.h"
+#include "fake_suite.h"
 #include "replica/neighbours.h"
 #include <setjmp.h>
 #include <stdarg.h>

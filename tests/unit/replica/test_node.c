@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_node.c - whole nodes: what is published when, and what a start makes of a journal */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/content.h"
 #include "replica/db/schema.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_team.c - fifty members, most of them behind routers, get each other's changes and files */
 #include "crowd.h"
+#include "fake_suite.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_content.c - what is written into open files, and when it becomes a version that others see
  */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/content.h"
 #include "replica/content/waiting_drafts.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_ask.c - questions about files being written: sizes, blocks, where the bytes are */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>

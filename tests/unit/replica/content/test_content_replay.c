@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_replay.c - what was written comes back from the journal, and nothing else does */
+#include "fake_suite.h"
 #include "pair_steps.h"
 #include "replica/content/work.h"
 #include "replica/node_impl.h"

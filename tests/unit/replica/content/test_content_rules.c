@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_rules.c - files that share a place in a table, limits, and what waits for whom */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/content_impl.h"
 #include "replica/node_impl.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_ranges.c - holes that are punched and found, and copies that name stored contents again */
 #include "base/rng.h"
+#include "fake_suite.h"
 #include "pair.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_reads.c - reads of bytes that are not here: parked, woken, failed in time, given up */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/reads.h"
 #include <setjmp.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_cards.c - address cards: how they spread, which one applies, and when a record is written */
+#include "fake_suite.h"
 #include "members.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_growth.c - long rosters: full ones, floods, what is sent, and devices that come and go */
+#include "fake_suite.h"
 #include "members.h"
 #include "replica/members/seats.h"
 #include "replica/node_impl.h"

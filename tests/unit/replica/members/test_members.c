@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_members.c - rosters that are written to by several devices, by the largest folder, and by
  * those who have no say */
+#include "fake_suite.h"
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 #include <setjmp.h>

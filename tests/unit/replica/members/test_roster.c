@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_roster.c - who is in the folder: one meaning of a set of records, whatever comes when */
+#include "fake_suite.h"
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 #include <setjmp.h>

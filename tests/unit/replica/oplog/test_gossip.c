@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_gossip.c - how often bundles and acknowledgements travel, and how soon they arrive */
 #include "crowd.h"
+#include "fake_suite.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>

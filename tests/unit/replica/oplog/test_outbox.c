@@ -2,6 +2,7 @@
 /* test_outbox.c - own records: what goes into a bundle, in which order, and what waits */
 #include "base/burst.h"
 #include "codec/manifest.h"
+#include "fake_suite.h"
 #include "logfix.h"
 #include "pair.h"
 #include "replica/oplog/outbox.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_spread.c - what is told to whom, how much may be on its way, and what is sent again */
+#include "fake_suite.h"
 #include "logfix.h"
 #include "replica/oplog/roster_sync.h"
 #undef fail

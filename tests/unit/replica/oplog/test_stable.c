@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_stable.c - which acknowledgements count, what is passed on to whom, and how often */
+#include "fake_suite.h"
 #include "pair.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
