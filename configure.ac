@@ -24,6 +24,7 @@ AC_DEFUN([PEERFS_NEED], [PKG_CHECK_MODULES([$1], [$2],
 PEERFS_NEED([FUSE], [fuse3 >= 3.14], [libfuse3-dev])
 PEERFS_NEED([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
 PEERFS_NEED([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
+PEERFS_NEED([INIH], [inih], [libinih-dev])
 PEERFS_NEED([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
 PEERFS_NEED([ZSTD], [libzstd >= 1.5], [libzstd-dev])
 PEERFS_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])

@@ -10,6 +10,7 @@ libcore_a_SOURCES += \
 	src/base/hash.c src/base/hash.h \
 	src/base/hashtable.c src/base/hashtable.h \
 	src/base/ids.c src/base/ids.h \
+	src/base/ini_line.c src/base/ini_line.h \
 	src/base/map.c src/base/map.h \
 	src/base/multihash.c src/base/multihash.h \
 	src/base/ratelimit.c src/base/ratelimit.h \

@@ -6,6 +6,7 @@
  * apply to one AWS service.  Only the group "s3" counts here.
  */
 #include "bucket/s3_profile.h"
+#include "base/ini_line.h"
 #include "base/text.h"
 #include "bucket/s3_values.h"
 
@@ -30,46 +31,33 @@ bool s3_profile_exists(struct bytes text, const char *name)
 	struct bytes line;
 
 	while (text_next_line(&text, &line)) {
-		line = text_trim(line);
-		if (line.len && line.at[0] == '[' && is_header_of(line, name))
-			return true;
-	}
-	return false;
-}
+		const struct ini_line ini = ini_line_parse(line);
 
-static bool split(struct bytes line, struct bytes *key, struct bytes *value)
-{
-	for (size_t i = 0; i < line.len; i++) {
-		if (line.at[i] != '=' && line.at[i] != ':')
-			continue;
-		*key = text_trim((struct bytes){line.at, i});
-		*value = text_trim(text_after(line, i + 1));
-		return true;
+		if (ini.kind == INI_LINE_HEADER && is_header_of(ini.rest, name))
+			return true;
 	}
 	return false;
 }
 
 struct bytes s3_profile_get(struct bytes text, const char *name, const char *key)
 {
-	struct bytes line, found = {0}, this_key, value;
+	struct bytes line, found = {0};
 	size_t skip_deeper_than = SIZE_MAX;
 	bool is_wanted = false;
 
 	while (text_next_line(&text, &line)) {
 		const size_t indent = line.len - text_skip_blanks(line).len;
+		const struct ini_line ini = ini_line_parse(line);
+		const struct bytes value = text_trim(ini.rest);
 
-		line = text_trim(line);
-		if (!line.len || line.at[0] == '#' || line.at[0] == ';')
-			continue;
-		if (line.at[0] == '[') {
-			is_wanted = is_header_of(line, name);
+		if (ini.kind == INI_LINE_HEADER) {
+			is_wanted = is_header_of(ini.rest, name);
 			skip_deeper_than = SIZE_MAX;
-			continue;
 		}
-		if (!is_wanted || indent > skip_deeper_than || !split(line, &this_key, &value))
+		if (ini.kind != INI_LINE_PAIR || !is_wanted || indent > skip_deeper_than)
 			continue;
-		skip_deeper_than = value.len || text_is_one_of(this_key, "s3") ? SIZE_MAX : indent;
-		if (text_is_one_of(this_key, key))
+		skip_deeper_than = value.len || text_is_one_of(ini.key, "s3") ? SIZE_MAX : indent;
+		if (text_is_one_of(ini.key, key))
 			found = value;
 	}
 	return found;

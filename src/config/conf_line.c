@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* conf_line.c - the syntax of one line of peerfs.conf */
 #include "config/conf_line.h"
+#include "base/ini_line.h"
 #include "base/text.h"
 #include <stdio.h>
 
@@ -115,25 +116,19 @@ static struct conf_line parse_header(struct bytes text)
 
 struct conf_line conf_line_parse(struct bytes text)
 {
-	struct conf_line line = {.kind = CONF_LINE_COMMENT};
+	const struct ini_line ini = ini_line_parse(text);
 
-	text = text_skip_blanks(text);
-	if (is_comment_or_empty(text))
-		return line;
-	if (text.at[0] == '[')
-		return parse_header(text);
-	const uint8_t *equals = memchr(text.at, '=', text.len);
+	if (ini.kind == INI_LINE_COMMENT)
+		return (struct conf_line){.kind = CONF_LINE_COMMENT};
+	if (ini.kind == INI_LINE_HEADER)
+		return parse_header(ini.rest);
+	if (ini.separator != '=')
+		return (struct conf_line){.kind = CONF_LINE_INVALID,
+					  .problem =
+						  "expected KEY = VALUE, a [section] or a comment"};
+	struct conf_line line = {.kind = CONF_LINE_KEY, .name = ini.key};
 
-	if (!equals) {
-		line.kind = CONF_LINE_INVALID;
-		line.problem = "expected KEY = VALUE, a [section] or a comment";
-		return line;
-	}
-	const size_t len = (size_t)(equals - text.at);
-
-	line.kind = CONF_LINE_KEY;
-	line.name = text_trim((struct bytes){text.at, len});
-	parse_value(text_after(text, len + 1), &line);
+	parse_value(ini.rest, &line);
 	return line;
 }
 

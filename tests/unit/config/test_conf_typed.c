@@ -261,10 +261,26 @@ static void test_relay_keys(void **state)
 			 ERR_INVAL);
 }
 
+/* Each of these lines is beyond a limit of inih. */
+static void test_long_lines(void **state)
+{
+	char text[3000], key[100], path[400];
+
+	(void)state;
+	(void)snprintf(path, sizeof(path), "/%0150d/%0150d ;b", 1, 2);
+	(void)snprintf(text, sizeof(text),
+		       "#%0400d = 1\n[folder %064d]\nrelay = no\n%300smount%300s" NO_BREAK_SPACE
+		       "= \"%s\"\n",
+		       0, 7, "", "", path);
+	save(text, utf8);
+	(void)snprintf(key, sizeof(key), "folder.%064d.mount", 7);
+	value_is(key, path, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_doubtful_comments),   cmocka_unit_test(test_normal_forms),
+		cmocka_unit_test(test_doubtful_comments),   cmocka_unit_test(test_long_lines),
 		cmocka_unit_test(test_comments_and_quotes), cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_released_files),      cmocka_unit_test(test_encodings),
 		cmocka_unit_test(test_set_reads_back),      cmocka_unit_test(test_relay_keys),
