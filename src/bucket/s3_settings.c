@@ -107,9 +107,8 @@ static struct values choose_values(const struct s3_options *o, const struct s3_s
 				   const struct s3_sources *sources)
 {
 	struct values v = {
-		FIND(sources, "endpoint_url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"),
-		FIND(sources, "region", "AWS_REGION", "AWS_DEFAULT_REGION"),
-		FIND(sources, "addressing_style", NULL),
+		.region = FIND(sources, "region", "AWS_REGION", "AWS_DEFAULT_REGION"),
+		.addressing = FIND(sources, "addressing_style", NULL),
 	};
 
 	if (saved)
@@ -184,8 +183,12 @@ static enum err gather(struct s3_settings *s, const struct s3_options *o,
 	if (saved && strcmp(saved->bucket, s->bucket) != 0)
 		saved = NULL;
 	const struct s3_settings *same_server = saved && keeps_endpoint(o, saved) ? saved : NULL;
-	const struct values values = choose_values(o, same_server, sources);
+	struct values values = choose_values(o, same_server, sources);
 
+	if (!o->endpoint && !same_server)
+		e = s3_sources_endpoint(sources, &values.endpoint, why);
+	if (e)
+		return e;
 	e = set_values(s, &values, why);
 	if (e)
 		return e;

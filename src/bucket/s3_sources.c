@@ -3,6 +3,7 @@
 #include "bucket/s3_sources.h"
 #include "base/text.h"
 #include "bucket/s3_profile.h"
+#include "bucket/s3_values.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <pwd.h>
@@ -135,6 +136,37 @@ struct s3_value s3_sources_find(const struct s3_sources *s, const char *const va
 	for (size_t i = 0; i < ARRAY_LEN(s->files) && !value.text.len; i++)
 		value = from_file(s, &s->files[i], key);
 	return value;
+}
+
+enum err s3_sources_endpoint(const struct s3_sources *s, struct s3_value *ret, char why[S3_WHY_MAX])
+{
+	static const char *const none[] = {NULL};
+	const struct s3_source_file *config = &s->files[1];
+	const struct bytes services = s3_values_unquote(s3_sources_find(s, none, "services").text);
+	char section[128];
+
+	*ret = ENVIRONMENT("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+	if (ret->text.len)
+		return ERR_OK;
+	if (config->unreadable[0])
+		return s3_why_fail(why, ERR_INVAL, "%s. Correct that, or use --endpoint.",
+				   config->unreadable);
+	*ret = s3_sources_find(s, none, "endpoint_url");
+	if (!services.len)
+		return ERR_OK;
+	(void)snprintf(section, sizeof(section), "services %.*s", (int)services.len,
+		       (const char *)services.at);
+	if (!s3_profile_exists(wr_view(&config->text), section))
+		return s3_why_fail(why, ERR_INVAL,
+				   "the profile [%s] refers to [%s], which is not in %s. Add that "
+				   "section, or use --endpoint.",
+				   s->profile, section, config->path);
+	const struct bytes url = s3_profile_get(wr_view(&config->text), section, "endpoint_url");
+
+	if (url.len)
+		*ret = (struct s3_value){s3_profile_without_comment(url), "endpoint_url",
+					 config->path};
+	return ERR_OK;
 }
 
 static enum err keys_from_environment(struct s3_keys *ret, char why[S3_WHY_MAX])

@@ -46,6 +46,11 @@ void s3_sources_fini(struct s3_sources *s);
 struct s3_value s3_sources_find(const struct s3_sources *s, const char *const variables[],
 				const char *key);
 
+/* Find the endpoint: in the environment, in the profile's [services] section, or in the profile.
+ * It is empty if none is set.  ERR_INVAL: a file or section that may set it cannot be read. */
+MUST_USE enum err s3_sources_endpoint(const struct s3_sources *s, struct s3_value *ret,
+				      char why[S3_WHY_MAX]);
+
 /* Find the credentials.  ERR_NOENT: there are none.  ERR_INVAL: they are incomplete or cannot be
  * read, or the chosen profile has none. */
 MUST_USE enum err s3_sources_keys(const struct s3_sources *s, struct s3_keys *ret,
