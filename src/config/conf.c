@@ -388,6 +388,12 @@ enum err conf_read(const char *file, struct wr *text, struct text_encoding *enco
 	errno = 0;
 	const enum err e = fdio_slurp(AT_FDCWD, file, FILE_BYTES_MAX, &raw, &len);
 
+	if (e == ERR_TOOBIG) {
+		(void)snprintf(why, why_len,
+			       "cannot read %s: it is larger than the limit of %u MiB", file,
+			       FILE_BYTES_MAX >> 20);
+		return e;
+	}
 	if (e && e != ERR_NOENT) {
 		(void)snprintf(why, why_len, "cannot read %s: %s", file,
 			       errno ? strerror(errno) : err_text(e));

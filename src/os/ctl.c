@@ -21,6 +21,7 @@
 #include <sys/un.h>
 
 #define LAST_SEND_MS 2000 /* that a stopping server waits for a client to read */
+#define REQUEST_VALUES_MAX 100000 /* a parsed value takes up to 250 bytes */
 
 static enum err address_of(const char *path, struct sockaddr_un *ret)
 {
@@ -194,6 +195,23 @@ static enum err receive_some(struct ctl *c, int timeout_ms)
 	return ERR_OK;
 }
 
+/* Return an upper bound for the number of values in JSON text, without parsing it. */
+static size_t count_values(const char *text)
+{
+	bool in_string = false;
+	size_t count = 1;
+
+	for (; *text; text++) {
+		if (*text == '"')
+			in_string = !in_string;
+		else if (*text == '\\' && text[1])
+			text++;
+		else if (!in_string && strchr("{[,", *text))
+			count++;
+	}
+	return count;
+}
+
 enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret)
 {
 	char *end;
@@ -204,6 +222,8 @@ enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret)
 		if (e)
 			return e;
 	}
+	if (c->is_server && count_values(c->buf) > REQUEST_VALUES_MAX)
+		return fail(ERR_TOOBIG);
 	json_t *got = json_loads(c->buf, JSON_REJECT_DUPLICATES, NULL);
 	size_t used = (size_t)(end - c->buf) + 1;
 
@@ -287,6 +307,17 @@ static enum err client_answer(struct client *k, json_t *request)
 	return e;
 }
 
+static void refuse_oversized(struct ctl *c)
+{
+	json_t *text = json_sprintf("the request is too large: the limits are %u MiB and %d values",
+				    CTL_BYTES_MAX >> 20, REQUEST_VALUES_MAX);
+	json_t *answer = json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed", "parameters",
+				   "exit", EXIT_FAILURE, "text", text);
+
+	(void)!ctl_send(c, answer, -1);
+	json_decref(answer);
+}
+
 static void *client_thread(void *arg)
 {
 	struct client *k = arg;
@@ -302,6 +333,8 @@ static void *client_thread(void *arg)
 			json_decref(request);
 		}
 	}
+	if (e == ERR_TOOBIG)
+		refuse_oversized(&k->c);
 	if (e != ERR_CLOSED)
 		report(REPORT_WARN, "closed a connection to the control socket: %s", err_text(e));
 	(void)pthread_mutex_lock(&s->mutex);

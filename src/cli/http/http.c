@@ -17,6 +17,8 @@
 
 #define CONNECTIONS_MAX 128U
 #define IDLE_SECONDS 30U
+#define TOO_LONG "the request is too long: the limit is 256 KiB"
+static_assert(HTTP_BODY_MAX >> 10 == 256, "the message states the limit");
 
 struct http_server {
 	struct MHD_Daemon *daemon;
@@ -28,7 +30,6 @@ struct http_server {
 struct upload {
 	const struct http_route *route;
 	struct wr body;
-	bool too_long;
 };
 
 /* ---- replies ---- */
@@ -109,9 +110,13 @@ static enum MHD_Result begin(const struct http_service *service, const struct ht
 {
 	struct http_reply refusal = {.body = NULL};
 	const struct http_route *route = find_route(service, request, &refusal);
+	const char *length = http_header(request, "Content-Length");
 
 	if (!route)
 		return send_reply(service, request->connection, refusal);
+	if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX)
+		return send_reply(service, request->connection,
+				  http_text(MHD_HTTP_CONTENT_TOO_LARGE, TOO_LONG));
 	struct upload *upload = calloc(1, sizeof(*upload));
 
 	if (!upload)
@@ -121,18 +126,25 @@ static enum MHD_Result begin(const struct http_service *service, const struct ht
 	return MHD_YES;
 }
 
-static void append(struct upload *upload, const char *part, size_t len)
+/* Refuse a chunked body that has passed the limit, and close the connection.  The library cannot
+ * reply before the body has ended, so this writes to the socket. */
+static enum MHD_Result refuse_rest(struct MHD_Connection *connection)
 {
-	upload->too_long |= len > HTTP_BODY_MAX - upload->body.len;
-	if (!upload->too_long)
-		wr_bytes(&upload->body, (struct bytes){(const uint8_t *)part, len});
+	static const char reply[] = "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\n"
+				    "Content-Type: text/plain\r\n\r\n" TOO_LONG "\n";
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+	if (info)
+		(void)send(info->connect_fd, reply, sizeof(reply) - 1, MSG_NOSIGNAL);
+	return MHD_NO;
 }
 
 static struct http_reply finish(const struct http_service *service, const struct upload *upload,
 				struct http_request request)
 {
-	if (upload->too_long || upload->body.bad)
-		return http_text(MHD_HTTP_CONTENT_TOO_LARGE, "the request is too long");
+	if (upload->body.bad)
+		return (struct http_reply){.body = NULL};
 	request.body = (struct bytes){upload->body.at, upload->body.len};
 	return upload->route->handle(service->arg, &request);
 }
@@ -152,7 +164,11 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *connect
 	if (!*part_len)
 		return send_reply(server->service, connection,
 				  finish(server->service, *state, request));
-	append(*state, part, *part_len);
+	struct upload *upload = *state;
+
+	if (*part_len > HTTP_BODY_MAX - upload->body.len)
+		return refuse_rest(connection);
+	wr_raw(&upload->body, part, *part_len);
 	*part_len = 0;
 	return MHD_YES;
 }

@@ -33,8 +33,8 @@ static const struct http_service service = {
 	.headers = (const char *const[]){"X-Always", "yes", NULL},
 };
 
-/* Send a request with a body of zeros, and return the whole reply. */
-static const char *ask(void **state, const char *line, const char *headers, size_t body_len)
+/* Send the head of a request and some zeros, and return the whole reply. */
+static const char *exchange(void **state, const char *head, size_t body_len)
 {
 	static char reply[1024], zeros[HTTP_BODY_MAX + 1];
 	const struct sockaddr_in address = {.sin_family = AF_INET,
@@ -43,8 +43,7 @@ static const char *ask(void **state, const char *line, const char *headers, size
 	const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
-	assert_true(dprintf(fd, "%s HTTP/1.0\r\nContent-Length: %zu\r\n%s\r\n", line, body_len,
-			    headers) > 0);
+	assert_true(dprintf(fd, "%s", head) > 0);
 	if (body_len)
 		assert_int_equal(send(fd, zeros, body_len, MSG_NOSIGNAL), body_len);
 	const ssize_t len = recv(fd, reply, sizeof(reply) - 1, MSG_WAITALL);
@@ -52,6 +51,18 @@ static const char *ask(void **state, const char *line, const char *headers, size
 	assert_true(len > 0);
 	reply[len] = 0;
 	(void)close(fd);
+	return reply;
+}
+
+/* Send a request.  A body that is too long is announced but never sent. */
+static const char *ask(void **state, const char *line, const char *headers, size_t body_len)
+{
+	char head[256];
+
+	(void)snprintf(head, sizeof(head), "%s HTTP/1.0\r\nContent-Length: %zu\r\n%s\r\n", line,
+		       body_len, headers);
+	const char *reply = exchange(state, head, body_len > HTTP_BODY_MAX ? 0 : body_len);
+
 	assert_non_null(strstr(reply, "\r\nX-Always: yes\r\n"));
 	return reply;
 }
@@ -83,8 +94,13 @@ static void test_refusal_comes_before_routing(void **state)
 
 static void test_body_limit(void **state)
 {
+	const char *refusal = "the request is too long: the limit is 256 KiB\n";
+	const char *unfinished =
+		"POST /any/ HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n100000\r\n";
+
 	expect(ask(state, "POST /any/", "", HTTP_BODY_MAX), "200", "service /any/ 262144\n");
-	expect(ask(state, "POST /any/", "", HTTP_BODY_MAX + 1), "413", "the request is too long\n");
+	expect(ask(state, "POST /any/", "", HTTP_BODY_MAX + 1), "413", refusal);
+	expect(exchange(state, unfinished, HTTP_BODY_MAX + 1), "413", refusal);
 }
 
 static void test_port_in_use(void **state)
