@@ -187,7 +187,10 @@ enum exits dispatch_parse(int count, char **words, struct call *ret)
 		word = "version";
 	if (!word) {
 		wants_help |= count > 0 && is_help_option(words[0]);
-		help_overview();
+		if (count)
+			help_overview();
+		else
+			help_everyday();
 		return wants_help ? EXIT_DONE : EXIT_USAGE;
 	}
 	const char *subword = pull_word(count, words, 1);

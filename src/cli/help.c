@@ -92,6 +92,26 @@ static void print_summary(const struct command *command)
 	(void)printf("  %-*s%s\n", NAME_COLUMN, command->name, command->summary);
 }
 
+static void print_introduction(void)
+{
+	(void)puts("peerfs shares a folder among your devices, without a server.\n\n"
+		   "usage: peerfs COMMAND [ARGUMENTS] [OPTIONS]");
+}
+
+void help_everyday(void)
+{
+	static const char *const names[] = {"create",    "invite",  "join",     "status",
+					    "pin",       "evict",   "versions", "restore",
+					    "conflicts", "resolve", "web",      "doctor"};
+
+	print_introduction();
+	print_heading("Everyday commands");
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		print_summary(commands_find(names[i], NULL));
+	(void)puts(
+		"\n\"peerfs help\" lists all commands, and \"peerfs help COMMAND\" explains one.");
+}
+
 void help_overview(void)
 {
 	if (output_is_json()) {
@@ -102,8 +122,7 @@ void help_overview(void)
 		output_set("commands", list);
 		return;
 	}
-	(void)puts("peerfs shares a folder among your devices, without a server.\n\n"
-		   "usage: peerfs COMMAND [ARGUMENTS] [OPTIONS]");
+	print_introduction();
 	for (const struct command_family *f = commands_families; f->title; f++) {
 		print_heading(f->title);
 		for (const struct command *c = f->commands; c->name; c++)

@@ -5,6 +5,9 @@
 
 #include "cli/client/command.h"
 
+/* List the commands that most users need. */
+void help_everyday(void);
+
 /* List all commands by family. */
 void help_overview(void);
 
