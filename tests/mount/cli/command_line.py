@@ -112,7 +112,10 @@ def help_covers_every_command(make):
     """One line each in the overview; options and an example that parses in each command's help."""
     a = make("alpha")
     overview = a.run("help")
-    assert overview == a.run("--help") == a.run(code=2)
+    assert overview == a.run("--help")
+    everyday = a.run(code=2)
+    assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 12 and '"peerfs help"' in everyday
+    assert all(line in overview for line in everyday.splitlines() if line.startswith(" "))
     assert max(map(len, overview.splitlines())) < 80
     for command in commands(a):
         name = command["name"]

@@ -90,6 +90,20 @@ def endpoints_regions_and_addressing():
         home.refuses("--addressing path", addressing="virtual", endpoint="127.0.0.1:9000")
 
 
+def an_endpoint_under_services():
+    profile = "[default]\nendpoint_url = https://general\nservices = lab\n"
+    other = "[services lab]\ndynamodb =\n  endpoint_url = https://other\n"
+    with new_home() as home:
+        home.write(".aws/config", profile + other + "s3 =\n  endpoint_url = https://lab # S3\n")
+        home.gives({"endpoint": "https://lab"})
+        home.gives({"endpoint": "https://env"}, env={**KEYS, "AWS_ENDPOINT_URL": "https://env"})
+        home.write(".aws/config", profile + other)
+        home.gives({"endpoint": "https://general"})
+        home.write(".aws/config", profile)
+        home.refuses("refers to [services lab], which is not in")
+        home.gives({"endpoint": "https://given"}, endpoint="https://given")
+
+
 def the_order_of_sources():
     with new_home() as home:
         home.write(".aws/credentials", PROFILES)
