@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 dist_man_MANS = \
 	man/peerfs.1 \
+	man/peerfs-json.5 \
 	man/peerfsd.8 \
 	man/peerfs-bucket.5 \
 	man/peerfs-checkpoint.5 \

@@ -275,11 +275,11 @@ def offline_and_merge(make):
 
 
 def manual_names_what_is_told(make):
-    """Each field of an answer in JSON stands in peerfs(1)."""
+    """Each field of an answer in JSON stands in peerfs-json(5)."""
     a, b = pair(make)
     write(a.path("f"), b"f")
     same(a, b)
-    with open(os.path.join(SOURCE, "man/peerfs.1"),
+    with open(os.path.join(SOURCE, "man/peerfs-json.5"),
               encoding="utf-8") as f:
         words = set(f.read().replace(",", " ").split())
 
