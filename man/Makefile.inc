@@ -5,6 +5,7 @@ dist_man_MANS = \
 	man/peerfsd.8 \
 	man/peerfs-bucket.5 \
 	man/peerfs-checkpoint.5 \
+	man/peerfs-control.5 \
 	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \

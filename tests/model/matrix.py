@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The table of peerfs-semantics(7), row by row, on the core in C.
+"""The table of peerfs-merge(7), row by row, on the core in C.
 
     matrix.py [WORDS...]        only cases whose title has all the words; REPLAY=program
 

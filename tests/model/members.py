@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The table of peerfs-semantics(7) about members that come and go, row by row, on whole nodes.
+"""The table of peerfs-merge(7) about members that come and go, row by row, on whole nodes.
 
     members.py [WORDS...]       only rows that have all the words; MEMBERS=program, PAGE=file
 

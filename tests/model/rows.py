@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The table of peerfs-semantics(7): its rows, what two devices do in each, what its outcomes mean.
+"""The table of peerfs-merge(7): its rows, what two devices do in each, what its outcomes mean.
 
 A row of the page is three texts: what A does, what B does, the outcome.  SCENARIOS says for the first
 two what is done; the outcome is read, clause by clause, into the tree and the list of conflicts that
@@ -13,7 +13,7 @@ import os
 import re
 from collections import namedtuple
 
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/peerfs-semantics.7")
+PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/peerfs-merge.7")
 SECTION = "CONCURRENT CHANGES"
 LISTED = "listed as a conflict"
 

@@ -14,7 +14,7 @@ struct browse_request {
 	const char *prefix; /* list only the names that start with this; or NULL */
 };
 
-/* Answer the control method "list", which peerfsd(8) describes. */
+/* Answer the control method "list", which peerfs-control(5) describes. */
 enum exits browse_list(struct daemon *d, const struct browse_request *request, json_t **ret,
 		       struct folders_say *say);
 

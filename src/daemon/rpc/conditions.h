@@ -3,7 +3,7 @@
  * conditions.h - find the conditions that have begun or ended since the previous look
  *
  * A condition is something that lasts: a conflict, an alert, a membership, a full disk.  Each has a
- * key that is the same in every run of the daemon.  peerfsd(8) describes the messages.
+ * key that is the same in every run of the daemon.  peerfs-control(5) describes the messages.
  */
 #ifndef CONDITIONS_H
 #define CONDITIONS_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-members - the table of peerfs-semantics(7) about members that come and go, on real mounts
+"""two-members - the table of peerfs-merge(7) about members that come and go, on real mounts
 
 Rows that commands can express today: what is held, accepted, rejected, and a daemon that is killed.
 What is done in each stands in tests/model/members.py, which plays all rows on whole nodes.  A is

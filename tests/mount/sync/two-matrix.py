@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-matrix - the table of peerfs-semantics(7) on real mounts: daemons that are cut off from each other
+"""two-matrix - the table of peerfs-merge(7) on real mounts: daemons that are cut off from each other
 
 ROWS="WORDS..." selects the cases whose title has all the words.
 
