@@ -17,11 +17,12 @@ check_LIBRARIES =
 noinst_PROGRAMS =
 TESTS =
 EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
+EXTRA_DIST += src/README.md tests/fuzz/README.md tests/sim/README.md
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.postinst \
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
-dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/monitoring.md docs/performance.md \
+dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/monitoring.md docs/performance.md \
 	docs/performance.svg docs/web.png
 
 include src/Makefile.inc

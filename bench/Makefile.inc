@@ -3,7 +3,7 @@
 AM_CPPFLAGS += -I$(srcdir)/bench/lib
 noinst_LIBRARIES += libbench.a
 libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
-EXTRA_DIST += bench/report.py bench/lib/pair.py
+EXTRA_DIST += bench/README.md bench/report.py bench/lib/pair.py
 
 # The recorded figures, and the test that the tables in docs/ match them.
 EXTRA_DIST += bench/chart.py bench/figures.py bench/figures.json bench/tables.toml

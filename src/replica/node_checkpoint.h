@@ -2,7 +2,7 @@
 /*
  * node_checkpoint.h - propose, verify and adopt checkpoints
  *
- * docs/architecture.md describes the protocol.
+ * peerfs-checkpoint(5) describes the protocol.
  */
 #ifndef NODE_CHECKPOINT_H
 #define NODE_CHECKPOINT_H

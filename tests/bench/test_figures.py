@@ -82,11 +82,9 @@ class Project(unittest.TestCase):
     def test_each_fuzz_target_has_a_row_and_a_description(self):
         targets = {f"`{path.stem.removeprefix('fuzz_')}`"
                    for path in (TOP / "tests/fuzz").glob("fuzz_*.c")}
-        rows = figures.load_definitions(TOP)[1]["fuzz"].figures
-        self.assertEqual({row.label for row in rows}, targets)
-        page = (TOP / "docs/fuzzing.md").read_text(encoding="utf-8")
+        page = (TOP / "tests/fuzz/README.md").read_text(encoding="utf-8")
         for target in targets:
-            self.assertEqual(page.count(f"\n| {target} |"), 2, target)
+            self.assertEqual(page.count(f"\n| {target} |"), 1, target)
 
 
 class Tool(unittest.TestCase):

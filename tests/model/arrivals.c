@@ -10,7 +10,7 @@
  * removed, retired, rejected or made a reader and only so many of its bundles count, or what the
  * brake held is accepted.
  *
- * What the node must show in the end is worked out without it, by the rule as docs/architecture.md
+ * What the node must show in the end is worked out without it, by the rule as oplog/README.md
  * has it: a replica that receives, causes first, the bundles that are accepted.  Tree, list of
  * conflicts, digest and what is applied must be the same for every order; no record may be
  * skipped.
