@@ -22,8 +22,8 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
-dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/monitoring.md docs/performance.md \
-	docs/performance.svg docs/web.png
+dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
+	docs/performance.svg docs/troubleshooting.md docs/web.png
 
 include src/Makefile.inc
 include data/Makefile.inc

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The computers of docs/guide.md: one machine each, with systemd, on a network of their own."""
+"""The computers of the user pages: one machine each, with systemd, on a network of their own."""
 
 import contextlib
 import os
@@ -15,13 +15,12 @@ from terminal import Terminal
 UID = 41000
 HOME = "/home/alice"
 ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.168.1.12",
-             "server": "192.168.1.13", "spare": "192.168.1.14"}
+             "spare": "192.168.1.14"}
 # The team has a public server, and two computers that are each behind a router.
 TEAM = {"vps": "198.51.100.10", "north": "192.168.1.2", "south": "192.168.2.2"}
 VAULT = "vault"  # the keeper with a bucket; tests/mount/bucket/bucket_guide.py plays it
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
 {TEAM["vps"]} vps.example.org
-{ADDRESSES["server"]} server.example.org
 {ADDRESSES["nas"]} nas"""
 # /mnt is on a real disk, because "store move" refuses tmpfs.
 SETUP = f"""

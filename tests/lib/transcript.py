@@ -10,7 +10,10 @@ repeat such a value, for example an invitation.  Values translates it to the one
 
 import dataclasses
 import datetime
+import pathlib
 import re
+
+from devices import SOURCE
 
 PROMPT = re.compile(r"([a-z]+)\$ (.+)")
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
@@ -45,9 +48,10 @@ class Step:
     computer: str
     command: str
     output: str = ""
+    page: str = ""
 
 
-def read_steps(markdown):
+def read_steps(markdown, page=""):
     """Return the commands of all sessions.  Any other code block is an error, as none runs it."""
     steps, start, previous = [], None, ""
     for number, line in enumerate(markdown.splitlines(), 1):
@@ -57,13 +61,25 @@ def read_steps(markdown):
         elif not start:
             assert previous or not line.startswith(("    ", "\t")), f"line {number}: not a session"
         elif prompt := PROMPT.fullmatch(line):
-            steps.append(Step(number, *prompt.groups()))
+            steps.append(Step(number, *prompt.groups(), page=page))
         else:
             assert number > start + 1, f"line {number}: output without a command"
             steps[-1].output += line + "\n"
         previous = line
     assert not start, f"line {start}: the block does not end"
     return steps
+
+
+def read_page(page):
+    return pathlib.Path(SOURCE, page).read_text(encoding="utf-8")
+
+
+def server_steps():
+    """Return the commands of servers.md.  Its last section has screens and rules, not sessions."""
+    page = "docs/servers.md"
+    sessions, monitoring = read_page(page).split("\n## Monitoring\n")
+    assert "```console" not in monitoring and "\n## " not in monitoring
+    return read_steps(sessions, page)
 
 
 def mentioned_commands(markdown):

@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: MIT
-"""The commands about buckets in docs/guide.md work, and print what the guide shows."""
+"""The commands about buckets in docs/servers.md work, and print what the page shows."""
 
 import os
-import pathlib
 import re
 import subprocess
 
 import computers
 import transcript
 from buckets import MIB, Keeper, put, start_server
-from devices import PATIENCE, PEERFS, SOURCE
+from devices import PATIENCE, PEERFS
 
 USAGE = re.compile(r"\d+(?= objects?;| since the daemon)|(?<=object)s|" + transcript.SIZE)
 
@@ -22,8 +21,7 @@ def sessions(make):
     real = {"https://s3.example.org": server.endpoint, "s3://studio": "s3://" + server.bucket,
             "/home/alice/Documents": vault.dir, "~/Documents": vault.dir}
     path = os.path.dirname(PEERFS) + os.pathsep + os.environ["PATH"]
-    guide = pathlib.Path(SOURCE, "docs/guide.md").read_text(encoding="utf-8")
-    steps = [step for step in transcript.read_steps(guide) if step.computer == computers.VAULT]
+    steps = [step for step in transcript.server_steps() if step.computer == computers.VAULT]
     assert steps
     for step in steps:
         command, shown = step.command, step.output

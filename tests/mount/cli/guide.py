@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The commands in docs/guide.md work, and print what the guide shows.
+"""The commands in the user pages work, and print what the pages show.
 
 The commands run in order, on terminals of the computers that their prompts name.  A change needs
 time to reach another device, so a command that only reads is repeated until its output matches.
@@ -20,8 +20,10 @@ import computers
 import transcript
 from devices import PEERFS, SOURCE, eventually, skip
 
-GUIDE, README, PERFORMANCE = (pathlib.Path(SOURCE, name).read_text(encoding="utf-8")
-                              for name in ("docs/guide.md", "README.md", "docs/performance.md"))
+GUIDE, TROUBLESHOOTING = "docs/guide.md", "docs/troubleshooting.md"
+PAGES = {page: transcript.read_page(page)
+         for page in ("README.md", GUIDE, TROUBLESHOOTING, "docs/servers.md")}
+README, PERFORMANCE = PAGES["README.md"], transcript.read_page("docs/performance.md")
 
 NOT_RUN = {
     "scripts/install": "a build takes minutes; tests/install/run.py runs it",
@@ -55,7 +57,7 @@ class Reader:
             return ""
         lines = difflib.unified_diff(shown.splitlines(), real.splitlines(), "guide", "real",
                                      lineterm="")
-        return "\n".join([f"docs/guide.md:{step.line}: {step.computer}$ {step.command}", *lines,
+        return "\n".join([f"{step.page}:{step.line}: {step.computer}$ {step.command}", *lines,
                           f"The command exited with {status} and printed:", output])
 
     def attempt(self, step):
@@ -93,10 +95,19 @@ def answer_questions(step, terminal):
         terminal.expect("[y/N] ").type(question[1] + "\n")
 
 
+def all_steps():
+    """Return the commands of all pages.  Alice's troubles come before she stops using peerfs."""
+    guide, troubles = (transcript.read_steps(PAGES[page], page)
+                       for page in (GUIDE, TROUBLESHOOTING))
+    end = PAGES[GUIDE].splitlines().index("## Stop using peerfs")
+    count = sum(step.line < end for step in guide)
+    return guide[:count] + troubles + guide[count:] + transcript.server_steps()
+
+
 @pytest.mark.slow(15)
 def sessions():
     """The commands on alice's computers, except those in NOT_RUN, give the output that is shown."""
-    steps = transcript.read_steps(GUIDE)
+    steps = all_steps()
     assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
     assert {step.computer for step in steps} <= {*computers.ADDRESSES, *computers.TEAM,
                                                  computers.VAULT}
@@ -116,7 +127,7 @@ def team_sessions():
     """The team's commands work with two masquerading routers and a public server."""
     if not shutil.which("nft"):
         skip("needs nft")
-    steps = [step for step in transcript.read_steps(GUIDE) if step.computer in computers.TEAM]
+    steps = [step for step in all_steps() if step.computer in computers.TEAM]
     assert steps
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.internet(disk) as machines:
         reader = Reader(machines)
@@ -126,15 +137,29 @@ def team_sessions():
 
 @pytest.mark.no_mount
 def mentioned_commands():
-    """The commands and options that the text of the guide and of the README mentions exist."""
+    """The commands and options that the text of the pages mentions exist."""
     commands = json.loads(subprocess.check_output([PEERFS, "help", "--json"]))["commands"]
     options = {c["name"]: {"--" + o["name"] for o in c["options"]} for c in commands}
-    mentioned = transcript.mentioned_commands(GUIDE + README)
+    mentioned = transcript.mentioned_commands("".join(PAGES.values()))
     assert mentioned
     for words in mentioned:
         name = " ".join(words[:2]) if " ".join(words[:2]) in options else words[0]
         assert name in options, words
         assert {word for word in words if word.startswith("--")} <= options[name], words
+
+
+@pytest.mark.no_mount
+def links():
+    """Each link in the pages leads to a file, and to a heading if it names one."""
+    for page, text in PAGES.items():
+        source = pathlib.Path(SOURCE, page)
+        for name, anchor in re.findall(r"\]\(([^#):]*)(?:#([^)]+))?\)", text):
+            target = source.parent / name if name else source
+            assert target.exists(), (page, name)
+            if anchor:
+                headings = re.findall(r"(?m)^#+ (.+)", target.read_text(encoding="utf-8").lower())
+                anchors = [re.sub(r"[^\w -]", "", h).replace(" ", "-") for h in headings]
+                assert anchor in anchors, (page, name, anchor)
 
 
 @pytest.mark.no_mount

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""peerfs metrics: what Prometheus reads, and the alert rules of docs/monitoring.md."""
+"""peerfs metrics: what Prometheus reads, and the alert rules of docs/servers.md."""
 
 import http.client
 import json
@@ -12,7 +12,7 @@ import subprocess
 from devices import PATIENCE, PEERFS, SOURCE, eventually, freeze, pair, read, skip, write
 from watching import HOSTILE, Follower, make_conflicts
 
-GUIDE = read(SOURCE + "/docs/monitoring.md").decode()
+GUIDE = read(SOURCE + "/docs/servers.md").decode()
 PROMTOOL = os.environ.get("PEERFS_PROMTOOL", os.path.dirname(PEERFS) + "/promtool")
 
 
