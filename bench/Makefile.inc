@@ -3,7 +3,7 @@
 AM_CPPFLAGS += -I$(srcdir)/bench/lib
 noinst_LIBRARIES += libbench.a
 libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
-EXTRA_DIST += bench/README.md bench/report.py bench/lib/pair.py
+EXTRA_DIST += bench/README.md bench/isolated bench/report.py bench/lib/pair.py
 
 # The recorded figures, and the test that the tables in docs/ match them.
 EXTRA_DIST += bench/chart.py bench/figures.py bench/figures.json bench/tables.toml
@@ -11,7 +11,7 @@ LINT += tests/bench/test_figures.py
 
 EXTRA_DIST += bench/compare/compare.py bench/compare/filesystems.py bench/compare/large_files.py
 EXTRA_DIST += bench/compare/meter.py bench/compare/openssh.py bench/compare/results.py
-EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py
+EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py bench/compare/programs.py
 
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
 bench_machine_machine_calls_LDADD = libbench.a $(CORE_LIBS) $(ZSTD_LIBS)

@@ -11,8 +11,9 @@ The parts are:
   local-read     a cold read of a large local file, against the passthrough
   ignored-file   a write and a cold read of a large ignored file, against the passthrough
   remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
+  programs       tar, git, SQLite and writes to a large file, against the passthrough
 
-It prints lines "name value unit" for bench/figures.py, and then a summary.  docs/performance.md
+It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
 describes the method.  It needs root and /dev/fuse.  Everything runs in private mount, network and
 PID namespaces, and is removed at the end.
 """
@@ -31,6 +32,7 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
 import large_files  # noqa: E402
+import programs  # noqa: E402
 import sandbox  # noqa: E402
 import small_files  # noqa: E402
 import transfers  # noqa: E402
@@ -41,11 +43,12 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
                "ignore": ("deep", "ignoring")}
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
-               "remote-read": transfers.remote_read}
+               "remote-read": transfers.remote_read, "programs": programs.measure}
 PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
+            "programs": {"git": "git"},
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
 

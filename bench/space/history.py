@@ -10,7 +10,8 @@ The history then expires by "peerfs gc --older-than 0", and the stores are measu
 
 "tree" lets a device join a folder of many empty files that has a checkpoint.  The time runs from
 the start of "peerfs join", with no daemon running, to the end of "ls -R".  Memory is the peak
-resident size of the joiner's daemon, which includes the mapped pages of its index.
+resident size of the joiner's daemon, which includes the mapped pages of its index.  It and the
+anonymous size are read three seconds after the listing.
 
 Both need root.
 """
@@ -33,6 +34,7 @@ FILES = 100
 FILE_BYTES = 3000
 FILES_PER_DIRECTORY = 1000
 JOINS = 3
+REST_SECONDS = 3  # the index is written 2 s after a change
 IDLE_CPU_SHARE = 0.02
 PATIENCE_SECONDS = 900
 QUIET_SECONDS = 70  # in which an idle daemon makes the checkpoint that is due
@@ -101,9 +103,9 @@ def measure_history(build: Path, operations: int) -> None:
             pair.show(f"store-{operations}", size / 2**20, "MiB")
 
 
-def peak_mib(pid: int) -> float:
+def memory_mib(pid: int, field: str) -> float:
     lines = (line.split() for line in Path(f"/proc/{pid}/status").read_text().splitlines())
-    return next(int(words[1]) / 1024 for words in lines if words[0] == "VmHWM:")
+    return next(int(words[1]) / 1024 for words in lines if words[0] == f"{field}:")
 
 
 def cpu_seconds(pid: int) -> float:
@@ -162,17 +164,20 @@ def measure_join(build: Path, files: int, home: Path) -> None:
         pair.show(f"joined-{files}", joined - start, "s")
         pair.show(f"listed-{files}", listed - start, "s")
         pair.show(f"cpu-{files}", cpu_seconds(joiner.pid()), "s")
-        pair.show(f"memory-{files}", peak_mib(joiner.pid()), "MiB")
+        time.sleep(REST_SECONDS)
+        pair.show(f"memory-{files}", memory_mib(joiner.pid(), "VmHWM"), "MiB")
+        pair.show(f"anonymous-{files}", memory_mib(joiner.pid(), "RssAnon"), "MiB")
 
 
-def measure_tree(build: Path, files: int, keep: Path | None) -> None:
+def measure_trees(build: Path, counts: list[int], keep: Path | None) -> None:
     with pair.scratch("peerfs-bench-") as top:
-        home = (keep or top) / f"author-{files}"
-        if not home.exists():
-            home.parent.mkdir(exist_ok=True)
-            make_author(build, files, home)
-        for _ in range(JOINS):
-            measure_join(build, files, home)
+        homes = {files: (keep or top) / f"author-{files}" for files in counts}
+        for files, home in homes.items():
+            if not home.exists():
+                home.parent.mkdir(exist_ok=True)
+                make_author(build, files, home)
+        for files in counts * JOINS:
+            measure_join(build, files, homes[files])
 
 
 def main() -> None:
@@ -191,8 +196,7 @@ def main() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     build = options.build.resolve()
     if options.what == "tree":
-        for files in options.counts:
-            measure_tree(build, files, options.keep)
+        measure_trees(build, options.counts, options.keep)
         return
     for operations in [0, *options.counts]:
         measure_history(build, operations)
