@@ -16,6 +16,8 @@ libcore_a_SOURCES += \
 	src/replica/node_collect.c src/replica/node_collect.h \
 	src/replica/node_copies.c src/replica/node_copies.h \
 	src/replica/node_dial.c src/replica/node_dial.h \
+	src/replica/node_contact.c src/replica/node_contact.h \
+	src/replica/node_keep_history.c src/replica/node_keep_history.h \
 	src/replica/node_downloads.c src/replica/node_downloads.h \
 	src/replica/node_events.c src/replica/node_events.h \
 	src/replica/node_git.c src/replica/node_git.h \

@@ -465,6 +465,8 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = node_accept_go_on(n, node_events_writes(ev));
 	if (!e)
 		e = publish(n);
+	if (node_contact_end_step(n, ev))
+		node_cache_keepers_changed(n);
 	node_cache_end_step(n);
 	if (!e)
 		e = node_cache_save(n);
@@ -505,6 +507,7 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 		node_compact_replay_end(n);
 	n->keep.is_local_step = ev->kind <= EV_SEALED;
 	node_clock_begin_step(n, ev);
+	node_contact_begin_step(n, ev);
 	node_cache_begin_step(n, ev);
 	if (ev->kind == EV_SEALED) {
 		n->sealing = content_work_inode(n->content, ev->sealed.work);

@@ -224,6 +224,9 @@ struct node_member {
 	bool far; /* connected, and not on the local network */
 	bool relayed; /* its contents arrive through another member */
 	bool keeps; /* it is a keeper of something */
+	bool is_silent; /* another keeper, without contact for seven days: its copies do not count
+			 */
+	int64_t contact_ms; /* the last contact with another keeper, also through a member; or 0 */
 	bool is_full; /* a connected helper that is a keeper has no space for some files */
 	bool is_first_release;
 	struct device_id through;
@@ -324,6 +327,7 @@ struct node_keeping { /* of the folder */
 	uint32_t wanted; /* copies */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */
 	uint32_t current; /* keepers that know the tree as it is here, and have their part of it */
+	uint32_t unreachable, silent; /* other keepers: now, and for seven days or more */
 	bool keeps, no_room; /* this device */
 	bool has_promise; /* this helper is a keeper, and a writer has signed for all its changes */
 	bool was_keeping_helper; /* this device is one, or has been */

@@ -399,6 +399,7 @@ static enum err take_refusal(struct node *n, enum history_wire_reason reason)
 static enum err close_gap(struct node *n, int64_t start_ms)
 {
 	node_collect_history_fetched(n);
+	node_keep_history_rescan(n);
 	return save(n, &(struct history_gap){.start_ms = start_ms});
 }
 

@@ -16,6 +16,11 @@
 
 #define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
 
+static bool reaches_keeper(const struct node *n)
+{
+	return keepers_in_state(n->keep.keepers, KEEPERS_REACHABLE) > 0;
+}
+
 static struct cache_demand demand_of(const struct node *n)
 {
 	return (struct cache_demand){.read = fetch_bytes(n->fetch, FETCH_TO_READ),
@@ -23,18 +28,17 @@ static struct cache_demand demand_of(const struct node *n)
 				     .held = fetch_bytes(n->fetch, FETCH_TO_HOLD) +
 					     fetch_bytes(n->fetch, FETCH_REQUIRED),
 				     .scanned = reads_scanned_size(n->reads),
-				     .can_evict = keepers_others(n->keep.keepers) > 0};
+				     .can_evict = reaches_keeper(n)};
 }
 
 /* ---- blocks ---- */
 
 static enum fetch_use use_of_duty(size_t number)
 {
-	static const enum fetch_use uses[] = {[DUTY_ERRANDS] = FETCH_TO_CACHE,
-					      [DUTY_PINS] = FETCH_TO_HOLD,
-					      [DUTY_KEEPS] = FETCH_TO_HOLD,
-					      [DUTY_DAEMON] = FETCH_REQUIRED,
-					      [DUTIES] = FETCH_TO_REFRESH};
+	static const enum fetch_use uses[] = {
+		[DUTY_ERRANDS] = FETCH_TO_CACHE, [DUTY_PINS] = FETCH_TO_HOLD,
+		[DUTY_KEEPS] = FETCH_TO_HOLD,    [DUTY_DAEMON] = FETCH_REQUIRED,
+		[DUTY_HISTORY] = FETCH_TO_HOLD,  [DUTIES] = FETCH_TO_REFRESH};
 
 	return uses[number];
 }
@@ -245,7 +249,7 @@ static bool may_have_superseded(const struct node *n)
 
 	node_collect_report(n, &report);
 	return !n->cache.is_collected || report.last.bytes[COLLECT_SUPERSEDED] ||
-	       report.last.bytes[COLLECT_OPEN];
+	       report.last.bytes[COLLECT_OPEN] || report.last.has_fallbacks;
 }
 
 /* Return when the round stops waiting for the collector. */
@@ -254,6 +258,13 @@ static uint64_t collected_at(const struct node *n)
 	if (!node_collect_is_busy(n))
 		return 0;
 	return node_collect_deadline(n) ? n->cache.collects_usec + COLLECTOR_WAIT_USEC : UINT64_MAX;
+}
+
+void node_cache_keepers_changed(struct node *n)
+{
+	n->cache.limits.changed = true;
+	n->cache.is_collected = false;
+	node_collect_review_fallbacks(n);
 }
 
 void node_cache_drop_superseded(struct node *n)
@@ -289,8 +300,13 @@ static void begin_round(struct node *n)
 		c->unused_bytes = 0;
 	else
 		cache_round_began(&c->limits, n->now);
+	node_contact_dial(n);
 	if (mirror_is_helper(&n->mirror)) {
-		helper_cache_begin(&c->helper, c->goal);
+		/* A helper serves devices that are never online together, so it does not wait for a
+		 * session. */
+		if (keepers_in_state(n->keep.keepers, KEEPERS_LIVING) ||
+		    !keepers_others(n->keep.keepers))
+			helper_cache_begin(&c->helper, c->goal);
 		c->round = ROUND_EVICTS;
 		return;
 	}
@@ -319,7 +335,7 @@ static enum err begin_eviction(struct node *n)
 	const uint64_t freed = freed_by_round(n);
 
 	c->round = ROUND_EVICTS;
-	if (freed >= c->goal || !keepers_others(n->keep.keepers))
+	if (freed >= c->goal || !reaches_keeper(n))
 		return ERR_OK;
 	if (c->spares_used) /* fewer files may go than in other rounds */
 		evict_doubt(n->keep.evict);

@@ -63,6 +63,9 @@ bool node_cache_fetches(void *node, struct inode_id id);
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);
 
+/* Report that a keeper has become reachable, unreachable or silent. */
+void node_cache_keepers_changed(struct node *n);
+
 /* Drop all superseded versions that may go, for "peerfs evict". */
 void node_cache_drop_superseded(struct node *n);
 

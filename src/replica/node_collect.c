@@ -352,6 +352,14 @@ void node_collect_history_fetched(struct node *n)
 	schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
+void node_collect_review_fallbacks(struct node *n)
+{
+	const struct collect_result *last = &n->collect->state.result;
+
+	if (last->has_fallbacks && last->has_predecessors)
+		schedule(n, MIN(delay_usec(n), START_USEC));
+}
+
 static void schedule_if_more_stable(struct node *n, const struct vector *stable)
 {
 	const struct node_collect *c = n->collect;
@@ -492,6 +500,16 @@ static int64_t cutoff_of(int64_t now_ms, int64_t age_ms)
 	return age_ms <= 1 ? INT64_MAX : now_ms - age_ms;
 }
 
+int64_t node_collect_cutoff_ms(const struct node *n)
+{
+	const int64_t keep_ms = n->config.keep_ms ? n->config.keep_ms : EXPIRY_DATE_UNKNOWN;
+	const int64_t given_up_ms = n->collect->given_up_ms;
+	const int64_t cutoff_ms = cutoff_of(node_clock_expiry_ms(n), keep_ms);
+
+	/* A request that trusted a clock which was ahead must not affect later versions. */
+	return given_up_ms <= n->step.wall_ms + 1 ? MAX(cutoff_ms, given_up_ms) : cutoff_ms;
+}
+
 static struct lifetime lifetime_of(struct node *n, const struct job *job)
 {
 	const struct collect_request *request = &job->request;
@@ -515,9 +533,8 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 				    .arg = n,
 				    .patient = !request->trust_clock && !request->reclaim_bytes};
 
-	/* A request that trusted a clock which was ahead must not affect later versions. */
-	if (job->kind == JOB_LISTING && n->collect->given_up_ms <= n->step.wall_ms + 1)
-		lifetime.cutoff_ms = MAX(lifetime.cutoff_ms, n->collect->given_up_ms);
+	if (job->kind == JOB_LISTING)
+		lifetime.cutoff_ms = node_collect_cutoff_ms(n);
 	lifetime_read_roster(&lifetime);
 	return lifetime;
 }
@@ -566,6 +583,8 @@ static enum err begin_job(struct node *n)
 		.horizon = vector_ref(log_applied(n->log)),
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
+		.erases = job->request.older_than_ms >= 0,
+		.keeper_state = n->cache.evict_collects ? n->keep.evict_state : KEEPERS_REACHABLE,
 		.is_purging = node_purge_is_collecting(n),
 		.may_edit_purged = may_edit_purged(n),
 		.reclaim_bytes = job->request.reclaim_bytes,
@@ -851,6 +870,10 @@ static void update_schedule(struct node *n, const struct event *ev)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 	if (changed || (ev->kind == EV_RELEASE && (bytes[COLLECT_OPEN] || n->collect->job.kind)))
 		schedule(n, delay_usec(n));
+	if ((ev->kind == EV_ACK || ev->kind == EV_PIECE) &&
+	    (n->collect->state.result.has_fallbacks ||
+	     (n->collect->job.round && collect_result(n->collect->job.round)->has_fallbacks)))
+		schedule(n, delay_usec(n)); /* the current version may be complete now */
 	if (ev->kind == EV_UP && bytes[COLLECT_UNREAD])
 		schedule(n, START_USEC);
 	if ((ev->kind == EV_ADMIT || ev->kind == EV_ROSTER) && changed &&

@@ -111,4 +111,9 @@ void node_collect_history_fetched(struct node *n); /* from other members */
 void node_collect_touched(struct node *n, struct inode_id file); /* by a record */
 void node_collect_keep(struct node *n, const struct hash *block); /* something relies on it now */
 
+/* Report that a keeper may now have the files whose last readable versions are spared. */
+void node_collect_review_fallbacks(struct node *n);
+/* Return the time before which ended versions have expired, or were given up by a request. */
+int64_t node_collect_cutoff_ms(const struct node *n);
+
 #endif

@@ -189,6 +189,12 @@ static bool request(struct node *n, const struct device_id *device)
 	return neighbours_request(&n->dial.neighbours, m, n->now);
 }
 
+void node_dial_request(struct node *n, const struct device_id *device)
+{
+	if (!neighbours_is_mesh(&n->dial.neighbours))
+		(void)request(n, device);
+}
+
 static bool request_author(struct node *n, struct inode_id file)
 {
 	struct view_attr attr;

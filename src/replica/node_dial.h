@@ -33,6 +33,9 @@ void node_dial_all(struct node *n);
  */
 bool node_dial_on_unreachable(struct node *n, struct waiter waiter);
 
+/* Ask for a session with a member, for a minute. */
+void node_dial_request(struct node *n, const struct device_id *device);
+
 /* Follow the step's sessions and reads, and do the work that is due. */
 enum err node_dial_end_step(struct node *n, const struct event *ev) MUST_USE;
 

@@ -18,7 +18,9 @@
 #include "replica/node_cards.h"
 #include "replica/node_clock.h"
 #include "replica/node_compact.h"
+#include "replica/node_contact.h"
 #include "replica/node_dial.h"
+#include "replica/node_keep_history.h"
 #include "replica/oplog/roster_sync.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"
@@ -37,12 +39,13 @@
 /* Of bundles that waited, in one step; and then one more. */
 #define NODE_APPLY_BYTES_MAX (4u << 20)
 
-enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTIES };
+enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTY_HISTORY, DUTIES };
 struct node_keep { /* node_keep.c */
 	struct keepers *keepers;
 	struct duty *duties[DUTIES];
 	struct working_set *working_set; /* its download has the number DUTIES */
 	struct evict *evict;
+	enum keepers_state evict_state; /* the keepers on which the last EV_EVICT relies */
 	bool evict_may_journal; /* false in a tick on a full disk */
 	bool is_local_step; /* the running step is an operation of this device */
 	uint64_t pins, damaged; /* rows */
@@ -109,6 +112,8 @@ struct node {
 	struct node_keep keep;
 	struct node_cache cache;
 	struct node_dial dial;
+	struct node_contact contact;
+	struct node_keep_history kept_history;
 	struct node_collect *collect;
 	struct node_lists *lists;
 	struct node_helpers *helpers;

@@ -11,7 +11,8 @@
  * Rows: STATE_PIN inode [hash of a name in it] -> (empty): pinned; as J_PIN says
  *       STATE_DAMAGED name -> address u64, kind u8, length u32: a piece that was found damaged
  *
- * I1  a file goes only if enough other keepers have promised that they have it as it is here
+ * I1  a file goes only if enough other keepers have promised that they have it as it is here;
+ *     unless the user asks for it, they must be reachable
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
  */
 #include "replica/node_collect.h"
@@ -279,20 +280,27 @@ static void on_relies(void *node, const struct hash *name)
 	node_collect_keep(node, name);
 }
 
+static uint32_t copies_on(struct node *n, struct inode_id file, enum keepers_state min)
+{
+	return n->unsettled ? 0 : keepers_copies(n->keep.keepers, file, min);
+}
+
 static uint32_t copies_of(struct node *n, struct inode_id file)
 {
-	return n->unsettled ? 0 : keepers_count(n->keep.keepers, file, KEEPERS_HAS);
+	return copies_on(n, file, KEEPERS_LIVING);
 }
 
 /* I1 */
 static bool may_go(void *node, struct inode_id file)
 {
 	struct node *n = node;
+	const enum keepers_state min =
+		n->cache.round == ROUND_EVICTS ? KEEPERS_REACHABLE : n->keep.evict_state;
 
 	if (node_cache_spares(n, file))
 		return false;
 	return !content_busy(n->content, file) && !is_held(n, file) &&
-	       copies_of(n, file) >= keepers_wanted(n->keep.keepers);
+	       copies_on(n, file, min) >= keepers_wanted(n->keep.keepers);
 }
 
 enum collect_class node_keep_class(void *node, struct inode_id file)
@@ -357,7 +365,7 @@ bool node_keep_build(struct node *n)
 							  &n->config.device.pub});
 	k->evict = evict_new(
 		&(struct evict_config){n->kv, n->view, n->content, n, may_go, on_evict_asked});
-	for (; c.number < DUTIES; c.number++) {
+	for (; c.number < DUTY_HISTORY; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS || c.number == DUTY_DAEMON;
 		c.covers = c.once                  ? node_cache_fetches
@@ -367,6 +375,9 @@ bool node_keep_build(struct node *n)
 		all = all && k->duties[c.number];
 	}
 	c.class = FETCH_KEEP;
+	k->duties[DUTY_HISTORY] = node_keep_history_new(n, c);
+	all = all && k->duties[DUTY_HISTORY];
+	c.number = DUTIES;
 	c.once = false;
 	k->working_set =
 		working_set_new(&(struct working_set_config){c, &n->step, is_held, on_relies});
@@ -377,6 +388,7 @@ void node_keep_fini(struct node *n)
 {
 	for (size_t k = 0; k < DUTIES; k++)
 		duty_free(n->keep.duties[k]);
+	node_keep_history_fini(&n->kept_history);
 	working_set_free(n->keep.working_set);
 	evict_free(n->keep.evict);
 	helper_cache_fini(&n->cache.helper);
@@ -404,6 +416,7 @@ void node_keep_touched(void *node, struct inode_id id)
 		k->review_usec = n->step.now + REVIEW_USEC;
 	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
 	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)) ||
+	    (k->keeps && node_keep_history_touched(n, id)) ||
 	    (!k->is_local_step && working_set_touched(k->working_set, id)))
 		n->changes_lost = true;
 }
@@ -421,6 +434,7 @@ static enum err look_at_kept(struct node *n)
 	enum err e = ERR_OK;
 
 	promise_anew(n);
+	node_keep_history_rescan(n);
 	k->kept_united = true;
 	for (k->keeps = false; !e && keepers_own_next(k->keepers, true, &id); k->keeps = true)
 		e = mirror_is_helper(&n->mirror) ? ERR_OK : duty_add(k->duties[DUTY_KEEPS], id);
@@ -455,6 +469,7 @@ enum err node_keep_begin(struct node *n)
 	node_helpers_restart(n);
 	n->keep.damaged = 0;
 	enum err e = keepers_read(n->keep.keepers, &news);
+	node_contact_load(n);
 	if (!e)
 		e = kv_each(n->kv, BYTES_OF(rows), count_damaged, n);
 	if (n->keep.damaged) /* it may have had nobody to take it back from */
@@ -467,6 +482,7 @@ enum err node_keep_roster(struct node *n)
 	enum keepers_news news;
 	enum err e = keepers_read(n->keep.keepers, &news);
 
+	node_contact_load(n);
 	if (e || news == KEEPERS_SAME)
 		return e;
 	evict_doubt(n->keep.evict);
@@ -483,6 +499,8 @@ static struct duty *duty_at(struct node *n, size_t number)
 
 void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err)
 {
+	if ((waiter & 0xff) == DUTY_HISTORY)
+		node_keep_history_settled(n, err);
 	duty_settled(duty_at(n, waiter & 0xff), s, waiter, err);
 }
 
@@ -557,9 +575,11 @@ enum err node_keep_tick(struct node *n)
 	k->evict_may_journal = false;
 	if (review_deadline(n) <= n->step.now)
 		review_wants(n);
-	for (size_t d = 0; d < DUTIES && !e; d++)
+	for (size_t d = 0; d < DUTY_HISTORY && !e; d++)
 		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			e = duty_work(k->duties[d], &n->step);
+	if (!e)
+		e = node_keep_history_tick(n);
 	if (!e)
 		e = update_working_set(n);
 	if (!e)
@@ -576,7 +596,8 @@ uint64_t node_keep_deadline(const struct node *n)
 		k->united || k->kept_united || promise_is_due(n) ? 0 : node_cache_deadline(n);
 
 	due = MIN(due, review_deadline(n));
-	for (size_t d = 0; d < DUTIES; d++)
+	due = MIN(due, MIN(node_contact_deadline(n), node_keep_history_deadline(n)));
+	for (size_t d = 0; d < DUTY_HISTORY; d++)
 		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			due = MIN(due, duty_deadline(k->duties[d]));
 	return awaits_eviction(n) ? due : MIN(due, working_set_deadline(k->working_set));
@@ -726,6 +747,7 @@ void node_keep_met(struct node *n)
 {
 	for (size_t d = 0; d <= DUTIES; d++)
 		duty_retry(duty_at(n, d));
+	node_keep_history_met(n);
 	node_helpers_met(n);
 	heal_all(n);
 }
@@ -859,6 +881,7 @@ enum err node_keep_on_evict(struct node *n, struct event *ev)
 
 	if (e)
 		return e;
+	n->keep.evict_state = ev->hold.yes ? KEEPERS_SILENT : KEEPERS_LIVING;
 	if (ev->hold.bytes == UINT64_MAX)
 		node_cache_drop_superseded(n);
 	if (ev->hold.bytes == UINT64_MAX && duty_state(duty_at(n, DUTIES)).awaited)
@@ -918,7 +941,7 @@ enum err node_keep_opened(struct node *n, struct event *ev)
 void node_holding(struct node *n, struct inode_id id, struct node_holding *ret)
 {
 	*ret = (struct node_holding){.copies = node_is_written(n, id) ? 0 : copies_of(n, id),
-				     .keepers = keepers_count(n->keep.keepers, id, KEEPERS_SHALL),
+				     .keepers = keepers_count(n->keep.keepers, id),
 				     .pinned = is_pinned(n, id),
 				     .pinned_itself = pin_of(n, id) == HOLDING_YES,
 				     .kept = is_kept(n, id),
@@ -1037,7 +1060,7 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .no_room = k->no_room,
 				     .streaming = node_cache_streaming(n),
 				     .fetching = pins.busy || keeps.busy || used.fetching ||
-						 awaits_space,
+						 awaits_space || node_keep_history_is_busy(n),
 				     .used_unavailable = used.unavailable,
 				     .used_no_space = used.no_space,
 				     .errands = duty_state(k->duties[DUTY_ERRANDS]).busy,
@@ -1047,4 +1070,6 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .lacking = pins.failed + keeps.failed,
 				     .evicted = evict_freed(k->evict) + n->cache.helper.freed,
 				     .damaged = k->damaged};
+	ret->unreachable = ret->keepers - keepers_in_state(k->keepers, KEEPERS_REACHABLE);
+	ret->silent = ret->keepers - keepers_in_state(k->keepers, KEEPERS_LIVING);
 }

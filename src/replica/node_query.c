@@ -240,6 +240,12 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	ret->keeps = keepers_rule(n->keep.keepers, &m->device, &(struct holding_rule){NULL, NULL});
 	ret->is_first_release = !m->rules;
 	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
+	if (ret->keeps && !ret->self) {
+		const struct keepers_contact *c = keepers_contact(n->keep.keepers, &m->device);
+
+		ret->is_silent = c->state == KEEPERS_SILENT;
+		ret->contact_ms = c->is_online ? node_clock_wall_ms(n) : c->last_ms;
+	}
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 		if (memcmp(&p->device, &m->device, sizeof(m->device)) != 0)

@@ -7,6 +7,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/blocks.c tests/sim/blocks.h \
 	tests/sim/checkpointing.c tests/sim/checkpointing.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
+	tests/sim/deaths.c tests/sim/deaths.h \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/drafts.c tests/sim/drafts.h \
 	tests/sim/dice.h \

@@ -187,6 +187,11 @@ void aging_pass_retention(struct world *w, uint32_t round)
 	const int64_t ms =
 		round ? TIMING_KEEP_MS + DAY_MS : needed_shortest_retention_ms(w) / 8 * 7;
 
+	/* A device may keep an old version until it has the current one, so its user gets that. */
+	for (struct simnode *n = w->nodes; round == 2 && n < w->nodes + w->count; n++)
+		if (is_ready(n) && world_counts(w, n->no))
+			(void)simnode_step(
+				n, &(struct event){.kind = EV_PIN, .hold = {INODE_ROOT, true}});
 	world_skip(w, 1000 * (uint64_t)ms);
 }
 

@@ -8,6 +8,7 @@
 #include "faults.h"
 #include "aging.h"
 #include "checkpointing.h"
+#include "deaths.h"
 #include "deciding.h"
 #include "helping.h"
 #include "keeping.h"
@@ -289,14 +290,15 @@ void faults_item(struct world *w, uint32_t k)
 	case ITEM_LIE:
 		liar_acts(n);
 		break;
-	case ITEM_HAND_OVER:
-		simnode_hand_over(n);
-		break;
 	case ITEM_AUDIT:
 		oracle_audit(n);
 		break;
 	default:
-		if (i->kind >= ITEM_TRUNCATE)
+		if (i->kind >= ITEM_SAVE)
+			deaths_item(n, i);
+		else if (i->kind == ITEM_HAND_OVER)
+			simnode_hand_over(n);
+		else if (i->kind >= ITEM_TRUNCATE)
 			checkpointing_item(n, i);
 		else if (i->kind >= ITEM_KEEP_HELPER)
 			helping_item(n, i);

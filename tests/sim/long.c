@@ -29,13 +29,14 @@ struct kind {
 	uint32_t batch;
 };
 static const struct kind kinds[] = {
-	{"small", {.small = true}, 40, 512},
+	{"small", {.small = true}, 35, 512},
 	{"roles", {.small = true, .roles = true}, 9, 256},
 	{"forks", {.small = true, .forks = true}, 9, 256},
 	{"unsynced", {.small = true, .unsynced = true}, 9, 256},
 	{"mixed", {.small = true, .mixed = true}, 9, 256},
 	{"helper", {.small = true, .mixed = true, .helper = true}, 5, 256},
 	{"checkpoints", {.small = true, .mixed = true, .checkpoints = true}, 15, 128},
+	{"deaths", {.deaths = true}, 5, 128},
 	{"large", {.mixed = true}, 4, 16}};
 #define KINDS ARRAY_LEN(kinds)
 

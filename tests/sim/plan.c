@@ -2,6 +2,7 @@
 /* plan.c - see plan.h */
 #include "plan.h"
 #include "codec/features.h"
+#include "deaths.h"
 #include "deciding.h"
 #include "liar.h"
 #include "plan_checkpoints.h"
@@ -68,7 +69,10 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_MISREPORT] = "misreport",
 					      [ITEM_SECRET] = "secret",
 					      [ITEM_PURGE] = "purge",
-					      [ITEM_HAND_OVER] = "hand-over"};
+					      [ITEM_HAND_OVER] = "hand-over",
+					      [ITEM_SAVE] = "save",
+					      [ITEM_DIE] = "die",
+					      [ITEM_BURY] = "bury"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -696,6 +700,10 @@ void plan_draw(struct plan *p, const struct options *order)
 	struct draw d = {.d = {dice_mix(o->seed)}, .p = p, .o = o};
 
 	*p = (struct plan){.seed = o->seed};
+	if (o->deaths) {
+		deaths_draw(p);
+		return;
+	}
 	p->unsynced = o->unsynced;
 	p->forks = o->forks;
 	p->real = o->seed % 100 == 99;

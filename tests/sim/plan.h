@@ -30,6 +30,7 @@ struct options {
 	bool helper; /* every world collects, and has a helper that is a keeper or has a size limit
 		      */
 	bool checkpoints; /* devices make checkpoints and truncate their logs */
+	bool deaths; /* devices die for good: deaths.h */
 	bool hands_over; /* daemons restart while files stay open */
 };
 
@@ -99,6 +100,10 @@ enum item_kind {
 	ITEM_PURGE, /* peerfs purge, of any file */
 	/* worlds with hand-overs */
 	ITEM_HAND_OVER, /* peerfs daemon restart */
+	/* worlds with deaths */
+	ITEM_SAVE, /* the document with the number len is saved, in place or by a rename */
+	ITEM_DIE, /* the device never starts again */
+	ITEM_BURY, /* the first device retires it */
 	ITEM_KINDS
 };
 struct item {

@@ -13,6 +13,7 @@
 #include "aging.h"
 #include "checkpointing.h"
 #include "compacting.h"
+#include "deaths.h"
 #include "drafts.h"
 #include "keeping.h"
 #include "liar.h"
@@ -329,6 +330,7 @@ static void after(struct simnode *n)
 	oracle_step(n);
 	keeping_step(n);
 	aging_step(n);
+	deaths_step(n);
 	needed_step(n);
 	purging_step(n);
 	simnode_wake(n);
@@ -564,7 +566,8 @@ static void start(struct simnode *n, struct bytes files)
 
 void simnode_start(struct simnode *n)
 {
-	start(n, (struct bytes){NULL, 0});
+	if (!n->died_at)
+		start(n, (struct bytes){NULL, 0});
 }
 
 void simnode_found(struct simnode *n)

@@ -8,6 +8,7 @@
 #include "simpool.h"
 #include "blocks.h"
 #include "codec/cut.h"
+#include "deaths.h"
 #include "needed.h"
 #include "oracle.h"
 #include "simnode.h"
@@ -273,6 +274,7 @@ static void finish(struct job *j)
 		world_timer_of(n, TIMER_SEAL, 5 * SIM_SECOND)->a = j->work;
 	} else if (!j->result && !n->dying) {
 		oracle_sealed(n, wr_view(&j->manifest));
+		deaths_sealed(n, wr_view(&j->manifest));
 		needed_sealed(n, wr_view(&j->manifest));
 	}
 	job_fini(j);

@@ -533,6 +533,7 @@ static void end(struct world *w)
 	free(w->nodes);
 	wr_fini(&w->scratch);
 	wr_fini(&w->purged);
+	wr_fini(&w->saves);
 	oracle_fini(w);
 	blocks_fini(w);
 	needed_fini(w);
@@ -849,19 +850,10 @@ static void read_everything(struct world *w)
 		world_fail(w, "reads do not end");
 }
 
-enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum *sum,
-			    char why[1024])
+static void heal_and_judge(struct world *w)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	const struct plan *p = w->p;
 
-	assert(w);
-	w->p = p;
-	w->verbose = verbose;
-	begin(w);
-	if (!w->failed)
-		join(w);
-	if (!w->failed)
-		safety(w);
 	liveness(w);
 	judge(w);
 	read_everything(w);
@@ -882,6 +874,25 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 	}
 	if (!w->failed && !plan_lies(w->p))
 		timing_finale(w, meet);
+}
+
+enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum *sum,
+			    char why[1024])
+{
+	struct world *w = calloc(1, sizeof(*w));
+
+	assert(w);
+	w->p = p;
+	w->verbose = verbose;
+	begin(w);
+	if (!w->failed)
+		join(w);
+	if (!w->failed)
+		safety(w);
+	if (plan_has(p, ITEM_SAVE, ITEM_BURY)) /* such a world cannot heal */
+		(void)run(w, EXPIRY_WORK, NULL);
+	else
+		heal_and_judge(w);
 	end(w);
 	enum world_answer a = w->failed ? WORLD_FAILED : WORLD_OK;
 	*sum = (struct world_sum){.trace = w->trace, .applied = w->applied};

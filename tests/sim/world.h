@@ -94,6 +94,7 @@ struct simnode {
 	uint64_t tree_at, digest_at, checked_at; /* 0: never */
 	bool stopping, joining; /* joining: it asks to be let in when it meets node 0 */
 	bool may_serve; /* the rebuild at its start may run in slices */
+	uint64_t died_at; /* for good; 0: it lives */
 	bool admitted; /* it has been a member */
 	bool left; /* by its own word, which nobody may have heard */
 	bool limited; /* an admin changed its role, or sent it away, at some time */
@@ -223,6 +224,7 @@ struct world {
 	struct checkpointing *checkpointing; /* NULL in a world without checkpoints */
 	uint64_t counts[WORLD_COUNTS];
 	struct inode_id secret; /* the marked file of purging.h; or {0, 0} */
+	struct wr saves; /* of deaths.c */
 	struct wr purged; /* struct inode_id */
 	struct wr scratch; /* what is read, to be compared */
 	struct cutter cutter; /* of the folder */

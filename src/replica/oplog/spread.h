@@ -94,6 +94,7 @@ struct peer {
 	uint32_t features; /* codec/features.h; 0 until EV_FEATURES */
 	bool features_unchecked; /* they show fewer rules than the roster states: node_rules.c */
 	bool greeted; /* its vector is known */
+	bool may_be_dead; /* nothing has arrived since a suspend: node_contact.c */
 	bool owes; /* our vector has changed since it was told */
 	const struct vector *asked; /* the highest head of each log that caused a request; owned */
 	uint8_t hash[64], secret[32];

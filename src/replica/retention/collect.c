@@ -7,6 +7,7 @@
  *	DRAFTS     mark the bases of drafts, and then the open files
  *	CONFLICTS  find the bases of conflicts
  *	FILES      mark the heads of the files that have a name, or whose removal is not stable
+ *	SPARED     delete the outdated rows of tree/spared.h
  *	EDITABLE   mark the versions in the history whose end is not stable
  *	REMOVED    mark the heads of the other files
  *	HISTORY    mark the retained versions and those of held changes; delete the expired rows
@@ -17,6 +18,9 @@
  *
  * The folder goes on changing meanwhile.  A head that is replaced moves to the history, which is
  * read later.  The write barrier covers all other ways to a block, so a round never starts again.
+ *
+ * If a file's current version is complete neither here nor on a reachable keeper, FILES also marks
+ * its fallback (fallback.h).  That version stays whatever its age, and even if space is needed.
  *
  * A manifest node that is not here may refer to any stored block.  That matters only if this device
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
@@ -48,12 +52,14 @@
 #include "replica/retention/collect.h"
 #include "base/map.h"
 #include "replica/retention/custody.h"
+#include "replica/retention/fallback.h"
 #include "replica/retention/history_gap.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/tree/alerts.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/past.h"
 #include "replica/tree/reg.h"
+#include "replica/tree/spared.h"
 #include <stdlib.h>
 
 #define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
@@ -66,6 +72,7 @@ enum phase {
 	DRAFTS,
 	CONFLICTS,
 	FILES,
+	SPARED,
 	EDITABLE,
 	REMOVED,
 	HISTORY,
@@ -85,6 +92,9 @@ struct collect {
 	uint64_t barrier_usec; /* when the write barrier was turned on */
 	struct conflicts *conflicts;
 	struct map *bases; /* base_key() -> nothing */
+	struct map *fallbacks; /* base_key() -> the id of the file, as in ids_key() */
+	struct map *changed; /* the files that were touched after FILES had passed them */
+	struct fallback search;
 	struct wr drafts; /* file numbers, for the phase DRAFTS */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
@@ -94,6 +104,7 @@ struct collect {
 	/* Where each phase goes on: */
 	size_t drafts_done; /* bytes */
 	struct inode_id file;
+	struct spared spared;
 	struct rkey editable_row;
 	size_t removed_done; /* bytes */
 	struct rkey history_row;
@@ -175,7 +186,9 @@ struct collect *collect_new(const struct collect_config *config)
 	c->reachable = reachable_new(config->kv, &hooks);
 	c->conflicts = conflicts_new();
 	c->bases = map_new();
-	if (c->reachable && c->conflicts && c->bases)
+	c->fallbacks = map_new();
+	c->changed = map_new();
+	if (c->reachable && c->conflicts && c->bases && c->fallbacks && c->changed)
 		return c;
 	collect_free(c);
 	return NULL;
@@ -188,6 +201,9 @@ void collect_free(struct collect *c)
 	reachable_free(c->reachable);
 	conflicts_free(c->conflicts);
 	map_free(c->bases);
+	map_free(c->fallbacks);
+	map_free(c->changed);
+	fallback_fini(&c->search);
 	wr_fini(&c->drafts);
 	wr_fini(&c->removed);
 	wr_fini(&c->touched);
@@ -231,12 +247,17 @@ void collect_touched(struct collect *c, struct inode_id file)
 
 static enum err mark_touched(struct collect *c, struct inode_id id)
 {
+	uint8_t key[INODE_ID_LEN];
 	auto_inode file = {0};
 	enum err e = ERR_OK;
 
 	c->view->bad = ERR_OK;
 	if (!cells_inode(c->view, id, &file))
 		return c->view->bad;
+	/* The file may have been renamed over one that FILES has yet to read. */
+	if (c->phase == FILES && inode_compare(id, c->file) <= 0 &&
+	    (fallback_has_ended(&c->search) || !inode_equal(id, c->search.file)))
+		e = map_put(c->changed, ids_key(key, id), (struct bytes){key, 0});
 	for (uint32_t k = 0; k < file.heads_count && !e; k++)
 		e = mark_open(c, file.heads[k].content);
 	return e;
@@ -328,6 +349,57 @@ static enum err find_base(struct collect *c)
 	return e;
 }
 
+static enum err begin_search(struct collect *c, struct inode_id file)
+{
+	fallback_begin(&c->search, c->view, file);
+	const enum err e = c->view->bad;
+
+	if (!fallback_has_ended(&c->search) &&
+	    keepers_copies(c->config.lifetime.keepers, file, c->config.keeper_state))
+		fallback_fini(&c->search);
+	return e;
+}
+
+static enum err search_fallback(struct collect *c)
+{
+	const struct history_version *found = &c->search.found;
+	uint8_t key[INODE_ID_LEN], file[INODE_ID_LEN];
+	enum err e = fallback_step(&c->search, c->view);
+
+	if (e || !fallback_has_ended(&c->search) || inode_none(found->inode) ||
+	    (c->config.erases && found->since_ms < c->config.lifetime.cutoff_ms))
+		return e;
+	c->result.has_fallbacks = true;
+	if (!c->config.dry_run)
+		spared_put(c->view, &(struct spared){found->inode, found->h.o.dot, c->search.file});
+	e = map_put(c->fallbacks, base_key(found->h.o.dot, key), ids_key(file, c->search.file));
+	if (e || c->view->bad)
+		return e ? e : c->view->bad;
+	return reachable_mark(c->reachable, found->h.content,
+			      (struct reach){.class = COLLECT_RETAINED, .relied_on = true});
+}
+
+/* Return the file whose fallback a version is, or zeros. */
+static struct inode_id fallback_of(const struct collect *c, struct dot version)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes file;
+
+	if (!map_get(c->fallbacks, base_key(version, key), &file))
+		return (struct inode_id){0, 0};
+	return (struct inode_id){bytes_get_be64(file.at), bytes_get_be64(file.at + 8)};
+}
+
+static enum err review_next_spared(struct collect *c)
+{
+	c->view->bad = ERR_OK;
+	if (c->config.dry_run || !spared_next(c->view, &c->spared))
+		c->phase = lifetime_has_unstable_changes(&c->config.lifetime) ? EDITABLE : REMOVED;
+	else if (!inode_equal(fallback_of(c, c->spared.version), c->spared.file))
+		spared_delete(c->view, &c->spared);
+	return c->view->bad;
+}
+
 /* An own record has no bundle in the rows of the tree, even after it was published. */
 static bool is_within_horizon(const struct collect *c, struct where in)
 {
@@ -385,7 +457,10 @@ static void note_left(struct collect *c, const struct history_version *ended,
 static enum err mark_past(struct collect *c, const struct head *version,
 			  const struct history_version *ended, enum collect_class class)
 {
-	const bool confirmed = custody_is_confirmed(c->config.kv, version->o.dot);
+	const struct keepers *keepers = c->config.lifetime.keepers;
+	const bool was_confirmed = custody_is_confirmed(c->config.kv, version->o.dot);
+	const bool confirmed = was_confirmed && keepers_in_state(keepers, c->config.keeper_state) >=
+							keepers_wanted(keepers);
 	const bool relied_on =
 		class > COLLECT_RETAINED || class == COLLECT_OPEN ||
 		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o, confirmed) ||
@@ -409,7 +484,7 @@ static enum err mark_past(struct collect *c, const struct head *version,
 		c->result.has_suspects = true;
 	enum err e = class == COLLECT_UNSTABLE ? note_unstable(c, ended) : ERR_OK;
 
-	if (confirmed && class == COLLECT_GARBAGE && !c->config.dry_run)
+	if (was_confirmed && class == COLLECT_GARBAGE && !c->config.dry_run)
 		e = custody_forget_confirmed(c->config.kv, version->o.dot);
 	return e ? e : reachable_mark(c->reachable, version->content, mark);
 }
@@ -420,6 +495,8 @@ static enum collect_class with_bases(const struct collect *c, const struct head 
 	if (class < COLLECT_HELD && log_unapplied(c->config.lifetime.log) &&
 	    history_is_held_base(c->view, version->o.dot))
 		return COLLECT_HELD;
+	if (class == COLLECT_GARBAGE && !inode_none(fallback_of(c, version->o.dot)))
+		class = COLLECT_PREDECESSOR;
 	return class < COLLECT_BASE && is_base(c, version->o.dot) ? COLLECT_BASE : class;
 }
 
@@ -507,7 +584,7 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 
 		e = reachable_mark(c->reachable, file->heads[k].content, mark);
 	}
-	return e;
+	return e ? e : begin_search(c, file->id);
 }
 
 static bool has_blocks(const struct inode_row *file)
@@ -554,11 +631,20 @@ static enum err mark_file(struct collect *c, struct inode_id id)
 static enum err mark_next_file(struct collect *c)
 {
 	const enum err e = holding_next(c->view, &c->file);
+	uint8_t buffer[INODE_ID_LEN] = {0};
+	struct bytes key, value;
 
 	if (e != ERR_NOENT)
 		return e ? e : mark_file(c, c->file);
-	c->phase = lifetime_has_unstable_changes(&c->config.lifetime) ? EDITABLE : REMOVED;
-	return ERR_OK;
+	if (!map_next(c->changed, BYTES_OF(buffer), false, &key, &value)) {
+		c->phase = SPARED;
+		return ERR_OK;
+	}
+	struct rd id = rd_of(key);
+	const struct inode_id file = ids_rd_key_inode(&id);
+
+	(void)map_del(c->changed, ids_key(buffer, file));
+	return reg_live_name(c->view, file, NULL) ? begin_search(c, file) : c->view->bad;
 }
 
 static enum err mark_next_removed(struct collect *c)
@@ -572,6 +658,14 @@ static enum err mark_next_removed(struct collect *c)
 	(void)rd_span(&ids, c->removed_done);
 	c->removed_done += INODE_ID_LEN;
 	return mark_file(c, ids_rd_key_inode(&ids));
+}
+
+static bool has_just_ended(const struct collect *c, const struct history_version *version)
+{
+	const struct where in = version->ender_in;
+
+	return !is_within_horizon(c, in) &&
+	       vector_get(log_applied(c->config.lifetime.log), in.inc) >= in.seq;
 }
 
 static enum err mark_version(struct collect *c, const struct history_version *version)
@@ -591,7 +685,8 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 		class = COLLECT_PREDECESSOR;
 	if (c->view->bad)
 		return c->view->bad;
-	const bool expires = class == COLLECT_GARBAGE &&
+	/* A version that has ended during this round may be a fallback. */
+	const bool expires = class == COLLECT_GARBAGE && !has_just_ended(c, version) &&
 			     !(c->result.lacks_history && refers_to_blocks(version->h.content));
 
 	c->result.expired_versions += expires;
@@ -769,6 +864,8 @@ static enum err prune_next_known(struct collect *c)
 
 static enum err advance(struct collect *c, struct step *s)
 {
+	if (!fallback_has_ended(&c->search))
+		return search_fallback(c);
 	switch (c->phase) {
 	case LIST:
 		return list(c, s);
@@ -782,6 +879,8 @@ static enum err advance(struct collect *c, struct step *s)
 		return find_base(c);
 	case FILES:
 		return mark_next_file(c);
+	case SPARED:
+		return review_next_spared(c);
 	case EDITABLE:
 		return mark_next_editable(c);
 	case REMOVED:

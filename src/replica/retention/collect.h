@@ -26,6 +26,8 @@ struct collect_config {
 	const struct vector *horizon;
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
+	bool erases; /* the user has given an age, so last readable versions expire too */
+	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
 	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
@@ -55,6 +57,7 @@ struct collect_result {
 	bool delays_purge; /* a missing manifest node or a coming edit may use purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
+	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */
 };

@@ -280,9 +280,9 @@ static enum err go_on_in_file(struct duty *d, struct step *s, uint32_t *looks)
 
 static enum err look_at(struct duty *d, struct inode_id id)
 {
-	enum err e = d->c.covers && !d->c.covers(d->c.arg, id)
-			     ? ERR_NOENT
-			     : holding_file(d->c.view, id, &d->file);
+	enum err e = d->c.covers && !d->c.covers(d->c.arg, id) ? ERR_NOENT
+		     : d->c.versions ? d->c.versions(d->c.arg, id, &d->file)
+				     : holding_file(d->c.view, id, &d->file);
 
 	d->version = e ? d->file.versions.len : 0;
 	d->file_looks = 0;

@@ -8,7 +8,8 @@
  * again before any more are dropped.
  *
  * Old versions are not spared.  The keeper that has confirmed a chunk learns of every version that
- * shares it, and retains it for them by its own keep_versions.
+ * shares it, and retains it for them by its own keep_versions.  The exception is the last readable
+ * version of a file that must stay, which has to remain complete here.
  *
  * A survey walks the whole tree.  It queues the files that may go, and watches those that must
  * stay.  A file that is used or changed later is watched too.  Later rounds, also of later
@@ -27,8 +28,10 @@
 #include "base/room.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/transfer/mapping.h"
+#include "replica/tree/ancestor.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/spared.h"
 #include "replica/tree/times.h"
 
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
@@ -37,7 +40,17 @@
 #define SURVEY_USEC (UINT64_C(600) * 1000 * 1000)
 #define ARRIVAL_MS 60000 /* for so long after a use, a file's chunks may be on their way */
 
-enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HELD, SPARE_RESCUED, DROP };
+enum part {
+	IDLE,
+	CHOOSE,
+	GATHER,
+	SEALERS,
+	SPARE,
+	SPARE_HELD,
+	SPARE_RESCUED,
+	SPARE_FALLBACKS,
+	DROP
+};
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
@@ -70,6 +83,7 @@ struct evict {
 	uint64_t off, file_looks;
 	struct rkey held_row; /* the last one that was read */
 	uint64_t rescued; /* the next entry of that list */
+	struct spared fallback; /* the last one that was read */
 	struct map *touched; /* inodes; NULL while idle */
 	uint64_t reused_usec; /* when a version that is being sealed last took over a piece */
 	struct map *doomed; /* names; NULL while idle */
@@ -516,12 +530,27 @@ static enum err spare_rescued(struct evict *x)
 	const enum err e = rescue_list_next(x->c.kv, &x->rescued, &buffer, &entry);
 
 	empty_hand(x);
+	x->fallback = (struct spared){0};
 	if (e == ERR_NOENT)
-		x->part = DROP;
+		x->part = SPARE_FALLBACKS;
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
 	x->rescued++;
 	return entry.type == TYPE_FILE ? take_version(x, entry.content) : ERR_OK;
+}
+
+static enum err spare_fallback(struct evict *x)
+{
+	auto_past version = {0};
+
+	empty_hand(x);
+	x->c.view->bad = ERR_OK;
+	if (!spared_next(x->c.view, &x->fallback))
+		x->part = DROP;
+	else if (!x->c.may_go(x->c.arg, x->fallback.file) &&
+		 ancestor_version(x->c.view, x->fallback.inode, x->fallback.version, &version))
+		return take_version(x, version.h.content);
+	return x->c.view->bad;
 }
 
 /* A file that did not fit whole is had again in the next round, as long as that frees something. */
@@ -583,6 +612,8 @@ static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
 		return gather(x);
 	if (x->part == DROP || !map_count(x->doomed))
 		return spare_touched_or_drop(x, s);
+	if (x->part == SPARE_FALLBACKS)
+		return spare_fallback(x);
 	if (x->part == SPARE_RESCUED)
 		return spare_rescued(x);
 	return x->part == SPARE_HELD ? spare_held(x) : spare(x);

@@ -16,6 +16,7 @@ struct keeper {
 	struct map *words; /* inode, big-endian -> enum holding_word u8 */
 	uint32_t yes, no; /* so many */
 	struct hash said, terms;
+	struct keepers_contact contact;
 	/* The last promise that was checked, and what was applied then.  All three are owned. */
 	const struct vector *checked, *checked_at;
 	const struct vector *through; /* its bundles, without the exclusions */
@@ -241,6 +242,40 @@ bool keepers_own_next(struct keepers *k, bool yes, struct inode_id *id)
 	return false;
 }
 
+/* ---- contact ---- */
+
+const struct device_id *keepers_next(const struct keepers *k, uint32_t *position)
+{
+	while (*position < k->count) {
+		const struct device_id *device = &k->at[(*position)++].device;
+
+		if (memcmp(device, k->c.self, sizeof(*device)) != 0)
+			return device;
+	}
+	return NULL;
+}
+
+struct keepers_contact *keepers_contact(struct keepers *k, const struct device_id *d)
+{
+	struct keeper *one = find(k, d);
+
+	return one ? &one->contact : NULL;
+}
+
+uint32_t keepers_in_state(const struct keepers *k, enum keepers_state min)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; keepers_next(k, &n);)
+		count += k->at[n - 1].contact.state >= min;
+	return count;
+}
+
+static bool is_living(const struct keeper *one)
+{
+	return one->contact.state >= KEEPERS_LIVING;
+}
+
 /* ---- promises ---- */
 
 /* Which bundles a vector means: a log may have forked, and one side not know of it yet. */
@@ -354,15 +389,24 @@ enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, st
 
 	if (!one || !holds(k, one, id, KEEPERS_SHALL))
 		return KEEPERS_NOT;
-	return holds(k, one, id, KEEPERS_HAS) ? KEEPERS_HAS : KEEPERS_SHALL;
+	return is_living(one) && holds(k, one, id, KEEPERS_HAS) ? KEEPERS_HAS : KEEPERS_SHALL;
 }
 
-uint32_t keepers_count(struct keepers *k, struct inode_id id, enum keepers_hold least)
+uint32_t keepers_count(struct keepers *k, struct inode_id id)
 {
 	uint32_t count = 0;
 
 	for (uint32_t n = 0; n < k->count; n++)
-		count += holds(k, &k->at[n], id, least);
+		count += holds(k, &k->at[n], id, KEEPERS_SHALL);
+	return count;
+}
+
+uint32_t keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; n < k->count; n++)
+		count += k->at[n].contact.state >= min && holds(k, &k->at[n], file, KEEPERS_HAS);
 	return count;
 }
 
@@ -372,7 +416,7 @@ uint32_t keepers_current(struct keepers *k, bool of_all)
 	uint32_t count = 0;
 
 	for (struct keeper *one = k->at; one && one < k->at + k->count; one++) {
-		if ((of_all && rule_of(one).of) || one == find(k, k->c.self))
+		if ((of_all && rule_of(one).of) || one == find(k, k->c.self) || !is_living(one))
 			continue;
 		const struct ack_promise *p = promised(k, one);
 		count += !applied ||
@@ -389,7 +433,8 @@ uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles)
 		struct keeper *one = &k->at[n];
 		const struct ack_promise *p = rule_of(one).of ? NULL : promised(k, one);
 
-		count += p && !one->excludes && vector_covers(one->through, bundles);
+		count += p && is_living(one) && !one->excludes &&
+			 vector_covers(one->through, bundles);
 	}
 	return count;
 }

@@ -45,11 +45,33 @@ bool keepers_rule(struct keepers *k, const struct device_id *d, struct holding_r
 /* The next that this device has said yes of, or no; {0, 0} at first.  False: no more. */
 bool keepers_own_next(struct keepers *k, bool yes, struct inode_id *id);
 
+/* ---- contact ---- */
+
+enum keepers_state {
+	KEEPERS_SILENT, /* no contact for seven days; its promise counts only for "evict --force" */
+	KEEPERS_LIVING, /* its promise counts, but nothing is deleted automatically because of it */
+	KEEPERS_REACHABLE /* now, directly or through a member */
+};
+struct keepers_contact { /* node_contact.c fills it in after each keepers_read() */
+	enum keepers_state state;
+	bool is_online; /* this device or one of its peers has a session with the keeper */
+	int64_t last_ms; /* of the last contact; 0: unknown */
+};
+/* Return the next other keeper, or NULL after the last.  *position is 0 at first. */
+const struct device_id *keepers_next(const struct keepers *k, uint32_t *position);
+struct keepers_contact *keepers_contact(struct keepers *k, const struct device_id *d); /* or NULL */
+/* Count the other keepers that are at least in this state. */
+uint32_t keepers_in_state(const struct keepers *k, enum keepers_state min);
+/* Count those of them that have promised a file as it is here. */
+uint32_t keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min);
+
+/* ---- promises; those of silent keepers do not count ---- */
+
 enum keepers_hold { KEEPERS_NOT, KEEPERS_SHALL, KEEPERS_HAS };
 /* Whether a file is another device's to keep, and whether it has promised that it has it as it is
  * here.  Of a directory only the first means anything. */
 enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
-uint32_t keepers_count(struct keepers *k, struct inode_id id, enum keepers_hold least); /* others */
+uint32_t keepers_count(struct keepers *k, struct inode_id id); /* others that are to keep it */
 /* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);
 /* Count the others that have promised the whole folder through these bundles, excluding nothing. */

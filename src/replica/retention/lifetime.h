@@ -16,7 +16,7 @@
 /* Why a block is stored.  If there are several reasons, the later one counts. */
 enum collect_class {
 	COLLECT_GARBAGE, /* nothing needs it */
-	COLLECT_PREDECESSOR, /* expired, but a later version that is unreadable may reuse it */
+	COLLECT_PREDECESSOR, /* expired, but a later version is unreadable */
 	COLLECT_OPEN, /* only an open file or a draft needs it */
 	/* history */
 	COLLECT_UNSTABLE, /* expired, but a member has not acknowledged the change that ended it */

@@ -144,8 +144,8 @@ enum event_kind {
 		  */
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
-	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
-		   */
+	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); hold.yes: silent keepers count too;
+		     ERR_NODATA: no other device keeps anything */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_EXPIRE_DRAFTS, /* the user erases the history: content_expire_drafts() */
 	EV_DISCARD_DRAFT, /* draft: the user gives it up; see waiting_drafts_discard() */

@@ -52,6 +52,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/snapshot_item.c src/replica/tree/snapshot_item.h \
 	src/replica/tree/stands.c src/replica/tree/stands.h \
 	src/replica/tree/thin.c src/replica/tree/thin.h \
+	src/replica/tree/spared.c src/replica/tree/spared.h \
 	src/replica/tree/superseded.c src/replica/tree/superseded.h \
 	src/replica/tree/times.c src/replica/tree/times.h \
 	src/replica/tree/tombstones.c src/replica/tree/tombstones.h \

@@ -35,6 +35,7 @@
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/history_rows.h"
 #include "replica/tree/names.h"
+#include "replica/tree/spared.h"
 #include "replica/tree/times.h"
 
 static struct rkey key_of(enum history_row r)
@@ -943,9 +944,51 @@ static bool may_be_base(struct view *v, const struct rkey *k)
 	       (i.heads_count > 1 || (!i.listed && !has_placed_name(v, i.id, false)));
 }
 
+/* Return true if a row has the name or the attributes of a removed inode, and find that inode. */
+static bool describes_removed(struct view *v, const struct rkey *k, struct bytes value,
+			      struct inode_id *ret)
+{
+	struct history_name name;
+
+	if (k->b[1] == ROW_INODE || k->b[1] == ROW_XATTR)
+		*ret = rows_key_inode_at(k, HISTORY_KEY_HEAD);
+	else if (k->b[1] == ROW_NAME && history_read_name(v, k, value, &name) && !name.moved)
+		*ret = name.inode;
+	else
+		return false;
+	return true;
+}
+
+/* Return true if a row is needed to list and restore the last readable version of a file. */
+static bool is_spared(struct view *v, const struct rkey *k, struct bytes value)
+{
+	struct history_version version;
+	struct inode_id inode;
+
+	if (k->b[1] == ROW_VERSION)
+		return history_read_version(v, k, value, &version) &&
+		       spared_has(v, version.inode, &version.h.o.dot);
+	return describes_removed(v, k, value, &inode) && spared_has(v, inode, NULL);
+}
+
+/* Return true if the collector's next round may find that an expired row is_spared(). */
+static bool may_be_spared(struct view *v, const struct rkey *k, struct bytes value,
+			  int64_t cutoff_ms)
+{
+	struct rd row = rd_of(value);
+	struct inode_id inode;
+	auto_inode i = {0};
+
+	if ((int64_t)rd_u64(&row) >= cutoff_ms || !describes_removed(v, k, value, &inode))
+		return false;
+	const struct rkey versions = key_inode(ROW_VERSION, inode);
+
+	return cells_inode(v, inode, &i) ? i.listed && i.heads_count : rows_any(v, &versions);
+}
+
 bool history_outlasts_expiry(struct view *v, const struct rkey *k, struct bytes value)
 {
-	return is_contested(v, k) || is_protected(v, k, value) ||
+	return is_contested(v, k) || is_protected(v, k, value) || is_spared(v, k, value) ||
 	       (k->b[1] == ROW_VERSION ? may_be_base(v, k) : is_for_collector(v, k));
 }
 
@@ -961,7 +1004,8 @@ static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 		return;
 	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
 
-	if (r.bad || (!lasts && expired && !(has_collector && is_for_collector(v, k)))) {
+	if (r.bad || (!lasts && expired &&
+		      !(has_collector && (is_for_collector(v, k) || is_spared(v, k, value))))) {
 		rows_del(v, k);
 		return;
 	}
@@ -1042,7 +1086,8 @@ enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_use
 		s->at = rows_key(TABLE_HISTORY);
 	for (uint32_t n = 0; n < HISTORY_SWEEP_ROWS && more; n++) {
 		more = rows_next(v, &s->at, 1, beyond, &s->at, &value);
-		if (more)
+		if (more && !(s->has_collector &&
+			      may_be_spared(v, &s->at, wr_view(&value), expiry.cutoff_ms)))
 			sweep_row(v, &s->at, wr_view(&value), &expiry, s->has_collector);
 		beyond = true;
 	}

@@ -21,6 +21,7 @@
 #include "replica/tree/history_purge.h"
 #include "replica/tree/history_rows.h"
 #include "replica/tree/reg.h"
+#include "replica/tree/spared.h"
 #include "replica/tree/thin.h"
 
 #define UNTIL_IF_DROPPED 0 /* as until_t of HISTORY_GONE: only for a tree without the inode */
@@ -171,7 +172,7 @@ static bool find_tombstone(const struct exporter *x, struct inode_id id, struct 
 	for (uint32_t k = 0; k < ret->heads_count; k++)
 		if (refers_to_blocks(&ret->heads[k]))
 			return true; /* I2 */
-	return ret_removal->since_ms >= x->filter->cutoff_ms ||
+	return ret_removal->since_ms >= x->filter->cutoff_ms || spared_has(x->v, id, NULL) ||
 	       alert_rows_protects(x->v, id, (struct stamp){0, 0});
 }
 

@@ -18,6 +18,7 @@
 #include "replica/tree/history_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/reg.h"
+#include "replica/tree/spared.h"
 #include "replica/tree/times.h"
 
 #define ALL_VERSIONS ((struct dot){0, 0})
@@ -338,6 +339,35 @@ static bool is_scheduled(int64_t from_ms, const struct ending *end, int64_t hori
 	return thin_round_down(end->time_ms - 1, daily ? THIN_DAY_MS : THIN_HOUR_MS) >= from_ms;
 }
 
+/* Count the replaced versions of an inode after the timestamp t, up to THIN_LAST_VERSIONS.  Empty
+ * ones do not count, because many programs truncate a file before each save. */
+static uint32_t count_replaced_after(struct view *v, struct inode_id inode, uint64_t t)
+{
+	struct walk w = history_versions(inode, UINT64_MAX);
+	auto_past h = {0};
+	uint32_t count = 0;
+
+	for (uint32_t rows = 0; count < THIN_LAST_VERSIONS && rows < 10 * THIN_LAST_VERSIONS;
+	     rows++) {
+		if (!history_versions_next(v, &w, &h) || h.h.o.t <= t)
+			return count;
+		count += h.end == HISTORY_REPLACED && manifest_size(h.h.content);
+	}
+	return THIN_LAST_VERSIONS;
+}
+
+/* Return true if a version is one of the last of its file, also across saves by rename. */
+static bool is_among_last(struct view *v, const struct history_version *h)
+{
+	/* The last version of each inode is not a replaced one. */
+	uint32_t later = count_replaced_after(v, h->inode, h->h.o.t) + (h->end == HISTORY_REPLACED);
+	struct save save = {.successor = h->inode};
+
+	while (later <= THIN_LAST_VERSIONS && get_save(v, save.successor, &save))
+		later += 1 + count_replaced_after(v, save.successor, save.end.by.t);
+	return later <= THIN_LAST_VERSIONS;
+}
+
 static bool is_dropped(struct view *v, const struct history_version *h, const struct thin_state *s)
 {
 	struct ending end;
@@ -345,7 +375,8 @@ static bool is_dropped(struct view *v, const struct history_version *h, const st
 	if (h->h.o.t <= s->first_t || !find_ending(v, h, &end) || end.by.t > s->horizon_t ||
 	    is_scheduled(h->h.o.time_ms, &end, s->horizon_ms))
 		return false;
-	return !has_conflict_mark(v, h) && !history_was_copy(v, h) &&
+	return !is_among_last(v, h) && !spared_has(v, h->inode, &h->h.o.dot) &&
+	       !has_conflict_mark(v, h) && !history_was_copy(v, h) &&
 	       !alert_rows_protects(v, h->inode, end.by) && !v->bad;
 }
 

@@ -9,6 +9,7 @@
  *
  * These versions are never thinned:
  *
+ * - the THIN_LAST_VERSIONS versions before a file's current one, and its last readable version;
  * - the last version of a file that was deleted, and conflict copies;
  * - versions that were written concurrently with another change of the file, and their bases;
  * - versions that were replaced by one with an earlier modification time, as by a restore;
@@ -23,6 +24,7 @@
 
 #include "replica/tree/history.h"
 
+#define THIN_LAST_VERSIONS 10
 #define THIN_HOUR_MS INT64_C(3600000)
 #define THIN_DAY_MS (24 * THIN_HOUR_MS)
 #define THIN_HOURLY_AFTER_MS THIN_DAY_MS

@@ -212,7 +212,7 @@ static void test_a_server_without_blocks_keeps_a_predecessor(void **state)
 	collect(&p.b, &report);
 	assert_false(report.last.lacks_history);
 	assert_int_equal(p.b.did[ACT_FREE], freed);
-	assert_true(report.last.bytes[COLLECT_PREDECESSOR] > 0);
+	assert_true(report.last.has_predecessors && report.last.has_fallbacks);
 	replace(&p.a, file);
 	pair_steps_pass(&p, 150);
 	assert_true(p.b.did[ACT_FREE] >= freed + LARGE_CHUNKS);

@@ -272,8 +272,10 @@ static void test_thinning_hides_no_inode_from_a_plan(void **state)
 
 	(void)state;
 	begin(KEEP_MS);
-	pair_put(&p.a, "new", bytes_text("clean"));
-	OK(pair_rename(&p.a, "new", "f"));
+	for (int k = 0; k <= 10; k++) { /* the last ten are never thinned */
+		pair_put(&p.a, "new", bytes_text("clean"));
+		OK(pair_rename(&p.a, "new", "f"));
+	}
 	pass_hours(2 * 24);
 	collect(&p.a, -1, false);
 	node_collect_answer(p.a.node, &report);

@@ -126,6 +126,15 @@ static void save_often(struct side *s, const char *name, void (*save)(struct sid
 
 static void (*const ways[])(struct side *, const char *) = {edit, save_by_rename};
 
+/* Save ten times within seconds, so that the earlier versions are not among the last ten. */
+static void save_ten(struct side *s, const char *name, void (*save)(struct side *, const char *))
+{
+	for (int k = 0; k < 10; k++) {
+		save(s, name);
+		wait_until(s->pair, now(s->pair) + 1000);
+	}
+}
+
 #define SAVES 160 /* from 23:55 to 02:25 of the day after next */
 
 static void check_schedule(struct side *s, int64_t period_ms)
@@ -135,7 +144,7 @@ static void check_schedule(struct side *s, int64_t period_ms)
 	for (int k = 0; k < SAVES; k++) {
 		const int64_t saved = MIDNIGHT - 5 * MINUTE + k * 10 * MINUTE;
 		const int64_t middle = saved + 5 * MINUTE;
-		const bool stays = middle % period_ms == 0 || k == SAVES - 1;
+		const bool stays = middle % period_ms == 0 || k >= SAVES - 1 - 10;
 
 		assert_int_equal(version_at(s, "f", middle), stays ? saved : GONE);
 		assert_int_equal(version_at(s, "f", saved), stays ? saved : GONE);
@@ -179,18 +188,22 @@ static void test_older_versions_and_deletions_stay(void **state)
 		save_often(&p.a, "old", ways[way], 3);
 		restart(&p.a, 30 * DAY);
 		save_often(&p.a, "old", ways[way], 2);
+		save_ten(&p.a, "old", ways[way]);
 		wait_until(&p, MIDNIGHT + HOUR + MINUTE);
 		save_often(&p.a, "deleted", ways[way], 2);
+		save_ten(&p.a, "deleted", ways[way]);
 		assert_int_equal(pair_unlink_name(&p.a, "deleted"), ERR_OK);
 		edit(&p.a, "deleted");
+		save_ten(&p.a, "deleted", ways[way]);
 		save_often(&p.a, "overwritten", ways[way], 2);
+		save_ten(&p.a, "overwritten", ways[way]);
 		assert_int_equal(pair_rename(&p.a, "moved", "overwritten"), ERR_OK);
 		restart(&p.a, 30 * DAY);
 		wait_until(&p, MIDNIGHT + 10 * DAY);
-		assert_int_equal(count_versions(&p.a, "old"), 4);
+		assert_int_equal(count_versions(&p.a, "old"), 14);
 		assert_int_equal(version_at(&p.a, "old", MIDNIGHT + 31 * MINUTE), GONE);
-		assert_int_equal(count_versions(&p.a, "deleted"), 2);
-		assert_int_equal(count_versions(&p.a, "overwritten"), 2);
+		assert_int_equal(count_versions(&p.a, "deleted"), 22);
+		assert_int_equal(count_versions(&p.a, "overwritten"), 12);
 		pair_fini(&p);
 	}
 }
@@ -201,12 +214,12 @@ static void test_a_wrong_clock_thins_nothing(void **state)
 	struct pair p;
 
 	begin(&p, ROLE_NONE, 30 * DAY);
-	save_often(&p.a, "f", edit, 10);
+	save_often(&p.a, "f", edit, 20);
 	p.a.skew_ms = 20 * DAY;
 	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CLOCK}), ERR_OK);
 	edit(&p.a, "g");
 	wait_until(&p, MIDNIGHT + 20 * HOUR);
-	assert_int_equal(count_versions(&p.a, "f"), 10);
+	assert_int_equal(count_versions(&p.a, "f"), 20);
 	pair_fini(&p);
 }
 
@@ -259,7 +272,10 @@ static void test_conflict_bases_stay(void **state)
 		const int64_t base = now(&p) - 10 * MINUTE;
 		pair_unlink(&p);
 		save_often(&p.a, "f", changes[k][0], 3);
+		save_ten(&p.a, "f", changes[k][0]);
 		save_often(&p.b, "f", changes[k][1], changes[k][1] == remove_file ? 1 : 3);
+		if (changes[k][1] != remove_file)
+			save_ten(&p.b, "f", changes[k][1]);
 		wait_until(&p, MIDNIGHT + (k % 2 ? 3 * DAY : 3 * HOUR));
 		pair_link(&p);
 		pair_run(&p);
@@ -291,6 +307,7 @@ static void test_a_version_that_a_resolution_replaced_stays(void **state)
 			 ERR_OK);
 	assert_true(loser.suffixed);
 	assert_int_equal(pair_rename(&p.a, (const char *)loser.name, "f"), ERR_OK);
+	save_ten(&p.a, "f", edit);
 	wait_until(&p, MIDNIGHT + 3 * DAY);
 	assert_int_equal(version_at(&p.a, "f", first + MINUTE), first);
 	assert_int_equal(version_at(&p.b, "f", first + MINUTE), first);
@@ -343,6 +360,7 @@ static void test_a_save_during_a_conflict_outlasts_its_resolution(void **state)
 		else
 			keep_copy(&p.a, &copy);
 		past_conflict_fini(&sides);
+		save_ten(&p.a, "f", ways[k / 2]);
 		wait_until(&p, MIDNIGHT + 3 * DAY);
 		assert_int_equal(version_at(&p.a, "f", saved + MINUTE), saved);
 		assert_int_equal(version_at(&p.b, "f", saved + MINUTE), saved);
@@ -361,15 +379,15 @@ static void test_a_member_of_the_first_release_stops_thinning(void **state)
 	p.a.config.rules = RULES_SUPPORTED;
 	restart(&p.a, 30 * DAY);
 	pair_link(&p);
-	save_often(&p.a, "f", edit, 12);
+	save_often(&p.a, "f", edit, 22);
 	wait_until(&p, now(&p) + 3 * DAY);
-	assert_int_equal(count_versions(&p.a, "f"), 12);
+	assert_int_equal(count_versions(&p.a, "f"), 22);
 	pair_unlink(&p);
 	p.b.config.rules = RULES_SUPPORTED;
 	restart(&p.b, 30 * DAY);
 	pair_link(&p);
 	wait_until(&p, now(&p) + 2 * DAY);
-	assert_int_equal(count_versions(&p.a, "f"), 3);
+	assert_int_equal(count_versions(&p.a, "f"), 13);
 	pair_fini(&p);
 }
 

@@ -278,7 +278,106 @@ static void a_file_that_was_edited_here_is_evicted(void **state)
 	assert_int_equal(node_local_bytes(p.b.node, wr_view(&old), &local), ERR_OK);
 	assert_int_equal(local, PAIR_CHUNK);
 	assert_int_equal(node_local_bytes(p.a.node, wr_view(&old), &local), ERR_OK);
-	assert_int_equal(local, FILE_BYTES - PAIR_CHUNK);
+	assert_int_equal(local, FILE_BYTES); /* the keeper has fetched the history */
+	pair_fini(&p);
+}
+
+#define DAY (86400 * SECOND)
+
+/* B has a file that A, a keeper, has promised. */
+static struct inode_id begin_with_kept_file(struct pair *p)
+{
+	pair_init(p, ROLE_WRITER);
+	hold(&p->a, EV_KEEP, INODE_ROOT);
+	const struct inode_id file = pair_put(&p->b, "f", contents(1));
+
+	rest(p);
+	assert_int_equal(keeping(&p->b).complete, 1);
+	return file;
+}
+
+static void skip_on_b(struct pair *p, uint64_t usec)
+{
+	p->now += usec;
+	assert_int_equal(pair_step(&p->b, &(struct event){.kind = EV_TICK}), ERR_OK);
+}
+
+static void automatic_eviction_needs_a_reachable_keeper(void **state)
+{
+	(void)state;
+	for (int suspends = 0; suspends < 2; suspends++) {
+		struct pair p;
+		const struct inode_id file = begin_with_kept_file(&p);
+
+		p.b.deaf = true;
+		if (suspends) /* the session is still there */
+			p.b.slept_usec += DAY;
+		else
+			pair_unlink(&p);
+		configure(&p.b, PAIR_CHUNK, 1000 * MIB);
+		rest(&p);
+		assert_int_equal(local_bytes(&p.b, file), FILE_BYTES);
+		assert_int_equal(keeping(&p.b).streaming, CACHE_STREAMS_SIZE);
+		assert_int_equal(keeping(&p.b).unreachable, 1);
+		p.b.deaf = false;
+		pair_meet(&p.a, &p.b);
+		rest(&p);
+		assert_int_equal(local_bytes(&p.b, file), 0);
+		pair_fini(&p);
+	}
+}
+
+static void a_keeper_counts_for_seven_days_after_the_last_contact(void **state)
+{
+	(void)state;
+	for (uint32_t is_silent = 0; is_silent < 2; is_silent++) {
+		struct event evict = {.kind = EV_EVICT, .hold = {INODE_ROOT, .bytes = UINT64_MAX}};
+		struct node_holding holding;
+		struct pair p;
+		const struct inode_id file = begin_with_kept_file(&p);
+
+		for (int hours = 0; hours < 10 * 24; hours++) /* an idle session is contact */
+			skip_on_b(&p, DAY / 24);
+		pair_unlink(&p);
+		skip_on_b(&p, is_silent ? 7 * DAY : 7 * DAY - 600 * SECOND);
+		node_holding(p.b.node, file, &holding);
+		assert_int_equal(holding.copies, !is_silent);
+		assert_int_equal(keeping(&p.b).complete, !is_silent);
+		assert_int_equal(keeping(&p.b).silent, is_silent);
+		assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+		rest(&p);
+		assert_int_equal(local_bytes(&p.b, file), is_silent ? FILE_BYTES : 0);
+		evict.hold.yes = true;
+		assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+		rest(&p);
+		assert_int_equal(local_bytes(&p.b, file), 0);
+		pair_link(&p);
+		rest(&p);
+		assert_int_equal(keeping(&p.b).complete, 1);
+		pair_fini(&p);
+	}
+}
+
+static void eviction_of_a_copy_spares_the_last_readable_version(void **state)
+{
+	struct inode_id copy;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	(void)pair_put(&p.b, "f", contents(1));
+	copy = pair_put(&p.b, "copy", contents(1));
+	rest(&p);
+	hold(&p.a, EV_KEEP, copy);
+	pair_edit(&p.a, "f", contents(2));
+	rest(&p);
+	configure(&p.b, PAIR_CHUNK, 1000 * MIB);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, copy), FILE_BYTES);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	rest(&p);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, copy), 0);
 	pair_fini(&p);
 }
 
@@ -554,6 +653,9 @@ int main(void)
 		cmocka_unit_test(superseded_versions_go_before_current_ones),
 		cmocka_unit_test(own_versions_go_once_a_keeper_has_confirmed_them),
 		cmocka_unit_test(a_former_keeper_retains_what_it_has_promised),
+		cmocka_unit_test(automatic_eviction_needs_a_reachable_keeper),
+		cmocka_unit_test(a_keeper_counts_for_seven_days_after_the_last_contact),
+		cmocka_unit_test(eviction_of_a_copy_spares_the_last_readable_version),
 		cmocka_unit_test(a_file_that_was_edited_here_is_evicted),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
 		cmocka_unit_test(eviction_spares_a_held_change),

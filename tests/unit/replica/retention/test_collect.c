@@ -121,6 +121,12 @@ static uint64_t measure(struct side *s, enum collect_class class)
 	return collect(s, r).bytes[class] / PAIR_CHUNK;
 }
 
+/* End the protection of the last readable versions that have expired. */
+static void erase_expired(struct side *s)
+{
+	(void)collect(s, (struct collect_request){.older_than_ms = KEEP_MS});
+}
+
 static void tick(struct side *s, bool full)
 {
 	assert_int_equal(pair_step(s, &(struct event){.kind = EV_TICK, .tick.full = full}), ERR_OK);
@@ -408,10 +414,11 @@ static void missing_nodes_are_fetched_first(void **state)
 	write_unread_version(&p);
 	pair_unlink(&p);
 	expire(&p);
+	assert_true(collect(&p.a, everything).bytes[COLLECT_UNREAD] > PAIR_CHUNK);
 	assert_int_equal(p.a.did[ACT_FREE], 0);
-	assert_true(measure(&p.a, COLLECT_UNREAD) > 0);
 	pair_link(&p);
 	settle(&p);
+	erase_expired(&p.a);
 	assert_int_equal(p.a.did[ACT_FREE], 4); /* the first chunk, and three nodes */
 	assert_can_fetch(&p.b, "f");
 }
@@ -852,12 +859,108 @@ static void a_cache_holds_versions_whose_author_has_left(void **state)
 	start(&p, false, KEEP_MS);
 	(void)pair_put(&p.b, "f", chunks(0, 2));
 	hold(&p.a, EV_FETCH, true);
-	pair_edit(&p.b, "f", chunks(10, 2));
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
 	settle(&p);
 	assert_int_equal(measure(&p.a, COLLECT_SUPERSEDED), 2);
 	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
 	pair_unlink(&p);
 	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
+}
+
+static uint32_t count_listed_versions(struct side *s)
+{
+	struct past_versions list = {0};
+	struct past_dir root;
+
+	past_root(&root);
+	const enum err e = past_versions(node_view(s->node), &root, bytes_text("f"), &list);
+	const uint32_t count = e ? 0 : list.count;
+
+	past_versions_fini(&list);
+	return count;
+}
+
+enum protection_end { BY_FETCH, BY_KEEPER, BY_DELETION, BY_GC, PROTECTION_ENDS };
+
+/* A has two old versions of a file, and none of the twelve later ones. */
+static void check_last_readable_version(bool renames, bool is_inline, enum protection_end end)
+{
+	const uint32_t own_blocks = is_inline ? 0 : 2;
+	auto_pair p;
+
+	start(&p, false, 5 * DAY_MS);
+	for (uint32_t k = 0; k < 14; k++) {
+		const struct bytes contents =
+			k < 2 && is_inline ? bytes_text(k ? "2" : "1") : chunks(10 * k, 2);
+
+		if (k && !renames) {
+			pair_edit(&p.b, "f", contents);
+		} else {
+			(void)pair_put(&p.b, "new", contents);
+			assert_int_equal(pair_rename(&p.b, "new", "f"), ERR_OK);
+		}
+		pass(&p, 8 * SECOND_MS);
+		if (k < 2)
+			hold(&p.a, EV_FETCH, true);
+	}
+	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), own_blocks);
+	pass(&p, 8 * DAY_MS);
+	restart(&p.a, 5 * DAY_MS); /* with a new index */
+	pair_link(&p);
+	expire(&p);
+	assert_int_equal(blocks(&p.a), own_blocks);
+	assert_int_equal(count_listed_versions(&p.a), 2);
+	if (end == BY_DELETION)
+		assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	else if (end == BY_GC)
+		erase_expired(&p.a);
+	else
+		hold(end == BY_FETCH ? &p.a : &p.b, end == BY_FETCH ? EV_FETCH : EV_KEEP, true);
+	pass(&p, 3 * HOUR_MS);
+	assert_int_equal(blocks(&p.a), end == BY_FETCH ? 2 : 0);
+	assert_int_equal(count_listed_versions(&p.a), 1);
+	assert_int_equal(rows(&p.a, "SL"), 0);
+}
+
+static void the_last_readable_version_stays(void **state)
+{
+	(void)state;
+	for (unsigned k = 0; k < 4 * PROTECTION_ENDS; k++)
+		check_last_readable_version(k & 1, k & 2, k / 4);
+}
+
+static void a_keeper_fetches_the_retained_versions(void **state)
+{
+	struct node_keeping keeping;
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "removed", chunks(100, LARGE));
+	(void)pair_put(&p.a, "f", chunks(0, 2));
+	settle(&p);
+	pair_edit(&p.a, "f", chunks(10, 2));
+	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
+	settle(&p);
+	hold(&p.b, EV_KEEP, true);
+	assert_int_equal(blocks(&p.b), blocks(&p.a));
+	for (uint32_t is_lost = 0; is_lost < 2; is_lost++) {
+		const uint32_t before = blocks(&p.b);
+
+		pair_unlink(&p);
+		pair_edit(&p.a, "f", chunks(20 + 20 * is_lost, 2));
+		if (is_lost)
+			assert_int_equal(kv_each(p.a.kv, bytes_text("c"), delete_row, p.a.kv),
+					 ERR_OK);
+		pair_edit(&p.a, "f", chunks(30 + 20 * is_lost, 2));
+		pair_link(&p);
+		settle(&p);
+		assert_int_equal(blocks(&p.b), before + (is_lost ? 2 : 4));
+		node_keeping(p.b.node, &keeping);
+		assert_false(keeping.fetching || keeping.lacking);
+		node_keeping(p.a.node, &keeping);
+		assert_int_equal(keeping.complete, 1);
+	}
 }
 
 static void own_chunks_in_the_version_of_another_stay(void **state)
@@ -870,6 +973,7 @@ static void own_chunks_in_the_version_of_another_stay(void **state)
 	settle(&p);
 	pair_edit(&p.b, "f", chunks(10, 1));
 	expire(&p);
+	erase_expired(&p.a);
 	pair_edit(&p.b, "f", chunks(20, 3));
 	settle(&p);
 	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
@@ -890,6 +994,7 @@ static void restore_author(struct pair *p, uint32_t count)
 	assert_can_fetch(&p->a, "f");
 	pair_edit(&p->b, "f", chunks(100, 1));
 	expire(p);
+	erase_expired(&p->a);
 }
 
 static void a_restored_author_holds_its_chunks_in_old_versions(void **state)
@@ -1351,6 +1456,8 @@ int main(void)
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
 		cmocka_unit_test(a_former_keeper_holds_chunks_that_later_versions_share),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
+		cmocka_unit_test(the_last_readable_version_stays),
+		cmocka_unit_test(a_keeper_fetches_the_retained_versions),
 		cmocka_unit_test(own_chunks_in_the_version_of_another_stay),
 		cmocka_unit_test(a_restored_author_holds_its_chunks_in_old_versions),
 		cmocka_unit_test(a_restored_author_holds_its_chunks_in_a_file_that_no_keeper_has),

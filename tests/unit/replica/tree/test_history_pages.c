@@ -421,17 +421,17 @@ static void test_thinned_versions_are_left_out(void **state)
 	auto_wr encoded = {0};
 
 	(void)state;
-	for (int64_t k = 1; k < 3; k++) {
+	for (int64_t k = 1; k < 3 + THIN_LAST_VERSIONS; k++) {
 		set_time(from, START_MS + k * 1000);
-		assert_int_equal(fix_content(from, file, k == 1 ? "b" : "c"), ERR_OK);
+		assert_int_equal(fix_content(from, file, (char[]){(char)('a' + k), 0}), ERR_OK);
 	}
 	thin_encode_state(&encoded, &thinned);
 	assert_int_equal(thin_put_state(from->v, wr_view(&encoded)), ERR_OK);
 	struct fix *to = load(from);
 
 	copy(from, &everything, to);
-	assert_versions(from, "c=a-");
-	assert_versions(to, "c=a-");
+	assert_versions(from, "m=l-k-j-i-h-g-f-e-d-c-a-");
+	assert_versions(to, "m=l-k-j-i-h-g-f-e-d-c-a-");
 	assert_int_equal(past_version(to->v, file, hlc_last_of_ms(START_MS + 1500), &version),
 			 ERR_NODATA);
 	fix_free(to);

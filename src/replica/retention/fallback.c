@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+/* fallback.c - find the last readable version of a file: see fallback.h */
+#include "replica/retention/fallback.h"
+#include "codec/manifest.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/reg.h"
+
+#define STEP_BLOCKS 16
+#define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
+
+void fallback_fini(struct fallback *f)
+{
+	history_version_fini(&f->found);
+	history_version_fini(&f->tried);
+	*f = (struct fallback){0};
+}
+
+static void take_inode(struct fallback *f, struct inode_id inode)
+{
+	f->inode = inode;
+	f->head = 0;
+	f->versions = history_versions(inode, UINT64_MAX);
+}
+
+/* Go to the next inode that had one of the file's name ids.  Returns false after the last. */
+static bool take_replaced_inode(struct fallback *f, struct view *v)
+{
+	auto_link name = {0};
+	struct inode_id inode = f->file;
+
+	while (inode_equal(inode, f->file)) {
+		if (f->replaced.prefix.len && history_formers_next(v, &f->replaced, &inode))
+			continue;
+		if (!cells_links_next(v, &f->names, &name))
+			return false;
+		f->replaced = history_formers(name.n);
+		inode = f->file;
+	}
+	take_inode(f, inode);
+	return true;
+}
+
+static void rewind_search(struct fallback *f)
+{
+	f->names = cells_links(f->file);
+	f->replaced.prefix.len = 0;
+	take_inode(f, f->file);
+}
+
+void fallback_begin(struct fallback *f, struct view *v, struct inode_id file)
+{
+	fallback_fini(f);
+	f->file = file;
+	rewind_search(f);
+	if (rows_any(v, &f->versions.prefix) || take_replaced_inode(f, v))
+		f->stage = FALLBACK_CURRENT;
+	rewind_search(f);
+}
+
+/* Read the next version of f->inode that this stage looks at, newest first. */
+static bool read_version(struct fallback *f, struct view *v)
+{
+	struct history_version removal;
+	struct place_row name;
+	auto_inode row = {0};
+
+	if (inode_none(f->inode))
+		return false;
+	if (f->stage == FALLBACK_OWN || !cells_inode(v, f->inode, &row) ||
+	    f->head >= row.heads_count)
+		return f->stage != FALLBACK_CURRENT &&
+		       history_versions_next(v, &f->versions, &f->tried);
+	history_head(v, &row, f->head++, &f->tried);
+	if (f->stage == FALLBACK_CURRENT)
+		return true;
+	history_removal(v, &row, &removal);
+	f->tried.since_ms = removal.since_ms;
+	return !reg_anchor(v, &row, &name); /* with a name, it is another file */
+}
+
+static void choose_version(struct fallback *f, struct view *v)
+{
+	f->offset = f->blocks = 0;
+	if (read_version(f, v) && f->tried.h.o.t >= f->found.h.o.t)
+		f->is_trying = manifest_size(f->tried.h.content) > 0;
+	else if (f->stage != FALLBACK_CURRENT && take_replaced_inode(f, v))
+		f->stage = FALLBACK_REPLACED;
+	else
+		f->stage = FALLBACK_ENDED;
+}
+
+static void accept_version(struct fallback *f)
+{
+	history_version_fini(&f->found);
+	f->found = f->tried;
+	f->tried = (struct history_version){0};
+	f->inode = (struct inode_id){0, 0};
+	if (f->stage == FALLBACK_OWN)
+		f->stage = FALLBACK_ENDED;
+}
+
+static enum err require_block(void *kv, const struct missing *block)
+{
+	return mapping_has(kv, &block->name);
+}
+
+enum err fallback_step(struct fallback *f, struct view *v)
+{
+	assert(!fallback_has_ended(f));
+	v->bad = ERR_OK;
+	if (!f->is_trying)
+		choose_version(f, v);
+	if (!f->is_trying || v->bad)
+		return v->bad;
+	struct mapping_walk walk = {require_block, v->kv, f->offset, STEP_BLOCKS, false};
+	struct manifest root;
+	const enum err e = manifest_decode(f->tried.h.content, &root)
+				   ? ERR_DAMAGED
+				   : mapping_walk(v->kv, &root, &walk);
+
+	if (e == ERR_NOMEM || e == ERR_IO)
+		return e;
+	const bool is_incomplete = e || walk.blind || f->blocks > BLOCKS_MAX;
+
+	f->offset = walk.off;
+	f->blocks += STEP_BLOCKS;
+	f->is_trying = !is_incomplete && walk.off < root.size;
+	if (f->stage == FALLBACK_CURRENT && is_incomplete)
+		f->stage = FALLBACK_OWN;
+	else if (f->stage != FALLBACK_CURRENT && !is_incomplete && !f->is_trying)
+		accept_version(f);
+	return ERR_OK;
+}
