@@ -12,9 +12,9 @@
  *
  * I1  nothing is done but below a root of the very mount that the daemon knows us by: the daemon
  *     saw a request of ours, for a name that nobody else can guess, come through it (meet())
- * I2  nor could it be: a rule of the kernel (Landlock) lets this process make, remove and rename
- *     only below that root; where the kernel has no such rules, I1 is what there is
- * I3  no symbolic link is followed and no other mount entered below it
+ * I2  nor could it be: a rule of the kernel (Landlock) lets this process make, open, remove and
+ * rename only below that root; where the kernel has no such rules, I1 is what there is I3  no
+ * symbolic link is followed and no other mount entered below it
  */
 #include "base/rd.h"
 #include "config/exits.h"
@@ -104,7 +104,8 @@ static bool bind_to(int root)
 				  LANDLOCK_ACCESS_FS_MAKE_CHAR | LANDLOCK_ACCESS_FS_MAKE_DIR |
 				  LANDLOCK_ACCESS_FS_MAKE_REG | LANDLOCK_ACCESS_FS_MAKE_SOCK |
 				  LANDLOCK_ACCESS_FS_MAKE_FIFO | LANDLOCK_ACCESS_FS_MAKE_BLOCK |
-				  LANDLOCK_ACCESS_FS_MAKE_SYM | LANDLOCK_ACCESS_FS_REFER,
+				  LANDLOCK_ACCESS_FS_MAKE_SYM | LANDLOCK_ACCESS_FS_REFER |
+				  LANDLOCK_ACCESS_FS_WRITE_FILE,
 		.parent_fd = root};
 	long version =
 		syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
@@ -130,11 +131,24 @@ static int open_below(int root, const char *path)
 	return (int)syscall(SYS_openat2, root, path[0] ? path : ".", &how, sizeof(how)); /* I3 */
 }
 
+/* Open a file for writing and close it, which raises IN_CLOSE_WRITE. */
+static bool open_and_close(int dir, const char *name, unsigned flags)
+{
+	struct open_how how = {.flags = flags | O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
+			       .resolve = RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV};
+	auto_fd fd = (int)syscall(SYS_openat2, dir, name, &how, sizeof(how));
+
+	return fd >= 0;
+}
+
 static int make(int dir, const char *name, enum inode_type type)
 {
 	switch (type) {
 	case TYPE_FILE:
-		return mknodat(dir, name, S_IFREG | 0600, 0);
+		if (open_and_close(dir, name, O_CREAT | O_EXCL))
+			return 0;
+		/* A daemon before 0.3.0 refuses the open. */
+		return errno == ECANCELED ? mknodat(dir, name, S_IFREG | 0600, 0) : -1;
 	case TYPE_DIR:
 		return mkdirat(dir, name, 0700);
 	case TYPE_SYMLINK:
@@ -158,7 +172,11 @@ static int touch(int dir, const char *name, bool contents)
 	const struct timespec times[2] = {{.tv_nsec = contents ? UTIME_OMIT : UTIME_NOW},
 					  {.tv_nsec = UTIME_NOW}};
 
-	return utimensat(dir, name, times, AT_SYMLINK_NOFOLLOW);
+	if (utimensat(dir, name, times, AT_SYMLINK_NOFOLLOW) < 0)
+		return -1;
+	if (contents) /* this fails for a read-only file and for a running program */
+		(void)open_and_close(dir, name, 0);
+	return 0;
 }
 
 static int move(int root, int dir, const struct pokewire_order *o)

@@ -190,10 +190,14 @@ void answer_entry(fuse_req_t req, uint64_t dir_nodeid, struct bytes name,
 {
 	struct mount *m = fuse_req_userdata(req);
 
-	if (fuse_reply_entry(req, e) == 0)
-		return;
+	if (fuse_reply_entry(req, e))
+		answer_entry_lost(m, dir_nodeid, name, e->ino);
+}
+
+void answer_entry_lost(struct mount *m, uint64_t dir_nodeid, struct bytes name, uint64_t nodeid)
+{
 	lists_changed(m->lists, dir_nodeid); /* it may have been made, and the kernel not know */
-	nodes_untell(m->nodes, dir_nodeid, name, e->ino);
+	nodes_untell(m->nodes, dir_nodeid, name, nodeid);
 	notify_kick(m->notify);
 }
 

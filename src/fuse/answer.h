@@ -42,6 +42,8 @@ enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e) 
 /* Without the lock: give the entry; if the kernel does not take it, it is taken back. */
 void answer_entry(fuse_req_t req, uint64_t dir_nodeid, struct bytes name,
 		  const struct fuse_entry_param *e);
+/* Undo the bookkeeping of an entry whose reply did not reach the kernel. */
+void answer_entry_lost(struct mount *m, uint64_t dir_nodeid, struct bytes name, uint64_t nodeid);
 /* After an operation of this mount made name in dir lead to inode.  Plain data: the request holds
  * dir only until it is answered. */
 struct answer_made {

@@ -285,9 +285,7 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 	if (!taken) { /* its creator is gone, or is told so now */
 		if (h)
 			handles_close(m, h);
-		lists_changed(m->lists, made.dir_nodeid);
-		nodes_untell(m->nodes, made.dir_nodeid, made.name, entry.ino);
-		notify_kick(m->notify);
+		answer_entry_lost(m, made.dir_nodeid, made.name, entry.ino);
 	}
 	answer_settle(m, &made);
 	if (e)

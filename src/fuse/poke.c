@@ -35,7 +35,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define POKES_MAX 4096
+#define POKES_MAX 250000 /* about 40 MiB */
 #define RATE 2000
 #define BURST 500
 #define LEAVE_MS 1000

@@ -28,6 +28,11 @@
 #include <sys/stat.h>
 
 #define FOREIGN ECANCELED /* means nothing to the kernel */
+/* The process opens a file only to close it, which raises IN_CLOSE_WRITE.  That needs no state, so
+ * it gets a handle that numbers.h never gives out. */
+#define NO_HANDLE 0
+
+static const struct fuse_file_info replayed_open = {.fh = NO_HANDLE, .keep_cache = 1};
 
 static struct mount *mount_of(fuse_req_t req)
 {
@@ -236,7 +241,7 @@ static bool in_hand(struct mount *m, enum poke_kind kind, struct poke_current *r
 	return ret->o.kind == kind;
 }
 
-static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type)
+static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type, bool opens)
 {
 	struct mount *m = mount_of(req);
 	struct fuse_entry_param e;
@@ -261,13 +266,16 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t typ
 		return;
 	}
 	e.attr_timeout = 0; /* the kernel would take them over newer ones */
-	answer_entry(req, parent, name_of(&c.o.at), &e);
+	if (!opens)
+		answer_entry(req, parent, name_of(&c.o.at), &e);
+	else if (fuse_reply_create(req, &e, &replayed_open))
+		answer_entry_lost(m, parent, name_of(&c.o.at), e.ino);
 }
 
 void poked_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
 {
 	if (is_poke(req))
-		make(req, parent, name, mode);
+		make(req, parent, name, mode, false);
 	else
 		entries_mknod(req, parent, name, mode, rdev);
 }
@@ -275,7 +283,7 @@ void poked_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mod
 void poked_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
 	if (is_poke(req))
-		make(req, parent, name, S_IFDIR);
+		make(req, parent, name, S_IFDIR, false);
 	else
 		entries_mkdir(req, parent, name, mode);
 }
@@ -283,7 +291,7 @@ void poked_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mod
 void poked_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
 {
 	if (is_poke(req))
-		make(req, parent, name, S_IFLNK);
+		make(req, parent, name, S_IFLNK, false);
 	else
 		entries_symlink(req, target, parent, name);
 }
@@ -422,6 +430,35 @@ void poked_setattr(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_
 		(void)fuse_reply_attr(req, &st, 0);
 }
 
+void poked_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
+{
+	struct poke_current c;
+
+	if (!is_poke(req))
+		handles_open(req, nodeid, fi);
+	else if (in_hand(mount_of(req), POKE_MODIFY, &c) && !c.grown.nodeid)
+		(void)fuse_reply_open(req, &replayed_open);
+	else
+		refuse(req);
+}
+
+void poked_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+		  struct fuse_file_info *fi)
+{
+	if (is_poke(req))
+		make(req, parent, name, S_IFREG, true);
+	else
+		handles_create(req, parent, name, mode, fi);
+}
+
+void poked_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
+{
+	if (fi->fh == NO_HANDLE)
+		answer_error(req, ERR_OK);
+	else
+		handles_release(req, nodeid, fi);
+}
+
 /* ---- what it has no business with ---- */
 
 void poked_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const char *name)
@@ -430,23 +467,6 @@ void poked_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const char
 		refuse(req);
 	else
 		entries_link(req, nodeid, parent, name);
-}
-
-void poked_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
-{
-	if (is_poke(req))
-		refuse(req);
-	else
-		handles_open(req, nodeid, fi);
-}
-
-void poked_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
-		  struct fuse_file_info *fi)
-{
-	if (is_poke(req))
-		refuse(req);
-	else
-		handles_create(req, parent, name, mode, fi);
 }
 
 void poked_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const char *value,

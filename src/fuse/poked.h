@@ -21,6 +21,7 @@ void poked_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name);
 void poked_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
 		  const char *new_name, unsigned flags);
 void poked_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi);
+void poked_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi);
 void poked_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		  struct fuse_file_info *fi);
 void poked_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const char *value,

@@ -30,16 +30,19 @@
 #include "base/hashtable.h"
 #include <stdlib.h>
 
+#define UNWATCHED_MAX 4096U
+
 struct item {
 	struct item *next, *prev; /* turns */
 	struct hashtable_link by_place, by_left;
-	struct pokes_place at;
 	struct pokes_thing was; /* valid if entry */
 	struct pokes_thing left; /* I2; type 0: not in the table of ids */
 	unsigned tries; /* to tell of it, in vain */
 	bool entry, data, attr;
 	bool watched;
 	bool anew; /* the entry changed since an order about it was given */
+	struct inode_id dir; /* the place; most names are much shorter than a pokes_place */
+	uint8_t name_len, name[];
 };
 struct pokes {
 	struct item *first, *last;
@@ -72,11 +75,32 @@ static uint64_t hash_left(struct inode_id id)
 	return ((id.op ^ id.inc) * UINT64_C(0x9e3779b97f4a7c15)) >> 32;
 }
 
+static struct pokes_place place_of(const struct item *i)
+{
+	struct pokes_place at = {.dir = i->dir, .len = i->name_len};
+
+	memcpy(at.name, i->name, i->name_len);
+	return at;
+}
+
+static bool is_at(const struct item *i, const struct pokes_place *at)
+{
+	return inode_equal(i->dir, at->dir) &&
+	       bytes_equal((struct bytes){i->name, i->name_len}, name_of(at));
+}
+
+static struct pokes_thing shown_at(const struct pokes_view *v, const struct item *i)
+{
+	const struct pokes_place at = place_of(i);
+
+	return v->shows(v->arg, &at);
+}
+
 static struct item *find(const struct pokes *q, const struct pokes_place *p)
 {
 	struct item *i = hashtable_chain(&q->places, hash_place(p));
 
-	while (i && !pokes_same_place(&i->at, p))
+	while (i && !is_at(i, p))
 		i = i->by_place.next;
 	return i;
 }
@@ -94,11 +118,13 @@ static void set_left(struct pokes *q, struct item *i, struct pokes_thing left)
 
 static struct item *add(struct pokes *q, const struct pokes_place *at)
 {
-	struct item *i = calloc(1, sizeof(*i));
+	struct item *i = calloc(1, sizeof(*i) + at->len);
 
 	if (!i)
 		return NULL;
-	i->at = *at;
+	i->dir = at->dir;
+	i->name_len = at->len;
+	memcpy(i->name, at->name, at->len);
 	i->prev = q->last;
 	*(q->last ? &q->last->next : &q->first) = i;
 	q->last = i;
@@ -109,8 +135,10 @@ static struct item *add(struct pokes *q, const struct pokes_place *at)
 
 static void drop(struct pokes *q, struct item *i)
 {
+	const struct pokes_place at = place_of(i);
+
 	set_left(q, i, (struct pokes_thing){0});
-	hashtable_remove(&q->places, i, hash_place(&i->at));
+	hashtable_remove(&q->places, i, hash_place(&at));
 	*(i->prev ? &i->prev->next : &q->first) = i->next;
 	*(i->next ? &i->next->prev : &q->last) = i->prev;
 	q->watched -= i->watched;
@@ -172,7 +200,7 @@ void pokes_entry_unwatched(struct pokes *q, const struct pokes_place *at,
 {
 	struct item *i = find(q, at);
 
-	if (!i && q->count - q->watched < q->max)
+	if (!i && q->count - q->watched < MIN(q->max, UNWATCHED_MAX))
 		i = add(q, at);
 	if (i)
 		note_entry(q, i, before);
@@ -272,7 +300,7 @@ static void told(struct pokes *q, struct item *i, bool keep_touched)
 static struct pokes_order between(enum poke_kind kind, const struct item *from,
 				  const struct pokes_place *to, struct pokes_thing what)
 {
-	return (struct pokes_order){.kind = kind, .at = from->at, .to = *to, .what = what};
+	return (struct pokes_order){.kind = kind, .at = place_of(from), .to = *to, .what = what};
 }
 
 /* What stood at i is elsewhere now, at a place whose watchers do not know: it was renamed. */
@@ -282,14 +310,14 @@ static bool moved_away(struct pokes *q, const struct pokes_view *v, struct item 
 	struct pokes_thing x = i->was, none = {0};
 	struct pokes_place to;
 
-	if (!x.type || !v->where(v->arg, x.id, &to) || pokes_same_place(&to, &i->at))
+	if (!x.type || !v->where(v->arg, x.id, &to) || is_at(i, &to))
 		return false;
 	struct item *target = find(q, &to);
 	if (target && (!target->entry || same_thing(target->was, x)))
 		target = NULL;
 	if (!target && x.type != TYPE_DIR)
 		return false;
-	struct pokes_thing over = target ? target->was : none, now = v->shows(v->arg, &i->at);
+	struct pokes_thing over = target ? target->was : none, now = shown_at(v, i);
 	bool swapped = over.type && same_thing(over, now);
 	if (!swapped && over.type && (x.type == TYPE_DIR || over.type == TYPE_DIR))
 		return false;
@@ -313,8 +341,8 @@ static struct item *place_left(struct pokes *q, const struct pokes_view *v, cons
 	struct item *through = NULL;
 
 	for (struct item *s = hashtable_chain(&q->lefts, hash_left(y.id)); s; s = s->by_left.next) {
-		if (s == i || !s->entry || !same_thing(s->left, y) ||
-		    !v->stands(v->arg, s->at.dir) || same_thing(v->shows(v->arg, &s->at), y))
+		if (s == i || !s->entry || !same_thing(s->left, y) || !v->stands(v->arg, s->dir) ||
+		    same_thing(shown_at(v, s), y))
 			continue;
 		if (s->was.type)
 			return s;
@@ -331,9 +359,11 @@ static bool moved_here(struct pokes *q, const struct pokes_view *v, struct item 
 
 	if (!s || (i->was.type && (i->was.type == TYPE_DIR || y.type == TYPE_DIR)))
 		return false;
-	*ret = between(POKE_RENAME, s, &i->at, y);
+	const struct pokes_place at = place_of(i);
+
+	*ret = between(POKE_RENAME, s, &at, y);
 	ret->over = i->was;
-	ret->now = v->shows(v->arg, &s->at);
+	ret->now = shown_at(v, s);
 	ret->through = !s->was.type;
 	told(q, i, s->was.type); /* what was written under a temporary name is nobody's news */
 	emptied(q, s);
@@ -358,7 +388,7 @@ static bool passed_on(struct pokes *q, const struct pokes_view *v, struct item *
 static bool entry_order(struct pokes *q, const struct pokes_view *v, struct item *i,
 			struct pokes_order *ret)
 {
-	struct pokes_thing now = v->shows(v->arg, &i->at);
+	struct pokes_thing now = shown_at(v, i);
 
 	if (same_thing(i->was, now)) {
 		if (passed_on(q, v, i, ret))
@@ -368,7 +398,7 @@ static bool entry_order(struct pokes *q, const struct pokes_view *v, struct item
 	}
 	if (moved_away(q, v, i, ret) || moved_here(q, v, i, now, ret))
 		return true;
-	*ret = (struct pokes_order){.at = i->at, .now = now};
+	*ret = (struct pokes_order){.at = place_of(i), .now = now};
 	if (i->was.type) {
 		ret->kind = POKE_DELETE;
 		ret->what = i->was;
@@ -387,7 +417,7 @@ static bool turn(struct pokes *q, const struct pokes_view *v, struct item *i,
 {
 	unsigned tries = i->tries;
 
-	if (!v->stands(v->arg, i->at.dir))
+	if (!v->stands(v->arg, i->dir))
 		return false;
 	if (i->entry && entry_order(q, v, i, ret)) {
 		ret->tries = tries;
@@ -396,8 +426,8 @@ static bool turn(struct pokes *q, const struct pokes_view *v, struct item *i,
 	if (!i->data && !i->attr)
 		return false;
 	*ret = (struct pokes_order){.kind = i->data ? POKE_MODIFY : POKE_ATTRIB,
-				    .at = i->at,
-				    .what = v->shows(v->arg, &i->at),
+				    .at = place_of(i),
+				    .what = shown_at(v, i),
 				    .tries = tries};
 	if (i->data)
 		i->data = false;
@@ -443,7 +473,7 @@ struct pokes *pokes_new(uint32_t places_max)
 	if (!q)
 		return NULL;
 	q->max = places_max;
-	while (buckets < places_max)
+	while (buckets < places_max / 16)
 		buckets *= 2;
 	if (!hashtable_init(&q->places, buckets, offsetof(struct item, by_place)) &&
 	    !hashtable_init(&q->lefts, buckets, offsetof(struct item, by_left)))
@@ -483,7 +513,9 @@ void pokes_check(const struct pokes *q)
 	uint32_t count = 0, watched = 0, lefts = 0;
 
 	for (const struct item *i = q->first; i; i = i->next) {
-		assert(find(q, &i->at) == i); /* I1 */
+		const struct pokes_place at = place_of(i);
+
+		assert(find(q, &at) == i); /* I1 */
 		assert(!i->left.type || i->entry); /* I2 */
 		assert(!i->entry || !i->was.type || same_thing(i->was, i->left));
 		lefts += i->left.type != 0;

@@ -28,6 +28,7 @@ from inotify import Watch
 
 AT_FDCWD = -100
 EXCHANGE = 2
+CLOSE_WRITE = 8
 numbers = itertools.count()
 
 
@@ -504,33 +505,43 @@ def same_names_at_once(make):
     assert not lost, lost
 
 
+def finished_files(make):
+    """A new or changed file raises IN_CLOSE_WRITE, without a download or a new version."""
+    a, b = pair(make)
+    live(b)
+    w = Watch(b.dir, mask=CLOSE_WRITE)
+    for _ in range(2):
+        data = os.urandom(100_000)
+        write(a.path("scan"), data)
+        w.until([("CLOSE_WRITE", b.dir, "scan")])
+    os.mknod(a.path("read-only"), 0o444)
+    w.until([("CLOSE_WRITE", b.dir, "read-only")])
+    assert b.status()["local"] == 0
+    assert "beta" not in b.run("versions", b.path("scan")).replace(b.dir, "")
+    assert read(b.path("scan")) == data
+
+
 @pytest.mark.slow(17)
 def flood(make):
-    """With peerfs-poke stopped changes come all the same; what is too much is said once, dropped."""
+    """Changes arrive while peerfs-poke is stopped, and each gets its event afterwards."""
     a, b = pair(make)
     live(b)
     os.mkdir(a.path("d"))
     eventually(lambda: os.path.isdir(b.path("d")), what="d")
-    w = Watch(b.path("d"))
+    w = Watch(b.path("d"), mask=CLOSE_WRITE)
     (pid,) = b.pokes()
     freeze(pid)
-    names = [f"{k}" for k in range(5000)]
+    names = [f"{k}" for k in range(30_000 if FULL else 5000)]
     try:
         for name in names:
             os.mknod(a.path("d", name))
         eventually(lambda: len(os.listdir(b.path("d"))) == len(names), what="all names")
         write(b.path("d", "own"), b"own")
         assert read(b.path("d", "own")) == b"own"
-        missed = b.status()["inotify_missed"]
-        assert missed > 800, missed  # 4,096 names wait
     finally:
         os.kill(pid, signal.SIGCONT)
-    w.until([("CREATE", b.path("d"), names[4000])])
-    log = read(b.log).decode()
-    assert log.count("inotify events were dropped") == 1, log
-    w.take()
-    os.mkdir(a.path("d", "last"))
-    w.until([("CREATE", b.path("d"), "last/")])
+    w.until([("CLOSE_WRITE", b.path("d"), name) for name in names])
+    assert b.status()["inotify_missed"] == 0
     same(a, b)
 
 
