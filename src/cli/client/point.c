@@ -6,6 +6,7 @@
  */
 #include "cli/client/point.h"
 #include "cli/client/locate.h"
+#include "cli/client/nesting.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
@@ -51,6 +52,9 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 			dir);
 	if (mount_check_system(&o, text, sizeof(text)))
 		return client_fail(EXIT_FAILED, "%s", text);
+	x = nesting_check(dir);
+	if (x)
+		return x;
 	point_reserve(dir);
 	if (mount_is_dead(dir))
 		return EXIT_DONE; /* mount_attach() replaces it */

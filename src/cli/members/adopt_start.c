@@ -5,6 +5,7 @@
 #include "cli/adopt/adoption.h"
 #include "cli/client/field.h"
 #include "cli/client/locate.h"
+#include "cli/client/nesting.h"
 #include "cli/client/point.h"
 #include "cli/mounts/mounting.h"
 #include "cli/term/output.h"
@@ -132,7 +133,7 @@ static enum exits check_mount(const char *dir)
 		return client_fail(EXIT_FAILED, "%s", text);
 	const enum err e = mount_check_dir(dir, text, sizeof(text));
 
-	return e && e != ERR_NOTEMPTY ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
+	return e && e != ERR_NOTEMPTY ? client_fail(EXIT_FAILED, "%s", text) : nesting_check(dir);
 }
 
 enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret)

@@ -149,7 +149,11 @@ def nested(make):
     """A folder that is mounted inside another is mounted after it and unmounted before it."""
     a = make("alpha")
     a.run("create", "outer", a.dir)
-    a.run("create", "inner", a.path("inner"))
+    a.run("create", "inner", a.dir + "-inner")
+    a.run("umount", "inner")
+    a.run("config", "set", "folder.inner.mount", a.path("inner"))  # as 0.2.0 allowed
+    a.run("mount", "inner", a.path("inner"))
+    assert "A rename on another device can unmount it" in a.error, a.error
     write(a.path("inner/f"), b"text")
     a.run("daemon", "stop")
     assert not a.error and os.listdir(a.dir) == []
@@ -159,6 +163,25 @@ def nested(make):
     write(a.path("inner/shared"), b"a file of the outer folder")
     a.run("mount", "inner", code=1)
     assert os.listdir(a.dir) == ["inner"] and os.listdir(a.path("inner")) == ["shared"]
+    a.run("daemon", "stop")
+
+
+def a_new_nested_mount_needs_an_ignored_top_directory(make):
+    a = make("alpha")
+    a.create()
+    os.mkdir(a.path("late"))
+    write(a.path(".peerfsignore"), b"private/\nlate/\n")
+    os.makedirs(a.path("jobs/private"))
+    os.mkdir(a.path("private"))
+    write(a.path("jobs/f"), b"text")
+    os.symlink(a.path("jobs"), a.dir + "-link")
+    for place, *options in (["new"], ["late/new"], ["jobs/private/new"], ["jobs", "--adopt"],
+                            [a.dir + "-link/new"]):
+        a.run("create", "inner", a.path(place), *options, code=1)
+        assert f"inside the peerfs folder {a.dir}" in a.error, a.error
+    assert sorted(os.listdir(a.dir)) == [".peerfsignore", "jobs", "late", "private"]
+    a.run("create", "inner", a.path("private/new"))
+    assert mounted(a.path("private/new")) and "inside" not in a.error
     a.run("daemon", "stop")
 
 
