@@ -31,6 +31,7 @@ PEERFS_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])
 PEERFS_NEED([UV], [libuv >= 1.44], [libuv1-dev])
 PEERFS_NEED([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev])
 PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
+PEERFS_NEED([EXPAT], [expat >= 2.4], [libexpat1-dev])
 PEERFS_NEED([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
 AS_IF([test -n "$missing"], [AC_MSG_ERROR([
   missing libraries; on Debian 12 this brings them:

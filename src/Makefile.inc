@@ -4,7 +4,7 @@
 noinst_LIBRARIES = libcore.a libsys.a libs3.a libfront.a libdaemon.a libcli.a
 CORE_LIBS = libcore.a $(SODIUM_LIBS) $(GCRYPT_LIBS) $(XXHASH_LIBS) $(INIH_LIBS)
 SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
-S3_LIBS = libs3.a libsys.a $(CORE_LIBS)
+S3_LIBS = libs3.a libsys.a $(CORE_LIBS) $(EXPAT_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
 CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS)

@@ -25,10 +25,12 @@
 
 #define OBJECTS_NAME_MAX 128 /* with the terminating zero */
 #define OBJECTS_PROBLEM_MAX 256
+#define OBJECTS_PROBE_DIR "probe/" /* for objects that only test the server */
 
 struct objects_entry {
 	const char *name;
 	uint64_t size;
+	struct bytes version; /* its id, in a listing of old versions */
 };
 /* Receive one object of a listing.  An error ends the listing, and becomes its result. */
 typedef enum err objects_show(void *arg, const struct objects_entry *entry);
@@ -37,6 +39,12 @@ struct objects_range {
 	uint64_t offset;
 	size_t len; /* at least 1 */
 	void *to;
+};
+
+enum objects_trait { /* what the server's answers have shown */
+		     OBJECTS_VERSIONED = 1, /* a deleted object stays as an old version */
+		     OBJECTS_LOCKED = 2, /* uploads need Content-MD5, as with Object Lock */
+		     OBJECTS_UNDELETABLE = 4, /* the last deletion was refused */
 };
 
 struct objects;
@@ -52,6 +60,11 @@ struct objects_ops {
 	uint64_t (*requests)(struct objects *o);
 	void (*cancel)(struct objects *o);
 	void (*free)(struct objects *o);
+	enum err (*list_versions)(struct objects *o, const char *start, objects_show *show,
+				  void *arg, uint32_t timeout_ms);
+	enum err (*remove_version)(struct objects *o, const struct objects_entry *entry,
+				   uint32_t timeout_ms);
+	unsigned (*traits)(struct objects *o);
 };
 struct objects {
 	const struct objects_ops *ops;
@@ -66,14 +79,14 @@ MUST_USE static inline enum err objects_put(struct objects *o, const char *name,
 }
 
 /* Read a range with one request.  ERR_NOENT: there is no such object.  ERR_DAMAGED: it ends before
- * the range does. */
+ * the range does.  The timeout starts again whenever bytes of the range arrive. */
 MUST_USE static inline enum err objects_get(struct objects *o, const char *name,
 					    const struct objects_range *range, uint32_t timeout_ms)
 {
 	return o->ops->get(o, name, range, timeout_ms);
 }
 
-/* Show the objects whose names begin with start, in the order of their names.  Objects with invalid
+/* Show the objects whose names begin with start, in any order.  Objects with invalid
  * names are left out.  The timeout applies to each page.  show() may call the other functions. */
 MUST_USE static inline enum err objects_list(struct objects *o, const char *start,
 					     objects_show *show, void *arg, uint32_t timeout_ms)
@@ -81,11 +94,58 @@ MUST_USE static inline enum err objects_list(struct objects *o, const char *star
 	return o->ops->list(o, start, show, arg, timeout_ms);
 }
 
+static inline enum err objects_stop_at_first(void *arg, const struct objects_entry *entry)
+{
+	(void)arg;
+	(void)entry;
+	return ERR_NOTEMPTY;
+}
+
+/* Do objects_get(), and check a refusal with a listing.  Some servers do not tell a key that is
+ * limited to a prefix that an object is missing. */
+MUST_USE static inline enum err objects_read(struct objects *o, const char *name,
+					     const struct objects_range *range, uint32_t timeout_ms)
+{
+	const enum err e = objects_get(o, name, range, timeout_ms);
+
+	return e == ERR_REFUSED && !objects_list(o, name, objects_stop_at_first, NULL, timeout_ms)
+		       ? ERR_NOENT
+		       : e;
+}
+
+/* Return true if a read may have failed because of its object, such as an archived one. */
+static inline bool objects_is_unreadable(enum err e)
+{
+	return e == ERR_REFUSED || e == ERR_UNREACHABLE || e == ERR_TIMEDOUT;
+}
+
 /* Delete an object.  This also succeeds if the object does not exist. */
 MUST_USE static inline enum err objects_remove(struct objects *o, const char *name,
 					       uint32_t timeout_ms)
 {
 	return o->ops->remove(o, name, timeout_ms);
+}
+
+/* Update the traits, and list the versions that are not current, without delete markers.
+ * ERR_NOTSUP: the server works, but does not list versions for this key. */
+MUST_USE static inline enum err objects_list_versions(struct objects *o, const char *start,
+						      objects_show *show, void *arg,
+						      uint32_t timeout_ms)
+{
+	return o->ops->list_versions(o, start, show, arg, timeout_ms);
+}
+
+/* Delete an old version for good. */
+MUST_USE static inline enum err
+objects_remove_version(struct objects *o, const struct objects_entry *entry, uint32_t timeout_ms)
+{
+	return o->ops->remove_version(o, entry, timeout_ms);
+}
+
+/* Return a set of enum objects_trait, without a request. */
+static inline unsigned objects_traits(struct objects *o)
+{
+	return o->ops->traits(o);
 }
 
 /* Describe the last failure for the user, in printable ASCII.  ERR_NOENT and ERR_DAMAGED do not

@@ -10,6 +10,7 @@
  * that does not end with a result frame closes its connection, which cancels it on the other side.
  */
 #include "bucket/s3_client.h"
+#include "base/text.h"
 #include "bucket/s3_protocol.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -38,6 +39,7 @@ struct client {
 	char problem[OBJECTS_PROBLEM_MAX];
 	atomic_bool is_cancelled;
 	_Atomic uint64_t requests;
+	atomic_uint traits;
 	char dir[];
 };
 
@@ -49,7 +51,7 @@ struct job {
 	uint8_t *range; /* receives the data of S3_CALL_GET */
 	struct wr *page; /* receives the data of S3_CALL_LIST */
 	size_t received;
-	uint64_t deadline;
+	uint64_t deadline, timeout_usec;
 	int fd;
 	enum err result;
 	char problem[OBJECTS_PROBLEM_MAX];
@@ -210,6 +212,8 @@ static enum err receive_data(struct job *job, size_t len)
 	uint8_t *to = job->range ? job->range + job->received : wr_span(job->page, len);
 
 	job->received += len;
+	if (job->range)
+		job->deadline = clock_usec() + job->timeout_usec;
 	return to ? receive_all(job, to, len) : fail(ERR_NOMEM);
 }
 
@@ -312,7 +316,8 @@ static enum err run(struct objects *o, struct job *job, const char *name, uint32
 	assert(s3_protocol_is_name(bytes_text(name)) && (name[0] || job->page));
 	(void)snprintf(job->call.name, sizeof(job->call.name), "%s", name);
 	job->client = c;
-	job->deadline = clock_usec() + timeout_ms * UINT64_C(1000);
+	job->timeout_usec = timeout_ms * UINT64_C(1000);
+	job->deadline = clock_usec() + job->timeout_usec;
 	struct slot *slot = take_slot(c, job->deadline);
 
 	if (!slot && c->is_cancelled)
@@ -327,6 +332,8 @@ static enum err run(struct objects *o, struct job *job, const char *name, uint32
 	release_slot(c, slot);
 	if (e)
 		return explain(job, e);
+	if (!job->result)
+		c->traits |= (uint8_t)job->problem[0] & (OBJECTS_VERSIONED | OBJECTS_LOCKED);
 	if (job->result && job->result != ERR_NOENT && job->result != ERR_DAMAGED)
 		return set_problem(c, job->result, job->problem);
 	return job->result;
@@ -354,23 +361,59 @@ static enum err get(struct objects *o, const char *name, const struct objects_ra
 
 static enum err remove_object(struct objects *o, const char *name, uint32_t timeout_ms)
 {
-	return run(o, &(struct job){.call.kind = S3_CALL_REMOVE}, name, timeout_ms);
+	struct client *c = (struct client *)o;
+	const enum err e = run(o, &(struct job){.call.kind = S3_CALL_REMOVE}, name, timeout_ms);
+
+	if (e == ERR_REFUSED)
+		c->traits |= OBJECTS_UNDELETABLE;
+	else if (!e)
+		c->traits &= ~(unsigned)OBJECTS_UNDELETABLE;
+	return e;
+}
+
+static enum err remove_version(struct objects *o, const struct objects_entry *entry,
+			       uint32_t timeout_ms)
+{
+	struct job job = {.call = {.kind = S3_CALL_REMOVE, .len = entry->version.len},
+			  .body = entry->version};
+
+	assert(entry->version.len);
+	return run(o, &job, entry->name, timeout_ms);
 }
 
 struct listing {
 	struct client *client;
+	enum s3_call_kind kind;
 	const char *start;
 	objects_show *show;
 	void *arg;
-	char last[OBJECTS_NAME_MAX];
+	uint64_t count;
 	unsigned empty_pages;
 	struct wr page, token;
+	struct wr landmark; /* the last entry whose number was a power of two */
 };
+
+/* Detect a listing that runs in a circle, by Brent's method. */
+static bool is_repeated(struct listing *l, const struct objects_entry *entry)
+{
+	const struct bytes name = {(const uint8_t *)entry->name, strlen(entry->name) + 1};
+	const struct bytes seen = wr_view(&l->landmark);
+
+	if (bytes_prefix(seen, name) && bytes_equal(text_after(seen, name.len), entry->version))
+		return true;
+	l->count++;
+	if (!(l->count & (l->count - 1))) {
+		wr_reset(&l->landmark);
+		wr_bytes(&l->landmark, name);
+		wr_bytes(&l->landmark, entry->version);
+	}
+	return false;
+}
 
 static enum err refuse_listing(const struct listing *l)
 {
 	return set_problem(l->client, fail(ERR_UNREACHABLE),
-			   "the listing of the bucket is out of order or does not end. Check that "
+			   "the listing of the bucket repeats itself or does not end. Check that "
 			   "the server supports ListObjectsV2.");
 }
 
@@ -393,10 +436,13 @@ static enum err show_page(struct listing *l)
 		struct objects_entry entry = {.name = name};
 
 		s3_protocol_get_entry(&page, name, &entry.size);
-		if (page.bad || strcmp(name, l->last) <= 0 ||
+		if (l->kind == S3_CALL_VERSIONS) {
+			entry.version = s3_protocol_get_token(&page);
+			page.bad |= !entry.version.len;
+		}
+		if (page.bad || is_repeated(l, &entry) ||
 		    !bytes_prefix(bytes_text(name), bytes_text(l->start)))
 			return refuse_listing(l);
-		memcpy(l->last, name, strlen(name) + 1);
 		const enum err e = l->show(l->arg, &entry);
 
 		if (e)
@@ -405,24 +451,51 @@ static enum err show_page(struct listing *l)
 	return ERR_OK;
 }
 
-static enum err list(struct objects *o, const char *start, objects_show *show, void *arg,
-		     uint32_t timeout_ms)
+static enum err list_pages(struct objects *o, struct listing l, uint32_t timeout_ms)
 {
-	struct listing l = {.client = (struct client *)o, .start = start, .show = show, .arg = arg};
 	enum err e;
 
+	l.client = (struct client *)o;
 	do {
-		struct job job = {.call = {.kind = S3_CALL_LIST, .len = l.token.len},
+		struct job job = {.call = {.kind = l.kind, .len = l.token.len},
 				  .body = wr_view(&l.token),
 				  .page = &l.page};
 
-		e = run(o, &job, start, timeout_ms);
+		e = run(o, &job, l.start, timeout_ms);
 		if (!e)
 			e = show_page(&l);
 	} while (!e && l.token.len);
 	wr_fini(&l.page);
 	wr_fini(&l.token);
+	wr_fini(&l.landmark);
 	return e;
+}
+
+static enum err list(struct objects *o, const char *start, objects_show *show, void *arg,
+		     uint32_t timeout_ms)
+{
+	const struct listing l = {.kind = S3_CALL_LIST, .start = start, .show = show, .arg = arg};
+
+	return list_pages(o, l, timeout_ms);
+}
+
+/* The answer to a deletion shows versioning even to a key that may not list versions. */
+static enum err list_versions(struct objects *o, const char *start, objects_show *show, void *arg,
+			      uint32_t timeout_ms)
+{
+	const struct listing l = {
+		.kind = S3_CALL_VERSIONS, .start = start, .show = show, .arg = arg};
+	enum err e = remove_object(o, OBJECTS_PROBE_DIR "absent", timeout_ms);
+
+	if (e && e != ERR_REFUSED)
+		return e;
+	e = list_pages(o, l, timeout_ms);
+	return objects_is_unreadable(e) ? ERR_NOTSUP : e;
+}
+
+static unsigned get_traits(struct objects *o)
+{
+	return ((struct client *)o)->traits;
 }
 
 static void get_problem(struct objects *o, char ret[OBJECTS_PROBLEM_MAX])
@@ -469,6 +542,9 @@ struct objects *s3_client_new(const char *dir)
 					       .get = get,
 					       .list = list,
 					       .remove = remove_object,
+					       .list_versions = list_versions,
+					       .remove_version = remove_version,
+					       .traits = get_traits,
 					       .problem = get_problem,
 					       .requests = get_requests,
 					       .cancel = cancel,

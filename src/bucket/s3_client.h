@@ -6,7 +6,7 @@
 #include "bucket/objects.h"
 
 /* Further calls wait for one of these to end, within their timeouts. */
-#define S3_CLIENT_PARALLEL_MAX 16
+#define S3_CLIENT_PARALLEL_MAX 32
 
 /*
  * Return the objects that peerfs-s3 serves on dir/socket, or NULL if there is no memory.  Neither

@@ -39,9 +39,10 @@ static bool has_valid_arguments(const struct s3_call *call)
 		return call->name[0] && call->len && call->len <= INT64_MAX &&
 		       call->offset <= INT64_MAX - call->len;
 	case S3_CALL_LIST:
+	case S3_CALL_VERSIONS:
 		return !call->offset && call->len <= S3_TOKEN_MAX;
 	case S3_CALL_REMOVE:
-		return call->name[0] && !call->offset && !call->len;
+		return call->name[0] && !call->offset && call->len <= S3_TOKEN_MAX;
 	}
 	return false;
 }

@@ -10,6 +10,8 @@
  *	call	version u8, kind u8, 0 u16, timeout_ms u32, offset u64, len u64, name [128]
  *	frame	version u8, kind u8, result u8, 0 u8, len u32
  *	page	token length u16, token, and for each object: name length u8, name, size u64
+ *
+ * In a page of versions, each object is followed by its version id, in the form of a token.
  */
 #ifndef S3_PROTOCOL_H
 #define S3_PROTOCOL_H
@@ -30,7 +32,8 @@ enum s3_call_kind {
 	S3_CALL_PUT = 1, /* the body is the object */
 	S3_CALL_GET, /* no body; offset and len are the range */
 	S3_CALL_LIST, /* the body is the token of the previous page; the data is a page */
-	S3_CALL_REMOVE,
+	S3_CALL_REMOVE, /* the body is a version id, or empty */
+	S3_CALL_VERSIONS, /* as S3_CALL_LIST, for old versions */
 };
 
 struct s3_call {
@@ -44,7 +47,7 @@ struct s3_call {
 enum s3_frame_kind {
 	S3_FRAME_REQUEST = 1, /* a request to the server begins; discard the data so far */
 	S3_FRAME_DATA,
-	S3_FRAME_RESULT, /* followed by the text of the problem */
+	S3_FRAME_RESULT, /* followed by the problem, or on success by a byte of traits */
 };
 
 struct s3_frame {

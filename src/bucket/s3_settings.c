@@ -93,6 +93,29 @@ static enum err set_certificates(struct s3_settings *s, const struct s3_value *p
 	return ERR_OK;
 }
 
+static enum err set_line(struct s3_value value, char *ret, size_t size, char *why)
+{
+	const struct bytes text = s3_values_unquote(value.text);
+
+	if (text.len >= size)
+		return s3_why_fail(why, ERR_INVAL, "invalid %s: it has more than %zu bytes",
+				   value.name, size - 1);
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.at[i] < ' ')
+			return check("it has a control character", &value, why);
+		ret[i] = (char)text.at[i];
+	}
+	return ERR_OK;
+}
+
+static enum err set_proxy(struct s3_settings *s, struct s3_value proxy, struct s3_value exceptions,
+			  char *why)
+{
+	const enum err e = set_line(proxy, s->proxy, sizeof(s->proxy), why);
+
+	return e || !s->proxy[0] ? e : set_line(exceptions, s->no_proxy, sizeof(s->no_proxy), why);
+}
+
 /* ---- gathering ---- */
 
 static struct s3_value given(const char *text, const char *name)
@@ -161,6 +184,30 @@ static enum err gather_keys(struct s3_settings *s, const struct s3_settings *sav
 	return set_keys(s, &keys, why);
 }
 
+/* Read the variables as curl(1) does.  An empty one turns a saved proxy off. */
+static enum err gather_proxy(struct s3_settings *s, const struct s3_settings *saved, char *why)
+{
+	const bool is_plain = bytes_prefix(bytes_text(s->endpoint), bytes_text("http://"));
+	const char *const names[] = {is_plain ? "http_proxy" : "https_proxy",
+				     is_plain ? "http_proxy" : "HTTPS_PROXY", "all_proxy",
+				     "ALL_PROXY"};
+	const char *proxy = saved ? saved->proxy : "", *exceptions = getenv("no_proxy");
+
+	if (!exceptions || !exceptions[0])
+		exceptions = getenv("NO_PROXY");
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *value = getenv(names[i]);
+
+		if (value && value[0])
+			return set_proxy(s, given(value, names[i]), given(exceptions, "no_proxy"),
+					 why);
+		if (value)
+			proxy = S3_SETTINGS_NO_PROXY;
+	}
+	return set_proxy(s, given(proxy, "proxy"), given(saved ? saved->no_proxy : "", "no_proxy"),
+			 why);
+}
+
 static bool keeps_endpoint(const struct s3_options *o, const struct s3_settings *saved)
 {
 	char endpoint[S3_ENDPOINT_MAX];
@@ -190,6 +237,8 @@ static enum err gather(struct s3_settings *s, const struct s3_options *o,
 	if (e)
 		return e;
 	e = set_values(s, &values, why);
+	if (!e)
+		e = gather_proxy(s, same_server, why);
 	if (e)
 		return e;
 	e = gather_certificates(s, o->ca_file, same_server, sources, why);
@@ -239,6 +288,8 @@ static void encode(const struct s3_settings *s, struct wr *out)
 	put_value(out, "endpoint", s->endpoint);
 	put_value(out, "region", s->region);
 	put_value(out, "addressing", s3_values_addressing_name(s->addressing));
+	put_value(out, "proxy", s->proxy);
+	put_value(out, "no_proxy", s->no_proxy);
 	put_value(out, "access_key", s->access_key);
 	put_value(out, "secret_key", s->secret_key);
 	put_value(out, "session_token", s->session_token);
@@ -293,7 +344,8 @@ static enum err decode(struct bytes file, struct s3_settings *s, char *why)
 	const struct s3_keys keys = {stored(file, "access_key"), stored(file, "secret_key"),
 				     stored(file, "session_token")};
 
-	if (set_url(s, &url, why) || set_values(s, &values, why))
+	if (set_url(s, &url, why) || set_values(s, &values, why) ||
+	    set_proxy(s, stored(file, "proxy"), stored(file, "no_proxy"), why))
 		return ERR_INVAL;
 	const enum err e = set_keys(s, &keys, why);
 

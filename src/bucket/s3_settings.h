@@ -17,6 +17,7 @@
 #define S3_SETTINGS_FILE "settings"
 #define S3_SETTINGS_WHY S3_WHY_MAX
 #define S3_SETTINGS_URL_MAX 672
+#define S3_SETTINGS_NO_PROXY "none"
 
 struct s3_settings {
 	char bucket[S3_BUCKET_MAX];
@@ -26,6 +27,8 @@ struct s3_settings {
 	enum s3_addressing addressing;
 	char access_key[256];
 	char secret_key[256];
+	char proxy[1024]; /* may have a password; if it is empty, the environment applies */
+	char no_proxy[4096];
 	char *session_token; /* or NULL.  Credentials that have one expire. */
 	char *ca; /* certificates in PEM form that replace those of the system, or NULL */
 };
@@ -46,7 +49,7 @@ struct s3_options {
  *
  * saved may be NULL.  If it names the same bucket, it supplies the credentials if no others are
  * found.  Unless the options give another endpoint, it also supplies the endpoint, region,
- * certificates and addressing that they do not give.
+ * certificates, proxy and addressing that they do not give.
  *
  * ERR_INVAL: a value is invalid.  ERR_NOENT: there are no credentials.  After success, call
  * s3_settings_fini().

@@ -79,7 +79,7 @@ static enum err requested(const struct claiming *c, enum err e)
 static enum err read_object(const struct claiming *c, const char *name, void *to, size_t len)
 {
 	const struct objects_range range = {.len = len, .to = to};
-	const enum err e = objects_get(c->objects, name, &range, TIMEOUT_MS);
+	const enum err e = objects_read(c->objects, name, &range, TIMEOUT_MS);
 
 	return e == ERR_NOENT || e == ERR_DAMAGED ? e : requested(c, e);
 }
@@ -177,20 +177,13 @@ static enum err identify(const struct claiming *c)
 	return e ? refuse(c, ERR_NOENT, "this prefix holds no folder") : ERR_OK;
 }
 
-static enum err stop_at_first(void *arg, const struct objects_entry *entry)
-{
-	(void)arg;
-	(void)entry;
-	return ERR_NOTEMPTY;
-}
-
 /* Returns ERR_NOTEMPTY if there are packs or a log. */
 static enum err check_empty(const struct claiming *c)
 {
-	enum err e = objects_list(c->objects, PACK_DIR, stop_at_first, NULL, TIMEOUT_MS);
+	enum err e = objects_list(c->objects, PACK_DIR, objects_stop_at_first, NULL, TIMEOUT_MS);
 
 	if (!e)
-		e = objects_list(c->objects, BUCKET_FORMAT_LOG_DIR, stop_at_first, NULL,
+		e = objects_list(c->objects, BUCKET_FORMAT_LOG_DIR, objects_stop_at_first, NULL,
 				 TIMEOUT_MS);
 	return e == ERR_NOTEMPTY ? e : requested(c, e);
 }
@@ -312,7 +305,11 @@ static enum err renew(struct claiming *c, const struct bucket_claim *self)
 	generation_name(c, generation, name);
 	const enum err e = requested(c, objects_put(c->objects, name, bytes_text(""), TIMEOUT_MS));
 
-	return e ? e : remove_generations(c, generation);
+	if (e)
+		return e;
+	const enum err removal = remove_generations(c, generation);
+
+	return removal == ERR_REFUSED ? ERR_OK : removal; /* only the highest one counts */
 }
 
 enum err bucket_claim_take(struct objects *o, const struct bucket_claim *self, bool take_over,

@@ -101,7 +101,7 @@ enum err log_objects_read(struct objects *o, const struct folder_id *folder,
 	if (!range.to)
 		return fail(ERR_NOMEM);
 	bucket_format_log_name(&object->id, name);
-	enum err e = objects_get(o, name, &range, timeout_ms(object->size));
+	enum err e = objects_read(o, name, &range, timeout_ms(object->size));
 
 	if (!e)
 		e = bucket_format_open_log(folder, &object->id, (struct bytes){range.to, range.len},
@@ -146,7 +146,9 @@ static enum err remove_other_retention(void *arg, const struct objects_entry *en
 
 	if (!bucket_format_parse_retention_name(entry->name, &days) || days == r->days)
 		return ERR_OK;
-	return objects_remove(r->objects, entry->name, LOG_OBJECTS_TIMEOUT_MS);
+	const enum err e = objects_remove(r->objects, entry->name, LOG_OBJECTS_TIMEOUT_MS);
+
+	return e == ERR_REFUSED ? ERR_OK : e; /* a recovery then takes the longest time */
 }
 
 enum err log_objects_set_retention(struct objects *o, uint32_t days, bool has_others)

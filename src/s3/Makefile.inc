@@ -17,3 +17,4 @@ libs3_a_SOURCES += \
 	src/s3/worker.c src/s3/worker.h
 endif
 src/s3/exchange.o: AM_CPPFLAGS += $(CURL_CFLAGS)
+src/s3/xml.o: AM_CPPFLAGS += $(EXPAT_CFLAGS)

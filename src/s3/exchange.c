@@ -6,6 +6,7 @@
  * watch the server, the caller and the deadlines.
  */
 #include "s3/exchange.h"
+#include "bucket/s3_settings.h"
 #include "os/clock.h"
 #include <curl/curl.h>
 #include <peerfs_version.h>
@@ -118,6 +119,10 @@ static bool set_request(struct exchange *x, struct curl_slist *headers)
 
 	if (!SET(URL, r->url) || !SET(HTTPHEADER, headers))
 		return false;
+	if (r->proxy[0] &&
+	    (!SET(PROXY, strcmp(r->proxy, S3_SETTINGS_NO_PROXY) != 0 ? r->proxy : "") ||
+	     !SET(NOPROXY, r->no_proxy)))
+		return false;
 	if (strcmp(r->method, "PUT") != 0)
 		return SET(CUSTOMREQUEST, r->method);
 	return SET(UPLOAD, 1L) && SET(INFILESIZE_LARGE, (curl_off_t)r->body.len);
@@ -194,10 +199,10 @@ static enum exchange_end transfer(struct exchange *x)
 		if (done)
 			return classify(x, done->data.result);
 		const uint64_t now = clock_usec();
-		const uint64_t until = MIN(r->deadline, x->progress_at + r->stall_usec);
+		const uint64_t until = MIN(*r->deadline, x->progress_at + r->stall_usec);
 
 		if (now >= until)
-			return now >= r->deadline ? EXCHANGE_DEADLINE : EXCHANGE_STALLED;
+			return now >= *r->deadline ? EXCHANGE_DEADLINE : EXCHANGE_STALLED;
 		if (curl_multi_poll(x->multi, &cancel, 1,
 				    (int)MIN((until - now) / 1000 + 1, POLL_MS_MAX), NULL))
 			return EXCHANGE_NO_MEMORY;

@@ -29,7 +29,8 @@ struct exchange_request {
 	bool asks_before_body; /* Expect: 100-continue */
 	const char *ca; /* or NULL for the certificates of the system */
 	int cancel_fd;
-	uint64_t deadline; /* on clock_usec() */
+	const char *proxy, *no_proxy; /* as in struct s3_settings */
+	const uint64_t *deadline; /* on clock_usec(); the response's sink may move it */
 	uint64_t stall_usec; /* give up after this long without progress */
 };
 

@@ -6,13 +6,15 @@
 #include "s3/response.h"
 #include "s3/xml.h"
 
-_Static_assert(XML_TEXT_MAX <= S3_TOKEN_MAX, "any token fits in a page");
+_Static_assert(XML_TEXT_MAX <= S3_TOKEN_MAX, "any version id fits in a page");
 
 struct page {
 	struct bytes prefix;
-	struct wr entries, token;
+	bool has_versions;
+	struct wr entries, token, version_marker;
 	bool says_if_truncated, is_truncated;
-	struct wr key; /* of the current object */
+	struct wr key, version; /* of the current object */
+	bool is_old;
 	uint64_t size;
 };
 
@@ -24,9 +26,13 @@ static bool end_object(struct page *p)
 		return false;
 	const struct bytes name = text_after(key, p->prefix.len);
 
-	if (name.len && s3_protocol_is_name(name))
+	if (name.len && s3_protocol_is_name(name) && (!p->has_versions || p->is_old)) {
 		s3_protocol_put_entry(&p->entries, name, p->size);
-	p->key.len = 0;
+		if (p->has_versions)
+			s3_protocol_put_token(&p->entries, wr_view(&p->version));
+	}
+	p->key.len = p->version.len = 0;
+	p->is_old = false;
 	p->size = RESPONSE_UNKNOWN;
 	return true;
 }
@@ -43,17 +49,24 @@ static bool visit(void *arg, const struct xml_element *element)
 {
 	struct page *p = arg;
 	const struct bytes name = element->name, text = text_trim(element->text);
+	const char *object = p->has_versions ? "Version" : "Contents";
 
-	if (element->depth == 2 && xml_is(element->parent, "Contents")) {
+	if (element->depth == 2 && xml_is(element->parent, object)) {
 		if (xml_is(name, "Size"))
 			p->size = response_number(text);
+		if (xml_is(name, "IsLatest"))
+			p->is_old = text_is_one_of(text, "false");
+		if (xml_is(name, "VersionId"))
+			return set_once(&p->version, text);
 		return !xml_is(name, "Key") || set_once(&p->key, element->text);
 	}
 	if (element->depth != 1)
 		return true;
-	if (xml_is(name, "Contents"))
+	if (xml_is(name, object))
 		return end_object(p);
-	if (xml_is(name, "NextContinuationToken"))
+	if (xml_is(name, "NextVersionIdMarker"))
+		return set_once(&p->version_marker, text);
+	if (xml_is(name, p->has_versions ? "NextKeyMarker" : "NextContinuationToken"))
 		return set_once(&p->token, text);
 	if (xml_is(name, "IsTruncated")) {
 		p->says_if_truncated = true;
@@ -65,26 +78,43 @@ static bool visit(void *arg, const struct xml_element *element)
 	       !(xml_is(name, "EncodingType") && text_is_one_of(text, "url"));
 }
 
-static enum err convert(struct page *p, struct bytes document, struct wr *out)
+static void page_fini(struct page *p)
 {
-	const bool is_valid = xml_read(document, "ListBucketResult", visit, p);
+	wr_fini(&p->entries);
+	wr_fini(&p->token);
+	wr_fini(&p->version_marker);
+	wr_fini(&p->key);
+	wr_fini(&p->version);
+}
 
-	if (p->entries.bad || p->token.bad || p->key.bad)
+static enum err convert(struct bytes document, struct bytes prefix, bool has_versions,
+			struct wr *out)
+{
+	__attribute__((cleanup(page_fini))) struct page p = {
+		.prefix = prefix, .has_versions = has_versions, .size = RESPONSE_UNKNOWN};
+	const bool is_valid = xml_read(
+		document, has_versions ? "ListVersionsResult" : "ListBucketResult", visit, &p);
+
+	if (has_versions && p.token.len) {
+		wr_u8(&p.token, 0);
+		wr_bytes(&p.token, wr_view(&p.version_marker));
+	}
+	if (p.entries.bad || p.token.bad || p.version_marker.bad || p.key.bad || p.version.bad)
 		return fail(ERR_NOMEM);
-	if (!is_valid || !p->says_if_truncated || (p->is_truncated && !p->token.len))
+	if (!is_valid || !p.says_if_truncated || (p.is_truncated && !p.token.len) ||
+	    p.token.len > S3_TOKEN_MAX)
 		return fail(ERR_MALFORMED);
-	s3_protocol_put_token(out, p->is_truncated ? wr_view(&p->token) : (struct bytes){0});
-	wr_bytes(out, wr_view(&p->entries));
+	s3_protocol_put_token(out, p.is_truncated ? wr_view(&p.token) : (struct bytes){0});
+	wr_bytes(out, wr_view(&p.entries));
 	return out->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
 enum err list_page_convert(struct bytes document, struct bytes prefix, struct wr *out)
 {
-	struct page p = {.prefix = prefix, .size = RESPONSE_UNKNOWN};
-	const enum err e = convert(&p, document, out);
+	return convert(document, prefix, false, out);
+}
 
-	wr_fini(&p.entries);
-	wr_fini(&p.token);
-	wr_fini(&p.key);
-	return e;
+enum err list_page_convert_versions(struct bytes document, struct bytes prefix, struct wr *out)
+{
+	return convert(document, prefix, true, out);
 }

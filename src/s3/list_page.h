@@ -13,4 +13,9 @@
  */
 MUST_USE enum err list_page_convert(struct bytes document, struct bytes prefix, struct wr *out);
 
+/* Do the same for ListObjectVersions, leaving out current versions and delete markers.  The token
+ * is the key marker, a NUL, and the version marker. */
+MUST_USE enum err list_page_convert_versions(struct bytes document, struct bytes prefix,
+					     struct wr *out);
+
 #endif

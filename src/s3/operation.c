@@ -2,12 +2,13 @@
 /*
  * operation.c - see operation.h
  *
- * A request is repeated for two reasons.  A correction (another region, address or time) is applied
- * at once.  A transient failure is retried after a pause that doubles, and of which half is random.
- * Both are bounded by a count and by the deadline.  Later calls use a correction only after it has
- * led to a success, so one bad answer cannot misdirect them.
+ * A request is repeated for two reasons.  A correction (region, address, time or checksum) is
+ * applied at once.  A transient failure is retried after a pause that doubles, and of which half is
+ * random. Both are bounded by a count and by the deadline.  Later calls use a correction only after
+ * it has led to a success, so one bad answer cannot misdirect them.
  */
 #include "s3/operation.h"
+#include "base/text.h"
 #include "os/clock.h"
 #include "os/rand.h"
 #include "s3/list_page.h"
@@ -36,6 +37,7 @@ struct attempts {
 	unsigned corrections, retries;
 	uint64_t stall_usec;
 	char payload_hash[SHA256_HEX_SIZE];
+	char md5[SHA256_CONTENT_MD5_SIZE]; /* or empty */
 	struct response *response;
 };
 
@@ -54,7 +56,7 @@ static int64_t wall_seconds(void)
 
 static const char *object_name(const struct s3_call *call)
 {
-	return call->kind == S3_CALL_LIST ? NULL : call->name;
+	return call->kind == S3_CALL_LIST || call->kind == S3_CALL_VERSIONS ? NULL : call->name;
 }
 
 /* Append the part of each key that comes before the name. */
@@ -65,19 +67,40 @@ static void put_key_prefix(const struct s3_settings *s, struct wr *out)
 		wr_u8(out, '/');
 }
 
-static void put_list_query(const struct operation *op, struct wr *out)
+static void put_parameter(struct wr *out, const char *name, struct bytes value)
 {
+	if (out->len)
+		wr_u8(out, '&');
+	wr_bytes(out, bytes_text(name));
+	wr_u8(out, '=');
+	sigv4_encode(out, value, false);
+}
+
+/* The signature needs the parameters in the order of their names. */
+static void put_query(const struct operation *op, struct wr *out)
+{
+	const struct bytes body = op->body;
 	auto_wr prefix = {0};
 
-	if (op->body.len) {
-		wr_bytes(out, bytes_text("continuation-token="));
-		sigv4_encode(out, op->body, false);
-		wr_u8(out, '&');
-	}
 	put_key_prefix(op->target->settings, &prefix);
 	wr_bytes(&prefix, bytes_text(op->call->name));
-	wr_bytes(out, bytes_text("list-type=2&prefix="));
-	sigv4_encode(out, wr_view(&prefix), false);
+	if (op->call->kind == S3_CALL_LIST) {
+		if (body.len)
+			put_parameter(out, "continuation-token", body);
+		put_parameter(out, "list-type", bytes_text("2"));
+		put_parameter(out, "prefix", wr_view(&prefix));
+	} else if (op->call->kind == S3_CALL_VERSIONS) {
+		const size_t key_len = body.len ? strnlen((const char *)body.at, body.len) : 0;
+
+		if (key_len)
+			put_parameter(out, "key-marker", (struct bytes){body.at, key_len});
+		put_parameter(out, "prefix", wr_view(&prefix));
+		if (key_len + 1 < body.len)
+			put_parameter(out, "version-id-marker", text_after(body, key_len + 1));
+		put_parameter(out, "versions", bytes_text(""));
+	} else if (op->call->kind == S3_CALL_REMOVE && body.len) {
+		put_parameter(out, "versionId", body);
+	}
 	out->bad |= prefix.bad;
 }
 
@@ -103,8 +126,7 @@ static bool compose(const struct attempts *a, const char *method, struct wr *url
 
 	s3_route_host(&a->route, s, host);
 	s3_route_path(&a->route, s, object_name(op->call), &path);
-	if (op->call->kind == S3_CALL_LIST)
-		put_list_query(op, &query);
+	put_query(op, &query);
 	wr_bytes(url, bytes_text(a->route.uses_tls ? "https://" : "http://"));
 	wr_bytes(url, bytes_text(host));
 	wr_bytes(url, wr_view(&path));
@@ -117,7 +139,8 @@ static bool compose(const struct attempts *a, const char *method, struct wr *url
 		return false;
 	sigv4_sign(&(struct sigv4_request){method, host, (const char *)path.at,
 					   (const char *)query.at, a->payload_hash, a->route.region,
-					   wall_seconds() + a->clock_offset},
+					   wall_seconds() + a->clock_offset,
+					   a->md5[0] ? a->md5 : NULL},
 		   s, headers);
 	put_unsigned_headers(op->call, headers);
 	return !url->bad && !headers->bad;
@@ -148,6 +171,8 @@ static enum exchange_end send_request(const struct attempts *a)
 		.body = op->body,
 		.asks_before_body = !a->is_confirmed && op->body.len >= ASK_BEFORE_BYTES,
 		.ca = op->target->settings->ca,
+		.proxy = op->target->settings->proxy,
+		.no_proxy = op->target->settings->no_proxy,
 		.cancel_fd = op->cancel_fd,
 		.deadline = op->deadline,
 		.stall_usec = a->stall_usec,
@@ -162,9 +187,11 @@ static struct verdict deliver_page(const struct attempts *a)
 	auto_wr prefix = {0}, page = {0};
 
 	put_key_prefix(op->target->settings, &prefix);
+	const struct bytes body = wr_view(&a->response->body);
 	const enum err e = prefix.bad ? ERR_NOMEM
-				      : list_page_convert(wr_view(&a->response->body),
-							  wr_view(&prefix), &page);
+			   : op->call->kind == S3_CALL_LIST
+				   ? list_page_convert(body, wr_view(&prefix), &page)
+				   : list_page_convert_versions(body, wr_view(&prefix), &page);
 
 	if (e == ERR_NOMEM)
 		return verdict_final(e, "peerfs-s3 is out of memory");
@@ -219,6 +246,9 @@ static bool correct(struct attempts *a, struct verdict *v)
 		s3_route_set_region(&a->route, r->region);
 	if (is_redirect(r->status) && r->location[0])
 		return follow_redirect(a, v);
+	if (a->op->call->kind == S3_CALL_PUT && !a->md5[0] &&
+	    (strcasestr(r->message, "MD5") || strcasestr(r->code, "MD5")))
+		return sha256_content_md5(a->op->body, a->md5);
 	return is_skewed || is_elsewhere;
 }
 
@@ -238,7 +268,7 @@ static bool back_off(struct attempts *a)
 	const uint64_t pause = choose_pause(a);
 	struct pollfd cancel = {.fd = a->op->cancel_fd, .events = POLLIN};
 
-	if (a->retries++ == RETRIES_MAX || clock_usec() + pause >= a->op->deadline)
+	if (a->retries++ == RETRIES_MAX || clock_usec() + pause >= *a->op->deadline)
 		return false;
 	return poll(&cancel, 1, (int)MIN(pause / 1000 + 1, INT_MAX)) <= 0;
 }
@@ -257,7 +287,7 @@ static struct verdict repeat(struct attempts *a)
 			&(struct outcome){op->target->settings, &a->route, op->call->kind, end,
 					  exchange_detail(op->exchange), a->response});
 
-		if (!v.result && op->call->kind == S3_CALL_LIST)
+		if (!v.result && !object_name(op->call))
 			v = deliver_page(a);
 		/* The last retry may have had too little time to fail in the usual way. */
 		if (v.result == ERR_TIMEDOUT && end == EXCHANGE_DEADLINE && previous.is_transient)
@@ -296,11 +326,17 @@ struct verdict operation_run(const struct operation *op)
 	a.route = t->route;
 	a.clock_offset = t->clock_offset;
 	a.is_confirmed = t->is_confirmed;
+	const bool needs_md5 = t->needs_md5 && op->call->kind == S3_CALL_PUT;
+
 	(void)pthread_mutex_unlock(&t->mutex);
+	if (needs_md5)
+		(void)sha256_content_md5(op->body, a.md5);
+	struct verdict v = repeat(&a);
 
-	const struct verdict v = repeat(&a);
-
+	v.traits = (a.md5[0] ? OBJECTS_LOCKED : 0) |
+		   (a.response->has_delete_marker ? OBJECTS_VERSIONED : 0);
 	(void)pthread_mutex_lock(&t->mutex);
+	t->needs_md5 |= a.is_confirmed && a.md5[0];
 	t->is_confirmed = a.is_confirmed && !a.route_is_temporary;
 	if (a.is_confirmed && a.corrections)
 		t->clock_offset = a.clock_offset;

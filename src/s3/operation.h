@@ -13,6 +13,7 @@ struct operation_target {
 	struct s3_route route;
 	int64_t clock_offset; /* seconds by which the server's clock is ahead */
 	bool is_confirmed; /* the last request succeeded */
+	bool needs_md5; /* MD5 is slow, so it is sent only after the server has asked for it */
 };
 
 void operation_target_init(struct operation_target *t, const struct s3_settings *settings);
@@ -22,7 +23,7 @@ struct operation {
 	struct exchange *exchange;
 	const struct s3_call *call;
 	struct bytes body;
-	uint64_t deadline; /* on clock_usec() */
+	const uint64_t *deadline; /* on clock_usec(); on_data() may move it */
 	int cancel_fd; /* the call ends when this becomes readable */
 	bool (*on_request)(void *arg); /* called before each request; false ends the call */
 	response_sink *on_data; /* receives the range or the page */

@@ -12,11 +12,14 @@
 #include <unistd.h>
 
 #define FRAME_DATA_MAX (128U << 10) /* libcurl delivers 16 KiB at a time */
+#define FRAME_USEC 100000 /* on a slow link, smaller frames show the daemon the progress */
 #define SEND_BUFFER (1 << 20)
 
 struct responder {
 	int fd;
 	struct exchange *exchange;
+	uint64_t deadline, timeout_usec; /* of the call */
+	uint64_t sent_usec; /* when the last frame was sent */
 	size_t pending; /* bytes of data in the frame */
 	uint8_t frame[S3_FRAME_SIZE + FRAME_DATA_MAX];
 };
@@ -39,6 +42,7 @@ static bool send_frame(struct responder *r, enum s3_frame_kind kind, enum err re
 	const size_t len = S3_FRAME_SIZE + r->pending;
 
 	s3_protocol_put_frame(&(struct s3_frame){kind, result, (uint32_t)r->pending}, r->frame);
+	r->sent_usec = clock_usec();
 	r->pending = 0;
 	for (size_t done = 0; done < len;) {
 		const ssize_t n =
@@ -59,10 +63,8 @@ static bool on_request(void *arg)
 	return send_frame(r, S3_FRAME_REQUEST, ERR_OK);
 }
 
-static bool on_data(void *arg, struct bytes data)
+static bool append(struct responder *r, struct bytes data)
 {
-	struct responder *r = arg;
-
 	for (size_t done = 0; done < data.len;) {
 		const size_t len = MIN(data.len - done, FRAME_DATA_MAX - r->pending);
 
@@ -75,11 +77,22 @@ static bool on_data(void *arg, struct bytes data)
 	return true;
 }
 
+static bool on_data(void *arg, struct bytes data)
+{
+	struct responder *r = arg;
+	const uint64_t now = clock_usec();
+
+	r->deadline = now + r->timeout_usec;
+	return append(r, data) && (!r->pending || now < r->sent_usec + FRAME_USEC ||
+				   send_frame(r, S3_FRAME_DATA, ERR_OK));
+}
+
 static bool send_result(struct responder *r, struct verdict v)
 {
 	if (v.result == ERR_CLOSED || (r->pending && !send_frame(r, S3_FRAME_DATA, ERR_OK)))
 		return false;
-	return on_data(r, bytes_text(v.problem)) && send_frame(r, S3_FRAME_RESULT, v.result);
+	return append(r, v.result ? bytes_text(v.problem) : (struct bytes){&v.traits, 1}) &&
+	       send_frame(r, S3_FRAME_RESULT, v.result);
 }
 
 /* A mapping returns its memory to the system when the call ends. */
@@ -99,7 +112,7 @@ static bool answer(struct responder *r, const struct s3_call *call,
 {
 	const size_t len = call->kind == S3_CALL_GET ? 0 : (size_t)call->len;
 	const char *why = "";
-	struct operation op = {.deadline = clock_usec() + call->timeout_ms * UINT64_C(1000),
+	struct operation op = {.deadline = &r->deadline,
 			       .target = find_target(&why),
 			       .exchange = r->exchange,
 			       .call = call,
@@ -109,6 +122,8 @@ static bool answer(struct responder *r, const struct s3_call *call,
 			       .arg = r};
 	uint8_t *body = len ? map_body(len) : NULL;
 
+	r->timeout_usec = call->timeout_ms * UINT64_C(1000);
+	r->deadline = clock_usec() + r->timeout_usec;
 	if (len && !body) {
 		(void)send_result(r, verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory"));
 		return false;

@@ -14,6 +14,7 @@
 static void forget_headers(struct response *r)
 {
 	r->status = 0;
+	r->has_delete_marker = false;
 	r->has_all_headers = r->has_etag = r->is_encoded = r->has_invalid_range = false;
 	r->content_length = r->first_byte = r->object_size = RESPONSE_UNKNOWN;
 	r->date = r->retry_at = 0;
@@ -136,6 +137,8 @@ void response_header(struct response *r, struct bytes line)
 		parse_retry_after(r, value);
 	else if (text_is_one_of(name, "x-amz-bucket-region"))
 		(void)s3_values_region(value, r->region);
+	else if (text_is_one_of(name, "x-amz-delete-marker"))
+		r->has_delete_marker = text_is_one_of(value, "true");
 	else if (text_is_one_of(name, "location"))
 		copy_printable(value, r->location, sizeof(r->location));
 }

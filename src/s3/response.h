@@ -27,6 +27,7 @@ struct response {
 	bool has_all_headers;
 	bool has_etag; /* a web server or login page that is not S3 usually has none */
 	bool is_encoded;
+	bool has_delete_marker;
 	bool has_invalid_range;
 	uint64_t content_length, first_byte, object_size; /* or RESPONSE_UNKNOWN */
 	int64_t date, retry_at; /* seconds since 1970, or 0 */

@@ -22,6 +22,17 @@ static void compute(struct bytes data, uint8_t ret[SHA256_SIZE])
 		(void)crypto_hash_sha256(ret, data.at, data.len);
 }
 
+bool sha256_content_md5(struct bytes data, char ret[SHA256_CONTENT_MD5_SIZE])
+{
+	uint8_t hash[16];
+
+	if (!use_gcrypt || gcry_md_test_algo(GCRY_MD_MD5))
+		return false;
+	gcry_md_hash_buffer(GCRY_MD_MD5, hash, data.len ? data.at : hash, data.len);
+	return sodium_bin2base64(ret, SHA256_CONTENT_MD5_SIZE, hash, sizeof(hash),
+				 sodium_base64_VARIANT_ORIGINAL);
+}
+
 #else
 
 void sha256_init(void)
@@ -31,6 +42,13 @@ void sha256_init(void)
 static void compute(struct bytes data, uint8_t ret[SHA256_SIZE])
 {
 	(void)crypto_hash_sha256(ret, data.at, data.len);
+}
+
+bool sha256_content_md5(struct bytes data, char ret[SHA256_CONTENT_MD5_SIZE])
+{
+	(void)data;
+	ret[0] = 0;
+	return false;
 }
 
 #endif

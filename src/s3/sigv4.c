@@ -40,12 +40,15 @@ void sigv4_encode(struct wr *out, struct bytes text, bool is_path)
 static void put_headers(struct wr *out, const struct sigv4_request *r, const char *stamp,
 			const char *token, uint8_t separator)
 {
-	const char *const headers[][2] = {{"host", r->host},
+	const char *const headers[][2] = {{"content-md5", r->content_md5},
+					  {"host", r->host},
 					  {"x-amz-content-sha256", r->payload_hash},
 					  {"x-amz-date", stamp},
 					  {"x-amz-security-token", token}};
 
-	for (size_t i = 0; i < ARRAY_LEN(headers) && headers[i][1]; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(headers); i++) {
+		if (!headers[i][1])
+			continue;
 		JOIN(out, headers[i][0], separator ? ":" : ": ", headers[i][1]);
 		wr_u8(out, separator);
 	}
@@ -67,6 +70,7 @@ static void derive_key(const char *secret, const char *date, const char *region,
 void sigv4_sign(const struct sigv4_request *request, const struct s3_settings *keys, struct wr *out)
 {
 	const char *token = keys->session_token;
+	const char *md5 = request->content_md5 ? "content-md5;" : "";
 	const char *names = token ? HEADER_NAMES ";x-amz-security-token" : HEADER_NAMES;
 	char stamp[32] = "", date[DATE_LEN + 1] = "", scope[S3_REGION_MAX + 32],
 	     hex[SHA256_HEX_SIZE];
@@ -81,7 +85,7 @@ void sigv4_sign(const struct sigv4_request *request, const struct s3_settings *k
 
 	JOIN(&text, request->method, "\n", request->path, "\n", request->query, "\n");
 	put_headers(&text, request, stamp, token, '\n');
-	JOIN(&text, "\n", names, "\n", request->payload_hash);
+	JOIN(&text, "\n", md5, names, "\n", request->payload_hash);
 	sha256_hex(wr_view(&text), hex);
 	out->bad |= text.bad;
 
@@ -94,6 +98,6 @@ void sigv4_sign(const struct sigv4_request *request, const struct s3_settings *k
 
 	put_headers(out, request, stamp, token, 0);
 	JOIN(out, "Authorization: ", ALGORITHM, " Credential=", keys->access_key, "/", scope,
-	     ", SignedHeaders=", names, ", Signature=", hex);
+	     ", SignedHeaders=", md5, names, ", Signature=", hex);
 	wr_u8(out, 0);
 }

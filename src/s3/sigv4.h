@@ -13,6 +13,7 @@ struct sigv4_request {
 	const char *payload_hash; /* SHA-256 in hexadecimal */
 	const char *region;
 	int64_t time; /* seconds since 1970 */
+	const char *content_md5; /* or NULL */
 };
 
 /* Append the signed headers and the signature to out, as lines that each end with a NUL. */

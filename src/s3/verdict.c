@@ -57,6 +57,10 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 			     ". Check the endpoint and the network.",
 			     o->detail);
 	case EXCHANGE_NO_CONNECTION:
+		if (o->settings->proxy[0] && strcmp(o->settings->proxy, S3_SETTINGS_NO_PROXY) != 0)
+			return RETRY("cannot connect to " SERVER " or the saved proxy: " DETAIL
+				     ". Check both, or " SET_AGAIN ".",
+				     server, o->detail);
 		return RETRY("cannot connect to " SERVER ": " DETAIL
 			     ". Check the server and the network.",
 			     server, o->detail);
@@ -208,6 +212,7 @@ static struct verdict of_refusal(const struct outcome *o)
 	static const char *const actions[] = {[S3_CALL_PUT] = "write to",
 					      [S3_CALL_GET] = "read from",
 					      [S3_CALL_LIST] = "list",
+					      [S3_CALL_VERSIONS] = "list versions in",
 					      [S3_CALL_REMOVE] = "delete from"};
 	const struct response *r = o->response;
 	const char *server = o->route->server, *bucket = o->settings->bucket;

@@ -19,6 +19,7 @@ struct outcome {
 struct verdict {
 	enum err result; /* of the call, unless it is tried again */
 	bool is_transient;
+	uint8_t traits; /* enum objects_trait */
 	char problem[OBJECTS_PROBLEM_MAX];
 };
 

@@ -2,8 +2,8 @@
 /*
  * xml.h - a reader for the XML of S3 responses
  *
- * It allocates nothing and takes linear time.  It ignores attributes and namespaces, and refuses
- * document type declarations, so no entity can expand.
+ * It uses expat.  It ignores attributes and namespaces, and refuses document type declarations, so
+ * no entity can expand.
  */
 #ifndef XML_H
 #define XML_H

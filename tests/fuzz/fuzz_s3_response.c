@@ -34,18 +34,22 @@ static struct bytes feed(struct response *r, struct bytes input)
 	return input;
 }
 
-static void check_listing(struct bytes document)
+static void check_listing(struct bytes document, bool has_versions)
 {
 	char name[OBJECTS_NAME_MAX];
 	struct wr out = {0};
 	uint64_t size;
 
-	if (!list_page_convert(document, bytes_text("p/"), &out)) {
+	if (!(has_versions ? list_page_convert_versions
+			   : list_page_convert)(document, bytes_text("p/"), &out)) {
 		struct rd page = rd_of(wr_view(&out));
 
 		(void)s3_protocol_get_token(&page);
-		while (rd_left(&page) && !page.bad)
+		while (rd_left(&page) && !page.bad) {
 			s3_protocol_get_entry(&page, name, &size);
+			if (has_versions)
+				(void)s3_protocol_get_token(&page);
+		}
 		assert(rd_done(&page));
 	}
 	wr_fini(&out);
@@ -88,8 +92,8 @@ static void check_call(struct bytes input, enum s3_call_kind kind)
 		assert(got.len == RANGE.len &&
 		       bytes_prefix(text_after(body, skipped), wr_view(&got)));
 	}
-	if (kind == S3_CALL_LIST)
-		check_listing(body);
+	if (kind == S3_CALL_LIST || kind == S3_CALL_VERSIONS)
+		check_listing(body, kind == S3_CALL_VERSIONS);
 	check_redirect(r.location, kind == S3_CALL_LIST ? NULL : "a");
 	response_fini(&r);
 	wr_fini(&got);
@@ -98,7 +102,7 @@ static void check_call(struct bytes input, enum s3_call_kind kind)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	for (enum s3_call_kind kind = S3_CALL_PUT; kind <= S3_CALL_REMOVE; kind++)
+	for (enum s3_call_kind kind = S3_CALL_PUT; kind <= S3_CALL_VERSIONS; kind++)
 		check_call((struct bytes){data, size}, kind);
 	return 0;
 }

@@ -233,8 +233,8 @@ static enum err list(struct objects *o, const char *start, objects_show *show, v
 	do {
 		e = next_page((struct connection *)o, start, page, timeout_ms);
 		for (size_t i = 0; i < page->count && !e; i++)
-			e = show(arg, &(struct objects_entry){page->objects[i].name,
-							      page->objects[i].size});
+			e = show(arg, &(struct objects_entry){.name = page->objects[i].name,
+							      .size = page->objects[i].size});
 	} while (!e && page->more);
 	free(page);
 	return e;
@@ -284,10 +284,25 @@ static void disconnect(struct objects *o)
 	free(o);
 }
 
+/* The bucket has no versioning. */
+static enum err list_versions(struct objects *o, const char *start, objects_show *show, void *arg,
+			      uint32_t timeout_ms)
+{
+	(void)o, (void)start, (void)show, (void)arg, (void)timeout_ms;
+	return ERR_NOTSUP;
+}
+
+static unsigned traits(struct objects *o)
+{
+	(void)o;
+	return 0;
+}
+
 struct objects *fake_objects_connect(struct fake_objects *f)
 {
-	static const struct objects_ops ops = {put,     get,      list,   remove_object,
-					       problem, requests, cancel, disconnect};
+	static const struct objects_ops ops = {put,           get,      list,   remove_object,
+					       problem,       requests, cancel, disconnect,
+					       list_versions, NULL,     traits};
 	struct connection *c = calloc(1, sizeof(*c));
 
 	assert(c);

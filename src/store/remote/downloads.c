@@ -9,9 +9,11 @@
  *
  * Blocks are stored in about the order of their files.  A download that begins where another ends
  * is therefore taken for part of a sequential read.  It is twice as large, and its first reader
- * starts the next ones.
+ * starts the next ones.  On a slow link the downloads stay small, because a reader waits for the
+ * whole of one.
  *
- * I1  Downloads start in the order of their deadlines, so no reader waits longer than its timeout.
+ * I1  Downloads start in the order of their requests.  Time in the queue counts against the timeout
+ *     only since the last success, so a dead server fails all readers in time, and a slow one none.
  * I2  A download is freed only when it has ended and no thread is waiting for it.
  * I3  A damaged block is not written to the cache, which may have its last good copy.
  */
@@ -22,6 +24,7 @@
 #define THREADS 6
 #define WINDOW_MIN (1u << 20)
 #define WINDOW_MAX (8u << 20)
+#define WINDOW_USEC UINT64_C(4000000) /* that a download should take at most */
 #define AHEAD 3 /* downloads beyond the one that is being read */
 #define MEMORY_BYTES (64u << 20)
 #define KEPT_MAX 128 /* downloads that have ended */
@@ -55,6 +58,8 @@ struct downloads {
 	pthread_cond_t ended;
 	struct download *newest;
 	unsigned running; /* downloads that are queued, or that a thread still works on */
+	_Atomic uint64_t success_usec; /* when the last request succeeded */
+	_Atomic uint32_t window_max; /* for the speed of recent requests */
 };
 
 /* ---- the list, under the mutex ---- */
@@ -119,6 +124,15 @@ static bool is_cached(const struct download *w, const struct pack_table_entry *e
 	return offload_is_cached(remote_offload(w->owner->c.remote), block.addr, block.len);
 }
 
+static void note_success(struct downloads *d, uint32_t bytes, uint64_t began_usec)
+{
+	const uint64_t now = clock_usec(), window = bytes * WINDOW_USEC / (now - began_usec + 1);
+
+	d->success_usec = now;
+	if (bytes >= WINDOW_MIN)
+		d->window_max = (uint32_t)MAX(MIN(window, WINDOW_MAX), WINDOW_MIN);
+}
+
 static enum err fetch_entries(const struct download *w, const struct pack_table *t, uint32_t first,
 			      uint32_t end, struct remote_span *span)
 {
@@ -127,19 +141,23 @@ static enum err fetch_entries(const struct download *w, const struct pack_table 
 				      to = pack_table_at(t, end - 1);
 	const uint32_t len = pack_table_end(&to) - from.offset;
 	const uint64_t now = clock_usec();
+	const uint64_t extended = w->owner->success_usec + c->timeout_ms * UINT64_C(1000);
+	const uint64_t deadline = MAX(w->deadline_usec, extended); /* I1 */
 
 	if (w->is_ahead && is_cached(w, &from) && is_cached(w, &to))
 		return ERR_OK;
-	if (w->deadline_usec && w->deadline_usec <= now)
+	if (w->deadline_usec && deadline <= now)
 		return fail(ERR_TIMEDOUT);
 	*span = (struct remote_span){.bytes = malloc(len), .offset = from.offset, .len = len};
 	if (!span->bytes)
 		return fail(ERR_NOMEM);
-	const enum err e = remote_get(
-		c->remote, &t->id, &(struct objects_range){from.offset, len, span->bytes},
-		w->deadline_usec ? (uint32_t)((w->deadline_usec - now) / 1000 + 1)
-				 : remote_timeout_ms(len));
+	const enum err e = remote_get(c->remote, &t->id,
+				      &(struct objects_range){from.offset, len, span->bytes},
+				      w->deadline_usec ? (uint32_t)((deadline - now) / 1000 + 1)
+						       : remote_timeout_ms(len));
 
+	if (!e)
+		note_success(w->owner, len, now);
 	if (!e && remote_verify(t, first, end, span))
 		c->failed(c->arg, w->range.pack, ERR_DAMAGED);
 	return e;
@@ -275,11 +293,12 @@ static struct download *start(struct downloads *d, struct range range, bool is_a
 static bool range_after(struct downloads *d, const struct range *range, struct range *ret)
 {
 	struct usage *usage = remote_usage(d->c.remote);
+	const uint32_t window_max = d->window_max;
 	struct usage_pack pack;
 
 	*ret = (struct range){.pack = range->pack,
 			      .from = range->to,
-			      .window = MIN(2 * range->window, WINDOW_MAX)};
+			      .window = MIN(2 * range->window, window_max)};
 	if (usage_get(usage, range->pack, &pack) && range->to < pack.size)
 		return true;
 	if (!usage_next_remote(usage, range->pack, &pack))
@@ -289,6 +308,7 @@ static bool range_after(struct downloads *d, const struct range *range, struct r
 	return true;
 }
 
+/* Use only idle threads, so that no reader is queued after a download that nobody waits for. */
 static void read_ahead(struct downloads *d, struct download *from)
 {
 	const struct download *w = from;
@@ -296,7 +316,7 @@ static void read_ahead(struct downloads *d, struct download *from)
 
 	from->leads_on = false;
 	for (unsigned k = 0; k < AHEAD && w && !w->error && range_after(d, &w->range, &next); k++)
-		if (!(w = find(d, next.pack, next.from)))
+		if (!(w = find(d, next.pack, next.from)) && d->running < THREADS)
 			w = start(d, next, true);
 }
 
@@ -428,6 +448,7 @@ enum err downloads_new(const struct downloads_config *c, struct downloads **ret)
 	}
 	d->source.read = read_block;
 	d->c = *c;
+	d->window_max = WINDOW_MAX;
 	(void)pthread_mutex_init(&d->mutex, NULL);
 	(void)pthread_cond_init(&d->ended, NULL);
 	offload_set_source(remote_offload(c->remote), &d->source);

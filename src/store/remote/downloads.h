@@ -12,7 +12,7 @@
 
 struct downloads_config {
 	struct remote *remote;
-	uint32_t timeout_ms; /* of a reader's download, from its request on */
+	uint32_t timeout_ms; /* for which a reader's download may make no progress */
 	void *arg;
 	/* A download has ended.  The readers with these tags should read again, or fail with e. */
 	void (*ended)(void *arg, const uint64_t *tags, size_t count, enum err e);

@@ -69,6 +69,21 @@ static enum err on_object(void *arg, const struct objects_entry *entry)
 	return t->result->unknown.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
+/* A server may list objects in any order, and some of them twice. */
+static void sort_unknown(struct wr *unknown)
+{
+	struct inventory_object *all = (void *)unknown->at;
+	const size_t count = unknown->len / sizeof(*all);
+	size_t kept = 0;
+
+	if (count)
+		qsort(all, count, sizeof(*all), compare_ids);
+	for (size_t k = 0; k < count; k++)
+		if (!kept || compare_ids(&all[kept - 1], &all[k]) != 0)
+			all[kept++] = all[k];
+	unknown->len = kept * sizeof(*all);
+}
+
 enum err inventory_take(struct remote *r, struct inventory *ret)
 {
 	struct taking t = {.result = ret};
@@ -88,6 +103,7 @@ enum err inventory_take(struct remote *r, struct inventory *ret)
 	for (size_t k = 0; k < count; k++)
 		if (known[k].no && !known[k].is_listed)
 			wr_raw(&ret->missing, &known[k].no, sizeof(known[k].no));
+	sort_unknown(&ret->unknown);
 	wr_fini(&t.known);
 	return !e && ret->missing.bad ? fail(ERR_NOMEM) : e;
 }

@@ -32,7 +32,7 @@ uint32_t remote_timeout_ms(uint64_t bytes)
 enum err remote_get(struct remote *r, const struct pack_id *id, const struct objects_range *range,
 		    uint32_t timeout_ms)
 {
-	const enum err e = objects_get(r->objects, remote_name(id).text, range, timeout_ms);
+	const enum err e = objects_read(r->objects, remote_name(id).text, range, timeout_ms);
 
 	if (e != ERR_NOENT)
 		return e;

@@ -256,19 +256,21 @@ def doubtful_listings_fail():
             expect(client.list(), "UNREACHABLE", "invalid listing", requests=2)
         server.script = [reply(200, good + b" " * (9 << 20))]
         expect(client.list(), "UNREACHABLE", "too long", requests=1)
-        for pages in ([listing([("pre/fix/b", 1), ("pre/fix/a", 1)])],
+        for pages in ([listing([("pre/fix/" + name, 1)], name) for name in "abab"],
                       [listing([("pre/fix/a", 1)], "next"), good], [listing([], "same")] * 2):
             server.script = [reply(200, page) for page in pages]
-            expect(client.list(), "UNREACHABLE", "out of order or does not end")
+            expect(client.list(), "UNREACHABLE", "repeats itself or does not end")
 
 
 def the_servers_text_is_safe_to_show():
     token = "session-token-" + "0123456789" * 9
     with mocked(env={"AWS_SESSION_TOKEN": token}) as (server, client):
-        server.script = [error(403, "Odd", "a\x1b[2J\nb\u202e" + "c" * 999)]
+        server.script = [error(403, "Odd", "a\x9b2J\nb\u202e" + "c" * 999)]
         answer = client.remove("a")
-        expect(answer, "REFUSED", "403 Odd: a?[2J?b???ccc")
+        expect(answer, "REFUSED", "403 Odd: a??2J?b???ccc")
         assert answer.problem.endswith("Check the permissions of the access key.")
+        server.script = [error(403, "Odd", "a\x1b[2J")]  # XML does not allow this character
+        expect(client.remove("a"), "REFUSED", "(403 Odd)")
         for secret in (token, s3.SECRET_KEY, s3.ACCESS_KEY):
             server.script = [error(403, "Odd", "you sent " + secret[3:])]
             expect(client.remove("a"), "REFUSED", "(HTTP status 403)")

@@ -26,7 +26,7 @@ static void test_listing_example(void **state)
 	(void)state;
 	sigv4_sign(&(struct sigv4_request){"GET", "examplebucket.s3.amazonaws.com", "/",
 					   "max-keys=2&prefix=J", EMPTY_HASH, "us-east-1",
-					   1369353600},
+					   1369353600, NULL},
 		   &keys, &out);
 	assert_int_equal(out.len, sizeof(expected));
 	assert_memory_equal(out.at, expected, sizeof(expected));
