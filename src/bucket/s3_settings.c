@@ -93,27 +93,25 @@ static enum err set_certificates(struct s3_settings *s, const struct s3_value *p
 	return ERR_OK;
 }
 
-static enum err set_line(struct s3_value value, char *ret, size_t size, char *why)
+static enum err set_line(struct s3_value value, char **ret, char *why)
 {
 	const struct bytes text = s3_values_unquote(value.text);
 
-	if (text.len >= size)
-		return s3_why_fail(why, ERR_INVAL, "invalid %s: it has more than %zu bytes",
-				   value.name, size - 1);
-	for (size_t i = 0; i < text.len; i++) {
+	if (text.len > TOKEN_MAX)
+		return check("it is longer than 16 KiB", &value, why);
+	for (size_t i = 0; i < text.len; i++)
 		if (text.at[i] < ' ')
 			return check("it has a control character", &value, why);
-		ret[i] = (char)text.at[i];
-	}
-	return ERR_OK;
+	*ret = text.len ? strndup((const char *)text.at, text.len) : NULL;
+	return text.len && !*ret ? s3_why_fail(why, ERR_NOMEM, "out of memory") : ERR_OK;
 }
 
 static enum err set_proxy(struct s3_settings *s, struct s3_value proxy, struct s3_value exceptions,
 			  char *why)
 {
-	const enum err e = set_line(proxy, s->proxy, sizeof(s->proxy), why);
+	const enum err e = set_line(proxy, &s->proxy, why);
 
-	return e || !s->proxy[0] ? e : set_line(exceptions, s->no_proxy, sizeof(s->no_proxy), why);
+	return e || !s->proxy ? e : set_line(exceptions, &s->no_proxy, why);
 }
 
 /* ---- gathering ---- */
@@ -279,7 +277,7 @@ static void encode(const struct s3_settings *s, struct wr *out)
 	char url[S3_SETTINGS_URL_MAX];
 
 	/* Growing would leave copies of the secrets in freed memory. */
-	(void)wr_span(out, 2 * sizeof(*s) + TOKEN_MAX + (s->ca ? strlen(s->ca) : 0));
+	(void)wr_span(out, 2 * sizeof(*s) + (size_t)3 * TOKEN_MAX + (s->ca ? strlen(s->ca) : 0));
 	out->len = 0;
 	s3_settings_url(s, url);
 	wr_bytes(out,
@@ -417,6 +415,10 @@ void s3_settings_fini(struct s3_settings *s)
 	if (s->session_token)
 		explicit_bzero(s->session_token, strlen(s->session_token));
 	free(s->session_token);
+	if (s->proxy)
+		explicit_bzero(s->proxy, strlen(s->proxy));
+	free(s->proxy);
+	free(s->no_proxy);
 	free(s->ca);
 	explicit_bzero(s, sizeof(*s));
 }

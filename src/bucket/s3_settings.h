@@ -27,8 +27,8 @@ struct s3_settings {
 	enum s3_addressing addressing;
 	char access_key[256];
 	char secret_key[256];
-	char proxy[1024]; /* may have a password; if it is empty, the environment applies */
-	char no_proxy[4096];
+	char *proxy; /* may have a password; NULL: the environment applies */
+	char *no_proxy; /* or NULL */
 	char *session_token; /* or NULL.  Credentials that have one expire. */
 	char *ca; /* certificates in PEM form that replace those of the system, or NULL */
 };

@@ -257,6 +257,7 @@ static enum exits run_bucket_recovery(const struct call *call)
 		.dir = command_arg(call, 0),
 		.name = command_value(call, "name"),
 		.take_over = command_flag(call, "take-over"),
+		.read_only = command_flag(call, "read-only"),
 		.force = command_flag(call, "force")};
 
 	if (command_flag(call, "print") || command_value(call, "at"))
@@ -270,7 +271,8 @@ static bool has_bucket_options(const struct call *call)
 	const struct s3_options o = bucket_options_of(call, NULL);
 
 	return o.endpoint || o.region || o.ca_file || o.addressing || o.profile ||
-	       command_flag(call, "take-over") || command_flag(call, "force");
+	       command_flag(call, "take-over") || command_flag(call, "read-only") ||
+	       command_flag(call, "force");
 }
 
 static enum exits run_recovery(const struct call *call)
@@ -327,6 +329,7 @@ static const struct command_option recovery_options[] = {
 	{"name", "NAME", "With --restore: give the folder another name on this device"},
 	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost keeper or helper"},
 	{"take-over", NULL, "With --bucket: confirm that its previous device must stop using it"},
+	{"read-only", NULL, "With --bucket: only read it, and contact no member"},
 	{"force", NULL, "With --bucket: go on if some changes are missing or damaged"},
 	BUCKET_OPTIONS,
 	{0},

@@ -13,6 +13,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/join_wait.h"
 #include "daemon/unopened.h"
+#include "folder/hostbucket.h"
 #include "folder/recovery_build.h"
 #include "net/circuit.h"
 #include "os/clock.h"
@@ -180,6 +181,7 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 		struct host_policy p = policy_of(conf_folder(&now, f->name));
 
 		p.cache_size = cache_size_of(&now, f->name, count_folders(d));
+		p.paused |= hostbucket_is_read_only(f->host);
 		e = loop_set_policy(d->loop, f, &p);
 		loop_put(d->loop, f);
 	}
@@ -747,6 +749,8 @@ static enum exits build_recovered(struct daemon *d, const struct folders_recover
 
 	if (!e)
 		e = recovery_build_store(&c, how->spool_fd, ret_missing);
+	if (!e && how->read_only)
+		e = hostbucket_make_read_only(store);
 	if (e)
 		return folders_failed(s, exits_of(e), "cannot recover \"%s\" in %s: %s", how->name,
 				      store, err_text(e));
@@ -830,7 +834,7 @@ enum exits folders_invite(struct daemon *d, const char *name, const struct loop_
 
 	if (!f)
 		return folders_none(d, name, s);
-	enum err e = loop_invite(d->loop, f, t, text);
+	enum err e = hostbucket_is_read_only(f->host) ? ERR_ROFS : loop_invite(d->loop, f, t, text);
 
 	loop_put(d->loop, f);
 	if (e == ERR_REFUSED)
@@ -851,7 +855,7 @@ enum exits folders_step(struct daemon *d, const char *name, struct event *ev, st
 
 	if (!f)
 		return folders_none(d, name, s);
-	enum err e = host_step(f->host, ev);
+	enum err e = hostbucket_is_read_only(f->host) ? ERR_ROFS : host_step(f->host, ev);
 
 	*id = f->id;
 	loop_put(d->loop, f);

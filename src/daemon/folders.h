@@ -72,6 +72,7 @@ struct folders_recovery {
 	struct folder_id id;
 	int spool_fd; /* of folder/recovery_fetch.h */
 	bool force; /* go on if some changes are not accepted */
+	bool read_only; /* see hostbucket_make_read_only() */
 };
 /* Create a folder from a bucket's log.  *ret_missing is that of recovery_build_store(). */
 enum exits folders_recover(struct daemon *d, const struct folders_recovery *how,

@@ -51,6 +51,9 @@ struct bucket_log {
 	struct log_objects obsolete; /* to be deleted when the chain is complete */
 	struct log_retention retention;
 	struct log_object leftover; /* an object that cannot be imported; size 0 if none */
+	uint32_t skipped; /* strays that could not be read */
+	bool may_skip; /* the previous comparison could not read a stray either */
+	bool keeps_obsolete;
 	struct floor floor; /* that the chain was made with */
 	struct wr floor_head;
 	struct wr entries; /* of one object, during a call */
@@ -340,6 +343,11 @@ static enum err read_stray(struct bucket_log *l, const struct log_object *stray)
 	struct host *h = l->host;
 	enum err e = log_objects_read(l->objects, host_folder(h), stray, &l->entries);
 
+	if (objects_is_unreadable(e)) {
+		l->skipped++;
+		l->leftover = *stray;
+		return l->may_skip ? ERR_NODATA : e;
+	}
 	if (e == ERR_VERSION)
 		l->leftover = *stray;
 	if (e != ERR_DAMAGED)
@@ -449,7 +457,8 @@ static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 	wr_fini(&s.floor.head);
 	if (e || !strays->count)
 		return e;
-	l->leftover = strays->at[strays->count - 1]; /* I3 */
+	if (!l->skipped)
+		l->leftover = strays->at[strays->count - 1]; /* I3 */
 	report(REPORT_WARN,
 	       "%s: %s changes that this device cannot accept yet. They stay in the "
 	       "bucket.",
@@ -468,6 +477,8 @@ static enum err compare_with_bucket(struct bucket_log *l)
 		return e;
 	l->obsolete.count = 0;
 	l->leftover.size = 0;
+	l->may_skip = l->skipped;
+	l->skipped = 0;
 	e = log_objects_list(l->objects, &listed, &l->retention);
 	if (!e)
 		e = find_chain(l, &listed);
@@ -481,10 +492,13 @@ static enum err compare_with_bucket(struct bucket_log *l)
 /* ---- uploading ---- */
 
 /* Return how many objects of the chain stay when one of this size is added. */
-static uint32_t count_unabsorbed(const struct log_objects *chain, uint64_t size)
+static uint32_t count_unabsorbed(const struct bucket_log *l, uint64_t size)
 {
+	const struct log_objects *chain = &l->chain;
 	uint32_t count = chain->count;
 
+	if (l->keeps_obsolete || (objects_traits(l->objects) & OBJECTS_UNDELETABLE))
+		return count; /* the absorbed objects would stay as strays */
 	for (; count > 0; count--) {
 		const uint64_t last = chain->at[count - 1].size;
 
@@ -503,8 +517,8 @@ static enum err upload_object(struct bucket_log *l, uint64_t end)
 
 	if (e || !l->entries.len)
 		return e ? e : ERR_NODATA;
-	for (const uint32_t count = count_unabsorbed(&l->chain, object.size);
-	     l->chain.count > count; l->chain.count--) {
+	for (const uint32_t count = count_unabsorbed(l, object.size); l->chain.count > count;
+	     l->chain.count--) {
 		e = log_objects_add(&l->obsolete, &l->chain.at[l->chain.count - 1]);
 		if (e)
 			return e;
@@ -530,6 +544,8 @@ static enum err delete_obsolete(struct bucket_log *l)
 {
 	struct log_objects *obsolete = &l->obsolete;
 
+	if (l->keeps_obsolete || l->skipped)
+		return ERR_OK;
 	if (obsolete->count)
 		qsort(obsolete->at, obsolete->count, sizeof(*obsolete->at), log_objects_compare);
 	for (; obsolete->count; obsolete->count--) {
@@ -539,7 +555,7 @@ static enum err delete_obsolete(struct bucket_log *l)
 					   : log_objects_remove(l->objects, &object->id);
 
 		if (e)
-			return e;
+			return e == ERR_REFUSED ? ERR_OK : e; /* the next upload tries again */
 	}
 	return ERR_OK;
 }
@@ -668,6 +684,21 @@ bool bucket_log_find_leftover(const struct bucket_log *l, char ret[OBJECTS_NAME_
 	if (l->leftover.size)
 		bucket_format_log_name(&l->leftover.id, ret);
 	return l->leftover.size != 0;
+}
+
+uint32_t bucket_log_skipped(const struct bucket_log *l)
+{
+	return l->skipped;
+}
+
+void bucket_log_keep_obsolete(struct bucket_log *l, bool keeps)
+{
+	l->keeps_obsolete = keeps;
+}
+
+bool bucket_log_has_obsolete(const struct bucket_log *l)
+{
+	return l->obsolete.count;
 }
 
 enum err bucket_log_erase(struct bucket_log *l)

@@ -48,6 +48,15 @@ enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired) MUST_USE;
  * accept.  Such an object is not deleted.  Returns false if no such object was listed. */
 bool bucket_log_find_leftover(const struct bucket_log *l, char ret[OBJECTS_NAME_MAX]);
 
+/* Return how many objects of the last listing were skipped, because reading them failed in two
+ * calls in a row.  The leftover is then one of them.  bucket_log_adopt() tries them again. */
+uint32_t bucket_log_skipped(const struct bucket_log *l);
+
+/* Stop or resume deleting the objects that an upload has replaced. */
+void bucket_log_keep_obsolete(struct bucket_log *l, bool keeps);
+/* Return true if such objects remain, also because the server has refused their deletion. */
+bool bucket_log_has_obsolete(const struct bucket_log *l);
+
 /* Delete the log from the bucket.  A later upload starts it again. */
 enum err bucket_log_erase(struct bucket_log *l) MUST_USE;
 

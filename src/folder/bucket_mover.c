@@ -22,6 +22,8 @@
  * I5  The claim is renewed before unknown packs are added, because a copy of the store that is
  *     still running may have written them.
  * I6  An erasure succeeds only if the store knew or deleted every pack and log object of a listing.
+ * I7  After a take-over has skipped an object, nothing is rewritten or deleted until one skips
+ * none. The object may refer to blocks that look unused, and only a take-over adds those again.
  */
 #include "folder/bucket_mover.h"
 #include "base/ratelimit.h"
@@ -45,6 +47,8 @@
 #define AGAIN_USEC (SECOND / 10)
 #define SWEEP_REST_USEC 1000 /* after a pass, for each remote pack */
 #define DELETE_EARLY_MS (SWEEP_DELAY_MS / 24) /* so that one flush serves many deletions */
+#define DELETE_RETRY_USEC (SECOND * 6 * 3600) /* after a refusal */
+#define SKIPPED_MAX_USEC (600 * SECOND) /* between two tries of the skipped objects */
 #define SAMPLE_ONE_IN 64
 #define PACE_MS 1000
 #define LEAVE_FAILURES_MAX 5 /* then the objects are left in the bucket */
@@ -63,6 +67,10 @@ struct bucket_mover {
 	/* the thread's own */
 	bool is_claim_checked;
 	struct wr unreadable; /* struct inventory_object, by id: the last take-over left them */
+	size_t next_unreadable; /* to be tried again */
+	uint64_t skipped_usec, skipped_delay; /* when that is due */
+	uint64_t delete_usec; /* no deletion is due before this time */
+	bool has_counted_versions;
 	uint64_t started_usec;
 	struct sweep sweep;
 	bool is_sweeping;
@@ -127,7 +135,8 @@ static bool take_wish(struct bucket_mover *m, enum bucket_wish wish)
 /* Under mode_lock. */
 static enum err set_mode(struct bucket_mover *m, enum bucket_mode mode, bool is_leaving)
 {
-	const enum err e = m->c.save_mode(m->r->folder.arg, mode);
+	const bool repeats = mode == BUCKET_ON && m->status.is_incomplete; /* I7, after a restart */
+	const enum err e = m->c.save_mode(m->r->folder.arg, repeats ? BUCKET_TAKING_OVER : mode);
 
 	if (e)
 		return e;
@@ -137,7 +146,7 @@ static enum err set_mode(struct bucket_mover *m, enum bucket_mode mode, bool is_
 	m->status.is_leaving = is_leaving;
 	m->status.error = ERR_OK;
 	m->status.policy.is_lost &= mode != BUCKET_OFF;
-	m->status.is_auditing = mode == BUCKET_ON;
+	m->status.is_auditing = mode == BUCKET_ON || mode == BUCKET_READ_ONLY;
 	m->wishes |= BUCKET_HURRY | BUCKET_AUDIT;
 	m->old_backlog = totals(m).allocated;
 	m->retry_usec = m->retry_delay = 0;
@@ -355,6 +364,51 @@ static enum err begin_take_over(struct bucket_mover *m)
 	return ERR_AGAIN;
 }
 
+/* Under the mutex. */
+static void note_skipped(struct bucket_mover *m)
+{
+	const struct inventory_object *packs = (void *)m->unreadable.at;
+	struct bucket_mover_status *s = &m->status;
+
+	s->unknown_objects = m->unreadable.len / sizeof(*packs) + bucket_log_skipped(m->c.log);
+	if (m->unreadable.len)
+		memcpy(s->skipped, remote_name(&packs->id).text, OBJECTS_NAME_MAX);
+	else if (!s->unknown_objects || !bucket_log_find_leftover(m->c.log, s->skipped))
+		s->skipped[0] = '\0';
+}
+
+/* Returns ERR_AGAIN if the mode has changed. */
+static enum err take_over_again(struct bucket_mover *m)
+{
+	(void)pthread_mutex_lock(&m->mode_lock);
+	const enum err e = mode_of(m) == BUCKET_ON ? begin_take_over(m) : ERR_AGAIN;
+
+	(void)pthread_mutex_unlock(&m->mode_lock);
+	return e;
+}
+
+/* When it is time, try the skipped objects in turn, for about a second.  Returns true if one can be
+ * read. */
+static bool can_read_skipped(struct bucket_mover *m)
+{
+	const struct inventory_object *packs = (void *)m->unreadable.at;
+	const size_t count = m->unreadable.len / sizeof(*packs);
+	const uint32_t in_log = bucket_log_skipped(m->c.log);
+	const uint64_t now = clock_usec();
+
+	if (!m->status.is_incomplete || now < m->skipped_usec)
+		return false;
+	bool can = !count && !in_log;
+
+	for (size_t k = 0; k < count && !can && clock_usec() < now + SECOND; k++)
+		can = takeover_can_read(m->r, &packs[m->next_unreadable++ % count]);
+	if (!can && in_log)
+		can = !bucket_log_adopt(m->c.log) && bucket_log_skipped(m->c.log) < in_log;
+	m->skipped_delay = MIN(2 * m->skipped_delay + SECOND, SKIPPED_MAX_USEC);
+	m->skipped_usec = clock_usec() + m->skipped_delay;
+	return can;
+}
+
 /* List the packs.  ERR_AGAIN: the mode has changed. */
 static enum err list_packs(struct bucket_mover *m, struct inventory *found)
 {
@@ -362,16 +416,12 @@ static enum err list_packs(struct bucket_mover *m, struct inventory *found)
 
 	if (e)
 		return e;
-	if (has_new_packs(m, found)) {
-		(void)pthread_mutex_lock(&m->mode_lock);
-		e = mode_of(m) == BUCKET_ON ? begin_take_over(m) : ERR_AGAIN;
-		(void)pthread_mutex_unlock(&m->mode_lock);
-		return e;
-	}
+	if (has_new_packs(m, found) || (m->unreadable.len && !found->unknown.len))
+		return take_over_again(m);
 	wr_reset(&m->unreadable); /* some may have been deleted */
 	wr_bytes(&m->unreadable, wr_view(&found->unknown));
 	lock(m);
-	m->status.unknown_objects = found->unknown.len / sizeof(struct inventory_object);
+	note_skipped(m);
 	m->status.is_listed = true;
 	announce(m);
 	return m->unreadable.bad ? fail(ERR_NOMEM) : ERR_OK;
@@ -490,7 +540,31 @@ static enum err flush_and_delete(struct bucket_mover *m, int64_t before_ms)
 
 	if (!e)
 		e = check_claim(m);
-	return e ? e : delete_unused(m, before_ms, false);
+	if (e)
+		return e;
+	assert(!m->status.is_incomplete); /* I7 */
+	e = delete_unused(m, before_ms, false);
+	m->delete_usec = e == ERR_REFUSED ? clock_usec() + DELETE_RETRY_USEC : 0;
+	return e == ERR_REFUSED ? ERR_OK : e;
+}
+
+static enum err count_versions(struct bucket_mover *m, bool erase)
+{
+	struct inventory_versions versions;
+	const enum err e = inventory_old_versions(m->r, erase, &versions);
+
+	m->has_counted_versions = true;
+	if (e)
+		return e;
+	if (erase && versions.may_exist)
+		report(REPORT_WARN,
+		       "%s: old object versions with purged data may remain in the bucket. Run: "
+		       "peerfs bucket status",
+		       m->r->store);
+	lock(m);
+	m->status.versions = versions;
+	unlock(m);
+	return ERR_OK;
 }
 
 static void begin_sweep(struct bucket_mover *m)
@@ -539,16 +613,46 @@ static enum err begin_erasure(struct bucket_mover *m)
 /* Under the mutex.  I6 */
 static void end_erasure(struct bucket_mover *m)
 {
-	const struct inventory_object *unreadable = (void *)m->unreadable.at;
 	char *leftover = m->status.leftover;
 
-	if (m->unreadable.len)
-		memcpy(leftover, remote_name(&unreadable->id).text, OBJECTS_NAME_MAX);
-	else if (!bucket_log_find_leftover(m->c.log, leftover))
+	assert(!m->unreadable.len); /* I7 */
+	if (!bucket_log_find_leftover(m->c.log, leftover))
 		leftover[0] = '\0';
 	m->erase_error = leftover[0] ? ERR_NOTEMPTY : m->sweep.has_skipped ? ERR_AGAIN : ERR_OK;
+	if (!m->erase_error && (m->delete_usec || bucket_log_has_obsolete(m->c.log)))
+		m->erase_error = ERR_REFUSED;
 	m->erase_done = m->erase_number;
 	m->erase_number = 0;
+}
+
+/* Answer the requests to free space without deleting anything.  I7 */
+static enum err decline_sweep(struct bucket_mover *m)
+{
+	lock(m);
+	const uint64_t collect = m->collect_wanted, erase = m->erase_wanted;
+	const bool is_requested = collect > m->collect_done || erase > m->erase_done;
+
+	m->wishes &= ~(unsigned)BUCKET_SWEEP;
+	unlock(m);
+	m->is_sweeping = false;
+	m->sweep_number = m->erase_number = 0;
+	if (is_requested)
+		m->skipped_usec = 0;
+	if (can_read_skipped(m))
+		return take_over_again(m);
+	const enum err e =
+		is_requested ? look_for_packs(m) : ERR_OK; /* the user may have deleted them */
+
+	if (e || !is_requested)
+		return e;
+	lock(m);
+	memcpy(m->status.leftover, m->status.skipped, OBJECTS_NAME_MAX);
+	m->collect_done = collect;
+	m->collect_error = ERR_OK;
+	m->erase_done = erase;
+	m->erase_error = ERR_NOTEMPTY;
+	unlock(m);
+	return ERR_OK;
 }
 
 static enum err sweep_some(struct bucket_mover *m)
@@ -571,6 +675,8 @@ static enum err sweep_some(struct bucket_mover *m)
 		e = flush_and_delete(m, INT64_MAX);
 	else
 		e = m->sweep.after ? delete_unused(m, INT64_MIN, false) : ERR_OK;
+	if (!e && (m->sweep_number || m->erase_number))
+		e = count_versions(m, m->erase_number);
 	if (e)
 		return e;
 	m->is_sweeping = false;
@@ -588,8 +694,10 @@ static enum err sweep_some(struct bucket_mover *m)
 
 static uint64_t deletion_due(const struct bucket_mover *m)
 {
-	if (m->unused_since_ms == INT64_MAX)
+	if (m->unused_since_ms == INT64_MAX || m->status.is_incomplete)
 		return UINT64_MAX;
+	if (m->delete_usec > clock_usec())
+		return m->delete_usec;
 	const int64_t left_ms = m->unused_since_ms + SWEEP_DELAY_MS - clock_wall_ms();
 
 	return left_ms <= 0 ? 0 : clock_usec() + (uint64_t)MIN(left_ms, SWEEP_DELAY_MS) * 1000;
@@ -610,27 +718,53 @@ enum err bucket_mover_change_mode(struct bucket_mover *m,
 	return e;
 }
 
-static enum err take_over(struct bucket_mover *m)
+static enum err add_packs(struct bucket_mover *m)
 {
 	struct inventory found = {0};
-	enum err e = bucket_log_adopt(m->c.log);
+	enum err e = inventory_take(m->r, &found);
 
 	wr_fini(&m->unreadable);
-	if (!e)
-		e = inventory_take(m->r, &found);
 	if (!e)
 		e = takeover_run(m->r, &found, &m->unreadable);
 	inventory_fini(&found);
 	if (e)
 		return e;
-	const size_t unreadable = m->unreadable.len / sizeof(struct inventory_object);
-
-	if (unreadable)
-		report(REPORT_ERROR,
-		       "%s: %llu of the objects in the bucket cannot be read. To list the affected "
-		       "files, run: peerfs status",
-		       m->r->store, (unsigned long long)unreadable);
 	(void)reclaim_request(m->c.reclaim); /* it counts the live bytes of the new packs */
+	(void)pthread_mutex_lock(&m->mode_lock); /* set_mode() reads is_incomplete */
+	lock(m);
+	note_skipped(m);
+	m->status.leftover[0] = '\0';
+	m->status.is_incomplete = m->status.unknown_objects;
+	m->status.is_leaving &= !m->status.is_incomplete; /* I7 */
+	unlock(m);
+	(void)pthread_mutex_unlock(&m->mode_lock);
+	bucket_log_keep_obsolete(m->c.log, m->status.is_incomplete);
+	return ERR_OK;
+}
+
+/* Do a round of BUCKET_READ_ONLY.  The store keeps the log that it was built from. */
+static enum err read_only(struct bucket_mover *m)
+{
+	const bool adds = take_wish(m, BUCKET_AUDIT) || !m->status.is_listed || can_read_skipped(m);
+	const enum err e = adds ? add_packs(m) : ERR_OK;
+
+	lock(m);
+	m->status.is_listed = !e;
+	m->status.is_auditing = e || (m->wishes & BUCKET_AUDIT);
+	unlock(m);
+	return e ? e : verify_suspects(m);
+}
+
+static enum err take_over(struct bucket_mover *m)
+{
+	enum err e = bucket_log_adopt(m->c.log);
+
+	if (e && bucket_log_skipped(m->c.log))
+		e = bucket_log_adopt(m->c.log); /* this one skips the objects that fail */
+	if (!e)
+		e = add_packs(m);
+	if (e)
+		return e;
 	(void)pthread_mutex_lock(&m->mode_lock);
 	const struct bucket_mover_status s = bucket_mover_status(m);
 
@@ -679,6 +813,7 @@ static enum err finish_leaving(struct bucket_mover *m)
 		       "%s: all contents are on this device again, but the objects in the bucket "
 		       "cannot be deleted. Delete them with the provider's tools.",
 		       m->r->store);
+	m->has_counted_versions = false;
 	m->leave_failures = 0;
 	e = delete_unused(m, INT64_MAX, true);
 	return e ? e : set_mode(m, BUCKET_OFF, false);
@@ -732,11 +867,16 @@ static enum err work(struct bucket_mover *m)
 	if (mode_of(m) != BUCKET_ON)
 		return ERR_AGAIN;
 	const enum err verifying = auditing ? auditing : verify_suspects(m);
+
+	if (!verifying && !m->has_counted_versions && !m->status.is_incomplete)
+		(void)count_versions(m, false);
 	enum err e = upload(m);
 
 	if (e || verifying)
 		return e ? e : verifying;
-	e = sweep_some(m);
+	if (bucket_log_skipped(m->c.log) && !m->status.is_incomplete)
+		return take_over_again(m); /* I7 */
+	e = m->status.is_incomplete ? decline_sweep(m) : sweep_some(m);
 	return e ? e : verify_sample(m);
 }
 
@@ -759,6 +899,8 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 		m->old_backlog = totals(m).allocated;
 		unlock(m);
 	}
+	if (mode == BUCKET_READ_ONLY)
+		return read_only(m);
 	return mode == BUCKET_TAKING_OVER ? take_over(m) : work(m);
 }
 
@@ -766,9 +908,13 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 static uint64_t round_due(struct bucket_mover *m)
 {
 	const struct usage_totals t = totals(m);
+	const uint64_t skipped = m->status.is_incomplete ? m->skipped_usec : UINT64_MAX;
 
 	if (m->status.mode == BUCKET_OFF)
 		return UINT64_MAX;
+	if (m->status.mode == BUCKET_READ_ONLY && !m->retry_usec)
+		return !m->status.is_listed || m->status.is_auditing || m->suspects.len ? 0
+											: skipped;
 	if (m->retry_usec || m->status.mode != BUCKET_ON)
 		return m->retry_usec;
 	if (t.packs - t.remote_packs > 1 || m->suspects.len || m->is_sweeping ||
@@ -776,7 +922,7 @@ static uint64_t round_due(struct bucket_mover *m)
 	    m->sample_after != UINT32_MAX || (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE)))
 		return 0;
 	return MIN(MIN(flush_due(m), deletion_due(m)),
-		   m->wishes & BUCKET_SWEEP ? m->sweep_usec : UINT64_MAX);
+		   m->wishes & BUCKET_SWEEP ? MIN(m->sweep_usec, skipped) : skipped);
 }
 
 static void *run(void *arg)
@@ -870,7 +1016,9 @@ enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket)
 	enum err e = ERR_TIMEDOUT;
 
 	lock(m);
-	if (!*ticket) {
+	if (m->status.mode == BUCKET_READ_ONLY) {
+		e = ERR_OK; /* the owner of the bucket erases it */
+	} else if (!*ticket) {
 		*ticket = ++m->erase_wanted;
 		(void)pthread_cond_signal(&m->wake);
 	} else if (m->erase_done >= *ticket) {

@@ -9,6 +9,7 @@
 
 #include "folder/bucket_claim.h"
 #include "folder/bucket_log.h"
+#include "store/remote/inventory.h"
 #include "store/remote/sweep.h"
 
 enum bucket_mode {
@@ -16,6 +17,7 @@ enum bucket_mode {
 	BUCKET_TAKING_OVER, /* ends in BUCKET_ON, or in BUCKET_LEAVING if it has interrupted that */
 	BUCKET_ON,
 	BUCKET_LEAVING, /* ends in BUCKET_OFF */
+	BUCKET_READ_ONLY, /* without a claim; a store has this mode for all its life */
 };
 
 struct bucket_mover_config { /* all parts are borrowed */
@@ -68,7 +70,8 @@ enum err bucket_mover_collect(struct bucket_mover *m, uint64_t number,
  * Rewrite every object that has an unused byte, and delete the unused objects.  This does not wait:
  * start with *ticket 0, and repeat the call while it returns ERR_TIMEDOUT or ERR_UNREACHABLE. After
  * ERR_AGAIN, some object could not be rewritten and *ticket is 0.  ERR_NOTEMPTY is the same for the
- * status's leftover.  Blocks that a take-over has added are in use until they are collected.
+ * status's leftover, and ERR_REFUSED for a refused deletion.  Blocks that a take-over has added are
+ * in use until they are collected.
  */
 enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket) MUST_USE;
 
@@ -88,6 +91,9 @@ struct bucket_mover_status {
 	bool is_auditing;
 	bool is_listed; /* the packs have been compared with the store; only the thread sets it */
 	uint64_t unused_bytes, unknown_objects;
+	bool is_incomplete; /* the last take-over has skipped objects */
+	char skipped[OBJECTS_NAME_MAX]; /* one of the unknown objects, or empty */
+	struct inventory_versions versions; /* at the start, or the last collection or erasure */
 	char leftover[OBJECTS_NAME_MAX]; /* an object that the last erasure could not use, or empty
 					  */
 	uint64_t backlog; /* for struct cache_policy */

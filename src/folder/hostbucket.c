@@ -50,11 +50,12 @@ static struct bucket_mover *mover_of(struct host *h)
 
 static const char *const mode_lines[] = {[BUCKET_TAKING_OVER] = "taking over\n",
 					 [BUCKET_ON] = "on\n",
-					 [BUCKET_LEAVING] = "leaving\n"};
+					 [BUCKET_LEAVING] = "leaving\n",
+					 [BUCKET_READ_ONLY] = "read only\n"};
 
-static enum err write_mode(struct host *h, enum bucket_mode mode)
+static enum err write_mode(const char *path, enum bucket_mode mode)
 {
-	auto_fd store = open(h->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd store = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (store < 0)
 		return fail(fdio_errno(errno));
@@ -73,10 +74,20 @@ static enum err save_mode(void *host, enum bucket_mode mode)
 	if (e)
 		return e;
 	files_reserve_begin(h->files);
-	while ((e = write_mode(h, mode)) == ERR_NOSPC && files_reserve_release(h->files))
+	while ((e = write_mode(h->store, mode)) == ERR_NOSPC && files_reserve_release(h->files))
 		continue;
 	files_reserve_end(h->files);
 	return e;
+}
+
+enum err hostbucket_make_read_only(const char *store)
+{
+	return write_mode(store, BUCKET_READ_ONLY);
+}
+
+bool hostbucket_is_read_only(const struct host *h)
+{
+	return h->bucket_mode == BUCKET_READ_ONLY;
 }
 
 /* A store with remote packs has a bucket, even if the file is damaged or lost. */
@@ -95,6 +106,7 @@ enum err hostbucket_load(struct host *h)
 	for (size_t mode = BUCKET_TAKING_OVER; line && mode < ARRAY_LEN(mode_lines); mode++)
 		if (strcmp(line, mode_lines[mode]) == 0)
 			h->bucket_mode = (uint8_t)mode;
+	h->care.policy.paused |= hostbucket_is_read_only(h);
 	return ERR_OK;
 }
 
@@ -105,7 +117,9 @@ static enum err check_claim(void *host)
 	struct hostbucket *b = ((struct host *)host)->bucket;
 	char problem[OBJECTS_PROBLEM_MAX];
 
-	return bucket_claim_check(b->remote.objects, &b->claim, problem);
+	const enum err e = bucket_claim_check(b->remote.objects, &b->claim, problem);
+
+	return e == ERR_BUSY && hostbucket_is_read_only(host) ? ERR_OK : e;
 }
 
 static enum err open_node(void *host, struct bytes sealed, uint8_t **plain, size_t *len)
@@ -285,8 +299,8 @@ static enum err check_same_bucket(const struct setting *s)
 
 	if (e != ERR_BUSY)
 		return e;
-	e = objects_get(r->objects, remote_name(&table.id).text,
-			&(struct objects_range){0, 1, &byte}, REMOTE_REQUEST_MS);
+	e = objects_read(r->objects, remote_name(&table.id).text,
+			 &(struct objects_range){0, 1, &byte}, REMOTE_REQUEST_MS);
 	if (e == ERR_NOENT || e == ERR_DAMAGED)
 		(void)snprintf(s->problem, OBJECTS_PROBLEM_MAX,
 			       "the contents of this device are not at that location. If they are "
@@ -299,6 +313,9 @@ static enum err check_same_bucket(const struct setting *s)
 static enum err prepare_set(void *arg, enum bucket_mode *mode)
 {
 	const struct setting *s = arg;
+
+	if (*mode == BUCKET_READ_ONLY)
+		return ERR_OK;
 	const enum err e = s->take_over ? ERR_OK : check_same_bucket(s);
 
 	*mode = s->take_over || *mode == BUCKET_TAKING_OVER ? BUCKET_TAKING_OVER : BUCKET_ON;
@@ -307,12 +324,16 @@ static enum err prepare_set(void *arg, enum bucket_mode *mode)
 				     s->problem);
 }
 
+static bool is_adding_packs(const struct bucket_mover_status *s)
+{
+	return s->mode == BUCKET_TAKING_OVER || (s->mode == BUCKET_READ_ONLY && s->is_auditing);
+}
+
 static bool has_taken_over(void *host)
 {
 	const struct bucket_mover_status s = bucket_mover_status(mover_of(host));
 
-	return s.mode != BUCKET_TAKING_OVER || s.error ||
-	       ((struct host *)host)->bucket->remote.stopping;
+	return !is_adding_packs(&s) || s.error || ((struct host *)host)->bucket->remote.stopping;
 }
 
 enum err hostbucket_set(struct host *h, bool take_over, char problem[OBJECTS_PROBLEM_MAX])
@@ -332,7 +353,7 @@ enum err hostbucket_set(struct host *h, bool take_over, char problem[OBJECTS_PRO
 			has_taken_over, h);
 	const struct bucket_mover_status status = bucket_mover_status(s.bucket->mover);
 
-	if (status.mode != BUCKET_TAKING_OVER)
+	if (!is_adding_packs(&status))
 		return ERR_OK;
 	memcpy(problem, status.problem, OBJECTS_PROBLEM_MAX);
 	return status.error ? status.error : ERR_CLOSED;
@@ -346,8 +367,10 @@ static enum err prepare_unset(void *host, enum bucket_mode *mode)
 
 	if (*mode == BUCKET_OFF)
 		return ERR_NOENT;
-	if (*mode == BUCKET_TAKING_OVER) /* the replica does not know all blocks yet */
-		return ERR_BUSY;
+	if (*mode == BUCKET_READ_ONLY)
+		return ERR_ROFS;
+	if (*mode == BUCKET_TAKING_OVER || bucket_mover_status(mover_of(h)).is_incomplete)
+		return ERR_BUSY; /* the replica does not know all blocks yet */
 	*mode = BUCKET_LEAVING;
 	const enum err e = files_space(h->files, &s);
 
@@ -404,8 +427,16 @@ struct hostbucket_status hostbucket_status(struct host *h)
 				      .cached_bytes = t.cached,
 				      .damaged_objects = count_damaged(h),
 				      .unknown_objects = m.unknown_objects,
+				      .versions = m.versions,
+				      .traits = objects_traits(b->remote.objects),
+				      .is_read_only = hostbucket_is_read_only(h),
 				      .requests = objects_requests(b->remote.objects)};
 
+	if (s.is_read_only) {
+		s.pending_bytes = 0;
+		s.log_pending = !m.is_listed;
+	}
+	memcpy(s.skipped, m.skipped, sizeof(s.skipped));
 	memcpy(s.leftover, m.leftover, sizeof(s.leftover));
 	if (m.error)
 		memcpy(s.problem, m.problem, sizeof(s.problem));

@@ -9,6 +9,7 @@
 
 #include "bucket/objects.h"
 #include "folder/host.h"
+#include "store/remote/inventory.h"
 
 #define HOSTBUCKET_DIR FILES_S3 /* in the store: the directory that peerfs-s3 serves */
 
@@ -33,7 +34,11 @@ struct hostbucket_status {
 	bool log_pending; /* some changes are not in the bucket yet, or it has not been listed */
 	uint64_t cached_bytes; /* local copies of what is in the bucket */
 	uint64_t damaged_objects; /* found missing or damaged, and not yet repaired */
-	uint64_t unknown_objects; /* packs in the bucket that this store cannot read */
+	uint64_t unknown_objects; /* that this store cannot read, and has skipped */
+	char skipped[OBJECTS_NAME_MAX]; /* one of them, or empty */
+	struct inventory_versions versions;
+	unsigned traits; /* enum objects_trait */
+	bool is_read_only;
 	char leftover[OBJECTS_NAME_MAX]; /* an object that stopped the last erasure, or empty */
 	uint64_t requests; /* since the folder was opened */
 };
@@ -53,8 +58,14 @@ enum err hostbucket_set(struct host *h, bool take_over, char problem[OBJECTS_PRO
 /*
  * Start to bring all packs back.  When they are durable here, this store's objects are deleted, and
  * the state becomes HOSTBUCKET_NONE.  ERR_NOENT: there is no bucket.  ERR_NOSPC: they do not fit.
+ * ERR_BUSY: a take-over is not complete.  ERR_ROFS: the store is read-only.
  */
 enum err hostbucket_unset(struct host *h) MUST_USE;
+
+/* Mark a closed store as a read-only recovery.  It never writes to the bucket, accepts a change, or
+ * contacts a member.  hostbucket_set() then only adds the packs. */
+enum err hostbucket_make_read_only(const char *store) MUST_USE;
+bool hostbucket_is_read_only(const struct host *h); /* also under the lock */
 
 /* Upload everything now, and retry at once after a failure.  This does not wait.  host_wait() is
  * woken whenever the status changes. */

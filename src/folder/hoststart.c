@@ -371,6 +371,7 @@ static enum err start_node(struct host *h)
 		.read_timeout_ms = h->c.read_timeout_ms,
 		.keep_ms = h->c.keep_ms,
 		.has_bucket = h->bucket_mode != 0,
+		.is_read_only = hostbucket_is_read_only(h),
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
 		.io = has_checkpoints(h) ? hostio_of(h) : (struct node_io){.arg = NULL},

@@ -339,7 +339,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	watchers_signal();
 	struct serving s = {l, f, c->by};
 
-	e = loop_call(l, c->policy.paused ? unserve_job : serve_job, &s);
+	e = loop_call(l, host_policy(host).paused ? unserve_job : serve_job, &s);
 	if (e) {
 		loop_leave(l, f);
 		return e;

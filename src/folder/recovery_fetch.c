@@ -153,14 +153,28 @@ static enum err note_entries(struct recovery_fetch *f)
 	return e == ERR_NOMEM ? e : ERR_OK;
 }
 
+/* Count an object that has failed with e, unless the whole bucket fails. */
+static enum err skip_object(struct recovery_fetch *f, const struct log_object *object, enum err e)
+{
+	struct objects *o = f->config.objects;
+
+	if (!f->found.damaged++) {
+		bucket_format_log_name(&object->id, f->found.skipped);
+		if (e != ERR_DAMAGED)
+			objects_problem(o, f->found.problem);
+	}
+	if (e == ERR_DAMAGED || objects_list(o, f->found.skipped, objects_stop_at_first, NULL,
+					     LOG_OBJECTS_TIMEOUT_MS) == ERR_NOTEMPTY)
+		return ERR_OK;
+	return e;
+}
+
 static enum err download_object(struct recovery_fetch *f, const struct log_object *object)
 {
 	enum err e = log_objects_read(f->config.objects, &f->config.folder, object, &f->entries);
 
-	if (e == ERR_DAMAGED) {
-		f->found.damaged++;
-		return ERR_OK;
-	}
+	if (e == ERR_DAMAGED || objects_is_unreadable(e))
+		return skip_object(f, object, e);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_AGAIN) : e;
 	f->found.objects++;

@@ -23,6 +23,8 @@ struct recovery_fetch_config {
 struct recovery_found {
 	uint32_t objects; /* that were read */
 	uint32_t damaged; /* objects that cannot be read */
+	char skipped[OBJECTS_NAME_MAX],
+		problem[OBJECTS_PROBLEM_MAX]; /* the first of them, and why */
 	uint32_t gaps; /* places where objects are missing */
 	uint32_t retention_days; /* of the previous owner, or 0; not authenticated */
 	int64_t newest_ms; /* when the previous owner stored its last change, or 0 */

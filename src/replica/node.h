@@ -40,6 +40,7 @@ struct node_config {
 	uint64_t inodes; /* the most, if that is not to be VIEW_INODES_MAX; or 0 */
 	int64_t keep_ms; /* superseded versions and removed names are remembered; 0: for ever */
 	bool has_bucket; /* struct bucket_policy's is_used, until the first EV_POLICY */
+	bool is_read_only; /* it accepts no local change, whatever its role */
 	bool is_private; /* it never has other members, so it makes no bundles */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
 	struct node_io io; /* optional */

@@ -172,7 +172,7 @@ enum err node_begin_write(struct node *n)
 bool node_may_write(struct node *n)
 {
 	return n->have_keys && (!n->own_limited || may_leave_fork(n)) && !n->write.is_frozen &&
-	       !write_state_is_full(&n->write) &&
+	       !write_state_is_full(&n->write) && !n->config.is_read_only &&
 	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 

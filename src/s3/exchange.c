@@ -119,9 +119,8 @@ static bool set_request(struct exchange *x, struct curl_slist *headers)
 
 	if (!SET(URL, r->url) || !SET(HTTPHEADER, headers))
 		return false;
-	if (r->proxy[0] &&
-	    (!SET(PROXY, strcmp(r->proxy, S3_SETTINGS_NO_PROXY) != 0 ? r->proxy : "") ||
-	     !SET(NOPROXY, r->no_proxy)))
+	if (r->proxy && (!SET(PROXY, strcmp(r->proxy, S3_SETTINGS_NO_PROXY) != 0 ? r->proxy : "") ||
+			 !SET(NOPROXY, r->no_proxy ? r->no_proxy : "")))
 		return false;
 	if (strcmp(r->method, "PUT") != 0)
 		return SET(CUSTOMREQUEST, r->method);

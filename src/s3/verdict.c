@@ -57,7 +57,7 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 			     ". Check the endpoint and the network.",
 			     o->detail);
 	case EXCHANGE_NO_CONNECTION:
-		if (o->settings->proxy[0] && strcmp(o->settings->proxy, S3_SETTINGS_NO_PROXY) != 0)
+		if (o->settings->proxy && strcmp(o->settings->proxy, S3_SETTINGS_NO_PROXY) != 0)
 			return RETRY("cannot connect to " SERVER " or the saved proxy: " DETAIL
 				     ". Check both, or " SET_AGAIN ".",
 				     server, o->detail);

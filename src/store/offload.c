@@ -254,18 +254,30 @@ void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes
 
 /* ---- moving packs ---- */
 
-enum err offload_commit(struct offload *o, const struct pack_table *t, uint32_t no)
+static enum err set_remote(struct offload *o, const struct pack_table *t, uint32_t no)
 {
 	struct usage_pack local;
-	enum err e = tablefile_commit(o->dirfd, t, no);
 
-	if (e)
-		return e;
 	o->has_remote = true;
-	e = usage_set_remote(o->usage, no, t->pack_bytes,
-			     usage_get(o->usage, no, &local) ? local.live : t->pack_bytes);
+	const enum err e =
+		usage_set_remote(o->usage, no, t->pack_bytes,
+				 usage_get(o->usage, no, &local) ? local.live : t->pack_bytes);
 	usage_touch(o->usage, no, clock_wall_ms());
 	return e;
+}
+
+enum err offload_commit(struct offload *o, const struct pack_table *t, uint32_t no)
+{
+	const enum err e = tablefile_commit(o->dirfd, t, no);
+
+	return e ? e : set_remote(o, t, no);
+}
+
+enum err offload_adopt(struct offload *o, const struct pack_table *t, uint32_t no)
+{
+	const enum err e = tablefile_adopt(o->dirfd, t, no);
+
+	return e ? e : set_remote(o, t, no);
 }
 
 /* The cached copy goes first.  Without the table it would count as a damaged local pack. */

@@ -68,6 +68,9 @@ void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes
 /* Make a pack remote, after tablefile_prepare() and the upload. */
 enum err offload_commit(struct offload *o, const struct pack_table *t, uint32_t no) MUST_USE;
 
+/* Add a remote pack for an object that another store has uploaded. */
+enum err offload_adopt(struct offload *o, const struct pack_table *t, uint32_t no) MUST_USE;
+
 /* Forget a remote pack that has no live blocks.  Its object becomes unused. */
 enum err offload_retire(struct offload *o, uint32_t no) MUST_USE;
 

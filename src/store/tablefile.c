@@ -196,6 +196,13 @@ enum err tablefile_commit(int dirfd, const struct pack_table *t, uint32_t no)
 	return rename_durably(dirfd, unused_name(&t->id).text, used_name(no, t->pack_bytes).text);
 }
 
+enum err tablefile_adopt(int dirfd, const struct pack_table *t, uint32_t no)
+{
+	const struct bytes all = {t->entries, (size_t)pack_table_bytes(t)};
+
+	return fdio_replace(dirfd, used_name(no, t->pack_bytes).text, all, 0600);
+}
+
 enum err tablefile_retire(int dirfd, const struct usage_pack *pack)
 {
 	const struct name name = used_name(pack->no, pack->size);

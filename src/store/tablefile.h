@@ -34,13 +34,16 @@ enum err tablefile_load(int dirfd, const struct usage_pack *pack, struct tablefi
 enum err tablefile_load_footer(int dirfd, const struct usage_pack *pack,
 			       struct pack_table *ret) MUST_USE;
 
-/* The next three are durable on success. */
+/* The next four are durable on success. */
 
 /* Write a decoded table as unused. */
 enum err tablefile_prepare(int dirfd, const struct pack_table *t) MUST_USE;
 
 /* Make that table the one of a pack. */
 enum err tablefile_commit(int dirfd, const struct pack_table *t, uint32_t no) MUST_USE;
+
+/* Write a pack's table for an object that exists.  A crash must not leave that table as unused. */
+enum err tablefile_adopt(int dirfd, const struct pack_table *t, uint32_t no) MUST_USE;
 
 /* Make a pack's table unused from now on.  A damaged one is deleted. */
 enum err tablefile_retire(int dirfd, const struct usage_pack *pack) MUST_USE;

@@ -12,12 +12,12 @@ from devices import PATIENCE, PEERFS, Device, eventually, read, skip, write
 MIB = 1 << 20
 
 
-def start_server(make, kind=s3.Garage, name="s3-server"):
+def start_server(make, kind=None, name="s3-server"):
     """Start a server that the fixture "make" stops, and whose log it shows after a failure."""
     if not os.access(os.path.join(os.path.dirname(PEERFS), "peerfs-s3"), os.X_OK):
         skip("peerfs-s3 was not built")
 
-    class Managed(kind):
+    class Managed(kind or getattr(s3, os.environ.get("PEERFS_S3_SERVER", "Garage"))):
         def __init__(self, top, name):
             super().__init__(os.path.join(top, name))
             self.name = name
@@ -117,12 +117,36 @@ class WithBucket:
 
 
 class Keeper(WithBucket, Device):
-    """A device that sees no AWS settings of whoever runs the tests."""
+    """A device that sees no AWS settings or proxies of whoever runs the tests."""
 
     def init(self, listen):
         self.environ = {name: value for name, value in self.environ.items()
-                        if not name.startswith("AWS_")} | {"HOME": self.home}
+                        if not name.startswith("AWS_") and not name.lower().endswith("_proxy")}
+        self.environ["HOME"] = self.home
         super().init(listen)
+
+
+class Spare(Keeper):
+    """A new machine, which has the credentials and a file with the recovery key."""
+
+    def prepare(self, server, key):
+        self.environ |= server.env
+        write(self.home + "/key", key.encode())
+        self.words = ["recovery", "--restore", self.dir, "--file", self.home + "/key",
+                      "--bucket", f"s3://{server.bucket}/docs", "--endpoint", server.endpoint,
+                      "--region", server.region]
+        return self
+
+    def recover(self, *options, code=0):
+        return self.run(*self.words, "--take-over", *options, code=code)
+
+    def data(self, *names):
+        return os.path.join(self.home, "data", *names)
+
+    def check_untouched(self):
+        assert not self.json("status")["folders"] and not os.path.exists(self.dir)
+        assert not os.path.exists(self.data("recovery")) and not self.programs()
+        assert not os.path.exists(self.data("folders", "docs"))
 
 
 def lone_keeper(make, server, **settings):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Real S3 servers on loopback: Garage, a cluster of three Garage nodes, and MinIO with TLS.
+"""Real S3 servers on loopback: Garage, a cluster of three Garage nodes, MinIO with TLS, SeaweedFS.
 
     with s3.Garage(directory) as server:
         device.run(..., "--endpoint", server.endpoint, env=server.env)
@@ -311,3 +311,25 @@ class Minio(Server):
     def create(self):
         self.launch()
         self.wait_for(lambda: self.request("PUT")[0] in (200, 409), "MinIO")
+
+
+class SeaweedFS(Server):
+    """SeaweedFS ($PEERFS_WEED).  PEERFS_S3_SERVER=SeaweedFS runs the bucket tests against it."""
+
+    def __init__(self, directory):
+        super().__init__(directory)
+        ports = ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc",
+                 "filer.port", "filer.port.grpc", "s3.port.grpc")
+        self.command = [find_program("weed"), "-logtostderr", "server", "-s3", "-ip=127.0.0.1",
+                        "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0",
+                        "-master.volumeSizeLimitMB=256", "-volume.max=100",
+                        f"-dir={self.directory}", f"-s3.port={self.port}",
+                        *(f"-{name}={unused_port()}" for name in ports)]
+
+    def start(self):
+        self.spawn(self.command, **self.env)
+        self.wait_for(lambda: self.request("PUT")[0] in (200, 409), "SeaweedFS")
+        self.wait_for(lambda: self.request("PUT", "ready", body=b"1")[0] == 200, "a volume")
+        self.delete("ready")
+
+    create = start

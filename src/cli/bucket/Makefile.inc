@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/bucket/bucket_options.h \
+	src/cli/bucket/bucket_probe.c src/cli/bucket/bucket_probe.h \
 	src/cli/bucket/bucket_programs.c src/cli/bucket/bucket_programs.h \
 	src/cli/bucket/bucket_progress.c src/cli/bucket/bucket_progress.h \
 	src/cli/bucket/bucket_set.c src/cli/bucket/bucket_set.h \

@@ -28,6 +28,53 @@ enum exits bucket_progress_ask(const char *folder, json_t **ret)
 	return EXIT_DONE;
 }
 
+const json_t *bucket_progress_add(json_t *result, const char *folder)
+{
+	char dir[PATHS_MAX];
+	json_t *facts = NULL;
+
+	if (bucket_facts_locate(folder, dir) && !bucket_progress_ask(folder, &facts))
+		(void)json_object_set(result, "bucket", json_object_get(facts, "bucket"));
+	json_decref(facts);
+	return json_object_get(result, "bucket");
+}
+
+bool bucket_progress_warn_skipped(const json_t *bucket)
+{
+	const char *name = field_text(bucket, "skipped_object");
+
+	if (name[0])
+		output_warn("skipped %s in the bucket, such as %s. The daemon keeps trying, and "
+			    "deletes nothing there meanwhile.",
+			    format_count(field_number(bucket, "unknown_objects"),
+					 "unreadable object", "unreadable objects")
+				    .text,
+			    name);
+	return name[0];
+}
+
+void bucket_progress_warn_retained(const json_t *bucket)
+{
+	const uint64_t count = field_number(bucket, "old_versions"),
+		       obsolete = field_number(bucket, "obsolete_bytes");
+
+	if (count)
+		output_warn("%s in the bucket (%s). Use a lifecycle rule or the provider's tools "
+			    "to delete noncurrent versions.",
+			    format_count(count, "old object version remains",
+					 "old object versions remain")
+				    .text,
+			    format_bytes(field_number(bucket, "old_version_bytes")).text);
+	else if (field_flag(bucket, "has_old_versions"))
+		output_warn("deleted objects remain in the bucket as old versions, which this key "
+			    "cannot list. Use a lifecycle rule or the provider's tools to delete "
+			    "noncurrent versions.");
+	if (obsolete)
+		output_warn("%s of unused objects could not be deleted from the bucket. Check its "
+			    "retention rules and the permissions of the key.",
+			    format_bytes(obsolete).text);
+}
+
 /* Add "problems" to a folder from the daemon's answer, and return them. */
 static const json_t *diagnose(json_t *folder)
 {
@@ -50,11 +97,15 @@ static void print_usage(const json_t *bucket)
 		   format_count(field_number(bucket, "objects"), "object", "objects").text,
 		   format_bytes(field_number(bucket, "live_bytes")).text);
 	if (obsolete)
-		output_say("            %s will be deleted within a day",
-			   format_bytes(obsolete).text);
-	if (unknown)
-		output_say("            %s damaged, and cannot be used",
-			   format_count(unknown, "other object is", "other objects are").text);
+		output_say("            %s will be deleted %s", format_bytes(obsolete).text,
+			   unknown || field_flag(bucket, "refuses_deletions")
+				   ? "when that is possible"
+				   : "within a day");
+	if (field_number(bucket, "old_versions"))
+		output_say("            %s in old object versions, which may have purged data",
+			   format_bytes(field_number(bucket, "old_version_bytes")).text);
+	else if (field_flag(bucket, "has_old_versions"))
+		output_say("            more in old object versions, which may have purged data");
 	output_say("  Cached    %s on this device",
 		   format_bytes(field_number(bucket, "cached_bytes")).text);
 	output_say("  Requests  %s since the daemon started",

@@ -11,6 +11,7 @@
 #include "cli/bucket/bucket_set.h"
 #include "bucket/s3_client.h"
 #include "bucket/s3_process.h"
+#include "cli/bucket/bucket_probe.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/bucket/bucket_unset.h"
@@ -100,13 +101,6 @@ static enum exits gather(struct change *c, const struct s3_options *options)
 
 /* ---- the trial ---- */
 
-static enum err stop_at_first(void *arg, const struct objects_entry *entry)
-{
-	(void)arg;
-	(void)entry;
-	return ERR_EXIST;
-}
-
 static enum exits list_prefix(const struct change *c, const char *dir)
 {
 	char problem[OBJECTS_PROBLEM_MAX];
@@ -114,11 +108,11 @@ static enum exits list_prefix(const struct change *c, const char *dir)
 
 	if (!objects)
 		return client_fail(EXIT_FAILED, "out of memory");
-	const enum err e = objects_list(objects, c->claim, stop_at_first, NULL, TRIAL_MS);
+	const enum err e = objects_list(objects, c->claim, objects_stop_at_first, NULL, TRIAL_MS);
 
 	objects_problem(objects, problem);
 	objects_free(objects);
-	if (e && e != ERR_EXIST)
+	if (e && e != ERR_NOTEMPTY)
 		return client_fail(e == ERR_REFUSED ? EXIT_REFUSED : EXIT_FAILED,
 				   "cannot use %s: %s", c->url, problem[0] ? problem : err_text(e));
 	/* A server may get another address, but the daemon must not upload to another server. */
@@ -206,8 +200,13 @@ static enum exits apply(struct change *c, json_t **ret)
 	return x;
 }
 
-static void report(const struct change *c, const json_t *facts)
+static void report(const struct change *c, json_t *facts)
 {
+	const json_t *bucket = json_object_get(facts, "bucket"), *finding;
+	size_t i;
+
+	if (!field_flag(bucket, "read_only"))
+		(void)json_object_set_new(facts, "findings", bucket_probe_run(c->dir));
 	bucket_facts_complete(facts);
 	if (output_is_json())
 		output_document(facts);
@@ -219,6 +218,9 @@ static void report(const struct change *c, const json_t *facts)
 		output_say("The upload runs in the background. To wait for it, run: peerfs bucket "
 			   "wait %s",
 			   output_quote(c->folder));
+	json_array_foreach(json_object_get(facts, "findings"), i, finding)
+		output_say("%s", field_text(finding, "text"));
+	(void)bucket_progress_warn_skipped(bucket);
 	if (c->new->session_token)
 		output_warn("these credentials are temporary. Before they expire, repeat this "
 			    "command with new ones.");

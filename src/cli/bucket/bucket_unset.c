@@ -79,7 +79,8 @@ static enum exits request_return(const struct paths *p, const char *folder, cons
 	return x;
 }
 
-static enum exits begin(const struct paths *p, const char *folder, char ret_dir[PATHS_MAX])
+static enum exits begin(const struct paths *p, const char *folder, char ret_dir[PATHS_MAX],
+			bool *ret_retains)
 {
 	auto_lock lock = bucket_programs_lock(p);
 	json_t *facts;
@@ -88,8 +89,10 @@ static enum exits begin(const struct paths *p, const char *folder, char ret_dir[
 	if (x)
 		return x;
 	const bool has_settings = bucket_facts_find(field_text(facts, "store"), ret_dir);
-	const bool has_bucket = json_object_get(facts, "bucket") != NULL;
+	const json_t *bucket = json_object_get(facts, "bucket");
+	const bool has_bucket = bucket != NULL;
 
+	*ret_retains = field_flag(bucket, "versioned") || field_flag(bucket, "refuses_deletions");
 	json_decref(facts);
 	if (has_bucket && has_settings)
 		return request_return(p, folder, ret_dir);
@@ -125,12 +128,13 @@ enum exits bucket_unset(const char *folder)
 {
 	char dir[PATHS_MAX];
 	struct paths p;
+	bool retains = false;
 	enum exits x = client_paths(&p);
 
 	if (x)
 		return x;
 	bucket_programs_start(&p);
-	x = begin(&p, folder, dir);
+	x = begin(&p, folder, dir, &retains);
 	if (x)
 		return x;
 	if (terminal_is_smart(stderr))
@@ -141,9 +145,11 @@ enum exits bucket_unset(const char *folder)
 	if (x)
 		return x;
 	output_set_text("name", folder);
-	output_say(
-		"\"%s\" no longer uses a bucket. Its contents are on this device, and its objects "
-		"and the saved credentials are deleted.",
-		folder);
+	output_say("\"%s\" no longer uses a bucket. Its contents are on this device, and %sthe "
+		   "saved credentials are deleted.",
+		   folder, retains ? "" : "its objects and ");
+	if (retains)
+		output_warn("the bucket keeps old versions or refuses deletions. Delete the "
+			    "remaining objects with the provider's tools.");
 	return EXIT_DONE;
 }

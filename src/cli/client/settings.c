@@ -3,6 +3,8 @@
 #include "cli/client/settings.h"
 #include "cli/client/borrow.h"
 #include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 
@@ -89,6 +91,21 @@ static void show_keys(const json_t *o, const struct keys *k)
 	(void)putchar('\n');
 }
 
+static bool is_read_only_recovery(const char *folder)
+{
+	json_t *answer = locate_ask_daemon("bucket_status"), *entry;
+	bool is = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, entry)
+	{
+		is |= field_is(entry, "name", folder) &&
+		      field_flag(json_object_get(entry, "bucket"), "read_only");
+	}
+	json_decref(answer);
+	return is;
+}
+
 static void show_paused(const json_t *o, const struct keys *k)
 {
 	const char *folder = json_string_value(json_object_get(o, "name"));
@@ -96,6 +113,8 @@ static void show_paused(const json_t *o, const struct keys *k)
 	if (strcmp(k->values[0], "yes") == 0)
 		output_say("paused \"%s\". To reconnect, run: peerfs resume %s", folder,
 			   output_quote(folder));
+	else if (is_read_only_recovery(folder))
+		output_warn("\"%s\" stays paused: it was recovered with --read-only", folder);
 	else
 		output_say("resumed \"%s\"", folder);
 }

@@ -3,6 +3,7 @@
 #include "cli/files/gc.h"
 #include "base/format.h"
 #include "base/values.h"
+#include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/status/show_space.h"
@@ -166,7 +167,7 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 }
 
 /* History within its retention time is not asked for, so it is no failure that it stays. */
-static enum exits outcome(const json_t *result)
+static enum exits outcome(json_t *result)
 {
 	static const char *const reasons[] = {"unacknowledged", "unread", "unreadable",
 					      "mass_changes"};
@@ -181,6 +182,12 @@ static enum exits outcome(const json_t *result)
 		return client_fail(EXIT_NO_SPACE,
 				   "the disk of \"%s\" is still full. Run: peerfs status %s", name,
 				   output_quote(name));
+	const json_t *bucket = bucket_progress_add(result, name);
+
+	if (bucket_progress_warn_skipped(bucket))
+		blocked = true;
+	else
+		bucket_progress_warn_retained(bucket);
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
 		blocked |= field_number(retained, reasons[i]) > 0;
 	return blocked ? client_fail(EXIT_PARTLY, "some old versions of \"%s\" cannot be freed yet",

@@ -2,6 +2,7 @@
 /* purge.c - peerfs purge: show the plan, ask, start it, and wait for the members */
 #include "cli/files/purge.h"
 #include "base/values.h"
+#include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
@@ -130,6 +131,11 @@ static enum exits fail_revived(char *take_revived, const char *path)
 	return x;
 }
 
+static bool is_left_in_bucket(const json_t *result)
+{
+	return field_flag(json_object_get(result, "bucket"), "has_old_versions");
+}
+
 static enum exits fail_left(const json_t *result, const char *path)
 {
 	return client_fail(
@@ -142,8 +148,9 @@ static enum exits fail_left(const json_t *result, const char *path)
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
-	const char *state = is_done(result) && !may_be_left(result) ? "purged on all devices"
-								    : "not purged everywhere yet";
+	const char *state = is_done(result) && !may_be_left(result) && !is_left_in_bucket(result)
+				    ? "purged on all devices"
+				    : "not purged everywhere yet";
 
 	if (field_flag(result, "remains"))
 		output_say("the remains of expired and dropped history are %s:", state);
@@ -173,6 +180,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	if (x && x != EXIT_PARTLY && x != EXIT_TIME)
 		return x;
 	char *revived = find_revived(result);
+	const json_t *bucket = x ? NULL : bucket_progress_add(result, field_text(result, "folder"));
 	json_t *problems = json_array();
 
 	if (revived)
@@ -183,8 +191,9 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	}
 	show_purge_add_older_history(problems, result);
 	(void)json_object_set_new(result, "problems", problems);
-	(void)json_object_set_new(result, "done",
-				  json_boolean(!x && !revived && !may_be_left(result)));
+	(void)json_object_set_new(
+		result, "done",
+		json_boolean(!x && !revived && !may_be_left(result) && !is_left_in_bucket(result)));
 	if (output_is_json()) {
 		output_document(result);
 	} else {
@@ -196,6 +205,11 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		return fail_left(result, path);
 	if (!x && field_flag(result, "remains"))
 		warn_not_found(result, path);
+	if (is_left_in_bucket(result)) {
+		bucket_progress_warn_retained(bucket);
+		return client_fail(EXIT_PARTLY,
+				   "the old versions in the bucket may still have the purged data");
+	}
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",

@@ -10,12 +10,13 @@
  * 4. The folder is mounted.
  *
  * Nothing in the bucket changes before step 3.  If the store exists, a repeated command starts
- * there.
+ * there.  With --read-only, step 3 only reads, and the admission never leaves this device.
  */
 #include "cli/members/bucket_recovery.h"
 #include "base/format.h"
 #include "bucket/s3_client.h"
 #include "bucket/s3_process.h"
+#include "cli/bucket/bucket_progress.h"
 #include "cli/bucket/bucket_set.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/field.h"
@@ -113,6 +114,9 @@ static enum exits check_complete(const struct recovering *r)
 {
 	const struct recovery_found *found = &r->found;
 
+	if (found->damaged)
+		output_warn("cannot read the object %s: %s", found->skipped,
+			    found->problem[0] ? found->problem : "it is damaged");
 	if (!found->objects && !found->damaged)
 		return client_fail(
 			EXIT_NO_SUCH,
@@ -335,7 +339,7 @@ static enum exits build_store(const struct recovering *r, int spool_fd)
 
 	if (x)
 		return x;
-	x = client_ask(&c, "recover",
+	x = client_ask(&c, r->given->read_only ? "recover_read_only" : "recover",
 		       json_pack("{s:s, s:s, s:b}", "name", r->name, "id", r->id, "force",
 				 r->given->force),
 		       spool_fd, &answer);
@@ -368,6 +372,17 @@ static enum exits create_folder(struct recovering *r)
 static enum exits resume(struct recovering *r, const json_t *folder)
 {
 	(void)snprintf(r->name, sizeof(r->name), "%s", field_text(folder, "name"));
+	if (r->given->read_only != field_flag(json_object_get(folder, "bucket"), "read_only"))
+		return r->given->read_only
+			       ? client_fail(EXIT_REFUSED,
+					     "cannot recover with --read-only: this device already "
+					     "has that folder, as \"%s\". Use another device or "
+					     "another PEERFS_HOME.",
+					     r->name)
+			       : client_fail(EXIT_REFUSED,
+					     "cannot take the bucket over: \"%s\" was recovered "
+					     "with --read-only. First run: peerfs leave %s",
+					     r->name, output_quote(r->name));
 	if (!field_is(folder, "role", role_text(ROLE_ADMIN)) || !field_flag(folder, "keeps"))
 		return client_fail(
 			EXIT_FAILED,
@@ -400,6 +415,20 @@ static void tell_history(struct recovering *r)
 		   wording_time(start_ms).text);
 }
 
+static enum exits check_skipped(const struct recovering *r)
+{
+	const json_t *bucket = json_object_get(find_folder(r, "id", r->id), "bucket");
+
+	if (!bucket_progress_warn_skipped(bucket))
+		return EXIT_DONE;
+	output_set("complete", json_false());
+	return r->given->force
+		       ? EXIT_DONE
+		       : client_fail(EXIT_PARTLY,
+				     "some files may not be readable yet. Run: peerfs status %s",
+				     output_quote(r->name));
+}
+
 static enum exits mount_folder(struct recovering *r)
 {
 	struct ctl c;
@@ -409,16 +438,24 @@ static enum exits mount_folder(struct recovering *r)
 	r->made_dir = false;
 	if (!x && !r->is_mounted) {
 		x = point_attach(&c, &r->paths, r->name, r->dir);
-		if (!x)
+		if (!x && !r->given->read_only)
 			loading = catch_up_after_join(&c, r->name);
 		ctl_close(&c);
 	}
 	x = point_tell(x, "recovered", r->name, r->dir);
 	tell_history(r);
-	output_say("this device is now an admin and a keeper. It cannot free old versions until "
-		   "you remove the lost devices. List them with \"peerfs devices\", and remove "
-		   "them with \"peerfs revoke\".");
-	return x ? x : loading;
+	output_set("read_only", json_boolean(r->given->read_only));
+	if (r->given->read_only)
+		output_say("this copy is read-only. It changes nothing in the bucket, and contacts "
+			   "no member. To remove it, run: peerfs leave %s",
+			   output_quote(r->name));
+	else
+		output_say("this device is now an admin and a keeper. It cannot free old versions "
+			   "until "
+			   "you remove the lost devices. List them with \"peerfs devices\", and "
+			   "remove "
+			   "them with \"peerfs revoke\".");
+	return x ? x : loading ? loading : check_skipped(r);
 }
 
 static enum exits recover(struct recovering *r)
@@ -438,7 +475,7 @@ static enum exits recover(struct recovering *r)
 	explicit_bzero(&r->key, sizeof(r->key));
 	if (x)
 		return x;
-	if (bucket_set_attach(r->name, &r->settings, true))
+	if (bucket_set_attach(r->name, &r->settings, r->given->take_over))
 		return client_fail(EXIT_PARTLY,
 				   "recovered the names in \"%s\", but not their contents yet. Run "
 				   "this command again.",
@@ -451,11 +488,14 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 	static struct recovering r;
 	char why[S3_SETTINGS_WHY];
 
-	if (!given->take_over)
-		return client_fail(EXIT_REFUSED,
-				   "cannot recover without taking the bucket over: the device that "
-				   "has used it can then no longer write to it. If that device is "
-				   "lost, add --take-over.");
+	if (given->take_over && given->read_only)
+		return client_fail(EXIT_USAGE, "give either --take-over or --read-only");
+	if (!given->take_over && !given->read_only)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot recover without taking the bucket over: the device that "
+			"has used it can then no longer write to it. If that device is "
+			"lost, add --take-over. To only read the files, add --read-only.");
 	if (s3_process_check_installed(why))
 		return client_fail(EXIT_FAILED, "%s", why);
 	const enum err e = s3_settings_gather(&given->bucket, NULL, &r.settings, why);

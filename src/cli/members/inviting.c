@@ -3,6 +3,7 @@
 #include "cli/members/inviting.h"
 #include "base/format.h"
 #include "base/values.h"
+#include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/members/pair.h"
@@ -205,7 +206,11 @@ enum exits inviting_pair(const struct inviting *options)
 	if (x)
 		return x;
 	terms.before = folder;
-	if (field_is(folder, "role", role_text(ROLE_ADMIN)))
+	if (field_flag(bucket_progress_add(folder, terms.folder), "read_only"))
+		x = client_fail(EXIT_REFUSED,
+				"cannot invite to \"%s\": it was recovered with --read-only",
+				terms.folder);
+	else if (field_is(folder, "role", role_text(ROLE_ADMIN)))
 		x = pair_invite(&(struct pair_offer){terms.folder, role_text(terms.role),
 						     request_invitation, report_joining, &terms});
 	else

@@ -68,8 +68,8 @@ static enum exits leave_with_bucket(const char *folder, const char *dir, bool fo
 	x = ask_to_leave(folder, force, ret);
 	bucket_programs_supervise(&p); /* after a refusal, it starts the program again */
 	if (!x)
-		output_warn("the objects in %s were not deleted. If no other device takes them "
-			    "over, delete them with an S3 client.",
+		output_warn("the objects in %s were not deleted. Delete them with an S3 client "
+			    "only if no other device uses them or will take them over.",
 			    url);
 	return x;
 }

@@ -191,6 +191,22 @@ static void check_objects(json_t *problems, const json_t *bucket, const char *fo
 	problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(folder));
 }
 
+static void check_skipped(json_t *problems, const json_t *bucket, const char *folder)
+{
+	if (!field_text(bucket, "skipped_object")[0])
+		return;
+	json_t *p = problem_add(
+		problems, PROBLEM_BUCKET_DAMAGED, "%s in the bucket cannot be read, such as %s",
+		format_count(field_number(bucket, "unknown_objects"), "object", "objects").text,
+		field_text(bucket, "skipped_object"));
+
+	problem_explain(p, "Some files may be missing or unreadable. The daemon keeps trying, and "
+			   "deletes nothing in the bucket meanwhile. Its log has the details.");
+	problem_fix(p, "Restore such objects, or delete them if they are lost. Then run",
+		    "peerfs %s %s", field_flag(bucket, "read_only") ? "scrub" : "gc",
+		    output_quote(folder));
+}
+
 void bucket_facts_advise_deletion(json_t *problem, const char *folder, const char *object)
 {
 	static const char advice[] = "Delete it with the provider's tools, for example";
@@ -220,4 +236,5 @@ void bucket_facts_diagnose(json_t *problems, const json_t *facts, const char *fo
 	bucket_facts_complete(facts);
 	check_access(problems, facts, folder);
 	check_objects(problems, bucket, folder);
+	check_skipped(problems, bucket, folder);
 }

@@ -168,6 +168,7 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 		problem_fix(p, "To see who is connected", "peerfs peers");
 	}
 	if (field_flag(facts, "read_only") &&
+	    !field_flag(json_object_get(facts, "bucket"), "read_only") &&
 	    !field_flag(json_object_get(facts, "checkpoints"), "loading")) {
 		p = problem_add(problems, PROBLEM_READ_ONLY,
 				"this device cannot write at present, although its role allows it");
@@ -276,7 +277,13 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		problem_fix(p, "Correct the file, then check with", "peerfs status %s",
 			    output_quote(folder));
 	}
-	if (field_flag(facts, "paused")) {
+	if (field_flag(json_object_get(facts, "bucket"), "read_only")) {
+		p = problem_add(
+			problems, PROBLEM_PAUSED,
+			"this is a read-only recovery from a bucket: it contacts no member");
+		problem_fix(p, "To remove it from this device, run", "peerfs leave %s",
+			    output_quote(folder));
+	} else if (field_flag(facts, "paused")) {
 		p = problem_add(problems, PROBLEM_PAUSED,
 				"syncing is paused: nothing is sent or fetched");
 		problem_fix(p, "Run", "peerfs resume %s", output_quote(folder));

@@ -37,10 +37,16 @@ static json_t *facts_json(const struct hostbucket_status *s)
 		{"damaged_objects", s->damaged_objects},
 		{"unknown_objects", s->unknown_objects},
 		{"requests", s->requests},
+		{"old_versions", s->versions.count},
+		{"old_version_bytes", s->versions.bytes},
 	};
-	json_t *object = json_pack("{s:s, s:b}", "state",
-				   s->state == HOSTBUCKET_LEAVING ? "leaving" : "active",
-				   "log_pending", s->log_pending);
+	json_t *object = json_pack(
+		"{s:s, s:b, s:b, s:b, s:b, s:b, s:s*}", "state",
+		s->state == HOSTBUCKET_LEAVING ? "leaving" : "active", "log_pending",
+		s->log_pending, "read_only", s->is_read_only, "versioned",
+		(s->traits & OBJECTS_VERSIONED) || s->versions.may_exist, "has_old_versions",
+		s->versions.may_exist, "refuses_deletions", (s->traits & OBJECTS_UNDELETABLE) != 0,
+		"skipped_object", s->skipped[0] ? s->skipped : NULL);
 
 	for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
 		(void)json_object_set_new(object, numbers[i].key,
@@ -113,6 +119,14 @@ enum exits bucket_methods_status(struct daemon *d, const char *folder, json_t **
 
 /* ---- set and unset ---- */
 
+static enum exits refuse_read_only(const struct folder *f, struct folders_say *say)
+{
+	return folders_failed(say, EXIT_REFUSED,
+			      "cannot change the bucket of \"%s\": the folder was recovered with "
+			      "--read-only. To remove it from this device, run: peerfs leave %s",
+			      f->name, f->name);
+}
+
 /* A device that already has a bucket must be able to renew its credentials in any case.  One that
  * takes a prefix over needs the contents before it can be a keeper. */
 static enum exits check_role(const struct daemon *d, struct folder *f, bool take_over,
@@ -120,6 +134,8 @@ static enum exits check_role(const struct daemon *d, struct folder *f, bool take
 {
 	struct node_keeping keeping;
 
+	if (take_over && hostbucket_is_read_only(f->host))
+		return refuse_read_only(f, say);
 	host_lock(f->host);
 	const enum role role = node_role(host_node(f->host), &d->device.pub);
 
@@ -190,6 +206,13 @@ static enum exits start_leaving(struct folder *f, struct folders_say *say)
 
 	if (e == ERR_NOENT)
 		return folders_failed(say, EXIT_FALSE, "\"%s\" has no bucket", f->name);
+	if (e == ERR_ROFS)
+		return refuse_read_only(f, say);
+	if (e == ERR_BUSY && s.skipped[0])
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot bring the contents of \"%s\" back: the object %s "
+				      "cannot be read. Run: peerfs bucket status %s",
+				      f->name, s.skipped, f->name);
 	if (e == ERR_BUSY)
 		return folders_failed(say, EXIT_FAILED,
 				      "cannot bring the contents of \"%s\" back during a "

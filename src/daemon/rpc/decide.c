@@ -12,6 +12,7 @@
 #include "daemon/rpc/held_files.h"
 #include "daemon/rpc/stranded.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
 #include "os/clock.h"
 #include <stdarg.h>
 #include <stdlib.h>
@@ -465,7 +466,9 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 		return x;
 	const bool has_store = may_have_files(f, &ev->member.subject);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
-	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
+	enum err e = last                               ? fail(ERR_REFUSED)
+		     : hostbucket_is_read_only(f->host) ? ERR_ROFS
+							: host_step(f->host, ev);
 
 	if (e == ERR_REFUSED)
 		return say(s, EXIT_REFUSED,

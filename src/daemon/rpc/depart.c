@@ -15,6 +15,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/file_load.h"
+#include "folder/hostbucket.h"
 #include "folder/tour.h"
 #include <stdlib.h>
 
@@ -413,10 +414,10 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, str
 					   a->folder,
 					   removal == REMOVAL_REVOKED ? "revoked" : "retired",
 					   a->folder);
-		x = a->force || x ? x : check(p, s);
+		x = a->force || x || hostbucket_is_read_only(p->f->host) ? x : check(p, s);
 	}
 	if (p->f && !x && !a->check) {
-		*heard = say_so(d, p);
+		*heard = hostbucket_is_read_only(p->f->host) || say_so(d, p);
 		x = folders_remove(d, p->f, s);
 	} else if (p->f) {
 		host_set_leaving(p->f->host, false);

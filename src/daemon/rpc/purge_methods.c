@@ -16,6 +16,7 @@
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
 #include "folder/hosterase.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
@@ -395,7 +396,9 @@ static enum err start(const struct job *job, struct bytes list)
 	struct purge_request ask = {.what = PURGE_ASK,
 				    .list = list.len ? list : wr_view(&nothing),
 				    .tag = request_tag(job, job->is_for_remains)};
-	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
+	const enum err e = hostbucket_is_read_only(h)
+				   ? ERR_ROFS
+				   : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
 
 	if (e)
 		return e;

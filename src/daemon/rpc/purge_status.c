@@ -124,6 +124,8 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 		return "the bucket cannot be reached";
 	if (files.error == ERR_NOTEMPTY && files.stage == HOSTERASE_BUCKET)
 		return "it has an object that this device cannot use";
+	if (files.error == ERR_REFUSED && files.stage == HOSTERASE_BUCKET)
+		return "it refuses deletions, so the purged data remains there";
 	return err_text(files.error);
 }
 

@@ -615,11 +615,12 @@ static enum exits on_join(struct asked *a)
 	return x;
 }
 
-static enum exits on_recover(struct asked *a)
+static enum exits recover(struct asked *a, bool read_only)
 {
 	struct folders_recovery how = {
 		.name = text_in(a, "name"),
 		.spool_fd = a->fd,
+		.read_only = read_only,
 		.force = json_is_true(json_object_get(a->parameters, "force"))};
 	const char *id = text_in(a, "id");
 	uint64_t missing = 0;
@@ -634,6 +635,17 @@ static enum exits on_recover(struct asked *a)
 		a->result =
 			json_pack("{s:I, s:b}", "missing", (json_int_t)missing, "can_warn", true);
 	return x;
+}
+
+static enum exits on_recover(struct asked *a)
+{
+	return recover(a, false);
+}
+
+/* This is no parameter of "recover", because an older daemon would ignore that. */
+static enum exits on_recover_read_only(struct asked *a)
+{
+	return recover(a, true);
 }
 
 static enum exits on_mount(struct asked *a)
@@ -785,6 +797,7 @@ static const struct {
 	{"uninvite", on_uninvite},
 	{"sheet", on_sheet},
 	{"recover", on_recover},
+	{"recover_read_only", on_recover_read_only},
 	{"leave", on_leave},
 	{"hold", on_hold},
 	{"survey", on_survey},

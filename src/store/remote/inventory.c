@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* inventory.c - compare a listing of the bucket with the store */
 #include "store/remote/inventory.h"
+#include "bucket/s3_protocol.h"
+#include "codec/bucket_format.h"
 
 struct known {
 	struct pack_id id; /* first, for compare_ids() */
@@ -12,6 +14,7 @@ struct known {
 struct taking {
 	struct wr known;
 	struct inventory *result;
+	struct wr versions; /* as in a page of bucket/s3_protocol.h */
 };
 
 static int compare_ids(const void *a, const void *b)
@@ -51,17 +54,22 @@ static enum err add_unused(struct remote *r, struct taking *t)
 	return e;
 }
 
+static struct known *find_known(const struct taking *t, const struct pack_id *id)
+{
+	const size_t count = t->known.len / sizeof(struct known);
+
+	return count ? bsearch(id, t->known.at, count, sizeof(struct known), compare_ids) : NULL;
+}
+
 static enum err on_object(void *arg, const struct objects_entry *entry)
 {
 	struct taking *t = arg;
 	struct inventory_object object = {.size = entry->size};
-	struct known *known = NULL;
 
 	if (!remote_parse_name(entry->name, &object.id))
 		return ERR_OK;
-	if (t->known.len)
-		known = bsearch(&object.id, t->known.at, t->known.len / sizeof(*known),
-				sizeof(*known), compare_ids);
+	struct known *known = find_known(t, &object.id);
+
 	if (known)
 		known->is_listed = known->size == entry->size;
 	else
@@ -112,4 +120,67 @@ void inventory_fini(struct inventory *inventory)
 {
 	wr_fini(&inventory->missing);
 	wr_fini(&inventory->unknown);
+}
+
+/* ---- old versions ---- */
+
+static enum err on_version(void *arg, const struct objects_entry *entry)
+{
+	struct wr *versions = arg;
+
+	if (remote_parse_name(entry->name, &(struct pack_id){0}) ||
+	    bucket_format_parse_log_name(entry->name, &(struct bucket_log_id){0})) {
+		s3_protocol_put_entry(versions, bytes_text(entry->name), entry->size);
+		s3_protocol_put_token(versions, entry->version);
+	}
+	return versions->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err visit_versions(struct remote *r, struct taking *t, bool erase,
+			       struct inventory_versions *ret)
+{
+	enum err e = add_used(r, t);
+
+	if (t->known.bad)
+		return fail(ERR_NOMEM);
+	if (t->known.len)
+		qsort(t->known.at, t->known.len / sizeof(struct known), sizeof(struct known),
+		      compare_ids);
+	erase &= !t->result->missing.len; /* without its table, a pack in use has an unknown id */
+	for (struct rd list = rd_of(wr_view(&t->versions)); rd_left(&list) && !e;) {
+		char name[OBJECTS_NAME_MAX];
+		struct objects_entry entry = {.name = name};
+		struct pack_id id;
+
+		s3_protocol_get_entry(&list, name, &entry.size);
+		entry.version = s3_protocol_get_token(&list);
+		if (remote_parse_name(name, &id) && find_known(t, &id))
+			continue;
+		e = erase ? objects_remove_version(r->objects, &entry, REMOTE_REQUEST_MS)
+			  : ERR_REFUSED;
+		if (e != ERR_REFUSED)
+			continue;
+		*ret = (struct inventory_versions){true, ret->count + 1, ret->bytes + entry.size};
+		e = ERR_OK;
+	}
+	return e;
+}
+
+/* The listing ends before the first deletion, because its next page begins after a version. */
+enum err inventory_old_versions(struct remote *r, bool erase, struct inventory_versions *ret)
+{
+	struct inventory found = {0};
+	struct taking t = {.result = &found};
+	enum err e =
+		objects_list_versions(r->objects, "", on_version, &t.versions, REMOTE_REQUEST_MS);
+
+	*ret = (struct inventory_versions){0};
+	if (e == ERR_NOTSUP)
+		ret->may_exist = t.versions.len || (objects_traits(r->objects) & OBJECTS_VERSIONED);
+	else if (!e && t.versions.len)
+		e = visit_versions(r, &t, erase, ret);
+	inventory_fini(&found);
+	wr_fini(&t.known);
+	wr_fini(&t.versions);
+	return e == ERR_NOTSUP ? ERR_OK : e;
 }

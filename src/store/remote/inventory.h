@@ -20,4 +20,14 @@ struct inventory {
 enum err inventory_take(struct remote *r, struct inventory *ret) MUST_USE;
 void inventory_fini(struct inventory *inventory);
 
+struct inventory_versions {
+	bool may_exist; /* also if the bucket has versioning, but the key may not list versions */
+	uint64_t count, bytes;
+};
+
+/* Count the old versions of packs and of the log.  With erase, first delete those that the server
+ * allows.  Packs in use are left out, because an old version may be their only good copy. */
+enum err inventory_old_versions(struct remote *r, bool erase,
+				struct inventory_versions *ret) MUST_USE;
+
 #endif

@@ -90,6 +90,7 @@ enum err sweep_delete(struct remote *r, int64_t before_ms, bool only_forget,
 	struct wr list = {0};
 	enum err e = tablefile_list_unused(dirfd, &list);
 	const struct tablefile_unused *unused = (void *)list.at;
+	enum err refusal = ERR_OK;
 
 	*left = (struct sweep_unused){.oldest_ms = INT64_MAX};
 	for (size_t k = 0; k < list.len / sizeof(*unused); k++) {
@@ -100,9 +101,13 @@ enum err sweep_delete(struct remote *r, int64_t before_ms, bool only_forget,
 					   REMOTE_REQUEST_MS);
 		if (is_due && !e && !(e = tablefile_forget(dirfd, &unused[k].id)))
 			continue;
+		if (e == ERR_REFUSED) {
+			refusal = e;
+			e = ERR_OK;
+		}
 		left->bytes += unused[k].object_bytes;
 		left->oldest_ms = MIN(left->oldest_ms, unused[k].since_ms);
 	}
 	wr_fini(&list);
-	return e;
+	return e ? e : refusal;
 }

@@ -32,7 +32,8 @@ struct sweep_unused {
 /*
  * Delete the objects that have been unused since before_ms or longer, with one request each, and
  * measure the others.  No upload may be running, and all blocks that sweep_next() has moved must
- * have been uploaded.  With only_forget, the objects stay in the bucket.
+ * have been uploaded.  With only_forget, the objects stay in the bucket.  ERR_REFUSED: the server
+ * has kept some, and the others are deleted.
  */
 enum err sweep_delete(struct remote *r, int64_t before_ms, bool only_forget,
 		      struct sweep_unused *left) MUST_USE;

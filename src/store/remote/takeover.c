@@ -3,7 +3,7 @@
  * takeover.c - add the objects of another store, or of a later state of this one
  *
  * Each object gets a new pack number.  Its table says which blocks it has, and they are verified
- * only when they are read.
+ * only when they are read.  Threads download the tables ahead, and the caller adds them in order.
  *
  * I1  The replica gets all manifest nodes before any chunk.  Otherwise garbage collection could
  *     find no version that refers to a chunk.
@@ -15,8 +15,14 @@
 #include "store/remote/takeover.h"
 #include "replica/node_purge.h"
 #include "replica/transfer/mapping.h"
+#include "store/pool.h"
+#include <semaphore.h>
+#include <unistd.h>
 
 #define TAIL_BYTES (64u << 10) /* holds the nodes and the table of most objects */
+#define TAIL_MS 10000 /* without progress; then the object is skipped */
+#define PARALLEL 24 /* leaves connections for readers */
+#define NAMED_MAX 100 /* skipped objects in the log */
 
 struct tail { /* the end of an object */
 	uint8_t *bytes;
@@ -41,7 +47,7 @@ static enum err read_tail(struct remote *r, const struct inventory_object *objec
 	if (!tail->bytes)
 		return fail(ERR_NOMEM);
 	const struct objects_range range = {object->size - len, len, tail->bytes};
-	const enum err e = remote_get(r, &object->id, &range, remote_timeout_ms(len));
+	const enum err e = remote_get(r, &object->id, &range, TAIL_MS);
 
 	tail->len = e ? 0 : len;
 	return e;
@@ -132,33 +138,119 @@ static enum err add_chunks(struct remote *r, uint32_t no, const struct pack_tabl
 	return e;
 }
 
-static enum err add_object(struct remote *r, const struct inventory_object *object, uint32_t no)
+/* Read the nodes and the table of an object.  The table points into the tail. */
+static enum err read_table(struct remote *r, const struct inventory_object *object,
+			   struct tail *tail, struct pack_table *t)
 {
-	auto_tail tail = {0};
-	struct pack_table t;
-
 	if (object->size < PACK_TABLE_FOOTER)
 		return fail(ERR_DAMAGED);
-	enum err e = read_tail(r, object, MIN(object->size, (uint64_t)TAIL_BYTES), &tail);
+	enum err e = read_tail(r, object, MIN(object->size, (uint64_t)TAIL_BYTES), tail);
 
 	if (e)
 		return e;
-	if (pack_table_decode_footer((struct bytes){tail.bytes, tail.len}, &t) ||
-	    pack_table_object_bytes(&t) != object->size)
+	if (pack_table_decode_footer((struct bytes){tail->bytes, tail->len}, t) ||
+	    pack_table_object_bytes(t) != object->size)
 		return fail(ERR_DAMAGED);
-	const uint64_t trailer = object->size - t.pack_bytes;
+	const uint64_t trailer = object->size - t->pack_bytes;
 
-	e = read_tail(r, object, trailer, &tail);
+	e = read_tail(r, object, trailer, tail);
 	if (e)
 		return e;
-	if (pack_table_decode((struct bytes){tail.bytes, tail.len}, &t) ||
-	    object->size - t.pack_bytes != trailer || pack_table_object_bytes(&t) != object->size ||
-	    memcmp(&t.id, &object->id, sizeof(t.id)) != 0)
+	if (pack_table_decode((struct bytes){tail->bytes, tail->len}, t) ||
+	    object->size - t->pack_bytes != trailer || pack_table_object_bytes(t) != object->size ||
+	    memcmp(&t->id, &object->id, sizeof(t->id)) != 0)
 		return fail(ERR_DAMAGED);
-	e = remote_prepare(r, &t);
-	if (!e)
-		e = offload_commit(remote_offload(r), &t, no);
-	return e ? e : add_nodes(r, no, &t, &tail);
+	return ERR_OK;
+}
+
+bool takeover_can_read(struct remote *r, const struct inventory_object *object)
+{
+	auto_tail tail = {0};
+
+	return !read_table(r, object, &tail, &(struct pack_table){0});
+}
+
+struct job {
+	struct remote *r;
+	const struct inventory_object *object;
+	struct tail tail;
+	struct pack_table table;
+	enum err error;
+	char problem[OBJECTS_PROBLEM_MAX]; /* not empty if the object is to be skipped */
+	sem_t done;
+};
+
+static void run_job(void *arg)
+{
+	struct job *job = arg;
+	struct remote *r = job->r;
+
+	job->tail.len = 0;
+	job->problem[0] = 0;
+	job->error = read_table(r, job->object, &job->tail, &job->table);
+	if (job->error == ERR_REFUSED) /* other failures have been retried already */
+		job->error = read_table(r, job->object, &job->tail, &job->table);
+	if (objects_is_unreadable(job->error)) {
+		objects_problem(r->objects, job->problem);
+		if (r->check_claim(r->folder.arg)) /* the whole bucket fails */
+			job->problem[0] = 0;
+	} else if (job->error == ERR_DAMAGED) {
+		(void)snprintf(job->problem, sizeof(job->problem), "it is damaged");
+	}
+	(void)sem_post(&job->done);
+}
+
+static enum err finish_job(struct job *job, uint32_t no, struct wr *unreadable)
+{
+	struct remote *r = job->r;
+	enum err e;
+
+	(void)TEMP_FAILURE_RETRY(sem_wait(&job->done));
+	if (job->problem[0]) {
+		if (unreadable->len < NAMED_MAX * sizeof(*job->object))
+			report(REPORT_ERROR, "%s: skipped the object %s in the bucket: %s",
+			       r->store, remote_name(&job->object->id).text, job->problem);
+		wr_raw(unreadable, job->object, sizeof(*job->object));
+		return unreadable->bad ? fail(ERR_NOMEM) : ERR_OK;
+	}
+	if (job->error)
+		return job->error;
+	files_reserve_begin(r->folder.files);
+	while ((e = offload_adopt(remote_offload(r), &job->table, no)) == ERR_NOSPC &&
+	       files_reserve_release(r->folder.files))
+		continue;
+	files_reserve_end(r->folder.files);
+	return e ? e : add_nodes(r, no, &job->table, &job->tail);
+}
+
+static enum err add_objects(struct remote *r, const struct inventory_object *objects,
+			    uint32_t count, uint32_t first_no, struct wr *unreadable)
+{
+	auto_free struct job *jobs = calloc(PARALLEL, sizeof(*jobs));
+	struct pool *pool = NULL;
+	enum err e = ERR_OK;
+
+	if (!jobs || pool_new(MIN(count, (uint32_t)PARALLEL), &pool))
+		return fail(ERR_NOMEM);
+	for (unsigned k = 0; k < PARALLEL; k++)
+		(void)sem_init(&jobs[k].done, 0, 0);
+	for (uint32_t k = 0; k < count + PARALLEL && !e; k++) {
+		struct job *job = &jobs[k % PARALLEL];
+
+		if (k >= PARALLEL)
+			e = finish_job(job, first_no + k - PARALLEL, unreadable);
+		if (e || k >= count)
+			continue;
+		job->r = r;
+		job->object = &objects[k];
+		e = pool_submit(pool, run_job, job);
+	}
+	pool_free(pool);
+	for (unsigned k = 0; k < PARALLEL; k++) {
+		tail_fini(&jobs[k].tail);
+		(void)sem_destroy(&jobs[k].done);
+	}
+	return e;
 }
 
 /* Give the replica the blocks of one kind from all remote packs. */
@@ -206,13 +298,8 @@ enum err takeover_run(struct remote *r, const struct inventory *inventory, struc
 
 	if (!e && count)
 		e = packs_skip(remote_packs(r), numbers_needed(r, objects, count), &first);
-	for (uint32_t k = 0; k < count && !e; k++) {
-		e = add_object(r, &objects[k], first + k);
-		if (e != ERR_DAMAGED)
-			continue;
-		wr_raw(unreadable, &objects[k], sizeof(objects[k]));
-		e = unreadable->bad ? fail(ERR_NOMEM) : ERR_OK;
-	}
+	if (!e && count)
+		e = add_objects(r, objects, count, first, unreadable);
 	if (!e)
 		e = add_blocks(r, SEAL_CHUNK); /* I1 */
 	if (!e)

@@ -10,8 +10,8 @@ import subprocess
 
 import pytest
 
-from buckets import (MIB, Keeper, check_files, disk_usage, keeper_and_laptop, lone_keeper, put,
-                     start_server)
+from buckets import (MIB, Keeper, Spare, check_files, disk_usage, keeper_and_laptop, lone_keeper,
+                     put, start_server)
 from devices import PATIENCE, eventually, helper, read, same, tree, write
 from moments import mark, past
 from stepped import Stepped
@@ -19,29 +19,6 @@ from traces import Search, bucket_files, check_purged
 
 pytestmark = pytest.mark.devices
 SECRET = b"hush-81d4c60e3a"
-
-
-class Spare(Keeper):
-    """A new machine, which has the credentials and a file with the recovery key."""
-
-    def prepare(self, server, key):
-        self.environ |= server.env
-        write(self.home + "/key", key.encode())
-        self.words = ["recovery", "--restore", self.dir, "--file", self.home + "/key",
-                      "--bucket", f"s3://{server.bucket}/docs", "--endpoint", server.endpoint,
-                      "--region", server.region]
-        return self
-
-    def recover(self, *options, code=0):
-        return self.run(*self.words, "--take-over", *options, code=code)
-
-    def data(self, *names):
-        return os.path.join(self.home, "data", *names)
-
-    def check_untouched(self):
-        assert not self.json("status")["folders"] and not os.path.exists(self.dir)
-        assert not os.path.exists(self.data("recovery")) and not self.programs()
-        assert not os.path.exists(self.data("folders", "docs"))
 
 
 @helper

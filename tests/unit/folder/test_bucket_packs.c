@@ -995,6 +995,34 @@ static void test_a_crash_at_any_moment_loses_nothing(void **state)
 	witness_begin(NULL);
 }
 
+static bool finishes_take_over(void *arg, size_t calls, bool power_cut)
+{
+	(void)arg, (void)calls, (void)power_cut;
+	if (crashfix_open_with(config, &host))
+		return false;
+	upload();
+	return !status().obsolete_bytes && !check_all();
+}
+
+static void test_a_crash_in_a_take_over_loses_no_object(void **state)
+{
+	(void)state;
+	put(20 * KIB);
+	set();
+	forget_objects_in_an_outage();
+	host_close(host);
+	host = NULL;
+	fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
+	witness_begin(crashfix_store());
+	reopen();
+	upload();
+	host_close(host);
+	host = NULL;
+	assert_true(crashfix_explore(&(struct exploration){.to = witness_count(),
+							   .check = finishes_take_over}) > 5);
+	witness_begin(NULL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(int argc, char **argv)
@@ -1028,6 +1056,7 @@ int main(int argc, char **argv)
 		TEST(test_a_damaged_table_is_replaced_by_a_take_over),
 		cmocka_unit_test(test_any_request_may_fail),
 		TEST(test_a_crash_at_any_moment_loses_nothing),
+		TEST(test_a_crash_in_a_take_over_loses_no_object),
 	};
 
 	if (argc > 1)
