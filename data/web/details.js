@@ -67,7 +67,7 @@ function removedRow(entry, dir) {
     key: entry.name_hex,
     cells: [
       name(entry.name), time(entry.until_ms), name(entry.by),
-      entry.state === "removed"
+      entry.state !== "moved"
         ? button("Restore", restore, { class: "small", "aria-label": `Restore ${entry.name}` })
         : badge(entry.state),
     ],

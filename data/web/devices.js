@@ -57,7 +57,10 @@ function row(member, isAdmin) {
     key: member.device,
     cells: [
       [el("strong", {}, name(member.name)), el("code", { class: "id" }, member.device.slice(0, SHORT_ID))],
-      badge(isFormer ? "former member" : member.role, member.role === "admin" ? "accent" : ""),
+      [
+        badge(isFormer ? "former member" : member.role, member.role === "admin" ? "accent" : ""),
+        member.keeper && (member.silent ? badge("silent keeper", "warning") : badge("keeper", "good")),
+      ],
       isDevice ? connectionOf(member) : muted(member.sheet ? "A recovery key" : ""),
       !member.sheet && el("span", { class: "seen muted" }, lastSeenOf(member)),
       isAdmin && !member.self && !isFormer && actions(member),

@@ -2,7 +2,7 @@
 // The overview: for each folder, whether it is safe, its problems, its space and its transfers.
 
 import { el } from "./dom.js";
-import { bytes, capital, count, number } from "./format.js";
+import { bytes, capital, number } from "./format.js";
 import { ratesPanel } from "./rates.js";
 import { link } from "./route.js";
 import { spacePanel } from "./space.js";
@@ -13,7 +13,7 @@ const DECIDED_HERE = { conflicts: "Show the conflicts", mass_change: "Decide", q
 
 function verdict(folder) {
   const worst = folder.problems[0]?.severity ?? "note";
-  const tone = worst === "note" && folder.safety?.copies ? "good" : worst;
+  const tone = worst === "note" && folder.safety?.safe ? "good" : worst;
   return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
 }
 
@@ -37,7 +37,7 @@ function filesFact({ role, files, size, local }) {
   return fact("Files", number(files), size ? `${bytes(size)}; ${bytes(local)} here` : "");
 }
 
-function safetyFact({ role, checking, safety, files, problems: list }) {
+function safetyFact({ role, checking, safety, files, keeps, other_members: others, problems: list }) {
   const has = (...ids) => list.some(({ id }) => ids.includes(id));
   const say = (tone, text, remark) => fact("Your data", el("span", { class: tone }, text), remark);
   if (role === "helper" || role === "none" || !files) return undefined;
@@ -46,8 +46,10 @@ function safetyFact({ role, checking, safety, files, problems: list }) {
     return say("warning", "Not safe", "some of it is not known to be on a keeper");
   }
   if (!safety.copies) return say("note", "Kept here", "no other device keeps everything");
-  const keepers = `${count(safety.copies, "other device keeps", "other devices keep")} everything`;
-  return has("few_keepers") ? say("warning", "Too few keepers", keepers) : say("good", "Safe", keepers);
+  const names = others.filter((member) => member.keeper && !member.silent).map((member) => member.name);
+  const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
+  if (has("few_keepers")) return say("warning", "Too few keepers", keepers);
+  return safety.safe ? say("good", "Safe", keepers) : say("note", "One full copy", keepers);
 }
 
 function devicesFact({ other_members: others }) {

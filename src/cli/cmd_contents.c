@@ -61,7 +61,7 @@ static const struct command_option keep_options[] = {
 };
 
 static const struct command_option wait_options[] = {
-	{"pushed", NULL, "Wait until another member has this device's changes (the default)"},
+	{"pushed", NULL, "Wait until another member has this device's changes"},
 	{"pulled", NULL,
 	 "Wait until this device has the others' changes, and all that it pins or "
 	 "keeps"},
@@ -140,6 +140,9 @@ const struct command cmd_contents_commands[] = {
 		.name = "wait",
 		.arguments = "[PATH]",
 		.summary = "Wait until changes have reached other devices",
+		.details = "Without options, wait as with --pushed, and then while contents that "
+			   "were written here are being uploaded to a keeper or helper. Files that "
+			   "are left are named.",
 		.example = "peerfs wait docs --copies 1 --timeout 10m",
 		.options = wait_options,
 		.accepts_bytes = true,

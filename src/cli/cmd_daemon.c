@@ -232,7 +232,8 @@ const struct command cmd_daemon_commands[] = {
 		.name = "daemon stop",
 		.summary = "Unmount the folders and stop the daemon",
 		.details = "A busy mount is named and detached lazily. The folders are mounted "
-			   "again at the next start.",
+			   "again at the next start. Uploads to a keeper or helper get up to 20 "
+			   "seconds.",
 		.example = "peerfs daemon stop",
 		.run = run_stop,
 	},

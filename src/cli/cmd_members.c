@@ -6,6 +6,7 @@
 #include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
+#include "cli/client/waiting.h"
 #include "cli/families.h"
 #include "cli/members/address.h"
 #include "cli/members/bucket_recovery.h"
@@ -85,15 +86,17 @@ static enum exits ask_about_device(const struct call *call, const char *verb, co
 }
 
 /* Call the method that has the command's name.  role and folder may be NULL. */
-static enum exits change_member(const struct call *call, const char *role, const char *folder)
+static enum exits change_member(const struct call *call, const char *role, const char *folder,
+				bool fetched)
 {
 	json_t *answer, *result;
 	size_t i;
-	enum exits x = client_once(false, call->command->name,
-				   json_pack("{s:s, s:s*, s:s*, s:b}", "device", call->args[0],
-					     "role", role, "folder", folder, "force",
-					     !role && command_flag(call, "force")),
-				   &answer);
+	enum exits x =
+		client_once(false, call->command->name,
+			    json_pack("{s:s, s:s*, s:s*, s:b, s:b}", "device", call->args[0],
+				      "role", role, "folder", folder, "force",
+				      !role && command_flag(call, "force"), "fetched", fetched),
+			    &answer);
 
 	if (x)
 		return x;
@@ -109,7 +112,7 @@ static enum exits change_member(const struct call *call, const char *role, const
 
 static enum exits run_role(const struct call *call)
 {
-	return change_member(call, call->args[1], command_arg(call, 2));
+	return change_member(call, call->args[1], command_arg(call, 2), false);
 }
 
 static void warn_about_folder(const char *device, const json_t *folder)
@@ -167,12 +170,41 @@ static enum exits run_revoke(const struct call *call)
 		"A revoked device keeps the files that it has, but can neither read nor make\n"
 		"later changes. It needs a new invitation to come back.");
 
-	return x ? x : change_member(call, NULL, command_arg(call, 1));
+	return x ? x : change_member(call, NULL, command_arg(call, 1), false);
+}
+
+/* Start to fetch the files that a connected device may be the last to have.  Returns true if there
+ * are any.  The retirement itself reports errors. */
+static bool fetch_last_copies(const char *device, const char *folder)
+{
+	struct paths paths;
+	char why[512];
+	struct ctl c;
+	bool any = false;
+
+	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
+		return false;
+	json_t *answer = client_peek(
+		&c, "stranded",
+		json_pack("{s:s, s:s*, s:b}", "device", device, "folder", folder, "fetch", true));
+	const json_t *folders = json_object_get(answer, "folders");
+
+	ctl_close(&c);
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		any |= field_number(json_array_get(folders, i), "stranded_files") > 0;
+	json_decref(answer);
+	return any;
 }
 
 static enum exits run_retire(const struct call *call)
 {
-	return change_member(call, NULL, command_arg(call, 1));
+	const char *folder = command_arg(call, 1);
+	const bool fetches =
+		!command_flag(call, "force") && fetch_last_copies(call->args[0], folder);
+	const enum exits x =
+		fetches ? waiting_for(WAITING_FETCHED, NULL, 0, UINT64_MAX) : EXIT_DONE;
+
+	return x ? x : change_member(call, NULL, folder, fetches);
 }
 
 static enum exits decide_changes(const struct call *call, bool accept)
@@ -302,16 +334,14 @@ static const struct command_option confirm_options[] = {
 	{0},
 };
 
-#define FORCE_REMOVAL "Remove a helper even if it may have the only copy of files"
-
 static const struct command_option revoke_options[] = {
-	{"force", NULL, FORCE_REMOVAL},
+	{"force", NULL, "Remove a helper even if it may have the only copy of files"},
 	{"yes", NULL, "Do not ask for confirmation on a terminal"},
 	{0},
 };
 
 static const struct command_option retire_options[] = {
-	{"force", NULL, FORCE_REMOVAL},
+	{"force", NULL, "Fetch nothing, even if the device may have the only copy of files"},
 	{0},
 };
 
@@ -357,7 +387,9 @@ const struct command cmd_members_commands[] = {
 		.name = "retire",
 		.arguments = "DEVICE [FOLDER]",
 		.summary = "Stop waiting for a device that will not return",
-		.details = "Without FOLDER, the device is retired from all folders.",
+		.details = "If the device is connected, the files that are neither here nor on "
+			   "another keeper are fetched first. Without FOLDER, the device is "
+			   "retired from all folders.",
 		.example = "peerfs retire old-laptop docs",
 		.options = retire_options,
 		.run = run_retire,

@@ -5,6 +5,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
 #include "cli/families.h"
+#include "cli/files/list_files.h"
 #include "cli/files/nearby.h"
 #include "cli/overview.h"
 #include "cli/status/show.h"
@@ -45,7 +46,7 @@ static enum exits correct_directory(json_t *answer, const char *path)
 	return EXIT_DONE;
 }
 
-static enum exits show_one_path(const char *path)
+static enum exits show_one_path(const char *path, bool verbose)
 {
 	struct located folder;
 	json_t *answer = NULL;
@@ -55,12 +56,12 @@ static enum exits show_one_path(const char *path)
 		client_once(false, "status", client_path(json_object(), "path", path), &answer);
 
 	if (x == EXIT_NO_SUCH && adds_folder) /* say why it is not mounted */
-		(void)overview_show(folder.name);
+		(void)overview_show(folder.name, verbose);
 	if (x)
 		return x;
 	x = correct_directory(answer, path);
 	if (!x && adds_folder) {
-		x = overview_show(folder.name);
+		x = overview_show(folder.name, verbose);
 		(void)putchar('\n');
 		(void)json_object_del(answer, "health"); /* the overview has shown it */
 	}
@@ -92,11 +93,11 @@ static enum exits run_status(const struct call *call)
 
 	check_configuration();
 	if (!arg || is_folder_name(arg))
-		return overview_show(arg);
+		return overview_show(arg, command_flag(call, "verbose"));
 	char *path = client_entry(arg, &x);
 
 	if (path)
-		x = show_one_path(path);
+		x = show_one_path(path, command_flag(call, "verbose"));
 	free(path);
 	return x;
 }
@@ -120,6 +121,16 @@ static enum exits run_why(const struct call *call)
 	return nearby_each(call->command->name, &request);
 }
 
+static enum exits run_ls(const struct call *call)
+{
+	return list_files_run(call->count ? call->args[0] : ".");
+}
+
+static const struct command_option status_options[] = {
+	{"verbose", NULL, "Also show the space in the store, each member and the daemon"},
+	{0},
+};
+
 const struct command cmd_status_commands[] = {
 	{
 		.name = "status",
@@ -127,14 +138,24 @@ const struct command cmd_status_commands[] = {
 		.summary = "Show the state of all folders, one folder or one path",
 		.details =
 			"Each folder starts with a verdict. Its problems follow, worst first, each "
-			"with the command that fixes it. A folder is safe when a keeper on another "
-			"device has all of it.\n"
+			"with the command that fixes it. A folder is safe when every file is in "
+			"two "
+			"places: on this device and a keeper, or on two keepers.\n"
 			"For a file or directory, status shows how much of it is on this device.",
 		.example = "peerfs status\n"
 			   "peerfs status docs\n"
 			   "peerfs status ~/Documents/thesis",
+		.options = status_options,
 		.accepts_bytes = true,
 		.run = run_status,
+	},
+	{
+		.name = "ls",
+		.arguments = "[PATH]",
+		.summary = "List a directory, and what of it is on this device",
+		.example = "peerfs ls ~/Documents",
+		.accepts_bytes = true,
+		.run = run_ls,
 	},
 	{
 		.name = "why",

@@ -195,6 +195,12 @@ static enum exits unknown_subcommand(const char *word, const char *subword)
 			   subword, word, (int)s.best.len, (const char *)s.best.at);
 }
 
+/* Words that users try, and the command that does the job. */
+static const char *const synonyms[][2] = {
+	{"share", "create"}, {"folders", "status"}, {"list", "ls"},          {"members", "devices"},
+	{"pair", "invite"},  {"sync", "wait"},      {"history", "versions"},
+};
+
 enum exits help_unknown(const char *word, const char *subword)
 {
 	struct suggestion s = {.typed = word};
@@ -209,6 +215,9 @@ enum exits help_unknown(const char *word, const char *subword)
 		    (s.distance || !s.best.len))
 			s = (struct suggestion){word, bytes_text(c->name), 0}; /* "stop" */
 	}
+	for (size_t i = 0; i < ARRAY_LEN(synonyms); i++)
+		if (strcmp(word, synonyms[i][0]) == 0)
+			s.best = bytes_text(synonyms[i][1]);
 	if (!s.best.len)
 		return client_fail(EXIT_USAGE,
 				   "unknown command \"%s\". Run \"peerfs help\" for a list.", word);

@@ -3,7 +3,6 @@
 #include "cli/overview.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
-#include "cli/client/request.h"
 #include "cli/files/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
@@ -19,17 +18,20 @@ static void print_label(const char *label)
 		     terminal_colour(stdout, COLOUR_NONE));
 }
 
-static void print_verdict(const json_t *folder)
+/* Returns true if the folder has no error or warning. */
+static bool print_verdict(const json_t *folder)
 {
 	const json_t *worst = json_array_get(json_object_get(folder, "problems"), 0);
 	const bool is_fine = !worst || field_is(worst, "severity", "note");
 
 	(void)fputs(terminal_colour(stdout, COLOUR_BOLD), stdout);
 	output_escaped(stdout, bytes_text(field_text(folder, "name")));
-	(void)printf(": %s%s%s\n",
-		     terminal_colour(stdout, is_fine ? COLOUR_GREEN : problem_colour(worst)),
-		     field_text(folder, "verdict_text"), terminal_colour(stdout, COLOUR_NONE));
+	(void)printf(": %s",
+		     terminal_colour(stdout, is_fine ? COLOUR_GREEN : problem_colour(worst)));
+	output_escaped(stdout, bytes_text(field_text(folder, "verdict_text")));
+	(void)puts(terminal_colour(stdout, COLOUR_NONE));
 	problem_print_all(json_object_get(folder, "problems"));
+	return is_fine;
 }
 
 static void print_files(const json_t *folder)
@@ -59,28 +61,58 @@ static void print_files(const json_t *folder)
 	}
 }
 
-static void print_copies(const json_t *folder)
+/* Describe the download of kept or pinned files.  Returns NULL if it is complete. */
+static const char *unfinished_download(const json_t *folder)
+{
+	if (field_is(folder, "role", "helper") && !field_flag(folder, "has_promise"))
+		return "no writer has confirmed that all are here";
+	if (field_number(folder, "files_lacking"))
+		return "some are missing";
+	if (field_flag(folder, "fetching"))
+		return field_flag(folder, "no_room") ? "some are missing" : "fetching";
+	return NULL;
+}
+
+static void print_keepers(const json_t *folder)
+{
+	bool any = field_flag(folder, "keeps");
+	const json_t *member;
+	size_t i;
+
+	print_label("Keepers");
+	(void)fputs(any ? "this device" : "", stdout);
+	json_array_foreach(json_object_get(folder, "other_members"), i, member)
+	{
+		if (!field_flag(member, "keeper"))
+			continue;
+		(void)fputs(any ? ", " : "", stdout);
+		output_escaped(stdout, bytes_text(wording_member(member)));
+		if (!wording_is_reachable(member))
+			(void)printf(" (%s)", wording_presence(member).text);
+		any = true;
+	}
+	(void)puts(any ? "" : "none");
+}
+
+static void print_copies(const json_t *folder, bool verbose)
 {
 	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
-	const char *progress = json_object_get(folder, "bucket") ? "all are here or in the bucket"
+	const char *unfinished = unfinished_download(folder);
+	const char *complete = json_object_get(folder, "bucket") ? "all are here or in the bucket"
 								 : "all are here";
 
-	if (copies && !field_is(folder, "role", "helper")) {
-		print_label("Copies");
+	print_keepers(folder);
+	if (verbose && copies && !field_is(folder, "role", "helper")) {
+		print_label("");
 		output_say("%s everything",
 			   format_count(copies, "other device keeps", "other devices keep").text);
 	}
-	if (!field_flag(folder, "keeps") && !field_flag(folder, "pins"))
+	if ((!field_flag(folder, "keeps") && !field_flag(folder, "pins")) ||
+	    (!verbose && !unfinished))
 		return;
-	if (field_is(folder, "role", "helper") && !field_flag(folder, "has_promise"))
-		progress = "no writer has confirmed that all are here";
-	else if (field_number(folder, "files_lacking"))
-		progress = "some are missing";
-	else if (field_flag(folder, "fetching"))
-		progress = field_flag(folder, "no_room") ? "some are missing" : "fetching";
-	print_label(field_flag(folder, "keeps") ? "Keeper" : "Pinned");
+	print_label(field_flag(folder, "keeps") ? "" : "Pinned");
 	output_say("this device %s files: %s", field_flag(folder, "keeps") ? "keeps" : "pins",
-		   progress);
+		   unfinished ? unfinished : complete);
 }
 
 static void print_store(const json_t *folder)
@@ -123,26 +155,16 @@ static void print_log(const json_t *folder)
 	json_decref(summary);
 }
 
-static void print_facts(const json_t *folder)
+static void print_members(const json_t *folder)
 {
-	const json_t *member;
+	const json_t *members = json_object_get(folder, "other_members"), *member;
+	const char *role =
+		wording_role(wording_is_member(folder) ? field_text(folder, "role") : "none");
 	size_t i;
-	const bool is_removed = field_flag(folder, "revoked") || field_flag(folder, "retired");
 
-	if (field_text(folder, "mount")[0]) {
-		print_label("Mount");
-		output_say("%s", field_text(folder, "mount"));
-	}
-	print_files(folder);
-	print_copies(folder);
-	print_store(folder);
-	print_bucket(json_object_get(folder, "bucket"));
-	if (!is_removed)
-		print_log(folder);
 	print_label("Members");
-	output_say("this device, %s",
-		   wording_role(is_removed ? "none" : field_text(folder, "role")));
-	json_array_foreach(json_object_get(folder, "other_members"), i, member)
+	output_say("this device, %s", role);
+	json_array_foreach(members, i, member)
 	{
 		print_label("");
 		output_say("%s, %s: %s", wording_member(member),
@@ -150,7 +172,22 @@ static void print_facts(const json_t *folder)
 	}
 }
 
-static void print_folders(const json_t *status)
+static void print_facts(const json_t *folder, bool verbose)
+{
+	if (field_text(folder, "mount")[0]) {
+		print_label("Mount");
+		output_say("%s", field_text(folder, "mount"));
+	}
+	print_files(folder);
+	print_copies(folder, verbose);
+	if (verbose)
+		print_store(folder);
+	print_bucket(json_object_get(folder, "bucket"));
+	if (verbose && wording_is_member(folder))
+		print_log(folder);
+}
+
+static void print_folders(const json_t *status, bool verbose)
 {
 	const json_t *folder;
 	size_t i, printed = 0;
@@ -158,26 +195,29 @@ static void print_folders(const json_t *status)
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
 		(void)fputs(printed++ ? "\n" : "", stdout);
-		print_verdict(folder);
+		(void)print_verdict(folder);
 	}
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
 		(void)fputs(printed++ ? "\n" : "", stdout);
-		print_verdict(folder);
-		if (json_array_size(json_object_get(folder, "problems")))
+		const bool is_fine = print_verdict(folder);
+
+		if (!is_fine)
 			(void)putchar('\n');
-		print_facts(folder);
+		print_facts(folder, verbose);
+		if (verbose || !is_fine)
+			print_members(folder);
 	}
 }
 
-static void print_everything(const json_t *status)
+static void print_everything(const json_t *status, bool verbose)
 {
 	const bool any = json_array_size(json_object_get(status, "folders")) ||
 			 json_array_size(json_object_get(status, "unopened"));
 	const uint64_t unopened = field_number(status, "folders_unopened");
 	const char *addresses = field_text(status, "addresses");
 
-	print_folders(status);
+	print_folders(status, verbose);
 	if (unopened && !json_object_get(status, "unopened")) { /* an older daemon */
 		output_say("%s cannot be opened; the daemon's log says why",
 			   format_count(unopened, "folder", "folders").text);
@@ -186,6 +226,8 @@ static void print_everything(const json_t *status)
 		output_say("  To share a directory: peerfs create NAME DIR");
 		output_say("  To join a folder: peerfs join INVITATION DIR");
 	}
+	if (!verbose)
+		return;
 	(void)putchar('\n');
 	print_label("Device");
 	output_say("%s (%.16s), %s%s", field_text(status, "name"), field_text(status, "device"),
@@ -206,7 +248,7 @@ static size_t keep_only(json_t *folders, const char *name)
 	return json_array_size(folders);
 }
 
-static enum exits complete_and_print(json_t *status, const char *name)
+static enum exits complete_and_print(json_t *status, const char *name, bool verbose)
 {
 	json_t *folders = json_object_get(status, "folders");
 	json_t *unopened = json_object_get(status, "unopened");
@@ -222,18 +264,23 @@ static enum exits complete_and_print(json_t *status, const char *name)
 		return x;
 	assess_status(status, peers);
 	json_decref(peers);
-	request_print(status, name ? print_folders : print_everything);
+	if (output_is_json())
+		output_document(status);
+	else if (name)
+		print_folders(status, verbose);
+	else
+		print_everything(status, verbose);
 	return EXIT_DONE;
 }
 
-enum exits overview_show(const char *name)
+enum exits overview_show(const char *name, bool verbose)
 {
 	json_t *status;
 	enum exits x = client_once(false, "status", NULL, &status);
 
 	if (x)
 		return x;
-	x = complete_and_print(status, name);
+	x = complete_and_print(status, name, verbose);
 	json_decref(status);
 	return x;
 }

@@ -4,8 +4,10 @@
 #define OVERVIEW_H
 
 #include "config/exits.h"
+#include <stdbool.h>
 
-/* Ask the daemon and print the state of the named folder, or of all if name is NULL. */
-enum exits overview_show(const char *name);
+/* Ask the daemon and print the state of the named folder, or of all if name is NULL.  verbose adds
+ * the store, each member and the daemon. */
+enum exits overview_show(const char *name, bool verbose);
 
 #endif

@@ -197,12 +197,13 @@ void pastopen_release(fuse_req_t req, uint64_t fh)
 
 /* ---- directories ---- */
 
-static enum err list_virtual(uint64_t id, struct list **ret)
+static enum err list_virtual(struct mount *m, uint64_t id, struct list **ret)
 {
 	struct list *list = lists_list();
 
-	if (!list || (id == PASTNODES_TOP &&
-		      lists_add(list, INODE_ROOT, TYPE_DIR, bytes_text(VIRTUAL_AT)))) {
+	if (!list ||
+	    (id == PASTNODES_TOP ? lists_add(list, INODE_ROOT, TYPE_DIR, bytes_text(VIRTUAL_AT))
+				 : pasttree_list_days(&m->past.tree, list))) {
 		lists_unref(list);
 		return fail(ERR_NOMEM);
 	}
@@ -268,7 +269,7 @@ void pastopen_readdir(fuse_req_t req, const struct fuse_read_in *in, bool plus)
 		lists_unref(o->list);
 		o->list = NULL;
 		e = o->node.moment ? pasttree_list(&m->past.tree, &o->node, &o->list)
-				   : list_virtual(o->node.ino, &o->list);
+				   : list_virtual(m, o->node.ino, &o->list);
 	}
 	struct page page = {req, plus, o->list ? malloc(in->size) : NULL, in->size, 0};
 

@@ -33,4 +33,11 @@ bool node_copies_keeper_has_stopped(struct node *n);
 enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct inode_id file,
 				bool may_be_evicted);
 
+/* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
+bool node_copies_has_everything(struct node *n);
+
+/* Return true if this device wrote a file, and none of the rules above puts it on another member.
+ */
+bool node_copies_needs_upload(struct node *n, struct inode_id shown, struct inode_id file);
+
 #endif

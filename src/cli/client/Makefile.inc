@@ -14,4 +14,5 @@ libcli_a_SOURCES += \
 	src/cli/client/settings.c src/cli/client/settings.h \
 	src/cli/client/stream.c src/cli/client/stream.h \
 	src/cli/client/unlock.c src/cli/client/unlock.h \
-	src/cli/client/waiting.c src/cli/client/waiting.h
+	src/cli/client/waiting.c src/cli/client/waiting.h \
+	src/cli/client/uploading.c src/cli/client/uploading.h

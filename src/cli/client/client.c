@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "cli/client/field.h"
+#include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/clock.h"
@@ -261,12 +262,24 @@ void client_describe_absence(const struct paths *p, long process, char *text, si
 		(void)snprintf(text, size, "the daemon is not running");
 }
 
+static bool is_any_folder(void *arg, const struct located *folder)
+{
+	(void)arg, (void)folder;
+	return true;
+}
+
 enum exits client_not_running(const struct paths *p)
 {
 	const long process = letgo_process(p);
 	char text[PATHS_MAX + 256];
 
 	client_describe_absence(p, process, text, sizeof(text));
+	if (!process && !locate_each(is_any_folder, NULL))
+		return client_fail(
+			EXIT_NO_DAEMON,
+			"%s, and this device has no folders yet. Run \"peerfs create NAME DIR\" to "
+			"share a directory, or \"peerfs join CODE DIR\" to join a folder.",
+			text);
 	return client_fail(EXIT_NO_DAEMON, "%s. %s peerfs daemon start", text,
 			   process ? "Otherwise run: peerfs daemon stop;" : "Run:");
 }

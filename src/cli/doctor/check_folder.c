@@ -7,16 +7,12 @@
  * left out.
  */
 #include "cli/doctor/check_folder.h"
-#include "base/values.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
-#include "os/clock.h"
-
-#define KEEPER_AWAY_MS (7 * VALUES_DAY) /* after this, a keeper is no longer expected back soon */
 
 static enum check_topic topic_of(enum problem_kind kind)
 {
@@ -56,6 +52,9 @@ static enum check_topic topic_of(enum problem_kind kind)
 		{PROBLEM_NO_KEEPER, TOPIC_KEEPERS},
 		{PROBLEM_FEW_KEEPERS, TOPIC_KEEPERS},
 		{PROBLEM_ONLY_KEEPER, TOPIC_KEEPERS},
+		{PROBLEM_SINGLE_COPY, TOPIC_KEEPERS},
+		{PROBLEM_SILENT_KEEPER, TOPIC_KEEPERS},
+		{PROBLEM_SINGLE_ADMIN, TOPIC_MEMBERS},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(topics); i++)
@@ -81,12 +80,6 @@ static bool misses_a_member(const json_t *folder)
 	return count_reachable(folder) < json_array_size(json_object_get(folder, "other_members"));
 }
 
-static bool is_long_gone(const json_t *member)
-{
-	return !wording_is_reachable(member) &&
-	       field_number(member, "last_seen_ms") + KEEPER_AWAY_MS < (uint64_t)clock_wall_ms();
-}
-
 /* Return true if the folder has enough keepers, which only have to catch up. */
 static bool has_enough_keepers(const json_t *folder)
 {
@@ -98,7 +91,7 @@ static bool has_enough_keepers(const json_t *folder)
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
 		keepers += field_flag(member, "keeper") && !field_flag(member, "full") &&
-			   !is_long_gone(member);
+			   !field_flag(member, "silent");
 	}
 	return keepers >= MAX(field_number(safety, "copies_wanted"), (uint64_t)1) &&
 	       (keeps || !field_flag(safety, "needs_keeper"));

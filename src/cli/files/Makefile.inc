@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/files/file_bar.c src/cli/files/file_bar.h \
 	src/cli/files/gc.c src/cli/files/gc.h \
 	src/cli/files/list_changes.c src/cli/files/list_changes.h \
+	src/cli/files/list_files.c src/cli/files/list_files.h \
 	src/cli/files/nearby.c src/cli/files/nearby.h \
 	src/cli/files/offline.c src/cli/files/offline.h \
 	src/cli/files/purge.c src/cli/files/purge.h \

@@ -11,6 +11,7 @@
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/request.h"
+#include "cli/client/uploading.h"
 #include "cli/client/waiting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
@@ -369,6 +370,8 @@ static enum exits wait_for_goals(const struct nearby *a, const char *path, unsig
 		if (x)
 			return x;
 	}
+	if (!a->pushed && !a->pulled && !a->copies && !a->helper)
+		uploading_finish(path, deadline_usec);
 	return EXIT_DONE;
 }
 

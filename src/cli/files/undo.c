@@ -61,7 +61,8 @@ enum exits undo_versions(const char *path)
 
 	if (!at)
 		return x;
-	x = ask(&c, "versions", client_path(json_object(), "path", at), &answer);
+	x = ask(&c, "versions", client_path(json_pack("{s:b}", "below", true), "path", at),
+		&answer);
 	if (!x) {
 		request_print(answer, show_versions);
 		json_decref(answer);

@@ -5,6 +5,7 @@
 #include "cli/bucket/bucket_supervisor.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
+#include "cli/client/uploading.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/mounting.h"
 #include "cli/mounts/unmounting.h"
@@ -27,6 +28,7 @@ static enum exits on_stopping(const struct paths *p)
 	json_t *status = client_status(p);
 	const enum exits x = unmounting_all(status, true);
 
+	uploading_finish_before_stop();
 	json_decref(status);
 	return x;
 }

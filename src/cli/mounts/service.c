@@ -6,6 +6,7 @@
 #include "cli/client/field.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
+#include "cli/client/uploading.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/unmounting.h"
 #include "mount/letgo.h"
@@ -140,6 +141,8 @@ static enum exits stop_locked(const struct paths *p, enum service_busy busy, jso
 				(void)json_object_set(remount, field_text(folder, "name"), folder);
 		}
 	} else {
+		if (busy == SERVICE_DETACH)
+			uploading_finish_before_stop();
 		const enum exits stopped = ask_to_stop(p, status);
 
 		x = stopped || !x ? stopped : EXIT_PARTLY;

@@ -27,7 +27,7 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 enum exits service_mount(const struct paths *p, const struct mount_request *request);
 
 enum service_busy {
-	SERVICE_DETACH, /* name a busy mount and detach it lazily */
+	SERVICE_DETACH, /* name a busy mount and detach it lazily; give uploads time to finish */
 	SERVICE_REFUSE, /* fail, and leave the daemon running and its folders mounted */
 };
 

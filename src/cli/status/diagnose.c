@@ -33,6 +33,14 @@ static void refer_to_log(json_t *problem, const json_t *facts)
 
 /* ---- this device ---- */
 
+static void offer_on_demand(json_t *problem, const json_t *facts)
+{
+	if (field_flag(facts, "keeps") && !field_is(facts, "role", "helper") &&
+	    !json_object_get(facts, "bucket"))
+		problem_fix(problem, "If another device keeps the files, fetch them on demand here",
+			    "peerfs keep %s none", output_quote(field_text(facts, "name")));
+}
+
 static void check_store(json_t *problems, const json_t *facts)
 {
 	const json_t *stopped = json_object_get(facts, "stopped");
@@ -60,6 +68,7 @@ static void check_store(json_t *problems, const json_t *facts)
 		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
+		offer_on_demand(p, facts);
 	}
 	if (field_text(facts, "ignored_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORED_STOPPED,
@@ -294,6 +303,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		problem_explain(p, "Pinned and kept files are not fetched until there is more.");
 		problem_fix(p, "Free some space, or run",
 			    "peerfs config set folder.%s.keep_free SIZE", folder);
+		offer_on_demand(p, facts);
 	}
 }
 
@@ -360,9 +370,11 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 
 		problem_explain(p,
 				"It is fetched when a device that has it connects, or reaches its "
-				"bucket again. If no device or bucket has it any more, remove the "
-				"file or restore an older version.");
+				"bucket again.");
 		problem_fix(p, "To see who is connected", "peerfs peers");
+		safety_offer_restore(
+			p,
+			field_text(answer, json_object_get(answer, "folder") ? "folder" : "name"));
 	}
 }
 
@@ -619,6 +631,26 @@ static void check_connections(json_t *problems, const json_t *folder, const json
 	problem_fix(p, "If a member has a new address", "peerfs peers add HOST");
 }
 
+static void check_eviction(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *member;
+	size_t i;
+
+	if (!field_text(folder, "streaming")[0] && !field_flag(folder, "cache_full"))
+		return;
+	json_array_foreach(members, i, member)
+	{
+		if (!field_flag(member, "keeper") || wording_is_reachable(member))
+			continue;
+		json_t *p = problem_add(problems, PROBLEM_CACHE_FULL,
+					"the cache is full, and files that rely on the keeper %s "
+					"are not evicted while it cannot be reached",
+					wording_member(member));
+
+		problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
+	}
+}
+
 /* ---- the verdict ---- */
 
 static bool is_syncing(const json_t *folder, const json_t *members)
@@ -641,7 +673,7 @@ static bool is_syncing(const json_t *folder, const json_t *members)
 }
 
 /* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
- * keepers have the folder. */
+ * every file is in two places. */
 static void set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
 {
 	const char *id = "up_to_date", *text = "up to date", *safety = "";
@@ -667,12 +699,24 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 	} else if (is_syncing(folder, members)) {
 		id = text = "syncing";
 	}
-	if (unsafe && !field_is(worst, "severity", "error"))
-		safety = strcmp(id, "up_to_date") == 0 ? ", but not safe" : ", and not safe";
-	else if (!worst && field_number(json_object_get(folder, "safety"), "copies"))
-		safety = few_keepers ? ", with too few keepers" : " and safe";
+	json_t *single = safety_describe_single(folder);
+	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
+
+	if (unsafe && !field_is(worst, "severity", "error")) {
+		safety = "not safe";
+	} else if (!worst && few_keepers) {
+		link = ", with ";
+		safety = "too few keepers";
+	} else if (!worst && single) {
+		safety = json_string_value(single);
+	} else if (!worst && field_flag(json_object_get(folder, "safety"), "safe")) {
+		link = " and ";
+		safety = "safe";
+	}
 	(void)json_object_set_new(folder, "verdict", json_string(id));
-	(void)json_object_set_new(folder, "verdict_text", json_sprintf("%s%s", text, safety));
+	(void)json_object_set_new(folder, "verdict_text",
+				  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
+	json_decref(single);
 	(void)json_object_set_new(folder, "problems", take_problems);
 }
 
@@ -721,7 +765,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);
-		safety_check_folder(problems, folder);
+		check_eviction(problems, folder, members);
+		safety_check_folder(problems, folder, members);
 	}
 	set_verdict(folder, problems, members);
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 /*
- * safety.c - say which files no keeper has, and where those files are
+ * safety.c - say what the loss of one device would cost
  *
- * The daemon sorts these files into classes; see rpc/survey.h.  An older daemon sends only the
- * total, so nothing is said then about where they are.
+ * A folder is safe if each file is in two places.  A place is this device or a keeper that is not
+ * silent.  The daemon sorts the files that no other keeper has into classes; see rpc/survey.h.  An
+ * older daemon sends only the total, so nothing is said then about where they are.
  */
 #include "cli/status/safety.h"
 #include "cli/client/field.h"
@@ -39,36 +40,90 @@ static const char *class_text(size_t index, const json_t *sum)
 	return field_number(sum, "files") == 1 ? classes[index].singular : classes[index].plural;
 }
 
-static void offer_keeper(json_t *problem, const json_t *folder)
+static bool may_keep(const json_t *device)
 {
-	const char *name = output_quote(field_text(folder, "name"));
-
-	if (field_number(folder, "members") < 2) {
-		problem_fix(problem, "To add a second device", "peerfs invite %s", name);
-		problem_fix(problem, "Then run on that device", "peerfs keep %s all", name);
-		return;
-	}
-	problem_fix(problem, "On another device with enough space, run", "peerfs keep %s all",
-		    name);
+	return field_is(device, "role", "writer") || field_is(device, "role", "admin");
 }
 
-static void offer_fixes(json_t *problem, const json_t *folder)
+static bool fits_here(const json_t *folder)
+{
+	return field_number(folder, "size") <=
+	       field_number(folder, "local") + field_number(folder, "store_free");
+}
+
+static void offer_copy_here(json_t *problem, const json_t *folder)
+{
+	problem_fix(problem, "To have every file on this device, run",
+		    may_keep(folder) ? "peerfs keep %s all" : "peerfs pin %s",
+		    output_quote(field_text(folder, "name")));
+}
+
+static void offer_other_keeper(json_t *problem, const json_t *folder, const json_t *members)
+{
+	const char *name = output_quote(field_text(folder, "name"));
+	const json_t *member, *candidate = NULL;
+	char label[160] = "On another device with enough space, run";
+	size_t i, count = 0;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!may_keep(member) || field_flag(member, "silent"))
+			continue;
+		count++;
+		candidate = member;
+	}
+	if (field_number(folder, "members") < 2) {
+		problem_fix(problem, "To add a second device", "peerfs invite %s", name);
+		(void)snprintf(label, sizeof(label), "Then run on that device");
+	} else if (count == 1 && !field_flag(candidate, "keeper")) {
+		(void)snprintf(label, sizeof(label), "For a second copy, run on %s",
+			       wording_member(candidate));
+	}
+	problem_fix(problem, label, "peerfs keep %s all", name);
+}
+
+static void offer_keeper(json_t *problem, const json_t *folder, const json_t *members)
+{
+	if (field_number(folder, "members") > 1 && may_keep(folder) &&
+	    !field_flag(folder, "keeps") && fits_here(folder))
+		offer_copy_here(problem, folder);
+	offer_other_keeper(problem, folder, members);
+}
+
+void safety_offer_restore(json_t *problem, const char *path)
+{
+	problem_fix(problem, "If the contents are lost, go back to the last readable versions",
+		    "peerfs restore --unreadable %s", output_quote(path));
+}
+
+static uint64_t count_living_keepers(const json_t *folder, const json_t *members)
+{
+	uint64_t count = field_number(json_object_get(folder, "safety"), "keepers");
+
+	for (size_t i = 0; count && i < json_array_size(members); i++)
+		count -= field_flag(json_array_get(members, i), "silent");
+	return count;
+}
+
+static void offer_fixes(json_t *problem, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
 	const char *name = field_text(folder, "name");
+	const uint64_t keepers = count_living_keepers(folder, members);
 
 	if (problem_kind_of(problem) == PROBLEM_NO_HOLDER) {
 		problem_fix(problem, "To ask the connected members", "peerfs fetch %s",
 			    output_quote(name));
+		safety_offer_restore(problem, name);
 		return;
 	}
 	if (!field_flag(safety, "whole"))
 		problem_fix(problem, "To check every file", "peerfs du %s", output_quote(name));
-	if (field_number(safety, "keepers"))
+	if (keepers)
 		problem_fix(problem, "To wait for a keeper", "peerfs wait %s --copies 1",
 			    output_quote(name));
-	if (!field_number(safety, "keepers") || field_flag(safety, "needs_keeper"))
-		offer_keeper(problem, folder);
+	if (!keepers || field_flag(safety, "needs_keeper"))
+		offer_keeper(problem, folder, members);
 }
 
 json_t *safety_describe_lost(const json_t *paths, uint64_t count)
@@ -113,8 +168,16 @@ static void name_lost_files(json_t *problem, const json_t *safety, uint64_t coun
 	json_decref(text);
 }
 
+static bool misses_a_member(const json_t *members)
+{
+	for (size_t i = 0; i < json_array_size(members); i++)
+		if (!wording_is_reachable(json_array_get(members, i)))
+			return true;
+	return false;
+}
+
 /* Add one problem for each class that has files.  Returns true if there is any. */
-static bool check_classes(json_t *problems, const json_t *folder)
+static bool check_classes(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
 	bool any = false;
@@ -135,7 +198,9 @@ static bool check_classes(json_t *problems, const json_t *folder)
 			problem_explain(p, "%s", classes[i].detail);
 		if (classes[i].kind == PROBLEM_NO_HOLDER)
 			name_lost_files(p, safety, field_number(sum, "files"));
-		offer_fixes(p, folder);
+		offer_fixes(p, folder, members);
+		if (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members))
+			safety_offer_restore(p, field_text(folder, "name"));
 		any = true;
 	}
 	return any;
@@ -185,15 +250,106 @@ static void check_databases(json_t *problems, const json_t *folder)
 	}
 }
 
-void safety_check_folder(json_t *problems, const json_t *folder)
+json_t *safety_describe_single(const json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const json_t *list = json_object_get(safety, "only_on");
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		bytes += field_number(json_array_get(list, i), "bytes");
+	if (!bytes)
+		return NULL;
+	return json_sprintf("%s%s are only on %s", field_flag(safety, "counted") ? "" : "at least ",
+			    format_bytes(bytes).text,
+			    json_array_size(list) > 1 ? "one keeper"
+						      : wording_member(json_array_get(list, 0)));
+}
+
+static void check_single_copies(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *safety = json_object_get(folder, "safety"), *sum;
+	const char *name = field_text(folder, "name");
+	json_t *p = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(safety, "only_on"), i, sum)
+	{
+		p = problem_add(problems, PROBLEM_SINGLE_COPY, "%s%s only on %s",
+				field_flag(safety, "counted") ? "" : "at least ",
+				wording_files(sum, "is", "are").text, wording_member(sum));
+		if (!fits_here(folder) || field_flag(folder, "no_room"))
+			offer_other_keeper(p, folder, members);
+		else if (field_flag(folder, "keeps") && field_flag(folder, "fetching"))
+			problem_fix(p, "To wait for the download", "peerfs wait %s --pulled",
+				    output_quote(name));
+		else
+			offer_copy_here(p, folder);
+	}
+	if (p || field_number(safety, "copies") != 1 || field_flag(safety, "safe") ||
+	    field_flag(safety, "counted"))
+		return;
+	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be on only one keeper");
+	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
+}
+
+static void check_silent_keepers(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!field_flag(member, "silent"))
+			continue;
+		json_t *p = problem_add(problems, PROBLEM_SILENT_KEEPER,
+					"the keeper %s has not been reachable for a week or more, "
+					"so its copies do not count",
+					wording_member(member));
+
+		problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
+		problem_fix(p,
+			    field_is(folder, "role", "admin")
+				    ? "If it is gone for good"
+				    : "If it is gone for good, run on an admin",
+			    "peerfs retire %s %s",
+			    output_quote(wording_member_word(member, members).text),
+			    output_quote(field_text(folder, "name")));
+	}
+}
+
+static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const char *admin = field_is(folder, "role", "admin") ? "this device" : NULL;
+
+	for (size_t i = 0; !admin && i < json_array_size(members); i++)
+		if (field_is(json_array_get(members, i), "role", "admin"))
+			admin = wording_member(json_array_get(members, i));
+	if (!admin || field_number(json_object_get(folder, "safety"), "admins") != 1)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,
+				"%s is the only admin, and there is no recovery key", admin);
+
+	problem_fix(p,
+		    field_is(folder, "role", "admin") ? "Add a second admin, or run"
+						      : "Add a second admin, or run there",
+		    "peerfs recovery --print %s", output_quote(field_text(folder, "name")));
+}
+
+void safety_check_folder(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
 	const uint64_t copies = field_number(safety, "copies");
 	const uint64_t wanted = field_number(safety, "copies_wanted");
 	json_t *p;
 
-	if (!safety || field_is(folder, "role", "helper"))
+	if (field_is(folder, "role", "helper"))
 		return;
+	check_silent_keepers(problems, folder, members);
+	if (!safety)
+		return;
+	check_admins(problems, folder, members);
+	check_single_copies(problems, folder, members);
 	check_databases(problems, folder);
 	if (copies && copies + field_flag(folder, "keeps") >= wanted)
 		return;
@@ -203,21 +359,27 @@ void safety_check_folder(json_t *problems, const json_t *folder)
 			"the folder should have %s, but only %s everything",
 			format_count(wanted, "keeper", "keepers").text,
 			format_count(copies + field_flag(folder, "keeps"), "has", "have").text);
-		offer_keeper(p, folder);
+		offer_keeper(p, folder, members);
 		return;
 	}
-	if (check_classes(problems, folder))
+	if (check_classes(problems, folder, members))
 		return;
 	p = check_rest(problems, folder);
 	if (p)
-		offer_fixes(p, folder);
+		offer_fixes(p, folder, members);
 }
 
 void safety_print(const json_t *answer, const char *indent)
 {
 	const json_t *unkept = json_object_get(answer, "unkept");
 	const json_t *total = json_object_get(answer, "only_here");
+	const json_t *single = json_object_get(answer, "single_copy");
 
+	if (field_number(single, "files"))
+		output_say("%s%s only on one keeper", indent,
+			   field_is(answer, "type", "file")
+				   ? "it is"
+				   : wording_files(single, "is", "are").text);
 	if (!unkept && field_number(total, "files"))
 		output_say("%s%s not on any other keeper", indent,
 			   wording_files(total, "is", "are").text);

@@ -12,6 +12,8 @@
 
 static const char *holder_text(const json_t *holder)
 {
+	if (field_flag(holder, "silent"))
+		return "keeper, but unreachable for a week or more, so it does not count";
 	if (field_is(holder, "as", "keeper"))
 		return "keeper";
 	if (field_is(holder, "as", "keeper to be"))
@@ -111,6 +113,8 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 		else
 			problem_fix(p, "Run", "peerfs %s %s", obstacles[i].command,
 				    output_quote(field_text(answer, key)));
+		if (obstacles[i].kind == PROBLEM_UNAVAILABLE && !field_number(answer, "copies"))
+			safety_offer_restore(p, field_text(answer, "folder"));
 	}
 }
 

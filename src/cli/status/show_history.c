@@ -54,15 +54,23 @@ static void print_side(const char *label, const char *mount, const json_t *side)
 	if (!side)
 		return;
 	if (!device[0]) /* it has no versions */
-		output_say("    %-5s %s, %s", label, field_text(side, "type"),
+		output_say("    %-6s %s, %s", label, field_text(side, "type"),
 			   quote_path(mount, path));
 	else if (field_text(side, "state")[0])
-		output_say("    %-5s %s  %s, %s", label, time.text, device,
+		output_say("    %-6s %s  %s, %s", label, time.text, device,
 			   field_text(side, "state"));
 	else
-		output_say("    %-5s %s  %s, %s%s%s", label, time.text, device,
+		output_say("    %-6s %s  %s, %s%s%s", label, time.text, device,
 			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",
 			   path[0] ? quote_path(mount, path) : "");
+}
+
+/* Return the word by which resolve selects a side.  An entry without versions has no author. */
+static const char *side_label(const json_t *side, const char *own_name, const char *unknown)
+{
+	if (!own_name[0] || !field_text(side, "device")[0])
+		return unknown;
+	return field_is(side, "device", own_name) ? "mine" : "theirs";
 }
 
 static void print_tip(const char *label, const json_t *tip)
@@ -93,9 +101,11 @@ static void print_repository(const json_t *conflict, const char *mount)
 	output_say("    peerfs resolve %s --keep both", quote_path(mount, path));
 }
 
-static void print_conflict(const json_t *conflict, const json_t *mounts)
+static void print_conflict(const json_t *conflict, const json_t *mounts, const json_t *own_names)
 {
 	const char *folder = field_text(conflict, "folder"), *mount = field_text(mounts, folder);
+	const char *own_name = field_text(own_names, folder);
+	const json_t *with = json_object_get(conflict, "with");
 
 	output_say("%s%s%s: %s", mount[0] ? "" : folder, mount[0] ? "" : ", not mounted: ",
 		   quote_path(mount, field_text(conflict, "path")), show_conflict_text(conflict));
@@ -104,8 +114,8 @@ static void print_conflict(const json_t *conflict, const json_t *mounts)
 		return;
 	}
 	if (field_text(conflict, "device")[0])
-		print_side("one", mount, conflict);
-	print_side("other", mount, json_object_get(conflict, "with"));
+		print_side(side_label(conflict, own_name, "one"), mount, conflict);
+	print_side(side_label(with, own_name, "other"), mount, with);
 	print_side("base", mount, json_object_get(conflict, "base"));
 }
 
@@ -139,13 +149,15 @@ void show_conflicts(const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "conflicts"), count, conflict)
 	{
-		print_conflict(conflict, json_object_get(answer, "mounts"));
+		print_conflict(conflict, json_object_get(answer, "mounts"),
+			       json_object_get(answer, "own_names"));
 	}
 	if (left_out)
 		output_say("%s listed when these are resolved",
 			   format_count(left_out, "more conflict is", "more conflicts are").text);
 	if (count > 0) {
-		output_say("To resolve one: peerfs resolve PATH --keep mine|theirs|both|base|NAME");
+		output_say("To resolve one: peerfs resolve PATH --keep "
+			   "mine|theirs|both|base|DEVICE|NAME");
 		output_say("Add --all to resolve every conflict below PATH.");
 	}
 	if (!print_quarantine(json_object_get(answer, "quarantine")) && count == 0)
@@ -215,6 +227,7 @@ void show_versions(const json_t *answer)
 {
 	const json_t *versions = json_object_get(answer, "versions");
 	const json_t *ended = json_object_get(answer, "ended"), *item;
+	const json_t *below = json_object_get(answer, "removed_below");
 	const bool is_dir = field_is(answer, "type", "dir");
 	const bool is_gone = field_number(answer, "until_ms") > 0;
 	const char *mount = field_text(answer, "mount");
@@ -225,10 +238,15 @@ void show_versions(const json_t *answer)
 	json_array_foreach(versions, i, item) print_version(item);
 	json_array_foreach(ended, i, item)
 		print_former_entry(item, mount, field_text(item, "name"));
+	json_array_foreach(below, i, item)
+		print_former_entry(item, mount, field_text(item, "name"));
+	if (field_flag(answer, "more"))
+		output_warn("the list is incomplete. Run the command on a subdirectory.");
 	if (field_flag(answer, "awaits_history"))
 		output_warn("the list may be incomplete, because this device has not fetched all "
 			    "of the history yet. To see what it waits for, run: peerfs status");
-	if (json_array_size(ended) || json_array_size(versions) || is_gone)
+	if (json_array_size(ended) || json_array_size(below) || json_array_size(versions) ||
+	    is_gone)
 		return;
 	if (is_dir)
 		output_say("the history has nothing that was removed from this directory or moved "

@@ -171,10 +171,13 @@ static void add_survey(json_t *folder)
 		(void)json_object_set(folder, "size", json_object_get(survey, "size"));
 		(void)json_object_set(folder, "local", json_object_get(survey, "local"));
 	}
-	if (field_flag(json_object_get(folder, "safety"), "whole"))
+	if (field_flag(json_object_get(folder, "safety"), "safe"))
 		return;
-	if (safety &&
-	    (is_current || (!field_number(safety, "copies") && field_number(survey, "files")))) {
+	const bool has_same_keepers = field_number(safety, "copies") ==
+				      field_number(json_object_get(folder, "safety"), "copies");
+
+	if (safety && (is_current || (!field_flag(safety, "safe") && has_same_keepers &&
+				      field_number(survey, "files")))) {
 		(void)json_object_set_new(folder, "safety", json_deep_copy(safety));
 		return;
 	}

@@ -168,7 +168,8 @@ static void list_repo(struct listing *l, struct host *h, struct gitconflict *rep
 json_t *contend_list(struct daemon *d)
 {
 	struct listing l = {.list = json_array(), .path = malloc(PATH_BYTES)};
-	json_t *mounts = json_object(), *quarantine = json_object();
+	json_t *mounts = json_object(), *quarantine = json_object(), *names = json_object();
+	char name[MEMBER_NAME_MAX + 1];
 	struct folders_where where;
 	struct folder *f;
 
@@ -176,6 +177,10 @@ json_t *contend_list(struct daemon *d)
 		folders_where(d, f, &where);
 		(void)json_object_set_new(mounts, f->name, tell_text(where.dir));
 		(void)json_object_set_new(quarantine, f->name, tell_quarantine(d, f));
+		host_lock(f->host);
+		node_display_name(host_node(f->host), &d->device.pub, name);
+		host_unlock(f->host);
+		(void)json_object_set_new(names, f->name, tell_text(name));
 		l.folder = f->name;
 		l.bad = ERR_OK;
 		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
@@ -190,8 +195,9 @@ json_t *contend_list(struct daemon *d)
 		loop_put(d->loop, f);
 	}
 	free(l.path);
-	return json_pack("{s:o, s:o, s:o, s:I}", "mounts", mounts, "quarantine", quarantine,
-			 "conflicts", l.list, "left_out", (json_int_t)l.left_out);
+	return json_pack("{s:o, s:o, s:o, s:o, s:I}", "own_names", names, "mounts", mounts,
+			 "quarantine", quarantine, "conflicts", l.list, "left_out",
+			 (json_int_t)l.left_out);
 }
 
 /* ---- which are meant ---- */
@@ -373,11 +379,11 @@ struct group {
 	uint32_t count; /* 0: it has ended */
 	struct shown at[GROUP_MAX]; /* listed, and what has that name */
 	bool own[GROUP_MAX]; /* written by this device */
+	char authors[GROUP_MAX][MEMBER_NAME_MAX + 1], remover[MEMBER_NAME_MAX + 1];
 };
 
 static void group_add(struct node *n, struct group *g, const struct shown *s)
 {
-	char name[MEMBER_NAME_MAX + 1];
 	struct view_attr a;
 
 	for (uint32_t i = 0; i < g->count; i++)
@@ -389,20 +395,19 @@ static void group_add(struct node *n, struct group *g, const struct shown *s)
 
 	if (!view_stat(node_view(n), s->id, &a) && a.version.inc)
 		author = a.version.inc;
-	g->own[g->count] = gitconflict_author(n, s, author, name);
+	g->own[g->count] = gitconflict_author(n, s, author, g->authors[g->count]);
 	g->at[g->count++] = *s;
 }
 
 /* Whether the one entry there is contends with its own removal. */
 static void find_removal(struct node *n, struct group *g)
 {
-	char name[MEMBER_NAME_MAX + 1];
 	struct past_conflict c;
 
 	if (g->count != 1 || !g->at[0].kept || past_conflict(node_view(n), &g->at[0], &c))
 		return;
 	g->removed = c.removed.t > 0;
-	g->removed_here = node_author(n, c.removed.inc, name);
+	g->removed_here = node_author(n, c.removed.inc, g->remover);
 	past_conflict_fini(&c);
 }
 
@@ -487,6 +492,22 @@ static enum exits say_alone(const struct group *g, struct reason *r)
 		       g->placed ? "has one place, and only that is in question"
 				 : "stands beside a directory of its name, which stays");
 	return EXIT_CONFLICT;
+}
+
+/* Return the only entry that the named device wrote, or -1.  The name of an entry takes precedence.
+ */
+static int32_t find_by_author(const struct group *g, const char *keep)
+{
+	int32_t found = -1;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		const bool matches = strcmp(g->authors[i], keep) == 0;
+
+		if (bytes_equal(name_of(&g->at[i]), bytes_text(keep)) || (matches && found >= 0))
+			return -1;
+		found = matches ? (int32_t)i : found;
+	}
+	return g->count == 1 && (g->placed || g->beside) ? -1 : found;
 }
 
 /* Which entry is meant. */
@@ -622,9 +643,23 @@ static enum err settle_below(struct host *h, const struct all *l, struct group *
 	return e;
 }
 
-/* The side that is to stay is the removal. */
-static bool keeps_removal(const struct group *g, const char *keep)
+static bool is_side(const char *keep)
 {
+	return strcmp(keep, "mine") == 0 || strcmp(keep, "theirs") == 0;
+}
+
+/* Return true if --keep may name a device.  A git repository is resolved only by side. */
+static bool may_be_device(const struct listed *l, const char *keep)
+{
+	return !l->repo && !is_side(keep) && strcmp(keep, "both") != 0 && strcmp(keep, "base") != 0;
+}
+
+/* The side that is to stay is the removal. */
+static bool keeps_removal(const struct group *g, const struct listed *l, const char *keep)
+{
+	if (g->removed && may_be_device(l, keep))
+		return strcmp(keep, g->remover) == 0 && strcmp(keep, g->authors[0]) != 0 &&
+		       !bytes_equal(name_of(&g->at[0]), bytes_text(keep));
 	return g->removed && g->own[0] != g->removed_here &&
 	       strcmp(keep, g->removed_here ? "mine" : "theirs") == 0;
 }
@@ -736,11 +771,6 @@ static enum exits to_base(struct ending *x, const struct listed *l)
 	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 }
 
-static bool is_side(const char *keep)
-{
-	return strcmp(keep, "mine") == 0 || strcmp(keep, "theirs") == 0;
-}
-
 /* Return an entry from the side that is to stay, or -1.  Prefer the one that has the name, because
  * it has the work since the merge.  A refresh of the other side's index is not such work. */
 static int32_t find_side(struct host *h, const struct group *g, const char *keep)
@@ -761,7 +791,7 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 {
 	struct host *h = x->folder->host;
 	const char *keep = x->ask->keep;
-	int32_t which = -1;
+	int32_t which = may_be_device(l, keep) ? find_by_author(x->g, keep) : -1;
 	enum err e;
 
 	/* The side that stays may have packed or deleted its ref, so that only copies are files. */
@@ -769,7 +799,7 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 	const int32_t side = l->repo && is_side(keep) ? find_side(h, x->g, keep) : -1;
 
 	x->g->take_name = only_copies && !x->g->beside && gitconflict_may_rename(h, l->repo, &l->s);
-	if (keeps_removal(x->g, keep) || (only_copies && is_side(keep) && side < 0)) {
+	if (keeps_removal(x->g, l, keep) || (only_copies && is_side(keep) && side < 0)) {
 		e = remove_all(h, x->g);
 		return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 	}
@@ -779,7 +809,7 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 
 	if (is_side(keep) && (l->is_ref ? only_copies && x->g->count == 1 : l->whole))
 		which = side < 0 ? name_holder(x->g) : side;
-	else if (strcmp(keep, "both") != 0)
+	else if (which < 0 && strcmp(keep, "both") != 0)
 		bad = find_keep(x->g, keep, &which, x->why);
 	if (bad)
 		return bad;

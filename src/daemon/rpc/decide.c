@@ -392,18 +392,39 @@ static bool may_have_files(struct folder *f, const struct device_id *device)
 	return role != ROLE_NONE && !is_sheet(f, device);
 }
 
-/* Refuse to remove a helper on whose promise members may have evicted the other copies. */
-static enum exits check_helper(struct folder *f, const struct device_id *helper,
-			       struct folders_say *s)
+static bool is_reachable(struct folder *f, const struct device_id *device)
+{
+	struct found *r = look(f);
+	bool is = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		is |= (r->members[k].connected || r->members[k].relayed) &&
+		      memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+	free(r);
+	return is;
+}
+
+/* Refuse to remove a device that may have the only copy of files.  It is either connected, or a
+ * helper on whose promise members may have evicted the other copies. */
+static enum exits check_last_copies(struct folder *f, const struct device_id *device,
+				    bool is_helper, struct folders_say *s)
 {
 	uint64_t files = 0;
-	const enum err e = stranded_count(f->host, helper, NULL, &files);
+	enum err e = stranded_count(f->host, device, NULL, &files);
 
+	if (!e) /* contents that were just fetched must survive a power failure */
+		e = files_pack_sync(host_files(f->host));
 	if (e)
 		return say(s, exits_of(e), "cannot check the files of \"%s\": %s", f->name,
 			   err_text(e));
 	if (!files)
 		return EXIT_DONE;
+	if (!is_helper)
+		return say(s, EXIT_LAST_COPY,
+			   "cannot retire the device from \"%s\": it may have the only copy of %s "
+			   "that could not be fetched. Adding --force retires it anyway. To see "
+			   "the cause, run: peerfs why %s",
+			   f->name, format_count(files, "file", "files").text, f->name);
 	return say(s, EXIT_LAST_COPY,
 		   "cannot remove the helper from \"%s\": it may have the only copy of %s, and its "
 		   "store cannot be read afterwards. Adding --force gives them up. To save them "
@@ -428,8 +449,8 @@ static void add_former(struct folder *f, const struct device_id *device, enum ro
 }
 
 /* *ret stays if the device is no member there. */
-static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, bool force,
-			  json_t **ret, struct folders_say *s)
+static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
+			  const struct decide_seat *a, json_t **ret, struct folders_say *s)
 {
 	const bool self = memcmp(&ev->member.subject, &d->device.pub, sizeof(d->device.pub)) == 0;
 
@@ -459,8 +480,12 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 			   "cannot change the role of a helper in \"%s\": it has only encrypted "
 			   "data. Run peerfs leave on it, then invite it with the new role",
 			   f->name);
-	const enum exits x =
-		helper_kept && !force ? check_helper(f, &ev->member.subject, s) : EXIT_DONE;
+	const bool is_checked =
+		helper_kept ||
+		(a->what == MEMBER_RETIRE && (a->fetched || is_reachable(f, &ev->member.subject)));
+	const enum exits x = is_checked && !a->force
+				     ? check_last_copies(f, &ev->member.subject, helper_kept, s)
+				     : EXIT_DONE;
 
 	if (x)
 		return x;
@@ -501,7 +526,7 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 		struct event ev = {.kind = EV_ADMIT, .member = {a->what, member.device, a->role}};
 		json_t *o = NULL;
 		enum exits x = !a->folder || strcmp(f->name, a->folder) == 0
-				       ? seat_in(d, f, &ev, a->force, &o, s)
+				       ? seat_in(d, f, &ev, a, &o, s)
 				       : EXIT_DONE;
 
 		any |= o != NULL;
@@ -524,16 +549,27 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 	return EXIT_DONE;
 }
 
-static json_t *preview_stranded(struct folder *f, const struct device_id *device, uint64_t deadline)
+static bool may_fetch_from(struct daemon *d, struct folder *f, const struct device_id *device)
+{
+	host_lock(f->host);
+	const bool is_admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
+
+	host_unlock(f->host);
+	return is_admin && is_reachable(f, device);
+}
+
+static json_t *preview_stranded(struct folder *f, const struct device_id *device, bool fetch,
+				uint64_t deadline)
 {
 	uint64_t files;
-	const enum err e = stranded_count_until(f->host, device, deadline, &files);
+	const enum err e = fetch ? stranded_fetch(f->host, device, &files)
+				 : stranded_count_until(f->host, device, deadline, &files);
 
 	return json_pack("{s:o, s:I, s:b}", "name", tell_text(f->name), "stranded_files",
 			 (json_int_t)files, "complete", e == ERR_OK);
 }
 
-enum exits decide_stranded(struct daemon *d, const char *device, const char *folder,
+enum exits decide_stranded(struct daemon *d, const char *device, const char *folder, bool fetch,
 			   json_t **result, struct folders_say *s)
 {
 	const struct decide_seat ask = {.device = device, .folder = folder, .what = MEMBER_REMOVE};
@@ -547,9 +583,11 @@ enum exits decide_stranded(struct daemon *d, const char *device, const char *fol
 	json_t *list = json_array();
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		if ((!folder || strcmp(f->name, folder) == 0) && may_have_files(f, &member.device))
-			(void)json_array_append_new(list,
-						    preview_stranded(f, &member.device, deadline));
+		if ((!folder || strcmp(f->name, folder) == 0) &&
+		    may_have_files(f, &member.device) &&
+		    (!fetch || may_fetch_from(d, f, &member.device)))
+			(void)json_array_append_new(
+				list, preview_stranded(f, &member.device, fetch, deadline));
 		loop_put(d->loop, f);
 	}
 	*result = json_pack("{s:o}", "folders", list);

@@ -27,13 +27,14 @@ enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
  * is the one to go, or no admin would be left.  If it was done in some folder, failures are in the
  * result.  A removal adds "former_role", and for a device "stranded_files" and "stranded_paths"
  * (stranded.h).  It fails with EXIT_LAST_COPY if there are any and it is a keeping helper: its
- * store is unreadable then.
+ * store is unreadable then.  So does the retirement of a connected device.
  */
 struct decide_seat {
 	const char *device, *folder;
 	enum member_kind what;
 	enum role role;
-	bool force; /* remove a helper even if it may have the only copy of files */
+	bool force; /* remove the device even if it may have the only copy of files */
+	bool fetched; /* it was connected when the command began, so treat it as connected */
 };
 enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
 		       struct folders_say *say);
@@ -42,8 +43,11 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
  * Count the files that a removal would strand, and change nothing.  The count ends after a second,
  * so that it cannot delay a revocation.  *result: {"folders": [{"name", "stranded_files",
  * "complete"}]}.  The errors are EXIT_NO_SUCH and EXIT_USAGE, as in decide_seat().
+ *
+ * With fetch, prepare a retirement instead: start to fetch all those files, in the folders where
+ * this device is an admin and the other one is connected.
  */
-enum exits decide_stranded(struct daemon *d, const char *device, const char *folder,
+enum exits decide_stranded(struct daemon *d, const char *device, const char *folder, bool fetch,
 			   json_t **result, struct folders_say *say);
 
 #endif

@@ -11,6 +11,7 @@
 #include "daemon/rpc/deposit.h"
 #include "daemon/folders_impl.h"
 #include "folder/tour.h"
+#include <stdlib.h>
 
 #define MISSING_MAX 4096 /* blocks; a pass then ends, as the helper has enough to do */
 #define LOOKS_MAX (1u << 26) /* at one file; a member can make one with more chunks than exist */
@@ -20,10 +21,32 @@ struct pass {
 	uint64_t session;
 	uint32_t copies_wanted;
 	struct wr names; /* that have not been offered yet */
+	/* For deposit_confirm(): the file that is being added, and the file of each name. */
+	struct deposit_file *file, *owners[WIRE_NAMES_MAX];
+	struct hash *offered; /* a copy of the names, which the answer replaces */
+	size_t owned;
 	uint64_t missing; /* blocks, and files that could not be offered yet */
 	bool is_full, stop;
 	enum err err;
 };
+
+/* Count the offered blocks that the helper's answer does not list as missing. */
+static void credit_owners(struct pass *p)
+{
+	for (size_t i = 0; i < p->owned; i++)
+		if (!p->names.len || !memmem(p->names.at, p->names.len, p->offered[i].b, HASH_LEN))
+			p->owners[i]->unconfirmed--;
+}
+
+static void note_owner(struct pass *p)
+{
+	for (; p->file && p->owned < p->names.len / HASH_LEN; p->owned++) {
+		assert(p->owned < WIRE_NAMES_MAX);
+		memcpy(p->offered[p->owned].b, p->names.at + p->owned * HASH_LEN, HASH_LEN);
+		p->owners[p->owned] = p->file;
+		p->file->unconfirmed++;
+	}
+}
 
 static void offer(struct pass *p)
 {
@@ -32,6 +55,9 @@ static void offer(struct pass *p)
 	const enum err e = p->names.bad ? fail(ERR_NOMEM)
 					: host_offer(p->host, p->session, &p->names, &p->is_full);
 
+	if (!e)
+		credit_owners(p);
+	p->owned = 0;
 	p->missing += p->names.len / HASH_LEN;
 	p->err = e == ERR_NOMEM ? e : ERR_OK; /* after other errors, the helper may reconnect */
 	p->stop = e || p->is_full || p->missing >= MISSING_MAX;
@@ -72,7 +98,10 @@ static void offer_file(struct pass *p, struct inode_id shown, struct inode_id fi
 		host_lock(p->host);
 		e = add_blocks(p, shown, file, &version, &off);
 		host_unlock(p->host);
+		note_owner(p);
 	}
+	if (p->file)
+		p->file->unconfirmed += e != ERR_NOENT;
 	p->missing += e != ERR_NOENT;
 	if (e && e != ERR_NOENT && e != ERR_AGAIN) {
 		p->err = e;
@@ -112,6 +141,26 @@ static void run_pass(struct pass *p, const struct shown *top)
 	offer(p);
 	wr_fini(&p->names);
 	p->err = p->err ? p->err : e;
+}
+
+bool deposit_confirm(struct host *h, uint64_t session, struct deposit_file *files, size_t count)
+{
+	struct pass p = {.host = h,
+			 .session = session,
+			 .copies_wanted = 1,
+			 .offered = calloc(WIRE_NAMES_MAX, sizeof(struct hash))};
+
+	for (size_t i = 0; p.offered && i < count && !p.stop; i++) {
+		if (!files[i].unconfirmed)
+			continue;
+		p.file = &files[i];
+		p.file->unconfirmed = 0;
+		offer_file(&p, p.file->shown, p.file->file);
+	}
+	offer(&p);
+	wr_fini(&p.names);
+	free(p.offered);
+	return !p.is_full;
 }
 
 enum exits deposit_check(struct folder *f, const struct shown *top,

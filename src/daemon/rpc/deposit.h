@@ -14,4 +14,15 @@ enum exits deposit_check(struct folder *f, const struct shown *top,
 			 const struct node_member *members, uint32_t count,
 			 struct folders_say *say);
 
+struct deposit_file {
+	struct inode_id shown, file; /* as in struct shown */
+	uint64_t size;
+	int64_t mtime_ns;
+	uint64_t unconfirmed; /* 0 once a helper holds all of its blocks that are here */
+};
+
+/* Offer one helper the files that are unconfirmed, and update that field.  Returns false if the
+ * helper is full. */
+bool deposit_confirm(struct host *h, uint64_t session, struct deposit_file *files, size_t count);
+
 #endif

@@ -18,6 +18,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/tell.h"
+#include "folder/tour.h"
 #include "os/clock.h"
 #include <inttypes.h>
 #include <stdlib.h>
@@ -493,8 +494,33 @@ static json_t *ended_json(struct node *n, const struct past_entry *x)
 	return o;
 }
 
+/* Append an entry that has ended in dir.  In a subdirectory, only removals are listed. */
+static void add_ended(struct node *n, const struct past_dir *dir, const struct past_entry *x,
+		      const char *subdirectory, json_t *list)
+{
+	char path[PATHS_ENTRY_MAX + NAME_BYTES_MAX + 1];
+	struct past_entry now;
+	const bool is_replaced = !x->moved && x->type == TYPE_FILE &&
+				 !past_lookup(node_view(n), dir, past_name(x), PAST_NOW, &now) &&
+				 !now.ended && now.type == TYPE_FILE;
+
+	if (subdirectory && (is_replaced || x->moved))
+		return;
+	json_t *o = ended_json(n, x);
+
+	if (is_replaced)
+		tell_put(o, "state", "replaced");
+	if (subdirectory) {
+		(void)snprintf(path, sizeof(path), "%s/%.*s", subdirectory, (int)x->name_len,
+			       (const char *)x->name);
+		tell_put(o, "name", path);
+	}
+	(void)json_array_append_new(list, o);
+}
+
 /* What ended in a directory. */
-static enum err list_ended(struct folder *f, const struct past_dir *dir, json_t *list)
+static enum err list_ended(struct folder *f, const struct past_dir *dir, const char *subdirectory,
+			   json_t *list)
 {
 	struct past_entry x = {.name_len = 0};
 	enum err e = ERR_OK;
@@ -510,11 +536,68 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, json_t 
 		/* A file made with O_TMPFILE has had a name that no user ever saw. */
 		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
 					bytes_text(NAME_UNNAMED_PREFIX)))
-			(void)json_array_append_new(list, ended_json(n, &x));
+			add_ended(n, dir, &x, subdirectory, list);
 		host_yield(f->host);
 	}
 	host_unlock(f->host);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+struct removals {
+	struct folder *folder;
+	const char *top;
+	json_t *list;
+	bool is_incomplete;
+};
+
+static void list_subdirectory(void *removals, const struct tour_item *item)
+{
+	struct removals *r = removals;
+	char *path;
+	struct past_dir dir;
+	struct bytes name;
+
+	if (item->a.type != TYPE_DIR || !item->path[0])
+		return;
+	r->is_incomplete = asprintf(&path, "%s/%s/.", r->top, item->path) < 0;
+	if (r->is_incomplete)
+		return;
+	host_lock(r->folder->host);
+	const enum err e = recall_parent(node_view(host_node(r->folder->host)), path, &dir, &name);
+
+	host_unlock(r->folder->host);
+	free(path);
+	r->is_incomplete = e || list_ended(r->folder, &dir, item->path, r->list) ||
+			   json_array_size(r->list) >= RECALL_LISTED_MAX;
+}
+
+static void skip_path(void *removals, const char *path)
+{
+	(void)removals, (void)path;
+}
+
+/* Add what was removed from the present subdirectories of a path. */
+static void add_removed_below(struct folder *f, const char *path, json_t *o)
+{
+	struct shown top;
+	uint64_t skipped = 0;
+
+	host_lock(f->host);
+	const enum err e = tell_walk(node_view(host_node(f->host)), path, &top);
+
+	host_unlock(f->host);
+	if (e || top.type != TYPE_DIR)
+		return;
+	struct removals r = {.folder = f, .top = path, .list = json_array()};
+	const struct tour_visitor visitor = {.arg = &r,
+					     .entry = list_subdirectory,
+					     .skipped = skip_path,
+					     .below = top.id,
+					     .stop = &r.is_incomplete};
+	const bool more = tour(f->host, &visitor, &skipped) || skipped || r.is_incomplete;
+
+	(void)json_object_set_new(o, "removed_below", r.list);
+	(void)json_object_set_new(o, "more", json_boolean(more));
 }
 
 /* Under the lock: what stood at a name and has no versions. */
@@ -620,7 +703,7 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
 }
 
-enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
+enum exits recall_versions(struct daemon *d, const char *path, bool below, json_t **ret,
 			   struct folders_say *say)
 {
 	struct recall_choice none = {.at = 0};
@@ -644,8 +727,10 @@ enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
 	if (!e && dir.count) {
 		json_t *list = json_array();
 
-		e = list_ended(f, &dir, list);
+		e = list_ended(f, &dir, NULL, list);
 		(void)json_object_set_new(o, "ended", list);
+		if (below)
+			add_removed_below(f, rest, o);
 	}
 	loop_put(d->loop, f);
 	if (!e) {

@@ -41,8 +41,9 @@ enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct
 void recall_add_instant(json_t *o, const struct recall_choice *c);
 void recall_choice_fini(struct daemon *d, struct recall_choice *c);
 
-/* Versions of a file, or what ended in a directory. */
-enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
+/* Versions of a file, or what ended in a directory.  below adds the removals in its subdirectories.
+ */
+enum exits recall_versions(struct daemon *d, const char *path, bool below, json_t **ret,
 			   struct folders_say *say);
 /* What stood at path, and of a directory the names behind after (or NULL). */
 struct recall_page {

@@ -16,6 +16,7 @@
 #include "folder/residency.h"
 #include "os/clock.h"
 #include "replica/node_checkpoint.h"
+#include "replica/node_copies.h"
 #include "store/reclaim.h"
 #include <limits.h>
 #include <stdlib.h>
@@ -32,6 +33,7 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	struct node_keeping keeping;
 	struct node_counts counts;
 	struct node_member members[MEMBERS_MAX];
+	struct survey_sum only_on[MEMBERS_MAX];
 	uint32_t count;
 	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
 	bool idle, paused, settled;
@@ -337,9 +339,10 @@ static bool add_holders(struct spot_of *p, const struct version_of *v, json_t *h
 		const bool has = h == HOLDS_COMPLETE && p->s.type != TYPE_DIR;
 		const char *as = has ? "keeper" : h ? "keeper to be" : author ? "author" : "helper";
 		(void)json_array_append_new(
-			holders, json_pack("{s:o, s:s, s:b, s:b}", "name", tell_text(m->name), "as",
-					   h && p->s.type == TYPE_DIR ? "keeper" : as, "author",
-					   author, "connected", m->connected));
+			holders,
+			json_pack("{s:o, s:s, s:b, s:b, s:b}", "name", tell_text(m->name), "as",
+				  h && p->s.type == TYPE_DIR ? "keeper" : as, "author", author,
+				  "connected", m->connected, "silent", m->is_silent));
 		any |= (m->connected || m->relayed) && (has || author);
 	}
 	return any;
@@ -800,38 +803,63 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 	return EXIT_DONE;
 }
 
-static void add_safety(struct spot_of *p, json_t *o, bool quick)
+/* Return true if every file is known to be in two places, without a look at the files. */
+static bool has_two_full_copies(const struct spot_of *p)
+{
+	host_lock(p->f->host);
+	const bool is_here = node_copies_has_everything(host_node(p->f->host));
+
+	host_unlock(p->f->host);
+	return p->keeping.complete + is_here >= 2;
+}
+
+static void add_copies(struct spot_of *p, json_t *o, bool quick)
 {
 	const struct node_keeping *k = &p->keeping;
 	json_t *lost = json_array();
 	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000),
-			   .no_holder_paths = lost};
+			   .no_holder_paths = lost,
+			   .members = p->members,
+			   .only_on = p->only_on,
+			   .member_count = p->count};
+	const bool has_two = has_two_full_copies(p);
+	uint32_t admins = 0;
 
-	const bool all_kept = k->complete && k->complete == k->keepers;
-
-	if (!quick && (!all_kept || p->counts.files <= SMALL_FOLDER_FILES) &&
+	if (!quick && (!has_two || p->counts.files <= SMALL_FOLDER_FILES) &&
 	    !health_index_is_damaged(p->f))
 		(void)!survey(p->f->host, &p->s, &s);
+	json_decref(s.damaged_paths);
 	if (s.whole) {
 		put(o, "size", s.all.bytes);
 		put(o, "local", survey_local(&s));
 	}
-	if (all_kept) {
-		json_decref(s.damaged_paths);
+	const bool counted = s.whole,
+		   safe = !s.single.files && (has_two || (counted && s.copies && k->current));
+	json_t *only_on = survey_only_on_json(&s);
+
+	if (k->complete && k->complete == k->keepers)
 		s = (struct survey){.whole = true, .copies = k->complete, .keepers = k->complete};
-	}
 	const bool unassigned = s.all.files && !s.keepers;
 
 	s.copies = s.whole ? MAX(MIN(s.copies, k->current), k->complete) : k->complete;
-	json_decref(s.damaged_paths);
+	for (uint32_t i = 0; i < p->count; i++)
+		admins += p->members[i].role == ROLE_ADMIN; /* a recovery key is one too */
 	(void)json_object_set_new(
 		o, "safety",
-		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o}", "copies", (int)s.copies,
-			  "copies_wanted", (int)k->wanted, "keepers", (int)k->keepers, "whole",
-			  s.whole, "only_here_files", (json_int_t)s.only_here.files,
-			  "only_here_bytes", (json_int_t)s.only_here.bytes, "unkept",
-			  survey_unkept_json(&s), "needs_keeper", unassigned, "no_holder_paths",
-			  lost));
+		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o, s:b, s:b, s:o, s:i}",
+			  "copies", (int)s.copies, "copies_wanted", (int)k->wanted, "keepers",
+			  (int)k->keepers, "whole", s.whole, "only_here_files",
+			  (json_int_t)s.only_here.files, "only_here_bytes",
+			  (json_int_t)s.only_here.bytes, "unkept", survey_unkept_json(&s),
+			  "needs_keeper", unassigned, "no_holder_paths", lost, "safe", safe,
+			  "counted", counted, "only_on", only_on, "admins", (int)admins));
+}
+
+static void add_safety(struct spot_of *p, json_t *o, bool quick)
+{
+	const struct node_keeping *k = &p->keeping;
+
+	add_copies(p, o, quick);
 	(void)json_object_set_new(o, "databases", databases_json(p->f->host));
 	put_flag(o, "keeps", k->keeps);
 	put_flag(o, "has_promise", k->has_promise);
@@ -860,6 +888,7 @@ static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer
 		.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
 
 	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
+	(void)json_object_set(answer, "single_copy", json_object_get(sums, "single_copy"));
 	(void)json_object_set(answer, "in_bucket", json_object_get(sums, "in_bucket"));
 	if (p->s.type != TYPE_DIR && !json_object_get(sums, "in_bucket"))
 		return;

@@ -22,6 +22,7 @@
 #include "daemon/rpc/resident.h"
 #include "daemon/rpc/space.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/uploads.h"
 #include "daemon/rpc/waiting_edits.h"
 #include "daemon/unopened.h"
 #include <peerfs_version.h>
@@ -168,7 +169,10 @@ static enum exits on_versions(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	return path ? recall_versions(a->d, path, &a->result, &a->say) : lacking(a, "path");
+	return path ? recall_versions(a->d, path,
+				      json_is_true(json_object_get(a->parameters, "below")),
+				      &a->result, &a->say)
+		    : lacking(a, "path");
 }
 
 static enum exits on_changes(struct asked *a)
@@ -302,6 +306,13 @@ static enum exits on_progress(struct asked *a)
 	const bool count = json_is_true(json_object_get(a->parameters, "count"));
 
 	return backlog_measure(a->d, &w, count, &a->result, &a->say);
+}
+
+static enum exits on_uploads(struct asked *a)
+{
+	return uploads_list(a->d, path_in(a, "path", 0),
+			    json_is_true(json_object_get(a->parameters, "wait")), &a->result,
+			    &a->say);
 }
 
 static enum exits on_scrub(struct asked *a)
@@ -559,8 +570,12 @@ static enum exits on_decide(struct asked *a)
 
 static enum exits seat(struct asked *a, enum member_kind what)
 {
-	struct decide_seat ask = {text_in(a, "device"), text_in(a, "folder"), what, ROLE_NONE,
-				  json_is_true(json_object_get(a->parameters, "force"))};
+	struct decide_seat ask = {text_in(a, "device"),
+				  text_in(a, "folder"),
+				  what,
+				  ROLE_NONE,
+				  json_is_true(json_object_get(a->parameters, "force")),
+				  json_is_true(json_object_get(a->parameters, "fetched"))};
 	const char *role = text_in(a, "role");
 
 	if (!ask.device)
@@ -593,7 +608,9 @@ static enum exits on_stranded(struct asked *a)
 {
 	const char *device = text_in(a, "device");
 
-	return device ? decide_stranded(a->d, device, text_in(a, "folder"), &a->result, &a->say)
+	return device ? decide_stranded(a->d, device, text_in(a, "folder"),
+					json_is_true(json_object_get(a->parameters, "fetch")),
+					&a->result, &a->say)
 		      : lacking(a, "device");
 }
 
@@ -813,6 +830,7 @@ static const struct {
 	{"yield", on_yield},
 	{"renew", on_renew},
 	{"progress", on_progress},
+	{"uploads", on_uploads},
 	{"end_mount", on_end_mount},
 	/* merge rules */
 	{"compatible", on_compatible},

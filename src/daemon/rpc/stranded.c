@@ -14,7 +14,7 @@ struct count {
 	json_t *paths; /* or NULL */
 	size_t without_author; /* entries at the start of paths */
 	uint64_t deadline;
-	bool is_late;
+	bool is_late, fetches;
 };
 
 static bool has_other_keeper(const struct count *c, struct inode_id file)
@@ -60,6 +60,9 @@ static void on_entry(void *arg, const struct tour_item *item)
 	if (e ? e != ERR_NOENT : here.local < here.size) {
 		c->files++;
 		add_path(c, item);
+		if (c->fetches) /* the count before the removal finds any failure */
+			(void)!host_step(c->host, &(struct event){.kind = EV_FETCH,
+								  .hold.inode = item->file});
 	}
 }
 
@@ -90,6 +93,13 @@ enum err stranded_count(struct host *h, const struct device_id *leaving, json_t 
 			uint64_t *ret)
 {
 	struct count c = {.host = h, .leaving = leaving, .paths = paths, .deadline = UINT64_MAX};
+
+	return count_files(&c, ret);
+}
+
+enum err stranded_fetch(struct host *h, const struct device_id *leaving, uint64_t *ret)
+{
+	struct count c = {.host = h, .leaving = leaving, .deadline = UINT64_MAX, .fetches = true};
 
 	return count_files(&c, ret);
 }

@@ -25,4 +25,7 @@ enum err stranded_count(struct host *h, const struct device_id *leaving, json_t 
 enum err stranded_count_until(struct host *h, const struct device_id *leaving, uint64_t deadline,
 			      uint64_t *ret) MUST_USE;
 
+/* Count as stranded_count() does, and start to fetch those files. */
+enum err stranded_fetch(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
+
 #endif

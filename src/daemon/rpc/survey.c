@@ -73,6 +73,18 @@ static void add_unkept(struct survey *s, enum survey_unkept class, uint64_t size
 	(void)json_array_append_new(s->no_holder_paths, entry);
 }
 
+static void add_single(struct surveying *v, struct inode_id file, uint64_t size)
+{
+	struct survey *s = v->s;
+
+	add(&s->single, size);
+	host_lock(v->h);
+	for (uint32_t i = 0; i < s->member_count; i++)
+		if (node_holds(host_node(v->h), file, &s->members[i].device) == HOLDS_COMPLETE)
+			add(&s->only_on[i], size);
+	host_unlock(v->h);
+}
+
 static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
 {
 	uint64_t bytes;
@@ -99,6 +111,8 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 	host_unlock(v->h);
 	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
 		add_unkept(s, classify(others, local >= size, h.kept), size, path);
+	if (h.copies == 1 && local < size && !is_late(s))
+		add_single(v, file, size);
 	add(&s->all, size);
 	add_in_bucket(v, shown, local);
 	s->copies = MIN(s->copies, h.copies);
@@ -187,6 +201,21 @@ json_t *survey_unkept_json(const struct survey *s)
 	return o;
 }
 
+json_t *survey_only_on_json(const struct survey *s)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < s->member_count; i++) {
+		if (!s->only_on[i].files)
+			continue;
+		json_t *sum = sum_json(s->only_on[i]);
+
+		tell_put(sum, "name", s->members[i].name);
+		(void)json_array_append_new(list, sum);
+	}
+	return list;
+}
+
 json_t *survey_json(struct survey *s)
 {
 	json_t *o = json_pack(
@@ -200,6 +229,7 @@ json_t *survey_json(struct survey *s)
 		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
 		survey_unkept_json(s));
 
+	(void)json_object_set_new(o, "single_copy", sum_json(s->single));
 	if (s->in_bucket.files)
 		(void)json_object_set_new(o, "in_bucket", sum_json(s->in_bucket));
 	return o;

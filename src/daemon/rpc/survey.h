@@ -28,6 +28,10 @@ struct survey { /* zeroed, but for what is asked */
 	bool stops_below; /* asked: at the first file with fewer copies than the next */
 	uint32_t enough;
 	json_t *no_holder_paths; /* asked: a borrowed array for files of that class; or NULL */
+	/* asked: members to compare with the files in "single", and a zeroed sum for each */
+	const struct node_member *members;
+	struct survey_sum *only_on;
+	uint32_t member_count;
 	bool whole; /* all files were looked at */
 	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
 	struct survey_sum all;
@@ -39,6 +43,7 @@ struct survey { /* zeroed, but for what is asked */
 	struct survey_sum pinned, kept,
 		open; /* likewise, for these reasons; each file counts once */
 	struct survey_sum unkept[UNKEPT_CLASSES]; /* with their full sizes */
+	struct survey_sum single; /* not all here, and on exactly one keeper; their full sizes */
 	uint64_t damaged; /* files */
 	json_t *damaged_paths; /* owned; NULL: none */
 };
@@ -51,5 +56,8 @@ uint64_t survey_local(const struct survey *s);
 
 /* Return the classes of files that no other keeper has. */
 json_t *survey_unkept_json(const struct survey *s);
+
+/* List the keepers that have the only copy of files, each with "name", "files" and "bytes". */
+json_t *survey_only_on_json(const struct survey *s);
 
 #endif

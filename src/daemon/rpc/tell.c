@@ -495,6 +495,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "sheet", json_boolean(m->sheet));
 	(void)json_object_set_new(o, "self", json_boolean(m->self));
 	(void)json_object_set_new(o, "keeper", json_boolean(m->keeps));
+	(void)json_object_set_new(o, "silent", json_boolean(m->is_silent));
+	(void)json_object_set_new(o, "contact_ms", json_integer(m->contact_ms));
 	(void)json_object_set_new(o, "full", json_boolean(m->is_full));
 	(void)json_object_set_new(o, "connected", json_boolean(m->connected));
 	(void)json_object_set_new(o, "addresses", tell_text(m->addr));

@@ -4,6 +4,12 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "folder/hosthistory.h"
+#include "os/clock.h"
+#include "os/when.h"
+#include "replica/tree/thin.h"
+#include <time.h>
+
+#define LISTED_DAYS 31
 
 static enum err check_retained(const struct pasttree *t, uint64_t moment)
 {
@@ -173,4 +179,44 @@ enum err pasttree_list(const struct pasttree *t, const struct pastnode *dir, str
 	lists_order(list);
 	*ret = list;
 	return ERR_OK;
+}
+
+/* Return true if the folder had entries at a time, and even a thinned history can show them. */
+static bool has_tree(const struct pasttree *t, int64_t time_ms)
+{
+	struct past_entry entry = {.name_len = 0};
+	struct past_dir root;
+	enum err e = ERR_OK;
+
+	if (thin_round_down(time_ms, THIN_DAY_MS) < hosthistory_start_ms(t->host))
+		return false;
+	past_root(&root);
+	host_lock(t->host);
+	while (!e && !entry.type) {
+		e = past_step(node_view(host_node(t->host)), &root, past_name(&entry),
+			      hlc_last_of_ms(time_ms), &entry, NULL);
+		host_yield(t->host);
+	}
+	host_unlock(t->host);
+	return !e;
+}
+
+enum err pasttree_list_days(const struct pasttree *t, struct list *list)
+{
+	const int64_t now_ms = clock_wall_ms();
+	const time_t now = (time_t)(now_ms / 1000);
+	struct tm day = {0};
+	enum err e = ERR_OK;
+
+	(void)localtime_r(&now, &day);
+	for (int age = 0; !e && age < LISTED_DAYS; age++, day.tm_mday--) {
+		char name[32];
+		int64_t end_ms;
+
+		(void)timegm(&day); /* moves to the previous month if necessary */
+		(void)strftime(name, sizeof(name), "%F", &day);
+		if (when_parse(name, now_ms, &end_ms) && (age == 0 || has_tree(t, end_ms)))
+			e = lists_add(list, INODE_ROOT, TYPE_DIR, bytes_text(name));
+	}
+	return e;
 }

@@ -31,4 +31,7 @@ enum err pasttree_lookup(const struct pasttree *t, const struct pastnode *dir, s
 enum err pasttree_list(const struct pasttree *t, const struct pastnode *dir,
 		       struct list **ret) MUST_USE;
 
+/* Add the names of .peerfs/at to a list: today, and the recent days whose end is in the history. */
+enum err pasttree_list_days(const struct pasttree *t, struct list *list) MUST_USE;
+
 #endif

@@ -164,7 +164,7 @@ def json_everywhere(make):
     assert ask(a, "purge", a.path("f"), "--dry-run")["versions"] == 2
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",
-                  "top --interval 0.1s", "log --lines 1", "metrics",
+                  "top --interval 0.1s", "log --lines 1", "metrics", "ls docs",
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())
     assert len(ask(a, "recovery", "--print", "docs")["words"]) == 68

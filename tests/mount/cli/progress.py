@@ -143,7 +143,7 @@ def wait_pushed(make):
     assert frames(text, "No peer connected")[-1][1:5] == (0, TOTAL, 0, FILES), text
     assert "timed out" in screen(text)[0] and screen(text)[1:] == [""], text
     piped(a, "wait", "--timeout", "0.7s", code=7)
-    waiting = Terminal(a, "wait").expect("No peer connected")
+    waiting = Terminal(a, "wait", "--pushed").expect("No peer connected")
     b.start()
     assert screen(waiting.finish()) == [""]
 

@@ -30,7 +30,7 @@ def expect(device, verdict, *phrases):
 
     def check():
         nonlocal text
-        text = device.run("status", "docs")
+        text = device.run("status", "docs", "--verbose")
         return text.startswith(f"docs: {verdict}\n") and all(p in text for p in phrases)
 
     try:
@@ -106,7 +106,7 @@ def a_folder_alone(make):
     assert a.run("status", a.dir).startswith("docs: not shared yet")
     a.run("umount", a.dir)
     expect(a, "not mounted, and not safe", "Run: peerfs mount docs\n")
-    assert list(problems(a)) == ["not_mounted", "this_device_only"]
+    assert list(problems(a)) == ["not_mounted", "this_device_only", "single_admin"]
     assert a.run("status", a.dir, code=10).startswith("docs: not mounted")
     a.run("status", "nothing", code=10)
     fix(a, "not_mounted")
@@ -130,7 +130,8 @@ def where_the_copies_are(make):
     assert "device only" not in text and "device only" not in b.run("du", b.dir)
     fix(a, "no_keeper", on=b)
     expect(a, "up to date and safe", "1 other device keeps everything")
-    assert a.status()["verdict"] == "up_to_date" and not problems(a) and not unkept(a)
+    assert a.status()["verdict"] == "up_to_date" and not unkept(a)
+    assert list(problems(a)) == ["single_admin"]
     expect(b, "up to date", "2 files (1.0 MiB) are kept by this device and no other keeper")
     a.run("copies", a.dir, "2")
     expect(a, "up to date, with too few keepers",
@@ -192,7 +193,7 @@ def paused_and_limited(make):
     b.run("limit", "docs", "--down", "1M")
     b.run("pause", "docs")
     expect(b, "paused", "Run: peerfs resume docs", "transfers have a rate limit")
-    assert list(problems(b)) == ["paused", "rate_limit"]
+    assert list(problems(b)) == ["paused", "rate_limit", "single_admin"]
     assert b.run("why", b.dir).count("peerfs resume docs") == 1
     expect(a, "offline", "no other member is connected")
     fix(b, "paused")
@@ -326,7 +327,7 @@ def removed_devices_are_told(make):
         with pytest.raises(OSError) as refusal:
             write(device.path("late"), b"refused")
         assert refusal.value.errno == errno.EROFS
-    assert c.status()["verdict"] == "retired" and "beta" not in a.run("status")
+    assert c.status()["verdict"] == "retired" and "beta" not in a.run("status", "--verbose")
 
 
 def revoked_while_offline(make):
@@ -438,6 +439,6 @@ def on_a_terminal(make):
     expect(a, "offline")
     assert "\033[33moffline\033[0m" in Terminal(a, "status").finish()
     text = Terminal(a, "status", columns=50, environ={"NO_COLOR": "1"}).finish()
-    *prose, command = text.split("\n\n")[0].splitlines()
+    *prose, command = text.split("  note:")[0].splitlines()
     assert "\033" not in text and max(map(len, prose)) <= 50, text
     assert command.endswith(": peerfs peers add HOST"), text

@@ -69,7 +69,9 @@ def overview(browser, server):
     assert all("403" in complaint for complaint in browser.complaints())
     browser.open("about:blank")
     browser.open(server.url)
-    browser.wait_for("Safe", ".facts")
+    browser.wait_for("One full copy", ".facts")
+    browser.wait_for(f"kept by {DEVICE}", ".facts")
+    browser.wait_for(f"are only on {DEVICE}", ".verdict")
     assert server.token not in browser.run("return location.href + document.cookie")
     browser.wait_for("Metadata", ".legend")
     check_layout(browser)
@@ -158,6 +160,7 @@ def conflicts(browser, a, b):
 def devices(browser, a, c):
     browser.activate("Devices")
     browser.wait_for(DEVICE, ".map .direct")
+    browser.wait_for("keeper", ".devices")
     browser.activate("Invite")
     browser.activate("Create")
     browser.wait_for("peerfs join", "dialog code")

@@ -52,7 +52,7 @@ def frees_history_when_asked(make):
                            "unclassified") == [2, 2, 4, 0, 0], what="the breakdown")
     space = a.json("du", a.dir)["space"]
     assert sum(space[key] for key in PARTS) == space["total"], space
-    for text in a.run("status", "docs"), a.run("du", a.dir):
+    for text in a.run("status", "docs", "--verbose"), a.run("du", a.dir):
         assert "MiB  history" in text and "cannot be evicted: too few keepers" in text, text
     assert a.run("du", "--local", a.dir) == f"2.0 MiB\t{a.dir}\n"
     assert "space" not in a.json("du", a.path("kept"))
@@ -332,5 +332,5 @@ def the_store_of_a_git_lock_is_not_called_ignored_files(make):
     write(a.path("repo", ".git", "index.lock"), b"")
     os.unlink(a.path("repo", ".git", "index.lock"))
     eventually(lambda: a.status()["space"]["ignored"], what="the separate store")
-    text = a.run("status", "docs", code=None)
+    text = a.run("status", "docs", "--verbose", code=None)
     assert "  ignored files" not in text and "git's lock files" in text, text

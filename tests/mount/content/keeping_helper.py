@@ -45,7 +45,7 @@ def a_small_laptop_relies_on_the_server(make):
     assert "server: keeper" in laptop.run("why", laptop.path("film0"))
     assert "it is a keeper" in laptop.run("peers")
     assert laptop.status()["safety"]["copies"] == 1
-    assert "all are here" in server.run("status", "docs", code=None)
+    assert "all are here" in server.run("status", "--verbose", "docs", code=None)
     laptop.run("evict", "docs")
     assert local(laptop, "") == 0
 
@@ -80,14 +80,16 @@ def removing_the_server_needs_another_copy(make):
     put(laptop, "here", MIB)
     laptop.run("wait", "docs", "--copies", "1")
     laptop.run("evict", laptop.path("evicted"))
+    server.stop()
+    eventually(lambda: not laptop.connected(), what="the disconnection")
     for command in ("retire", "revoke"):
         laptop.run(command, "server", code=13)
         assert "the only copy of 1 file," in laptop.error
     laptop.run("keep", "docs", "none", "--helper", "server")
     laptop.run("retire", "server", code=13)
     assert "peerfs keep docs all && peerfs wait docs --pulled" in laptop.error
-    laptop.run("keep", "docs", "all")
-    laptop.run("wait", "docs", "--pulled")
+    server.run("daemon", "start")
+    eventually(laptop.connected, what="the connection")
     said = laptop.run("retire", "server")
     assert "only encrypted data" in said and "secrets" not in said and "only copy" not in said
     assert read(laptop.path("evicted")) == contents

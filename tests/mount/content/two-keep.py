@@ -91,7 +91,7 @@ def the_last_copy_stays(make):
     b.run("keep", b.dir, "all")
     eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the news")
     a.run("wait", "--copies", "1", *WAIT)
-    assert "and safe" in a.run("status") and "1 other device keeps everything" in a.run("status")
+    assert "and safe" in a.run("status") and "Keepers  beta\n" in a.run("status")
     assert attr(a, "one", "holders") == "beta" and "beta: keeper" in a.run("holders", a.path("one"))
     b.stop()
     write(a.path("three"), random.randbytes(MIB))

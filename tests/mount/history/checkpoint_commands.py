@@ -34,7 +34,7 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
 
     first = gc(a)
     assert (first["made"], first["log_truncated"], first["log_bytes"]) == (True, False, 0), first
-    assert "of changes since the last checkpoint" in a.run("status", "docs")
+    assert "of changes since the last checkpoint" in a.run("status", "--verbose", "docs")
     assert 'peerfs_checkpoint_log_bytes{folder="docs"} 0\n' in a.run("metrics")
     began = time.monotonic()
     assert not gc(a)["made"] and time.monotonic() - began < 10  # a stalled wait takes 15 s
@@ -99,7 +99,7 @@ def gc_does_not_wait_for_an_absent_member(make):
     text = a.run("gc", "docs")
     assert "not truncated: beta is not connected" in text and "next connects" in text, text
     assert time.monotonic() - began < 10
-    assert "not truncated, because beta is not connected" in a.run("status", "docs")
+    assert "not truncated, because beta is not connected" in a.run("status", "--verbose", "docs")
     b.start()
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
 
@@ -135,7 +135,7 @@ def gc_on_a_removed_device_blames_no_member(make, command, state):
     text = b.run("gc", "docs", "--older-than", "0", code=3)
     assert "this device is no longer a member" in text and "not freed" in text, text
     assert "alpha" not in text and "admin" not in text, text
-    assert "not truncated" not in b.run("status")
+    assert "not truncated" not in b.run("status", "--verbose")
 
 
 def a_compatible_folder_truncates_nothing(make):
@@ -143,7 +143,8 @@ def a_compatible_folder_truncates_nothing(make):
     a.run("create", "docs", a.dir, "--compatible")
     change(a)
     assert "not truncated: the folder is in compatible mode" in a.run("gc", "--older-than", "0")
-    assert "never truncated, because the folder is in compatible mode" in a.run("status")
+    assert "never truncated, because the folder is in compatible mode" in a.run(
+        "status", "--verbose")
     assert not a.status()["checkpoints"]["latest"]
 
 

@@ -509,7 +509,8 @@ def names_a_member_of_the_first_release(make):
     os.unlink(a.path(NAME))
     assert "waits for old, which runs an older version" in a.run(
         "purge", a.path(NAME), "--yes", code=3)
-    assert "not truncated, because old runs an older version" in a.run("status", "docs")
+    assert "not truncated, because old runs an older version" in a.run(
+        "status", "--verbose", "docs")
     assert "not truncated: old runs an older version" in a.run("gc", "docs")
     old.upgrade()
     eventually(lambda: a.status()["purge"]["done"], what="the purge")

@@ -36,17 +36,17 @@ def question(device):
     return text
 
 
-@pytest.mark.parametrize("command", ["revoke", "retire"])
+@pytest.mark.parametrize("command", ["revoke", "retire --force"])
 def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
     a = with_one_file_only_on_beta(make)
-    assert "may have the only copy of 1 file " in a.run(command, "beta")
+    assert "may have the only copy of 1 file " in a.run(*command.split(), "beta")
 
 
-@pytest.mark.parametrize("command", ["revoke", "retire"])
+@pytest.mark.parametrize("command", ["revoke", "retire --force"])
 def a_removal_and_status_name_the_files(make, command):
     a = with_one_file_only_on_beta(make)
     words = "Not readable here: absent.", "invite that device again", "peerfs fetch docs"
-    text = a.run(command, "beta")
+    text = a.run(*command.split(), "beta")
     assert all(part in text for part in words), text
     eventually(lambda: all(part in a.run("status") for part in words), what="the file's name")
 

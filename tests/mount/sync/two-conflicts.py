@@ -301,7 +301,7 @@ def pasted(make):
         apart(a, b, lambda: write(a.path("it's f"), b"1"), lambda: write(b.path("it's f"), b"22"))
         lines = a.run("conflicts").splitlines()
         path = lines[0].rsplit(": ", 1)[0] if side == "header" else \
-            next(x for x in lines if x.lstrip().startswith("other")).split(", ", 2)[2]
+            [x for x in lines if x.lstrip().startswith(("mine", "theirs"))][1].split(", ", 2)[2]
         subprocess.run(f'cd / && "$PEERFS" resolve {path} --keep mine', shell=True, check=True,
                        env=dict(a.environ, PEERFS=PEERFS))
         ended(a, b)

@@ -45,9 +45,10 @@ json_t *__wrap_web_backend_ask(const struct web_backend *backend, const char *me
 	fake.surveys += !quick;
 	fake.now_usec += cost;
 	fake.busy_usec += cost;
-	return json_pack("{s:[{s:s, s:s, s:i, s:i, s:i, s:{s:b, s:i}}]}", "folders", "id", "1",
+	return json_pack("{s:[{s:s, s:s, s:i, s:i, s:i, s:{s:b, s:i, s:b}}]}", "folders", "id", "1",
 			 "mount", "/docs", "members", 3, "connected", 2, "files", fake.files,
-			 "safety", "whole", !quick, "copies", quick ? 0 : fake.copies);
+			 "safety", "whole", !quick, "copies", quick ? 0 : fake.copies, "safe",
+			 !quick);
 }
 
 /* Ask as a page does, a second later.  Returns whether the verdict calls the folder safe. */

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* uploading.h - wait for the upload of contents that were written here, and name what is left */
+#ifndef UPLOADING_H
+#define UPLOADING_H
+
+#include <stdint.h>
+
+/*
+ * Wait while uploads to a keeper or helper make progress, until clock_usec() passes the deadline.
+ * path is absolute, or NULL for all folders.  Files that are left cause a warning, never an error.
+ */
+void uploading_finish(const char *path, uint64_t deadline_usec);
+
+/* Do the same for all folders, for the time that a stop of the daemon may take. */
+void uploading_finish_before_stop(void);
+
+#endif
