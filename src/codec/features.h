@@ -55,9 +55,12 @@
 /* The device sends and understands the messages of codec/circuit_wire.h. */
 #define FEATURE_CIRCUITS 0x04000000u
 
+/* The device sends and understands WIRE_HEADER_ASK and WIRE_HEADERS. */
+#define FEATURE_HEADERS 0x08000000u
+
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
 	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
-	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS)
+	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS | FEATURE_HEADERS)
 
 #endif

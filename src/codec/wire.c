@@ -12,6 +12,7 @@
  *	BUNDLE	the bundle to the end
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
  *	OFFER, LACK, FULL	number u64, then as WANT; the count of a LACK may be 0
+ *	HEADER_ASK, HEADERS	as OFFER
  *	NEED	offset u64, length u32 (0, and so is the offset; or of one name), then as WANT
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
@@ -138,9 +139,15 @@ static bool flag_decode(struct rd *r)
 	return flag;
 }
 
+static bool has_number(uint8_t type)
+{
+	return type == WIRE_OFFER || type == WIRE_LACK || type == WIRE_FULL ||
+	       type == WIRE_HEADER_ASK || type == WIRE_HEADERS;
+}
+
 static enum err names_decode(struct rd *r, struct wire_message *m)
 {
-	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
+	if (has_number(m->type))
 		m->names.number = rd_u64(r);
 	if (m->type == WIRE_FORWARD)
 		m->names.number = flag_decode(r);
@@ -266,6 +273,8 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_FULL:
+	case WIRE_HEADER_ASK:
+	case WIRE_HEADERS:
 		return names_decode(r, m);
 	case WIRE_DATA:
 	case WIRE_CHECKPOINT:
@@ -366,7 +375,7 @@ static void keep_encode(struct wr *w, uint8_t type, const struct wire_keep *m)
 static void names_encode(struct wr *w, const struct wire_message *m)
 {
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
-	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
+	if (has_number(m->type))
 		wr_u64(w, m->names.number);
 	if (m->type == WIRE_FORWARD)
 		wr_u8(w, m->names.number != 0);
@@ -455,6 +464,8 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_FULL:
+	case WIRE_HEADER_ASK:
+	case WIRE_HEADERS:
 		names_encode(w, m);
 		break;
 	case WIRE_DATA:

@@ -67,6 +67,9 @@ enum wire_type {
 	/* Only with RULE_CHECKPOINTS; both use data: */
 	WIRE_CHECKPOINT = 40, /* codec/checkpoint_format.h */
 	WIRE_HISTORY = 41, /* replica/node_backfill.h */
+	/* Only with FEATURE_HEADERS; both use names: */
+	WIRE_HEADER_ASK = 42, /* asks for the headers of blocks */
+	WIRE_HEADERS = 43, /* the answer: the last 32 bytes of each header, or zeros */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */

@@ -23,6 +23,7 @@ libsys_a_SOURCES += \
 	src/folder/hostio.c src/folder/hostio.h \
 	src/folder/hostrebuild.c src/folder/hostrebuild.h \
 	src/folder/hostrebuild_job.c src/folder/hostrebuild_job.h \
+	src/folder/hostseed.c src/folder/hostseed.h \
 	src/folder/hoststart.c \
 	src/folder/hosttime.c \
 	src/folder/import.c src/folder/import.h \

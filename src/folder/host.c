@@ -75,6 +75,30 @@ static enum err after_deferral(struct host *h, const struct event *ev, struct ac
 	return fail(ERR_NOSPC);
 }
 
+static bool is_edit(enum event_kind kind)
+{
+	return kind == EV_MAKE || kind == EV_UNLINK || kind == EV_RMDIR || kind == EV_RENAME ||
+	       kind == EV_LINK || kind == EV_SETATTR || kind == EV_XATTR || kind == EV_SETTLE ||
+	       kind == EV_RESTORE || kind == EV_WRITE || kind == EV_TRUNCATE || kind == EV_ZERO ||
+	       kind == EV_COPY;
+}
+
+static void note_edit(struct host *h)
+{
+	struct host *parent = h->parent, *folder = parent ? parent : h;
+
+	if (folder->edit_mark)
+		folder->edit_mark = 0;
+}
+
+uint64_t host_edit_mark(struct host *h)
+{
+	const uint64_t fresh = clock_usec();
+	uint64_t mark = 0;
+
+	return atomic_compare_exchange_strong(&h->edit_mark, &mark, fresh) ? fresh : mark;
+}
+
 enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 {
 	struct plain_id at_risk = {.number = 0};
@@ -103,6 +127,8 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	ev->wall_ms = clock_wall_ms();
 	ev->journal_at = files_journal_end(h->files) + JOURNAL_HEAD;
 	e = node_step(h->node, ev, a);
+	if (is_edit(ev->kind))
+		note_edit(h);
 	if (e == ERR_NOMEM || e == ERR_IO || a->bad) {
 		hosthealth_stop(h, HOST_STOP_INDEX, e == ERR_IO ? e : ERR_NOMEM); /* I2 */
 		actions_reset(a);
@@ -213,8 +239,13 @@ enum err host_step(struct host *h, struct event *ev)
 {
 	struct actions a;
 
-	if (h->plain)
-		return plain_step(h->plain, ev);
+	if (h->plain) {
+		const enum err e = plain_step(h->plain, ev);
+
+		if (is_edit(ev->kind)) /* a plain file may change without a step */
+			note_edit(h);
+		return e;
+	}
 	const enum err e = host_begin(h, ev, &a);
 
 	host_end(h, &a);
@@ -222,6 +253,21 @@ enum err host_step(struct host *h, struct event *ev)
 		(void)host_wait(
 			h, (struct eventcount_limits){EVENTCOUNT_FOREVER, REBUILD_REST_MS, false},
 			has_rebuilt, h);
+	return e;
+}
+
+enum err host_store_block(struct host *h, struct event *ev, struct bytes sealed)
+{
+	struct mark mark;
+
+	marks_begin(host_marks(h), &mark);
+	enum err e = files_pack_write(host_files(h), ev->piece.kind, &ev->piece.name, sealed,
+				      &ev->piece.addr);
+	if (!e) {
+		marks_wrote(host_marks(h), ev->piece.addr + sealed.len);
+		e = host_step(h, ev);
+	}
+	marks_end(host_marks(h), &mark);
 	return e;
 }
 
@@ -648,6 +694,7 @@ enum err host_write(struct host *h, struct inode_id inode, struct bytes data, st
 	if (e == ERR_NOSPC && plaindir_has_discarded(files_plain(h->files)) &&
 	    !files_journal_is_deferred(h->files) && !files_sync(h->files))
 		e = plain_write(h->plain, inode, data, ev);
+	note_edit(h);
 	hosthealth_wrote(h, e);
 	if (e == ERR_NOSPC)
 		hosttime_refused(h);

@@ -129,6 +129,8 @@ bool host_settle(struct host *h, unsigned timeout_ms);
 
 /* Fills in now, wall and journal_at, steps, and carries out the actions. */
 enum err host_step(struct host *h, struct event *ev) MUST_USE;
+/* Write a verified block to the packs, and step its EV_PIECE.  Call it without the lock. */
+enum err host_store_block(struct host *h, struct event *ev, struct bytes sealed) MUST_USE;
 /* One EV_OPEN undone, on a full disk, too: then the version is cut when there is room again. */
 enum err host_release(struct host *h, uint64_t file, bool write) MUST_USE;
 void host_lock(struct host *h); /* for queries on host_node() */
@@ -271,6 +273,9 @@ void host_check_clocks(struct host *h);
 /* Once, before there are threads: what is freed stays the process's until a folder is at rest. */
 void host_keep_memory(void);
 
+/* Return a number, never 0, that stays the same until a shared or ignored file is changed on this
+ * device or the daemon restarts. */
+uint64_t host_edit_mark(struct host *h);
 /* While it is, other members are told that this device stores nothing: of two that leave at once
  * neither counts on the other. */
 void host_set_leaving(struct host *h, bool is);

@@ -65,6 +65,11 @@ struct host_git { /* hostgit.c; under the lock */
 	uint64_t tried; /* the last request that was tried since a block arrived */
 	bool reading; /* a job is running */
 };
+struct host_seed { /* hostseed.c; under the lock, except for the atomic field */
+	struct header_request *request; /* that waits for its answer, or NULL */
+	uint64_t number; /* of the last request */
+	_Atomic uint32_t last_peer; /* an index into the list of sessions */
+};
 struct host_erase { /* hosterase.c; under the lock */
 	uint64_t number; /* node_purge_files_due() */
 	uint64_t ticket; /* of the stage's request; or the last segment or batch that must go */
@@ -142,6 +147,7 @@ struct host {
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;
 	_Atomic bool leaving;
+	_Atomic uint64_t edit_mark; /* host_edit_mark(); 0 after each edit */
 	struct {
 		uint64_t session, number;
 		struct wr *answer; /* NULL: none is waited for, or it has come */
@@ -152,6 +158,7 @@ struct host {
 	struct host_ignored ignored;
 	struct host_cards cards;
 	struct host_git git;
+	struct host_seed seed;
 	struct host_journal journal;
 	struct host_faults health;
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */

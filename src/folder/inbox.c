@@ -13,6 +13,7 @@
  */
 #include "folder/inbox.h"
 #include "folder/arrivals.h"
+#include "folder/hostseed.h"
 #include "os/nets.h"
 #include "replica/node_cache.h"
 #include "replica/transfer/mapping.h"
@@ -196,21 +197,6 @@ static enum err kind_of(struct bytes sealed, uint8_t *ret)
 	return e || info.kind != SEAL_BUNDLE ? e : fail(ERR_MALFORMED);
 }
 
-static enum err store_block(struct host *h, struct event *ev, struct bytes sealed)
-{
-	struct mark mark;
-
-	marks_begin(host_marks(h), &mark);
-	enum err e = files_pack_write(host_files(h), ev->piece.kind, &ev->piece.name, sealed,
-				      &ev->piece.addr);
-	if (!e) {
-		marks_wrote(host_marks(h), ev->piece.addr + sealed.len);
-		e = host_step(h, ev);
-	}
-	marks_end(host_marks(h), &mark);
-	return e;
-}
-
 /* Treat a block that cannot be used as if the peer lacked it.  I3 */
 static enum err reject_block(struct host *h, const struct event *ev, enum err why)
 {
@@ -233,7 +219,7 @@ static enum err take_block(struct host *h, struct event *ev, bool fits, uint8_t 
 	if (e)
 		return reject_block(h, ev, e);
 	ev->piece.plain = (struct bytes){*plain, len};
-	e = fits ? store_block(h, ev, sealed) : ERR_NOSPC;
+	e = fits ? host_store_block(h, ev, sealed) : ERR_NOSPC;
 	if (e != ERR_NOSPC)
 		return e;
 	e = ev->piece.kind == SEAL_CHUNK ? decrypt(h, sealed, SEAL_CHUNK, plain, &len) : ERR_OK;
@@ -411,6 +397,8 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_FULL:
+	case WIRE_HEADER_ASK:
+	case WIRE_HEADERS:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
 		return true;
@@ -461,6 +449,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_KEEP_CHECK)
 		b.requests += (uint32_t)(m->keep.names.len / HASH_LEN);
+	else if (m->type == WIRE_HEADER_ASK)
+		b.requests += m->names.count;
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
 	else if (m->type == WIRE_DELTA)
@@ -490,6 +480,8 @@ struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes m
 		on_bundle(h, session, m.bundle, &t);
 	else if (m.type == WIRE_DATA)
 		on_data(h, session, m.data);
+	else if (m.type == WIRE_HEADER_ASK || m.type == WIRE_HEADERS)
+		hostseed_message(h, session, &m);
 	else if (event_of_names(&m, &ev))
 		on_names(h, &ev, &t);
 	else

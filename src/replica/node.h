@@ -171,6 +171,8 @@ enum err node_known(struct node *n, const struct entry *e, struct bytes plain,
  * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
 uint64_t node_take_unasked(struct node *n, uint64_t peer); /* bytes of EV_WRONG_PIECE, once */
+/* List the sessions with members that have a feature, and return their number. */
+uint32_t node_member_sessions(struct node *n, uint32_t feature, uint64_t ret[NODE_PEERS_MAX]);
 /* Return the number of entries in a peer's vector. */
 uint32_t node_peer_incarnations(struct node *n, uint64_t peer);
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */

@@ -55,8 +55,8 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 		return FETCH_TO_REFRESH;
 	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
 		return FETCH_TO_CACHE;
-	if (waiter.kind == WAITER_RESTORE)
-		return FETCH_TO_HOLD;
+	if (waiter.kind == WAITER_RESTORE) /* its id is 1 if it loads only manifest nodes */
+		return waiter.id ? FETCH_REQUIRED : FETCH_TO_HOLD;
 	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
 }
 

@@ -156,6 +156,19 @@ uint64_t node_take_unasked(struct node *n, uint64_t peer)
 	return before;
 }
 
+uint32_t node_member_sessions(struct node *n, uint32_t feature, uint64_t ret[NODE_PEERS_MAX])
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < spread_count(n->spread) && count < NODE_PEERS_MAX; k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (!p->joining && !p->we_join && (p->features & feature))
+			ret[count++] = p->session;
+	}
+	return count;
+}
+
 uint32_t node_peer_incarnations(struct node *n, uint64_t peer)
 {
 	const struct peer *p = spread_find(n->spread, peer);

@@ -9,6 +9,7 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_record.c src/cli/adopt/adopt_record.h \
 	src/cli/adopt/adopt_remove.c src/cli/adopt/adopt_remove.h \
 	src/cli/adopt/adopt_report.c src/cli/adopt/adopt_report.h \
+	src/cli/adopt/adopt_seed.c src/cli/adopt/adopt_seed.h \
 	src/cli/adopt/adopt_space.c src/cli/adopt/adopt_space.h \
 	src/cli/adopt/adopt_target.c src/cli/adopt/adopt_target.h \
 	src/cli/adopt/adopt_tree.c src/cli/adopt/adopt_tree.h \

@@ -76,7 +76,9 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 	copy_name(job, dir, name);
 	if (mkdirat(parent, name, (dir->item.mode & 0777) | S_IRWXU) == 0) {
 		dir->fresh = true;
-		job->report.renamed += dir->item.variant > 0;
+		if (dir->item.variant > 0)
+			adopt_dirs_report_renamed(job, dir->parent, basename(dir->path), name,
+						  dir->item.mtime);
 	} else if (errno == EEXIST) {
 		dir->item.created = false;
 	} else {
@@ -274,6 +276,28 @@ char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *
 		free(rest);
 	}
 	return path;
+}
+
+void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,
+			       const char *new_name, struct timespec mtime)
+{
+	char *path = adopt_dirs_copy_path(job, dir, name);
+	char *new_path = adopt_dirs_copy_path(job, dir, new_name);
+	const char *newer = "";
+	struct stat st;
+
+	if (fstatat(adopt_dirs_find_copy(job, dir), name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    !adopt_file_same_time(mtime, st.st_mtim)) {
+		const bool is_later = mtime.tv_sec == st.st_mtim.tv_sec
+					      ? mtime.tv_nsec > st.st_mtim.tv_nsec
+					      : mtime.tv_sec > st.st_mtim.tv_sec;
+
+		newer = is_later ? "copy" : "path";
+	}
+	adopt_report_renamed(&job->report, path ? path : name, new_path ? new_path : new_name,
+			     newer);
+	free(path);
+	free(new_path);
 }
 
 int adopt_dirs_open_path(const struct adopt_job *job, const char *path)

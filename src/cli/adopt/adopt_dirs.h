@@ -51,6 +51,10 @@ int adopt_dirs_need_copy(struct adopt_job *job, struct adopt_dir *dir);
 char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *dir,
 			   const char *name);
 
+/* List an entry of dir whose copy had to get another name.  mtime is that of the original. */
+void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,
+			       const char *new_name, struct timespec mtime);
+
 /* Open such a path with O_PATH.  Returns -1 and errno on failure. */
 int adopt_dirs_open_path(const struct adopt_job *job, const char *path);
 

@@ -9,6 +9,7 @@
  *     can tell whether it got the name: it is there, or the folder's history has it.
  */
 #include "cli/adopt/adopt_place.h"
+#include "cli/adopt/adopt_seed.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 
@@ -192,16 +193,20 @@ static int compare_existing(struct adopt_job *job, struct adopt_placement *p, in
 	const struct adopt_entry *e = &p->original;
 	uint64_t checksum = 0;
 
-	if ((is->st_mode & S_IFMT) != (e->st.st_mode & S_IFMT))
+	if ((is->st_mode & S_IFMT) != (e->st.st_mode & S_IFMT) ||
+	    (S_ISREG(is->st_mode) && is->st_size != e->st.st_size))
 		return ADOPT_DIFFERENT;
 	auto_fd original = adopt_file_open(e->dir, e->name, e->st.st_mode, 0);
 
 	if (original < 0)
 		return errno;
 	auto_fd existing = adopt_file_open(dir, p->name, is->st_mode, 0);
-	const int error =
-		existing < 0 ? errno : adopt_file_compare(&job->io, original, existing, &checksum);
+	int error = existing < 0 ? errno : 0;
 
+	if (!error && S_ISREG(is->st_mode))
+		error = adopt_seed(job, original, existing);
+	if (!error)
+		error = adopt_file_compare(&job->io, original, existing, &checksum);
 	if (error)
 		return error == EINTR || error == ENOTCONN || error == ECONNABORTED
 			       ? error
@@ -359,7 +364,8 @@ int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
 	if (error)
 		return error;
 	job->report.copied++;
-	job->report.renamed += p->item.variant > 0;
+	if (p->item.variant > 0)
+		adopt_dirs_report_renamed(job, p->dir, p->original.name, p->name, p->item.mtime);
 	if (p->lost && !job->move)
 		adopt_report_problem(&job->report, ADOPT_INEXACT, p->original.path,
 				     "its copy does not have its %s", p->lost);

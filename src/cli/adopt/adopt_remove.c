@@ -4,9 +4,10 @@
  *
  * This is the only code that deletes the user's files.  An original is unlinked only if:
  *
- * I1  Its copy is sealed.  The daemon reports a version only after it has synced its packs.
- * I2  The folder was synced after that.  This makes the version's record and the copy's name
- *     durable, in the store of shared files and in the store of ignored files.
+ * I1  Its copy is sealed, and all its contents are on this device.  The copy stays open from then
+ *     on, so it is not evicted.
+ * I2  The folder was synced after that.  This makes the blocks, the version's record and the copy's
+ *     name durable, in the store of shared files and in the store of ignored files.
  * I3  After I1 and I2, the copy was read from the store, not from the page cache, and has the type
  *     and contents of the original.  The adoption's log is never a reason to remove anything.
  * I4  The copy has the original's owner, group and extended attributes, including ACLs, and a copy
@@ -24,6 +25,7 @@
  * Directories are only removed with rmdir, which the kernel refuses unless they are empty.
  */
 #include "cli/adopt/adopt_remove.h"
+#include "cli/adopt/adopt_seed.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include <dirent.h>
@@ -49,6 +51,10 @@ static void keep_after_error(struct adopt_job *job, const struct adopt_removal *
 		keep(job, r, ADOPT_KEPT, "its copy in the folder has been changed or removed");
 	else if (error == ETIMEDOUT)
 		keep(job, r, ADOPT_KEPT_FOR_NOW, "its copy is not safely stored yet");
+	else if (error == EREMOTE)
+		keep(job, r, ADOPT_KEPT_FOR_NOW,
+		     "its copy cannot be stored on this device. Free some space, or raise "
+		     "cache_size");
 	else if (error != ENOENT && !adopt_job_stop_if_fatal(job, error))
 		adopt_report_problem(&job->report, ADOPT_KEPT_FOR_NOW, r->original.path,
 				     "it cannot be verified and removed: %s", strerror(error));
@@ -210,6 +216,8 @@ static int remove_held(struct adopt_job *job, const struct adopt_removal *r, int
 		return errno;
 	if (copy.st_nlink == 0)
 		return ADOPT_DIFFERENT;
+	if (leased >= 0 && copy.st_size > 0 && !adopt_target_has_contents(&job->target, r->copy))
+		return EREMOTE; /* I1, once more */
 	if (adopt_file_lost_attribute(&job->io, original, r->copy)) /* I4, once more */
 		return ADOPT_CHANGED;
 	if (fstat(original, &after) < 0)
@@ -277,6 +285,20 @@ static int remove_original(struct adopt_job *job, const struct adopt_removal *r)
 	return error;
 }
 
+/* I1.  Returns EREMOTE if contents are still missing on this device. */
+static int store_contents(struct adopt_job *job, const struct adopt_removal *r)
+{
+	if (adopt_target_has_contents(&job->target, r->copy))
+		return 0;
+	auto_fd original = adopt_walk_open(r->original.dir, r->original.name, 0);
+	int error = original < 0 ? errno : adopt_seed(job, original, r->copy);
+
+	if (!error && !adopt_target_has_contents(&job->target, r->copy))
+		error = compare(job, original, -1,
+				r->copy); /* it downloads the rest, if that fits */
+	return error || adopt_target_has_contents(&job->target, r->copy) ? error : EREMOTE;
+}
+
 /* Open the copy and wait for I1.  r->copy is -1 if the original stays. */
 static void open_copy(struct adopt_job *job, struct adopt_removal *r, uint64_t deadline)
 {
@@ -300,8 +322,11 @@ static void open_copy(struct adopt_job *job, struct adopt_removal *r, uint64_t d
 					  adopt_target_uncached(&job->target));
 		error = r->copy < 0 ? errno : 0;
 	}
-	if (!error && type == S_IFREG && st.st_size > 0)
+	if (!error && type == S_IFREG && st.st_size > 0) {
 		error = adopt_target_wait_sealed(&job->target, r->copy, deadline);
+		if (!error)
+			error = store_contents(job, r);
+	}
 	if (!error)
 		return;
 	keep_after_error(job, r, error == ENOENT ? ADOPT_DIFFERENT : error);
@@ -320,6 +345,7 @@ void adopt_remove_batch(struct adopt_job *job, struct adopt_removal *batch, size
 	for (size_t i = 0; i < count && !adopt_job_is_stopped(job); i++)
 		open_copy(job, &batch[i], deadline);
 	if (!adopt_job_is_stopped(job) &&
+	    adopt_job_require(job, adopt_target_sync_blocks(&job->target)) &&
 	    adopt_job_require(job, adopt_target_sync(&job->target))) /* I2 */
 		(void)adopt_job_require(job, adopt_log_commit(job->log));
 	for (size_t i = 0; i < count; i++) {

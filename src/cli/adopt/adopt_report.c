@@ -3,6 +3,7 @@
 #include "cli/adopt/adopt_report.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/client/field.h"
 
 #define INEXACT_LINES_MAX 20
 #define JSON_PROBLEMS_MAX 1000
@@ -52,6 +53,17 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 	(void)json_array_append_new(r->list, client_path(item, "path", path));
 }
 
+void adopt_report_renamed(struct adopt_report *r, const char *path, const char *copy,
+			  const char *newer)
+{
+	r->renamed++;
+	if (!r->differing)
+		r->differing = json_array();
+	(void)json_array_append_new(r->differing,
+				    json_pack("{s:o, s:o, s:s}", "path", output_text(path), "copy",
+					      output_text(copy), "newer", newer));
+}
+
 bool adopt_report_is_unfinished(const struct adopt_report *r)
 {
 	return r->problems[ADOPT_LEFT_OUT] || r->problems[ADOPT_KEPT_FOR_NOW];
@@ -86,6 +98,8 @@ static void add_json(const struct adopt_report *r, bool finished)
 		(void)json_object_set_new(item, counts[i].key,
 					  json_integer((json_int_t)counts[i].value));
 	(void)json_object_set_new(item, "problems", r->list ? json_incref(r->list) : json_array());
+	(void)json_object_set_new(item, "differing",
+				  r->differing ? json_incref(r->differing) : json_array());
 	if (!all)
 		all = json_array();
 	(void)json_array_append_new(all, item);
@@ -106,8 +120,16 @@ void adopt_report_print(const struct adopt_report *r, const char *device, bool f
 			   format_bytes(r->bytes).text);
 	if (r->renamed)
 		output_say("%s from what the folder has under the same name, and got \"(from %s)\" "
-			   "added to the name",
+			   "added to the name:",
 			   format_count(r->renamed, "differs", "differ").text, device);
+	for (size_t i = 0; i < json_array_size(r->differing); i++) {
+		const json_t *pair = json_array_get(r->differing, i);
+
+		output_say("  %s%s and %s%s", field_text(pair, "path"),
+			   field_is(pair, "newer", "path") ? " [newer]" : "",
+			   field_text(pair, "copy"),
+			   field_is(pair, "newer", "copy") ? " [newer]" : "");
+	}
 	if (r->removed)
 		output_say("removed %s", format_count(r->removed, "original", "originals").text);
 	if (inexact > INEXACT_LINES_MAX)
@@ -121,4 +143,5 @@ void adopt_report_free(struct adopt_report *r)
 {
 	map_free(r->paths);
 	json_decref(r->list);
+	json_decref(r->differing);
 }

@@ -21,12 +21,17 @@ struct adopt_report {
 	uint64_t copied, bytes, present, renamed, removed;
 	uint64_t problems[ADOPT_PROBLEM_KINDS];
 	struct map *paths; /* that have a problem */
-	json_t *list;
+	json_t *list, *differing;
 };
 
 /* List the problem of an entry, unless it has one already.  path is relative to the source. */
 void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const char *path,
 			  const char *format, ...) OUTPUT_PRINTF(4, 5);
+
+/* List an entry that was adopted as copy, because the folder has other contents at path.  newer is
+ * "path", "copy", or "" if their modification times are equal. */
+void adopt_report_renamed(struct adopt_report *r, const char *path, const char *copy,
+			  const char *newer);
 
 bool adopt_report_has_problem(const struct adopt_report *r, const char *path);
 

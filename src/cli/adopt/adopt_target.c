@@ -58,12 +58,39 @@ int adopt_target_sync(const struct adopt_target *t)
 	return (t->folder ? fsync(t->root) : syncfs(t->root)) < 0 ? errno : 0;
 }
 
+int adopt_target_sync_blocks(const struct adopt_target *t)
+{
+	json_t *answer;
+
+	if (!t->folder)
+		return 0;
+	if (ctl_ask(t->daemon, "sync_blocks", json_pack("{s:s}", "name", t->folder), -1, &answer))
+		return ENOTCONN;
+	const uint64_t code = field_number(json_object_get(answer, "parameters"), "exit");
+
+	json_decref(answer);
+	if (code != EXIT_VERSION)
+		return code ? EIO : 0;
+	sync(); /* the daemon is too old for the request */
+	return 0;
+}
+
 static int read_xattr(int fd, const char *name, char *ret, size_t size)
 {
 	const ssize_t len = fgetxattr(fd, name, ret, size - 1);
 
 	ret[MAX(len, 0)] = 0;
 	return len < 0 ? errno : 0;
+}
+
+bool adopt_target_has_contents(const struct adopt_target *t, int fd)
+{
+	char state[32];
+
+	if (!t->folder)
+		return true;
+	return read_xattr(fd, "user.peerfs.state", state, sizeof(state)) == 0 &&
+	       (strcmp(state, "local") == 0 || strcmp(state, "ignored") == 0);
 }
 
 /* Returns EAGAIN while the file is being sealed. */

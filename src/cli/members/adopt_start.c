@@ -241,6 +241,9 @@ enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct pa
 	(void)point_tell(EXIT_DONE, did, r->folder, r->dir);
 	output_say("your files are in %s, and are being %s from there", r->source,
 		   r->move ? "moved" : "copied");
+	output_say("backups that run as root or with --one-file-system now miss %s. Add it to your "
+		   "backup by name, and run that as this user.",
+		   r->dir);
 	(void)fflush(stdout);
 	adopt_aside_warn_cwd(r);
 	return adoption_run(r, r->dir, &s->size);

@@ -31,6 +31,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \
 	src/daemon/rpc/resident.c src/daemon/rpc/resident.h \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
+	src/daemon/rpc/seed_methods.c src/daemon/rpc/seed_methods.h \
 	src/daemon/rpc/serve.c src/daemon/rpc/serve.h \
 	src/daemon/rpc/space.c src/daemon/rpc/space.h \
 	src/daemon/rpc/stranded.c src/daemon/rpc/stranded.h \

@@ -161,20 +161,6 @@ static enum err take_names(struct departing *p, const struct tour_item *e, uint6
 	return err;
 }
 
-/* Fetch the manifest nodes of a file.  Return true if all of them are here afterwards. */
-static bool fetch_nodes(struct departing *p, struct inode_id inode)
-{
-	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
-	struct event open = {.kind = EV_OPEN, .open.inode = inode};
-	struct host *h = p->f->host;
-
-	if (host_step(h, &open))
-		return false;
-	const enum err e = file_load(h, open.open.file, true, limits);
-
-	return !host_release(h, open.open.file, false) && !e;
-}
-
 static void offer_file(void *arg, const struct tour_item *e)
 {
 	struct departing *p = arg;
@@ -190,7 +176,7 @@ static void offer_file(void *arg, const struct tour_item *e)
 		err = take_names(p, e, &off, &is_unlisted);
 		if (!is_unlisted || p->unlisted[0])
 			continue;
-		if (may_fetch && fetch_nodes(p, e->inode))
+		if (may_fetch && file_load_nodes(p->f->host, e->inode))
 			off = before;
 		else
 			(void)snprintf(p->unlisted, sizeof(p->unlisted), "%s", e->path);

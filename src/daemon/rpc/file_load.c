@@ -2,6 +2,8 @@
 /* file_load.c - fetch the blocks of an open file: see file_load.h */
 #include "daemon/rpc/file_load.h"
 
+#define NODES_WAIT_MS 10000
+
 struct attempt {
 	struct host *host;
 	struct event event;
@@ -28,4 +30,16 @@ enum err file_load(struct host *h, uint64_t file, bool nodes_only, struct eventc
 		if (!host_wait(h, limits, try_load, &a))
 			return fail(ERR_UNREACHABLE);
 	return a.result;
+}
+
+bool file_load_nodes(struct host *h, struct inode_id inode)
+{
+	const struct eventcount_limits limits = {.timeout_ms = NODES_WAIT_MS, .rest_ms = 1};
+	struct event open = {.kind = EV_OPEN, .open.inode = inode};
+
+	if (host_step(h, &open))
+		return false;
+	const enum err e = file_load(h, open.open.file, true, limits);
+
+	return !host_release(h, open.open.file, false) && !e;
 }

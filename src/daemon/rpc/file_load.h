@@ -10,4 +10,7 @@
 enum err file_load(struct host *h, uint64_t file, bool nodes_only,
 		   struct eventcount_limits limits) MUST_USE;
 
+/* Fetch the manifest nodes of a file.  Return true if all of them are here afterwards. */
+bool file_load_nodes(struct host *h, struct inode_id inode);
+
 #endif

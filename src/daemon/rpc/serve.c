@@ -20,6 +20,7 @@
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/regain.h"
 #include "daemon/rpc/resident.h"
+#include "daemon/rpc/seed_methods.h"
 #include "daemon/rpc/space.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/uploads.h"
@@ -264,6 +265,23 @@ static enum exits on_hold(struct asked *a)
 	if (!path || !ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)
 		return lacking(a, !path ? "path" : !ev.kind ? "what" : "value");
 	return resident_hold(a->d, path, &ev, &a->say);
+}
+
+static enum exits on_seed(struct asked *a)
+{
+	const json_int_t offset = json_integer_value(json_object_get(a->parameters, "offset"));
+	const char *path = path_in(a, "path", 0);
+
+	if (!path || offset < 0)
+		return lacking(a, path ? "offset" : "path");
+	return seed_methods_store(a->d, path, a->fd, (uint64_t)offset, &a->result, &a->say);
+}
+
+static enum exits on_sync_blocks(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? seed_methods_sync(a->d, name, &a->say) : lacking(a, "name");
 }
 
 static enum exits on_survey(struct asked *a)
@@ -817,6 +835,8 @@ static const struct {
 	{"recover_read_only", on_recover_read_only},
 	{"leave", on_leave},
 	{"hold", on_hold},
+	{"seed", on_seed},
+	{"sync_blocks", on_sync_blocks},
 	{"survey", on_survey},
 	{"list", on_list},
 	{"why", on_why},

@@ -569,7 +569,7 @@ static enum err want_if_missing(void *arg, const struct missing *block)
 	if (e != ERR_NOENT)
 		return e;
 	return fetch_want(l->content->k.fetch, &alone, FETCH_AHEAD,
-			  (struct waiter){WAITER_RESTORE, 0});
+			  (struct waiter){WAITER_RESTORE, l->nodes_only});
 }
 
 enum err content_load_version(struct content *c, struct event *ev)

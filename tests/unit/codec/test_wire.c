@@ -555,6 +555,22 @@ static void check_longest_list(const struct wire_message *m, size_t count_at, si
 	wr_fini(&w);
 }
 
+static void test_block_headers(void **state)
+{
+	uint8_t hash[HASH_LEN];
+	struct wire_message m = {.type = WIRE_HEADER_ASK,
+				 .names = {.count = 1, .at = hash, .number = 7}};
+
+	(void)state;
+	memset(hash, 0xaa, sizeof(hash));
+	hex_same("wire-header-ask", &m);
+	m.names.at = names;
+	m.names.count = WIRE_NAMES_MAX;
+	check_longest_list(&m, 9, HASH_LEN);
+	m.type = WIRE_HEADERS;
+	check_longest_list(&m, 9, HASH_LEN);
+}
+
 static void test_heads_and_cards(void **state)
 {
 	static const uint8_t zeros[WIRE_CARDS_MAX * WIRE_CARD_ENTRY];
@@ -833,6 +849,7 @@ int main(void)
 		cmocka_unit_test(test_heads_and_cards),
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward),
+		cmocka_unit_test(test_block_headers),
 		cmocka_unit_test(test_full),
 		cmocka_unit_test(test_keep_check),
 		cmocka_unit_test(test_keep_state_and_promise),
