@@ -235,6 +235,8 @@ static enum exits run_leave(const struct call *call)
 	const char *folder = call->args[0];
 	const bool force = command_flag(call, "force");
 
+	if (command_flag(call, "keep-files"))
+		return leaving_keep_files(folder, force);
 	if (force && must_ask(call)) {
 		const enum exits x = client_once(
 			true, "leave",
@@ -346,6 +348,8 @@ static const struct command_option retire_options[] = {
 };
 
 static const struct command_option leave_options[] = {
+	{"keep-files", NULL,
+	 "Turn the mount point into a plain directory with all files, including ignored ones"},
 	{"force", NULL, "Leave even if that loses files or changes"},
 	{"yes", NULL, "With --force: do not ask for confirmation on a terminal"},
 	{0},
@@ -416,7 +420,8 @@ const struct command cmd_members_commands[] = {
 		.summary = "Leave a folder and remove it from this device",
 		.details = "The command refuses while this device has the only copy of a file or a "
 			   "change.",
-		.example = "peerfs leave docs",
+		.example = "peerfs leave docs\n"
+			   "peerfs leave docs --keep-files",
 		.options = leave_options,
 		.run = run_leave,
 	},

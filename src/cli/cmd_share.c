@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
-#include "base/format.h"
 #include "base/values.h"
-#include "cli/adopt/adopt_aside.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/families.h"
@@ -10,12 +8,21 @@
 #include "cli/members/invite.h"
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
-#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 
 #define MOVE_HELP                                                                                  \
 	"With --adopt, remove each original once its copy is verified and safely stored. This "    \
 	"needs little free space."
+#define KEEP_HELP "Keep a full copy of the folder on this device"
+#define ON_DEMAND_HELP "Store only the files that are used on this device"
+#define BOTH_CHOICES "--keep and --on-demand cannot be combined"
+
+static enum setup_choice choice_of(const struct call *call)
+{
+	if (command_flag(call, "keep"))
+		return SETUP_KEEP;
+	return command_flag(call, "on-demand") ? SETUP_ON_DEMAND : SETUP_UNDECIDED;
+}
 
 /* Create the folder, and mount it on dir or adopt that. */
 static enum exits create_folder(const struct call *call, const char *dir,
@@ -42,31 +49,13 @@ static enum exits create_folder(const struct call *call, const char *dir,
 		json_decref(answer);
 		adopt_start_forget_others(adoption, name);
 		x = adoption->has_files
-			    ? adopt_start_run(adoption, &c, &p, "created")
+			    ? adopt_start_run(adoption, &c, &p, choice_of(call))
 			    : point_tell(point_attach(&c, &p, name, dir), "created", name, dir);
 	} else if (x != EXIT_NO_DAEMON) { /* it may have created the folder before it ended */
 		adopt_start_cancel(adoption);
 	}
 	ctl_close(&c);
 	return x;
-}
-
-/* Ask whether a directory that has files is to be adopted. */
-static enum exits offer_adoption(const char *arg, struct adopt_start *ret)
-{
-	char dir[PATHS_MAX];
-	enum exits x = client_absolute(arg, dir);
-
-	if (x || adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES)
-		return x;
-	x = adopt_start_check(dir, false, ret);
-	if (x || !ret->has_files)
-		return x;
-	ret->has_files =
-		confirm("%s has %s, %s. Adopt them into the folder? The originals are kept in %s.",
-			dir, format_count(ret->size.files, "file", "files").text,
-			format_bytes(ret->size.bytes).text, ret->record.source);
-	return EXIT_DONE;
 }
 
 static enum exits run_create(const struct call *call)
@@ -80,13 +69,18 @@ static enum exits run_create(const struct call *call)
 
 	if (move && !adopt)
 		return command_misuse(call->command, "--move needs --adopt");
-	if (adopt && adopt_start_resume(
-			     &(struct adopt_resume){.dir = arg, .folder = name, .move = move}, &x))
+	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
+		return command_misuse(call->command, BOTH_CHOICES);
+	if (adopt && adopt_start_resume(&(struct adopt_resume){.dir = arg,
+							       .folder = name,
+							       .move = move,
+							       .choice = choice_of(call)},
+					&x))
 		return x;
 	if (adopt)
 		x = adopt_start_check(arg, move, &adoption);
-	else if (confirm_is_possible() && !output_is_json())
-		x = offer_adoption(arg, &adoption);
+	else
+		x = adopt_start_offer(arg, false, &adoption);
 	if (!x && !adoption.has_files)
 		x = point_prepare(arg, dir, &made);
 	if (x)
@@ -94,7 +88,13 @@ static enum exits run_create(const struct call *call)
 	adoption.record.new_folder = true;
 	x = create_folder(call, dir, &adoption, &created);
 	point_unmake(dir, made && !created);
-	return x;
+	if (x || adoption.has_files)
+		return x;
+	struct setup setup = {
+		.choice = choice_of(call), .folder = name, .dir = dir, .is_new = true};
+
+	setup_ask(&setup);
+	return setup_finish(&setup);
 }
 
 static enum exits run_compatible(const struct call *call)
@@ -148,6 +148,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .dir = input->dir,
 				      .name = command_value(call, "name"),
 				      .at = command_value(call, "at"),
+				      .choice = choice_of(call),
 				      .wait = command_flag(call, "wait"),
 				      .adopt = command_flag(call, "adopt"),
 				      .move = command_flag(call, "move")};
@@ -165,6 +166,8 @@ static enum exits run_join(const struct call *call)
 
 	if (command_flag(call, "adopt") && !call->count)
 		return command_misuse(call->command, "--adopt needs a directory");
+	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
+		return command_misuse(call->command, BOTH_CHOICES);
 	enum exits x = join_input_read(call, &input);
 
 	if (!x)
@@ -177,6 +180,8 @@ static const struct command_option create_options[] = {
 	{"adopt", NULL,
 	 "Share the files that are already in DIR. The originals are kept in DIR.before-peerfs."},
 	{"move", NULL, MOVE_HELP},
+	{"keep", NULL, KEEP_HELP},
+	{"on-demand", NULL, ON_DEMAND_HELP},
 	{"compatible", NULL,
 	 "Keep the merge rules of the first release, so that a device that runs it can always "
 	 "join"},
@@ -185,7 +190,8 @@ static const struct command_option create_options[] = {
 
 static const struct command_option invite_options[] = {
 	{"role", "reader|writer|admin|helper",
-	 "What the new device may do (default: writer). A helper stores everything "
+	 "What the new device may do (default: writer, or admin if you answer that it is your "
+	 "own). A helper stores everything "
 	 "and can read nothing."},
 	{"print", NULL,
 	 "Print an invitation instead of showing a code. Anybody who has it can "
@@ -208,6 +214,8 @@ static const struct command_option join_options[] = {
 	 "Add the files that are already in DIR to the folder. The originals are kept in "
 	 "DIR.before-peerfs."},
 	{"move", NULL, MOVE_HELP},
+	{"keep", NULL, KEEP_HELP},
+	{"on-demand", NULL, ON_DEMAND_HELP},
 	{0},
 };
 

@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 #define CLOSE_MS 5000
+#define INVITE_SETTLE_MS 5000 /* well below the silence that ends a pairing */
 #define REJOIN_SETTLE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
 #define KEEP_VERSIONS_DAYS 30
@@ -827,6 +828,18 @@ enum exits folders_none(const struct daemon *d, const char *name, struct folders
 		name);
 }
 
+/* A device without peers does not publish its changes.  A joiner would find nothing to catch up
+ * with, and take the folder for empty until they arrive. */
+static void publish_for_joiner(struct host *h)
+{
+	host_lock(h);
+	const bool is_due = !node_has_member_session(host_node(h)) && !node_idle(host_node(h));
+
+	host_unlock(h);
+	if (is_due)
+		(void)host_settle(h, INVITE_SETTLE_MS);
+}
+
 enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *s)
 {
@@ -834,6 +847,7 @@ enum exits folders_invite(struct daemon *d, const char *name, const struct loop_
 
 	if (!f)
 		return folders_none(d, name, s);
+	publish_for_joiner(f->host);
 	enum err e = hostbucket_is_read_only(f->host) ? ERR_ROFS : loop_invite(d->loop, f, t, text);
 
 	loop_put(d->loop, f);

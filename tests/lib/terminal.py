@@ -3,6 +3,7 @@
 
 import fcntl
 import os
+import re
 import select
 import struct
 import subprocess
@@ -10,6 +11,8 @@ import termios
 import time
 
 from devices import PATIENCE, PEERFS
+
+QUESTION = re.compile(r"\[[yY]/[nN]\] ")
 
 
 class Terminal:
@@ -26,6 +29,7 @@ class Terminal:
             preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
         os.close(slave)
         self.received = b""
+        self.answered = 0
 
     @property
     def text(self):
@@ -54,6 +58,23 @@ class Terminal:
     def type(self, keys):
         os.write(self.master, keys.encode())
         return self
+
+    def answer(self, *answers):
+        """Answer the command's next yes-or-no questions, each when it has been asked."""
+        for answer in answers:
+            self.expect(lambda text: len(QUESTION.findall(text)) > self.answered)
+            self.type(answer + "\n")
+            self.answered += 1
+        return self
+
+    def accept_defaults(self, autostart="n"):
+        """Press Enter at every question, except the one that would change the user's systemd."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            if len(QUESTION.findall(self.text)) > self.answered:
+                self.answer(autostart if "autostart" in self.text.split("\n")[-1] else "")
+            if not self._read(deadline):
+                return self
 
     def finish(self, code=0):
         """Wait for the command to end with this exit code (None: any), and return its output."""

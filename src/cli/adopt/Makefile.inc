@@ -15,4 +15,5 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_tree.c src/cli/adopt/adopt_tree.h \
 	src/cli/adopt/adopt_walk.c src/cli/adopt/adopt_walk.h \
 	src/cli/adopt/adoption.c src/cli/adopt/adoption.h \
+	src/cli/adopt/plain_copy.c src/cli/adopt/plain_copy.h \
 	src/cli/adopt/stray.c src/cli/adopt/stray.h

@@ -90,6 +90,7 @@ static bool unpack(json_t *object, struct adopt_record *r)
 	(void)snprintf(r->dir, sizeof(r->dir), "%s", dir);
 	(void)snprintf(r->source, sizeof(r->source), "%s", source);
 	r->move = move;
+	r->keep = json_is_true(json_object_get(object, "keep"));
 	r->new_folder = new_folder;
 	for (size_t i = 0; i < ARRAY_LEN(state_names); i++) {
 		r->state = (enum adopt_state)i;
@@ -139,9 +140,9 @@ enum err adopt_record_save(struct adopt_record *r)
 		r->number++;
 		(void)unlinkat(dir, file_name(r->number, "log", name), 0);
 	}
-	json_t *object = json_pack("{s:s, s:s, s:s, s:b, s:b}", "state", state_names[r->state],
+	json_t *object = json_pack("{s:s, s:s, s:s, s:b, s:b, s:b}", "state", state_names[r->state],
 				   "dir", r->dir, "source", r->source, "move", r->move,
-				   "new_folder", r->new_folder);
+				   "new_folder", r->new_folder, "keep", r->keep);
 	char *text = json_dumps(object, JSON_INDENT(2));
 
 	json_decref(object);

@@ -29,6 +29,7 @@ struct adopt_record {
 	char dir[PATHS_MAX]; /* where the files were */
 	char source[PATHS_MAX]; /* where they have been moved */
 	bool move; /* remove the originals */
+	bool keep; /* become a keeper afterwards; earlier, it would download the same files */
 	bool new_folder; /* the root of the folder gets the attributes of source */
 };
 

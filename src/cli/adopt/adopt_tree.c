@@ -238,7 +238,7 @@ static void check_file(void *arg, const struct adopt_entry *e)
 	if (job->move || item.stage != ADOPT_PLACED ||
 	    !adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &item))
 		adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
-				     "it was created or changed during the adoption");
+				     "it was created or changed while files were being copied");
 }
 
 static bool check_dir(void *arg, const struct adopt_entry *e)
@@ -249,7 +249,7 @@ static bool check_dir(void *arg, const struct adopt_entry *e)
 	if (item.stage >= ADOPT_PLACED && S_ISDIR(item.mode))
 		return true;
 	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
-			     "it was created during the adoption");
+			     "it was created while files were being copied");
 	return false;
 }
 

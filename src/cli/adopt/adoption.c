@@ -88,12 +88,18 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	adopt_report_print(&job->report, s->device, finished);
 	if (job->stopped)
 		return explain_stop(r, job->stopped);
+	if (r->keep &&
+	    client_ask(s->daemon, "hold",
+		       json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", "keep", "value", 1), -1,
+		       NULL))
+		return EXIT_PARTLY;
 	if (!finished)
 		return client_fail(EXIT_PARTLY,
 				   "the adoption is not finished, so keep %s. Resolve the problems "
 				   "listed above, then run: peerfs mount %s --adopt",
 				   r->source, r->folder);
 	r->state = ADOPT_DONE;
+	r->keep = false;
 	const enum err e = adopt_record_save(r);
 
 	if (e)

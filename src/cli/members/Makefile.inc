@@ -10,6 +10,7 @@ libcli_a_SOURCES += \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \
+	src/cli/members/setup.c src/cli/members/setup.h \
 	src/cli/members/sheet.c src/cli/members/sheet.h \
 	src/cli/members/sheet_words.c src/cli/members/sheet_words.h
 if QRENCODE

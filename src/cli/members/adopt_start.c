@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* adopt_start.c - the steps that "create --adopt" and "join --adopt" share */
 #include "cli/members/adopt_start.h"
+#include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/field.h"
@@ -8,6 +9,7 @@
 #include "cli/client/nesting.h"
 #include "cli/client/point.h"
 #include "cli/mounts/mounting.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
@@ -47,14 +49,17 @@ static bool find_record(void *arg, const struct located *folder)
 	return s->found.number != 0;
 }
 
-static enum exits resume(const struct paths *p, struct adopt_record *r, bool move)
+static enum exits resume(const struct paths *p, struct adopt_record *r,
+			 const struct adopt_resume *wanted)
 {
 	const bool has_source = adopt_record_has_source(r);
 
 	if (adopt_record_is_running(r))
 		return client_fail(EXIT_FAILED,
 				   "another command is adopting %s. Wait for it to end.", r->dir);
-	r->move = move;
+	r->move = wanted->move;
+	if (wanted->choice != SETUP_UNDECIDED)
+		r->keep = wanted->choice == SETUP_KEEP;
 	if (has_source)
 		r->state = ADOPT_STARTED;
 	else if (adopt_aside_inspect(r->dir) == ADOPT_DIR_HAS_FILES)
@@ -66,7 +71,10 @@ static enum exits resume(const struct paths *p, struct adopt_record *r, bool mov
 					      .name = r->folder, .dir = r->dir, .adopt = true});
 	if (!x && !has_source && r->state != ADOPT_PLANNED)
 		output_say("the files of %s have been adopted already", r->dir);
-	return x;
+	if (x || !r->keep)
+		return x;
+	return setup_finish(&(struct setup){
+		.choice = SETUP_KEEP, .folder = r->folder, .dir = r->dir, .is_new = r->new_folder});
 }
 
 bool adopt_start_resume(const struct adopt_resume *wanted, enum exits *ret)
@@ -93,7 +101,7 @@ bool adopt_start_resume(const struct adopt_resume *wanted, enum exits *ret)
 	json_decref(folder);
 	ctl_close(&c);
 	if (matches)
-		*ret = resume(&p, &s.found, wanted->move);
+		*ret = resume(&p, &s.found, wanted);
 	return matches;
 }
 
@@ -169,6 +177,24 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 	return EXIT_DONE;
 }
 
+enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_start *ret)
+{
+	char dir[PATHS_MAX];
+	enum exits x = client_absolute(arg, dir);
+
+	if (x || !setup_is_interactive() || adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES)
+		return x;
+	x = adopt_start_check(dir, false, ret);
+	if (x || !ret->has_files)
+		return x;
+	ret->has_files = confirm_or(by_default,
+				    "%s has %s, %s. Adopt them into the folder, for all its "
+				    "members? The originals are kept in %s.",
+				    dir, format_count(ret->size.files, "file", "files").text,
+				    format_bytes(ret->size.bytes).text, ret->record.source);
+	return EXIT_DONE;
+}
+
 enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *folder)
 {
 	struct adopt_record *r = &s->record;
@@ -229,9 +255,11 @@ static enum exits replace_by_mount(const struct adopt_record *r, struct ctl *c,
 }
 
 enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct paths *p,
-			   const char *did)
+			   enum setup_choice choice)
 {
 	struct adopt_record *r = &s->record;
+	const char *did = r->new_folder ? "created" : "joined";
+	struct setup setup = {choice, r->folder, r->dir, r->new_folder, s->size.bytes, r->move};
 
 	if (!r->number || replace_by_mount(r, c, p))
 		return client_fail(
@@ -246,5 +274,11 @@ enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct pa
 		   r->dir);
 	(void)fflush(stdout);
 	adopt_aside_warn_cwd(r);
-	return adoption_run(r, r->dir, &s->size);
+	setup_ask(&setup);
+	r->keep = setup.choice == SETUP_KEEP;
+	enum exits x = r->keep ? save(r) : EXIT_DONE;
+
+	if (!x)
+		x = adoption_run(r, r->dir, &s->size);
+	return x ? x : setup_finish(&setup);
 }

@@ -10,6 +10,7 @@
 #define ADOPT_START_H
 
 #include "cli/adopt/adopt_space.h"
+#include "cli/members/setup.h"
 #include "os/ctl.h"
 
 struct adopt_start {
@@ -22,6 +23,7 @@ struct adopt_resume {
 	const char *dir; /* as the user typed it */
 	const char *folder, *folder_id; /* each must match, unless it is NULL */
 	bool move;
+	enum setup_choice choice;
 };
 
 /* If an earlier command began to adopt the directory, continue, set *ret and return true. */
@@ -30,14 +32,18 @@ bool adopt_start_resume(const struct adopt_resume *wanted, enum exits *ret);
 /* Check that a directory can be adopted, and measure it.  Nothing is changed. */
 enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret);
 
+/* If a directory has files and there is a terminal, call adopt_start_check() and ask whether to
+ * adopt them. */
+enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_start *ret);
+
 /* Check the free space, and record the adoption. */
 enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *folder);
 
 void adopt_start_cancel(const struct adopt_start *s);
 
-/* Rename the directory, mount the folder and adopt the files.  did is "created" or "joined". */
+/* Rename the directory, mount the folder and adopt the files.  Then call setup_finish(). */
 enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct paths *p,
-			   const char *did);
+			   enum setup_choice choice);
 
 /* Delete the records of an earlier folder with the name of a new one, except that of s. */
 void adopt_start_forget_others(const struct adopt_start *s, const char *folder);

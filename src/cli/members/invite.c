@@ -138,6 +138,17 @@ static enum exits default_dir(struct joining *j)
 	return prepare_dir(j, name);
 }
 
+static enum exits finish(const struct joining *j, struct ctl *c, const char *name, const char *dir)
+{
+	struct setup setup = {.choice = j->given->choice, .folder = name, .dir = dir};
+	const enum exits x = catch_up_after_join(c, name);
+
+	if (x || (j->has_returned && setup.choice != SETUP_KEEP)) /* it has its earlier settings */
+		return x;
+	setup_ask(&setup);
+	return setup_finish(&setup);
+}
+
 /* Mount the folder that has been joined. */
 static enum exits mount_joined(struct joining *j, struct ctl *c, const struct paths *p,
 			       const char *name, enum exits no_place)
@@ -148,22 +159,26 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	if (j->i.role == ROLE_HELPER) {
 		output_set_text("folder", name);
 		output_say("joined \"%s\" as a helper, which has nothing to mount", name);
+		if (j->given->choice == SETUP_KEEP)
+			return client_fail(EXIT_PARTLY,
+					   "only an admin can make a helper a keeper. On an admin, "
+					   "run: peerfs keep FOLDER all --helper DEVICE");
 		return EXIT_DONE;
 	}
 	if (j->adoption.has_files)
-		return adopt_start_run(&j->adoption, c, p, "joined");
+		return adopt_start_run(&j->adoption, c, p, j->given->choice);
 	if (j->has_returned && is_mounted(j, name, NULL, mounted)) {
 		output_set_text("folder", name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);
-		return catch_up_after_join(c, name);
+		return finish(j, c, name, mounted);
 	}
 	j->made = false; /* it is named in what is said */
 	if (no_place)
 		return point_tell(no_place, "joined", name, "DIR");
 	const enum exits x = point_tell(point_attach(c, p, name, j->dir), "joined", name, j->dir);
 
-	return x ? x : catch_up_after_join(c, name);
+	return x ? x : finish(j, c, name, j->dir);
 }
 
 /* Send the request.  If the answer takes a while, say so on a terminal. */
@@ -252,7 +267,8 @@ static bool resume(const struct joining *j, enum exits *ret)
 	const struct adopt_resume wanted = {.dir = j->given->dir,
 					    .folder = j->given->name,
 					    .folder_id = j->by_code ? NULL : id,
-					    .move = j->given->move};
+					    .move = j->given->move,
+					    .choice = j->given->choice};
 
 	ids_hex(BYTES_OF(j->i.folder.b), id);
 	return adopt_start_resume(&wanted, ret);
@@ -267,6 +283,9 @@ static enum exits join(struct joining *j)
 		return x;
 	if (given->adopt)
 		x = adopt_start_check(given->dir, given->move, &j->adoption);
+	else if (given->dir && given->choice != SETUP_NONE &&
+		 (j->by_code || j->i.role >= ROLE_WRITER))
+		x = adopt_start_offer(given->dir, true, &j->adoption);
 	if (!x && given->dir && !j->adoption.has_files)
 		x = prepare_dir(j, given->dir);
 	if (!x && j->by_code)

@@ -3,6 +3,7 @@
 #ifndef INVITE_H
 #define INVITE_H
 
+#include "cli/members/setup.h"
 #include "codec/wire.h"
 #include "config/exits.h"
 
@@ -11,6 +12,7 @@ struct invite_join {
 	const char *file; /* with a recovery key; "-": standard input */
 	const char *dir, *name;
 	const char *at; /* HOST or HOST:PORT of the device that invites */
+	enum setup_choice choice;
 	bool adopt; /* the files in dir, which is given then */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */

@@ -8,6 +8,7 @@
 #include "cli/client/field.h"
 #include "cli/members/pair.h"
 #include "cli/members/qr.h"
+#include "cli/members/setup.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "os/clock.h"
@@ -54,16 +55,18 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;
 }
 
-static enum exits request_invitation(const void *terms, char ret[INVITATION_TEXT_MAX])
+static enum exits request_invitation(const void *terms, bool as_admin,
+				     char ret[INVITATION_TEXT_MAX])
 {
 	const struct terms *t = terms;
 	const char *text = "";
 	json_t *answer;
-	const enum exits x = client_once(
-		true, "invite",
-		json_pack("{s:s, s:s, s:I, s:I}", "name", t->folder, "role", role_text(t->role),
-			  "seconds", (json_int_t)t->seconds, "uses", (json_int_t)t->uses),
-		&answer);
+	const enum exits x =
+		client_once(true, "invite",
+			    json_pack("{s:s, s:s, s:I, s:I}", "name", t->folder, "role",
+				      role_text(as_admin ? ROLE_ADMIN : t->role), "seconds",
+				      (json_int_t)t->seconds, "uses", (json_int_t)t->uses),
+			    &answer);
 
 	if (x)
 		return x;
@@ -82,7 +85,7 @@ static enum exits issue_to_file(const struct terms *terms, const char *path,
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s. Name a new file.", path,
 				   strerror(errno));
-	enum exits x = request_invitation(terms, text);
+	enum exits x = request_invitation(terms, false, text);
 
 	if (!x && (dprintf(fd, "%s\n", text) < 0 || fsync(fd) < 0))
 		x = client_fail(EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
@@ -95,7 +98,7 @@ static enum exits issue_to_file(const struct terms *terms, const char *path,
 
 static enum exits issue_to_output(const struct terms *terms, char text[INVITATION_TEXT_MAX])
 {
-	const enum exits x = request_invitation(terms, text);
+	const enum exits x = request_invitation(terms, false, text);
 
 	if (x)
 		return x;
@@ -212,6 +215,7 @@ enum exits inviting_pair(const struct inviting *options)
 				terms.folder);
 	else if (field_is(folder, "role", role_text(ROLE_ADMIN)))
 		x = pair_invite(&(struct pair_offer){terms.folder, role_text(terms.role),
+						     !options->role && setup_is_interactive(),
 						     request_invitation, report_joining, &terms});
 	else
 		x = client_fail(EXIT_REFUSED,

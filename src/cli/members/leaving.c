@@ -1,16 +1,29 @@
 // SPDX-License-Identifier: MIT
 /* leaving.c - leave a folder and remove it from this device */
 #include "cli/members/leaving.h"
+#include "base/format.h"
 #include "bucket/s3_process.h"
 #include "bucket/s3_settings.h"
+#include "cli/adopt/plain_copy.h"
 #include "cli/bucket/bucket_programs.h"
+#include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/mount_state.h"
+#include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/file.h>
+
+struct departure {
+	const char *folder;
+	bool force, keep_files;
+	uint64_t edit_mark; /* from the daemon's first check, or 0 */
+};
 
 static enum exits unmount(const char *folder, bool lazy)
 {
@@ -41,14 +54,17 @@ static enum exits forget_mount_point(const char *folder)
 	return EXIT_DONE;
 }
 
-static enum exits ask_to_leave(const char *folder, bool force, json_t **ret)
+static enum exits ask_to_leave(const struct departure *d, bool check, json_t **ret)
 {
-	return client_once(false, "leave", json_pack("{s:s, s:b}", "name", folder, "force", force),
+	return client_once(check, "leave",
+			   json_pack("{s:s, s:b, s:b, s:b, s:I}", "name", d->folder, "check", check,
+				     "force", d->force, "keep_files", d->keep_files, "edit_mark",
+				     (json_int_t)d->edit_mark),
 			   ret);
 }
 
 /* Leave the folder.  Its peerfs-s3 is stopped first, because it is found through the store. */
-static enum exits leave_with_bucket(const char *folder, const char *dir, bool force, json_t **ret)
+static enum exits leave_with_bucket(const struct departure *d, const char *dir, json_t **ret)
 {
 	char why[S3_SETTINGS_WHY], url[S3_SETTINGS_URL_MAX] = "the bucket";
 	struct s3_settings settings;
@@ -65,7 +81,7 @@ static enum exits leave_with_bucket(const char *folder, const char *dir, bool fo
 	}
 	if (s3_process_stop(dir, why))
 		return client_fail(EXIT_FAILED, "%s", why);
-	x = ask_to_leave(folder, force, ret);
+	x = ask_to_leave(d, false, ret);
 	bucket_programs_supervise(&p); /* after a refusal, it starts the program again */
 	if (!x)
 		output_warn("the objects in %s were not deleted. Delete them with an S3 client "
@@ -74,24 +90,36 @@ static enum exits leave_with_bucket(const char *folder, const char *dir, bool fo
 	return x;
 }
 
-static enum exits leave(const char *folder, bool force, json_t **ret)
+static enum exits leave(const struct departure *d, json_t **ret)
 {
 	char dir[PATHS_MAX];
 
-	if (bucket_facts_locate(folder, dir))
-		return leave_with_bucket(folder, dir, force, ret);
-	return ask_to_leave(folder, force, ret);
+	if (bucket_facts_locate(d->folder, dir))
+		return leave_with_bucket(d, dir, ret);
+	return ask_to_leave(d, false, ret);
+}
+
+/* Report the daemon's last answer, and release it. */
+static enum exits conclude(const char *folder, json_t *answer)
+{
+	const bool heard = field_flag(answer, "heard");
+
+	json_decref(answer);
+	if (!heard)
+		output_say("no member has heard of it. On an admin's device, run: peerfs retire "
+			   "DEVICE");
+	output_set_text("name", folder);
+	output_set("heard", json_boolean(heard));
+	return forget_mount_point(folder);
 }
 
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
 enum exits leaving_leave(const char *folder, bool force)
 {
+	const struct departure d = {.folder = folder, .force = force};
 	json_t *answer;
-	enum exits x = client_once(
-		true, "leave",
-		json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", force),
-		&answer);
+	enum exits x = ask_to_leave(&d, true, &answer);
 
 	if (x)
 		return x;
@@ -101,12 +129,9 @@ enum exits leaving_leave(const char *folder, bool force)
 	if (!store_missing)
 		x = unmount(folder, force);
 	if (!x)
-		x = leave(folder, force, &answer);
+		x = leave(&d, &answer);
 	if (x)
 		return x;
-	const bool heard = field_flag(answer, "heard");
-
-	json_decref(answer);
 	if (store_missing)
 		output_say("stopped waiting for the store of \"%s\". Before you create or join it "
 			   "again, run: peerfs daemon stop; peerfs daemon start",
@@ -115,10 +140,155 @@ enum exits leaving_leave(const char *folder, bool force)
 		output_say("left \"%s\": its files and their earlier versions are gone from this "
 			   "device",
 			   folder);
-	if (!heard)
-		output_say("no member has heard of it. On an admin's device, run: peerfs retire "
-			   "DEVICE");
-	output_set_text("name", folder);
-	output_set("heard", json_boolean(heard));
-	return forget_mount_point(folder);
+	return conclude(folder, answer);
+}
+
+/*
+ * ---- --keep-files ----
+ *
+ * I1  The store is deleted only after the copy has durably taken the place of the mount point.  So
+ * a copy that still has its temporary name is never the only one, and may be removed. I2  The
+ * daemon refuses to leave if a file was changed on this device after the copying began.
+ */
+
+struct conversion {
+	struct departure departure;
+	struct paths paths;
+	char dir[PATHS_MAX], copy[PATHS_MAX + 64];
+	uint64_t files;
+};
+
+/* Wait for the members' changes, and find the mount point. */
+static enum exits find_dirs(struct conversion *c, struct ctl *daemon)
+{
+	const char *name = c->departure.folder;
+	json_t *folder;
+	enum exits x = client_ask(daemon, "folder", json_pack("{s:s}", "name", name), -1, &folder);
+
+	if (x)
+		return x;
+	if (field_is(folder, "role", "helper"))
+		x = client_fail(EXIT_REFUSED, "cannot keep the files: a helper cannot read them");
+	else if (!field_text(folder, "last_mount")[0])
+		x = client_fail(EXIT_USAGE, "\"%s\" has no mount point. Run: peerfs mount %s DIR",
+				name, name);
+	else if (catch_up(daemon, name))
+		x = client_fail(EXIT_NOT_HERE,
+				"cannot keep the files: their list has not arrived. Run: peerfs "
+				"wait --pulled %s",
+				name);
+	else
+		x = client_absolute(field_text(folder, "last_mount"), c->dir);
+	(void)snprintf(c->copy, sizeof(c->copy), "%s.incomplete-%.8s", c->dir,
+		       field_text(folder, "id"));
+	json_decref(folder);
+	return x;
+}
+
+/* Mount the folder on c->dir, unless it is there. */
+static bool ensure_mounted(const struct conversion *c)
+{
+	json_t *only = json_pack("{s:b}", c->departure.folder, true);
+	const enum exits x = mounting_restore(
+		&c->paths,
+		&(struct mount_selection){.unmounted_too = true, .quiet = true, .only = only});
+
+	json_decref(only);
+	return !x && mount_connection(c->dir);
+}
+
+/* Copy the folder and unmount it.  On success the daemon is ready to leave. */
+static enum exits copy_and_unmount(struct conversion *c)
+{
+	struct departure *d = &c->departure;
+	json_t *answer;
+	enum exits x = ask_to_leave(d, true, &answer);
+
+	if (x)
+		return x;
+	d->edit_mark = field_number(answer, "edit_mark");
+	json_decref(answer);
+	if (!d->edit_mark)
+		return client_fail(
+			EXIT_VERSION,
+			"the daemon is too old for --keep-files. Run: peerfs daemon restart");
+	/* Find out before the long copy whether a program keeps the mount busy. */
+	if (unmount(d->folder, false) || !ensure_mounted(c))
+		return EXIT_FAILED;
+	/* While this is open, nobody can unmount the folder and have an empty directory copied. */
+	const int root = open(c->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	x = root >= 0 && mount_connection(c->dir) ? plain_copy_make(c->dir, c->copy, &c->files)
+						  : EXIT_FAILED;
+	fdio_cleanup(&root);
+	if (!x)
+		x = mount_connection(c->dir) ? unmount(d->folder, false) : EXIT_FAILED;
+	return x ? x : ask_to_leave(d, true, NULL); /* I2 */
+}
+
+/* Leave the folder, after the copy has been renamed. */
+static enum exits leave_converted(const struct conversion *c, int parent)
+{
+	const char *folder = c->departure.folder;
+	json_t *answer;
+
+	if (fsync(parent) < 0 || leave(&c->departure, &answer)) /* I1 */
+		return client_fail(EXIT_PARTLY,
+				   "%s is a plain directory with your files, but this device may "
+				   "not have left \"%s\". Run: peerfs status",
+				   c->dir, folder);
+	output_say("left \"%s\": %s is now a plain directory with %s. Earlier versions are gone "
+		   "from this device.",
+		   folder, c->dir, format_count(c->files, "file", "files").text);
+	output_set_text("directory", c->dir);
+	output_set("files", json_integer((json_int_t)c->files));
+	return conclude(folder, answer);
+}
+
+static enum exits convert(struct conversion *c)
+{
+	const char *folder = c->departure.folder;
+	char path[PATHS_MAX];
+
+	memcpy(path, c->dir, sizeof(path));
+	auto_fd parent = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (parent < 0)
+		return client_fail(EXIT_FAILED, "cannot open the parent of %s: %s", c->dir,
+				   strerror(errno));
+	(void)flock(parent, LOCK_EX); /* or a second command would remove this one's copy */
+	plain_copy_remove(c->copy); /* I1 */
+	enum exits x = copy_and_unmount(c);
+
+	if (!x && rename(c->copy, c->dir) < 0)
+		x = client_fail(EXIT_FAILED, "cannot replace %s: %s", c->dir, strerror(errno));
+	if (!x) {
+		/* Otherwise, after a crash, the next start would move the files out of the way. */
+		(void)mount_state_save(&c->paths, folder,
+				       &(struct mount_state){.origin = MOUNT_UNWANTED});
+		return leave_converted(c, parent);
+	}
+	if (!c->departure.edit_mark) /* the first check has refused */
+		return x;
+	plain_copy_remove(c->copy);
+	(void)ensure_mounted(c);
+	return client_fail(x,
+			   "this device has not left \"%s\", and the files are still in the folder",
+			   folder);
+}
+
+enum exits leaving_keep_files(const char *folder, bool force)
+{
+	static struct conversion c; /* too large for the stack */
+	struct ctl daemon;
+	enum exits x = client_paths(&c.paths);
+
+	c.departure = (struct departure){.folder = folder, .force = force, .keep_files = true};
+	if (!x)
+		x = client_connect(&c.paths, true, &daemon);
+	if (x)
+		return x;
+	x = find_dirs(&c, &daemon);
+	ctl_close(&daemon);
+	return x ? x : convert(&c);
 }

@@ -10,4 +10,8 @@
  * with EXIT_LAST_COPY if that would lose anything.  Errors are reported. */
 enum exits leaving_leave(const char *folder, bool force);
 
+/* Do the same, but first replace the mount by a plain directory with all files.  force overrides
+ * the checks for the other members' sake, but never an incomplete copy. */
+enum exits leaving_keep_files(const char *folder, bool force);
+
 #endif

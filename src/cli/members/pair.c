@@ -11,6 +11,7 @@
 #include "os/fdio.h"
 #include "os/nets.h"
 #include "os/rand.h"
+#include <ctype.h>
 #include <netdb.h>
 #include <poll.h>
 #include <termios.h>
@@ -142,9 +143,38 @@ static void put_fingerprint(const struct pairing *p)
 
 /* ---- the inviter ---- */
 
+#define NO_ANSWER (-1) /* the other device has stopped waiting */
+
+/* Read a line while the pairing goes on.  Return its first character in lower case, 0 at the end of
+ * the input, or NO_ANSWER. */
+static int read_answer(struct end *e, uint64_t until_ms)
+{
+	unsigned char line[256];
+
+	(void)fflush(screen());
+	if (!hear_until(e, until_ms, true))
+		return NO_ANSWER;
+	return read(STDIN_FILENO, line, sizeof(line)) > 0 ? tolower(line[0]) : 0;
+}
+
+/* The question has no default.  Return 'y', 'n', 0 or NO_ANSWER. */
+static int ask_owner(struct end *e, uint64_t until_ms)
+{
+	int answer;
+
+	(void)fputs("If the device is yours, it becomes an admin, so it can take over if this one "
+		    "is lost.\n",
+		    screen());
+	do {
+		(void)fputs("Is it your own computer? [y/n] ", screen());
+		answer = read_answer(e, until_ms);
+	} while (answer > 0 && answer != 'y' && answer != 'n');
+	return answer;
+}
+
 static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
 {
-	char where[NETS_ADDR_TEXT], line[16] = "", invitation[INVITATION_TEXT_MAX];
+	char where[NETS_ADDR_TEXT], invitation[INVITATION_TEXT_MAX];
 
 	nets_name(&e->other.any, where);
 	*strrchr(where, ':') = 0;
@@ -157,20 +187,24 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 	output_set_text("device", e->p.name);
 	output_set_text("address", where);
 	output_flush();
-	(void)fprintf(screen(), "Let it join \"%s\" as %s? [y/N] ", o->folder, o->role);
-	(void)fflush(screen());
+	int answer = o->asks_owner ? ask_owner(e, until_ms) : 'n';
+	const bool as_admin = answer == 'y';
+
+	if (answer > 0) {
+		(void)fprintf(screen(), "Let it join \"%s\" as %s? [y/N] ", o->folder,
+			      as_admin ? "admin" : o->role);
+		answer = read_answer(e, until_ms);
+	}
 	output_set_text("device", e->p.name);
-	if (!hear_until(e, until_ms, true))
+	if (answer == NO_ANSWER)
 		return client_fail(EXIT_TIME,
 				   "pairing failed: \"%s\" stopped waiting for an answer. Run: "
 				   "peerfs invite %s",
 				   e->p.name, o->folder);
-	const bool yes =
-		read(STDIN_FILENO, line, sizeof(line) - 1) > 0 && strchr("yY", line[0]) && line[0];
-	enum exits x =
-		yes ? o->make(o->arg, invitation)
-		    : client_fail(EXIT_REFUSED, "pairing cancelled: you did not let \"%s\" join",
-				  e->p.name);
+	enum exits x = answer == 'y' ? o->make(o->arg, as_admin, invitation)
+				     : client_fail(EXIT_REFUSED,
+						   "pairing cancelled: you did not let \"%s\" join",
+						   e->p.name);
 
 	pairing_decide(&e->p, x ? NULL : invitation);
 	explicit_bzero(invitation, sizeof(invitation));

@@ -16,8 +16,9 @@
 
 struct pair_offer {
 	const char *folder, *role; /* to be shown */
+	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
 	/* Called when a person has said yes; it says what goes wrong. */
-	enum exits (*make)(const void *arg, char ret[INVITATION_TEXT_MAX]);
+	enum exits (*make)(const void *arg, bool as_admin, char ret[INVITATION_TEXT_MAX]);
 	/* Called when the device has the invitation.  It prints the result of the command. */
 	enum exits (*joining)(const void *arg, const char *device);
 	const void *arg;

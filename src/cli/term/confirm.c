@@ -12,7 +12,7 @@ bool confirm_is_possible(void)
 	return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-bool confirm(const char *format, ...)
+bool confirm_or(bool by_default, const char *format, ...)
 {
 	char *question, line[80], *rest;
 	va_list args;
@@ -27,12 +27,12 @@ bool confirm(const char *format, ...)
 	(void)fflush(stdout);
 	output_escaped(stderr, bytes_text(question));
 	free(question);
-	(void)fputs(" [y/N] ", stderr);
+	(void)fputs(by_default ? " [Y/n] " : " [y/N] ", stderr);
 	if (!fgets(line, sizeof(line), stdin)) {
 		(void)fputc('\n', stderr);
 		return false;
 	}
 	const char *word = strtok_r(line, " \t\r\n", &rest);
 
-	return word && (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0);
+	return word ? strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0 : by_default;
 }

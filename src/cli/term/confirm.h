@@ -8,7 +8,9 @@
 /* Return true if somebody can answer: standard input and standard error are terminals. */
 bool confirm_is_possible(void);
 
-/* Print a question on standard error and read the answer.  Anything except yes is no. */
-bool confirm(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Print a question on standard error and read the answer.  An empty line gives the default.
+ * Anything else except yes is no. */
+bool confirm_or(bool by_default, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define confirm(...) confirm_or(false, __VA_ARGS__)
 
 #endif

@@ -271,10 +271,11 @@ static enum exits check_ignored(struct daemon *d, struct folder *f, struct folde
 	folders_where(d, f, &where);
 	if (where.dir[0] ? !where.counts.ignored_files : !host_has_private(f->host))
 		return EXIT_DONE;
-	return folders_failed(s, EXIT_LAST_COPY,
-			      "cannot leave \"%s\": it has ignored files, which exist only on this "
-			      "device. Move them out of the folder, or add --force to delete them.",
-			      f->name);
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"cannot leave \"%s\": it has ignored files, which exist only on this "
+		"device. Add --keep-files to keep all files, or --force to delete them.",
+		f->name);
 }
 
 static enum exits check_contents(struct departing *p, struct folders_say *s)
@@ -363,6 +364,32 @@ static enum exits check(struct departing *p, struct folders_say *s)
 	return check_contents(p, s);
 }
 
+static enum exits check_request(struct daemon *d, struct departing *p, const struct depart_ask *a,
+				struct folders_say *s)
+{
+	if (a->edit_mark && a->edit_mark != host_edit_mark(p->f->host))
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": files were changed while they were being copied. "
+			"Close the programs that use the folder, and try again.",
+			a->folder);
+	if (a->force || (a->keep_files && !others(p, is_any)))
+		return EXIT_DONE;
+	if (!a->keep_files && check_ignored(d, p->f, s))
+		return EXIT_LAST_COPY;
+	const enum removal removal = loop_own_removal(d->loop, p->f);
+	const enum exits x = hostbucket_is_read_only(p->f->host) ? EXIT_DONE : check(p, s);
+
+	if (!x || removal == REMOVAL_NONE)
+		return x;
+	return folders_failed(s, EXIT_LAST_COPY,
+			      "cannot leave \"%s\": this device was %s, so it cannot pass on its "
+			      "files and changes. %s: peerfs leave %s --force%s",
+			      a->folder, removal == REMOVAL_REVOKED ? "revoked" : "retired",
+			      a->keep_files ? "Run" : "Copy out those that you need, then run",
+			      a->folder, a->keep_files ? " --keep-files" : "");
+}
+
 /* Members hang up on one that has left. */
 static bool say_so(struct daemon *d, struct departing *p)
 {
@@ -374,7 +401,8 @@ static bool say_so(struct daemon *d, struct departing *p)
 	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, test_alone);
 }
 
-enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, struct folders_say *s)
+enum exits depart(struct daemon *d, const struct depart_ask *a, struct depart_result *ret,
+		  struct folders_say *s)
 {
 	struct departing *p = calloc(1, sizeof(*p));
 
@@ -389,21 +417,11 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, str
 			folders_end_mount(d, p->f);
 		host_set_leaving(p->f->host, !a->check);
 		look(p);
-		x = a->force ? EXIT_DONE : check_ignored(d, p->f, s);
-		const enum removal removal = loop_own_removal(d->loop, p->f);
-
-		if (!a->force && !x && removal != REMOVAL_NONE && check(p, s))
-			x = folders_failed(s, EXIT_LAST_COPY,
-					   "cannot leave \"%s\": this device was %s, so it "
-					   "cannot pass on its files and changes. Copy out those "
-					   "that you need, then run: peerfs leave %s --force",
-					   a->folder,
-					   removal == REMOVAL_REVOKED ? "revoked" : "retired",
-					   a->folder);
-		x = a->force || x || hostbucket_is_read_only(p->f->host) ? x : check(p, s);
+		ret->edit_mark = host_edit_mark(p->f->host);
+		x = check_request(d, p, a, s);
 	}
 	if (p->f && !x && !a->check) {
-		*heard = hostbucket_is_read_only(p->f->host) || say_so(d, p);
+		ret->heard = hostbucket_is_read_only(p->f->host) || say_so(d, p);
 		x = folders_remove(d, p->f, s);
 	} else if (p->f) {
 		host_set_leaving(p->f->host, false);

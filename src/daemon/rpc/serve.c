@@ -551,7 +551,7 @@ static bool leave_lost(struct asked *a, const struct depart_ask *ask)
 {
 	struct unopened folder;
 
-	if (!ask->force || !unopened_get(a->d->unopened, ask->folder, &folder) ||
+	if (!ask->force || ask->keep_files || !unopened_get(a->d->unopened, ask->folder, &folder) ||
 	    folder.loss == UNOPENED_NOT_LOST)
 		return false;
 	if (!ask->check) {
@@ -564,17 +564,20 @@ static bool leave_lost(struct asked *a, const struct depart_ask *ask)
 
 static enum exits on_leave(struct asked *a)
 {
-	const struct depart_ask ask = {text_in(a, "name"),
-				       json_is_true(json_object_get(a->parameters, "check")),
-				       json_is_true(json_object_get(a->parameters, "force"))};
-	bool heard = false;
+	const struct depart_ask ask = {
+		text_in(a, "name"), json_is_true(json_object_get(a->parameters, "check")),
+		json_is_true(json_object_get(a->parameters, "force")),
+		json_is_true(json_object_get(a->parameters, "keep_files")),
+		(uint64_t)json_integer_value(json_object_get(a->parameters, "edit_mark"))};
+	struct depart_result result = {0};
 
 	if (ask.folder && leave_lost(a, &ask))
 		return EXIT_DONE;
-	enum exits x = ask.folder ? depart(a->d, &ask, &heard, &a->say) : lacking(a, "name");
+	enum exits x = ask.folder ? depart(a->d, &ask, &result, &a->say) : lacking(a, "name");
 
 	if (!x)
-		a->result = json_pack("{s:b}", "heard", heard);
+		a->result = json_pack("{s:b, s:I}", "heard", result.heard, "edit_mark",
+				      (json_int_t)result.edit_mark);
 	return x;
 }
 

@@ -175,8 +175,8 @@ def an_unquoted_code(make):
     number, first, second = code.search(inviting.text).groups()
     joining = Terminal(b, "join", number, "\u2013", first.upper(), second + ".", b.dir,
                        "--at", "127.0.0.1")
-    inviting.expect("[y/N]").type("y\n").finish()
-    joining.finish()
+    inviting.answer("n", "y").finish()
+    joining.accept_defaults().finish()
     assert b.status()["mount"] == b.dir
 
 

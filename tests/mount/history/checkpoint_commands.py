@@ -153,9 +153,9 @@ def join_returns_when_the_checkpoint_is_loaded(make):
     a.create()
     change(a, 2000)
     assert gc(a)["made"]
-    b.join(a.invite())
+    b.run("join", a.invite(), b.dir, "--on-demand")
     assert len(os.listdir(b.dir)) == 2000 and not b.error
-    Terminal(c, "join", a.invite(), c.dir).finish()
+    Terminal(c, "join", a.invite(), c.dir, "--on-demand").accept_defaults().finish()
     assert tree(c.dir) == tree(a.dir)
 
 

@@ -143,7 +143,7 @@ def public_writer_waits_to_be_dialled(make):
     joining = Terminal(team.server, "join", team.admin.invite(), team.server.dir)
     joining.expect("Waiting for the inviting device")
     team.admin.run("peers", "add", SERVER)
-    joining.finish()
+    joining.accept_defaults().finish()
 
 
 def first_release_joins_as_helper(make):

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: MIT
+/* setup.c - the choices of create and join that make a folder safe: a full copy, and autostart */
+#include "cli/members/setup.h"
+#include "base/format.h"
+#include "cli/client/catch_up.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/mounts/autostart.h"
+#include "cli/mounts/system_unit.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "os/clock.h"
+
+#define STALL_USEC 20000000
+
+static struct paths paths; /* too large for the stack */
+
+bool setup_is_interactive(void)
+{
+	return confirm_is_possible() && !output_is_json();
+}
+
+static bool connect_daemon(struct ctl *ret)
+{
+	return !client_paths(&paths) && !client_connect(&paths, false, ret);
+}
+
+static uint64_t folder_number(struct ctl *c, const struct setup *s, const char *key)
+{
+	json_t *folder = client_peek(c, "folder", json_pack("{s:s}", "name", s->folder));
+	const uint64_t number = field_number(folder, key);
+
+	json_decref(folder);
+	return number;
+}
+
+static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
+{
+	json_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", s->dir));
+	const uint64_t bytes = field_number(json_object_get(survey, "absent"), "bytes");
+
+	json_decref(survey);
+	return bytes;
+}
+
+void setup_ask(struct setup *s)
+{
+	struct ctl c;
+
+	if (s->choice != SETUP_UNDECIDED || !setup_is_interactive() || !connect_daemon(&c))
+		return;
+	const bool has_tree = s->is_new || !catch_up(&c, s->folder);
+	const uint64_t absent = absent_bytes(&c, s);
+	/* The files that a joining device adopts are usually those of the folder. */
+	const uint64_t size = MAX(absent, s->adopted_bytes);
+	const uint64_t space =
+		folder_number(&c, s, "store_free") + (s->moves ? s->adopted_bytes : 0);
+
+	ctl_close(&c);
+	if (!has_tree)
+		return;
+	const bool keeps = confirm_or(
+		size <= space / 2, "Keep a full copy on this device? It needs %s, and %s are free.",
+		format_bytes(size).text, format_bytes(space).text);
+
+	s->choice = keeps ? SETUP_KEEP : SETUP_ON_DEMAND;
+}
+
+/* Set *ret to the command that stores all files here.  A reader cannot be a keeper, so it pins. */
+static enum exits find_command(const struct setup *s, const char **ret)
+{
+	json_t *folder;
+	const enum exits x =
+		client_once(false, "folder", json_pack("{s:s}", "name", s->folder), &folder);
+
+	if (x)
+		return x;
+	*ret = field_is(folder, "role", "reader") ? "pin" : "keep";
+	json_decref(folder);
+	return EXIT_DONE;
+}
+
+static enum exits apply_choice(const struct setup *s)
+{
+	const char *command = "keep";
+
+	if (find_command(s, &command))
+		return EXIT_PARTLY;
+	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
+
+	if (s->choice == SETUP_KEEP &&
+	    client_once(false, "hold",
+			json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", command, "value", 1),
+			NULL))
+		return client_fail(EXIT_PARTLY,
+				   "this device does not keep a full copy. Run: peerfs %s %s%s",
+				   command, s->folder, all);
+	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
+	if (s->choice == SETUP_KEEP && s->is_new)
+		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
+			   s->folder);
+	else if (s->choice == SETUP_KEEP)
+		output_say("this device keeps a full copy");
+	else if (s->choice == SETUP_ON_DEMAND)
+		output_say(
+			"this device stores files on demand. For a full copy, run: peerfs %s %s%s",
+			command, s->folder, all);
+	else if (s->is_new)
+		output_warn("\"%s\" has no second copy until another device joins with --keep",
+			    s->folder);
+	else
+		output_warn(
+			"this device stores files on demand, so it is not a second copy. To make "
+			"it one, run: peerfs %s %s%s",
+			command, s->folder, all);
+	return EXIT_DONE;
+}
+
+static enum exits offer_autostart(void)
+{
+	char unit[SYSTEM_UNIT_MAX];
+	struct autostart_state state;
+
+	if (client_paths(&paths))
+		return EXIT_PARTLY;
+	autostart_query(&paths, &state);
+	if (state.on || system_unit_enabled(unit))
+		return EXIT_DONE;
+	if (state.has_manager && !state.taken &&
+	    confirm_or(true, "Turn on autostart, to mount the folder at every login?"))
+		return autostart_enable(&paths) ? EXIT_PARTLY : EXIT_DONE;
+	output_say("autostart is off. After each boot, run: peerfs daemon start");
+	return EXIT_DONE;
+}
+
+/* Wait while the download makes progress.  Return true if it has finished. */
+static bool await_download(struct ctl *c, const struct setup *s)
+{
+	uint64_t fetched = folder_number(c, s, "fetched_bytes");
+	struct progress bar = progress_start("Downloading");
+	bool is_done = false;
+
+	bar.total_bytes = absent_bytes(c, s);
+	for (uint64_t deadline = clock_usec() + STALL_USEC; !is_done && clock_usec() < deadline;) {
+		json_t *answer;
+
+		progress_draw(&bar);
+		if (client_ask(c, "wait", json_pack("{s:s, s:s}", "path", s->dir, "what", "pulled"),
+			       -1, &answer))
+			break;
+		is_done = field_flag(answer, "done");
+		json_decref(answer);
+		const uint64_t now = folder_number(c, s, "fetched_bytes");
+
+		if (now > fetched) {
+			deadline = clock_usec() + STALL_USEC;
+			bar.bytes = MIN(bar.bytes + now - fetched, bar.total_bytes);
+		}
+		fetched = now; /* it falls when a connection ends */
+	}
+	progress_end(&bar);
+	return is_done;
+}
+
+enum exits setup_finish(const struct setup *s)
+{
+	struct ctl c;
+
+	if (s->choice == SETUP_NONE)
+		return EXIT_DONE;
+	enum exits x = apply_choice(s);
+
+	if (x || !setup_is_interactive())
+		return x;
+	x = offer_autostart();
+	if (s->is_new || s->choice != SETUP_KEEP || !connect_daemon(&c))
+		return x;
+	output_say("downloading the files; after Ctrl-C this continues in the background");
+	if (await_download(&c, s))
+		output_say("all files are on this device");
+	else
+		output_warn("some files have not arrived yet. Run: peerfs status %s", s->folder);
+	ctl_close(&c);
+	return x;
+}

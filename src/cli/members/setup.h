@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* setup.h - the choices of create and join that make a folder safe: a full copy, and autostart */
+#ifndef PEERFS_SETUP_H
+#define PEERFS_SETUP_H
+
+#include "config/exits.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+enum setup_choice {
+	SETUP_NONE, /* ask, say and change nothing */
+	SETUP_UNDECIDED, /* neither --keep nor --on-demand */
+	SETUP_KEEP,
+	SETUP_ON_DEMAND,
+};
+
+struct setup {
+	enum setup_choice choice;
+	const char *folder, *dir; /* the folder is mounted on dir */
+	bool is_new;
+	uint64_t adopted_bytes; /* that are about to be added */
+	bool moves; /* their originals will be removed */
+};
+
+/* Return true if questions can be asked: there is a terminal, and no --json. */
+bool setup_is_interactive(void);
+
+/* If the choice is open and questions can be asked, let the user make it. */
+void setup_ask(struct setup *s);
+
+/* Carry out the choice.  On a terminal, also offer autostart and wait for the full copy. */
+enum exits setup_finish(const struct setup *s);
+
+#endif

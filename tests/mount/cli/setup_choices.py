@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: MIT
+"""The full copy, autostart and the second admin, in create, invite and join."""
+
+import contextlib
+import os
+import random
+import re
+import signal
+import tempfile
+
+import pytest
+
+import machine
+from adopting import aside, mounted, put
+from computers import HOME, UID, Computer
+from devices import SOURCE, eventually, read, write
+from stepped import Stepped
+from terminal import Terminal
+
+CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
+MIB = 1 << 20
+CHECKSUMS = "cd Documents && find . -type f | sort | xargs sha1sum"
+
+
+def readme_command(name):
+    readme = read(os.path.join(SOURCE, "README.md")).decode()
+    return re.search(rf"^    (peerfs {name} [^#\n]*)", readme, re.MULTILINE)[1] + " "
+
+
+def pair_as_in_readme(inviter, joiner):
+    inviting = inviter.start(readme_command("invite")).expect(CODE.search)
+    joining = joiner.start(CODE.sub(CODE.search(inviting.text)[0], readme_command("join")))
+    inviting.answer("y", "y").finish()
+    assert "your own computer? [y/n] y" in inviting.text and "as admin?" in inviting.text
+    assert "autostart is on" in joining.accept_defaults(autostart="").finish()
+
+
+def lose_one_of_two(lost, survivor):
+    machine.sh(*"ip link add lan up type bridge".split())
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, contextlib.ExitStack() as stack:
+        computers = {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
+                     for name in ("desktop", "laptop", "spare")}
+        desktop, left = computers["desktop"], computers[survivor]
+        put(f"{desktop.root}{HOME}/Documents",
+            {f"{n % 3}/{n}": random.randbytes(2 ** n) for n in range(23)})
+        machine.sh("chown", "-R", f"{UID}:{UID}", desktop.root + HOME)
+        files = desktop.start(CHECKSUMS).finish()
+        creating = desktop.start(readme_command("create"))
+        assert "autostart is on" in creating.accept_defaults(autostart="").finish()
+        pair_as_in_readme(desktop, computers["laptop"])
+        machine.sh("ip", "link", "delete", lost)
+        assert left.start(CHECKSUMS).finish() == files
+        left.start(f"peerfs revoke {lost}").answer("y").finish()
+        pair_as_in_readme(left, computers["spare"])
+        machine.sh("ip", "link", "delete", survivor)
+        assert computers["spare"].start(CHECKSUMS).finish() == files
+
+
+@pytest.mark.slow(5)
+def readme_then_the_first_is_lost():
+    """After the README's steps, the second computer has every file and can replace the first."""
+    lose_one_of_two("desktop", "laptop")
+
+
+@pytest.mark.slow(5)
+def readme_then_the_second_is_lost():
+    lose_one_of_two("laptop", "desktop")
+
+
+def without_a_terminal(make):
+    """Only --keep makes a full copy.  Without an option, one line on standard error says so."""
+    a, b, c, d = (make(name) for name in ("alpha", "beta", "gamma", "delta"))
+    a.run("create", "docs", a.dir, "--keep", "--on-demand", code=2)
+    a.create()
+    b.join(invitation := a.run("invite", "docs", "--print", "--uses", "2").strip())
+    a.run("create", "other", a.dir + "-other")
+    for device in a, b:
+        assert "second copy" in device.error and device.error.count("\n") == 1, device.error
+        assert not device.status()["keeps"]
+    c.run("join", invitation, c.dir, "--keep", "--on-demand", code=2)
+    assert c.json("join", invitation, c.dir, "--on-demand")["full_copy"] is False
+    assert not c.error and not c.status()["keeps"]
+    assert c.json("create", "kept", c.dir + "-kept", "--keep")["full_copy"]
+    assert c.status("kept")["keeps"]
+    write(a.path("file"), random.randbytes(100_000))
+    d.run("join", a.invite("--role", "reader"), d.dir, "--keep")  # a reader pins
+    eventually(lambda: os.getxattr(d.path("file"), "user.peerfs.local_bytes") == b"100000")
+
+
+def too_large_for_a_full_copy(make):
+    """The default is on demand if the folder needs more than half of the free space."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    write(a.path("large"), b"x" * (36 * MIB))
+    eventually(lambda: not a.status()["files_unsealed"])
+    with mounted(b.home + "-disk", "-t", "tmpfs", "-o", "size=70m", "tmpfs"):
+        b.run("config", "set", "folder.docs.store", b.home + "-disk/store")
+        text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
+        assert "needs 36.0 MiB" in text and "free. [y/N]" in text and "on demand" in text, text
+        assert not b.status()["keeps"]
+
+
+def join_offers_adoption(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    put(b.dir, {"mine": b"mine"})
+    invitation = a.invite()
+    Terminal(b, "join", invitation, b.dir).answer("n").finish(1)
+    assert os.listdir(b.dir) == ["mine"] and not os.path.exists(aside(b))
+    Terminal(b, "join", invitation, b.dir).accept_defaults().finish()
+    assert b.status()["keeps"]
+    eventually(lambda: read(a.path("mine")) == b"mine")
+
+
+def the_choice_survives_an_interrupted_adoption(make):
+    a = make("alpha")
+    put(a.dir, {"1": b"1", "2": b"2"})
+    a.run("daemon", "start")
+    command = Stepped(a, "create", "docs", a.dir, "--adopt", "--keep")
+    command.until(lambda: b"started" in b"".join(
+        read(path) for path in [a.home + "/data/adoptions/docs/1.json"] if os.path.exists(path)))
+    command.send(signal.SIGINT).finish(3)
+    assert not a.status()["keeps"]
+    a.run("mount", "docs", "--adopt")
+    assert a.status()["keeps"]
+
+
+def role_after_pairing(inviter, joiner, options, answers):
+    inviting = Terminal(inviter, "invite", "docs", *options).expect(CODE.search)
+    joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], joiner.dir)
+    assert inviting.answer(*answers).finish().count("your own computer?") == len(answers) - 1
+    joining.accept_defaults().finish()
+    return joiner.status()["role"]
+
+
+def someone_elses_computer(make):
+    """The question about the owner has no default, and --role skips it."""
+    a = make("alpha")
+    a.create()
+    assert role_after_pairing(a, make("beta"), [], ["", "what?", "n", "y"]) == "writer"
+    assert role_after_pairing(a, make("gamma"), ["--role", "reader"], ["y"]) == "reader"
