@@ -433,6 +433,13 @@ static void vector_message_encode(struct wr *w, const struct wire_message *m)
 	wr_raw(w, m->vector.roster.b, HASH_LEN);
 }
 
+static void clock_encode(struct wr *w, const struct wire_message *m)
+{
+	wr_u64(w, (uint64_t)m->clock.wall_ms);
+	wr_u8(w, (uint8_t)m->clock.trust);
+	wr_u8(w, m->clock.ask);
+}
+
 void wire_encode(struct wr *w, const struct wire_message *m)
 {
 	wr_u8(w, m->type);
@@ -477,9 +484,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		wr_bytes(w, m->ack);
 		break;
 	case WIRE_CLOCK:
-		wr_u64(w, (uint64_t)m->clock.wall_ms);
-		wr_u8(w, (uint8_t)m->clock.trust);
-		wr_u8(w, m->clock.ask);
+		clock_encode(w, m);
 		break;
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:

@@ -341,9 +341,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 
 	switch ((enum wire_type)m->type) {
 	case WIRE_JOIN:
-		ev.kind = EV_JOIN;
-		ev.join = m->join;
-		break;
+		return step(h, &(struct event){.kind = EV_JOIN, .peer = session, .join = m->join});
 	case WIRE_REFUSE:
 		ev.kind = EV_REFUSE;
 		ev.refuse.code = m->refuse.code;

@@ -34,7 +34,7 @@ EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
 ONLY_READS = re.compile(
     r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|status|versions|why))\b")
 WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
-QUESTION = re.compile(r"\[y/N\] (.+)")
+QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 
 
 class Reader:
@@ -86,13 +86,13 @@ class Reader:
         self.values.learn(invite.output, transcript.as_displayed(inviter.text))
         joiner = self.start(join)
         answer_questions(invite, inviter)
+        answer_questions(join, joiner)
         difference = self.finish(invite, inviter) + self.finish(join, joiner)
         assert not difference, difference
 
 
 def answer_questions(step, terminal):
-    if question := QUESTION.search(step.output):
-        terminal.expect("[y/N] ").type(question[1] + "\n")
+    terminal.answer(*QUESTION.findall(step.output))
 
 
 def all_steps():
