@@ -81,6 +81,7 @@ struct mount_session {
 static void process_request(struct mount *m, const struct fuse_buf *buf)
 {
 	context_set(buf->mem); /* again, if the request is repeated */
+	unionfs_catch_up(m->fs);
 	context_lock(&m->turns, CONTEXT_SHARED);
 	pastops_divert(m, buf->mem);
 	fuse_session_process_buf(m->session, buf);

@@ -21,7 +21,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(path + len++, "\0x", 3);
 	assert(list);
 	const bool is = ignore_match(&list, 1, (struct bytes){path, len}, true, &m);
-	assert(is == (m.line && m.pattern.at[0] != '!'));
+	size_t start = 0;
+
+	while (m.line && (bytes_prefix(text_after(m.pattern, start), bytes_text("(?i)")) ||
+			  bytes_prefix(text_after(m.pattern, start), bytes_text("(?d)"))))
+		start += 4;
+	assert(is == (m.line && !bytes_prefix(text_after(m.pattern, start), bytes_text("!"))));
+	(void)ignore_match_inside(&list, 1, (struct bytes){path, len + 2}, len, false, &below);
 	if (text_detect((struct bytes){data + rules, size - rules}).unit_size == 1)
 		assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
 	assert(ignore_match_after(&list, 1, (struct bytes){path, len}, m.name_at, true, &below) ==

@@ -84,3 +84,19 @@ const char *builtin_rule(struct trees *t, struct inode_id dir, struct bytes name
 	}
 	return NULL;
 }
+
+size_t builtin_trash_depth(struct bytes path)
+{
+	const char *names = (const char *)path.at;
+	const size_t uid_at = strlen(".Trash-");
+	size_t depth = 0;
+
+	if (path.len <= uid_at ||
+	    (strncmp(names, ".Trash-", uid_at) != 0 && strcmp(names, ".Trash") != 0))
+		return 0;
+	const size_t end = uid_at + strspn(names + uid_at, "0123456789");
+
+	for (size_t at = end + 1; end > uid_at && !names[end] && at < path.len; at++)
+		depth += !names[at];
+	return depth;
+}

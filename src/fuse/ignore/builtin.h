@@ -12,4 +12,7 @@
  */
 const char *builtin_rule(struct trees *t, struct inode_id dir, struct bytes name);
 
+/* Return how many names of a path follow .Trash-UID or .Trash/UID in the root, or 0. */
+size_t builtin_trash_depth(struct bytes path);
+
 #endif

@@ -12,11 +12,13 @@ struct pattern_line {
 	const char *parts, *end; /* each with a NUL behind it */
 	uint32_t line;
 	bool negated, dirs_only, anchored;
+	bool any_case, any_depth; /* from Syncthing's prefixes */
 };
 struct ignore {
 	char *written, *cut; /* the text, twice */
 	struct pattern_line *at;
 	uint32_t count, room;
+	bool is_syncthing; /* a line has one of its prefixes, or is one of its comments */
 	char problem[128];
 };
 
@@ -53,6 +55,13 @@ static bool is_macos_icon(struct bytes pattern)
 	       bytes_equal(text_after(pattern, pattern.len - icon.len), icon);
 }
 
+static void note_problem(struct ignore *l, uint32_t line, const char *problem)
+{
+	if (problem && !l->problem[0])
+		(void)snprintf(l->problem, sizeof(l->problem), "line %u %s", (unsigned)line,
+			       problem);
+}
+
 /* Note a pattern that is unlikely to match what its author sees.  It still applies as in git. */
 static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
 {
@@ -67,9 +76,58 @@ static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
 		problem = "ends with a tab or an invisible character";
 	else if (visible.len && visible.at > pattern.at && visible.at[0] != '#')
 		problem = "starts with a blank, which is part of the pattern";
-	if (problem && !l->problem[0])
-		(void)snprintf(l->problem, sizeof(l->problem), "line %u %s", (unsigned)line,
-			       problem);
+	note_problem(l, line, problem);
+}
+
+/* Take "!" and Syncthing's "(?i)" and "(?d)", in any order, and return the rest.  "(?d)" allows
+ * Syncthing to delete the file, which peerfs never does. */
+static char *take_prefixes(struct pattern_line *p, char *at)
+{
+	for (;;) {
+		if (*at == '!' && !p->negated) {
+			p->negated = true;
+			at++;
+		} else if (strncmp(at, "(?i)", 4) == 0 || strncmp(at, "(?d)", 4) == 0) {
+			p->any_case |= at[2] == 'i';
+			p->any_depth = true;
+			at += 4;
+		} else {
+			return at;
+		}
+	}
+}
+
+/* Return which of Syncthing's syntax in a pattern has no effect here, or NULL. */
+static const char *unsupported(const struct pattern_line *p, const char *pattern)
+{
+	if (strncmp(pattern, "(?", 2) == 0)
+		return "has a prefix other than (?d) and (?i)";
+	if (fnmatch("*{*,*}*", pattern, 0) == 0 && !strstr(pattern, "\\{"))
+		return "has Syncthing's {a,b}; write one line for each name";
+	if (fnmatch("*[!/*]\\*\\*[!/*]*", pattern, 0) == 0)
+		return "has ** inside a name, where it matches no slash; write /**/";
+	for (const char *c = pattern; p->any_case && *c; c++)
+		if (*c & 0x80)
+			return "has (?i), which works only for ASCII; write one line for each "
+			       "spelling";
+	return NULL;
+}
+
+/* Note the lines of a file from Syncthing that have another meaning there. */
+static void check_syncthing(struct ignore *l)
+{
+	for (uint32_t k = 0; l->is_syncthing && k < l->count; k++) {
+		const struct pattern_line *p = &l->at[k];
+
+		if (p->negated && k == 0 && l->count > 1)
+			note_problem(l, p->line,
+				     "must follow the lines that it cancels, unlike in Syncthing");
+		if (p->anchored && !p->any_depth && p->written.at[p->negated] != '/' &&
+		    strcmp(p->parts, "**") != 0)
+			note_problem(l, p->line,
+				     "matches only at the top, unlike in Syncthing; start it with "
+				     "/ or **/");
+	}
 }
 
 /* False: no memory. */
@@ -79,11 +137,19 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	struct pattern_line p = {
 		.written = {(const uint8_t *)l->written + from, (size_t)(end - at)}, .line = line};
 
-	if (at == end || *at == '#' || memchr(at, 0, p.written.len))
+	*end = 0;
+	if (strncmp(at, "#include ", 9) == 0 || fnmatch("#escape*=*", at, 0) == 0)
+		note_problem(l, line, "is Syncthing's #include or #escape, which has no effect");
+	const bool is_comment = strncmp(at, "//", 2) == 0;
+
+	l->is_syncthing |= is_comment;
+	if (at == end || *at == '#' || is_comment || memchr(at, 0, p.written.len))
 		return true;
 	check_pattern(l, p.written, line);
-	p.negated = *at == '!';
-	at += p.negated;
+	at = take_prefixes(&p, at);
+	note_problem(l, line, unsupported(&p, at));
+	l->is_syncthing |= p.any_depth;
+	p.any_depth &= *at != '/';
 	p.dirs_only = at < end && end[-1] == '/';
 	end -= p.dirs_only;
 	*end = 0;
@@ -159,6 +225,7 @@ struct ignore *ignore_parse(struct bytes file)
 
 	for (uint32_t line = 1; sound && next_line(&rest, &text); line++)
 		sound = add_line(l, (size_t)(text.at - start), text.len, line);
+	check_syncthing(l);
 	if (sound)
 		return l;
 	ignore_free(l);
@@ -190,11 +257,25 @@ static const char *behind(const char *part)
 	return part + strlen(part) + 1;
 }
 
+static bool part_matches(const struct pattern_line *p, const char *part, const char *name)
+{
+	return fnmatch(part, name, p->any_case ? FNM_CASEFOLD : 0) == 0;
+}
+
+/* Return true if a line names something inside the directory dir; "" is the root. */
+static bool names_inside(const struct pattern_line *p, const char *dir)
+{
+	for (const char *part = p->parts; behind(part) < p->end; part = behind(part))
+		if (part[strspn(part, "*")] && part_matches(p, part, dir))
+			return true;
+	return !dir[0] && p->anchored && p->parts[0] != '*';
+}
+
 /* Two stars alone stand for any number of names; at the end, for one at least.  Only the last such
  * part is ever tried again, with one name more. */
 static bool parts_match(const struct pattern_line *p, const char *name, const char *end)
 {
-	const char *part = p->parts, *again = NULL, *skipped = NULL;
+	const char *part = p->parts, *again = p->any_depth ? part : NULL, *skipped = name;
 
 	while (name < end) {
 		if (part < p->end && strspn(part, "*") >= 2 && !part[strspn(part, "*")]) {
@@ -202,7 +283,7 @@ static bool parts_match(const struct pattern_line *p, const char *name, const ch
 			skipped = name;
 			if (part == p->end)
 				return true;
-		} else if (part < p->end && fnmatch(part, name, 0) == 0) {
+		} else if (part < p->end && part_matches(p, part, name)) {
 			part = behind(part);
 			name = behind(name);
 		} else if (again) {
@@ -215,33 +296,41 @@ static bool parts_match(const struct pattern_line *p, const char *name, const ch
 	return part == p->end;
 }
 
-/* For the path from first to last, both names. */
+/* For the path from first to last, both names.  inside: for names_inside(), or NULL. */
 static const struct pattern_line *last_match(const struct ignore *l, const char *first,
-					     const char *last, bool is_dir)
+					     const char *last, bool is_dir, const char *inside)
 {
 	for (uint32_t k = l ? l->count : 0; k-- > 0;) {
 		const struct pattern_line *p = &l->at[k];
-		if ((is_dir || !p->dirs_only) &&
+		if ((is_dir || !p->dirs_only) && (!inside || names_inside(p, inside)) &&
 		    parts_match(p, p->anchored ? first : last, behind(last)))
 			return p;
 	}
 	return NULL;
 }
 
-bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
-			bool is_dir, struct ignore_match *ret)
+struct query {
+	struct bytes path;
+	size_t skip;
+	bool is_dir;
+	const char *inside;
+};
+
+static bool match(struct ignore *const *lists, uint32_t count, struct query q,
+		  struct ignore_match *ret)
 {
-	const char *first = (const char *)path.at;
+	const char *first = (const char *)q.path.at;
 
 	*ret = (struct ignore_match){.line = 0};
-	for (size_t at = skip; at < path.len;) {
+	for (size_t at = q.skip; at < q.path.len;) {
 		const char *name = first + at;
 		const struct pattern_line *p = NULL;
 		uint32_t k = count;
 
 		at += strlen(name) + 1;
 		while (!p && k)
-			p = last_match(lists[--k], first, name, is_dir || at < path.len);
+			p = last_match(lists[--k], first, name, q.is_dir || at < q.path.len,
+				       q.inside);
 		*ret = p ? (struct ignore_match){.list = k, .line = p->line, .pattern = p->written}
 			 : (struct ignore_match){.line = 0};
 		ret->name_at = (size_t)(name - first);
@@ -249,6 +338,22 @@ bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct byte
 			return true;
 	}
 	return false;
+}
+
+bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
+			bool is_dir, struct ignore_match *ret)
+{
+	return match(lists, count, (struct query){path, skip, is_dir, NULL}, ret);
+}
+
+bool ignore_match_inside(struct ignore *const *lists, uint32_t count, struct bytes path,
+			 size_t skip, bool is_dir, struct ignore_match *ret)
+{
+	const char *dir = "";
+
+	for (size_t at = 0; at < skip; at += strlen(dir) + 1)
+		dir = (const char *)path.at + at;
+	return match(lists, count, (struct query){path, skip, is_dir, dir}, ret);
 }
 
 bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,

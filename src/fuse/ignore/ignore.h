@@ -33,5 +33,8 @@ bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path
  * least one name must follow them. */
 bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
 			bool is_dir, struct ignore_match *ret);
+/* The same, but only with the lines that name the directory that ends at skip, and a path in it. */
+bool ignore_match_inside(struct ignore *const *lists, uint32_t count, struct bytes path,
+			 size_t skip, bool is_dir, struct ignore_match *ret);
 
 #endif

@@ -8,7 +8,7 @@
  */
 #include "fuse/ignore/rules.h"
 #include "fuse/ignore/builtin.h"
-#include "fuse/ignore/ignore.h"
+#include "fuse/ignore/repository.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/report.h"
@@ -38,6 +38,7 @@ struct rules {
 	pthread_mutex_t lock; /* taken before the hosts' */
 	struct ignore *lists[LISTS];
 	struct edition read[LISTS];
+	uint64_t sums[LISTS]; /* of their text */
 	struct wr clear; /* the path of a directory that these lists do not ignore */
 	uint64_t kept; /* hash of what the store has */
 	struct edition absent; /* a version that cannot be read, and until when it is waited for */
@@ -104,6 +105,7 @@ static enum err load(struct rules *r, int k, const struct edition *is)
 		ignore_free(r->lists[k]);
 		r->lists[k] = list;
 		r->read[k] = *is;
+		r->sums[k] = hash_xxh((struct bytes){buf, len}, (uint64_t)k);
 		wr_reset(&r->clear);
 	}
 	if (list && k == SHARED && !is->unsealed)
@@ -242,6 +244,7 @@ static void begin_ruling(struct rules *r, struct ruling *ret)
 		ret->behind = !refresh(r);
 	}
 	ret->any = has_any(r);
+	ret->edition = r->sums[SHARED] ^ r->sums[LOCAL];
 }
 
 static bool is_list(struct bytes path, int k)
@@ -261,17 +264,40 @@ static size_t clear_prefix(const struct rules *r, struct bytes path)
 	return len;
 }
 
-static void match(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
+enum subject { EXISTING, NEW, NEW_IN_IGNORED_DIR };
+
+/*
+ * Return true if a path that m ignores is in a repository that is to be shared as a whole.  One
+ * that is split already goes on by the plain rules: its new files may repeat what the ignored ones
+ * hold.
+ */
+static bool is_in_whole_repository(struct rules *r, struct bytes path, enum subject subject,
+				   const struct ignore_match *m, struct repository *repo)
 {
+	if (subject == NEW_IN_IGNORED_DIR || !repository_find(r->trees, path, repo))
+		return false;
+	if (subject == EXISTING || inode_none(repo->dir.shared))
+		return m->name_at >= repo->end;
+	return !repository_is_split(r->trees, repo, path, r->lists, LISTS);
+}
+
+static void match(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
+		  struct ruling *ret)
+{
+	struct repository repo;
 	struct ignore_match m;
 
-	ret->ignored = is_list(path, LOCAL);
+	/* The directories "files" and "info" themselves follow the rules. */
+	ret->trash = builtin_trash_depth(path) > (is_dir ? 1 : 0);
+	ret->ignored = ret->trash || is_list(path, LOCAL);
 	ret->fixed = ret->ignored || is_list(path, SHARED);
-	if (ret->fixed)
+	if (ret->fixed || !ret->any)
 		return;
 	ret->ignored = ignore_match_after(r->lists, LISTS, path, clear_prefix(r, path), is_dir, &m);
 	wr_reset(&r->clear);
 	wr_raw(&r->clear, path.at, m.name_at); /* without memory it stays empty */
+	if (ret->ignored && is_in_whole_repository(r, path, subject, &m, &repo))
+		ret->ignored = ignore_match_inside(r->lists, LISTS, path, repo.end, is_dir, &m);
 	if (!m.line)
 		return;
 	ret->file = names[m.list];
@@ -280,11 +306,21 @@ static void match(struct rules *r, struct bytes path, bool is_dir, struct ruling
 		       (const char *)m.pattern.at);
 }
 
+/* Such a directory keeps its new entries ignored even if no rule matches it any more. */
+static bool is_ignored_dir(struct trees *t, struct inode_id dir)
+{
+	struct inode_id partner;
+	struct twins in;
+
+	return trees_is_private(t, dir) && !trees_twins(t, dir, &in) && inode_none(in.shared) &&
+	       !trees_partner(t, dir, &partner);
+}
+
 enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
 		     struct ruling *ret)
 {
-	struct wr path = {0};
-	enum err e = ERR_OK;
+	uint8_t storage[256];
+	struct wr path = wr_start_in(storage, sizeof(storage));
 	const char *builtin = is_dir || !name.len ? NULL : builtin_rule(r->trees, dir, name);
 
 	if (builtin) {
@@ -292,25 +328,28 @@ enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bo
 		return ERR_OK;
 	}
 	begin_ruling(r, ret);
-	if (ret->any || inode_equal(dir, INODE_ROOT)) {
-		trees_lock(r->trees);
-		e = trees_path(r->trees, dir, &path);
-		trees_unlock(r->trees);
-		wr_bytes(&path, name);
-		wr_raw(&path, "", name.len > 0);
-		e = path.bad ? fail(ERR_NOMEM) : e;
-		if (!e)
-			match(r, wr_view(&path), is_dir || !name.len, ret);
-	}
+	trees_lock(r->trees);
+	enum err e = trees_path(r->trees, dir, &path);
+	const bool inherits = is_ignored_dir(r->trees, dir);
+
+	trees_unlock(r->trees);
+	wr_bytes(&path, name);
+	wr_raw(&path, "", name.len > 0);
+	e = path.bad ? fail(ERR_NOMEM) : e;
+	if (!e)
+		match(r, wr_view(&path), is_dir || !name.len, inherits ? NEW_IN_IGNORED_DIR : NEW,
+		      ret);
+	ret->ignored |= inherits;
 	pthread_mutex_unlock(&r->lock);
 	wr_fini(&path);
-	return e;
+	return e == ERR_NOENT && !ret->any ? ERR_OK : e;
 }
 
-void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
+void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_new,
+		      struct ruling *ret)
 {
 	begin_ruling(r, ret);
-	match(r, path, is_dir, ret);
+	match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
 	pthread_mutex_unlock(&r->lock);
 }
 

@@ -32,16 +32,21 @@ struct ruling {
 	bool ignored;
 	bool fixed; /* it is one of the two files or a built-in name, whatever the rules say */
 	const char *builtin; /* builtin_rule(); only rules_judge() sets it */
+	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
+	uint64_t edition; /* a hash of both files */
 	bool any; /* there are rules at all */
 	bool behind; /* the contents of RULES_SHARED cannot be read: an earlier version counts */
 	const char *file; /* static: with the line that decides; NULL: none does */
 	uint32_t line;
 	char pattern[NAME_BYTES_MAX + 1]; /* cut if longer */
 };
-/* Of name in dir; name.len 0: of dir itself.  ERR_NOENT: dir is not shown; ERR_NOMEM. */
+/* Where a new name in dir goes; name.len 0: of dir itself.  ERR_NOENT: dir is not shown; ERR_NOMEM.
+ */
 enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
 		     struct ruling *ret) MUST_USE;
-/* Of a path as ignore_match() takes it, which need not lead anywhere. */
-void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret);
+/* Of a path as ignore_match() takes it, which need not lead anywhere.  With is_new, a repository
+ * that is shared stays so, as for rules_judge(). */
+void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_new,
+		      struct ruling *ret);
 
 #endif

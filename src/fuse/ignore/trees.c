@@ -2,9 +2,8 @@
 /*
  * trees.c - see trees.h
  *
- * Twins are found by their path, so nothing must follow when others rename, remove or unite
- * directories: what is ignored stays at its path, as with git.  The path and the twin of recently
- * used directories are cached.
+ * Twins are found by their path; union/relocate.c moves them when others rename directories.  The
+ * path and the twin of recently used directories are cached.
  *
  * I1  private is set once, under the lock of the shared host, which is taken first
  * I2  a cached location is used only while its path leads to the same directories in both trees
@@ -422,6 +421,31 @@ enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)
 	if (!e)
 		*ret = l->twins;
 	return e;
+}
+
+bool trees_partner(struct trees *t, struct inode_id dir, struct inode_id *ret)
+{
+	struct bytes value;
+
+	if (view_xattr(view_of(t->private), dir, bytes_text(TREES_PARTNER_KEY), &value))
+		return false;
+	struct rd r = rd_of(value);
+
+	*ret = ids_rd_key_inode(&r);
+	return true;
+}
+
+enum err trees_set_partner(struct trees *t, struct inode_id dir, const struct inode_id *partner)
+{
+	struct event ev = {.kind = EV_XATTR,
+			   .xattr = {.inode = dir, .key = bytes_text(TREES_PARTNER_KEY)}};
+	uint8_t key[INODE_ID_LEN];
+
+	if (partner)
+		ev.xattr.value = ids_key(key, *partner);
+	const enum err e = host_step(t->private, &ev);
+
+	return e == ERR_NODATA ? ERR_OK : e;
 }
 
 /* ---- whiteouts ---- */

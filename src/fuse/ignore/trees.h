@@ -16,6 +16,7 @@
 #include "folder/host.h"
 
 #define TREES_OWN_NAME ".peerfsignore.local" /* in the root: never shown of the shared tree */
+#define TREES_PARTNER_KEY "peerfs.partner" /* a hidden extended attribute: trees_partner() */
 #define TREES_WHITEOUT_MS 3000
 
 struct trees;
@@ -33,6 +34,10 @@ void trees_hand_over(struct trees *t, struct wr *files);
 struct host *trees_host(struct trees *t, struct inode_id inode);
 struct host *trees_private(struct trees *t); /* NULL: there is none */
 enum err trees_make_private(struct trees *t) MUST_USE; /* if there is none; one call at a time */
+
+/* Store the result of trees_partner().  NULL makes dir an ignored directory in its own right. */
+enum err trees_set_partner(struct trees *t, struct inode_id dir,
+			   const struct inode_id *partner) MUST_USE;
 
 /* Names in the private tree, but for directories; and the bytes that it takes of the disk. */
 void trees_count(struct trees *t, uint64_t *files, uint64_t *bytes);
@@ -53,6 +58,9 @@ struct twins { /* the directories at one path; {0, 0}: that tree has none there 
 };
 /* dir is one of them, also if it is shown no more.  ERR_NOMEM. */
 enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret) MUST_USE;
+/* Return true if a private directory is or was a twin.  *ret is then the shared directory that it
+ * follows, or {0, 0} if that has been removed. */
+bool trees_partner(struct trees *t, struct inode_id dir, struct inode_id *ret);
 /* Appends the names down to dir, each with a NUL.  ERR_NOENT: it is not shown; ERR_NOMEM. */
 enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to) MUST_USE;
 

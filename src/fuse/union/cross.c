@@ -212,7 +212,8 @@ static enum err copy_xattr(const struct crossing *c, struct wr *key)
 	ev.xattr.value = value.len ? wr_view(&value) : bytes_text("");
 	if (key->bad || value.bad)
 		e = fail(ERR_NOMEM);
-	if (!e && !host_is_own_xattr(ev.xattr.key))
+	if (!e && !host_is_own_xattr(ev.xattr.key) &&
+	    !bytes_equal(ev.xattr.key, bytes_text(TREES_PARTNER_KEY)))
 		e = host_step(c->to.host, &ev);
 	wr_fini(&value);
 	return e;

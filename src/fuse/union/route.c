@@ -73,6 +73,33 @@ bool route_is_only_shared(struct unionfs *u, struct inode_id dir)
 
 /* ---- twins ---- */
 
+static _Atomic uint64_t *watch_of(struct unionfs *u, struct inode_id dir, struct bytes name,
+				  uint64_t *bit)
+{
+	const uint64_t hash = hash_xxh(name, ids_ino(dir));
+
+	*bit = UINT64_C(1) << hash % 64;
+	return &u->watched[hash / 64 % ARRAY_LEN(u->watched)];
+}
+
+void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	uint64_t bit;
+	_Atomic uint64_t *word = watch_of(u, dir, name, &bit);
+
+	*word |= bit;
+}
+
+void route_changed(struct unionfs *u, const struct change *c)
+{
+	const struct bytes name = {c->name, c->name_len};
+	uint64_t bit = 0;
+	const uint64_t word = c->kind == CHANGE_ENTRY ? *watch_of(u, c->inode, name, &bit) : 0;
+
+	if (word & bit || c->kind == CHANGE_ALL)
+		u->may_be_misplaced = true;
+}
+
 void route_begin(struct unionfs *u)
 {
 	pthread_mutex_lock(&u->twins_lock);
@@ -88,6 +115,7 @@ static enum err descend(struct unionfs *u, struct twins *in, struct bytes name, 
 	struct view_attr a;
 	struct shown s;
 
+	route_watch(u, in->shared, name);
 	trees_lock(u->trees);
 	enum err e = view_lookup(model, *other, name, &s);
 	if (!e) {
@@ -101,7 +129,14 @@ static enum err descend(struct unionfs *u, struct twins *in, struct bytes name, 
 		*dir = is ? s.id : *dir;
 		return e || s.type == TYPE_DIR ? e : fail(ERR_NOTDIR);
 	}
+	uint8_t key[INODE_ID_LEN];
+	struct attr_value partner = {
+		.field = ATTR_XATTR,
+		.xattr = {bytes_text(TREES_PARTNER_KEY), ids_key(key, *other)}};
+
 	ev.make.what = (struct make){.type = TYPE_DIR,
+				     .attrs = &partner,
+				     .attrs_count = private,
 				     .mode = a.mode,
 				     .has_owner = a.has_owner,
 				     .uid = a.uid,
@@ -237,6 +272,8 @@ static enum err put(struct unionfs *u, struct event *ev, struct inode_id *dir, s
 	private |= at.white;
 	if (!private && inode_equal(at.in.shared, asked))
 		return host_step(u->host, ev);
+	if (ev->kind == EV_MAKE && ev->make.what.type == TYPE_DIR && !inode_none(at.in.shared))
+		route_watch(u, at.in.shared, name);
 	route_begin(u);
 	e = route_dir(u, asked, private, dir);
 	if (!e)
@@ -272,10 +309,11 @@ static enum err link_name(struct unionfs *u, struct event *ev)
 {
 	struct ruling v;
 	const enum err e = rules_judge(u->rules, ev->link.dir, ev->link.name, false, &v);
+	const bool private = trees_host(u->trees, ev->link.inode) != u->host;
 
-	if (e || v.ignored != (trees_host(u->trees, ev->link.inode) != u->host))
+	if (e || (v.ignored != private && !v.trash))
 		return e ? e : fail(ERR_XDEV);
-	return put(u, ev, &ev->link.dir, ev->link.name, v.ignored);
+	return put(u, ev, &ev->link.dir, ev->link.name, private);
 }
 
 static enum err remove_twin(struct unionfs *u, const struct entry_at *at, struct bytes name)
@@ -355,18 +393,19 @@ static enum err check_rename(const struct event *ev, const struct renaming *r)
 			   !inode_none(r->to.in.shared);
 	const bool private =
 		r->to.is ? r->to.private : follows || r->to.white || (r->there.ignored && !stays);
+	const bool trashes = r->there.trash && !(flags & LOCAL_EXCHANGE);
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
 		return fail(r->to.is ? ERR_EXIST : ERR_NOENT);
 	if (!(flags & LOCAL_EXCHANGE) && r->to.is && r->from.dir != r->to.dir)
 		return fail(r->to.dir ? ERR_ISDIR : ERR_NOTDIR);
-	if (private != r->from.private ||
+	if ((private != r->from.private && !trashes) ||
 	    (flags & LOCAL_EXCHANGE && (r->from.twinned || r->to.twinned)))
 		return fail(ERR_XDEV);
 	return ERR_OK;
 }
 
-/* If the twin cannot follow, it stays at its path as after a rename by another device. */
+/* If the twin cannot follow, relocate.c tries again. */
 static enum err move(struct unionfs *u, const struct event *asked, const struct renaming *r)
 {
 	struct event ev = *asked, twin = *asked;
@@ -380,10 +419,17 @@ static enum err move(struct unionfs *u, const struct event *asked, const struct 
 		e = route_dir(u, asked->rename.to_dir, true, &twin.rename.to_dir);
 	if (!e)
 		e = remove_twin(u, &r->to, ev.rename.to);
+	if (!e && r->to.private && !r->from.private) /* only in the trash */
+		e = host_step(trees_private(u->trees),
+			      &(struct event){.kind = r->to.dir ? EV_RMDIR : EV_UNLINK,
+					      .name = {r->to.in.private, ev.rename.to}});
+	if (r->from.twinned || (r->from.private && r->from.dir))
+		route_watch(u, r->to.in.shared, ev.rename.to);
 	if (!e)
 		e = host_step(host_of(u, r->from.private), &ev);
 	if (e || !r->from.twinned || !host_step(trees_private(u->trees), &twin))
 		return e;
+	u->may_be_misplaced = true;
 	nodes_all_due(u->nodes);
 	lists_changed(u->lists, 0);
 	notify_kick(u->notify);

@@ -15,6 +15,11 @@ enum err route_step(struct unionfs *u, struct event *ev) MUST_USE;
 /* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
 bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 
+/* Note that the private tree has a directory at this place of the shared tree. */
+void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name);
+/* Set u->may_be_misplaced if a change of the shared tree concerns such a place. */
+void route_changed(struct unionfs *u, const struct change *c);
+
 /* Until route_end(), twins are neither made nor removed by others. */
 void route_begin(struct unionfs *u);
 /* dir, or its twin in the tree asked for, which is made if need be.  The errors of EV_MAKE. */

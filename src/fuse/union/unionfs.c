@@ -7,6 +7,7 @@
  */
 #include "fuse/union/unionfs.h"
 #include "fuse/union/cross.h"
+#include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "replica/node_absent.h"
 
@@ -32,6 +33,7 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 		unionfs_free(u);
 		return e;
 	}
+	relocate_start(u);
 	*ret = u;
 	return ERR_OK;
 }
@@ -66,6 +68,12 @@ void unionfs_free(struct unionfs *u)
 void unionfs_changed(struct unionfs *u, const struct change *c)
 {
 	rules_changed(u->rules, c);
+	route_changed(u, c);
+}
+
+void unionfs_catch_up(struct unionfs *u)
+{
+	relocate_pending(u);
 }
 
 /* ---- queries ---- */
@@ -284,11 +292,12 @@ enum err unionfs_space(struct unionfs *u, struct files_space *ret, uint64_t *ino
 bool unionfs_explain(struct unionfs *u, struct bytes path, struct trees_entry *entry,
 		     struct ruling *ruling)
 {
+	relocate_pending(u);
 	trees_lock(u->trees);
 	const enum err e = trees_walk(u->trees, path, entry);
 
 	trees_unlock(u->trees);
-	rules_judge_path(u->rules, path, entry->is_dir, ruling);
+	rules_judge_path(u->rules, path, entry->is_dir, e != ERR_OK, ruling);
 	return !e;
 }
 

@@ -49,6 +49,10 @@ void unionfs_free(struct unionfs *u); /* accepts NULL */
 /* Report a change of the folder, under the folder lock. */
 void unionfs_changed(struct unionfs *u, const struct change *c);
 
+/* Let ignored entries follow the renames among those changes.  Call it before each request, without
+ * any lock. */
+void unionfs_catch_up(struct unionfs *u);
+
 /* ---- queries ---- */
 
 void unionfs_lock(struct unionfs *u); /* includes the folder lock */

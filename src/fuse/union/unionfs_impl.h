@@ -29,6 +29,9 @@ struct unionfs {
 		uint64_t place, until_usec;
 		bool private;
 	} vacated[64];
+	_Atomic uint64_t watched[4096]; /* route_watch(): one bit for each hash of a place */
+	_Atomic bool may_be_misplaced; /* a watched place has changed since relocate.c looked */
+	_Atomic uint64_t relocate_after_usec;
 
 	/* cross.c, by inode: pages written back, and the highest op of a synced ignored file. */
 	_Atomic uint32_t paged[64];

@@ -229,7 +229,7 @@ def all_or_nothing(make):
     with open(a.path("d/c/m"), "ab", buffering=0) as old, open(a.path("d/a"), "ab", buffering=0) as held:
         old.write(b"mine")
         write(b.path("d/c/m"), b"theirs")
-        os.rename(b.path("app"), b.path("app2"))
+        shutil.rmtree(b.path("app"))
         arrive(b, a)
         assert error_of(os.rename, a.path("d"), a.path("build")) == errno.EXDEV
         old.write(b"more")
@@ -311,7 +311,7 @@ def others_go_on(make):
     shutil.rmtree(a.path("gone"))
     shutil.rmtree(a.path("emptied"))
     write(a.path("both.o"), b"theirs")
-    assert arrive(a, b) == {LOCAL, "both.o", "there", "there/c", "moved", "moved/x.o", "gone", "gone/deep",
+    assert arrive(a, b) == {LOCAL, "both.o", "there", "there/c", "there/x.o", "gone", "gone/deep",
                             "gone/deep/x.o", "ours", "ours/sub", "ours/sub/x.o"}
     assert read(b.path("both.o")) == b"both.o" and "hides" in b.run("why", b.path("both.o"))
     os.unlink(b.path("both.o"))
@@ -375,7 +375,7 @@ def paths_follow_local_changes(make):
 
 
 def paths_follow_remote_changes(make):
-    """Ignored files stay at their path when another device moves the directory away and back."""
+    """Ignored files follow when another device moves the directory away and back."""
     a, b = pair(make)
     write(a.path(RULES), b"*.o\n/new/sub/*.c\n")
     put(a, "old/sub/first.c")
@@ -383,13 +383,13 @@ def paths_follow_remote_changes(make):
     put(b, "old/sub/x.o")
     assert entries_of(b, "old/sub") == ["first.c", "x.o"]
     os.rename(a.path("old"), a.path("new"))
-    eventually(lambda: entries_of(b, "new/sub") == ["first.c"], what="the move")
-    eventually(lambda: entries_of(b, "old/sub") == ["x.o"], what="the ignored file alone")
+    eventually(lambda: entries_of(b, "new/sub") == ["first.c", "x.o"], what="the move")
+    eventually(lambda: entries_of(b, "old") is None, what="the end of the old name")
     put(b, "new/sub/second.c")
     assert ignored(b, "new/sub/second.c")
     os.rename(a.path("new"), a.path("old"))
-    eventually(lambda: entries_of(b, "old/sub") == ["first.c", "x.o"], what="the move back")
-    eventually(lambda: entries_of(b, "new/sub") == ["second.c"], what="the other ignored file alone")
+    eventually(lambda: entries_of(b, "old/sub") == ["first.c", "second.c", "x.o"], what="the move back")
+    eventually(lambda: entries_of(b, "new") is None, what="the end of the new name")
 
 
 def paths_follow_a_rebuild(make):
@@ -406,7 +406,7 @@ def paths_follow_a_rebuild(make):
     a.run("pause")
     eventually(lambda: b.connected() == 1 and stolen.connected() == 1, what="the end of the sessions")
     os.rename(stolen.path("old"), stolen.path("new"))
-    eventually(lambda: entries_of(b, "new/sub") == ["first.h"], what="the move")
+    eventually(lambda: entries_of(b, "new/sub") == ["first.h", "x.o"], what="the move")
     a.run("revoke", "stolen")
     a.run("resume")
     eventually(lambda: entries_of(b, "new") is None, what="the revocation")
