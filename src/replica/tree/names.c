@@ -125,10 +125,10 @@ size_t names_further(struct bytes name, struct inode_id id, uint32_t try, uint8_
 
 static size_t hex_digits(const uint8_t *at, const uint8_t *end)
 {
-	static const char digits[16] = "0123456789abcdef";
+	static const char digits[] = "0123456789abcdef";
 	size_t n = 0;
 
-	while (at + n < end && memchr(digits, at[n], sizeof(digits)))
+	while (at + n < end && memchr(digits, at[n], sizeof(digits) - 1))
 		n++;
 	return n;
 }
