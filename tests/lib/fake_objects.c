@@ -19,6 +19,7 @@ struct fake_objects {
 	size_t count;
 	uint64_t requests[CALL_KINDS];
 	unsigned outage_calls, hang_calls, hanging;
+	uint32_t read_timeout_ms; /* the longest of a hanging read of a pack */
 	bool ignores_removals;
 	enum err outage_error;
 	struct {
@@ -178,6 +179,8 @@ static enum err get(struct objects *o, const char *name, const struct objects_ra
 
 	assert(range->len);
 	LOCKED(c->bucket);
+	if (c->bucket->hang_calls & FAKE_GET && strstr(name, "packs/"))
+		c->bucket->read_timeout_ms = MAX(c->bucket->read_timeout_ms, timeout_ms);
 	const enum err e = begin(c, FAKE_GET, timeout_ms, &after);
 
 	if (e || after)
@@ -385,6 +388,12 @@ void fake_objects_wait_hanging(struct fake_objects *f, unsigned count)
 	LOCKED(f);
 	while (f->hanging < count)
 		wait_for_change(f, &deadline);
+}
+
+uint32_t fake_objects_read_timeout_ms(struct fake_objects *f)
+{
+	LOCKED(f);
+	return f->read_timeout_ms;
 }
 
 static uint64_t count_requests(const struct fake_objects *f, unsigned calls)

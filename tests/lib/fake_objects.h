@@ -37,6 +37,8 @@ bool fake_objects_has_failed(struct fake_objects *f);
 void fake_objects_hang(struct fake_objects *f, unsigned calls);
 /* Wait until at least count calls are hanging.  Aborts after a minute. */
 void fake_objects_wait_hanging(struct fake_objects *f, unsigned count);
+/* Return the longest timeout that a hanging read of a pack has had, or 0 if there was none. */
+uint32_t fake_objects_read_timeout_ms(struct fake_objects *f);
 
 /* Return the number of these requests so far, over all connections and including failed ones. */
 uint64_t fake_objects_requests(struct fake_objects *f, unsigned calls);

@@ -8,7 +8,6 @@ import random
 import signal
 import socket
 import subprocess
-import time
 
 from devices import eventually, freeze, helper, pair, read, write
 
@@ -176,9 +175,8 @@ def only_a_real_run_waits_and_says_so(make):
     freeze(pid)  # it stays connected, and confirms nothing
     try:
         os.unlink(a.path("file"))
-        began = time.monotonic()
         dry = gc(a, "--older-than", "0", "--dry-run")
-        assert time.monotonic() - began < 25  # the wait would take 30 seconds
+        assert "waiting" not in a.error, a.error
         assert mib(dry, "freed", "erased", "awaited") == [4, 4, 4], dry
         text = a.run("gc", "--older-than", "0", "--dry-run")
         assert "a real run first waits for beta" in text and text.count(" MiB") == 3, text

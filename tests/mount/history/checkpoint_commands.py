@@ -3,7 +3,6 @@
 
 import os
 import subprocess
-import time
 
 import pytest
 
@@ -36,8 +35,8 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
     assert (first["made"], first["log_truncated"], first["log_bytes"]) == (True, False, 0), first
     assert "of changes since the last checkpoint" in a.run("status", "--verbose", "docs")
     assert 'peerfs_checkpoint_log_bytes{folder="docs"} 0\n' in a.run("metrics")
-    began = time.monotonic()
-    assert not gc(a)["made"] and time.monotonic() - began < 10  # a stalled wait takes 15 s
+    assert not gc(a)["made"]
+    assert "waiting for the members" not in a.error, a.error  # gc announces a stalled wait
 
     change(a)
     text = a.run("gc", "docs", "--older-than", "0")
@@ -95,10 +94,9 @@ def gc_does_not_wait_for_an_absent_member(make):
     b.stop()
     eventually(lambda: not a.connected(), what="the end of the connection")
     change(a)
-    began = time.monotonic()
     text = a.run("gc", "docs")
     assert "not truncated: beta is not connected" in text and "next connects" in text, text
-    assert time.monotonic() - began < 10
+    assert "waiting for the members" not in a.error, a.error  # gc announces a stalled wait
     assert "not truncated, because beta is not connected" in a.run("status", "--verbose", "docs")
     b.start()
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")

@@ -440,6 +440,7 @@ static void test_a_hanging_bucket_delays_only_its_reads(void **state)
 
 	fake_objects_wait_hanging(bucket, 1);
 	assert_int_equal(check_start(remote, 1), ERR_TIMEDOUT);
+	assert_true(fake_objects_read_timeout_ms(bucket) <= config.read_timeout_ms + 1);
 	OK(check_start(local, sizes[local]));
 	reopen(); /* it does not wait for the requests */
 	fake_objects_hang(bucket, 0);
