@@ -91,8 +91,8 @@ class Image:
     def need(kind):
         with open("/proc/filesystems", encoding="ascii") as f:
             known = kind in f.read().split()
-        if not (known and shutil.which("mkfs." + kind) and os.path.exists("/dev/loop-control")):
-            skip(f"no {kind}, no mkfs.{kind}, or no loop devices")
+        if not (known and shutil.which("mkfs." + kind) and os.access("/dev/loop-control", os.W_OK)):
+            skip(f"no {kind}, no mkfs.{kind}, or no access to loop devices")
 
     def __init__(self, top, kind, size=2 << 30):
         self.dir, self.file = os.path.join(top, kind), os.path.join(top, kind + ".image")

@@ -7,6 +7,7 @@ kernel removes whatever it leaves behind.  The worker itself never enters a name
 """
 
 import contextlib
+import fnmatch
 import functools
 import os
 import pickle
@@ -23,7 +24,31 @@ import devices
 import machine
 import sandbox
 
-missing_for_mounts = functools.lru_cache(devices.why_not)
+
+@functools.lru_cache
+def missing_for_mounts():
+    """Return the reason why nothing can be mounted, or None."""
+    if os.path.exists("/dev/fuse") and not os.access("/dev/fuse", os.W_OK):
+        return "no permission to open /dev/fuse"
+    if os.path.exists("/dev/fuse") and os.geteuid() != 0:
+        return "needs root or a user namespace"
+    return devices.why_not()
+
+
+def missing_privilege(item):
+    """Return the reason why the item cannot run in this user namespace, or None."""
+    users = "/proc/self/uid_map"
+    if not os.path.exists(users) or devices.read(users).split()[2] == b"4294967295":
+        return None
+    if item.get_closest_marker("machine"):
+        return "needs root to boot a test machine"
+    reason = None
+    for line in devices.read(devices.SOURCE + "/tests/mount/needs-root").decode().splitlines():
+        if not line.startswith("\t"):
+            reason = line.rstrip(":")
+        elif fnmatch.fnmatch(item.nodeid, f"*/{line.strip()}*"):
+            return reason
+    return None
 
 
 def skipped(item, reason):
@@ -96,6 +121,8 @@ def run(item):
         if item.get_closest_marker("no_mount"):
             return runtestprotocol(item, log=False)
         return skipped(item, missing_for_mounts())
+    if reason := missing_privilege(item):
+        return skipped(item, reason)
     started, cpu_before = time.monotonic(), cpu_of_children()
     with tempfile.TemporaryFile() as file:
         status = sandbox.call(functools.partial(inside, item, file), "peerfs-", time_limit(item))

@@ -2,8 +2,7 @@
 /* test_probe.c - a session on a broken path is replaced, and one on a working path is not */
 #include "linkworld.h"
 #include "net/link_impl.h"
-#include <asm/socket.h>
-#include <linux/filter.h>
+#include <netinet/in.h>
 #include <signal.h>
 
 /* With these times, only a probe can end a session before a test's deadline. */
@@ -32,15 +31,13 @@ static void await_greetings(struct world *w)
 /* Make the kernel drop every packet of the session, in both directions. */
 static void break_path(struct world *w)
 {
-	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-	const struct sock_fprog program = {1, &drop};
+	const int ttl = 255; /* more than any packet has; a socket filter would need root */
 	const struct side *sides[] = {&w->a, &w->b};
 	uv_os_fd_t fd;
 
 	for (size_t k = 0; k < 2; k++) {
 		assert_int_equal(uv_fileno((uv_handle_t *)&session_of(sides[k])->tcp, &fd), 0);
-		assert_int_equal(
-			setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+		assert_int_equal(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof(ttl)), 0);
 	}
 }
 
