@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
-AC_INIT([peerfs], [0.2.0])
+AC_INIT([peerfs], [0.3.0])
 AC_CONFIG_SRCDIR([src/base/err.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip])
@@ -32,10 +32,12 @@ PEERFS_NEED([UV], [libuv >= 1.44], [libuv1-dev])
 PEERFS_NEED([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev])
 PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 PEERFS_NEED([EXPAT], [expat >= 2.4], [libexpat1-dev])
-PEERFS_NEED([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
 AS_IF([test -n "$missing"], [AC_MSG_ERROR([
   missing libraries; on Debian 12 this brings them:
     apt-get install$missing])])
+
+PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
+AM_CONDITIONAL([CMOCKA], [test "$have_cmocka" = yes])
 
 AC_ARG_WITH([qrencode], [AS_HELP_STRING([--without-qrencode], [no peerfs invite --qr])], [],
 	[with_qrencode=check])

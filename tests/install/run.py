@@ -90,7 +90,8 @@ def clone(system, exchange):
     assert system.run("alice", "git -C peerfs status --short") == ""
     share(system)
 
-    system.run("alice", "sudo apt-get install lintian", online=True)
+    system.run("alice", "sudo apt-get install lintian; sudo apt-get build-dep ./peerfs",
+               online=True)
     system.run("alice", f"rm -f {EXCHANGE}/peerfs[-_]*; git clone peerfs dist; cd dist; "
                         f"autoreconf -fi; ./configure -q; make -s dist; cp *.tar.xz {EXCHANGE}")
     system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; cd peerfs-{VERSION}; "

@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: MIT
 # The Python tests.  pytest finds their files and cases by itself (tests/conftest.py).
-TESTS += tests/mount/run
+# "make check" runs those that need no mount, and "make check CASES=" runs all.  They are not in
+# TESTS, where Automake would hide how many were skipped and why.
+CASES = no_mount
+check-local:
+	$(srcdir)/tests/mount/run -q -m '$(CASES)' || test $$? = 77
+EXTRA_DIST += tests/mount/needs-root
 EXTRA_DIST += tests/mount/run tests/conftest.py tests/pytest.ini $(srcdir)/tests/lib/*.py \
 	$(srcdir)/tests/mount/*/*.py $(srcdir)/tests/chaos/*.py
 

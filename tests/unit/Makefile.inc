@@ -5,6 +5,10 @@ check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 VECTORS_CPPFLAGS = $(AM_CPPFLAGS) -DVECTORS='"$(abs_srcdir)/tests/vectors"'
 EXTRA_DIST += tests/vectors
+if !CMOCKA
+tests/unit/%.o: CMOCKA_CFLAGS = \
+	$(error the tests need cmocka. Install it (on Debian: libcmocka-dev) and run configure again)
+endif
 
 include tests/unit/base/Makefile.inc
 include tests/unit/codec/Makefile.inc
