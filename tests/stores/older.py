@@ -24,7 +24,7 @@ STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
 each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
 assert STORES
 BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
-WITH_BUCKET = [path for path in STORES if os.path.basename(path) in ("72a983d", "e70b272")]
+WITH_BUCKET = [os.path.join(HERE, name) for name in ("72a983d", "e70b272", "bd41f70")]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
