@@ -42,6 +42,6 @@ include bench/Makefile.inc
 
 # For scripts/check, which chooses among the tests.
 print-tests:
-	@echo $(TESTS)
+	@echo $(TESTS) $(LINT)
 check-programs: $(check_PROGRAMS) $(check_LIBRARIES)
 .PHONY: print-tests check-programs

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: MIT
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors scripts/check-lint
-TESTS += $(LINT)
-EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
-	scripts/build-released scripts/distro-tree scripts/fetch-garage scripts/fetch-promtool scripts/install scripts/lint-exempt scripts/quickstart
+EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/check-workspace scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
+	scripts/build-released scripts/distro-tree scripts/fetch-garage scripts/fetch-gcc scripts/fetch-promtool scripts/install scripts/lint-exempt scripts/quickstart
 
 # What reads the sources alone (and, for check-pure and check-man, what was built from them).
 lint: libcore.a
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS="$(LINT)" VERBOSE=1
+	@status=0; for script in $(LINT); do \
+		srcdir=$(srcdir) $(srcdir)/$$script || test $$? = 77 || status=1; \
+	done; exit $$status
 
 # The stage "analysis" of scripts/check runs these.  scripts/check-lint runs a shorter tidy.
 CLANG_TIDY = clang-tidy-14

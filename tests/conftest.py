@@ -39,6 +39,8 @@ import devices  # noqa: E402
 import harness  # noqa: E402
 import isolation  # noqa: E402
 
+pytest_plugins = ["case_results"]
+
 
 @functools.lru_cache
 def word_counts(path):

@@ -1,34 +1,42 @@
 # SPDX-License-Identifier: MIT
-"""A device that runs the programs of the first release, which scripts/build-released builds."""
+"""Devices that run the programs of a release, which scripts/build-released builds."""
 
 import os
 import shutil
 
 from devices import PEERFS, Device, skip
 
-RELEASED = os.path.abspath(
-    os.environ.get("PEERFS_RELEASED") or os.path.join(os.path.dirname(PEERFS), "released"))
+
+def find_build(variable, version):
+    """Return the directory that the variable names, or the one next to the peerfs under test."""
+    beside = os.path.join(os.path.dirname(PEERFS), "released-" + version)
+    return os.path.abspath(os.environ.get(variable) or beside)
+
+
+RELEASED = find_build("PEERFS_RELEASED", "0.1.0")
 
 
 class Released(Device):
-    """Create one with make(name, Released).  That skips the case if the release is not built.
+    """A device with 0.1.0.  make(name, Released) skips the case if that is not built.
 
     The device has its own copy of the programs, because a daemon's sandbox lets it restart only
     into a program in the same directory.
     """
 
+    version, build = "0.1.0", RELEASED
+
     def __init__(self, top, name, listen=None):
-        if not os.access(os.path.join(RELEASED, "peerfs"), os.X_OK):
-            skip(f"the first release is not built in {RELEASED}. Run: scripts/build-released")
+        if not os.access(os.path.join(self.build, "peerfs"), os.X_OK):
+            skip(f"no release in {self.build}. Run: scripts/build-released {self.version}")
         self.programs = os.path.join(top, "bin-" + name)
         self.program = os.path.join(self.programs, "peerfs")
         os.mkdir(self.programs)
-        self.install(RELEASED)
+        self.install(self.build)
         super().__init__(top, name, listen)
 
     def install(self, build):
         """Replace the device's programs by those in a directory, as "make install" does."""
-        for name in ("peerfs", "peerfsd", "peerfs-poke"):
+        for name in ("peerfs", "peerfsd", "peerfs-poke", "peerfs-s3"):
             if os.path.exists(os.path.join(build, name)):
                 shutil.copy(os.path.join(build, name), os.path.join(self.programs, "new"))
                 os.rename(os.path.join(self.programs, "new"), os.path.join(self.programs, name))
@@ -37,3 +45,9 @@ class Released(Device):
         """Install the version under test and restart the running daemon.  Mounts stay."""
         self.install(os.path.dirname(PEERFS))
         self.run("daemon", "restart")
+
+
+class Released020(Released):
+    """A device with 0.2.0.  Mark its cases as slow: the check builds it only for those."""
+
+    version, build = "0.2.0", find_build("PEERFS_RELEASED_020", "0.2.0")

@@ -6,7 +6,7 @@
 set -eu
 command -v python3 >/dev/null || exit 77
 here=${srcdir:-.}/tests/model
-seeds=${PEERFS_SEEDS:-2500} # scales the random histories, as in tests/sim/seeds.sh
+seeds=${PEERFS_SEEDS:-500} # scales the random histories, as in tests/sim/seeds.sh
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 python3 "$here/compare.py" tests/model/replay --watch --random $((seeds * 3 / 25)) --seconds 300

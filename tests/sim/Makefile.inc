@@ -44,8 +44,8 @@ tests_sim_sim_SOURCES = \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_sim_LDADD = $(CORE_LIBS)
 
-TESTS += tests/sim/seeds.sh
-EXTRA_DIST += tests/sim/seeds.sh tests/sim/scripts
+TESTS += tests/sim/seeds.sh tests/sim/scripts.sh tests/sim/resume.sh
+EXTRA_DIST += tests/sim/seeds.sh tests/sim/scripts.sh tests/sim/resume.sh tests/sim/scripts
 
 # make sim SEED=n RUNS=n
 SEED = 1

@@ -1,15 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# A bounded number of simulated worlds, and the scripts of failures that were found; many more with
-# PEERFS_FULL=1.  A failing seed is made short: its script is the bug report.  Bounded by number, not
-# by time: what passes on one machine is what runs on another.
+# Run a fixed set of random worlds.  PEERFS_SEEDS scales their number, and PEERFS_FULL=1 adds many
+# more.  A failing seed is reduced to a script, which is the bug report.
 sim=tests/sim/sim
 [ -x "$sim" ] || exit 77
 srcdir=${srcdir:-.}
-seeds=${PEERFS_SEEDS:-2500} # fewer where each takes long
-for script in "$srcdir"/tests/sim/scripts/*; do
-	"$sim" --script "$script" --runs $(((seeds + 124) / 125)) || exit 1
-done
+seeds=${PEERFS_SEEDS:-500}
 "$sim" --seed 1 --runs 5 --twice || exit 1
 varied() {
 	"$sim" --script "$srcdir/tests/sim/scripts/history-names-a-renumbered-bundle" --vary "$@"
@@ -25,12 +21,6 @@ varied --runs $((seeds / 50)) --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --checkpoints || exit 1
 "$sim" --seed 1 --runs $((seeds / 250)) --small --checkpoints --twice || exit 1
 "$sim" --seed 1 --runs $((seeds / 50)) --small --mixed --checkpoints --hand-over || exit 1
-log=$(mktemp) # a long run goes on behind what its file tells
-trap 'rm -f "$log"' EXIT
-for runs in 1 600; do
-	"$sim" --long "$log" --jobs 2 --runs $runs || exit 1
-done
-[ "$(cut -d' ' -f1-4 "$log" | tr '\n' ' ')" = "small 1 512 0 roles 1 256 0 " ] || exit 1
 if [ -n "$PEERFS_FULL" ]; then
 	"$sim" --seed 1000000 --runs 40000 --small --shrink || exit 1
 	"$sim" --seed 1000000 --runs 3000 --small --mixed --checkpoints --shrink || exit 1

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: MIT
+"""Release 0.2.0 as a peer, and the upgrade of its running daemon.
+
+tests/stores/older.py opens a store and a bucket that it wrote.
+"""
+
+import importlib
+import os
+
+import pytest
+
+from buckets import MIB, Keeper, check_files, put, start_server
+from devices import eventually, same, tree, write
+from released import Released020
+from upgrade import go_on_over, works
+
+versions = importlib.import_module("two-versions")
+pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
+
+
+class OldKeeper(Released020, Keeper):
+    pass
+
+
+def daemon_version(device):
+    return device.json("status")["version"]
+
+
+def upgrade(device):
+    assert daemon_version(device) == "0.2.0"
+    device.upgrade()
+    assert daemon_version(device) == device.json("version")["version"] != "0.2.0"
+
+
+def truncate(admin, *others):
+    """Make a checkpoint, and wait until all these devices have truncated their logs at it."""
+    def is_truncated(device):
+        device.run("gc", "docs", "--older-than", "0", code=None)
+        state = device.status()["checkpoints"]
+        return state["truncated"] == state["latest"] > before
+
+    before = admin.status()["checkpoints"]["latest"]
+    write(admin.path("counter"), b"%d" % before)
+    versions.exchange(admin, *others)
+    for device in (admin, *others):
+        eventually(lambda d=device: is_truncated(d), what="the truncation on " + device.name)
+
+
+@pytest.mark.parametrize("founder", ["old", "new"])
+def both_versions_share_a_folder(make, founder):
+    """The joiner loads a checkpoint of the other version, and later verifies one."""
+    old, new = make("old", Released020), make("new")
+    admin, joiner = (old, new) if founder == "old" else (new, old)
+    admin.create()
+    truncate(admin)
+    joiner.join(admin.invite())
+    assert list(same(old, new)) == ["counter"]
+    os.unlink(joiner.path("counter"))
+    versions.make_conflicts(new, old)
+    assert versions.remove_on_both(old, new, "removed twice")
+    files = put(old, by_old=MIB) | put(new, by_new=MIB)
+    truncate(admin, joiner)
+    for device in (old, new):
+        check_files(device, files)
+        assert not any(peer["lies"] for peer in device.json("peers")["peers"])
+
+    before = tree(old.dir)
+    upgrade(old)
+    assert versions.exchange(old, new) == before
+    truncate(admin, joiner)
+
+
+@pytest.mark.parametrize("keeps", ["old", "new"])
+def a_keeper_of_the_other_version_allows_eviction(make, keeps):
+    old, new = make("old", Released020), make("new")
+    keeper, laptop = (old, new) if keeps == "old" else (new, old)
+    keeper.create()
+    keeper.run("keep", "docs", "all")
+    laptop.join(keeper.invite())
+    files = put(laptop, film=2 * MIB)
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", laptop.path("film"))
+    assert laptop.about("film")["state"] == "remote"
+    check_files(laptop, files)
+
+
+def programs_survive_the_upgrade(make):
+    old = make("old", Released020)
+    old.create()
+    truncate(old)
+    go_on_over(old, works(old), lambda: upgrade(old), 1)
+
+
+def a_bucket_stays_in_use_after_the_upgrade(make):
+    server, keeper = start_server(make), make("keeper", OldKeeper)
+    keeper.create()
+    keeper.run("keep", "docs", "all")
+    keeper.use(server)
+    files = put(keeper, before=2 * MIB)
+    truncate(keeper)
+    keeper.drop_cache()
+    upgrade(keeper)
+    check_files(keeper, files)
+    files |= put(keeper, after=2 * MIB)
+    truncate(keeper)
+    keeper.drop_cache()
+    check_files(keeper, files)
+    assert not keeper.bucket_problems()
