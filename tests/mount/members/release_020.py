@@ -41,7 +41,9 @@ def truncate(admin, *others):
 
     before = admin.status()["checkpoints"]["latest"]
     write(admin.path("counter"), b"%d" % before)
-    versions.exchange(admin, *others)
+    eventually(lambda: not admin.status()["files_unsealed"], what="the new version")
+    if others:
+        versions.exchange(admin, *others)
     for device in (admin, *others):
         eventually(lambda d=device: is_truncated(d), what="the truncation on " + device.name)
 

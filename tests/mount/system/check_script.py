@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: MIT
+"""scripts/check on a tiny project: kept builds are never stale, and --failed misses nothing."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from devices import PATIENCE, SOURCE, skip
+
+MAIN = '#include "result.h"\nint main(void) { return RESULT; }\n'
+PROJECT = {
+    "configure.ac": "AC_INIT([x], [1])\nAM_INIT_AUTOMAKE([foreign subdir-objects])\nAC_PROG_CC\n"
+                    "AC_CONFIG_FILES([Makefile])\nAC_OUTPUT\n",
+    "Makefile.am": "AM_CPPFLAGS = -DFLAG=0\ncheck_PROGRAMS = tests/a tests/b\n"
+                   "print-tests:\n\t@echo $(check_PROGRAMS)\n",
+    "tests/a.c": MAIN,
+    "tests/b.c": "int main(void) { return FLAG; }\n",
+    "tests/result.h": "#define RESULT 0\n",
+    "scripts/fetch-gcc": "#!/bin/sh\necho not wanted\nexit 77\n",
+    "scripts/check-stages": "default_stages=(unit) ci_stages=(unit)\npackages_of() { :; }\n"
+                            "build_options() { :; }\nstage_unit() { tests gcc .; }\n",
+}
+
+
+@pytest.mark.slow(10)
+def test_kept_builds_and_reruns():
+    def edit(name, text):
+        """The file looks older than the build, as after unpacking an archive."""
+        (top / name).parent.mkdir(exist_ok=True)
+        (top / name).write_text(text)
+        (top / name).chmod(0o755)
+        os.utime(top / name, (1, 1))
+
+    def check(*options, passed, failed=None):
+        done = subprocess.run([top / "scripts/check", *options], stdout=subprocess.PIPE, text=True,
+                              timeout=2 * PATIENCE)
+        assert done.returncode == bool(failed), done.stdout
+        assert done.stdout.endswith(f"{passed} passed, {done.returncode} failed, 1 skipped\n")
+        assert not failed or f"\nfailed: unit: {failed}\n" in done.stdout, done.stdout
+
+    if not shutil.which("autoreconf"):
+        skip("no autoreconf")
+    top = pathlib.Path(tempfile.mkdtemp())
+    for name, text in PROJECT.items():
+        edit(name, text)
+    for name in ("check", "check-workspace"):
+        shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
+    check(passed=4)  # with autoreconf and configure
+
+    edit("tests/result.h", "#define RESULT 1\n")
+    check("--quick", passed=1, failed="tests/a")
+    check("--failed", passed=0, failed="tests/a")
+    edit("tests/result.h", PROJECT["tests/result.h"])
+    check("--failed", passed=1)
+
+    edit("tests/a.c", "does not compile\n")
+    check(passed=0, failed="gcc: make")
+    edit("tests/a.c", MAIN)
+    check("--failed", passed=2)
+
+    edit("Makefile.am", PROJECT["Makefile.am"].replace("FLAG=0", "FLAG=1"))
+    check(passed=3, failed="tests/b")
