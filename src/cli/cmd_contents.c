@@ -141,8 +141,8 @@ const struct command cmd_contents_commands[] = {
 		.arguments = "[PATH]",
 		.summary = "Wait until changes have reached other devices",
 		.details = "Without options, wait as with --pushed, and then while contents that "
-			   "were written here are being uploaded to a keeper or helper. Files that "
-			   "are left are named.",
+			   "were written here are being uploaded to a keeper or helper. Files "
+			   "that are left are named.",
 		.example = "peerfs wait docs --copies 1 --timeout 10m",
 		.options = wait_options,
 		.accepts_bytes = true,

@@ -84,8 +84,9 @@ static const struct command_option purge_options[] = {
 
 static const struct command_option resolve_options[] = {
 	{"keep", "mine|theirs|both|base|DEVICE|NAME",
-	 "What to keep: one side, both under their present names, the version that "
-	 "both sides started from, the version of DEVICE, or the conflict copy NAME"},
+	 "What to keep: one side, both under their present names, the version "
+	 "that both sides started from, the version of DEVICE, or the conflict "
+	 "copy NAME"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
 	{0},
 };
@@ -138,8 +139,8 @@ const struct command cmd_history_commands[] = {
 		.name = "versions",
 		.arguments = "PATH",
 		.summary = "List the earlier versions of a file",
-		.details = "For a directory, list what was removed from it or moved away, and what "
-			   "was removed from its subdirectories.",
+		.details = "For a directory, list what was removed from it or moved away, and "
+			   "what was removed from its subdirectories.",
 		.example = "peerfs versions notes.txt",
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,

@@ -136,12 +136,11 @@ const struct command cmd_status_commands[] = {
 		.name = "status",
 		.arguments = "[FOLDER|PATH]",
 		.summary = "Show the state of all folders, one folder or one path",
-		.details =
-			"Each folder starts with a verdict. Its problems follow, worst first, each "
-			"with the command that fixes it. A folder is safe when every file is in "
-			"two "
-			"places: on this device and a keeper, or on two keepers.\n"
-			"For a file or directory, status shows how much of it is on this device.",
+		.details = "Each folder starts with a verdict. Its problems follow, worst first, "
+			   "each with the command that fixes it. A folder is safe when every file "
+			   "is in two places: on this device and a keeper, or on two keepers.\n"
+			   "For a file or directory, status shows how much of it is on this "
+			   "device.",
 		.example = "peerfs status\n"
 			   "peerfs status docs\n"
 			   "peerfs status ~/Documents/thesis",

@@ -172,6 +172,23 @@ static void print_members(const json_t *folder)
 	}
 }
 
+/* Print one line, unless a healthy folder would then take more than eight. */
+static void print_member_count(const json_t *folder)
+{
+	const json_t *members = json_object_get(folder, "other_members"), *member;
+	const size_t optional_lines = 2 * json_array_size(json_object_get(folder, "problems")) +
+				      (json_object_get(folder, "bucket") != NULL) +
+				      (field_number(folder, "ignored_files") > 0);
+	size_t i, reachable = 0;
+
+	if (!json_array_size(members) || optional_lines > 3)
+		return;
+	json_array_foreach(members, i, member) reachable += wording_is_reachable(member);
+	print_label("Members");
+	output_say("%zu of %s connected", reachable,
+		   format_count(json_array_size(members), "other device", "other devices").text);
+}
+
 static void print_facts(const json_t *folder, bool verbose)
 {
 	if (field_text(folder, "mount")[0]) {
@@ -207,6 +224,8 @@ static void print_folders(const json_t *status, bool verbose)
 		print_facts(folder, verbose);
 		if (verbose || !is_fine)
 			print_members(folder);
+		else
+			print_member_count(folder);
 	}
 }
 

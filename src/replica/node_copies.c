@@ -96,7 +96,8 @@ bool node_copies_has_everything(struct node *n)
 	const struct duty_state duty =
 		duty_state(n->keep.duties[keeps_all ? DUTY_KEEPS : DUTY_PINS]);
 
-	return (keeps_all || root.pinned) && !duty.busy && !duty.failed && !n->unsettled;
+	return (keeps_all || root.pinned) && !duty.busy && !duty.failed && !n->unsettled &&
+	       !n->keep.damaged;
 }
 
 bool node_copies_needs_upload(struct node *n, struct inode_id shown, struct inode_id file)

@@ -699,6 +699,11 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 	} else if (is_syncing(folder, members)) {
 		id = text = "syncing";
 	}
+	json_t *copies = json_object_get(folder, "safety");
+
+	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
+	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
+		(void)json_object_set_new(copies, "safe", json_false());
 	json_t *single = safety_describe_single(folder);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
 
@@ -709,7 +714,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 		safety = "too few keepers";
 	} else if (!worst && single) {
 		safety = json_string_value(single);
-	} else if (!worst && field_flag(json_object_get(folder, "safety"), "safe")) {
+	} else if (!worst && field_flag(copies, "safe")) {
 		link = " and ";
 		safety = "safe";
 	}

@@ -92,7 +92,8 @@ static void offer_keeper(json_t *problem, const json_t *folder, const json_t *me
 
 void safety_offer_restore(json_t *problem, const char *path)
 {
-	problem_fix(problem, "If the contents are lost, go back to the last readable versions",
+	problem_fix(problem,
+		    "Only if their device is gone for good, go back to the last readable versions",
 		    "peerfs restore --unreadable %s", output_quote(path));
 }
 

@@ -6,8 +6,8 @@
 #include "daemon/folders.h"
 #include <jansson.h>
 
-/* Answer the control method "uploads", which peerfsd(8) describes.  path is NULL for all folders.
- * With wait, ask the helpers, and pause if an upload is in progress. */
+/* Answer the control method "uploads", which peerfs-control(5) describes.  path is NULL for all
+ * folders. With wait, ask the helpers, and pause if an upload is in progress. */
 enum exits uploads_list(struct daemon *d, const char *path, bool wait, json_t **ret,
 			struct folders_say *say);
 

@@ -47,6 +47,7 @@ def safe_means_two_places(make):
     a, b = with_receiver(make, "keeper")
     put(a, "video")
     await_verdict(a, "up to date and safe")
+    assert "Members  1 of 1 other device connected" in a.run("status")
     assert not b.status()["safety"]["safe"], "another device's cache does not count"
     assert "beta, keeper\n" in a.run("devices") and "(this device)\n" in a.run("devices")
     assert "garbage" not in a.run("status") and "garbage" in a.run("status", "--verbose")
@@ -120,9 +121,13 @@ def a_single_admin_is_a_note(make):
 
 
 def a_full_keeper_says_how_to_go_on_demand(make):
-    _, b = with_receiver(make, "keeper")
+    a, b = with_receiver(make, "keeper")
+    a.run("keep", "docs", "all")
     b.run("config", "set", "folder.docs.keep_free", "1000T")
     eventually(lambda: "on demand here: peerfs keep docs none" in b.run("status"), what="advice")
+    put(a, "video")
+    eventually(lambda: b.status()["safety"]["only_on"], what="the file")
+    assert not b.status()["safety"]["safe"]
     apply_fix(b, examine(b)["low_space"]["fixes"][-1])
     assert not b.status()["keeps"]
 
