@@ -49,6 +49,8 @@
 #define DELETE_EARLY_MS (SWEEP_DELAY_MS / 24) /* so that one flush serves many deletions */
 #define DELETE_RETRY_USEC (SECOND * 6 * 3600) /* after a refusal */
 #define SKIPPED_MAX_USEC (600 * SECOND) /* between two tries of the skipped objects */
+#define PROBE_USEC (86400 * SECOND) /* between two checks of an idle bucket */
+#define SILENT_MS (INT64_C(7) * 86400000) /* of failures, after which nothing is promised */
 #define SAMPLE_ONE_IN 64
 #define PACE_MS 1000
 #define LEAVE_FAILURES_MAX 5 /* then the objects are left in the bucket */
@@ -66,6 +68,7 @@ struct bucket_mover {
 
 	/* the thread's own */
 	bool is_claim_checked;
+	uint64_t probe_usec; /* when to check it again */
 	struct wr unreadable; /* struct inventory_object, by id: the last take-over left them */
 	size_t next_unreadable; /* to be tried again */
 	uint64_t skipped_usec, skipped_delay; /* when that is due */
@@ -208,7 +211,8 @@ static void note_failure(struct bucket_mover *m, enum err e)
 	}
 	s->error = e;
 	s->is_local = is_local;
-	s->policy.is_lost |= e == ERR_BUSY;
+	s->policy.is_lost |=
+		e == ERR_BUSY || (!is_local && clock_wall_ms() - s->failing_since_ms >= SILENT_MS);
 	memcpy(s->problem, problem, sizeof(problem));
 	announce(m);
 	if (is_new)
@@ -885,19 +889,23 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 	reclaim_allow_rewrites(m->c.reclaim, mode == BUCKET_LEAVING); /* I2 */
 	if (mode == BUCKET_LEAVING)
 		return leave_some(m);
-	if (has_failed || !m->is_claim_checked) {
+	if (take_wish(m, BUCKET_PROBE) || has_failed || !m->is_claim_checked ||
+	    m->probe_usec <= clock_usec()) {
 		const enum err e = check_claim(m);
 
+		offload_note_answer(remote_offload(m->r), !e);
+		m->probe_usec = clock_usec() + PROBE_USEC;
 		if (e == ERR_UNREACHABLE && !has_failed && !objects_requests(m->r->objects) &&
 		    clock_usec() < m->started_usec + START_USEC)
 			return ERR_AGAIN;
 		if (e)
 			return e;
-		m->is_claim_checked = true;
 		lock(m);
 		m->wishes |= m->status.policy.is_lost ? BUCKET_AUDIT : 0;
-		m->old_backlog = totals(m).allocated;
+		if (has_failed || !m->is_claim_checked)
+			m->old_backlog = totals(m).allocated;
 		unlock(m);
+		m->is_claim_checked = true;
 	}
 	if (mode == BUCKET_READ_ONLY)
 		return read_only(m);
@@ -919,9 +927,10 @@ static uint64_t round_due(struct bucket_mover *m)
 		return m->retry_usec;
 	if (t.packs - t.remote_packs > 1 || m->suspects.len || m->is_sweeping ||
 	    m->collect_wanted > m->collect_done || m->erase_wanted > m->erase_done ||
-	    m->sample_after != UINT32_MAX || (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE)))
+	    m->sample_after != UINT32_MAX ||
+	    (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE | BUCKET_PROBE)))
 		return 0;
-	return MIN(MIN(flush_due(m), deletion_due(m)),
+	return MIN(MIN(MIN(flush_due(m), m->probe_usec), deletion_due(m)),
 		   m->wishes & BUCKET_SWEEP ? MIN(m->sweep_usec, skipped) : skipped);
 }
 

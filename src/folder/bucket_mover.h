@@ -55,6 +55,7 @@ enum bucket_wish {
 	BUCKET_SWEEP = 2, /* blocks have been dropped */
 	BUCKET_AUDIT = 4, /* compare a listing with the store, and verify the log */
 	BUCKET_SAMPLE = 8, /* read some of the objects */
+	BUCKET_PROBE = 16, /* check that the bucket answers, so that the cache can be evicted */
 };
 void bucket_mover_wish(struct bucket_mover *m, unsigned wishes);
 

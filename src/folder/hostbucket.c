@@ -586,6 +586,10 @@ void hostbucket_apply_policy(struct host *h, struct event *ev)
 	offload_set_limits(offload, status.mode == BUCKET_LEAVING ? 0 : cache->size,
 			   cache->keep_free);
 	(void)offload_make_room(offload, 0);
+	if (offload_awaits_answer(offload) && (status.error || status.mode != BUCKET_ON))
+		offload_note_answer(offload, false); /* no write is to wait for it */
+	else if (offload_awaits_answer(offload))
+		bucket_mover_wish(mover, BUCKET_PROBE);
 	if (!files_space(h->files, &space) && space.blocks)
 		cache->usage.available = space.avail * space.block;
 	cache->size = 0;

@@ -375,7 +375,8 @@ static bool room_wait_is_over(void *arg)
 	const bool busy = !h->dead && (h->care.looks < w->looks || node_cache_is_busy(h->node));
 
 	host_unlock(h);
-	const bool freeing = host_is_evicting(h);
+	const bool freeing =
+		host_is_evicting(h) || offload_awaits_answer(packs_offload(files_packs(h->files)));
 
 	w->fits = !files_space(h->files, &s) && available(&s) >= w->need;
 	return w->fits || (!busy && !freeing);

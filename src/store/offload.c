@@ -19,6 +19,7 @@
 #include <sys/statvfs.h>
 
 #define DISK_MARGIN (UINT64_C(64) << 20) /* above keep_free, for new packs */
+#define ANSWER_MS 2000 /* for so long after an answer of the bucket, packs may be evicted */
 
 struct offload {
 	int dirfd;
@@ -29,6 +30,8 @@ struct offload {
 	struct offload_source *_Atomic source;
 	_Atomic uint64_t cache_size, keep_free;
 	_Atomic uint64_t restores;
+	_Atomic int64_t answered_ms; /* by the wall clock, which also runs during a suspend */
+	atomic_bool awaits_answer;
 	pthread_mutex_t mutex; /* I1 */
 };
 
@@ -161,6 +164,19 @@ void offload_set_limits(struct offload *o, uint64_t cache_size, uint64_t keep_fr
 	o->keep_free = keep_free;
 }
 
+void offload_note_answer(struct offload *o, bool has_succeeded)
+{
+	o->answered_ms = has_succeeded ? clock_wall_ms() : 0;
+	if (has_succeeded && o->awaits_answer)
+		(void)offload_make_room(o, 0);
+	o->awaits_answer = false;
+}
+
+bool offload_awaits_answer(struct offload *o)
+{
+	return o->awaits_answer;
+}
+
 static bool evict(struct offload *o, uint32_t no)
 {
 	char name[FDIO_NUMBER_LEN];
@@ -192,11 +208,17 @@ static uint64_t excess_of(struct offload *o, uint64_t bytes)
 /* The disk is measured once, because some file systems report freed space late. */
 static bool make_room(struct offload *o, uint64_t bytes)
 {
+	const bool has_answered = llabs(clock_wall_ms() - o->answered_ms) < ANSWER_MS;
 	struct usage_pack p;
 
-	for (uint64_t excess = excess_of(o, bytes); excess; excess -= MIN(excess, p.cached))
-		if (!usage_least_recent(o->usage, &p) || !evict(o, p.no))
+	for (uint64_t excess = excess_of(o, bytes); excess; excess -= MIN(excess, p.cached)) {
+		if (!usage_least_recent(o->usage, &p))
 			return false;
+		if (!has_answered)
+			o->awaits_answer = true;
+		if (!has_answered || !evict(o, p.no))
+			return false;
+	}
 	return true;
 }
 
@@ -244,6 +266,7 @@ void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes
 	if (o->look)
 		return;
 	(void)pthread_mutex_lock(&o->mutex);
+	o->answered_ms = clock_wall_ms();
 	const bool is_current = restores == o->restores && offload_is_remote(o, no);
 	auto_fd fd = is_current && make_room(o, range.len) ? open_copy(o, no) : -1;
 
@@ -259,6 +282,7 @@ static enum err set_remote(struct offload *o, const struct pack_table *t, uint32
 	struct usage_pack local;
 
 	o->has_remote = true;
+	o->answered_ms = clock_wall_ms();
 	const enum err e =
 		usage_set_remote(o->usage, no, t->pack_bytes,
 				 usage_get(o->usage, no, &local) ? local.live : t->pack_bytes);

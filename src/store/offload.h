@@ -49,6 +49,12 @@ bool offload_is_cached(struct offload *o, uint64_t addr, size_t len);
  * bytes of the disk free. */
 void offload_set_limits(struct offload *o, uint64_t cache_size, uint64_t keep_free);
 
+/* A cached pack may be the last copy, so it is evicted only just after the bucket has answered.
+ * Report the result of a request.  offload_cache() and offload_commit() imply a success. */
+void offload_note_answer(struct offload *o, bool has_succeeded);
+/* Return true if an eviction was refused since the last report. */
+bool offload_awaits_answer(struct offload *o);
+
 /* Evict the packs that were used longest ago until bytes more would be within the limits.  Returns
  * false if that is impossible. */
 bool offload_make_room(struct offload *o, uint64_t bytes);

@@ -268,6 +268,7 @@ static void set(void)
 static void drop_cache(void)
 {
 	downloads_wait_idle(host->downloads);
+	offload_note_answer(packs_offload(files_packs(host->files)), true);
 	(void)offload_make_room(packs_offload(files_packs(host->files)), UINT64_MAX / 4);
 	downloads_forget(host->downloads);
 	reader_forget(host->reader);
