@@ -44,9 +44,10 @@ static int64_t signed_ms(struct node *n, const struct device_id *keeper)
 	return ms;
 }
 
-/* Return the time of the last contact.  If is_now, that is the present time, which is stored. */
-static int64_t date_contact(struct node *n, const struct device_id *keeper, int64_t known_ms,
-			    bool is_now)
+/* Update the time of the last contact.  While the keeper is online, it is stored only daily and
+ * before a stop, so that an idle disk can sleep. */
+static void date_contact(struct node *n, const struct device_id *keeper, struct keepers_contact *c,
+			 bool stops)
 {
 	const int64_t now_ms = n->step.wall_ms;
 	struct step_key key;
@@ -58,21 +59,19 @@ static int64_t date_contact(struct node *n, const struct device_id *keeper, int6
 	step_key_raw(&key, keeper->b, sizeof(keeper->b));
 	const bool has_row = !kv_get(n->kv, step_key_view(&key), &row) && row.len == sizeof(value);
 	const int64_t stored_ms = has_row ? (int64_t)bytes_get_be64(row.at) : 0;
+	const int64_t times[] = {c->last_ms, stored_ms,
+				 c->is_online ? now_ms : signed_ms(n, keeper)};
 
-	if (is_now) {
-		bytes_put_be64(value, (uint64_t)now_ms);
-		if (llabs(now_ms - stored_ms) >= HOUR_MS &&
-		    kv_put(n->kv, step_key_view(&key), BYTES_OF(value)))
-			n->step.acts->bad = true;
-		return now_ms;
-	}
-	const int64_t times[] = {known_ms, stored_ms, signed_ms(n, keeper)};
-	int64_t last_ms = 0;
-
+	c->last_ms = 0;
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
 		if (times[k] < now_ms + DAY_MS) /* a later time is from a wrong clock */
-			last_ms = MAX(last_ms, MIN(times[k], now_ms));
-	return last_ms;
+			c->last_ms = MAX(c->last_ms, MIN(times[k], now_ms));
+	if (c->is_online ? llabs(c->last_ms - stored_ms) < (stops ? HOUR_MS : DAY_MS)
+			 : c->last_ms < stored_ms + HOUR_MS)
+		return;
+	bytes_put_be64(value, (uint64_t)c->last_ms);
+	if (kv_put(n->kv, step_key_view(&key), BYTES_OF(value)))
+		n->step.acts->bad = true;
 }
 
 /* Return what the sessions show of a keeper.  A peer that does not forward blocks only shows that
@@ -98,7 +97,7 @@ static enum keepers_state state_by_sessions(struct node *n, const struct device_
 }
 
 /* Update the state of all keepers.  Unless dates_all, only a change of sessions sets a time. */
-static void update(struct node *n, bool dates_all)
+static void update(struct node *n, bool dates_all, bool stops)
 {
 	const struct device_id *keeper;
 
@@ -106,13 +105,14 @@ static void update(struct node *n, bool dates_all)
 		struct keepers_contact *c = keepers_contact(n->keep.keepers, keeper);
 		enum keepers_state state = state_by_sessions(n, keeper);
 		const bool is_online = state != KEEPERS_SILENT;
+		const bool was_online = c->is_online;
 
-		if (dates_all || is_online != c->is_online)
-			c->last_ms = date_contact(n, keeper, c->last_ms, is_online);
+		c->is_online = is_online;
+		if (dates_all || is_online != was_online)
+			date_contact(n, keeper, c, stops);
 		if (!is_online && c->last_ms && n->step.wall_ms - c->last_ms < SILENT_AFTER_MS)
 			state = KEEPERS_LIVING;
 		n->contact.has_changed |= state != c->state;
-		c->is_online = is_online;
 		c->state = state;
 	}
 }
@@ -120,7 +120,7 @@ static void update(struct node *n, bool dates_all)
 void node_contact_load(struct node *n)
 {
 	if (!n->step.replaying)
-		update(n, true);
+		update(n, true, false);
 	n->contact.dated_ms = n->step.replaying ? 0 : n->step.wall_ms;
 }
 
@@ -171,7 +171,9 @@ bool node_contact_end_step(struct node *n, const struct event *ev)
 	if (from)
 		from->may_be_dead = false;
 	if (from || (is_from_peer && ev->kind <= EV_ACK))
-		update(n, ev->kind == EV_ACK);
+		update(n, ev->kind == EV_ACK, false);
+	if (ev->kind == EV_CUT)
+		update(n, true, true);
 	if (ev->kind == EV_TICK && c->dial_usec <= n->now) {
 		dial(n, n->step.wall_ms - DAY_MS);
 		c->dial_usec = n->now + HISTORY_PASS_USEC;

@@ -48,6 +48,7 @@
  *
  * I1  a block is judged or dropped only while no manifest node waits to be followed
  * I2  the versions that a member may still edit are marked before any other version is judged
+ * I3  the row of a fallback is never deleted
  */
 #include "replica/retention/collect.h"
 #include "base/map.h"
@@ -351,6 +352,7 @@ static enum err find_base(struct collect *c)
 
 static enum err begin_search(struct collect *c, struct inode_id file)
 {
+	assert(fallback_has_ended(&c->search));
 	fallback_begin(&c->search, c->view, file);
 	const enum err e = c->view->bad;
 
@@ -696,6 +698,7 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 
 	if (e || !expires || c->config.dry_run)
 		return e;
+	assert(inode_none(fallback_of(c, version->h.o.dot))); /* I3 */
 	return history_delete(c->view, version);
 }
 

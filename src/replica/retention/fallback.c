@@ -22,7 +22,26 @@ static void take_inode(struct fallback *f, struct inode_id inode)
 	f->versions = history_versions(inode, UINT64_MAX);
 }
 
-/* Go to the next inode that had one of the file's name ids.  Returns false after the last. */
+static bool take_removed_inode(struct fallback *f, struct view *v)
+{
+	struct history_name old;
+	struct place_row name;
+	auto_inode file = {0};
+
+	if (!f->removed.prefix.len) {
+		if (!cells_inode(v, f->file, &file) || !reg_anchor(v, &file, &name))
+			return false;
+		f->removed = history_names(name.parent, (struct bytes){name.name, name.name_len});
+	}
+	do {
+		if (!history_names_next(v, &f->removed, &old))
+			return false;
+	} while (old.type != TYPE_FILE || inode_equal(old.inode, f->file));
+	take_inode(f, old.inode);
+	return true;
+}
+
+/* Go to the next inode that the file has replaced.  Returns false after the last. */
 static bool take_replaced_inode(struct fallback *f, struct view *v)
 {
 	auto_link name = {0};
@@ -32,7 +51,7 @@ static bool take_replaced_inode(struct fallback *f, struct view *v)
 		if (f->replaced.prefix.len && history_formers_next(v, &f->replaced, &inode))
 			continue;
 		if (!cells_links_next(v, &f->names, &name))
-			return false;
+			return take_removed_inode(f, v);
 		f->replaced = history_formers(name.n);
 		inode = f->file;
 	}
@@ -43,7 +62,7 @@ static bool take_replaced_inode(struct fallback *f, struct view *v)
 static void rewind_search(struct fallback *f)
 {
 	f->names = cells_links(f->file);
-	f->replaced.prefix.len = 0;
+	f->replaced.prefix.len = f->removed.prefix.len = 0;
 	take_inode(f, f->file);
 }
 
@@ -81,7 +100,7 @@ static bool read_version(struct fallback *f, struct view *v)
 static void choose_version(struct fallback *f, struct view *v)
 {
 	f->offset = f->blocks = 0;
-	if (read_version(f, v) && f->tried.h.o.t >= f->found.h.o.t)
+	if (read_version(f, v) && f->tried.h.o.t > f->found.h.o.t)
 		f->is_trying = manifest_size(f->tried.h.content) > 0;
 	else if (f->stage != FALLBACK_CURRENT && take_replaced_inode(f, v))
 		f->stage = FALLBACK_REPLACED;

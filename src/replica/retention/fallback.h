@@ -4,7 +4,8 @@
  *
  * The fallback is the newest earlier version that is complete on this device and is not empty.  The
  * file's own versions come first.  Then come those of the files that it has replaced by a rename,
- * which had its name id.  The search runs in bounded steps, and the tree may change between them.
+ * which had its name id, or that were removed from its path, as by git checkout.  The search runs
+ * in bounded steps, and the tree may change between them.
  */
 #ifndef PEERFS_FALLBACK_H
 #define PEERFS_FALLBACK_H
@@ -16,7 +17,7 @@ struct fallback { /* a zeroed struct is a search that has ended */
 	struct history_version found; /* the result; its inode is zeros if there is none */
 	/* Private: */
 	enum { FALLBACK_ENDED, FALLBACK_CURRENT, FALLBACK_OWN, FALLBACK_REPLACED } stage;
-	struct walk names, replaced, versions;
+	struct walk names, replaced, removed, versions;
 	struct inode_id inode; /* whose versions are being tried, or zeros */
 	uint32_t head; /* the next of its heads */
 	struct history_version tried;

@@ -5,6 +5,7 @@
  * I1  each entry is a member that can write and has said yes of something, or a helper that an
  *     admin has made a keeper
  * I2  what a device said before it was put out, made a reader or let in again, is void
+ * I3  a reachable keeper is online, and a silent one is not
  */
 #include "replica/retention/keepers.h"
 #include "base/map.h"
@@ -266,8 +267,12 @@ uint32_t keepers_in_state(const struct keepers *k, enum keepers_state min)
 {
 	uint32_t count = 0;
 
-	for (uint32_t n = 0; keepers_next(k, &n);)
-		count += k->at[n - 1].contact.state >= min;
+	for (uint32_t n = 0; keepers_next(k, &n);) {
+		const struct keepers_contact *c = &k->at[n - 1].contact;
+
+		assert(c->state != (c->is_online ? KEEPERS_SILENT : KEEPERS_REACHABLE)); /* I3 */
+		count += c->state >= min;
+	}
 	return count;
 }
 

@@ -134,6 +134,37 @@ static void test_a_relay_keeps_the_sessions_that_members_opened(void **state)
 	crowd_free(c);
 }
 
+static uint32_t count_unreachable_keepers(struct crowd *c, uint32_t member)
+{
+	struct node_keeping keeping;
+
+	crowd_run(c, 10 * CROWD_SECOND);
+	node_keeping(crowd_node(c, member), &keeping);
+	assert_int_equal(keeping.keepers, 1);
+	return keeping.unreachable;
+}
+
+static void test_a_full_cache_dials_the_keeper(void **state)
+{
+	struct crowd *c = crowd_new(&(struct crowd_config){.members = MEMBERS});
+	struct event policy = {.kind = EV_POLICY, .policy.no_relay = true};
+
+	(void)state;
+	crowd_run(c, 60 * CROWD_SECOND);
+	const uint32_t member = write_far_away(c, "file", HOLDER);
+
+	assert_downloads(c, HOLDER, EV_KEEP);
+	assert_int_equal(count_unreachable_keepers(c, member), 0); /* a neighbour forwards */
+	for (uint32_t k = 0; k < MEMBERS; k++)
+		assert_int_equal(crowd_step(c, k, &policy), ERR_OK);
+	assert_int_equal(count_unreachable_keepers(c, member), 1);
+	policy.policy.cache = (struct cache_policy){.size = 1000, .usage.stored = 2000};
+	assert_int_equal(crowd_step(c, member, &policy), ERR_OK);
+	assert_int_equal(count_unreachable_keepers(c, member), 0);
+	assert_true(crowd_are_connected(c, member, HOLDER));
+	crowd_free(c);
+}
+
 int main(void)
 {
 	static struct team teams[] = {
@@ -143,6 +174,7 @@ int main(void)
 		{"one helper, without circuits", test_team, .initial_state = &teams[1]},
 		{"one public writer", test_team, .initial_state = &teams[2]},
 		{"six public writers", test_team, .initial_state = &teams[3]},
+		cmocka_unit_test(test_a_full_cache_dials_the_keeper),
 		cmocka_unit_test_prestate(test_a_relay_keeps_the_sessions_that_members_opened,
 					  &teams[0]),
 	};

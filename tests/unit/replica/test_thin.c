@@ -208,6 +208,34 @@ static void test_older_versions_and_deletions_stay(void **state)
 	}
 }
 
+static void save_with_backup(struct side *s, const char *name)
+{
+	assert_int_equal(pair_rename(s, name, "backup~"), ERR_OK);
+	edit(s, name);
+	assert_int_equal(pair_unlink_name(s, "backup~"), ERR_OK);
+}
+
+static void test_the_last_ten_stay(void **state)
+{
+	static void (*const saves[])(struct side *, const char *) = {edit, save_by_rename,
+								     save_with_backup};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(saves); k++) {
+		struct pair p;
+
+		begin(&p, ROLE_NONE, 30 * DAY);
+		edit(&p.a, "f");
+		save_ten(&p.a, "f", saves[k]);
+		save_ten(&p.a, "f", saves[k]);
+		wait_until(&p, MIDNIGHT + 29 * DAY);
+		assert_int_equal(count_versions(&p.a, "f"), 11);
+		wait_until(&p, MIDNIGHT + 31 * DAY);
+		assert_int_equal(count_versions(&p.a, "f"), 1);
+		pair_fini(&p);
+	}
+}
+
 static void test_a_wrong_clock_thins_nothing(void **state)
 {
 	(void)state;
@@ -396,6 +424,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_schedule),
 		cmocka_unit_test(test_older_versions_and_deletions_stay),
+		cmocka_unit_test(test_the_last_ten_stay),
 		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
 		cmocka_unit_test(test_conflict_bases_stay),
 		cmocka_unit_test(test_a_version_that_a_resolution_replaced_stays),

@@ -880,10 +880,12 @@ static uint32_t count_listed_versions(struct side *s)
 	return count;
 }
 
+enum save_style { IN_PLACE, BY_RENAME, WITH_BACKUP, AFTER_UNLINK };
 enum protection_end { BY_FETCH, BY_KEEPER, BY_DELETION, BY_GC, PROTECTION_ENDS };
 
 /* A has two old versions of a file, and none of the twelve later ones. */
-static void check_last_readable_version(bool renames, bool is_inline, enum protection_end end)
+static void check_last_readable_version(enum save_style style, bool is_inline,
+					enum protection_end end)
 {
 	const uint32_t own_blocks = is_inline ? 0 : 2;
 	auto_pair p;
@@ -893,8 +895,15 @@ static void check_last_readable_version(bool renames, bool is_inline, enum prote
 		const struct bytes contents =
 			k < 2 && is_inline ? bytes_text(k ? "2" : "1") : chunks(10 * k, 2);
 
-		if (k && !renames) {
+		if (k && style == IN_PLACE) {
 			pair_edit(&p.b, "f", contents);
+		} else if (k && style == WITH_BACKUP) {
+			assert_int_equal(pair_rename(&p.b, "f", "f~"), ERR_OK);
+			(void)pair_put(&p.b, "f", contents);
+			assert_int_equal(pair_unlink_name(&p.b, "f~"), ERR_OK);
+		} else if (k && style == AFTER_UNLINK) {
+			assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+			(void)pair_put(&p.b, "f", contents);
 		} else {
 			(void)pair_put(&p.b, "new", contents);
 			assert_int_equal(pair_rename(&p.b, "new", "f"), ERR_OK);
@@ -925,8 +934,8 @@ static void check_last_readable_version(bool renames, bool is_inline, enum prote
 static void the_last_readable_version_stays(void **state)
 {
 	(void)state;
-	for (unsigned k = 0; k < 4 * PROTECTION_ENDS; k++)
-		check_last_readable_version(k & 1, k & 2, k / 4);
+	for (unsigned k = 0; k < 8 * PROTECTION_ENDS; k++)
+		check_last_readable_version(k % 4, k & 4, k / 8);
 }
 
 static void a_keeper_fetches_the_retained_versions(void **state)
