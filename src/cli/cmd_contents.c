@@ -23,6 +23,14 @@ static enum exits run_du(const struct call *call)
 	return nearby_each("du", &request);
 }
 
+static enum exits run_evict(const struct call *call)
+{
+	struct nearby request = request_of(call);
+
+	request.force = command_flag(call, "force");
+	return nearby_each("evict", &request);
+}
+
 static enum exits run_keep(const struct call *call)
 {
 	struct nearby request = request_of(call);
@@ -52,6 +60,11 @@ static enum exits run_wait(const struct call *call)
 
 static const struct command_option du_options[] = {
 	{"local", NULL, "Show how much is on this device"},
+	{0},
+};
+
+static const struct command_option evict_options[] = {
+	{"force", NULL, "Also rely on keepers that have been silent for seven days"},
 	{0},
 };
 
@@ -112,8 +125,9 @@ const struct command cmd_contents_commands[] = {
 		.summary = "Free the space of contents that keepers have",
 		.details = "The files stay visible, and are downloaded again when they are read.",
 		.example = "peerfs evict ~/Documents/videos",
+		.options = evict_options,
 		.accepts_bytes = true,
-		.run = run_each,
+		.run = run_evict,
 	},
 	{
 		.name = "keep",

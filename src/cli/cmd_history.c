@@ -64,7 +64,13 @@ static enum exits run_changes(const struct call *call)
 
 static enum exits run_restore(const struct call *call)
 {
-	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"));
+	const char *at = command_value(call, "at"), *to = command_value(call, "to");
+
+	if (!command_flag(call, "unreadable"))
+		return undo_restore(call->args[0], at, to);
+	if (at || to)
+		return client_fail(EXIT_USAGE, "--unreadable cannot be combined with --at or --to");
+	return undo_restore_unreadable(call->args[0]);
 }
 
 static enum exits run_purge(const struct call *call)
@@ -102,6 +108,7 @@ static const struct command_option restore_options[] = {
 	 "Restore the state at this time, such as 2h, yesterday or \"2026-11-25 "
 	 "14:03\""},
 	{"to", "DIR", "Put the result into DIR and leave PATH unchanged"},
+	{"unreadable", NULL, "Return all unreadable files in PATH to their last readable version"},
 	{0},
 };
 

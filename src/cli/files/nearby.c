@@ -62,7 +62,7 @@ static enum exits hold(const char *path, const char *what, unsigned long value)
 }
 
 /* What is to be done before the files are looked at. */
-static enum exits act(const char *command, const char *path)
+static enum exits act(const char *command, const char *path, bool force)
 {
 	const bool fetches = strcmp(command, "fetch") == 0;
 
@@ -70,7 +70,7 @@ static enum exits act(const char *command, const char *path)
 		return hold(path, "pin", command[0] == 'p');
 	if (!fetches && strcmp(command, "evict") != 0)
 		return EXIT_DONE;
-	const enum exits x = hold(path, command, 0);
+	const enum exits x = hold(path, command, force);
 
 	return x ? x
 		 : waiting_for(fetches ? WAITING_FETCHED : WAITING_EVICTED, path, 0, UINT64_MAX);
@@ -89,8 +89,15 @@ static bool has_bucket(const char *folder)
 }
 
 /* Report the most important reason why contents stayed on this device. */
-static enum exits evict_outcome(const char *path, const json_t *o)
+static enum exits evict_outcome(const char *path, const json_t *o, bool force)
 {
+	if (files(o, "held") && number(o, "keepers_silent") && !force)
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot evict %s in %s: a keeper has been silent for seven days or more, "
+			"so this may be the last copy. Connect the keeper. If you are sure that it "
+			"has the contents, run: peerfs evict --force %s",
+			count_of(o, "held", "file", "files").text, path, output_quote(path));
 	if (files(o, "held"))
 		return client_fail(EXIT_LAST_COPY,
 				   "cannot evict %s in %s: too few keepers have a copy. Run: "
@@ -207,13 +214,13 @@ static enum exits in_bucket_failure(const char *command, const char *path, const
 		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
 }
 
-static enum exits outcome(const char *command, const char *path, const json_t *o)
+static enum exits outcome(const char *command, const char *path, const json_t *o, bool force)
 {
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
 		return fetch_failure(path, o);
 	if ((strcmp(command, "fetch") == 0 || strcmp(command, "pin") == 0) && files(o, "in_bucket"))
 		return in_bucket_failure(command, path, o);
-	return strcmp(command, "evict") == 0 ? evict_outcome(path, o) : EXIT_DONE;
+	return strcmp(command, "evict") == 0 ? evict_outcome(path, o, force) : EXIT_DONE;
 }
 
 /* Return the bytes on this device, unless they may all be in files too small to be evicted. */
@@ -245,7 +252,7 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	enum exits x = strcmp(command, "evict") == 0 ? evictable_now(path, &before) : EXIT_DONE;
 
 	if (!x)
-		x = act(command, path);
+		x = act(command, path, a->force);
 	if (!x)
 		x = client_once(
 			false, why ? "why" : "survey",
@@ -257,7 +264,7 @@ static enum exits one(const char *command, const char *path, const struct nearby
 		output_document(o);
 	else
 		show_nearby(o, command, a->local);
-	x = outcome(command, path, o);
+	x = outcome(command, path, o, a->force);
 	if (!x && before && evictable_bytes(o) == before)
 		x = client_fail(EXIT_PARTLY,
 				"cannot free any space in %s: what is left is holes, or also "

@@ -517,3 +517,34 @@ enum exits undo_restore(const char *path, const char *at, const char *to)
 	free(dir);
 	return x;
 }
+
+enum exits undo_restore_unreadable(const char *path)
+{
+	enum exits x = EXIT_DONE;
+	json_t *answer;
+	struct ctl c;
+	char *from = connect_at(path, &c, &x);
+
+	if (!from)
+		return x;
+	x = ask(&c, "restore_unreadable", client_path(json_object(), "path", from), &answer);
+	ctl_close(&c);
+	free(from);
+	if (x)
+		return x;
+	const uint64_t restored = (uint64_t)number(answer, "restored");
+	const uint64_t failed = (uint64_t)number(answer, "failed");
+
+	if (output_is_json())
+		output_document(answer);
+	else
+		output_say("returned %s to the last readable version",
+			   format_count(restored, "file", "files").text);
+	json_decref(answer);
+	if (!failed)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY,
+			   "cannot restore %s in %s: no connected device has an earlier version. "
+			   "Run: peerfs status",
+			   format_count(failed, "unreadable file", "unreadable files").text, path);
+}

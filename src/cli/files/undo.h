@@ -8,5 +8,6 @@
 enum exits undo_versions(const char *path);
 /* at, to: NULL if not given. */
 enum exits undo_restore(const char *path, const char *at, const char *to);
+enum exits undo_restore_unreadable(const char *path);
 
 #endif

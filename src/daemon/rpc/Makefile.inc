@@ -29,6 +29,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/purge_status.c src/daemon/rpc/purge_status.h \
 	src/daemon/rpc/recall.c src/daemon/rpc/recall.h \
 	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \
+	src/daemon/rpc/last_readable.c src/daemon/rpc/last_readable.h \
 	src/daemon/rpc/resident.c src/daemon/rpc/resident.h \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
 	src/daemon/rpc/seed_methods.c src/daemon/rpc/seed_methods.h \

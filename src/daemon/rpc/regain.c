@@ -248,6 +248,33 @@ static enum err put(struct host *h, const struct place *at, const struct thing *
 	return e;
 }
 
+enum err regain_fetch(struct host *h, struct inode_id file, struct dot version)
+{
+	uint64_t handle = 0;
+	const enum err e = load(h, &(struct thing){.file = file, .version = version}, &handle);
+	const enum err released = handle ? host_release(h, handle, false) : ERR_OK;
+
+	return e ? e : released;
+}
+
+enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version)
+{
+	const struct place at = {file->at, {file->name, file->name_len}};
+	struct thing t = {0};
+	struct inode_id made;
+	bool same = false;
+
+	host_lock(h);
+	enum err e = describe(node_view(host_node(h)), &(struct past_entry){.inode = file->id},
+			      PAST_NOW, version, &t);
+
+	host_unlock(h);
+	if (!e)
+		e = put(h, &at, &t, &made, &same);
+	thing_fini(&t);
+	return same ? ERR_UNREACHABLE : e; /* equal contents are no more readable than before */
+}
+
 static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)
 {
 	if (t->what.type == TYPE_FILE)

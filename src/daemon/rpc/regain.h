@@ -15,6 +15,12 @@ struct regain_ask {
  * say: some of it could not be restored. */
 enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t **ret,
 			  struct folders_say *say);
+/* Fetch the missing blocks of a version.  Returns ERR_UNREACHABLE if no connected device has them.
+ */
+enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;
+/* Do that, and make the version the current one of an existing file. */
+enum err regain_put(struct host *h, const struct shown *file,
+		    const struct past_version *version) MUST_USE;
 /* Write the bytes of a version to a descriptor; a pipe, so that no path is touched here. */
 struct regain_version {
 	const char *path; /* any in the folder */

@@ -15,6 +15,7 @@
 #include "folder/hostrebuild.h"
 #include "folder/residency.h"
 #include "os/clock.h"
+#include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_copies.h"
 #include "store/reclaim.h"
@@ -43,6 +44,7 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 static void look(struct spot_of *p)
 {
 	struct node *n = host_node(p->f->host);
+	struct backfill_status history;
 
 	p->paused = host_policy(p->f->host).paused;
 	host_lock(p->f->host);
@@ -52,6 +54,8 @@ static void look(struct spot_of *p)
 	p->idle = node_idle(n);
 	p->loading = node_checkpoint_is_behind(n);
 	p->settled = hostrebuild_is_over(p->f->host);
+	node_backfill_status(n, &history);
+	p->keeping.fetching |= p->keeping.keeps && history.is_fetching;
 	host_unlock(p->f->host);
 	p->others = p->connected = p->heard = p->served = 0;
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
@@ -291,6 +295,7 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 	tell_put(o, "folder", p->f->name);
 	tell_put(o, "type", tell_type(p->s.type));
 	put(o, "copies_wanted", p->keeping.wanted);
+	put(o, "keepers_silent", p->keeping.silent);
 	*ret = o;
 	return EXIT_DONE;
 }

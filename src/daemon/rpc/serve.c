@@ -15,6 +15,7 @@
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
+#include "daemon/rpc/last_readable.h"
 #include "daemon/rpc/metrics.h"
 #include "daemon/rpc/purge_methods.h"
 #include "daemon/rpc/purge_status.h"
@@ -215,6 +216,16 @@ static enum exits on_restore(struct asked *a)
 				     a->fd};
 
 	enum exits x = r.path ? regain_restore(a->d, &r, &a->result, &a->say) : lacking(a, "path");
+
+	folders_wait_told(a->d);
+	return x;
+}
+
+static enum exits on_restore_unreadable(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+	const enum exits x =
+		path ? last_readable_restore(a->d, path, &a->result, &a->say) : lacking(a, "path");
 
 	folders_wait_told(a->d);
 	return x;
@@ -824,6 +835,7 @@ static const struct {
 	{"past", on_past},
 	{"past_read", on_past_read},
 	{"restore", on_restore},
+	{"restore_unreadable", on_restore_unreadable},
 	{"resolve", on_resolve},
 	{"poke", on_poke},
 	{"restart", on_restart},

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: MIT
+"""Silent keepers, and the last readable versions of files."""
+
+import os
+import random
+
+import pytest
+
+from buckets import MIB, check_files, lone_keeper, put, start_server
+from devices import PEERFS, eventually, helper, pair, read, write
+
+pytestmark = pytest.mark.devices
+SIZE = 100_000
+
+
+@helper
+def publish(writer, reader):
+    writer.run("wait", "--pushed")
+    reader.run("wait", "--pulled")
+
+
+@pytest.mark.parametrize("keep_versions", ["30d", "0"])
+def one_command_restores_all_unreadable_files(make, keep_versions):
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    a.run("config", "set", "folder.docs.keep_versions", keep_versions)
+    os.mkdir(a.path("dir"))
+    old = put(a, edited=SIZE, small=10, replaced=SIZE, moved=SIZE, fetched=SIZE)
+    publish(a, b)
+    new = put(b, edited=SIZE, small=SIZE, fetched=SIZE, created=SIZE)
+    for name in "replaced", "moved":
+        write(b.path("tmp"), random.randbytes(SIZE))
+        os.rename(b.path("tmp"), b.path(name))
+    os.rename(b.path("moved"), b.path("dir/moved"))
+    old["dir/moved"] = old.pop("moved")
+    publish(b, a)
+    assert a.json("restore", "--unreadable", a.path("fetched")) == {"restored": 0, "failed": 0}
+    b.stop()
+    a.run("retire", "beta")
+    a.run("gc", "docs")
+    text = a.run("restore", "--unreadable", "docs", code=3) + a.error
+    assert "returned 4 files" in text and "cannot restore 1 unreadable file " in text, text
+    check_files(a, old | {"fetched": new["fetched"]})
+    assert set(os.listdir(a.path())) == {"dir", "replaced", *new}
+    a.run("restore", "--unreadable", "--at", "1h", a.path(), code=2)
+
+
+def a_silent_keeper_needs_force(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    files = put(a, photo=SIZE)
+    a.run("wait", "docs", "--copies", "1")
+    b.stop()
+    a.stop()
+    shift = os.path.join(a.home, "data", "shift")
+    os.symlink(str(8 * 86400), shift)
+    a.environ.update(
+        LD_PRELOAD=os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so"),
+        SHIM_CLOCK=shift,
+        ASAN_OPTIONS=a.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    a.start()
+    a.run("evict", a.path("photo"), code=13)
+    assert "peerfs evict --force" in a.error
+    assert read(a.path("photo")) == files["photo"]
+    assert a.json("du", a.path("photo"))["copies"] == 0
+    assert a.json("evict", "--force", a.path("photo"))["local"] == 0
+
+
+@pytest.mark.slow(10)
+def the_cache_of_a_dead_bucket_stays(make):
+    server = start_server(make)
+    keeper = lone_keeper(make, server, read_timeout="1s")
+    files = put(keeper, photo=4 * MIB)
+    keeper.upload()
+    keeper.stop()
+    server.process.kill()
+    keeper.configure(cache_size="1M")
+    keeper.start()
+    eventually(lambda: "bucket_unreachable" in keeper.problems(), what="the diagnosis")
+    check_files(keeper, files)
+    server.restart()
+    eventually(lambda: keeper.json("du", keeper.path())["local"] <= MIB, what="the eviction")
