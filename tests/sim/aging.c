@@ -209,13 +209,13 @@ static void mark_base(void *arg, const struct conflict *c, const struct past_ver
 	mark_live(arg, past_bytes(base));
 }
 
-/* Return true if no member has one of the manifest nodes of a version. */
-static bool lacks_manifest_node(struct simnode *n, struct bytes manifest)
+/* Return true if no member has one of the blocks of a version. */
+static bool is_unreadable(struct simnode *n, struct bytes manifest)
 {
 	const struct block_list *list = blocks_of(n->w, manifest);
 
 	for (uint32_t k = 0; k < list->count; k++)
-		if (list->at[k]->plain && mapping_has(n->node->kv, &list->at[k]->name) &&
+		if (mapping_has(n->node->kv, &list->at[k]->name) &&
 		    !blocks_has_copy(n, list->at[k]))
 			return true;
 	return false;
@@ -238,7 +238,7 @@ static void mark_earlier_versions(struct simnode *n, uint64_t t)
 				mark_live(n->w, file.heads[k].content);
 }
 
-/* Return the latest timestamp of a file's current versions. */
+/* Return the timestamp of a file's last change.  By a rename, it may have replaced a newer file. */
 static uint64_t written_t(struct view *v, struct inode_id id)
 {
 	auto_inode file = {0};
@@ -246,7 +246,7 @@ static uint64_t written_t(struct view *v, struct inode_id id)
 
 	for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
 		t = MAX(t, file.heads[k].o.t);
-	return t;
+	return MAX(t, file.changed_t);
 }
 
 /* Mark the blocks of all files that have a name, also of those hidden behind equal ones. */
@@ -263,7 +263,7 @@ static void mark_files(struct simnode *n)
 			const struct bytes manifest = rd_bytes(&r, len);
 
 			mark_live(n->w, manifest);
-			if (lacks_manifest_node(n, manifest))
+			if (is_unreadable(n, manifest))
 				mark_earlier_versions(n, written_t(v, id));
 		}
 	}
