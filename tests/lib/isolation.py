@@ -10,6 +10,7 @@ import contextlib
 import fnmatch
 import functools
 import os
+import pathlib
 import pickle
 import signal
 import tempfile
@@ -24,6 +25,8 @@ import devices
 import machine
 import sandbox
 
+NEEDS_ROOT = pathlib.Path(__file__).resolve().parents[1] / "mount/needs-root"
+
 
 @functools.lru_cache
 def missing_for_mounts():
@@ -37,13 +40,10 @@ def missing_for_mounts():
 
 def missing_privilege(item):
     """Return the reason why the item cannot run in this user namespace, or None."""
-    users = "/proc/self/uid_map"
-    if not os.path.exists(users) or devices.read(users).split()[2] == b"4294967295":
+    if not sandbox.in_user_namespace():
         return None
-    if item.get_closest_marker("machine"):
-        return "needs root to boot a test machine"
     reason = None
-    for line in devices.read(devices.SOURCE + "/tests/mount/needs-root").decode().splitlines():
+    for line in NEEDS_ROOT.read_text().splitlines():
         if not line.startswith("\t"):
             reason = line.rstrip(":")
         elif fnmatch.fnmatch(item.nodeid, f"*/{line.strip()}*"):

@@ -176,6 +176,8 @@ def boot_in(cgroup, script):
 @contextlib.contextmanager
 def booted(systemd=False):
     """Run a new machine for the duration of the block.  Yield the id of its process 1."""
+    if sandbox.in_user_namespace():
+        skip("needs root to boot a test machine")
     tools = ["setpriv", "ip", "fusermount3", "mount.fuse3"]
     for tool in tools + ["systemctl", SYSTEMD] * systemd:
         if not shutil.which(tool, path=PATH):

@@ -50,6 +50,13 @@ def lacking(programs):
     return done.returncode and ("no namespaces with nftables here: " + done.stderr.strip()) or None
 
 
+def in_user_namespace():
+    """Return true if even root lacks some privileges here."""
+    with contextlib.suppress(FileNotFoundError), open("/proc/self/uid_map", "rb") as users:
+        return users.read().split()[2] != b"4294967295"
+    return False
+
+
 def ended(signum, _):
     sys.exit(128 + signum)
 
