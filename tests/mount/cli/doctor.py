@@ -57,6 +57,8 @@ def a_new_folder_passes(make):
     assert not failures(a)
     b.join(a.invite())
     b.run("keep", "docs", "all")
+    eventually(lambda: "too few other keepers" not in a.run("wait", "--copies", "1", code=None)
+               + a.error, what="the news that beta is a keeper")
     a.run("wait", "--copies", "1")
     assert not failures(a) and not failures(b)
     assert "ok:      1 of 1 other member is reachable" in a.run("doctor")
