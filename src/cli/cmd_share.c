@@ -191,8 +191,7 @@ static const struct command_option create_options[] = {
 static const struct command_option invite_options[] = {
 	{"role", "reader|writer|admin|helper",
 	 "What the new device may do (default: writer, or admin if you answer that it is your "
-	 "own). A helper stores everything "
-	 "and can read nothing."},
+	 "own). A helper stores everything and can read nothing."},
 	{"print", NULL,
 	 "Print an invitation instead of showing a code. Anybody who has it can "
 	 "join without confirmation, so keep it secret."},

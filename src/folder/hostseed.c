@@ -6,8 +6,8 @@
  * device asks its peers for the blocks' headers, and encrypts its own plaintext with their nonces.
  *
  * I1  A ciphertext leaves rebuild() only if it has the name that the manifest gives.  It is then
- * the author's block, byte for byte.  Any other result, as from another version of zstd or from a
- *     false header, may have reused a nonce.  It is wiped, and so is its hash.
+ *     the author's block, byte for byte.  Any other result, as from another version of zstd or
+ *     from a false header, may have reused a nonce.  It is wiped, and so is its hash.
  * I2  Only members get headers, which they could also read from the blocks.
  */
 #include "folder/hostseed.h"

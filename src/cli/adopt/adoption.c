@@ -93,6 +93,7 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 		       json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", "keep", "value", 1), -1,
 		       NULL))
 		return EXIT_PARTLY;
+	r->ran_to_end = true;
 	if (!finished)
 		return client_fail(EXIT_PARTLY,
 				   "the adoption is not finished, so keep %s. Resolve the problems "

@@ -280,5 +280,7 @@ enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct pa
 
 	if (!x)
 		x = adoption_run(r, r->dir, &s->size);
-	return x ? x : setup_finish(&setup);
+	const enum exits finished = r->ran_to_end ? setup_finish(&setup) : EXIT_DONE;
+
+	return x ? x : finished;
 }

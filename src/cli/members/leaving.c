@@ -146,9 +146,9 @@ enum exits leaving_leave(const char *folder, bool force)
 /*
  * ---- --keep-files ----
  *
- * I1  The store is deleted only after the copy has durably taken the place of the mount point.  So
- * a copy that still has its temporary name is never the only one, and may be removed. I2  The
- * daemon refuses to leave if a file was changed on this device after the copying began.
+ * I1  The store is deleted only after the copy has durably replaced the mount point.  So a copy
+ *     that still has its temporary name is never the only one, and may be removed.
+ * I2  The daemon refuses to leave if a file was changed on this device after the copying began.
  */
 
 struct conversion {

@@ -53,6 +53,16 @@ def nothing_is_downloaded(make):
     assert_has_offline(b, a, files)
 
 
+def small_files(make):
+    a, b = make("alpha"), make("beta")
+    files = {f"{n}": random.randbytes(random.randrange(2000, 50_000)) for n in range(300)}
+    share(a, b, files)
+    b.run("join", a.invite(), b.dir, "--adopt")
+    assert b.status()["fetched_bytes"] == 0
+    assert b.json("peers")["peers"][0]["received_bytes"] < 0.02 * sum(map(len, files.values()))
+    assert_has_offline(b, a, files)
+
+
 def the_inviter_publishes_first(make):
     """Otherwise a distant joiner would adopt into a folder that still looks empty."""
     a = make("alpha")

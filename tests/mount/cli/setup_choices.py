@@ -11,9 +11,9 @@ import tempfile
 import pytest
 
 import machine
-from adopting import aside, mounted, put
+from adopting import Ordinary, aside, can_be_ordinary, mounted, put
 from computers import HOME, UID, Computer
-from devices import SOURCE, eventually, read, write
+from devices import SOURCE, eventually, read, skip, write
 from stepped import Stepped
 from terminal import Terminal
 
@@ -122,6 +122,18 @@ def the_choice_survives_an_interrupted_adoption(make):
     command.send(signal.SIGINT).finish(3)
     assert not a.status()["keeps"]
     a.run("mount", "docs", "--adopt")
+    assert a.status()["keeps"]
+
+
+def a_partial_adoption_still_sets_up(make):
+    if not can_be_ordinary():
+        skip("the user nobody cannot run the programs")
+    a = make("alpha", Ordinary)
+    put(a.dir, {"readable": b"1", "unreadable": b"2"})
+    a.own(a.dir)
+    os.chmod(a.path("unreadable"), 0)
+    text = Terminal(a, "create", "docs", a.dir, "--adopt").accept_defaults().finish(3)
+    assert "unreadable is left out" in text and "autostart" in text, text
     assert a.status()["keeps"]
 
 

@@ -38,6 +38,7 @@ def one_after_the_other(make):
     assert read(b.path("a/large")) == read(a.path("a/large"))
     tree = describe(a.dir)
     a.run("keep", "docs", "all")
+    a.run("recovery", "--print", "docs")  # a recovery key is not another member
     a.run("umount", "docs")
     a.run(*LEAVE)
     assert_has_left(a, tree)
