@@ -49,7 +49,16 @@ static enum exits run_offline(const struct call *call, enum exits (*run)(const s
 
 static enum exits check_store(const struct call *call)
 {
-	return offline_fsck(call->args[0], command_flag(call, "rebuild"));
+	const struct offline_options options = {.rebuilds = command_flag(call, "rebuild"),
+						.repairs = command_flag(call, "repair") ||
+							   command_flag(call, "accept-loss"),
+						.accepts_loss = command_flag(call, "accept-loss"),
+						.import_from = command_value(call, "import")};
+
+	if (options.import_from && options.repairs)
+		return command_misuse(call->command,
+				      "--import cannot be used with --repair or --accept-loss");
+	return offline_fsck(call->args[0], &options);
 }
 
 static enum exits run_fsck(const struct call *call)
@@ -59,7 +68,7 @@ static enum exits run_fsck(const struct call *call)
 
 static enum exits export_store(const struct call *call)
 {
-	return offline_export(call->args[0], call->args[1]);
+	return offline_export(call->args[0], call->args[1], command_value(call, "recovery-key"));
 }
 
 static enum exits run_export(const struct call *call)
@@ -81,6 +90,14 @@ static const struct command_option gc_options[] = {
 
 static const struct command_option fsck_options[] = {
 	{"rebuild", NULL, "Rebuild the index first"},
+	{"repair", NULL, "Keep what is intact, and get the rest from members"},
+	{"accept-loss", NULL, "Repair, and stop waiting for missing changes"},
+	{"import", "DIR", "First copy the contents of another device's store"},
+	{0},
+};
+
+static const struct command_option export_options[] = {
+	{"recovery-key", "FILE", "Use the recovery key in FILE; - is standard input"},
 	{0},
 };
 
@@ -120,8 +137,9 @@ const struct command cmd_store_commands[] = {
 		.summary = "Write a folder as plain files, without the daemon",
 		.details =
 			"The first argument is a folder or the path of a store. Export needs only "
-			"the store and this device's key. The daemon must be stopped.",
+			"the store and the key of a member. The daemon must be stopped.",
 		.example = "peerfs export docs /mnt/backup/docs",
+		.options = export_options,
 		.accepts_bytes = true,
 		.run = run_export,
 	},

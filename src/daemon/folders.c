@@ -14,10 +14,12 @@
 #include "daemon/join_wait.h"
 #include "daemon/unopened.h"
 #include "folder/hostbucket.h"
+#include "folder/hostrepair.h"
 #include "folder/recovery_build.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "store/aside.h"
 #include "store/storefs.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -518,6 +520,20 @@ static enum exits join_failed(const struct invitation *i, const struct join_wait
 			      err_text(e));
 }
 
+/* Move a folder that has just joined into an orphaned store.  *f is NULL after an error. */
+static enum err inherit(struct daemon *d, const char *name, const char *store, struct folder **f)
+{
+	struct loop_folder lf = {.name = name, .store = store};
+
+	hostrepair_inherit_duty((*f)->host, store);
+	loop_leave(d->loop, *f);
+	*f = NULL;
+	settings(d, name, true, &lf);
+	const enum err e = hostrepair_inherit(store);
+
+	return e ? e : loop_open(d->loop, &lf, f);
+}
+
 static enum exits join(struct daemon *d, const struct invitation *i, const char *name, bool patient,
 		       struct folders_say *s)
 {
@@ -532,8 +548,10 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	}
 	join_wait_init(j, d->loop, i, patient);
 	memcpy(hj.secret, i->secret, sizeof(hj.secret));
+	const bool inherits = files_are_in(store); /* which a failed join must not touch */
+	struct aside_path inner;
 	struct loop_folder lf = {.name = name,
-				 .store = store,
+				 .store = inherits ? aside_join(&inner, store, ASIDE_NEW) : store,
 				 .join = &hj,
 				 .by = i,
 				 .on_joined = join_wait_on_joined,
@@ -541,12 +559,16 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 				 .arg = j};
 
 	settings(d, name, true, &lf);
-	enum err e = host_prepare(store, &d->device, &i->folder, name);
+	if (inherits)
+		paths_remove(lf.store);
+	enum err e = host_prepare(lf.store, &d->device, &i->folder, name);
 
 	if (!e)
 		e = loop_open(d->loop, &lf, &f);
 	if (!e)
 		e = join_wait_run(j, f);
+	if (!e && inherits)
+		e = inherit(d, name, store, &f);
 	if (!e)
 		e = become_member(d, f, i);
 	enum exits x = EXIT_DONE;
@@ -554,7 +576,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	if (e) {
 		if (f)
 			loop_leave(d->loop, f);
-		undo(d, name, store);
+		undo(d, name, lf.store);
 		x = join_failed(i, j, e, s);
 	} else {
 		marker_remove(d, name);
@@ -694,7 +716,7 @@ static enum exits join_known(struct daemon *d, const struct invitation *i, const
 static enum exits join_checked(struct daemon *d, struct folders_joining *how,
 			       char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
 {
-	char had[LOCAL_TEXT_MAX + 1];
+	char had[LOCAL_TEXT_MAX + 1], store[PATHS_MAX];
 	struct invitation i;
 	enum err e = invitation_parse(how->invitation, &i);
 
@@ -715,6 +737,9 @@ static enum exits join_checked(struct daemon *d, struct folders_joining *how,
 		return join_known(d, &i, had, how, s);
 	}
 	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", how->local ? how->local : i.folder_name);
+	if (conf_folder_name_ok(name) && !store_path(d, name, store) &&
+	    hostrepair_can_inherit(store, &i.folder))
+		return join(d, &i, name, how->patient, s);
 	enum exits x = name_free(d, name, s);
 
 	if (x) {

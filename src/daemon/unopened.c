@@ -19,7 +19,6 @@
 #include <sys/stat.h>
 
 #define RECORD_PATH_MAX (PATHS_MAX + 300)
-#define LOCAL_DB_MAX 65536
 
 /* ---- records ---- */
 
@@ -148,16 +147,9 @@ static struct unopened missing(const char *store, const char *disk, enum unopene
 
 bool unopened_store_owner(const char *store, struct device_id *ret)
 {
-	auto_fd dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct local_db local;
-	char *content;
-	size_t len;
+	const enum err e = files_read_local(store, &local);
 
-	if (dir < 0 || fdio_slurp(dir, "local.db", LOCAL_DB_MAX, &content, &len))
-		return false;
-	const enum err e = local_db_decode((struct bytes){(const uint8_t *)content, len}, &local);
-
-	free(content);
 	if (!e)
 		*ret = local.device;
 	return !e;
@@ -175,6 +167,12 @@ void unopened_add_error(struct map *list, const char *name, const char *store,
 		    "cannot open \"%s\": its store %s was created with another device key. To see "
 		    "how to restore that key, run: peerfs doctor",
 		    name, store);
+	else if (e == ERR_DAMAGED || e == ERR_NOENT)
+		add(list, name,
+		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		    "cannot open \"%s\": its store %s is damaged. Run: peerfs daemon stop && "
+		    "peerfs fsck %s --repair",
+		    name, store, name);
 	else if (e == ERR_VERSION)
 		add(list, name,
 		    (struct unopened){.why = UNOPENED_NEWER, .store = store, .disk = ""},

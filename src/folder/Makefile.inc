@@ -24,7 +24,9 @@ libsys_a_SOURCES += \
 	src/folder/hostrebuild.c src/folder/hostrebuild.h \
 	src/folder/hostrebuild_job.c src/folder/hostrebuild_job.h \
 	src/folder/hostseed.c src/folder/hostseed.h \
-	src/folder/hoststart.c \
+	src/folder/hostsalvage.c src/folder/hostsalvage.h \
+	src/folder/hostscrub.c src/folder/hostscrub.h \
+	src/folder/hoststart.c src/folder/hoststart.h \
 	src/folder/hosttime.c \
 	src/folder/import.c src/folder/import.h \
 	src/folder/inbox.c src/folder/inbox.h \
@@ -39,5 +41,7 @@ libsys_a_SOURCES += \
 	src/folder/presence.c src/folder/presence.h \
 	src/folder/recovery_build.c src/folder/recovery_build.h \
 	src/folder/recovery_fetch.c src/folder/recovery_fetch.h \
+	src/folder/hostrepair.c src/folder/hostrepair.h \
+	src/folder/hostrepair_files.c src/folder/hostrepair_files.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

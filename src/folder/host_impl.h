@@ -110,6 +110,12 @@ struct host_faults { /* hosthealth.c; under the lock, except for the atomic fiel
 	atomic_bool no_space; /* a write was refused, and hosttime.c has not seen space since */
 	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */
 };
+struct host_repair { /* hostrepair.c */
+	pthread_t thread;
+	bool is_running;
+	atomic_bool stop;
+	uint64_t tried; /* node_import_count() at the last attempt */
+};
 struct host {
 	struct host *_Atomic parent; /* set in the store of ignored files */
 	char *store;
@@ -161,6 +167,8 @@ struct host {
 	struct host_seed seed;
 	struct host_journal journal;
 	struct host_faults health;
+	struct host_repair repair;
+	struct scrub_batch *_Atomic scrub[2]; /* hostscrub.c: of a command, and of the background */
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_went; /* went, at the last ones */

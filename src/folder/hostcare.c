@@ -12,10 +12,10 @@
 #include "folder/hostbucket.h"
 #include "folder/hosterase.h"
 #include "folder/hosthistory.h"
+#include "folder/hostscrub.h"
 #include "os/clock.h"
 #include "replica/node_absent.h"
 #include "replica/node_cache.h"
-#include "replica/transfer/mapping.h"
 #include "replica/tree/notes.h"
 #include <limits.h>
 #include <stdio.h>
@@ -27,7 +27,6 @@
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
 #define WATCH_DISK_USEC (2 * SECOND) /* while downloads wait for space */
 #define MAKE_ROOM_MS 10000 /* a write waits so long for an eviction */
-#define SCRUB_PIECES 256 /* verified in the order of their places */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
 #define LOGGED_COMMAND_MAX 600 /* bytes; a longer one would be cut off in the log */
 #define DAY_MS INT64_C(86400000)
@@ -191,29 +190,6 @@ bool hostcare_unreadable(void *host, const struct piece *p)
 	return e == ERR_DAMAGED || e == ERR_NOENT;
 }
 
-/* The next pieces by name, up to so many bytes; *after moves on. */
-static enum err next_pieces(struct host *h, struct hash *after, uint64_t bytes,
-			    struct pack_piece *ret, size_t *count)
-{
-	struct kv *kv = index_kv(h->index);
-	uint8_t name[HASH_LEN], kind;
-	enum err e = ERR_OK;
-
-	host_lock(h);
-	for (*count = 0; !e && bytes && *count < SCRUB_PIECES; ++*count) {
-		struct wr w = {.at = name, .room = sizeof(name)};
-		struct pack_piece *p = &ret[*count];
-		e = mapping_pieces(kv, after, 1, &w);
-		if (e || !w.len)
-			break;
-		p->name = *after;
-		e = mapping_piece(kv, after, &p->addr, &kind, &p->len);
-		bytes -= MIN(bytes, p->len);
-	}
-	host_unlock(h);
-	return e;
-}
-
 /* After the blocks on the disk, the position is the greatest hash, ending in a pack's number. */
 static enum err scrub_bucket(struct host *h, struct host_scrub *s)
 {
@@ -240,15 +216,13 @@ static enum err scrub_bucket(struct host *h, struct host_scrub *s)
 enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 {
 	struct offload *offload = packs_offload(files_packs(h->files));
-	struct pack_piece *at = malloc(SCRUB_PIECES * sizeof(*at));
+	struct pack_piece *at = malloc(HOSTSCRUB_BLOCKS * sizeof(*at));
 	size_t count = 0;
-	enum err e = at ? next_pieces(h, &s->after, bytes, at, &count) : fail(ERR_NOMEM);
+	enum err e = at ? hostscrub_next(h, s, bytes, at, &count) : fail(ERR_NOMEM);
 
 	s->done = false;
 	if (!e && !count)
 		e = scrub_bucket(h, s);
-	if (count)
-		qsort(at, count, sizeof(*at), packs_compare);
 	for (size_t k = 0; k < count && !e; k++) {
 		if (offload_is_remote(offload, (uint32_t)(at[k].addr >> 32)))
 			continue;

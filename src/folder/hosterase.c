@@ -22,6 +22,7 @@
 #include "os/paths.h"
 #include "replica/node_collect.h"
 #include "replica/node_purge.h"
+#include "store/aside.h"
 #include <fcntl.h>
 
 #define POLL_USEC UINT64_C(200000) /* while another thread works */
@@ -160,6 +161,7 @@ static enum err erase_bucket(struct host *h, struct host_erase *state)
 static enum err erase_journal(struct host *h, struct host_erase *state)
 {
 	(void)state;
+	aside_expire(h->store, 0);
 	return hostjournal_erase(h);
 }
 

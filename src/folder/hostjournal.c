@@ -20,6 +20,7 @@
 #include "os/clock.h"
 #include "replica/node_compact.h"
 #include "replica/node_floor.h"
+#include "store/aside.h"
 #include "store/journal.h"
 
 #define SECOND UINT64_C(1000000)
@@ -302,6 +303,8 @@ static void job(void *arg)
 	const enum err e = state->stopping ? ERR_AGAIN : compact_journal(h, REVIEW_IF_DUE);
 
 	(void)pthread_mutex_unlock(&state->mutex);
+	if (e == ERR_DAMAGED)
+		(void)aside_set_found(h->store, true);
 	host_lock(h);
 	if (e && e != ERR_AGAIN && e != state->reported)
 		report(REPORT_WARN, "%s: cannot compact the journal: %s. It will be retried.",

@@ -6,8 +6,10 @@
  */
 #include "folder/host_impl.h"
 #include "folder/hosterase.h"
+#include "folder/hostrepair.h"
 #include "os/fdio.h"
 #include "os/paths.h"
+#include "store/aside.h"
 #include <fcntl.h>
 
 #define PATH_ROOM (PATHS_MAX + 16)
@@ -64,7 +66,7 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	use.is_private = true;
 	use.policy = (struct host_policy){.cache_size = 0};
 	if (!e)
-		e = host_open(&use, ret);
+		e = hostrepair_open(&use, ret);
 	/* A first attempt on a full disk leaves nothing behind, and is repeated by the next write.
 	 */
 	of->health.private_error = host_has_private(of) ? e : ERR_OK;
@@ -86,8 +88,9 @@ void host_close_private(const struct host *of, struct host *take)
 	struct shown s;
 
 	host_lock(take);
-	const bool empty = !take->dead && view_next(node_view(take->node), INODE_ROOT,
-						    (struct bytes){NULL, 0}, &s) == ERR_NOENT;
+	const bool empty = !take->dead && aside_state(take->store) != ASIDE_INCOMPLETE &&
+			   view_next(node_view(take->node), INODE_ROOT, (struct bytes){NULL, 0},
+				     &s) == ERR_NOENT;
 
 	host_unlock(take);
 	host_close(take);

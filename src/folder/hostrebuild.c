@@ -91,6 +91,8 @@ static bool start_job(struct host *h)
 
 enum err hostrebuild_start(struct host *h, struct actions *a)
 {
+	if (h->rebuild.is_impossible)
+		return ERR_OK;
 	for (int k = 0;
 	     k < NODE_REBUILDS_MAX && node_wants_rebuild(h->node) && hostrebuild_may_swap(h); k++) {
 		report(REPORT_INFO,

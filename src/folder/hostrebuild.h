@@ -18,6 +18,7 @@ struct host_rebuild {
 	bool is_stopped; /* the folder is being closed */
 	/* A replay at the start may leave out changes that a rebuild had applied.  So the tree is
 	 * served during a rebuild only if it has been settled, or the previous daemon served it. */
+	bool is_impossible; /* the journal has gaps (hostsalvage.h) */
 	bool may_serve;
 };
 

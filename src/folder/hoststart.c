@@ -13,6 +13,7 @@
  *     lost so, as that leaves behind a sync, too
  * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
  */
+#include "folder/hoststart.h"
 #include "base/format.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
@@ -26,6 +27,7 @@
 #include "replica/content/content.h"
 #include "replica/db/schema.h"
 #include "replica/node_floor_start.h"
+#include "store/aside.h"
 #include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -53,6 +55,11 @@ static uint64_t machine_of(const char *store)
 		n += sizeof(st.st_ino);
 	}
 	return hash_xxh((struct bytes){id, n}, 0);
+}
+
+bool hoststart_is_copy(const char *store, const struct local_db *local)
+{
+	return local->machine != machine_of(store);
 }
 
 static void local_init(struct local_db *l, const struct sign_pair *device,
@@ -175,9 +182,9 @@ static enum err review(struct host *h)
 	if (e != ERR_DAMAGED)
 		return e;
 	report(REPORT_ERROR,
-	       "%s: the journal is damaged, but the files are intact. Copy them out of the mounted "
-	       "folder now.",
-	       h->store);
+	       "%s: the journal is damaged, but the files are intact. " SEGMENTS_ADVICE, h->store);
+	if (!h->looking)
+		(void)aside_set_found(h->store, true);
 	return ERR_OK;
 }
 
@@ -376,7 +383,12 @@ static enum err start_node(struct host *h)
 		.rules = RULES_SUPPORTED,
 		.io = has_checkpoints(h) ? hostio_of(h) : (struct node_io){.arg = NULL},
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
+	struct aside_path aside;
 
+	c.keeps_garbage = aside_next(h->store, &(uint32_t){0}, &aside);
+	c.device.pub = files_local(h->files)->device; /* another one only in hoststart_look() */
+	c.reader = memcmp(&c.device.pub, &h->c.device->pub, sizeof(c.device.pub)) != 0 ? h->c.device
+										       : NULL;
 	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);
 	rand_seed(c.seed);
 	h->node = node_new(index_kv(h->index), &c);
@@ -431,14 +443,17 @@ static enum err replay(struct host *h)
 	return ERR_OK;
 }
 
-static enum err rows(struct host *h, bool afresh)
+/* *indexed is set to the position of the index in the journal, if that can be read. */
+static enum err rows(struct host *h, bool afresh, uint64_t *indexed)
 {
 	enum err e = hostbucket_load(h);
 
 	if (!e)
 		e = start_index(h, afresh);
-	if (!e)
+	if (!e) {
+		index_position(h->index, indexed, &(uint64_t){0});
 		e = start_node(h);
+	}
 	if (!e)
 		e = replay(h);
 	if (!e)
@@ -455,13 +470,17 @@ static enum err rows(struct host *h, bool afresh)
 
 static enum err start_rows(struct host *h)
 {
-	enum err e = rows(h, false);
+	uint64_t indexed = 0;
+	enum err e = rows(h, false, &indexed);
 
 	if (e != ERR_DAMAGED && e != ERR_VERSION)
 		return e;
+	e = indexed ? files_check_journal(h->store, indexed) : ERR_OK;
+	if (e) /* the index has records that the journal has lost, so a repair needs it */
+		return e;
 	report(REPORT_WARN, "%s: the index cannot be used; rebuilding it from the journal",
 	       h->store);
-	return rows(h, true);
+	return rows(h, true, &indexed);
 }
 
 /* A store that was started elsewhere, or is a copy, has another number than its local.db says. */
@@ -469,7 +488,7 @@ static enum err look_where(struct host *h, bool *moved)
 {
 	const struct local_db *l = files_local(h->files);
 
-	*moved = !h->c.is_private && l->machine != machine_of(h->store);
+	*moved = !h->c.is_private && hoststart_is_copy(h->store, l);
 	h->folder = l->folder;
 	if (memcmp(&l->device, &h->c.device->pub, sizeof(l->device)) == 0)
 		return ERR_OK;
@@ -648,6 +667,8 @@ static void host_free(struct host *h)
 	(void)pthread_mutex_destroy(&h->journal.mutex);
 	(void)pthread_mutex_destroy(&h->out_mutex);
 	(void)pthread_mutex_destroy(&h->lock);
+	free(h->scrub[0]);
+	free(h->scrub[1]);
 	free(h->store);
 	free(h->index_dir);
 	explicit_bzero(h->keys, sizeof(h->keys));
@@ -655,13 +676,13 @@ static void host_free(struct host *h)
 }
 
 /* Only LMDB's data: whoever reads the copy makes locks of its own. */
-static enum err copy_index(const struct host *h)
+enum err hoststart_copy_index(const char *store_dir, const char *to_dir)
 {
 	uint8_t buf[4096];
-	auto_fd store = open(h->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	auto_fd scratch = open(h->index_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd store = open(store_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd scratch = open(to_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (store < 0 || scratch < 0)
-		return report_sys("open directory", store < 0 ? h->store : h->index_dir);
+		return report_sys("open directory", store < 0 ? store_dir : to_dir);
 	auto_fd from = openat(store, "index/data.mdb", O_RDONLY | O_CLOEXEC);
 	if (from < 0)
 		return errno == ENOENT ? fail(ERR_DAMAGED) : report_sys("open", "index");
@@ -672,8 +693,9 @@ static enum err copy_index(const struct host *h)
 		ssize_t n = read(from, buf, sizeof(buf));
 		if (n <= 0)
 			return n < 0 ? report_sys("read", "index") : ERR_OK;
+		errno = ENOSPC; /* for a short write */
 		if (write(to, buf, (size_t)n) != n)
-			return report_sys("write", h->index_dir);
+			return report_sys("write", to_dir);
 	}
 }
 
@@ -692,11 +714,61 @@ enum err host_forget_index(const char *store)
 	return e;
 }
 
+/* Give the store the index in h->index_dir, which is complete and closed. */
+static enum err install_index(const struct host *h)
+{
+	struct aside_path path;
+
+	paths_remove(aside_join(&path, h->store, "index"));
+	return rename(h->index_dir, path.text) < 0 ? report_sys("replace", path.text) : ERR_OK;
+}
+
+enum err hoststart_rebuild_index(const struct host_config *c)
+{
+	struct aside_path dir;
+	struct host *h = host_make(c, aside_join(&dir, c->store, FILES_INDEX_NEW));
+	bool moved;
+
+	if (!h)
+		return fail(ERR_NOMEM);
+	enum err e = files_open(h->store, &h->files);
+
+	if (!e)
+		e = look_where(h, &moved);
+	if (!e)
+		e = raise_version(h);
+	if (!e)
+		e = rows(h, true, &(uint64_t){0});
+	if (!e) {
+		e = index_flush(h->index);
+		index_close(h->index);
+		h->index = NULL;
+		marks_fini(&h->marks);
+	}
+	if (!e)
+		e = install_index(h);
+	if (h->files)
+		paths_remove(dir.text);
+	host_free(h);
+	return e;
+}
+
+static enum err start_looking(struct host *h)
+{
+	enum err e = start_reader(h);
+
+	if (!e)
+		e = hostbucket_open(h);
+	if (!e)
+		e = hostplain_start(h);
+	/* what is accepted may have changed since the journal's days */
+	return e ? e : host_step(h, &(struct event){.kind = EV_START});
+}
+
 enum err host_look(const struct host_config *c, const char *scratch, bool from_index,
 		   struct host **ret)
 {
 	struct host *h = host_make(c, scratch);
-	struct event ev = {.kind = EV_START};
 	bool moved; /* it may be, and goes on as it was */
 
 	if (!h)
@@ -707,24 +779,57 @@ enum err host_look(const struct host_config *c, const char *scratch, bool from_i
 	if (!e)
 		e = look_where(h, &moved);
 	if (!e && from_index)
-		e = copy_index(h);
+		e = hoststart_copy_index(h->store, h->index_dir);
 	if (!e)
-		e = rows(h, false);
+		e = rows(h, false, &(uint64_t){0});
 	if (!e)
-		e = start_reader(h);
-	if (!e)
-		e = hostbucket_open(h);
-	if (!e)
-		e = hostplain_start(h);
-	if (!e)
-		e = host_step(h,
-			      &ev); /* what is accepted may have changed since the journal's days */
+		e = start_looking(h);
 	if (e) {
 		host_free(h);
 		return e;
 	}
 	*ret = h;
 	return ERR_OK;
+}
+
+enum err hoststart_look(const struct host_config *c, struct files *take, const char *index_dir,
+			struct host **ret)
+{
+	struct host *h = *ret = host_make(c, index_dir);
+
+	if (!h) {
+		files_close(take);
+		return fail(ERR_NOMEM);
+	}
+	h->looking = true;
+	h->files = take;
+	h->folder = files_local(take)->folder;
+	marks_init(&h->marks, 0);
+	enum err e = hostbucket_load(h);
+
+	if (!e)
+		e = start_index(h, false);
+	return e ? e : start_node(h);
+}
+
+enum err hoststart_load(struct host *h, uint64_t pack, bool with_floor)
+{
+	struct walking w = {.h = h};
+	uint64_t end;
+	enum err e = index_start(h->index);
+
+	if (!e)
+		e = files_pack_walk(h->files, pack, replay_piece, &w, &end);
+	if (e == ERR_DAMAGED) /* the index is newer than the packs */
+		e = files_pack_walk(h->files, 0, replay_piece, &w, &end);
+	return e || !with_floor ? e : start_at_floor(&w, &end);
+}
+
+enum err hoststart_show(struct host *h)
+{
+	const enum err e = review(h);
+
+	return e ? e : start_looking(h);
 }
 
 /* Files that programs have held since the daemon before. */
@@ -788,6 +893,10 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 static void close_all(struct host *h, struct wr *files)
 {
+	h->repair.stop = true;
+	eventcount_signal(&h->changes);
+	if (h->repair.is_running)
+		(void)pthread_join(h->repair.thread, NULL);
 	if (h->parent)
 		hosterase_set_ignored(h->parent, NULL);
 	hostrebuild_job_stop(h);

@@ -6,6 +6,7 @@
  * I2  jobs run in order; whoever gave one waits for it
  */
 #include "folder/loop.h"
+#include "folder/hostrepair.h"
 #include "folder/loop_impl.h"
 #include "folder/presence.h"
 #include "net/circuit.h"
@@ -327,7 +328,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 
 	if (c->join)
 		hc.join = *c->join;
-	e = host_open(&hc, &host);
+	e = hostrepair_open(&hc, &host);
 	if (e) {
 		folder_forget(l, f);
 		return e;

@@ -53,7 +53,8 @@ static bool build(struct node *n)
 {
 	const struct fetch_hooks fetch = {n, on_settled};
 
-	n->roster = roster_new(n->kv, &n->config.folder, &n->config.device);
+	n->roster = roster_new(n->kv, &n->config.folder,
+			       n->config.reader ? n->config.reader : &n->config.device);
 	n->brake = brake_new(n->kv, &n->config.brake);
 	if (!node_tree_init(n))
 		return false;

@@ -42,6 +42,9 @@ struct node_config {
 	bool has_bucket; /* struct bucket_policy's is_used, until the first EV_POLICY */
 	bool is_read_only; /* it accepts no local change, whatever its role */
 	bool is_private; /* it never has other members, so it makes no bundles */
+	bool keeps_garbage; /* node_salvage_keep_garbage() */
+	const struct sign_pair
+		*reader; /* a member that reads the store of another device, or NULL */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
 	struct node_io io; /* optional */
 	uint32_t checkpoint_bytes; /* tests: the least log for a checkpoint, and its page size; or 0

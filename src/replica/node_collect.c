@@ -151,7 +151,8 @@ static bool has_tree(const struct node *n)
 /* Return false while the tree lacks changes that it may show again. */
 static bool may_collect(struct node *n)
 {
-	return !n->unsettled && !((n->own_limited || n->own_ended) && outbox_count(n->outbox));
+	return !n->unsettled && !n->config.keeps_garbage &&
+	       !((n->own_limited || n->own_ended) && outbox_count(n->outbox));
 }
 
 /* ---- missing manifest nodes ---- */

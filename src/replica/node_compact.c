@@ -344,10 +344,7 @@ static enum err match_block_list(struct node *n, struct rd *r)
 	return e;
 }
 
-typedef enum err record_visitor(void *arg, const struct record *r);
-
-/* Visit the records in the body of a J_RECORDS or J_APPLIED entry. */
-static enum err each_record(struct bytes body, record_visitor *visit, void *arg)
+enum err node_compact_each_record(struct bytes body, compact_record_visitor *visit, void *arg)
 {
 	struct record_arena *arena = record_arena_new();
 	struct rd r = rd_of(body);
@@ -377,7 +374,7 @@ enum err node_compact_match(struct node *n, const struct compact_entry *entry)
 	if (!has_fingerprints(n))
 		return ERR_OK;
 	if (entry->kind == J_RECORDS || entry->kind == J_APPLIED)
-		return each_record(entry->body, match_record, n);
+		return node_compact_each_record(entry->body, match_record, n);
 	if (entry->kind == J_NODE)
 		return match_entries(n, entry->body, HASH_LEN + NODE_HEAD);
 	if (entry->kind == J_PIECES)
@@ -713,7 +710,7 @@ static enum err filter_records(struct compact *c, const struct compact_entry *en
 	wr_reset(&c->body);
 	wr_u32(&c->body, 0); /* an empty vector */
 	wr_u32(&c->body, 0);
-	const enum err e = each_record(entry->body, filter_record, &kept);
+	const enum err e = node_compact_each_record(entry->body, filter_record, &kept);
 
 	if (e || !kept.count)
 		return e;

@@ -62,6 +62,10 @@ enum err node_compact_flush(struct compact *c, compact_sink *sink, void *arg) MU
 /* Read the next entry of a payload that ends at journal offset end.  Returns ERR_DAMAGED. */
 enum err node_compact_next_entry(struct rd *payload, uint64_t end,
 				 struct compact_entry *ret) MUST_USE;
+/* Visit the records in the body of a J_RECORDS or J_APPLIED entry. */
+typedef enum err compact_record_visitor(void *arg, const struct record *r);
+enum err node_compact_each_record(struct bytes body, compact_record_visitor *visit,
+				  void *arg) MUST_USE;
 /* Reduce a J_OWN entry to the J_PUBLISHED entry with its bundle.  Returns ERR_DAMAGED. */
 enum err node_compact_publish(struct compact_entry *entry) MUST_USE;
 /*

@@ -334,6 +334,8 @@ enum err node_net_write(struct node *n, const struct member_record *m)
 
 enum err node_net_say(struct node *n, struct member_record *m)
 {
+	if (n->config.reader) /* it cannot sign for the device */
+		return ERR_OK;
 	m->subject = n->config.device.pub;
 	return node_net_write(n, m);
 }

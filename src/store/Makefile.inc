@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
+	src/store/aside.c src/store/aside.h \
 	src/store/block.c src/store/block.h \
 	src/store/datalog.c src/store/datalog.h \
 	src/store/fdcache.c src/store/fdcache.h \
@@ -16,6 +17,7 @@ libsys_a_SOURCES += \
 	src/store/reserve.c src/store/reserve.h \
 	src/store/reclaim.c src/store/reclaim.h \
 	src/store/rewrite.c src/store/rewrite.h \
+	src/store/journal_salvage.c src/store/journal_salvage.h \
 	src/store/sealer.c src/store/sealer.h \
 	src/store/segments.c src/store/segments.h \
 	src/store/shelf.c src/store/shelf.h \

@@ -14,6 +14,7 @@
 #include "base/rd.h"
 #include "os/fdio.h"
 #include "os/paths.h"
+#include "store/aside.h"
 #include "store/datalog.h"
 #include "store/journal.h"
 #include "store/packs.h"
@@ -30,6 +31,7 @@
 
 struct files {
 	int dirfd, lock_fd;
+	int drafts_fd; /* files_look_apart() */
 	bool look; /* nothing is written */
 	bool on_btrfs; /* whose free space changes only at write-back and at a commit */
 	atomic_bool broken;
@@ -68,6 +70,25 @@ static enum err read_local(int dirfd, struct local_db *ret)
 	e = local_db_decode((struct bytes){(const uint8_t *)p, len}, ret);
 	free(p);
 	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+}
+
+enum err files_read_local(const char *store, struct local_db *ret)
+{
+	auto_fd dir = aside_open_dir(store, ".");
+	enum err e = dir < 0 ? fail(fdio_errno(errno)) : read_local(dir, ret);
+	char *p;
+	size_t len;
+
+	if (e != ERR_VERSION || fdio_slurp(dir, "local.db", LOCAL_BYTES_MAX, &p, &len))
+		return e;
+	/* If the checksum fits the present version, no newer program has written the file. */
+	if (len > 2 * sizeof(uint32_t))
+		memcpy(p + sizeof(uint32_t), (uint8_t[sizeof(uint32_t)]){STORE_VERSION},
+		       sizeof(uint32_t));
+	if (!local_db_decode((struct bytes){(const uint8_t *)p, len}, ret))
+		e = fail(ERR_DAMAGED);
+	free(p);
+	return e;
 }
 
 static enum err make_file(int dirfd, const char *name)
@@ -125,7 +146,8 @@ static const char *const entries[] = {
 	"index",       "reserve",           "lock",      FILES_RULES,  "rules.new",
 	FILES_PRIVATE, FILES_PRIVATE_NEW,   "seen",      "removal",    "removal.new",
 	"cards",       "cards.new",         JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
-	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3};
+	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3,    ASIDE_DIR,    ASIDE_NEW,
+	ASIDE_DONE,    FILES_INDEX_NEW};
 
 bool files_is_entry(const char *name)
 {
@@ -159,16 +181,19 @@ void files_remove(const char *store)
 	(void)rmdir(store);
 }
 
-static enum err take_lock(struct files *f)
+enum err files_lock(const char *store, bool look, int *ret)
 {
-	struct flock all = {.l_type = f->look ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
-	const int flags = f->look ? O_RDONLY : O_RDWR | O_CREAT;
+	const bool is_shared = look && !aside_has(store, ASIDE_DONE);
+	struct flock all = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
+	auto_fd dir = aside_open_dir(store, ".");
 
-	f->lock_fd = openat(f->dirfd, "lock", flags | O_CLOEXEC, 0600);
-	if (f->lock_fd < 0)
-		return report_sys("open the lock file of the store", NULL);
-	if (fcntl(f->lock_fd, F_OFD_SETLK, &all) == 0)
-		return ERR_OK;
+	*ret = openat(dir, "lock", (is_shared ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC, 0600);
+	if (*ret < 0) /* backup programs may leave lock files out */
+		return is_shared && errno == ENOENT
+			       ? ERR_OK
+			       : report_sys("open the lock file of the store", NULL);
+	if (fcntl(*ret, F_OFD_SETLK, &all) == 0)
+		return is_shared ? ERR_OK : aside_finish(store);
 	if (errno == EAGAIN || errno == EACCES)
 		return fail(ERR_BUSY);
 	return report_sys("lock the store", NULL);
@@ -207,22 +232,31 @@ static bool is_btrfs(int fd)
 	return fstatfs(fd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC;
 }
 
-static enum err open_store(const char *store, bool look, struct files **ret)
+static struct files *files_new(const char *store, bool look)
 {
 	struct files *f = calloc(1, sizeof(*f));
 
 	if (!f)
-		return fail(ERR_NOMEM);
-	f->lock_fd = -1;
+		return NULL;
+	f->lock_fd = f->drafts_fd = -1;
 	f->look = look;
 	(void)pthread_mutex_init(&f->sync_lock, NULL);
 	(void)pthread_mutex_init(&f->local_lock, NULL);
 	f->dirfd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return f;
+}
+
+static enum err open_store(const char *store, bool look, struct files **ret)
+{
+	struct files *f = files_new(store, look);
+
+	if (!f)
+		return fail(ERR_NOMEM);
 	enum err e = f->dirfd < 0 ? fail(fdio_errno(errno)) : ERR_OK;
 	if (!e)
 		e = read_local(f->dirfd, &f->local); /* I2 */
 	if (!e)
-		e = take_lock(f);
+		e = files_lock(store, look, &f->lock_fd);
 	if (!e)
 		e = read_local(f->dirfd, &f->local); /* its last owner may just have replaced it */
 	if (!e)
@@ -250,6 +284,61 @@ enum err files_look(const char *store, struct files **ret)
 	return open_store(store, true, ret);
 }
 
+/* A directory that is missing is replaced by one without numbered files. */
+static int open_or_empty(const char *dir, const char *name)
+{
+	return aside_open_dir(dir, aside_has(dir, name) ? name : ".");
+}
+
+enum err files_look_apart(const char *packs, const char *drafts, const char *journal,
+			  const struct local_db *local, struct files **ret)
+{
+	struct files *f = files_new(journal, true);
+
+	if (!f)
+		return fail(ERR_NOMEM);
+	f->local = *local;
+	f->drafts_fd = aside_open_dir(drafts, ".");
+	f->reserve = reserve_open(f->dirfd);
+	enum err e = f->reserve ? journal_open(f->dirfd, true, &f->broken, &f->journal)
+				: fail(ERR_NOMEM);
+
+	if (!e)
+		e = datalog_open(open_or_empty(drafts, "data"), DATA_SEGMENT_BYTES, true,
+				 &f->broken, &f->data);
+	if (!e)
+		e = packs_open(open_or_empty(packs, "packs"), PACK_SEGMENT_BYTES, true, &f->broken,
+			       &f->packs);
+	if (!e)
+		e = plaindir_open(f->drafts_fd, &f->broken, &f->plain);
+	if (e)
+		files_close(f);
+	else
+		*ret = f;
+	return e;
+}
+
+static enum err skip_payload(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	(void)arg, (void)at, (void)payload, (void)next;
+	return ERR_OK;
+}
+
+enum err files_check_journal(const char *store, uint64_t end)
+{
+	auto_fd dir = aside_open_dir(store, ".");
+	struct journal *journal;
+	atomic_bool broken = false;
+	enum err e = journal_open(dir, true, &broken, &journal);
+
+	if (e)
+		return e;
+	e = journal_end(journal) < end ? fail(ERR_DAMAGED)
+				       : journal_scan(journal, 0, end, skip_payload, NULL);
+	journal_close(journal);
+	return e;
+}
+
 void files_close(struct files *f)
 {
 	if (!f)
@@ -260,6 +349,7 @@ void files_close(struct files *f)
 	packs_close(f->packs);
 	datalog_close(f->data);
 	journal_close(f->journal);
+	fdio_cleanup(&f->drafts_fd);
 	if (f->lock_fd >= 0)
 		(void)close(f->lock_fd);
 	if (f->dirfd >= 0)

@@ -36,6 +36,7 @@ struct files;
 #define FILES_S3 "s3"
 #define FILES_PRIVATE "private"
 #define FILES_PRIVATE_NEW "private.new" /* being made, or removed */
+#define FILES_INDEX_NEW "index.new" /* being rebuilt */
 #define DATA_SEGMENT_BYTES (64u << 20)
 #define PACK_SEGMENT_BYTES (256u << 20)
 
@@ -51,6 +52,14 @@ enum err files_open(const char *store, struct files **ret) MUST_USE;
 /* The same, but nothing is ever written: what a crash left at an end is passed over, not cut off.
  * ERR_BUSY only if a daemon has it. */
 enum err files_look(const char *store, struct files **ret) MUST_USE;
+/* Look at the packs, the data log and plain files, and the journal of three different stores. */
+enum err files_look_apart(const char *packs, const char *drafts, const char *journal,
+			  const struct local_db *local, struct files **ret) MUST_USE;
+/* Lock a store, and complete an interrupted repair.  The caller closes *ret unless it is -1. */
+enum err files_lock(const char *store, bool look, int *ret) MUST_USE;
+enum err files_read_local(const char *store, struct local_db *ret) MUST_USE;
+/* Read the journal's files anew, and verify them up to an offset.  Returns ERR_DAMAGED. */
+enum err files_check_journal(const char *store, uint64_t end) MUST_USE;
 void files_close(struct files *f); /* accepts NULL */
 const struct local_db *files_local(const struct files *f);
 enum err files_set_local(struct files *f,

@@ -232,8 +232,7 @@ static enum err is_tail(struct window *w, uint64_t bad)
 		return ERR_NODATA;
 	report(REPORT_ERROR,
 	       "the journal is damaged at offset %llu: valid records follow, so this is not an "
-	       "interrupted write. Check the disk, and restore the store from a backup or join the "
-	       "folder again.",
+	       "interrupted write. " SEGMENTS_ADVICE,
 	       (unsigned long long)bad);
 	return fail(ERR_DAMAGED);
 }
@@ -251,10 +250,7 @@ static enum err sync_file(struct journal *j, uint64_t end)
 
 static enum err damaged_at(uint64_t at)
 {
-	report(REPORT_ERROR,
-	       "the journal is damaged at offset %llu. Check the disk, and restore the store from "
-	       "a "
-	       "backup or join the folder again.",
+	report(REPORT_ERROR, "the journal is damaged at offset %llu. " SEGMENTS_ADVICE,
 	       (unsigned long long)at);
 	return fail(ERR_DAMAGED);
 }
@@ -426,6 +422,8 @@ static enum err open_files(struct journal *j)
 	j->first = tail.first;
 	j->shift = tail.first - tail.position;
 	j->end = j->ahead = size + j->shift;
+	if (segments_are_newer(j->dirfd, j->first, j->end))
+		return damaged_at(j->end);
 	e = segments_open(j->dirfd, j->first, j->look, j->broken, &j->segments);
 	if (e)
 		return e;

@@ -66,8 +66,8 @@ static struct name name_of(uint64_t start)
 static enum err damaged(uint64_t start)
 {
 	report(REPORT_ERROR,
-	       "the journal is damaged: its file " SEGMENTS_DIR "/%s is missing or corrupt. Check "
-	       "the disk, and restore the store from a backup or join the folder again.",
+	       "the journal is damaged: its file " SEGMENTS_DIR
+	       "/%s is missing or corrupt. " SEGMENTS_ADVICE,
 	       name_of(start).text);
 	return fail(ERR_DAMAGED);
 }
@@ -249,6 +249,18 @@ void segments_close(struct segments *s)
 	fdio_cleanup(&s->dir_fd);
 	readers_fini(&s->readers);
 	free(s);
+}
+
+bool segments_are_newer(int store_fd, uint64_t first, uint64_t end)
+{
+	auto_fd dir = openat(store_fd, SEGMENTS_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd fd = dir < 0 ? -1 : openat(dir, name_of(first).text, O_RDONLY | O_CLOEXEC);
+	struct segment segment;
+
+	if (fd < 0 || read_table(fd, &segment))
+		return false;
+	free(segment.pages);
+	return segment.horizon >= end;
 }
 
 struct segments_state segments_state(struct segments *s)

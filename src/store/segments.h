@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 
 #define SEGMENTS_DIR "segments"
+#define SEGMENTS_ADVICE "Check the disk, stop the daemon and run: peerfs fsck FOLDER --repair"
 
 struct segments;
 struct segments_writer;
@@ -28,6 +29,9 @@ typedef enum err segments_visitor(void *arg, uint64_t at, struct bytes payload, 
 enum err segments_open(int store_fd, uint64_t needed, bool read_only, atomic_bool *broken,
 		       struct segments **ret) MUST_USE;
 void segments_close(struct segments *s); /* accepts NULL */
+/* Return true if a segment starts at the journal file's first frame, and relies on a snapshot after
+ * the file's end.  It is then no left-over: the file is an older copy. */
+bool segments_are_newer(int store_fd, uint64_t first, uint64_t end);
 
 struct segments_state {
 	uint64_t end; /* the offset after the last segment */

@@ -16,6 +16,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_snapshot \
 	tests/fuzz/fuzz_history_pages \
 	tests/fuzz/fuzz_store \
+	tests/fuzz/fuzz_salvage \
 	tests/fuzz/fuzz_node \
 	tests/fuzz/fuzz_beacon \
 	tests/fuzz/fuzz_bucket_log \
@@ -116,6 +117,7 @@ tests_fuzz_fuzz_scan_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_snapshot_SOURCES = tests/fuzz/fuzz_snapshot.c tests/fuzz/lone_view.h
 tests_fuzz_fuzz_snapshot_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_sqlite_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
+tests_fuzz_fuzz_salvage_LDADD = $(FUZZ_MAIN_SLOWER) $(SYS_LIBS)
 tests_fuzz_fuzz_store_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_text_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_typed_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)

@@ -10,4 +10,5 @@ libcli_a_SOURCES += \
 	src/cli/files/purge.c src/cli/files/purge.h \
 	src/cli/files/store_copy.c src/cli/files/store_copy.h \
 	src/cli/files/store_move.c src/cli/files/store_move.h \
+	src/cli/files/store_repair.c src/cli/files/store_repair.h \
 	src/cli/files/undo.c src/cli/files/undo.h

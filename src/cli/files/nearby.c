@@ -460,6 +460,7 @@ static enum exits scrub(const char *name, json_t *sum)
 		more = !yes(o, "done") || yes(o, "healing");
 	}
 	progress_end(&bar);
+	(void)json_object_set(sum, "store_damaged", json_object_get(o, "store_damaged"));
 	(void)json_object_set(sum, "left", json_object_get(o, "left"));
 	(void)json_object_set(sum, "damaged",
 			      json_object_get(json_object_get(o, "files"), "damaged"));
@@ -477,6 +478,12 @@ static enum exits scrub_outcome(const json_t *folders)
 
 	json_array_foreach(folders, k, f)
 	{
+		if (yes(f, "store_damaged"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"the journal is damaged. Run: peerfs daemon stop && peerfs fsck %s "
+				"--repair",
+				output_quote(json_string_value(json_object_get(f, "name"))));
 		if (number(f, "left"))
 			x = client_fail(
 				EXIT_PARTLY,

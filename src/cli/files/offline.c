@@ -13,6 +13,8 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/files/file_bar.h"
+#include "cli/files/store_repair.h"
+#include "cli/members/sheet.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
@@ -20,8 +22,12 @@
 #include "config/conf.h"
 #include "config/device.h"
 #include "folder/host.h"
+#include "folder/hostsalvage.h"
+#include "folder/hoststart.h"
 #include "folder/tour.h"
 #include "os/fdio.h"
+#include "replica/node_salvage.h"
+#include "store/aside.h"
 #include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -41,6 +47,8 @@ struct store {
 	char path[PATHS_MAX], scratch[PATHS_MAX];
 	char bucket[PATHS_MAX]; /* the directory of a peerfs-s3 that this command started, or "" */
 	struct sign_pair device;
+	const char *recovery_key; /* the file with the key to use instead, or NULL */
+	bool is_repairing, has_index;
 	struct progress bar; /* of the step that is running */
 };
 
@@ -62,14 +70,16 @@ static enum exits find_store(const char *name, struct store *s)
 	bool made;
 	enum exits x = client_paths(&p);
 
+	if (!x && s->recovery_key)
+		x = sheet_read(s->recovery_key, &(struct folder_id){{0}}, &s->device);
 	if (x)
 		return x;
-	if (access(p.key, F_OK) < 0)
+	if (!s->recovery_key && access(p.key, F_OK) < 0)
 		return client_fail(EXIT_FAILED,
 				   "cannot read the store: this device's key %s is missing. "
 				   "Restore the key from a backup.",
 				   p.key);
-	if (device_load(&p, &s->device, &made, why, sizeof(why)))
+	if (!s->recovery_key && device_load(&p, &s->device, &made, why, sizeof(why)))
 		return client_fail(EXIT_FAILED, "%s", why);
 	if (!is_store(name) && locate_folder(name, &folder))
 		name = folder.name;
@@ -120,6 +130,10 @@ static enum exits cannot_open(const struct store *s, enum err e)
 				   "cannot open the store %s: it belongs to another device, and "
 				   "needs the device.key file of that device",
 				   s->path);
+	case ERR_DAMAGED:
+		return client_fail(EXIT_FAILED,
+				   "the store %s is damaged. Run: peerfs fsck %s --repair", s->path,
+				   output_quote(s->path));
 	case ERR_VERSION:
 		return client_fail(EXIT_VERSION,
 				   "cannot open the store %s: a newer version of peerfs wrote it. "
@@ -131,11 +145,23 @@ static enum exits cannot_open(const struct store *s, enum err e)
 	}
 }
 
+/* The store of ignored files may be given by its own path. */
+static bool is_private(const struct store *s)
+{
+	struct aside_path path;
+	struct stat own, inner;
+
+	return aside_has(s->path, "../local.db") && stat(s->path, &own) == 0 &&
+	       stat(aside_join(&path, s->path, "../" FILES_PRIVATE), &inner) == 0 &&
+	       own.st_ino == inner.st_ino;
+}
+
 static struct host_config config_of(const struct store *s)
 {
 	return (struct host_config){.store = s->path,
 				    .device = &s->device,
 				    .device_name = "",
+				    .is_private = is_private(s),
 				    .read_timeout_ms = s->bucket[0] ? BUCKET_READ_MS : 1000};
 }
 
@@ -187,12 +213,55 @@ static enum exits prepare_store(const char *name, struct store *s)
 	return x ? x : start_bucket_program(s);
 }
 
-static enum exits open_store(struct store *s)
+/* Verify a store's journal as far as its index has read it.  Call it after make_scratch(). */
+static enum err check_journal(struct store *s, const char *store)
+{
+	struct aside_path scratch;
+	struct files *files;
+	enum err e = files_look(store, &files);
+
+	if (e == ERR_BUSY || e == ERR_VERSION || !files_are_in(store))
+		return e;
+	const uint64_t end =
+		store_repair_index_end(store, aside_join(&scratch, s->scratch, "probe"));
+
+	s->has_index = end;
+	if (e)
+		return e == ERR_NOENT ? ERR_DAMAGED : e;
+	e = files_check_journal(store, end);
+	files_close(files);
+	return e;
+}
+
+static enum exits check_journals(struct store *s)
+{
+	struct aside_path ignored;
+	const enum exits x = make_scratch(s);
+
+	if (x)
+		return x;
+	enum err e = check_journal(s, s->path);
+
+	if (!e && files_are_in(aside_join(&ignored, s->path, FILES_PRIVATE)))
+		e = check_journal(s, ignored.text);
+	paths_remove(s->scratch);
+	return e ? cannot_open(s, e) : EXIT_DONE;
+}
+
+static enum err look_at_store(struct store *s)
 {
 	const struct host_config c = config_with_bar(s, "Opening");
-	const enum exits x = make_scratch(s);
-	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
+	const enum err e = host_look(&c, s->scratch, false, &s->host);
+
 	progress_end(&s->bar);
+	return e;
+}
+
+static enum exits open_store(struct store *s)
+{
+	const enum exits x = make_scratch(s);
+	const enum err e = x ? ERR_OK : look_at_store(s);
+
 	if (!e)
 		return x;
 	paths_remove(s->scratch);
@@ -406,14 +475,16 @@ static NOINLINE void set_brake(const struct store *s, struct host_config *c)
 	conf_free(&conf);
 }
 
-/* The index is thrown away, and made by a start without any network. */
+/* The index is replaced, and then completed by a start without any network. */
 static enum exits rebuild_index(struct store *s)
 {
 	struct host_config c = config_with_bar(s, "Rebuilding");
 	struct host *h;
-	enum err e = host_forget_index(s->path);
 
 	set_brake(s, &c);
+	enum err e = hoststart_rebuild_index(&c);
+
+	c.on_replay = NULL;
 	if (!e)
 		e = host_open(&c, &h);
 	if (e)
@@ -480,7 +551,11 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	uint64_t damaged = 0, skipped = 0;
 	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
 
-	c.name_absent = damaged > 0;
+	host_lock(s->host);
+	const bool is_alone = node_salvage_is_alone(host_node(s->host));
+
+	host_unlock(s->host);
+	c.name_absent = damaged > 0 || is_alone;
 	if (!e)
 		e = file_bar_start(s->host, "Checking files", &s->bar);
 	if (!e)
@@ -490,7 +565,12 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
 				   err_text(e));
 	report_files(&c, skipped);
-	if (damaged || c.damaged)
+	if (s->is_repairing && (c.damaged || (is_alone && c.absent)))
+		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
+						"them from a backup, or remove them.");
+	if (s->is_repairing && damaged && !is_alone)
+		output_say("Members supply the damaged contents once the daemon runs.");
+	if (!s->is_repairing && (damaged || c.damaged || (is_alone && c.absent)))
 		return client_fail(EXIT_FAILED,
 				   "the store %s is damaged. To repair it from other devices, run: "
 				   "peerfs daemon start && peerfs scrub",
@@ -502,8 +582,10 @@ static enum exits check_store(struct store *s, bool rebuild)
 {
 	struct summary shown = {0};
 	bool usable = false;
-	enum exits x = rebuild ? rebuild_index(s) : EXIT_DONE;
+	enum exits x = check_journals(s);
 
+	if (!x && rebuild)
+		x = rebuild_index(s);
 	if (!x)
 		x = read_index(s, &usable, &shown);
 	if (!x)
@@ -520,18 +602,102 @@ static enum exits check_store(struct store *s, bool rebuild)
 	enum exits contents = check_contents(s, shown.space.pack_bytes);
 	close_store(s);
 	x = x ? x : contents;
-	if (!x)
+	if (!x && aside_state(s->path) == ASIDE_INCOMPLETE)
+		return client_fail(EXIT_PARTLY,
+				   "an earlier repair still waits for missing changes. Run: peerfs "
+				   "daemon start && peerfs status");
+	if (!x && !s->is_repairing)
 		output_say("no problems found");
 	return x;
 }
 
-enum exits offline_fsck(const char *name, bool rebuild)
+static bool has_passphrase(void *arg)
 {
-	struct store s = {0};
+	struct paths p;
+
+	(void)arg;
+	return client_paths(&p) || device_has_passphrase(&p);
+}
+
+static enum exits cannot_salvage(const struct store *s, enum err e)
+{
+	struct local_db local;
+
+	if (e == ERR_NOSPC)
+		return client_fail(EXIT_NO_SPACE,
+				   "cannot go on with the store %s: the disk is full. Nothing was "
+				   "lost. Free some space, and run the command again.",
+				   s->path);
+	if (e != ERR_DAMAGED && (e != ERR_REFUSED || files_read_local(s->path, &local) ||
+				 memcmp(&local.device, &s->device.pub, sizeof(local.device)) != 0))
+		return cannot_open(s, e);
+	return client_fail(
+		EXIT_FAILED,
+		"cannot read the store %s: its keys are lost from both the journal and the index. "
+		"Restore it from a backup, or join the folder again, which reuses its contents.",
+		s->path);
+}
+
+/* Nobody else has the ignored files, so their damaged contents can only be named. */
+static NOINLINE enum exits check_ignored(const struct store *of)
+{
+	struct store s = {.device = of->device, .is_repairing = true};
+
+	if (snprintf(s.path, sizeof(s.path), "%s/" FILES_PRIVATE, of->path) >=
+		    (int)sizeof(s.path) ||
+	    !files_are_in(s.path))
+		return EXIT_DONE;
+	output_say("Checking the ignored files");
+	const enum exits x = check_store(&s, true);
+
+	output_say("Checking the shared files");
+	return x;
+}
+
+/* If the journal is intact, a new index forgets the damaged blocks, so they are fetched again. */
+static NOINLINE enum exits repair(struct store *s, bool accepts_loss)
+{
+	struct host_config c = config_of(s);
+	struct aside_path probe;
+	enum exits x = files_are_in(s->path) ? make_scratch(s) : cannot_open(s, ERR_NOENT);
+
+	if (x)
+		return x;
+	set_brake(s, &c);
+	c.has_passphrase = has_passphrase;
+	const enum err e =
+		store_repair_run(&c, aside_join(&probe, s->scratch, "probe"), accepts_loss, &x);
+
+	paths_remove(s->scratch);
+	if (e != ERR_NODATA)
+		return e ? cannot_salvage(s, e) : x;
+	const enum exits ignored = check_ignored(s);
+
+	x = check_store(s, true);
+	return x ? x : ignored;
+}
+
+static enum exits import_store(const struct store *s, const char *from)
+{
+	const struct host_config c = config_of(s);
+	const enum err e = store_repair_import(&c, from);
+
+	if (!e || e == ERR_BUSY)
+		return e ? cannot_open(s, e) : EXIT_DONE;
+	return client_fail(exits_of(e), "cannot import %s into %s: %s", from, s->path,
+			   e == ERR_INVAL ? "it is the store of another folder" : err_text(e));
+}
+
+enum exits offline_fsck(const char *name, const struct offline_options *options)
+{
+	struct store s = {.is_repairing = options->repairs};
 	enum exits x = prepare_store(name, &s);
 
+	if (!x && options->import_from)
+		x = import_store(&s, options->import_from);
 	if (!x)
-		x = check_store(&s, rebuild);
+		x = options->repairs ? repair(&s, options->accepts_loss)
+				     : check_store(&s, options->rebuilds);
 	stop_bucket_program(&s);
 	return x;
 }
@@ -545,6 +711,7 @@ struct export
 	int dir;
 	uint8_t *buf;
 	struct map *links; /* inode -> path of the first name, where there are several */
+	struct map *unreadable; /* the paths of skipped files, if older versions may exist */
 	uint64_t done, absent, failed;
 	uint64_t files, bytes; /* regular files among the entries that are done */
 	json_t *skipped_paths;
@@ -737,6 +904,8 @@ static void export_entry(void *arg, const struct tour_item *e)
 	if (!r)
 		return;
 	add_path(x->skipped_paths, e->path);
+	if (x->unreadable)
+		(void)!map_put(x->unreadable, bytes_text(e->path), bytes_text(""));
 	(void)client_fail(EXIT_PARTLY, "skipped /%s: %s", e->path,
 			  r == ERR_UNREACHABLE ? "its contents are not on this device"
 					       : err_text(r));
@@ -808,30 +977,107 @@ static enum exits export_tree(struct export *x, const char *dir)
 				     : "");
 }
 
-static enum exits export_store(struct store *s, const char *dir)
+static void export_older(void *arg, const struct tour_item *e)
+{
+	struct export *x = arg;
+
+	if (e->a.type == TYPE_FILE && e->size && map_del(x->unreadable, bytes_text(e->path)) &&
+	    !write_entry(x, e))
+		output_warn("exported an older version of /%s", e->path);
+}
+
+static enum exits export_host(struct export *x, const char *dir)
+{
+	const enum exits done = empty_dir(dir, &x->dir);
+
+	x->host = x->store->host;
+	return done ? done : export_tree(x, dir);
+}
+
+/* Export a store that is damaged or another device's, or the files that a repair has set aside. */
+static NOINLINE enum exits export_salvaged(struct export *x, const char *dir)
+{
+	struct store *s = x->store;
+	struct host_config c = config_of(s);
+	struct aside_path scratch, outer;
+	struct hostsalvage salvage = {.from = s->path,
+				      .scratch = aside_join(&scratch, s->scratch, "salvaged"),
+				      .uses_index = s->has_index};
+	auto_fd lock = -1;
+
+	if (!aside_has(s->path, "packs") && aside_has(s->path, "../../" ASIDE_DIR))
+		c.store = aside_join(&outer, s->path, "../..");
+	enum err e = files_lock(c.store, true, &lock);
+
+	if (!e)
+		e = hostsalvage_open(&c, &salvage);
+	if (e)
+		return cannot_salvage(s, e);
+	/* In a copy, the index may be newer than the packs.  The journal has older versions. */
+	x->unreadable = salvage.index_end > salvage.journal.end ? map_new() : NULL;
+	s->host = salvage.host;
+	const enum exits done = export_host(x, dir);
+
+	if (salvage.is_forced)
+		output_warn("some changes are lost, so files may be missing or outdated. Files "
+			    "that have lost their names are called lost-*.");
+	hostsalvage_close(&salvage);
+	salvage.uses_index = false;
+	if (x->unreadable && map_count(x->unreadable) && !hostsalvage_open(&c, &salvage)) {
+		x->host = s->host = salvage.host;
+		(void)!tour(x->host,
+			    &(struct tour_visitor){
+				    .arg = x, .entry = export_older, .skipped = tell_skipped},
+			    &(uint64_t){0});
+		hostsalvage_close(&salvage);
+	}
+	s->host = NULL;
+	return !done && salvage.is_forced ? EXIT_PARTLY : done;
+}
+
+static NOINLINE enum exits export_store(struct store *s, const char *dir)
 {
 	struct export x = {.store = s, .dir = -1};
-	enum exits done = open_store(s);
+	struct aside_path aside;
+	struct local_db local;
+	enum exits done = make_scratch(s);
 
 	if (done)
 		return done;
-	x.host = s->host;
+	enum err e = check_journal(s, s->path);
+
+	if (!e && !files_read_local(s->path, &local) &&
+	    memcmp(&local.device, &s->device.pub, sizeof(local.device)) != 0)
+		e = ERR_REFUSED;
+	if (!e)
+		e = look_at_store(s);
 	x.buf = malloc(READ_BYTES);
 	x.links = map_new();
-	done = empty_dir(dir, &x.dir);
-	if (!done)
-		done = export_tree(&x, dir);
-	if (x.dir >= 0)
-		(void)close(x.dir);
+	if (e == ERR_DAMAGED || e == ERR_IO || e == ERR_REFUSED)
+		done = export_salvaged(&x, dir);
+	else
+		done = e ? cannot_open(s, e) : export_host(&x, dir);
+	if (!done && e && e != ERR_REFUSED)
+		done = client_fail(
+			EXIT_PARTLY,
+			"the store %s is damaged. All files that it still describes were exported.",
+			s->path);
+	if (!e && aside_next(s->path, &(uint32_t){0}, &aside))
+		done = client_fail(done ? done : EXIT_PARTLY,
+				   "a repair still waits for missing changes. For the files as "
+				   "they were before it, run: peerfs export %s DIR",
+				   output_quote(aside.text));
+	fdio_cleanup(&x.dir);
+	map_free(x.unreadable);
 	map_free(x.links);
 	free(x.buf);
 	close_store(s);
 	return done;
 }
 
-enum exits offline_export(const char *name, const char *dir)
+enum exits offline_export(const char *name, const char *dir, const char *recovery_key)
 {
-	struct store s = {0};
+	struct store s = {.recovery_key = recovery_key};
 	enum exits x = prepare_store(name, &s);
 
 	if (!x)

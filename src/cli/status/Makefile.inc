@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/status/bucket_facts.c src/cli/status/bucket_facts.h \
+	src/cli/status/damage.c src/cli/status/damage.h \
 	src/cli/status/diagnose.c src/cli/status/diagnose.h \
 	src/cli/status/problem.c src/cli/status/problem.h \
 	src/cli/status/safety.c src/cli/status/safety.h \

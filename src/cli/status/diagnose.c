@@ -3,6 +3,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/client/field.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/damage.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
@@ -273,6 +274,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	json_t *p;
 
 	check_store(problems, facts);
+	damage_diagnose(problems, facts);
 	bucket_facts_diagnose(problems, facts, folder);
 	check_membership(problems, facts, folder);
 	check_keys(problems, facts, folder);

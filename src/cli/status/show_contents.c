@@ -381,7 +381,8 @@ static void print_scrubbed(const json_t *folder)
 		   format_bytes(field_number(folder, "bytes")).text,
 		   found || left
 			   ? format_count(MAX(found, left), "damaged block", "damaged blocks").text
-			   : "no damage found",
+		   : field_flag(folder, "store_damaged") ? "the journal is damaged"
+							 : "no damage found",
 		   found && !left ? ", repaired" : "");
 	if (left)
 		output_say("  %s be repaired until a device with a good copy connects; %s affected",

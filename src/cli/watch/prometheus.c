@@ -42,6 +42,8 @@ static const struct metric folder_metrics[] = {
 	{"folder_evicted_bytes_total", "evicted_bytes", "Contents evicted from the cache.", 0},
 	{"folder_last_scrub_timestamp_seconds", "scrubbed_ms",
 	 "When a scrub of the whole store last ended.", 3},
+	{"store_damaged", "store_damaged",
+	 "Whether the journal is damaged, or its repair is incomplete.", 0},
 	{"store_contents_bytes", "pack_bytes", "Stored contents and history.", 0},
 	{"store_journal_bytes", "journal_bytes", "Size of the journal.", 0},
 	{"store_staging_bytes", "data_bytes", "Size of the log of recent writes.", 0},

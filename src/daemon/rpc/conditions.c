@@ -13,6 +13,7 @@
 #include "os/ctl.h"
 #include "replica/tree/alerts.h"
 #include "replica/tree/gitdir.h"
+#include "store/aside.h"
 
 struct scan {
 	struct daemon *daemon;
@@ -198,7 +199,7 @@ static void scan_others(struct scan *s)
 
 	s->any_disk_full |= disk_full;
 	note_flag(s, "disk_full", disk_full);
-	note_flag(s, "damaged", keeping.damaged);
+	note_flag(s, "damaged", keeping.damaged || aside_state(host_store(host)));
 	note_flag(s, "removed", loop_own_removal(s->daemon->loop, s->folder) != REMOVAL_NONE);
 }
 

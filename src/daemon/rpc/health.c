@@ -10,6 +10,7 @@
 #include "os/watchers.h"
 #include "replica/node_open_files.h"
 #include "replica/node_purge.h"
+#include "store/aside.h"
 
 static void put_flag(json_t *object, const char *key, bool value)
 {
@@ -105,12 +106,15 @@ static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 static void add_store(struct host *host, json_t *object)
 {
 	const struct host_health health = host_health(host);
+	const enum aside_state damage = aside_state(host_store(host));
 
 	if (health.stop)
 		(void)json_object_set_new(object, "stopped", stop_json(&health));
 	if (health.disk_full) /* another program may have filled it while the folder was idle */
 		watchers_signal();
 	put_flag(object, "disk_full", health.disk_full);
+	put_flag(object, "store_damaged", damage != ASIDE_INTACT);
+	put_flag(object, "repair_incomplete", damage == ASIDE_INCOMPLETE);
 	put_error(object, "ignored_error", health.private_error);
 	put_error(object, "index_error", health.index_error);
 	put_error(object, "seal_error",

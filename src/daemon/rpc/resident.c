@@ -18,6 +18,7 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_copies.h"
+#include "store/aside.h"
 #include "store/reclaim.h"
 #include <limits.h>
 #include <stdlib.h>
@@ -804,6 +805,8 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 			 healing, "after", digits, "pieces", (json_int_t)s.pieces, "bytes",
 			 (json_int_t)s.bytes, "found", (json_int_t)s.damaged, "left",
 			 (json_int_t)p->keeping.damaged, "files", survey_json(&files));
+	(void)json_object_set_new(*ret, "store_damaged",
+				  json_boolean(aside_state(f->store) == ASIDE_DAMAGED));
 	spot_free(d, p);
 	return EXIT_DONE;
 }

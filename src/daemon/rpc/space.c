@@ -25,6 +25,7 @@
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_lists.h"
+#include "store/aside.h"
 #include "store/footprint.h"
 #include "store/reclaim.h"
 #include <stdlib.h>
@@ -751,6 +752,11 @@ static enum exits explain(struct folder *f, enum err e, struct folders_say *say)
 {
 	if (health_require(f, say))
 		return EXIT_FAILED;
+	if ((e == ERR_AGAIN || e == ERR_DAMAGED) && aside_state(f->store))
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot collect garbage in \"%s\" until its store is "
+				      "repaired. Run: peerfs status",
+				      f->name);
 	if (e == ERR_AGAIN)
 		return folders_failed(say, EXIT_FAILED,
 				      "cannot collect garbage in \"%s\" now: its tree is being "

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* hostrepair_files.h - write the files of a salvaged tree again that the repaired store lacks */
+#ifndef HOSTREPAIR_FILES_H
+#define HOSTREPAIR_FILES_H
+
+#include "folder/host.h"
+
+enum repair_scope {
+	REPAIR_NONE, /* only count the entries whose records are missing */
+	REPAIR_UNPUBLISHED, /* write those of this device that it is not known to have published */
+	REPAIR_OWN, /* all that no other member made */
+	REPAIR_FOREIGN, /* only those of other members */
+	REPAIR_ALL,
+	REPAIR_VACANT, /* every path that does not exist */
+	REPAIR_PATHS /* no member can have changed the folder, so restore every path */
+};
+
+struct repair_tally {
+	uint64_t restored, awaited, lost; /* entries */
+	/* Name an entry that is lost or awaited.  Without this, losses are logged. */
+	void (*name)(void *arg, const char *path, bool is_lost);
+	void *arg;
+};
+
+/* Returns ERR_CANCELED if the host is being closed.  A repeated call writes nothing twice. */
+enum err hostrepair_files(struct host *from, struct host *to, enum repair_scope scope,
+			  struct repair_tally *tally) MUST_USE;
+
+#endif

@@ -1,0 +1,409 @@
+# SPDX-License-Identifier: MIT
+"""Damage costs only what was damaged: repairs, copies of running stores, and orphaned stores."""
+
+import fcntl
+import glob
+import itertools
+import os
+import random
+import shutil
+import subprocess
+
+import pytest
+
+from buckets import lone_keeper, start_server
+from devices import FULL, eventually, helper, pair, read, same, tree, write
+from stepped import Stepped
+
+SEED = int(os.environ.get("SEED", "1"))
+FILES = ["journal", "segments/0*", "local.db", "index/data.mdb", "packs/0*", "data/0*", "cards",
+         "rules", "seen", "private/journal", "private/local.db", "private/index/data.mdb",
+         "private/packs/0*"]
+WAYS = ["flip", "zero", "truncate", "remove", "older"]
+MATRIX = [case for case in itertools.product(FILES, WAYS, ["alone", "keeper"])
+          if (case[0], case[2]) != ("seen", "alone")]
+SAMPLE = [("segments/0*", "zero", "keeper"), ("journal", "truncate", "alone"),
+          ("local.db", "flip", "alone"), ("private/journal", "flip", "alone"),
+          ("packs/0*", "flip", "keeper")]
+
+
+def store(device):
+    return device.home + "/data/folders/docs"
+
+
+def save(device, directory, count=12):
+    os.mkdir(device.path(directory))
+    for n in range(count):
+        write(device.path(directory, str(n)), os.urandom(900 if n % 2 else 3000))
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+
+
+def stop(device):
+    device.run("umount", device.dir)
+    device.stop()
+
+
+def crash(device):
+    device.kill()
+    device.unmount()
+    with open(store(device) + "/lock", "rb") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_SH)  # the daemon's last thread may still hold it
+
+
+def restart(device):
+    """A device without a connection publishes its records when it stops."""
+    stop(device)
+    device.start()
+
+
+def damage(path, way, at=0.5):
+    data = bytearray(read(path))
+    offset = int(len(data) * at)
+    if way == "flip" and data:
+        data[offset] ^= 4
+    elif way == "zero":
+        page = slice(offset // 4096 * 4096, offset // 4096 * 4096 + 4096)
+        data[page] = bytes(len(data[page]))
+    write(path, data[:offset] if way == "truncate" else data)
+    if way == "remove":
+        os.unlink(path)
+
+
+def segment(device):
+    return max(glob.glob(store(device) + "/segments/0*"), key=os.path.getsize)
+
+
+def damage_second_bundle(device):
+    data = read(segment(device))
+    start = data.index(b"PFSB", data.index(b"PFSB") + 1)
+    damage(segment(device), "flip", (start + 1000) / len(data))
+
+
+def readable(top):
+    """Return the contents of the files that can be read."""
+    found = {}
+    for directory, _, names in os.walk(top):
+        for path in (os.path.join(directory, name) for name in names):
+            try:
+                found[os.path.relpath(path, top)] = read(path)
+            except OSError:
+                pass
+    return found
+
+
+def await_repair(device):
+    eventually(lambda: not device.status()["store_damaged"], what="the end of the repair")
+
+
+@helper
+def begin(make, company):
+    if company == "alone":
+        a = make("alpha")
+        a.create()
+        return a, None
+    a, keeper = pair(make)
+    keeper.run("keep", keeper.dir, "all")
+    return a, keeper
+
+
+@helper
+def compacted(make):
+    """Return a stopped device with three bundles in a segment, and its tree."""
+    a, _ = begin(make, "alone")
+    for name in "first", "second", "third":
+        save(a, name, 30)
+        restart(a)
+    os.link(a.path("third/0"), a.path("link"))
+    os.symlink("first", a.path("symlink"))
+    os.setxattr(a.path("third/1"), "user.colour", b"red")
+    a.run("pin", a.path("first"))
+    a.run("gc")
+    shown = tree(a.dir)
+    stop(a)
+    return a, shown
+
+
+@pytest.mark.parametrize("pattern,way,company", MATRIX if FULL else SAMPLE)
+def every_file_returns_or_is_named(make, pattern, way, company):
+    a, keeper = begin(make, company)
+    write(a.path(".peerfsignore"), b"/ignored*\n")
+    for name in "old", "ignored-old":
+        save(a, name)
+    a.run("gc")
+    stop(a)
+    shutil.copytree(store(a), a.home + "/older")
+    a.start()
+    save(a, "middle", 40)
+    a.run("gc")
+    for name in "ignored-new", "new":
+        save(a, name)
+    write(a.path("ignored-new/large"), os.urandom(400_000))
+    if keeper:
+        a.run("wait", "docs", "--copies", "1")
+    files = readable(a.dir)
+    stop(a)
+    path = max(glob.glob(f"{store(a)}/{pattern}"), key=os.path.getsize)
+    older = path.replace(store(a), a.home + "/older")
+    if way != "older":
+        damage(path, way, random.Random(f"{SEED} {pattern} {way} {company}").random())
+    elif os.path.exists(older):
+        shutil.copy(older, path)
+    else:
+        os.unlink(path)
+
+    a.run("export", "docs", a.home + "/out", code=None)
+    exported = readable(a.home + "/out")
+    assert exported.items() <= files.items()
+    assert a.code == 12 or all(name in exported or name.startswith("ignored")
+                               or (a.code and f"/{name}:" in a.error) for name in files), a.error
+    said = a.run("fsck", "docs", "--repair", code=None) + a.error
+    assert a.code in (0, 3), said
+    may_lose = pattern == "private/packs/0*" or (pattern == "packs/0*" and not keeper)
+    lost = {name for name in files if may_lose and f"/{name} " in said}
+    assert a.code == (3 if lost else 0), said
+    a.start()
+    await_repair(a)
+    assert readable(a.dir) == {name: data for name, data in files.items() if name not in lost}, said
+    assert a.status()["role"] == "admin"
+    if keeper:
+        write(a.path("later"), b"x")
+        eventually(lambda: read(keeper.path("later")) == b"x", what="a later change")
+        assert readable(keeper.dir) == exported | {"later": b"x"} | {
+            name: data for name, data in files.items() if not name.startswith("ignored")}
+
+
+def damage_is_shown_until_it_is_repaired(make):
+    a, shown = compacted(make)
+    damage_second_bundle(a)
+    index = read(store(a) + "/index/data.mdb")
+    a.run("fsck", "docs", "--rebuild", code=1)
+    assert "--repair" in a.error and read(store(a) + "/index/data.mdb") == index
+    a.start()
+    local = read(store(a) + "/local.db")
+    damage(store(a) + "/local.db", "flip")
+    with subprocess.Popen([a.program, "events", "--json"], env=a.environ, stdout=subprocess.PIPE,
+                          text=True) as events:
+        events.stdout.readline()
+        assert "the journal is damaged" in a.run("scrub", code=3)
+        assert any("stored data is damaged" in line for line in events.stdout)
+        events.terminate()
+    restart(a)
+    assert read(store(a) + "/local.db") == local
+    assert "fsck docs --repair" in a.run("status", code=None)
+    assert "fsck docs --repair" in a.run("doctor", code=None) and a.code
+    assert 'peerfs_store_damaged{folder="docs"} 1' in a.run("metrics")
+    stop(a)
+    assert a.json("fsck", "docs", "--repair")["complete"]
+    assert "no problems found" in a.run("fsck", "docs")
+    a.start()
+    assert tree(a.dir) == shown and not a.status()["store_damaged"] and a.status()["pins"] == 1
+    assert os.stat(a.path("link")).st_nlink == 2
+    assert os.getxattr(a.path("third/1"), "user.colour") == b"red"
+
+
+def without_an_index_the_intact_bundles_count(make):
+    a, shown = compacted(make)
+    damage_second_bundle(a)
+    shutil.rmtree(store(a) + "/index")
+    rest = {path: entry for path, entry in shown.items() if not path.startswith("second")}
+    a.run("export", "docs", a.home + "/out", code=3)
+    assert tree(a.home + "/out") == rest
+    a.run("fsck", "docs", "--repair", code=3)
+    a.start()
+    assert tree(a.dir) == rest and "--accept-loss" in a.run("status", code=None)
+    a.run("gc", code=1)
+    assert "until its store is repaired" in a.error
+    os.unlink(a.path("third/2"))
+    stop(a)
+    a.run("fsck", "docs", "--accept-loss")
+    a.start()
+    before = a.status()["pack_bytes"]
+    a.run("gc")
+    assert a.status()["pack_bytes"] <= before - 12 * 3000
+    assert not os.path.exists(a.path("third/2"))
+
+
+def files_outlive_the_record_of_their_directory(make):
+    a, _ = begin(make, "alone")
+    os.mkdir(a.path("directory"))
+    write(a.path("directory/kept"), b"kept")
+    write(a.path("nameless"), b"contents")
+    eventually(lambda: not a.status()["files_unsealed"], what="the versions")
+    crash(a)
+    journal = store(a) + "/journal"
+    write(journal, read(journal).replace(b"directory", bytes(9)).replace(b"nameless", bytes(8)))
+    shutil.rmtree(store(a) + "/index")
+    a.run("fsck", "docs", "--repair", code=3)
+    a.start()
+    found = readable(a.dir)
+    assert sorted(found.values()) == [b"contents", b"kept"]
+    assert all(n.startswith("lost-") for n in found)
+
+
+@pytest.mark.parametrize("company", ["alone", "keeper"])
+@pytest.mark.parametrize("place", ["checkpoint", "journal"])
+def unpublished_work_survives(make, place, company):
+    """It is in a bundle, in records and in a draft, all after a checkpoint."""
+    a, keeper = begin(make, company)
+    save(a, "published", 40)
+    a.run("gc", "docs", "--older-than", "0")
+    assert a.status()["checkpoints"]["truncated"]
+    if keeper:
+        a.run("wait", "docs", "--copies", "1")
+        stop(keeper)
+    save(a, "bundled")
+    restart(a)
+    save(a, "recorded")
+    write(a.path("published/0"), b"edited")
+    os.write(os.open(a.path("draft"), os.O_WRONLY | os.O_CREAT), b"still open")
+    shown = tree(a.dir)
+    crash(a)
+    if place == "checkpoint":
+        damage(segment(a), "flip")
+    else:
+        damage(store(a) + "/journal", "flip", 0.1)
+    a.run("fsck", "docs", "--repair")
+    a.start()
+    if keeper:
+        keeper.start()
+    await_repair(a)
+    assert (same(a, keeper) if keeper else tree(a.dir)) == shown
+
+
+@pytest.mark.parametrize("late", [
+    late for n in range(1, 4)
+    for late in itertools.combinations(["journal", "segments", "index", "packs"], n)
+    if FULL or n == 1], ids="+".join)
+@pytest.mark.parametrize("company", ["alone", pytest.param("keeper", marks=pytest.mark.full)])
+def a_copy_of_a_running_store_opens(make, late, company):
+    a, keeper = begin(make, company)
+    if keeper:
+        stop(keeper)
+    save(a, "old", 20)
+    a.run("gc")
+    old, copy = readable(a.dir), a.home + "/copy"
+    shutil.copytree(store(a), copy, ignore=lambda *_: late)
+    save(a, "new", 20)
+    a.run("gc")
+    files = readable(a.dir)
+    subprocess.check_call(["cp", "-a", *late, copy], cwd=store(a))
+    stop(a)
+    shutil.rmtree(store(a))
+    os.rename(copy, store(a))
+    a.start()
+    assert old.items() <= readable(a.dir).items() <= files.items()
+    if late == ("index",):
+        assert a.status()["repair_incomplete"]
+        assert keeper or "cannot restore /new/0" in a.log_text()
+    if "packs" in late and {"segments", "index"} & set(late):
+        if keeper:  # files that only the index describes wait for a member
+            keeper.start()
+        eventually(lambda: readable(a.dir) == files, what="the new files")
+
+
+@pytest.mark.parametrize("sign", ["repair.new/journal", "repair.done", *(
+    pytest.param(sign, marks=pytest.mark.full)
+    for sign in ["damaged/00000001/wanted", "journal.new", "damaged/00000001/salvaged/index"])])
+def an_interrupted_repair_loses_nothing(make, sign):
+    a, shown = compacted(make)
+    damage_second_bundle(a)
+    command = Stepped(a, "fsck", "docs", "--repair")
+    while not os.path.exists(f"{store(a)}/{sign}"):
+        assert not command.ended
+        command.step()
+    command.process.kill()
+    command.process.wait()
+    a.start()
+    assert tree(a.dir) == shown
+
+
+def a_full_disk_leaves_the_store_as_it_was(make):
+    a, shown = compacted(make)
+    damage_second_bundle(a)
+    os.rename(store(a), a.home + "/before")
+    os.mkdir(store(a))
+    subprocess.check_call(["mount", "-t", "tmpfs", "tmpfs", store(a)])
+    shutil.copytree(a.home + "/before", store(a), dirs_exist_ok=True)
+    for size, code in (shutil.disk_usage(store(a)).used + 400_000, 11), (1 << 28, 0):
+        assert readable(store(a)) == readable(a.home + "/before")
+        subprocess.check_call(["mount", "-o", f"remount,size={size}", store(a)])
+        a.run("fsck", "docs", "--repair", code=code)
+    a.start()
+    assert tree(a.dir) == shown
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("role", ["helper", "reader"])
+def a_device_that_cannot_write_is_repaired(make, role):
+    a, b = begin(make, "alone")[0], make("beta")
+    b.run("join", a.invite("--role", role), *([b.dir] if role == "reader" else []))
+    save(a, "files", 40)
+    a.run("wait", "--pushed")
+    b.unmount()
+    b.stop()
+    damage(store(b) + "/journal", "zero")
+    b.run("fsck", "docs", "--repair")
+    b.run("daemon", "start")
+    await_repair(b)
+    assert (b.status()["role"], b.status()["bundles"]) == (role, a.status()["bundles"])
+
+
+@pytest.mark.full
+def a_keeper_with_a_bucket_is_repaired(make):
+    a = lone_keeper(make, start_server(make))
+    save(a, "files", 40)
+    write(a.path("large"), os.urandom(3_000_000))
+    shown = tree(a.dir)
+    a.drop_cache()
+    a.run("gc")
+    stop(a)
+    damage(segment(a), "truncate", 0.3)
+    a.run("fsck", "docs", "--repair")
+    a.start()
+    a.drop_cache()
+    assert tree(a.dir) == shown and not a.status()["store_damaged"]
+
+
+@helper
+def orphan(make):
+    """Return an admin, the store of a lost keeper that has the only contents, and its files."""
+    a, keeper = begin(make, "keeper")
+    write(a.home + "/words", a.run("recovery", "--print", "docs").encode())
+    write(keeper.path(".peerfsignore"), b"*.o\n")
+    write(keeper.path("large"), os.urandom(3_000_000))
+    eventually(lambda: os.path.getsize(a.path("large")) == 3_000_000, what="the file's name")
+    stop(a)
+    save(keeper, "unpublished")
+    files = readable(keeper.dir)
+    write(keeper.path("ignored.o"), b"ignored")
+    crash(keeper)
+    return a, store(keeper), files
+
+
+def a_new_device_inherits_a_store(make):
+    a, disk, files = orphan(make)
+    before, ignored = readable(disk), readable(disk + "/private")
+    a.start()
+    used = a.invite()
+    make("other").join(used)
+    new = make("new")
+    new.run("config", "set", "folder.docs.store", disk)
+    new.run("join", used, new.dir, code=9)
+    assert readable(disk) == before
+    new.join(a.invite())
+    await_repair(new)
+    assert readable(new.dir) == files and new.status()["keeps"]
+    assert readable(disk + "/damaged/00000001/private") == ignored
+    same(a, new)
+
+
+def members_and_the_recovery_key_read_an_orphaned_store(make):
+    a, disk, files = orphan(make)
+    a.run("export", disk, a.home + "/out")
+    shutil.rmtree(disk + "/index")
+    make("stranger").run("export", disk, a.home + "/out2", "--recovery-key", a.home + "/words")
+    assert readable(a.home + "/out") == readable(a.home + "/out2") == files
+    assert a.json("fsck", "docs", "--import", disk)["imported_bytes"] > 2_000_000
+    assert a.json("fsck", "docs", "--import", disk)["imported_bytes"] == 0
+    a.start()
+    assert read(a.path("large")) == files["large"]
