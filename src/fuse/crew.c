@@ -14,6 +14,8 @@
  * One program alone waits for each answer but those to RELEASE and FORGET, which are soon given: to
  * look for more, and wake somebody for them, would make a create take a quarter longer.
  *
+ * A thread is started if none is asleep, and those that sleep end after REST_MS without a request.
+ *
  * After a short request of one program alone, the thread polls before it sleeps (busypoll.h).
  *
  * Whoever comes back from such a long request waits beside one other, so that a stream of them does
@@ -57,7 +59,7 @@
 struct hand {
 	struct crew *c;
 	pthread_t thread;
-	void *first; /* the buffer that it begins with */
+	_Atomic enum { HAND_UNUSED, HAND_RUNNING, HAND_ENDED } state;
 	bool waits;
 	uint64_t after; /* its request runs once this many closes are done */
 };
@@ -71,13 +73,16 @@ struct crew {
 	void *spare[THREADS]; /* buffers of those who sleep; the one used last on top */
 	unsigned spare_count;
 	pthread_t watch;
-	unsigned started, running, waiting;
+	unsigned running, waiting;
 	uint64_t taken; /* requests */
 	uint64_t closes_taken, closes_done; /* RELEASE requests of files open for writing */
 	uint32_t asker, in_a_row; /* the thread that asked last, and how often; up to COMPANY */
 	bool watching, resting; /* the watch runs; it sleeps until a request comes */
+	bool shrinking; /* sleeping threads are to end */
 	bool ended, stopping;
 };
+
+static void ensure_sleeper(struct crew *c);
 
 static bool takes_long(const struct fuse_buf *buf)
 {
@@ -129,11 +134,12 @@ static bool wait_turn(struct hand *h, unsigned most, struct fuse_buf *buf)
 	struct crew *c = h->c;
 
 	pthread_mutex_lock(&c->lock);
-	c->spare[c->spare_count++] = buf->mem;
-	while (!c->ended && !c->stopping && c->waiting >= most)
+	if (buf->mem) /* a new thread's buffer is there already */
+		c->spare[c->spare_count++] = buf->mem;
+	while (!c->ended && !c->stopping && !c->shrinking && c->waiting >= most)
 		pthread_cond_wait(&c->needed, &c->lock);
 	buf->mem = c->spare[--c->spare_count];
-	bool go = !c->ended && !c->stopping;
+	bool go = !c->ended && !c->stopping && c->waiting < most;
 	c->waiting += go;
 	h->waits = go;
 	pthread_mutex_unlock(&c->lock);
@@ -214,8 +220,12 @@ static void serve(struct hand *h, struct fuse_buf *buf)
 		}
 		const bool slow =
 			takes_long(buf) && (!alone || in->opcode == FUSE_READ || more_are_there(c));
-		if (none && (slow || (!alone && more_are_there(c))))
+		if (none && (slow || (!alone && more_are_there(c)))) {
+			pthread_mutex_lock(&c->lock);
+			ensure_sleeper(c);
+			pthread_mutex_unlock(&c->lock);
 			pthread_cond_signal(&c->needed); /* not under the lock that it needs */
+		}
 		may_poll = alone && none && !slow;
 		carry_in_order(h, buf);
 		most = slow && !c->c.has_writers(c->c.arg) ? 2 : 1;
@@ -226,7 +236,7 @@ static void *crew_thread(void *arg)
 {
 	struct hand *h = arg;
 	struct crew *c = h->c;
-	struct fuse_buf buf = {.mem = h->first};
+	struct fuse_buf buf = {.mem = NULL};
 	sigset_t call;
 
 	sigemptyset(&call);
@@ -235,11 +245,38 @@ static void *crew_thread(void *arg)
 	serve(h, &buf);
 	free(buf.mem);
 	pthread_mutex_lock(&c->lock);
+	h->state = HAND_ENDED;
 	bool last = --c->running == 0 && c->ended && !c->stopping;
 	pthread_mutex_unlock(&c->lock);
 	if (last && c->c.ended)
 		c->c.ended(c->c.arg);
 	return NULL;
+}
+
+/* Start a thread unless one is asleep.  After a failure, the watch tries again.  Call it under the
+ * lock. */
+static void ensure_sleeper(struct crew *c)
+{
+	struct hand *h = c->hand;
+
+	if (c->spare_count || c->running == THREADS || c->ended || c->stopping)
+		return;
+	while (h->state == HAND_RUNNING)
+		h++;
+	if (h->state == HAND_ENDED)
+		pthread_join(h->thread, NULL);
+	*h = (struct hand){.c = c};
+	void *buffer = malloc(c->c.write_max + BUFFER_READY);
+
+	if (!buffer || !suspect_thread(&h->thread, crew_thread, h)) {
+		free(buffer);
+		return;
+	}
+	/* A thread that is killed gets no new pages: the request that it was taking would fail. */
+	memset(buffer, 0, BUFFER_READY);
+	c->spare[c->spare_count++] = buffer;
+	h->state = HAND_RUNNING;
+	c->running++;
 }
 
 /* Under the lock; false: the time is over. */
@@ -269,9 +306,11 @@ static void rest(struct crew *c)
 	c->resting = true;
 	if (!watch_for(c, REST_MS) && c->taken == seen && !c->ended && !c->stopping) {
 		give_back(c);
+		c->shrinking = true;
+		pthread_cond_broadcast(&c->needed);
 		pthread_cond_wait(&c->watched, &c->lock);
 	}
-	c->resting = false;
+	c->resting = c->shrinking = false;
 }
 
 static void *watch_thread(void *arg)
@@ -287,8 +326,10 @@ static void *watch_thread(void *arg)
 			rest(c);
 			continue;
 		}
-		if (idle)
+		if (idle) {
+			ensure_sleeper(c);
 			pthread_cond_signal(&c->needed);
+		}
 		(void)watch_for(c, WATCH_MS);
 	}
 	pthread_mutex_unlock(&c->lock);
@@ -305,7 +346,7 @@ static void call_in(struct crew *c)
 {
 	pthread_mutex_lock(&c->lock);
 	while (c->waiting) {
-		for (unsigned k = 0; k < c->started; k++)
+		for (unsigned k = 0; k < THREADS; k++)
 			if (c->hand[k].waits) /* I2 */
 				pthread_kill(c->hand[k].thread, CALL);
 		(void)watch_for(c, CALL_MS);
@@ -323,8 +364,9 @@ void crew_stop(struct crew *c)
 	pthread_cond_signal(&c->watched);
 	pthread_mutex_unlock(&c->lock);
 	call_in(c);
-	for (unsigned k = 0; k < c->started; k++)
-		pthread_join(c->hand[k].thread, NULL);
+	for (unsigned k = 0; k < THREADS; k++)
+		if (c->hand[k].state != HAND_UNUSED)
+			pthread_join(c->hand[k].thread, NULL);
 	if (c->watching)
 		pthread_join(c->watch, NULL);
 	pthread_cond_destroy(&c->needed);
@@ -334,45 +376,25 @@ void crew_stop(struct crew *c)
 	free(c);
 }
 
-static bool start_hand(struct crew *c, struct hand *h)
-{
-	h->c = c;
-	h->first = malloc(c->c.write_max + BUFFER_READY);
-	if (!h->first)
-		return false;
-	/* A thread that is killed gets no new pages: the request that it was taking would fail. */
-	memset(h->first, 0, BUFFER_READY);
-	if (pthread_create(&h->thread, NULL, crew_thread, h) == 0)
-		return true;
-	free(h->first);
-	return false;
-}
-
 enum err crew_start(const struct crew_config *config, struct crew **ret)
 {
 	struct crew *c = calloc(1, sizeof(*c));
 	const struct sigaction call = {.sa_handler = called};
-	sigset_t all, old;
-	int failed = 0;
 
 	if (!c)
 		return fail(ERR_NOMEM);
 	c->c = *config;
-	c->running = THREADS; /* from the start: none may be the last while others are made */
 	pthread_mutex_init(&c->lock, NULL);
 	pthread_cond_init(&c->needed, NULL);
 	pthread_cond_init(&c->closed, NULL);
 	clock_cond_init(&c->watched);
 	(void)sigaction(CALL, &call, NULL);
-	suspect_others(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	c->watching = pthread_create(&c->watch, NULL, watch_thread, c) == 0;
-	while (c->watching && c->started < THREADS && !failed) {
-		failed = !start_hand(c, &c->hand[c->started]);
-		c->started += !failed;
-	}
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (failed || !c->watching) {
+	pthread_mutex_lock(&c->lock);
+	ensure_sleeper(c);
+	c->watching = c->running && suspect_thread(&c->watch, watch_thread, c);
+	c->stopping = !c->watching;
+	pthread_mutex_unlock(&c->lock);
+	if (!c->watching) {
 		crew_stop(c);
 		return fail(ERR_NOMEM);
 	}

@@ -14,6 +14,9 @@
  */
 #include "store/pool.h"
 #include "codec/aead.h"
+#include "os/clock.h"
+#include "store/suspect.h"
+#include <errno.h>
 #include <pthread.h>
 #include <zstd.h>
 
@@ -290,6 +293,7 @@ enum err pool_open(struct bytes sealed, const struct seal_keys *k, const struct 
 /* ---- jobs ---- */
 
 #define POOL_THREADS_MAX 64
+#define IDLE_MS 2000 /* after which a thread ends, unless it is the last */
 
 struct job {
 	struct job *next;
@@ -301,24 +305,39 @@ struct pool {
 	pthread_cond_t more;
 	struct job *first, **last;
 	bool ending;
-	unsigned threads;
-	pthread_t thread[POOL_THREADS_MAX];
+	unsigned threads_max, threads;
+	unsigned jobs; /* queued or running */
+	struct worker {
+		struct pool *pool; /* NULL: there is no thread to join */
+		pthread_t thread;
+		bool is_running;
+	} workers[POOL_THREADS_MAX];
 };
+
+/* Wait under the mutex until a job is queued.  Returns false if the thread is to end. */
+static bool await_job(struct pool *p)
+{
+	while (!p->first && !p->ending) {
+		const struct timespec until = clock_in_ms(IDLE_MS);
+
+		if (p->threads == 1)
+			(void)pthread_cond_wait(&p->more, &p->mutex);
+		else if (pthread_cond_timedwait(&p->more, &p->mutex, &until) == ETIMEDOUT &&
+			 p->threads > 1)
+			break;
+	}
+	return p->first != NULL;
+}
 
 static void *pool_thread(void *arg)
 {
-	struct pool *p = arg;
+	struct worker *w = arg;
+	struct pool *p = w->pool;
 
 	(void)pthread_mutex_lock(&p->mutex);
-	for (;;) {
+	while (await_job(p)) {
 		struct job *j = p->first;
 
-		if (!j && p->ending)
-			break;
-		if (!j) {
-			(void)pthread_cond_wait(&p->more, &p->mutex);
-			continue;
-		}
 		p->first = j->next;
 		if (!p->first)
 			p->last = &p->first;
@@ -326,9 +345,30 @@ static void *pool_thread(void *arg)
 		j->run(j->arg);
 		free(j);
 		(void)pthread_mutex_lock(&p->mutex);
+		p->jobs--;
 	}
+	p->threads--;
+	w->is_running = false;
 	(void)pthread_mutex_unlock(&p->mutex);
 	return NULL;
+}
+
+/* Call it under the mutex. */
+static bool add_thread(struct pool *p)
+{
+	struct worker *w = p->workers;
+
+	assert(p->threads < p->threads_max);
+	while (w->is_running)
+		w++;
+	if (w->pool)
+		(void)pthread_join(w->thread, NULL);
+	w->pool = p;
+	w->is_running = suspect_thread(&w->thread, pool_thread, w);
+	if (!w->is_running)
+		w->pool = NULL;
+	p->threads += w->is_running;
+	return w->is_running;
 }
 
 enum err pool_new(unsigned threads, struct pool **ret)
@@ -340,12 +380,16 @@ enum err pool_new(unsigned threads, struct pool **ret)
 		return fail(ERR_NOMEM);
 	p->last = &p->first;
 	(void)pthread_mutex_init(&p->mutex, NULL);
-	(void)pthread_cond_init(&p->more, NULL);
-	for (; p->threads < threads; p->threads++)
-		if (pthread_create(&p->thread[p->threads], NULL, pool_thread, p)) {
-			pool_free(p);
-			return fail(ERR_NOMEM);
-		}
+	clock_cond_init(&p->more);
+	p->threads_max = threads;
+	(void)pthread_mutex_lock(&p->mutex);
+	const bool started = add_thread(p);
+
+	(void)pthread_mutex_unlock(&p->mutex);
+	if (!started) {
+		pool_free(p);
+		return fail(ERR_NOMEM);
+	}
 	*ret = p;
 	return ERR_OK;
 }
@@ -367,6 +411,8 @@ static enum err submit(struct pool *p, void (*job)(void *arg), void *arg, bool f
 		*at = j;
 		if (!j->next)
 			p->last = &j->next;
+		if (++p->jobs > p->threads && p->threads < p->threads_max)
+			(void)add_thread(p); /* without it, the job waits for another thread */
 		(void)pthread_cond_signal(&p->more);
 	}
 	(void)pthread_mutex_unlock(&p->mutex);
@@ -393,8 +439,9 @@ void pool_free(struct pool *p)
 	p->ending = true;
 	(void)pthread_cond_broadcast(&p->more);
 	(void)pthread_mutex_unlock(&p->mutex);
-	for (unsigned i = 0; i < p->threads; i++)
-		(void)pthread_join(p->thread[i], NULL);
+	for (unsigned i = 0; i < p->threads_max; i++)
+		if (p->workers[i].pool)
+			(void)pthread_join(p->workers[i].thread, NULL);
 	assert(!p->first); /* I2 */
 	(void)pthread_cond_destroy(&p->more);
 	(void)pthread_mutex_destroy(&p->mutex);

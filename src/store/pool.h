@@ -30,7 +30,7 @@ enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
 			size_t plain_len) MUST_USE;
 void pool_forget(void); /* free what those calls keep for the next; any thread */
 
-/* A fixed number of threads that run jobs in order of submission. */
+/* Up to a number of threads that run jobs in order of submission.  An idle pool has one. */
 struct pool;
 enum err pool_new(unsigned threads, struct pool **ret) MUST_USE;
 /* ERR_NOMEM; ERR_CLOSED while pool_free() runs. */

@@ -116,6 +116,24 @@ def after_large_requests(make):
                what="the memory of before", pause=0.5)
 
 
+def threads_follow_the_work(make):
+    a = make("alpha")
+    a.run("daemon", "start")
+    tasks = f"/proc/{a.pid()}/task"
+    before = len(os.listdir(tasks))
+    a.create()
+
+    def work(k):
+        with open(a.path(str(k)), "wb", buffering=0) as f:
+            f.write(os.urandom(200_000))
+            os.fsync(f.fileno())
+
+    for _ in range(2):
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(work, range(32)))
+        eventually(lambda: len(os.listdir(tasks)) - before <= 12, what="few threads")
+
+
 def another_address(make):
     """Nobody looks for them, and yet an address that the machine gets is one to be invited to."""
     a = make("alpha")
