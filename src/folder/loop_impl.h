@@ -17,6 +17,7 @@ struct session {
 	bool is_unnamed; /* at its start, because one of the two devices was joining */
 	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
+	uint64_t journal_end; /* of the folder, at the last loop_refresh_seen() */
 	struct loop_session shown;
 	struct loop_traffic traffic; /* when it was last asked for; under the lock */
 	struct wr refused; /* the first bundle that the full disk did not take */

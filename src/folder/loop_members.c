@@ -233,8 +233,14 @@ void loop_refresh_seen(struct loop *l)
 	for (uint32_t i = 0; i < l->session_count; i++)
 		if (l->sessions[i].member)
 			set_seen(l, &l->sessions[i], 0);
-	for (uint32_t i = 0; i < l->session_count; i++)
-		presence_save_last_seen(l->sessions[i].folder->presence);
+	for (uint32_t i = 0; i < l->session_count; i++) {
+		struct session *s = &l->sessions[i];
+		const uint64_t journal_end = files_journal_end(host_files(s->folder->host));
+
+		if (journal_end != s->journal_end) /* otherwise the disk may be asleep */
+			presence_save_last_seen(s->folder->presence);
+		s->journal_end = journal_end;
+	}
 }
 
 int64_t loop_last_seen(struct loop *l, const struct folder *f, const struct device_id *d)
