@@ -30,7 +30,7 @@ bench_space_timeshift_so_CPPFLAGS =
 bench_space_timeshift_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS)
 bench_space_timeshift_so_LDFLAGS = -shared
 bench_space_timeshift_so_LDADD = -ldl
-EXTRA_DIST += bench/space/history.py bench/space/year.py
+EXTRA_DIST += bench/space/history.py bench/space/scattered.py bench/space/year.py
 
 noinst_PROGRAMS += bench/sync/apply bench/sync/catchup bench/sync/live bench/sync/visible
 bench_sync_apply_SOURCES = bench/sync/apply.c bench/sync/twins.c bench/sync/twins.h

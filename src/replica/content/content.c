@@ -773,6 +773,12 @@ enum err content_recheck(struct content *c, struct step *s)
 
 #define REST_USEC 50000 /* five times what a look at CONTENT_BUCKETS files may take */
 
+/* Each scattered write costs a whole chunk in history and traffic.  A large open file with many of
+ * them, such as a disk image, therefore gets fewer versions. */
+#define SCATTERED_SEEKS 8
+#define SCATTERED_BYTES (16U << 20)
+#define SCATTERED_USEC (UINT64_C(300) * 1000 * 1000)
+
 /* When it is sealed again, or cut; UINT64_MAX: that is not a matter of time. */
 static uint64_t due_at(const struct file *f)
 {
@@ -782,6 +788,8 @@ static uint64_t due_at(const struct file *f)
 		return UINT64_MAX;
 	if (!f->writers || f->active->sum.written >= CONTENT_BUSY_BYTES)
 		return 0; /* as soon as it may */
+	if (f->active->seeks >= SCATTERED_SEEKS && f->active->size >= SCATTERED_BYTES)
+		return f->active->first_usec + SCATTERED_USEC;
 	return MIN(f->active->last_usec + CONTENT_QUIET_USEC,
 		   f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
 }

@@ -177,6 +177,8 @@ enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct exten
 	enum err err = extents_put(x, w->no, e);
 
 	follow_sum(w, x, before);
+	w->seeks += e.off != w->write_end && e.off < w->base_limit;
+	w->write_end = e.off + e.len;
 	w->size = MAX(w->size, e.off + e.len);
 	return err ? err : work_store(kv, w);
 }

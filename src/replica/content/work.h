@@ -47,6 +47,8 @@ struct work {
 	bool delayed; /* it was closed, and appends.h commits it later */
 	uint64_t grace_end; /* if it is still uncommitted then, it is a barrier no longer; or 0 */
 	struct extents_sum sum; /* of its extents */
+	uint64_t write_end; /* where the last write ended */
+	uint64_t seeks; /* writes over the base that did not continue the previous one */
 	int64_t changed_ms; /* wall time of its last change, since the start; or 0 */
 	uint64_t first_usec, last_usec; /* of its writes, monotonic */
 	uint64_t retry_usec; /* sealing is to be tried again; 0: under way or not begun */
