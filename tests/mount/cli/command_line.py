@@ -237,6 +237,8 @@ def reused_mount_point(make):
     a.run("mount", "docs")
     assert a.json("leave", a.dir, "--force")["name"] == "docs"
     a.run("mount", "old")
+    write(a.path(".peerfsignore"), b"/inner\n")
+    os.mkdir(a.path("inner"))
     a.run("create", "inner", a.path("inner"))
     a.run("umount", a.path("inner"))
     a.run("umount", a.path("inner"), code=10)
