@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/families.h"
+#include "cli/files/git_resolve.h"
 #include "cli/files/list_changes.h"
 #include "cli/files/purge.h"
 #include "cli/files/undo.h"
@@ -34,12 +35,18 @@ static enum exits run_resolve(const struct call *call)
 		(void)json_array_append_new(paths, client_path(json_object(), "path", path));
 		free(path);
 	}
-	json_t *parameters =
-		json_pack("{s:o, s:b}", "paths", paths, "all", command_flag(call, "all"));
+	json_t *parameters = json_pack("{s:o, s:b, s:b}", "paths", paths, "all",
+				       command_flag(call, "all"), "runs_git", true);
 
-	x = client_once(false, "resolve", client_path(parameters, "keep", keep), &answer);
+	x = client_once(false, command_flag(call, "whole") ? "resolve_whole" : "resolve",
+			client_path(parameters, "keep", keep), &answer);
 	if (x)
 		return x;
+	x = git_resolve_finish(answer, keep);
+	if (x) {
+		json_decref(answer);
+		return x;
+	}
 	request_print(answer, show_resolved);
 	const json_int_t unresolved = json_integer_value(json_object_get(answer, "unresolved"));
 
@@ -94,6 +101,7 @@ static const struct command_option resolve_options[] = {
 	 "that both sides started from, the version of DEVICE, or the conflict "
 	 "copy NAME"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
+	{"whole", NULL, "Undo all of the other side's concurrent changes below the directory PATH"},
 	{0},
 };
 
@@ -123,7 +131,8 @@ const struct command cmd_history_commands[] = {
 		.name = "resolve",
 		.arguments = "PATH...",
 		.summary = "Resolve a conflict on every device",
-		.example = "peerfs resolve notes.txt --keep mine",
+		.example = "peerfs resolve notes.txt --keep mine\n"
+			   "peerfs resolve vault --whole --keep theirs",
 		.options = resolve_options,
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * hostgit.c - read git's packed-refs files for the replica
+ * hostgit.c - read git's packed-refs, indexes and lists of reftables for the replica
  *
  * Part of host.h.  The replica cannot read contents itself (replica/node_git.h).  A job of the pool
  * reads each version that it asks for.  The job never waits for the network: it starts a download,
@@ -38,8 +38,7 @@ static void deliver(struct host *h, const struct node_git_want *want)
 {
 	struct event fetch = {.kind = EV_FETCH, .by_daemon = true, .hold.inode = want->file};
 	struct wr contents = {0};
-	enum err e =
-		host_read_version(h, want->file, want->version, GITPACKED_BYTES_MAX, &contents);
+	enum err e = host_read_version(h, want->file, want->version, GITSCAN_BYTES_MAX, &contents);
 
 	if (e == ERR_AGAIN && (want->optional || host_step(h, &fetch)))
 		e = ERR_UNREACHABLE;

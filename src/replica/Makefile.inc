@@ -9,6 +9,7 @@ libcore_a_SOURCES += \
 	src/replica/node_absent.c src/replica/node_absent.h \
 	src/replica/node_accept.c \
 	src/replica/node_base.c src/replica/node_base.h \
+	src/replica/node_sides.c src/replica/node_sides.h \
 	src/replica/node_trigger.c src/replica/node_trigger.h \
 	src/replica/node_cache.c src/replica/node_cache.h \
 	src/replica/node_cards.c src/replica/node_cards.h \

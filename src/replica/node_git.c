@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
 /*
- * node_git.c - when git repositories are repaired after a merge
+ * node_git.c - when git repositories and unchanged saves are repaired after a merge
  *
  * tree/gitmerge repairs a repository; this module decides when.  A writer queues a repository when
  * it merges a concurrent change into it.  It repairs it in the step in which it has caught up with
  * its connected peers.  Repairing earlier would preserve conflicts that the next bundles end.
  *
- * Nothing else queues a repository, except a request (EV_GIT) and a rebuild of the tree.  So an
- * upgrade leaves the conflicts of an older store as they are.
+ * Any directory that gets a conflict copy enters the same queue, for tree/unchanged.
+ *
+ * A request (EV_GIT) and a rebuild of the tree also fill the queue, and so does git gc in a
+ * repository whose reftables are in conflict.  An upgrade leaves old conflicts as they are.
  *
  * A repository that stays queued beyond one step is recorded, so that a crash does not lose it.
  * Rows: STATE_GIT inode -> (empty), as J_GIT says
@@ -16,14 +18,21 @@
 #include "base/room.h"
 #include "replica/node_impl.h"
 #include "replica/tree/gitdir.h"
-#include "replica/tree/gitmerge.h"
+#include "replica/tree/gitobjects.h"
+#include "replica/tree/gitstack.h"
 #include "replica/tree/names.h"
+#include "replica/tree/unchanged.h"
 
 #define STALL_USEC (UINT64_C(5) * 1000 * 1000) /* stop waiting for bundles that do not come */
+#define BUSY_USEC                                                                                  \
+	(UINT64_C(2) * 1000 * 1000) /* between two looks at a file that is being written */
+#define GC_USEC (UINT64_C(200) * 1000) /* after the last file that git gc has removed */
 #define ENTRIES_MAX 64 /* J_GIT entries in one step */
 
 struct repo {
 	struct gitmerge merge;
+	struct unchanged saves;
+	uint64_t not_before_usec;
 	bool recorded; /* it has a row */
 };
 
@@ -87,7 +96,9 @@ static struct repo *find_repo(const struct node_git *g, struct inode_id id)
 
 bool node_git_is_queued(const struct node *n, struct inode_id repo)
 {
-	return find_repo(n->git, repo) != NULL;
+	const struct repo *r = find_repo(n->git, repo);
+
+	return r && r->merge.result != GITMERGE_DONE;
 }
 
 /* Queue a repository, or restart its repair. */
@@ -103,7 +114,7 @@ static enum err enqueue(struct node_git *g, struct inode_id id, bool recorded)
 		r += g->repos_count++;
 		r->recorded = recorded;
 	}
-	r->merge = (struct gitmerge){.repo = id, .result = GITMERGE_MORE};
+	*r = (struct repo){.merge = {.repo = id, .result = GITMERGE_MORE}, .recorded = r->recorded};
 	return ERR_OK;
 }
 
@@ -215,9 +226,30 @@ static enum err enqueue_all(struct node *n)
 	auto_ids repos = {0};
 	enum err e = node_may_write(n) ? gitdir_list(n->view, &repos) : ERR_OK;
 
+	if (!e && node_may_write(n))
+		e = unchanged_list(n->view, &repos);
 	n->git_rescan = false;
 	for (uint32_t k = 0; k < repos.count && !e; k++)
 		e = enqueue(n->git, repos.at[k], false);
+	return e;
+}
+
+/* Queue the repository from which a name has gone, if git does not see all of its tips. */
+static enum err note_collected(struct node *n, struct inode_id dir, struct bytes name)
+{
+	struct gitdir_place place;
+	struct shown s;
+
+	if (!gitobjects_is_collectable(name) || !view_lookup(n->view, dir, name, &s) ||
+	    !view_parent(n->view, dir, &dir) || !gitdir_locate(n->view, dir, &place) ||
+	    !gitstack_is_undecided(n->view, place.repo) || !node_may_write(n))
+		return ERR_OK;
+	const struct repo *queued = find_repo(n->git, place.repo);
+	const bool is_due = queued && !queued->not_before_usec;
+	const enum err e = enqueue(n->git, place.repo, false);
+
+	if (!e && !is_due)
+		find_repo(n->git, place.repo)->not_before_usec = n->step.now + GC_USEC;
 	return e;
 }
 
@@ -237,22 +269,29 @@ enum err node_git_note(struct node *n)
 		struct gitdir_place place;
 		struct shown s;
 
-		if (c->kind != CHANGE_ENTRY || inode_equal(c->inode, last))
+		if (c->kind != CHANGE_ENTRY)
 			continue;
 		/* Committing a draft can also make a conflict copy. */
 		const struct bytes name = {c->name, c->name_len};
+		const bool is_copy = names_is_dated(name) &&
+				     !view_lookup(n->view, c->inode, name, &s) && s.suffixed;
 
-		if (!concurrent && (!names_is_dated(name) ||
-				    view_lookup(n->view, c->inode, name, &s) || !s.suffixed))
+		if (!concurrent && !is_copy) {
+			e = note_collected(n, c->inode, name);
 			continue;
-		last = c->inode;
-		if (node_may_write(n) && gitdir_locate(n->view, c->inode, &place))
+		}
+		if (!node_may_write(n))
+			break;
+		if (is_copy)
+			e = enqueue(g, c->inode, false);
+		if (!e && !inode_equal(c->inode, last) && gitdir_locate(n->view, c->inode, &place))
 			e = enqueue(g, place.repo, false);
+		last = c->inode;
 	}
 	return e;
 }
 
-/* ---- versions of packed-refs ---- */
+/* ---- versions that a repair reads ---- */
 
 static enum err read_file(void *arg, struct inode_id file, struct dot version, bool optional,
 			  struct bytes *ret)
@@ -310,6 +349,7 @@ enum err node_git_on_event(struct node *n, struct event *ev)
 		wr_bytes(&f->contents, ev->git.contents);
 		f->state = f->contents.bad ? fail(ERR_NOMEM) : ev->git.err;
 		repo->merge.result = GITMERGE_MORE;
+		repo->saves = (struct unchanged){0};
 	}
 	return ERR_OK;
 }
@@ -331,23 +371,45 @@ static bool has_caught_up(struct node *n)
 static struct repo *schedule(struct node *n)
 {
 	struct node_git *g = n->git;
+	struct repo *first = NULL;
 
 	g->due_usec = UINT64_MAX;
 	if (!g->repos_count || !write_state_is_started(&n->write) || n->unsettled || n->cuts_due ||
 	    !node_may_write(n))
 		return NULL;
-	for (uint32_t k = 0; k < g->repos_count; k++) {
-		if (g->repos[k].merge.result != GITMERGE_MORE)
+	for (struct repo *r = g->repos; r < g->repos + g->repos_count; r++) {
+		if (r->merge.result != GITMERGE_MORE && r->saves.done)
 			continue;
-		g->due_usec = has_caught_up(n) ? 0 : g->progress_usec + STALL_USEC;
-		return &g->repos[k];
+		if (!first || r->not_before_usec < first->not_before_usec)
+			first = r;
+		if (!first->not_before_usec)
+			break;
 	}
-	return NULL;
+	if (first)
+		g->due_usec = MAX(first->not_before_usec,
+				  has_caught_up(n) ? 0 : g->progress_usec + STALL_USEC);
+	return first;
+}
+
+static bool is_own(void *arg, uint64_t writer)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	return node_author(arg, writer, name);
+}
+
+static bool is_busy(void *arg, struct inode_id file, struct dot version)
+{
+	struct node *n = arg;
+
+	return content_is_written(n->content, file) ||
+	       content_is_edited(n->content, file, version) ||
+	       content_database_state(n->databases, file);
 }
 
 static enum err run_pass(struct node *n, struct repo *r)
 {
-	const struct gitpacked_reader reader = {n->git, read_file};
+	const struct unchanged_hooks hooks = {{n->git, read_file}, n, is_own, is_busy};
 	enum err e = node_begin_write(n);
 
 	if (e)
@@ -355,15 +417,24 @@ static enum err run_pass(struct node *n, struct repo *r)
 	n->git->repairing = r->merge.repo;
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em = outbox_emitter(n->outbox);
-	const enum err failed = gitmerge_pass(n->view, &em, &reader, &r->merge);
+	enum err failed = r->saves.done
+				  ? ERR_OK
+				  : unchanged_pass(n->view, &em, &hooks, r->merge.repo, &r->saves);
 
+	if (!failed && r->merge.result == GITMERGE_MORE)
+		failed = gitmerge_pass(n->view, &em, &hooks.reader, &r->merge);
+	if (r->saves.done && r->saves.busy && r->merge.result != GITMERGE_MORE) {
+		r->saves = (struct unchanged){0};
+		r->not_before_usec = n->step.now + BUSY_USEC;
+	}
 	e = outbox_end(n->outbox);
 	if (failed)
 		step_report(&n->step, true,
-			    "cannot merge a git repository: %s. To see what is left, run: peerfs "
+			    "cannot merge concurrent changes: %s. To see what is left, run: peerfs "
 			    "conflicts",
 			    err_text(failed));
-	if (e || (!failed && r->merge.result != GITMERGE_DONE))
+	if (e ||
+	    (!failed && (r->merge.result != GITMERGE_DONE || !r->saves.done || r->saves.waits)))
 		return e;
 	if (r->recorded)
 		e = record(n, r->merge.repo, false);

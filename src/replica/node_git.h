@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* node_git.h - when git repositories are repaired after a merge */
+/* node_git.h - when git repositories and unchanged saves are repaired after a merge */
 #ifndef NODE_GIT_H
 #define NODE_GIT_H
 
@@ -20,13 +20,13 @@ enum err node_git_repair(struct node *n, const struct event *ev) MUST_USE;
 uint64_t node_git_deadline(const struct node *n);
 enum err node_git_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_GIT */
 
-/* Return true while a repository is queued. */
+/* Return true until the refs and objects of a queued repository are repaired. */
 bool node_git_is_queued(const struct node *n, struct inode_id repo);
 
 /* Write the label that conflict names of refs have for a writer, or for this device if it is 0. */
 void node_git_label(struct node *n, uint64_t writer, char ret[GITREF_LABEL_MAX + 1]);
 
-/* A version of packed-refs that a repair needs.  The caller delivers it with EV_GIT. */
+/* A version that a repair needs.  The caller delivers it with EV_GIT. */
 struct node_git_want {
 	uint64_t number; /* rises with each request, from 1 */
 	struct inode_id file;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_gitref.c - git's ref files, which any writer can send; the input is also a device's name */
+/* fuzz_gitref.c - git's refs and indexes, which any writer can send; also a device's name */
+#include "codec/gitindex.h"
 #include "codec/gitref.h"
 #include <assert.h>
 
@@ -34,6 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (!size)
 		return 0;
+	const struct bytes first = {data, size / 2}, second = {data + size / 2, size - size / 2};
+
+	(void)gitindex_equal(rest, rest);
+	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))
 		assert(bytes_prefix(rest, bytes_text(oid.hex)) && size <= strlen(oid.hex) + 1);

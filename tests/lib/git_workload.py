@@ -6,18 +6,43 @@ a group of connected devices.  One device of each side works.  When the sides me
 branch tip that a side has set, or that no side has moved, must be reachable from a ref.
 """
 
+import contextlib
 import os
 import shutil
 import subprocess
 import tempfile
 
-from devices import PATIENCE, write
+from devices import PATIENCE, PEERFS, eventually, same, write
 
 BRANCHES = ("main", "topic", "feature/x")
 FILES = ("notes", "src/one.c", "src/two.c")
+RULES = ("*.idx", "*.pack", "logs", "tags", "feature/", "topic", "index", "*.ref", "*.list", "HEAD",
+         "objects/", "[0-9a-f][0-9a-f]/", "refs", ".git", "*.git", "!main")
 ENVIRONMENT = dict(os.environ, GIT_CONFIG_GLOBAL="/dev/null", GIT_CONFIG_NOSYSTEM="1", LC_ALL="C",
+                   GIT_CONFIG_PARAMETERS="'maintenance.auto=false'",
                    GIT_AUTHOR_NAME="test", GIT_AUTHOR_EMAIL="test@example.invalid",
                    GIT_COMMITTER_NAME="test", GIT_COMMITTER_EMAIL="test@example.invalid")
+
+
+def use_current_git():
+    """Prefer the git that scripts/fetch-garage gets.  Return whether git supports reftables.
+
+    Call this before making devices, because peerfs resolve runs git too.
+    """
+    build = os.path.dirname(PEERFS)
+    fetched = [os.path.join(where, "git.env", "bin") for where in (build, os.path.dirname(build))]
+    os.environ["PATH"] = ENVIRONMENT["PATH"] = os.pathsep.join([*fetched, os.environ["PATH"]])
+    return tuple(map(int, git("/", "version").split()[2].split(".")[:2])) >= (2, 45)
+
+
+@contextlib.contextmanager
+def apart(a, b):
+    same(a, b)  # this also fetches all contents
+    b.run("pause")
+    eventually(lambda: not b.connected() and not a.connected(), what="the partition")
+    yield
+    b.run("resume")
+    same(a, b)
 
 
 def start(where, *args):
@@ -44,7 +69,7 @@ def tips(where):
 
 
 class GitWorkload:
-    def __init__(self, dice, device, directory):
+    def __init__(self, dice, device, directory, reftables=(False, False)):
         self.dice = dice
         self.directory = directory
         self.commits = 0
@@ -52,8 +77,9 @@ class GitWorkload:
         self.sides = {}  # repository -> the tips of each side after it
         work, bare = self.paths(device)
         os.makedirs(work)
-        git(work, "init", "-q", "--template=", "-b", "main")
-        git(work, "init", "-q", "--template=", "-b", "main", "--bare", bare)
+        formats = [["--ref-format=reftable"] if wanted else [] for wanted in reftables]
+        git(work, "init", "-q", "--template=", "-b", "main", *formats[0])
+        git(work, "init", "-q", "--template=", "-b", "main", *formats[1], "--bare", bare)
         git(work, "remote", "add", "origin", "../bare.git")
         git(work, *self.commit(work))
         git(work, "push", "-q", "origin", "main")
@@ -99,6 +125,24 @@ class GitWorkload:
             self.clean_up(device)
         return command
 
+    def look(self, device):
+        """Run commands that change nothing, although git rewrites the index."""
+        work = self.paths(device)[0]
+        os.utime(os.path.join(work, git(work, "ls-files").split()[0]),
+                 (0, self.dice.randrange(1 << 30)))
+        command = self.dice.choice((("status",), ("diff",), ("describe", "--always", "--dirty")))
+        git(work, *command)
+        return command
+
+    def staged(self, device):
+        return git(self.paths(device)[0], "ls-files", "--stage")
+
+    def change_rules(self, device):
+        """Write ignore rules that match names inside the repositories."""
+        rules = self.dice.sample(RULES, self.dice.randrange(5))
+        write(device.path(".peerfsignore"), "".join(rule + "\n" for rule in rules).encode())
+        return "ignore", rules
+
     def start_step(self, device):
         """Start one command, for the caller to interrupt."""
         work = self.paths(device)[0]
@@ -124,7 +168,9 @@ class GitWorkload:
 
     def check_intact(self, device):
         for where in self.paths(device):
-            git(where, "fsck", "--no-dangling", "--no-progress")
+            fsck = start(where, "fsck", "--no-dangling", "--no-progress")
+            printed = "".join(fsck.communicate(timeout=PATIENCE))
+            assert not fsck.returncode and not printed, f"git fsck in {where}: {printed}"
             git(where, "log", "--all", "--oneline")
 
     def check_usable(self, device):
@@ -153,4 +199,4 @@ class GitWorkload:
         for where in (work, bare):
             for name in git(where, "for-each-ref", "--format=%(refname)").split():
                 if not name.endswith(tuple("/" + branch for branch in BRANCHES)):
-                    git(where, "update-ref", "-d", name)
+                    git(where, "update-ref", "--no-deref", "-d", name)

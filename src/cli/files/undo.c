@@ -99,7 +99,7 @@ static json_int_t number(const json_t *o, const char *key)
 
 /* A byte string that came as text or, with _hex behind its key, in hex; false: too long, or none.
  */
-static bool bytes_in(const json_t *o, const char *key, char *ret, size_t room)
+bool undo_bytes_in(const json_t *o, const char *key, char *ret, size_t room)
 {
 	char key_hex[32];
 	const char *text = json_string_value(json_object_get(o, key));
@@ -228,7 +228,7 @@ static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
 		return EXIT_DONE;
 	if (type && strcmp(type, "symlink") == 0) {
 		times_of(entry, times);
-		if (!bytes_in(entry, "target", target, sizeof(target)) ||
+		if (!undo_bytes_in(entry, "target", target, sizeof(target)) ||
 		    symlink(target, o->to) < 0 ||
 		    utimensat(AT_FDCWD, o->to, times, AT_SYMLINK_NOFOLLOW) < 0)
 			return cannot_create(o->to);
@@ -295,7 +295,7 @@ static enum exits take_entry(struct out *o)
 static enum exits take_child(struct out *o, const struct level *l, const json_t *child)
 {
 	char name[NAME_MAX + 1];
-	const bool named = bytes_in(child, "name", name, sizeof(name));
+	const bool named = undo_bytes_in(child, "name", name, sizeof(name));
 
 	if (named)
 		treewalk_advance(&o->walk, bytes_text(name));

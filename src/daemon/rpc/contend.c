@@ -12,6 +12,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/gitconflict.h"
 #include "daemon/rpc/recall.h"
+#include "daemon/rpc/regain.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
 #include "replica/tree/names.h"
@@ -209,7 +210,8 @@ struct listed { /* a conflict of a folder */
 	uint8_t file[NAME_BYTES_MAX]; /* the name that it contends for */
 	bool asked; /* to be ended */
 	struct gitconflict *repo; /* NULL: it is in no git repository */
-	bool is_ref;
+	bool is_ref, is_tables; /* a loose ref, or a list of reftables */
+	struct inode_id unit; /* the directory of which one side is to stay, or none */
 	bool whole; /* asked together with the rest of its repository */
 };
 struct all { /* of them, one group behind the other */
@@ -285,6 +287,9 @@ static bool list_one(void *arg, struct node *n, const struct conflict *c)
 	l->failed = gitconflict_add(&l->repos, node_view(n), &c->s, &one->repo) != ERR_OK;
 	one->is_ref = one->repo && c->s.type == TYPE_FILE &&
 		      gitdir_locate(node_view(n), c->s.at, &place) && place.area == GITDIR_REFS;
+	one->is_tables =
+		one->repo && !one->is_ref && names_is_dated(name_of(&c->s)) &&
+		bytes_equal((struct bytes){one->file, one->file_len}, bytes_text("tables.list"));
 	return !l->failed;
 }
 
@@ -318,8 +323,21 @@ static bool is_below(struct view *v, const struct shown *s, struct inode_id dir)
 	return true;
 }
 
+/* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
+static struct inode_id find_unit(struct view *v, struct shown s, struct inode_id top)
+{
+	static const char *const names[] = {".hg", ".svn", ".jj"};
+	struct inode_id unit = {0, 0};
+
+	while (!inode_equal(s.id, top) && s.kind != SHOWN_ROOT && !view_find(v, s.at, &s))
+		for (size_t k = 0; k < ARRAY_LEN(names); k++)
+			if (bytes_equal(name_of(&s), bytes_text(names[k])))
+				unit = s.id;
+	return unit;
+}
+
 /* The group of an entry. */
-static bool ask_group(struct all *l, const struct shown *s)
+static bool ask_group(struct all *l, const struct shown *s, struct inode_id unit)
 {
 	const struct listed key = listed_of(s, CONFLICT_NONE);
 	uint32_t low = 0, high = l->count;
@@ -332,8 +350,10 @@ static bool ask_group(struct all *l, const struct shown *s)
 			high = mid;
 	}
 	bool any = low < l->count && group_compare(&l->at[low], &key) == 0;
-	for (; low < l->count && group_compare(&l->at[low], &key) == 0; low++)
+	for (; low < l->count && group_compare(&l->at[low], &key) == 0; low++) {
 		l->at[low].asked = true;
+		l->at[low].unit = unit;
+	}
 	return any;
 }
 
@@ -347,7 +367,7 @@ static enum err ask_path(struct host *h, struct all *l, const char *rest, bool b
 	struct view *v = node_view(host_node(h));
 	enum err e = tell_walk(v, rest, &s);
 
-	*any = !e && s.kind != SHOWN_ROOT && ask_group(l, &s);
+	*any = !e && s.kind != SHOWN_ROOT && ask_group(l, &s, (struct inode_id){0, 0});
 	struct inode_id repo = {0, 0};
 	const bool is_repo = !e && gitconflict_repo_at(v, &s, &repo);
 
@@ -358,6 +378,7 @@ static enum err ask_path(struct host *h, struct all *l, const char *rest, bool b
 		    (below && is_below(v, &one->s, s.id))) {
 			*any = one->asked = true;
 			one->whole = one->repo != NULL;
+			one->unit = find_unit(v, one->s, s.id);
 		}
 		host_yield(h);
 	}
@@ -727,6 +748,7 @@ struct ending { /* of conflicts, as asked */
 	char file[NAME_BYTES_MAX + 1]; /* that the last one was about */
 	json_t *failed;
 	json_t *dropped; /* tips of git refs */
+	json_t *repositories; /* that the caller finishes */
 	enum exits exit; /* of the first that failed */
 	struct folders_say *say; /* why */
 	struct reason *why; /* the one at hand did */
@@ -856,6 +878,112 @@ static enum exits begin_repo(struct ending *x, const struct listed *l)
 	return EXIT_CONFLICT;
 }
 
+static void put_path_of(struct ending *x, json_t *o, const char *key, struct inode_id id)
+{
+	host_lock(x->folder->host);
+	if (view_path(node_view(host_node(x->folder->host)), id, x->path + x->mount_len,
+		      PATH_BYTES - x->mount_len))
+		x->path[x->mount_len] = 0;
+	host_unlock(x->folder->host);
+	if (o)
+		tell_put(o, key, x->path);
+}
+
+/* Leave the lists of reftables in a group to the caller, and with them their repository. */
+static enum exits defer_tables(struct ending *x, const struct listed *l)
+{
+	const char *keep = x->ask->keep;
+	const struct group *g = x->g;
+	const int32_t holder = name_holder(g);
+	const int32_t side = is_side(keep) ? find_side(x->folder->host, g, keep) : holder;
+	struct inode_id gitdir = l->repo->repo;
+
+	if (!x->ask->runs_git || !l->whole || holder < 0 ||
+	    (!is_side(keep) && strcmp(keep, "both") != 0))
+		return folders_failed(&x->why->released, EXIT_CONFLICT,
+				      "it holds all branches of one side. To keep them, run: "
+				      "peerfs resolve REPOSITORY --keep both");
+	host_lock(x->folder->host);
+	(void)view_parent(node_view(host_node(x->folder->host)), g->dir, &gitdir);
+	host_unlock(x->folder->host);
+	if (!l->repo->reftables)
+		l->repo->reftables = json_array();
+	for (int32_t i = 0; i < (int32_t)g->count; i++) {
+		if (i == holder)
+			continue;
+		json_t *o = json_pack("{s:o, s:o, s:b}", "device", tell_text(g->authors[i]),
+				      "winner", tell_text(g->authors[holder]), "keep", i == side);
+
+		put_path_of(x, o, "path", g->at[i].id);
+		put_path_of(x, o, "gitdir", gitdir);
+		(void)json_array_append_new(l->repo->reftables, o);
+	}
+	return EXIT_DONE;
+}
+
+static void note_repository(struct ending *x, const struct gitconflict *repo)
+{
+	json_t *o = json_pack("{s:O*}", "reftables", repo->reftables);
+
+	put_path_of(x, o, "path", repo->repo);
+	(void)json_array_append_new(x->repositories, o);
+}
+
+static const char *side_failure(enum err e)
+{
+	if (e == ERR_STALE)
+		return "it has changed since the sides met, or has no concurrent changes. Resolve "
+		       "its files one by one, or use peerfs restore --at TIME.";
+	if (e == ERR_INVAL)
+		return "--keep does not name exactly one side. Use --whole with --keep mine, "
+		       "theirs or DEVICE.";
+	if (e == ERR_NODATA)
+		return "the history no longer has all of that side. Resolve its files one by one.";
+	if (e == ERR_UNREACHABLE)
+		return "no connected device has all files of that side. To see which devices are "
+		       "connected, run: peerfs peers";
+	return e == ERR_BUSY ? "a file in it is being written. Close the file and try again."
+			     : err_text(e);
+}
+
+/* Keep one side of a directory, and accept the entries that are left where they are. */
+static void end_unit(struct ending *x, struct inode_id dir)
+{
+	struct host *h = x->folder->host;
+	uint64_t changed;
+
+	host_lock(h);
+	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++)
+		if (is_below(node_view(host_node(h)), &l->s, dir))
+			l->unit = dir;
+	host_unlock(h);
+	enum err e = regain_side(h, dir, x->ask->keep, &changed);
+
+	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++) {
+		if (!inode_equal(l->unit, dir))
+			continue;
+		l->asked = false;
+		find_group(h, l, 1, x->g);
+		if (!e && x->g->count)
+			e = settle(h, x->g, -1, NULL);
+	}
+	put_path_of(x, NULL, NULL, dir);
+	x->entries += changed;
+	x->ended += !e;
+	if (e)
+		note_failure(x, x->path,
+			     folders_failed(&x->why->released,
+					    e == ERR_STALE || e == ERR_INVAL || e == ERR_NODATA
+						    ? EXIT_CONFLICT
+						    : exits_of(e),
+					    "%s: %s",
+					    changed ? "it was only partly restored"
+						    : "nothing was changed",
+					    side_failure(e)));
+	else
+		(void)snprintf(x->file, sizeof(x->file), "the directory");
+}
+
 static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
 {
 	struct gitconflict *repo = l->repo;
@@ -863,13 +991,13 @@ static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
 	find_group(x->folder->host, l, count, x->g);
 	const uint32_t entries = x->g->count;
 
-	if (!entries || (l->whole && repo->failed))
+	if (!entries || (l->whole && (repo->failed || (repo->reftables && !l->is_tables))))
 		return;
 	set_path(x, &x->g->at[0]);
 	enum exits bad = repo ? begin_repo(x, l) : EXIT_DONE;
 
 	if (!bad)
-		bad = end_group(x, l);
+		bad = l->is_tables ? defer_tables(x, l) : end_group(x, l);
 	if (bad) {
 		if (repo)
 			repo->failed = true;
@@ -888,10 +1016,15 @@ static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
 }
 
 /* Refs come first: if one cannot be decided, the index and HEAD of its repository must stay. */
-static void end_asked(struct ending *x, struct bytes mount)
+static void end_asked(struct ending *x)
 {
-	memcpy(x->path, mount.at, mount.len);
-	x->mount_len = mount.len;
+	for (uint32_t i = 0; i < x->all.count; i++) {
+		const struct listed *l = &x->all.at[i];
+
+		if (l->asked && !inode_none(l->unit) &&
+		    (is_side(x->ask->keep) || may_be_device(l, x->ask->keep)))
+			end_unit(x, l->unit);
+	}
 	for (int refs = 1; refs >= 0; refs--) {
 		for (uint32_t i = 0, next; i < x->all.count; i = next) {
 			const struct listed *l = &x->all.at[i];
@@ -899,13 +1032,18 @@ static void end_asked(struct ending *x, struct bytes mount)
 			for (next = i + 1;
 			     next < x->all.count && !group_compare(l, &x->all.at[next]);)
 				next++;
-			if (l->asked && l->is_ref == refs)
+			if (l->asked && (l->is_ref || l->is_tables) == refs)
 				end_listed(x, l, next - i);
 		}
 	}
-	for (struct gitconflict *repo = x->all.repos; repo; repo = repo->next)
+	for (struct gitconflict *repo = x->all.repos; repo; repo = repo->next) {
 		if (repo->tips)
 			gitconflict_dropped(x->folder->host, repo, repo->tips, x->dropped);
+		if (repo->counted && repo->failed)
+			x->ended--;
+		else if (repo->counted)
+			note_repository(x, repo);
+	}
 }
 
 /* Repair the git repositories that a path concerns, because no writer may have done so yet.  Add
@@ -957,7 +1095,7 @@ static enum err list_again(struct ending *x)
 
 		if (!was->asked)
 			continue;
-		bool left = ask_group(&x->all, &was->s);
+		bool left = ask_group(&x->all, &was->s, was->unit);
 
 		for (uint32_t k = 0; was->whole && !was->repo->counted && k < x->all.count; k++) {
 			struct listed *l = &x->all.at[k];
@@ -967,6 +1105,7 @@ static enum err list_again(struct ending *x)
 		}
 		if (was->repo && !was->repo->counted && !left) { /* the repair has ended it */
 			x->ended++;
+			note_repository(x, was->repo);
 			(void)snprintf(x->file, sizeof(x->file), "%s", REPOSITORY);
 		}
 		if (was->repo)
@@ -990,7 +1129,7 @@ static void ask_for(struct ending *x, const char *path, const char *rest)
 		e = ask_path(x->folder->host, &x->all, rest, x->ask->all, &more);
 	if (e == ERR_TIMEDOUT) {
 		explain(x->why,
-			"its packed-refs is on no connected device. To see which devices are "
+			"its list of refs is on no connected device. To see which devices are "
 			"connected, run: peerfs peers");
 		(void)snprintf(x->why->released.text, sizeof(x->why->released.text), "%s: %s", path,
 			       err_text(e));
@@ -999,13 +1138,27 @@ static void ask_for(struct ending *x, const char *path, const char *rest)
 		note_failure(x, path, exits_of(e));
 	} else if (e) {
 		note_failure(x, path, say_failed(path, e, x->why));
-	} else if (!any && !more) {
+	} else if (!any && !more && !x->ask->has_run_git) {
 		explain(x->why, "it has no conflict. To list the conflicts, run: peerfs conflicts");
 		(void)snprintf(x->why->released.text, sizeof(x->why->released.text),
 			       "%s is in no conflict: peerfs conflicts lists those there are",
 			       path);
 		note_failure(x, path, EXIT_NO_SUCH);
 	}
+}
+
+static void end_directory(struct ending *x, const char *path, const char *rest)
+{
+	struct shown s;
+
+	host_lock(x->folder->host);
+	const enum err e = tell_walk(node_view(host_node(x->folder->host)), rest, &s);
+
+	host_unlock(x->folder->host);
+	if (e || s.type != TYPE_DIR)
+		note_failure(x, path, say_failed(path, e ? e : ERR_NOTDIR, x->why));
+	else
+		end_unit(x, s.id);
 }
 
 /* Those paths from k on that are below the same mount; they are done then. */
@@ -1022,11 +1175,15 @@ static void end_in_folder(struct ending *x, uint32_t k, bool *done)
 	const struct bytes mount = {(const uint8_t *)paths[k], (size_t)(rest - paths[k])};
 	enum err e = list_all(x->folder->host, &x->all);
 
+	memcpy(x->path, mount.at, mount.len);
+	x->mount_len = mount.len;
 	if (e)
 		note_failure(x, paths[k], say_failed(paths[k], e, x->why));
+	else if (x->ask->whole_directories)
+		end_directory(x, paths[k], rest);
 	else
 		ask_for(x, paths[k], rest);
-	for (uint32_t i = k + 1; i < x->ask->count && !e; i++) {
+	for (uint32_t i = k + 1; i < x->ask->count && !e && !x->ask->whole_directories; i++) {
 		if (done[i] || !bytes_prefix(bytes_text(paths[i]), mount))
 			continue;
 		rest = paths[i] + mount.len;
@@ -1036,7 +1193,7 @@ static void end_in_folder(struct ending *x, uint32_t k, bool *done)
 		ask_for(x, paths[i], rest);
 	}
 	if (!e)
-		end_asked(x, mount);
+		end_asked(x);
 	all_fini(&x->all);
 	loop_put(x->daemon->loop, x->folder);
 }
@@ -1052,22 +1209,28 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 	x.why = calloc(1, sizeof(*x.why));
 	x.failed = json_array();
 	x.dropped = json_array();
+	x.repositories = json_array();
 	if (!done || !x.g || !x.path || !x.why)
 		x.exit = folders_failed(say, EXIT_FAILED, "out of memory");
 	for (uint32_t k = 0; k < a->count && x.path && x.g && x.why && done; k++)
 		if (!done[k])
 			end_in_folder(&x, k, done);
-	if (x.ended || !x.exit) {
+	if (x.ended || json_array_size(x.dropped))
+		x.exit = EXIT_DONE;
+	if (!x.exit) {
 		*ret = json_pack("{s:I, s:I, s:I, s:O, s:O}", "resolved", (json_int_t)x.ended,
 				 "entries", (json_int_t)x.entries, "unresolved",
 				 (json_int_t)x.failures, "failed", x.failed, "dropped", x.dropped);
 		tell_put(*ret, "file", x.file);
+		if (a->runs_git)
+			(void)json_object_set(*ret, "repositories", x.repositories);
 	}
+	json_decref(x.repositories);
 	json_decref(x.failed);
 	json_decref(x.dropped);
 	free(x.why);
 	free(x.path);
 	free(x.g);
 	free(done);
-	return x.ended ? EXIT_DONE : x.exit;
+	return x.exit;
 }

@@ -18,6 +18,9 @@ struct contend_ask {
 	uint32_t count; /* at least 1 */
 	const char *keep;
 	bool all;
+	bool whole_directories; /* each path is a directory of which one side stays */
+	bool runs_git; /* the caller finishes the "repositories" of the answer */
+	bool has_run_git; /* it has merged reftables, so a path may have no conflict left */
 };
 enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t **ret,
 			   struct folders_say *say);

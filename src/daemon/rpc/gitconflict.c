@@ -31,6 +31,7 @@ void gitconflict_free(struct gitconflict *list)
 		map_free(c->packed);
 		json_decref(c->entries);
 		json_decref(c->tips);
+		json_decref(c->reftables);
 		free(c);
 	}
 }
@@ -146,7 +147,8 @@ enum err gitconflict_add(struct gitconflict **list, struct view *v, const struct
 
 	if (!c)
 		return fail(ERR_NOMEM);
-	c->unrepaired |= dated && (place.area == GITDIR_REFS || place.area == GITDIR_LOGS);
+	c->unrepaired |= dated && (place.area == GITDIR_REFS || place.area == GITDIR_LOGS ||
+				   place.area == GITDIR_REFTABLE);
 	if (s->type != TYPE_FILE || !path_in_repo(v, place.repo, *s, &path))
 		return ERR_OK;
 	c->unrepaired |= dated && bytes_prefix(bytes_text(path.text), bytes_text(PACKED_REFS " "));
@@ -206,7 +208,7 @@ static uint64_t read_packed(struct host *h, struct gitconflict *c)
 			   s.type == TYPE_FILE && !view_stat(v, s.id, &a) && a.version.inc;
 
 	host_unlock(h);
-	if (found && !host_read_version(h, s.file, a.version, GITPACKED_BYTES_MAX, &contents))
+	if (found && !host_read_version(h, s.file, a.version, GITSCAN_BYTES_MAX, &contents))
 		(void)!gitpacked_parse(wr_view(&contents), &c->packed);
 	wr_fini(&contents);
 	return a.version.inc;

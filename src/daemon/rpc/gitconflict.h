@@ -17,6 +17,7 @@ struct gitconflict {
 	bool unrepaired; /* git cannot use the repository, or does not see all tips */
 	json_t *entries; /* for the caller; an array, empty at first */
 	json_t *tips; /* set by the caller before it resolves anything; NULL at first */
+	json_t *reftables; /* for the caller; NULL at first */
 	bool checked, counted, failed; /* for the caller */
 };
 

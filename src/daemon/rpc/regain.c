@@ -16,6 +16,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/node_sides.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -562,6 +563,124 @@ enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t *
 		loop_put(d->loop, there);
 	recall_choice_fini(d, &c);
 	return x;
+}
+
+/* ---- one side of a directory ---- */
+
+static bool next_item(const struct map *plan, struct bytes *path, struct sides_item *ret)
+{
+	struct bytes value;
+
+	if (!map_next(plan, *path, true, path, &value))
+		return false;
+	memcpy(ret, value.at, sizeof(*ret));
+	return true;
+}
+
+/* Replace *plan with a new one, and fetch the contents that it needs. */
+static enum err prepare_side(struct host *h, struct inode_id dir, const char *keep,
+			     struct map **plan)
+{
+	struct sides_item item;
+
+	map_free(*plan);
+	*plan = map_new();
+	if (!*plan)
+		return fail(ERR_NOMEM);
+	host_lock(h);
+	enum err e = node_may_write(host_node(h)) ? node_sides_plan(host_node(h), dir, keep, *plan)
+						  : fail(ERR_ROFS);
+
+	host_unlock(h);
+	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
+		if (item.is_needed)
+			e = regain_fetch(h, item.wanted.inode, item.wanted.version);
+	return e;
+}
+
+/* Remove the present entry at a path below dir, or restore the wanted one. */
+static enum err apply_item(struct host *h, struct inode_id dir, struct bytes path,
+			   const struct sides_item *item, bool removes)
+{
+	struct place at = {dir, {path.at + 1, path.len - 1}};
+	struct past_version version = {0};
+	struct thing t = {0};
+	struct shown s = {0};
+	enum err e = ERR_OK;
+	bool same;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	for (const uint8_t *slash; !e && (slash = memchr(at.name.at, '/', at.name.len));) {
+		const size_t len = (size_t)(slash - at.name.at);
+
+		e = view_lookup(v, at.parent, (struct bytes){at.name.at, len}, &s);
+		at = (struct place){s.id, {slash + 1, at.name.len - len - 1}};
+	}
+	if (!e && removes && node_is_written(host_node(h), item->present.inode))
+		e = fail(ERR_BUSY);
+	if (!e && !removes && item->wanted.type == TYPE_FILE)
+		e = past_content(v, item->wanted.inode, item->wanted.version, &version);
+	if (!e && !removes)
+		e = describe(v, &(struct past_entry){.inode = item->wanted.inode}, 0, &version, &t);
+	host_unlock(h);
+	struct event removal = {.kind = item->present.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
+				.by_daemon = true,
+				.name = {at.parent, at.name}};
+
+	if (!e)
+		e = removes ? host_step(h, &removal) : put(h, &at, &t, &dir, &same);
+	past_version_fini(&version);
+	thing_fini(&t);
+	return e;
+}
+
+static enum err apply_plan(struct host *h, struct inode_id dir, const struct map *plan,
+			   uint64_t *changed)
+{
+	struct {
+		struct bytes path;
+		struct sides_item item;
+	} *all = calloc(map_count(plan) + 1, sizeof(*all));
+	enum err e = all ? ERR_OK : fail(ERR_NOMEM);
+	size_t count = 0;
+
+	for (struct bytes path = bytes_text(""); all && next_item(plan, &path, &all[count].item);)
+		if (!all[count].item.is_same)
+			all[count++].path = path;
+	/* Another inode is not overwritten, because it may have further hard links. */
+	for (size_t k = count; !e && k-- > 0;) {
+		const struct sides_item *item = &all[k].item;
+
+		if (!item->present.type ||
+		    (item->wanted.type && inode_equal(item->present.inode, item->wanted.inode)))
+			continue;
+		e = apply_item(h, dir, all[k].path, item, true);
+		*changed += !e;
+	}
+	for (size_t k = 0; !e && k < count; k++) {
+		if (!all[k].item.wanted.type)
+			continue;
+		e = apply_item(h, dir, all[k].path, &all[k].item, false);
+		*changed += !e;
+	}
+	free(all);
+	return e;
+}
+
+enum err regain_side(struct host *h, struct inode_id dir, const char *keep, uint64_t *ret_changed)
+{
+	struct map *plan = NULL;
+	enum err e = prepare_side(h, dir, keep, &plan);
+
+	*ret_changed = 0;
+	if (!e) /* the directory may have changed during the downloads */
+		e = prepare_side(h, dir, keep, &plan);
+	if (!e)
+		e = apply_plan(h, dir, plan, ret_changed);
+	map_free(plan);
+	return e;
 }
 
 /* ---- bytes for elsewhere ---- */

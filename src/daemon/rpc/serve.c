@@ -135,15 +135,19 @@ static enum exits on_metrics(struct asked *a)
 	return EXIT_DONE;
 }
 
-static enum exits on_resolve(struct asked *a)
+static enum exits resolve(struct asked *a, bool whole_directories)
 {
 	const json_t *list = json_object_get(a->parameters, "paths");
 	const size_t count = json_array_size(list);
 	const char **paths = calloc(count + 1, sizeof(*paths));
 	char **bytes = calloc(count + 1, sizeof(*bytes));
-	struct contend_ask ask = {.paths = paths,
-				  .keep = path_in(a, "keep", 0),
-				  .all = json_is_true(json_object_get(a->parameters, "all"))};
+	struct contend_ask ask = {
+		.paths = paths,
+		.keep = path_in(a, "keep", 0),
+		.whole_directories = whole_directories,
+		.runs_git = json_is_true(json_object_get(a->parameters, "runs_git")),
+		.has_run_git = json_is_true(json_object_get(a->parameters, "has_run_git")),
+		.all = json_is_true(json_object_get(a->parameters, "all"))};
 
 	while (paths && bytes && ask.count < count) {
 		const json_t *o = json_array_get(list, ask.count);
@@ -163,6 +167,16 @@ static enum exits on_resolve(struct asked *a)
 	free(paths);
 	folders_wait_told(a->d);
 	return x;
+}
+
+static enum exits on_resolve(struct asked *a)
+{
+	return resolve(a, false);
+}
+
+static enum exits on_resolve_whole(struct asked *a)
+{
+	return resolve(a, true);
 }
 
 /* ---- history ---- */
@@ -837,6 +851,7 @@ static const struct {
 	{"restore", on_restore},
 	{"restore_unreadable", on_restore_unreadable},
 	{"resolve", on_resolve},
+	{"resolve_whole", on_resolve_whole},
 	{"poke", on_poke},
 	{"restart", on_restart},
 	{"role", on_role},

@@ -14,6 +14,8 @@
  * I4  every work in memory has its rows, except that of an image, and the other way round
  */
 #include "replica/content/content_impl.h"
+#include "replica/tree/names.h"
+#include "replica/tree/reg.h"
 
 /* ---- files ---- */
 
@@ -372,6 +374,17 @@ bool content_is_past_copy(struct content *c, struct inode_id i)
 	       (view_stat(c->k.view, i, &a) || a.nlink);
 }
 
+/* Return true if a closed file has lost a conflict.  This device may have removed it unasked. */
+static bool has_lost_conflict(struct content *c, const struct file *f)
+{
+	auto_inode inode = {0};
+	struct place_row last;
+
+	return !f->opens && cells_inode(c->k.view, f->inode, &inode) &&
+	       reg_last_name(c->k.view, &inode, &last) &&
+	       names_is_dated((struct bytes){last.name, last.name_len});
+}
+
 /*
  * Whether others removed the file while nobody could write to this version.  They may have
  * forgotten it by now, so nothing that is written to it can be published.  And who comes by a path
@@ -380,7 +393,8 @@ bool content_is_past_copy(struct content *c, struct inode_id i)
 static bool is_taken(struct content *c, const struct file *f)
 {
 	return !f->sidecar && !content_is_owed(c, f) && content_is_unnamed(c, f->inode) &&
-	       !view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox);
+	       (!view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox) ||
+		has_lost_conflict(c, f));
 }
 
 enum err content_open(struct content *c, struct event *ev)

@@ -275,6 +275,8 @@ const struct vector *log_dots_cover(struct log *l, const struct record *r,
 
 uint64_t log_arrivals(const struct log *l); /* the number the next bundle gets; from 1 */
 enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret) MUST_USE;
+/* Find the arrival number of a held bundle.  It is 0, or missing, for one that was loaded. */
+enum err log_arrivals_find(struct log *l, struct where in, uint64_t *ret) MUST_USE;
 /* The lowest arrival number that a peer with that vector may lack; log_arrivals() if none. */
 enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret) MUST_USE;
 /* Return about how many bytes the applied bundles after the base have. */

@@ -170,8 +170,6 @@ enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uin
 uint64_t log_arrivals_first_tag(const struct log *l, const struct vector *seen, uint64_t inc);
 /* Store the tag of a bundle within the base.  It has no arrival. */
 enum err log_arrivals_put_tag(struct log *l, struct where in, struct bundle_tag tag) MUST_USE;
-/* Find the arrival number of a held bundle.  It is 0, or missing, for one that was loaded. */
-enum err log_arrivals_find(struct log *l, struct where in, uint64_t *ret) MUST_USE;
 enum err log_arrivals_load(struct log *l) MUST_USE; /* once l->arrivals is known */
 /* log_dots.c */
 struct log_dots { /* of one bundle's records, in its order */

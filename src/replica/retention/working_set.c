@@ -5,7 +5,8 @@
  * A use is recorded under the file's inode and under its location, because a file may be renamed
  * and an editor may put a new inode at its name.  When either row matches a file that has changed,
  * both are written for that file, with the time of the original use.  A use inside a git repository
- * is recorded under the repository's directory alone, and covers everything below it.
+ * is recorded under the repository's directory alone, and covers everything below it except the
+ * files of git-lfs and git-annex.
  *
  * A background download (duty.h) examines each inode that another device has touched.  At the
  * start, a scan of the rows finds the downloads that were interrupted, and deletes expired rows.
@@ -217,10 +218,12 @@ static enum err write_rows(struct working_set *set, const struct file *file)
 /* Find the nearest directory at or above dir that has a recent row as a repository. */
 static bool find_used_repository(struct working_set *set, struct inode_id dir, struct key *ret)
 {
+	const struct inode_id start = dir;
+
 	for (uint32_t depth = 0; depth < HOLDING_DEPTH_MAX; depth++) {
 		*ret = inode_key(ROW_REPOSITORY, dir);
 		if (get_use(set, ret).ms)
-			return true;
+			return !gitdir_in_large_store(set->view, start);
 		if (!view_parent(set->view, dir, &dir))
 			break;
 	}
@@ -372,7 +375,8 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 	if (set->has_rows && !set->scan.len && set->scan_day != now / DAY_MS)
 		working_set_rescan(set);
 	set->scan_day = now / DAY_MS;
-	if (gitdir_enclosing(set->view, file.entry.at, &repository))
+	if (gitdir_enclosing(set->view, file.entry.at, &repository) &&
+	    !gitdir_in_large_store(set->view, file.entry.at))
 		return use_repository(set, repository);
 	read_rows(set, &file);
 	/* A download that is pending must stay so: the program may be unable to read the file. */

@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/gitobjects.c src/replica/tree/gitobjects.h \
 	src/replica/tree/gitpacked.c src/replica/tree/gitpacked.h \
 	src/replica/tree/gitscan.c src/replica/tree/gitscan.h \
+	src/replica/tree/gitstack.c src/replica/tree/gitstack.h \
 	src/replica/tree/history.c src/replica/tree/history.h \
 	src/replica/tree/history_item.c src/replica/tree/history_item.h \
 	src/replica/tree/history_left.c \
@@ -56,6 +57,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/superseded.c src/replica/tree/superseded.h \
 	src/replica/tree/times.c src/replica/tree/times.h \
 	src/replica/tree/tombstones.c src/replica/tree/tombstones.h \
+	src/replica/tree/unchanged.c src/replica/tree/unchanged.h \
 	src/replica/tree/view.c src/replica/tree/view.h \
 	src/replica/tree/view_impl.h \
 	src/replica/tree/walk.c src/replica/tree/walk.h

@@ -134,6 +134,15 @@ static bool goes_back(struct view *v, struct inode_id id, struct lines *l, const
 	return met;
 }
 
+bool ancestor_descends(struct view *v, struct inode_id id, const struct origin *a,
+		       const struct origin *x)
+{
+	struct lines lines = {0};
+
+	add_before(v, id, &lines, a);
+	return goes_back(v, id, &lines, x);
+}
+
 /* Return true if both sides go back to a version.  A misquoted one then becomes its original. */
 static bool is_common(struct view *v, struct inode_id id, struct lines *one, struct lines *other,
 		      struct history_version *version)

@@ -22,6 +22,9 @@ bool ancestor_removal(struct view *v, const struct shown *s, const struct origin
 /* The last version of a file that a had seen, and whoever wrote to the file without a, too. */
 bool ancestor_common(struct view *v, struct inode_id id, const struct origin *a,
 		     struct history_version *ret);
+/* Return true if version a of a file was written on top of version x, directly or not. */
+bool ancestor_descends(struct view *v, struct inode_id id, const struct origin *a,
+		       const struct origin *x);
 /* The version of inode with that dot, head or past; false: none is remembered. */
 bool ancestor_version(struct view *v, struct inode_id inode, struct dot dot,
 		      struct history_version *ret);

@@ -15,7 +15,7 @@ static const struct {
 	{"refs", GITDIR_REFS},          {"logs", GITDIR_LOGS},       {"objects", GITDIR_OBJECTS},
 	{"info", GITDIR_OTHER},         {"hooks", GITDIR_OTHER},     {"rebase-merge", GITDIR_OTHER},
 	{"rebase-apply", GITDIR_OTHER}, {"sequencer", GITDIR_OTHER}, {"rr-cache", GITDIR_OTHER},
-	{"reftable", GITDIR_OTHER},     {"worktrees", GITDIR_OTHER},
+	{"reftable", GITDIR_REFTABLE},  {"worktrees", GITDIR_OTHER},
 };
 
 static bool has(struct view *v, struct inode_id dir, const char *name, bool is_dir)
@@ -107,6 +107,26 @@ bool gitdir_enclosing(struct view *v, struct inode_id dir, struct inode_id *ret)
 			v->has_outside_git = !depends_on_files && !v->bad;
 			break;
 		}
+	}
+	return false;
+}
+
+bool gitdir_in_large_store(struct view *v, struct inode_id dir)
+{
+	auto_showing s = {0};
+	bool in_objects = false;
+
+	v->bad = ERR_OK;
+	for (; !place_find(v, dir, &s) && s.s.kind == SHOWN_DIR; dir = s.s.at) {
+		const struct bytes name = stands_shown_name(&s);
+
+		if (bytes_equal(name, bytes_text(".git")))
+			break;
+		if ((bytes_equal(name, bytes_text("lfs")) ||
+		     (in_objects && bytes_equal(name, bytes_text("annex")))) &&
+		    is_repo(v, s.s.at))
+			return true;
+		in_objects = bytes_equal(name, bytes_text("objects"));
 	}
 	return false;
 }

@@ -15,6 +15,7 @@ enum gitdir_area {
 	GITDIR_REFS,
 	GITDIR_LOGS,
 	GITDIR_OBJECTS,
+	GITDIR_REFTABLE,
 	GITDIR_OTHER, /* info, hooks, the state of a rebase, ... */
 };
 
@@ -36,6 +37,9 @@ bool gitdir_locate(struct view *v, struct inode_id dir, struct gitdir_place *ret
 /* Find the git directory that is or contains dir, which may be an incomplete one named ".git".
  * Return false if there is none. */
 bool gitdir_enclosing(struct view *v, struct inode_id dir, struct inode_id *ret);
+
+/* Return true if dir is at or below lfs or annex/objects of a git directory. */
+bool gitdir_in_large_store(struct view *v, struct inode_id dir);
 
 /* Add every git directory to *ret.  This walks over all directories.  ERR_NOMEM, ERR_IO. */
 enum err gitdir_list(struct view *v, struct ids *ret) MUST_USE;

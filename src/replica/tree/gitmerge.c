@@ -10,6 +10,7 @@
  *  2. A detached HEAD that is in conflict gets a branch.
  *  3. Tips that packing has hidden get loose refs (gitpacked.c).
  *  4. Objects that a concurrent gc has deleted are restored (gitobjects.c).
+ *  5. Reftables and commit graphs that a list still names are restored (gitstack.c).
  *
  * A pass depends only on the tree and its history, and a second pass changes nothing.
  */
@@ -17,6 +18,7 @@
 #include "base/treewalk.h"
 #include "replica/tree/gitdir.h"
 #include "replica/tree/gitobjects.h"
+#include "replica/tree/gitstack.h"
 #include "replica/tree/names.h"
 #include <stdlib.h>
 
@@ -201,15 +203,22 @@ static void save_heads(struct gitscan *g, struct inode_id gitdir)
 
 /* ---- the pass ---- */
 
-static void merge_gitdir(struct gitscan *g, struct inode_id gitdir)
+/* This function and the next return false if the reader has to load a file first. */
+static bool merge_gitdir(struct gitscan *g, const struct gitscan_reader *reader,
+			 struct inode_id gitdir)
 {
+	struct inode_id tables;
+
+	(void)gitscan_subdir(g, gitdir, bytes_text("reftable"), &tables);
+	note_writers_in(g, tables);
 	note_writers_in(g, gitdir);
 	walk_refs(g, gitdir, false);
 	save_heads(g, gitdir);
+	return gitstack_merge_tables(g, reader, gitdir);
 }
 
 /* Remove conflict copies of the indexes that git derives from refs and objects. */
-static void merge_derived(struct gitscan *g)
+static bool merge_derived(struct gitscan *g, const struct gitscan_reader *reader)
 {
 	struct inode_id objects, dir;
 
@@ -222,23 +231,24 @@ static void merge_derived(struct gitscan *g)
 	note_writers_in(g, dir);
 	gitobjects_drop_copies(g, dir, "packs");
 	gitobjects_drop_copies(g, dir, "commit-graph");
+	return gitstack_merge_graphs(g, reader, dir);
 }
 
-static enum gitmerge_result merge_repo(struct gitscan *g, const struct gitpacked_reader *reader,
+static enum gitmerge_result merge_repo(struct gitscan *g, const struct gitscan_reader *reader,
 				       uint32_t *next_dir)
 {
 	struct inode_id worktrees;
+	bool loaded = merge_gitdir(g, reader, g->repo);
 
-	merge_gitdir(g, g->repo);
 	(void)gitscan_subdir(g, g->repo, bytes_text("worktrees"), &worktrees);
 	for (struct shown s = {0}; gitscan_next(g, worktrees, &s);) {
 		if (s.type != TYPE_DIR)
 			continue;
-		merge_gitdir(g, s.id);
+		loaded &= merge_gitdir(g, reader, s.id);
 		walk_refs(g, s.id, true);
 	}
-	merge_derived(g);
-	const bool loaded = !gitscan_has_room(g) || gitpacked_merge(g, reader);
+	loaded &= merge_derived(g, reader);
+	loaded &= !gitscan_has_room(g) || gitpacked_merge(g, reader);
 
 	if (loaded) /* reflogs are named after their refs, which have to exist first */
 		walk_refs(g, g->repo, true);
@@ -255,11 +265,12 @@ static enum gitmerge_result merge_repo(struct gitscan *g, const struct gitpacked
 	return loaded ? GITMERGE_DONE : GITMERGE_WAITS;
 }
 
-enum err gitmerge_pass(struct view *v, const struct emitter *e,
-		       const struct gitpacked_reader *reader, struct gitmerge *m)
+enum err gitmerge_pass(struct view *v, const struct emitter *e, const struct gitscan_reader *reader,
+		       struct gitmerge *m)
 {
 	struct gitscan g = {.op = pin_begin(v, e),
 			    .repo = m->repo,
+			    .undecided_t = UINT64_MAX,
 			    .loose = map_new(),
 			    .writers = calloc(GITSCAN_WRITERS_MAX, sizeof(struct origin))};
 

@@ -19,7 +19,7 @@ struct gitmerge {
 
 /* Make one pass, with a bounded number of records, and update *m.  It is harmless if m->repo is not
  * a repository or needs no repair.  The errors are those of local operations. */
-enum err gitmerge_pass(struct view *v, const struct emitter *e,
-		       const struct gitpacked_reader *reader, struct gitmerge *m) MUST_USE;
+enum err gitmerge_pass(struct view *v, const struct emitter *e, const struct gitscan_reader *reader,
+		       struct gitmerge *m) MUST_USE;
 
 #endif

@@ -12,6 +12,7 @@
  * if they were compressed differently.  The conflict copy is removed.
  */
 #include "replica/tree/gitobjects.h"
+#include "replica/tree/names.h"
 
 static bool ends_with(struct bytes name, const char *suffix)
 {
@@ -35,21 +36,29 @@ static bool holds_objects(struct bytes name)
 	return gitref_parse_loose((struct bytes){path, name.len + 2}, &oid);
 }
 
+bool gitobjects_is_collectable(struct bytes name)
+{
+	return holds_objects(name) || ends_with(name, ".ref");
+}
+
 void gitobjects_drop_copies(struct gitscan *g, struct inode_id dir, const char *name)
 {
-	struct shown s = {0}, winner;
+	uint8_t buf[NAME_BYTES_MAX];
+	struct bytes original = {buf, 0};
 	struct gitscan_file f;
-	const struct overlay *o;
-	const struct showing *copy;
+	struct shown winner;
 
-	while (gitscan_has_room(g) && !inode_none(dir) && overlay_of(g->op.v, dir, &o) &&
-	       (copy = overlay_next(o, gitscan_name_of(&s)))) {
-		s = copy->s;
-		const struct bytes nominal = {s.nominal, s.nominal_len};
-
-		if ((!name || bytes_equal(nominal, bytes_text(name))) &&
-		    gitscan_lookup(g, dir, nominal, &winner) && gitscan_file(g, &winner, &f))
-			gitscan_unlink(g, &s);
+	for (struct shown s = {0}; gitscan_has_room(g) && gitscan_next(g, dir, &s);) {
+		if (s.type != TYPE_FILE ||
+		    !names_original(gitscan_name_of(&s), buf, &original.len) ||
+		    (name && !bytes_equal(original, bytes_text(name))))
+			continue;
+		if (gitscan_lookup(g, dir, original, &winner)) {
+			if (gitscan_file(g, &winner, &f))
+				gitscan_unlink(g, &s);
+		} else if (holds_objects(original)) { /* git gc has removed the winner */
+			gitscan_rename(g, &s, original);
+		}
 	}
 }
 
@@ -73,18 +82,6 @@ static bool may_be_needed(struct gitscan *g, const struct past_dir *dir, const s
 	return false;
 }
 
-static void restore(struct gitscan *g, struct inode_id objects, struct bytes subdir,
-		    const struct past_entry *e)
-{
-	struct place at = {.name = {e->name, e->name_len}};
-	auto_inode i = {0};
-	struct shown s;
-
-	if (gitscan_make_dir(g, objects, subdir, &at.parent) &&
-	    !gitscan_lookup(g, at.parent, at.name, &s) && cells_inode(g->op.v, e->inode, &i))
-		gitscan_make_file(g, &at, i.heads[0].content, e->inode);
-}
-
 void gitobjects_merge(struct gitscan *g, uint32_t number)
 {
 	char text[5] = "pack";
@@ -105,6 +102,7 @@ void gitobjects_merge(struct gitscan *g, uint32_t number)
 	while (gitscan_has_room(g) &&
 	       !past_ended(g->op.v, &subdir.dir, (struct bytes){e.name, e.name_len}, &e))
 		if (e.type == TYPE_FILE && holds_objects((struct bytes){e.name, e.name_len}) &&
-		    may_be_needed(g, &subdir.dir, &e))
-			restore(g, objects, name, &e);
+		    (e.until.t > g->undecided_t || may_be_needed(g, &subdir.dir, &e)) &&
+		    gitscan_make_dir(g, objects, name, &dir))
+			gitscan_restore(g, dir, &e);
 }

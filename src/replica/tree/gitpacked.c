@@ -19,7 +19,6 @@
  *  3. The refs "a" and "a/b" cannot both exist.  If one is packed, the loose one is moved aside.
  */
 #include "replica/tree/gitpacked.h"
-#include "codec/manifest.h"
 #include "replica/tree/ancestor.h"
 #include "replica/tree/names.h"
 
@@ -33,7 +32,7 @@ struct packed { /* one version of packed-refs */
 
 struct merge {
 	struct gitscan *g;
-	const struct gitpacked_reader *reader;
+	const struct gitscan_reader *reader;
 	struct packed winner;
 	bool waits; /* for the reader */
 };
@@ -79,17 +78,15 @@ static void load(struct merge *m, struct inode_id file, struct dot version, bool
 		 struct packed *ret)
 {
 	auto_past h = {0};
-	struct manifest manifest;
-	enum err e = ERR_OK;
+	struct bytes contents;
 
-	if (!pin_ok(&m->g->op) || !ancestor_version(m->g->op.v, file, version, &h) ||
-	    manifest_decode(h.h.content, &manifest) || manifest.size > GITPACKED_BYTES_MAX)
+	if (!pin_ok(&m->g->op) || !ancestor_version(m->g->op.v, file, version, &h))
 		return;
 	ret->origin = h.h.o;
-	if (!manifest.is_inline)
-		e = m->reader->read(m->reader->arg, file, version, optional, &manifest.data);
+	const enum err e = gitscan_read(m->reader, file, &h.h, optional, &contents);
+
 	m->waits |= e == ERR_AGAIN;
-	if (!e && gitpacked_parse(manifest.data, &ret->refs) == ERR_NOMEM)
+	if (!e && gitpacked_parse(contents, &ret->refs) == ERR_NOMEM)
 		(void)gitscan_check(m->g, fail(ERR_NOMEM));
 }
 
@@ -391,7 +388,7 @@ static bool next_loser(struct gitscan *g, struct shown *s, struct gitscan_file *
 	return false;
 }
 
-bool gitpacked_merge(struct gitscan *g, const struct gitpacked_reader *reader)
+bool gitpacked_merge(struct gitscan *g, const struct gitscan_reader *reader)
 {
 	struct merge m = {.g = g, .reader = reader};
 	struct bytes path = bytes_text("");

@@ -78,6 +78,19 @@ bool gitscan_past(struct gitscan *g, struct inode_id dir, struct past_dir *ret)
 	return true;
 }
 
+enum err gitscan_read(const struct gitscan_reader *reader, struct inode_id file,
+		      const struct head *h, bool optional, struct bytes *ret)
+{
+	struct manifest m;
+
+	if (manifest_decode(h->content, &m) || m.size > GITSCAN_BYTES_MAX)
+		return ERR_TOOBIG;
+	if (!m.is_inline)
+		return reader->read(reader->arg, file, h->o.dot, optional, ret);
+	*ret = m.data;
+	return ERR_OK;
+}
+
 bool gitscan_oid(struct bytes manifest, struct gitref_oid *ret)
 {
 	struct manifest m;
@@ -182,13 +195,19 @@ void gitscan_move_aside(struct gitscan *g, const struct shown *s, uint64_t write
 	}
 	if (s->type != TYPE_DIR)
 		gitscan_pin(g, s, name);
-	else if (begin_fix(g))
+	else
+		gitscan_rename(g, s, name);
+}
+
+/* ---- changes ---- */
+
+void gitscan_rename(struct gitscan *g, const struct shown *s, struct bytes name)
+{
+	if (begin_fix(g))
 		(void)gitscan_check(g, local_rename(g->op.v, g->op.e,
 						    &(struct place){s->at, gitscan_name_of(s)},
 						    &(struct place){s->at, name}, LOCAL_NOREPLACE));
 }
-
-/* ---- changes ---- */
 
 void gitscan_pin(struct gitscan *g, const struct shown *s, struct bytes name)
 {
@@ -237,12 +256,24 @@ bool gitscan_make_dir(struct gitscan *g, struct inode_id dir, struct bytes name,
 	return s.type == TYPE_DIR;
 }
 
-void gitscan_make_file(struct gitscan *g, const struct place *at, struct bytes content,
-		       struct inode_id like)
+static void make_file(struct gitscan *g, const struct place *at, struct bytes content,
+		      struct inode_id like)
 {
 	struct inode_id id;
 
 	(void)make_like(g, at, &(struct make){.type = TYPE_FILE, .content = content}, like, &id);
+}
+
+void gitscan_restore(struct gitscan *g, struct inode_id dir, const struct past_entry *e)
+{
+	struct past_version last;
+	struct shown s;
+
+	if (gitscan_lookup(g, dir, past_name(e), &s) || !pin_ok(&g->op) ||
+	    past_version(g->op.v, e->inode, PAST_LATEST, &last))
+		return;
+	make_file(g, &(struct place){dir, past_name(e)}, past_bytes(&last), e->inode);
+	past_version_fini(&last);
 }
 
 void gitscan_make_ref(struct gitscan *g, const struct place *at, const struct gitref_oid *oid)
@@ -260,7 +291,7 @@ void gitscan_make_ref(struct gitscan *g, const struct place *at, const struct gi
 	line[len] = '\n';
 	manifest_inline(&content, (struct bytes){line, len + 1});
 	rows_wr(g->op.v, &content);
-	gitscan_make_file(g, at, wr_view(&content), head.id);
+	make_file(g, at, wr_view(&content), head.id);
 	if (!gitref_conflict_parts(at->name, &stem, &label) ||
 	    !gitscan_lookup(g, at->parent, at->name, &s))
 		return;

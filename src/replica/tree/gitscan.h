@@ -11,12 +11,27 @@
 
 #define GITSCAN_FIXES_MAX 48 /* changes in one pass, which bounds its journal entry */
 #define GITSCAN_WRITERS_MAX 128
+#define GITSCAN_BYTES_MAX (16u << 20) /* a larger file is not read */
+
+/* Access to the versions that are too large to be stored in their records. */
+struct gitscan_reader {
+	void *arg;
+	/* Lend the contents until the pass ends.  Return ERR_AGAIN if they are not loaded yet, and
+	 * any other error if they cannot be.  An optional version is not worth a download. */
+	enum err (*read)(void *arg, struct inode_id file, struct dot version, bool optional,
+			 struct bytes *ret);
+};
+
+/* Lend the contents of a version, from its record or from the reader. */
+enum err gitscan_read(const struct gitscan_reader *reader, struct inode_id file,
+		      const struct head *h, bool optional, struct bytes *ret) MUST_USE;
 
 /* After a failure, op.bad is set and the functions below do nothing. */
 struct gitscan {
 	struct op op;
 	struct inode_id repo;
 	uint32_t fixes;
+	uint64_t undecided_t; /* of the oldest list of reftables that has lost, or UINT64_MAX */
 	struct map *loose; /* full name of each loose ref -> struct gitscan_file */
 	/* Each writer's latest versions of the files that can refer to objects. */
 	uint32_t writers_count;
@@ -58,13 +73,13 @@ struct bytes gitscan_name(struct gitscan *g, struct bytes stem, uint64_t writer,
 void gitscan_move_aside(struct gitscan *g, const struct shown *s, uint64_t writer);
 /* Move a file to a free name in its directory, and mark it as a conflict copy. */
 void gitscan_pin(struct gitscan *g, const struct shown *s, struct bytes name);
+void gitscan_rename(struct gitscan *g, const struct shown *s, struct bytes name);
 void gitscan_unlink(struct gitscan *g, const struct shown *s);
 /* Find or create a subdirectory.  Return false if a file has the name. */
 bool gitscan_make_dir(struct gitscan *g, struct inode_id dir, struct bytes name,
 		      struct inode_id *ret);
-/* Create a file with these contents (a manifest), and the mode and owner of the inode like. */
-void gitscan_make_file(struct gitscan *g, const struct place *at, struct bytes content,
-		       struct inode_id like);
+/* Create a removed file again in dir, if its name is free and the history has its last version. */
+void gitscan_restore(struct gitscan *g, struct inode_id dir, const struct past_entry *e);
 /* Create a loose ref, if the name is free.  One with a conflict name is marked as a conflict copy.
  */
 void gitscan_make_ref(struct gitscan *g, const struct place *at, const struct gitref_oid *oid);

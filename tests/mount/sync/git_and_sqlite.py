@@ -14,7 +14,7 @@ import subprocess
 import pytest
 
 from devices import FULL, eventually, helper, skip, tree
-from git_workload import GitWorkload
+from git_workload import GitWorkload, use_current_git
 from sqlite_workload import MODES, Database, consistent_rows
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -43,7 +43,10 @@ def equalize(devices):
     def equal():
         converge(devices)
         first, *others = map(shared_tree, devices)
-        return all(other == first for other in others)
+        differ = {path for other in others for path, _ in other.items() ^ first.items()}
+        if differ:
+            print("  not equal yet:", sorted(differ)[:5])
+        return not differ
 
     eventually(equal, what="equal trees")
 
@@ -51,12 +54,14 @@ def equalize(devices):
 class Episode:
     def __init__(self, make, seed):
         self.dice = random.Random(seed)
+        reftables = (seed & 2, seed & 1) if use_current_git() else (False, False)
         self.devices = [make(f"{name}{seed}") for name in ("alpha", "beta", "gamma")]
         first = self.devices[0]
         first.create()
         for device in self.devices[1:]:
             device.join(first.invite())
-        self.git = GitWorkload(self.dice, first, "git")
+        self.git = GitWorkload(self.dice, first, "git", reftables)
+        self.staged = None  # the index of the only side that has worked
         self.databases = [Database(self.dice, first, "data", mode)
                           for mode in ("wal", self.dice.choice(MODES[:3]))]
         equalize(self.devices)
@@ -84,10 +89,14 @@ class Episode:
         return "kill -9", process and process.args[3:]
 
     def work_apart(self):
-        """Cut off some devices.  In each side, one device uses git, and all use SQLite."""
+        """Cut off some devices.  In each side, one device uses git, and all use SQLite.
+
+        In some rounds, the devices that are cut off only look at the repository.
+        """
         devices = self.dice.sample(self.devices, 3)
         isolated = devices[:self.dice.choice((0, 1, 1, 1, 2))]
-        git_users = devices[:len(isolated) + 1]
+        onlookers = isolated if self.dice.random() < 0.3 else []
+        git_users = devices[len(onlookers):len(isolated) + 1]
         only_writer = self.dice.choice((None, *devices))
         self.git.begin(devices[0])
         for device in isolated:
@@ -97,6 +106,8 @@ class Episode:
             device = self.dice.choice(devices)
             if self.dice.random() < 0.05:
                 done = self.crash(device, device in git_users)
+            elif device is devices[0] and self.dice.random() < 0.2:
+                done = self.git.change_rules(device)
             elif device in git_users and self.dice.random() < 0.6:
                 done = self.git.step(device)
             elif only_writer in (None, device):
@@ -104,6 +115,9 @@ class Episode:
             else:
                 done = "read", len(consistent_rows(self.dice.choice(self.databases).path(device)))
             print(" ", device.name, done)
+        for device in onlookers:
+            print(" ", device.name, self.git.look(device))
+        self.staged = self.git.staged(git_users[0]) if onlookers else None
         for device in git_users:
             self.git.end_side(device)
         for device in isolated:
@@ -113,6 +127,9 @@ class Episode:
         for database in self.databases:
             database.recover()
         equalize(self.devices)
+        if self.staged:
+            eventually(lambda: all(self.git.staged(d) == self.staged for d in self.devices),
+                       what="the index of the side that has worked")
         for device in self.devices:
             self.git.check_intact(device)
         device = self.dice.choice(self.devices)

@@ -406,7 +406,7 @@ def only_looked_at(make):
     copy, = copies(a)
     apart(a, b, lambda: look(a, copy), lambda: os.unlink(b.path(copy)))
     assert os.listdir(a.dir) == ["f.txt"] and not agree(a, b), os.listdir(a.dir)
-    apart(a, b, lambda: write(a.path("f.txt"), b"of a"), lambda: write(b.path("f.txt"), b"b's own"))
+    apart(a, b, lambda: write(a.path("f.txt"), b"of a"), lambda: write(b.path("f.txt"), b"b again"))
     copy, = copies(a)
     apart(a, b, lambda: look(a, copy), lambda: b.run("resolve", b.path("f.txt"), "--keep", "mine"))
     assert os.listdir(a.dir) == ["f.txt"] and not agree(a, b), os.listdir(a.dir)

@@ -10,6 +10,7 @@ import tempfile
 import pytest
 
 from devices import eventually, helper, pair, same, write
+from git_workload import apart
 from released import Released
 
 ENVIRON = dict(os.environ, GIT_CONFIG_GLOBAL="/dev/null", GIT_CONFIG_NOSYSTEM="1",
@@ -68,16 +69,6 @@ def add_tags(repo):
 
 def branches(repo):
     return {name: oid for name, oid in refs(repo).items() if not re.fullmatch(r"t\d+", name)}
-
-
-@contextlib.contextmanager
-def apart(a, b):
-    same(a, b)  # this also fetches all contents
-    b.run("pause")
-    eventually(lambda: not b.connected() and not a.connected(), what="the partition")
-    yield
-    b.run("resume")
-    same(a, b)
 
 
 def check_usable(repo):

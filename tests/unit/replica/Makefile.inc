@@ -100,6 +100,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_rebuild \
 	tests/unit/replica/test_team \
 	tests/unit/replica/test_thin \
+	tests/unit/replica/test_unchanged \
 	tests/unit/replica/test_tidy \
 	tests/unit/replica/test_unpublished \
 	tests/unit/replica/test_write_state

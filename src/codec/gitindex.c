@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MIT
+/*
+ * gitindex.c - compare two git indexes by what they stage
+ *
+ * Even "git status" rewrites the index, to store each file's times, inode number, owner and size as
+ * this device shows them.  The format is in gitformat-index(5).  It does not state the length of an
+ * object id, so both lengths are tried.
+ */
+#include "codec/gitindex.h"
+#include "base/rd.h"
+
+#define BYTES_BEFORE_MODE 24
+#define BYTES_AFTER_MODE 12
+#define FLAG_EXTENDED 0x40 /* in the first byte of an entry's flags */
+
+static uint32_t read_be32(struct rd *r)
+{
+	return __builtin_bswap32(rd_u32(r));
+}
+
+/* Read an entry, and return its object id, flags and path. */
+static struct bytes read_entry(struct rd *r, uint32_t version, size_t oid_len, uint32_t *mode)
+{
+	(void)rd_bytes(r, BYTES_BEFORE_MODE);
+	*mode = read_be32(r);
+	(void)rd_bytes(r, BYTES_AFTER_MODE);
+	const uint8_t *start = r->at;
+
+	(void)rd_bytes(r, oid_len);
+	(void)rd_bytes(r, rd_u8(r) & FLAG_EXTENDED ? 3 : 1);
+	while (version == 4 && (rd_u8(r) & 0x80)) /* how much of the previous path is dropped */
+		continue;
+	while (rd_u8(r))
+		continue;
+	const size_t len = (size_t)(r->at - start);
+
+	if (version < 4)
+		(void)rd_bytes(r, (8 - len % 8) % 8);
+	return (struct bytes){start, len};
+}
+
+/* Return the next extension that is not a cache, or no bytes at the checksum. */
+static struct bytes read_extension(struct rd *r, size_t oid_len)
+{
+	static const char *const caches[] = {"TREE", "UNTR", "FSMN", "EOIE", "IEOT"};
+
+	while (!r->bad && rd_left(r) != oid_len) {
+		const struct bytes signature = rd_bytes(r, 4);
+		bool is_cache = false;
+
+		(void)rd_bytes(r, read_be32(r));
+		for (size_t k = 0; k < ARRAY_LEN(caches); k++)
+			is_cache |= bytes_equal(signature, bytes_text(caches[k]));
+		if (!is_cache && !r->bad)
+			return (struct bytes){signature.at, (size_t)(r->at - signature.at)};
+	}
+	return bytes_text("");
+}
+
+static bool equal_with(struct rd a, struct rd b, size_t oid_len)
+{
+	if (!bytes_equal(rd_bytes(&a, 4), bytes_text("DIRC")) ||
+	    !bytes_equal(rd_bytes(&b, 4), bytes_text("DIRC")))
+		return false;
+	const uint32_t version = read_be32(&a), count = read_be32(&a);
+	struct bytes extension;
+
+	if (version < 2 || version > 4 || read_be32(&b) != version || read_be32(&b) != count)
+		return false;
+	for (uint32_t k = 0, mode_a, mode_b; k < count && !a.bad && !b.bad; k++)
+		if (!bytes_equal(read_entry(&a, version, oid_len, &mode_a),
+				 read_entry(&b, version, oid_len, &mode_b)) ||
+		    mode_a != mode_b)
+			return false;
+	do {
+		extension = read_extension(&a, oid_len);
+		if (!bytes_equal(extension, read_extension(&b, oid_len)))
+			return false;
+	} while (extension.len);
+	return !a.bad && !b.bad;
+}
+
+bool gitindex_equal(struct bytes a, struct bytes b)
+{
+	return equal_with(rd_of(a), rd_of(b), 20) || equal_with(rd_of(a), rd_of(b), 32);
+}

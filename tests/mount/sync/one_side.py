@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: MIT
+"""Saves without a change lose to work, and resolve keeps one side of a whole directory."""
+
+import os
+import random
+import shutil
+import subprocess
+
+import pytest
+
+from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
+from git_workload import apart
+from released import Released
+
+
+def replace(path, data):
+    write(path + ".new", data)
+    os.rename(path + ".new", path)
+
+
+def conflicts(device):
+    return [c["path"] for c in device.json("conflicts")["conflicts"]]
+
+
+@pytest.mark.slow(3)
+def unchanged_saves_with_the_first_release(make):
+    """One upgraded author is enough, whichever side it is."""
+    a, b = make("alpha"), make("beta", Released)
+    a.create()
+    b.join(a.invite())
+    cases = [(f"{save.__name__}-{x.name}", save, x, y)
+             for save in (write, replace) for x, y in ((a, b), (b, a))]
+    for name, *_ in cases:
+        write(a.path(name), b"base" * 1000)
+    with apart(a, b):
+        for name, save, worker, other in cases:
+            write(other.path(name + ".note"), b"")
+            write(worker.path(name + ".note"), b"work" * 1000)
+            save(worker.path(name), b"work" * 1000)
+            save(other.path(name), b"base" * 1000)
+    eventually(lambda: not conflicts(a) and not conflicts(b))
+    assert [read(b.path(name)) for name in same(a, b)] == [b"work" * 1000] * 8
+
+
+def change(dice, top):
+    """Make one random change below a directory."""
+    paths = sorted(os.path.join(top, path) for path in tree(top))
+    dirs = [top] + [path for path in paths if os.path.isdir(path)]
+    files = [path for path in paths if os.path.isfile(path)]
+    new = os.path.join(dice.choice(dirs), dice.choice("abcdef"))
+    old = dice.choice(files or [new])
+    data = dice.randbytes(dice.choice((10, 2000)))
+    call, *args = dice.choice((
+        (write, new, data), (write, new, data), (write, old, data), (replace, old, data),
+        (dice.choice((write, replace)), old, read(old) if files else b""),
+        (os.mkdir, new), (os.mkdir, new), (os.unlink, old), (os.symlink, "nowhere/x", new),
+        (os.rename, dice.choice(paths or [new]), new),
+        (shutil.rmtree, dice.choice(dirs[1:] or [new]))))
+    try:
+        call(*args)
+        print(call.__name__, *(arg if isinstance(arg, str) else arg[:4].hex() for arg in args))
+    except OSError:
+        pass
+
+
+@pytest.mark.slow(3)
+def whole_directory_is_as_one_side_had_it(make):
+    a, b = pair(make)
+    first = int(os.environ.get("SEED", "1"))
+    count = int(os.environ.get("ROUNDS", "200" if FULL else "16"))
+    dice = {f"d{seed}": random.Random(seed) for seed in range(first, first + count)}
+    had, wrong = {}, []
+    for name, die in dice.items():
+        os.mkdir(a.path(name))
+        for _ in range(16):
+            change(die, a.path(name))
+    with apart(a, b):
+        for name, die in dice.items():
+            print(name, "is apart")
+            for _ in range(12):
+                change(die, die.choice((a, b)).path(name))
+            for d in a, b:
+                write(d.path(name, d.name), b"last")
+                had[name, d] = tree(d.path(name))
+    for name, die in dice.items():
+        user, side = die.choice((a, b)), die.choice((a, b))
+        keep = die.choice(("mine" if user is side else "theirs", side.name))
+        user.run("resolve", user.path(name), "--whole", "--keep", keep, code=None)
+        differ = tree(user.path(name)).items() ^ had[name, side].items()
+        # A directory that both sides have removed may come back empty.
+        differ = [(path, entry) for path, entry in differ if entry[1] is not None
+                  or entry in (had[name, a].get(path), had[name, b].get(path))]
+        if user.code or differ:
+            wrong.append(f"{name}, {user.name} keeps {keep}: {[*dict(differ)]} {user.error}")
+    assert not wrong, "\n".join(wrong)
+    same(a, b)
+    assert not conflicts(a)
+
+
+@helper
+def refuses(device, name, keep, reason):
+    before = sorted(os.listdir(device.path(name)))
+    device.run("resolve", device.path(name), "--whole", "--keep", keep, code=None)
+    assert "nothing was changed: " + reason in device.error
+    assert sorted(os.listdir(device.path(name))) == before
+
+
+def whole_directory_refuses_and_is_restorable(make):
+    a, b = pair(make)
+    names = "edited", "removed", "open"
+    for name in names:
+        os.mkdir(a.path(name))
+        write(a.path(name, "old"), b"old")
+    with apart(a, b):
+        for name in names:
+            for d in a, b:
+                write(d.path(name, "both"), d.name.encode())
+                write(d.path(name, d.name), d.name.encode())
+    write(b.path("edited", "old"), b"later")
+    os.unlink(a.path("removed", "old"))
+    same(a, b)
+    for d in a, b:
+        refuses(d, "edited", "mine", "it has changed since")
+        refuses(d, "removed", "mine", "it has changed since")
+    refuses(a, "open", "both", "--keep does not name")
+    with open(a.path("open", "beta"), "ab"):
+        refuses(a, "open", "mine", "a file in it is being written")
+    same(a, b)
+    a.run("resolve", a.path("open"), "--whole", "--keep", "mine")
+    assert sorted(os.listdir(a.path("open"))) == ["alpha", "both", "old"]
+    a.run("restore", a.path("open", "beta"))
+    assert read(a.path("open", "beta")) == b"beta"
+
+
+@pytest.mark.slow(3)
+def whole_directory_needs_all_versions(make):
+    a, b = pair(make)
+    os.mkdir(a.path("d"))
+    same(a, b)
+    b.run("pause")
+    for d in a, b:
+        write(d.path("d", d.name), os.urandom(200000))
+    b.run("resume")
+    eventually(lambda: os.path.exists(b.path("d", "alpha")) and b.settled())
+    b.run("pause")
+    refuses(b, "d", "theirs", "no connected device has")
+
+
+@pytest.mark.slow(5)
+def mercurial_is_resolved_as_a_whole(make):
+    """Looking at the damage first does not count as a change."""
+    if not shutil.which("hg"):
+        skip("needs hg")
+    a, b = pair(make)
+
+    def hg(device, *args, check=True):
+        return subprocess.run(["hg", "--cwd", device.dir, *args], check=check, text=True,
+                              env=dict(os.environ, HGUSER="t"), stdout=subprocess.PIPE).stdout
+
+    hg(a, "init")
+    write(a.path("base"), b"base")
+    hg(a, "commit", "-qAm", "base")
+    with apart(a, b):
+        for d in a, b:
+            write(d.path(d.name), b"work")
+            hg(d, "commit", "-qAm", d.name)
+    hg(b, "summary", check=False)
+    same(a, b)
+    b.run("resolve", b.dir, "--all", "--keep", "theirs")
+    hg(b, "verify")
+    assert hg(b, "log", "-r", "::.", "-T", "{desc} ") == "base alpha "
+    assert not conflicts(b)
