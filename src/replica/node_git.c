@@ -24,8 +24,7 @@
 #include "replica/tree/unchanged.h"
 
 #define STALL_USEC (UINT64_C(5) * 1000 * 1000) /* stop waiting for bundles that do not come */
-#define BUSY_USEC                                                                                  \
-	(UINT64_C(2) * 1000 * 1000) /* between two looks at a file that is being written */
+#define BUSY_USEC (UINT64_C(2) * 1000 * 1000) /* retry for a file that is being written */
 #define GC_USEC (UINT64_C(200) * 1000) /* after the last file that git gc has removed */
 #define ENTRIES_MAX 64 /* J_GIT entries in one step */
 

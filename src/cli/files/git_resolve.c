@@ -38,6 +38,7 @@ static _Noreturn void run_child(const char *const *argv, int output, int errors)
 
 	for (size_t k = 0; k < ARRAY_LEN(unset); k++)
 		(void)unsetenv(unset[k]);
+	(void)setenv("LC_ALL", "C", 1);
 	(void)setenv("GIT_ALLOW_PROTOCOL", "", 1);
 	if (dup2(output, STDOUT_FILENO) >= 0 && dup2(errors, STDERR_FILENO) >= 0)
 		(void)execvp(argv[0], (char *const *)(uintptr_t)argv);
@@ -48,16 +49,22 @@ static _Noreturn void run_child(const char *const *argv, int output, int errors)
 /* Run git with arguments that end in NULL.  Return true if it succeeds. */
 __attribute__((sentinel)) static bool git(struct repo *r, ...)
 {
-	const char *argv[16] = {
-		"git",       "-c",  "core.hooksPath=/dev/null", "-c", "core.fsmonitor=",
-		"--git-dir", r->dir};
+	const char *argv[18] = {"git",
+				"-c",
+				"core.hooksPath=/dev/null",
+				"-c",
+				"core.fsmonitor=",
+				"-c",
+				"hook.reference-transaction.enabled=false",
+				"--git-dir",
+				r->dir};
 	const int output = memfd_create("git", MFD_CLOEXEC),
 		  errors = memfd_create("git", MFD_CLOEXEC);
 	int status = -1;
 	va_list args;
 
 	va_start(args, r);
-	for (size_t k = 7; k + 1 < ARRAY_LEN(argv) && argv[k - 1]; k++)
+	for (size_t k = 9; k + 1 < ARRAY_LEN(argv) && argv[k - 1]; k++)
 		argv[k] = va_arg(args, const char *);
 	va_end(args);
 	const pid_t child = fork();
@@ -88,6 +95,29 @@ static bool has_head(struct repo *r)
 }
 
 /* ---- reftables ---- */
+
+/* Disable the hooks that the configuration defines, which core.hooksPath does not affect.  Not
+ * every git that has them can disable all hooks of an event. */
+static bool disable_hooks(struct repo *r)
+{
+	char variable[32];
+	unsigned count = 0;
+	bool ok = true;
+
+	if (!git(r, "config", "--name-only", "--get-regexp", "^hook[.].*[.]event$", NULL))
+		return !r->error[0];
+	for (char *rest = r->output, *line, *key; ok && (line = strsep(&rest, "\n")); count++) {
+		if (asprintf(&key, "%.*senabled", (int)(strlen(line) - strlen("event")), line) < 0)
+			return false;
+		(void)snprintf(variable, sizeof(variable), "GIT_CONFIG_KEY_%u", count);
+		ok = !setenv(variable, key, 1);
+		(void)snprintf(variable, sizeof(variable), "GIT_CONFIG_VALUE_%u", count);
+		ok = ok && !setenv(variable, "false", 1);
+		free(key);
+	}
+	(void)snprintf(variable, sizeof(variable), "%u", count);
+	return ok && !setenv("GIT_CONFIG_COUNT", variable, 1);
+}
 
 struct merge {
 	struct repo live, lost;
@@ -253,7 +283,8 @@ static bool merge_list(struct repo *r, const json_t *list)
 			  undo_bytes_in(list, "gitdir", m.live.dir, PATHS_MAX) &&
 			  mkdtemp(m.lost.dir);
 	const bool ok = made && show_list(&m, r->dir, path) && has_head(&m.live) &&
-			has_head(&m.lost) && merge_refs(&m) && merge_heads(&m) && !unlink(path);
+			has_head(&m.lost) && disable_hooks(&m.live) && merge_refs(&m) &&
+			merge_heads(&m) && !unlink(path);
 	const char *error = m.live.error[0] ? m.live.error : m.lost.error;
 
 	(void)snprintf(r->error, sizeof(r->error), "%s", error[0] ? error : strerror(errno));

@@ -111,6 +111,14 @@ bool gitscan_file(struct gitscan *g, const struct shown *s, struct gitscan_file 
 	return true;
 }
 
+bool gitscan_is_pinned(struct view *v, const struct shown *s)
+{
+	auto_link l = {0};
+	const int32_t k = cells_link(v, s->id, s->n, &l) ? reg_placed(&l) : -1;
+
+	return k >= 0 && l.heads[k].pinned;
+}
+
 bool gitscan_removed_unseen(struct gitscan *g, struct inode_id file, const struct origin *o)
 {
 	struct walk w = cells_links(file);

@@ -62,6 +62,8 @@ bool gitscan_past(struct gitscan *g, struct inode_id dir, struct past_dir *ret);
 bool gitscan_file(struct gitscan *g, const struct shown *s, struct gitscan_file *ret);
 /* Parse the contents of a ref from its manifest.  Return false if it has no object id. */
 bool gitscan_oid(struct bytes manifest, struct gitref_oid *ret);
+/* Return true if a pin has put a file at its name, which marks it as a conflict copy. */
+bool gitscan_is_pinned(struct view *v, const struct shown *s);
 /* Return true if the file is removed, and each removal is concurrent with record o. */
 bool gitscan_removed_unseen(struct gitscan *g, struct inode_id file, const struct origin *o);
 

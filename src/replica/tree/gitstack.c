@@ -67,8 +67,12 @@ bool gitstack_merge_tables(struct gitscan *g, const struct gitscan_reader *reade
 	bool loaded = true;
 
 	while (next_copy(g, gitdir, &s)) {
-		if (gitscan_file(g, &s, &f))
-			g->undecided_t = MIN(g->undecided_t, f.origin.t);
+		if (!gitscan_file(g, &s, &f))
+			continue;
+		/* Older releases call the conflict resolved without copying the tips. */
+		if (!s.suffixed && !gitscan_is_pinned(g->op.v, &s))
+			gitscan_pin(g, &s, gitscan_name_of(&s));
+		g->undecided_t = MIN(g->undecided_t, f.origin.t);
 		loaded &= complete(g, reader, &s, "", "");
 	}
 	if (gitscan_lookup(g, s.at, bytes_text("tables.list"), &s))

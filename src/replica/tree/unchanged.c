@@ -271,19 +271,18 @@ static bool examine(struct pass *p, const struct shown *s, struct bytes name)
 	    (winner->entry.s.kept && is_revived(v, winner)) || is_busy(p, loser))
 		return false;
 	repair(&p->op, &copy, &holder, copy_wins);
-	return true;
+	/* A forged version can make the records void.  They must not be written again and again. */
+	return place_lookup(v, s->at, gitscan_name_of(s), &copy.entry) == ERR_NOENT;
 }
 
 /* If git refreshes the index again before the repair, that pins the conflict copy. */
 static void examine_pinned_index(struct pass *p, struct inode_id dir)
 {
 	auto_showing s = {0};
-	auto_link l = {0};
 
 	if (!place_next(p->op.v, dir, bytes_text(INDEX_COPY), &s) &&
 	    bytes_prefix(gitscan_name_of(&s.s), bytes_text(INDEX_COPY)) &&
-	    cells_link(p->op.v, s.s.id, s.s.n, &l) && reg_placed(&l) >= 0 &&
-	    l.heads[reg_placed(&l)].pinned)
+	    gitscan_is_pinned(p->op.v, &s.s))
 		(void)examine(p, &s.s, bytes_text("index"));
 }
 

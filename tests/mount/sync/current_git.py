@@ -9,6 +9,7 @@ import pytest
 
 from devices import eventually, pair, read, same, skip, write
 from git_workload import ENVIRONMENT, apart, git, tips, use_current_git
+from released import Released
 
 
 def init(device, name, *options):
@@ -93,6 +94,8 @@ def reftables_keep_every_tip(make):
     write(a.path("hook"), b"#!/bin/sh\nexit 1\n")
     os.chmod(a.path("hook"), 0o755)
     os.renames(a.path("hook"), a.path("r/.git/hooks/reference-transaction"))
+    git(ra, "config", "hook.a=b.event", "reference-transaction")
+    git(ra, "config", "hook.a=b.command", "false")
     assert a.run("resolve", ra, "--keep", "both").startswith("resolved the git repository")
     same(a, b)
     aside = ".conflict-alpha-" + of_a[:8]
@@ -115,6 +118,22 @@ def reftables_keep_one_side(make):
                                  "refs/heads/main.conflict-beta-" + of_b[:8]: of_b}
     assert git(a.path("r"), "status", "-sb") == "## main\n?? from-b\n"
     assert not conflicts(a)
+
+
+@pytest.mark.slow(3)
+def reftables_that_an_older_release_resolved(make):
+    need_reftables()
+    a, b = make("alpha"), make("beta", Released)
+    a.create()
+    b.join(a.invite())
+    init(a, "r", "--ref-format=reftable")
+    with apart(a, b):
+        want = {commit(d.path("r"), d.name) for d in (a, b)}
+    b.run("resolve", b.path("r"), "--all", "--keep", "both")
+    os.mkdir(b.path("done"))
+    same(a, b)
+    a.run("resolve", a.path("r"), "--keep", "both")
+    assert set(tips(a.path("r")).values()) == want
 
 
 def fsck_is_silent_and_resolve_truthful(make):
@@ -141,7 +160,7 @@ def fsck_is_silent_and_resolve_truthful(make):
 def large_files_are_fetched_one_by_one(make):
     a, b = pair(make)
     init(a, "r")
-    paths = ["lfs/objects/11/read", "lfs/objects/11/other", "annex/objects/x/other", "objects/z/z/z"]
+    paths = ["lfs/objects/11/read", "lfs/objects/11/other", "annex/objects/x/other", "objects/z/z"]
     for path in paths:
         os.makedirs(os.path.dirname(a.path("r/.git", path)), exist_ok=True)
         write(a.path("r/.git", path), os.urandom(200000))

@@ -18,6 +18,12 @@ def replace(path, data):
     os.rename(path + ".new", path)
 
 
+def save_as_vim(path, data):
+    os.rename(path, path + "~")
+    write(path, data)
+    os.unlink(path + "~")
+
+
 def conflicts(device):
     return [c["path"] for c in device.json("conflicts")["conflicts"]]
 
@@ -29,7 +35,7 @@ def unchanged_saves_with_the_first_release(make):
     a.create()
     b.join(a.invite())
     cases = [(f"{save.__name__}-{x.name}", save, x, y)
-             for save in (write, replace) for x, y in ((a, b), (b, a))]
+             for save in (write, replace, save_as_vim) for x, y in ((a, b), (b, a))]
     for name, *_ in cases:
         write(a.path(name), b"base" * 1000)
     with apart(a, b):
@@ -39,7 +45,7 @@ def unchanged_saves_with_the_first_release(make):
             save(worker.path(name), b"work" * 1000)
             save(other.path(name), b"base" * 1000)
     eventually(lambda: not conflicts(a) and not conflicts(b))
-    assert [read(b.path(name)) for name in same(a, b)] == [b"work" * 1000] * 8
+    assert [read(b.path(name)) for name in same(a, b)] == [b"work" * 1000] * 12
 
 
 def change(dice, top):
