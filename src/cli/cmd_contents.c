@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_contents.c - the commands that decide which contents are on this device */
 #include "cli/families.h"
+#include "cli/files/ignore_apply.h"
 #include "cli/files/nearby.h"
 
 static struct nearby request_of(const struct call *call)
@@ -84,6 +85,12 @@ static const struct command_option wait_options[] = {
 	{0},
 };
 
+static const struct command_option ignore_options[] = {
+	{"dry-run", NULL, "Only list the entries"},
+	{"yes", NULL, "Do not ask for confirmation"},
+	{0},
+};
+
 const struct command cmd_contents_commands[] = {
 	{
 		.name = "du",
@@ -149,6 +156,18 @@ const struct command cmd_contents_commands[] = {
 		.example = "peerfs copies docs 2",
 		.accepts_bytes = true,
 		.run = run_copies,
+	},
+	{
+		.name = "ignore apply",
+		.arguments = "[PATH]",
+		.summary = "Apply the ignore rules to existing files",
+		.details = "It lists the entries that disagree with the rules, and asks. An entry "
+			   "that becomes ignored stays on this device, and is removed from all "
+			   "others.",
+		.example = "peerfs ignore apply --dry-run docs",
+		.options = ignore_options,
+		.accepts_bytes = true,
+		.run = ignore_apply_run,
 	},
 	{
 		.name = "wait",

@@ -14,6 +14,8 @@ enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folder
 /* ---- folders_mounts.c ---- */
 
 void folders_end_mount(struct daemon *d, struct folder *f); /* if it is mounted */
+/* Call mount_hold_files(), or return NULL if take_f is NULL or not mounted. */
+struct unionfs *folders_hold_files(struct daemon *d, struct folder *take_f);
 struct folders_had { /* of a folder, by the daemon before */
 	struct handover_folder is; /* fd -1: no mount */
 	struct ledger *ledger; /* if it crashed */

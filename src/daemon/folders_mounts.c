@@ -381,6 +381,19 @@ void folders_waiting_reads(struct daemon *d, struct folder *f, struct caller_rea
 	loop_unlock(d->loop);
 }
 
+struct unionfs *folders_hold_files(struct daemon *d, struct folder *take_f)
+{
+	if (!take_f)
+		return NULL;
+	loop_lock(d->loop);
+	const struct mounted *m = take_f->mount;
+	struct unionfs *files = m && m->m ? mount_hold_files(m->m) : NULL;
+
+	loop_unlock(d->loop);
+	loop_put(d->loop, take_f); /* a folder outlives its mount */
+	return files;
+}
+
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)
 {
 	char key[LOCAL_TEXT_MAX + 32], why[CONF_WHY];

@@ -31,6 +31,7 @@
 #include "fuse/poke.h"
 #include "fuse/poked.h"
 #include "fuse/revive.h"
+#include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include <fcntl.h>
@@ -630,6 +631,7 @@ static void drop_handle(void *arg, struct handle *h)
 static void stop_requests(struct mount *m)
 {
 	loadwait_stop(m);
+	unionfs_rules_stop(m->fs);
 	follower_stop(m->follower);
 	poke_stop(m->poke);
 	notify_stop(m->notify);
@@ -754,6 +756,11 @@ const char *mount_dir(const struct mount *m)
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 {
 	ret->exists = unionfs_explain(m->fs, path, &ret->entry, &ret->ruling);
+}
+
+struct unionfs *mount_hold_files(struct mount *m)
+{
+	return unionfs_rules_begin(m->fs) ? m->fs : NULL;
 }
 
 void mount_waiting_reads(struct mount *m, struct caller_reads *ret)

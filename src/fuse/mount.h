@@ -48,6 +48,8 @@ struct mount_why {
 };
 /* Whether a path is ignored, and by what.  path: as trees_path() gives one. */
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret);
+/* Return the files after unionfs_rules_begin(), or NULL if the mount is ending. */
+struct unionfs *mount_hold_files(struct mount *m);
 #define MOUNT_SLOWED_MAX 8
 struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */

@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/files/file_bar.c src/cli/files/file_bar.h \
 	src/cli/files/gc.c src/cli/files/gc.h \
 	src/cli/files/git_resolve.c src/cli/files/git_resolve.h \
+	src/cli/files/ignore_apply.c src/cli/files/ignore_apply.h \
 	src/cli/files/list_changes.c src/cli/files/list_changes.h \
 	src/cli/files/list_files.c src/cli/files/list_files.h \
 	src/cli/files/nearby.c src/cli/files/nearby.h \

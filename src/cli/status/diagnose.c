@@ -8,6 +8,7 @@
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_ignore.h"
 #include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
 #include "cli/status/skew.h"
@@ -769,6 +770,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
 		show_checkpoints_diagnose(problems, folder);
+		show_ignore_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);

@@ -206,7 +206,7 @@ static void print_ignored(const json_t *ignored)
 	else if (matches)
 		print_rule("it would be ignored by", ignored, "");
 	else if (stays_here)
-		output_say("  no rule matches it now. To share it, rename it and rename it back.");
+		output_say("  no rule matches it now. To share it, run: peerfs ignore apply");
 	else if (field_text(ignored, "file")[0])
 		print_rule("not ignored, because of", ignored, "");
 	if (field_flag(ignored, "hides"))

@@ -14,6 +14,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/decide.c src/daemon/rpc/decide.h \
 	src/daemon/rpc/depart.c src/daemon/rpc/depart.h \
 	src/daemon/rpc/deposit.c src/daemon/rpc/deposit.h \
+	src/daemon/rpc/ignore_methods.c src/daemon/rpc/ignore_methods.h \
 	src/daemon/rpc/uploads.c src/daemon/rpc/uploads.h \
 	src/daemon/rpc/events.c src/daemon/rpc/events.h \
 	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \

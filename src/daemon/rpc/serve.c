@@ -15,6 +15,7 @@
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
+#include "daemon/rpc/ignore_methods.h"
 #include "daemon/rpc/last_readable.h"
 #include "daemon/rpc/metrics.h"
 #include "daemon/rpc/purge_methods.h"
@@ -117,6 +118,9 @@ static enum exits on_status(struct asked *a)
 	a->result = tell_status(a->d);
 	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
 		add_purge(a->d, folder);
+	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
+		ignore_methods_add_status(a->d, folder,
+					  json_is_true(json_object_get(a->parameters, "quick")));
 	resident_add_safety(a->d, a->result, json_is_true(json_object_get(a->parameters, "quick")));
 	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
 	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
@@ -325,6 +329,25 @@ static enum exits on_list(struct asked *a)
 					       path_in(a, "prefix", 2)};
 
 	return request.path ? browse_list(a->d, &request, &a->result, &a->say) : lacking(a, "path");
+}
+
+static enum exits on_ignore_list(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	return path ? ignore_methods_list(a->d, path, &a->result, &a->say) : lacking(a, "path");
+}
+
+static enum exits on_ignore_apply(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0), *rules = text_in(a, "rules");
+	const json_t *share = json_object_get(a->parameters, "share");
+
+	if (!path || !rules)
+		return lacking(a, path ? "rules" : "path");
+	if (!json_is_boolean(share))
+		return lacking(a, "share");
+	return ignore_methods_apply(a->d, path, json_is_true(share), rules, &a->say);
 }
 
 static enum exits on_why(struct asked *a)
@@ -870,6 +893,8 @@ static const struct {
 	{"survey", on_survey},
 	{"list", on_list},
 	{"why", on_why},
+	{"ignore_list", on_ignore_list},
+	{"ignore_apply", on_ignore_apply},
 	{"wait", on_wait},
 	{"scrub", on_scrub},
 	{"gc", on_gc},

@@ -160,7 +160,7 @@ bool nodes_take_due(struct nodes *t, struct nodes_due *ret)
 		nodes_undue_name(t, n);
 		ret->is_name = true;
 		ret->nodeid = n->parent;
-		ret->inode = n->dir;
+		ret->inode = nodes_dir_of(t, n);
 		ret->names = false;
 		ret->name_len = n->len;
 		memcpy(ret->name, n->b, n->len);

@@ -46,7 +46,7 @@ static void put_handles(const struct knode *k, struct wr *to)
 	}
 }
 
-static void put_node(const struct knode *k, struct wr *to)
+static void put_node(struct nodes *t, const struct knode *k, struct wr *to)
 {
 	uint32_t count = 0;
 
@@ -61,7 +61,7 @@ static void put_node(const struct knode *k, struct wr *to)
 	wr_u32(to, count);
 	for (const struct kname *n = k->names; n; n = n->next) {
 		wr_u64(to, n->parent);
-		put_dot(to, n->dir.inc, n->dir.op);
+		put_dot(to, nodes_dir_of(t, n).inc, nodes_dir_of(t, n).op);
 		wr_u8(to, n->made_up);
 		wr_u8(to, n->len);
 		wr_raw(to, n->b, n->len);
@@ -76,9 +76,9 @@ void nodes_hand_over(struct nodes *t, struct wr *to)
 	nodes_plain_hand_over(t, to);
 	wr_u64(to, t->count.nodes + 1);
 	wr_u64(to, t->last);
-	put_node(&t->limbo, to);
+	put_node(t, &t->limbo, to);
 	for (const struct knode *k; (k = hashtable_next(&t->by_nodeid, &cursor));)
-		put_node(k, to);
+		put_node(t, k, to);
 	pthread_mutex_unlock(&t->lock);
 }
 

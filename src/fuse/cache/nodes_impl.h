@@ -159,4 +159,12 @@ struct memo nodes_memo_read(uint64_t nodeid, struct rd *r);
 void nodes_plain_hand_over(const struct nodes *t, struct wr *to);
 enum err nodes_plain_take_over(struct nodes *t, struct rd *r) MUST_USE;
 
+/* Return the directory of a name.  nodes_replace() may have changed it since the name was told. */
+static inline struct inode_id nodes_dir_of(struct nodes *t, const struct kname *n)
+{
+	const struct knode *parent = nodes_find_nodeid(t, n->parent);
+
+	return parent ? parent->inode : n->dir;
+}
+
 #endif

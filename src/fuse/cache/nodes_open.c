@@ -217,8 +217,6 @@ enum err nodes_hold_for_copy(struct nodes *t, struct inode_id inode)
 
 void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_file *by)
 {
-	struct hashtable_cursor cursor = {0};
-
 	pthread_mutex_lock(&t->lock);
 	struct knode *k = nodes_find(t, inode);
 	if (k) {
@@ -235,9 +233,6 @@ void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_fi
 			h->entry->version = (struct dot){0, 0};
 		}
 	}
-	if (k && !by->file) /* it may be a directory */
-		for (struct kname *n; (n = hashtable_next(&t->by_name, &cursor));)
-			n->dir = n->parent == k->nodeid ? by->inode : n->dir;
 	pthread_mutex_unlock(&t->lock);
 }
 

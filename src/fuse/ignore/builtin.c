@@ -91,12 +91,14 @@ size_t builtin_trash_depth(struct bytes path)
 	const size_t uid_at = strlen(".Trash-");
 	size_t depth = 0;
 
-	if (path.len <= uid_at ||
+	if (path.len == uid_at)
+		return strcmp(names, ".Trash") == 0;
+	if (path.len < uid_at ||
 	    (strncmp(names, ".Trash-", uid_at) != 0 && strcmp(names, ".Trash") != 0))
 		return 0;
 	const size_t end = uid_at + strspn(names + uid_at, "0123456789");
 
-	for (size_t at = end + 1; end > uid_at && !names[end] && at < path.len; at++)
+	for (size_t at = end; end > uid_at && !names[end] && at < path.len; at++)
 		depth += !names[at];
 	return depth;
 }

@@ -11,7 +11,7 @@ struct pattern_line {
 	struct bytes written;
 	const char *parts, *end; /* each with a NUL behind it */
 	uint32_t line;
-	bool negated, dirs_only, anchored;
+	bool negated, dirs_only, anchored, rooted;
 	bool any_case, any_depth; /* from Syncthing's prefixes */
 };
 struct ignore {
@@ -117,13 +117,13 @@ static const char *unsupported(const struct pattern_line *p, const char *pattern
 static void check_syncthing(struct ignore *l)
 {
 	for (uint32_t k = 0; l->is_syncthing && k < l->count; k++) {
-		const struct pattern_line *p = &l->at[k];
+		const struct pattern_line *p = &l->at[k], *last = &l->at[l->count - 1];
 
-		if (p->negated && k == 0 && l->count > 1)
+		if (p->negated && !last->negated &&
+		    (k == 0 || fnmatch(last->parts, p->parts, 0) == 0))
 			note_problem(l, p->line,
 				     "must follow the lines that it cancels, unlike in Syncthing");
-		if (p->anchored && !p->any_depth && p->written.at[p->negated] != '/' &&
-		    strcmp(p->parts, "**") != 0)
+		if (p->anchored && !p->any_depth && !p->rooted && strcmp(p->parts, "**") != 0)
 			note_problem(l, p->line,
 				     "matches only at the top, unlike in Syncthing; start it with "
 				     "/ or **/");
@@ -149,7 +149,8 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	at = take_prefixes(&p, at);
 	note_problem(l, line, unsupported(&p, at));
 	l->is_syncthing |= p.any_depth;
-	p.any_depth &= *at != '/';
+	p.rooted = *at == '/';
+	p.any_depth &= !p.rooted;
 	p.dirs_only = at < end && end[-1] == '/';
 	end -= p.dirs_only;
 	*end = 0;

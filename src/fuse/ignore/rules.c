@@ -288,7 +288,7 @@ static void match(struct rules *r, struct bytes path, bool is_dir, enum subject 
 	struct ignore_match m;
 
 	/* The directories "files" and "info" themselves follow the rules. */
-	ret->trash = builtin_trash_depth(path) > (is_dir ? 1 : 0);
+	ret->trash = builtin_trash_depth(path) > (is_dir ? 2 : 1);
 	ret->ignored = ret->trash || is_list(path, LOCAL);
 	ret->fixed = ret->ignored || is_list(path, SHARED);
 	if (ret->fixed || !ret->any)

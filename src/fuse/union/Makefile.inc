@@ -6,4 +6,5 @@ libfront_a_SOURCES += \
 	src/fuse/union/unionfs.c src/fuse/union/unionfs.h \
 	src/fuse/union/unionfs_impl.h \
 	src/fuse/union/unionfs_journal.c \
+	src/fuse/union/unionfs_rules.c src/fuse/union/unionfs_rules.h \
 	src/fuse/union/unionfs_state.c

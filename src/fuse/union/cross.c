@@ -7,11 +7,14 @@
  * lock, and only pages of a mapping can change it.  Then, with no other request in hand, the copy
  * gets the name and the handles.  The kernel's node stands for the copy from then on.
  *
- * Build tools make their directories that way, too.  Nothing keeps those still, so they are moved
- * entry by entry as mv(1) would, with no other request in hand, if they are small.
+ * Build tools make their directories that way, too.  Nothing keeps those still, so a small one is
+ * copied with no other request in hand.  A large one is copied while they go on, and the copy is
+ * removed again if an original has changed.  Programs cannot see it before, because the kernel
+ * holds the lock of its parent.
  *
  * I1  the old name goes only when the copy is durable: a crash leaves one of them, or both.  A lock
  *     file that was never synced is exempt: git renames several for each commit.
+ * I2  an original that has changed since look() is never removed
  */
 #include "fuse/union/cross.h"
 #include "fuse/ignore/builtin.h"
@@ -22,11 +25,14 @@
 #include <stdatomic.h>
 
 #define PART UNIONFS_COPY_BYTES
+#define SMALL_ENTRIES 256 /* in and below a directory, for which all requests wait; and */
+#define SMALL_BYTES (4u << 20)
 
 struct end { /* the file, or its copy */
 	struct host *host;
 	struct inode_id inode;
-	uint64_t file; /* opened here; 0: it has no contents */
+	uint64_t file; /* by which it is open; 0: it is not */
+	bool opened; /* here, and not only by programs */
 };
 struct crossing {
 	struct unionfs *u;
@@ -34,15 +40,20 @@ struct crossing {
 	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
 	unsigned flags; /* of the rename */
 	struct node_stat is; /* the original; what it borrows stands in target */
-	uint8_t target[SYMLINK_BYTES_MAX];
+	struct wr target;
 	char interim[CROSS_NAME_TEXT];
-	uint32_t paged; /* before the copy */
+	struct hashtable_link link; /* in u->originals, once from.host is set */
+	_Atomic bool changed; /* I2 */
+	bool in_place; /* it keeps its name, and there is no request */
+	bool forks; /* the original keeps another name, and its handles */
 	struct wr left; /* its handles, which go over: nodes_handles() */
 	bool done; /* the copy has the new name */
 
 	/* A directory heads a list of all that is below it. */
 	struct crossing *top, *next, *before;
 	struct ledger_entry *noted; /* of top: note_switch() */
+	bool alone; /* of top: no other request runs */
+	bool by_rule; /* of top: a rule ignores its old name */
 	const struct crossing *up; /* the directory that it is in; NULL: it is top */
 	uint8_t name[NAME_BYTES_MAX]; /* there */
 	bool stays, moved; /* it is to stay in the private tree; it has been renamed in that */
@@ -58,14 +69,79 @@ void cross_any_name(char ret[CROSS_NAME_TEXT])
 	(void)snprintf(ret, CROSS_NAME_TEXT, NAME_UNNAMED_PREFIX "%016" PRIx64, number);
 }
 
-static _Atomic uint32_t *pages_of(struct unionfs *u, struct inode_id inode)
+void cross_changed(struct unionfs *u, const struct inode_id *inode)
 {
-	return &u->paged[inode.op % ARRAY_LEN(u->paged)];
+	struct hashtable_cursor all = {0};
+	struct crossing *c;
+
+	if (!u->originals_count)
+		return;
+	pthread_mutex_lock(&u->originals_lock);
+	while (!inode && (c = hashtable_next(&u->originals, &all)))
+		c->changed = true;
+	for (c = inode ? hashtable_chain(&u->originals, inode->op) : NULL; c; c = c->link.next)
+		if (inode_equal(c->from.inode, *inode))
+			c->changed = true;
+	pthread_mutex_unlock(&u->originals_lock);
 }
 
-void cross_paged(struct unionfs *u, struct inode_id inode)
+/* Set the original, and have its changes reported until release().  The caller holds the lock. */
+static enum err watch(struct crossing *c, struct inode_id inode)
 {
-	++*pages_of(u, inode);
+	struct unionfs *u = c->u;
+	struct host *host = trees_is_private(u->trees, inode) ? trees_private(u->trees) : u->host;
+
+	pthread_mutex_lock(&u->originals_lock);
+	const enum err e = u->originals.buckets ? ERR_OK
+						: hashtable_init(&u->originals, 8192,
+								 offsetof(struct crossing, link));
+
+	if (!e) {
+		c->from = (struct end){.host = host, .inode = inode};
+		hashtable_insert(&u->originals, c, inode.op);
+		u->originals_count++;
+	}
+	pthread_mutex_unlock(&u->originals_lock);
+	return e;
+}
+
+static void close_end(struct end *end, bool write)
+{
+	if (end->opened)
+		(void)!host_release(end->host, end->file, write);
+	end->opened = false;
+	end->file = 0;
+}
+
+/* Close the handles of programs at one end. */
+static void close_handles(struct crossing *c, const struct end *end)
+{
+	for (size_t k = 0; k < c->left.len; k++)
+		(void)!host_release(end->host, end->file, c->left.at[k]);
+	wr_fini(&c->left);
+}
+
+static void release(struct crossing *c)
+{
+	close_handles(c, &c->from);
+	close_end(&c->from, false);
+	close_end(&c->to, true);
+	wr_fini(&c->target);
+	if (!c->from.host)
+		return;
+	pthread_mutex_lock(&c->u->originals_lock);
+	hashtable_remove(&c->u->originals, c, c->from.inode.op);
+	c->u->originals_count--;
+	pthread_mutex_unlock(&c->u->originals_lock);
+}
+
+/* Let waiting requests run, and go on in this mode, unless a small directory is being copied. */
+static void yield(const struct crossing *c, enum context_lock_mode mode)
+{
+	if (c->top->alone)
+		return;
+	context_lock(c->u->turns, CONTEXT_UNLOCKED);
+	context_lock(c->u->turns, mode);
 }
 
 static _Atomic uint64_t *synced_of(struct unionfs *u, struct inode_id inode)
@@ -93,9 +169,11 @@ static enum err look(struct crossing *c)
 	enum err e =
 		c->old.name.len ? trees_lookup(u->trees, c->old.parent, c->old.name, &s) : ERR_OK;
 	if (!e)
+		e = watch(c, s.id);
+	if (!e)
 		e = trees_stat(u->trees, s.id, 0, &c->is);
 	if (!e && c->is.a.target.len)
-		memcpy(c->target, c->is.a.target.at, c->is.a.target.len);
+		wr_bytes(&c->target, c->is.a.target);
 	const bool private = !e && trees_is_private(u->trees, s.id);
 	if (!e && !node_may_write(host_node(u->host)))
 		e = fail(ERR_ROFS);
@@ -104,14 +182,13 @@ static enum err look(struct crossing *c)
 	 * name must not become an ignored file, nor an ignored SQLite journal a shared one. */
 	const bool journal =
 		c->up ? private && sqlite_kind_of(c->old.name, NULL) : sidecars_is_id(s.id);
+	c->forks = c->is.a.type != TYPE_DIR && c->is.a.nlink > (c->old.name.len > 0);
 	if (e || c->is.a.type == TYPE_SOCKET || journal ||
-	    (c->is.a.type != TYPE_DIR && c->is.a.nlink > (c->old.name.len > 0)))
+	    (c->forks && c->old.name.len && !c->in_place))
 		return e ? e : fail(ERR_XDEV);
-	c->is.a.target.at = c->target;
-	c->from = (struct end){private ? trees_private(u->trees) : u->host, s.id, 0};
-	c->paged = *pages_of(u, s.id);
+	c->is.a.target = wr_view(&c->target);
 	cross_any_name(c->interim);
-	return ERR_OK;
+	return c->target.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
 static bool to_private(const struct crossing *c)
@@ -132,6 +209,7 @@ static enum err begin_copy(struct crossing *c)
 	if (e)
 		return e;
 	c->from.file = open.open.file;
+	c->from.opened = file;
 	ev.make.what = (struct make){.type = a->type,
 				     .mode = a->mode,
 				     .rdev = a->rdev,
@@ -147,7 +225,7 @@ static enum err begin_copy(struct crossing *c)
 		e = host_step(c->to.host, &ev);
 	route_end(c->u, c->at.parent, c->at.name);
 	if (!e)
-		c->to = (struct end){c->to.host, ev.make.inode, ev.make.file};
+		c->to = (struct end){c->to.host, ev.make.inode, ev.make.file, file};
 	return e;
 }
 
@@ -166,7 +244,9 @@ static enum err copy_part(const struct crossing *c, uint8_t *buf, uint64_t *off)
 			      false, buf, &len);
 		if (e == ERR_AGAIN || (!e && !len))
 			return fail(ERR_XDEV);
-		if (!c->up)
+		if (c->changed || (c->in_place && c->u->is_stopping))
+			return fail(c->changed ? ERR_XDEV : ERR_CANCELED);
+		if (!c->top->alone)
 			(void)host_pace(c->to.host, len);
 		if (!e)
 			e = host_room(c->to.host, c->to.inode, len);
@@ -249,7 +329,7 @@ static bool is_as_it_was(const struct crossing *c)
 			inode_equal(s.id, c->from.inode) &&
 			!trees_stat(t, s.id, c->from.file, &now) && !now.stale;
 	trees_unlock(t);
-	return is;
+	return is && (!c->changed || c->is.a.type == TYPE_DIR);
 }
 
 static enum err give_name(struct crossing *c)
@@ -271,6 +351,7 @@ static enum err give_name(struct crossing *c)
 		e = e ? e : host_step(c->to.host, &over);
 	}
 	route_end(c->u, c->at.parent, c->at.name);
+	c->done = !e;
 	return e;
 }
 
@@ -282,53 +363,68 @@ static void note_switch(struct crossing *top)
 	top->noted = ledger_add(top->u->ledger, &e);
 }
 
-/* While no other request is in hand.  Each handle is opened anew first, as that can fail. */
-static enum err take_place(struct crossing *c)
+/* While no other request is in hand: open the copy for each handle, as that can fail. */
+static enum err open_handles(struct crossing *c)
 {
-	enum err e = nodes_hold_for_copy(c->u->nodes, c->from.inode);
+	enum err e = ERR_OK;
 	size_t opened = 0;
 
-	if (!e && (!nodes_handles(c->u->nodes, &(struct nodes_file){c->from.inode, c->from.file},
-				  &c->left) ||
-		   c->paged != *pages_of(c->u, c->from.inode) || !is_as_it_was(c)))
+	if (c->changed || c->forks)
+		return c->changed ? fail(ERR_XDEV) : ERR_OK;
+	if (!c->from.opened)
+		c->from.file = nodes_open_file(c->u->nodes, c->from.inode);
+	if (!nodes_handles(c->u->nodes, &(struct nodes_file){c->from.inode, c->from.file},
+			   &c->left) ||
+	    ((!c->up || c->from.file) && !is_as_it_was(c)))
 		e = fail(ERR_XDEV);
 	e = c->left.bad ? fail(ERR_NOMEM) : e;
 	for (; !e && opened < c->left.len; opened += !e) {
 		struct event ev = {.kind = EV_OPEN,
 				   .open = {.inode = c->to.inode, .write = c->left.at[opened]}};
 		e = host_step(c->to.host, &ev);
-		assert(e || ev.open.file == c->to.file); /* nobody else knows of it */
+		if (!e && c->to.file &&
+		    ev.open.file != c->to.file) { /* another device wrote to it */
+			(void)!host_release(c->to.host, ev.open.file, ev.open.write);
+			e = fail(ERR_XDEV);
+		}
+		c->to.file = e ? c->to.file : ev.open.file;
 	}
-	if (!e)
-		e = give_name(c);
-	while (e && opened-- > 0)
-		(void)!host_release(c->to.host, c->to.file, c->left.at[opened]);
-	if (e)
-		wr_reset(&c->left);
-	c->done = !e;
+	c->left.len = opened;
 	return e;
 }
 
-/* All have their places: nothing can fail any more. */
-static void switch_nodes(struct crossing *top)
+static enum err take_place(struct crossing *c)
 {
-	note_switch(top);
+	enum err e = open_handles(c);
+
+	if (!e && !c->forks)
+		e = nodes_hold_for_copy(c->u->nodes, c->from.inode);
+	return e ? e : give_name(c);
+}
+
+/* All have their places: nothing can fail any more. */
+static void switch_nodes(const struct crossing *top)
+{
 	for (const struct crossing *c = top; c; c = c->next)
-		if (c->done)
+		if (c->done && !c->forks)
 			nodes_replace(c->u->nodes, c->from.inode,
 				      &(struct nodes_file){c->to.inode, c->to.file});
 }
 
-static enum err cross_file(struct crossing *c)
+static enum err copy_file(struct crossing *c)
 {
 	enum err e = begin_copy(c);
 
-	if (!c->up)
-		context_lock(c->u->turns, CONTEXT_UNLOCKED);
+	yield(c, CONTEXT_UNLOCKED);
 	if (!e && c->to.file)
 		e = copy_contents(c);
-	if (!e)
-		e = copy_attrs(c);
+	return e ? e : copy_attrs(c);
+}
+
+static enum err cross_file(struct crossing *c)
+{
+	const enum err e = copy_file(c);
+
 	context_lock(c->u->turns, CONTEXT_EXCLUSIVE);
 	return e ? e : take_place(c);
 }
@@ -345,18 +441,30 @@ static enum err next_entry(struct unionfs *u, struct inode_id dir, struct shown 
 	return e;
 }
 
+/* Return true if a rule ignores the old name, or if that cannot be told. */
+static bool matches_rule(const struct crossing *c, bool is_dir)
+{
+	struct ruling r = {.ignored = true};
+	struct wr path = {0};
+
+	trees_lock(c->u->trees);
+	const enum err e = trees_path(c->u->trees, c->old.parent, &path);
+
+	trees_unlock(c->u->trees);
+	wr_bytes(&path, c->old.name);
+	wr_u8(&path, 0);
+	if (!e && !path.bad)
+		rules_judge_path(c->u->rules, wr_view(&path), is_dir, false, &r);
+	wr_fini(&path);
+	return r.ignored;
+}
+
 /* What is ignored for its own sake stays so, as it would in a shared directory. */
 static enum err look_below(struct crossing *c, struct inode_id inode, bool is_dir)
 {
-	const struct crossing *top = c->top;
-	struct ruling above, own = {.ignored = false};
-	const bool private = trees_host(c->u->trees, inode) != c->u->host;
-	enum err e = rules_judge(c->u->rules, top->old.parent, top->old.name, true, &above);
-
-	if (!e && !above.ignored)
-		e = rules_judge(c->u->rules, c->old.parent, c->old.name, is_dir, &own);
-	c->stays = private && (to_private(top) || own.ignored);
-	return e || c->stays ? e : look(c);
+	c->stays = trees_host(c->u->trees, inode) != c->u->host &&
+		   (to_private(c->top) || (!c->top->by_rule && matches_rule(c, is_dir)));
+	return c->stays ? ERR_OK : look(c);
 }
 
 /* Those in c's directory join the list, behind *last. */
@@ -366,9 +474,11 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 	enum err e;
 
 	while (!(e = next_entry(c->u, c->from.inode, &s))) {
-		struct crossing *in = ++*count > CROSS_ENTRIES_MAX ? NULL : malloc(sizeof(*in));
+		struct crossing *in = malloc(sizeof(*in));
 		if (!in)
-			return fail(*count > CROSS_ENTRIES_MAX ? ERR_XDEV : ERR_NOMEM);
+			return fail(ERR_NOMEM);
+		c->top->alone &= ++*count <= SMALL_ENTRIES;
+		yield(c, CONTEXT_UNLOCKED);
 		*in = (struct crossing){.u = c->u,
 					.top = c->top,
 					.up = c,
@@ -401,10 +511,12 @@ static enum err list_all(struct crossing *top)
 	enum err e = ERR_OK;
 
 	for (const struct crossing *c = top; c && !e; c = c->next) {
-		bytes += MIN(c->is.size, CROSS_BYTES_MAX + UINT64_C(1));
+		bytes += MIN(c->is.size, SMALL_BYTES + UINT64_C(1));
+		top->alone &= bytes <= SMALL_BYTES;
+		yield(c, CONTEXT_UNLOCKED);
 		if (c->is.a.type == TYPE_DIR)
 			e = list_entries(c, &last, &count);
-		else if (bytes > CROSS_BYTES_MAX || (c->is.a.type == TYPE_FILE && !is_all_here(c)))
+		else if (c->is.a.type == TYPE_FILE && !is_all_here(c))
 			e = fail(ERR_XDEV);
 	}
 	return e;
@@ -426,7 +538,8 @@ static enum err make_dir(struct crossing *c)
 	if (!e || e == ERR_NOENT)
 		e = route_step(c->u, &ev);
 	if (!e)
-		c->to = (struct end){trees_host(c->u->trees, ev.make.inode), ev.make.inode, 0};
+		c->to = (struct end){.host = trees_host(c->u->trees, ev.make.inode),
+				     .inode = ev.make.inode};
 	c->done = !e;
 	return e;
 }
@@ -446,20 +559,31 @@ static enum err rename_privately(struct unionfs *u, struct place from, struct pl
 	return e;
 }
 
-static enum err move_entry(struct crossing *c)
+/* Copy an entry below top, unless it is ignored under both of its names. */
+static enum err copy_entry(struct crossing *c)
 {
-	struct ruling r = {.ignored = true};
+	const bool is_dir = c->is.a.type == TYPE_DIR;
+	struct ruling r;
 
-	if (c->up)
-		c->at.parent = c->up->to.inode;
-	if (c->is.a.type == TYPE_DIR)
+	c->at.parent = c->up->to.inode;
+	if (c->done || c->stays || !c->up->done)
+		return ERR_OK;
+	yield(c, CONTEXT_UNLOCKED);
+	enum err e = rules_judge(c->u->rules, c->at.parent, c->at.name, is_dir, &r);
+
+	if (e || r.ignored != to_private(c))
+		return e || r.ignored ? e : fail(ERR_XDEV);
+	if (!c->top->alone)
+		(void)host_pace(c->up->to.host, 0);
+	yield(c, CONTEXT_SHARED);
+	if (is_dir)
 		return make_dir(c);
-	enum err e =
-		c->stays ? ERR_OK : rules_judge(c->u->rules, c->at.parent, c->at.name, false, &r);
-	if (e || (!c->stays && r.ignored == to_private(c)))
-		return e ? e : cross_file(c);
-	e = c->stays || r.ignored ? rename_privately(c->u, c->old, c->at) : fail(ERR_XDEV);
-	c->moved = !e;
+	e = copy_file(c);
+	yield(c, CONTEXT_SHARED);
+	if (!e)
+		e = give_name(c);
+	close_end(&c->from, false);
+	close_end(&c->to, true);
 	return e;
 }
 
@@ -467,12 +591,42 @@ static enum err cross_dir(struct crossing *top)
 {
 	struct crossing *c;
 
+	top->by_rule = matches_rule(top, true);
+	top->alone = true;
 	context_lock(top->u->turns, CONTEXT_EXCLUSIVE);
+	top->changed = false; /* its entries are listed from now on */
 	enum err e = list_all(top);
+
+	yield(top, CONTEXT_SHARED);
+	if (!e)
+		e = make_dir(top);
+	/* Twice, because the rules spare a bare repository only once its copy looks like one. */
+	for (int round = 0; round < 2; round++)
+		for (c = top->next; c && !e; c = c->next)
+			e = copy_entry(c);
+	yield(top, CONTEXT_UNLOCKED);
 	for (c = top; c && !e; c = c->next)
-		e = move_entry(c);
+		e = c->done && c->is.a.type == TYPE_DIR ? copy_attrs(c) : ERR_OK;
+	context_lock(top->u->turns, CONTEXT_EXCLUSIVE);
 	for (c = top; c && !e; c = c->next)
-		e = c->is.a.type == TYPE_DIR ? copy_attrs(c) : ERR_OK;
+		e = c->done ? open_handles(c) : ERR_OK;
+	for (c = top; c && !e; c = c->next) {
+		if (c->done) {
+			e = nodes_hold_for_copy(c->u->nodes, c->from.inode);
+		} else if (c->up->done) {
+			e = rename_privately(c->u, c->old, c->at);
+			c->moved = !e;
+		}
+	}
+	for (const struct crossing *in = top, *dir = NULL; in && !e; in = in->next) {
+		if (in->moved && in->up != dir) { /* the rename has changed its time */
+			dir = in->up;
+			e = copy_attrs(dir);
+		}
+	}
+	for (c = top; c && e; c = c->next)
+		if (c->moved && rename_privately(c->u, c->at, c->old))
+			(void)nodes_name_due(c->u->nodes, c->old.parent, c->old.name, false);
 	return e;
 }
 
@@ -485,17 +639,28 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 					   .name = {dir, name}});
 }
 
-/* While no other request has been in hand, and before switch_nodes(): the originals are as they
- * were. */
+/* Remove a name from the tree of one end, whether or not it is the one that is shown. */
+static enum err remove_at(const struct crossing *c, const struct end *end, struct bytes name)
+{
+	struct event ev = {.kind = EV_UNLINK, .name.name = name};
+
+	route_begin(c->u);
+	enum err e = route_dir(c->u, c->at.parent, end->host != c->u->host, &ev.name.dir);
+
+	if (!e)
+		e = host_step(end->host, &ev);
+	route_end(c->u, c->at.parent, name);
+	return e;
+}
+
+/* Remove the copy, before switch_nodes(). */
 static void take_back(struct crossing *c)
 {
-	if (c->moved && rename_privately(c->u, c->at, c->old))
-		(void)nodes_name_due(c->u->nodes, c->old.parent, c->old.name, false);
-	if (!inode_none(c->to.inode))
-		(void)remove_name(c, c->at.parent, c->done ? c->at.name : bytes_text(c->interim));
-	for (size_t k = 0; k < c->left.len; k++)
-		(void)!host_release(c->to.host, c->to.file, c->left.at[k]);
-	wr_reset(&c->left);
+	if (c->done && c->is.a.type == TYPE_DIR)
+		(void)remove_name(c, c->at.parent, c->at.name);
+	else if (!inode_none(c->to.inode))
+		(void)remove_at(c, &c->to, c->done ? c->at.name : bytes_text(c->interim));
+	close_handles(c, &c->to);
 	c->done = false;
 }
 
@@ -512,13 +677,7 @@ static void end_crossing(struct crossing *c, bool durable)
 		c->done && c->is.a.type == TYPE_DIR ? nodes_nodeid(u->nodes, c->to.inode) : 0;
 	if (nodeid)
 		lists_changed(u->lists, nodeid);
-	for (size_t k = 0; k < c->left.len; k++)
-		(void)!host_release(c->from.host, c->from.file, c->left.at[k]);
-	if (c->from.file)
-		(void)!host_release(c->from.host, c->from.file, false);
-	if (c->to.file)
-		(void)!host_release(c->to.host, c->to.file, true);
-	wr_fini(&c->left);
+	release(c);
 }
 
 static struct crossing *last_of(struct crossing *c)
@@ -536,21 +695,29 @@ static bool is_unsynced_lock(const struct crossing *c)
 	       builtin_rule(c->u->trees, c->old.parent, c->old.name);
 }
 
-static void end_all(struct crossing *top)
+static enum err sync_both(struct unionfs *u)
 {
-	struct host *private = trees_private(top->u->trees);
-	const bool durable =
-		top->done &&
-		(is_unsynced_lock(top) ||
-		 (!host_fsync(top->u->host) && (!private || !host_fsync(private)))); /* I1 */
+	struct host *private = trees_private(u->trees);
+	const enum err e = host_fsync(u->host);
 
-	for (struct crossing *c = last_of(top), *before; c != top; c = before) {
+	return e || !private ? e : host_fsync(private);
+}
+
+/* Returns an error if the copy is not durable. */
+static enum err end_all(struct crossing *top)
+{
+	const enum err e =
+		!top->done || is_unsynced_lock(top) ? ERR_OK : sync_both(top->u); /* I1 */
+
+	for (struct crossing *c = last_of(top), *before; c; c = before) {
 		before = c->before;
-		end_crossing(c, durable);
-		free(c);
+		yield(c, CONTEXT_SHARED);
+		end_crossing(c, !e);
+		if (c != top)
+			free(c);
 	}
-	end_crossing(top, durable);
 	notify_kick(top->u->notify);
+	return e;
 }
 
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy)
@@ -573,21 +740,171 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 		return ERR_OK;
 	}
 	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : look(&c);
-	if (e)
+	if (e) {
+		release(&c);
 		return e;
+	}
 	e = c.is.a.type == TYPE_DIR ? cross_dir(&c) : cross_file(&c);
-	if (!e)
+	if (!e) {
+		note_switch(&c);
 		switch_nodes(&c);
-	for (struct crossing *one = e ? last_of(&c) : NULL; one; one = one->before)
+	}
+	c.alone = false;
+	for (struct crossing *one = e ? last_of(&c) : NULL; one; one = one->before) {
+		yield(one, CONTEXT_SHARED);
 		take_back(one);
+	}
 	if (e && c.old.name.len) /* an empty directory may have gone */
 		(void)nodes_name_due(u->nodes, c.at.parent, c.at.name, false);
-	context_lock(u->turns, CONTEXT_SHARED);
+	context_lock(u->turns, CONTEXT_UNLOCKED);
 	if (!e) {
 		*copy = c.to.inode;
 		notify_attr_now(u->notify, nodes_nodeid(u->nodes, *copy));
 	}
-	end_all(&c);
+	const enum err unsynced = end_all(&c);
+
 	ledger_strike(u->ledger, c.noted);
+	return e || !c.forks ? e : unsynced; /* after a link, programs remove the original */
+}
+
+/* ---- under the same name ---- */
+
+static enum err look_in_place(struct unionfs *u, const struct shown *s, struct crossing *c)
+{
+	*c = (struct crossing){.u = u, .top = c, .flags = LOCAL_NOREPLACE, .in_place = true};
+	c->old = c->at = (struct place){s->at, {s->name, s->name_len}};
+	const enum err e = look(c);
+
+	return e || inode_equal(c->from.inode, s->id) ? e : fail(ERR_XDEV);
+}
+
+/* A SQLite database must stay in the tree of its journal. */
+static bool has_journal(const struct crossing *c)
+{
+	char name[NAME_BYTES_MAX + sizeof("-journal")];
+	bool has = false;
+	struct shown s;
+
+	trees_lock(c->u->trees);
+	for (int wal = 0; wal < 2 && c->is.size && c->is.size % 512 == 0; wal++) {
+		const int len = snprintf(name, sizeof(name), "%.*s-%s", (int)c->old.name.len,
+					 (const char *)c->old.name.at, wal ? "wal" : "journal");
+
+		has |= len <= NAME_BYTES_MAX &&
+		       !trees_lookup(c->u->trees, c->old.parent, bytes_text(name), &s);
+	}
+	trees_unlock(c->u->trees);
+	return has;
+}
+
+/* Another device may have replaced a shared original, which the copy hides by now. */
+static enum err remove_original(const struct crossing *c)
+{
+	struct shown s;
+
+	host_lock(c->u->host);
+	const bool is_replaced = to_private(c) && (node_lookup(host_node(c->u->host), c->old.parent,
+							       c->old.name, &s) ||
+						   !inode_equal(s.id, c->from.inode));
+
+	host_unlock(c->u->host);
+	return is_replaced || c->changed ? fail(ERR_XDEV) : remove_at(c, &c->from, c->old.name);
+}
+
+static void end_in_place(struct crossing *c)
+{
+	switch_nodes(c);
+	if (c->forks || !c->done)
+		(void)nodes_name_due(c->u->nodes, c->at.parent, c->at.name, false);
+	release(c);
+	const uint64_t nodeid = nodes_nodeid(c->u->nodes, c->at.parent);
+
+	if (nodeid)
+		lists_changed(c->u->lists, nodeid);
+	notify_kick(c->u->notify);
+}
+
+void cross_files_in_place(struct unionfs *u, const struct shown *entries, uint32_t count,
+			  enum err *results)
+{
+	struct crossing *all = calloc(count, sizeof(*all));
+
+	while (!all && count)
+		results[--count] = fail(ERR_NOMEM);
+	for (uint32_t i = 0; i < count; i++) {
+		context_lock(u->turns, CONTEXT_SHARED);
+		results[i] = look_in_place(u, &entries[i], &all[i]);
+		if (!results[i])
+			results[i] = copy_file(&all[i]);
+	}
+	context_lock(u->turns, CONTEXT_UNLOCKED);
+	(void)sync_both(u); /* so that requests wait only for the flush of the names */
+	context_lock(u->turns, CONTEXT_EXCLUSIVE);
+	for (uint32_t i = 0; i < count; i++)
+		if (!results[i])
+			results[i] = has_journal(&all[i]) ? fail(ERR_BUSY) : take_place(&all[i]);
+	const enum err unsynced = sync_both(u); /* I1 */
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct crossing *c = &all[i];
+
+		if (!results[i])
+			results[i] = unsynced ? unsynced : remove_original(c);
+		if (results[i])
+			take_back(c);
+		end_in_place(c);
+	}
+	context_lock(u->turns, CONTEXT_UNLOCKED);
+	(void)sync_both(u); /* an ignored original that came back would hide later writes */
+	free(all);
+}
+
+/* Give the twin of a directory its attributes and its role, between route_begin() and its end. */
+static enum err promote_twin(struct crossing *c)
+{
+	const struct view_attr *a = &c->is.a;
+	struct unionfs *u = c->u;
+	enum err e = route_dir(u, c->from.inode, to_private(c), &c->to.inode);
+	struct event attrs = {.kind = EV_SETATTR,
+			      .setattr = {.inode = c->to.inode,
+					  .set_mode = true,
+					  .mode = a->mode,
+					  .set_owner = a->has_owner,
+					  .uid = a->uid,
+					  .gid = a->gid}};
+
+	c->to.host = to_private(c) ? trees_private(u->trees) : u->host;
+	if (!e)
+		e = copy_attrs(c);
+	if (e || !to_private(c))
+		return e;
+	e = host_step(c->to.host, &attrs);
+	if (!e)
+		e = trees_set_partner(u->trees, c->to.inode, NULL);
+	if (!e)
+		e = host_fsync(c->to.host); /* I1 */
+	if (!e)
+		e = host_step(u->host, &(struct event){.kind = EV_RMDIR,
+						       .name = {c->old.parent, c->old.name}});
+	if (e)
+		u->may_be_misplaced = true; /* so that it gets its partner back */
+	return e;
+}
+
+enum err cross_dir_in_place(struct unionfs *u, const struct shown *dir, struct inode_id *copy)
+{
+	struct crossing c;
+
+	context_lock(u->turns, CONTEXT_EXCLUSIVE);
+	enum err e = look_in_place(u, dir, &c);
+
+	route_begin(u);
+	if (!e)
+		e = promote_twin(&c);
+	route_end(u, e || to_private(&c) ? dir->id : c.to.inode, c.at.name);
+	c.done = !e && !nodes_nodeid(u->nodes, c.to.inode); /* an inode has one node */
+	*copy = c.to.inode;
+	end_in_place(&c);
+	context_lock(u->turns, CONTEXT_UNLOCKED);
 	return e;
 }

@@ -5,17 +5,25 @@
 
 #include "fuse/union/unionfs_impl.h"
 
-#define CROSS_ENTRIES_MAX 256 /* in and below a directory, for which all requests wait; and */
-#define CROSS_BYTES_MAX (4u << 20)
 /*
- * An EV_RENAME, or the EV_LINK of a file without a name, of which route_step() has said ERR_XDEV:
- * *copy takes its place, also for those who have it open.  ERR_XDEV: it is or has a socket, or a
- * file that has more names, is not all here, or changes meanwhile; or it is too large a directory.
- * On error nothing is done, but that an empty directory under the new name may be gone.  From a
+ * An EV_RENAME or EV_LINK of which route_step() has said ERR_XDEV.  *copy takes the place of the
+ * original, also for those who have it open, unless that keeps a name after a link.  ERR_XDEV: it
+ * is or has a socket, or a file that has more names, is not all here, or changes meanwhile. On
+ * error nothing is done, but that an empty directory under the new name may be gone.  From a
  * request's thread, without the lock.
  */
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy) MUST_USE;
-void cross_paged(struct unionfs *u, struct inode_id inode); /* a page of it was written back */
+
+/* Move entries other than directories from one tree to the other, under the same names.  Each gets
+ * its result.  The caller has no request and holds no lock. */
+void cross_files_in_place(struct unionfs *u, const struct shown *entries, uint32_t count,
+			  enum err *results);
+/* The same for a directory: an ignored one before its entries, and a shared one after them. */
+enum err cross_dir_in_place(struct unionfs *u, const struct shown *dir,
+			    struct inode_id *copy) MUST_USE;
+
+/* Report that an inode, or with NULL anything, has changed, so that a copy of it is out of date. */
+void cross_changed(struct unionfs *u, const struct inode_id *inode);
 void cross_synced(struct unionfs *u,
 		  struct inode_id inode); /* a program synced this ignored file */
 

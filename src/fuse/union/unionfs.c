@@ -25,6 +25,9 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 	u->ledger = c->ledger;
 	u->turns = c->turns;
 	pthread_mutex_init(&u->twins_lock, NULL);
+	pthread_mutex_init(&u->originals_lock, NULL);
+	pthread_mutex_init(&u->survey_lock, NULL);
+	pthread_rwlock_init(&u->users, NULL);
 	enum err e = trees_new(u->host, &c->resume, &u->trees);
 
 	if (!e)
@@ -62,6 +65,10 @@ void unionfs_free(struct unionfs *u)
 	rules_free(u->rules);
 	trees_free(u->trees);
 	pthread_mutex_destroy(&u->twins_lock);
+	pthread_mutex_destroy(&u->originals_lock);
+	pthread_mutex_destroy(&u->survey_lock);
+	pthread_rwlock_destroy(&u->users);
+	hashtable_free(&u->originals);
 	free(u);
 }
 
@@ -69,6 +76,8 @@ void unionfs_changed(struct unionfs *u, const struct change *c)
 {
 	rules_changed(u->rules, c);
 	route_changed(u, c);
+	if (c->kind == CHANGE_ENTRY || c->kind == CHANGE_DATA || c->kind == CHANGE_ALL)
+		cross_changed(u, c->kind == CHANGE_ALL ? NULL : &c->inode);
 }
 
 void unionfs_catch_up(struct unionfs *u)
@@ -174,11 +183,18 @@ uint64_t unionfs_own_incarnation(struct unionfs *u, struct inode_id inode, struc
 enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_id *copy)
 {
 	(void)host_pace(u->host, 0);
-	const enum err e = route_step(u, ev);
+	const struct policy_operands changed = policy_names_of(ev);
+	enum err e = route_step(u, ev);
 
 	if (!e && ev->kind == EV_MAKE && !ev->make.sidecar && unionfs_is_shared(u, ev->make.inode))
 		u->own = ev->make.inode.inc;
-	return e == ERR_XDEV && copy ? cross_step(u, ev, copy) : e;
+	if (!e && ev->kind == EV_LINK)
+		cross_changed(u, &ev->link.inode);
+	if (e == ERR_XDEV && copy)
+		e = cross_step(u, ev, copy);
+	for (size_t i = 0; !e && i < ARRAY_LEN(changed.names); i++)
+		cross_changed(u, &changed.names[i].dir);
+	return e;
 }
 
 bool unionfs_may_uncover(struct unionfs *u, struct inode_id dir)
@@ -204,7 +220,11 @@ enum err unionfs_sync_names(struct unionfs *u)
 
 enum err unionfs_step(struct unionfs *u, struct inode_id inode, struct event *ev)
 {
-	return host_step(trees_host(u->trees, inode), ev);
+	const enum err e = host_step(trees_host(u->trees, inode), ev);
+
+	if (ev->kind != EV_OPEN && ev->kind != EV_ACCESS)
+		cross_changed(u, &inode);
+	return e;
 }
 
 void unionfs_release(struct unionfs *u, struct nodes_file f, bool write)
@@ -238,8 +258,7 @@ enum err unionfs_write(struct unionfs *u, const struct unionfs_write *w)
 			   .write = {.file = w->to.file, .off = w->off, .append = w->append}};
 	const enum err e = host_write(host, w->to.inode, w->data, &ev);
 
-	if (w->is_page)
-		cross_paged(u, w->to.inode);
+	cross_changed(u, &w->to.inode);
 	return e;
 }
 
@@ -247,7 +266,7 @@ enum err unionfs_copy(struct unionfs *u, struct inode_id from, struct inode_id t
 {
 	struct host *host = trees_host(u->trees, to);
 
-	return host == trees_host(u->trees, from) ? host_step(host, ev) : fail(ERR_NOTSUP);
+	return host == trees_host(u->trees, from) ? unionfs_step(u, to, ev) : fail(ERR_NOTSUP);
 }
 
 enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off, uint64_t len)

@@ -3,6 +3,7 @@
 #ifndef UNIONFS_IMPL_H
 #define UNIONFS_IMPL_H
 
+#include "base/hashtable.h"
 #include "fuse/cache/context.h"
 #include "fuse/cache/lists.h"
 #include "fuse/cache/notify.h"
@@ -33,9 +34,17 @@ struct unionfs {
 	_Atomic bool may_be_misplaced; /* a watched place has changed since relocate.c looked */
 	_Atomic uint64_t relocate_after_usec;
 
-	/* cross.c, by inode: pages written back, and the highest op of a synced ignored file. */
-	_Atomic uint32_t paged[64];
-	_Atomic uint64_t synced[64];
+	/* cross.c */
+	_Atomic uint64_t synced[64]; /* by inode: the highest op of a synced ignored file */
+	pthread_mutex_t originals_lock; /* no lock is taken after it */
+	struct hashtable originals; /* the entries that are being copied, by inode */
+	_Atomic size_t originals_count;
+
+	/* unionfs_rules.c */
+	pthread_rwlock_t users;
+	_Atomic bool is_stopping;
+	pthread_mutex_t survey_lock; /* taken before turns */
+	struct rules_survey *survey;
 };
 
 #endif

@@ -152,6 +152,7 @@ def json_everywhere(make):
                   "peers add 127.0.0.1:9", "peers remove 127.0.0.1:9", "rename alpha"]:
         ask(a, *words.split())
     assert ask(a, "create", "docs", a.dir)["ok"]
+    assert ask(a, "ignore", "apply", "docs")["entries"] == []
     invitation = ask(a, "invite", "docs", "--print", "--uses", "2", "--expires", "1w")
     assert (invitation["uses"], invitation["valid_seconds"]) == (2, 7 * 86400)
     assert ask(b, "join", invitation["invitation"], b.dir)["ok"]

@@ -179,11 +179,10 @@ def saved_by_renaming(make):
     eventually(lambda: os.path.getsize(a.path("absent")) == MIB, what="the file")
     b.stop()
     before = sorted(os.listdir(a.dir))
-    for act, old, new in ((os.rename, "d.tmp", "d"), (os.rename, "linked", "l.tmp"), (os.link, "1", "l.tmp"),
-                          (os.rename, "absent", "a.tmp")):
+    for act, old, new in ((os.rename, "linked", "l.tmp"), (os.link, "absent", "l.tmp"), (os.rename, "absent", "a.tmp")):
         assert error_of(act, a.path(old), a.path(new)) == errno.EXDEV, old
     assert sorted(os.listdir(a.dir)) == before
-    subprocess.check_call(["mv", a.path("d.tmp"), a.path("d")])
+    os.rename(a.path("d.tmp"), a.path("d"))
     assert not ignored(a, "d/f")
 
 
@@ -484,7 +483,10 @@ def like_any_directory(make):
             act = rng.choice(acts)
             paths = ["/".join(rng.choices(("a", "b", "i", "i2"), k=rng.randint(1, 3))) for _ in range(2)]
             got = error_of(act, *(os.path.join(tops[0], p) for p in paths))
-            if got != errno.EXDEV:
+            if act is os.link and not got and len({ignored(one, f"{name}/{p}") for p in paths}) == 2:
+                assert not os.path.lexists(os.path.join(tops[1], paths[1]))
+                shutil.copy(*(os.path.join(tops[1], p) for p in paths))
+            elif got != errno.EXDEV:
                 assert got == error_of(act, *(os.path.join(tops[1], p) for p in paths)), (act, paths, got)
             assert k % 50 or tree(tops[0]) == tree(tops[1])
             for top in tops if k % 2000 == 1999 else ():  # renames make it ever deeper

@@ -1,0 +1,459 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unionfs_rules.c - see unionfs_rules.h
+ *
+ * Listing and moving are the same walk with the same verdict, so only what was listed moves.  An
+ * interruption leaves each file in one tree or in both, and the next run completes the work.
+ */
+#include "fuse/union/unionfs_rules.h"
+#include "fuse/ignore/builtin.h"
+#include "fuse/ignore/pathwalk.h"
+#include "fuse/ignore/repository.h"
+#include "fuse/union/cross.h"
+#include "fuse/union/relocate.h"
+#include "fuse/union/route.h"
+#include "os/clock.h"
+#include "replica/content/sidecars.h"
+
+#define BATCH_MAX 64 /* files that are moved with one flush */
+#define LIST_BYTES_MAX (512u << 10)
+#define SURVEY_CHEAP 5000 /* entries; a smaller folder is compared again for each status */
+#define SURVEY_REST_USEC 2000 /* for each entry of a larger one, until the next comparison */
+
+enum verdict { AGREES, LOOK_BELOW, SHARE, UNSHARE };
+
+struct pass {
+	struct unionfs *u;
+	struct pathwalk walk;
+	struct mismatches found;
+	uint64_t visited, pause_at;
+};
+
+struct rules_survey {
+	struct pass pass;
+	struct mismatches last;
+	uint64_t rest_until_usec;
+};
+
+static struct bytes name_of(const struct shown *s)
+{
+	return (struct bytes){s->name, s->name_len};
+}
+
+static bool is_private(struct unionfs *u, const struct shown *s)
+{
+	return trees_host(u->trees, s->id) != u->host;
+}
+
+/* Find the shared entry that an ignored one hides. */
+static bool find_hidden(struct unionfs *u, const struct shown *s, struct shown *ret)
+{
+	trees_lock(u->trees);
+	const bool found = trees_is_private(u->trees, s->id) &&
+			   !trees_is_private(u->trees, s->at) &&
+			   !view_lookup(trees_view(u->trees, s->at), s->at, name_of(s), ret);
+
+	trees_unlock(u->trees);
+	return found;
+}
+
+/* Return true if a shared directory has a twin, or an ignored one used to be a twin. */
+static bool is_paired(struct trees *t, struct inode_id dir)
+{
+	struct twins in;
+
+	trees_lock(t);
+	const bool is = trees_is_private(t, dir)
+				? trees_partner(t, dir, &in.shared)
+				: !trees_twins(t, dir, &in) && !inode_none(in.private);
+
+	trees_unlock(t);
+	return is;
+}
+
+/* Return true for an ignored file that needs no rule, such as an editor's backup of another one. */
+static bool is_local_by_nature(struct pass *p, const struct shown *s)
+{
+	struct wr *path = &p->walk.path;
+	struct ruling original = {.ignored = false};
+
+	if (s->name_len > 1 && s->name[s->name_len - 1] == '~') {
+		path->at[path->len - 2] = 0;
+		rules_judge_path(p->u->rules, (struct bytes){path->at, path->len - 1}, false, false,
+				 &original);
+		path->at[path->len - 2] = '~';
+	}
+	return original.ignored || builtin_rule(p->u->trees, s->at, name_of(s)) ||
+	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
+}
+
+static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
+{
+	const struct bytes path = wr_view(&p->walk.path);
+	const bool is_dir = s->type == TYPE_DIR;
+	struct shown hidden;
+	struct ruling r;
+
+	rules_judge_path(p->u->rules, path, is_dir, false, &r);
+	if (p->u->is_stopping || r.edition != p->found.edition)
+		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
+	if (r.fixed || builtin_trash_depth(path) || sidecars_is_id(s->id))
+		*ret = AGREES;
+	else if (r.ignored)
+		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;
+	else if (!is_private(p->u, s))
+		*ret = is_dir && (r.any || is_paired(p->u->trees, s->id)) ? LOOK_BELOW : AGREES;
+	else if (is_dir)
+		*ret = is_paired(p->u->trees, s->id) ? LOOK_BELOW : SHARE;
+	else
+		*ret = is_local_by_nature(p, s) ? AGREES : SHARE;
+	return ERR_OK;
+}
+
+static struct ruling current_rules(struct unionfs *u)
+{
+	struct ruling r;
+
+	rules_judge_path(u->rules, bytes_text(""), true, false, &r);
+	return r;
+}
+
+/* Visit the entry at a path, and then those below the directories that visit() enters. */
+static enum err walk_from(struct pass *p, const char *path,
+			  enum err (*visit)(void *arg, const struct shown *s))
+{
+	struct shown s = {.id = INODE_ROOT};
+	enum err e = ERR_OK;
+
+	pathwalk_free(&p->walk);
+	p->walk.trees = p->u->trees;
+	p->walk.visit = visit;
+	p->walk.arg = p;
+	relocate_pending(p->u);
+	trees_lock(p->u->trees);
+	for (path += strspn(path, "/"); !e && *path; path += strspn(path, "/")) {
+		const struct bytes name = {(const uint8_t *)path, strcspn(path, "/")};
+
+		e = name.len > NAME_BYTES_MAX ? ERR_NAMETOOLONG
+					      : trees_lookup(p->u->trees, s.id, name, &s);
+		wr_bytes(&p->walk.path, name);
+		wr_u8(&p->walk.path, 0);
+		path += name.len;
+	}
+	trees_unlock(p->u->trees);
+	if (e || p->walk.path.bad)
+		return e ? e : fail(ERR_NOMEM);
+	e = p->walk.path.len ? visit(p, &s) : pathwalk_enter(&p->walk, INODE_ROOT);
+	return e ? e : pathwalk_run(&p->walk);
+}
+
+/* Append the first len bytes of a path as a string with slashes. */
+static void put_path(struct wr *to, const struct wr *path, size_t len)
+{
+	for (size_t i = 0; i + 1 < len; i++)
+		wr_u8(to, path->at[i] ? path->at[i] : '/');
+	wr_u8(to, 0);
+}
+
+/* ---- listing ---- */
+
+/* Return the length of the path of the split repository that the entry is, or is missing from. */
+static size_t split_repository(struct pass *p, enum verdict verdict)
+{
+	struct wr *path = &p->walk.path;
+	const size_t len = path->len;
+	struct ruling r = {.ignored = true};
+	struct repository repo;
+
+	if (verdict ==
+	    UNSHARE) { /* new entries of a shared repository are ignored once it is split */
+		wr_raw(path, "objects", sizeof("objects"));
+		rules_judge_path(p->u->rules, wr_view(path), true, true, &r);
+	}
+	const bool is_split = r.ignored && repository_find(p->u->trees, wr_view(path), &repo) &&
+			      !inode_none(repo.dir.shared) && (verdict == SHARE || repo.end == len);
+
+	path->len = len;
+	return is_split ? repo.end : 0;
+}
+
+static enum err list_entry(void *arg, const struct shown *s)
+{
+	struct pass *p = arg;
+	struct wr *to = &p->found.entries;
+	enum verdict verdict = AGREES;
+	enum err e = judge(p, s, &verdict);
+
+	if (verdict == LOOK_BELOW)
+		e = pathwalk_enter(&p->walk, s->id);
+	p->found.to_share += verdict == SHARE;
+	p->found.to_unshare += verdict == UNSHARE;
+	if ((verdict == SHARE || verdict == UNSHARE) && to->len < LIST_BYTES_MAX) {
+		wr_bytes(to, bytes_text(verdict == SHARE ? "share" : "unshare"));
+		wr_u8(to, 0);
+		put_path(to, &p->walk.path, p->walk.path.len);
+		put_path(to, &p->walk.path, split_repository(p, verdict));
+	}
+	if (e || to->bad)
+		return e ? e : fail(ERR_NOMEM);
+	return ++p->visited == p->pause_at ? ERR_AGAIN : ERR_OK;
+}
+
+static void reset_pass(struct pass *p)
+{
+	pathwalk_free(&p->walk);
+	wr_fini(&p->found.entries);
+	*p = (struct pass){.u = p->u, .found.edition = p->found.edition};
+}
+
+/* The caller holds u->survey_lock. */
+static void forget_survey(struct unionfs *u)
+{
+	if (!u->survey)
+		return;
+	reset_pass(&u->survey->pass);
+	wr_fini(&u->survey->last.entries);
+	free(u->survey);
+	u->survey = NULL;
+}
+
+/* Continue the survey for max entries, or with 0 do a whole new one.  The caller holds its lock. */
+static enum err advance_survey(struct unionfs *u, uint64_t max)
+{
+	const uint64_t edition = current_rules(u).edition;
+
+	if (u->survey && (!max || u->survey->pass.found.edition != edition))
+		forget_survey(u);
+	if (!u->survey)
+		u->survey = calloc(1, sizeof(*u->survey));
+	struct rules_survey *s = u->survey;
+
+	if (!s || clock_usec() < s->rest_until_usec)
+		return s ? ERR_OK : fail(ERR_NOMEM);
+	struct pass *p = &s->pass;
+
+	p->u = u;
+	p->found.edition = edition;
+	p->pause_at = p->visited + max;
+	const enum err e = p->visited ? pathwalk_run(&p->walk) : walk_from(p, "", list_entry);
+
+	if (e == ERR_AGAIN)
+		return e;
+	wr_fini(&s->last.entries);
+	s->last = p->found;
+	s->last.is_complete = !e;
+	if (p->visited > SURVEY_CHEAP)
+		s->rest_until_usec = clock_usec() + p->visited * SURVEY_REST_USEC;
+	p->found.entries = (struct wr){0};
+	reset_pass(p);
+	return e;
+}
+
+/* Advance the survey, copy its result, and release its lock. */
+static enum err finish_survey(struct unionfs *u, uint64_t max, struct mismatches *ret)
+{
+	const enum err e = advance_survey(u, max);
+	const struct rules_survey *s = u->survey;
+
+	if (s) {
+		const struct mismatches *best = s->last.is_complete ? &s->last : &s->pass.found;
+
+		*ret = *best;
+		ret->entries = (struct wr){0};
+		wr_bytes(&ret->entries, wr_view(&best->entries));
+	}
+	pthread_mutex_unlock(&u->survey_lock);
+	return e;
+}
+
+void unionfs_rules_survey(struct unionfs *u, uint64_t max, struct mismatches *ret)
+{
+	const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + 2};
+
+	*ret = (struct mismatches){0};
+	if (pthread_mutex_timedlock(&u->survey_lock, &until) == 0)
+		(void)finish_survey(u, max, ret);
+}
+
+enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatches *ret)
+{
+	*ret = (struct mismatches){0};
+	if (!path[strspn(path, "/")]) {
+		pthread_mutex_lock(&u->survey_lock);
+		return finish_survey(u, 0, ret);
+	}
+	struct pass p = {.u = u,
+			 .found = {.edition = current_rules(u).edition, .is_complete = true}};
+	const enum err e = walk_from(&p, path, list_entry);
+
+	pathwalk_free(&p.walk);
+	*ret = p.found;
+	return e;
+}
+
+/* ---- moving ---- */
+
+struct move {
+	struct pass pass; /* first, because it is the argument of the walk */
+	enum verdict direction;
+	struct shown *batch;
+	uint32_t count;
+	enum err error; /* the first */
+	struct wr *failed;
+};
+
+static void note_result(struct move *m, const struct shown *s, enum err e)
+{
+	struct trees *t = m->pass.u->trees;
+	struct wr path = {0};
+
+	if (!e || m->error)
+		return;
+	m->error = e;
+	trees_lock(t);
+	(void)!trees_path(t, s->at, &path);
+	trees_unlock(t);
+	wr_bytes(&path, name_of(s));
+	put_path(m->failed, &path, path.len + 1);
+	wr_fini(&path);
+}
+
+static void move_batch(struct move *m)
+{
+	enum err results[BATCH_MAX];
+
+	if (m->count)
+		cross_files_in_place(m->pass.u, m->batch, m->count, results);
+	for (uint32_t i = 0; i < m->count; i++)
+		note_result(m, &m->batch[i], results[i]);
+	m->count = 0;
+}
+
+/* Remove a hidden shared file if an interrupted move has left it.  Otherwise return ERR_EXIST. */
+static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
+				 const struct shown *hidden)
+{
+	struct node_stat a, b;
+
+	trees_lock(u->trees);
+	const bool is_same = s->type == hidden->type && !trees_stat(u->trees, s->id, 0, &a) &&
+			     !trees_stat(u->trees, hidden->id, 0, &b) && a.size == b.size &&
+			     a.mtime_ns == b.mtime_ns;
+
+	trees_unlock(u->trees);
+	const enum err e = is_same ? host_fsync(trees_private(u->trees)) : fail(ERR_EXIST);
+
+	return e ? e
+		 : host_step(u->host, &(struct event){.kind = EV_UNLINK,
+						      .name = {hidden->at, name_of(hidden)}});
+}
+
+static enum err move_entry(void *arg, const struct shown *s)
+{
+	struct move *m = arg;
+	struct unionfs *u = m->pass.u;
+	enum verdict verdict = AGREES;
+	struct inode_id dir = s->id;
+	struct shown hidden;
+	enum err e = judge(&m->pass, s, &verdict);
+
+	if (verdict == LOOK_BELOW && m->direction == SHARE)
+		return pathwalk_enter(&m->pass.walk, dir);
+	if (verdict != m->direction)
+		return e;
+	if (find_hidden(u, s, &hidden))
+		e = remove_duplicate(u, s, &hidden);
+	if (!e && s->type == TYPE_DIR && verdict == SHARE)
+		e = cross_dir_in_place(u, s, &dir);
+	note_result(m, s, e);
+	if (e || is_private(u, s) != (verdict == SHARE))
+		return ERR_OK;
+	if (s->type == TYPE_DIR)
+		return pathwalk_enter(&m->pass.walk, dir);
+	m->batch[m->count++] = *s;
+	if (m->count == BATCH_MAX)
+		move_batch(m);
+	return m->error == ERR_NOSPC ? m->error : ERR_OK;
+}
+
+static enum err unshare_dir(void *arg, struct inode_id dir)
+{
+	struct move *m = arg;
+	struct unionfs *u = m->pass.u;
+	struct shown s;
+
+	move_batch(m);
+	trees_lock(u->trees);
+	const bool is_shown = !trees_find(u->trees, dir, 0, &s);
+
+	trees_unlock(u->trees);
+	if (is_shown && s.kind != SHOWN_ROOT)
+		note_result(m, &s, cross_dir_in_place(u, &s, &dir));
+	return ERR_OK;
+}
+
+static enum err require_contents(void *arg, const struct shown *s)
+{
+	struct pass *p = arg;
+	struct host_residency r;
+
+	if (is_private(p->u, s) || sidecars_is_id(s->id))
+		return ERR_OK;
+	if (s->type != TYPE_FILE)
+		return s->type == TYPE_DIR ? pathwalk_enter(&p->walk, s->id) : ERR_OK;
+	const enum err e = host_residency(p->u->host, s->id, 0, &r);
+
+	return e || r.local == r.size ? e : ERR_UNREACHABLE;
+}
+
+enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, uint64_t edition,
+			     struct wr *failed)
+{
+	struct move m = {.pass = {.u = u, .found.edition = edition},
+			 .direction = share ? SHARE : UNSHARE,
+			 .failed = failed};
+	char problem[RULES_ERROR_MAX];
+
+	rules_error(u->rules, problem);
+	if (current_rules(u).behind || (share && problem[0]))
+		return fail(ERR_INVAL);
+	m.batch = calloc(BATCH_MAX, sizeof(*m.batch));
+	if (!m.batch)
+		return fail(ERR_NOMEM);
+	enum err e = share ? ERR_OK : walk_from(&m.pass, path, require_contents);
+
+	m.pass.walk.leave = share ? NULL : unshare_dir;
+	if (!e)
+		e = walk_from(&m.pass, path, move_entry);
+	if (!e)
+		move_batch(&m);
+	free(m.batch);
+	pathwalk_free(&m.pass.walk);
+	pthread_mutex_lock(&u->survey_lock);
+	forget_survey(u);
+	pthread_mutex_unlock(&u->survey_lock);
+	notify_wait(u->notify);
+	if (m.error || e)
+		return m.error ? m.error : e;
+	return host_fsync(u->host);
+}
+
+/* ---- life cycle ---- */
+
+bool unionfs_rules_begin(struct unionfs *u)
+{
+	return !u->is_stopping && pthread_rwlock_tryrdlock(&u->users) == 0;
+}
+
+void unionfs_rules_end(struct unionfs *u)
+{
+	pthread_rwlock_unlock(&u->users);
+}
+
+void unionfs_rules_stop(struct unionfs *u)
+{
+	u->is_stopping = true;
+	pthread_rwlock_wrlock(&u->users);
+	forget_survey(u);
+	pthread_rwlock_unlock(&u->users);
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * unionfs_rules.h - find the entries that disagree with the ignore rules, and move them
+ *
+ * These functions are for control threads, which hold no lock.  Paths are relative to the root.
+ */
+#ifndef UNIONFS_RULES_H
+#define UNIONFS_RULES_H
+
+#include "base/err.h"
+#include "base/wr.h"
+
+struct unionfs;
+
+/* Keep the mount from ending until unionfs_rules_end().  Returns false if it is ending. */
+bool unionfs_rules_begin(struct unionfs *u);
+void unionfs_rules_end(struct unionfs *u);
+
+/* Cancel the work of other threads, and wait for their unionfs_rules_end(). */
+void unionfs_rules_stop(struct unionfs *u);
+
+struct mismatches { /* a directory counts once, whatever is below it */
+	uint64_t to_share, to_unshare;
+	uint64_t edition; /* of the rules */
+	bool is_complete; /* all entries have been compared */
+	/* For each of the first entries, three strings with their NULs: "share" or "unshare", the
+	 * path, and the repository that it splits or "".  The caller frees it, also on error. */
+	struct wr entries;
+};
+
+/* Compare everything at and below a path.  ERR_NOENT if nothing is there. */
+enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatches *ret) MUST_USE;
+
+/* Continue comparing the whole mount for at most max entries, and give the latest result. */
+void unionfs_rules_survey(struct unionfs *u, uint64_t max, struct mismatches *ret);
+
+/*
+ * Share, or unshare, the entries at and below a path for which the rules say so.  It continues
+ * after an entry that fails, and appends the first such path to *failed, with a NUL.
+ *
+ * ERR_STALE: the rules are not that edition.  ERR_INVAL: they do not apply in full, so nothing is
+ * shared.  ERR_UNREACHABLE: contents are absent, and nothing was done.  ERR_EXIST: both trees have
+ * the name.  ERR_BUSY: a database has a journal.  ERR_XDEV: a socket, or a file that has changed.
+ */
+enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, uint64_t edition,
+			     struct wr *failed) MUST_USE;
+
+#endif
