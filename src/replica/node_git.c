@@ -243,12 +243,13 @@ static enum err note_collected(struct node *n, struct inode_id dir, struct bytes
 	    !view_parent(n->view, dir, &dir) || !gitdir_locate(n->view, dir, &place) ||
 	    !gitstack_is_undecided(n->view, place.repo) || !node_may_write(n))
 		return ERR_OK;
-	const struct repo *queued = find_repo(n->git, place.repo);
+	struct repo *queued = find_repo(n->git, place.repo);
 	const bool is_due = queued && !queued->not_before_usec;
 	const enum err e = enqueue(n->git, place.repo, false);
 
-	if (!e && !is_due)
-		find_repo(n->git, place.repo)->not_before_usec = n->step.now + GC_USEC;
+	queued = find_repo(n->git, place.repo);
+	if (queued && !is_due)
+		queued->not_before_usec = n->step.now + GC_USEC;
 	return e;
 }
 
