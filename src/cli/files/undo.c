@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/treewalk.h"
 #include "cli/client/client.h"
+#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/status/show.h"
@@ -534,17 +535,28 @@ enum exits undo_restore_unreadable(const char *path)
 		return x;
 	const uint64_t restored = (uint64_t)number(answer, "restored");
 	const uint64_t failed = (uint64_t)number(answer, "failed");
+	const uint64_t waiting = (uint64_t)number(answer, "waiting");
 
 	if (output_is_json())
 		output_document(answer);
 	else
 		output_say("returned %s to the last readable version",
 			   format_count(restored, "file", "files").text);
+	if (failed)
+		x = client_fail(
+			EXIT_PARTLY,
+			"cannot restore %s, such as %s: no connected device has an earlier version",
+			format_count(failed, "unreadable file", "unreadable files").text,
+			output_quote(field_text(answer, "first_failed")));
+	if (waiting)
+		x = client_fail(EXIT_PARTLY,
+				"did not restore %s: the keeper %s has the current version, but is "
+				"not connected. Switch it on. If it is gone for good, run this on "
+				"an admin and try again: peerfs retire %s %s",
+				format_count(waiting, "unreadable file", "unreadable files").text,
+				field_text(answer, "keeper"),
+				output_quote(field_text(answer, "keeper")),
+				output_quote(field_text(answer, "folder")));
 	json_decref(answer);
-	if (!failed)
-		return EXIT_DONE;
-	return client_fail(EXIT_PARTLY,
-			   "cannot restore %s in %s: no connected device has an earlier version. "
-			   "Run: peerfs status",
-			   format_count(failed, "unreadable file", "unreadable files").text, path);
+	return x;
 }

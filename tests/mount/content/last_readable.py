@@ -34,15 +34,37 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     os.rename(b.path("moved"), b.path("dir/moved"))
     old["dir/moved"] = old.pop("moved")
     publish(b, a)
-    assert a.json("restore", "--unreadable", a.path("fetched")) == {"restored": 0, "failed": 0}
+    assert a.json("restore", "--unreadable", a.path("fetched"))["restored"] == 0
     b.stop()
     a.run("retire", "beta")
     a.run("gc", "docs")
     text = a.run("restore", "--unreadable", "docs", code=3) + a.error
-    assert "returned 4 files" in text and "cannot restore 1 unreadable file " in text, text
+    assert "returned 4 files" in text and "1 unreadable file, such as created" in text, text
     check_files(a, old | {"fetched": new["fetched"]})
     assert set(os.listdir(a.path())) == {"dir", "replaced", *new}
     a.run("restore", "--unreadable", "--at", "1h", a.path(), code=2)
+
+
+def a_restore_names_the_absent_keeper(make):
+    a, b = pair(make)
+    a.run("config", "set", "folder.docs.working_set", "0")
+    b.run("keep", "docs", "all")
+    old = put(a, edited=SIZE)
+    put(a, evicted=SIZE)
+    a.run("wait", "docs", "--copies", "1")
+    a.run("evict", a.path("evicted"))
+    put(b, edited=SIZE)
+    publish(b, a)
+    a.run("wait", "docs", "--copies", "1")
+    a.run("restore", "--unreadable", "docs")
+    b.stop()
+    eventually(lambda: not a.connected(), what="the disconnection")
+    assert "returned 0 files" in a.run("restore", "--unreadable", "docs", code=3)
+    assert "2 unreadable files" in a.error and "peerfs retire beta docs" in a.error
+    a.run("retire", "beta", "docs")
+    assert "returned 1 file " in a.run("restore", "--unreadable", "docs", code=3)
+    assert "such as evicted" in a.error
+    check_files(a, old)
 
 
 def a_silent_keeper_needs_force(make):

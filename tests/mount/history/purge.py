@@ -781,6 +781,9 @@ def erases_the_remains_of_old_versions(make, fate):
     save(a, "file", b"harmless")
     if fate == "expired":
         os.unlink(a.path("file"))
+    else:
+        for k in range(10):  # The last ten are never thinned.
+            save(a, "file", b"harmless %d" % k)
     same(a, b)
     for device in a, b:
         boot_at(device, past_the_hour + (40 if fate == "expired" else 9) * 86400)
@@ -789,10 +792,14 @@ def erases_the_remains_of_old_versions(make, fate):
         device.run("gc", "docs")
     if fate == "thinned":
         purge(a, "misspelled", "--yes", code=10)
-    eventually(lambda: "To be erased instead" in a.run(
-        "purge", a.path("file"), "--dry-run", code=None), what="the report")
-    assert search.find(files_of(a))
-    check_not_found(a, "file", "--yes")
+        assert len(a.json("versions", a.path("file"))["versions"]) == 11
+        assert search.find(files_of(a))
+        purge(a, "file", "--yes")
+    else:
+        eventually(lambda: "To be erased instead" in a.run(
+            "purge", a.path("file"), "--dry-run", code=None), what="the report")
+        assert search.find(files_of(a))
+        check_not_found(a, "file", "--yes")
     check_no_traces(search, a, b)
 
 

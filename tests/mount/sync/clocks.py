@@ -156,7 +156,7 @@ def a_thinned_history_restores_to_a_full_hour(make):
         return {"edited": b"e" + contents[edited], "renamed": b"n" + contents[renamed],
                 "rare": b"r" + contents[rare]}
 
-    contents = {minutes: os.urandom(5000) for minutes in (50, 70, 80, 90, 100)}
+    contents = {minutes: os.urandom(5000) for minutes in (50, 70, 80, *range(90, 101))}
     os.mkdir(a.path("d"))
     for minutes, data in contents.items():
         set_clock(a, int(day + 60 * minutes - time.time()))
@@ -168,11 +168,11 @@ def a_thinned_history_restores_to_a_full_hour(make):
             write(a.path("d", "rare"), b"r" + data)
         eventually(lambda: not a.status()["files_unsealed"], what="the versions")
     set_clock(a, int(day + 72 * HOUR - time.time()))
-    assert a.json("gc", "docs")["folders"][0]["space"]["history"] // 5000 == 3
+    assert a.json("gc", "docs")["folders"][0]["space"]["history"] // 5000 == 23
     a.stop()
     shutil.rmtree(os.path.join(a.home, "data", "folders", "docs", "index"))
     a.start()
-    assert [len(versions(a, "d/" + name)) for name in ("edited", "renamed", "rare")] == [2, 2, 2]
+    assert [len(versions(a, "d/" + name)) for name in ("edited", "renamed", "rare")] == [12, 12, 2]
 
     outside = os.path.join(a.home, "outside")
     os.mkdir(outside)
