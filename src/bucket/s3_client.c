@@ -332,7 +332,7 @@ static enum err run(struct objects *o, struct job *job, const char *name, uint32
 	release_slot(c, slot);
 	if (e)
 		return explain(job, e);
-	if (!job->result)
+	if (!job->result) /* a success has a byte of traits in place of the text (s3_protocol.h) */
 		c->traits |= (uint8_t)job->problem[0] & (OBJECTS_VERSIONED | OBJECTS_LOCKED);
 	if (job->result && job->result != ERR_NOENT && job->result != ERR_DAMAGED)
 		return set_problem(c, job->result, job->problem);

@@ -451,10 +451,8 @@ static enum exits mount_folder(struct recovering *r)
 			   output_quote(r->name));
 	else
 		output_say("this device is now an admin and a keeper. It cannot free old versions "
-			   "until "
-			   "you remove the lost devices. List them with \"peerfs devices\", and "
-			   "remove "
-			   "them with \"peerfs revoke\".");
+			   "until you remove the lost devices. List them with \"peerfs devices\", "
+			   "and remove them with \"peerfs revoke\".");
 	return x ? x : loading ? loading : check_skipped(r);
 }
 

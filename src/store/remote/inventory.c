@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* inventory.c - compare a listing of the bucket with the store */
 #include "store/remote/inventory.h"
-#include "bucket/s3_protocol.h"
 #include "codec/bucket_format.h"
 
 struct known {
@@ -14,7 +13,7 @@ struct known {
 struct taking {
 	struct wr known;
 	struct inventory *result;
-	struct wr versions; /* as in a page of bucket/s3_protocol.h */
+	struct wr versions; /* each a struct old_version, followed by its id */
 };
 
 static int compare_ids(const void *a, const void *b)
@@ -124,14 +123,23 @@ void inventory_fini(struct inventory *inventory)
 
 /* ---- old versions ---- */
 
+struct old_version {
+	char name[OBJECTS_NAME_MAX];
+	uint64_t size;
+	size_t id_len;
+};
+
 static enum err on_version(void *arg, const struct objects_entry *entry)
 {
 	struct wr *versions = arg;
 
 	if (remote_parse_name(entry->name, &(struct pack_id){0}) ||
 	    bucket_format_parse_log_name(entry->name, &(struct bucket_log_id){0})) {
-		s3_protocol_put_entry(versions, bytes_text(entry->name), entry->size);
-		s3_protocol_put_token(versions, entry->version);
+		struct old_version v = {.size = entry->size, .id_len = entry->version.len};
+
+		(void)snprintf(v.name, sizeof(v.name), "%s", entry->name);
+		wr_raw(versions, &v, sizeof(v));
+		wr_bytes(versions, entry->version);
 	}
 	return versions->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
@@ -147,14 +155,16 @@ static enum err visit_versions(struct remote *r, struct taking *t, bool erase,
 		qsort(t->known.at, t->known.len / sizeof(struct known), sizeof(struct known),
 		      compare_ids);
 	erase &= !t->result->missing.len; /* without its table, a pack in use has an unknown id */
-	for (struct rd list = rd_of(wr_view(&t->versions)); rd_left(&list) && !e;) {
-		char name[OBJECTS_NAME_MAX];
-		struct objects_entry entry = {.name = name};
+	for (size_t at = 0; at < t->versions.len && !e;) {
+		struct old_version v;
 		struct pack_id id;
 
-		s3_protocol_get_entry(&list, name, &entry.size);
-		entry.version = s3_protocol_get_token(&list);
-		if (remote_parse_name(name, &id) && find_known(t, &id))
+		memcpy(&v, t->versions.at + at, sizeof(v));
+		const struct objects_entry entry = {
+			v.name, v.size, {t->versions.at + at + sizeof(v), v.id_len}};
+
+		at += sizeof(v) + v.id_len;
+		if (remote_parse_name(v.name, &id) && find_known(t, &id))
 			continue;
 		e = erase ? objects_remove_version(r->objects, &entry, REMOTE_REQUEST_MS)
 			  : ERR_REFUSED;
