@@ -56,7 +56,7 @@ noinst_PROGRAMS += bench/space/fill
 bench_space_fill_LDADD = $(SYS_LIBS)
 EXTRA_DIST += bench/space/bounded.py bench/space/collect.py
 
-EXTRA_DIST += bench/bucket/bucket.py bench/bucket/recover.py
+EXTRA_DIST += bench/bucket/bucket.py bench/bucket/recover.py bench/bucket/traffic.py
 
 bench: $(noinst_PROGRAMS)
 	bench/machine/machine_waits && bench/machine/machine_calls

@@ -65,6 +65,7 @@ class ProviderRequest(Request):
     def reply(self, status, body=b"", headers=None):
         server, rate = self.server, self.server.rate
         time.sleep(server.latency)
+        server.sent += len(body)
         if not rate:
             super().reply(status, body, headers)
             return
@@ -80,6 +81,7 @@ class Provider(Mock):
     """It can be given to buckets.start_server()."""
 
     is_versioned = is_unsorted = needs_md5 = False
+    sent = 0  # bytes in the bodies of all answers
     latency = 0.0  # seconds for each request
     rate = 0  # bytes a second for all connections together; 0: no limit
 

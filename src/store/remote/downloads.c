@@ -7,10 +7,10 @@
  * work on a full disk and need not hash the blocks again.  A failed download is remembered for a
  * moment, so that its readers get the error instead of starting another.
  *
- * Blocks are stored in about the order of their files.  A download that begins where another ends
- * is therefore taken for part of a sequential read.  It is twice as large, and its first reader
- * starts the next ones.  On a slow link the downloads stay small, because a reader waits for the
- * whole of one.
+ * Providers charge for traffic, so an isolated read downloads one block.  Blocks are stored in
+ * about the order of their files.  A download that begins where another ends is therefore taken for
+ * part of a sequential read, and is larger.  Above WINDOW_MIN, its first reader starts the next
+ * ones. On a slow link the downloads stay small, because a reader waits for the whole of one.
  *
  * I1  Downloads start in the order of their requests.  Time in the queue counts against the timeout
  *     only since the last success, so a dead server fails all readers in time, and a slow one none.
@@ -22,6 +22,8 @@
 #include "store/pool.h"
 
 #define THREADS 6
+#define WINDOW_FIRST 1u /* one block */
+#define WINDOW_SECOND (256u << 10)
 #define WINDOW_MIN (1u << 20)
 #define WINDOW_MAX (8u << 20)
 #define WINDOW_USEC UINT64_C(4000000) /* that a download should take at most */
@@ -294,11 +296,12 @@ static bool range_after(struct downloads *d, const struct range *range, struct r
 {
 	struct usage *usage = remote_usage(d->c.remote);
 	const uint32_t window_max = d->window_max;
+	const uint32_t larger =
+		range->window == WINDOW_FIRST ? WINDOW_SECOND : MAX(2 * range->window, WINDOW_MIN);
 	struct usage_pack pack;
 
-	*ret = (struct range){.pack = range->pack,
-			      .from = range->to,
-			      .window = MIN(2 * range->window, window_max)};
+	*ret = (struct range){
+		.pack = range->pack, .from = range->to, .window = MIN(larger, window_max)};
 	if (usage_get(usage, range->pack, &pack) && range->to < pack.size)
 		return true;
 	if (!usage_next_remote(usage, range->pack, &pack))
@@ -323,13 +326,19 @@ static void read_ahead(struct downloads *d, struct download *from)
 /* Return the window for a reader that has missed at offset. */
 static uint32_t window_at(struct downloads *d, uint32_t pack, uint32_t offset)
 {
+	uint32_t window = WINDOW_FIRST;
 	struct range next;
 
-	for (const struct download *w = d->newest; w; w = w->next)
-		if (w->span.len && w->deadline_usec && range_after(d, &w->range, &next) &&
-		    next.pack == pack && next.from <= offset && offset - next.from < WINDOW_MIN)
-			return next.window;
-	return WINDOW_MIN;
+	for (const struct download *w = d->newest; w; w = w->next) {
+		const uint32_t gap = w->ended_usec ? MIN(2 * w->span.len, WINDOW_MIN) : WINDOW_MIN;
+
+		if (!w->deadline_usec || !range_after(d, &w->range, &next) || next.pack != pack ||
+		    offset < next.from || offset - next.from >= gap)
+			continue;
+		/* A member requests many blocks at once, before the first has arrived. */
+		window = MAX(window, w->ended_usec ? next.window : WINDOW_MIN);
+	}
+	return window;
 }
 
 static struct download *find_or_start(struct downloads *d, uint64_t addr)

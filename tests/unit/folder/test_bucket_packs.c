@@ -370,6 +370,20 @@ static void test_the_disk_becomes_a_cache(void **state)
 	assert_true(remote > UINT64_C(10) * MIB);
 }
 
+static void test_a_small_read_downloads_little(void **state)
+{
+	(void)state;
+	set();
+	const unsigned small = put(30 * KIB);
+
+	put(500 * KIB);
+	upload();
+	drop_cache();
+	OK(check_start(small, 30 * KIB));
+	downloads_wait_idle(host->downloads);
+	assert_in_range(status().cached_bytes, 30 * KIB, 60 * KIB);
+}
+
 static void test_a_sequential_read_takes_few_requests(void **state)
 {
 	(void)state;
@@ -498,14 +512,17 @@ static void test_a_bad_object_is_repaired_from_the_cache(void **state)
 static void test_a_bad_download_spares_the_good_cached_copy(void **state)
 {
 	(void)state;
-	const unsigned first = put(50 * KIB);
+	const unsigned before = put(20 * KIB), first = put(20 * KIB);
 
-	put(300 * KIB);
+	put(100 * KIB);
 	put(50 * KIB);
 	set();
-	flip("00000001", 25 * KIB); /* the first file and the last */
-	flip("00000001", 380 * KIB);
-	fake_objects_corrupt(bucket, object(0), 300 * KIB); /* the second file */
+	flip("00000001", 10 * KIB);
+	OK(check_start(before, sizes[before])); /* so that the next download has all other files */
+	downloads_wait_idle(host->downloads);
+	flip("00000001", 30 * KIB); /* the first file and the last */
+	flip("00000001", 170 * KIB);
+	fake_objects_corrupt(bucket, object(0), 100 * KIB); /* the second file */
 	/* Fail the request after the download, so that the repair comes after its write. */
 	fake_objects_fail_nth(bucket, FAKE_GET, 2, FAKE_BEFORE, ERR_UNREACHABLE);
 	OK(check_start(first, sizes[first]));
@@ -1031,6 +1048,7 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_the_disk_becomes_a_cache),
+		TEST(test_a_small_read_downloads_little),
 		TEST(test_a_sequential_read_takes_few_requests),
 		TEST(test_a_large_old_pack_is_split),
 		TEST(test_the_index_is_rebuilt_without_the_bucket),
