@@ -3,7 +3,7 @@
  * takeover.c - add the objects of another store, or of a later state of this one
  *
  * Each object gets a new pack number.  Its table says which blocks it has, and they are verified
- * only when they are read.  Threads download the tables ahead, and the caller adds them in order.
+ * only when they are read.  Threads download and store the tables, which shares the flushes.
  *
  * I1  The replica gets all manifest nodes before any chunk.  Otherwise garbage collection could
  *     find no version that refers to a chunk.
@@ -53,6 +53,26 @@ static enum err read_tail(struct remote *r, const struct inventory_object *objec
 	return e;
 }
 
+static bool find_object(struct remote *r, uint64_t addr, struct pack_table *ret)
+{
+	struct usage_pack pack;
+
+	return usage_get(remote_usage(r), (uint32_t)(addr >> 32), &pack) &&
+	       !tablefile_load_footer(offload_dirfd(remote_offload(r)), &pack, ret);
+}
+
+/* I2.  Pack numbers do not tell, because a skipped object is added after newer ones. */
+static bool is_newer(struct remote *r, uint64_t addr, uint64_t than)
+{
+	struct pack_table a, b;
+
+	if (!offload_is_remote(remote_offload(r), (uint32_t)(than >> 32)))
+		return false;
+	if (addr >> 32 == than >> 32 || !find_object(r, addr, &a) || !find_object(r, than, &b))
+		return addr > than;
+	return memcmp(&a.id, &b.id, sizeof(a.id)) > 0;
+}
+
 /* Return true if the replica needs to be told about a block. */
 static bool is_wanted(struct remote *r, const struct pack_piece *block, uint8_t kind)
 {
@@ -67,12 +87,10 @@ static bool is_wanted(struct remote *r, const struct pack_piece *block, uint8_t 
 	/* A crash may have left the row of a node without its plaintext. */
 	const bool is_unread = addr == block->addr && kind == SEAL_NODE &&
 			       node_lacks_plaintext(f->node, &block->name);
-	const bool is_newer = !is_missing && addr < block->addr && /* I2 */
-			      offload_is_remote(remote_offload(r), (uint32_t)(addr >> 32));
 	const bool is_bad = node_damaged_at(f->node, &block->name) == block->addr;
 
 	f->unlock(f->arg);
-	return (is_missing && !is_bad) || is_unread || is_newer;
+	return is_unread || (is_missing ? !is_bad : is_newer(r, block->addr, addr));
 }
 
 static bool matches(struct bytes sealed, const struct hash *name)
@@ -173,12 +191,28 @@ bool takeover_can_read(struct remote *r, const struct inventory_object *object)
 struct job {
 	struct remote *r;
 	const struct inventory_object *object;
+	uint32_t no; /* of its pack */
 	struct tail tail;
 	struct pack_table table;
 	enum err error;
 	char problem[OBJECTS_PROBLEM_MAX]; /* not empty if the object is to be skipped */
 	sem_t done;
 };
+
+static enum err store_table(const struct job *job)
+{
+	struct files *files = job->r->folder.files;
+	struct offload *offload = remote_offload(job->r);
+	enum err e = offload_adopt(offload, &job->table, job->no);
+
+	if (e != ERR_NOSPC)
+		return e;
+	files_reserve_begin(files);
+	while (e == ERR_NOSPC && files_reserve_release(files))
+		e = offload_adopt(offload, &job->table, job->no);
+	files_reserve_end(files);
+	return e;
+}
 
 static void run_job(void *arg)
 {
@@ -196,14 +230,15 @@ static void run_job(void *arg)
 			job->problem[0] = 0;
 	} else if (job->error == ERR_DAMAGED) {
 		(void)snprintf(job->problem, sizeof(job->problem), "it is damaged");
+	} else if (!job->error) {
+		job->error = store_table(job);
 	}
 	(void)sem_post(&job->done);
 }
 
-static enum err finish_job(struct job *job, uint32_t no, struct wr *unreadable)
+static enum err finish_job(struct job *job, struct wr *unreadable)
 {
 	struct remote *r = job->r;
-	enum err e;
 
 	(void)TEMP_FAILURE_RETRY(sem_wait(&job->done));
 	if (job->problem[0]) {
@@ -213,35 +248,31 @@ static enum err finish_job(struct job *job, uint32_t no, struct wr *unreadable)
 		wr_raw(unreadable, job->object, sizeof(*job->object));
 		return unreadable->bad ? fail(ERR_NOMEM) : ERR_OK;
 	}
-	if (job->error)
-		return job->error;
-	files_reserve_begin(r->folder.files);
-	while ((e = offload_adopt(remote_offload(r), &job->table, no)) == ERR_NOSPC &&
-	       files_reserve_release(r->folder.files))
-		continue;
-	files_reserve_end(r->folder.files);
-	return e ? e : add_nodes(r, no, &job->table, &job->tail);
+	return job->error ? job->error : add_nodes(r, job->no, &job->table, &job->tail);
 }
 
 static enum err add_objects(struct remote *r, const struct inventory_object *objects,
 			    uint32_t count, uint32_t first_no, struct wr *unreadable)
 {
-	auto_free struct job *jobs = calloc(PARALLEL, sizeof(*jobs));
+	struct job *jobs = calloc(PARALLEL, sizeof(*jobs));
 	struct pool *pool = NULL;
 	enum err e = ERR_OK;
 
-	if (!jobs || pool_new(MIN(count, (uint32_t)PARALLEL), &pool))
+	if (!jobs || pool_new(MIN(count, (uint32_t)PARALLEL), &pool)) {
+		free(jobs);
 		return fail(ERR_NOMEM);
+	}
 	for (unsigned k = 0; k < PARALLEL; k++)
 		(void)sem_init(&jobs[k].done, 0, 0);
 	for (uint32_t k = 0; k < count + PARALLEL && !e; k++) {
 		struct job *job = &jobs[k % PARALLEL];
 
 		if (k >= PARALLEL)
-			e = finish_job(job, first_no + k - PARALLEL, unreadable);
+			e = finish_job(job, unreadable);
 		if (e || k >= count)
 			continue;
 		job->r = r;
+		job->no = first_no + k;
 		job->object = &objects[k];
 		e = pool_submit(pool, run_job, job);
 	}
@@ -250,6 +281,7 @@ static enum err add_objects(struct remote *r, const struct inventory_object *obj
 		tail_fini(&jobs[k].tail);
 		(void)sem_destroy(&jobs[k].done);
 	}
+	free(jobs);
 	return e;
 }
 

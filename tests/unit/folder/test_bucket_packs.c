@@ -750,6 +750,24 @@ static void test_a_take_over_uses_the_repaired_copy(void **state)
 	OK(check_all());
 }
 
+static void test_a_skipped_object_does_not_replace_a_repaired_copy(void **state)
+{
+	(void)state;
+	(void)take_over_two_copies();
+	upload();
+	drop_cache();
+	const uint64_t last_byte = fake_objects_bytes(bucket, object(0)) - 1;
+
+	fake_objects_corrupt(bucket, object(0), last_byte);
+	forget_objects();
+	OK(hostbucket_set(host, true, problem));
+	assert_int_equal(status().unknown_objects, 1);
+	fake_objects_corrupt(bucket, object(0), last_byte); /* restores it */
+	OK(hostbucket_set(host, true, problem));
+	assert_int_equal(status().unknown_objects, 0);
+	OK(check_all());
+}
+
 static uint64_t erasure;
 
 static bool has_erased_packs(void *arg)
@@ -1067,6 +1085,7 @@ int main(int argc, char **argv)
 		TEST(test_small_objects_are_merged),
 		TEST(test_unset_brings_everything_back),
 		TEST(test_a_take_over_uses_the_repaired_copy),
+		TEST(test_a_skipped_object_does_not_replace_a_repaired_copy),
 		TEST(test_an_erasure_counts_the_objects_of_a_take_over),
 		TEST(test_a_slow_download_does_not_bring_erased_bytes_back),
 		TEST(test_a_start_finds_forgotten_objects),
