@@ -16,6 +16,7 @@ import hashlib
 import hmac
 import http.client
 import os
+import secrets
 import shutil
 import socket
 import ssl
@@ -318,13 +319,15 @@ class SeaweedFS(Server):
 
     def __init__(self, directory):
         super().__init__(directory)
+        # It names sockets in /tmp after its ports, so they must differ between parallel cases.
+        self.port = 2000 + 8 * secrets.randbelow(2000)
         ports = ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc",
                  "filer.port", "filer.port.grpc", "s3.port.grpc")
         self.command = [find_program("weed"), "-logtostderr", "server", "-s3", "-ip=127.0.0.1",
                         "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0",
                         "-master.volumeSizeLimitMB=256", "-volume.max=100",
                         f"-dir={self.directory}", f"-s3.port={self.port}",
-                        *(f"-{name}={unused_port()}" for name in ports)]
+                        *(f"-{name}={self.port + k}" for k, name in enumerate(ports, 1))]
 
     def start(self):
         self.spawn(self.command, **self.env)
