@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
-	src/fuse/union/cross.c src/fuse/union/cross.h \
+	src/fuse/union/cross.c src/fuse/union/cross.h src/fuse/union/cross_impl.h \
+	src/fuse/union/cross_in_place.c \
 	src/fuse/union/relocate.c src/fuse/union/relocate.h \
 	src/fuse/union/route.c src/fuse/union/route.h \
 	src/fuse/union/unionfs.c src/fuse/union/unionfs.h \

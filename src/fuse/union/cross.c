@@ -14,10 +14,11 @@
  *
  * I1  the old name goes only when the copy is durable: a crash leaves one of them, or both.  A lock
  *     file that was never synced is exempt: git renames several for each commit.
- * I2  an original that has changed since look() is never removed
+ * I2  an original that has changed since cross_look() is never removed
  */
 #include "fuse/union/cross.h"
 #include "fuse/ignore/builtin.h"
+#include "fuse/union/cross_impl.h"
 #include "fuse/union/route.h"
 #include "os/rand.h"
 #include "replica/content/sidecars.h"
@@ -27,37 +28,6 @@
 #define PART UNIONFS_COPY_BYTES
 #define SMALL_ENTRIES 256 /* in and below a directory, for which all requests wait; and */
 #define SMALL_BYTES (4u << 20)
-
-struct end { /* the file, or its copy */
-	struct host *host;
-	struct inode_id inode;
-	uint64_t file; /* by which it is open; 0: it is not */
-	bool opened; /* here, and not only by programs */
-};
-struct crossing {
-	struct unionfs *u;
-	struct end from, to;
-	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
-	unsigned flags; /* of the rename */
-	struct node_stat is; /* the original; what it borrows stands in target */
-	struct wr target;
-	char interim[CROSS_NAME_TEXT];
-	struct hashtable_link link; /* in u->originals, once from.host is set */
-	_Atomic bool changed; /* I2 */
-	bool in_place; /* it keeps its name, and there is no request */
-	bool forks; /* the original keeps another name, and its handles */
-	struct wr left; /* its handles, which go over: nodes_handles() */
-	bool done; /* the copy has the new name */
-
-	/* A directory heads a list of all that is below it. */
-	struct crossing *top, *next, *before;
-	struct ledger_entry *noted; /* of top: note_switch() */
-	bool alone; /* of top: no other request runs */
-	bool by_rule; /* of top: a rule ignores its old name */
-	const struct crossing *up; /* the directory that it is in; NULL: it is top */
-	uint8_t name[NAME_BYTES_MAX]; /* there */
-	bool stays, moved; /* it is to stay in the private tree; it has been renamed in that */
-};
 
 void cross_any_name(char ret[CROSS_NAME_TEXT])
 {
@@ -85,7 +55,8 @@ void cross_changed(struct unionfs *u, const struct inode_id *inode)
 	pthread_mutex_unlock(&u->originals_lock);
 }
 
-/* Set the original, and have its changes reported until release().  The caller holds the lock. */
+/* Set the original, and have its changes reported until cross_release().  The caller holds the
+ * lock. */
 static enum err watch(struct crossing *c, struct inode_id inode)
 {
 	struct unionfs *u = c->u;
@@ -121,7 +92,7 @@ static void close_handles(struct crossing *c, const struct end *end)
 	wr_fini(&c->left);
 }
 
-static void release(struct crossing *c)
+void cross_release(struct crossing *c)
 {
 	close_handles(c, &c->from);
 	close_end(&c->from, false);
@@ -160,7 +131,7 @@ void cross_synced(struct unionfs *u, struct inode_id inode)
 
 /* ---- the copy ---- */
 
-static enum err look(struct crossing *c)
+enum err cross_look(struct crossing *c)
 {
 	struct unionfs *u = c->u;
 	struct shown s = {.id = c->from.inode};
@@ -191,7 +162,7 @@ static enum err look(struct crossing *c)
 	return c->target.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-static bool to_private(const struct crossing *c)
+bool cross_to_private(const struct crossing *c)
 {
 	return c->from.host == c->u->host;
 }
@@ -219,8 +190,8 @@ static enum err begin_copy(struct crossing *c)
 				     .target = a->target,
 				     .unnamed = file};
 	route_begin(c->u);
-	e = route_dir(c->u, c->at.parent, to_private(c), &ev.make.dir);
-	c->to.host = to_private(c) ? trees_private(c->u->trees) : c->u->host;
+	e = route_dir(c->u, c->at.parent, cross_to_private(c), &ev.make.dir);
+	c->to.host = cross_to_private(c) ? trees_private(c->u->trees) : c->u->host;
 	if (!e)
 		e = host_step(c->to.host, &ev);
 	route_end(c->u, c->at.parent, c->at.name);
@@ -299,7 +270,7 @@ static enum err copy_xattr(const struct crossing *c, struct wr *key)
 	return e;
 }
 
-static enum err copy_attrs(const struct crossing *c)
+enum err cross_copy_attrs(const struct crossing *c)
 {
 	struct event ev = {.kind = EV_SETATTR,
 			   .setattr = {.inode = c->to.inode,
@@ -338,7 +309,7 @@ static enum err give_name(struct crossing *c)
 	struct inode_id dir = {0, 0};
 
 	route_begin(c->u);
-	enum err e = route_dir(c->u, c->at.parent, to_private(c), &dir);
+	enum err e = route_dir(c->u, c->at.parent, cross_to_private(c), &dir);
 	struct event link = {.kind = EV_LINK, .link = {c->to.inode, dir, c->at.name}};
 	struct event over = {.kind = EV_RENAME,
 			     .rename = {dir, dir, interim, c->at.name, c->flags}};
@@ -393,7 +364,7 @@ static enum err open_handles(struct crossing *c)
 	return e;
 }
 
-static enum err take_place(struct crossing *c)
+enum err cross_take_place(struct crossing *c)
 {
 	enum err e = open_handles(c);
 
@@ -403,7 +374,7 @@ static enum err take_place(struct crossing *c)
 }
 
 /* All have their places: nothing can fail any more. */
-static void switch_nodes(const struct crossing *top)
+void cross_switch_nodes(const struct crossing *top)
 {
 	for (const struct crossing *c = top; c; c = c->next)
 		if (c->done && !c->forks)
@@ -411,22 +382,22 @@ static void switch_nodes(const struct crossing *top)
 				      &(struct nodes_file){c->to.inode, c->to.file});
 }
 
-static enum err copy_file(struct crossing *c)
+enum err cross_copy_file(struct crossing *c)
 {
 	enum err e = begin_copy(c);
 
 	yield(c, CONTEXT_UNLOCKED);
 	if (!e && c->to.file)
 		e = copy_contents(c);
-	return e ? e : copy_attrs(c);
+	return e ? e : cross_copy_attrs(c);
 }
 
 static enum err cross_file(struct crossing *c)
 {
-	const enum err e = copy_file(c);
+	const enum err e = cross_copy_file(c);
 
 	context_lock(c->u->turns, CONTEXT_EXCLUSIVE);
-	return e ? e : take_place(c);
+	return e ? e : cross_take_place(c);
 }
 
 /* ---- directories ---- */
@@ -463,8 +434,8 @@ static bool matches_rule(const struct crossing *c, bool is_dir)
 static enum err look_below(struct crossing *c, struct inode_id inode, bool is_dir)
 {
 	c->stays = trees_host(c->u->trees, inode) != c->u->host &&
-		   (to_private(c->top) || (!c->top->by_rule && matches_rule(c, is_dir)));
-	return c->stays ? ERR_OK : look(c);
+		   (cross_to_private(c->top) || (!c->top->by_rule && matches_rule(c, is_dir)));
+	return c->stays ? ERR_OK : cross_look(c);
 }
 
 /* Those in c's directory join the list, behind *last. */
@@ -571,14 +542,14 @@ static enum err copy_entry(struct crossing *c)
 	yield(c, CONTEXT_UNLOCKED);
 	enum err e = rules_judge(c->u->rules, c->at.parent, c->at.name, is_dir, &r);
 
-	if (e || r.ignored != to_private(c))
+	if (e || r.ignored != cross_to_private(c))
 		return e || r.ignored ? e : fail(ERR_XDEV);
 	if (!c->top->alone)
 		(void)host_pace(c->up->to.host, 0);
 	yield(c, CONTEXT_SHARED);
 	if (is_dir)
 		return make_dir(c);
-	e = copy_file(c);
+	e = cross_copy_file(c);
 	yield(c, CONTEXT_SHARED);
 	if (!e)
 		e = give_name(c);
@@ -606,7 +577,7 @@ static enum err cross_dir(struct crossing *top)
 			e = copy_entry(c);
 	yield(top, CONTEXT_UNLOCKED);
 	for (c = top; c && !e; c = c->next)
-		e = c->done && c->is.a.type == TYPE_DIR ? copy_attrs(c) : ERR_OK;
+		e = c->done && c->is.a.type == TYPE_DIR ? cross_copy_attrs(c) : ERR_OK;
 	context_lock(top->u->turns, CONTEXT_EXCLUSIVE);
 	for (c = top; c && !e; c = c->next)
 		e = c->done ? open_handles(c) : ERR_OK;
@@ -621,7 +592,7 @@ static enum err cross_dir(struct crossing *top)
 	for (const struct crossing *in = top, *dir = NULL; in && !e; in = in->next) {
 		if (in->moved && in->up != dir) { /* the rename has changed its time */
 			dir = in->up;
-			e = copy_attrs(dir);
+			e = cross_copy_attrs(dir);
 		}
 	}
 	for (c = top; c && e; c = c->next)
@@ -639,8 +610,7 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 					   .name = {dir, name}});
 }
 
-/* Remove a name from the tree of one end, whether or not it is the one that is shown. */
-static enum err remove_at(const struct crossing *c, const struct end *end, struct bytes name)
+enum err cross_remove_at(const struct crossing *c, const struct end *end, struct bytes name)
 {
 	struct event ev = {.kind = EV_UNLINK, .name.name = name};
 
@@ -653,13 +623,12 @@ static enum err remove_at(const struct crossing *c, const struct end *end, struc
 	return e;
 }
 
-/* Remove the copy, before switch_nodes(). */
-static void take_back(struct crossing *c)
+void cross_take_back(struct crossing *c)
 {
 	if (c->done && c->is.a.type == TYPE_DIR)
 		(void)remove_name(c, c->at.parent, c->at.name);
 	else if (!inode_none(c->to.inode))
-		(void)remove_at(c, &c->to, c->done ? c->at.name : bytes_text(c->interim));
+		(void)cross_remove_at(c, &c->to, c->done ? c->at.name : bytes_text(c->interim));
 	close_handles(c, &c->to);
 	c->done = false;
 }
@@ -677,7 +646,7 @@ static void end_crossing(struct crossing *c, bool durable)
 		c->done && c->is.a.type == TYPE_DIR ? nodes_nodeid(u->nodes, c->to.inode) : 0;
 	if (nodeid)
 		lists_changed(u->lists, nodeid);
-	release(c);
+	cross_release(c);
 }
 
 static struct crossing *last_of(struct crossing *c)
@@ -690,12 +659,12 @@ static struct crossing *last_of(struct crossing *c)
 /* I1 */
 static bool is_unsynced_lock(const struct crossing *c)
 {
-	return c->is.a.type == TYPE_FILE && !to_private(c) &&
+	return c->is.a.type == TYPE_FILE && !cross_to_private(c) &&
 	       *synced_of(c->u, c->from.inode) < c->from.inode.op &&
 	       builtin_rule(c->u->trees, c->old.parent, c->old.name);
 }
 
-static enum err sync_both(struct unionfs *u)
+enum err cross_sync_both(struct unionfs *u)
 {
 	struct host *private = trees_private(u->trees);
 	const enum err e = host_fsync(u->host);
@@ -707,7 +676,7 @@ static enum err sync_both(struct unionfs *u)
 static enum err end_all(struct crossing *top)
 {
 	const enum err e =
-		!top->done || is_unsynced_lock(top) ? ERR_OK : sync_both(top->u); /* I1 */
+		!top->done || is_unsynced_lock(top) ? ERR_OK : cross_sync_both(top->u); /* I1 */
 
 	for (struct crossing *c = last_of(top), *before; c; c = before) {
 		before = c->before;
@@ -739,20 +708,20 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 		notify_kick(u->notify);
 		return ERR_OK;
 	}
-	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : look(&c);
+	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : cross_look(&c);
 	if (e) {
-		release(&c);
+		cross_release(&c);
 		return e;
 	}
 	e = c.is.a.type == TYPE_DIR ? cross_dir(&c) : cross_file(&c);
 	if (!e) {
 		note_switch(&c);
-		switch_nodes(&c);
+		cross_switch_nodes(&c);
 	}
 	c.alone = false;
 	for (struct crossing *one = e ? last_of(&c) : NULL; one; one = one->before) {
 		yield(one, CONTEXT_SHARED);
-		take_back(one);
+		cross_take_back(one);
 	}
 	if (e && c.old.name.len) /* an empty directory may have gone */
 		(void)nodes_name_due(u->nodes, c.at.parent, c.at.name, false);
@@ -765,146 +734,4 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 
 	ledger_strike(u->ledger, c.noted);
 	return e || !c.forks ? e : unsynced; /* after a link, programs remove the original */
-}
-
-/* ---- under the same name ---- */
-
-static enum err look_in_place(struct unionfs *u, const struct shown *s, struct crossing *c)
-{
-	*c = (struct crossing){.u = u, .top = c, .flags = LOCAL_NOREPLACE, .in_place = true};
-	c->old = c->at = (struct place){s->at, {s->name, s->name_len}};
-	const enum err e = look(c);
-
-	return e || inode_equal(c->from.inode, s->id) ? e : fail(ERR_XDEV);
-}
-
-/* A SQLite database must stay in the tree of its journal. */
-static bool has_journal(const struct crossing *c)
-{
-	char name[NAME_BYTES_MAX + sizeof("-journal")];
-	bool has = false;
-	struct shown s;
-
-	trees_lock(c->u->trees);
-	for (int wal = 0; wal < 2 && c->is.size && c->is.size % 512 == 0; wal++) {
-		const int len = snprintf(name, sizeof(name), "%.*s-%s", (int)c->old.name.len,
-					 (const char *)c->old.name.at, wal ? "wal" : "journal");
-
-		has |= len <= NAME_BYTES_MAX &&
-		       !trees_lookup(c->u->trees, c->old.parent, bytes_text(name), &s);
-	}
-	trees_unlock(c->u->trees);
-	return has;
-}
-
-/* Another device may have replaced a shared original, which the copy hides by now. */
-static enum err remove_original(const struct crossing *c)
-{
-	struct shown s;
-
-	host_lock(c->u->host);
-	const bool is_replaced = to_private(c) && (node_lookup(host_node(c->u->host), c->old.parent,
-							       c->old.name, &s) ||
-						   !inode_equal(s.id, c->from.inode));
-
-	host_unlock(c->u->host);
-	return is_replaced || c->changed ? fail(ERR_XDEV) : remove_at(c, &c->from, c->old.name);
-}
-
-static void end_in_place(struct crossing *c)
-{
-	switch_nodes(c);
-	if (c->forks || !c->done)
-		(void)nodes_name_due(c->u->nodes, c->at.parent, c->at.name, false);
-	release(c);
-	const uint64_t nodeid = nodes_nodeid(c->u->nodes, c->at.parent);
-
-	if (nodeid)
-		lists_changed(c->u->lists, nodeid);
-	notify_kick(c->u->notify);
-}
-
-void cross_files_in_place(struct unionfs *u, const struct shown *entries, uint32_t count,
-			  enum err *results)
-{
-	struct crossing *all = calloc(count, sizeof(*all));
-
-	while (!all && count)
-		results[--count] = fail(ERR_NOMEM);
-	for (uint32_t i = 0; i < count; i++) {
-		context_lock(u->turns, CONTEXT_SHARED);
-		results[i] = look_in_place(u, &entries[i], &all[i]);
-		if (!results[i])
-			results[i] = copy_file(&all[i]);
-	}
-	context_lock(u->turns, CONTEXT_UNLOCKED);
-	(void)sync_both(u); /* so that requests wait only for the flush of the names */
-	context_lock(u->turns, CONTEXT_EXCLUSIVE);
-	for (uint32_t i = 0; i < count; i++)
-		if (!results[i])
-			results[i] = has_journal(&all[i]) ? fail(ERR_BUSY) : take_place(&all[i]);
-	const enum err unsynced = sync_both(u); /* I1 */
-
-	for (uint32_t i = 0; i < count; i++) {
-		struct crossing *c = &all[i];
-
-		if (!results[i])
-			results[i] = unsynced ? unsynced : remove_original(c);
-		if (results[i])
-			take_back(c);
-		end_in_place(c);
-	}
-	context_lock(u->turns, CONTEXT_UNLOCKED);
-	(void)sync_both(u); /* an ignored original that came back would hide later writes */
-	free(all);
-}
-
-/* Give the twin of a directory its attributes and its role, between route_begin() and its end. */
-static enum err promote_twin(struct crossing *c)
-{
-	const struct view_attr *a = &c->is.a;
-	struct unionfs *u = c->u;
-	enum err e = route_dir(u, c->from.inode, to_private(c), &c->to.inode);
-	struct event attrs = {.kind = EV_SETATTR,
-			      .setattr = {.inode = c->to.inode,
-					  .set_mode = true,
-					  .mode = a->mode,
-					  .set_owner = a->has_owner,
-					  .uid = a->uid,
-					  .gid = a->gid}};
-
-	c->to.host = to_private(c) ? trees_private(u->trees) : u->host;
-	if (!e)
-		e = copy_attrs(c);
-	if (e || !to_private(c))
-		return e;
-	e = host_step(c->to.host, &attrs);
-	if (!e)
-		e = trees_set_partner(u->trees, c->to.inode, NULL);
-	if (!e)
-		e = host_fsync(c->to.host); /* I1 */
-	if (!e)
-		e = host_step(u->host, &(struct event){.kind = EV_RMDIR,
-						       .name = {c->old.parent, c->old.name}});
-	if (e)
-		u->may_be_misplaced = true; /* so that it gets its partner back */
-	return e;
-}
-
-enum err cross_dir_in_place(struct unionfs *u, const struct shown *dir, struct inode_id *copy)
-{
-	struct crossing c;
-
-	context_lock(u->turns, CONTEXT_EXCLUSIVE);
-	enum err e = look_in_place(u, dir, &c);
-
-	route_begin(u);
-	if (!e)
-		e = promote_twin(&c);
-	route_end(u, e || to_private(&c) ? dir->id : c.to.inode, c.at.name);
-	c.done = !e && !nodes_nodeid(u->nodes, c.to.inode); /* an inode has one node */
-	*copy = c.to.inode;
-	end_in_place(&c);
-	context_lock(u->turns, CONTEXT_UNLOCKED);
-	return e;
 }

@@ -193,13 +193,14 @@ def apply_refuses(make):
 
 
 def ignored_files_follow(make):
-    """Swapped, reused and occupied names, also while the device is off; but not into the trash."""
+    """Swapped, reused and occupied names, also while the folder is unmounted; but not into the trash."""
     a, b = pair(make)
     rules(a, ".env", "/one/private/")
     names = ["one", "two", "top/sub", "reused", "gone", "from", "trashed"]
     put(a, *(name + "/c" for name in names))
     shows(b, *files(a))
     put(b, "one/private/key", *(name + "/.env" for name in names))
+    b.run("umount", b.dir)
     b.stop()
     shutil.rmtree(a.path("gone"))
     os.makedirs(a.path(".Trash-0/files"))
@@ -207,6 +208,10 @@ def ignored_files_follow(make):
                  "trashed .Trash-0/files/t"):
         move(a, *step.split())
     put(a, "reused/new")
+    b.run("daemon", "start")
+    eventually(lambda: a.connected() == 1, what="the session")
+    a.run("wait", "--pushed", "--timeout", "60")
+    assert not b.status()["mount"]
     b.start()
     expected = {"two/.env": b"one/.env", "one/.env": b"two/.env", "sub/.env": b"top/sub/.env",
                 "kept/.env": b"reused/.env", "gone/.env": b"gone/.env", "gone/.env.moved": b"from/.env",
