@@ -73,7 +73,7 @@ static enum exits move_all(const json_t *plan)
 		if (x == EXIT_NO_DAEMON || x == EXIT_NO_SPACE || x == EXIT_REFUSED)
 			break;
 	}
-	output_set("moved", json_integer((json_int_t)(shared + unshared)));
+	output_set("moved", json_integer((json_int_t)shared + (json_int_t)unshared));
 	output_say("%zu shared, %zu unshared", shared, unshared);
 	if (unshared) {
 		output_say("Unshared entries stay in the history. To get its own copy, run on "

@@ -120,7 +120,7 @@ static void check_syncthing(struct ignore *l)
 		const struct pattern_line *p = &l->at[k], *last = &l->at[l->count - 1];
 
 		if (p->negated && !last->negated &&
-		    (k == 0 || fnmatch(last->parts, p->parts, 0) == 0))
+		    (k == 0 || (!last->anchored && fnmatch(last->parts, p->parts, 0) == 0)))
 			note_problem(l, p->line,
 				     "must follow the lines that it cancels, unlike in Syncthing");
 		if (p->anchored && !p->any_depth && !p->rooted && strcmp(p->parts, "**") != 0)

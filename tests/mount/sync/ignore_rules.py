@@ -38,7 +38,8 @@ def is_ignored(device, name):
 
 
 def ignored(device):
-    return {name for name in files(device) if not os.path.islink(device.path(name)) and is_ignored(device, name)}
+    return {name for name in files(device)
+            if not os.path.islink(device.path(name)) and is_ignored(device, name)}
 
 
 def shows(device, *names):
@@ -50,7 +51,8 @@ def move(device, old, new):
 
 
 def git(device, top, *args):
-    return subprocess.check_output(["git", "-C", device.path(top), "-c", "user.name=u", "-c", "user.email=u@example.org",
+    return subprocess.check_output(["git", "-C", device.path(top), "-c", "user.name=u", "-c",
+                                    "user.email=u@example.org",
                                     "-c", "init.defaultBranch=main", *args], text=True)
 
 
@@ -59,7 +61,8 @@ def commit(device, top):
 
 
 def plan(device, *path):
-    return {e["path"]: e["action"] for e in device.json("ignore", "apply", "--dry-run", *path)["entries"]}
+    return {e["path"]: e["action"]
+            for e in device.json("ignore", "apply", "--dry-run", *path)["entries"]}
 
 
 def apply(device, *path, code=0):
@@ -73,7 +76,8 @@ def alone(one, *lines):
 
 
 def repositories_stay_whole(make):
-    one = alone(make("one"), "*.idx", "logs", "tags", "build/", "*.d", ".env", "**/.git/hooks/", "*.tmp")
+    one = alone(make("one"), "*.idx", "logs", "tags", "build/", "*.d", ".env", "**/.git/hooks/",
+                "*.tmp")
     git(one, "", "init", "-q", "--template=", "r")
     commit(one, "r")
     for args in ("tag", "v1"), ("branch", "build/ci"), ("repack", "-q"):
@@ -84,7 +88,8 @@ def repositories_stay_whole(make):
         git(one, bare, "repack", "-q")
         put(one, bare + "/logs/HEAD")
     move(one, "late.tmp", "late")
-    local = {"r/a.idx", "r/.git/hooks/x", "r/.git/x.lock", "bare.git/work/.env", "r/.git/work/.env", "no.git/logs/x"}
+    local = {"r/a.idx", "r/.git/hooks/x", "r/.git/x.lock", "bare.git/work/.env", "r/.git/work/.env",
+             "no.git/logs/x"}
     put(one, "h/.hg/store/a.d", "s/.svn/tags/x", "j/.jj/logs/x", "r/.git/work/.git", *local)
     assert ignored(one) == local and not plan(one)
 
@@ -106,7 +111,7 @@ def repositories_keep_their_side(make):
 
 
 def upgrade_shares_nothing(make):
-    """Repositories that an older version has split go on as before, until the repair that doctor gives."""
+    """Repositories that are split go on as before, until the repair that doctor gives."""
     a, b = alone(make("alpha", Released), "*.idx"), make("beta")
     put(a, "r/.git/pack/1.pack", "r/.git/pack/1.idx", "late/.git/HEAD", "app/a.idx")
     rules(a, "*.idx", "/late/.git")
@@ -119,7 +124,8 @@ def upgrade_shares_nothing(make):
     eventually(lambda: files(a, "shop") == {"shop/a.idx"}, what="the move")
     report = a.run("doctor", code=None)
     for repository in "r/.git", "late/.git":
-        assert f"{repository} is partly ignored" in report and f"peerfs ignore apply {a.path(repository)}" in report
+        assert f"{repository} is partly ignored" in report
+        assert f"peerfs ignore apply {a.path(repository)}" in report
         apply(a, a.path(repository))
     put(a, "r/.git/pack/3.idx")
     shows(b, "last", *files(a, "r"))
@@ -140,7 +146,8 @@ def apply_in_both_directions(make):
     eventually(lambda: os.path.getsize(a.path("lib/remote")) == MIB, what="the file")
     before = tree(b.path("lib"))
     rules(a, "lib/", ".env")
-    assert "no rule ignores them: old, " in a.run("status") and "a rule ignores it: lib" in a.run("status")
+    assert "no rule ignores them: old, " in a.run("status")
+    assert "a rule ignores it: lib" in a.run("status")
     a.run("ignore", "apply", code=2)
     assert len(plan(a)) == 3 and plan(a, a.path("lib")) == {"lib": "unshare"}
     b.stop()
@@ -152,8 +159,10 @@ def apply_in_both_directions(make):
         assert "peerfs restore PATH && peerfs ignore apply PATH" in apply(a)
         held.write(b"!")
     shows(b, "\udcff.mp4", "old/sub/f")
-    eventually(lambda: read(b.path("old/sub/f")) == b"old/sub/f!" and not os.path.exists(b.path("lib")), what="the end")
-    assert tree(a.path("lib")) == before and os.listxattr(a.path("lib/sub")) == ["user.x"] and not plan(a)
+    eventually(lambda: read(b.path("old/sub/f")) == b"old/sub/f!", what="the write")
+    eventually(lambda: not os.path.exists(b.path("lib")), what="the end")
+    assert tree(a.path("lib")) == before
+    assert os.listxattr(a.path("lib/sub")) == ["user.x"] and not plan(a)
     b.run("restore", b.path("lib"))
     apply(b, b.path("lib"))
     assert tree(b.path("lib")) == before and is_ignored(b, "lib")
@@ -180,7 +189,8 @@ def apply_refuses(make):
     terminal.finish(1)
     rules(a, "{key,other}")
     apply(a, a.path("dir"), code=1)
-    assert is_ignored(a, "dir") and (read(a.path("both")), read(b.path("both"))) == (b"both", b"theirs")
+    assert is_ignored(a, "dir")
+    assert (read(a.path("both")), read(b.path("both"))) == (b"both", b"theirs")
     database = sqlite3.connect(a.path("x.db"))
     database.executescript("pragma journal_mode=wal; create table t(x); insert into t values(7)")
     rules(a, "*.db")
@@ -193,7 +203,7 @@ def apply_refuses(make):
 
 
 def ignored_files_follow(make):
-    """Swapped, reused and occupied names, also while the folder is unmounted; but not into the trash."""
+    """Swapped, reused and occupied names, while the folder is unmounted; not into the trash."""
     a, b = pair(make)
     rules(a, ".env", "/one/private/")
     names = ["one", "two", "top/sub", "reused", "gone", "from", "trashed"]
@@ -204,7 +214,8 @@ def ignored_files_follow(make):
     b.stop()
     shutil.rmtree(a.path("gone"))
     os.makedirs(a.path(".Trash-0/files"))
-    for step in ("one t", "two one", "t two", "top/sub sub", "top sub/top", "reused kept", "from gone",
+    for step in ("one t", "two one", "t two", "top/sub sub", "top sub/top", "reused kept",
+                 "from gone",
                  "trashed .Trash-0/files/t"):
         move(a, *step.split())
     put(a, "reused/new")
@@ -214,9 +225,11 @@ def ignored_files_follow(make):
     assert not b.status()["mount"]
     b.start()
     expected = {"two/.env": b"one/.env", "one/.env": b"two/.env", "sub/.env": b"top/sub/.env",
-                "kept/.env": b"reused/.env", "gone/.env": b"gone/.env", "gone/.env.moved": b"from/.env",
+                "kept/.env": b"reused/.env", "gone/.env": b"gone/.env",
+                "gone/.env.moved": b"from/.env",
                 "trashed/.env": b"trashed/.env", "two/private/key": b"one/private/key"}
-    eventually(lambda: {name.split("-")[0]: read(b.path(name)) for name in ignored(b)} == expected, what="the moves")
+    eventually(lambda: {name.split("-")[0]: read(b.path(name)) for name in ignored(b)} == expected,
+               what="the moves")
     assert set(os.listdir(b.dir)) - {"trashed"} <= set(os.listdir(a.dir))
     put(b, "two/private/new")
     assert is_ignored(b, "two/private/new")
@@ -226,7 +239,8 @@ def trash_changes_nothing(make):
     a, b = pair(make)
     for trash, rule in (".Trash-1000", ""), (".Trash-1001", ".Trash-*"), (".Trash/1000", ""):
         rules(a, "private/", "*.o", rule)
-        put(a, "private/key", "private/linked", "album/photo", "album/x.o", trash + "/info/key.trashinfo")
+        put(a, "private/key", "private/linked", "album/photo", "album/x.o",
+            trash + "/info/key.trashinfo")
         shows(b, "album/photo")
         os.mkdir(a.path(trash, "files"))
         os.link(a.path("private/linked"), a.path(trash, "files/linked"))
@@ -251,7 +265,8 @@ def links_copy(make):
         os.link(one.path("tmp/mail"), one.path("mail"))
         held.write(b" secret")
     os.link(one.path("mail"), one.path("tmp/back"))
-    assert [read(one.path(n)) for n in ("mail", "tmp/back", "tmp/mail")] == [b"tmp/mail"] * 2 + [b"tmp/mail secret"]
+    assert read(one.path("mail")) == read(one.path("tmp/back")) == b"tmp/mail"
+    assert read(one.path("tmp/mail")) == b"tmp/mail secret"
     assert ignored(one) == {"tmp/mail", "tmp/back"}
 
 
@@ -263,7 +278,7 @@ def fill(device, top, count=600):
 
 @pytest.mark.slow(4)
 def large_renames(make):
-    """Open files go on.  A write during the copy is answered, makes the rename fail, and is kept."""
+    """Open files go on.  A write during the copy is answered, fails the rename, and is kept."""
     one = alone(make("one"), "*.tmp", "*.o")
     put(one, "d.tmp/log", "d.tmp/x.o")
     before = fill(one, "d.tmp")
@@ -271,12 +286,14 @@ def large_renames(make):
         move(one, "d.tmp", "d")
         assert tree(one.path("d")) == before and ignored(one) == {"d/x.o"}
         move(one, "d", "e.tmp")
-        assert tree(one.path("e.tmp")) == before and ignored(one) == files(one) == files(one, "e.tmp")
+        assert tree(one.path("e.tmp")) == before
+        assert ignored(one) == files(one) == files(one, "e.tmp")
         renaming, count = pool.submit(move, one, "e.tmp", "e"), 0
         while not renaming.done():
             count += log.write(b"x")
     assert renaming.exception().errno == errno.EXDEV and not os.path.exists(one.path("e"))
-    assert read(one.path("e.tmp/log")) == b"d.tmp/log" + b"x" * count and set(tree(one.path("e.tmp"))) == set(before)
+    assert read(one.path("e.tmp/log")) == b"d.tmp/log" + b"x" * count
+    assert set(tree(one.path("e.tmp"))) == set(before)
 
 
 @pytest.mark.slow(4)
@@ -288,20 +305,23 @@ def interrupted_apply(make):
         pid = one.pid()
         with ThreadPoolExecutor() as pool:
             pool.submit(apply, one, code=None)
-            eventually(lambda r=rule: is_ignored(one, "d/0/0") == bool(r), what="the first file", pause=0.001)
+            eventually(lambda r=rule: is_ignored(one, "d/0/0") == bool(r), what="the first file",
+                       pause=0.001)
             freeze(pid)
             one.kill(pid)
         one.unmount()
         one.start()
         assert tree(one.path("d")) == before
         apply(one)
-        assert tree(one.path("d")) == before and ignored(one) == (files(one) if rule else set()) and not plan(one)
+        assert tree(one.path("d")) == before
+        assert ignored(one) == (files(one) if rule else set()) and not plan(one)
 
 
 class OnSmallDisk(Device):
     def init(self, listen):
         os.makedirs(self.home, exist_ok=True)
-        subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=256m,mode=700", "tmpfs", self.home])
+        subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=256m,mode=700", "tmpfs",
+                               self.home])
         super().init(listen)
 
 
@@ -324,7 +344,8 @@ def full_disk_loses_nothing(make):
 
 
 def syncthing_syntax(make):
-    one = alone(make("one"), "// {a,b}", "(?d)cache", "(?i)(?d)*.key", "(?i)!open.key", "!(?d)b.key", "(?d)x/y", "(?d)/top")
+    one = alone(make("one"), "// {a,b}", "(?d)cache", "(?i)(?d)*.key", "(?i)!open.key",
+                "!(?d)b.key", "(?d)x/y", "(?d)/top", "**/z")
     local = {"cache/f", "A.KEY", "deep/x/y", "top"}
     put(one, "Cache/f", "OPEN.key", "b.key", "deep/top", *local)
     assert ignored(one) == local and "ignore_error" not in one.status()
