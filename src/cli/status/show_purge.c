@@ -703,4 +703,8 @@ void show_purge_devices(const json_t *state)
 
 	json_array_foreach(json_object_get(purge, "devices"), i, member)
 		output_say("  %s: %s", wording_member(member), progress_text(purge, member));
+	/* Members do not report the object versions that their buckets refuse to delete. */
+	if (i > 1 && field_flag(purge, "erased"))
+		output_say("If another device has a bucket, check there for old object versions: "
+			   "peerfs bucket status");
 }
