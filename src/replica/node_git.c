@@ -52,6 +52,7 @@ struct node_git {
 	const struct vector *applied; /* at the end of the previous step; owned */
 	uint64_t progress_usec; /* when a peer's bundle was last applied */
 	uint64_t due_usec;
+	bool has_unseen; /* the tree may have conflicts that no step has reported */
 };
 
 struct node_git *node_git_new(void)
@@ -220,14 +221,22 @@ static bool merged_concurrent(struct node *n)
 	return false;
 }
 
+/* Search the tree after a rebuild.  One from the same bundles has no new conflicts.  A device that
+ * loads a checkpoint may write only later. */
 static enum err enqueue_all(struct node *n)
 {
+	const struct vector *now = log_applied(n->log);
+	struct node_git *g = n->git;
 	auto_ids repos = {0};
-	enum err e = node_may_write(n) ? gitdir_list(n->view, &repos) : ERR_OK;
 
-	if (!e && node_may_write(n))
+	g->has_unseen |= !vector_covers(g->applied, now) || !vector_covers(now, g->applied);
+	if (!node_may_write(n))
+		return ERR_OK;
+	enum err e = gitdir_list(n->view, &repos);
+
+	if (!e && g->has_unseen)
 		e = unchanged_list(n->view, &repos);
-	n->git_rescan = false;
+	n->git_rescan = g->has_unseen = false;
 	for (uint32_t k = 0; k < repos.count && !e; k++)
 		e = enqueue(n->git, repos.at[k], false);
 	return e;
