@@ -19,7 +19,7 @@
 
 #define INDEX_DRAIN_MS 2000
 #define INDEX_DRAIN_BYTES (64u << 20)
-#define INDEX_DRAIN_BLOCKS 2048
+#define INDEX_DRAIN_BLOCKS 4096 /* 16 MiB of pages, which index_room() keeps free for a commit */
 
 struct index;
 /*
