@@ -269,8 +269,14 @@ void node_cache_keepers_changed(struct node *n)
 
 void node_cache_drop_superseded(struct node *n)
 {
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	if (!report.last.bytes[COLLECT_UNREAD] && !may_have_superseded(n) &&
+	    !node_collect_may_reclaim(n) && !node_collect_is_busy(n))
+		return;
 	node_collect_reclaim(n, UINT64_MAX);
-	n->cache.evict_collects = true;
+	n->cache.evict_collects = n->cache.is_collected = true;
 }
 
 static uint64_t freed_by_round(const struct node *n)
@@ -407,7 +413,7 @@ static bool may_release(enum event_kind kind)
 static bool may_supersede(const struct event *ev)
 {
 	return ev->kind == EV_BUNDLE || ev->kind == EV_ROSTER || ev->kind == EV_SEALED ||
-	       ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
+	       ev->kind == EV_UNLINK || ev->kind == EV_RENAME || ev->kind == EV_PIN ||
 	       (ev->kind == EV_OPEN && ev->open.version.inc);
 }
 

@@ -881,6 +881,8 @@ enum err node_keep_on_evict(struct node *n, struct event *ev)
 
 	if (e)
 		return e;
+	if (n->keep.evict_state == KEEPERS_SILENT && !ev->hold.yes)
+		evict_doubt(n->keep.evict); /* the last survey may have counted silent keepers */
 	n->keep.evict_state = ev->hold.yes ? KEEPERS_SILENT : KEEPERS_LIVING;
 	if (ev->hold.bytes == UINT64_MAX)
 		node_cache_drop_superseded(n);

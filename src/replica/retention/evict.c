@@ -17,6 +17,9 @@
  * when the queue runs out, when less may go than before, and after SURVEY_USEC, which finds the
  * chunks that have arrived for other files.
  *
+ * The eviction of a path also uses the last survey.  It lists the files below the path and watches
+ * them, so that they are judged like changed files.
+ *
  * I1  each survey of an eviction takes only files that come later, by use, than those that the
  *     eviction has taken: it ends
  * I2  while is_surveyed is set, a file that must stay is watched, or is below a watched directory
@@ -42,6 +45,7 @@
 
 enum part {
 	IDLE,
+	LIST,
 	CHOOSE,
 	GATHER,
 	SEALERS,
@@ -74,6 +78,10 @@ struct evict {
 	struct victim done; /* I1 */
 	bool everything; /* no number of bytes was given */
 	bool has_surveyed;
+	bool lists; /* this round has begun with LIST */
+	struct wr dirs; /* for LIST: inode ids */
+	size_t dirs_done; /* bytes of them */
+	struct wr entry; /* the position in the next directory */
 	bool walks; /* this part looks at all inodes, not only at the watched ones */
 	bool full; /* this round had no room for all pieces of its last file */
 	bool dropped; /* something, in this round */
@@ -122,7 +130,10 @@ static void end(struct evict *x)
 	wr_fini(&x->file.versions);
 	x->file.versions = (struct wr){0};
 	x->part = IDLE;
-	if (!x->is_surveyed || !is_for_space(x))
+	wr_fini(&x->dirs);
+	wr_fini(&x->entry);
+	x->dirs = x->entry = (struct wr){0};
+	if (!x->is_surveyed)
 		forget_survey(x);
 }
 
@@ -147,7 +158,7 @@ static void begin_round(struct evict *x)
 	map_free(x->doomed);
 	x->doomed = NULL;
 	x->gathered = 0;
-	x->dropped = false;
+	x->dropped = x->lists = false;
 	x->walks = !x->is_surveyed;
 	x->has_surveyed |= x->walks;
 	if (x->walks)
@@ -167,6 +178,20 @@ void evict_doubt(struct evict *x)
 		begin_round(x);
 }
 
+static void begin_listing(struct evict *x)
+{
+	struct inode_id part;
+
+	x->part = LIST;
+	x->lists = x->has_surveyed = true;
+	x->more = false;
+	x->dirs_done = x->count = 0;
+	for (uint32_t k = 0; holding_part(x->c.view, x->under, k, &part); k++)
+		ids_key_inode(&x->dirs, part);
+	if (!x->dirs.len)
+		evict_watch(x, x->under);
+}
+
 enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 {
 	if (x->part)
@@ -174,13 +199,17 @@ enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 	x->touched = map_new();
 	if (!x->touched)
 		return fail(ERR_NOMEM);
+	const bool has_queue = is_for_space(x), is_path = !inode_equal(under, INODE_ROOT);
+
 	x->under = under;
 	x->bytes = bytes;
 	x->everything = bytes == UINT64_MAX;
 	x->done.used_ms = INT64_MIN;
 	x->has_surveyed = false;
-	x->is_surveyed &= is_for_space(x);
+	x->is_surveyed &= is_path || (has_queue && is_for_space(x));
 	begin_round(x);
+	if (is_path && !x->walks)
+		begin_listing(x);
 	return ERR_OK;
 }
 
@@ -360,20 +389,22 @@ static bool is_below_asked(struct evict *x, struct inode_id id)
 enum verdict { NO_CHUNKS, MAY_GO, STAYS, UNKNOWN_BELOW };
 
 /* Take the versions of an inode in hand, and judge it.  A directory that was moved and must stay
- * may contain files that are not watched (I2). */
+ * may contain files that are not watched (I2).  So may one that was moved during LIST. */
 static enum err take(struct evict *x, struct inode_id id, enum verdict *ret)
 {
 	empty_hand(x);
 	const enum err e = holding_file(x->c.view, id, &x->file);
 
 	*ret = NO_CHUNKS;
-	if (e == ERR_ISDIR && !x->walks && !x->c.may_go(x->c.arg, id))
+	if (e == ERR_ISDIR && !x->walks &&
+	    (!x->c.may_go(x->c.arg, id) || (x->lists && is_below_asked(x, id))))
 		*ret = UNKNOWN_BELOW;
 	if (e)
 		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
 	if (x->file.versions.len)
 		*ret = x->c.may_go(x->c.arg, id) ? MAY_GO : STAYS;
-	if (x->part == CHOOSE && x->walks && x->everything && x->c.asked && is_below_asked(x, id))
+	if (x->part == CHOOSE && (x->walks || x->lists) && x->everything && x->c.asked &&
+	    is_below_asked(x, id))
 		return x->c.asked(x->c.arg, id);
 	return ERR_OK;
 }
@@ -395,6 +426,30 @@ static enum err take_staying(struct evict *x, struct inode_id id)
 }
 
 /* ---- the parts of a round ---- */
+
+/* Watch the next file below the path, or note the next directory. */
+static enum err list_next(struct evict *x)
+{
+	struct rd dirs = rd_of(wr_view(&x->dirs));
+	struct inode_id child;
+
+	if (!x->is_surveyed || x->dirs.bad)
+		evict_doubt(x);
+	else if (x->dirs_done == x->dirs.len)
+		begin_part(x, CHOOSE);
+	if (x->part != LIST)
+		return ERR_OK;
+	(void)rd_span(&dirs, x->dirs_done);
+	const enum err e = holding_child(x->c.view, ids_rd_key_inode(&dirs), &x->entry, &child);
+
+	if (e)
+		x->dirs_done += INODE_ID_LEN;
+	else if (holding_part(x->c.view, child, 0, &(struct inode_id){0, 0}))
+		ids_key_inode(&x->dirs, child);
+	else
+		evict_watch(x, child);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
 
 /* Advance x->at to the next inode of this part.  ERR_NOENT at the end. */
 static enum err next_inode(struct evict *x)
@@ -606,6 +661,8 @@ static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
 {
 	if (x->version < x->file.versions.len)
 		return go_on_in_file(x, looks);
+	if (x->part == LIST)
+		return list_next(x);
 	if (x->part == CHOOSE)
 		return choose(x, s->now);
 	if (x->part == GATHER)

@@ -570,6 +570,77 @@ static void a_queued_file_is_judged_again(void **state)
 	}
 }
 
+/* Evict a path on B, and return the work that this took, including the collector's. */
+static uint64_t evict_path(struct pair *p, struct inode_id path)
+{
+	struct event ev = {.kind = EV_EVICT, .hold = {path, .bytes = UINT64_MAX}};
+	const uint64_t before = view_work(p->b.node->view);
+
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+	while (keeping(&p->b).evicting)
+		assert_int_equal(pair_step(&p->b, &(struct event){.kind = EV_TICK}), ERR_OK);
+	return view_work(p->b.node->view) - before;
+}
+
+static void later_evictions_of_paths_do_not_walk_the_tree(void **state)
+{
+	struct inode_id f[200], top, below;
+	struct pair p;
+
+	(void)state;
+	put_and_read(&p, &p.a, f, ARRAY_LEN(f), 6);
+	assert_int_equal(pair_mkdir(&p.b, "top", &top), ERR_OK);
+	assert_int_equal(pair_mkdir(&p.b, "below", &below), ERR_OK);
+	move(&p.b, "below", top);
+	move(&p.b, "2", top);
+	move(&p.b, "3", below);
+	rest(&p);
+	const uint64_t walk = evict_path(&p, f[0]);
+
+	assert_in_range(evict_path(&p, f[1]), 1, walk / 20);
+	assert_in_range(evict_path(&p, top), 1, walk / 20);
+	for (size_t k = 0; k < 6; k++)
+		assert_int_equal(local_bytes(&p.b, f[k]), k < 4 ? 0 : FILE_BYTES);
+	pair_fini(&p);
+}
+
+/* A copy outside the path must stay, for a reason that is older or newer than the survey. */
+static void the_eviction_of_a_path_spares_shared_blocks(void **state)
+{
+	enum { UNCONFIRMED, PINNED, MOVED, OPEN, REASONS };
+	struct inode_id f[3], dir, pinned;
+	struct pair p;
+
+	(void)state;
+	for (int k = 0; k < 2 * REASONS; k++) {
+		put_and_read(&p, &p.b, f, ARRAY_LEN(f), 0);
+		assert_int_equal(pair_mkdir(&p.b, "dir", &dir), ERR_OK);
+		assert_int_equal(pair_mkdir(&p.b, "pinned", &pinned), ERR_OK);
+		hold(&p.b, EV_PIN, pinned);
+		const struct inode_id copy = pair_put(&p.b, "copy", contents(1));
+
+		move(&p.b, "copy", dir);
+		rest(&p);
+		pair_unlink(&p);
+		if (k % 2)
+			(void)evict_path(&p, f[0]);
+		if (k / 2 == UNCONFIRMED)
+			(void)pair_put(&p.b, "new", contents(1));
+		if (k / 2 == PINNED)
+			hold(&p.b, EV_PIN, dir);
+		if (k / 2 == MOVED)
+			move(&p.b, "dir", pinned);
+		if (k / 2 == OPEN)
+			(void)pair_open(&p.b, copy, false);
+		rest(&p);
+		for (int n = k % 2; n < 3; n++) {
+			(void)evict_path(&p, f[n]);
+			assert_int_equal(local_bytes(&p.b, f[n]), n == 1 ? FILE_BYTES : 0);
+		}
+		pair_fini(&p);
+	}
+}
+
 /* A pin's request comes back to the queue after the disk has filled. */
 static void a_waiting_pin_does_not_block_a_fetch(void **state)
 {
@@ -661,6 +732,8 @@ int main(void)
 		cmocka_unit_test(eviction_spares_a_held_change),
 		cmocka_unit_test(eviction_and_collection_spare_a_rescued_edit),
 		cmocka_unit_test(later_evictions_do_not_walk_the_tree),
+		cmocka_unit_test(later_evictions_of_paths_do_not_walk_the_tree),
+		cmocka_unit_test(the_eviction_of_a_path_spares_shared_blocks),
 		cmocka_unit_test(a_queued_file_is_judged_again),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
 		cmocka_unit_test(a_device_without_peers_stops_fetching_a_removed_file),
