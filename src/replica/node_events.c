@@ -30,6 +30,7 @@
 #include "replica/node_parts.h"
 #include "replica/node_purge_run.h"
 #include "replica/node_thin.h"
+#include "replica/node_tree.h"
 #include <stdlib.h>
 
 /* Journal space in bytes. */
@@ -179,6 +180,7 @@ static enum err on_start(struct node *n, struct event *ev)
 {
 	enum err e = node_manifest_recover(n);
 
+	node_tree_track_changes(n);
 	if (!e)
 		e = content_database_start(n->databases, &n->step);
 	if (!e)

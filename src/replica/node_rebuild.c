@@ -23,6 +23,7 @@
 #include "replica/node_floor.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/node_tree.h"
 #include "replica/oplog/log_rebuild.h"
 #include "replica/tree/history_pages.h"
 
@@ -402,6 +403,7 @@ static enum err announce(struct node *n)
 		e = content_database_start(n->databases, &n->step);
 	if (!e)
 		e = node_keep_begin(n);
+	node_tree_track_changes(n);
 	step_report(&n->step, false,
 		    "rebuilt the file tree from the accepted changes; batches of changes that are "
 		    "held back: %u",

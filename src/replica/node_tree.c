@@ -2,9 +2,12 @@
 /* node_tree.c - see node_tree.h */
 #include "replica/node_tree.h"
 #include "base/room.h"
+#include "codec/hlc.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/tree/recent.h"
+#include "replica/tree/times.h"
 
 /* ---- hooks ---- */
 
@@ -183,4 +186,15 @@ enum err node_tree_replay(struct node *n, const struct compact_entry *entry,
 		assert(entry->kind == J_SNAPSHOT || entry->kind == J_APPLIED);
 		return node_compact_replay(n, entry);
 	}
+}
+
+/* A change is dated no later than its arrival, plus the tolerance.  The logical clock covers a wall
+ * clock that has gone back since. */
+void node_tree_track_changes(struct node *n)
+{
+	const bool is_new = view_inodes(n->view) == 1 && !log_applied(n->log);
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	recent_start(n->view, is_new ? 0 : MAX(n->step.wall_ms, hlc_ms(t)) + TIMES_TOLERANCE_MS);
 }

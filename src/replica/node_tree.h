@@ -25,5 +25,7 @@ bool node_tree_has(enum journal_kind kind);
 /* Replay such an entry, after node_compact_translate(). */
 enum err node_tree_replay(struct node *n, const struct compact_entry *entry,
 			  const struct bundle_opener *opener) MUST_USE;
+/* Begin to track recent changes (tree/recent.h), after a start or a rebuild. */
+void node_tree_track_changes(struct node *n);
 
 #endif

@@ -16,6 +16,7 @@
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
+#include "replica/tree/recent.h"
 #include <stdlib.h>
 
 #define RENAMED_MAX 256
@@ -27,6 +28,7 @@ struct search {
 	struct device_id device; /* if the request names one */
 	struct host *host; /* of the folder that is being walked */
 	int64_t history_start_ms; /* the latest of all folders */
+	struct map *changed_dirs; /* recent_dirs() */
 	struct change_list list;
 	struct inode_id
 		renamed[RENAMED_MAX]; /* may have come to the path, or left it, by a rename */
@@ -80,6 +82,17 @@ static size_t set_path(struct search *s, const struct level *l, struct bytes nam
 	return l->path_len + 1 + name.len;
 }
 
+static bool may_have_changes(const struct search *s, const struct past_dir *dir)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+	bool found = !s->changed_dirs || dir->count == PAST_PARTS_MAX;
+
+	for (uint32_t i = 0; i < dir->count && !found; i++)
+		found = map_get(s->changed_dirs, ids_key(key, dir->at[i]), &value);
+	return found;
+}
+
 static enum err visit_name(struct search *s, struct treewalk *walk, struct level *l,
 			   const struct past_entry *entry)
 {
@@ -89,7 +102,7 @@ static enum err visit_name(struct search *s, struct treewalk *walk, struct level
 
 	treewalk_advance(walk, past_name(entry));
 	l->removed_before = CHANGES_LATEST;
-	if (entry->type == TYPE_DIR && !entry->ended)
+	if (entry->type == TYPE_DIR && !entry->ended && may_have_changes(s, &entry->dir))
 		(void)treewalk_enter(walk,
 				     &(struct level){.dir = entry->dir, .path_len = path_len});
 	return e;
@@ -189,10 +202,12 @@ static enum exits walk_folder(struct search *s, struct folder *f, const char *pa
 	s->history_start_ms = MAX(s->history_start_ms, start_ms);
 	if (!e) {
 		host_lock(f->host);
+		s->changed_dirs = recent_dirs(node_view(host_node(f->host)), s->request->since_ms);
 		e = start_walk(s, &walk, path, rest);
 		if (!e)
 			e = treewalk_run(&walk, &(struct treewalk_visitor){s, visit_next, NULL});
 		host_unlock(f->host);
+		map_free(s->changed_dirs);
 		treewalk_free(&walk);
 	}
 	if (e == ERR_NOENT || e == ERR_NOTDIR)

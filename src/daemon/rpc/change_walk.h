@@ -12,8 +12,8 @@ struct change_walk_request {
 	int64_t since_ms;
 };
 
-/* List the changes.  This reads every name below the path, with the lock held for one at a time.
- * On an error, say has the message. */
+/* List the changes.  This reads the directories that may have changed, with the lock held for one
+ * name at a time.  On an error, say has the message. */
 enum exits change_walk_list(struct daemon *d, const struct change_walk_request *request,
 			    json_t **ret, struct folders_say *say);
 

@@ -26,6 +26,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/history_rows.h \
 	src/replica/tree/history_purge.c src/replica/tree/history_purge.h \
 	src/replica/tree/holding.c src/replica/tree/holding.h \
+	src/replica/tree/link_summary.c src/replica/tree/link_summary.h \
 	src/replica/tree/local.c src/replica/tree/local.h \
 	src/replica/tree/move.c src/replica/tree/move.h \
 	src/replica/tree/names.c src/replica/tree/names.h \
@@ -38,6 +39,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/past.c src/replica/tree/past.h \
 	src/replica/tree/pin.c src/replica/tree/pin.h \
 	src/replica/tree/place.c src/replica/tree/place.h \
+	src/replica/tree/recent.c src/replica/tree/recent.h \
 	src/replica/tree/reg.c src/replica/tree/reg.h \
 	src/replica/tree/reg_names.c \
 	src/replica/tree/revert.c src/replica/tree/revert.h \

@@ -410,6 +410,19 @@ struct walk cells_links(struct inode_id id)
 	return w;
 }
 
+struct walk cells_live_links(struct view *v, struct inode_id id)
+{
+	const struct link_summary *s = rows_link_summary(v, id);
+	struct walk w = cells_links(id);
+
+	if (s) {
+		w.begun = true;
+		w.at = w.prefix;
+		rows_key_u64(&w.at, s->first_live.t);
+	}
+	return w;
+}
+
 bool cells_links_next(struct view *v, struct walk *w, struct link_row *l)
 {
 	return rows_each(v, w, raw_buffer(&l->raw, l->inline_raw)) &&

@@ -23,6 +23,8 @@ void cells_put_link(struct view *v, const struct link_row *l);
 void cells_link_fini(struct link_row *l);
 /* The next name of an inode in the order of births; the walk is begun by cells_links(). */
 struct walk cells_links(struct inode_id id);
+/* Like cells_links(), but the walk may skip names that are not live. */
+struct walk cells_live_links(struct view *v, struct inode_id id);
 bool cells_links_next(struct view *v, struct walk *w, struct link_row *ret);
 bool cells_dir(struct view *v, struct inode_id id, struct dir_row *ret);
 bool cells_glance(struct view *v, struct inode_id id, struct dir_glance *ret);

@@ -6,6 +6,7 @@
  * Results point into v->result, v->result_bytes and v->last_stat.
  */
 #include "replica/tree/facts.h"
+#include "replica/tree/link_summary.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
 
@@ -98,18 +99,13 @@ static uint32_t count_visible_names(struct view *v, struct inode_id file)
 /* Set the link count and the ctime.  Return the number of live names, hidden ones included. */
 static uint32_t stat_names(struct view *v, struct view_attr *a, struct inode_row *i)
 {
-	struct walk w = cells_links(i->id);
-	auto_link l = {0};
-	uint32_t live = 0;
+	const struct link_totals names = link_summary_get(v, i->id);
+	const uint32_t live = (uint32_t)names.live;
 
-	while (cells_links_next(v, &w, &l)) {
-		live += reg_placed(&l) >= 0;
-		for (uint32_t k = 0; k < l.count; k++)
-			times_touch(i, l.heads[k].o.t, l.heads[k].wall_ms);
-	}
+	times_touch(i, names.t, names.wall_ms);
 	a->ctime_ns = facts_ns(i->wall_ms);
 	a->nlink = live;
-	if (live < 2)
+	if (live < 2 || !names.may_be_hidden)
 		return live;
 	/* A file whose names are all hidden may still be open, and it has not been removed. */
 	const uint32_t visible = count_visible_names(v, i->id);

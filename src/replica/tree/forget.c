@@ -29,6 +29,7 @@
 #include "replica/tree/forget.h"
 #include "replica/tree/discards.h"
 #include "replica/tree/history.h"
+#include "replica/tree/link_summary.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/revival.h"
 #include "replica/tree/times.h"
@@ -201,6 +202,8 @@ static enum use use_of(struct view *v, const struct inode_row *i)
 	if (fate != FATE_KEPT)
 		return fate == FATE_GONE ? USE_GONE : USE_DISPUTED;
 	bool idle = i->gone_count > 0;
+	if (named && rows_link_summary(v, i->id))
+		return idle || link_summary_get(v, i->id).removals ? USE_TIDY : USE_LIVE;
 	while (!idle && cells_links_next(v, &w, &l))
 		for (uint32_t k = 0; k < l.count && !idle; k++)
 			idle = forget_is_idle(v, i, named, &l.heads[k]);

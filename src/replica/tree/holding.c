@@ -94,7 +94,7 @@ bool holding_part(struct view *v, struct inode_id dir, uint32_t k, struct inode_
 bool holding_place(struct view *v, struct inode_id file, uint32_t k, struct inode_id *dir,
 		   struct hash *name)
 {
-	struct walk w = cells_links(file);
+	struct walk w = cells_live_links(v, file);
 	struct place_row p;
 	auto_inode i = {0};
 
@@ -130,8 +130,12 @@ static bool links_are_within(const struct climb *c, struct inode_id id)
 {
 	struct walk w = cells_links(id);
 	auto_link l = {0};
+	const struct link_summary *many = rows_link_summary(c->v, id);
 	bool all = true;
 
+	/* The name that changed last is the most likely to be outside. */
+	if (many && cells_link(c->v, id, many->excluded, &l) && l.count)
+		all = is_within(c, &l.heads[0].o);
 	while (all && cells_links_next(c->v, &w, &l))
 		for (uint32_t k = 0; k < l.count; k++)
 			all = all && is_within(c, &l.heads[k].o);
@@ -156,7 +160,7 @@ static bool dir_is_under(struct climb *c, struct inode_id id)
 
 static bool is_under(struct climb *c, const struct inode_row *i)
 {
-	struct walk w = cells_links(i->id);
+	struct walk w = cells_live_links(c->v, i->id);
 	struct place_row p;
 
 	if (!c->rule->of)

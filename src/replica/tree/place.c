@@ -200,7 +200,7 @@ enum err place_find_kth(struct view *v, struct inode_id id, uint32_t k, struct s
 		return find_copy(v, id, ret);
 	if (i.type == TYPE_DIR)
 		return find_dir(v, id, ret);
-	struct walk w = cells_links(id);
+	struct walk w = cells_live_links(v, id);
 	bool any = false;
 	while (reg_next_place(v, &w, &i, &p)) {
 		enum err e = place_of_name(v, &p, ret);

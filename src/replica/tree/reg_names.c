@@ -54,7 +54,7 @@ bool reg_asked_twice(const struct link_row *l)
 
 bool reg_live_name(struct view *v, struct inode_id i, const struct name_id *but)
 {
-	struct walk w = cells_links(i);
+	struct walk w = cells_live_links(v, i);
 	auto_link l = {0};
 
 	while (cells_links_next(v, &w, &l))
@@ -281,7 +281,7 @@ bool reg_next_place(struct view *v, struct walk *w, const struct inode_row *i,
 
 bool reg_anchor(struct view *v, const struct inode_row *i, struct place_row *ret)
 {
-	struct walk w = cells_links(i->id);
+	struct walk w = cells_live_links(v, i->id);
 
 	return reg_next_place(v, &w, i, ret) || reg_kept(v, i, ret);
 }

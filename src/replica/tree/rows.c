@@ -322,12 +322,41 @@ bool rows_each(struct view *v, struct walk *w, struct wr *value)
 	return !v->bad;
 }
 
+struct link_summary *rows_link_summary(struct view *v, struct inode_id file)
+{
+	struct link_summary *s = rows_link_slot(v, file);
+
+	return s->epoch == v->links_epoch && inode_equal(s->file, file) ? s : NULL;
+}
+
+/* Discard the summary of a file, unless it is prepared for a change of this link row. */
+static void discard_link_summary(struct view *v, const struct rkey *k)
+{
+	struct rd r = {.at = k->b + 1, .end = k->b + k->len};
+	struct link_summary *s = rows_link_summary(v, ids_rd_key_inode(&r));
+
+	if (!s)
+		return;
+	if (!s->expects_write || name_id_compare(ids_rd_key_name(&r), s->excluded) != 0)
+		s->epoch = 0;
+	s->expects_write = false;
+}
+
+static bool may_add_rivals(const struct view *v, const struct rkey *k)
+{
+	if (k->b[0] == TABLE_VIEW)
+		return k->b[1] == ROW_CONTESTED || k->b[1] == ROW_UNION;
+	return k->b[0] == TABLE_CHILD && v->kinds[ROW_UNION];
+}
+
 /* The row of the write set for that key, made if need be; NULL: v->bad. */
 static struct ws_row *ws_row(struct view *v, const struct rkey *k)
 {
 	struct ws_row *r = ws_find(v, rows_key_bytes(k));
 
 	assert(!v->old);
+	if (k->b[0] == TABLE_LINK)
+		discard_link_summary(v, k);
 	if (v->bad || r)
 		return v->bad ? NULL : r;
 	struct ws_row *p = rows_grow(v, v->ws, v->ws_count, &v->ws_room, sizeof(v->ws[0]));
@@ -348,6 +377,7 @@ struct wr *rows_begin(struct view *v, const struct rkey *k)
 {
 	struct ws_row *r = ws_row(v, k);
 
+	v->links_epoch += may_add_rivals(v, k);
 	v->ws_open = r ? (uint32_t)(r - v->ws) : v->ws_count;
 	if (r)
 		r->value_at = v->ws_bytes.len;

@@ -80,6 +80,13 @@ bool rows_stored_next(struct view *v, const struct kv_from *from, struct bytes *
 		      struct bytes *value);
 void rows_store(struct view *v, struct bytes key, const struct bytes *value); /* NULL: delete */
 
+static inline struct link_summary *rows_link_slot(struct view *v, struct inode_id file)
+{
+	return &v->links[(file.inc + file.op) % ARRAY_LEN(v->links)];
+}
+/* Return the valid summary of a file's names, or NULL. */
+struct link_summary *rows_link_summary(struct view *v, struct inode_id file);
+
 /* Work, as view_work() counts it.  Beyond the limit of a trial v->bad is ERR_TOOBIG. */
 #define WORK_ROW 32 /* to look for a row; to compare two ids is 1 */
 void rows_overspent(struct view *v);

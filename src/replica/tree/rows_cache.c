@@ -27,7 +27,7 @@ bool rows_cache_new(struct view *v)
 {
 	v->rows = calloc(SLOTS, sizeof(v->rows[0]));
 	memset(v->kinds, -1, sizeof(v->kinds));
-	v->changes = 1;
+	v->changes = v->links_epoch = 1;
 	return v->rows != NULL;
 }
 
@@ -37,6 +37,7 @@ void rows_cache_clear(struct view *v)
 		v->rows[k].about = 0;
 	memset(v->kinds, -1, sizeof(v->kinds));
 	v->changes++;
+	v->links_epoch++;
 }
 
 void rows_cache_free(struct view *v)

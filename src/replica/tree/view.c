@@ -13,9 +13,11 @@
 #include "replica/tree/forget.h"
 #include "replica/tree/generation.h"
 #include "replica/tree/history.h"
+#include "replica/tree/link_summary.h"
 #include "replica/tree/notice.h"
 #include "replica/tree/orphans.h"
 #include "replica/tree/place.h"
+#include "replica/tree/recent.h"
 #include "replica/tree/saved_edits.h"
 #include "replica/tree/thin.h"
 #include "replica/tree/tombstones.h"
@@ -63,6 +65,7 @@ void view_reload(struct view *v)
 {
 	v->bad = ERR_OK;
 	forget_caches(v);
+	recent_stop(v);
 	v->batch = 0;
 	v->doubtful = false;
 }
@@ -72,6 +75,7 @@ void view_free(struct view *v)
 	if (!v)
 		return;
 	forget_caches(v);
+	recent_stop(v);
 	rows_cache_free(v);
 	ended_unref(v->ended);
 	rows_spots_fini(&v->touched);
@@ -202,7 +206,9 @@ static enum err apply_link(struct view *v, const struct record *r, bool *done)
 
 	bool had = cells_inode(v, r->inode, &i) && i.type != TYPE_DIR &&
 		   reg_current(v, &i, r->link.name, &before);
+	link_summary_prepare(v, r);
 	enum err e = reg_apply_link(v, r, done);
+	rows_link_slot(v, r->inode)->expects_write = false;
 	if (e)
 		return e;
 	if (i.is_orphan)
@@ -369,12 +375,13 @@ static void begin_change(struct view *v)
 	v->dirs_touched = false;
 }
 
-static void flush_change(struct view *v)
+static void flush_change(struct view *v, const struct record *r)
 {
 	if (v->skips_history)
 		flush_silently(v);
 	else
 		notice_flush(v);
+	recent_note(v, r);
 }
 
 enum err view_apply(struct view *v, const struct record *r)
@@ -403,7 +410,7 @@ enum err view_apply(struct view *v, const struct record *r)
 		list_if_nameless(v, r->inode);
 		return v->bad ? v->bad : e;
 	}
-	flush_change(v);
+	flush_change(v, r);
 	v->applied += v->bad ? 0 : 1;
 	return v->bad;
 }
@@ -450,7 +457,7 @@ enum err view_review_kept(struct view *v, const struct record *r)
 	if (v->bad)
 		rows_drop(v);
 	else
-		flush_change(v);
+		flush_change(v, r);
 	return v->bad;
 }
 
@@ -725,5 +732,6 @@ uint64_t view_names(struct view *v)
 void view_check(struct view *v)
 {
 	begin(v);
+	link_summary_check(v);
 	walk_check(v);
 }

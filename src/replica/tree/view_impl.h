@@ -201,6 +201,19 @@ struct last_stat { /* the last result of facts_stat() */
 	struct view_attr attr;
 	struct inode_row row; /* attr borrows from it */
 };
+struct link_totals { /* over the names of one file */
+	int64_t live, removals; /* names that have a place; heads that have none */
+	uint64_t t; /* of the latest head */
+	int64_t wall_ms;
+	bool may_be_hidden; /* false: every live name is shown */
+};
+struct link_summary { /* tree/link_summary */
+	struct inode_id file;
+	uint64_t epoch; /* it is valid while this is the view's links_epoch */
+	struct name_id excluded, first_live;
+	struct link_totals others;
+	bool expects_write; /* of the excluded name, by the record that is being applied */
+};
 struct view {
 	struct kv *kv;
 	struct view_hooks hooks;
@@ -258,6 +271,12 @@ struct view {
 		uint64_t now, of_all, of_names[256];
 	} generation;
 	struct last_stat last_stat;
+	struct link_summary links[61];
+	uint64_t links_epoch; /* never 0 */
+	struct { /* tree/recent */
+		struct map *dirs; /* directory -> time; NULL: changes are not tracked */
+		int64_t start_ms, latest_ms;
+	} recent;
 	struct inode_id outside_git; /* see gitdir_enclosing() */
 	bool has_outside_git;
 	/* what borrowed results point into */

@@ -70,6 +70,21 @@ def directories_that_were_renamed_or_often_removed(make):
     assert f"alpha  moved     {a.dir}/old/ -> {a.dir}/new/\n" in a.run("changes")
 
 
+def edits_are_found_in_directories_that_are_otherwise_unchanged(make):
+    a, b = pair(make)
+    subprocess.check_call("mkdir -p d/e x/y z; echo 1 >d/e/f; ln d/e/f x/y/link; echo 1 >z/g",
+                          shell=True, cwd=a.dir)
+    since = mark(a, b)
+    write(b.path("d/e/f"), b"2")
+    mark(a, b)
+    os.rename(a.path("d"), a.path("z/d"))
+    mark(a, b)
+    b.run("daemon", "restart")
+    for device in a, b:
+        assert sorted(changes(device, "--since", since)) == [
+            "alpha moved d z/d", "beta modified x/y/link", "beta modified z/d/e/f"]
+
+
 def odd_names_and_mistakes(make):
     a = make("alpha")
     a.run("daemon", "start")

@@ -7,6 +7,7 @@
  * times: they are the same on every machine.
  */
 #include "replica/tree/past.h"
+#include "replica/tree/recent.h"
 #include "replica/tree/rows.h"
 #include "viewfix.h"
 
@@ -509,11 +510,119 @@ static void test_a_base_costs_the_way_to_it(void **state)
 	assert_in_range(many, few, 5 * few);
 }
 
+static void expect_links(struct trial *t, uint32_t count)
+{
+	struct view_attr a;
+
+	assert_int_equal(view_stat(t->f->v, t->file, &a), ERR_OK);
+	assert_int_equal(a.nlink, count);
+}
+
+/* Make hard links in a tree with a conflict and a union, and remove all names of the file.  Return
+ * the number of rows read. */
+static uint64_t reads_for_links(uint32_t count, bool newest_first)
+{
+	struct trial t;
+	char name[32];
+
+	trial_init(&t, SMALL);
+	clash(&t);
+	rename_to(&t, at(t.top, "dir"), at(t.other, "folder"));
+	unite(&t);
+	t.file = fix_make(t.f, TYPE_FILE, t.top, "0", "one");
+	t.counting.reads = 0;
+	for (uint32_t k = 1; k < count; k++) {
+		(void)snprintf(name, sizeof(name), "%u", k);
+		assert_int_equal(local_link(t.f->v, &t.f->e, t.file, t.top, bytes_text(name)),
+				 ERR_OK);
+		expect_links(&t, k + 1);
+	}
+	for (uint32_t k = 0; k < count; k++) {
+		(void)snprintf(name, sizeof(name), "%u", newest_first ? count - 1 - k : k);
+		assert_int_equal(local_unlink(t.f->v, &t.f->e, t.top, bytes_text(name)), ERR_OK);
+		expect_links(&t, count - 1 - k);
+	}
+	const uint64_t reads = t.counting.reads;
+
+	fix_free(t.f);
+	return reads;
+}
+
+static void test_hard_links_have_a_linear_cost(void **state)
+{
+	(void)state;
+	for (int newest_first = 0; newest_first < 2; newest_first++) {
+		const uint64_t few = reads_for_links(100, newest_first);
+
+		assert_in_range(reads_for_links(800, newest_first), few, 9 * few);
+	}
+}
+
+static void test_a_cached_link_count_omits_a_hidden_name(void **state)
+{
+	struct trial t;
+
+	(void)state;
+	trial_init(&t, SMALL);
+	add_link(&t);
+	assert_int_equal(local_link(t.f->v, &t.f->e, t.file, t.top, bytes_text("third")), ERR_OK);
+	expect_links(&t, 3);
+	struct record twin = {.kind = REC_LINK, .inode = t.file};
+
+	twin.link = (struct rec_link){
+		.name = {t.f->t + 1, 2, 0}, .has_place = true, .place = at(t.dir, "second")};
+	assert_int_equal(fix_foreign(t.f, &twin, 2, 1, t.f->t + 1, NULL), ERR_OK);
+	expect_links(&t, 3);
+	fix_free(t.f);
+}
+
+static void expect_recent(struct trial *t, int64_t since_ms, size_t count, struct inode_id one)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+
+	t->counting.reads = 0;
+	struct map *dirs = recent_dirs(t->f->v, since_ms);
+
+	assert_in_range(t->counting.reads, 0, count);
+	assert_int_equal(map_count(dirs), count);
+	assert_true(map_get(dirs, ids_key(key, one), &value));
+	map_free(dirs);
+}
+
+static void test_only_changed_directories_are_searched(void **state)
+{
+	struct trial t;
+	char name[32];
+
+	(void)state;
+	trial_init(&t, 800);
+	recent_start(t.f->v, 1500);
+	assert_null(recent_dirs(t.f->v, 1500));
+	t.f->t = UINT64_C(2000) << 16;
+	edit(&t);
+	expect_recent(&t, 2000, 3, t.dir);
+	t.f->t = UINT64_C(3000) << 16;
+	(void)fix_make(t.f, TYPE_FILE, t.other, "new", "one");
+	expect_recent(&t, 2001, 2, t.other);
+	expect_recent(&t, 2000, 4, t.dir);
+	for (uint32_t k = 0; k < RECENT_DIRS_MAX; k++) {
+		(void)snprintf(name, sizeof(name), "%u", k);
+		(void)fix_make(t.f, TYPE_FILE, fix_make(t.f, TYPE_DIR, t.top, name, NULL), "f",
+			       NULL);
+	}
+	assert_null(recent_dirs(t.f->v, 3000));
+	fix_discard(t.f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_record_costs_what_it_touches),
 		cmocka_unit_test(test_a_conflict_costs_what_it_touches),
+		cmocka_unit_test(test_hard_links_have_a_linear_cost),
+		cmocka_unit_test(test_a_cached_link_count_omits_a_hidden_name),
+		cmocka_unit_test(test_only_changed_directories_are_searched),
 		cmocka_unit_test(test_a_base_costs_the_way_to_it),
 		cmocka_unit_test(test_conflicts_are_listed_in_small_steps),
 	};
