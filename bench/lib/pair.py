@@ -24,7 +24,7 @@ class Device(devices.Device):
         super().__init__(scratch, name, listen)
         self.home, self.mount, self.env = pathlib.Path(self.home), pathlib.Path(self.dir), self.environ
 
-    def cli(self, *words):
+    def cli(self, *words: object) -> str:
         """Run a command without a time limit."""
         return self.run(*words, timeout=None)
 
@@ -33,7 +33,7 @@ class Device(devices.Device):
         super().stop()
 
 
-def show(name, value, unit):
+def show(name: str, value: float, unit: str) -> None:
     print(f"{name} {value:.6g} {unit}", flush=True)
 
 
