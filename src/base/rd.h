@@ -34,7 +34,8 @@ static inline const uint8_t *rd_span(struct rd *r, size_t len)
 		r->bad = true;
 		return NULL;
 	}
-	r->at += len;
+	if (len) /* an empty input may be NULL */
+		r->at += len;
 	return p;
 }
 
