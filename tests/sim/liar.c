@@ -250,7 +250,7 @@ static struct record false_link(struct simnode *n)
 
 /*
  * Return true if a record needs a promoted copy whose promotion the liar has not seen.  Only the
- * members that already have the copy would apply it.  peerfs-security(7) lists this as a way to
+ * members that already have the copy would apply it.  peerfs-wire(5) lists this as a way to
  * make trees differ, so simulated liars do not write such records.
  */
 static bool needs_unseen_copy(const struct simnode *n, const struct record *r)

@@ -28,7 +28,7 @@ void check_skip(struct check *c, const char *text);
 /* Return the number of errors and warnings in a list of problems. */
 size_t check_count_failures(const json_t *problems);
 
-/* Return the result as a new JSON object, as peerfs(1) describes it, and release its parts. */
+/* Return the result as a new JSON object, as peerfs-json(5) describes it, and release its parts. */
 json_t *check_finish(struct check *c, const char *id);
 
 /* Print such an object. */

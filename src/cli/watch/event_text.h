@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* event_text.h - turn the daemon's messages into events, as peerfs(1) describes them */
+/* event_text.h - turn the daemon's messages into events, as peerfs-json(5) describes them */
 #ifndef EVENT_TEXT_H
 #define EVENT_TEXT_H
 

@@ -6,7 +6,7 @@
 #include "folder/host.h"
 #include <jansson.h>
 
-/* Return the object "checkpoints" of peerfs(1).  Call it without the folder lock. */
+/* Return the object "checkpoints" of peerfs-json(5).  Call it without the folder lock. */
 json_t *checkpoint_status_json(struct host *h);
 
 /* Return true while history is still to arrive after a load.  Call it under the folder lock. */

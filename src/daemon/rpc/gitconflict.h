@@ -40,10 +40,10 @@ bool gitconflict_author(struct node *n, const struct shown *s, uint64_t writer,
 
 /* The functions below take the lock themselves. */
 
-/* Return the present values of c->refs, as the array "tips" of peerfs(1). */
+/* Return the present values of c->refs, as the array "tips" of peerfs-json(5). */
 json_t *gitconflict_tips(struct host *h, struct gitconflict *c);
 
-/* Return the repository as one entry of "conflicts" in peerfs(1).  path is scratch space. */
+/* Return the repository as one entry of "conflicts" in peerfs-json(5).  path is scratch space. */
 json_t *gitconflict_describe(struct host *h, struct gitconflict *c, char *path, size_t size);
 
 /* Return true if one side of the whole repository can be kept.  Otherwise write the reason, because

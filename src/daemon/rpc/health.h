@@ -6,7 +6,7 @@
 #include "daemon/folders.h"
 #include <jansson.h>
 
-/* Add the folder's conditions to object.  peerfs(1) lists the keys. */
+/* Add the folder's conditions to object.  peerfs-json(5) lists the keys. */
 void health_add(struct daemon *d, struct folder *f, json_t *object);
 
 /* Return the same as a new object, with the conditions that tell_folder() reports. */

@@ -4,7 +4,7 @@
  * wait, scrub
  *
  * No request takes much longer than a walk through the files that it is about: who wants to wait
- * asks again.  path: absolute, below a mount.  The fields of the answers are in peerfs(1).
+ * asks again.  path: absolute, below a mount.  The fields of the answers are in peerfs-json(5).
  */
 #ifndef RESIDENT_H
 #define RESIDENT_H

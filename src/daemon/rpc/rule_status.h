@@ -6,7 +6,7 @@
 #include "daemon/folders.h"
 #include <jansson.h>
 
-/* Add them to the object of a folder.  peerfs(1) lists the keys. */
+/* Add them to the object of a folder.  peerfs-json(5) lists the keys. */
 void rule_status_add(struct folder *f, json_t *object);
 
 #endif

@@ -6,7 +6,8 @@
 #include "daemon/folders.h"
 #include <jansson.h>
 
-/* Return the "space" object of peerfs(1) for a folder.  A small store is measured again first. */
+/* Return the "space" object of peerfs-json(5) for a folder.  A small store is measured again first.
+ */
 json_t *space_json(const struct daemon *d, struct folder *f);
 
 /* Return the same object from the last measurement, without starting one. */

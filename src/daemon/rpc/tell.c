@@ -3,7 +3,7 @@
  * tell.c - from the state of nodes to JSON
  *
  * Everything is copied out under a node's lock first and made into JSON after, so that a question
- * holds nobody up.  The names of fields are an interface: peerfs(1) lists them.
+ * holds nobody up.  The names of fields are an interface: peerfs-json(5) lists them.
  */
 #include "daemon/rpc/tell.h"
 #include "base/map.h"

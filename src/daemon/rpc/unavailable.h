@@ -8,7 +8,7 @@
 
 #define UNAVAILABLE_LISTED 10 /* files for each device */
 
-/* Return the "unavailable_files" of a file or directory, as peerfs(1) describes them. */
+/* Return the "unavailable_files" of a file or directory, as peerfs-json(5) describes them. */
 json_t *unavailable_json(struct host *h, const struct shown *top);
 
 #endif

@@ -87,7 +87,7 @@ struct view_attr {
 	struct dot version; /* its dot; {0,0}: none yet */
 	struct bytes target; /* symlinks */
 };
-/* Conflicts, for users: kinds as peerfs(1) lists them. */
+/* Conflicts, for users: kinds as peerfs-json(5) lists them. */
 enum conflict_kind {
 	CONFLICT_NONE,
 	CONFLICT_CONTENT,
