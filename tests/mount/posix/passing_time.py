@@ -69,7 +69,7 @@ def idle_devices_do_not_write(make):
     a, b = pair(make)
     b.run("keep", b.dir, "all")
     write(a.path("f"), os.urandom(10_000))
-    a.run("wait", "--copies", "1")
+    eventually(lambda: a.status()["safety"]["safe"], what="the second copy")
     clock = Clock(a, b)
 
     def times():
