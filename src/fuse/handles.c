@@ -131,7 +131,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	fi->fh = h->number;
 	fi->keep_cache = keep;
 	if (!take_file)
-		parked_opened(m, &ev, fi);
+		parked_opened(m, h, &ev, fi);
 	*ret = h;
 	return ERR_OK;
 }

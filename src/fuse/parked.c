@@ -346,7 +346,8 @@ static bool needs_exact_reads(const struct mount *m, const struct event *open, i
 	return mixed;
 }
 
-void parked_opened(struct mount *m, const struct event *open, struct fuse_file_info *fi)
+void parked_opened(struct mount *m, struct handle *h, const struct event *open,
+		   struct fuse_file_info *fi)
 {
 	const struct fuse_in_header *request = context_request();
 	struct caller who;
@@ -357,6 +358,11 @@ void parked_opened(struct mount *m, const struct event *open, struct fuse_file_i
 	callers_find(m->callers, (pid_t)request->pid, &who);
 	if (who.polite)
 		return;
+	host_lock(m->host);
+	h->absent = node_absent_was_prefetched(host_node(m->host), open->open.inode);
+	host_unlock(m->host);
+	if (h->absent) /* or prefetching would defeat mass_read */
+		callers_count(m->callers, &who, clock_usec());
 	/* On a full disk, a later open records it. */
 	(void)!host_step(m->host, &(struct event){.kind = EV_USE, .open.inode = open->open.inode});
 }

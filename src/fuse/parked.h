@@ -36,6 +36,7 @@ void parked_list(struct parked *p, struct caller_reads *ret);
  * Finish a successful EV_OPEN of the request in progress.  Record the use of the file, unless the
  * caller is an indexer, and set fi->direct_io if the kernel must not read whole pages.
  */
-void parked_opened(struct mount *m, const struct event *open, struct fuse_file_info *fi);
+void parked_opened(struct mount *m, struct handle *h, const struct event *open,
+		   struct fuse_file_info *fi);
 
 #endif

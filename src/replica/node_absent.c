@@ -252,3 +252,8 @@ enum err node_absent_preserve(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	return link_as_copy(n, emitter, entry.id, &at, older.visible_t);
 }
+
+bool node_absent_was_prefetched(struct node *n, struct inode_id file)
+{
+	return ahead_is_unused(n->ahead, file);
+}

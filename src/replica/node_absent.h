@@ -20,4 +20,7 @@ bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *re
  */
 bool node_absent_is_unreadable(struct node *n, struct inode_id file);
 
+/* Return true if the file was prefetched, and has had no EV_USE since. */
+bool node_absent_was_prefetched(struct node *n, struct inode_id file);
+
 #endif

@@ -428,8 +428,10 @@ void node_cache_begin_step(struct node *n, const struct event *ev)
 		cache_stored(&c->limits, ev->piece.stored);
 	if (ev->kind == EV_OPEN)
 		evict_watch(n->keep.evict, ev->open.inode);
-	if (ev->kind == EV_EVICT)
+	if (ev->kind == EV_EVICT) {
 		streambuf_clear(fetch_stream(n->fetch));
+		ahead_reset(n->ahead);
+	}
 	if (ev->kind != EV_FETCH || ev->by_daemon)
 		return;
 	c->limits.fell_short = false; /* the fetch fails only after a new attempt to make room */

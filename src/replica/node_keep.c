@@ -914,7 +914,9 @@ enum err node_keep_on_helper(struct node *n, struct event *ev)
 
 enum err node_keep_on_use(struct node *n, struct event *ev)
 {
-	return working_set_use(n->keep.working_set, ev->open.inode);
+	const enum err e = ahead_use(n->ahead, &n->step, ev->open.inode);
+
+	return e ? e : working_set_use(n->keep.working_set, ev->open.inode);
 }
 
 enum err node_keep_tree_changed(struct node *n, const struct event *ev)
@@ -932,7 +934,8 @@ enum err node_keep_opened(struct node *n, struct event *ev)
 	const struct inode_id file = ev->open.inode;
 
 	ev->open.is_written = content_is_written(n->content, file);
-	ev->open.needs_use = working_set_needs_use(n->keep.working_set, file);
+	ev->open.needs_use =
+		working_set_needs_use(n->keep.working_set, file) || ahead_is_unused(n->ahead, file);
 	/* For the order in which files go; where none can, that is not worth a row. */
 	return keepers_others(n->keep.keepers) ? notes_set_used(n->kv, file, n->step.wall_ms)
 					       : ERR_OK;

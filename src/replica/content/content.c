@@ -654,6 +654,7 @@ enum err content_release(struct content *c, struct step *s, struct event *ev)
 
 	if (!f || !f->opens)
 		return fail(ERR_STALE);
+	streams_cancel(&f->streams, c->k.fetch);
 	f->opens--;
 	f->writers -= MIN(f->writers, (uint32_t)ev->file.write);
 	bool last = f->active && !f->writers && !f->active->delayed;

@@ -13,7 +13,7 @@
 #ifndef CONTENT_H
 #define CONTENT_H
 
-#include "replica/content/pattern.h"
+#include "replica/content/streams.h"
 #include "replica/content/work.h"
 #include "replica/transfer/fetch.h"
 #include "replica/transfer/mapping.h"
@@ -159,7 +159,7 @@ bool content_work_shown(struct content *c, uint64_t work); /* over the version t
 enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off,
 			    struct entry *ret) MUST_USE;
 /* How an open file is being read, and its size; NULL: it is not open. */
-struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size);
+struct streams *content_streams(struct content *c, uint64_t file, uint64_t *size);
 bool content_segment_in_use(struct content *c, uint64_t segment);
 /* The oldest version that has its clock and is not emitted yet, if it is older than *ret. */
 void content_held(struct content *c, struct oldest *ret);

@@ -353,14 +353,14 @@ enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off, stru
 	return ERR_OK;
 }
 
-struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size)
+struct streams *content_streams(struct content *c, uint64_t file, uint64_t *size)
 {
 	struct file *f = content_file(c, file);
 
 	if (!f)
 		return NULL;
 	*size = content_size(f);
-	return &f->pattern;
+	return &f->streams;
 }
 
 bool content_segment_in_use(struct content *c, uint64_t segment)

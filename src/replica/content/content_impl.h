@@ -46,7 +46,7 @@ struct file {
 	struct work *active, *sealing;
 	struct follow *follow; /* the version that it is about to grow to; malloc()ed; or NULL */
 	struct dot differs; /* the last version that was found not to extend it */
-	struct pattern pattern;
+	struct streams streams;
 	uint64_t seal_usec; /* how long the last sealing took */
 	struct file *next_by_inode;
 };

@@ -37,23 +37,34 @@ static uint32_t leap(struct pattern *p, struct span read, uint64_t size, struct 
 	return count;
 }
 
-uint32_t pattern_read(struct pattern *p, struct span read, uint64_t size,
-		      struct span ret[PATTERN_STRIDES_MAX])
+static bool is_repeated(const struct pattern *p, struct span read)
+{
+	return read.off >= p->low && read.off + read.len <= p->high;
+}
+
+bool pattern_continues(const struct pattern *p, struct span read)
 {
 	/* The kernel sends several requests at once, and one that was parked comes again behind
 	 * later ones: a little out of order is in order. */
 	const uint64_t near = PATTERN_NEAR + (p->window > PATTERN_NEAR ? 2 * read.len : 0);
 
-	if (read.off >= size || (read.off >= p->low && read.off + read.len <= p->high))
+	return is_repeated(p, read) ||
+	       (read.off <= p->high + near && read.off + read.len + PATTERN_NEAR >= p->high &&
+		read.off + PATTERN_NEAR >= p->low);
+}
+
+uint32_t pattern_read(struct pattern *p, struct span read, uint64_t size,
+		      struct span ret[PATTERN_STRIDES_MAX])
+{
+	if (read.off >= size || is_repeated(p, read))
 		return 0;
-	if (read.off > p->high + near || read.off + read.len + PATTERN_NEAR < p->high ||
-	    read.off + PATTERN_NEAR < p->low)
+	if (!pattern_continues(p, read))
 		return leap(p, read, size, ret);
 	p->low = MIN(p->low, read.off);
 	if (read.off + read.len <= p->high)
 		return 0;
 	p->high = read.off + read.len;
-	if (!p->window) {
+	if (!p->window || (p->high < PATTERN_HEADER && size > PATTERN_NEAR)) {
 		p->window = PATTERN_NEAR;
 		p->done = p->high;
 		return 0;
@@ -65,6 +76,13 @@ uint32_t pattern_read(struct pattern *p, struct span read, uint64_t size,
 	p->done = to;
 	ret[0] = (struct span){from, to - from};
 	return 1;
+}
+
+void pattern_restart(struct pattern *p)
+{
+	p->done = p->high;
+	p->window = MIN(p->window, (uint64_t)PATTERN_NEAR * 4);
+	p->foreseen = 0;
 }
 
 void pattern_again_from(struct pattern *p, uint64_t off)

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 
 #define PATTERN_NEAR (512u << 10) /* bytes; also the first window */
+#define PATTERN_HEADER (256u << 10) /* reads that end before this offset open no window */
 #define PATTERN_WINDOW_MAX (64u << 20)
 #define PATTERN_STRIDES_MAX 32 /* runs that are foreseen */
 
@@ -26,5 +27,9 @@ uint32_t pattern_read(struct pattern *p, struct span read, uint64_t size,
 		      struct span ret[PATTERN_STRIDES_MAX]);
 /* What was told of the window is not known from there on: tell it again. */
 void pattern_again_from(struct pattern *p, uint64_t off);
+/* Return true if a read belongs to the current run. */
+bool pattern_continues(const struct pattern *p, struct span read);
+/* Note that the read-ahead was cancelled.  It starts again with a small window. */
+void pattern_restart(struct pattern *p);
 
 #endif

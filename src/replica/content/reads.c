@@ -28,6 +28,7 @@ struct reads {
 	struct fetch *fetch;
 	struct ahead *siblings;
 	uint64_t timeout_usec, due;
+	uint64_t alone_deadline, outage_until; /* the former is valid until the latter */
 	uint64_t ahead_max, scanned_size; /* bytes */
 	uint64_t scanned_file, scanned_to; /* the last file that was read, and how far */
 	struct parked *first, *last;
@@ -173,6 +174,15 @@ static void wake(struct reads *r, struct step *s, struct parked *p, enum err err
 	unpark(r, p);
 }
 
+/* Return the deadline of a read while no device is connected. */
+static uint64_t join_outage(struct reads *r, uint64_t now)
+{
+	if (now >= r->outage_until)
+		r->alone_deadline = now + READS_ALONE_USEC;
+	r->outage_until = now + READS_OUTAGE_USEC;
+	return MAX(r->alone_deadline, now);
+}
+
 static enum err park(struct reads *r, struct step *s, const struct event *ev, struct inode_id inode,
 		     const struct sink *sink)
 {
@@ -183,7 +193,7 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 		return fail(ERR_FULL);
 	p->tag = ev->read.tag;
 	p->inode = inode;
-	p->deadline = s->now + (alone ? READS_ALONE_USEC : r->timeout_usec);
+	p->deadline = alone ? join_outage(r, s->now) : s->now + r->timeout_usec;
 	p->prev = r->last;
 	if (r->last)
 		r->last->next = p;
@@ -208,7 +218,8 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 }
 
 /* Nobody waits for it.  *known: up to there nodes are here. */
-static enum err want_span(struct reads *r, uint64_t file, struct span span, uint64_t *known)
+static enum err want_span(struct reads *r, uint64_t file, uint64_t reader, struct span span,
+			  uint64_t *known)
 {
 	struct sink sink = {.pieces = r->ahead,
 			    .max = NODE_PIECES_MAX,
@@ -221,7 +232,7 @@ static enum err want_span(struct reads *r, uint64_t file, struct span span, uint
 	*known = sink.blind ? span.off + sink.seen : UINT64_MAX;
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(r->fetch, &sink.missing[k], FETCH_AHEAD,
-			       (struct waiter){WAITER_AHEAD, 0});
+			       (struct waiter){WAITER_AHEAD, reader});
 	return e;
 }
 
@@ -248,17 +259,20 @@ static enum err fetch_ahead(struct reads *r, const struct step *s, const struct 
 {
 	struct span spans[PATTERN_STRIDES_MAX];
 	uint64_t size = 0, known;
-	struct pattern *p = content_pattern(r->content, ev->read.file, &size);
-	const uint32_t count =
-		p ? pattern_read(p, (struct span){ev->read.off, ev->read.len}, size, spans) : 0;
+	const struct span read = {ev->read.off, ev->read.len};
+	struct streams *streams = content_streams(r->content, ev->read.file, &size);
+
+	if (!streams)
+		return ERR_OK;
+	const uint32_t count = streams_read(streams, r->fetch, read, size, spans);
+	struct pattern *p = &streams->at[0].pattern;
 	enum err e = ERR_OK;
 
 	if (!fetch_peers(r->fetch))
 		return ERR_OK;
-	if (p && (absent || count))
+	if (absent || count)
 		note_scan(r, ev, size, p->window > PATTERN_NEAR);
-	e = ahead_read(r->siblings, s, inode, (struct span){ev->read.off, ev->read.len}, size,
-		       absent);
+	e = ahead_read(r->siblings, s, inode, read, size, absent);
 	for (uint32_t k = 0; k < count && !e; k++) {
 		const uint64_t lead = spans[k].off - MIN(spans[k].off, ev->read.off);
 		const uint64_t max =
@@ -267,7 +281,7 @@ static enum err fetch_ahead(struct reads *r, const struct step *s, const struct 
 			spans[k].len = max;
 			pattern_again_from(p, spans[k].off + max);
 		}
-		e = want_span(r, ev->read.file, spans[k], &known);
+		e = want_span(r, ev->read.file, streams->at[0].reader, spans[k], &known);
 		pattern_again_from(p, known);
 	}
 	return e == ERR_FULL ? ERR_OK : e;
@@ -313,6 +327,8 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 		}
 		if (!ev->read.tag || find(r, ev->read.tag))
 			return ERR_AGAIN;
+		if (!fetch_is_wanted(r->fetch, &sink.missing[0].name))
+			ahead_missed(r->siblings, range.inode);
 		e = park(r, s, ev, range.inode, &sink);
 	} else {
 		ev->read.count = sink.count;
@@ -355,8 +371,14 @@ void reads_settled(struct reads *r, struct step *s, uint64_t tag, enum err err)
 
 void reads_peer_gone(struct reads *r, const struct step *s)
 {
-	for (struct parked *p = r->first; p && !fetch_peers(r->fetch); p = p->next) {
-		p->deadline = MIN(p->deadline, s->now + READS_ALONE_USEC);
+	if (fetch_peers(r->fetch))
+		return;
+	ahead_reset(r->siblings);
+	r->outage_until = 0;
+	for (struct parked *p = r->first; p; p = p->next) {
+		const uint64_t deadline = join_outage(r, s->now);
+
+		p->deadline = MIN(p->deadline, deadline);
 		r->due = MIN(r->due, p->deadline);
 	}
 }

@@ -3,8 +3,8 @@
  * reads.h - reads of bytes that are not here: parked as data until they come, fail, or time is up
  *
  * A read of absent bytes waits at most read_timeout while a device is connected that may hold
- * them, READS_ALONE_USEC when none is (peerfs-semantics(7)).  Thousands may wait; none of them
- * delays anything else.
+ * them, READS_ALONE_USEC when none is (peerfs-semantics(7)).  The latter wait is shared: after
+ * it, reads fail at once.  Thousands may wait; none of them delays anything else.
  */
 #ifndef READS_H
 #define READS_H
@@ -13,6 +13,7 @@
 #include "replica/content/content.h"
 
 #define READS_ALONE_USEC (900u * 1000)
+#define READS_OUTAGE_USEC (UINT64_C(60) * 1000 * 1000) /* without reads; then one waits again */
 #define READS_PARKED_MAX 65536
 #define READS_SAY_MAX 10 /* lines about failed reads, in so long */
 #define READS_SAY_USEC (10u * 1000 * 1000)

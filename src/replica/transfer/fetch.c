@@ -47,6 +47,8 @@ struct want {
 	uint64_t due; /* then it is late */
 	struct sources refused, late, offers; /* of the first two, an answer is still welcome */
 	struct sources skipped; /* refused without being asked, as only other members want it */
+	uint64_t reader; /* the id of the WAITER_AHEAD that alone wants it, or 0 */
+	uint64_t turn; /* its position in the queue, in bytes: see list_join_in_turn() */
 	struct waiter *waiters;
 	uint32_t waiters_count, waiters_room;
 	struct hashtable_link by_name;
@@ -55,6 +57,7 @@ struct want {
 };
 struct want_list {
 	struct want *first, *last;
+	struct want *newest; /* of list_join_in_turn(), or NULL */
 	uint32_t count;
 };
 struct fetch {
@@ -72,6 +75,7 @@ struct fetch {
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit, before */
 	uint64_t crowd_until; /* others are fetching, too */
+	uint64_t readers;
 	uint32_t run;
 };
 
@@ -137,19 +141,42 @@ static void list_leave(struct want *w)
 	*(w->prev ? &w->prev->next : &l->first) = w->next;
 	*(w->next ? &w->next->prev : &l->last) = w->prev;
 	l->count--;
+	if (l->newest == w)
+		l->newest = NULL;
 	w->list = NULL;
+}
+
+static void list_insert(struct want_list *l, struct want *w, struct want *after)
+{
+	w->list = l;
+	w->prev = after;
+	w->next = after ? after->next : l->first;
+	*(w->prev ? &w->prev->next : &l->first) = w;
+	*(w->next ? &w->next->prev : &l->last) = w;
+	l->count++;
 }
 
 static void list_join(struct want_list *l, struct want *w, bool first)
 {
 	if (w->list)
 		list_leave(w);
-	w->list = l;
-	w->prev = first ? NULL : l->last;
-	w->next = first ? l->first : NULL;
-	*(w->prev ? &w->prev->next : &l->first) = w;
-	*(w->next ? &w->next->prev : &l->last) = w;
-	l->count++;
+	w->turn = !l->first ? 0 : first ? l->first->turn : l->last->turn + w->m.stored;
+	list_insert(l, w, first ? NULL : l->last);
+}
+
+/* Fair queueing: a block's turn comes its own size after that of its reader's previous block. */
+static void list_join_in_turn(struct want_list *l, struct want *w)
+{
+	list_leave(w);
+	struct want *after = l->newest && l->newest->reader == w->reader ? l->newest : l->last;
+
+	while (after && after->prev && after->reader != w->reader)
+		after = after->prev;
+	w->turn = after ? after->turn + w->m.stored : 0;
+	while (after && after->next && after->next->turn <= w->turn)
+		after = after->next;
+	list_insert(l, w, after);
+	l->newest = w;
 }
 
 /* The k-th becomes the first. */
@@ -402,10 +429,15 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 		    struct waiter waiter)
 {
 	struct want *w = find(f, &m->name);
+	const bool is_new = !w;
+	const uint64_t reader = waiter.kind == WAITER_AHEAD ? waiter.id : 0;
 	enum err e = w ? ERR_OK : add_want(f, m, c, &w);
 
 	if (e)
 		return e;
+	w->reader = is_new || w->reader == reader ? reader : 0;
+	if (is_new && reader && m->kind != SEAL_NODE)
+		list_join_in_turn(w->list, w);
 	add_use(f, w, f->space.use_of ? f->space.use_of(f->space.arg, waiter) : FETCH_TO_READ);
 	if (c < w->class) {
 		w->class = c;
@@ -462,6 +494,23 @@ void fetch_leave(struct fetch *f, struct waiter waiter)
 	leave_list(f, &f->queue[FETCH_DEMAND][0], waiter);
 	leave_list(f, &f->queue[FETCH_DEMAND][1], waiter);
 	leave_list(f, &f->asked, waiter);
+}
+
+uint64_t fetch_new_reader(struct fetch *f)
+{
+	return ++f->readers;
+}
+
+void fetch_cancel_ahead(struct fetch *f, uint64_t reader)
+{
+	assert(reader);
+	for (size_t k = 0; k < ARRAY_LEN(f->queue[FETCH_AHEAD]); k++)
+		for (struct want *w = f->queue[FETCH_AHEAD][k].first, *next; w; w = next) {
+			next = w->next;
+			assert(!w->reader || !w->waiters_count);
+			if (w->reader == reader && is_empty(&w->late))
+				remove_want(f, w);
+		}
 }
 
 void fetch_drop_duties(struct fetch *f, struct step *s)

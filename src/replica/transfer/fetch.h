@@ -109,6 +109,10 @@ struct fetch_for_peer {
  * already, ERR_FULL or ERR_NOMEM. */
 enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request) MUST_USE;
 void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
+/* Return a new id for WAITER_AHEAD.  The requests of such readers take turns, by bytes. */
+uint64_t fetch_new_reader(struct fetch *f);
+/* Drop the blocks that only this reader wants, and that no peer has been asked for. */
+void fetch_cancel_ahead(struct fetch *f, uint64_t reader);
 void fetch_drop_duties(struct fetch *f,
 		       struct step *s); /* what is not asked yet: WAITER_DUTY hears ERR_CANCELED */
 bool fetch_is_wanted(const struct fetch *f, const struct hash *name);

@@ -54,7 +54,7 @@ def recent_files_replace_old_ones(make):
     a, b = pair(make, cache_size="4M")
     files = publish(a, b, {f"f{i:02}": MIB for i in range(24)})
     names = list(files)
-    for name in names[::-1]:  # backwards, so that no sibling is read ahead
+    for name in names[::-1]:
         assert read(b.path(name)) == files[name]
         assert keep.on_disk(b) <= 20 * MIB
     eventually(lambda: keep.on_disk(b) <= 4 * MIB, what="the return to cache_size")

@@ -88,7 +88,7 @@ print("done")
 def mass_read(make):
     """With one file a minute, the third waits a minute: alone, by name, and not when it is killed."""
     a, b = pair(make, mass_read="1")
-    paths = hang.far(a, b, 7)[::-1]  # backwards, so that none is fetched ahead
+    paths = hang.far(a, b, 7)[::-1]
     assert b.status()["slowed"] == []
     with hang.program(sys.executable, "-c", GREEDY, *paths[:3]) as p:
         eventually(lambda: b.status()["opens_waiting"] == 1, what="an open that waits")

@@ -117,6 +117,31 @@ static void test_alone(void **state)
 	pair_fini(&p);
 }
 
+static void test_an_outage_is_waited_for_once(void **state)
+{
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	uint64_t f = begin(&p, &i);
+	for (unsigned outage = 0; outage < 2; outage++) {
+		pair_unlink(&p);
+		p.b.woken_count = 0;
+		assert_int_equal(read_chunk(&p, f, 0, 1), ERR_AGAIN);
+		pair_wait(&p, READS_ALONE_USEC - 1);
+		assert_int_equal(p.b.woken_count, 0);
+		for (uint64_t k = 1; k < CHUNKS; k++) {
+			assert_int_equal(read_chunk(&p, f, k, 1 + k), ERR_AGAIN);
+			pair_wait(&p, 1);
+			assert_int_equal(p.b.woken_count, 1 + k);
+			assert_int_equal(p.b.woken[k].err, ERR_UNREACHABLE);
+		}
+		pair_link(&p);
+		pair_run(&p);
+	}
+	pair_fini(&p);
+}
+
 /* Who waits alone is served when somebody comes in time. */
 static void test_somebody_comes(void **state)
 {
@@ -340,9 +365,10 @@ static void test_read_ahead_grows(void **state)
 		while (pair_read(&p.b, f, k * PAIR_CHUNK, PAIR_CHUNK, tag++, &got) == ERR_AGAIN)
 			pair_run(&p);
 		pair_run(&p);
-		if (k == 2) {
-			assert_int_equal(pair_read(&p.b, f, (least / 2) * PAIR_CHUNK, 10, 0, &got),
-					 ERR_OK);
+		if (k == PATTERN_HEADER / PAIR_CHUNK) {
+			assert_int_equal(
+				pair_read(&p.b, f, (k + least / 2) * PAIR_CHUNK, 10, 0, &got),
+				ERR_OK);
 			assert_int_equal(pair_read(&p.b, f, 3 * PATTERN_NEAR, 10, 0, &got),
 					 ERR_AGAIN);
 			(void)!pair_read(&p.b, f, k * PAIR_CHUNK, PAIR_CHUNK, 0, &got);
@@ -352,6 +378,83 @@ static void test_read_ahead_grows(void **state)
 	wr_fini(&got);
 	pair_fini(&p);
 	free(data);
+}
+
+#define FILM_CHUNKS 320
+
+/* Open a large file whose manifest nodes are here. */
+static uint64_t begin_film(struct pair *p)
+{
+	static uint8_t data[FILM_CHUNKS * PAIR_CHUNK];
+	struct rng rng;
+
+	rng_init(&rng, (const uint8_t[32]){0});
+	for (size_t k = 0; k < sizeof(data); k += sizeof(uint64_t))
+		memcpy(data + k, &(uint64_t){rng_below(&rng, UINT64_MAX)}, sizeof(uint64_t));
+	pair_init(p, ROLE_WRITER);
+	const struct inode_id i = pair_put(&p->a, "f", BYTES_OF(data));
+	struct wr got = {0};
+
+	pair_run(p);
+	for (uint64_t k = 0; k < FILM_CHUNKS; k += MANIFEST_NODE_MIN) {
+		const uint64_t f = pair_open(&p->b, i, false);
+
+		assert_int_equal(pair_read(&p->b, f, k * PAIR_CHUNK, 1, 1, &got), ERR_AGAIN);
+		pair_run(p);
+		assert_int_equal(pair_close(&p->b, f, false), ERR_OK);
+	}
+	p->b.woken_count = 0;
+	return pair_open(&p->b, i, false);
+}
+
+/* Read eight chunks, and return true if they are here.  Without a tag, nothing is fetched. */
+static bool play(struct pair *p, uint64_t file, uint64_t chunk, uint64_t tag)
+{
+	struct wr got = {0};
+	const enum err e = pair_read(&p->b, file, chunk * PAIR_CHUNK, 8 * PAIR_CHUNK, tag, &got);
+
+	wr_fini(&got);
+	return !e;
+}
+
+static void test_a_seek_or_close_cancels_read_ahead(void **state)
+{
+	enum { STAYS, SEEKS, CLOSES };
+
+	(void)state;
+	for (int reader = STAYS; reader <= CLOSES; reader++) {
+		struct pair p;
+		struct shown s;
+		const uint64_t f = begin_film(&p);
+
+		pair_unlink(&p); /* a new session has a small window, so requests queue */
+		pair_link(&p);
+		pair_run(&p);
+		for (uint64_t k = 0; k < 64; k += 8)
+			assert_false(play(&p, f, k, 1 + k));
+		if (reader == SEEKS)
+			assert_false(play(&p, f, 310, 310));
+		if (reader == CLOSES)
+			assert_int_equal(pair_close(&p.b, f, false), ERR_OK);
+		pair_run(&p);
+		assert_int_equal(pair_lookup(&p.b, "f", &s), ERR_OK);
+		assert_int_equal(play(&p, pair_open(&p.b, s.id, false), 100, 0), reader == STAYS);
+		pair_fini(&p);
+	}
+}
+
+static void test_two_places_in_a_file(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	const uint64_t f = begin_film(&p);
+	for (uint64_t k = 0; k < 64; k += 8) {
+		assert_int_equal(play(&p, f, k, 1), k >= 16);
+		assert_int_equal(play(&p, f, 240 + k, 2), k >= 24);
+		pair_run(&p);
+	}
+	pair_fini(&p);
 }
 
 /* Nodes and chunk come for one question, wherever in a large file the reader begins. */
@@ -384,6 +487,9 @@ int main(void)
 		cmocka_unit_test(test_parked_and_woken),
 		cmocka_unit_test(test_many_readers),
 		cmocka_unit_test(test_alone),
+		cmocka_unit_test(test_an_outage_is_waited_for_once),
+		cmocka_unit_test(test_a_seek_or_close_cancels_read_ahead),
+		cmocka_unit_test(test_two_places_in_a_file),
 		cmocka_unit_test(test_somebody_comes),
 		cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_the_peer_goes),

@@ -98,6 +98,41 @@ static uint32_t pump(struct world *o, uint64_t peer, uint8_t *first)
 	return count;
 }
 
+static void read_ahead(struct world *o, uint64_t reader, uint8_t from, uint8_t to)
+{
+	for (uint8_t k = from; k < to; k++) {
+		const struct missing m = piece(k, SOURCE_WINDOW_MIN / 6 + 1);
+
+		assert_int_equal(
+			fetch_want(o->f, &m, FETCH_AHEAD, (struct waiter){WAITER_AHEAD, reader}),
+			ERR_OK);
+	}
+}
+
+static void test_fetch_readers_take_turns(void **state)
+{
+	struct world o;
+	uint8_t kind;
+
+	(void)state;
+	world_init(&o);
+	up(&o, 5);
+	read_ahead(&o, 1, 0, 50);
+	read_ahead(&o, 2, 50, 100);
+	assert_int_equal(pump(&o, 5, NULL), 6);
+	for (uint8_t k = 0; k < 100; k++) {
+		const struct missing m = piece(k, 0);
+
+		assert_int_equal(fetch_expects(o.f, 5, &m.name, &kind),
+				 k < 4 || k == 50 || k == 51);
+	}
+	read_ahead(&o, 2, 10, 11);
+	want(&o, 11, false, 0);
+	fetch_cancel_ahead(o.f, 1); /* four were requested, and others want two */
+	assert_int_equal(fetch_count(o.f), 50 + 4 + 2);
+	world_fini(&o);
+}
+
 /* However many wait, a piece is asked for once; when it comes each is told once. */
 static void test_fetch_asks_once(void **state)
 {
@@ -329,6 +364,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_fetch_asks_once),
+		cmocka_unit_test(test_fetch_readers_take_turns),
 		cmocka_unit_test(test_fetch_goes_round),
 		cmocka_unit_test(test_fetch_leaves_the_silent),
 		cmocka_unit_test(test_fetch_waits_for_the_slow),
