@@ -117,7 +117,8 @@ static bool is_incomplete(struct node *n, const struct shown *file, struct dot *
 	return node_local_bytes(n, attr.content, &local) || local < size;
 }
 
-static void count_unreadable(struct job *job, struct inode_id id, const char *absent_keeper)
+static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
+				      const char *absent_keeper)
 {
 	char path[PATHS_ENTRY_MAX];
 
