@@ -45,6 +45,21 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     a.run("restore", "--unreadable", "--at", "1h", a.path(), code=2)
 
 
+def a_purge_erases_the_last_readable_version(make):
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    old = put(a, secret=SIZE, other=SIZE)
+    publish(a, b)
+    put(b, secret=SIZE, other=SIZE)
+    publish(b, a)
+    b.stop()
+    a.run("retire", "beta")
+    a.run("purge", a.path("secret"), "--yes")
+    assert "returned 1 file " in a.run("restore", "--unreadable", "docs", code=3)
+    assert "such as secret" in a.error
+    check_files(a, {"other": old["other"]})
+
+
 def a_restore_names_the_absent_keeper(make):
     a, b = pair(make)
     a.run("config", "set", "folder.docs.working_set", "0")
