@@ -69,7 +69,9 @@ static const char *unfinished_download(const json_t *folder)
 	if (field_number(folder, "files_lacking"))
 		return "some are missing";
 	if (field_flag(folder, "fetching"))
-		return field_flag(folder, "no_room") ? "some are missing" : "fetching";
+		return field_flag(folder, "no_room") || field_number(folder, "members") < 2
+			       ? "some are missing"
+			       : "fetching";
 	return NULL;
 }
 

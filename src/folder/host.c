@@ -79,8 +79,8 @@ static bool is_edit(enum event_kind kind)
 {
 	return kind == EV_MAKE || kind == EV_UNLINK || kind == EV_RMDIR || kind == EV_RENAME ||
 	       kind == EV_LINK || kind == EV_SETATTR || kind == EV_XATTR || kind == EV_SETTLE ||
-	       kind == EV_RESTORE || kind == EV_WRITE || kind == EV_TRUNCATE || kind == EV_ZERO ||
-	       kind == EV_COPY;
+	       kind == EV_RESTORE || kind == EV_REDO || kind == EV_WRITE || kind == EV_TRUNCATE ||
+	       kind == EV_ZERO || kind == EV_COPY;
 }
 
 static void note_edit(struct host *h)

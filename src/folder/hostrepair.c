@@ -8,7 +8,7 @@
  *    bucket.  The journal of a copy is kept if it only lacks its end.
  * 2. The old files are set aside, and the new ones take their place.  The packs stay.
  * 3. Members send what they have.  The old bundles that followed the gap can then be imported.
- * 4. Files that are still missing are written again, as new changes (hostrepair_files.h).
+ * 4. Changes that are still missing are written again, as new ones (hostrepair_files.h).
  *
  * A device without other members goes to step 4 at once.  A device that inherits the store of
  * another one starts at step 2, with the store that it got by joining.
@@ -32,7 +32,7 @@
 #include "store/suspect.h"
 
 #define SCRATCH ASIDE_NEW "/salvaged"
-#define WANTED_BYTES_MAX (16u << 20)
+#define WANTED_BYTES_MAX (1u << 30)
 #define KEEP_ASIDE_MS (30 * INT64_C(86400000))
 #define REST_FACTOR 20 /* a fruitless attempt is followed by a rest this many times as long */
 #define SETTLE_MS 10000
@@ -44,7 +44,7 @@ enum {
 	HAS_INDEX = 1, /* the old index can be used */
 	IS_COMPLETE = 2, /* the salvaged tree is all that the store had */
 	NEEDS_FILES = 4, /* it may have changes that are in no bundle */
-	HAS_RESTORED = 8, /* step 4 has run, and must not bring back what was deleted since */
+	HAS_RESTORED = 8, /* step 4 has run, and no entry waits for a member */
 	HAS_LOST = 16,
 	HAD_MEMBERS = 32,
 	IS_UNATTENDED = 64 /* nobody asked for the repair, so unpublished files must not wait */
@@ -53,6 +53,7 @@ enum {
 struct wanted {
 	uint8_t flags;
 	struct vector *bundles; /* that the old store had */
+	struct map *written; /* see hostrepair_files() */
 };
 
 static enum err save_wanted(const char *aside, const struct wanted *wanted)
@@ -62,6 +63,11 @@ static enum err save_wanted(const char *aside, const struct wanted *wanted)
 
 	wr_u8(&w, wanted->flags);
 	vector_encode(&w, wanted->bundles);
+	for (struct bytes key = bytes_text(""), value;
+	     wanted->written && map_next(wanted->written, key, true, &key, &value);) {
+		wr_bytes(&w, key);
+		wr_bytes(&w, value);
+	}
 	wr_u64(&w, hash_xxh(wr_view(&w), 0));
 	const enum err e =
 		w.bad ? fail(ERR_NOMEM) : fdio_replace(dir, ASIDE_WANTED, wr_view(&w), 0600);
@@ -73,18 +79,27 @@ static enum err save_wanted(const char *aside, const struct wanted *wanted)
 /* If the file is damaged, only the user can end the repair. */
 static struct wanted load_wanted(const char *aside)
 {
-	struct wanted wanted = {.flags = HAS_INDEX | HAS_LOST};
+	struct wanted wanted = {.flags = HAS_INDEX | HAS_LOST | HAD_MEMBERS, .written = map_new()};
 	auto_fd dir = aside_open_dir(aside, ".");
 	char *text;
 	size_t len;
 
-	if (fdio_slurp(dir, ASIDE_WANTED, WANTED_BYTES_MAX, &text, &len))
+	if (!wanted.written || fdio_slurp(dir, ASIDE_WANTED, WANTED_BYTES_MAX, &text, &len))
 		return wanted;
 	struct rd r = rd_of((struct bytes){(uint8_t *)text, len});
 	const uint8_t flags = rd_u8(&r);
+	const size_t end = len - sizeof(uint64_t);
+	bool is_valid = len > sizeof(uint64_t) &&
+			bytes_get_u64((uint8_t *)text + end) ==
+				hash_xxh((struct bytes){(uint8_t *)text, end}, 0) &&
+			!vector_decode(&r, &wanted.bundles);
 
-	if (!vector_decode(&r, &wanted.bundles) && rd_left(&r) == sizeof(uint64_t) &&
-	    rd_u64(&r) == hash_xxh((struct bytes){(uint8_t *)text, len - sizeof(uint64_t)}, 0))
+	while (is_valid && rd_left(&r) > (size_t)2 * INODE_ID_LEN) {
+		const struct bytes key = rd_bytes(&r, INODE_ID_LEN);
+
+		is_valid = !map_put(wanted.written, key, rd_bytes(&r, INODE_ID_LEN));
+	}
+	if (is_valid)
 		wanted.flags = flags;
 	free(text);
 	return wanted;
@@ -283,7 +298,7 @@ static enum err prepare(const struct host_config *c, const struct hostsalvage *s
 	struct wanted wanted = {(s->uses_index ? HAS_INDEX : 0) | (s->is_forced ? 0 : IS_COMPLETE) |
 					(needs_files ? NEEDS_FILES : 0) |
 					(flags & REPAIR_ONLY_COPIES ? IS_UNATTENDED : 0),
-				held_by(s->host)};
+				held_by(s->host), NULL};
 
 	wanted.flags |= node_salvage_is_alone(s->host->node) ? 0 : HAD_MEMBERS;
 	local.machine = 0; /* the device must begin a new log, as in a moved store */
@@ -369,7 +384,7 @@ static void ignore_name(void *arg, const char *path, bool is_lost)
 	(void)arg, (void)path, (void)is_lost;
 }
 
-static enum err restore_from(struct host *h, const char *aside, uint8_t *flags,
+static enum err restore_from(struct host *h, const char *aside, uint8_t *flags, struct map *written,
 			     enum repair_scope scope, struct repair_tally *tally)
 {
 	struct aside_path scratch;
@@ -382,7 +397,7 @@ static enum err restore_from(struct host *h, const char *aside, uint8_t *flags,
 	if (*flags & HAS_INDEX && !s.uses_index)
 		*flags &= (uint8_t) ~(HAS_INDEX | IS_COMPLETE);
 	if (!e)
-		e = hostrepair_files(s.host, h, scope, tally);
+		e = hostrepair_files(&s, h, scope, written, tally);
 	hostsalvage_close(&s);
 	return e;
 }
@@ -390,22 +405,28 @@ static enum err restore_from(struct host *h, const char *aside, uint8_t *flags,
 static enum err restore(struct host *h, const char *aside, struct wanted *wanted,
 			enum repair_scope scope, struct repair_tally *tally)
 {
-	const uint64_t lost = tally->lost;
+	const uint64_t lost = tally->lost, awaited = tally->awaited;
 
 	if (scope == REPAIR_PATHS) /* so that later versions can replace the drafts of a copy */
 		(void)host_settle(h, SETTLE_MS);
-	enum err e = restore_from(h, aside, &wanted->flags, scope, tally);
+	enum err e = restore_from(h, aside, &wanted->flags, wanted->written, scope, tally);
 
-	if (e || scope == REPAIR_NONE)
+	if (scope == REPAIR_NONE)
 		return e;
 	/* In a copy, the index may be newer than the packs.  The journal has older versions. */
-	if (tally->lost > lost && wanted->flags & HAS_INDEX && scope == REPAIR_PATHS)
-		e = restore_from(h, aside, &(uint8_t){0}, REPAIR_VACANT,
+	if (!e && tally->lost > lost && wanted->flags & HAS_INDEX && scope == REPAIR_PATHS)
+		e = restore_from(h, aside, &(uint8_t){0}, wanted->written, REPAIR_VACANT,
 				 &(struct repair_tally){.name = ignore_name});
-	wanted->flags &= (uint8_t)~IS_UNATTENDED;
-	if (scope != REPAIR_UNPUBLISHED)
-		wanted->flags |= HAS_RESTORED | (tally->lost > lost ? HAS_LOST : 0);
-	return e ? e : save_wanted(aside, wanted);
+	if (!e)
+		wanted->flags &= (uint8_t)~IS_UNATTENDED;
+	if (!e && scope != REPAIR_UNPUBLISHED)
+		wanted->flags |= (tally->awaited > awaited ? 0 : HAS_RESTORED) |
+				 (tally->lost > lost ? HAS_LOST : 0);
+	enum err saved = host_fsync(h);
+
+	if (!saved)
+		saved = save_wanted(aside, wanted);
+	return e ? e : saved;
 }
 
 static bool holds_all(struct host *h, const struct wanted *wanted)
@@ -421,7 +442,7 @@ static enum repair_scope choose_scope(const struct wanted *wanted, bool is_alone
 				      bool has_waited)
 {
 	if (wanted->flags & HAS_RESTORED)
-		return gives_up && wanted->flags & HAD_MEMBERS ? REPAIR_FOREIGN : REPAIR_NONE;
+		return gives_up && wanted->flags & HAD_MEMBERS ? REPAIR_ALL : REPAIR_NONE;
 	if (is_alone && !(wanted->flags & HAD_MEMBERS))
 		return REPAIR_PATHS;
 	if (gives_up || is_alone)
@@ -478,6 +499,7 @@ enum err hostrepair_continue(struct host *h, bool gives_up, struct repair_tally 
 		enum err e = advance(h, aside.text, &wanted, gives_up, tally);
 
 		vector_unref(wanted.bundles);
+		map_free(wanted.written);
 		if (!e)
 			e = host_fsync(h);
 		if (!e && unlink(aside_join(&file, aside.text, ASIDE_WANTED)) < 0)
@@ -543,8 +565,12 @@ static void *run(void *host)
 enum err hostrepair_open(const struct host_config *c, struct host **ret)
 {
 	struct aside_path aside;
+	const bool had_index = aside_has(c->store, "index/data.mdb");
 	enum err e = host_open(c, ret);
 
+	/* A damaged index removes itself, whichever error its reader has made of that. */
+	if (e && had_index && !aside_has(c->store, "index/data.mdb"))
+		e = host_open(c, ret);
 	if (e == ERR_DAMAGED && !c->files.len) {
 		const bool has_crashed =
 			hostsalvage_has_crashed(aside_join(&aside, c->store, SCRATCH));
@@ -554,14 +580,20 @@ enum err hostrepair_open(const struct host_config *c, struct host **ret)
 			return e;
 		report(REPORT_WARN,
 		       "%s: records are missing from the store, as in a backup that was made while "
-		       "the daemon ran. It has been opened with the rest. Run: peerfs status",
+		       "the daemon ran. Repairing it.",
 		       c->store);
 		e = host_open(c, ret);
 	}
 	if (e)
 		return e;
 	aside_expire(c->store, KEEP_ASIDE_MS);
-	if (aside_next(c->store, &(uint32_t){0}, &aside) && !attempt(*ret) && !c->is_private)
+	if (!aside_next(c->store, &(uint32_t){0}, &aside) || attempt(*ret))
+		return ERR_OK;
+	report(REPORT_WARN,
+	       "%s: some changes are still missing. Until they return, \"peerfs status\" reports "
+	       "that.",
+	       c->store);
+	if (!c->is_private)
 		(*ret)->repair.is_running = suspect_thread(&(*ret)->repair.thread, run, *ret);
 	return ERR_OK;
 }

@@ -5,92 +5,223 @@
  * Both trees use the same packs, so a version is restored from its manifest and takes no space.
  * Only drafts and plain files are copied.
  *
- * I1  nothing is deleted, and only a version that is older than the salvaged one is replaced
+ * Entries are matched by inode, never by path.  An inode that the repaired tree lacks gets a
+ * replacement.  The passes are: new directories, renames and links, files, and removals.  Names are
+ * written as records, so two entries with one name become an ordinary conflict.
+ *
+ * I1  contents are replaced only by later contents of the same inode
  * I2  a copy gets its name only when it is complete
+ * I3  while anything is missing, a removal is repeated only to give the name to another entry
  */
 #include "folder/hostrepair_files.h"
-#include "base/map.h"
 #include "folder/host_impl.h"
 #include "folder/tour.h"
-#include "replica/node_salvage.h"
+#include "replica/node_plain.h"
+#include "replica/node_salvage_redo.h"
+#include "replica/tree/gitdir.h"
 
 #define COPY_BYTES (256u << 10)
-#define SUFFIX ".recovered"
-#define TEMPORARY ".peerfs-repair.tmp"
+#define TEMPORARY ".peerfs-repair.tmp" /* in the root */
 
 struct run {
 	struct host *from, *to;
+	struct redo redo;
 	enum repair_scope scope;
 	struct repair_tally *tally;
-	struct map *links; /* a salvaged inode with several names -> its replacement */
+	struct map *written; /* see hostrepair_files() */
+	struct map *awaited; /* directories, whose entries wait too */
 	enum err error;
-	bool stop;
+	bool stop, wants_directories, is_partial;
 	/* the current entry */
 	const struct tour_item *item;
-	struct wr manifest, xattrs; /* the latter has a length before each key and value */
-	bool needs_copy, is_foreign, is_published;
-	struct dot record; /* that gave it its contents */
+	struct shown entry;
+	struct wr manifest;
+	bool needs_copy, is_missing;
+	enum repair_scope needs; /* the least scope that restores it */
 	uint8_t buffer[COPY_BYTES];
+	char path[PATHS_ENTRY_MAX];
 };
 
-/* Read what the tour does not provide.  Call it under the lock of run->from. */
+static void lock_both(struct run *run)
+{
+	host_lock(run->from);
+	host_lock(run->to);
+}
+
+static void unlock_both(struct run *run)
+{
+	host_unlock(run->to);
+	host_unlock(run->from);
+}
+
+static enum err step(struct host *h, struct event *ev)
+{
+	ev->by_daemon = true; /* so that the kernel's caches are invalidated */
+	return host_step(h, ev);
+}
+
+static enum err put_id(struct map *map, struct inode_id id, struct inode_id value)
+{
+	uint8_t a[INODE_ID_LEN], b[INODE_ID_LEN];
+
+	return map_put(map, ids_key(a, id), ids_key(b, value));
+}
+
+/* Replace *id by its value, if the map has one. */
+static bool translate(const struct map *map, struct inode_id *id)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+
+	if (!map_get(map, ids_key(key, *id), &value))
+		return false;
+	struct rd r = rd_of(value);
+
+	*id = ids_rd_key_inode(&r);
+	return true;
+}
+
+/* Read what the tour does not provide.  Call it under both locks. */
 static enum err describe(struct run *run)
 {
-	struct node *n = run->from->node;
+	struct node *n = run->from->node, *to = run->to->node;
 	const struct inode_id id = run->item->inode;
-	uint8_t last[XATTR_NAME_MAX_BYTES];
-	struct bytes key = {last, 0}, value;
 	struct node_stat st;
-	const enum err e = node_stat(n, id, 0, &st);
+	enum err e = ERR_OK;
 
+	run->entry.id = INODE_ROOT;
+	for (const char *name = run->item->path; !e && *name; name += *name == '/') {
+		const size_t len = strcspn(name, "/");
+
+		e = node_lookup(n, run->entry.id, (struct bytes){(const uint8_t *)name, len},
+				&run->entry);
+		name += len;
+	}
+	if (!e)
+		e = node_stat(n, id, 0, &st);
 	if (e)
 		return e;
+	const struct dot record = st.a.version.inc ? st.a.version : (struct dot){id.inc, id.op};
+
 	wr_reset(&run->manifest);
-	wr_reset(&run->xattrs);
 	wr_bytes(&run->manifest, st.a.content);
-	run->needs_copy = st.unsealed;
-	run->record = st.a.version.inc ? st.a.version : (struct dot){id.inc, id.op};
-	run->is_foreign = !st.unsealed && node_salvage_is_foreign(n, run->record);
-	run->is_published = !st.unsealed && node_salvage_is_published(n, run->record);
-	while (!view_xattr_next(node_view(n), id, key, &key)) {
-		key.at = memcpy(last, key.at, key.len);
-		if (host_is_own_xattr(key)) {
-			run->needs_copy = true;
-		} else if (!view_xattr(node_view(n), id, key, &value)) {
-			wr_u32(&run->xattrs, (uint32_t)key.len);
-			wr_bytes(&run->xattrs, key);
-			wr_u32(&run->xattrs, (uint32_t)value.len);
-			wr_bytes(&run->xattrs, value);
-		}
-	}
-	return run->manifest.bad || run->xattrs.bad ? fail(ERR_NOMEM) : ERR_OK;
+	run->needs_copy = st.unsealed || !view_xattr(node_view(n), id, bytes_text(NODE_PLAIN_KEY),
+						     &(struct bytes){0});
+	run->is_missing = run->needs_copy || run->scope >= REPAIR_VACANT ||
+			  !node_salvage_has_record(to, record) ||
+			  ((inode_derived(id) || !view_is_shown(node_view(to), id)) &&
+			   node_salvage_redo_lacks_name(&run->redo, &run->entry));
+	/* Before a member has filled the gap, only new entries cannot conflict with it.  In a git
+	 * directory even those can. */
+	if (!st.unsealed && node_salvage_is_foreign(n, record) &&
+	    !node_salvage_is_published(to, record))
+		run->needs = REPAIR_ALL;
+	else if (node_salvage_is_published(n, (struct dot){id.inc, id.op}) || inode_derived(id) ||
+		 gitdir_enclosing(node_view(n), run->entry.at, &(struct inode_id){0}))
+		run->needs = REPAIR_OWN;
+	else
+		run->needs = REPAIR_UNPUBLISHED;
+	return run->manifest.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-/* Find the place of a path, and create the directories that it lacks. */
-static enum err find_place(struct host *h, const char *path, struct place *ret)
+/* Replace a salvaged directory by its counterpart.  If a member has removed that, create its path.
+ */
+static enum err find_directory(struct run *run, struct inode_id *dir)
 {
-	ret->parent = INODE_ROOT;
-	for (const char *slash; (slash = strchr(path, '/')); path = slash + 1) {
-		struct event ev = {.kind = EV_RESTORE,
-				   .restore = {ret->parent,
-					       {(const uint8_t *)path, (size_t)(slash - path)},
-					       {.type = TYPE_DIR, .mode = 0700}}};
-		const enum err e = host_step(h, &ev);
+	const struct inode_id old = *dir;
+	char *rest = run->path;
 
-		if (e)
-			return e;
-		ret->parent = ev.restore.inode;
+	if (translate(run->awaited, dir))
+		return ERR_AGAIN;
+	(void)translate(run->written, dir);
+	lock_both(run);
+	const bool exists = inode_equal(old, INODE_ROOT) ||
+			    view_parent(node_view(run->to->node), *dir, &(struct inode_id){0});
+	enum err e = exists ? ERR_OK
+			    : view_path(node_view(run->from->node), old, rest, sizeof(run->path));
+
+	unlock_both(run);
+	if (exists)
+		return ERR_OK;
+	*dir = INODE_ROOT;
+	for (const char *name; !e && (name = strtok_r(rest, "/", &rest));) {
+		struct event ev = {
+			.kind = EV_RESTORE,
+			.restore = {*dir, bytes_text(name), {.type = TYPE_DIR, .mode = 0700}}};
+
+		e = step(run->to, &ev);
+		*dir = ev.restore.inode;
 	}
-	ret->name = bytes_text(path);
-	return ERR_OK;
+	return e;
 }
 
-enum occupant { VACANT, SAME, OLDER, OTHER };
+static enum err look_up(struct run *run, const struct place *at, struct shown *ret)
+{
+	host_lock(run->to);
+	const enum err e = node_lookup(run->to->node, at->parent, at->name, ret);
+
+	host_unlock(run->to);
+	return e;
+}
+
+/* Until the last pass, a directory may be merged with the one that had its name.  An ordinary
+ * operation would put the entry into that one. */
+static bool is_vacant(struct run *run, const struct place *at)
+{
+	host_lock(run->to);
+	const bool is_itself = inode_equal(at->parent, INODE_ROOT) ||
+			       view_is_itself(node_view(run->to->node), at->parent);
+
+	host_unlock(run->to);
+	return is_itself && look_up(run, at, &(struct shown){0}) == ERR_NOENT;
+}
+
+/* Remove the entry at a place if it had been removed, or if it is the file that "copied" names. */
+static enum err vacate(struct run *run, const struct place *at, struct inode_id copied)
+{
+	struct shown old;
+
+	if (look_up(run, at, &old) || old.kind != SHOWN_LINK)
+		return ERR_OK;
+	struct record removal = {
+		.kind = REC_LINK, .inode = old.id, .link = {old.n, .has_prev = true, .prev = *at}};
+
+	lock_both(run);
+	const enum err e =
+		inode_equal(old.id, copied) && node_salvage_redo_may_replace(&run->redo, old.id)
+			? run->redo.write(run, &removal)
+			: node_salvage_redo_removal(&run->redo, old.id, old.n);
+
+	unlock_both(run);
+	return e;
+}
+
+static enum err write_record(void *arg, struct record *r)
+{
+	struct run *run = arg;
+	const bool places = r->kind == REC_LINK && r->link.has_place;
+
+	if (r->kind == REC_ATTR && r->attr.field == ATTR_XATTR &&
+	    host_is_own_xattr(r->attr.xattr.key))
+		return ERR_OK;
+	unlock_both(run);
+	enum err e = places ? find_directory(run, &r->link.place.parent) : ERR_OK;
+
+	if (!e && places)
+		e = vacate(run, &r->link.place, (struct inode_id){0});
+	if (!e)
+		e = step(run->to, &(struct event){.kind = EV_REDO, .record = r});
+	(void)host_pace(run->to, 0);
+	lock_both(run);
+	return e;
+}
 
 static bool is_same(const struct run *run, const struct node_stat *st)
 {
 	const struct tour_item *item = run->item;
 
+	if (item->a.type != st->a.type)
+		return false;
 	if (item->a.type == TYPE_SYMLINK)
 		return bytes_equal(st->a.target, bytes_text(item->target));
 	if (item->a.type != TYPE_FILE || !(st->size || item->size))
@@ -100,29 +231,31 @@ static bool is_same(const struct run *run, const struct node_stat *st)
 	return !st->unsealed && bytes_equal(st->a.content, wr_view(&run->manifest));
 }
 
-static enum occupant occupant_of(const struct run *run, const struct place *at)
+enum counterpart { ABSENT, SAME, OLDER, CHANGED };
+
+/* Find the entry's inode, or else an equal new entry at its place, as an interrupted repair leaves.
+ */
+static enum counterpart find_counterpart(struct run *run, const struct place *at, struct shown *ret)
 {
-	struct node_stat st = {0};
-	struct shown shown;
+	const struct inode_id id = run->item->inode;
+	struct node *n = run->to->node;
+	struct node_stat st;
 
-	host_lock(run->to);
-	const bool exists = !node_lookup(run->to->node, at->parent, at->name, &shown) &&
-			    !node_stat(run->to->node, shown.id, 0, &st);
-	const bool has_type = exists && st.a.type == run->item->a.type;
-	const bool same = has_type && is_same(run, &st);
+	if (!view_find(node_view(n), id, ret) && ret->kind != SHOWN_COPY &&
+	    !node_stat(n, id, 0, &st))
+		return is_same(run, &st)                               ? SAME
+		       : node_salvage_redo_may_replace(&run->redo, id) ? OLDER
+								       : CHANGED;
+	if (node_lookup(n, at->parent, at->name, ret) || node_stat(n, ret->id, 0, &st) ||
+	    !is_same(run, &st))
+		return ABSENT;
+	struct inode_id other = ret->id;
+	const bool is_known =
+		translate(run->written, &other) ||
+		node_salvage_has_record(run->from->node, (struct dot){ret->id.inc, ret->id.op}) ||
+		!node_stat(run->from->node, ret->id, 0, &st);
 
-	host_unlock(run->to);
-	if (!exists || same)
-		return exists ? SAME : VACANT;
-	host_lock(run->from);
-	const bool was_seen = node_salvage_has_record(
-		run->from->node,
-		st.a.version.inc ? st.a.version : (struct dot){shown.id.inc, shown.id.op});
-
-	host_unlock(run->from);
-	const bool is_stale = run->scope == REPAIR_PATHS && st.mtime_ns <= run->item->a.mtime_ns;
-
-	return has_type && (was_seen || is_stale) && !st.unsealed ? OLDER : OTHER; /* I1 */
+	return is_known && !inode_equal(ret->id, id) ? ABSENT : SAME;
 }
 
 static enum err copy_bytes(struct run *run, uint64_t from, const struct event *made)
@@ -168,58 +301,62 @@ static enum err fill_copy(struct run *run, const struct event *made)
 	return e ? e : host_step(run->to, &ev);
 }
 
-/* Do what an EV_RESTORE asks for, by copying the bytes.  I2 */
-static enum err copy_file(struct run *run, struct event *asked)
+/* Give the entry TEMPORARY its name. */
+static enum err move_into_place(struct run *run, const struct place *at)
 {
-	const struct inode_id dir = asked->restore.dir;
-	const struct bytes name = bytes_text(TEMPORARY);
-	struct event made = {.kind = EV_MAKE, .make = {dir, name, asked->restore.what, true, true}};
-	struct event unlink = {.kind = EV_UNLINK, .name = {dir, name}};
-	struct event rename = {.kind = EV_RENAME, .rename = {dir, dir, name, asked->restore.name}};
+	const struct place from = {INODE_ROOT, bytes_text(TEMPORARY)};
+	struct event rename = {.kind = EV_RENAME,
+			       .rename = {from.parent, at->parent, from.name, at->name}};
+	struct shown s;
+	enum err e = vacate(run, at, run->item->inode);
 
-	made.make.what.content.len = 0;
-	(void)!host_step(run->to, &unlink);
-	enum err e = host_step(run->to, &made);
+	if (!e && is_vacant(run, at))
+		return step(run->to, &rename);
+	if (!e)
+		e = look_up(run, &from, &s);
+	host_lock(run->to);
+	if (!e && s.type == TYPE_DIR)
+		e = node_salvage_redo_first_name(&run->redo, s.id, &s.n);
+	host_unlock(run->to);
+	if (e)
+		return e;
+	struct record r = {.kind = REC_LINK,
+			   .inode = s.id,
+			   .link = {s.n, true, true, .place = *at, .prev = from}};
+
+	return step(run->to, &(struct event){.kind = EV_REDO, .record = &r});
+}
+
+/* Do what an EV_RESTORE asks for with a new inode, or with a link to restore.inode.  I1, I2 */
+static enum err create(struct run *run, struct event *ev)
+{
+	const struct place at = {ev->restore.dir, ev->restore.name};
+	const struct bytes name = bytes_text(TEMPORARY);
+	const bool copies = run->needs_copy;
+	struct event made = {.kind = EV_MAKE,
+			     .make = {INODE_ROOT, name, ev->restore.what, copies, copies}};
+	struct event unlink = {.kind = EV_UNLINK, .name = {INODE_ROOT, name}};
+	struct event link = {.kind = EV_LINK, .link = {ev->restore.inode, INODE_ROOT, name}};
+
+	if (!copies && inode_none(link.link.inode) && is_vacant(run, &at))
+		return step(run->to, ev);
+	if (!inode_none(link.link.inode) && !step(run->to, &link))
+		return move_into_place(run, &at);
+	if (copies)
+		made.make.what.content.len = 0;
+	enum err e = step(run->to, &made);
 
 	if (e)
 		return e;
-	asked->restore.inode = made.make.inode;
-	e = fill_copy(run, &made);
-	const enum err named = host_step(run->to, e ? &unlink : &rename);
-	const enum err closed = host_release(run->to, made.make.file, true);
+	ev->restore.inode = made.make.inode;
+	e = copies ? fill_copy(run, &made) : ERR_OK;
+	if (!e)
+		e = move_into_place(run, &at);
+	if (e)
+		(void)!step(run->to, &unlink);
+	const enum err closed = copies ? host_release(run->to, made.make.file, true) : ERR_OK;
 
-	return e ? e : named ? named : closed;
-}
-
-static enum err create(struct run *run, const struct place *at)
-{
-	const struct view_attr *a = &run->item->a;
-	const struct bytes id = {(const uint8_t *)&run->item->inode, sizeof(struct inode_id)};
-	struct event ev = {.kind = EV_LINK, .link = {.dir = at->parent, .name = at->name}};
-	struct bytes first;
-
-	if (map_get(run->links, id, &first)) {
-		memcpy(&ev.link.inode, first.at, first.len);
-		if (!host_step(run->to, &ev))
-			return ERR_OK;
-	}
-	ev = (struct event){.kind = EV_RESTORE,
-			    .restore = {at->parent,
-					at->name,
-					{a->type, a->mode, a->rdev, a->has_owner, a->uid, a->gid,
-					 bytes_text(run->item->target), wr_view(&run->manifest),
-					 .mtime_ns = a->mtime_ns}}};
-	enum err e = run->needs_copy ? copy_file(run, &ev) : host_step(run->to, &ev);
-	const struct inode_id made = ev.restore.inode;
-
-	for (struct rd r = rd_of(wr_view(&run->xattrs)); !e && rd_left(&r);) {
-		ev = (struct event){.kind = EV_XATTR, .xattr = {made, rd_bytes(&r, rd_u32(&r))}};
-		ev.xattr.value = rd_bytes(&r, rd_u32(&r));
-		e = host_step(run->to, &ev);
-	}
-	if (e || a->type == TYPE_DIR || a->nlink < 2)
-		return e;
-	return map_put(run->links, id, (struct bytes){(const uint8_t *)&made, sizeof(made)});
+	return e ? e : closed;
 }
 
 static bool has_contents(const struct run *run)
@@ -235,110 +372,184 @@ static bool has_contents(const struct run *run)
 	return !e && local >= run->item->size;
 }
 
-static enum err restore(struct run *run)
+/* *id is the inode that another name of the file has got, or none.  It is set to the result. */
+static enum err restore(struct run *run, struct inode_id *id)
 {
-	char other[NAME_BYTES_MAX + 1];
-	struct place at;
-	enum err e = find_place(run->to, run->item->path, &at);
+	const struct view_attr *a = &run->item->a;
+	struct place at = {run->entry.at, {run->entry.name, run->entry.name_len}};
+	struct shown now;
+	enum err e = run->scope < run->needs ? ERR_AGAIN : find_directory(run, &at.parent);
 
 	if (e)
 		return e;
-	enum occupant occupant = occupant_of(run, &at);
+	lock_both(run);
+	const enum counterpart found = find_counterpart(run, &at, &now);
 
-	if (run->scope == REPAIR_VACANT && occupant != VACANT)
-		return ERR_OK;
+	unlock_both(run);
+	if (found != SAME && (run->scope == REPAIR_VACANT || run->scope == REPAIR_UNPUBLISHED) &&
+	    (found != ABSENT || !look_up(run, &at, &now)))
+		return ERR_AGAIN;
 	if (!has_contents(run))
 		return fail(ERR_UNREACHABLE);
-	if (occupant == OTHER) {
-		(void)snprintf(other, sizeof(other), "%.*s" SUFFIX,
-			       (int)MIN(at.name.len, sizeof(other) - sizeof(SUFFIX)), at.name.at);
-		at.name = bytes_text(other);
-		occupant = occupant_of(run, &at);
-		if (occupant != VACANT && occupant != SAME)
-			return fail(ERR_EXIST);
-	}
-	if (occupant == SAME)
+	if (found == SAME) {
+		*id = now.id;
 		return ERR_OK;
+	}
+	const bool updates = found == OLDER && !run->needs_copy;
+
+	if (updates)
+		at = (struct place){now.at, {now.name, now.name_len}};
+	struct event ev = {.kind = EV_RESTORE,
+			   .restore = {at.parent,
+				       at.name,
+				       {a->type, a->mode, a->rdev, a->has_owner, a->uid, a->gid,
+					bytes_text(run->item->target), wr_view(&run->manifest),
+					.mtime_ns = a->mtime_ns},
+				       *id}};
+
 	(void)host_pace(run->to, 0);
-	e = create(run, &at);
+	e = updates ? step(run->to, &ev) : create(run, &ev);
+	*id = ev.restore.inode;
 	run->tally->restored += !e;
 	return e;
 }
 
-static void note_lost(void *arg, const char *path)
+/* A later run must not undo what the user has done with the entry since. */
+static enum err restore_once(struct run *run, struct inode_id *id)
 {
-	const struct run *run = arg;
+	const struct tour_item *item = run->item;
+	struct inode_id key = item->inode;
 
-	run->tally->lost++;
+	if (item->a.type != TYPE_DIR && item->a.nlink > 1)
+		key.op = hash_xxh(bytes_text(item->path), key.op);
+	if (!translate(run->written, id))
+		*id = (struct inode_id){0};
+	if (translate(run->written, &key))
+		return ERR_OK;
+	enum err e = restore(run, id);
+
+	if (!e)
+		e = put_id(run->written, key, *id);
+	if (!e && item->a.type == TYPE_DIR) /* it must not stand for a second one */
+		e = put_id(run->written, *id, *id);
+	return e ? e : put_id(run->written, item->inode, *id);
+}
+
+/* Count an entry that was not restored.  ERR_AGAIN means that it waits for a member. */
+static void note_error(struct run *run, const char *path, enum err e)
+{
+	run->is_partial = true;
+	run->stop = e == ERR_CANCELED || e == ERR_NOSPC || e == ERR_NOMEM || e == ERR_IO;
+	if (run->stop) {
+		run->error = e;
+		return;
+	}
+	++*(e == ERR_AGAIN ? &run->tally->awaited : &run->tally->lost);
 	if (run->tally->name)
-		run->tally->name(run->tally->arg, path, true);
-	else
+		run->tally->name(run->tally->arg, path, e != ERR_AGAIN);
+	else if (e != ERR_AGAIN)
 		report(REPORT_WARN, "%s: cannot restore /%s", run->to->store, path);
 }
 
-static enum err judge(struct run *run)
+static void note_skipped(void *run, const char *path)
 {
-	host_lock(run->from);
-	const enum err e = describe(run);
-
-	host_unlock(run->from);
-	if (e || run->scope >= REPAIR_VACANT)
-		return e ? e : restore(run);
-	host_lock(run->to);
-	const bool has = !run->needs_copy && node_salvage_has_record(run->to->node, run->record);
-
-	host_unlock(run->to);
-	if (has || (run->scope == REPAIR_FOREIGN && !run->is_foreign))
-		return ERR_OK;
-	if (run->scope >= (run->is_foreign     ? REPAIR_FOREIGN
-			   : run->is_published ? REPAIR_OWN
-					       : REPAIR_UNPUBLISHED))
-		return restore(run);
-	run->tally->awaited++;
-	if (run->tally->name)
-		run->tally->name(run->tally->arg, run->item->path, false);
-	return ERR_OK;
+	if (!((struct run *)run)->wants_directories)
+		note_error(run, path, ERR_NAMETOOLONG);
 }
 
 static void visit(void *arg, const struct tour_item *item)
 {
 	struct run *run = arg;
+	struct inode_id id = item->inode;
 
+	if ((item->a.type == TYPE_DIR) != run->wants_directories)
+		return;
 	run->item = item;
-	const enum err e = run->to->repair.stop ? ERR_CANCELED : judge(run);
+	lock_both(run);
+	enum err e = run->to->repair.stop ? ERR_CANCELED : describe(run);
 
-	run->stop = e == ERR_CANCELED || e == ERR_NOSPC || e == ERR_NOMEM || e == ERR_IO;
-	if (run->stop)
-		run->error = e;
-	else if (e)
-		note_lost(run, item->path);
+	unlock_both(run);
+	if (!e && run->is_missing)
+		e = restore_once(run, &id);
+	lock_both(run);
+	if (!e && run->scope >= run->needs)
+		e = node_salvage_redo_attrs(&run->redo, item->file, id);
+	unlock_both(run);
+	if (e == ERR_AGAIN && run->wants_directories && put_id(run->awaited, item->inode, id))
+		e = ERR_NOMEM;
+	if (e)
+		note_error(run, item->path, e);
 }
 
-enum err hostrepair_files(struct host *from, struct host *to, enum repair_scope scope,
-			  struct repair_tally *tally)
+static void restore_entries(struct run *run, bool directories)
 {
+	const struct tour_visitor visitor = {.arg = run,
+					     .entry = visit,
+					     .skipped = note_skipped,
+					     .with_journals = true,
+					     .stop = &run->stop};
+
+	run->wants_directories = directories;
+	const enum err e = run->error ? run->error : tour(run->from, &visitor, &(uint64_t){0});
+
+	run->error = e ? e : run->error;
+}
+
+static void redo_names(struct run *run, bool removes)
+{
+	struct walk walk = {0};
+
+	while (!run->error && run->scope >= REPAIR_OWN && run->scope != REPAIR_VACANT) {
+		lock_both(run);
+		const enum err e = run->to->repair.stop
+					   ? ERR_CANCELED
+					   : node_salvage_redo_next(&run->redo, &walk, removes);
+
+		unlock_both(run);
+		if (e == ERR_NODATA)
+			return;
+		if (e == ERR_ROFS || e == ERR_EXIST || e == ERR_NOENT) /* the old name stays */
+			note_error(run, "", e);
+		else if (e != ERR_AGAIN)
+			run->error = e;
+	}
+}
+
+enum err hostrepair_files(const struct hostsalvage *from, struct host *to, enum repair_scope scope,
+			  struct map *written, struct repair_tally *tally)
+{
+	struct event unlink = {.kind = EV_UNLINK, .name = {INODE_ROOT, bytes_text(TEMPORARY)}};
 	struct run *run = calloc(1, sizeof(*run));
-	uint64_t skipped = 0;
 
 	if (!run)
 		return fail(ERR_NOMEM);
-	run->from = from;
+	run->from = from->host;
 	run->to = to;
+	run->redo = (struct redo){from->host->node,
+				  to->node,
+				  scope == REPAIR_PATHS,
+				  !from->is_forced,
+				  scope >= REPAIR_ALL,
+				  write_record,
+				  run};
 	run->scope = scope;
 	run->tally = tally;
-	run->links = map_new();
-	const struct tour_visitor visitor = {.arg = run,
-					     .entry = visit,
-					     .skipped = note_lost,
-					     .with_journals = true,
-					     .stop = &run->stop};
-	enum err e = run->links ? tour(from, &visitor, &skipped) : fail(ERR_NOMEM);
+	run->written = written;
+	run->awaited = map_new();
+	run->error = written && run->awaited ? ERR_OK : fail(ERR_NOMEM);
+	if (!look_up(run, &(struct place){INODE_ROOT, unlink.name.name}, &run->entry)) {
+		unlink.kind = run->entry.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK;
+		(void)!step(to, &unlink);
+	}
+	restore_entries(run, true);
+	redo_names(run, false);
+	restore_entries(run, false);
+	if (!run->is_partial && !from->is_forced) /* I3 */
+		redo_names(run, true);
+	const enum err e = run->error;
 
-	if (!e)
-		e = run->error ? run->error : host_fsync(to);
-	map_free(run->links);
+	map_free(run->awaited);
 	wr_fini(&run->manifest);
-	wr_fini(&run->xattrs);
 	free(run);
 	return e;
 }

@@ -3,13 +3,13 @@
 #ifndef HOSTREPAIR_FILES_H
 #define HOSTREPAIR_FILES_H
 
-#include "folder/host.h"
+#include "base/map.h"
+#include "folder/hostsalvage.h"
 
 enum repair_scope {
 	REPAIR_NONE, /* only count the entries whose records are missing */
-	REPAIR_UNPUBLISHED, /* write those of this device that it is not known to have published */
+	REPAIR_UNPUBLISHED, /* write the new ones that this device is not known to have published */
 	REPAIR_OWN, /* all that no other member made */
-	REPAIR_FOREIGN, /* only those of other members */
 	REPAIR_ALL,
 	REPAIR_VACANT, /* every path that does not exist */
 	REPAIR_PATHS /* no member can have changed the folder, so restore every path */
@@ -22,8 +22,9 @@ struct repair_tally {
 	void *arg;
 };
 
-/* Returns ERR_CANCELED if the host is being closed.  A repeated call writes nothing twice. */
-enum err hostrepair_files(struct host *from, struct host *to, enum repair_scope scope,
-			  struct repair_tally *tally) MUST_USE;
+/* "written" maps salvaged inodes to their counterparts, both as from ids_key().  A repeated call
+ * with that map writes nothing twice.  Returns ERR_CANCELED if the host is being closed. */
+enum err hostrepair_files(const struct hostsalvage *from, struct host *to, enum repair_scope scope,
+			  struct map *written, struct repair_tally *tally) MUST_USE;
 
 #endif

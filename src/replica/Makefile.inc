@@ -52,6 +52,7 @@ libcore_a_SOURCES += \
 	src/replica/node_tree.c src/replica/node_tree.h \
 	src/replica/node_rules.c src/replica/node_rules.h \
 	src/replica/node_salvage.c src/replica/node_salvage.h \
+	src/replica/node_salvage_redo.c src/replica/node_salvage_redo.h \
 	src/replica/node_start.c \
 	src/replica/node_thin.c src/replica/node_thin.h \
 	src/replica/node_tidy.c \

@@ -348,6 +348,7 @@ static const struct event_type types[] = {
 	[EV_XATTR] = {node_local_on_xattr, .room = ROOM_WRITE, .extra_room = xattr_room},
 	[EV_SETTLE] = {node_local_on_settle, .room = ROOM_WRITE},
 	[EV_RESTORE] = {node_local_on_restore, .room = ROOM_WRITE},
+	[EV_REDO] = {node_local_on_redo, .room = ROOM_WRITE},
 	/* operations on contents */
 	[EV_OPEN] = {node_local_on_open, .room = ROOM_STEP},
 	[EV_USE] = {node_keep_on_use, .room = ROOM_STEP},

@@ -237,6 +237,7 @@ enum err node_local_on_setattr(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_xattr(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_settle(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_restore(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_redo(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_open(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_write(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_truncate(struct node *n, struct event *ev) MUST_USE;

@@ -372,3 +372,14 @@ enum err node_local_finish(struct node *n, const struct event *ev, bool may_jour
 
 	return content_database_finish(n->databases, &n->step, &step);
 }
+
+static enum err emit_redo(struct node *n, const struct emitter *em, struct event *ev)
+{
+	(void)n;
+	return em->emit(em->arg, ev->record);
+}
+
+enum err node_local_on_redo(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_redo);
+}

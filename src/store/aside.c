@@ -218,6 +218,13 @@ bool aside_next(const char *store, uint32_t *number, struct aside_path *ret)
 	return false;
 }
 
+bool aside_find_ignored(const char *store, struct aside_path *ret)
+{
+	struct aside_path dir;
+
+	return aside_has(aside_join(ret, numbered(store, last_number(store), &dir), PRIVATE), ".");
+}
+
 void aside_expire(const char *store, int64_t age_ms)
 {
 	struct aside_path path;

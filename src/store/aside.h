@@ -40,6 +40,8 @@ enum err aside_finish(const char *store) MUST_USE;
 
 /* Step *number, which starts as 0, to the next repair that is incomplete.  False at the end. */
 bool aside_next(const char *store, uint32_t *number, struct aside_path *ret);
+/* Find the store of ignored files that the last repair has set aside.  False if there is none. */
+bool aside_find_ignored(const char *store, struct aside_path *ret);
 /* Remove the files of repairs that were completed at least this long ago, unless ASIDE_FOREIGN. */
 void aside_expire(const char *store, int64_t age_ms);
 

@@ -484,6 +484,12 @@ static enum exits scrub_outcome(const json_t *folders)
 				"the journal is damaged. Run: peerfs daemon stop && peerfs fsck %s "
 				"--repair",
 				output_quote(json_string_value(json_object_get(f, "name"))));
+		if (number(f, "damaged") && !number(f, "left"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"the contents of %s are lost, and there is no other member. "
+				"Restore from a backup, or remove the files above.",
+				format_count((uint64_t)number(f, "damaged"), "file", "files").text);
 		if (number(f, "left"))
 			x = client_fail(
 				EXIT_PARTLY,
@@ -495,6 +501,20 @@ static enum exits scrub_outcome(const json_t *folders)
 				json_string_value(json_object_get(f, "name")));
 	}
 	return x;
+}
+
+static enum exits report_unopened(enum exits x)
+{
+	json_t *status = NULL;
+	const enum exits asked = client_once(false, "status", NULL, &status);
+	const json_t *list = asked ? NULL : json_object_get(status, "unopened");
+
+	for (size_t k = 0; k < json_array_size(list); k++)
+		x = client_fail(
+			EXIT_PARTLY, "%s",
+			json_string_value(json_object_get(json_array_get(list, k), "text")));
+	json_decref(status);
+	return asked ? asked : x;
 }
 
 enum exits nearby_scrub(const struct nearby *a)
@@ -513,6 +533,7 @@ enum exits nearby_scrub(const struct nearby *a)
 	if (!x) {
 		request_print(all, show_scrubbed);
 		x = scrub_outcome(json_object_get(all, "folders"));
+		x = a->count ? x : report_unopened(x);
 	}
 	json_decref(all);
 	json_decref(names);

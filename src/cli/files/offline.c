@@ -350,6 +350,7 @@ struct checking {
 	json_t *damaged_paths;
 	uint8_t *buf;
 	uint64_t entries, whole, absent, damaged;
+	bool is_alone; /* no member can supply missing contents */
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
 };
 
@@ -364,6 +365,7 @@ static void check_entry(void *arg, const struct tour_item *e)
 	enum err r = read_file(c->store, e, c->buf, NULL, NULL);
 
 	file_bar_advance(&c->store->bar, e, bytes_before);
+	r = r == ERR_UNREACHABLE && c->is_alone ? ERR_DAMAGED : r;
 	c->whole += !r;
 	c->absent += r == ERR_UNREACHABLE;
 	if (r == ERR_UNREACHABLE && c->name_absent)
@@ -552,10 +554,9 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
 
 	host_lock(s->host);
-	const bool is_alone = node_salvage_is_alone(host_node(s->host));
-
+	c.is_alone = node_salvage_is_alone(host_node(s->host));
 	host_unlock(s->host);
-	c.name_absent = damaged > 0 || is_alone;
+	c.name_absent = damaged > 0;
 	if (!e)
 		e = file_bar_start(s->host, "Checking files", &s->bar);
 	if (!e)
@@ -565,12 +566,12 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
 				   err_text(e));
 	report_files(&c, skipped);
-	if (s->is_repairing && (c.damaged || (is_alone && c.absent)))
+	if (s->is_repairing && c.damaged)
 		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
 						"them from a backup, or remove them.");
-	if (s->is_repairing && damaged && !is_alone)
+	if (s->is_repairing && damaged && !c.is_alone)
 		output_say("Members supply the damaged contents once the daemon runs.");
-	if (!s->is_repairing && (damaged || c.damaged || (is_alone && c.absent)))
+	if (!s->is_repairing && (damaged || c.damaged))
 		return client_fail(EXIT_FAILED,
 				   "the store %s is damaged. To repair it from other devices, run: "
 				   "peerfs daemon start && peerfs scrub",
@@ -1057,6 +1058,10 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 		done = export_salvaged(&x, dir);
 	else
 		done = e ? cannot_open(s, e) : export_host(&x, dir);
+	if (e == ERR_REFUSED && files_are_in(aside_join(&aside, s->path, FILES_PRIVATE)))
+		output_warn("the ignored files in %s were not exported. Only the key of the device "
+			    "that wrote them can read them.",
+			    aside.text);
 	if (!done && e && e != ERR_REFUSED)
 		done = client_fail(
 			EXIT_PARTLY,

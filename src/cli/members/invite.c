@@ -13,11 +13,13 @@
 #include "cli/members/address.h"
 #include "cli/members/adopt_start.h"
 #include "cli/members/pair.h"
+#include "cli/mounts/service.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "config/conf.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
+#include "store/aside.h"
 #include <fcntl.h>
 
 #define QUIET_MS 1500 /* before a join shows that it is waiting */
@@ -138,6 +140,27 @@ static enum exits default_dir(struct joining *j)
 	return prepare_dir(j, name);
 }
 
+/* A device that has taken over a store may be a keeper already. */
+static NOINLINE void note_old_store(struct ctl *c, struct setup *setup)
+{
+	json_t *status = client_peek(c, "status", json_pack("{s:b}", "quick", true)), *folder;
+	struct aside_path ignored;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		if (!field_is(folder, "name", setup->folder))
+			continue;
+		if (field_flag(folder, "keeps") && setup->choice != SETUP_NONE)
+			setup->choice = SETUP_KEEP;
+		if (aside_find_ignored(field_text(folder, "store"), &ignored))
+			output_say("the old device's ignored files stay in %s. Only its key can "
+				   "read them.",
+				   ignored.text);
+	}
+	json_decref(status);
+}
+
 static enum exits finish(const struct joining *j, struct ctl *c, const char *name, const char *dir)
 {
 	struct setup setup = {.choice = j->given->choice, .folder = name, .dir = dir};
@@ -145,6 +168,7 @@ static enum exits finish(const struct joining *j, struct ctl *c, const char *nam
 
 	if (x || (j->has_returned && setup.choice != SETUP_KEEP)) /* it has its earlier settings */
 		return x;
+	note_old_store(c, &setup);
 	setup_ask(&setup);
 	return setup_finish(&setup);
 }
@@ -274,6 +298,16 @@ static bool resume(const struct joining *j, enum exits *ret)
 	return adopt_start_resume(&wanted, ret);
 }
 
+/* The store that a join takes over cannot be opened until then. */
+static enum exits start_daemon(const struct paths *p)
+{
+	const enum exits x = service_start_with(
+		p, &(struct mount_selection){
+			   .quiet = true, .spare_reserved = true, .omits_unopened = true});
+
+	return x == EXIT_PARTLY ? EXIT_DONE : x;
+}
+
 static enum exits join(struct joining *j)
 {
 	const struct invite_join *given = j->given;
@@ -309,6 +343,7 @@ enum exits invite_join(const struct invite_join *given)
 	static struct joining j;
 
 	j.given = given;
+	client_set_starter(start_daemon);
 	const enum exits x = join(&j);
 
 	explicit_bzero(&j, sizeof(j));

@@ -358,7 +358,7 @@ static void report_unopened(const json_t *status, const struct mount_selection *
 
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
-		if (!is_selected(s, field_text(folder, "name")))
+		if (s->omits_unopened || !is_selected(s, field_text(folder, "name")))
 			continue;
 		output_warn("%s", field_text(folder, "text"));
 		(void)json_array_append(outcome->failed, json_object_get(folder, "name"));

@@ -21,6 +21,7 @@ struct mount_selection {
 	bool unmounted_too; /* include the folders that the user unmounted */
 	bool quiet; /* print only problems */
 	bool adopt;
+	bool omits_unopened; /* say nothing about the folders that cannot be opened */
 	bool spare_reserved; /* leave out a folder whose mount point is point_is_reserved() */
 	const char *except; /* a folder to leave out, or NULL */
 	const json_t *only; /* an object whose keys are the folders to mount; NULL: all */

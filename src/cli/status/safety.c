@@ -199,7 +199,11 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 			problem_explain(p, "%s", classes[i].detail);
 		if (classes[i].kind == PROBLEM_NO_HOLDER)
 			name_lost_files(p, safety, field_number(sum, "files"));
-		offer_fixes(p, folder, members);
+		if (strcmp(classes[i].key, "not_here") == 0 && field_number(folder, "members") < 2)
+			problem_fix(p, "To list the lost files", "peerfs scrub %s",
+				    output_quote(field_text(folder, "name")));
+		else
+			offer_fixes(p, folder, members);
 		if (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members))
 			safety_offer_restore(p, field_text(folder, "name"));
 		any = true;

@@ -382,6 +382,7 @@ static void print_scrubbed(const json_t *folder)
 		   found || left
 			   ? format_count(MAX(found, left), "damaged block", "damaged blocks").text
 		   : field_flag(folder, "store_damaged") ? "the journal is damaged"
+		   : field_number(folder, "damaged")     ? "contents are missing"
 							 : "no damage found",
 		   found && !left ? ", repaired" : "");
 	if (left)

@@ -18,6 +18,7 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_copies.h"
+#include "replica/node_salvage.h"
 #include "store/aside.h"
 #include "store/reclaim.h"
 #include <limits.h>
@@ -794,11 +795,12 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 	}
 	host_lock(f->host);
 	const bool healing = s.done && node_is_healing(host_node(f->host));
+	const bool is_alone = node_salvage_is_alone(host_node(f->host));
 	struct survey files = {.whole = false};
 
 	host_unlock(f->host);
 	look(p);
-	if (s.done && !healing && p->keeping.damaged)
+	if (s.done && !healing && (is_alone || p->keeping.damaged))
 		(void)!survey(f->host, &p->s, &files);
 	ids_hex(BYTES_OF(s.after.b), digits);
 	*ret = json_pack("{s:b, s:b, s:s, s:I, s:I, s:I, s:I, s:o}", "done", s.done, "healing",

@@ -5,12 +5,13 @@
 #include "folder/hostbucket.h"
 #include "os/clock.h"
 #include "replica/node_copies.h"
+#include "replica/node_salvage.h"
 
 struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
-	bool keeper_has_stopped, has_bucket, stop;
+	bool keeper_has_stopped, has_bucket, is_alone, stop;
 };
 
 static void add(struct survey_sum *sum, uint64_t bytes)
@@ -128,7 +129,8 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 								 : NULL;
 	if (stays && local && size > INLINE_BYTES_MAX)
 		add(stays, local);
-	if (v->folder.damaged && is_damaged(v->h, shown))
+	if ((v->is_alone && local < size && !is_late(s)) ||
+	    (v->folder.damaged && is_damaged(v->h, shown)))
 		note_damaged(s, path);
 	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s) ||
 		  (s->files_max && s->all.files > s->files_max);
@@ -159,6 +161,7 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
+	v.is_alone = node_salvage_is_alone(host_node(h));
 	v.keeper_has_stopped = node_copies_keeper_has_stopped(host_node(h));
 	host_unlock(h);
 	s->copies = s->keepers = UINT32_MAX;

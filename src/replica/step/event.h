@@ -85,6 +85,7 @@ enum event_kind {
 	EV_XATTR, /* xattr */
 	EV_SETTLE, /* settle; ERR_AGAIN, with a base: the file is being written */
 	EV_RESTORE, /* restore.{dir, name, what} -> restore.inode; ERR_AGAIN: it is being written */
+	EV_REDO, /* record: write a lost link or attribute record again (node_salvage.h) */
 	EV_OPEN, /* open.{inode, write, version} -> open.file */
 	EV_USE, /* open.inode: the open counts for the working set (see open.needs_use) */
 	EV_RELEASE, /* file.file: one EV_OPEN undone; the last writer's release cuts a version */
@@ -187,6 +188,7 @@ struct event {
 	bool by_daemon; /* an operation that no program on the mount asked for */
 	union {
 		uint64_t draft; /* its number */
+		struct record *record;
 		struct {
 			struct inode_id dir;
 			struct bytes name;

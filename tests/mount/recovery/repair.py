@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Damage costs only what was damaged: repairs, copies of running stores, and orphaned stores."""
 
+import contextlib
 import fcntl
 import glob
 import itertools
@@ -159,7 +160,7 @@ def every_file_returns_or_is_named(make, pattern, way, company):
     said = a.run("fsck", "docs", "--repair", code=None) + a.error
     assert a.code in (0, 3), said
     may_lose = pattern == "private/packs/0*" or (pattern == "packs/0*" and not keeper)
-    lost = {name for name in files if may_lose and f"/{name} " in said}
+    lost = {name for name in files if may_lose and f"/{name}:" in said}
     assert a.code == (3 if lost else 0), said
     a.start()
     await_repair(a)
@@ -390,7 +391,10 @@ def a_new_device_inherits_a_store(make):
     new.run("config", "set", "folder.docs.store", disk)
     new.run("join", used, new.dir, code=9)
     assert readable(disk) == before
-    new.join(a.invite())
+    new.stop()
+    said = new.run("join", a.invite(), new.dir) + new.error
+    assert "cannot open" not in said and "on demand" not in said, said
+    assert disk + "/damaged/00000001/private" in said
     await_repair(new)
     assert readable(new.dir) == files and new.status()["keeps"]
     assert readable(disk + "/damaged/00000001/private") == ignored
@@ -401,9 +405,191 @@ def members_and_the_recovery_key_read_an_orphaned_store(make):
     a, disk, files = orphan(make)
     a.run("export", disk, a.home + "/out")
     shutil.rmtree(disk + "/index")
-    make("stranger").run("export", disk, a.home + "/out2", "--recovery-key", a.home + "/words")
+    stranger = make("stranger")
+    stranger.run("export", disk, a.home + "/out2", "--recovery-key", a.home + "/words")
+    assert "/private were not exported" in stranger.error
     assert readable(a.home + "/out") == readable(a.home + "/out2") == files
     assert a.json("fsck", "docs", "--import", disk)["imported_bytes"] > 2_000_000
     assert a.json("fsck", "docs", "--import", disk)["imported_bytes"] == 0
     a.start()
     assert read(a.path("large")) == files["large"]
+
+
+def change_at_random(top, rng, count):
+    """Few names are used, so that they are often swapped and reused."""
+    for _ in range(count):
+        paths = sorted(glob.glob(top + "/**/[a-e]", recursive=True))
+        old = rng.choice(paths or [top + "/a"])
+        new = rng.choice([top, *filter(os.path.isdir, paths)]) + "/" + rng.choice("abcde")
+        data = rng.randbytes(rng.choice([0, 10, 3000]))
+        call, *args = rng.choice([
+            (write, new, data), (write, new, data), (write, old, data), (os.mkdir, new),
+            (os.mkdir, new), (os.rename, old, new), (os.rename, old, new), (os.link, old, new),
+            (os.symlink, "no/where", new), (os.chmod, old, 0o700 | rng.randrange(64)),
+            (os.setxattr, old, "user." + rng.choice("xy"), data[:9]),
+            (os.removexattr, old, "user.x"),
+            (shutil.rmtree if os.path.isdir(old) else os.unlink, old)])
+        with contextlib.suppress(OSError):
+            call(*args)
+
+
+def full_tree(device):
+    def details(path):
+        keys = [] if os.path.islink(path) else os.listxattr(path)
+        return os.lstat(path).st_nlink, {key: os.getxattr(path, key) for key in keys}
+    return {name: (entry, details(device.path(name))) for name, entry in tree(device.dir).items()}
+
+
+def shell(device, script):
+    subprocess.check_call(["sh", "-ec", "git() { command git -c user.name=a -c user.email=a@b "
+                           '"$@"; }; ' + script], cwd=device.dir)
+
+
+def crash_after_commit(device):
+    """Leave all changes in the index.  The first commit may have begun too early."""
+    index = store(device) + "/index/data.mdb"
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+    for _ in range(2):
+        head = read(index)[:8192]
+        os.utime(device.dir)
+        eventually(lambda head=head: read(index)[:8192] != head, what="a commit")
+    crash(device)
+
+
+@helper
+def go_offline(a, keeper):
+    """Return the length of a journal that has only the changes so far."""
+    if keeper:
+        a.run("role", keeper.name, "admin")
+        a.run("wait", "docs", "--copies", "1")
+        same(a, keeper)
+        stop(keeper)
+    restart(a)
+    return os.path.getsize(store(a) + "/journal")
+
+
+@helper
+def lose(make, a, keeper, loss, length):
+    """Return the device that has repaired the store of a."""
+    if loss == "key":
+        keeper.start()
+        disk, a = store(a), make("new")
+        a.run("config", "set", "folder.docs.store", disk)
+        a.join(keeper.invite())
+    else:
+        if loss == "end":
+            os.truncate(store(a) + "/journal", length)
+        else:
+            os.unlink(store(a) + "/journal")
+        a.start()
+        if keeper:
+            keeper.start()
+    await_repair(a)
+    return a
+
+
+@pytest.mark.parametrize("seed", range(SEED, SEED + (5 if FULL else 1)))
+@pytest.mark.parametrize("company,loss", [
+    ("alone", "end"), ("keeper", "end"), ("keeper", "journal"), ("keeper", "key")])
+def offline_changes_survive(make, company, loss, seed):
+    rng = random.Random(f"{seed} {company} {loss}")
+    a, keeper = begin(make, company)
+    change_at_random(a.dir, rng, 80)
+    shell(a, "echo 1 >f1; echo 2 >f2; echo 3 >f3; echo 4 >f4; mkdir s; echo s >s/s; "
+             "git init -q --template= r; cd r; echo 1 >x; git add x; git commit -qm1")
+    shell(a, "echo 1 >h1; ln h1 h2")
+    length = go_offline(a, keeper)
+    shell(a, "echo 2 >h1; rm h2")
+    shell(a, "mv f1 f1.old; echo NEW >f1; mv f2 t; mv f3 f2; mv t f3; rm -r f4 s; mv r proj; "
+             "mkdir r s r/n proj/n; echo r >r/x; echo t >s/s; "
+             "cd proj; echo 2 >x; git commit -qam2")
+    change_at_random(a.dir, rng, 80)
+    if loss == "key":
+        os.write(os.open(a.path("f2"), os.O_WRONLY | os.O_APPEND), b"still open")
+    before = full_tree(a)
+    {"key": crash, "journal": crash_after_commit, "end": stop}[loss](a)
+    a = lose(make, a, keeper, loss, length)
+    if keeper:
+        same(a, keeper)
+    after = full_tree(a)
+    assert after == before, [(name, before.get(name), after.get(name)) for name in before | after
+                             if before.get(name) != after.get(name)]
+    assert not a.json("conflicts")["conflicts"]
+    assert "Run: peerfs status" not in a.log_text()
+
+
+def concurrent_changes_survive_a_repair(make):
+    a, keeper = begin(make, "keeper")
+    shell(a, "mkdir d; for f in both removed edited moved; do echo old >$f; done")
+    length = go_offline(a, keeper)
+    shell(a, "echo A >both; rm removed; echo A >edited; mv moved there; echo A >d/new")
+    stop(a)
+    keeper.start()
+    shell(keeper, "echo B >both; echo B >removed; rm -r edited d; echo B >moved")
+    stop(keeper)
+    same(lose(make, a, keeper, "end", length), keeper)
+    files = readable(a.dir)
+    copy, = (name for name in files if name.startswith("both (conflict"))
+    assert {files.pop(copy), files.pop("both")} == {b"A\n", b"B\n"}
+    assert files == {"removed": b"B\n", "edited": b"A\n", "there": b"B\n", "d/new": b"A\n"}
+    assert "both" in a.run("conflicts", code=None)
+
+
+def a_file_stays_if_its_successor_is_lost(make):
+    a, _ = begin(make, "alone")
+    shell(a, "echo old >saved; echo old >packed")
+    length = go_offline(a, None)
+    shell(a, "seq 9999 >t; mv t saved; seq 8888 >archive; rm packed")
+    stop(a)
+    os.truncate(store(a) + "/journal", length)
+    shutil.rmtree(store(a) + "/packs")
+    a.run("fsck", "docs", "--repair", code=3)
+    a.start()
+    assert readable(a.dir) == {"saved": b"old\n", "packed": b"old\n"}
+
+
+def work_during_a_repair_is_not_undone(make):
+    a, keeper = begin(make, "keeper")
+    shell(a, "echo old >f")
+    go_offline(a, keeper)
+    shell(a, "mv f f.old; for f in f edited removed; do echo new >$f; done")
+    crash_after_commit(a)
+    os.unlink(store(a) + "/journal")
+    a.start()
+    shell(a, "rm removed; echo later >edited")
+    restart(a)
+    keeper.start()
+    await_repair(a)
+    same(a, keeper)
+    assert readable(a.dir) == {"f.old": b"old\n", "f": b"new\n", "edited": b"later\n"}
+
+
+def lost_contents_and_unopened_folders_fail_a_scrub(make):
+    a, _ = begin(make, "alone")
+    a.run("keep", a.dir, "all")
+    write(a.path("large"), os.urandom(100_000))
+    stop(a)
+    shutil.rmtree(store(a) + "/packs")
+    a.start()
+    assert "damaged: large" in a.run("scrub", code=3)
+    said = a.run("status", code=None)
+    assert "fetching" not in said and "peerfs scrub docs" in said
+    stop(a)
+    said = a.run("fsck", "docs", "--repair", code=3)
+    assert "0 partly or only on other devices, 1 damaged" in said
+    os.unlink(store(a) + "/local.db")
+    a.run("daemon", "start")
+    assert "fsck docs --repair" in a.error
+    a.run("scrub", code=3)
+    assert "fsck docs --repair" in a.error
+
+
+def an_index_without_a_readable_row_is_rebuilt(make):
+    a, _ = begin(make, "alone")
+    write(a.path("file"), b"x")
+    stop(a)
+    path, zstd_magic = store(a) + "/index/data.mdb", bytes.fromhex("28b52ffd")
+    write(path, read(path).replace(zstd_magic, bytes(4)))
+    a.start()
+    assert read(a.path("file")) == b"x"
+    assert "checksum" in a.log_text() and "out of memory" not in a.log_text()
