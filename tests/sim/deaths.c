@@ -8,11 +8,13 @@
  * The check knows only the order in which users saved, and the blocks on each disk: when a device
  * deletes a part of a save that it had whole, a living member must have that save or a later one of
  * the same document.  A device counts as living for NOTICE_USEC after its death, because it has
- * answered, and nobody can know better before the sessions have timed out.
+ * answered, and nobody can know better before the sessions have timed out.  A save is the version
+ * that it becomes, which differs from what was written if the power failed before it was synced.
  */
 #include "deaths.h"
 #include "blocks.h"
 #include "codec/features.h"
+#include "codec/manifest.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "simfile.h"
@@ -25,6 +27,7 @@
 
 struct save {
 	uint64_t document;
+	uint32_t node, life;
 	struct hash sum;
 	const struct block_list *blocks; /* NULL until it is a version */
 	uint32_t whole_in[SIM_NODES_MAX]; /* the life in which a node had all of them, or 0 */
@@ -110,7 +113,7 @@ static void save_document(struct simnode *n, uint64_t document)
 	static uint8_t buffer[DOCUMENTS * DOCUMENT_BYTES];
 	const struct bytes contents = {buffer, (document + 1) * DOCUMENT_BYTES};
 	const char name[] = {(char)('A' + document), '\0'};
-	struct save save = {.document = document};
+	struct save save = {.document = document, .node = n->no, .life = n->life};
 	struct event make = {.kind = EV_MAKE}, rename = {.kind = EV_RENAME};
 	struct shown old;
 	char temporary[32];
@@ -161,15 +164,24 @@ void deaths_item(struct simnode *n, const struct item *item)
 void deaths_sealed(struct simnode *n, struct bytes manifest)
 {
 	struct world *w = n->w;
-	struct save *saves = (void *)w->saves.at;
+	struct save *saves = (void *)w->saves.at, *found = NULL;
 	struct hash sum;
 
 	if (!saves || !oracle_content_sum(w, manifest, &sum))
 		return;
 	simnode_sync(n);
-	for (size_t k = 0; k < w->saves.len / sizeof(*saves); k++)
-		if (memcmp(&saves[k].sum, &sum, sizeof(sum)) == 0)
-			saves[k].blocks = blocks_of(w, manifest);
+	for (struct save *s = saves; s < saves + w->saves.len / sizeof(*saves); s++) {
+		const bool is_equal = memcmp(&s->sum, &sum, sizeof(sum)) == 0;
+		const bool was_interrupted = s->node == n->no && s->life != n->life && !s->blocks;
+
+		if (is_equal || (was_interrupted &&
+				 manifest_size(manifest) == (s->document + 1) * DOCUMENT_BYTES))
+			found = s;
+		if (is_equal)
+			break;
+	}
+	if (found)
+		found->blocks = blocks_of(w, manifest);
 }
 
 static bool has_whole(const struct simnode *n, const struct save *save)
