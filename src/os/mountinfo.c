@@ -46,6 +46,7 @@ static bool parse(char *line, struct mountinfo *ret)
 	const char *options = strtok_r(NULL, " ", &save);
 	const char *owner = options ? strstr(options, "user_id=") : NULL;
 	ret->owner = owner ? (unsigned)strtoul(owner + strlen("user_id="), NULL, 10) : 0;
+	ret->allows_others = options && strstr(options, ",allow_other");
 	ret->ours = strcmp(word, "fuse.peerfs") == 0 || (named && strcmp(word, "fuse.sshfs") == 0);
 	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
 	unescape(ret->on);
@@ -80,7 +81,8 @@ static void match(void *arg, const struct mountinfo *l)
 	if (strcmp(l->on, s->dir) != 0)
 		return;
 	s->found = true;
-	s->top = (struct mountinfo){.number = l->number, .ours = l->ours, .owner = l->owner};
+	s->top = *l;
+	s->top.on = s->top.options = NULL;
 }
 
 bool mountinfo_find(const char *dir, struct mountinfo *ret)

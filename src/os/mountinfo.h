@@ -12,6 +12,7 @@ struct mountinfo {
 	unsigned number; /* the device's minor one; 0 for a real device */
 	char *on, *options; /* of this mount, not of its file system; borrowed */
 	bool ours; /* of our kind, also when it goes by the type of sshfs */
+	bool allows_others; /* a FUSE mount that other users can enter */
 	unsigned owner; /* the user who made a FUSE mount */
 };
 /* Show each; of those on one directory the last covers the others.  Without the file: none. */

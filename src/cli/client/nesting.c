@@ -13,18 +13,23 @@
 #include "cli/term/output.h"
 #include "fuse/ignore/rules.h"
 #include "os/mountinfo.h"
+#include <unistd.h>
 
 struct nesting {
 	const char *dir;
 	size_t outer_len; /* of the innermost peerfs mount point above dir, or 0 */
+	bool allows_others; /* that mount does */
 };
 
 static void note_outer(void *arg, const struct mountinfo *mount)
 {
 	struct nesting *n = arg;
 
-	if (mount->ours && paths_is_within(n->dir, mount->on) && strcmp(n->dir, mount->on) != 0)
-		n->outer_len = MAX(n->outer_len, strlen(mount->on));
+	if (!mount->ours || !paths_is_within(n->dir, mount->on) || strcmp(n->dir, mount->on) == 0 ||
+	    strlen(mount->on) < n->outer_len)
+		return;
+	n->outer_len = strlen(mount->on);
+	n->allows_others = mount->allows_others;
 }
 
 static bool has_mount_point(void *arg, const struct located *folder)
@@ -56,18 +61,27 @@ enum exits nesting_check(const char *dir)
 	struct nesting n = {.dir = dir};
 
 	mountinfo_each(note_outer, &n);
-	if (!n.outer_len || is_in_ignored_top_directory(&n))
+	if (!n.outer_len)
 		return EXIT_DONE;
-	if (!locate_each(has_mount_point, &n))
+	const bool is_new = !locate_each(has_mount_point, &n);
+	const bool is_safe = is_in_ignored_top_directory(&n);
+
+	if (is_new && !is_safe)
 		return client_fail(
 			EXIT_FAILED,
 			"cannot mount on %s: it is inside the peerfs folder %.*s. A rename on "
-			"another "
-			"device would unmount it, and files saved there would then be shared. "
-			"Choose a place "
-			"outside that folder, or in a top-level directory that its " RULES_SHARED
-			" ignores.",
+			"another device would unmount it, and files saved there would then be "
+			"shared. Choose a place outside that folder, or in an existing top-level "
+			"directory that its " RULES_SHARED " ignores.",
 			dir, (int)n.outer_len, dir);
+	if (is_new && geteuid() != 0 && !n.allows_others)
+		return client_fail(
+			EXIT_FAILED,
+			"cannot mount on %s: fusermount3 cannot enter the peerfs folder %.*s. "
+			"Choose a place outside that folder, or mount it with \"others = yes\".",
+			dir, (int)n.outer_len, dir);
+	if (is_safe)
+		return EXIT_DONE;
 	output_warn(
 		"%s is inside the peerfs folder %.*s. A rename on another device can unmount it, "
 		"and files saved there would then be shared. To move it, unmount it and run: "

@@ -116,7 +116,7 @@ static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 		return move_all(plan);
 	if (output_is_json() || !confirm_is_possible())
 		return client_fail(EXIT_USAGE,
-				   "nothing was changed, because nobody can be asked. Add --yes.");
+				   "nothing was changed, because there is no terminal. Add --yes.");
 	return confirm("Apply?") ? move_all(plan) : client_fail(EXIT_FAILED, "nothing was changed");
 }
 

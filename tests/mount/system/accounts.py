@@ -167,3 +167,18 @@ def refused_mount(make):
     finally:
         sh("umount", real, "/sys/module")
         os.unlink("/usr/local/bin/fusermount3")
+
+
+def a_nested_mount_needs_access_for_others(make):
+    user = make("user", User)
+    user.create()
+    user.shell("echo /private >docs/.peerfsignore; mkdir docs/private")
+    user.run("create", "inner", user.path("private"), code=1)
+    assert "others = yes" in user.error and len(user.json("status")["folders"]) == 1
+    write("/etc/fuse.conf", b"user_allow_other\n")
+    user.run("config", "set", "folder.docs.others", "yes")
+    user.run("umount", "docs")
+    user.run("mount", "docs")
+    user.run("create", "inner", user.path("private"))
+    assert mounted(user.path("private"))
+    user.run("daemon", "stop")
