@@ -49,6 +49,7 @@ def interrupt(device, command, how):
         command.finish(None)
 
 
+@pytest.mark.slow(5)
 def interrupted_at_random(make):
     """After any series of interruptions, the folder has the tree exactly."""
     for n in range(60 if FULL else 8):
@@ -138,6 +139,7 @@ def the_folder_lost_its_end(make):
     assert_tree(a.dir, before)
 
 
+@pytest.mark.slow(5)
 def power_cuts(make):
     """The disk with the originals, the store and the log loses all that was not synced."""
     if not shutil.which("mkfs.ext4") or not os.path.exists("/dev/loop-control"):

@@ -55,6 +55,7 @@ def unmount_other(*devices):
         device.run("umount", device.dir + "-other")
 
 
+@pytest.mark.slow(5)
 def options_of_other_commands(make):
     """Each command refuses the options of all others, and still has its released ones."""
     a = make("alpha")

@@ -6,6 +6,8 @@ import itertools
 import os
 import threading
 
+import pytest
+
 from devices import eventually, helper, read, same, write
 
 FILES = 4000  # too many for a rebuild that blocks the mount
@@ -91,6 +93,7 @@ def assert_written(tree, device, done):
     assert not [path for path in tree if "conflict" in path]
 
 
+@pytest.mark.slow(5)
 def a_revocation_takes_effect_while_programs_read_here_and_write_elsewhere(make):
     admin, observer = revoke_late(make)
     with reader_of(observer), writer_of(admin) as written:
@@ -103,6 +106,7 @@ def a_revocation_takes_effect_while_programs_read_here_and_write_elsewhere(make)
     observer.run("fsck", "docs")
 
 
+@pytest.mark.slow(5)
 def accept_returns_after_the_rebuild_and_no_write_is_lost(make):
     admin, observer = revoke_late(make)
     observer.run("resume")
@@ -124,6 +128,7 @@ def wait_returns_after_the_rebuild(make):
     assert "late" not in os.listdir(observer.path("many"))
 
 
+@pytest.mark.slow(5)
 def a_rebuild_survives_a_restart_of_the_daemon(make):
     admin, observer = revoke_late(make)
     with reader_of(observer):

@@ -105,6 +105,7 @@ def threat_13_slow_and_greedy(make):
     goes_on(a, b)
 
 
+@pytest.mark.slow(5)
 def threat_21_a_flood_of_names(make):
     """In bundles as large as are taken unasked: all are there, on each member, and the folder goes on."""
     a, b = pair(make)
@@ -128,6 +129,7 @@ def threat_21_too_large_or_too_deep(make):
             eventually(lambda: a.status()["files"] > 34_000, what="the names")
 
 
+@pytest.mark.slow(5)
 def threat_12_the_log_stays_small(make):
     """Who knows the folder's id can come again and again; not each time is worth a line."""
     a = make("alpha")

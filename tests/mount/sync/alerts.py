@@ -48,6 +48,7 @@ def is_intact(device):
     return all(read(device.path("d", f"f{k}")) == b"%d\n" % k for k in reversed(range(FILES)))
 
 
+@pytest.mark.slow(5)
 def removal_is_rejected(make):
     """The alert is on every device, survives a lost index, and a rejection leaves later work."""
     a, b, c = make("alpha"), make("beta"), make("gamma")
@@ -172,6 +173,7 @@ def held_changes_are_told(make):
 
 
 @pytest.mark.parametrize("decision", [pytest.param("accept", marks=pytest.mark.full), "reject"])
+@pytest.mark.slow(5)
 def first_release_follows(make, decision):
     """A device of the first release holds the change, and follows a decision made elsewhere."""
     a, b, old = make("alpha"), make("beta"), make("old", Released)

@@ -107,6 +107,7 @@ def meanwhile(act):
         thread.join()
 
 
+@pytest.mark.slow(5)
 def made_while_absent_names_go(make):
     """Each create begins with a name that is not there.  When those are forgotten, as they are for a
     directory that moves elsewhere, the new file does not lose its name."""

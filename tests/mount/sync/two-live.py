@@ -578,6 +578,7 @@ def changed_here_between(make):
         assert last == "DELETE", seen
 
 
+@pytest.mark.slow(5)
 def process_dies(make):
     """kill -9 of peerfs-poke, in the midst of work: nothing hangs; the next mount has a new one."""
     a, b = pair(make)
@@ -602,6 +603,7 @@ def process_dies(make):
     Watched(a, b, "d").told(lambda: os.mknod(a.path("d", "again")), ("CREATE", "again"))
 
 
+@pytest.mark.slow(5)
 def daemon_dies(make):
     """kill -9 of the daemon while events are told: the process goes, and mounting works again."""
     a, b = pair(make)
@@ -622,6 +624,7 @@ def daemon_dies(make):
     same(a, b)
 
 
+@pytest.mark.slow(5)
 def unmounting(make):
     """The process holds nothing: unmounting works while it works, and it goes with the mount."""
     a, b = pair(make)

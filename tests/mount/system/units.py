@@ -71,6 +71,7 @@ def autostart(make):
     assert user.unit("ActiveState") == "inactive" and not user.json("autostart")["autostart"]
 
 
+@pytest.mark.slow(5)
 def commands_use_the_unit(make):
     """With autostart on, every start is one of the unit: also from cron, and by "unlock"."""
     user = with_folder(make)
