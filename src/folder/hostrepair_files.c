@@ -145,9 +145,10 @@ static enum err find_directory(struct run *run, struct inode_id *dir)
 		return ERR_OK;
 	*dir = INODE_ROOT;
 	for (const char *name; !e && (name = strtok_r(rest, "/", &rest));) {
-		struct event ev = {
-			.kind = EV_RESTORE,
-			.restore = {*dir, bytes_text(name), {.type = TYPE_DIR, .mode = 0700}}};
+		struct event ev = {.kind = EV_RESTORE,
+				   .restore = {.dir = *dir,
+					       .name = bytes_text(name),
+					       .what = {.type = TYPE_DIR, .mode = 0700}}};
 
 		e = step(run->to, &ev);
 		*dir = ev.restore.inode;
@@ -305,8 +306,9 @@ static enum err fill_copy(struct run *run, const struct event *made)
 static enum err move_into_place(struct run *run, const struct place *at)
 {
 	const struct place from = {INODE_ROOT, bytes_text(TEMPORARY)};
-	struct event rename = {.kind = EV_RENAME,
-			       .rename = {from.parent, at->parent, from.name, at->name}};
+	struct event rename = {
+		.kind = EV_RENAME,
+		.rename = {from.parent, at->parent, from.name, at->name, .flags = 0}};
 	struct shown s;
 	enum err e = vacate(run, at, run->item->inode);
 
@@ -333,8 +335,9 @@ static enum err create(struct run *run, struct event *ev)
 	const struct place at = {ev->restore.dir, ev->restore.name};
 	const struct bytes name = bytes_text(TEMPORARY);
 	const bool copies = run->needs_copy;
-	struct event made = {.kind = EV_MAKE,
-			     .make = {INODE_ROOT, name, ev->restore.what, copies, copies}};
+	struct event made = {
+		.kind = EV_MAKE,
+		.make = {INODE_ROOT, name, ev->restore.what, .open = copies, .write = copies}};
 	struct event unlink = {.kind = EV_UNLINK, .name = {INODE_ROOT, name}};
 	struct event link = {.kind = EV_LINK, .link = {ev->restore.inode, INODE_ROOT, name}};
 

@@ -191,7 +191,8 @@ void aging_pass_retention(struct world *w, uint32_t round)
 	for (struct simnode *n = w->nodes; round == 2 && n < w->nodes + w->count; n++)
 		if (is_ready(n) && world_counts(w, n->no))
 			(void)simnode_step(
-				n, &(struct event){.kind = EV_PIN, .hold = {INODE_ROOT, true}});
+				n, &(struct event){.kind = EV_PIN,
+						   .hold = {INODE_ROOT, true, .copies = 0}});
 	world_skip(w, 1000 * (uint64_t)ms);
 }
 
