@@ -23,6 +23,8 @@ static enum exits run_resolve(const struct call *call)
 
 	if (!keep)
 		return command_misuse(call->command, "missing option --keep");
+	if (command_flag(call, "again") && !command_flag(call, "whole"))
+		return command_misuse(call->command, "--again needs --whole");
 	json_t *paths = json_array(), *answer;
 
 	for (int i = 0; i < call->count; i++) {
@@ -38,6 +40,8 @@ static enum exits run_resolve(const struct call *call)
 	json_t *parameters = json_pack("{s:o, s:b, s:b}", "paths", paths, "all",
 				       command_flag(call, "all"), "runs_git", true);
 
+	if (command_flag(call, "again"))
+		(void)json_object_set_new(parameters, "again", json_true());
 	x = client_once(false, command_flag(call, "whole") ? "resolve_whole" : "resolve",
 			client_path(parameters, "keep", keep), &answer);
 	if (x)
@@ -102,6 +106,7 @@ static const struct command_option resolve_options[] = {
 	 "copy NAME"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
 	{"whole", NULL, "Undo all of the other side's concurrent changes below the directory PATH"},
+	{"again", NULL, "Switch sides after an earlier --whole, and undo all changes since then"},
 	{0},
 };
 

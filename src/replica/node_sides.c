@@ -12,6 +12,12 @@
  *
  * Even "hg log" writes Mercurial's caches and its dirstate, so they do not count as changes either.
  * The caches are removed, and the dirstate gets its last version that is kept.
+ *
+ * Keeping a side destroys this evidence, so a listing of all sides is made first.  Any writer can
+ * forge one.  It consists of:
+ *
+ *   side:  u64 incarnation, u32 length of its entries, entries sorted by path
+ *   entry: u32 length, path, inode (2 u64), version (2 u64)
  */
 #include "replica/node_sides.h"
 #include "codec/hlc.h"
@@ -28,6 +34,9 @@ struct sides { /* failures are in v->bad */
 	struct node *n;
 	struct view *v;
 	struct map *plan;
+	const char *keep; /* NULL: choose sides[index] */
+	uint32_t index;
+	struct bytes listing;
 	bool is_hg; /* the top directory is named .hg */
 	struct origin sides[SIDES_MAX];
 	uint32_t count;
@@ -76,7 +85,8 @@ static bool is_in_hg(const struct sides *s, const char *prefix)
 
 static bool is_volatile(const struct sides *s)
 {
-	return is_in_hg(s, "/.hg/cache") || is_in_hg(s, "/.hg/wcache") ||
+	return bytes_equal(wr_view(&s->path), bytes_text("/" SIDES_FILE)) ||
+	       is_in_hg(s, "/.hg/cache") || is_in_hg(s, "/.hg/wcache") ||
 	       is_in_hg(s, "/.hg/dirstate");
 }
 
@@ -158,15 +168,21 @@ static void note_side(struct sides *s, const struct origin *o)
 		s->sides[s->count++] = *o;
 }
 
-static void choose(struct sides *s, const char *keep)
+static bool is_named(struct node *n, uint64_t author, const char *keep)
 {
 	char name[MEMBER_NAME_MAX + 1];
+	const bool is_own = node_author(n, author, name);
+
+	return !strcmp(keep, is_own ? "mine" : "theirs") || !strcmp(keep, name);
+}
+
+static void choose(struct sides *s)
+{
 	uint32_t matches = 0;
 
 	for (const struct origin *side = s->sides; side < s->sides + s->count; side++) {
-		const bool is_own = node_author(s->n, side->dot.inc, name);
-
-		if (!strcmp(keep, is_own ? "mine" : "theirs") || !strcmp(keep, name)) {
+		if (s->keep ? is_named(s->n, side->dot.inc, s->keep)
+			    : side == s->sides + s->index) {
 			s->chosen = side;
 			matches++;
 		}
@@ -471,6 +487,100 @@ static void scan_tree(struct sides *s, struct inode_id top)
 	} while (!s->v->bad && map_next(s->plan, path, true, &path, &value));
 }
 
+/* ---- listings ---- */
+
+static void write_side(struct wr *w, uint64_t author, const struct map *plan)
+{
+	struct sides_item item;
+
+	wr_u64(w, author);
+	wr_u32(w, 0);
+	const size_t start = w->len;
+
+	for (struct bytes path = bytes_text(""), value;
+	     map_next(plan, path, true, &path, &value);) {
+		memcpy(&item, value.at, sizeof(item));
+		if (!item.wanted.type)
+			continue;
+		wr_u32(w, (uint32_t)path.len);
+		wr_bytes(w, path);
+		wr_u64(w, item.wanted.inode.inc);
+		wr_u64(w, item.wanted.inode.op);
+		wr_u64(w, item.wanted.version.inc);
+		wr_u64(w, item.wanted.version.op);
+	}
+	if (!w->bad)
+		wr_patch_u32(w, start - sizeof(uint32_t), (uint32_t)(w->len - start));
+}
+
+static bool read_side(struct rd *r, uint64_t *author, struct bytes *entries)
+{
+	*author = rd_u64(r);
+	*entries = rd_bytes(r, rd_u32(r));
+	return !r->bad;
+}
+
+/* Want the next entry of a side.  Return false if it is invalid or has left the history. */
+static bool want_listed_entry(struct sides *s, struct rd *r)
+{
+	const struct bytes path = rd_bytes(r, rd_u32(r));
+	struct sides_entry entry = {0};
+	auto_past version = {0};
+	auto_inode i = {0};
+
+	entry.inode.inc = rd_u64(r);
+	entry.inode.op = rd_u64(r);
+	entry.version.inc = rd_u64(r);
+	entry.version.op = rd_u64(r);
+	const uint8_t *slash = r->bad ? NULL : memrchr(path.at, '/', path.len);
+
+	if (!slash || !load_inode(s, entry.inode, &i))
+		return false;
+	const struct bytes dir = {path.at, (size_t)(slash - path.at)};
+	const struct bytes name = {slash + 1, path.len - dir.len - 1};
+
+	wr_reset(&s->path);
+	wr_bytes(&s->path, dir);
+	if (!name_ok(name) || (dir.len && get_item(s).wanted.type != TYPE_DIR))
+		return false;
+	set_path(s, dir, name);
+	struct sides_item item = get_item(s);
+
+	entry.type = i.type;
+	item.wanted = entry;
+	put_item(s, &item);
+	return i.type != TYPE_FILE || ancestor_version(s->v, entry.inode, entry.version, &version);
+}
+
+static void want_listed(struct sides *s)
+{
+	struct bytes entries;
+	uint32_t matches = 0;
+	uint64_t author;
+
+	for (struct rd all = rd_of(s->listing); read_side(&all, &author, &entries);) {
+		if (!is_named(s->n, author, s->keep))
+			continue;
+		matches++;
+		for (struct rd r = rd_of(entries); rd_left(&r) && !s->v->bad;)
+			if (!want_listed_entry(s, &r))
+				rows_fail(s->v, ERR_NODATA);
+	}
+	if (matches != 1)
+		rows_fail(s->v, ERR_INVAL);
+}
+
+uint64_t node_sides_other(struct node *n, struct bytes listing, const char *keep)
+{
+	struct bytes entries;
+	uint64_t author;
+
+	for (struct rd all = rd_of(listing); read_side(&all, &author, &entries);)
+		if (!is_named(n, author, keep))
+			return author;
+	return 0;
+}
+
 /* ---- the comparison ---- */
 
 static void compare(struct sides *s, struct sides_item *item)
@@ -487,7 +597,7 @@ static void compare(struct sides *s, struct sides_item *item)
 		item->is_same = manifest_equal(present.h.content, wanted.h.content);
 		item->is_needed = !item->is_same || count_knowing(s, &wanted.h.o) < s->count;
 	}
-	if (item->is_same || !present.h.content.len || is_volatile(s) ||
+	if (item->is_same || s->listing.len || !present.h.content.len || is_volatile(s) ||
 	    count_knowing(s, &present.h.o) < s->count || place_find(s->v, a->inode, &e))
 		return;
 	/* Both sides had this version.  Unless one has moved it, it is from an earlier conflict. */
@@ -506,13 +616,11 @@ static void compare(struct sides *s, struct sides_item *item)
 	rows_fail(s->v, ERR_STALE);
 }
 
-static void make_plan(struct sides *s, const struct parts *top, const char *keep)
+static void want_side(struct sides *s, const struct parts *top)
 {
 	const int64_t keep_ms = s->n->config.keep_ms;
-	struct bytes path, value;
 
-	scan_tree(s, top->at[0]);
-	choose(s, keep);
+	choose(s);
 	if (s->v->bad)
 		return;
 	scan_tree(s, top->at[0]);
@@ -520,6 +628,17 @@ static void make_plan(struct sides *s, const struct parts *top, const char *keep
 	want_tree(s, top, false);
 	if (keep_ms && hlc_ms(s->first_undone_t) < s->n->step.wall_ms - keep_ms)
 		rows_fail(s->v, ERR_NODATA); /* removals may have left the history */
+}
+
+static void make_plan(struct sides *s, const struct parts *top)
+{
+	struct bytes path, value;
+
+	scan_tree(s, top->at[0]);
+	if (s->listing.len)
+		want_listed(s);
+	else
+		want_side(s, top);
 	wr_reset(&s->path);
 	while (!s->v->bad && map_next(s->plan, wr_view(&s->path), true, &path, &value)) {
 		set_path(s, bytes_text(""), (struct bytes){path.at + 1, path.len - 1});
@@ -530,29 +649,53 @@ static void make_plan(struct sides *s, const struct parts *top, const char *keep
 	}
 }
 
-enum err node_sides_plan(struct node *n, struct inode_id dir, const char *keep, struct map *plan)
+static enum err plan_directory(struct sides *s, struct inode_id dir)
 {
-	struct sides s = {.n = n, .v = n->view, .plan = plan, .first_undone_t = UINT64_MAX};
 	auto_parts top = {0};
 	struct shown entry;
 
-	if (view_find(s.v, dir, &entry) || !dirs_parts(s.v, dir, &top))
+	if (view_find(s->v, dir, &entry) || !dirs_parts(s->v, dir, &top))
 		return fail(ERR_NOTDIR);
-	s.is_hg = bytes_equal(gitscan_name_of(&entry), bytes_text(".hg"));
-	s.links = map_new();
-	s.dirs = map_new();
-	s.moved = map_new();
-	if (s.links && s.dirs && s.moved)
-		make_plan(&s, &top, keep);
+	s->is_hg = bytes_equal(gitscan_name_of(&entry), bytes_text(".hg"));
+	s->first_undone_t = UINT64_MAX;
+	s->links = map_new();
+	s->dirs = map_new();
+	s->moved = map_new();
+	if (s->plan && s->links && s->dirs && s->moved)
+		make_plan(s, &top);
 	else
-		rows_fail(s.v, fail(ERR_NOMEM));
-	map_free(s.links);
-	map_free(s.dirs);
-	map_free(s.moved);
-	rows_ids_fini(&s.queue);
-	wr_fini(&s.path);
-	const enum err e = s.v->bad;
+		rows_fail(s->v, fail(ERR_NOMEM));
+	map_free(s->links);
+	map_free(s->dirs);
+	map_free(s->moved);
+	rows_ids_fini(&s->queue);
+	wr_fini(&s->path);
+	const enum err e = s->v->bad;
 
-	s.v->bad = ERR_OK;
+	s->v->bad = ERR_OK;
 	return e;
+}
+
+enum err node_sides_plan(struct node *n, struct inode_id dir, const char *keep,
+			 struct bytes listing, struct map *plan)
+{
+	struct sides s = {.n = n, .v = n->view, .plan = plan, .keep = keep, .listing = listing};
+
+	return plan_directory(&s, dir);
+}
+
+enum err node_sides_list(struct node *n, struct inode_id dir, struct wr *ret)
+{
+	for (uint32_t k = 0, count = 1; k < count; k++) {
+		struct sides s = {.n = n, .v = n->view, .plan = map_new(), .index = k};
+		const enum err e = plan_directory(&s, dir);
+
+		if (!e)
+			write_side(ret, s.sides[k].dot.inc, s.plan);
+		map_free(s.plan);
+		if (e && e != ERR_NODATA && e != ERR_STALE)
+			return e;
+		count = s.count;
+	}
+	return ret->bad ? fail(ERR_NOMEM) : ret->len ? ERR_OK : ERR_STALE;
 }

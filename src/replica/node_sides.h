@@ -6,6 +6,8 @@
 #include "base/map.h"
 #include "replica/tree/shown.h"
 
+#define SIDES_FILE ".peerfs-sides" /* holds a listing, and is removed as soon as it is written */
+
 struct node;
 
 struct sides_entry { /* the type is 0 if there is no entry */
@@ -23,7 +25,8 @@ struct sides_item { /* one path */
 
 /*
  * Compare the tree below dir with the side keep: "mine", "theirs" or the name of a device.  Fill
- * the empty map plan, from paths such as "/a/b" to struct sides_item.  The errors are:
+ * the empty map plan, from paths such as "/a/b" to struct sides_item.  Unless listing is empty,
+ * take the side from it, whatever has changed since.  The errors are:
  *
  * ERR_STALE   The latest changes are not concurrent, or an earlier conflict is still open.
  * ERR_INVAL   keep does not name exactly one of the sides.
@@ -31,6 +34,10 @@ struct sides_item { /* one path */
  * ERR_BUSY    A file is being written.
  */
 enum err node_sides_plan(struct node *n, struct inode_id dir, const char *keep,
-			 struct map *plan) MUST_USE;
+			 struct bytes listing, struct map *plan) MUST_USE;
+/* Write a listing of every side that node_sides_plan() can find now. */
+enum err node_sides_list(struct node *n, struct inode_id dir, struct wr *ret) MUST_USE;
+/* Return the author (an incarnation) of a side in a listing that keep does not name, or 0. */
+uint64_t node_sides_other(struct node *n, struct bytes listing, const char *keep);
 
 #endif

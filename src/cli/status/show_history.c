@@ -141,6 +141,38 @@ static bool print_quarantine(json_t *folders)
 	return any;
 }
 
+/* Name the safe command once for each repository that must be resolved as a whole.  Return the
+ * number of conflicts in them. */
+static size_t print_whole_hints(const json_t *answer)
+{
+	json_t *seen = json_object(), *conflict;
+	size_t i, count = 0;
+
+	json_array_foreach(json_object_get(answer, "conflicts"), i, conflict)
+	{
+		const char *mount = field_text(json_object_get(answer, "mounts"),
+					       field_text(conflict, "folder"));
+		const char *path = field_text(conflict, "repository"), *slash = strrchr(path, '/');
+		char *top;
+
+		if (!slash || !mount[0] ||
+		    asprintf(&top, "%s%.*s", mount, (int)(slash - path), path) < 0)
+			continue;
+		count++;
+		if (!json_object_get(seen, top)) {
+			output_say("Resolving single files in %s can corrupt the repository. "
+				   "Before you change it, run:",
+				   slash + 1);
+			output_say("    peerfs resolve %s --whole --keep mine|theirs|DEVICE",
+				   output_quote(top));
+		}
+		(void)json_object_set_new_nocheck(seen, top, json_true());
+		free(top);
+	}
+	json_decref(seen);
+	return count;
+}
+
 void show_conflicts(const json_t *answer)
 {
 	const uint64_t left_out = field_number(answer, "left_out");
@@ -155,7 +187,7 @@ void show_conflicts(const json_t *answer)
 	if (left_out)
 		output_say("%s listed when these are resolved",
 			   format_count(left_out, "more conflict is", "more conflicts are").text);
-	if (count > 0) {
+	if (count > print_whole_hints(answer)) {
 		output_say("To resolve one: peerfs resolve PATH --keep "
 			   "mine|theirs|both|base|DEVICE|NAME");
 		output_say("Add --all to resolve every conflict below PATH.");
@@ -164,17 +196,34 @@ void show_conflicts(const json_t *answer)
 		output_say("no conflicts");
 }
 
+static void print_directory(const json_t *dir)
+{
+	const char *path = field_text(dir, "path"), *other = field_text(dir, "other");
+
+	output_say("%s: changed %s", output_quote(path),
+		   format_count(field_number(dir, "changed"), "entry", "entries").text);
+	if (other[0])
+		output_say("To switch sides, run: peerfs resolve %s --whole --again --keep %s",
+			   output_quote(path), output_quote(other));
+	else
+		output_say("The history lacks part of the other side, so you cannot switch to it.");
+}
+
 void show_resolved(const json_t *answer)
 {
 	const uint64_t resolved = field_number(answer, "resolved");
 	const uint64_t unresolved = field_number(answer, "unresolved");
-	const json_t *failure, *dropped = json_object_get(answer, "dropped");
+	const json_t *failure, *dir, *dropped = json_object_get(answer, "dropped");
 	size_t listed;
 
 	if (resolved == 1)
 		output_say("resolved %s", field_text(answer, "file"));
 	else
 		output_say("resolved %s", format_count(resolved, "conflict", "conflicts").text);
+	json_array_foreach(json_object_get(answer, "directories"), listed, dir)
+	{
+		print_directory(dir);
+	}
 	for (size_t i = 0; i < json_array_size(dropped); i++)
 		print_tip("dropped ", json_array_get(dropped, i));
 	if (json_array_size(dropped))

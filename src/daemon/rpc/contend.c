@@ -53,6 +53,19 @@ const char *contend_kind_text(enum conflict_kind kind)
 	return kinds[kind].text;
 }
 
+/* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
+static struct inode_id find_unit(struct view *v, struct shown s, struct inode_id top)
+{
+	static const char *const names[] = {".hg", ".svn", ".jj"};
+	struct inode_id unit = {0, 0};
+
+	while (!inode_equal(s.id, top) && s.kind != SHOWN_ROOT && !view_find(v, s.at, &s))
+		for (size_t k = 0; k < ARRAY_LEN(names); k++)
+			if (bytes_equal((struct bytes){s.name, s.name_len}, bytes_text(names[k])))
+				unit = s.id;
+	return unit;
+}
+
 /* ---- listing ---- */
 
 static void add_version(json_t *o, struct node *n, const struct past_version *v)
@@ -150,6 +163,10 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	tell_put(o, "path", l->path);
 	(void)json_object_set_new(o, "kind", json_string(kinds[c->kind].kind));
 	(void)json_object_set_new(o, "what", json_string(kinds[c->kind].text));
+	const struct inode_id unit = find_unit(node_view(n), c->s, INODE_ROOT);
+
+	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
+		tell_put(o, "repository", l->path);
 	l->bad = add_versions(o, n, &c->s, l->path);
 	if (repo && json_array_size(repo->entries) < GROUP_MAX)
 		(void)json_array_append_new(repo->entries, o);
@@ -321,19 +338,6 @@ static bool is_below(struct view *v, const struct shown *s, struct inode_id dir)
 		if (view_find(v, up.at, &up) || up.kind == SHOWN_ROOT)
 			return false;
 	return true;
-}
-
-/* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
-static struct inode_id find_unit(struct view *v, struct shown s, struct inode_id top)
-{
-	static const char *const names[] = {".hg", ".svn", ".jj"};
-	struct inode_id unit = {0, 0};
-
-	while (!inode_equal(s.id, top) && s.kind != SHOWN_ROOT && !view_find(v, s.at, &s))
-		for (size_t k = 0; k < ARRAY_LEN(names); k++)
-			if (bytes_equal(name_of(&s), bytes_text(names[k])))
-				unit = s.id;
-	return unit;
 }
 
 /* The group of an entry. */
@@ -748,6 +752,7 @@ struct ending { /* of conflicts, as asked */
 	char file[NAME_BYTES_MAX + 1]; /* that the last one was about */
 	json_t *failed;
 	json_t *dropped; /* tips of git refs */
+	json_t *directories; /* of which one side was kept */
 	json_t *repositories; /* that the caller finishes */
 	enum exits exit; /* of the first that failed */
 	struct folders_say *say; /* why */
@@ -929,16 +934,52 @@ static void note_repository(struct ending *x, const struct gitconflict *repo)
 	(void)json_array_append_new(x->repositories, o);
 }
 
+/* Explain why a directory has no sides to choose from. */
+static const char *why_no_sides(struct ending *x, const struct regain_choice *c)
+{
+	struct host *h = x->folder->host;
+	bool any = false, has_git = false, has_unit = false, is_unit = false;
+
+	if (c->again)
+		return "the history has no earlier --whole for this directory. Leave out --again.";
+	host_lock(h);
+	for (const struct listed *l = x->all.at; l < x->all.at + x->all.count; l++) {
+		if (!inode_equal(l->unit, c->dir))
+			continue;
+		const struct inode_id unit = find_unit(node_view(host_node(h)), l->s, INODE_ROOT);
+
+		any = true;
+		has_git |= l->repo != NULL;
+		has_unit |= !inode_none(unit);
+		is_unit |= inode_equal(unit, c->dir);
+	}
+	host_unlock(h);
+	if (is_unit)
+		return "it has changed since the sides met. Choosing single files can corrupt the "
+		       "repository. Copy your work elsewhere, and clone or check it out again.";
+	if (has_unit)
+		return "it has changed since the sides met. To keep one side of the repository's "
+		       "own data and of each file in conflict, use --all on the work tree instead "
+		       "of --whole.";
+	if (has_git)
+		return "it has a git repository, whose branches peerfs merges when the sides meet. "
+		       "Use --all instead of --whole. git status then shows what is left of the "
+		       "other side.";
+	if (any)
+		return "it has changed since the sides met. To list its conflicts, run: peerfs "
+		       "conflicts";
+	return c->has_previous ? "a side was already chosen. To choose again, which also undoes "
+				 "all changes since then, add --again."
+			       : "it has no conflicts, and its latest changes are not concurrent.";
+}
+
 static const char *side_failure(enum err e)
 {
-	if (e == ERR_STALE)
-		return "it has changed since the sides met, or has no concurrent changes. Resolve "
-		       "its files one by one, or use peerfs restore --at TIME.";
 	if (e == ERR_INVAL)
 		return "--keep does not name exactly one side. Use --whole with --keep mine, "
 		       "theirs or DEVICE.";
 	if (e == ERR_NODATA)
-		return "the history no longer has all of that side. Resolve its files one by one.";
+		return "the history no longer has all of that side.";
 	if (e == ERR_UNREACHABLE)
 		return "no connected device has all files of that side. To see which devices are "
 		       "connected, run: peerfs peers";
@@ -946,42 +987,63 @@ static const char *side_failure(enum err e)
 			     : err_text(e);
 }
 
+/* Accept the conflicts below a directory.  Keeping a side may have uncovered new ones. */
+static enum err accept_below(struct host *h, struct inode_id dir, struct group *g)
+{
+	struct all left = {0};
+	enum err e = list_all(h, &left);
+
+	for (uint32_t i = 0; i < left.count && !e; i++) {
+		host_lock(h);
+		const bool below = is_below(node_view(host_node(h)), &left.at[i].s, dir);
+
+		host_unlock(h);
+		find_group(h, &left.at[i], 1, g);
+		if (below && g->count)
+			e = settle(h, g, -1, NULL);
+	}
+	all_fini(&left);
+	return e;
+}
+
 /* Keep one side of a directory, and accept the entries that are left where they are. */
 static void end_unit(struct ending *x, struct inode_id dir)
 {
 	struct host *h = x->folder->host;
-	uint64_t changed;
+	struct regain_choice c = {.dir = dir, .keep = x->ask->keep, .again = x->ask->again};
 
 	host_lock(h);
 	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++)
 		if (is_below(node_view(host_node(h)), &l->s, dir))
 			l->unit = dir;
 	host_unlock(h);
-	enum err e = regain_side(h, dir, x->ask->keep, &changed);
+	enum err e = regain_side(h, &c);
 
-	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++) {
-		if (!inode_equal(l->unit, dir))
-			continue;
-		l->asked = false;
-		find_group(h, l, 1, x->g);
-		if (!e && x->g->count)
-			e = settle(h, x->g, -1, NULL);
-	}
+	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++)
+		l->asked &= !inode_equal(l->unit, dir);
+	if (!e)
+		e = accept_below(h, dir, x->g);
 	put_path_of(x, NULL, NULL, dir);
-	x->entries += changed;
+	x->entries += c.changed;
 	x->ended += !e;
-	if (e)
-		note_failure(x, x->path,
-			     folders_failed(&x->why->released,
-					    e == ERR_STALE || e == ERR_INVAL || e == ERR_NODATA
-						    ? EXIT_CONFLICT
-						    : exits_of(e),
-					    "%s: %s",
-					    changed ? "it was only partly restored"
-						    : "nothing was changed",
-					    side_failure(e)));
-	else
-		(void)snprintf(x->file, sizeof(x->file), "the directory");
+	if (e) {
+		note_failure(
+			x, x->path,
+			folders_failed(
+				&x->why->released,
+				e == ERR_STALE || e == ERR_INVAL || e == ERR_NODATA ? EXIT_CONFLICT
+										    : exits_of(e),
+				"%s: %s",
+				c.changed ? "it was only partly restored" : "nothing was changed",
+				e == ERR_STALE ? why_no_sides(x, &c) : side_failure(e)));
+		return;
+	}
+	json_t *o = json_pack("{s:I, s:o}", "changed", (json_int_t)c.changed, "other",
+			      tell_text(c.other));
+
+	tell_put(o, "path", x->path);
+	(void)json_array_append_new(x->directories, o);
+	(void)snprintf(x->file, sizeof(x->file), "the directory");
 }
 
 static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
@@ -1208,6 +1270,7 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 	x.path = malloc(PATH_BYTES);
 	x.why = calloc(1, sizeof(*x.why));
 	x.failed = json_array();
+	x.directories = json_array();
 	x.dropped = json_array();
 	x.repositories = json_array();
 	if (!done || !x.g || !x.path || !x.why)
@@ -1222,10 +1285,13 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 				 "entries", (json_int_t)x.entries, "unresolved",
 				 (json_int_t)x.failures, "failed", x.failed, "dropped", x.dropped);
 		tell_put(*ret, "file", x.file);
+		if (json_array_size(x.directories))
+			(void)json_object_set(*ret, "directories", x.directories);
 		if (a->runs_git)
 			(void)json_object_set(*ret, "repositories", x.repositories);
 	}
 	json_decref(x.repositories);
+	json_decref(x.directories);
 	json_decref(x.failed);
 	json_decref(x.dropped);
 	free(x.why);

@@ -19,6 +19,7 @@ struct contend_ask {
 	const char *keep;
 	bool all;
 	bool whole_directories; /* each path is a directory of which one side stays */
+	bool again; /* choose among the sides that it had at the previous choice */
 	bool runs_git; /* the caller finishes the "repositories" of the answer */
 	bool has_run_git; /* it has merged reftables, so a path may have no conflict left */
 };

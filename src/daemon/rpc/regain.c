@@ -22,6 +22,7 @@
 #include <stdlib.h>
 
 #define READ_BYTES (1u << 20)
+#define LISTING_BYTES_MAX (1u << 30)
 #define READ_MS 20000 /* without a byte that comes */
 #define READ_REST_MS 20 /* between two attempts to read */
 #define POUR_MS 60000 /* without a byte that is taken */
@@ -578,7 +579,7 @@ static bool next_item(const struct map *plan, struct bytes *path, struct sides_i
 }
 
 /* Replace *plan with a new one, and fetch the contents that it needs. */
-static enum err prepare_side(struct host *h, struct inode_id dir, const char *keep,
+static enum err prepare_side(struct host *h, const struct regain_choice *c, struct bytes listing,
 			     struct map **plan)
 {
 	struct sides_item item;
@@ -588,8 +589,9 @@ static enum err prepare_side(struct host *h, struct inode_id dir, const char *ke
 	if (!*plan)
 		return fail(ERR_NOMEM);
 	host_lock(h);
-	enum err e = node_may_write(host_node(h)) ? node_sides_plan(host_node(h), dir, keep, *plan)
-						  : fail(ERR_ROFS);
+	enum err e = node_may_write(host_node(h))
+			     ? node_sides_plan(host_node(h), c->dir, c->keep, listing, *plan)
+			     : fail(ERR_ROFS);
 
 	host_unlock(h);
 	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
@@ -636,6 +638,13 @@ static enum err apply_item(struct host *h, struct inode_id dir, struct bytes pat
 	return e;
 }
 
+/* Another inode is not overwritten, because it may have further hard links. */
+static bool needs_removal(const struct sides_item *item)
+{
+	return item->present.type &&
+	       !(item->wanted.type && inode_equal(item->present.inode, item->wanted.inode));
+}
+
 static enum err apply_plan(struct host *h, struct inode_id dir, const struct map *plan,
 			   uint64_t *changed)
 {
@@ -649,12 +658,10 @@ static enum err apply_plan(struct host *h, struct inode_id dir, const struct map
 	for (struct bytes path = bytes_text(""); all && next_item(plan, &path, &all[count].item);)
 		if (!all[count].item.is_same)
 			all[count++].path = path;
-	/* Another inode is not overwritten, because it may have further hard links. */
 	for (size_t k = count; !e && k-- > 0;) {
 		const struct sides_item *item = &all[k].item;
 
-		if (!item->present.type ||
-		    (item->wanted.type && inode_equal(item->present.inode, item->wanted.inode)))
+		if (!needs_removal(item))
 			continue;
 		e = apply_item(h, dir, all[k].path, item, true);
 		*changed += !e;
@@ -663,23 +670,109 @@ static enum err apply_plan(struct host *h, struct inode_id dir, const struct map
 		if (!all[k].item.wanted.type)
 			continue;
 		e = apply_item(h, dir, all[k].path, &all[k].item, false);
-		*changed += !e;
+		*changed += !e && !needs_removal(&all[k].item);
 	}
 	free(all);
 	return e;
 }
 
-enum err regain_side(struct host *h, struct inode_id dir, const char *keep, uint64_t *ret_changed)
+static bool is_saved(void *arg)
+{
+	const struct put_attempt *a = arg;
+
+	host_lock(a->host);
+	const bool is_written = node_is_written(host_node(a->host), a->inode);
+
+	host_unlock(a->host);
+	return !is_written;
+}
+
+/* List the sides in a file, and remove it.  The history then has it on every device, for as long as
+ * the versions that it names. */
+static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret)
+{
+	const struct bytes name = bytes_text(SIDES_FILE);
+	struct event removal = {.kind = EV_UNLINK, .by_daemon = true, .name = {dir, name}};
+	struct event ev = {.kind = EV_MAKE,
+			   .by_daemon = true,
+			   .make = {.dir = dir, .name = name, .open = true, .write = true}};
+
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	host_lock(h);
+	enum err e = node_sides_list(host_node(h), dir, ret);
+
+	host_unlock(h);
+	if (e)
+		return e;
+	(void)!host_step(h, &removal); /* a crash may have left one */
+	e = host_step(h, &ev);
+	if (e)
+		return e;
+	for (size_t off = 0; !e && off < ret->len; off += READ_BYTES)
+		e = host_write(h, ev.make.inode,
+			       (struct bytes){ret->at + off, MIN(ret->len - off, READ_BYTES)},
+			       &(struct event){.kind = EV_WRITE,
+					       .write = {.file = ev.make.file, .off = off}});
+	const enum err released = host_release(h, ev.make.file, true);
+
+	e = e ? e : released;
+	if (!e &&
+	    !host_wait(h,
+		       (struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
+		       is_saved, &(struct put_attempt){.host = h, .inode = ev.make.inode}))
+		e = fail(ERR_TIMEDOUT);
+	const enum err removed = host_step(h, &removal);
+
+	return e ? e : removed;
+}
+
+/* Look for the listing of the previous choice, and read it if c->again is set. */
+static enum err load_listing(struct host *h, struct regain_choice *c, struct wr *ret)
+{
+	struct past_version version = {0};
+	struct past_entry file;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	c->has_previous = !past_lookup(v, &(struct past_dir){1, {c->dir}}, bytes_text(SIDES_FILE),
+				       PAST_NOW, &file) &&
+			  !past_version(v, file.inode, PAST_NOW, &version);
+	host_unlock(h);
+	const struct dot dot = version.dot;
+
+	past_version_fini(&version);
+	if (!c->again || !c->has_previous)
+		return c->again ? ERR_STALE : ERR_OK;
+	const enum err e = regain_fetch(h, file.inode, dot);
+
+	return e ? e : host_read_version(h, file.inode, dot, LISTING_BYTES_MAX, ret);
+}
+
+enum err regain_side(struct host *h, struct regain_choice *c)
 {
 	struct map *plan = NULL;
-	enum err e = prepare_side(h, dir, keep, &plan);
+	struct wr listing = {0};
+	enum err e = load_listing(h, c, &listing);
 
-	*ret_changed = 0;
-	if (!e) /* the directory may have changed during the downloads */
-		e = prepare_side(h, dir, keep, &plan);
-	if (!e)
-		e = apply_plan(h, dir, plan, ret_changed);
+	/* Plan twice, because the directory may change during the downloads. */
+	for (int pass = 0; pass < 2 && !e; pass++)
+		e = prepare_side(h, c, wr_view(&listing), &plan);
+	if (!e && !listing.len) {
+		(void)map_del(plan, bytes_text("/" SIDES_FILE));
+		e = save_listing(h, c->dir, &listing);
+	}
+	if (!e) {
+		host_lock(h);
+		const uint64_t other = node_sides_other(host_node(h), wr_view(&listing), c->keep);
+
+		if (other)
+			(void)node_author(host_node(h), other, c->other);
+		host_unlock(h);
+		e = apply_plan(h, c->dir, plan, &c->changed);
+	}
 	map_free(plan);
+	wr_fini(&listing);
 	return e;
 }
 

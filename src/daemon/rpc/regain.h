@@ -21,10 +21,17 @@ enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) 
 /* Do that, and make the version the current one of an existing file. */
 enum err regain_put(struct host *h, const struct shown *file,
 		    const struct past_version *version) MUST_USE;
-/* Undo the other sides' concurrent changes below a directory, and count the changed entries.  The
- * errors are those of node_sides_plan() and of local operations, and ERR_UNREACHABLE. */
-enum err regain_side(struct host *h, struct inode_id dir, const char *keep,
-		     uint64_t *ret_changed) MUST_USE;
+struct regain_choice {
+	struct inode_id dir;
+	const char *keep;
+	bool again; /* choose among the sides of the previous choice; ERR_STALE if there is none */
+	bool has_previous; /* result: the history has such a choice */
+	uint64_t changed; /* result: the number of entries */
+	char other[MEMBER_NAME_MAX + 1]; /* result: a side that can be chosen instead, or "" */
+};
+/* Undo the other sides' concurrent changes below a directory.  The errors are those of
+ * node_sides_plan() and of local operations, and ERR_UNREACHABLE. */
+enum err regain_side(struct host *h, struct regain_choice *c) MUST_USE;
 /* Write the bytes of a version to a descriptor; a pipe, so that no path is touched here. */
 struct regain_version {
 	const char *path; /* any in the folder */

@@ -149,6 +149,7 @@ static enum exits resolve(struct asked *a, bool whole_directories)
 		.paths = paths,
 		.keep = path_in(a, "keep", 0),
 		.whole_directories = whole_directories,
+		.again = whole_directories && json_is_true(json_object_get(a->parameters, "again")),
 		.runs_git = json_is_true(json_object_get(a->parameters, "runs_git")),
 		.has_run_git = json_is_true(json_object_get(a->parameters, "has_run_git")),
 		.all = json_is_true(json_object_get(a->parameters, "all"))};

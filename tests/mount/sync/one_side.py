@@ -3,13 +3,14 @@
 
 import os
 import random
+import shlex
 import shutil
 import subprocess
 
 import pytest
 
 from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
-from git_workload import apart
+from git_workload import apart, git
 from released import Released
 
 
@@ -88,25 +89,35 @@ def whole_directory_is_as_one_side_had_it(make):
             for d in a, b:
                 write(d.path(name, d.name), b"last")
                 had[name, d] = tree(d.path(name))
-    for name, die in dice.items():
-        user, side = die.choice((a, b)), die.choice((a, b))
+
+    def choose(name, side, *flags):
+        die = dice[name]
+        user = die.choice((a, b))
         keep = die.choice(("mine" if user is side else "theirs", side.name))
-        user.run("resolve", user.path(name), "--whole", "--keep", keep, code=None)
+        user.run("resolve", user.path(name), "--whole", "--keep", keep, *flags, code=None)
         differ = tree(user.path(name)).items() ^ had[name, side].items()
         # A directory that both sides have removed may come back empty.
         differ = [(path, entry) for path, entry in differ if entry[1] is not None
                   or entry in (had[name, a].get(path), had[name, b].get(path))]
         if user.code or differ:
             wrong.append(f"{name}, {user.name} keeps {keep}: {[*dict(differ)]} {user.error}")
-    assert not wrong, "\n".join(wrong)
-    same(a, b)
-    assert not conflicts(a)
+
+    order = {name: die.sample((a, b), 2) for name, die in dice.items()}
+    for turn in range(3):
+        for name in dice:
+            choose(name, order[name][turn % 2], *["--again"][:turn])
+        assert not wrong, f"turn {turn}: " + "\n".join(wrong)
+        same(a, b)
+        assert not conflicts(a), (turn, conflicts(a))
+        for name, die in dice.items():
+            change(die, a.path(name))
+        same(a, b)
 
 
 @helper
-def refuses(device, name, keep, reason):
+def refuses(device, name, keep, reason, *flags):
     before = sorted(os.listdir(device.path(name)))
-    device.run("resolve", device.path(name), "--whole", "--keep", keep, code=None)
+    device.run("resolve", device.path(name), "--whole", "--keep", keep, *flags, code=None)
     assert "nothing was changed: " + reason in device.error
     assert sorted(os.listdir(device.path(name))) == before
 
@@ -132,10 +143,52 @@ def whole_directory_refuses_and_is_restorable(make):
     with open(a.path("open", "beta"), "ab"):
         refuses(a, "open", "mine", "a file in it is being written")
     same(a, b)
-    a.run("resolve", a.path("open"), "--whole", "--keep", "mine")
+    refuses(a, "open", "mine", "the history has no earlier --whole", "--again")
+    changed = 2 + (read(a.path("open", "both")) == b"beta")
+    assert a.json("resolve", a.path("open"), "--whole", "--keep", "mine")["directories"] == [
+        {"path": a.path("open"), "changed": changed, "other": "beta"}]
     assert sorted(os.listdir(a.path("open"))) == ["alpha", "both", "old"]
     a.run("restore", a.path("open", "beta"))
     assert read(a.path("open", "beta")) == b"beta"
+    refuses(a, "open", "theirs", "a side was already chosen")
+    write(a.path("open", "later"), b"later")
+    same(a, b)
+    a.run("resolve", a.path("open"), "--whole", "--again", "--keep", "theirs")
+    assert sorted(os.listdir(a.path("open"))) == ["beta", "both", "old"]
+    a.run("restore", a.path("open", "later"))
+    assert read(a.path("open", "later")) == b"later"
+
+
+@pytest.mark.slow(3)
+def damaged_listings_change_nothing(make):
+    a, b = pair(make)
+    os.mkdir(a.path("d"))
+    with apart(a, b):
+        for d in a, b:
+            write(d.path("d", d.name), b"work")
+    a.run("resolve", a.path("d"), "--whole", "--keep", "mine")
+    path = a.path("d", ".peerfs-sides")
+    a.run("restore", path)
+    good = read(path)
+    for bad in (good[:20], *(good.replace(b"/beta", name)
+                             for name in (b"/../x", b"xbeta", b"/////", b"/b\0ta", b"/beta1"))):
+        write(path, bad)
+        same(a, b)
+        refuses(a, "d", "theirs", "", "--again")
+
+
+def whole_directory_says_why_it_has_no_sides(make):
+    a, b = pair(make)
+    os.mkdir(a.path("calm"))
+    git(a.dir, "init", "-q", "r")
+    git(a.path("r"), "commit", "--allow-empty", "-qm", "base")
+    with apart(a, b):
+        for d in a, b:
+            git(d.path("r"), "commit", "--allow-empty", "-qm", d.name)
+    refuses(a, "calm", "mine", "it has no conflicts")
+    refuses(a, "r", "mine", "it has a git repository")
+    a.run("resolve", a.path("r"), "--all", "--keep", "mine")
+    assert not conflicts(a)
 
 
 @pytest.mark.slow(3)
@@ -153,7 +206,8 @@ def whole_directory_needs_all_versions(make):
 
 
 @pytest.mark.slow(5)
-def mercurial_is_resolved_as_a_whole(make):
+@pytest.mark.parametrize("flag", ["--all", "--whole"])
+def mercurial_is_resolved_as_a_whole(make, flag):
     """Looking at the damage first does not count as a change."""
     if not shutil.which("hg"):
         skip("needs hg")
@@ -172,7 +226,38 @@ def mercurial_is_resolved_as_a_whole(make):
             hg(d, "commit", "-qAm", d.name)
     hg(b, "summary", check=False)
     same(a, b)
-    b.run("resolve", b.dir, "--all", "--keep", "theirs")
+    hints = b.run("conflicts")
+    assert hints.count(f"resolve {b.dir} --whole") == 1 and "To resolve one" not in hints
+    said = b.run("resolve", b.dir, flag, "--keep", "theirs")
     hg(b, "verify")
     assert hg(b, "log", "-r", "::.", "-T", "{desc} ") == "base alpha "
     assert not conflicts(b)
+    for user, side, other in (a, "beta", "alpha"), (b, "alpha", "beta"):
+        same(a, b)
+        user.stop()
+        user.start()
+        same(a, b)
+        command = said.split("To switch sides, run: peerfs ")[1]
+        said = user.run(*shlex.split(command.replace((b if user is a else a).dir, user.dir)))
+        hg(user, "verify")
+        assert hg(user, "log", "-T", "{desc} ") == side + " base "
+        assert hg(user, "status") == ("" if flag == "--whole" else f"? {other}\n")
+
+
+@pytest.mark.slow(5)
+def large_directory_switches_sides_on_the_other_device(make):
+    """Neither the listing, of over a megabyte, nor the contents travel with the changes."""
+    a, b = pair(make)
+    deep = a.path("d", *["x" * 250] * 12)
+    os.makedirs(deep)
+    for k in range(200):
+        write(f"{deep}/{k}", b"")
+    with apart(a, b):
+        for d in a, b:
+            write(d.path("d", "both"), os.urandom(300000))
+        had = tree(b.path("d"))
+    a.run("resolve", a.path("d"), "--whole", "--keep", "mine")
+    same(a, b)
+    b.run("resolve", b.path("d"), "--whole", "--again", "--keep", "mine")
+    same(a, b)
+    assert tree(a.path("d")) == had
