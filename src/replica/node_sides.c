@@ -319,6 +319,11 @@ static void want_ended(struct sides *s, struct inode_id dir, struct bytes name, 
 		if ((is_created && !is_kept(s, &birth)) || has_kept_removal(s, &h) ||
 		    (!is_copy && has_kept_end(s, &h)))
 			continue;
+		/* If the chosen side had a file here, it has removed the directory too. */
+		const enum inode_type had = get_item(s).wanted.type;
+
+		if (h.type == TYPE_DIR && had && had != TYPE_DIR)
+			continue;
 		if (h.moved && !is_copy)
 			rows_fail(s->v, map_put(s->moved, RAW(h.inode), bytes_text("")));
 		if (is_copy ? is_created && get_item(s).present.type == TYPE_FILE &&
