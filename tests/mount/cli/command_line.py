@@ -10,6 +10,8 @@ import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from devices import PATIENCE, PEERFS, SOURCE, eventually, helper, pair, read, write
 from terminal import Terminal
 
