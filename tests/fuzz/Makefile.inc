@@ -34,6 +34,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_sqlite \
 	tests/fuzz/fuzz_gitref \
 	tests/fuzz/fuzz_floor \
+	tests/fuzz/fuzz_sides \
 	tests/fuzz/fuzz_returning \
 	tests/fuzz/fuzz_ignore \
 	tests/fuzz/fuzz_conf \
@@ -114,6 +115,7 @@ tests_fuzz_fuzz_s3_response_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_s3_settings_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_scan_SOURCES = tests/fuzz/fuzz_scan.c $(FUZZ_SITE)
 tests_fuzz_fuzz_scan_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
+tests_fuzz_fuzz_sides_LDADD = $(FUZZ_MAIN) $(LDADD)
 tests_fuzz_fuzz_snapshot_SOURCES = tests/fuzz/fuzz_snapshot.c tests/fuzz/lone_view.h
 tests_fuzz_fuzz_snapshot_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_sqlite_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)

@@ -75,7 +75,8 @@ def whole_directory_is_as_one_side_had_it(make):
     a, b = pair(make)
     first = int(os.environ.get("SEED", "1"))
     count = int(os.environ.get("ROUNDS", "200" if FULL else "16"))
-    dice = {f"d{seed}": random.Random(seed) for seed in range(first, first + count)}
+    seeds = *range(first, first + count), 271, 640  # these two reach rare cases
+    dice = {f"d{seed}": random.Random(seed) for seed in seeds}
     had, wrong = {}, []
     for name, die in dice.items():
         os.mkdir(a.path(name))
