@@ -3,6 +3,7 @@
 #ifndef BYTES_H
 #define BYTES_H
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -61,12 +62,18 @@ static inline void bytes_put_be64(uint8_t p[8], uint64_t v)
 
 static inline uint32_t bytes_get_u32(const uint8_t p[4])
 {
-	return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
+	uint32_t value;
+
+	memcpy(&value, p, sizeof(value)); /* a sanitizer checks one load, not each byte */
+	return le32toh(value);
 }
 
 static inline uint64_t bytes_get_u64(const uint8_t p[8])
 {
-	return bytes_get_u32(p) | (uint64_t)bytes_get_u32(p + 4) << 32;
+	uint64_t value;
+
+	memcpy(&value, p, sizeof(value));
+	return le64toh(value);
 }
 
 static inline uint64_t bytes_get_be64(const uint8_t p[8])

@@ -19,7 +19,7 @@ varied --runs $((seeds / 50)) --twice || exit 1
 "$sim" --seed 1 --runs $((seeds / 25)) --small --mixed --collect --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --helper || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --checkpoints || exit 1
-"$sim" --seed 1 --runs $((seeds / 250)) --small --checkpoints --twice || exit 1
+"$sim" --seed 1 --runs $(((seeds + 249) / 250)) --small --checkpoints --twice || exit 1
 "$sim" --seed 1 --runs $((seeds / 50)) --small --mixed --checkpoints --hand-over || exit 1
 "$sim" --seed 1 --runs $((seeds / 5)) --deaths || exit 1
 if [ -n "$PEERFS_FULL" ]; then
