@@ -436,7 +436,10 @@ static enum err count_name(struct purge_plan *p)
 	if (!history_names_next(p->view, &p->names, &name)) {
 		p->phase = VERSIONS;
 	} else if (history_purge_has_name(p->result.list, &name)) {
-		find_item(p, name.inode)->names++;
+		struct purge_item *item = find_item(p, name.inode);
+
+		assert(item);
+		item->names++;
 		p->result.has_news |= !history_purge_has_name(p->config.earlier, &name);
 	}
 	return p->view->bad;
@@ -451,6 +454,7 @@ static enum err count_version(struct purge_plan *p, struct inode_id file,
 		return ERR_OK;
 	struct purge_item *item = find_item(p, listed);
 
+	assert(item);
 	item->versions++;
 	item->bytes += MIN(manifest_size(version->content), INT64_MAX - item->bytes);
 	p->result.has_news |=
