@@ -23,7 +23,8 @@
 
 #define THREADS 6
 #define WINDOW_FIRST 1u /* one block */
-#define WINDOW_SECOND (256u << 10)
+#define WINDOW_SECOND 2u /* one more, because even a small file may have two */
+#define WINDOW_THIRD (256u << 10)
 #define WINDOW_MIN (1u << 20)
 #define WINDOW_MAX (8u << 20)
 #define WINDOW_USEC UINT64_C(4000000) /* that a download should take at most */
@@ -296,8 +297,10 @@ static bool range_after(struct downloads *d, const struct range *range, struct r
 {
 	struct usage *usage = remote_usage(d->c.remote);
 	const uint32_t window_max = d->window_max;
-	const uint32_t larger =
-		range->window == WINDOW_FIRST ? WINDOW_SECOND : MAX(2 * range->window, WINDOW_MIN);
+	const uint32_t larger = range->window == WINDOW_FIRST ? WINDOW_SECOND
+				: range->window == WINDOW_SECOND
+					? WINDOW_THIRD
+					: MAX(2 * range->window, WINDOW_MIN);
 	struct usage_pack pack;
 
 	*ret = (struct range){
