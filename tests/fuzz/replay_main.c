@@ -38,8 +38,9 @@ static void run(const uint8_t *data, size_t size)
 
 static void run_variants(uint8_t *data, size_t size)
 {
-	size_t step = size / VARIANTS_MAX + 1;
-	size_t bit_step = size * 8 / VARIANTS_MAX + 1;
+	const size_t sample = getenv("PEERFS_SAMPLE") ? 7 : 1;
+	size_t step = (size / VARIANTS_MAX + 1) * sample;
+	size_t bit_step = (size * 8 / VARIANTS_MAX + 1) * sample;
 
 	run(data, size);
 	for (size_t len = 0; len < size; len += step)

@@ -272,6 +272,8 @@ void crashfix_show(struct host *h, char *to, size_t size)
 
 /* ---- every moment ---- */
 
+#define SAMPLE_STEP 7 /* no multiple of the number of cuts */
+
 enum cut { CUT_KILL, CUT_ALL, CUT_NAMES, CUT_PAGES, CUT_RANDOM };
 
 static void choose_fates(unsigned cut, size_t calls, struct rng *rng, enum fate *fates, size_t open)
@@ -308,6 +310,7 @@ static bool explore_call(const struct exploration *x, size_t calls, struct map *
 			 struct rng *rng)
 {
 	const size_t open = witness_open(calls);
+	const bool is_sampled = getenv("PEERFS_SAMPLE") && !x->quiet && calls != x->to;
 	enum fate *room = calloc(open + 1, sizeof(*room));
 	bool good = true;
 
@@ -322,6 +325,8 @@ static bool explore_call(const struct exploration *x, size_t calls, struct map *
 		if (map_get(seen, BYTES_OF(key), &value))
 			continue;
 		OK(map_put(seen, BYTES_OF(key), BYTES_OF(key)));
+		if (is_sampled && map_count(seen) % SAMPLE_STEP)
+			continue;
 		good = is_good(x, calls, fates);
 		if (!good && !x->quiet)
 			fprintf(stderr, "bad state: cut %u after call %zu (%s)\n", cut, calls,

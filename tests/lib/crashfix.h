@@ -46,6 +46,7 @@ void crashfix_show(struct host *h, char *to, size_t size);
  * Kill the daemon and cut the power after each of the calls [from, to] that witness.c has noted,
  * and run check() on each resulting store in a process of its own.  No folder may be open.  A power
  * cut takes everything that was not synced, only the names, only the pages, and random parts.
+ * With PEERFS_SAMPLE=1, only some of the states before the last call are checked.
  */
 struct exploration {
 	size_t from, to;
@@ -54,7 +55,7 @@ struct exploration {
 	unsigned random_cuts; /* for each call */
 	bool quiet; /* a bad state is expected */
 };
-/* Returns the number of different states that were checked, or -1 at the first bad one. */
+/* Returns the number of different states, or -1 at the first bad one. */
 int crashfix_explore(const struct exploration *x);
 
 #endif
