@@ -512,14 +512,18 @@ static void test_a_bad_object_is_repaired_from_the_cache(void **state)
 static void test_a_bad_download_spares_the_good_cached_copy(void **state)
 {
 	(void)state;
-	const unsigned before = put(20 * KIB), first = put(20 * KIB);
+	put(10 * KIB);
+	put(10 * KIB);
+	const unsigned first = put(20 * KIB);
 
 	put(100 * KIB);
 	put(50 * KIB);
 	set();
-	flip("00000001", 10 * KIB);
-	OK(check_start(before, sizes[before])); /* so that the next download has all other files */
-	downloads_wait_idle(host->downloads);
+	for (unsigned k = 0; k < first; k++) { /* so that the next download has all other files */
+		flip("00000001", (10 * k + 7) * KIB);
+		OK(check_start(k, sizes[k]));
+		downloads_wait_idle(host->downloads);
+	}
 	flip("00000001", 30 * KIB); /* the first file and the last */
 	flip("00000001", 170 * KIB);
 	fake_objects_corrupt(bucket, object(0), 100 * KIB); /* the second file */
