@@ -82,7 +82,8 @@ def ordinary_programs_read_the_past(make):
     assert subprocess.check_output([past(b, when, "symlink")]) == b"old\n"
     commands = ['cp -a "$0/." "$1"', 'tar -C "$0" -cf - . --format=posix | tar -C "$1" -xpf -']
     if shutil.which("rsync"):
-        commands.append('rsync -a "$0/" "$1"')
+        # By default, rsync does not set a time that is already in the right second.
+        commands.append('rsync -a --modify-window=-1 "$0/" "$1"')
     for number, command in enumerate(commands):
         out = os.path.join(b.home, f"out{number}")
         os.mkdir(out)
