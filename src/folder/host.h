@@ -12,7 +12,7 @@
 #include "net/link.h"
 #include "os/eventcount.h"
 #include "replica/node.h"
-#include "replica/tree/conflicts.h"
+#include "replica/tree/query/conflicts.h"
 #include "store/files.h"
 #include "store/marks.h"
 

@@ -71,8 +71,8 @@ static enum err erase_data_log(struct host *h, struct host_erase *state)
 }
 
 /*
- * A round waits for the batches of tombstones that exist at its start (replica/tree/forget.c).  A
- * directory follows in the round after its entries.  The list never empties while programs keep
+ * A round waits for the batches of tombstones that exist at its start (replica/tree/view/forget.c).
+ * A directory follows in the round after its entries.  The list never empties while programs keep
  * deleting files or hold a deleted one open, so the rounds are limited.  Call it under the lock.
  */
 static enum err watch_tombstones(struct host *h, struct host_erase *state)

@@ -8,7 +8,7 @@
  */
 #include "folder/host_impl.h"
 #include "replica/node_git.h"
-#include "replica/tree/gitpacked.h"
+#include "replica/tree/git/gitpacked.h"
 
 #define READ_BYTES (128u << 10)
 

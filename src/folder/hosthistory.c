@@ -15,7 +15,7 @@
 #include "replica/node_clock.h"
 #include "replica/retention/history_gap.h"
 #include "replica/tree/notes.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/view/thin.h"
 
 /* ---- expiry ---- */
 

@@ -6,13 +6,13 @@
  * no trace, so this module keeps track of that time.  Thinning removes single versions, and leaves
  * a gap that a search can find.
  *
- * Moments are those of replica/tree/past.h.  Call all functions without the folder lock.
+ * Moments are those of replica/tree/query/past.h.  Call all functions without the folder lock.
  */
 #ifndef HOSTHISTORY_H
 #define HOSTHISTORY_H
 
 #include "folder/host.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 
 #define HOSTHISTORY_DEPTH_MAX 2048 /* levels of a walk through the history */
 

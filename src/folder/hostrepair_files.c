@@ -18,7 +18,7 @@
 #include "folder/tour.h"
 #include "replica/node_plain.h"
 #include "replica/node_salvage_redo.h"
-#include "replica/tree/gitdir.h"
+#include "replica/tree/query/gitdir.h"
 
 #define COPY_BYTES (256u << 10)
 #define TEMPORARY ".peerfs-repair.tmp" /* in the root */

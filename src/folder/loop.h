@@ -43,7 +43,7 @@ struct folder {
 	struct map *traffic; /* device -> struct loop_traffic of its ended sessions */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */
-	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/space.c */
+	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/contents/space.c */
 	unsigned users;
 	bool leaving;
 };

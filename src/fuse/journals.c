@@ -27,7 +27,7 @@
 #include "fuse/callers.h"
 #include "os/report.h"
 #include "replica/content/sidecars.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 #include <fcntl.h>
 #include <stdatomic.h>
 

@@ -24,7 +24,7 @@
 #include "replica/node_manifest.h"
 #include "replica/node_parts.h"
 #include "replica/node_rebuild.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/view/thin.h"
 
 /* ---- hooks ---- */
 

@@ -16,9 +16,9 @@
  */
 #include "replica/node_absent.h"
 #include "replica/node_impl.h"
-#include "replica/tree/gitdir.h"
-#include "replica/tree/move.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/write/move.h"
 
 #define CHECKED_CHUNKS 65536 /* of all versions, in one query */
 

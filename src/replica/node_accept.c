@@ -20,7 +20,7 @@
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 #include "replica/rescue/unseen.h"
-#include "replica/tree/alerts.h"
+#include "replica/tree/view/alerts.h"
 
 void node_accept_head(struct node *n, struct hash *ret)
 {

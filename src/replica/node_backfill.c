@@ -47,7 +47,7 @@
 #include "replica/node_thin.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/history_gap.h"
-#include "replica/tree/history_pages.h"
+#include "replica/tree/pages/history_pages.h"
 
 #define SECOND_USEC UINT64_C(1000000)
 #define PAGE_BYTES (64u << 10)

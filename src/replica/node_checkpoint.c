@@ -30,7 +30,7 @@
 #include "replica/oplog/log_ended.h"
 #include "replica/rescue/unseen.h"
 #include "replica/retention/rescue_list.h"
-#include "replica/tree/alerts.h"
+#include "replica/tree/view/alerts.h"
 
 #define SECOND UINT64_C(1000000)
 #define SLICE_USEC 8000 /* from the start of one slice of work to the next */

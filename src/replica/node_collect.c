@@ -23,8 +23,8 @@
 #include "replica/node_manifest.h"
 #include "replica/node_purge.h"
 #include "replica/node_thin.h"
-#include "replica/tree/alerts.h"
-#include "replica/tree/history_purge.h"
+#include "replica/tree/history/history_purge.h"
+#include "replica/tree/view/alerts.h"
 #include <stdlib.h>
 
 #define SECOND_USEC UINT64_C(1000000)

@@ -28,8 +28,8 @@
 #include "replica/node_impl.h"
 #include "replica/node_parts.h"
 #include "replica/oplog/log_base.h"
-#include "replica/tree/holding.h"
-#include "replica/tree/superseded.h"
+#include "replica/tree/query/holding.h"
+#include "replica/tree/query/superseded.h"
 
 #define ID_PREFIX_LEN 4 /* finds the block's row */
 #define FINGERPRINT_LEN (ID_PREFIX_LEN + 8)

@@ -20,8 +20,8 @@
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/history_gap.h"
-#include "replica/tree/history_pages.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/pages/history_pages.h"
 
 #define PAGE_HASH_LEN 16
 

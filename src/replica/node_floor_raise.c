@@ -19,7 +19,7 @@
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
-#include "replica/tree/history_pages.h"
+#include "replica/tree/pages/history_pages.h"
 
 #define PAGE_BYTES (256u << 10)
 #define ROOM_BYTES (4 * PAGE_BYTES) /* a page, the uses and the floor */

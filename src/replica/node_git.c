@@ -17,11 +17,11 @@
 #include "replica/node_git.h"
 #include "base/room.h"
 #include "replica/node_impl.h"
-#include "replica/tree/gitdir.h"
-#include "replica/tree/gitobjects.h"
-#include "replica/tree/gitstack.h"
+#include "replica/tree/git/gitobjects.h"
+#include "replica/tree/git/gitstack.h"
 #include "replica/tree/names.h"
-#include "replica/tree/unchanged.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/undo/unchanged.h"
 
 #define STALL_USEC (UINT64_C(5) * 1000 * 1000) /* stop waiting for bundles that do not come */
 #define BUSY_USEC (UINT64_C(2) * 1000 * 1000) /* retry for a file that is being written */

@@ -22,7 +22,7 @@
 #define NODE_GUARD_H
 
 #include "replica/oplog/log.h"
-#include "replica/tree/revert.h"
+#include "replica/tree/undo/revert.h"
 
 struct node;
 

@@ -31,8 +31,8 @@
 #include "replica/retention/working_set.h"
 #include "replica/transfer/mirror.h"
 #include "replica/transfer/relay.h"
-#include "replica/tree/alert_rows.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/alert_rows.h"
+#include "replica/tree/history/history.h"
 #include "replica/tree/notes.h"
 #include "replica/write_state.h"
 

@@ -11,9 +11,9 @@
 #include "codec/manifest.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
-#include "replica/tree/history_rows.h"
-#include "replica/tree/reg.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/history/history_rows.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/view/thin.h"
 
 #define STEP_ROWS 256
 #define AWAITED_MAX 256 /* blocks; a new current version has to queue after them */

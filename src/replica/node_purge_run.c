@@ -34,7 +34,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/node_purge_impl.h"
-#include "replica/tree/history_purge.h"
+#include "replica/tree/history/history_purge.h"
 
 #define RETRY_USEC UINT64_C(5000000)
 /* A round leaves up to one unused block in 400 (block_filter.h), and the first may have begun

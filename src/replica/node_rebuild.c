@@ -25,7 +25,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_tree.h"
 #include "replica/oplog/log_rebuild.h"
-#include "replica/tree/history_pages.h"
+#include "replica/tree/pages/history_pages.h"
 
 #define HISTORY_PAGE_BYTES (32u << 10)
 

@@ -8,7 +8,7 @@
  */
 #include "replica/node_salvage_redo.h"
 #include "replica/node_impl.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
 
 /* The log does not list the records in and after a gap, but their author had seen them. */
 static bool was_seen(const struct redo *r, struct dot dot, const struct origin *head)

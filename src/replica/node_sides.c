@@ -23,9 +23,9 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/node_impl.h"
-#include "replica/tree/ancestor.h"
 #include "replica/tree/names.h"
-#include "replica/tree/unchanged.h"
+#include "replica/tree/query/ancestor.h"
+#include "replica/tree/undo/unchanged.h"
 
 #define SIDES_MAX 64
 #define RAW(object) ((struct bytes){(const uint8_t *)&(object), sizeof(object)})

@@ -3,7 +3,7 @@
 #ifndef NODE_THIN_H
 #define NODE_THIN_H
 
-#include "replica/tree/thin.h"
+#include "replica/tree/view/thin.h"
 
 struct node;
 

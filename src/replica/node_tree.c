@@ -6,7 +6,7 @@
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
-#include "replica/tree/recent.h"
+#include "replica/tree/merge/recent.h"
 #include "replica/tree/times.h"
 
 /* ---- hooks ---- */

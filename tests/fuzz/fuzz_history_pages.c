@@ -2,8 +2,8 @@
 /* fuzz_history_pages.c - a page of the history, as a peer or the journal supplies it */
 #include "codec/hlc.h"
 #include "lone_view.h"
-#include "replica/tree/changes.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/query/changes.h"
 #include "snapshotfix.h"
 
 #define DEPTH_MAX 2

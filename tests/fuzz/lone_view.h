@@ -4,8 +4,8 @@
 #ifndef LONE_VIEW_H
 #define LONE_VIEW_H
 
-#include "replica/tree/local.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
+#include "replica/tree/write/local.h"
 
 #define LONE_WRITER UINT64_C(0x7a7a7a7a7a7a7a7a)
 

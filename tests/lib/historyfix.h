@@ -4,8 +4,8 @@
 #define HISTORYFIX_H
 
 #include "codec/manifest.h"
-#include "replica/tree/history.h"
-#include "replica/tree/past.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/query/past.h"
 #include "viewfix.h"
 
 static inline struct bytes text_of(const struct history_version *h)

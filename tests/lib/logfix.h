@@ -4,7 +4,7 @@
 #define LOGFIX_H
 
 #include "replica/oplog/log.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

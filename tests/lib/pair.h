@@ -11,7 +11,7 @@
 #define PAIR_H
 
 #include "replica/node.h"
-#include "replica/tree/conflicts.h"
+#include "replica/tree/query/conflicts.h"
 
 #define PAIR_CHUNK (16u << 10) /* its sealer cuts at multiples of this */
 #define PAIR_HELD_MAX 16

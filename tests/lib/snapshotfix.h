@@ -7,7 +7,7 @@
 #ifndef SNAPSHOTFIX_H
 #define SNAPSHOTFIX_H
 
-#include "replica/tree/history_pages.h"
+#include "replica/tree/pages/history_pages.h"
 
 static inline struct bytes pages_next(struct rd *pages)
 {

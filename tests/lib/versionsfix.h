@@ -5,8 +5,8 @@
 
 #include "base/hash.h"
 #include "base/map.h"
-#include "replica/tree/history.h"
-#include "replica/tree/holding.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/query/holding.h"
 
 static inline void versionsfix_note(struct map *seen, const struct head *version, uint64_t *sum)
 {

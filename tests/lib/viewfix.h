@@ -4,8 +4,8 @@
 #define VIEWFIX_H
 
 #include "codec/manifest.h"
-#include "replica/tree/conflicts.h"
-#include "replica/tree/local.h"
+#include "replica/tree/query/conflicts.h"
+#include "replica/tree/write/local.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

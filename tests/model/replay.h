@@ -3,8 +3,8 @@
 #ifndef REPLAY_H
 #define REPLAY_H
 
-#include "replica/tree/local.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
+#include "replica/tree/write/local.h"
 
 #define DEVICES 26
 #define PATH_BYTES 2048

@@ -14,9 +14,9 @@
  */
 #include "base/hash.h"
 #include "replay.h"
-#include "replica/tree/history.h"
-#include "replica/tree/history_pages.h"
-#include "replica/tree/history_rows.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/history/history_rows.h"
+#include "replica/tree/pages/history_pages.h"
 #include "snapshotfix.h"
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "codec/manifest.h"
 #include "replay.h"
-#include "replica/tree/conflicts.h"
+#include "replica/tree/query/conflicts.h"
 #include <stdlib.h>
 
 void must(bool ok, const char *what)

@@ -33,8 +33,8 @@
 #include "replica/content/content_impl.h"
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/alerts.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/view/alerts.h"
 #include "simnode.h"
 #include "tree.h"
 

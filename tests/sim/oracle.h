@@ -5,8 +5,8 @@
 #ifndef ORACLE_H
 #define ORACLE_H
 
-#include "replica/tree/conflicts.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/conflicts.h"
+#include "replica/tree/query/past.h"
 #include "world.h"
 
 /* A sum that tells contents apart: of our own making, so it need not be hard to forge. */

@@ -11,7 +11,7 @@
 #include "codec/hlc.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 #include "replica/tree/times.h"
 #include "simnode.h"
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* gc.c - peerfs gc.  The daemon does the work in many short calls; see daemon/rpc/space.c. */
+/* gc.c - peerfs gc.  The daemon does the work in many short calls; see daemon/rpc/contents/space.c.
+ */
 #include "cli/files/gc.h"
 #include "base/format.h"
 #include "base/values.h"

@@ -1,43 +1,8 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
-	src/daemon/rpc/activity.c src/daemon/rpc/activity.h \
-	src/daemon/rpc/backlog.c src/daemon/rpc/backlog.h \
-	src/daemon/rpc/browse.c src/daemon/rpc/browse.h \
-	src/daemon/rpc/bucket_methods.c src/daemon/rpc/bucket_methods.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
 	src/daemon/rpc/checkpoint_status.c src/daemon/rpc/checkpoint_status.h \
-	src/daemon/rpc/conditions.c src/daemon/rpc/conditions.h \
-	src/daemon/rpc/change_list.c src/daemon/rpc/change_list.h \
-	src/daemon/rpc/change_walk.c src/daemon/rpc/change_walk.h \
-	src/daemon/rpc/contend.c src/daemon/rpc/contend.h \
-	src/daemon/rpc/databases.c src/daemon/rpc/databases.h \
-	src/daemon/rpc/decide.c src/daemon/rpc/decide.h \
-	src/daemon/rpc/depart.c src/daemon/rpc/depart.h \
-	src/daemon/rpc/deposit.c src/daemon/rpc/deposit.h \
-	src/daemon/rpc/ignore_methods.c src/daemon/rpc/ignore_methods.h \
-	src/daemon/rpc/uploads.c src/daemon/rpc/uploads.h \
-	src/daemon/rpc/events.c src/daemon/rpc/events.h \
 	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \
-	src/daemon/rpc/guard.c src/daemon/rpc/guard.h \
-	src/daemon/rpc/gitconflict.c src/daemon/rpc/gitconflict.h \
-	src/daemon/rpc/health.c src/daemon/rpc/health.h \
-	src/daemon/rpc/held_files.c src/daemon/rpc/held_files.h \
 	src/daemon/rpc/last_path.c src/daemon/rpc/last_path.h \
-	src/daemon/rpc/meter.c src/daemon/rpc/meter.h \
-	src/daemon/rpc/metrics.c src/daemon/rpc/metrics.h \
-	src/daemon/rpc/purge_methods.c src/daemon/rpc/purge_methods.h \
-	src/daemon/rpc/purge_other_paths.c src/daemon/rpc/purge_other_paths.h \
-	src/daemon/rpc/purge_status.c src/daemon/rpc/purge_status.h \
-	src/daemon/rpc/recall.c src/daemon/rpc/recall.h \
-	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \
-	src/daemon/rpc/last_readable.c src/daemon/rpc/last_readable.h \
-	src/daemon/rpc/resident.c src/daemon/rpc/resident.h \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
-	src/daemon/rpc/seed_methods.c src/daemon/rpc/seed_methods.h \
-	src/daemon/rpc/serve.c src/daemon/rpc/serve.h \
-	src/daemon/rpc/space.c src/daemon/rpc/space.h \
-	src/daemon/rpc/stranded.c src/daemon/rpc/stranded.h \
-	src/daemon/rpc/survey.c src/daemon/rpc/survey.h \
-	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
-	src/daemon/rpc/unavailable.c src/daemon/rpc/unavailable.h \
-	src/daemon/rpc/waiting_edits.c src/daemon/rpc/waiting_edits.h
+	src/daemon/rpc/tell.c src/daemon/rpc/tell.h

@@ -3,7 +3,7 @@
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
 #include "replica/tree/cells.h"
-#include "replica/tree/history_purge.h"
+#include "replica/tree/history/history_purge.h"
 
 #define YIELD_ROWS 256
 #define DELETED_DEPTH_MAX 32 /* deleted directories in a path that is named */

@@ -13,7 +13,7 @@
 #include "daemon/unopened.h"
 #include "os/clock.h"
 #include "replica/node_clock.h"
-#include "replica/tree/gitdir.h"
+#include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>

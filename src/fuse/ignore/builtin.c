@@ -6,7 +6,7 @@
  * tree.  Every new name is tested, so a rule looks at the suffix before it takes a lock.
  */
 #include "fuse/ignore/builtin.h"
-#include "replica/tree/gitdir.h"
+#include "replica/tree/query/gitdir.h"
 
 struct rule {
 	const char *suffix; /* NULL ends the table */

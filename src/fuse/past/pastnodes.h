@@ -12,7 +12,7 @@
 #define PASTNODES_H
 
 #include "fuse/cache/nodes.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 
 /* The top byte of all ids and inode numbers.  One live inode in 256 has it too. */
 #define PASTNODES_TAG (UINT64_C(0x7d) << 56)

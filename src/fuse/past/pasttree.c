@@ -6,7 +6,7 @@
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "os/when.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/view/thin.h"
 #include <time.h>
 
 #define LISTED_DAYS 31

@@ -5,7 +5,7 @@
 
 #include "replica/checkpoint/checkpoints.h"
 #include "replica/oplog/log_base.h"
-#include "replica/tree/snapshot.h"
+#include "replica/tree/pages/snapshot.h"
 
 struct loader { /* set the first five members, and zero the others */
 	struct checkpoints *all;

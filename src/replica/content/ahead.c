@@ -13,8 +13,8 @@
  */
 #include "replica/content/ahead.h"
 #include "base/map.h"
-#include "replica/tree/holding.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/query/holding.h"
 
 #define BURST_USEC (UINT64_C(60) * 1000 * 1000) /* after that, its marks may be out of date */
 #define MARKS_MAX 32768

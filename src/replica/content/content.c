@@ -14,8 +14,8 @@
  * I4  every work in memory has its rows, except that of an image, and the other way round
  */
 #include "replica/content/content_impl.h"
+#include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
-#include "replica/tree/reg.h"
 
 /* ---- files ---- */
 

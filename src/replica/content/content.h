@@ -17,7 +17,7 @@
 #include "replica/content/work.h"
 #include "replica/transfer/fetch.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 
 #define CONTENT_QUIET_USEC (2u * 1000 * 1000) /* without writes: a version is cut */
 #define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */

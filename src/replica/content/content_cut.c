@@ -9,9 +9,9 @@
 #include "base/escape.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
+#include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
-#include "replica/tree/pin.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/write/pin.h"
 
 #define NAME_SHOWN 96 /* bytes, in a report */
 #define UNKNOWN_NAME "removed file"

@@ -17,8 +17,8 @@
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/oplog/log_impl.h"
-#include "replica/tree/history.h"
-#include "replica/tree/snapshot.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/pages/snapshot.h"
 
 struct log *log_new(struct kv *kv, struct view *view, const struct folder_id *folder)
 {

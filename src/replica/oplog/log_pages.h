@@ -4,7 +4,7 @@
 #define LOG_PAGES_H
 
 #include "replica/oplog/log.h"
-#include "replica/tree/snapshot.h"
+#include "replica/tree/pages/snapshot.h"
 
 enum log_section {
 	LOG_SECTION_LOGS, /* nothing in it is secret */

@@ -16,7 +16,7 @@
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/oplog/outbox_impl.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 
 /* Between two passes, for each item that waits: what some looks at it take. */
 #define PAUSE_USEC 4

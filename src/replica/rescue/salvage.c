@@ -10,13 +10,13 @@
 #include "codec/gitref.h"
 #include "codec/manifest.h"
 #include "replica/oplog/log_base.h"
-#include "replica/tree/gitdir.h"
-#include "replica/tree/history.h"
-#include "replica/tree/local.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/merge/saved_edits.h"
 #include "replica/tree/names.h"
-#include "replica/tree/pin.h"
-#include "replica/tree/reg.h"
-#include "replica/tree/saved_edits.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/write/local.h"
+#include "replica/tree/write/pin.h"
 
 #define SAME_TIME_MAX 16 /* past versions of one file that are compared with an edit */
 

@@ -56,11 +56,11 @@
 #include "replica/retention/fallback.h"
 #include "replica/retention/history_gap.h"
 #include "replica/retention/rescue_list.h"
-#include "replica/tree/alerts.h"
-#include "replica/tree/conflicts.h"
-#include "replica/tree/past.h"
-#include "replica/tree/reg.h"
-#include "replica/tree/spared.h"
+#include "replica/tree/history/spared.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/query/conflicts.h"
+#include "replica/tree/query/past.h"
+#include "replica/tree/view/alerts.h"
 #include <stdlib.h>
 
 #define STEP_VIEW_WORK (2 * VIEW_WORK_MS)

@@ -8,7 +8,7 @@
 #include "replica/retention/custody.h"
 #include "codec/manifest.h"
 #include "replica/step/step.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
 
 static struct step_key key_of(enum state_key kind, uint64_t inc)
 {

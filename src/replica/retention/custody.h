@@ -17,7 +17,7 @@
 #define CUSTODY_H
 
 #include "replica/members/roster.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
 
 /* Record that enough keepers have the current versions of a file. */
 enum err custody_note_confirmed(struct kv *kv, struct view *view, struct inode_id file) MUST_USE;

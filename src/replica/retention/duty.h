@@ -12,7 +12,7 @@
 
 #include "base/map.h"
 #include "replica/transfer/fetch.h"
-#include "replica/tree/holding.h"
+#include "replica/tree/query/holding.h"
 
 #define DUTY_WANTS_MAX 12288 /* pieces awaited; it goes on when a quarter of them have come */
 #define DUTY_LOOKS 1024 /* at files and pieces, in one step */

@@ -31,10 +31,10 @@
 #include "base/room.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/ancestor.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/history/spared.h"
 #include "replica/tree/notes.h"
-#include "replica/tree/spared.h"
+#include "replica/tree/query/ancestor.h"
 #include "replica/tree/times.h"
 
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */

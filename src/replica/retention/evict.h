@@ -11,7 +11,7 @@
 
 #include "replica/content/content.h"
 #include "replica/step/step.h"
-#include "replica/tree/holding.h"
+#include "replica/tree/query/holding.h"
 
 #define EVICT_FILES_MAX 16384 /* in the queue */
 #define EVICT_PIECES_MAX 131072

@@ -3,7 +3,7 @@
 #include "replica/retention/fallback.h"
 #include "codec/manifest.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
 
 #define STEP_BLOCKS 16
 #define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */

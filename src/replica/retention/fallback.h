@@ -10,7 +10,7 @@
 #ifndef PEERFS_FALLBACK_H
 #define PEERFS_FALLBACK_H
 
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 
 struct fallback { /* a zeroed struct is a search that has ended */
 	struct inode_id file;

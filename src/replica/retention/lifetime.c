@@ -13,10 +13,10 @@
 #include "codec/manifest.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/custody.h"
-#include "replica/tree/alerts.h"
-#include "replica/tree/reg.h"
-#include "replica/tree/revival.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/merge/revival.h"
 #include "replica/tree/times.h"
+#include "replica/tree/view/alerts.h"
 
 static bool is_self(const struct lifetime *l, const struct device_id *device)
 {

@@ -11,7 +11,7 @@
 
 #include "replica/oplog/outbox.h"
 #include "replica/retention/keepers.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 
 /* Why a block is stored.  If there are several reasons, the later one counts. */
 enum collect_class {

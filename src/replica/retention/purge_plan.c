@@ -16,8 +16,8 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/history_purge.h"
-#include "replica/tree/holding.h"
+#include "replica/tree/history/history_purge.h"
+#include "replica/tree/query/holding.h"
 
 #define STEP_ROWS 256
 #define BLOCKS_MAX (1u << 20) /* that are remembered */

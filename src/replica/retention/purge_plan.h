@@ -14,7 +14,7 @@
 #define PURGE_PLAN_H
 
 #include "codec/purge_list.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 
 #define PURGE_PLAN_SHARERS_MAX 100 /* that are named */
 

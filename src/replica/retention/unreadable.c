@@ -2,7 +2,7 @@
 /* unreadable.c - choose and name a version that lacks a manifest node: see unreadable.h */
 #include "replica/retention/unreadable.h"
 #include "base/hash.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
 #include <stdlib.h>
 
 /* Return the position of the head that shows a version, or -1. */

@@ -8,7 +8,7 @@
 #ifndef UNREADABLE_H
 #define UNREADABLE_H
 
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
 
 struct unreadable { /* a current version that lacks a manifest node; all zeros: none */
 	struct inode_id file;

@@ -26,8 +26,8 @@
 #include "base/map.h"
 #include "replica/db/schema.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/gitdir.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/query/past.h"
 
 #define HOUR_MS INT64_C(3600000) /* the precision of the time of a use */
 #define DAY_MS (24 * HOUR_MS)

@@ -13,7 +13,7 @@
 #include "codec/manifest.h"
 #include "codec/sqlite.h"
 #include "codec/wire.h"
-#include "replica/tree/local.h"
+#include "replica/tree/write/local.h"
 
 #define NODE_PEERS_MAX 256 /* sessions of one folder */
 #define NODE_PIECES_MAX 1024 /* pieces one read or seal step may touch */

@@ -6,7 +6,7 @@
 #include "replica/node_floor.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
 #define HOUR (3600 * SECOND)

@@ -4,7 +4,7 @@
 #include "codec/hlc.h"
 #include "pair.h"
 #include "replica/node_clock.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -2,7 +2,7 @@
 /* test_keep.c - a node's history: how long it is kept, read, and brought back */
 #include "fake_suite.h"
 #include "pair.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

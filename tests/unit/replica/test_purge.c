@@ -12,7 +12,7 @@
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
-#include "replica/tree/history_rows.h"
+#include "replica/tree/history/history_rows.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/purge_plan.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "pair.h"
-#include "replica/tree/past.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/query/past.h"
+#include "replica/tree/view/thin.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

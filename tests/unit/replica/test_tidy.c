@@ -2,7 +2,7 @@
 /* test_tidy.c - removals are forgotten once every member has heard of them, and no sooner */
 #include "codec/ack.h"
 #include "pair.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 /* test_unchanged.c - a save that changes nothing loses to concurrent work, without a conflict */
 #include "codec/manifest.h"
 #include "pair.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -6,7 +6,7 @@
 #include "logfix.h"
 #include "pair.h"
 #include "replica/oplog/outbox.h"
-#include "replica/tree/local.h"
+#include "replica/tree/write/local.h"
 #undef fail
 
 #define INODES 6

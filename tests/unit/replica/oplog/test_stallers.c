@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_stallers.c - a writer tries to get past the brake, or to take time that nobody counts */
 #include "hearfix.h"
-#include "replica/tree/forget.h"
+#include "replica/tree/view/forget.h"
 
 struct plot {
 	struct world *w;

@@ -3,7 +3,7 @@
 #include "brakefix.h"
 #include "replica/node_impl.h"
 #include "replica/retention/rescue_list.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
 #define FILE_BYTES (4 * PAIR_CHUNK)

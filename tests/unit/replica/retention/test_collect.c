@@ -6,8 +6,8 @@
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 #include "replica/retention/history_gap.h"
-#include "replica/tree/alerts.h"
-#include "replica/tree/history.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/view/alerts.h"
 
 #define SECOND_MS INT64_C(1000)
 #define HOUR_MS (3600 * SECOND_MS)

@@ -7,7 +7,7 @@
  */
 #include "base/hash.h"
 #include "base/rng.h"
-#include "replica/tree/past.h"
+#include "replica/tree/query/past.h"
 #include "replica/tree/view_impl.h"
 #include "viewfix.h"
 

@@ -6,8 +6,8 @@
  * in a large one; what its records read, write and walk over must be about the same.  Counts, not
  * times: they are the same on every machine.
  */
-#include "replica/tree/past.h"
-#include "replica/tree/recent.h"
+#include "replica/tree/merge/recent.h"
+#include "replica/tree/query/past.h"
 #include "replica/tree/rows.h"
 #include "viewfix.h"
 

@@ -2,7 +2,7 @@
 /* test_discards.c - a file that two devices removed stays removed, also next to older devices */
 #include "codec/features.h"
 #include "pair.h"
-#include "replica/tree/view.h"
+#include "replica/tree/view/view.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

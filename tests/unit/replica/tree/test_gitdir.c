@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_gitdir.c - gitdir_enclosing() follows every change, although it remembers an answer */
-#include "replica/tree/gitdir.h"
+#include "replica/tree/query/gitdir.h"
 #include "viewfix.h"
 
 static void assert_outside(struct fix *f, struct inode_id dir)

@@ -7,8 +7,8 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "historyfix.h"
-#include "replica/tree/history_rows.h"
-#include "replica/tree/thin.h"
+#include "replica/tree/history/history_rows.h"
+#include "replica/tree/view/thin.h"
 #include "snapshotfix.h"
 #include "vectorfix.h"
 

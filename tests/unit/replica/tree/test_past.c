@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_past.c - what stood where and when, which versions a name had, and what two had both seen */
-#include "replica/tree/ancestor.h"
-#include "replica/tree/history.h"
-#include "replica/tree/past.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/history/history.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/past.h"
 #include "viewfix.h"
 
 #define MS(ms) ((uint64_t)(ms) << 16)

@@ -2,7 +2,7 @@
 /* test_reg.c - the registers' own rules: who has seen whom, which place counts, what is contested
  */
 #include "base/hash.h"
-#include "replica/tree/reg.h"
+#include "replica/tree/merge/reg.h"
 #include "viewfix.h"
 
 /* ---- who saw whom ---- */

@@ -6,7 +6,7 @@
  */
 #include "contested.h"
 #include "failing.h"
-#include "replica/tree/snapshot_item.h"
+#include "replica/tree/pages/snapshot_item.h"
 #include "snapshotfix.h"
 #include "vectorfix.h"
 

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: MIT
+/* survey.c - see survey.h */
+#include "daemon/rpc/contents/survey.h"
+#include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
+#include "os/clock.h"
+#include "replica/node_copies.h"
+#include "replica/node_salvage.h"
+
+struct surveying {
+	struct host *h;
+	struct survey *s;
+	struct node_keeping folder;
+	bool keeper_has_stopped, has_bucket, is_alone, stop;
+};
+
+static void add(struct survey_sum *sum, uint64_t bytes)
+{
+	sum->files++;
+	sum->bytes += MIN(bytes, INT64_MAX - sum->bytes);
+}
+
+static bool is_damaged(struct host *h, struct inode_id inode)
+{
+	struct node_stat st;
+	enum err e = ERR_AGAIN;
+	uint64_t off = 0;
+
+	for (uint32_t k = 0; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
+		host_lock(h);
+		e = node_stat(host_node(h), inode, 0, &st);
+		e = e ? e : node_damaged(host_node(h), st.a.content, &off);
+		host_unlock(h);
+	}
+	return e == ERR_DAMAGED;
+}
+
+static bool is_late(const struct survey *s)
+{
+	return s->until_usec && clock_usec() > s->until_usec;
+}
+
+static void note_damaged(struct survey *s, const char *path)
+{
+	if (s->damaged++ >= SURVEY_PATHS_MAX)
+		return;
+	json_t *o = json_object();
+
+	s->damaged_paths = s->damaged_paths ? s->damaged_paths : json_array();
+	tell_put(o, "path", path);
+	(void)json_array_append_new(s->damaged_paths, o);
+}
+
+static enum survey_unkept classify(enum node_copies copies, bool is_local, bool is_kept)
+{
+	if (!is_local)
+		return copies == NODE_COPIES_AUTHOR_LEFT ? UNKEPT_NO_HOLDER : UNKEPT_NOT_HERE;
+	if (copies == NODE_COPIES_NONE)
+		return UNKEPT_THIS_DEVICE_ONLY;
+	if (is_kept)
+		return UNKEPT_KEPT_HERE;
+	return copies == NODE_COPIES_ELSEWHERE ? UNKEPT_ALSO_ELSEWHERE : UNKEPT_UNKNOWN;
+}
+
+static void add_unkept(struct survey *s, enum survey_unkept class, uint64_t size, const char *path)
+{
+	add(&s->unkept[class], size);
+	if (class != UNKEPT_NO_HOLDER || !s->no_holder_paths ||
+	    s->unkept[class].files > SURVEY_LOST_MAX)
+		return;
+	json_t *entry = json_object();
+
+	tell_put(entry, "path", path);
+	(void)json_array_append_new(s->no_holder_paths, entry);
+}
+
+static void add_single(struct surveying *v, struct inode_id file, uint64_t size)
+{
+	struct survey *s = v->s;
+
+	add(&s->single, size);
+	host_lock(v->h);
+	for (uint32_t i = 0; i < s->member_count; i++)
+		if (node_holds(host_node(v->h), file, &s->members[i].device) == HOLDS_COMPLETE)
+			add(&s->only_on[i], size);
+	host_unlock(v->h);
+}
+
+static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
+{
+	uint64_t bytes;
+
+	if (v->has_bucket && stored && !hostbucket_remote_bytes(v->h, file, &bytes) && bytes)
+		add(&v->s->in_bucket, MIN(bytes, stored));
+}
+
+static void look(struct surveying *v, struct inode_id shown, struct inode_id file, const char *path)
+{
+	struct survey *s = v->s;
+	struct node_holding h;
+	struct host_residency r;
+
+	if (host_residency(v->h, shown, s->until_usec, &r)) /* it has gone meanwhile */
+		return;
+	const uint64_t local = r.local, size = r.size;
+
+	host_lock(v->h);
+	node_holding(host_node(v->h), file, &h);
+	const enum node_copies others = h.copies ? NODE_COPIES_ELSEWHERE
+						 : node_copies_of(host_node(v->h), shown, file,
+								  h.kept || v->keeper_has_stopped);
+	host_unlock(v->h);
+	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
+		add_unkept(s, classify(others, local >= size, h.kept), size, path);
+	if (h.copies == 1 && local < size && !is_late(s))
+		add_single(v, file, size);
+	add(&s->all, size);
+	add_in_bucket(v, shown, local);
+	s->copies = MIN(s->copies, h.copies);
+	s->keepers = MIN(s->keepers, h.keepers);
+	if (local < size)
+		add(&s->absent, size - local);
+	if ((local || !size) && !h.copies)
+		add(&s->only_here, local);
+	struct survey_sum *stays = h.kept                        ? &s->kept
+				   : h.pinned                    ? &s->pinned
+				   : h.copies < v->folder.wanted ? &s->held
+				   : h.busy                      ? &s->open
+								 : NULL;
+	if (stays && local && size > INLINE_BYTES_MAX)
+		add(stays, local);
+	if ((v->is_alone && local < size && !is_late(s)) ||
+	    (v->folder.damaged && is_damaged(v->h, shown)))
+		note_damaged(s, path);
+	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s) ||
+		  (s->files_max && s->all.files > s->files_max);
+}
+
+static void on_entry(void *arg, const struct tour_item *e)
+{
+	if (e->a.type == TYPE_FILE)
+		look(arg, e->inode, e->file, e->path);
+}
+
+static void on_skipped(void *arg, const char *path)
+{
+	(void)arg, (void)path;
+}
+
+enum err survey(struct host *h, const struct shown *from, struct survey *s)
+{
+	struct surveying v = {
+		.h = h, .s = s, .has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE};
+	const struct tour_visitor visitor = {.arg = &v,
+					     .entry = on_entry,
+					     .skipped = on_skipped,
+					     .below = from->id,
+					     .stop = &v.stop};
+	uint64_t skipped = 0;
+	enum err e = ERR_OK;
+
+	host_lock(h);
+	node_keeping(host_node(h), &v.folder);
+	v.is_alone = node_salvage_is_alone(host_node(h));
+	v.keeper_has_stopped = node_copies_keeper_has_stopped(host_node(h));
+	host_unlock(h);
+	s->copies = s->keepers = UINT32_MAX;
+	if (from->type == TYPE_FILE)
+		look(&v, from->id, from->file, "");
+	else if (from->type == TYPE_DIR)
+		e = tour(h, &visitor, &skipped);
+	s->whole = !e && !skipped && !v.stop;
+	s->copies = MIN(s->copies, v.folder.keepers);
+	s->keepers = MIN(s->keepers, v.folder.keepers);
+	return e;
+}
+
+uint64_t survey_local(const struct survey *s)
+{
+	const uint64_t stored = s->all.bytes - MIN(s->all.bytes, s->absent.bytes);
+
+	return stored - MIN(stored, s->in_bucket.bytes);
+}
+
+static json_t *sum_json(struct survey_sum s)
+{
+	return json_pack("{s:I, s:I}", "files", (json_int_t)s.files, "bytes", (json_int_t)s.bytes);
+}
+
+json_t *survey_unkept_json(const struct survey *s)
+{
+	static const char *const keys[UNKEPT_CLASSES] = {
+		[UNKEPT_THIS_DEVICE_ONLY] = "this_device_only",
+		[UNKEPT_ALSO_ELSEWHERE] = "also_elsewhere",
+		[UNKEPT_UNKNOWN] = "unknown",
+		[UNKEPT_KEPT_HERE] = "kept_here",
+		[UNKEPT_NOT_HERE] = "not_here",
+		[UNKEPT_NO_HOLDER] = "no_holder",
+	};
+	json_t *o = json_object();
+
+	for (size_t i = 0; i < UNKEPT_CLASSES; i++)
+		(void)json_object_set_new(o, keys[i], sum_json(s->unkept[i]));
+	return o;
+}
+
+json_t *survey_only_on_json(const struct survey *s)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < s->member_count; i++) {
+		if (!s->only_on[i].files)
+			continue;
+		json_t *sum = sum_json(s->only_on[i]);
+
+		tell_put(sum, "name", s->members[i].name);
+		(void)json_array_append_new(list, sum);
+	}
+	return list;
+}
+
+json_t *survey_json(struct survey *s)
+{
+	json_t *o = json_pack(
+		"{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
+		"whole", s->whole, "files", (json_int_t)s->all.files, "size",
+		(json_int_t)s->all.bytes, "local", (json_int_t)survey_local(s), "copies",
+		(int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
+		"only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
+		sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
+		"damaged", (json_int_t)s->damaged, "damaged_paths",
+		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
+		survey_unkept_json(s));
+
+	(void)json_object_set_new(o, "single_copy", sum_json(s->single));
+	if (s->in_bucket.files)
+		(void)json_object_set_new(o, "in_bucket", sum_json(s->in_bucket));
+	return o;
+}

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: MIT
+/*
+ * uploads.c - the files that were written here and are not known to have left this device
+ *
+ * A large file has left when a keeper has promised it or a helper holds its blocks.  A small file
+ * is part of its change, so any member will do.  The command repeats the request while an upload is
+ * "active", and decides when to give up (cli/client/uploading.c).
+ */
+#include "daemon/rpc/contents/uploads.h"
+#include "base/room.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/contents/deposit.h"
+#include "daemon/rpc/tell.h"
+#include "folder/tour.h"
+#include "os/clock.h"
+#include "replica/node_copies.h"
+#include <stdlib.h>
+
+#define NAMED_MAX 10
+#define QUICK_WALK_USEC 500000 /* the limit of a request that does not wait */
+#define PAUSE_MS 100
+#define REST_MS 5
+
+struct scan {
+	struct host *host;
+	struct node_member members[MEMBERS_MAX];
+	uint32_t member_count;
+	bool is_shared, is_connected, has_keeper, has_helper; /* the last two can receive now */
+	uint64_t sent; /* bytes, to those two kinds */
+	struct deposit_file *files;
+	uint32_t count, room;
+	bool is_awaited; /* a keeper or another member is going to take one of the files */
+	bool is_stuck; /* a draft cannot become a version, so drafts are not awaited */
+	uint64_t until_usec;
+	bool is_incomplete;
+};
+
+static bool is_helper(const struct node_member *m)
+{
+	return m->role == ROLE_HELPER && m->connected && !m->is_full;
+}
+
+static void find_receivers(struct scan *s, struct daemon *d, const struct folder *f)
+{
+	host_lock(s->host);
+	s->member_count = node_members(host_node(s->host), s->members, MEMBERS_MAX);
+	host_unlock(s->host);
+	for (const struct node_member *m = s->members; m < s->members + s->member_count; m++) {
+		const bool is_keeper =
+			m->keeps && (m->connected || m->relayed) && !m->is_full && !m->aside;
+
+		if (m->self || m->sheet || m->role == ROLE_NONE)
+			continue;
+		s->is_shared = true;
+		s->is_connected |= m->connected;
+		s->has_keeper |= is_keeper;
+		s->has_helper |= is_helper(m);
+		if (is_keeper || is_helper(m))
+			s->sent +=
+				loop_traffic_of(d->loop, f, m->connected ? &m->device : &m->through)
+					.sent;
+	}
+}
+
+static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
+{
+	struct node *n = host_node(s->host);
+	struct node_holding holding;
+	struct host_residency here;
+	struct node_stat st;
+
+	host_lock(s->host);
+	node_holding(n, file, &holding);
+	const bool is_left = !holding.copies && node_copies_needs_upload(n, shown, file) &&
+			     !node_stat(n, shown, 0, &st);
+	const bool is_stuck = s->is_stuck && node_is_written(n, file);
+	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
+
+	host_unlock(s->host);
+	if (!is_left || host_residency(s->host, shown, 0, &here) || (here.size && !here.local))
+		return;
+	struct deposit_file *files = room_for_one(s->files, s->count, &s->room, sizeof(*files));
+
+	if (!files) {
+		s->is_incomplete = true;
+		return;
+	}
+	s->files = files;
+	s->files[s->count++] = (struct deposit_file){shown, file, st.size, st.mtime_ns, 1};
+	s->is_awaited |= !is_stuck && (is_unsent || (s->has_keeper && holding.keepers));
+}
+
+static void on_entry(void *scan, const struct tour_item *item)
+{
+	struct scan *s = scan;
+
+	if (item->a.type == TYPE_FILE)
+		examine(s, item->inode, item->file);
+	s->is_incomplete |= clock_usec() > s->until_usec;
+}
+
+static void on_skipped(void *scan, const char *path)
+{
+	(void)scan, (void)path;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	const struct deposit_file *x = a, *y = b;
+
+	return (x->mtime_ns < y->mtime_ns) - (x->mtime_ns > y->mtime_ns);
+}
+
+static enum err find_files(struct scan *s, const char *path)
+{
+	struct shown top;
+	uint64_t skipped = 0;
+
+	host_lock(s->host);
+	enum err e = tell_walk(node_view(host_node(s->host)), path, &top);
+	const bool is_idle = node_idle(host_node(s->host));
+
+	host_unlock(s->host);
+	if (e)
+		return e;
+	if (!is_idle && s->is_connected)
+		(void)host_settle(s->host, PAUSE_MS);
+	s->is_stuck = host_health(s->host).seal_error != ERR_OK;
+	const struct tour_visitor visitor = {.arg = s,
+					     .entry = on_entry,
+					     .skipped = on_skipped,
+					     .below = top.id,
+					     .stop = &s->is_incomplete};
+
+	if (top.type == TYPE_FILE)
+		examine(s, top.id, top.file);
+	else if (top.type == TYPE_DIR)
+		e = tour(s->host, &visitor, &skipped);
+	if (s->count)
+		qsort(s->files, s->count, sizeof(*s->files), newest_first);
+	return e;
+}
+
+/* Remove the files that a helper holds. */
+static void ask_helpers(struct scan *s)
+{
+	uint32_t left = 0;
+
+	s->has_helper = false;
+	for (const struct node_member *m = s->members; m < s->members + s->member_count; m++)
+		if (is_helper(m))
+			s->has_helper |= deposit_confirm(s->host, m->peer, s->files, s->count);
+	for (uint32_t i = 0; i < s->count; i++)
+		if (s->files[i].unconfirmed)
+			s->files[left++] = s->files[i];
+	s->count = left;
+}
+
+static bool is_active(const struct scan *s)
+{
+	return (s->count && (s->is_awaited || s->has_helper)) ||
+	       (s->is_incomplete && (s->has_keeper || s->has_helper));
+}
+
+static json_t *describe(const struct scan *s, const char *folder)
+{
+	json_t *paths = json_array();
+	char path[PATHS_ENTRY_MAX];
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < s->count; i++)
+		bytes += MIN(s->files[i].size, INT64_MAX - bytes);
+	host_lock(s->host);
+	for (uint32_t i = 0; i < s->count && i < NAMED_MAX; i++)
+		if (!view_path(node_view(host_node(s->host)), s->files[i].shown, path,
+			       sizeof(path)))
+			(void)json_array_append_new(paths, tell_text(path + (path[0] == '/')));
+	host_unlock(s->host);
+	return json_pack("{s:o, s:I, s:I, s:o, s:b, s:b, s:I}", "name", tell_text(folder), "files",
+			 (json_int_t)s->count, "bytes", (json_int_t)bytes, "paths", paths, "whole",
+			 !s->is_incomplete, "active", is_active(s), "sent", (json_int_t)s->sent);
+}
+
+static bool keeper_has_everything(void *host)
+{
+	struct node_keeping keeping;
+
+	host_lock(host);
+	node_keeping(host_node(host), &keeping);
+	host_unlock(host);
+	return keeping.complete > 0;
+}
+
+/* Return true if files may be left. */
+static bool scan_folder(struct scan *s, const char *path, bool wait)
+{
+	const uint64_t began = clock_usec();
+
+	if (!s->is_shared || keeper_has_everything(s->host))
+		return false;
+	s->until_usec =
+		wait && (s->has_keeper || s->has_helper) ? UINT64_MAX : began + QUICK_WALK_USEC;
+	if (find_files(s, path)) {
+		s->is_incomplete = true;
+		s->is_awaited = s->has_keeper = s->has_helper = false; /* waiting would not help */
+	}
+	/* A long walk is followed by a long pause, so that it does not slow the upload. */
+	const struct eventcount_limits pause = {
+		.timeout_ms =
+			PAUSE_MS + (unsigned)MIN((clock_usec() - began) / 250, UINT64_C(2000)),
+		.rest_ms = REST_MS};
+
+	if (wait)
+		ask_helpers(s);
+	if (wait && is_active(s) && host_wait(s->host, pause, keeper_has_everything, s->host))
+		return false;
+	return s->count || s->is_incomplete;
+}
+
+enum exits uploads_list(struct daemon *d, const char *path, bool wait, json_t **ret,
+			struct folders_say *say)
+{
+	const char *rest = "";
+	struct scan *s = malloc(sizeof(*s));
+
+	if (!s)
+		return folders_failed(say, EXIT_FAILED, "out of memory");
+	struct folder *f = path ? tell_folder_at(d, path, &rest, say) : loop_at(d->loop, 0);
+
+	if (path && !f) {
+		free(s);
+		return EXIT_NO_SUCH;
+	}
+	json_t *folders = json_array();
+
+	for (uint32_t i = 1; f; f = path ? NULL : loop_at(d->loop, i++)) {
+		memset(s, 0, sizeof(*s));
+		s->host = f->host;
+		find_receivers(s, d, f);
+		if (scan_folder(s, rest, wait))
+			(void)json_array_append_new(folders, describe(s, f->name));
+		free(s->files);
+		loop_put(d->loop, f);
+	}
+	free(s);
+	*ret = json_pack("{s:o}", "folders", folders);
+	return EXIT_DONE;
+}

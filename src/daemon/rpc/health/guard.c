@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: MIT
+/* guard.c - alerts and held changes in the answers of the control socket: see guard.h */
+#include "daemon/rpc/health/guard.h"
+#include "base/escape.h"
+#include "base/format.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/tell.h"
+#include "replica/node_guard.h"
+#include <stdlib.h>
+
+#define WORD_MAX (4 * MEMBER_NAME_MAX + 16)
+
+static const char *name_of(const struct node_member *members, uint32_t count,
+			   const struct device_id *d)
+{
+	for (uint32_t k = 0; k < count; k++)
+		if (memcmp(&members[k].device, d, sizeof(*d)) == 0)
+			return members[k].name;
+	return "";
+}
+
+/* ---- status ---- */
+
+static json_t *alert_json(const struct alert *a, const char *name, int64_t now_ms)
+{
+	char id[2 * sizeof(a->device.b) + 1];
+
+	ids_hex(BYTES_OF(a->device.b), id);
+	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "name", tell_text(name),
+			 "device", id, "why", "mass change", "files", (json_int_t)a->latest.files,
+			 "time_ms", (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
+			 (json_int_t)a->changes, "total_files", (json_int_t)a->files, "since_ms",
+			 (json_int_t)MIN(a->since_ms, now_ms));
+}
+
+/* The changes of this device may wait for those of another, which is then the one to decide on. */
+static void name_cause(struct node *n, const struct node_member *members, uint32_t count,
+		       json_t *holder)
+{
+	const char *id = json_string_value(json_object_get(holder, "device"));
+	struct node_guard_peer peer;
+	struct device_id d;
+
+	if (!id || !ids_unhex(id, d.b, sizeof(d.b)))
+		return;
+	node_guard_peer(n, &d, &peer);
+	(void)json_object_set_new(holder, "author",
+				  tell_text(name_of(members, count, &peer.cause)));
+}
+
+void guard_add_status(struct folder *f, json_t *status)
+{
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	const json_t *holders = json_object_get(status, "set_aside_by");
+	struct node *n = host_node(f->host);
+	struct alert alert;
+
+	if (!members)
+		return;
+	const int64_t now_ms = host_wall_ms(f->host);
+	json_t *list = json_array();
+
+	host_lock(f->host);
+	const uint32_t count = node_members(n, members, MEMBERS_MAX);
+
+	for (enum err e = alerts_next(node_view(n), NULL, &alert); !e;) {
+		const struct device_id d = alert.device;
+
+		(void)json_array_append_new(
+			list, alert_json(&alert, name_of(members, count, &d), now_ms));
+		e = alerts_next(node_view(n), &d, &alert);
+	}
+	for (size_t k = 0; k < json_array_size(holders); k++)
+		name_cause(n, members, count, json_array_get(holders, k));
+	host_unlock(f->host);
+	(void)json_object_set_new(status, "alerts", list);
+	free(members);
+}
+
+/* ---- decisions ---- */
+
+static enum err find_alert(struct folder *f, const struct device_id *author, struct alert *ret)
+{
+	host_lock(f->host);
+	const enum err e = alerts_find(node_view(host_node(f->host)), author, ret);
+
+	host_unlock(f->host);
+	return e;
+}
+
+bool guard_has_alert(struct folder *f, const struct device_id *author)
+{
+	struct alert alert;
+
+	return !find_alert(f, author, &alert);
+}
+
+static json_t *list_json(const struct revert_list *l)
+{
+	static const char *const reasons[] = {[REVERT_EDITED] = "changed since",
+					      [REVERT_TAKEN] = "name taken",
+					      [REVERT_SEPARATE] = "separate work",
+					      [REVERT_EXPIRED] = "version expired"};
+	json_t *paths = json_array();
+
+	for (uint64_t k = 0; k < MIN(l->count, (uint64_t)REVERT_LISTED); k++) {
+		json_t *o = json_object();
+
+		tell_put(o, "path", l->at[k].path);
+		if (l->at[k].reason != REVERT_RESTORED)
+			(void)json_object_set_new(o, "why", json_string(reasons[l->at[k].reason]));
+		(void)json_array_append_new(paths, o);
+	}
+	return json_pack("{s:I, s:o}", "count", (json_int_t)l->count, "paths", paths);
+}
+
+static enum err undo(struct folder *f, const struct alert *alert, json_t *result)
+{
+	struct revert *revert = revert_new(alert);
+	enum err e = revert ? ERR_OK : fail(ERR_NOMEM);
+
+	while (!e && !revert_is_done(revert)) {
+		struct event ev = {.kind = EV_DECIDE, .by_daemon = true, .decide = {alert, revert}};
+
+		(void)host_pace(f->host, 0);
+		e = host_step(f->host, &ev);
+	}
+	if (!e) {
+		const struct revert_result *r = revert_result(revert);
+
+		(void)json_object_set_new(result, "restored", list_json(&r->restored));
+		(void)json_object_set_new(result, "brought_back", list_json(&r->brought_back));
+		(void)json_object_set_new(result, "reverted", list_json(&r->reverted));
+		(void)json_object_set_new(result, "left", list_json(&r->left));
+		(void)json_object_set_new(result, "unchanged",
+					  json_integer((json_int_t)r->unchanged));
+		(void)json_object_set_new(result, "earlier_changes",
+					  json_integer((json_int_t)alert->changes - 1));
+	}
+	revert_free(revert);
+	return e;
+}
+
+enum exits guard_decide(struct folder *f, const struct node_member *author, bool accept,
+			json_t *result, struct folders_say *say)
+{
+	const char *verb = accept ? "accept" : "reject";
+	struct alert alert;
+	enum err e = find_alert(f, &author->device, &alert);
+
+	if (e == ERR_NOENT)
+		return EXIT_DONE;
+	if (!e && accept)
+		e = host_step(f->host, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert});
+	else if (!e)
+		e = undo(f, &alert, result);
+	if (e == ERR_ROFS)
+		return folders_failed(say, EXIT_REFUSED,
+				      "cannot %s the mass change in \"%s\": this device may not "
+				      "write. Run the command on a writer's or an admin's device",
+				      verb, f->name);
+	if (e)
+		return folders_failed(say, exits_of(e),
+				      "cannot %s the mass change in \"%s\": %s. Remove the cause "
+				      "and run the command again; it continues where it stopped",
+				      verb, f->name, err_text(e));
+	if (accept)
+		(void)json_object_set_new(result, "dismissed",
+					  json_integer((json_int_t)alert.changes));
+	return EXIT_DONE;
+}
+
+/* ---- wait --pushed ---- */
+
+static enum exits fail_held(const struct folder *f, const char *holder, const char *author,
+			    struct folders_say *say)
+{
+	char word[WORD_MAX];
+
+	escape_shell(author, word, sizeof(word));
+	return folders_failed(say, EXIT_FALSE,
+			      "cannot push the changes in \"%s\": \"%s\" holds them back after a "
+			      "mass change. On that device, run: peerfs accept %s %s",
+			      f->name, holder, word, f->name);
+}
+
+enum exits guard_check_pushed(struct folder *f, const struct node_member *members, uint32_t count,
+			      struct folders_say *say)
+{
+	enum exits x = EXIT_DONE;
+
+	for (const struct node_member *m = members; m < members + count; m++) {
+		struct node_guard_peer peer;
+
+		if (!m->connected && !m->aside)
+			continue;
+		host_lock(f->host);
+		node_guard_peer(host_node(f->host), &m->device, &peer);
+		host_unlock(f->host);
+		if (peer.holds)
+			return fail_held(f, m->name, name_of(members, count, &peer.cause), say);
+		if (peer.unconfirmed && m->connected)
+			x = EXIT_TIME;
+	}
+	return x;
+}

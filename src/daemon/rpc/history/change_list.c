@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+/* change_list.c - the newest changes of a walk, as a user thinks of them: see change_list.h */
+#include "daemon/rpc/history/change_list.h"
+#include "base/room.h"
+#include "replica/tree/names.h"
+#include <stdio.h>
+#include <stdlib.h>
+
+#define EVENTS_KEPT (3 * CHANGE_LIST_MAX) /* a save through a temporary file has three */
+#define SAVE_MS 60000 /* the longest life of such a file */
+
+static int newest_first(const void *a, const void *b)
+{
+	const struct change_item *x = a, *y = b;
+
+	if (x->event.time_ms != y->event.time_ms)
+		return x->event.time_ms > y->event.time_ms ? -1 : 1;
+	const int order = u64_compare(y->event.stamp.t, x->event.stamp.t);
+
+	return order ? order : strcmp(x->path, y->path);
+}
+
+/* Sort the changes of each inode, oldest first.  The halves of a rename become neighbours. */
+static int by_inode(const void *a, const void *b)
+{
+	const struct change_item *x = a, *y = b;
+	int order = u64_compare(x->event.inode.inc, y->event.inode.inc);
+
+	if (!order)
+		order = u64_compare(x->event.inode.op, y->event.inode.op);
+	if (!order)
+		order = u64_compare(x->event.stamp.t, y->event.stamp.t);
+	if (!order)
+		order = (int)y->event.kind - (int)x->event.kind;
+	return order ? order : strcmp(x->path, y->path);
+}
+
+static void sort(struct change_list *l, int (*compare)(const void *, const void *))
+{
+	if (l->count)
+		qsort(l->items, l->count, sizeof(*l->items), compare);
+}
+
+static void drop_last(struct change_list *l)
+{
+	l->count--;
+	free(l->items[l->count].path);
+	free(l->items[l->count].to);
+}
+
+static void keep_newest(struct change_list *l, uint32_t count)
+{
+	sort(l, newest_first);
+	l->is_truncated |= l->count > count;
+	while (l->count > count)
+		drop_last(l);
+}
+
+void change_list_add(struct change_list *l, const struct changes_event *event, const char *device,
+		     const char *path, bool is_outside)
+{
+	if (l->count == 2 * EVENTS_KEPT)
+		keep_newest(l, EVENTS_KEPT);
+	struct change_item *items = room_for_one(l->items, l->count, &l->capacity, sizeof(*items));
+	char *copy = items ? strdup(path) : NULL;
+
+	if (items)
+		l->items = items;
+	if (!copy) {
+		l->lacks_memory = true;
+		return;
+	}
+	struct change_item *item = &l->items[l->count++];
+
+	*item = (struct change_item){.event = *event, .is_outside = is_outside, .path = copy};
+	(void)snprintf(item->device, sizeof(item->device), "%s", device);
+}
+
+/* Return true if two changes are the halves of a rename. */
+static bool is_rename(const struct change_item *from, const struct change_item *to)
+{
+	return (from->event.kind == CHANGES_MOVED || from->event.kind == CHANGES_REMOVED) &&
+	       (to->event.kind == CHANGES_CREATED || to->event.kind == CHANGES_ADDED) &&
+	       !from->to && inode_equal(from->event.inode, to->event.inode) &&
+	       changes_is_same_instant(from->event.stamp.t, to->event.stamp.t);
+}
+
+/* The last item is a rename over another file.  If the renamed file was created for that, replace
+ * all its changes by one modification of the target. */
+static void join_save(struct change_list *l)
+{
+	struct change_item save = l->items[l->count - 1];
+	uint32_t first = l->count - 1;
+	const char *slash = strrchr(save.path, '/');
+
+	if (names_is_dated(bytes_text(slash ? slash + 1 : save.path))) /* it resolves a conflict */
+		return;
+	while (first > 0 && l->items[first].event.kind != CHANGES_CREATED) {
+		const struct change_item *earlier = &l->items[--first];
+
+		if (!inode_equal(earlier->event.inode, save.event.inode) ||
+		    earlier->event.stamp.inc != save.event.stamp.inc || earlier->event.replaces ||
+		    strcmp(earlier->path, save.path) != 0 ||
+		    save.event.time_ms - earlier->event.time_ms > SAVE_MS)
+			return;
+	}
+	if (l->items[first].event.kind != CHANGES_CREATED)
+		return;
+	l->items[l->count - 1].to = NULL;
+	while (l->count > first)
+		drop_last(l);
+	save.event.kind = CHANGES_MODIFIED;
+	save.event.replaces = true;
+	save.path = save.to;
+	save.to = NULL;
+	l->items[l->count++] = save;
+}
+
+/* Append an item to the results so far, or merge it into the last one.  This takes its path. */
+static void append(struct change_list *l, struct change_item item)
+{
+	struct change_item *last = l->count ? &l->items[l->count - 1] : NULL;
+	const bool is_same_record = last && inode_equal(last->event.inode, item.event.inode) &&
+				    last->event.stamp.t == item.event.stamp.t;
+
+	if (last && is_rename(last, &item)) {
+		last->event.kind = CHANGES_MOVED;
+		last->is_outside &= item.is_outside;
+		last->to = item.path;
+		last->event.replaces = item.event.replaces;
+		if (item.event.replaces)
+			join_save(l);
+		return;
+	}
+	if (item.event.replaces)
+		item.event.kind = CHANGES_MODIFIED;
+	/* A directory that was removed twice is walked twice. */
+	if (is_same_record && last->event.kind == item.event.kind &&
+	    strcmp(last->path, item.path) == 0)
+		free(item.path);
+	else
+		l->items[l->count++] = item;
+}
+
+void change_list_finish(struct change_list *l)
+{
+	const uint32_t count = l->count;
+
+	sort(l, by_inode);
+	l->count = 0;
+	for (uint32_t i = 0; i < count; i++)
+		append(l, l->items[i]);
+	for (uint32_t i = l->count; i-- > 0;) {
+		const struct change_item item = l->items[i];
+
+		if (!item.is_outside)
+			continue;
+		l->items[i] = l->items[l->count - 1];
+		l->items[l->count - 1] = item;
+		drop_last(l);
+	}
+	keep_newest(l, CHANGE_LIST_MAX);
+}
+
+void change_list_free(struct change_list *l)
+{
+	while (l->count)
+		drop_last(l);
+	free(l->items);
+	*l = (struct change_list){0};
+}

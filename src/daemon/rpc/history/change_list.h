@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * change_list.h - the newest changes of a walk, as a user thinks of them
+ *
+ * The history reports each name by itself.  This list joins the two halves of a rename, and shows
+ * an editor's save through a temporary file as one modification.
+ */
+#ifndef CHANGE_LIST_H
+#define CHANGE_LIST_H
+
+#include "codec/member.h"
+#include "replica/tree/query/changes.h"
+
+#define CHANGE_LIST_MAX 10000
+
+struct change_item {
+	struct changes_event event;
+	char device[MEMBER_NAME_MAX + 1]; /* the name of its author, or "" */
+	bool is_outside; /* it is dropped unless it is half of a rename */
+	char *path;
+	char *to; /* for CHANGES_MOVED: the new path, or NULL if the walk did not find it */
+};
+
+struct change_list { /* it starts zeroed */
+	struct change_item *items;
+	uint32_t count, capacity;
+	bool is_truncated; /* older changes were dropped */
+	bool lacks_memory;
+};
+
+/* Add a copy of a change.  The oldest ones are dropped when the list gets long. */
+void change_list_add(struct change_list *l, const struct changes_event *event, const char *device,
+		     const char *path, bool is_outside);
+
+/* Join related changes, and keep the newest CHANGE_LIST_MAX of the results, the newest first. */
+void change_list_finish(struct change_list *l);
+
+void change_list_free(struct change_list *l);
+
+#endif

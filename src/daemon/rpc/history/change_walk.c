@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: MIT
+/*
+ * change_walk.c - the control method "changes": see change_walk.h
+ *
+ * Each directory is visited once: at its present path, or at the path from which it was removed.
+ * The changes inside a renamed directory are therefore listed under its new name.
+ *
+ * Most renames stay in their directory.  To find the other half of those that concern the path
+ * itself, the names next to it are read too.
+ */
+#include "daemon/rpc/history/change_walk.h"
+#include "base/treewalk.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/candidates.h"
+#include "daemon/rpc/history/change_list.h"
+#include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/tell.h"
+#include "os/ctl.h"
+#include "replica/tree/merge/recent.h"
+#include <stdlib.h>
+
+#define RENAMED_MAX 256
+#define ANSWER_BYTES_MAX (CTL_BYTES_MAX - CTL_BYTES_MAX / 8)
+#define PATH_BYTES_MAX (PATHS_ENTRY_MAX + (HOSTHISTORY_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
+
+struct search {
+	const struct change_walk_request *request;
+	struct device_id device; /* if the request names one */
+	struct host *host; /* of the folder that is being walked */
+	int64_t history_start_ms; /* the latest of all folders */
+	struct map *changed_dirs; /* recent_dirs() */
+	struct change_list list;
+	struct inode_id
+		renamed[RENAMED_MAX]; /* may have come to the path, or left it, by a rename */
+	uint32_t renamed_count;
+	bool is_outside; /* the current name is next to the path */
+	char path[PATH_BYTES_MAX]; /* of the current name */
+};
+
+struct level {
+	struct past_dir dir;
+	size_t path_len;
+	bool has_one_name; /* only the first name is visited */
+	/* While it is not zero, directories that were removed from the current name before this
+	 * stamp have yet to be visited. */
+	struct stamp removed_before;
+};
+
+static bool was_renamed(const struct search *s, struct inode_id inode)
+{
+	for (uint32_t i = 0; i < s->renamed_count; i++)
+		if (inode_equal(s->renamed[i], inode))
+			return true;
+	return false;
+}
+
+static void on_change(void *arg, const struct changes_event *event)
+{
+	struct search *s = arg;
+	struct node *n = host_node(s->host);
+	char name[MEMBER_NAME_MAX + 1] = "";
+
+	if (s->is_outside && !was_renamed(s, event->inode))
+		return;
+	/* A change without an author may be the second half of a rename that has one. */
+	if (event->stamp.inc) {
+		const struct device_id author = node_author_device(n, event->stamp.inc);
+
+		if (s->request->device && memcmp(&author, &s->device, sizeof(author)) != 0)
+			return;
+		(void)node_author(n, event->stamp.inc, name);
+	}
+	change_list_add(&s->list, event, name, s->path, s->is_outside);
+}
+
+/* Make a name the current one, and return the length of its path. */
+static size_t set_path(struct search *s, const struct level *l, struct bytes name)
+{
+	s->path[l->path_len] = '/';
+	memcpy(s->path + l->path_len + 1, name.at, name.len);
+	s->path[l->path_len + 1 + name.len] = 0;
+	return l->path_len + 1 + name.len;
+}
+
+static bool may_have_changes(const struct search *s, const struct past_dir *dir)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+	bool found = !s->changed_dirs || dir->count == PAST_PARTS_MAX;
+
+	for (uint32_t i = 0; i < dir->count && !found; i++)
+		found = map_get(s->changed_dirs, ids_key(key, dir->at[i]), &value);
+	return found;
+}
+
+static enum err visit_name(struct search *s, struct treewalk *walk, struct level *l,
+			   const struct past_entry *entry)
+{
+	const struct changes_query query = {s->request->since_ms, on_change, s};
+	const size_t path_len = set_path(s, l, past_name(entry));
+	const enum err e = changes_of_name(node_view(host_node(s->host)), &l->dir, entry, &query);
+
+	treewalk_advance(walk, past_name(entry));
+	l->removed_before = CHANGES_LATEST;
+	if (entry->type == TYPE_DIR && !entry->ended && may_have_changes(s, &entry->dir))
+		(void)treewalk_enter(walk,
+				     &(struct level){.dir = entry->dir, .path_len = path_len});
+	return e;
+}
+
+static enum err visit_removed_dir(struct search *s, struct treewalk *walk, struct level *l)
+{
+	const struct bytes name = treewalk_position(walk);
+	struct level below = {.path_len = set_path(s, l, name)};
+	const enum err e =
+		changes_next_removed_dir(node_view(host_node(s->host)), &l->dir, name,
+					 s->request->since_ms, &l->removed_before, &below.dir);
+
+	if (!e)
+		(void)treewalk_enter(walk, &below);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err visit_next(void *arg, struct treewalk *walk, void *dir)
+{
+	struct search *s = arg;
+	struct level *l = dir;
+	struct past_entry entry;
+
+	host_yield(s->host);
+	if (l->removed_before.t)
+		return visit_removed_dir(s, walk, l);
+	if (l->has_one_name)
+		return ERR_NOENT;
+	const enum err e = past_step(node_view(host_node(s->host)), &l->dir,
+				     treewalk_position(walk), PAST_NOW, &entry, NULL);
+
+	return e ? e : visit_name(s, walk, l, &entry);
+}
+
+/* Add the changes next to a name that concern the inodes in the list.  The lock is held. */
+static enum err visit_siblings(struct search *s, const struct level *parent, struct bytes name)
+{
+	const struct changes_query query = {s->request->since_ms, on_change, s};
+	struct past_entry entry = {.name_len = 0};
+	enum err e = ERR_OK;
+
+	for (uint32_t i = 0; i < s->list.count && s->renamed_count < RENAMED_MAX; i++)
+		if (s->list.items[i].event.kind != CHANGES_MODIFIED)
+			s->renamed[s->renamed_count++] = s->list.items[i].event.inode;
+	s->is_outside = true;
+	while (!e && s->renamed_count) {
+		host_yield(s->host);
+		struct view *v = node_view(host_node(s->host));
+
+		e = past_step(v, &parent->dir, past_name(&entry), PAST_NOW, &entry, NULL);
+		if (e || bytes_equal(past_name(&entry), name))
+			continue;
+		(void)set_path(s, parent, past_name(&entry));
+		e = changes_of_name(v, &parent->dir, &entry, &query);
+	}
+	s->is_outside = false;
+	(void)set_path(s, parent, name);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* Start a walk at the path whose part below the mount point is rest.  The lock is held. */
+static enum err start_walk(struct search *s, struct treewalk *walk, const char *path,
+			   const char *rest)
+{
+	struct view *v = node_view(host_node(s->host));
+	struct level top = {.path_len = (size_t)(rest - path)};
+	struct past_entry entry;
+	struct bytes name;
+	enum err e = recall_parent(v, rest, &top.dir, &name);
+
+	if (!e && name.len)
+		e = past_lookup(v, &top.dir, name, PAST_NOW, &entry);
+	if (e)
+		return e;
+	(void)snprintf(s->path, sizeof(s->path), "%s", path);
+	if (name.len) {
+		top.path_len = (size_t)((const char *)name.at - path) - 1;
+		top.has_one_name = true;
+		top.removed_before = CHANGES_LATEST;
+	}
+	(void)treewalk_enter(walk, &top);
+	if (!name.len)
+		return ERR_OK;
+	e = visit_name(s, walk, &top, &entry);
+	return e ? e : visit_siblings(s, &top, name);
+}
+
+static enum exits walk_folder(struct search *s, struct folder *f, const char *path,
+			      const char *rest, struct folders_say *say)
+{
+	const int64_t start_ms = hosthistory_start_ms(f->host);
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(struct level), HOSTHISTORY_DEPTH_MAX);
+
+	s->host = f->host;
+	s->history_start_ms = MAX(s->history_start_ms, start_ms);
+	if (!e) {
+		host_lock(f->host);
+		s->changed_dirs = recent_dirs(node_view(host_node(f->host)), s->request->since_ms);
+		e = start_walk(s, &walk, path, rest);
+		if (!e)
+			e = treewalk_run(&walk, &(struct treewalk_visitor){s, visit_next, NULL});
+		host_unlock(f->host);
+		map_free(s->changed_dirs);
+		treewalk_free(&walk);
+	}
+	if (e == ERR_NOENT || e == ERR_NOTDIR)
+		return folders_failed(say, EXIT_NO_SUCH,
+				      "%s: no such file or directory, now or in the history", path);
+	if (!e && s->list.lacks_memory)
+		e = ERR_NOMEM;
+	return e ? folders_failed(say, exits_of(e), "cannot read the history of %s: %s", path,
+				  err_text(e))
+		 : EXIT_DONE;
+}
+
+static enum exits walk_all_folders(struct search *s, struct daemon *d, struct folders_say *say)
+{
+	enum exits x = EXIT_DONE;
+	struct folders_where where;
+	struct folder *f;
+	bool any = false;
+
+	for (uint32_t i = 0; !x && (f = loop_at(d->loop, i)); i++) {
+		folders_where(d, f, &where);
+		any |= where.dir[0] != 0;
+		if (where.dir[0])
+			x = walk_folder(s, f, where.dir, where.dir + strlen(where.dir), say);
+		loop_put(d->loop, f);
+	}
+	return any ? x
+		   : folders_failed(
+			     say, EXIT_NO_SUCH,
+			     "no folder is mounted. To list the folders, run: peerfs status");
+}
+
+/* Find the device of the request among the members of one folder, or of all if only is NULL. */
+static enum exits find_device(struct search *s, struct daemon *d, const struct folder *only,
+			      struct folders_say *say)
+{
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct candidates candidates = {.argument = s->request->device};
+	const struct candidate *chosen = NULL;
+	struct folder *f;
+
+	if (!members)
+		return folders_failed(say, EXIT_FAILED, "out of memory");
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		host_lock(f->host);
+		const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+
+		host_unlock(f->host);
+		for (uint32_t k = 0; k < count && (!only || f == only); k++)
+			candidates_add(&candidates, f, &members[k], true);
+		loop_put(d->loop, f);
+	}
+	free(members);
+	const enum exits x = candidates_choose(&candidates, &chosen, say);
+
+	if (chosen)
+		s->device = chosen->member.device;
+	if (x || chosen)
+		return x;
+	return folders_failed(say, EXIT_NO_SUCH,
+			      "\"%s\" is not a member. To list the members, run: peerfs devices",
+			      s->request->device);
+}
+
+static json_t *item_json(const struct change_item *item)
+{
+	static const char *const kinds[] = {[CHANGES_CREATED] = "created",
+					    [CHANGES_ADDED] = "added",
+					    [CHANGES_MODIFIED] = "modified",
+					    [CHANGES_MOVED] = "moved",
+					    [CHANGES_REMOVED] = "removed"};
+	json_t *o =
+		json_pack("{s:I, s:s, s:s}", "time_ms", (json_int_t)item->event.time_ms, "change",
+			  kinds[item->event.kind], "type", tell_type(item->event.type));
+
+	if (item->event.stamp.inc)
+		(void)json_object_set_new(o, "device", tell_text(item->device));
+	tell_put(o, "path", item->path);
+	if (item->to)
+		tell_put(o, "to", item->to);
+	return o;
+}
+
+static json_t *answer_json(struct search *s)
+{
+	json_t *changes = json_array();
+	size_t bytes = 0;
+
+	change_list_finish(&s->list);
+	for (uint32_t i = 0; i < s->list.count && bytes <= ANSWER_BYTES_MAX; i++) {
+		if (s->request->device && !s->list.items[i].event.stamp.inc)
+			continue;
+		json_t *change = item_json(&s->list.items[i]);
+
+		bytes += json_dumpb(change, NULL, 0, 0);
+		if (bytes <= ANSWER_BYTES_MAX)
+			(void)json_array_append(changes, change);
+		json_decref(change);
+	}
+	return json_pack("{s:I, s:I, s:b, s:o}", "since_ms", (json_int_t)s->request->since_ms,
+			 "history_start_ms", (json_int_t)s->history_start_ms, "truncated",
+			 s->list.is_truncated || bytes > ANSWER_BYTES_MAX, "changes", changes);
+}
+
+enum exits change_walk_list(struct daemon *d, const struct change_walk_request *request,
+			    json_t **ret, struct folders_say *say)
+{
+	const char *rest = NULL;
+	struct folder *f = request->path ? tell_folder_at(d, request->path, &rest, say) : NULL;
+
+	if (request->path && !f)
+		return EXIT_NO_SUCH;
+	struct search *s = calloc(1, sizeof(*s));
+	enum exits x = EXIT_FAILED;
+
+	if (s) {
+		s->request = request;
+		x = request->device ? find_device(s, d, f, say) : EXIT_DONE;
+		if (!x)
+			x = f ? walk_folder(s, f, request->path, rest, say)
+			      : walk_all_folders(s, d, say);
+		if (!x)
+			*ret = answer_json(s);
+		change_list_free(&s->list);
+	} else {
+		(void)folders_failed(say, x, "out of memory");
+	}
+	free(s);
+	if (f)
+		loop_put(d->loop, f);
+	return x;
+}

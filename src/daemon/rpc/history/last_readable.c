@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: MIT
+/*
+ * last_readable.c - return unreadable files to their last readable version
+ *
+ * A file is unreadable if no reachable keeper has it, and an attempt to fetch it fails.  If a
+ * keeper that is only away has it, it is reported and left alone.  Otherwise its earlier versions
+ * are then tried, newest first, because a connected device may have a later one than this device.
+ * The unreadable version goes into the history, as with any restore.
+ */
+#include "daemon/rpc/history/last_readable.h"
+#include "codec/manifest.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/tell.h"
+#include "folder/tour.h"
+#include "replica/retention/fallback.h"
+
+struct job {
+	struct host *host;
+	struct node_member *members;
+	uint32_t members_count;
+	uint64_t restored, failed, waiting;
+	json_t *answer;
+	enum err error;
+	bool stop;
+};
+
+/* Find the version that the collector spares.  After a rename, it may have had another path. */
+static enum err find_fallback(struct host *h, struct inode_id file, struct past_version *ret)
+{
+	struct fallback search = {0};
+	enum err e = ERR_OK;
+
+	host_lock(h);
+	fallback_begin(&search, node_view(host_node(h)), file);
+	while (!e && !fallback_has_ended(&search)) {
+		host_unlock(h);
+		host_lock(h);
+		e = fallback_step(&search, node_view(host_node(h)));
+	}
+	if (!e && !inode_none(search.found.inode))
+		e = past_content(node_view(host_node(h)), search.found.inode, search.found.h.o.dot,
+				 ret);
+	host_unlock(h);
+	fallback_fini(&search);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* Return ERR_UNREACHABLE only if a version is really unavailable.  A fetch also fails without
+ * space. */
+static enum err classify(struct host *h, enum err e)
+{
+	struct node_keeping keeping;
+
+	if (e != ERR_UNREACHABLE && e != ERR_NODATA)
+		return e;
+	host_lock(h);
+	node_keeping(host_node(h), &keeping);
+	const bool lacks_space = keeping.no_room && node_has_member_session(host_node(h));
+
+	host_unlock(h);
+	return lacks_space ? ERR_NOSPC : ERR_UNREACHABLE;
+}
+
+static enum err put_newest(struct host *h, const struct shown *file,
+			   const struct past_versions *list, const struct past_version *fallback)
+{
+	enum err e = ERR_UNREACHABLE;
+
+	for (uint32_t k = 0; k < list->count && e == ERR_UNREACHABLE; k++) {
+		const struct past_version *version = &list->at[k];
+
+		if ((version->state == PAST_REPLACED || version->state == PAST_REMOVED) &&
+		    version->t > fallback->t && manifest_size(past_bytes(version)))
+			e = classify(h, regain_put(h, file, version));
+	}
+	return e == ERR_UNREACHABLE && fallback->content ? regain_put(h, file, fallback) : e;
+}
+
+struct sources {
+	bool has_keeper, has_author; /* another device that can be reached */
+	const char *absent_keeper; /* the name of one whose copy counts, or NULL */
+};
+
+/* This and the next function need the lock. */
+static struct sources find_sources(const struct job *job, struct inode_id file, struct dot version)
+{
+	struct node *n = host_node(job->host);
+	const struct device_id author = node_author_device(n, version.inc);
+	struct sources found = {0};
+
+	for (const struct node_member *m = job->members; m < job->members + job->members_count;
+	     m++) {
+		const bool has_copy = m->keeps && node_holds(n, file, &m->device) == HOLDS_COMPLETE;
+
+		if (m->connected || m->relayed) {
+			found.has_keeper |= has_copy;
+			found.has_author |= memcmp(&author, &m->device, sizeof(author)) == 0;
+		} else if (has_copy) {
+			found.absent_keeper = m->name;
+		}
+	}
+	return found;
+}
+
+static bool is_incomplete(struct node *n, const struct shown *file, struct dot *ret_version)
+{
+	struct view_attr attr;
+	uint64_t local;
+
+	if (node_is_written(n, file->file) || view_stat(node_view(n), file->id, &attr) ||
+	    !attr.content.len)
+		return false;
+	const uint64_t size = manifest_size(attr.content);
+
+	*ret_version = attr.version;
+	return node_local_bytes(n, attr.content, &local) || local < size;
+}
+
+static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
+				      const char *absent_keeper)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	if (absent_keeper) {
+		job->waiting++;
+		tell_put(job->answer, "keeper", absent_keeper);
+		return;
+	}
+	host_lock(job->host);
+	if (!job->failed++ && !view_path(node_view(host_node(job->host)), id, path, sizeof(path)))
+		tell_put(job->answer, "first_failed", path + 1);
+	host_unlock(job->host);
+}
+
+static void restore_file(struct job *job, struct inode_id id)
+{
+	struct host *h = job->host;
+	struct past_versions list = {0};
+	struct past_version fallback = {0};
+	struct shown file;
+	struct dot version = {0};
+
+	host_lock(h);
+	struct node *n = host_node(h);
+	const bool is_absent =
+		!view_find(node_view(n), id, &file) && is_incomplete(n, &file, &version);
+	const struct sources sources =
+		is_absent ? find_sources(job, file.file, version) : (struct sources){0};
+
+	if (!is_absent || sources.has_keeper) {
+		host_unlock(h);
+		return;
+	}
+	enum err read_error;
+	int64_t read_ms;
+	const bool has_no_source =
+		!sources.has_author || node_last_failure(n, id, &read_error, &read_ms);
+	enum err e = past_versions(node_view(n), &(struct past_dir){.count = 1, .at = {file.at}},
+				   (struct bytes){file.name, file.name_len}, &list);
+
+	host_unlock(h);
+	if (!e || e == ERR_NOENT)
+		e = find_fallback(h, id, &fallback);
+	/* A file without earlier versions is not downloaded only to see whether that is possible.
+	 */
+	if (!e && (has_no_source || list.count > 1 || fallback.content))
+		e = classify(h, regain_fetch(h, file.file, version));
+	if (e == ERR_UNREACHABLE && !sources.absent_keeper) {
+		e = put_newest(h, &file, &list, &fallback);
+		job->restored += !e;
+	}
+	if (e == ERR_UNREACHABLE)
+		count_unreadable(job, id, sources.absent_keeper);
+	job->error = e == ERR_UNREACHABLE ? ERR_OK : e;
+	job->stop = job->error != ERR_OK;
+	past_versions_fini(&list);
+	past_version_fini(&fallback);
+}
+
+static void on_entry(void *job, const struct tour_item *item)
+{
+	if (item->a.type == TYPE_FILE)
+		restore_file(job, item->inode);
+}
+
+static void on_skipped(void *job, const char *path)
+{
+	(void)job, (void)path;
+}
+
+static enum err restore_path(struct job *job, const char *rest)
+{
+	struct shown top = {.id = INODE_ROOT, .type = TYPE_DIR};
+	struct tour_visitor visitor = {
+		.arg = job, .entry = on_entry, .skipped = on_skipped, .stop = &job->stop};
+	uint64_t skipped = 0;
+	enum err e = ERR_OK;
+
+	host_lock(job->host);
+	job->members_count = node_members(host_node(job->host), job->members, MEMBERS_MAX);
+	for (struct bytes part = recall_part(&rest); part.len && !e; part = recall_part(&rest))
+		e = view_lookup(node_view(host_node(job->host)), top.id, part, &top);
+	host_unlock(job->host);
+	visitor.below = top.id;
+	if (!e && top.type == TYPE_FILE)
+		restore_file(job, top.id);
+	if (!e && top.type == TYPE_DIR)
+		e = tour(job->host, &visitor, &skipped);
+	return e ? e : job->error;
+}
+
+enum exits last_readable_restore(struct daemon *d, const char *path, json_t **ret,
+				 struct folders_say *say)
+{
+	const char *rest;
+	struct folder *folder = tell_folder_at(d, path, &rest, say);
+
+	if (!folder)
+		return EXIT_NO_SUCH;
+	struct job job = {.host = folder->host,
+			  .members = calloc(MEMBERS_MAX, sizeof(*job.members)),
+			  .answer = json_object()};
+	const enum err e = job.members && job.answer ? restore_path(&job, rest) : fail(ERR_NOMEM);
+
+	tell_put(job.answer, "folder", folder->name);
+	loop_put(d->loop, folder);
+	free(job.members);
+	if (e)
+		json_decref(job.answer);
+	if (e)
+		return folders_failed(say, job.restored ? EXIT_PARTLY : exits_of(e),
+				      "cannot restore all unreadable files in %s: %s", path,
+				      err_text(e));
+	*ret = job.answer;
+	(void)json_object_update_new(
+		*ret, json_pack("{s:I, s:I, s:I}", "restored", (json_int_t)job.restored, "failed",
+				(json_int_t)job.failed, "waiting", (json_int_t)job.waiting));
+	return EXIT_DONE;
+}

@@ -1,0 +1,836 @@
+// SPDX-License-Identifier: MIT
+/*
+ * recall.c - which version a path and a moment mean, and JSON about what was
+ *
+ * With a time, a path is followed as it was then, as in the past tree.  Otherwise, or if that leads
+ * to nothing, it is followed as it is today as far as it goes, and through what was removed from
+ * the same names before; where a part of it is gone, what stood there at the moment asked for, or
+ * last, is followed instead.
+ *
+ * If a version that is needed was thinned, the whole restore goes back to the previous full hour or
+ * UTC midnight.  All versions of those instants are kept, so the result is a state that existed.
+ */
+#include "daemon/rpc/history/recall.h"
+#include "base/room.h"
+#include "base/treewalk.h"
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/tell.h"
+#include "folder/tour.h"
+#include "os/clock.h"
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define RUN_GAP_MS 60000 /* between removals of one run */
+#define RUN_MAX (1u << 20) /* removals looked at */
+
+struct bytes recall_part(const char **rest)
+{
+	*rest += strspn(*rest, "/");
+	const struct bytes part = {(const uint8_t *)*rest, strcspn(*rest, "/")};
+
+	*rest += part.len;
+	return part;
+}
+
+struct way { /* how a path is followed */
+	uint64_t at; /* the moment, or 0 */
+	bool then; /* as it was at that moment, whatever it is today */
+};
+
+/* Under the lock: the directory that holds the last part of rest, and that part; len 0: the root */
+static enum err find_parent(struct view *v, const char *rest, struct way way, struct past_dir *dir,
+			    struct bytes *name)
+{
+	past_root(dir);
+	*name = recall_part(&rest);
+	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest)) {
+		struct past_entry x, then;
+		enum err e = way.then ? past_lookup(v, dir, *name, way.at, &x)
+				      : past_enter(v, dir, *name, &x);
+
+		if (e)
+			return e;
+		if (x.ended && way.at && !past_lookup(v, dir, *name, way.at, &then) &&
+		    then.type == TYPE_DIR)
+			x = then;
+		if (x.type != TYPE_DIR)
+			return ERR_NOTDIR;
+		*dir = x.dir;
+		*name = next;
+	}
+	return ERR_OK;
+}
+
+enum err recall_parent(struct view *v, const char *rest, struct past_dir *dir, struct bytes *name)
+{
+	return find_parent(v, rest, (struct way){.at = 0}, dir, name);
+}
+
+/* ---- choosing ---- */
+
+/* Of the versions at a name: at 0: the one before what is shown, or the last; else that of then. */
+static const struct past_version *pick(const struct past_versions *l, uint64_t at)
+{
+	const struct past_version *now = NULL;
+
+	for (uint32_t i = 0; i < l->count; i++) {
+		const struct past_version *p = &l->at[i];
+
+		if (at && past_reached(at, p->shown_t, p->shown_ms))
+			return p;
+		if (p->state == PAST_CURRENT)
+			now = p;
+	}
+	for (uint32_t i = 0; i < l->count && !at; i++) {
+		const struct past_version *p = &l->at[i];
+		bool other = p->state == PAST_COPY || p->state == PAST_DROPPED ||
+			     p->state == PAST_PROMOTED;
+
+		if (p == now || (other && now) ||
+		    (now &&
+		     (p->shown_t > now->shown_t || manifest_equal(past_bytes(p), past_bytes(now)))))
+			continue;
+		return p;
+	}
+	return NULL;
+}
+
+static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
+			       struct recall_choice *c)
+{
+	if (at && past_is_thinned(v, c->entry.inode, at))
+		return past_version(v, c->entry.inode, at, &c->version);
+	/* A restore of the directory and the past tree use this version too. */
+	if (past_is_time(at) && !past_version(v, c->entry.inode, at, &c->version))
+		return ERR_OK;
+	struct past_versions l = {0};
+	enum err e = past_versions(v, &c->parent, name, &l);
+	const struct past_version *p = e ? NULL : pick(&l, at);
+
+	if (p) {
+		e = past_content(v, p->inode, p->dot, &c->version);
+	} else if (at && !e) { /* it may be older than the list, or have expired */
+		e = past_version(v, c->entry.inode, at, &c->version);
+	} else if (at || e != ERR_NOENT) {
+		e = e ? e : ERR_NOENT;
+	} else if (!c->entry.ended) {
+		e = ERR_NOENT; /* there is no earlier one */
+	} else {
+		e = ERR_OK; /* it was removed before it had a version */
+	}
+	past_versions_fini(&l);
+	return e;
+}
+
+static enum err choose_way(struct node *n, struct way way, struct recall_choice *c)
+{
+	struct view *v = node_view(n);
+	struct bytes name;
+	const uint64_t at = way.at;
+	enum err e = find_parent(v, c->rest, way, &c->parent, &name);
+
+	c->at = at;
+	c->at_ms = at == PAST_LATEST ? clock_wall_ms() : hlc_ms(at);
+	if (!e && !name.len) {
+		c->entry.type = TYPE_DIR;
+		c->entry.inode = INODE_ROOT;
+		past_root(&c->entry.dir);
+		return ERR_OK;
+	}
+	if (!e)
+		e = past_lookup(v, &c->parent, name, at ? at : PAST_NOW, &c->entry);
+	if (e || c->entry.type != TYPE_FILE)
+		return e;
+	if (!at && !c->entry.ended && node_is_written(n, c->entry.inode))
+		return ERR_AGAIN;
+	return choose_version(v, name, at, c);
+}
+
+/* Whether it stands, but elsewhere: a directory above it was moved. */
+static bool went_along(struct view *v, const struct recall_choice *c)
+{
+	struct shown s;
+
+	return c->entry.type && !c->entry.ended && tell_walk(v, c->rest, &s) == ERR_NOENT;
+}
+
+/* Under the lock.  ERR_AGAIN: what is there now is no version yet. */
+static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
+{
+	const bool is_time = past_is_time(at);
+	enum err e = choose_way(n, (struct way){.at = at, .then = is_time}, c);
+
+	if (!at && went_along(node_view(n), c)) { /* nothing is at the path: as it is by now */
+		past_version_fini(&c->version);
+		at = PAST_LATEST;
+		e = choose_way(n, (struct way){.at = at}, c);
+	}
+	if (at && (e == ERR_NOENT || e == ERR_NOTDIR))
+		e = choose_way(n, (struct way){.at = at, .then = !is_time}, c);
+	return e;
+}
+
+struct choice_attempt {
+	uint64_t at;
+	struct recall_choice *choice;
+	enum err result;
+};
+
+static bool try_choose(void *arg)
+{
+	struct choice_attempt *a = arg;
+	struct host *h = a->choice->folder->host;
+
+	host_lock(h);
+	a->result = choose(host_node(h), a->at, a->choice);
+	host_unlock(h);
+	return a->result != ERR_AGAIN;
+}
+
+/* Waits until what is written to the file is a version: that is the present one then. */
+static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice *c)
+{
+	struct choice_attempt a = {.at = at, .choice = c};
+
+	return host_wait(h, RECALL_WRITTEN_WAIT, try_choose, &a) ? a.result : fail(ERR_BUSY);
+}
+
+/* ---- thinned history ---- */
+
+static bool is_thinned_file(const struct recall_choice *c)
+{
+	host_lock(c->folder->host);
+	const bool thinned =
+		c->entry.type == TYPE_FILE &&
+		past_is_thinned(node_view(host_node(c->folder->host)), c->entry.inode, c->at);
+	host_unlock(c->folder->host);
+	return thinned;
+}
+
+/* Choose at the given time, or else at the last instant before it whose versions are all kept. */
+static enum err choose_complete(uint64_t at, struct recall_choice *c)
+{
+	uint64_t instant;
+
+	for (unsigned failures = 0; hosthistory_fallback(at, failures, &instant); failures++) {
+		past_version_fini(&c->version);
+		c->entry.type = 0;
+		c->thinned = instant != at;
+		enum err e = choose_settled(c->folder->host, instant, c);
+		if (e && !is_thinned_file(c))
+			return e;
+		if (e)
+			continue;
+		if (c->entry.type == TYPE_DIR)
+			e = hosthistory_find_gap(c->folder->host, &c->entry.dir, c->at);
+		if (e != ERR_NODATA)
+			return e;
+	}
+	return ERR_NODATA;
+}
+
+/* ---- when a removal began ---- */
+
+struct ending {
+	uint64_t t;
+	int64_t ms;
+};
+struct run { /* removals in a directory that is gone, of whoever removed it */
+	const struct past_entry *top;
+	struct host *host;
+	struct ending *at;
+	uint32_t count, room;
+};
+
+static bool run_add(struct run *r, struct ending removal)
+{
+	struct ending *p = room_for_one(r->at, r->count, &r->room, sizeof(*p));
+	if (!p)
+		return false;
+	r->at = p;
+	r->at[r->count++] = removal;
+	return true;
+}
+
+/* One name further in the deepest directory; under the lock. */
+static enum err run_step(struct run *r, struct treewalk *walk, const struct past_dir *dir)
+{
+	struct past_entry x;
+	enum err e = past_ended(node_view(host_node(r->host)), dir, treewalk_position(walk), &x);
+
+	if (e)
+		return e;
+	treewalk_advance(walk, (struct bytes){x.name, x.name_len});
+	if (x.moved || x.until.inc != r->top->until.inc || x.until.t > r->top->until.t)
+		return ERR_OK;
+	if (!run_add(r, (struct ending){x.until.t, x.until_ms}))
+		return fail(ERR_NOMEM);
+	if (x.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &x.dir);
+	return ERR_OK;
+}
+
+static enum err run_next(void *arg, struct treewalk *walk, void *dir)
+{
+	struct run *r = arg;
+
+	if (r->count == RUN_MAX)
+		return ERR_CANCELED;
+	const enum err e = run_step(r, walk, dir);
+
+	host_yield(r->host);
+	return e;
+}
+
+static int latest_first(const void *a, const void *b)
+{
+	const struct ending *x = a, *y = b;
+
+	return u64_compare(y->t, x->t);
+}
+
+/*
+ * "rm -r" removes what is in a directory before the directory.  What was removed by the same device
+ * with no longer pause than RUN_GAP_MS was removed with it: the moment before all that.
+ */
+static enum err before_removal(struct folder *f, struct recall_choice *c)
+{
+	struct run r = {.top = &c->entry, .host = f->host};
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(struct past_dir), HOSTHISTORY_DEPTH_MAX);
+
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, &c->entry.dir);
+	host_lock(f->host);
+	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &r, .next = run_next});
+	host_unlock(f->host);
+	treewalk_free(&walk);
+	if (r.count)
+		qsort(r.at, r.count, sizeof(*r.at), latest_first);
+	struct ending first = {c->entry.until.t, c->entry.until_ms};
+	for (uint32_t i = 0; i < r.count && first.ms - r.at[i].ms <= RUN_GAP_MS; i++)
+		first = r.at[i];
+	c->at = past_just_before(first.t);
+	c->at_ms = first.ms;
+	free(r.at);
+	return e == ERR_CANCELED ? ERR_OK : e;
+}
+
+static enum exits say_absent(const char *path, uint64_t at, const struct recall_choice *c,
+			     enum err e, struct folders_say *say)
+{
+	const char *what = "no such file or directory, now or in the history";
+
+	if (e != ERR_NOENT && e != ERR_NOTDIR && e != ERR_NODATA) {
+		(void)snprintf(say->text, sizeof(say->text), "cannot read the history of %s: %s",
+			       path,
+			       e == ERR_BUSY ? "it is being written. Close the file and try again."
+					     : err_text(e));
+		return exits_of(e);
+	}
+	if (!at && c->entry.type && !c->entry.ended)
+		what = "it has no earlier version";
+	else if (c->thinned)
+		what = "the history from that time is thinned to one state per hour or day, and "
+		       "the "
+		       "last such state does not have it";
+	else if (at)
+		what = "the history has no version from that time";
+	(void)snprintf(say->text, sizeof(say->text),
+		       "%s: %s. Versions expire after the time set by keep_versions, and another "
+		       "member may have more. To list those of a file, or what was removed from a "
+		       "directory, run: peerfs versions PATH",
+		       path, what);
+	return EXIT_NO_SUCH;
+}
+
+static enum exits choose_path(struct daemon *d, const char *path, uint64_t at, bool may_go_back,
+			      struct recall_choice *ret, struct folders_say *say)
+{
+	struct recall_choice c = {.at = 0};
+
+	c.folder = tell_folder_at(d, path, &c.rest, say);
+	if (!c.folder)
+		return EXIT_NO_SUCH;
+	enum err e = may_go_back ? choose_complete(at, &c) : choose_settled(c.folder->host, at, &c);
+	bool dir = !e && c.entry.type == TYPE_DIR;
+	enum exits x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+
+	if (dir && !c.at && !c.entry.ended) {
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore the directory %s: it still exists, so a time is "
+			       "needed. Add --at TIME.",
+			       path);
+		x = EXIT_USAGE;
+	} else if (dir && !c.at) {
+		e = before_removal(c.folder, &c);
+		x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+	} else if (!e && !dir && c.entry.type != TYPE_FILE && !c.at && !c.entry.ended) {
+		x = say_absent(path, at, &c, ERR_NOENT, say);
+	}
+	if (x)
+		recall_choice_fini(d, &c);
+	else
+		*ret = c;
+	return x;
+}
+
+enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
+			 struct folders_say *say)
+{
+	return choose_path(d, path, at, past_is_time(at), ret, say);
+}
+
+void recall_add_instant(json_t *o, const struct recall_choice *c)
+{
+	if (!past_is_time(c->at))
+		return;
+	(void)json_object_set_new(o, "at_ms", json_integer(c->at_ms));
+	(void)json_object_set_new(o, "thinned", json_boolean(c->thinned));
+}
+
+void recall_choice_fini(struct daemon *d, struct recall_choice *c)
+{
+	past_version_fini(&c->version);
+	if (c->folder)
+		loop_put(d->loop, c->folder);
+	c->folder = NULL;
+}
+
+/* ---- JSON ---- */
+
+json_t *recall_id(uint64_t inc, uint64_t op)
+{
+	char text[40];
+
+	(void)snprintf(text, sizeof(text), "%" PRIx64 ".%" PRIx64, inc, op);
+	return json_string(text);
+}
+
+bool recall_parse_id(const char *text, uint64_t *inc, uint64_t *op)
+{
+	int end = 0;
+
+	return text && sscanf(text, "%" SCNx64 ".%" SCNx64 "%n", inc, op, &end) == 2 && end > 0 &&
+	       !text[end];
+}
+
+static void add_author(json_t *o, const char *key, struct node *n, uint64_t inc)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	if (!inc)
+		return;
+	(void)node_author(n, inc, name);
+	(void)json_object_set_new(o, key, tell_text(name));
+}
+
+static void add_ms(json_t *o, const char *key, int64_t ms)
+{
+	(void)json_object_set_new(o, key, json_integer(ms));
+}
+
+static const char *state_text(enum past_state s)
+{
+	static const char *const names[] = {"",        "current",  "copy",    "replaced",
+					    "dropped", "promoted", "removed", "moved"};
+
+	return (unsigned)s < ARRAY_LEN(names) ? names[s] : "";
+}
+
+static json_t *version_json(struct node *n, const struct past_version *p)
+{
+	json_t *o = json_object();
+	uint64_t size = manifest_size(past_bytes(p)), local;
+
+	add_ms(o, "time_ms", p->shown_ms);
+	add_ms(o, "written_ms", p->written_ms);
+	add_author(o, "device", n, p->dot.inc);
+	(void)json_object_set_new(o, "state", json_string(state_text(p->state)));
+	(void)json_object_set_new(o, "size", json_integer((json_int_t)size));
+	if (!node_local_bytes(n, past_bytes(p), &local))
+		(void)json_object_set_new(o, "local", json_integer((json_int_t)local));
+	add_ms(o, "mtime_ms", p->mtime_ns / 1000000);
+	if (p->until_ms)
+		add_ms(o, "until_ms", p->until_ms);
+	add_author(o, "by", n, p->by);
+	(void)json_object_set_new(o, "inode", recall_id(p->inode.inc, p->inode.op));
+	(void)json_object_set_new(o, "version", recall_id(p->dot.inc, p->dot.op));
+	return o;
+}
+
+static void add_name(json_t *o, struct bytes name)
+{
+	char text[NAME_BYTES_MAX + 1];
+
+	memcpy(text, name.at, name.len);
+	text[name.len] = 0;
+	tell_put(o, "name", text);
+}
+
+/* What ended, when, and by whom. */
+static void add_end(json_t *o, struct node *n, const struct past_entry *x)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	(void)json_object_set_new(o, "state", json_string(x->moved ? "moved" : "removed"));
+	add_ms(o, "until_ms", x->until_ms);
+	add_author(o, "by", n, x->until.inc);
+	if (x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)))
+		tell_put(o, "now", path);
+}
+
+static json_t *ended_json(struct node *n, const struct past_entry *x)
+{
+	json_t *o = json_object();
+
+	add_name(o, (struct bytes){x->name, x->name_len});
+	(void)json_object_set_new(o, "type", json_string(tell_type(x->type)));
+	add_end(o, n, x);
+	return o;
+}
+
+/* Append an entry that has ended in dir.  In a subdirectory, only removals are listed. */
+static void add_ended(struct node *n, const struct past_dir *dir, const struct past_entry *x,
+		      const char *subdirectory, json_t *list)
+{
+	char path[PATHS_ENTRY_MAX + NAME_BYTES_MAX + 1];
+	struct past_entry now;
+	const bool is_replaced = !x->moved && x->type == TYPE_FILE &&
+				 !past_lookup(node_view(n), dir, past_name(x), PAST_NOW, &now) &&
+				 !now.ended && now.type == TYPE_FILE;
+
+	if (subdirectory && (is_replaced || x->moved))
+		return;
+	json_t *o = ended_json(n, x);
+
+	if (is_replaced)
+		tell_put(o, "state", "replaced");
+	if (subdirectory) {
+		(void)snprintf(path, sizeof(path), "%s/%.*s", subdirectory, (int)x->name_len,
+			       (const char *)x->name);
+		tell_put(o, "name", path);
+	}
+	(void)json_array_append_new(list, o);
+}
+
+/* What ended in a directory. */
+static enum err list_ended(struct folder *f, const struct past_dir *dir, const char *subdirectory,
+			   json_t *list)
+{
+	struct past_entry x = {.name_len = 0};
+	enum err e = ERR_OK;
+
+	host_lock(f->host);
+	while (!e && json_array_size(list) < RECALL_LISTED_MAX) {
+		struct node *n = host_node(f->host);
+		uint8_t name[NAME_BYTES_MAX];
+		const struct bytes after = {name, x.name_len};
+
+		memcpy(name, x.name, x.name_len);
+		e = past_ended(node_view(n), dir, after, &x);
+		/* A file made with O_TMPFILE has had a name that no user ever saw. */
+		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
+					bytes_text(NAME_UNNAMED_PREFIX)))
+			add_ended(n, dir, &x, subdirectory, list);
+		host_yield(f->host);
+	}
+	host_unlock(f->host);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+struct removals {
+	struct folder *folder;
+	const char *top;
+	json_t *list;
+	bool is_incomplete;
+};
+
+static void list_subdirectory(void *removals, const struct tour_item *item)
+{
+	struct removals *r = removals;
+	char *path;
+	struct past_dir dir;
+	struct bytes name;
+
+	if (item->a.type != TYPE_DIR || !item->path[0])
+		return;
+	r->is_incomplete = asprintf(&path, "%s/%s/.", r->top, item->path) < 0;
+	if (r->is_incomplete)
+		return;
+	host_lock(r->folder->host);
+	const enum err e = recall_parent(node_view(host_node(r->folder->host)), path, &dir, &name);
+
+	host_unlock(r->folder->host);
+	free(path);
+	r->is_incomplete = e || list_ended(r->folder, &dir, item->path, r->list) ||
+			   json_array_size(r->list) >= RECALL_LISTED_MAX;
+}
+
+static void skip_path(void *removals, const char *path)
+{
+	(void)removals, (void)path;
+}
+
+/* Add what was removed from the present subdirectories of a path. */
+static void add_removed_below(struct folder *f, const char *path, json_t *o)
+{
+	struct shown top;
+	uint64_t skipped = 0;
+
+	host_lock(f->host);
+	const enum err e = tell_walk(node_view(host_node(f->host)), path, &top);
+
+	host_unlock(f->host);
+	if (e || top.type != TYPE_DIR)
+		return;
+	struct removals r = {.folder = f, .top = path, .list = json_array()};
+	const struct tour_visitor visitor = {.arg = &r,
+					     .entry = list_subdirectory,
+					     .skipped = skip_path,
+					     .below = top.id,
+					     .stop = &r.is_incomplete};
+	const bool more = tour(f->host, &visitor, &skipped) || skipped || r.is_incomplete;
+
+	(void)json_object_set_new(o, "removed_below", r.list);
+	(void)json_object_set_new(o, "more", json_boolean(more));
+}
+
+/* Under the lock: what stood at a name and has no versions. */
+static json_t *list_others(struct node *n, const struct past_dir *parent, struct bytes name)
+{
+	struct past_entry x = {.until = {UINT64_MAX, UINT64_MAX}};
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < RECALL_PAGE; i++) {
+		if (past_before(node_view(n), parent, name, x.until, &x))
+			break;
+		if (x.type != TYPE_FILE)
+			(void)json_array_append_new(list, ended_json(n, &x));
+	}
+	return list;
+}
+
+/* Put a version of a conflict name into the list of its file, unless it is there already. */
+static void add_conflict_version(struct node *n, json_t *list, struct past_version p,
+				 struct bytes name)
+{
+	if (p.state == PAST_CURRENT)
+		p.state = PAST_COPY;
+	if (p.state == PAST_REMOVED)
+		p.state = PAST_DROPPED;
+	json_t *new = version_json(n, &p), *old;
+	size_t i, position = 0;
+
+	json_array_foreach(list, i, old)
+	{
+		if (json_equal(json_object_get(old, "version"), json_object_get(new, "version"))) {
+			json_decref(new);
+			return;
+		}
+		if (json_integer_value(json_object_get(old, "time_ms")) >= p.shown_ms)
+			position = i + 1;
+	}
+	add_name(new, name);
+	(void)json_array_insert_new(list, position, new);
+}
+
+/* Add the versions of the other files that have competed for a name.  Call it under the lock. */
+static enum err add_conflict_versions(struct node *n, const struct past_dir *parent,
+				      struct bytes name, json_t *list)
+{
+	uint8_t buffer[NAME_BYTES_MAX];
+	struct bytes other = {buffer, 0};
+	enum err e = ERR_OK;
+
+	for (uint32_t names = 0; !e && names < PAST_VERSIONS_MAX; names++) {
+		struct past_versions l = {0};
+
+		e = past_next_conflict_name(node_view(n), parent, name, buffer, &other.len);
+		if (e)
+			break;
+		e = past_versions(node_view(n), parent, other, &l);
+		for (uint32_t i = 0; !e && i < l.count; i++)
+			add_conflict_version(n, list, l.at[i], other);
+		past_versions_fini(&l);
+		while (json_array_size(list) > PAST_VERSIONS_MAX)
+			(void)json_array_remove(list, PAST_VERSIONS_MAX);
+		if (e == ERR_NOENT) /* it is not a file */
+			e = ERR_OK;
+	}
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* Under the lock: what is or was last at a path goes into o, and the versions of a file; dir: where
+ * to list what ended in it. */
+static enum err add_versions(struct node *n, const char *rest, json_t *o, struct past_dir *dir)
+{
+	struct past_versions l = {0};
+	struct past_entry x = {.type = TYPE_DIR}, in;
+	struct past_dir parent;
+	struct bytes name;
+	enum err e = recall_parent(node_view(n), rest, &parent, &name);
+
+	past_root(dir);
+	if (!e && name.len)
+		e = past_lookup(node_view(n), &parent, name, PAST_NOW, &x);
+	if (!e && name.len && x.type == TYPE_DIR) {
+		e = past_enter(node_view(n), &parent, name, &in);
+		*dir = in.dir;
+	}
+	if (e)
+		return e;
+	(void)json_object_set_new(o, "type", json_string(tell_type(x.type)));
+	if (x.ended)
+		add_end(o, n, &x);
+	if (x.type == TYPE_DIR)
+		return ERR_OK;
+	dir->count = 0;
+	json_t *list = json_array();
+
+	e = past_versions(node_view(n), &parent, name, &l);
+	for (uint32_t i = 0; i < l.count && !e; i++)
+		(void)json_array_append_new(list, version_json(n, &l.at[i]));
+	past_versions_fini(&l);
+	if (!e)
+		e = add_conflict_versions(n, &parent, name, list);
+	(void)json_object_set_new(o, "versions", list);
+	(void)json_object_set_new(o, "ended", list_others(n, &parent, name));
+	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
+}
+
+enum exits recall_versions(struct daemon *d, const char *path, bool below, json_t **ret,
+			   struct folders_say *say)
+{
+	struct recall_choice none = {.at = 0};
+	struct past_dir dir = {.count = 0};
+	const char *rest;
+	struct folder *f = tell_folder_at(d, path, &rest, say);
+
+	if (!f)
+		return EXIT_NO_SUCH;
+	json_t *o = json_object();
+
+	tell_put(o, "path", path);
+	(void)json_object_set_new(o, "folder", tell_text(f->name));
+	(void)json_object_set_new(o, "mount", json_stringn(path, (size_t)(rest - path)));
+	host_lock(f->host);
+	enum err e = add_versions(host_node(f->host), rest, o, &dir);
+	const bool awaits_history = checkpoint_status_awaits_history(host_node(f->host));
+
+	host_unlock(f->host);
+	(void)json_object_set_new(o, "awaits_history", json_boolean(awaits_history));
+	if (!e && dir.count) {
+		json_t *list = json_array();
+
+		e = list_ended(f, &dir, NULL, list);
+		(void)json_object_set_new(o, "ended", list);
+		if (below)
+			add_removed_below(f, rest, o);
+	}
+	loop_put(d->loop, f);
+	if (!e) {
+		*ret = o;
+		return EXIT_DONE;
+	}
+	json_decref(o);
+	if (awaits_history && (e == ERR_NOENT || e == ERR_NOTDIR || e == ERR_NODATA))
+		return folders_failed(
+			say, EXIT_NO_SUCH,
+			"%s: no such file or directory, but this device has not fetched all of the "
+			"history yet. To see what it waits for, run: peerfs status",
+			path);
+	return say_absent(path, 0, &none, e, say);
+}
+
+/* ---- one entry, for who writes it elsewhere ---- */
+
+static void add_target(json_t *o, struct bytes target)
+{
+	char *hex = malloc(2 * target.len + 1);
+
+	if (!hex)
+		return;
+	ids_hex(target, hex);
+	(void)json_object_set_new(o, "target_hex", json_string(hex));
+	free(hex);
+}
+
+/* A page of names, and when the directory was changed, as far as that is known by now. */
+static enum err add_children(struct view *v, const struct recall_choice *c,
+			     const struct recall_page *p, json_t *o)
+{
+	json_t *list = json_array();
+	struct past_entry x;
+	uint8_t name[NAME_BYTES_MAX];
+	size_t len = MIN(p->after ? strlen(p->after) : 0, sizeof(name));
+	uint64_t changed = p->changed;
+	enum err e = ERR_OK;
+
+	memcpy(name, p->after ? p->after : "", len);
+	for (uint32_t i = 0; i < RECALL_PAGE && !e; i++) {
+		e = past_next(v, &c->entry.dir, (struct bytes){name, len}, c->at, &x, &changed);
+		if (e)
+			break;
+		json_t *one = json_object();
+
+		len = x.name_len;
+		memcpy(name, x.name, len);
+		add_name(one, (struct bytes){name, len});
+		(void)json_array_append_new(list, one);
+	}
+	(void)json_object_set_new(o, "entries", list);
+	(void)json_object_set_new(o, "more", json_boolean(!e));
+	(void)json_object_set_new(o, "changed", json_integer((json_int_t)changed));
+	(void)json_object_set_new(o, "mtime_ns",
+				  json_integer(past_dir_mtime(v, c->entry.inode, c->at, changed)));
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **ret,
+			struct folders_say *say)
+{
+	struct recall_choice c;
+	struct view_attr a;
+	enum exits x = choose_path(d, p->path, p->at, false, &c, say);
+
+	if (x)
+		return x;
+	json_t *o = json_object();
+	struct host *h = c.folder->host;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	enum err e = past_stat(v, c.entry.inode, &a);
+
+	if (!e) {
+		(void)json_object_set_new(o, "type", json_string(tell_type(a.type)));
+		(void)json_object_set_new(o, "mode", json_integer(a.mode));
+		if (a.type == TYPE_SYMLINK)
+			add_target(o, a.target);
+	}
+	if (!e && c.entry.type == TYPE_DIR)
+		e = add_children(v, &c, p, o);
+	host_unlock(h);
+	if (!e) {
+		const int64_t ns = past_file_mtime(&a, &c.version);
+
+		if (c.entry.type != TYPE_DIR)
+			(void)json_object_set_new(o, "mtime_ns", json_integer(ns));
+		(void)json_object_set_new(o, "at", json_integer((json_int_t)c.at));
+		(void)json_object_set_new(o, "inode",
+					  recall_id(c.version.inode.inc, c.version.inode.op));
+		(void)json_object_set_new(o, "version",
+					  recall_id(c.version.dot.inc, c.version.dot.op));
+		*ret = o;
+	} else {
+		json_decref(o);
+		x = say_absent(p->path, p->at, &c, e, say);
+	}
+	recall_choice_fini(d, &c);
+	return x;
+}

@@ -1,0 +1,901 @@
+// SPDX-License-Identifier: MIT
+/*
+ * regain.c - restoring: ordinary operations of this device that carry old contents
+ *
+ * A version over the present one, or a new file, with the old manifest: what stood there becomes
+ * history in its turn.  Missing blocks are fetched first, because other devices may drop them at
+ * any time.  A directory is walked as it stood at the moment, one entry a step; what has come since
+ * stays.  The bytes of a version for elsewhere go to a pipe.
+ */
+#include "daemon/rpc/history/regain.h"
+#include "base/format.h"
+#include "base/treewalk.h"
+#include "codec/manifest.h"
+#include "daemon/rpc/file_load.h"
+#include "daemon/rpc/history/meter.h"
+#include "daemon/rpc/tell.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "replica/node_sides.h"
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#define READ_BYTES (1u << 20)
+#define LISTING_BYTES_MAX (1u << 30)
+#define READ_MS 20000 /* without a byte that comes */
+#define READ_REST_MS 20 /* between two attempts to read */
+#define POUR_MS 60000 /* without a byte that is taken */
+
+struct level {
+	struct past_dir was; /* the directory as it stood */
+	struct inode_id from; /* that one */
+	struct inode_id dir; /* where its entries go */
+	bool made; /* dir was made for it, and gets its time back */
+	uint64_t changed; /* when it was, as far as it is looked through */
+};
+struct job {
+	struct folder *folder;
+	uint64_t at;
+	uint64_t restored, unchanged, failed;
+	char first[NAME_BYTES_MAX + 1]; /* what failed first, and why */
+	enum err why;
+	struct meter meter;
+};
+struct thing { /* one entry on its way back */
+	struct inode_id from; /* whose attributes it has */
+	struct make what;
+	struct wr target, content;
+	struct inode_id file; /* with version: the contents, if they must be here first */
+	struct dot version;
+};
+
+static void thing_fini(struct thing *t)
+{
+	wr_fini(&t->target);
+	wr_fini(&t->content);
+}
+
+/* ---- one entry ---- */
+
+static bool is_current(struct view *v, const struct past_version *version)
+{
+	struct view_attr a;
+
+	return view_is_shown(v, version->inode) && !view_stat(v, version->inode, &a) &&
+	       dot_compare(a.version, version->dot) == 0;
+}
+
+/* Under the lock: what to make of an inode; version NULL: that of the moment. */
+static enum err describe(struct view *v, const struct past_entry *x, uint64_t at,
+			 const struct past_version *version, struct thing *t)
+{
+	struct past_version then = {.t = 0};
+	struct view_attr a;
+	enum err e = past_stat(v, x->inode, &a);
+
+	if (e)
+		return e;
+	t->from = x->inode;
+	t->what = (struct make){.type = a.type,
+				.mode = a.mode,
+				.rdev = a.rdev,
+				.has_owner = a.has_owner,
+				.uid = a.uid,
+				.gid = a.gid,
+				.mtime_ns = a.mtime_ns};
+	wr_bytes(&t->target, a.target);
+	t->what.target = wr_view(&t->target);
+	if (a.type != TYPE_FILE)
+		return t->target.bad ? fail(ERR_NOMEM) : ERR_OK;
+	if (!version) {
+		e = past_version(v, x->inode, at, &then);
+		version = &then;
+	}
+	if (e && e != ERR_NOENT)
+		return e;
+	if (version->content)
+		wr_bytes(&t->content, past_bytes(version));
+	else
+		manifest_inline(&t->content, (struct bytes){NULL, 0}); /* nothing was sealed */
+	t->what.content = wr_view(&t->content);
+	t->what.mtime_ns = past_file_mtime(&a, version);
+	if (version->content && !is_current(v, version)) {
+		t->file = version->inode;
+		t->version = version->dot;
+	}
+	past_version_fini(&then);
+	return t->content.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err restore_xattrs(struct host *h, struct inode_id from, struct inode_id to)
+{
+	struct wr key = {0}, value = {0}, after = {0};
+	enum err e = ERR_OK;
+
+	while (!e) {
+		struct event ev = {.kind = EV_XATTR, .by_daemon = true};
+
+		host_lock(h);
+		e = past_xattr(node_view(host_node(h)), from, wr_view(&after), &key, &value);
+		host_unlock(h);
+		ev.xattr.inode = to;
+		ev.xattr.key = wr_view(&key);
+		ev.xattr.value =
+			(struct bytes){value.at ? value.at : (const uint8_t *)"", value.len};
+		if (!e)
+			e = host_step(h, &ev);
+		wr_reset(&after);
+		wr_bytes(&after, wr_view(&key));
+	}
+	wr_fini(&key);
+	wr_fini(&value);
+	wr_fini(&after);
+	return e == ERR_NODATA ? ERR_OK : e;
+}
+
+/* Under the lock: whether what is shown is just that. */
+static bool is_same(struct view *v, const struct shown *s, const struct make *what)
+{
+	struct view_attr a;
+
+	if (s->type != what->type || view_stat(v, s->id, &a))
+		return false;
+	if (s->type == TYPE_FILE)
+		return manifest_equal(a.content, what->content);
+	return s->type != TYPE_SYMLINK || bytes_equal(a.target, what->target);
+}
+
+static enum err set_mtime(struct host *h, struct inode_id inode, int64_t ns)
+{
+	struct event ev = {.kind = EV_SETATTR, .by_daemon = true};
+
+	ev.setattr.inode = inode;
+	ev.setattr.set_mtime = true;
+	ev.setattr.mtime_ns = ns;
+	return host_step(h, &ev);
+}
+
+/* Open the version of a thing, and fetch the blocks that are not here.  The caller releases
+ * *ret_file unless it is 0, also after an error.  Until then, no collection drops the blocks. */
+static enum err load(struct host *h, const struct thing *t, uint64_t *ret_file)
+{
+	const struct eventcount_limits limits = {.timeout_ms = READ_MS, .rest_ms = READ_REST_MS};
+	struct event open = {.kind = EV_OPEN, .open = {.inode = t->file, .version = t->version}};
+	enum err e = host_step(h, &open);
+
+	if (e)
+		return e == ERR_NOENT ? ERR_NODATA : e;
+	*ret_file = open.open.file;
+	e = file_load(h, open.open.file, false, limits);
+	/* The others may drop their copies, so these must outlive a power failure. */
+	return e ? e : files_pack_sync(host_files(h));
+}
+
+static bool needs_load(struct host *h, const struct place *at, const struct thing *t)
+{
+	struct shown s;
+
+	if (!t->version.inc)
+		return false;
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	const bool needs = node_may_write(host_node(h)) &&
+			   (view_lookup(v, at->parent, at->name, &s) || !is_same(v, &s, &t->what));
+
+	host_unlock(h);
+	return needs;
+}
+
+struct put_attempt {
+	struct host *host;
+	const struct place *at;
+	const struct thing *thing;
+	struct inode_id inode;
+	bool same;
+	enum err result;
+};
+
+static bool try_put(void *arg)
+{
+	struct put_attempt *a = arg;
+	struct host *h = a->host;
+	const struct thing *t = a->thing;
+	struct event ev = {.kind = EV_RESTORE};
+	struct shown s;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	bool there = !view_lookup(v, a->at->parent, a->at->name, &s);
+
+	a->same = there && is_same(v, &s, &t->what);
+	there = there && s.type != TYPE_SYMLINK; /* a new one takes its place */
+	host_unlock(h);
+	if (a->same) {
+		a->inode = s.id;
+		a->result = ERR_OK;
+		return true;
+	}
+	ev.restore.dir = a->at->parent;
+	ev.restore.name = a->at->name;
+	ev.restore.what = t->what;
+	enum err e = host_step(h, &ev);
+
+	if (!e && !there)
+		e = restore_xattrs(h, t->from, ev.restore.inode);
+	/* A file's version has it; a directory gets it when it is filled. */
+	if (!e && !there && t->what.type != TYPE_FILE && t->what.type != TYPE_DIR)
+		e = set_mtime(h, ev.restore.inode, t->what.mtime_ns);
+	a->inode = ev.restore.inode;
+	a->result = e;
+	return e != ERR_AGAIN;
+}
+
+/* Put a thing at a place.  *same: it was there, just so. */
+static enum err put(struct host *h, const struct place *at, const struct thing *t,
+		    struct inode_id *ret, bool *same)
+{
+	struct put_attempt a = {.host = h, .at = at, .thing = t};
+	uint64_t file = 0;
+	enum err e = needs_load(h, at, t) ? load(h, t, &file) : ERR_OK;
+
+	if (!e)
+		e = host_wait(h, RECALL_WRITTEN_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
+	const enum err released = file ? host_release(h, file, false) : ERR_OK;
+
+	e = e ? e : released;
+	*same = a.same;
+	if (!e)
+		*ret = a.inode;
+	return e;
+}
+
+enum err regain_fetch(struct host *h, struct inode_id file, struct dot version)
+{
+	uint64_t handle = 0;
+	const enum err e = load(h, &(struct thing){.file = file, .version = version}, &handle);
+	const enum err released = handle ? host_release(h, handle, false) : ERR_OK;
+
+	return e ? e : released;
+}
+
+enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version)
+{
+	const struct place at = {file->at, {file->name, file->name_len}};
+	struct thing t = {0};
+	struct inode_id made;
+	bool same = false;
+
+	host_lock(h);
+	enum err e = describe(node_view(host_node(h)), &(struct past_entry){.inode = file->id},
+			      PAST_NOW, version, &t);
+
+	host_unlock(h);
+	if (!e)
+		e = put(h, &at, &t, &made, &same);
+	thing_fini(&t);
+	return same ? ERR_UNREACHABLE : e; /* equal contents are no more readable than before */
+}
+
+static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)
+{
+	if (t->what.type == TYPE_FILE)
+		meter_add_file(&j->meter, t->what.content);
+	j->restored += !e && !same;
+	j->unchanged += !e && same;
+	j->failed += e != ERR_OK;
+	if (!e || j->why)
+		return;
+	j->why = e;
+	memcpy(j->first, name.at, name.len);
+	j->first[name.len] = 0;
+}
+
+/* The deepest directory is done.  Its time comes last: each entry has changed it. */
+static enum err leave_level(void *arg, void *dir)
+{
+	const struct job *j = arg;
+	const struct level *l = dir;
+	struct host *h = j->folder->host;
+
+	if (!l->made)
+		return ERR_OK;
+	host_lock(h);
+	int64_t ns = past_dir_mtime(node_view(host_node(h)), l->from, j->at, l->changed);
+
+	host_unlock(h);
+	return set_mtime(h, l->dir, ns);
+}
+
+/* One entry of the deepest directory. */
+static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
+{
+	struct job *j = arg;
+	struct host *h = j->folder->host;
+	struct level *l = dir;
+	struct thing t = {0};
+	struct past_entry x;
+	struct inode_id made;
+	bool same = false;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	enum err e = past_next(v, &l->was, treewalk_position(walk), j->at, &x, &l->changed);
+
+	if (!e)
+		e = describe(v, &x, j->at, NULL, &t);
+	host_unlock(h);
+	if (e && e != ERR_NODATA)
+		return e;
+	const struct place at = {l->dir, {x.name, x.name_len}};
+
+	treewalk_advance(walk, at.name);
+	if (!e)
+		e = put(h, &at, &t, &made, &same);
+	count(j, &t, at.name, e, same);
+	thing_fini(&t);
+	if (!e && x.type == TYPE_DIR) {
+		const struct level down = {
+			.was = x.dir, .from = x.inode, .dir = made, .made = !same};
+
+		(void)treewalk_enter(walk, &down);
+	}
+	return e == ERR_ROFS || e == ERR_NOSPC || e == ERR_IO || e == ERR_NOMEM ? e : ERR_OK;
+}
+
+static enum err restore_tree(struct job *j, const struct past_entry *x, struct inode_id to,
+			     bool made)
+{
+	const struct level root = {.was = x->dir, .from = x->inode, .dir = to, .made = made};
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(root), HOSTHISTORY_DEPTH_MAX);
+
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, &root);
+	e = treewalk_run(&walk, &(struct treewalk_visitor){j, walk_step, leave_level});
+	treewalk_free(&walk);
+	return e;
+}
+
+/* ---- where it goes ---- */
+
+/* The directory that is to hold the last part of rest, made again as far as it is gone. */
+static enum err restore_parents(struct job *j, const char *rest, struct inode_id *dir,
+				struct bytes *name)
+{
+	struct host *h = j->folder->host;
+	struct past_dir was;
+
+	past_root(&was);
+	*dir = INODE_ROOT;
+	*name = recall_part(&rest);
+	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest)) {
+		struct thing t = {0};
+		struct past_entry x, then;
+		struct shown s;
+		bool same;
+
+		host_lock(h);
+		struct view *v = node_view(host_node(h));
+		enum err e = past_enter(v, &was, *name, &x);
+
+		if (!e && x.ended && !past_lookup(v, &was, *name, j->at, &then) &&
+		    then.type == TYPE_DIR)
+			x = then;
+		bool shown = !view_lookup(v, *dir, *name, &s);
+
+		if (!e && shown)
+			e = s.type == TYPE_DIR ? ERR_OK : ERR_NOTDIR;
+		else if (!e)
+			e = describe(v, &x, j->at, NULL, &t);
+		host_unlock(h);
+		const struct place at = {*dir, *name};
+
+		if (!e && shown)
+			*dir = s.id;
+		else if (!e)
+			e = put(h, &at, &t, dir, &same);
+		thing_fini(&t);
+		if (e)
+			return e;
+		was = x.dir;
+		*name = next;
+	}
+	return ERR_OK;
+}
+
+/* The directory of the folder that is asked for, and that nothing is in the way there. */
+static enum exits find_to(struct folder *f, const char *rest, struct bytes name,
+			  struct inode_id *dir, struct folders_say *say)
+{
+	struct shown s = {.id = INODE_ROOT, .type = TYPE_DIR}, there;
+	enum err e = ERR_OK;
+
+	host_lock(f->host);
+	struct view *v = node_view(host_node(f->host));
+
+	for (struct bytes part = recall_part(&rest); part.len && !e; part = recall_part(&rest)) {
+		const struct inode_id at = s.id;
+
+		e = view_lookup(v, at, part, &s);
+	}
+	if (!e && s.type != TYPE_DIR)
+		e = ERR_NOTDIR;
+	bool taken = !e && !view_lookup(v, s.id, name, &there);
+
+	host_unlock(f->host);
+	if (e) {
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore into the directory given with --to: %s",
+			       err_text(e));
+		return exits_of(e) == EXIT_FAILED ? EXIT_NO_SUCH : exits_of(e);
+	}
+	if (taken) {
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore \"%.*s\": that name already exists in the target "
+			       "directory. Choose another directory with --to DIR.",
+			       (int)name.len, (const char *)name.at);
+		return EXIT_FAILED;
+	}
+	*dir = s.id;
+	return EXIT_DONE;
+}
+
+static enum exits say_failed(const char *path, const struct job *j, enum err e,
+			     struct folders_say *say)
+{
+	const char *why = e == ERR_NODATA        ? "the history has no version from that time"
+			  : e == ERR_UNREACHABLE ? "the old contents could not be fetched"
+						 : err_text(e);
+	const char *next = "";
+
+	if (e == ERR_ROFS)
+		next = ". Restore it to a directory outside the folder with --to DIR.";
+	else if (e == ERR_UNREACHABLE)
+		next = ". No connected device has them, or this device is short of space. To see "
+		       "which, run: peerfs status";
+	else if (e == ERR_BUSY)
+		next = ". A program is writing to it: close the file and try again.";
+	else if (e == ERR_EXIST || e == ERR_NOTDIR)
+		next = ". Another file or directory is in the way: restore it elsewhere with --to "
+		       "DIR.";
+	if (!j->restored && !j->unchanged)
+		(void)snprintf(say->text, sizeof(say->text), "cannot restore %s: %s%s", path, why,
+			       next);
+	else
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore all of %s: %s restored, %s failed. The first "
+			       "failure was \"%s\": %s%s",
+			       path, format_count(j->restored, "entry", "entries").text,
+			       format_number(MAX(j->failed, 1u)).text, j->first, why, next);
+	return j->restored || j->unchanged ? EXIT_PARTLY : exits_of(e);
+}
+
+static json_t *told(const struct recall_choice *c, const struct job *j)
+{
+	json_t *o = json_object();
+	const int64_t ms = c->entry.type == TYPE_FILE ? c->version.written_ms
+			   : c->at                    ? c->at_ms
+						      : c->entry.until_ms;
+
+	(void)json_object_set_new(o, "restored", json_integer((json_int_t)j->restored));
+	(void)json_object_set_new(o, "unchanged", json_integer((json_int_t)j->unchanged));
+	(void)json_object_set_new(o, "time_ms", json_integer(ms));
+	if (c->entry.type == TYPE_FILE) {
+		const struct bytes content = past_bytes(&c->version);
+		uint64_t local = 0;
+
+		host_lock(j->folder->host);
+		const enum err e = node_local_bytes(host_node(j->folder->host), content, &local);
+		host_unlock(j->folder->host);
+		const uint64_t size = e ? local : manifest_size(content);
+		(void)json_object_set_new(o, "elsewhere",
+					  json_integer((json_int_t)(size - MIN(local, size))));
+	}
+	return o;
+}
+
+static enum err restore(struct job *j, const struct recall_choice *c, const struct place *at)
+{
+	struct host *h = j->folder->host;
+	struct thing t = {0};
+	struct inode_id made;
+	bool same = false;
+
+	host_lock(h);
+	enum err e = describe(node_view(host_node(h)), &c->entry, c->at,
+			      c->entry.type == TYPE_FILE ? &c->version : NULL, &t);
+
+	host_unlock(h);
+	if (!e && inode_equal(c->entry.inode, INODE_ROOT)) {
+		made = INODE_ROOT;
+		same = true;
+	} else if (!e) {
+		e = put(h, at, &t, &made, &same);
+	}
+	count(j, &t, at->name, e, same);
+	thing_fini(&t);
+	return e || c->entry.type != TYPE_DIR ? e : restore_tree(j, &c->entry, made, !same);
+}
+
+static struct bytes last_part(const char *rest)
+{
+	struct bytes name = recall_part(&rest);
+
+	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest))
+		name = next;
+	return name;
+}
+
+enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t **ret,
+			  struct folders_say *say)
+{
+	struct recall_choice c;
+	const char *to_rest = NULL;
+	struct place at;
+	enum err e = ERR_OK;
+	enum exits x = recall_choose(d, a->path, a->at, &c, say);
+
+	if (x)
+		return x;
+	struct job j = {.folder = c.folder, .at = c.at ? c.at : PAST_NOW - 1};
+	struct folder *there = a->to ? tell_folder_at(d, a->to, &to_rest, say) : NULL;
+	bool outside = a->to && there != c.folder;
+
+	j.meter = meter_start(a->progress_fd, &c, j.at);
+	at.name = last_part(c.rest);
+	if (outside)
+		*ret = json_pack("{s:b}", "outside", 1);
+	else if (a->to)
+		x = find_to(c.folder, to_rest, at.name, &at.parent, say);
+	else
+		e = restore_parents(&j, c.rest, &at.parent, &at.name);
+	if (!x && !e && !outside)
+		e = restore(&j, &c, &at);
+	e = e ? e : j.why;
+	if (!x && e)
+		x = say_failed(a->path, &j, e, say);
+	else if (!x && !outside)
+		*ret = told(&c, &j);
+	if (!x)
+		recall_add_instant(*ret, &c);
+	if (there)
+		loop_put(d->loop, there);
+	recall_choice_fini(d, &c);
+	return x;
+}
+
+/* ---- one side of a directory ---- */
+
+static bool next_item(const struct map *plan, struct bytes *path, struct sides_item *ret)
+{
+	struct bytes value;
+
+	if (!map_next(plan, *path, true, path, &value))
+		return false;
+	memcpy(ret, value.at, sizeof(*ret));
+	return true;
+}
+
+/* Replace *plan with a new one, and fetch the contents that it needs. */
+static enum err prepare_side(struct host *h, const struct regain_choice *c, struct bytes listing,
+			     struct map **plan)
+{
+	struct sides_item item;
+
+	map_free(*plan);
+	*plan = map_new();
+	if (!*plan)
+		return fail(ERR_NOMEM);
+	host_lock(h);
+	enum err e = node_may_write(host_node(h))
+			     ? node_sides_plan(host_node(h), c->dir, c->keep, listing, *plan)
+			     : fail(ERR_ROFS);
+
+	host_unlock(h);
+	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
+		if (item.is_needed)
+			e = regain_fetch(h, item.wanted.inode, item.wanted.version);
+	return e;
+}
+
+/* Remove the present entry at a path below dir, or restore the wanted one. */
+static enum err apply_item(struct host *h, struct inode_id dir, struct bytes path,
+			   const struct sides_item *item, bool removes)
+{
+	struct place at = {dir, {path.at + 1, path.len - 1}};
+	struct past_version version = {0};
+	struct thing t = {0};
+	struct shown s = {0};
+	enum err e = ERR_OK;
+	bool same;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	for (const uint8_t *slash; !e && (slash = memchr(at.name.at, '/', at.name.len));) {
+		const size_t len = (size_t)(slash - at.name.at);
+
+		e = view_lookup(v, at.parent, (struct bytes){at.name.at, len}, &s);
+		at = (struct place){s.id, {slash + 1, at.name.len - len - 1}};
+	}
+	if (!e && removes && node_is_written(host_node(h), item->present.inode))
+		e = fail(ERR_BUSY);
+	if (!e && !removes && item->wanted.type == TYPE_FILE)
+		e = past_content(v, item->wanted.inode, item->wanted.version, &version);
+	if (!e && !removes)
+		e = describe(v, &(struct past_entry){.inode = item->wanted.inode}, 0, &version, &t);
+	host_unlock(h);
+	struct event removal = {.kind = item->present.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
+				.by_daemon = true,
+				.name = {at.parent, at.name}};
+
+	if (!e)
+		e = removes ? host_step(h, &removal) : put(h, &at, &t, &dir, &same);
+	past_version_fini(&version);
+	thing_fini(&t);
+	return e;
+}
+
+/* Another inode is not overwritten, because it may have further hard links. */
+static bool needs_removal(const struct sides_item *item)
+{
+	return item->present.type &&
+	       !(item->wanted.type && inode_equal(item->present.inode, item->wanted.inode));
+}
+
+static enum err apply_plan(struct host *h, struct inode_id dir, const struct map *plan,
+			   uint64_t *changed)
+{
+	struct {
+		struct bytes path;
+		struct sides_item item;
+	} *all = calloc(map_count(plan) + 1, sizeof(*all));
+	enum err e = all ? ERR_OK : fail(ERR_NOMEM);
+	size_t count = 0;
+
+	for (struct bytes path = bytes_text(""); all && next_item(plan, &path, &all[count].item);)
+		if (!all[count].item.is_same)
+			all[count++].path = path;
+	for (size_t k = count; !e && k-- > 0;) {
+		const struct sides_item *item = &all[k].item;
+
+		if (!needs_removal(item))
+			continue;
+		e = apply_item(h, dir, all[k].path, item, true);
+		*changed += !e;
+	}
+	for (size_t k = 0; !e && k < count; k++) {
+		if (!all[k].item.wanted.type)
+			continue;
+		e = apply_item(h, dir, all[k].path, &all[k].item, false);
+		*changed += !e && !needs_removal(&all[k].item);
+	}
+	free(all);
+	return e;
+}
+
+static bool is_saved(void *arg)
+{
+	const struct put_attempt *a = arg;
+
+	host_lock(a->host);
+	const bool is_written = node_is_written(host_node(a->host), a->inode);
+
+	host_unlock(a->host);
+	return !is_written;
+}
+
+/* List the sides in a file, and remove it.  The history then has it on every device, for as long as
+ * the versions that it names. */
+static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret)
+{
+	const struct bytes name = bytes_text(SIDES_FILE);
+	struct event removal = {.kind = EV_UNLINK, .by_daemon = true, .name = {dir, name}};
+	struct event ev = {.kind = EV_MAKE,
+			   .by_daemon = true,
+			   .make = {.dir = dir, .name = name, .open = true, .write = true}};
+
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	host_lock(h);
+	enum err e = node_sides_list(host_node(h), dir, ret);
+
+	host_unlock(h);
+	if (e)
+		return e;
+	(void)!host_step(h, &removal); /* a crash may have left one */
+	e = host_step(h, &ev);
+	if (e)
+		return e;
+	for (size_t off = 0; !e && off < ret->len; off += READ_BYTES)
+		e = host_write(h, ev.make.inode,
+			       (struct bytes){ret->at + off, MIN(ret->len - off, READ_BYTES)},
+			       &(struct event){.kind = EV_WRITE,
+					       .write = {.file = ev.make.file, .off = off}});
+	const enum err released = host_release(h, ev.make.file, true);
+
+	e = e ? e : released;
+	if (!e &&
+	    !host_wait(h,
+		       (struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
+		       is_saved, &(struct put_attempt){.host = h, .inode = ev.make.inode}))
+		e = fail(ERR_TIMEDOUT);
+	const enum err removed = host_step(h, &removal);
+
+	return e ? e : removed;
+}
+
+/* Look for the listing of the previous choice, and read it if c->again is set. */
+static enum err load_listing(struct host *h, struct regain_choice *c, struct wr *ret)
+{
+	struct past_version version = {0};
+	struct past_entry file;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	c->has_previous = !past_lookup(v, &(struct past_dir){1, {c->dir}}, bytes_text(SIDES_FILE),
+				       PAST_NOW, &file) &&
+			  !past_version(v, file.inode, PAST_NOW, &version);
+	host_unlock(h);
+	const struct dot dot = version.dot;
+
+	past_version_fini(&version);
+	if (!c->again || !c->has_previous)
+		return c->again ? ERR_STALE : ERR_OK;
+	const enum err e = regain_fetch(h, file.inode, dot);
+
+	return e ? e : host_read_version(h, file.inode, dot, LISTING_BYTES_MAX, ret);
+}
+
+enum err regain_side(struct host *h, struct regain_choice *c)
+{
+	struct map *plan = NULL;
+	struct wr listing = {0};
+	enum err e = load_listing(h, c, &listing);
+
+	/* Plan twice, because the directory may change during the downloads. */
+	for (int pass = 0; pass < 2 && !e; pass++)
+		e = prepare_side(h, c, wr_view(&listing), &plan);
+	if (!e && !listing.len) {
+		(void)map_del(plan, bytes_text("/" SIDES_FILE));
+		e = save_listing(h, c->dir, &listing);
+	}
+	if (!e) {
+		host_lock(h);
+		const uint64_t other = node_sides_other(host_node(h), wr_view(&listing), c->keep);
+
+		if (other)
+			(void)node_author(host_node(h), other, c->other);
+		host_unlock(h);
+		e = apply_plan(h, c->dir, plan, &c->changed);
+	}
+	map_free(plan);
+	wr_fini(&listing);
+	return e;
+}
+
+/* ---- bytes for elsewhere ---- */
+
+/* Whether the last read of inode failed since then. */
+static bool has_failed(struct host *h, struct inode_id inode, int64_t since_ms, enum err *why)
+{
+	int64_t at_ms;
+
+	host_lock(h);
+	bool failed = node_last_failure(host_node(h), inode, why, &at_ms) && at_ms >= since_ms;
+
+	host_unlock(h);
+	return failed;
+}
+
+struct read_attempt {
+	struct host *host;
+	struct inode_id inode;
+	uint64_t file, off, tag;
+	int64_t since_ms;
+	uint8_t *to;
+	uint32_t len;
+	enum err result;
+	enum err fetch_error; /* set if result is ERR_AGAIN and the bytes will not come */
+};
+
+static bool try_read(void *arg)
+{
+	struct read_attempt *a = arg;
+
+	a->result = host_read(a->host, a->file, a->off, READ_BYTES, a->tag, false, a->to, &a->len);
+	return a->result != ERR_AGAIN ||
+	       has_failed(a->host, a->inode, a->since_ms, &a->fetch_error);
+}
+
+/* The next bytes of an open version, waiting for those that are elsewhere. */
+static enum err read_some(struct host *h, const struct regain_version *rv, uint64_t file,
+			  uint64_t off, struct wr *buf)
+{
+	static uint64_t tags = UINT64_C(1) << 63; /* those of the mounts count from 1 */
+	struct read_attempt a = {.host = h,
+				 .inode = rv->inode,
+				 .file = file,
+				 .off = off,
+				 .tag = __atomic_fetch_add(&tags, 1, __ATOMIC_RELAXED),
+				 .since_ms = host_wall_ms(h),
+				 .to = buf->at};
+	const uint64_t until = clock_usec() + READ_MS * UINT64_C(1000);
+
+	(void)host_wait(h,
+			(struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
+			try_read, &a);
+	if (a.result != ERR_AGAIN) {
+		buf->len = a.len;
+		return a.result;
+	}
+	const enum err e = host_step(h, &(struct event){.kind = EV_READ_CANCEL, .read.tag = a.tag});
+
+	return e ? e : fail(clock_usec() >= until ? ERR_TIMEDOUT : a.fetch_error);
+}
+
+/* Into a pipe; whoever reads it may be slow, or stop. */
+static enum err pour(int fd, struct bytes b)
+{
+	while (b.len) {
+		struct pollfd p = {.fd = fd, .events = POLLOUT};
+		int ready = poll(&p, 1, POUR_MS);
+		ssize_t n = ready > 0 ? write(fd, b.at, b.len) : -1;
+
+		if (ready == 0)
+			return fail(ERR_TIMEDOUT);
+		if (n < 0 && errno != EINTR && errno != EAGAIN)
+			return fail(fdio_errno(errno));
+		if (n > 0)
+			b = (struct bytes){b.at + n, b.len - (size_t)n};
+	}
+	return ERR_OK;
+}
+
+static enum err read_all(struct host *h, const struct regain_version *rv, uint64_t file, int fd)
+{
+	uint8_t *at = malloc(READ_BYTES);
+	struct wr buf = {.at = at, .room = READ_BYTES};
+	enum err e = at ? ERR_OK : fail(ERR_NOMEM);
+
+	for (uint64_t off = 0; !e; off += buf.len) {
+		e = read_some(h, rv, file, off, &buf);
+		if (e || !buf.len)
+			break;
+		e = pour(fd, wr_view(&buf));
+	}
+	free(at);
+	return e;
+}
+
+enum exits regain_read(struct daemon *d, const struct regain_version *rv, int fd,
+		       struct folders_say *say)
+{
+	struct event ev = {.kind = EV_OPEN};
+	const char *rest;
+	struct folder *f = tell_folder_at(d, rv->path, &rest, say);
+
+	if (!f)
+		return EXIT_NO_SUCH;
+	ev.open.inode = rv->inode;
+	ev.open.version = rv->dot;
+	enum err e = fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
+
+	e = e ? e : host_step(f->host, &ev);
+
+	if (!e) {
+		e = read_all(f->host, rv, ev.open.file, fd);
+		enum err e2 = host_release(f->host, ev.open.file, false);
+
+		e = e ? e : e2;
+	}
+	loop_put(d->loop, f);
+	if (e)
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot read the contents of %s: %s. To see which devices are "
+			       "connected, run: peerfs peers",
+			       rv->path, err_text(e));
+	return e ? exits_of(e) : EXIT_DONE;
+}

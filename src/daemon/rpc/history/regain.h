@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+/* regain.h - bringing back what stood at a path: into the folder, or as bytes for elsewhere */
+#ifndef REGAIN_H
+#define REGAIN_H
+
+#include "daemon/rpc/history/recall.h"
+
+struct regain_ask {
+	const char *path;
+	const char *to; /* a directory in the same folder, or NULL: where it stood */
+	uint64_t at;
+	int progress_fd; /* the socket for rpc/meter.h, or -1 */
+};
+/* {"outside": true}: to is not in that folder: the caller writes it there itself.  EXIT_PARTLY and
+ * say: some of it could not be restored. */
+enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t **ret,
+			  struct folders_say *say);
+/* Fetch the missing blocks of a version.  Returns ERR_UNREACHABLE if no connected device has them.
+ */
+enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;
+/* Do that, and make the version the current one of an existing file. */
+enum err regain_put(struct host *h, const struct shown *file,
+		    const struct past_version *version) MUST_USE;
+struct regain_choice {
+	struct inode_id dir;
+	const char *keep;
+	bool again; /* choose among the sides of the previous choice; ERR_STALE if there is none */
+	bool has_previous; /* result: the history has such a choice */
+	uint64_t changed; /* result: the number of entries */
+	char other[MEMBER_NAME_MAX + 1]; /* result: a side that can be chosen instead, or "" */
+};
+/* Undo the other sides' concurrent changes below a directory.  The errors are those of
+ * node_sides_plan() and of local operations, and ERR_UNREACHABLE. */
+enum err regain_side(struct host *h, struct regain_choice *c) MUST_USE;
+/* Write the bytes of a version to a descriptor; a pipe, so that no path is touched here. */
+struct regain_version {
+	const char *path; /* any in the folder */
+	struct inode_id inode;
+	struct dot dot;
+};
+enum exits regain_read(struct daemon *d, const struct regain_version *v, int fd,
+		       struct folders_say *say);
+
+#endif

@@ -1,0 +1,434 @@
+// SPDX-License-Identifier: MIT
+/*
+ * depart.c - see depart.h
+ *
+ * The names of all pieces that are here, and that the tree needs, are offered to the members that
+ * are connected, a message at a time: what each of them lacks is a last copy.  Earlier versions do
+ * not count, for as a rule nobody fetches them.  A helper cannot tell, and offers all.
+ *
+ * A manifest node that is not here may refer to any stored block, such as those of an earlier
+ * version.  If a file lacks one and no keeper has confirmed it, a member offers all blocks too.
+ * If one of them is only here, it fetches the nodes and checks the files again.
+ */
+#include "daemon/rpc/members/depart.h"
+#include "base/format.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/file_load.h"
+#include "daemon/rpc/health/databases.h"
+#include "folder/hostbucket.h"
+#include "folder/tour.h"
+#include <stdlib.h>
+
+#define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
+#define REST_MS 5 /* between two tests of a wait */
+#define LOOKS_MAX (1u << 26) /* at one file: a member can make one of more chunks than exist */
+
+struct departing {
+	struct folder *f;
+	struct node_member members[MEMBERS_MAX];
+	uint32_t count;
+	enum role role;
+	struct wr names; /* of pieces, not yet offered */
+	uint32_t file_of[WIRE_NAMES_MAX]; /* for each of them, which of paths */
+	char paths[WIRE_NAMES_MAX][PATHS_ENTRY_MAX];
+	uint32_t paths_count;
+	uint64_t alone; /* files of which something is only here */
+	char first[PATHS_ENTRY_MAX], last[PATHS_ENTRY_MAX]; /* of those */
+	char unlisted[PATHS_ENTRY_MAX]; /* a file that lacks a node and a keeper, or empty */
+	bool fetches_nodes;
+	enum err err;
+};
+
+static void look(struct departing *p)
+{
+	host_lock(p->f->host);
+	p->count = node_members(host_node(p->f->host), p->members, MEMBERS_MAX);
+	host_unlock(p->f->host);
+	for (uint32_t k = 0; k < p->count; k++)
+		if (p->members[k].self)
+			p->role = p->members[k].role;
+}
+
+static uint32_t others(const struct departing *p, bool (*is)(const struct node_member *m))
+{
+	uint32_t count = 0;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		count += !m->self && !m->sheet && m->role != ROLE_NONE && is(m);
+	return count;
+}
+
+static bool is_any(const struct node_member *m)
+{
+	(void)m;
+	return true;
+}
+
+static bool is_admin(const struct node_member *m)
+{
+	return m->role == ROLE_ADMIN;
+}
+
+static bool is_connected(const struct node_member *m)
+{
+	return m->connected;
+}
+
+static bool has_all(const struct node_member *m)
+{
+	return m->connected && !m->lacks;
+}
+
+static bool is_alone(const struct departing *p)
+{
+	return !others(p, is_connected);
+}
+
+static bool test_alone(void *arg)
+{
+	look(arg);
+	return is_alone(arg);
+}
+
+static bool test_decided(void *arg)
+{
+	return test_alone(arg) || others(arg, has_all);
+}
+
+/* Whether it came true in time. */
+static bool await(struct departing *p, bool (*test)(void *arg))
+{
+	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
+
+	return host_wait(p->f->host, limits, test, p);
+}
+
+/* ---- contents ---- */
+
+static void note_alone(struct departing *p, const char *path)
+{
+	if (p->alone && strcmp(path, p->last) == 0)
+		return;
+	if (!p->alone++)
+		(void)snprintf(p->first, sizeof(p->first), "%s", path);
+	(void)snprintf(p->last, sizeof(p->last), "%s", path);
+}
+
+static void offer(struct departing *p)
+{
+	struct wr lacking = {0};
+
+	wr_bytes(&lacking, wr_view(&p->names));
+	if (lacking.bad || p->names.bad)
+		p->err = fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < p->count && lacking.len && !p->err; k++)
+		if (p->members[k].connected && p->members[k].role != ROLE_NONE)
+			p->err = host_offer(p->f->host, p->members[k].peer, &lacking, NULL);
+	for (size_t at = 0; at < p->names.len && lacking.len && !p->err; at += HASH_LEN)
+		if (memmem(lacking.at, lacking.len, p->names.at + at, HASH_LEN))
+			note_alone(p, p->paths[p->file_of[at / HASH_LEN]]);
+	wr_fini(&lacking);
+	wr_reset(&p->names);
+	p->paths_count = 0;
+}
+
+/* The next names of a file.  ERR_NOENT: there are no more.  *ret_unlisted is set if a missing node
+ * hides some, and no keeper has confirmed the file. */
+static enum err take_names(struct departing *p, const struct tour_item *e, uint64_t *off,
+			   bool *ret_unlisted)
+{
+	struct node *n = host_node(p->f->host);
+	const size_t had = p->names.len / HASH_LEN;
+	struct node_holding holding;
+	struct node_stat st;
+	bool lacks_node = false;
+
+	host_lock(p->f->host);
+	enum err err = node_stat(n, e->inode, 0, &st);
+	if (!err)
+		err = st.a.content.len ? node_names(n, st.a.content, off, &p->names, &lacks_node)
+				       : ERR_NOENT;
+	if (lacks_node)
+		node_holding(n, e->file, &holding);
+	*ret_unlisted = lacks_node && !holding.copies;
+	host_unlock(p->f->host);
+	if (p->names.len / HASH_LEN == had)
+		return err;
+	if (!p->paths_count || strcmp(p->paths[p->paths_count - 1], e->path) != 0)
+		memcpy(p->paths[p->paths_count++], e->path, strlen(e->path) + 1);
+	for (size_t k = had; k < p->names.len / HASH_LEN; k++)
+		p->file_of[k] = p->paths_count - 1;
+	return err;
+}
+
+static void offer_file(void *arg, const struct tour_item *e)
+{
+	struct departing *p = arg;
+	enum err err = e->a.type == TYPE_FILE ? ERR_OK : ERR_NOENT;
+	bool may_fetch = p->fetches_nodes, is_unlisted;
+	uint64_t off = 0;
+
+	for (uint32_t looks = 0; !err && !p->err && looks < LOOKS_MAX; looks++) {
+		const uint64_t before = off;
+
+		if (p->names.len / HASH_LEN + MANIFEST_DEPTH_MAX + 1 > WIRE_NAMES_MAX)
+			offer(p);
+		err = take_names(p, e, &off, &is_unlisted);
+		if (!is_unlisted || p->unlisted[0])
+			continue;
+		if (may_fetch && file_load_nodes(p->f->host, e->inode))
+			off = before;
+		else
+			(void)snprintf(p->unlisted, sizeof(p->unlisted), "%s", e->path);
+		may_fetch = false;
+	}
+	if (err != ERR_NOENT) /* what cannot be looked at may be nowhere else */
+		note_alone(p, e->path);
+}
+
+static void skipped(void *arg, const char *path)
+{
+	note_alone(arg, path);
+}
+
+static enum err offer_files(struct departing *p)
+{
+	const struct tour_visitor v = {.arg = p, .entry = offer_file, .skipped = skipped};
+	uint64_t count = 0;
+	const enum err e = tour(p->f->host, &v, &count);
+
+	offer(p);
+	return e ? e : p->err;
+}
+
+/* Offer all stored blocks, until one is found that no member has. */
+static enum err offer_store(struct departing *p)
+{
+	struct hash after = {{0}};
+
+	while (!p->err && !p->alone) {
+		host_lock(p->f->host);
+		const enum err e =
+			node_pieces(host_node(p->f->host), &after, WIRE_NAMES_MAX, &p->names);
+
+		host_unlock(p->f->host);
+		if (e || !p->names.len)
+			return e;
+		offer(p);
+	}
+	return p->err;
+}
+
+/* Set p->alone if a file may have contents that only this device has.  p->unlisted then names the
+ * file whose missing node may refer to them, or is empty if they are known to be needed. */
+static enum err offer_member(struct departing *p)
+{
+	p->alone = 0;
+	p->unlisted[0] = 0;
+	const enum err e = offer_files(p);
+
+	if (p->alone)
+		p->unlisted[0] = 0;
+	return !e && p->unlisted[0] ? offer_store(p) : e;
+}
+
+/* ---- whether it may ---- */
+
+/* Who is leaving, too, counts for nothing: of two at once, at least one hears so of the other. */
+static enum err find_who_stays(struct departing *p)
+{
+	struct wr lacking = {0};
+	enum err e = ERR_OK;
+
+	for (struct node_member *m = p->members; m < p->members + p->count && !e; m++) {
+		if (!m->connected || m->role == ROLE_NONE)
+			continue;
+		wr_reset(&lacking);
+		wr_raw(&lacking, WIRE_STAYS.b, HASH_LEN);
+		e = lacking.bad ? fail(ERR_NOMEM) : host_offer(p->f->host, m->peer, &lacking, NULL);
+		if (lacking.len) /* also if it has not answered: another may do */
+			m->role = ROLE_NONE;
+		if (e == ERR_TIMEDOUT && others(p, is_connected))
+			e = ERR_OK;
+	}
+	wr_fini(&lacking);
+	return e;
+}
+
+static enum exits unknown(const char *name, enum err e, struct folders_say *s)
+{
+	return folders_failed(s, e == ERR_TIMEDOUT ? EXIT_TIME : EXIT_FAILED,
+			      "cannot leave \"%s\": the other members did not say which files they "
+			      "have (%s). Check that their peerfs is up to date, and try again.",
+			      name, e == ERR_TIMEDOUT ? "no answer" : err_text(e));
+}
+
+/* A mount that ends removes a private store without entries; one that goes on is asked. */
+static enum exits check_ignored(struct daemon *d, struct folder *f, struct folders_say *s)
+{
+	struct folders_where where;
+
+	folders_where(d, f, &where);
+	if (where.dir[0] ? !where.counts.ignored_files : !host_has_private(f->host))
+		return EXIT_DONE;
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"cannot leave \"%s\": it has ignored files, which exist only on this "
+		"device. Add --keep-files to keep all files, or --force to delete them.",
+		f->name);
+}
+
+static enum exits check_contents(struct departing *p, struct folders_say *s)
+{
+	const char *name = p->f->name;
+	const bool is_helper = p->role == ROLE_HELPER;
+	enum err e = is_helper ? offer_store(p) : offer_member(p);
+
+	if (!e && p->alone && p->unlisted[0]) {
+		p->fetches_nodes = true;
+		e = offer_member(p);
+	}
+	if (e)
+		return unknown(name, e, s);
+	if (!p->alone)
+		return EXIT_DONE;
+	if (is_helper)
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this helper stores contents that no "
+				      "connected member has. Connect the other members or another "
+				      "helper, or add --force to delete the contents.",
+				      name);
+	if (!p->unlisted[0])
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": %s on no other connected member, for example "
+			"%s. Adding --force deletes the only copy. To save it, run this on "
+			"another member: peerfs pin %s && peerfs wait %s --pulled",
+			name, format_count(p->alone, "file is", "files are").text, p->first, name,
+			name);
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"cannot leave \"%s\": no connected member can read %s, which may reuse "
+		"contents that only this device has. Connect or invite the device that "
+		"wrote the file, or remove the file. Adding --force deletes the contents.",
+		name, p->unlisted);
+}
+
+static enum exits check(struct departing *p, struct folders_say *s)
+{
+	const char *name = p->f->name;
+	struct node_keeping keeping;
+	struct node_counts counts;
+
+	host_lock(p->f->host);
+	node_keeping(host_node(p->f->host), &keeping);
+	host_unlock(p->f->host);
+	if (keeping.keeps && p->role == ROLE_HELPER && others(p, is_any))
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this helper is a keeper. When another "
+				      "keeper has everything, run on an admin: peerfs keep %s none "
+				      "--helper DEVICE",
+				      name, name);
+	if (keeping.keeps &&
+	    others(p, is_any)) /* others may be evicting on its promise right now */
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this device is a keeper. Run: peerfs "
+				      "keep %s none && peerfs wait %s --copies 1",
+				      name, name, name);
+	if (!host_settle(p->f->host, WAIT_MS))
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": recent writes are still being stored. "
+				      "Try again in a moment.",
+				      name);
+	if (databases_are_stuck(p->f->host, (struct inode_id){0, 0}, "leave", s))
+		return EXIT_LAST_COPY;
+	(void)await(p, test_decided);
+	enum err e = find_who_stays(p);
+	if (e)
+		return unknown(name, e, s);
+	if (p->role == ROLE_ADMIN && others(p, is_any) && !others(p, is_admin))
+		return folders_failed(
+			s, EXIT_REFUSED,
+			"cannot leave \"%s\": the folder would be without an admin. Run: peerfs "
+			"role DEVICE admin, or: peerfs invite %s --role admin",
+			name, name);
+	host_lock(p->f->host);
+	node_counts(host_node(p->f->host), &counts);
+	host_unlock(p->f->host);
+	if (counts.bundles && !others(p, has_all))
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": no connected member that stays has all "
+				      "changes. Adding --force deletes the changes that only this "
+				      "device has. To see who is connected, run: peerfs peers",
+				      name);
+	return check_contents(p, s);
+}
+
+static enum exits check_request(struct daemon *d, struct departing *p, const struct depart_ask *a,
+				struct folders_say *s)
+{
+	if (a->edit_mark && a->edit_mark != host_edit_mark(p->f->host))
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": files were changed while they were being copied. "
+			"Close the programs that use the folder, and try again.",
+			a->folder);
+	if (a->force || (a->keep_files && !others(p, is_any)))
+		return EXIT_DONE;
+	if (!a->keep_files && check_ignored(d, p->f, s))
+		return EXIT_LAST_COPY;
+	const enum removal removal = loop_own_removal(d->loop, p->f);
+	const enum exits x = hostbucket_is_read_only(p->f->host) ? EXIT_DONE : check(p, s);
+
+	if (!x || removal == REMOVAL_NONE)
+		return x;
+	return folders_failed(s, EXIT_LAST_COPY,
+			      "cannot leave \"%s\": this device was %s, so it cannot pass on its "
+			      "files and changes. %s: peerfs leave %s --force%s",
+			      a->folder, removal == REMOVAL_REVOKED ? "revoked" : "retired",
+			      a->keep_files ? "Run" : "Copy out those that you need, then run",
+			      a->folder, a->keep_files ? " --keep-files" : "");
+}
+
+/* Members hang up on one that has left. */
+static bool say_so(struct daemon *d, struct departing *p)
+{
+	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, d->device.pub, ROLE_NONE}};
+
+	look(p);
+	if (p->role == ROLE_NONE || !others(p, is_any) || loop_own_removal(d->loop, p->f))
+		return true;
+	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, test_alone);
+}
+
+enum exits depart(struct daemon *d, const struct depart_ask *a, struct depart_result *ret,
+		  struct folders_say *s)
+{
+	struct departing *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return folders_failed(s, EXIT_FAILED, "out of memory");
+	(void)pthread_mutex_lock(&d->mutex);
+	p->f = loop_get(d->loop, a->folder);
+	enum exits x = p->f ? EXIT_DONE : folders_none(d, a->folder, s);
+
+	if (p->f) {
+		if (!a->check)
+			folders_end_mount(d, p->f);
+		host_set_leaving(p->f->host, !a->check);
+		look(p);
+		ret->edit_mark = host_edit_mark(p->f->host);
+		x = check_request(d, p, a, s);
+	}
+	if (p->f && !x && !a->check) {
+		ret->heard = hostbucket_is_read_only(p->f->host) || say_so(d, p);
+		x = folders_remove(d, p->f, s);
+	} else if (p->f) {
+		host_set_leaving(p->f->host, false);
+		loop_put(d->loop, p->f);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+	wr_fini(&p->names);
+	free(p);
+	return x;
+}

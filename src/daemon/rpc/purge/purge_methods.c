@@ -1,0 +1,564 @@
+// SPDX-License-Identifier: MIT
+/*
+ * purge_methods.c - see purge_methods.h.  replica/node_purge.c has the design.
+ *
+ * History that has expired, or was dropped or thinned, stays in the unused bytes of the stores'
+ * files.  No plan finds these remains, but every purge overwrites them.  A path without history is
+ * therefore purged too, if a member may have remains.  The answer says so, because the path may
+ * just as well be misspelled.
+ */
+#include "daemon/rpc/purge/purge_methods.h"
+#include "base/format.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/health/health.h"
+#include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/purge/purge_other_paths.h"
+#include "daemon/rpc/purge/purge_status.h"
+#include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
+#include "folder/hosterase.h"
+#include "replica/node_backfill.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_history_range.h"
+#include "replica/node_purge.h"
+#include "replica/retention/purge_plan.h"
+#include "replica/tree/view/thin.h"
+#include <inttypes.h>
+
+#define LISTED_MAX 1000 /* files in an answer */
+#define SETTLE_MS 5000
+#define SAVE_MS 30000
+#define CALL_MS 500
+#define REST_MS 50
+#define DIGEST_TEXT 17
+#define DAY_MS INT64_C(86400000)
+#define MARGIN_MS                                                                                  \
+	INT64_C(3600000) /* so that a gc with history_days is still enough a little later */
+
+struct job {
+	struct folder *folder;
+	const char *path; /* from the root of the folder */
+	size_t mount_len; /* of the part before it */
+	uint16_t tag;
+	int64_t complete_since_ms; /* history of the path that ended earlier may be missing here */
+	bool is_for_remains; /* nothing was found at the path */
+	struct wr earlier;
+	struct purge_plan *plan; /* NULL if no directory is or was above the path */
+};
+
+/* Identify a request by its path and by what is there now.  Call it under the folder lock. */
+static uint16_t tag_of(struct node *n, const char *path)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct shown present;
+
+	if (tell_walk(node_view(n), path, &present))
+		present.id = (struct inode_id){0, 0};
+	return (uint16_t)hash_xxh(bytes_text(path), hash_xxh(ids_key(key, present.id), 0));
+}
+
+/* A request for the remains has its own tag, so that a repeated command still reports it as such.
+ */
+static uint16_t request_tag(const struct job *job, bool is_for_remains)
+{
+	return is_for_remains ? (uint16_t)~job->tag : job->tag;
+}
+
+/* An earlier request covers the path only if no history has been lost that could show later files.
+ */
+static bool was_asked(const struct job *job, bool is_for_remains)
+{
+	struct host *h = job->folder->host;
+
+	host_lock(h);
+	const bool was = node_purge_was_asked(host_node(h), request_tag(job, is_for_remains),
+					      job->complete_since_ms);
+
+	host_unlock(h);
+	return was;
+}
+
+/* Return true if the path was purged, but too early for the request to cover it. */
+static bool was_asked_earlier(const struct job *job)
+{
+	struct job ever = *job;
+
+	ever.complete_since_ms = INT64_MIN;
+	return was_asked(&ever, false) && !was_asked(job, false);
+}
+
+/* Return the time before which thinning may have removed versions of a plan's files, or 0. */
+static int64_t thinned_before_ms(struct host *h, const struct purge_result *result)
+{
+	struct thin_state thinning;
+
+	host_lock(h);
+	const bool has_thinned =
+		thin_get_state(node_view(host_node(h)), &thinning) && thinning.horizon_ms;
+
+	host_unlock(h);
+	for (uint32_t k = 0; has_thinned && k < result->item_count; k++)
+		if (result->items[k].type == TYPE_FILE &&
+		    result->items[k].entry.versions_t < thinning.horizon_t)
+			return thinning.horizon_ms - THIN_HOURLY_AFTER_MS + 1;
+	return 0;
+}
+
+/* Return true if a member's files may have history of the path that is missing here.  The files
+ * never expire, so only the start of their range counts. */
+static bool may_have_remains(const struct job *job)
+{
+	struct host *h = job->folder->host;
+	struct checkpoint_member m;
+	bool may = false;
+
+	host_lock(h);
+	struct node *n = host_node(h);
+	const int64_t start_ms = node_history_range_own_start_ms(n, job->complete_since_ms);
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
+		may |= m.has_tree && m.stored.start_ms < start_ms;
+	host_unlock(h);
+	return may;
+}
+
+static json_t *older_member_json(const struct checkpoint_member *m, bool has_dropped)
+{
+	char id[2 * sizeof(m->device.b) + 1];
+
+	ids_hex(BYTES_OF(m->device.b), id);
+	return json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", m->name, "device", id, "self",
+			 m->is_self, "dropped", has_dropped, "too_old",
+			 m->blocker == BLOCKER_OLD_VERSION);
+}
+
+enum stage {
+	STAGE_NOT_PURGED,
+	STAGE_PURGED, /* a request covers the path */
+	STAGE_REMAINS_PURGED, /* the same, but it had found nothing there */
+	STAGE_REMAINS_AWAITED /* the same, and the command is waiting for it */
+};
+
+/*
+ * Return the range by which a member is judged, or NULL if it does not count.  Once the member has
+ * finished, that is the history which the purge has left in its files.
+ *
+ * This device counts only after a purge of the remains: a gc may have dropped the name of a file
+ * and had to keep its versions.  A gc also states a start that is slightly too early, which must
+ * not fail the command that is waiting.
+ */
+static const struct history_range *range_of(struct node *n, const struct checkpoint_member *m,
+					    enum stage stage)
+{
+	struct purge_status purge;
+
+	node_purge_status(n, &purge);
+	const bool has_finished = stage != STAGE_NOT_PURGED && !purge.is_requested &&
+				  (m->is_self ? node_purge_erased(n) : m->erased) >= purge.number;
+
+	if (!m->is_self)
+		return has_finished ? &m->stored : &m->history;
+	if (!has_finished || stage == STAGE_PURGED)
+		return NULL;
+	return stage == STAGE_REMAINS_AWAITED ? &m->history : &m->stored;
+}
+
+/* Add the members that may have history from before this device's, which no plan can find. */
+static void add_older_history(struct host *h, enum stage stage, json_t *answer)
+{
+	const int64_t known_ms = hosthistory_start_ms(h), now_ms = host_wall_ms(h);
+	json_t *members = json_array();
+	struct checkpoint_member m;
+
+	host_lock(h);
+	struct node *n = host_node(h);
+	const int64_t start_ms = node_history_range_own_start_ms(n, known_ms);
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+		const struct history_range *range = range_of(n, &m, stage);
+
+		if (m.has_tree && range && node_history_range_is_before(*range, start_ms, now_ms))
+			(void)json_array_append_new(
+				members,
+				older_member_json(&m, !node_history_range_is_before(
+							      m.history, start_ms, now_ms)));
+	}
+	host_unlock(h);
+	const bool has_any = json_array_size(members) > 0;
+
+	(void)json_object_set_new(answer, "older_history", members);
+	(void)json_object_set_new(answer, "keeps_history",
+				  json_boolean(host_policy(h).keep_ms != 1));
+	(void)json_object_set_new(answer, "unknown_before_ms",
+				  json_integer(has_any ? start_ms : 0));
+	(void)json_object_set_new(
+		answer, "history_days",
+		json_integer(has_any ? MAX(now_ms - start_ms - MARGIN_MS, 0) / DAY_MS : 0));
+}
+
+/* Return true if the older history has been dropped everywhere since the path was purged.  Only
+ * another purge overwrites it. */
+static bool must_repeat(const json_t *answer)
+{
+	const json_t *members = json_object_get(answer, "older_history"), *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!json_is_true(json_object_get(member, "dropped")))
+			return false;
+	}
+	return json_array_size(members) > 0;
+}
+
+static enum err make_plan(struct job *job, bool finds_sharers)
+{
+	struct host *h = job->folder->host;
+	struct node *n = host_node(h);
+	struct purge_plan_config config = {.path = job->path, .finds_sharers = finds_sharers};
+
+	host_lock(h);
+	job->tag = tag_of(n, job->path);
+	node_purge_put_lists(n, &job->earlier);
+	config.earlier = wr_view(&job->earlier);
+	config.now_t = node_purge_now(n);
+	enum err e = recall_parent(node_view(n), job->path, &config.parent, &config.name);
+
+	if (e == ERR_NOENT || e == ERR_NOTDIR)
+		e = ERR_OK;
+	else if (!e)
+		e = job->earlier.bad ? fail(ERR_NOMEM)
+				     : purge_plan_new(node_view(n), &config, &job->plan);
+	while (job->plan && (e = node_purge_plan(n, job->plan)) == ERR_AGAIN)
+		host_yield(h);
+	host_unlock(h);
+	return e;
+}
+
+/* The bounds of names follow the clock, so they are left out. */
+static void digest_of(const struct purge_result *result, bool is_for_remains, char ret[DIGEST_TEXT])
+{
+	uint64_t digest = is_for_remains;
+
+	for (size_t k = 0; k < purge_list_count(result->list); k++) {
+		const struct purge_entry e = purge_list_at(result->list, k);
+		const uint64_t words[] = {e.inode.inc, e.inode.op, e.versions_t};
+
+		digest = hash_xxh((struct bytes){(const uint8_t *)words, sizeof(words)}, digest);
+	}
+	(void)snprintf(ret, DIGEST_TEXT, "%016" PRIx64, digest);
+}
+
+/* ---- the answer ---- */
+
+static void add_to(json_t *object, const char *key, uint64_t number)
+{
+	const uint64_t sum = (uint64_t)json_integer_value(json_object_get(object, key));
+	const uint64_t total = sum + MIN(number, INT64_MAX - sum);
+
+	(void)json_object_set_new(object, key, json_integer((json_int_t)total));
+}
+
+/* Programs that save by renaming give one path many inodes, which the user knows as one file. */
+static void add_item(json_t *by_path, const struct purge_item *item)
+{
+	static const char *const states[] = {[PURGE_ITEM_MOVED] = "moved",
+					     [PURGE_ITEM_PRESENT] = "present",
+					     [PURGE_ITEM_DELETED] = "deleted"};
+	json_t *file = json_object_get(by_path, item->path);
+
+	if (!file && !item->versions && !item->names)
+		return;
+	if (!file) {
+		file = json_object();
+		tell_put(file, "path", item->path);
+		if (json_object_set_new_nocheck(by_path, item->path, file))
+			return;
+	}
+	if (!json_object_get(file, "state") || item->state == PURGE_ITEM_PRESENT) {
+		tell_put(file, "type", tell_type(item->type));
+		tell_put(file, "state", item->is_unlinked ? "unlinked" : states[item->state]);
+	}
+	add_to(file, "versions", item->versions);
+	add_to(file, "bytes", item->bytes);
+	add_to(file, "names", item->names);
+}
+
+static void add_files(json_t *plan, const struct purge_result *result)
+{
+	json_t *by_path = json_object(), *files = json_array(), *file;
+	const char *path;
+
+	for (uint32_t k = 0; k < result->item_count; k++)
+		if (result->items[k].state != PURGE_ITEM_PRESENT)
+			add_item(by_path, &result->items[k]);
+	for (uint32_t k = 0; k < result->item_count; k++)
+		if (result->items[k].state == PURGE_ITEM_PRESENT)
+			add_item(by_path, &result->items[k]);
+	json_object_foreach(by_path, path, file)
+	{
+		if (json_array_size(files) < LISTED_MAX)
+			(void)json_array_append(files, file);
+	}
+	(void)json_object_set_new(plan, "files", files);
+	add_to(plan, "file_count", json_object_size(by_path));
+	json_decref(by_path);
+}
+
+static void add_kept_names(struct host *h, const struct purge_item *item, json_t *list)
+{
+	char name[NAME_BYTES_MAX + 1], path[PATHS_ENTRY_MAX];
+	bool in_deleted_dir;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	for (uint32_t k = 0; json_array_size(list) < LISTED_MAX &&
+			     purge_plan_kept_name(v, item, k, name, &in_deleted_dir) &&
+			     !view_path(v, item->entry.inode, path, sizeof(path));
+	     k++) {
+		json_t *o = json_pack("{s:b}", "in_deleted_directory", in_deleted_dir);
+
+		tell_put(o, "path", path + (path[0] == '/'));
+		tell_put(o, "name", name);
+		(void)json_array_append_new(list, o);
+	}
+	host_unlock(h);
+}
+
+static json_t *sharers_json(const struct purge_result *result)
+{
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; k < result->sharer_count; k++) {
+		const struct purge_sharer *sharer = &result->sharers[k];
+		json_t *o = json_pack("{s:b}", "current", sharer->is_current);
+
+		tell_put(o, "path", sharer->path ? sharer->path : "");
+		(void)json_array_append_new(list, o);
+	}
+	return list;
+}
+
+static json_t *plan_json(struct host *h, const struct purge_result *result)
+{
+	json_t *kept = json_array();
+	bool exists = false;
+
+	json_t *plan = json_pack("{s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0, "shared",
+				 sharers_json(result), "shared_more", result->has_more_sharers,
+				 "shared_unknown", result->is_sharing_unknown);
+
+	for (uint32_t k = 0; k < result->item_count; k++) {
+		const struct purge_item *item = &result->items[k];
+
+		add_to(plan, "versions", item->versions);
+		add_to(plan, "bytes", item->bytes);
+		exists |= item->state != PURGE_ITEM_DELETED;
+		if (item->names && item->state != PURGE_ITEM_DELETED)
+			add_kept_names(h, item, kept);
+	}
+	add_files(plan, result);
+	(void)json_object_set_new(plan, "kept_names", kept);
+	(void)json_object_set_new(plan, "exists", json_boolean(exists));
+	return plan;
+}
+
+static void add_state(struct folder *f, json_t *answer)
+{
+	tell_put(answer, "folder", f->name);
+	(void)json_object_set_new(answer, "purge", purge_status_json(f->host));
+	(void)json_object_set_new(answer, "checkpoints", checkpoint_status_json(f->host));
+}
+
+/* ---- requests ---- */
+
+static bool is_saved(void *host)
+{
+	struct purge_status status;
+
+	host_lock(host);
+	node_purge_status(host_node(host), &status);
+	host_unlock(host);
+	return status.is_saved;
+}
+
+static enum err start(const struct job *job, struct bytes list)
+{
+	const struct eventcount_limits limits = {.timeout_ms = SAVE_MS, .rest_ms = 1};
+	struct host *h = job->folder->host;
+	uint8_t room[PURGE_ENTRY_BYTES];
+	struct wr nothing = {.at = room, .room = sizeof(room)};
+
+	/* A purge needs an entry.  This one erases no history, but the members still overwrite. */
+	purge_list_put(&nothing, &(struct purge_entry){INODE_ROOT, 0, 0});
+	struct purge_request ask = {.what = PURGE_ASK,
+				    .list = list.len ? list : wr_view(&nothing),
+				    .tag = request_tag(job, job->is_for_remains)};
+	const enum err e = hostbucket_is_read_only(h)
+				   ? ERR_ROFS
+				   : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
+
+	if (e)
+		return e;
+	return host_wait(h, limits, is_saved, h) ? files_sync(host_files(h)) : ERR_NOSPC;
+}
+
+static enum exits check_folder(struct daemon *d, struct folder *f, const char *path,
+			       struct folders_say *say)
+{
+	struct backfill_status backfill;
+
+	if (health_require(f, say))
+		return EXIT_FAILED;
+	host_lock(f->host);
+	const bool is_admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
+	node_backfill_status(host_node(f->host), &backfill);
+	const bool is_loading =
+		node_checkpoint_is_behind(host_node(f->host)) || backfill.is_fetching;
+
+	host_unlock(f->host);
+	if (!is_admin)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot purge %s: only an admin of \"%s\" may do that. To see "
+			"who is one, run: peerfs devices",
+			path, f->name);
+	if (is_loading)
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot purge %s: the history of \"%s\" is still arriving. "
+				      "To see when it is complete, run: peerfs status %s",
+				      path, f->name, f->name);
+	return EXIT_DONE;
+}
+
+static enum exits explain(const char *path, enum err e, struct folders_say *say)
+{
+	if (e == ERR_TOOBIG)
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot purge %s: at most %s files can be purged at a time. "
+				      "Purge its subdirectories one after another.",
+				      path, format_number(PURGE_ENTRIES_MAX).text);
+	return folders_failed(say, exits_of(e), "cannot purge %s: %s", path, err_text(e));
+}
+
+/* Decide what the request is for, and add that to the plan.  Returns true if it needs a purge. */
+static bool decide(struct job *job, const struct purge_result *result, json_t *plan)
+{
+	struct host *h = job->folder->host;
+	const int64_t start_ms = hosthistory_start_ms(h), thinned_ms = thinned_before_ms(h, result);
+
+	job->complete_since_ms = MAX(start_ms, thinned_ms);
+	if (result->has_news) {
+		add_older_history(h, STAGE_NOT_PURGED, plan);
+		return true;
+	}
+	if (was_asked(job, false)) {
+		add_older_history(h, STAGE_PURGED, plan);
+		return must_repeat(plan);
+	}
+	const bool is_found = json_array_size(json_object_get(plan, "files")) > 0;
+
+	if (!is_found && was_asked(job, true)) {
+		job->is_for_remains = true;
+		add_older_history(h, STAGE_REMAINS_PURGED, plan);
+		return must_repeat(plan);
+	}
+	add_older_history(h, STAGE_NOT_PURGED, plan);
+	job->is_for_remains = !is_found &&
+			      !json_array_size(json_object_get(plan, "older_history")) &&
+			      may_have_remains(job);
+	return job->is_for_remains;
+}
+
+static enum exits run_job(struct job *job, const struct purge_methods_request *request,
+			  json_t **ret, struct folders_say *say)
+{
+	static const struct purge_result nothing;
+	struct host *h = job->folder->host;
+	char digest[DIGEST_TEXT];
+
+	(void)host_settle(h, SETTLE_MS); /* what was just written must be a version */
+	enum err e = make_plan(job, !request->expected);
+
+	if (e)
+		return explain(request->path, e, say);
+	const struct purge_result *result = job->plan ? purge_plan_result(job->plan) : &nothing;
+
+	json_t *plan = plan_json(h, result);
+	const bool is_new = decide(job, result, plan);
+
+	digest_of(result, job->is_for_remains, digest);
+	if (request->expected && strcmp(request->expected, digest) != 0) {
+		json_decref(plan);
+		return folders_failed(say, EXIT_FAILED,
+				      "nothing was purged, because %s has changed meanwhile. Run "
+				      "the command again.",
+				      request->path);
+	}
+	purge_other_paths_add(h, result->list, wr_view(&job->earlier), plan);
+	tell_put(plan, "plan", digest);
+	(void)json_object_set_new(plan, "new", json_boolean(is_new));
+	(void)json_object_set_new(plan, "remains", json_boolean(job->is_for_remains));
+	e = request->start && is_new ? start(job, result->list) : ERR_OK;
+	if (e) {
+		json_decref(plan);
+		return explain(request->path, e, say);
+	}
+	*ret = plan;
+	(void)json_object_set_new(*ret, "requested",
+				  json_boolean(was_asked(job, job->is_for_remains)));
+	(void)json_object_set_new(*ret, "requested_earlier", json_boolean(was_asked_earlier(job)));
+	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
+	tell_put(*ret, "path", request->path);
+	add_state(job->folder, *ret);
+	hosterase_retry(h);
+	return EXIT_DONE;
+}
+
+enum exits purge_methods_run(struct daemon *d, const struct purge_methods_request *request,
+			     json_t **ret, struct folders_say *say)
+{
+	struct job job = {0};
+
+	job.folder = tell_folder_at(d, request->path, &job.path, say);
+	if (!job.folder)
+		return EXIT_NO_SUCH;
+	job.mount_len = (size_t)(job.path - request->path);
+	job.path += strspn(job.path, "/");
+	enum exits x = check_folder(d, job.folder, request->path, say);
+
+	if (!x)
+		x = run_job(&job, request, ret, say);
+	purge_plan_free(job.plan);
+	wr_fini(&job.earlier);
+	loop_put(d->loop, job.folder);
+	return x;
+}
+
+static bool is_done(void *host)
+{
+	return purge_status_is_erased(host);
+}
+
+enum exits purge_methods_wait(struct daemon *d, const char *folder, bool is_for_remains,
+			      json_t **ret, struct folders_say *say)
+{
+	const struct eventcount_limits limits = {.timeout_ms = CALL_MS, .rest_ms = REST_MS};
+	struct folder *f = loop_get(d->loop, folder);
+
+	if (!f)
+		return folders_none(d, folder, say);
+	(void)host_wait(f->host, limits, is_done, f->host);
+	const enum exits x = health_require(f, say);
+
+	if (!x) {
+		*ret = json_object();
+		add_state(f, *ret);
+		add_older_history(f->host, is_for_remains ? STAGE_REMAINS_AWAITED : STAGE_PURGED,
+				  *ret);
+	}
+	loop_put(d->loop, f);
+	return x;
+}

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: MIT
+/*
+ * conditions.c - see conditions.h
+ *
+ * Conflicts and alerts are derived from the tree, so no step of the replica announces them.  They
+ * are listed again after a change and compared with the previous list.  The cost follows the number
+ * of conflicts and members, not the number of files.
+ */
+#include "daemon/rpc/watch/conditions.h"
+#include "base/hash.h"
+#include "daemon/rpc/history/contend.h"
+#include "daemon/rpc/tell.h"
+#include "os/ctl.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/view/alerts.h"
+#include "store/aside.h"
+
+struct scan {
+	struct daemon *daemon;
+	struct folder *folder;
+	const struct map *before; /* may be NULL */
+	struct map *now;
+	struct wr *out;
+	json_t *folders;
+	bool any_disk_full;
+	struct node_member members[MEMBERS_MAX];
+	char path[PATHS_ENTRY_MAX];
+};
+
+/* Record a condition.  Returns an object for its details, or NULL if the client knows them. */
+static json_t *note(struct scan *s, const char *type, struct bytes id, uint64_t serial)
+{
+	char key[LOCAL_TEXT_MAX + 64];
+	const struct bytes value = {(const uint8_t *)&serial, sizeof(serial)};
+	struct bytes old;
+
+	(void)snprintf(key, sizeof(key), "%s/%s/%016llx", s->folder->name, type,
+		       (unsigned long long)hash_xxh(id, 0));
+	if (map_get(s->now, bytes_text(key), &old))
+		return NULL;
+	if (map_put(s->now, bytes_text(key), value))
+		s->out->bad = true;
+	if (s->before && map_get(s->before, bytes_text(key), &old) && bytes_equal(old, value))
+		return NULL;
+	return json_pack("{s:o, s:s, s:o}", "key", tell_text(key), "condition", type, "folder",
+			 tell_text(s->folder->name));
+}
+
+static void announce(struct scan *s, json_t *take_details)
+{
+	if (take_details)
+		ctl_append(s->out, json_pack("{s:o}", "began", take_details));
+}
+
+static void put_device(const struct scan *s, json_t *details, const struct device_id *d)
+{
+	char id[2 * sizeof(d->b) + 1], name[MEMBER_NAME_MAX + 1];
+
+	ids_hex(BYTES_OF(d->b), id);
+	node_display_name(host_node(s->folder->host), d, name);
+	tell_put(details, "name", name);
+	tell_put(details, "device", id);
+}
+
+/* ---- conflicts ---- */
+
+/* A conflict is identified by its directory and name, which stay when its copy gets an inode. */
+static json_t *note_entry(struct scan *s, const struct shown *entry)
+{
+	uint8_t id[sizeof(entry->at) + NAME_BYTES_MAX];
+
+	memcpy(id, &entry->at, sizeof(entry->at));
+	memcpy(id + sizeof(entry->at), entry->name, entry->name_len);
+	return note(s, "conflict", (struct bytes){id, sizeof(entry->at) + entry->name_len}, 0);
+}
+
+static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
+{
+	struct scan *s = scan;
+	struct gitdir_place place;
+	struct shown repo;
+	const bool in_git =
+		gitdir_locate(node_view(n), c->s.at, &place) && !node_find(n, place.repo, &repo);
+	const struct shown *entry = in_git ? &repo : &c->s;
+	json_t *details = note_entry(s, entry);
+
+	if (!details)
+		return true;
+	tell_path_of(node_view(n), entry, s->path, sizeof(s->path));
+	tell_put(details, "path", s->path + (s->path[0] == '/'));
+	tell_put(details, "what",
+		 in_git ? "git repository changed on two devices" : contend_kind_text(c->kind));
+	announce(s, details);
+	return true;
+}
+
+/* If the tree cannot be read, the folder's known conflicts have not ended. */
+static void scan_conflicts(struct scan *s)
+{
+	char prefix[LOCAL_TEXT_MAX + 2];
+	struct bytes key, value;
+
+	if (!host_conflicts(s->folder->host, note_conflict, s) || !s->before)
+		return;
+	(void)snprintf(prefix, sizeof(prefix), "%s/", s->folder->name);
+	key = bytes_text(prefix);
+	while (map_next(s->before, key, true, &key, &value) &&
+	       bytes_prefix(key, bytes_text(prefix)))
+		if (map_put(s->now, key, value))
+			s->out->bad = true;
+}
+
+/* ---- other conditions ---- */
+
+static void note_member(struct scan *s, const struct node_member *m)
+{
+	if (m->role == ROLE_NONE || m->sheet)
+		return;
+	json_t *details =
+		note(s, "member", BYTES_OF(m->device.b), hash_xxh(bytes_text(m->name), 0));
+
+	if (details) {
+		put_device(s, details, &m->device);
+		tell_put(details, "role", role_text(m->role));
+		announce(s, details);
+	}
+	details = m->aside ? note(s, "held_there", BYTES_OF(m->device.b), 0) : NULL;
+	if (details) {
+		put_device(s, details, &m->device);
+		announce(s, details);
+	}
+}
+
+static void note_alerts(struct scan *s, struct view *v)
+{
+	struct alert alert;
+
+	for (enum err e = alerts_next(v, NULL, &alert); !e;) {
+		const struct device_id d = alert.device;
+		json_t *details =
+			note(s, "mass_change", BYTES_OF(d.b), (uint64_t)alert.latest.first_ms);
+
+		if (details) {
+			put_device(s, details, &d);
+			(void)json_object_update_new(
+				details, json_pack("{s:I, s:I}", "began_ms",
+						   (json_int_t)alert.latest.first_ms, "files",
+						   (json_int_t)alert.latest.files));
+			announce(s, details);
+		}
+		e = alerts_next(v, &d, &alert);
+	}
+}
+
+static void note_quarantine(struct scan *s)
+{
+	json_t *list = tell_quarantine(s->daemon, s->folder), *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry)
+	{
+		const char *device = json_string_value(json_object_get(entry, "device"));
+		json_t *details = device ? note(s, "held", bytes_text(device), 0) : NULL;
+
+		(void)json_object_update(details, entry);
+		announce(s, details);
+	}
+	json_decref(list);
+}
+
+static void note_flag(struct scan *s, const char *type, bool is_set)
+{
+	if (is_set)
+		announce(s, note(s, type, bytes_text(""), 0));
+}
+
+static void scan_others(struct scan *s)
+{
+	struct host *host = s->folder->host;
+	struct node_keeping keeping;
+	struct node_counts counts;
+
+	host_lock(host);
+	node_keeping(host_node(host), &keeping);
+	node_counts(host_node(host), &counts);
+	const bool has_joined = node_knows(host_node(host), &s->daemon->device.pub);
+	const uint32_t count =
+		has_joined ? node_members(host_node(host), s->members, MEMBERS_MAX) : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		note_member(s, &s->members[i]);
+	note_alerts(s, node_view(host_node(host)));
+	host_unlock(host);
+	if (has_joined)
+		(void)json_array_append_new(s->folders, tell_text(s->folder->name));
+	if (counts.set_aside)
+		note_quarantine(s);
+	const bool disk_full = host_health(host).disk_full;
+
+	s->any_disk_full |= disk_full;
+	note_flag(s, "disk_full", disk_full);
+	note_flag(s, "damaged", keeping.damaged || aside_state(host_store(host)));
+	note_flag(s, "removed", loop_own_removal(s->daemon->loop, s->folder) != REMOVAL_NONE);
+}
+
+/* ---- comparison ---- */
+
+static void announce_ended(const struct scan *s)
+{
+	struct bytes key = bytes_text(""), value;
+
+	while (s->before && map_next(s->before, key, true, &key, &value))
+		if (!map_get(s->now, key, &value))
+			ctl_append(s->out, json_pack("{s:s%}", "ended", key.at, key.len));
+}
+
+static void compare(struct scan *s, struct map **known, void (*scan_folder)(struct scan *s))
+{
+	s->before = *known;
+	s->now = map_new();
+	if (!s->now) {
+		s->out->bad = true;
+		return;
+	}
+	for (uint32_t i = 0; (s->folder = loop_at(s->daemon->loop, i)); i++) {
+		scan_folder(s);
+		loop_put(s->daemon->loop, s->folder);
+	}
+	announce_ended(s);
+	map_free(*known);
+	*known = s->now;
+}
+
+/* Return a number that changes with any folder's tree.  Reads and timers leave it alone. */
+static uint64_t stamp_trees(struct daemon *d)
+{
+	uint64_t stamp = 0;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		host_lock(f->host);
+		const uint64_t parts[] = {f->opened_usec, files_journal_end(host_files(f->host)),
+					  node_settled(host_node(f->host))};
+
+		host_unlock(f->host);
+		loop_put(d->loop, f);
+		stamp = hash_xxh(BYTES_OF(parts), stamp);
+	}
+	return stamp;
+}
+
+void conditions_update(struct conditions *known, struct daemon *d, struct wr *out, json_t *folders)
+{
+	struct scan *s = malloc(sizeof(*s));
+	const uint64_t stamp = stamp_trees(d);
+
+	if (!s) {
+		out->bad = true;
+		return;
+	}
+	s->daemon = d;
+	s->out = out;
+	s->folders = folders;
+	s->any_disk_full = false;
+	compare(s, &known->others, scan_others);
+	known->needs_polling = s->any_disk_full;
+	if (stamp != known->stamp)
+		compare(s, &known->conflicts, scan_conflicts);
+	known->stamp = stamp;
+	free(s);
+}
+
+void conditions_fini(struct conditions *known)
+{
+	map_free(known->conflicts);
+	map_free(known->others);
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: MIT
+/*
+ * events.c - see events.h
+ *
+ * The client's own thread works in rounds.  It sleeps until something changes, collects the new
+ * warnings and the conditions that have begun or ended, and sends them.
+ *
+ * I1  Nothing is queued for a client.  A client that does not read blocks only its own thread,
+ *     which holds one round's messages, no lock and no folder.
+ * I2  The thread rests REST_FACTOR times as long as a round has worked, which bounds its share of
+ *     the processor while a folder is busy.
+ */
+#include "daemon/rpc/watch/events.h"
+#include "daemon/rpc/tell.h"
+#include "daemon/rpc/watch/conditions.h"
+#include "os/clock.h"
+#include "os/warnings.h"
+#include "os/watchers.h"
+#include <poll.h>
+#include <sys/resource.h>
+
+#define SETTLE_MS 100 /* after a change, so that one round covers the changes that follow it */
+#define POLL_MS 1000 /* between rounds while a disk is full */
+#define REST_FACTOR 100
+#define REST_MAX_MS 30000
+#define STALL_USEC 1000000 /* a client that blocks a round this long may miss conditions */
+
+struct subscriber {
+	struct daemon *daemon;
+	struct ctl *client;
+	struct watcher watcher;
+	struct conditions known;
+	uint64_t next_warning;
+	json_t *folders; /* as last sent; NULL before the first round */
+	bool stalled;
+};
+
+static uint64_t thread_cpu_usec(void)
+{
+	struct rusage u = {0};
+
+	(void)getrusage(RUSAGE_THREAD, &u);
+	return (uint64_t)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) * 1000000 +
+	       (uint64_t)(u.ru_utime.tv_usec + u.ru_stime.tv_usec);
+}
+
+static void append_gap(struct subscriber *s, uint64_t warnings, struct wr *out)
+{
+	if (warnings || s->stalled)
+		ctl_append(out, json_pack("{s:I}", "gap", (json_int_t)warnings));
+	s->stalled = false;
+}
+
+static void append_warnings(struct subscriber *s, struct wr *out)
+{
+	const uint64_t end = warnings_count().all;
+	struct warning w;
+
+	while (s->next_warning < end && warnings_get(s->next_warning, &w)) {
+		append_gap(s, w.number - s->next_warning, out);
+		ctl_append(out, json_pack("{s:{s:I, s:b, s:o}}", "logged", "time_ms",
+					  (json_int_t)w.wall_ms, "error", w.is_error, "text",
+					  tell_text(w.text)));
+		s->next_warning = w.number + 1;
+	}
+	append_gap(s, 0, out);
+}
+
+static enum err run_round(struct subscriber *s)
+{
+	json_t *folders = json_array();
+	struct wr out = {0};
+
+	watchers_arm(&s->watcher);
+	append_warnings(s, &out);
+	conditions_update(&s->known, s->daemon, &out, folders);
+	if (out.len || !json_equal(folders, s->folders))
+		ctl_append(&out, json_pack("{s:O}", "folders", folders));
+	json_decref(s->folders);
+	s->folders = folders;
+	const uint64_t began = clock_usec();
+	const enum err e = out.bad ? fail(ERR_NOMEM) : ctl_send_all(s->client, wr_view(&out));
+
+	s->stalled = clock_usec() - began > STALL_USEC;
+	wr_fini(&out);
+	return e;
+}
+
+/* Wait for fd (which may be -1) or for the timeout.  Returns false if the stream has to end. */
+static bool await(const struct subscriber *s, int fd, int timeout_ms)
+{
+	struct pollfd p[] = {{.fd = s->client->fd, .events = POLLIN}, {.fd = fd, .events = POLLIN}};
+
+	return (poll(p, ARRAY_LEN(p), timeout_ms) >= 0 || errno == EINTR) && !p[0].revents;
+}
+
+static void serve(struct subscriber *s)
+{
+	for (;;) {
+		const uint64_t began = thread_cpu_usec();
+
+		if (run_round(s))
+			return;
+		const uint64_t rest_ms = (thread_cpu_usec() - began) * REST_FACTOR / 1000; /* I2 */
+		const int idle_ms = s->known.needs_polling ? POLL_MS : -1;
+
+		if (!await(s, -1, (int)MIN(rest_ms, (uint64_t)REST_MAX_MS)) ||
+		    (!s->stalled && !await(s, s->watcher.fd, idle_ms)) || !await(s, -1, SETTLE_MS))
+			return;
+	}
+}
+
+static void refuse(struct ctl *c, enum err e)
+{
+	json_t *text = e == ERR_FULL ? json_sprintf("cannot watch events: %d commands are watching "
+						    "already. End one of them",
+						    WATCHERS_MAX)
+				     : json_sprintf("cannot watch events: %s", err_text(e));
+	json_t *answer = json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed", "parameters",
+				   "exit", EXIT_FAILED, "text", text);
+
+	(void)!ctl_send(c, answer, -1);
+	json_decref(answer);
+}
+
+bool events_stream(void *daemon, const char *method, const json_t *parameters, struct ctl *c)
+{
+	struct subscriber s = {.daemon = daemon, .client = c};
+
+	if (strcmp(method, "events") != 0)
+		return false;
+	const enum err e = watchers_add(&s.watcher);
+
+	if (e) {
+		refuse(c, e);
+		return true;
+	}
+	if (!json_is_true(json_object_get(parameters, "replay")))
+		s.next_warning = warnings_count().all;
+	serve(&s);
+	watchers_remove(&s.watcher);
+	conditions_fini(&s.known);
+	json_decref(s.folders);
+	return true;
+}

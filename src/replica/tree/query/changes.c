@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: MIT
+/*
+ * changes.c - who changed a name since a given time: see changes.h
+ *
+ * A name's history is a series of stays: each is the period in which one inode had the name.  A
+ * stay begins with a creation, rename or link, and ends with a rename or removal.  The versions
+ * that were written in between belong to it.
+ */
+#include "replica/tree/query/changes.h"
+#include "codec/hlc.h"
+#include "replica/tree/merge/dirs.h"
+#include "replica/tree/merge/place.h"
+#include "replica/tree/view/arrival.h"
+#include "replica/tree/view/thin.h"
+
+#define FIRST_VERSION_MS 60000 /* a first version that comes later is a change of its own */
+
+struct stay {
+	struct changes_event start;
+	uint64_t until_t; /* UINT64_MAX if it goes on */
+};
+
+/* Return true if a record, and therefore each one with a smaller timestamp, is too old. */
+static bool precedes(uint64_t t, int64_t time_ms, int64_t since_ms)
+{
+	return MAX(hlc_ms(t), time_ms) < since_ms;
+}
+
+static void report(const struct changes_query *q, const struct changes_event *event)
+{
+	if (event->time_ms >= q->since_ms)
+		q->found(q->arg, event);
+}
+
+static void report_version(const struct changes_query *q, const struct stay *s,
+			   const struct origin *version)
+{
+	report(q, &(struct changes_event){.kind = CHANGES_MODIFIED,
+					  .type = TYPE_FILE,
+					  .inode = s->start.inode,
+					  .stamp = {version->t, version->dot.inc},
+					  .time_ms = version->time_ms});
+}
+
+/* Report a version of a stay, but hold back the oldest one so far in *oldest. */
+static void take_version(const struct changes_query *q, const struct stay *s,
+			 const struct origin *version, struct origin *oldest)
+{
+	if (version->t < s->start.stamp.t || version->t >= s->until_t)
+		return;
+	if (oldest->t)
+		report_version(q, s, version->t < oldest->t ? oldest : version);
+	if (!oldest->t || version->t < oldest->t)
+		*oldest = *version;
+}
+
+static void report_versions(struct view *v, const struct changes_query *q, const struct stay *s,
+			    const struct inode_row *inode)
+{
+	struct walk walk = history_versions(s->start.inode, s->until_t);
+	struct origin oldest = {.t = 0};
+	auto_past old = {0};
+
+	for (uint32_t i = 0; i < inode->heads_count; i++)
+		take_version(q, s, &inode->heads[i].o, &oldest);
+	while (history_versions_next(v, &walk, &old) && old.h.o.t >= s->start.stamp.t &&
+	       !precedes(old.h.o.t, old.h.o.time_ms, q->since_ms))
+		if (!thin_is_thinned(v, &old))
+			take_version(q, s, &old.h.o, &oldest);
+	/* old is now the last row that was read, which precedes the stay if any does.  A program
+	 * may rename a new file over an old one before it closes the new one. */
+	const bool is_creation = (s->start.kind == CHANGES_CREATED || s->start.replaces) &&
+				 (!old.h.o.t || old.h.o.t == oldest.t) &&
+				 s->start.time_ms >= q->since_ms &&
+				 inode->born.inc == oldest.dot.inc &&
+				 oldest.time_ms - inode->made_ms <= FIRST_VERSION_MS;
+
+	if (oldest.t && !is_creation)
+		report_version(q, s, &oldest);
+}
+
+/* Return true if a new file got the name before its first version, as one from O_TMPFILE does. */
+static bool was_named_unwritten(struct view *v, const struct inode_row *inode,
+				const struct changes_event *start)
+{
+	struct walk walk = history_versions(inode->id, start->stamp.t);
+	auto_past old = {0};
+
+	if (inode->type != TYPE_FILE || inode->born.inc != start->stamp.inc ||
+	    start->time_ms - inode->made_ms > FIRST_VERSION_MS)
+		return false;
+	for (uint32_t i = 0; i < inode->heads_count; i++)
+		if (inode->heads[i].o.t < start->stamp.t)
+			return false;
+	return !history_versions_next(v, &walk, &old);
+}
+
+/* Return true if an entry has a conflict name because of a version.  Nobody gave it that name, so
+ * only the version is a change. */
+static bool starts_with_version(struct view *v, const struct inode_row *inode,
+				const struct changes_event *start)
+{
+	struct walk walk = history_versions(inode->id, start->stamp.t);
+	auto_past old = {0};
+
+	if (start->kind == CHANGES_CREATED)
+		return inode_derived(inode->id);
+	for (uint32_t i = 0; i < inode->heads_count; i++)
+		if (inode->heads[i].o.t == start->stamp.t)
+			return true;
+	return history_versions_next(v, &walk, &old) && old.h.o.t == start->stamp.t;
+}
+
+/* Report the start of a stay and its versions. */
+static void report_stay(struct view *v, const struct changes_query *q, struct stay *s)
+{
+	auto_inode inode = {0};
+
+	/* A conflict copy has no row.  It is reported as a version of its file. */
+	if (!s->start.type ||
+	    (!cells_inode(v, s->start.inode, &inode) && !history_inode(v, s->start.inode, &inode)))
+		return;
+	s->start.kind = CHANGES_ADDED;
+	if (changes_is_same_instant(inode.born.t, s->start.stamp.t) ||
+	    was_named_unwritten(v, &inode, &s->start)) {
+		s->start.kind = CHANGES_CREATED;
+		s->start.stamp.inc = inode.born.inc;
+	}
+	if (!starts_with_version(v, &inode, &s->start))
+		report(q, &s->start);
+	if (s->start.type == TYPE_FILE)
+		report_versions(v, q, s, &inode);
+}
+
+/* Return true if a stay only continues the one that a row ends.  A file gets another name id in
+ * that way when an editor removes its backup (move_inherit()). */
+static bool continues(const struct stay *later, const struct history_name *row)
+{
+	return inode_equal(later->start.inode, row->inode) &&
+	       changes_is_same_instant(later->start.stamp.t, row->until.t);
+}
+
+/* Return true if a row removes a file from a name that it had already left.  The removal of that
+ * backup is recorded under its former name too.  walk is at the row. */
+static bool had_left(struct view *v, struct walk walk, const struct history_name *row)
+{
+	struct history_name earlier;
+
+	return !row->moved && history_names_next(v, &walk, &earlier) && earlier.moved &&
+	       inode_equal(earlier.inode, row->inode) && earlier.until.t == row->from_t;
+}
+
+/* Return the author of the start of a stay that has ended.  It is known only for a new name. */
+static uint64_t author_of_row(const struct history_name *row)
+{
+	return changes_is_same_instant(row->n.t, row->from_t) ? row->n.inc : 0;
+}
+
+static void report_end(const struct changes_query *q, const struct history_name *row)
+{
+	report(q, &(struct changes_event){.kind = row->moved ? CHANGES_MOVED : CHANGES_REMOVED,
+					  .type = row->type,
+					  .inode = row->inode,
+					  .stamp = row->until,
+					  .time_ms = row->until_ms});
+}
+
+/* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
+ * which is reported once it is known whether it replaced another. */
+static void report_ended(struct view *v, const struct changes_query *q, struct walk walk,
+			 struct stay *later)
+{
+	struct history_name row;
+
+	while (history_names_next(v, &walk, &row) &&
+	       !precedes(row.until.t, row.until_ms, q->since_ms)) {
+		/* A file from O_TMPFILE has a name that no user ever sees. */
+		if (bytes_prefix((struct bytes){row.name, row.name_len},
+				 bytes_text(NAME_UNNAMED_PREFIX)))
+			return;
+		if (had_left(v, walk, &row))
+			continue;
+		if (continues(later, &row)) {
+			later->start.stamp = (struct stamp){row.from_t, author_of_row(&row)};
+			later->start.time_ms = row.from_ms;
+			continue;
+		}
+		/* The entry outlasted this removal, because another device had changed it. */
+		if (inode_equal(later->start.inode, row.inode) &&
+		    later->start.stamp.t < row.until.t) {
+			report_end(q, &row);
+			continue;
+		}
+		later->start.replaces = !row.moved && later->start.type == row.type &&
+					row.type != TYPE_DIR &&
+					changes_is_same_instant(row.until.t, later->start.stamp.t);
+		if (later->start.replaces)
+			later->start.stamp.inc = row.until.inc;
+		else
+			report_end(q, &row);
+		report_stay(v, q, later);
+		*later = (struct stay){.start = {.type = row.type,
+						 .inode = row.inode,
+						 .stamp = {row.from_t, author_of_row(&row)},
+						 .time_ms = row.from_ms},
+				       .until_t = row.until.t};
+	}
+}
+
+/* Return the author of the record that gave a visible entry its name. */
+static uint64_t author_of_name(struct view *v, const struct past_dir *dir,
+			       const struct past_entry *entry)
+{
+	auto_showing showing = {0};
+	auto_dir row = {0};
+
+	if (entry->type == TYPE_DIR)
+		return cells_dir(v, entry->inode, &row) ? arrival_of_dir(v, &row).stamp.inc : 0;
+	if (place_lookup(v, dir->at[0], past_name(entry), &showing))
+		return 0;
+	return arrival_of_entry(v, &showing).stamp.inc;
+}
+
+enum err changes_of_name(struct view *v, const struct past_dir *dir, const struct past_entry *entry,
+			 const struct changes_query *query)
+{
+	struct stay later = {.until_t = UINT64_MAX};
+
+	v->bad = ERR_OK;
+	if (!entry->ended)
+		later.start = (struct changes_event){.type = entry->type,
+						     .inode = entry->inode,
+						     .stamp.t = entry->from_t,
+						     .time_ms = entry->from_ms};
+	if (!entry->ended && entry->from_ms >= query->since_ms)
+		later.start.stamp.inc = author_of_name(v, dir, entry);
+	for (uint32_t i = 0; i < dir->count; i++)
+		report_ended(v, query, history_names(dir->at[i], past_name(entry)), &later);
+	report_stay(v, query, &later);
+	return v->bad;
+}
+
+enum err changes_next_removed_dir(struct view *v, const struct past_dir *dir, struct bytes name,
+				  int64_t since_ms, struct stamp *before, struct past_dir *ret)
+{
+	struct stamp latest = {0, 0};
+	struct history_name row;
+
+	v->bad = ERR_OK;
+	for (uint32_t i = 0; i < dir->count; i++) {
+		struct walk walk = history_names(dir->at[i], name);
+
+		while (history_names_next(v, &walk, &row) &&
+		       !precedes(row.until.t, row.until_ms, since_ms) &&
+		       stamp_compare(row.until, latest) > 0) {
+			if (row.type != TYPE_DIR || row.moved ||
+			    stamp_compare(row.until, *before) >= 0 || dirs_live(v, row.inode))
+				continue;
+			latest = row.until;
+			*ret = (struct past_dir){.count = 1, .at = {row.inode}};
+		}
+	}
+	*before = latest;
+	if (v->bad)
+		return v->bad;
+	return latest.t ? ERR_OK : ERR_NOENT;
+}
