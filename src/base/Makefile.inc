@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/base/bisect.h \
+	src/base/duration.h \
 	src/base/banned.h \
 	src/base/burst.c src/base/burst.h \
 	src/base/bytes.h \
@@ -21,4 +23,5 @@ libcore_a_SOURCES += \
 	src/base/treewalk.c src/base/treewalk.h \
 	src/base/values.c src/base/values.h \
 	src/base/vector.c src/base/vector.h \
-	src/base/wr.c src/base/wr.h
+	src/base/wr.c src/base/wr.h \
+	src/base/suggest.c src/base/suggest.h

@@ -52,6 +52,11 @@ static inline int u64_compare(uint64_t a, uint64_t b)
 	return (a > b) - (a < b);
 }
 
+static inline bool device_equal(const struct device_id *a, const struct device_id *b)
+{
+	return memcmp(a->b, b->b, sizeof(a->b)) == 0;
+}
+
 static inline int dot_compare(struct dot a, struct dot b)
 {
 	int c = u64_compare(a.inc, b.inc);

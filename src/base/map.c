@@ -14,6 +14,7 @@
  * I3  next chains all leaves in order
  */
 #include "base/map.h"
+#include "base/bisect.h"
 #include <stdlib.h>
 
 #define FANOUT 64
@@ -180,17 +181,8 @@ static uint32_t leaf_find(const struct leaf *l, struct bytes key, bool *there)
 /* The child in which key belongs. */
 static uint32_t inner_find(const struct inner *n, struct bytes key)
 {
-	uint32_t low = 0, high = n->count - 1;
-
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		const struct sep *s = n->key[mid];
-		if (bytes_compare((struct bytes){s->b, s->len}, key) <= 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return BISECT(k, n->count - 1,
+		      bytes_compare((struct bytes){n->key[k]->b, n->key[k]->len}, key) <= 0);
 }
 
 static struct leaf *leaf_of(const struct map *m, struct bytes key)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* vector.c - see vector.h */
 #include "base/vector.h"
+#include "base/bisect.h"
 #include <stdlib.h>
 
 struct vector *vector_new(const struct where *at, uint32_t count)
@@ -47,16 +48,7 @@ void vector_bind(const struct vector *v, const struct ended *table)
 /* The first place whose incarnation is not below inc. */
 static uint32_t place(const struct vector *v, uint64_t inc)
 {
-	uint32_t low = 0, high = v ? v->count : 0;
-
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (v->at[mid].inc < inc)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return BISECT(k, v ? v->count : 0, v->at[k].inc < inc);
 }
 
 static uint64_t listed(const struct vector *v, uint64_t inc)

@@ -357,12 +357,11 @@ static enum exits receive(struct serving *s, int take_end)
 
 static bool can_take_over(struct ctl *running)
 {
-	json_t *answer = NULL;
+	json_auto_t *answer = NULL;
 	int format = 0;
 
 	if (!ctl_ask(running, "status", NULL, -1, &answer))
 		(void)json_unpack(answer, "{s:{s:i}}", "parameters", "handover", &format);
-	json_decref(answer);
 	return handover_takes((unsigned long)format);
 }
 

@@ -3,7 +3,6 @@
 #include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_supervisor.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/unlock.h"
 #include "cli/families.h"
 #include "cli/mounts/account.h"
@@ -13,6 +12,7 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
+#include "os/field.h"
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -75,7 +75,7 @@ static void show_daemon(const json_t *status)
 	for (i = 0; i < ARRAY_LEN(keys); i++)
 		output_set(keys[i], json_incref(json_object_get(status, keys[i])));
 	output_say("the daemon is running%s: process %lld, version %s, port %lld",
-		   json_is_true(json_object_get(status, "systemd")) ? " under systemd" : "",
+		   field_flag(status, "systemd") ? " under systemd" : "",
 		   (long long)json_integer_value(json_object_get(status, "pid")),
 		   field_text(status, "version"),
 		   (long long)json_integer_value(json_object_get(status, "port")));
@@ -104,15 +104,14 @@ static enum exits run_status(const struct call *call)
 	(void)call;
 	if (x)
 		return x;
-	json_t *status = client_status(&p);
+	json_auto_t *status = client_status(&p);
 	const bool running = status != NULL;
-	const bool systemd = json_is_true(json_object_get(status, "systemd"));
+	const bool systemd = field_flag(status, "systemd");
 
 	output_set("running", json_boolean(running));
 	output_set_text("socket", p.socket);
 	if (running)
 		show_daemon(status);
-	json_decref(status);
 	autostart_show(&p);
 	if (!systemd)
 		output_say("log: %s/daemon.log", p.data);

@@ -9,6 +9,7 @@
 #include "cli/files/purge.h"
 #include "cli/files/undo.h"
 #include "cli/status/show.h"
+#include "os/field.h"
 
 static enum exits run_conflicts(const struct call *call)
 {
@@ -41,7 +42,7 @@ static enum exits run_resolve(const struct call *call)
 				       command_flag(call, "all"), "runs_git", true);
 
 	if (command_flag(call, "again"))
-		(void)json_object_set_new(parameters, "again", json_true());
+		field_set_flag(parameters, "again", true);
 	x = client_once(false, command_flag(call, "whole") ? "resolve_whole" : "resolve",
 			client_path(parameters, "keep", keep), &answer);
 	if (x)

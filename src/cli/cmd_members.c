@@ -3,7 +3,6 @@
 #include "base/format.h"
 #include "cli/bucket/bucket_options.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
 #include "cli/client/waiting.h"
@@ -16,6 +15,7 @@
 #include "cli/status/show_alerts.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 
 static bool must_ask(const struct call *call)
 {
@@ -184,7 +184,7 @@ static bool fetch_last_copies(const char *device, const char *folder)
 
 	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
 		return false;
-	json_t *answer = client_peek(
+	json_auto_t *answer = client_peek(
 		&c, "stranded",
 		json_pack("{s:s, s:s*, s:b}", "device", device, "folder", folder, "fetch", true));
 	const json_t *folders = json_object_get(answer, "folders");
@@ -192,7 +192,6 @@ static bool fetch_last_copies(const char *device, const char *folder)
 	ctl_close(&c);
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		any |= field_number(json_array_get(folders, i), "stranded_files") > 0;
-	json_decref(answer);
 	return any;
 }
 

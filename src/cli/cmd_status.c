@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_status.c - the commands that show the state of folders, files and devices */
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
 #include "cli/families.h"
@@ -10,6 +9,7 @@
 #include "cli/overview.h"
 #include "cli/status/show.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <sys/stat.h>
 
 /* Return true if an argument means a folder by its name.  An existing path in a folder takes
@@ -39,9 +39,8 @@ static enum exits correct_directory(json_t *answer, const char *path)
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		(void)json_object_set(answer, keys[i], json_object_get(survey, keys[i]));
 	if (field_number(survey, "local") < field_number(survey, "size"))
-		(void)json_object_set_new(
-			answer, "state",
-			json_string(field_number(survey, "local") ? "partial" : "remote"));
+		field_set_text(answer, "state",
+			       field_number(survey, "local") ? "partial" : "remote");
 	json_decref(survey);
 	return EXIT_DONE;
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* dispatch.c - parse a command line by the table of commands, and run the command */
 #include "cli/dispatch.h"
+#include "base/suggest.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/commands.h"
 #include "cli/help.h"
 #include "cli/term/output.h"
-#include "cli/term/suggest.h"
 #include <assert.h>
 #include <getopt.h>
 #include <sys/stat.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* help.c - help texts, generated from the table of commands */
 #include "cli/help.h"
+#include "base/suggest.h"
 #include "cli/client/client.h"
 #include "cli/commands.h"
 #include "cli/term/output.h"
-#include "cli/term/suggest.h"
 #include "cli/term/terminal.h"
 
 #define TEXT_WIDTH 79

@@ -2,13 +2,13 @@
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/files/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 
 /* ---- text ---- */
 

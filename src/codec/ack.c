@@ -151,7 +151,7 @@ void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by)
 	size_t start = w->len;
 	uint8_t sig[SIG_LEN];
 
-	assert(memcmp(&a->device, &by->pub, sizeof(a->device)) == 0);
+	assert(device_equal(&a->device, &by->pub));
 	assert(vector_covers(a->held, a->acked));
 	body_encode(w, a);
 	if (w->bad)

@@ -11,6 +11,7 @@
  * I3  encode(decode(x)) is x
  */
 #include "codec/bundle.h"
+#include "base/bisect.h"
 #include <stdlib.h>
 
 static_assert(RECORD_BYTES_MAX < BUNDLE_BYTES_MAX, "any record fits a bundle");
@@ -51,18 +52,9 @@ void bundle_head_fini(struct bundle_head *h)
 
 bool bundle_tells(const struct bundle_head *h, uint64_t inc)
 {
-	uint32_t low = 0, high = h->lives_count;
+	const uint32_t at = BISECT(k, h->lives_count, h->lives[k].inc < inc);
 
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (h->lives[mid].inc == inc)
-			return true;
-		if (h->lives[mid].inc < inc)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return false;
+	return at < h->lives_count && h->lives[at].inc == inc;
 }
 
 /* In order, and none of them its own. */

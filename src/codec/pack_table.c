@@ -16,6 +16,7 @@
  *	40	8	sum	XXH3-64 of the footer up to here
  */
 #include "codec/pack_table.h"
+#include "base/bisect.h"
 #include "base/rd.h"
 #include "codec/seal.h"
 
@@ -136,15 +137,6 @@ enum err pack_table_decode(struct bytes tail, struct pack_table *ret)
 
 uint32_t pack_table_find(const struct pack_table *t, uint32_t offset)
 {
-	uint32_t low = 0, high = t->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (bytes_get_u32(t->entries + (size_t)middle * PACK_TABLE_ENTRY) < offset)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return BISECT(k, t->count,
+		      bytes_get_u32(t->entries + (size_t)k * PACK_TABLE_ENTRY) < offset);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* purge_list.c - see purge_list.h */
 #include "codec/purge_list.h"
+#include "base/bisect.h"
 
 void purge_list_put(struct wr *list, const struct purge_entry *entry)
 {
@@ -37,28 +38,16 @@ struct purge_entry purge_list_at(struct bytes list, size_t position)
 	return entry;
 }
 
-static int compare_inodes(struct inode_id a, struct inode_id b)
-{
-	return a.inc != b.inc ? u64_compare(a.inc, b.inc) : u64_compare(a.op, b.op);
-}
-
 bool purge_list_find(struct bytes list, struct inode_id inode, struct purge_entry *ret)
 {
-	for (size_t low = 0, high = purge_list_count(list); low < high;) {
-		const size_t middle = low + (high - low) / 2;
-		const struct purge_entry entry = purge_list_at(list, middle);
-		const int order = compare_inodes(inode, entry.inode);
+	const uint32_t count = (uint32_t)purge_list_count(list);
+	const uint32_t at =
+		BISECT(k, count, inode_compare(purge_list_at(list, k).inode, inode) < 0);
 
-		if (order == 0) {
-			*ret = entry;
-			return true;
-		}
-		if (order < 0)
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return false;
+	if (at == count || !inode_equal(purge_list_at(list, at).inode, inode))
+		return false;
+	*ret = purge_list_at(list, at);
+	return true;
 }
 
 void purge_list_union(struct wr *to, struct bytes a, struct bytes b)
@@ -69,7 +58,7 @@ void purge_list_union(struct wr *to, struct bytes a, struct bytes b)
 		const struct purge_entry x = purge_list_at(a, i), y = purge_list_at(b, k);
 		const struct purge_entry both = {x.inode, MAX(x.versions_t, y.versions_t),
 						 MAX(x.names_t, y.names_t)};
-		const int order = compare_inodes(x.inode, y.inode);
+		const int order = inode_compare(x.inode, y.inode);
 
 		purge_list_put(to, order < 0 ? &x : order > 0 ? &y : &both);
 		i += order <= 0;

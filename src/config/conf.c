@@ -7,6 +7,7 @@
  */
 #include "config/conf.h"
 #include "base/format.h"
+#include "base/suggest.h"
 #include "base/text.h"
 #include "config/conf_impl.h"
 #include "config/conf_line.h"
@@ -65,27 +66,6 @@ __attribute__((format(printf, 2, 3))) static void warn(const struct parse *p, co
 
 /* ---- did you mean ---- */
 
-/* How many letters to change, add or drop to make b of a. */
-static size_t distance(const char *a, const char *b)
-{
-	size_t row[64], len = strlen(b);
-
-	if (len >= ARRAY_LEN(row))
-		return SIZE_MAX;
-	for (size_t k = 0; k <= len; k++)
-		row[k] = k;
-	for (size_t i = 1; a[i - 1]; i++) {
-		size_t diagonal = row[0];
-		row[0] = i;
-		for (size_t k = 1; k <= len; k++) {
-			size_t up = row[k], change = diagonal + (a[i - 1] != b[k - 1]);
-			row[k] = MIN(MIN(up, row[k - 1]) + 1, change);
-			diagonal = up;
-		}
-	}
-	return row[len];
-}
-
 struct guess {
 	const char *wrong, *best;
 	size_t best_distance;
@@ -93,7 +73,7 @@ struct guess {
 
 static void guess(struct guess *g, const char *word)
 {
-	size_t d = distance(g->wrong, word);
+	size_t d = suggest_distance(bytes_text(g->wrong), bytes_text(word));
 
 	if (d <= strlen(word) / 3 + 1 && (!g->best || d < g->best_distance)) {
 		g->best = word;

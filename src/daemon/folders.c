@@ -695,7 +695,7 @@ static enum exits join_known(struct daemon *d, const struct invitation *i, const
 	if (!f)
 		return folders_none(d, name, s);
 	const bool is_removed = loop_own_removal(d->loop, f) != REMOVAL_NONE;
-	const bool is_own = memcmp(&i->admin, &d->device.pub, sizeof(i->admin)) == 0;
+	const bool is_own = device_equal(&i->admin, &d->device.pub);
 
 	if (!is_removed && (is_own || was_admitted_by(f, i)))
 		x = already_member(f, s);

@@ -38,8 +38,8 @@ static json_t *load_record(const struct paths *p, const char *name)
 static void save_record(const struct paths *p, const char *name, const char *store,
 			const char *disk)
 {
-	json_t *old = load_record(p, name);
-	json_t *record = json_pack("{s:s, s:s}", "store", store, "disk", disk);
+	json_auto_t *old = load_record(p, name);
+	json_auto_t *record = json_pack("{s:s, s:s}", "store", store, "disk", disk);
 	char *text = json_equal(old, record) ? NULL : json_dumps(record, 0);
 	char path[RECORD_PATH_MAX];
 
@@ -52,8 +52,6 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 	if (e)
 		report(REPORT_WARN, "cannot write %s%s: %s", path, name, err_text(e));
 	free(text);
-	json_decref(record);
-	json_decref(old);
 }
 
 void unopened_remember(const struct paths *p, const char *name, const char *store)
@@ -161,7 +159,7 @@ void unopened_add_error(struct map *list, const char *name, const char *store,
 	struct device_id owner;
 
 	if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
-	    memcmp(&owner, device, sizeof(owner)) != 0)
+	    !device_equal(&owner, device))
 		add(list, name,
 		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
 		    "cannot open \"%s\": its store %s was created with another device key. To see "
@@ -243,7 +241,7 @@ static void check_folder(struct map *list, const struct paths *p, const char *na
 
 	if (paths_store(p, name, usual, sizeof(usual)) || files_are_in(store))
 		return;
-	json_t *record = load_record(p, name);
+	json_auto_t *record = load_record(p, name);
 
 	(void)json_unpack(record, "{s:s, s:s}", "store", &last, "disk", &disk);
 	const bool same_place = strcmp(last, store) == 0;
@@ -259,7 +257,6 @@ static void check_folder(struct map *list, const struct paths *p, const char *na
 		add_missing(list, name, store, disk, unmounted);
 	else
 		unopened_forget(p, name); /* it was left, or is yet to be created */
-	json_decref(record);
 }
 
 /* Create the directory of records.  If an earlier version has had folders here, every folder with a

@@ -26,6 +26,7 @@
  * none. The object may refer to blocks that look unused, and only a take-over adds those again.
  */
 #include "folder/bucket_mover.h"
+#include "base/duration.h"
 #include "base/ratelimit.h"
 #include "os/clock.h"
 #include "os/rand.h"
@@ -36,20 +37,19 @@
 #include "store/suspect.h"
 #include <stdio.h>
 
-#define SECOND UINT64_C(1000000)
-#define QUIET_USEC (2 * SECOND) /* without a write, before a flush */
-#define WAIT_MAX_USEC (30 * SECOND) /* the longest wait for that */
+#define QUIET_USEC (2 * SECOND_USEC) /* without a write, before a flush */
+#define WAIT_MAX_USEC (30 * SECOND_USEC) /* the longest wait for that */
 #define FLUSH_BURST 60
 #define FLUSH_EACH_MS 15000 /* after a burst */
-#define RETRY_MIN_USEC SECOND /* doubled after each round that fails */
-#define RETRY_MAX_USEC (30 * SECOND)
-#define START_USEC (3 * SECOND) /* peerfs-s3 is started after the daemon */
-#define AGAIN_USEC (SECOND / 10)
+#define RETRY_MIN_USEC SECOND_USEC /* doubled after each round that fails */
+#define RETRY_MAX_USEC (30 * SECOND_USEC)
+#define START_USEC (3 * SECOND_USEC) /* peerfs-s3 is started after the daemon */
+#define AGAIN_USEC (SECOND_USEC / 10)
 #define SWEEP_REST_USEC 1000 /* after a pass, for each remote pack */
 #define DELETE_EARLY_MS (SWEEP_DELAY_MS / 24) /* so that one flush serves many deletions */
-#define DELETE_RETRY_USEC (SECOND * 6 * 3600) /* after a refusal */
-#define SKIPPED_MAX_USEC (600 * SECOND) /* between two tries of the skipped objects */
-#define PROBE_USEC (86400 * SECOND) /* between two checks of an idle bucket */
+#define DELETE_RETRY_USEC (SECOND_USEC * 6 * 3600) /* after a refusal */
+#define SKIPPED_MAX_USEC (600 * SECOND_USEC) /* between two tries of the skipped objects */
+#define PROBE_USEC (86400 * SECOND_USEC) /* between two checks of an idle bucket */
 #define SILENT_MS (INT64_C(7) * 86400000) /* of failures, after which nothing is promised */
 #define SAMPLE_ONE_IN 64
 #define PACE_MS 1000
@@ -404,11 +404,11 @@ static bool can_read_skipped(struct bucket_mover *m)
 		return false;
 	bool can = !count && !in_log;
 
-	for (size_t k = 0; k < count && !can && clock_usec() < now + SECOND; k++)
+	for (size_t k = 0; k < count && !can && clock_usec() < now + SECOND_USEC; k++)
 		can = takeover_can_read(m->r, &packs[m->next_unreadable++ % count]);
 	if (!can && in_log)
 		can = !bucket_log_adopt(m->c.log) && bucket_log_skipped(m->c.log) < in_log;
-	m->skipped_delay = MIN(2 * m->skipped_delay + SECOND, SKIPPED_MAX_USEC);
+	m->skipped_delay = MIN(2 * m->skipped_delay + SECOND_USEC, SKIPPED_MAX_USEC);
 	m->skipped_usec = clock_usec() + m->skipped_delay;
 	return can;
 }

@@ -7,6 +7,7 @@
  *
  * I1  a piece is called damaged only when its bytes are not those of its name
  */
+#include "base/duration.h"
 #include "base/escape.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
@@ -21,15 +22,13 @@
 #include <stdio.h>
 #include <time.h>
 
-#define SECOND UINT64_C(1000000)
-#define CARE_USEC (600 * SECOND) /* others fill the disk, too */
+#define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
 #define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
-#define WATCH_DISK_USEC (2 * SECOND) /* while downloads wait for space */
+#define WATCH_DISK_USEC (2 * SECOND_USEC) /* while downloads wait for space */
 #define MAKE_ROOM_MS 10000 /* a write waits so long for an eviction */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
 #define LOGGED_COMMAND_MAX 600 /* bytes; a longer one would be cut off in the log */
-#define DAY_MS INT64_C(86400000)
 
 static void due_at(struct host *h, uint64_t usec)
 {
@@ -86,7 +85,7 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 		reclaim_hurry(h->reclaim);
 		due_at(h, 0);
 	} else if (ev->kind == EV_SEALED && c->policy.cache_size) {
-		due_at(h, ev->now_usec + SECOND);
+		due_at(h, ev->now_usec + SECOND_USEC);
 	}
 }
 
@@ -280,7 +279,7 @@ static void scrub_job(void *arg)
 	h->care.scrubbing = false;
 	h->care.scrub_usec =
 		clock_usec() +
-		(e ? CARE_USEC : (s.bytes + s.pieces * 4096) * SECOND / HOST_SCRUB_RATE);
+		(e ? CARE_USEC : (s.bytes + s.pieces * 4096) * SECOND_USEC / HOST_SCRUB_RATE);
 	due_at(h, h->care.scrub_usec);
 	host_unlock(h);
 }
@@ -399,7 +398,7 @@ void hostcare_look(struct host *h, uint64_t now)
 {
 	struct host_care *c = &h->care;
 	struct event policy = {.kind = EV_POLICY};
-	uint64_t seconds = CARE_USEC / SECOND;
+	uint64_t seconds = CARE_USEC / SECOND_USEC;
 	struct node_keeping keeping = {.no_room = false};
 
 	host_lock(h);
@@ -430,6 +429,6 @@ void hostcare_look(struct host *h, uint64_t now)
 	eventcount_signal(&h->changes);
 	node_keeping(h->node, &keeping);
 	start_jobs(h, now);
-	due_at(h, now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND));
+	due_at(h, now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND_USEC));
 	host_unlock(h);
 }

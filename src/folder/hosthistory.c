@@ -74,7 +74,7 @@ void hosthistory_note_retention(struct host *h, int64_t keep_ms)
 
 bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret)
 {
-	static const int64_t periods_ms[] = {1, THIN_HOUR_MS, THIN_DAY_MS};
+	static const int64_t periods_ms[] = {1, HOUR_MS, DAY_MS};
 
 	if (failures >= ARRAY_LEN(periods_ms))
 		return false;

@@ -16,6 +16,7 @@
  * I1  a segment is committed only after the index, and with it the journal up to the snapshot
  */
 #include "folder/hostjournal.h"
+#include "base/duration.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/node_compact.h"
@@ -23,10 +24,10 @@
 #include "store/aside.h"
 #include "store/journal.h"
 
-#define SECOND UINT64_C(1000000)
-#define REST_USEC (20 * SECOND) /* without a write, before a small journal is compacted */
-#define RETRY_USEC (30 * SECOND) /* doubled by each failure, because each leaves a snapshot */
-#define UNSETTLED_USEC SECOND /* between two looks, while a new floor waits for a rebuild */
+#define REST_USEC (20 * SECOND_USEC) /* without a write, before a small journal is compacted */
+#define RETRY_USEC (30 * SECOND_USEC) /* doubled by each failure, because each leaves a snapshot   \
+				       */
+#define UNSETTLED_USEC SECOND_USEC /* between two looks, while a new floor waits for a rebuild */
 #define FAILURES_MAX 8u
 #define BUSY_BYTES (UINT64_C(2) << 20) /* appended, before a busy journal is compacted */
 #define REST_BYTES 512

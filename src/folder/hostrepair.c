@@ -285,7 +285,7 @@ static enum err prepare(const struct host_config *c, const struct hostsalvage *s
 	const bool keeps = is_valid && (!is_short || (is_copy && !c->is_private));
 	struct aside_path new, journal;
 
-	if (memcmp(&local.device, &c->device->pub, sizeof(local.device)) != 0)
+	if (!device_equal(&local.device, &c->device->pub))
 		return fail(ERR_REFUSED);
 	if (is_valid && !is_short && !s->has_lost_local && aside_has(c->store, "data") &&
 	    aside_has(c->store, "packs"))

@@ -387,8 +387,7 @@ static enum err start_node(struct host *h)
 
 	c.keeps_garbage = aside_next(h->store, &(uint32_t){0}, &aside);
 	c.device.pub = files_local(h->files)->device; /* another one only in hoststart_look() */
-	c.reader = memcmp(&c.device.pub, &h->c.device->pub, sizeof(c.device.pub)) != 0 ? h->c.device
-										       : NULL;
+	c.reader = !device_equal(&c.device.pub, &h->c.device->pub) ? h->c.device : NULL;
 	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);
 	rand_seed(c.seed);
 	h->node = node_new(index_kv(h->index), &c);
@@ -490,7 +489,7 @@ static enum err look_where(struct host *h, bool *moved)
 
 	*moved = !h->c.is_private && hoststart_is_copy(h->store, l);
 	h->folder = l->folder;
-	if (memcmp(&l->device, &h->c.device->pub, sizeof(l->device)) == 0)
+	if (device_equal(&l->device, &h->c.device->pub))
 		return ERR_OK;
 	report(REPORT_ERROR,
 	       "%s: the store belongs to another device key. Restore the device.key that it was "

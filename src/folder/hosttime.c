@@ -104,7 +104,7 @@ bool host_pace(struct host *h, size_t bytes)
 static bool is_inviter(struct host *h, const struct device_id *device)
 {
 	host_lock(h);
-	const bool is = h->joining && memcmp(device, &h->c.join.inviter, sizeof(*device)) == 0;
+	const bool is = h->joining && device_equal(device, &h->c.join.inviter);
 
 	host_unlock(h);
 	return is;

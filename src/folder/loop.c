@@ -209,7 +209,7 @@ static bool should_announce(struct loop *l, struct folder *f, const char *addrs)
 
 	host_unlock(f->host);
 	for (uint32_t i = 0; i < count; i++)
-		if (memcmp(&members[i].device, &l->c.device->pub, sizeof(members[i].device)) == 0)
+		if (device_equal(&members[i].device, &l->c.device->pub))
 			should = addresses_worth_announcing(members[i].addr, addrs);
 	free(members);
 	return should;

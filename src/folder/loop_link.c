@@ -85,7 +85,7 @@ static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bo
 	if (!f)
 		return false;
 	const bool ok = host_joining(f->host, secret)
-				? memcmp(&f->admin, who, sizeof(*who)) == 0
+				? device_equal(&f->admin, who)
 				: (joining || is_or_was_member(f, who)) && !is_barred(l, f, who);
 
 	loop_put(l, f);
@@ -129,8 +129,7 @@ static void on_other_version(void *arg, uint32_t no, const struct device_id *who
 	if (!f)
 		return;
 	if (f->join_ops)
-		f->join_ops->other_version(f->join_arg, memcmp(&f->admin, who, sizeof(*who)) == 0,
-					   version);
+		f->join_ops->other_version(f->join_arg, device_equal(&f->admin, who), version);
 	set_other_version(arg, f, who, version);
 	loop_put(arg, f);
 }

@@ -45,7 +45,7 @@ struct loop_traffic loop_traffic_of(struct loop *l, const struct folder *f,
 	struct loop_traffic total = ended_sessions(f, d);
 
 	for (struct session *s = l->sessions; s < l->sessions + l->session_count; s++)
-		if (s->folder == f && memcmp(&s->who, d, sizeof(*d)) == 0)
+		if (s->folder == f && device_equal(&s->who, d))
 			add_session(l, s, &total);
 	loop_unlock(l);
 	return total;

@@ -49,7 +49,7 @@ static void arm(struct circuits *s, uint64_t at_ms)
 
 static bool is_anybody(const struct keep *k)
 {
-	return memcmp(&k->who, &LINK_ANYBODY, sizeof(k->who)) == 0;
+	return device_equal(&k->who, &LINK_ANYBODY);
 }
 
 /* ---- calls ---- */

@@ -106,8 +106,7 @@ void discover_ask(struct discover *d, uint32_t folder, uint64_t unless_ms)
 static void heard(struct discover *d, const struct link_folder_entry *f, const struct beacon *b,
 		  union nets_addr *from)
 {
-	if (memcmp(&b->device, &d->device.pub, sizeof(b->device)) == 0 ||
-	    conn_busy(d->link, f->no, &b->device))
+	if (device_equal(&b->device, &d->device.pub) || conn_busy(d->link, f->no, &b->device))
 		return;
 	if (!b->answer) /* I2 */
 		(void)say(d, &f->id, true, &from->any);

@@ -268,13 +268,13 @@ static enum err identify(struct conn *c)
 {
 	const struct link *l = c->link;
 	const struct device_id *peer = &c->hello->peer;
-	const bool anybody = memcmp(&c->who, &LINK_ANYBODY, sizeof(c->who)) == 0;
+	const bool anybody = device_equal(&c->who, &LINK_ANYBODY);
 	const bool any_will_do = l->hooks && c->joining && c->route.path == LINK_DIRECT &&
-				 memcmp(peer, &l->self.device, sizeof(*peer)) != 0;
+				 !device_equal(peer, &l->self.device);
 
 	if (c->joining && c->keep && !c->keep->joining)
 		return fail(ERR_CANCELED); /* this device has joined meanwhile */
-	if (memcmp(peer, &c->who, sizeof(*peer)) == 0)
+	if (device_equal(peer, &c->who))
 		return ERR_OK;
 	if (c->joining ? !any_will_do : !anybody)
 		return fail(ERR_FORGED); /* not the device we want */

@@ -19,4 +19,5 @@ libsys_a_SOURCES += \
 	src/os/tcp.c src/os/tcp.h \
 	src/os/warnings.c src/os/warnings.h \
 	src/os/watchers.c src/os/watchers.h \
-	src/os/when.c src/os/when.h
+	src/os/when.c src/os/when.h \
+	src/os/field.h

@@ -232,7 +232,7 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 		return e;
 	hash_keyed(t.secret, BYTES_OF(from->hash), &proof);
 	bool proven = !e && memcmp(&proof, &ev->join.proof, sizeof(proof)) == 0;
-	if (!proven || memcmp(&ev->join.device, &from->device, sizeof(from->device)) != 0)
+	if (!proven || !device_equal(&ev->join.device, &from->device))
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
 	const enum role present = roster_role(r, &ev->join.device);
 	if (present != ROLE_NONE) {

@@ -151,7 +151,7 @@ bool clocks_look(struct clocks *c, int64_t up_ms, int64_t wall_ms)
 static struct clocks_reading *find(const struct clocks *c, const struct device_id *device)
 {
 	for (uint32_t k = 0; k < c->count; k++)
-		if (memcmp(&c->readings[k].device, device, sizeof(*device)) == 0)
+		if (device_equal(&c->readings[k].device, device))
 			return &c->readings[k];
 	return NULL;
 }

@@ -9,12 +9,12 @@
 #ifndef EXPIRY_H
 #define EXPIRY_H
 
+#include "base/duration.h"
 #include "base/rd.h"
 #include "base/wr.h"
 
-#define EXPIRY_DAY_MS INT64_C(86400000)
-#define EXPIRY_PAUSE_MAX_MS (10 * EXPIRY_DAY_MS) /* a longer pause needs a peer's confirmation */
-#define EXPIRY_TRIAL_MS EXPIRY_DAY_MS /* running time before a pause counts */
+#define EXPIRY_PAUSE_MAX_MS (10 * DAY_MS) /* a longer pause needs a peer's confirmation */
+#define EXPIRY_TRIAL_MS DAY_MS /* running time before a pause counts */
 #define EXPIRY_DATE_UNKNOWN (INT64_C(1) << 47) /* later than any date */
 
 struct expiry {

@@ -5,6 +5,7 @@
  * The choice depends only on the member ids, on which members have sessions, and on the time.
  */
 #include "replica/neighbours.h"
+#include "base/bisect.h"
 #include "base/hash.h"
 #include <stdlib.h>
 
@@ -44,25 +45,20 @@ static int rank_order(const void *left, const void *right)
 	return ring_order(*a, *b);
 }
 
+static bool precedes(const struct neighbours *set, const struct device_id *a,
+		     const struct device_id *b)
+{
+	const int order = compare(distance(set, a), distance(set, b));
+
+	return (order ? order : memcmp(a, b, sizeof(*a))) < 0;
+}
+
 struct neighbour *neighbours_find(const struct neighbours *set, const struct device_id *device)
 {
-	uint32_t low = 0, high = set->count;
+	const uint32_t at = BISECT(k, set->count, precedes(set, &set->ring[k].device, device));
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-		struct neighbour *m = &set->ring[middle];
-		int order = compare(distance(set, &m->device), distance(set, device));
-
-		if (!order)
-			order = memcmp(&m->device, device, sizeof(*device));
-		if (!order)
-			return m;
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return NULL;
+	return at < set->count && device_equal(&set->ring[at].device, device) ? &set->ring[at]
+									      : NULL;
 }
 
 enum err neighbours_set_members(struct neighbours *set, const struct device_id *self,

@@ -61,7 +61,7 @@ static bool has_source(struct node *n, struct inode_id file, const struct view_a
 	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
 		const struct device_id *device = &spread_at(n->spread, i)->device;
 
-		if (memcmp(device, &author, sizeof(author)) == 0)
+		if (device_equal(device, &author))
 			return true;
 		if (was_refused)
 			continue;

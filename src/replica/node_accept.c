@@ -184,7 +184,7 @@ static bool may_decide(const struct node *n)
  * its own is what a restored store meets. */
 static bool is_trusted(struct node *n, const struct bundle *b)
 {
-	return memcmp(&b->head.device, &n->config.device.pub, sizeof(b->head.device)) == 0 ||
+	return device_equal(&b->head.device, &n->config.device.pub) ||
 	       granted(n, b->head.inc, true) >= b->head.seq ||
 	       vector_get(n->let_go, b->head.inc) >= b->head.seq;
 }
@@ -289,7 +289,7 @@ enum urgency { URGENCY_NONE, URGENCY_DECIDED, URGENCY_UNDECIDED, URGENCY_BRAKED 
 
 static enum urgency urgency_of(struct node *n, const struct log_inc *i, const struct device_id *d)
 {
-	if (i->applied == i->seq || memcmp(&i->device, d, sizeof(*d)) != 0)
+	if (i->applied == i->seq || !device_equal(&i->device, d))
 		return URGENCY_NONE;
 	if (is_braked(n, i))
 		return URGENCY_BRAKED;
@@ -408,7 +408,7 @@ enum err node_accept_here(struct node *n, const struct device_id *d)
 	for (uint32_t k = may_decide(n) ? 0 : brake_count(n->brake); k-- > 0 && !e;) {
 		const struct braked *h = brake_at(n->brake, k);
 		const struct log_inc *i = log_find(n->log, stands(n, h).inc);
-		if (!i || memcmp(&i->device, d, sizeof(*d)) != 0)
+		if (!i || !device_equal(&i->device, d))
 			continue;
 		e = release_here(n, (struct where){i->inc, i->seq});
 		if (e)

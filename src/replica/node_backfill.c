@@ -37,6 +37,7 @@
  *     having to load another checkpoint
  */
 #include "replica/node_backfill.h"
+#include "base/duration.h"
 #include "base/map.h"
 #include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
@@ -49,7 +50,6 @@
 #include "replica/retention/history_gap.h"
 #include "replica/tree/pages/history_pages.h"
 
-#define SECOND_USEC UINT64_C(1000000)
 #define PAGE_BYTES (64u << 10)
 #define PAUSE_USEC 5000 /* between two pages, so that programs get the folder lock */
 #define ANSWER_USEC (30 * SECOND_USEC) /* then another member is asked */
@@ -505,7 +505,7 @@ static struct checkpoint_member report_of(struct node *n, const struct device_id
 	struct checkpoint_member member;
 
 	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &member);)
-		if (memcmp(&member.device, device, sizeof(*device)) == 0)
+		if (device_equal(&member.device, device))
 			return member;
 	return (struct checkpoint_member){.base = 0};
 }
@@ -537,9 +537,8 @@ static const struct peer *choose_peer(struct node *n, uint64_t *ret_usec)
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 		const uint64_t earliest = may_ask_usec(n, p), usec = MAX(earliest, n->now);
-		const unsigned rank =
-			2u * (roster_role(n->roster, &p->device) >= ROLE_WRITER) +
-			(memcmp(&p->device, &n->backfill->source, sizeof(p->device)) == 0);
+		const unsigned rank = 2u * (roster_role(n->roster, &p->device) >= ROLE_WRITER) +
+				      (device_equal(&p->device, &n->backfill->source));
 
 		if (usec == UINT64_MAX || usec > *ret_usec ||
 		    (usec == *ret_usec && rank <= best_rank))
@@ -556,8 +555,7 @@ static enum err ask(struct node *n, const struct peer *p)
 	struct node_backfill *b = n->backfill;
 
 	/* Another member may have other fragments before the cursor. */
-	if (is_fragmentary(n, b->gap.fetched_start_ms) &&
-	    memcmp(&p->device, &b->source, sizeof(b->source)) != 0) {
+	if (is_fragmentary(n, b->gap.fetched_start_ms) && !device_equal(&p->device, &b->source)) {
 		b->gap.cursor_len = 0;
 		b->gap.fetched_start_ms = 0;
 	}
@@ -581,7 +579,7 @@ static bool may_have_source(const struct node *n)
 		const struct roster_member *member = roster_at(n->roster, k);
 
 		if (roster_has_tree(member) &&
-		    memcmp(&member->device, &n->config.device.pub, sizeof(member->device)) != 0 &&
+		    !device_equal(&member->device, &n->config.device.pub) &&
 		    !refusal_of(n->backfill, &member->device).is_incomplete)
 			return true;
 	}
@@ -614,7 +612,7 @@ static bool awaits_writer(struct node *n)
 		const struct roster_member *member = roster_at(n->roster, k);
 
 		if (roster_has_tree(member) && member->role >= ROLE_WRITER &&
-		    memcmp(&member->device, &n->config.device.pub, sizeof(member->device)) != 0 &&
+		    !device_equal(&member->device, &n->config.device.pub) &&
 		    !refusal_of(n->backfill, &member->device).delay_usec)
 			return true;
 	}

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* node_base.c - see node_base.h */
 #include "replica/node_base.h"
+#include "base/duration.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
-
-#define DAY_MS INT64_C(86400000)
 
 static const struct checkpoint_id no_id;
 

@@ -16,6 +16,7 @@
  *     that one any more
  */
 #include "replica/node_checkpoint.h"
+#include "base/duration.h"
 #include "replica/checkpoint/agreement.h"
 #include "replica/checkpoint/maker.h"
 #include "replica/checkpoint/part_sync.h"
@@ -32,13 +33,13 @@
 #include "replica/retention/rescue_list.h"
 #include "replica/tree/view/alerts.h"
 
-#define SECOND UINT64_C(1000000)
 #define SLICE_USEC 8000 /* from the start of one slice of work to the next */
-#define RECHECK_USEC SECOND /* after a change, while something is awaited */
-#define RETRY_USEC (60 * SECOND) /* after a failure, and while a mass change may be under way */
-#define REMAKE_USEC (86400 * SECOND) /* after a proposal has been found wrong */
-#define HURRY_USEC (30 * SECOND)
-#define INTERVAL_USEC (30 * SECOND) /* between automatic checkpoints; per member if many */
+#define RECHECK_USEC SECOND_USEC /* after a change, while something is awaited */
+#define RETRY_USEC                                                                                 \
+	(60 * SECOND_USEC) /* after a failure, and while a mass change may be under way */
+#define REMAKE_USEC (86400 * SECOND_USEC) /* after a proposal has been found wrong */
+#define HURRY_USEC (30 * SECOND_USEC)
+#define INTERVAL_USEC (30 * SECOND_USEC) /* between automatic checkpoints; per member if many */
 #define PAGE_BYTES (256u << 10)
 #define UNTRIED_INODES 20000 /* an empty store loads a larger tree without a trial */
 #define SHUNNED_MAX 4
@@ -269,7 +270,7 @@ static bool is_newcomer(struct node *n)
 
 	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
 		if (record->kind == MEMBER_ADD &&
-		    memcmp(&record->subject, &n->config.device.pub, sizeof(record->subject)) == 0)
+		    device_equal(&record->subject, &n->config.device.pub))
 			admission = record->vec;
 	struct vector *held = log_held_as_one(n->log);
 	const bool lacks = !held || !vector_covers(held, admission);
@@ -611,7 +612,7 @@ static bool has_retired_edits(struct node *n)
 	for (uint32_t k = 0; n->have_keys && !found && k < log_incs(n->log); k++) {
 		const struct log_inc *i = log_inc_at(n->log, k);
 
-		found = memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) == 0 &&
+		found = device_equal(&i->device, &n->config.device.pub) &&
 			unseen_retired(n->log, n->roster, i, saved);
 	}
 	vector_unref(saved);
@@ -627,7 +628,7 @@ static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 	for (uint32_t k = 0; k < log_incs(n->log); k++) {
 		const struct log_inc *i = log_inc_at(n->log, k);
 
-		if (memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) != 0)
+		if (!device_equal(&i->device, &n->config.device.pub))
 			continue;
 		if ((!is_clean && i->applied > vector_get(x->head.cut, i->inc)) ||
 		    (i->applied < i->seq && !was_member_at(n, x)))
@@ -1213,8 +1214,7 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		ret->is_connected |=
-			p->greeted && memcmp(&p->device, &m->device, sizeof(m->device)) == 0;
+		ret->is_connected |= p->greeted && device_equal(&p->device, &m->device);
 	}
 	return true;
 }

@@ -16,14 +16,13 @@
  * then counts as a pause, which only delays expiry.
  */
 #include "replica/node_clock.h"
+#include "base/duration.h"
 #include "codec/features.h"
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 
-#define MINUTE_MS INT64_C(60000)
-#define HOUR_MS (60 * MINUTE_MS)
 #define HOLD_MS 10000 /* the wait for a peer's clock after a start or a jump */
 #define HOLD_ABOVE_MS HOUR_MS /* the shortest pause or jump that timestamps wait for */
 #define DATE_REMOTE_MS 1000 /* between two J_DATE entries */
@@ -33,7 +32,7 @@
 
 static bool is_self(const struct node *n, const struct device_id *device)
 {
-	return memcmp(device, &n->config.device.pub, sizeof(*device)) == 0;
+	return device_equal(device, &n->config.device.pub);
 }
 
 static bool is_confirmed(const struct node_clock *c)
@@ -139,7 +138,7 @@ void node_clock_begin_step(struct node *n, const struct event *ev)
 		.wall_ms = ev->wall_ms + correction_ms,
 		.ran_ms = (int64_t)(ev->now_usec / 1000) - (int64_t)(c->now_usec / 1000),
 		.paused_ms = paused_ms,
-		.keep_ms = n->config.keep_ms ? n->config.keep_ms : 30 * EXPIRY_DAY_MS,
+		.keep_ms = n->config.keep_ms ? n->config.keep_ms : 30 * DAY_MS,
 		.confirmed = is_confirmed(c)};
 	expiry_advance(&c->expiry, &news);
 	c->now_usec = ev->now_usec;
@@ -259,7 +258,7 @@ enum err node_clock_on_ack(struct node *n, uint64_t session, struct bytes ack)
 	if (!p || (p->features & FEATURE_CLOCKS) || ack_decode(ack, &a))
 		return ERR_OK;
 	ack_fini(&a);
-	if (memcmp(&a.device, &p->device, sizeof(a.device)) != 0)
+	if (!device_equal(&a.device, &p->device))
 		return ERR_OK;
 	const bool fresh = p->ack_t && a.t > p->ack_t;
 	const bool ahead = hlc_ms(a.t) - c->up_ms > c->own_ms + TIMES_TOLERANCE_MS;

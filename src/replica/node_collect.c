@@ -16,6 +16,7 @@
  * does not have it.  A member may get it later, so each job asks again while versions stay for it.
  */
 #include "replica/node_collect.h"
+#include "base/duration.h"
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
@@ -27,7 +28,6 @@
 #include "replica/tree/view/alerts.h"
 #include <stdlib.h>
 
-#define SECOND_USEC UINT64_C(1000000)
 #define START_USEC (30 * SECOND_USEC) /* from the start to the first round */
 #define DELAY_MIN_USEC                                                                             \
 	SECOND_USEC /* from a change to a round: the retention time, within these                  \
@@ -132,7 +132,7 @@ void node_collect_free(struct node_collect *c)
 static bool is_other_member(const struct node *n, const struct roster_member *member)
 {
 	return member->role != ROLE_NONE && !member->sheet &&
-	       memcmp(&member->device, &n->config.device.pub, sizeof(member->device)) != 0;
+	       !device_equal(&member->device, &n->config.device.pub);
 }
 
 static bool is_alone(const struct node *n)
@@ -335,7 +335,7 @@ static void schedule_expiry(struct node *n)
 				   n->config.keep_ms + 1 - node_clock_expiry_ms(n);
 	/* A round each day thins the history, finds bases that no conflict leads to, and asks again
 	 * for missing manifest nodes. */
-	const int64_t wait_ms = MIN(expires_ms, EXPIRY_DAY_MS - since_round_ms);
+	const int64_t wait_ms = MIN(expires_ms, DAY_MS - since_round_ms);
 	const int64_t rest_ms = (int64_t)(delay_usec(n) / 1000) - since_round_ms;
 
 	if (wait_ms < (int64_t)(DELAY_MAX_USEC / 1000))
@@ -975,8 +975,7 @@ static int64_t last_heard_ms(struct node *n, const struct device_id *device)
 		return ms;
 	}
 	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
-		if (record->kind <= MEMBER_ADD &&
-		    memcmp(&record->subject, device, sizeof(*device)) == 0)
+		if (record->kind <= MEMBER_ADD && device_equal(&record->subject, device))
 			ms = record->wall_ms;
 	return ms;
 }
@@ -984,7 +983,7 @@ static int64_t last_heard_ms(struct node *n, const struct device_id *device)
 static bool is_connected(const struct node *n, const struct device_id *device)
 {
 	for (uint32_t k = 0; k < spread_count(n->spread); k++)
-		if (memcmp(&spread_at(n->spread, k)->device, device, sizeof(*device)) == 0)
+		if (device_equal(&spread_at(n->spread, k)->device, device))
 			return true;
 	return false;
 }

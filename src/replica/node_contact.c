@@ -14,12 +14,10 @@
  * keeper only becomes silent earlier.
  */
 #include "replica/node_contact.h"
+#include "base/duration.h"
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
 
-#define MINUTE_MS INT64_C(60000)
-#define HOUR_MS (60 * MINUTE_MS)
-#define DAY_MS (24 * HOUR_MS)
 #define SILENT_AFTER_MS (7 * DAY_MS)
 #define DOUBT_USEC UINT64_C(50000000) /* longer than the transport waits for an answer */
 #define FROZEN_USEC (2 * HISTORY_PASS_USEC) /* a running replica has a step in each pass */
@@ -39,7 +37,7 @@ static int64_t signed_ms(struct node *n, const struct device_id *keeper)
 	}
 	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
 		if ((record->kind == MEMBER_KEEP || record->kind == MEMBER_HELPER_KEEP) &&
-		    memcmp(&record->subject, keeper, sizeof(*keeper)) == 0)
+		    device_equal(&record->subject, keeper))
 			ms = record->wall_ms;
 	return ms;
 }
@@ -87,8 +85,7 @@ static enum keepers_state state_by_sessions(struct node *n, const struct device_
 			continue;
 		const bool has_session = contacts_has(&p->contacts, gossip_id(keeper));
 
-		if (memcmp(&p->device, keeper, sizeof(*keeper)) == 0 ||
-		    (has_session && p->offers_forwarding))
+		if (device_equal(&p->device, keeper) || (has_session && p->offers_forwarding))
 			return KEEPERS_REACHABLE;
 		if (has_session)
 			state = KEEPERS_LIVING;

@@ -3,11 +3,6 @@
 #include "replica/node_copies.h"
 #include "replica/node_impl.h"
 
-static bool same_device(const struct device_id *a, const struct device_id *b)
-{
-	return memcmp(a, b, sizeof(*a)) == 0;
-}
-
 bool node_copies_keeper_has_stopped(struct node *n)
 {
 	const struct member_record *m;
@@ -31,7 +26,7 @@ static bool is_acknowledged(struct node *n, struct inode_id file)
 		const struct vector *known = stable_known(n->stable, &m->device);
 
 		if (known && m->role != ROLE_NONE &&
-		    !same_device(&m->device, &n->config.device.pub) &&
+		    !device_equal(&m->device, &n->config.device.pub) &&
 		    holding_was_under(n->view, file, &everything, known))
 			return true;
 	}
@@ -66,7 +61,7 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 	const struct device_id author =
 		st.a.version.inc ? node_author_device(n, st.a.version.inc) : creator;
 
-	if (same_device(&author, &n->config.device.pub)) {
+	if (device_equal(&author, &n->config.device.pub)) {
 		if (manifest.is_inline)
 			return is_delivered(n, file) ? NODE_COPIES_ELSEWHERE : NODE_COPIES_NONE;
 		/* A helper stores whatever it hears of, but does not confirm that. */
@@ -81,8 +76,8 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 	if (roster_has_rejoined(n->roster, &author))
 		return NODE_COPIES_UNKNOWN;
 	/* A device can change part of another device's file without fetching the rest. */
-	return same_device(&author, &creator) && !may_be_evicted ? NODE_COPIES_ELSEWHERE
-								 : NODE_COPIES_UNKNOWN;
+	return device_equal(&author, &creator) && !may_be_evicted ? NODE_COPIES_ELSEWHERE
+								  : NODE_COPIES_UNKNOWN;
 }
 
 bool node_copies_has_everything(struct node *n)

@@ -27,7 +27,7 @@ void node_dial_fini(struct node_dial *d)
 static bool is_other_member(const struct node *n, const struct roster_member *m)
 {
 	return m->role != ROLE_NONE && !m->sheet &&
-	       memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) != 0;
+	       !device_equal(&m->device, &n->config.device.pub);
 }
 
 /* Tell the daemon to dial a device, or to stop. */
@@ -83,8 +83,7 @@ static enum err close_surplus(struct node *n, struct neighbour *m)
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		struct peer *p = spread_at(n->spread, k);
 
-		if (p->joining || p->accepted ||
-		    memcmp(&p->device, &m->device, sizeof(m->device)) != 0)
+		if (p->joining || p->accepted || !device_equal(&p->device, &m->device))
 			continue;
 		if (p->fetched + p->served == m->traffic)
 			return drop(n, p);
@@ -142,7 +141,7 @@ void node_dial_all(struct node *n)
 		const struct roster_member *m = roster_at(n->roster, k);
 		struct neighbour *known = neighbours_find(&n->dial.neighbours, &m->device);
 
-		if (memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0)
+		if (device_equal(&m->device, &n->config.device.pub))
 			continue;
 		if (!known || known->chosen || known->dialled)
 			keep(n, m, known ? known->chosen : m->role != ROLE_NONE);

@@ -10,6 +10,7 @@
  * because most of the history has expired by then.
  */
 #include "replica/node_floor_raise.h"
+#include "base/duration.h"
 #include "replica/node_backfill.h"
 #include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
@@ -24,12 +25,10 @@
 #define PAGE_BYTES (256u << 10)
 #define ROOM_BYTES (4 * PAGE_BYTES) /* a page, the uses and the floor */
 #define USES_IN_TICK 512
-#define SECOND_USEC UINT64_C(1000000)
 #define HOLD_USEC (2 * SECOND_USEC) /* for the acknowledgements that a new checkpoint needs */
 #define HOLD_MAX_USEC (300 * SECOND_USEC) /* for making and verifying it */
 #define RETRY_USEC (600 * SECOND_USEC)
 #define PAUSE_USEC (10 * SECOND_USEC)
-#define DAY_USEC (86400 * SECOND_USEC)
 
 /* ---- the export ---- */
 

@@ -27,7 +27,7 @@ static struct hash starting_head(struct node *n, uint64_t life, const struct dev
 
 	if (i && roster_has(n->roster, &i->born))
 		return i->born;
-	if (memcmp(author, &n->config.device.pub, sizeof(*author)) == 0 && node_knows(n, author))
+	if (device_equal(author, &n->config.device.pub) && node_knows(n, author))
 		node_accept_head(n, &head); /* its first bundle will name this one */
 	return head;
 }

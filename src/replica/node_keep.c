@@ -964,7 +964,7 @@ enum node_holds node_holds(struct node *n, struct inode_id id, const struct devi
 
 bool node_misses(struct node *n, struct inode_id file, const struct device_id *d)
 {
-	if (memcmp(d, &n->config.device.pub, sizeof(*d)) != 0)
+	if (!device_equal(d, &n->config.device.pub))
 		return !n->unsettled && keepers_misses(n->keep.keepers, d, file);
 	return duty_has_failed(n->keep.duties[DUTY_KEEPS], file) ||
 	       duty_has_failed(n->keep.duties[DUTY_PINS], file);
@@ -975,7 +975,7 @@ uint32_t node_missed(struct node *n, const struct device_id *d, struct inode_id 
 	struct duty *const *duties = n->keep.duties;
 	uint32_t count = 0, position = 0;
 
-	if (memcmp(d, &n->config.device.pub, sizeof(*d)) != 0) {
+	if (!device_equal(d, &n->config.device.pub)) {
 		while (count < max && !n->unsettled &&
 		       keepers_next_missed(n->keep.keepers, d, &position, &ret[count]))
 			count++;

@@ -24,15 +24,15 @@
 
 #define REQUESTS_MAX 16 /* more helpers are served when they ask again */
 #define STORED_BLOCKS 2048 /* added in one step */
-#define FAILED_REST_USEC (60 * PRUNE_SECOND) /* after a listing that was given up */
-#define PAGES_WAIT_USEC (10 * PRUNE_SECOND) /* for the first collection after the start */
+#define FAILED_REST_USEC (60 * SECOND_USEC) /* after a listing that was given up */
+#define PAGES_WAIT_USEC (10 * SECOND_USEC) /* for the first collection after the start */
 #define NODES_MAX (1u << 20) /* fetched for one list */
 #define NODES_IN_FLIGHT 256
 #define NODES_PER_STEP 32
 #define REST_FACTOR 4 /* times as long as the last list took, before the next one */
-#define REST_MAX_USEC (3600 * PRUNE_SECOND)
-#define STEP_MAX_USEC                                                                              \
-	(PRUNE_SECOND / 10) /* a longer time between two steps was not spent working */
+#define REST_MAX_USEC (3600 * SECOND_USEC)
+#define STEP_MAX_USEC (SECOND_USEC / 10) /* a longer time between two steps was not spent working  \
+					  */
 
 enum phase { IDLE, MARKING, FETCHING, ADDING_STORED };
 

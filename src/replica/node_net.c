@@ -662,7 +662,7 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		return ERR_OK; /* who passes it on need not know */
 	}
 	if ((e == ERR_FORGED || e == ERR_MALFORMED) &&
-	    (doubted || !p || memcmp(&author, &p->device, sizeof(author)) != 0)) {
+	    (doubted || !p || !device_equal(&author, &p->device))) {
 		step_report(&n->step, true,
 			    "ignored changes from %s that do not fit their author's history",
 			    name_of(n, &author));

@@ -252,7 +252,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
 	ret->keeps = keepers_rule(n->keep.keepers, &m->device, &(struct holding_rule){NULL, NULL});
 	ret->is_first_release = !m->rules;
-	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
+	ret->self = device_equal(&m->device, &n->config.device.pub);
 	if (ret->keeps && !ret->self) {
 		const struct keepers_contact *c = keepers_contact(n->keep.keepers, &m->device);
 
@@ -261,7 +261,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	}
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
-		if (memcmp(&p->device, &m->device, sizeof(m->device)) != 0)
+		if (!device_equal(&p->device, &m->device))
 			continue;
 		ret->connected = true;
 		ret->peer = p->session;

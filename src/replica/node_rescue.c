@@ -20,6 +20,7 @@
  * I2  the entries of a search count only if a load follows it, so they are never out of date
  */
 #include "replica/node_rescue.h"
+#include "base/duration.h"
 #include "base/escape.h"
 #include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
@@ -28,7 +29,6 @@
 #include "replica/rescue/unseen.h"
 #include "replica/retention/rescue_list.h"
 
-#define SECOND_USEC UINT64_C(1000000)
 #define DRAIN_USEC (15 * SECOND_USEC) /* the wait for drafts that lack blocks of their base */
 #define CATCH_UP_USEC (5 * SECOND_USEC) /* the longest wait for the members' bundles */
 #define RETRY_USEC (60 * SECOND_USEC) /* after a search has failed */
@@ -508,7 +508,7 @@ static bool may_be_on_limited_branch(struct node *n)
 		const struct log_inc *i = log_inc_at(n->log, k);
 		const struct vector *vec;
 
-		if (memcmp(&i->device, self, sizeof(*self)) != 0 ||
+		if (!device_equal(&i->device, self) ||
 		    i->applied <= vector_get(log_base_cut(n->log), i->inc) ||
 		    roster_limit(n->roster, self, &i->born, i->inc) == UINT64_MAX)
 			continue;

@@ -254,7 +254,7 @@ static void note_refusal(struct node *n, const struct device_id *device, struct 
 
 static void forget_refusal(struct node *n, const struct device_id *device)
 {
-	if (memcmp(device, &n->rules.refused, sizeof(*device)) == 0)
+	if (device_equal(device, &n->rules.refused))
 		n->rules.refused_until = 0;
 }
 

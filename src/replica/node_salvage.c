@@ -196,7 +196,7 @@ bool node_salvage_is_foreign(struct node *n, struct dot dot)
 	struct device_id author;
 
 	return log_device(n->log, dot.inc, &author) &&
-	       memcmp(&author, &n->config.device.pub, sizeof(author)) != 0;
+	       !device_equal(&author, &n->config.device.pub);
 }
 
 bool node_salvage_has_unpublished(const struct node *n)
@@ -210,7 +210,7 @@ bool node_salvage_is_alone(const struct node *n)
 		const struct roster_member *m = roster_at(n->roster, k);
 
 		if (m->role != ROLE_NONE && !m->sheet &&
-		    memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) != 0)
+		    !device_equal(&m->device, &n->config.device.pub))
 			return false;
 	}
 	return true;

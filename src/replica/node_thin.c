@@ -43,7 +43,7 @@ enum err node_thin_start(struct node *n)
 
 bool node_thin_expires(struct node *n, const struct history_version *h, int64_t now_ms)
 {
-	const int64_t horizon_ms = thin_round_down(now_ms, THIN_HOUR_MS);
+	const int64_t horizon_ms = thin_round_down(now_ms, HOUR_MS);
 	struct thin_state s;
 
 	if (!thin_is_due(n->view, h, now_ms) || !thin_get_state(n->view, &s))
@@ -52,7 +52,7 @@ bool node_thin_expires(struct node *n, const struct history_version *h, int64_t 
 		return true;
 	/* A horizon in the future came from a wrong clock that the user told us to trust. */
 	s.horizon_ms =
-		MAX(horizon_ms, MIN(s.horizon_ms, thin_round_down(n->step.wall_ms, THIN_HOUR_MS)));
+		MAX(horizon_ms, MIN(s.horizon_ms, thin_round_down(n->step.wall_ms, HOUR_MS)));
 	s.horizon_t = MAX(latest_timestamp(n), s.horizon_t);
 	rows_fail(n->view, save_state(n, &s));
 	return !n->view->bad;
@@ -60,7 +60,7 @@ bool node_thin_expires(struct node *n, const struct history_version *h, int64_t 
 
 enum err node_thin_raise_horizon(struct node *n, int64_t horizon_ms)
 {
-	const int64_t hour_ms = thin_round_down(MIN(horizon_ms, n->step.wall_ms), THIN_HOUR_MS);
+	const int64_t hour_ms = thin_round_down(MIN(horizon_ms, n->step.wall_ms), HOUR_MS);
 	struct thin_state s;
 
 	n->view->bad = ERR_OK;

@@ -8,6 +8,7 @@
  * it has led to a success, so one bad answer cannot misdirect them.
  */
 #include "s3/operation.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "os/clock.h"
 #include "os/rand.h"
@@ -18,11 +19,10 @@
 #include <limits.h>
 #include <poll.h>
 
-#define SECOND UINT64_C(1000000)
 #define CORRECTIONS_MAX 5
 #define RETRIES_MAX 9
-#define PAUSE_FIRST (SECOND / 10)
-#define PAUSE_MAX (10 * SECOND)
+#define PAUSE_FIRST (SECOND_USEC / 10)
+#define PAUSE_MAX (10 * SECOND_USEC)
 #define SKEW_MIN 120 /* seconds; servers tolerate more, so a smaller skew is not the cause */
 #define ASK_BEFORE_BYTES (64U << 10)
 
@@ -258,7 +258,7 @@ static uint64_t choose_pause(const struct attempts *a)
 	uint8_t random[32];
 
 	rand_seed(random);
-	return MAX(half, MIN(a->response->retry_after, UINT32_MAX) * SECOND) +
+	return MAX(half, MIN(a->response->retry_after, UINT32_MAX) * SECOND_USEC) +
 	       bytes_get_u64(random) % half;
 }
 
@@ -307,9 +307,9 @@ static struct verdict repeat(struct attempts *a)
  * and the server flushes. */
 static uint64_t choose_stall_usec(const struct s3_call *call)
 {
-	const uint64_t most = (call->kind == S3_CALL_PUT ? 120 : 15) * SECOND;
+	const uint64_t most = (call->kind == S3_CALL_PUT ? 120 : 15) * SECOND_USEC;
 
-	return MIN(MAX(call->timeout_ms * UINT64_C(1000) / 3, 2 * SECOND), most);
+	return MIN(MAX(call->timeout_ms * UINT64_C(1000) / 3, 2 * SECOND_USEC), most);
 }
 
 struct verdict operation_run(const struct operation *op)

@@ -10,6 +10,7 @@
  * because of settings that were removed earlier.
  */
 #include "s3/supervisor.h"
+#include "base/duration.h"
 #include "bucket/s3_process.h"
 #include "bucket/s3_protocol.h"
 #include "bucket/s3_settings.h"
@@ -28,10 +29,9 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#define SECOND UINT64_C(1000000)
-#define PAUSE_FIRST (SECOND / 20)
-#define PAUSE_MAX (10 * SECOND)
-#define STABLE_AFTER (60 * SECOND) /* a crash after this long is not part of a series */
+#define PAUSE_FIRST (SECOND_USEC / 20)
+#define PAUSE_MAX (10 * SECOND_USEC)
+#define STABLE_AFTER (60 * SECOND_USEC) /* a crash after this long is not part of a series */
 #define BACKLOG 128
 
 static int lock(const struct supervisor *s, int command, short type, enum s3_lock byte)

@@ -14,6 +14,7 @@
  * I2  a file is removed only when the rename that took it out of the chain is durable
  */
 #include "store/segments.h"
+#include "base/bisect.h"
 #include "base/hash.h"
 #include "base/room.h"
 #include "os/fdio.h"
@@ -148,17 +149,7 @@ static enum err load_next(struct segments *s)
 /* Return the position in the list of the first segment that ends after an offset. */
 static uint32_t position_of(const struct segments *s, uint64_t at)
 {
-	uint32_t low = 0, high = s->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (s->list[middle].end <= at)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return BISECT(k, s->count, s->list[k].end <= at);
 }
 
 const struct segment *segments_find(const struct segments *s, uint64_t at)
@@ -299,18 +290,11 @@ static enum err walk_page(struct walk *w, int fd, const struct segment *segment,
 static enum err walk_segment(const struct segments *s, struct walk *w,
 			     const struct segment *segment)
 {
-	uint32_t low = 0, high = segment->count;
+	/* the last page that starts at w->from or before */
+	uint32_t low = BISECT(k, MAX(segment->count, 1) - 1, segment->pages[k + 1].at <= w->from);
 	auto_fd fd = -1;
 	enum err e = open_file(s, segment->start, &fd);
 
-	while (high - low > 1) { /* the last page that starts at w->from or before */
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (segment->pages[middle].at <= w->from)
-			low = middle;
-		else
-			high = middle;
-	}
 	for (; !e && low < segment->count && segment->pages[low].at < w->to; low++)
 		e = walk_page(w, fd, segment, low);
 	return e;

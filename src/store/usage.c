@@ -9,6 +9,7 @@
  * I1  the totals of allocated, live, remote and cached bytes are the sums over the table
  */
 #include "store/usage.h"
+#include "base/bisect.h"
 #include "base/room.h"
 #include "codec/store.h"
 #include <pthread.h>
@@ -48,17 +49,7 @@ void usage_free(struct usage *u)
 /* Return the position of the first pack whose number is at least no. */
 static uint32_t position_of(const struct usage *u, uint64_t no)
 {
-	uint32_t low = 0, high = u->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (u->rows[middle].pack.no < no)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return BISECT(k, u->count, u->rows[k].pack.no < no);
 }
 
 /* Take the lock, and return the row of a pack or NULL. */

@@ -6,9 +6,9 @@
  * file's name and contents.
  */
 #include "base/escape.h"
-#include "cli/client/field.h"
 #include "cli/web/web_action.h"
 #include "cli/web/web_text.h"
+#include "os/field.h"
 #include "os/paths.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -6,6 +6,7 @@
  * the end that it removes everything in time.
  */
 #include "aging.h"
+#include "base/duration.h"
 #include "blocks.h"
 #include "needed.h"
 #include "oracle.h"
@@ -17,7 +18,6 @@
 #include "timing.h"
 #include "users.h"
 
-#define DAY_MS INT64_C(86400000)
 #define UNDO_TRIES 5
 
 static bool is_ready(const struct simnode *n)

@@ -9,6 +9,7 @@
  * I2  no honest member has a forged checkpoint as its base
  */
 #include "checkpointing.h"
+#include "base/duration.h"
 #include "compacting.h"
 #include "faults.h"
 #include "forging.h"
@@ -30,7 +31,6 @@
 #include "simnode.h"
 
 #define WAITING_MAX 4 /* items, for each device */
-#define DAY_MS INT64_C(86400000)
 
 struct made {
 	struct made *older;

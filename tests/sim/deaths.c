@@ -12,6 +12,7 @@
  * that it becomes, which differs from what was written if the power failed before it was synced.
  */
 #include "deaths.h"
+#include "base/duration.h"
 #include "blocks.h"
 #include "codec/features.h"
 #include "codec/manifest.h"
@@ -22,7 +23,6 @@
 
 #define DOCUMENTS 4
 #define DOCUMENT_BYTES 6000 /* times its number, from 1 */
-#define DAY_MS INT64_C(86400000)
 #define NOTICE_USEC (120 * SIM_SECOND)
 
 struct save {

@@ -26,6 +26,7 @@
  * and are supplied when it needs them, so that the rest of the world can be judged.
  */
 #include "needed.h"
+#include "base/duration.h"
 #include "blocks.h"
 #include "codec/hlc.h"
 #include "oracle_impl.h"
@@ -38,9 +39,6 @@
 #include "simnode.h"
 #include "tree.h"
 
-#define MINUTE_MS INT64_C(60000)
-#define HOUR_MS (60 * MINUTE_MS)
-#define DAY_MS (24 * HOUR_MS)
 #define DATE_ERROR_MS (2 * MINUTE_MS) /* of the history's dates, even if all clocks are right */
 #define SKEW_TOLERATED_MS (30 * MINUTE_MS)
 #define SUPPLY_USEC (5 * SIM_SECOND)

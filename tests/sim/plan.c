@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* plan.c - see plan.h */
 #include "plan.h"
+#include "base/duration.h"
 #include "codec/features.h"
 #include "deaths.h"
 #include "deciding.h"
@@ -11,8 +12,6 @@
 #include <stdlib.h>
 
 #define LINE_MAX_BYTES 256
-#define MINUTE_MS INT64_C(60000)
-#define DAY_MS (MINUTE_MS * 60 * 24)
 #define YEAR_MS (INT64_C(365) * 24 * 3600 * 1000)
 
 static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",

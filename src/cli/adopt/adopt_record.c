@@ -2,6 +2,7 @@
 /* adopt_record.c - the directories whose files are to be adopted into a folder */
 #include "cli/adopt/adopt_record.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -90,7 +91,7 @@ static bool unpack(json_t *object, struct adopt_record *r)
 	(void)snprintf(r->dir, sizeof(r->dir), "%s", dir);
 	(void)snprintf(r->source, sizeof(r->source), "%s", source);
 	r->move = move;
-	r->keep = json_is_true(json_object_get(object, "keep"));
+	r->keep = field_flag(object, "keep");
 	r->new_folder = new_folder;
 	for (size_t i = 0; i < ARRAY_LEN(state_names); i++) {
 		r->state = (enum adopt_state)i;
@@ -105,11 +106,8 @@ static bool load(int dir, struct adopt_record *r)
 	char name[NAME_SIZE];
 	auto_fd fd = openat(dir, file_name(r->number, "json", name),
 			    O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	json_t *object = fd < 0 ? NULL : json_loadfd(fd, 0, NULL);
-	const bool valid = object && unpack(object, r);
-
-	json_decref(object);
-	return valid;
+	json_auto_t *object = fd < 0 ? NULL : json_loadfd(fd, 0, NULL);
+	return object && unpack(object, r);
 }
 
 bool adopt_record_next(const char *folder, unsigned after, struct adopt_record *ret)
@@ -140,12 +138,11 @@ enum err adopt_record_save(struct adopt_record *r)
 		r->number++;
 		(void)unlinkat(dir, file_name(r->number, "log", name), 0);
 	}
-	json_t *object = json_pack("{s:s, s:s, s:s, s:b, s:b, s:b}", "state", state_names[r->state],
-				   "dir", r->dir, "source", r->source, "move", r->move,
-				   "new_folder", r->new_folder, "keep", r->keep);
+	json_auto_t *object = json_pack(
+		"{s:s, s:s, s:s, s:b, s:b, s:b}", "state", state_names[r->state], "dir", r->dir,
+		"source", r->source, "move", r->move, "new_folder", r->new_folder, "keep", r->keep);
 	char *text = json_dumps(object, JSON_INDENT(2));
 
-	json_decref(object);
 	if (!text)
 		return fail(ERR_INVAL);
 	const enum err e =

@@ -3,7 +3,7 @@
 #include "cli/adopt/adopt_report.h"
 #include "base/format.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
+#include "os/field.h"
 
 #define INEXACT_LINES_MAX 20
 #define JSON_PROBLEMS_MAX 1000
@@ -95,11 +95,9 @@ static void add_json(const struct adopt_report *r, bool finished)
 	json_t *item = json_pack("{s:s, s:b}", "source", r->source, "finished", finished);
 
 	for (size_t i = 0; i < ARRAY_LEN(counts); i++)
-		(void)json_object_set_new(item, counts[i].key,
-					  json_integer((json_int_t)counts[i].value));
-	(void)json_object_set_new(item, "problems", r->list ? json_incref(r->list) : json_array());
-	(void)json_object_set_new(item, "differing",
-				  r->differing ? json_incref(r->differing) : json_array());
+		field_set_number(item, counts[i].key, counts[i].value);
+	field_set(item, "problems", r->list ? json_incref(r->list) : json_array());
+	field_set(item, "differing", r->differing ? json_incref(r->differing) : json_array());
 	if (!all)
 		all = json_array();
 	(void)json_array_append_new(all, item);

@@ -2,8 +2,8 @@
 /* adopt_seed.c - give the daemon an original's contents, so that it need not download them */
 #include "cli/adopt/adopt_seed.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <limits.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>

@@ -5,9 +5,9 @@
 #include "cli/adopt/adopt_space.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
@@ -42,13 +42,13 @@ bool adopt_target_has_sound_rules(const struct adopt_target *t)
 {
 	if (!t->folder)
 		return true;
-	json_t *folder = client_peek(t->daemon, "folder", json_pack("{s:s}", "name", t->folder));
+	json_auto_t *folder =
+		client_peek(t->daemon, "folder", json_pack("{s:s}", "name", t->folder));
 	const char *error = field_text(folder, "ignore_error");
 	const bool is_sound = !error[0];
 
 	if (!is_sound)
 		output_warn("files that should be ignored would be shared: %s", error);
-	json_decref(folder);
 	return is_sound;
 }
 
@@ -239,21 +239,17 @@ static json_t *history_of(const struct adopt_target *t, const char *path)
 
 bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode)
 {
-	json_t *history = history_of(t, path);
+	json_auto_t *history = history_of(t, path);
 	const json_t *versions = json_object_get(history, "versions");
 	bool found = false;
 
 	for (size_t i = 0; i < json_array_size(versions); i++)
 		found |= inode_number(field_text(json_array_get(versions, i), "inode")) == inode;
-	json_decref(history);
 	return found;
 }
 
 bool adopt_target_left_since(const struct adopt_target *t, const char *path, int64_t ms)
 {
-	json_t *history = history_of(t, path);
-	const bool left = json_integer_value(json_object_get(history, "until_ms")) >= ms;
-
-	json_decref(history);
-	return left;
+	json_auto_t *history = history_of(t, path);
+	return json_integer_value(json_object_get(history, "until_ms")) >= ms;
 }

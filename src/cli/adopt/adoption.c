@@ -16,10 +16,10 @@
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -195,8 +195,9 @@ static enum exits run_connected(struct setting *s)
 
 	if (behind)
 		return explain_stop(r, behind == EXIT_NO_SPACE ? ENOSPC : EHOSTUNREACH);
-	json_t *status = client_peek(s->daemon, "status", NULL);
-	json_t *folder = client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
+	json_auto_t *status = client_peek(s->daemon, "status", NULL);
+	json_auto_t *folder =
+		client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
 	enum exits x;
 
 	s->folder = folder;
@@ -211,8 +212,6 @@ static enum exits run_connected(struct setting *s)
 			r->source, r->folder, output_quote(s->device));
 	else
 		x = run_in_mount(s);
-	json_decref(folder);
-	json_decref(status);
 	return x;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/client/mount_state.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -15,7 +16,7 @@ static bool add_if_set(void *list, const struct located *folder)
 	char dir[PATHS_MAX];
 
 	if (bucket_facts_locate(folder->name, dir))
-		(void)json_object_set_new(list, folder->name, json_string_nocheck(dir));
+		field_set(list, folder->name, json_string_nocheck(dir));
 	return false;
 }
 

@@ -4,12 +4,12 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 static enum exits ask_all(const char *folder, json_t **ret)
 {
@@ -31,11 +31,10 @@ enum exits bucket_progress_ask(const char *folder, json_t **ret)
 const json_t *bucket_progress_add(json_t *result, const char *folder)
 {
 	char dir[PATHS_MAX];
-	json_t *facts = NULL;
+	json_auto_t *facts = NULL;
 
 	if (bucket_facts_locate(folder, dir) && !bucket_progress_ask(folder, &facts))
 		(void)json_object_set(result, "bucket", json_object_get(facts, "bucket"));
-	json_decref(facts);
 	return json_object_get(result, "bucket");
 }
 
@@ -81,7 +80,7 @@ static const json_t *diagnose(json_t *folder)
 	json_t *problems = json_array();
 
 	bucket_facts_diagnose(problems, folder, field_text(folder, "name"));
-	(void)json_object_set_new(folder, "problems", problems);
+	field_set(folder, "problems", problems);
 	return json_object_get(folder, "problems");
 }
 
@@ -123,10 +122,9 @@ static void print_folder(const json_t *folder)
 			name, output_quote(name));
 		return;
 	}
-	json_t *progress = bucket_facts_progress(bucket);
+	json_auto_t *progress = bucket_facts_progress(bucket);
 
 	output_say("%s: %s", name, progress ? json_string_value(progress) : "");
-	json_decref(progress);
 	problem_print_all(json_object_get(folder, "problems"));
 	if (field_text(bucket, "url")[0])
 		output_say("  Bucket    %s at %s", field_text(bucket, "url"),

@@ -16,10 +16,10 @@
 #include "cli/bucket/bucket_progress.h"
 #include "cli/bucket/bucket_unset.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/mount_state.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -206,7 +206,7 @@ static void report(const struct change *c, json_t *facts)
 	size_t i;
 
 	if (!field_flag(bucket, "read_only"))
-		(void)json_object_set_new(facts, "findings", bucket_probe_run(c->dir));
+		field_set(facts, "findings", bucket_probe_run(c->dir));
 	bucket_facts_complete(facts);
 	if (output_is_json())
 		output_document(facts);
@@ -229,7 +229,7 @@ static void report(const struct change *c, json_t *facts)
 static enum exits change_locked(struct change *c, const struct s3_options *options)
 {
 	auto_lock lock = bucket_programs_lock(&c->paths);
-	json_t *facts = NULL;
+	json_auto_t *facts = NULL;
 	enum exits x = examine_folder(c);
 
 	if (!x && s3_process_check_installed(c->why))
@@ -242,7 +242,6 @@ static enum exits change_locked(struct change *c, const struct s3_options *optio
 		x = apply(c, &facts);
 	if (!x)
 		report(c, facts);
-	json_decref(facts);
 	return x;
 }
 

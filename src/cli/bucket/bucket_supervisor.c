@@ -17,6 +17,7 @@
 #include "cli/client/mount_state.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -76,7 +77,7 @@ static void revive(struct supervisor *s, const char *name, const char *dir)
 	if (s3_process_start(dir, why)) {
 		if (!json_object_get(s->failed, name))
 			output_warn("\"%s\" cannot reach its bucket: %s", name, why);
-		(void)json_object_set_new(s->failed, name, json_true());
+		field_set_flag(s->failed, name, true);
 		return;
 	}
 	(void)json_object_del(s->failed, name);

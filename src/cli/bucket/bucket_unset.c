@@ -6,12 +6,12 @@
 #include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "os/field.h"
 #include <fcntl.h>
 
 #define MARKER "unsetting"

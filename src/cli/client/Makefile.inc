@@ -4,7 +4,6 @@ libcli_a_SOURCES += \
 	src/cli/client/borrow.c src/cli/client/borrow.h \
 	src/cli/client/client.c src/cli/client/client.h \
 	src/cli/client/command.c src/cli/client/command.h \
-	src/cli/client/field.h \
 	src/cli/client/locate.c src/cli/client/locate.h \
 	src/cli/client/mount_state.c src/cli/client/mount_state.h \
 	src/cli/client/nesting.c src/cli/client/nesting.h \

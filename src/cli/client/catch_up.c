@@ -2,11 +2,11 @@
 /* catch_up.c - wait until a folder has the changes of the members that are connected */
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "cli/term/terminal.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define PATIENCE_USEC UINT64_C(300000000)
 #define POLL_NS 50000000
@@ -75,13 +75,9 @@ enum exits catch_up(struct ctl *c, const char *folder)
 
 static bool starts_from_checkpoint(struct ctl *c, const char *folder)
 {
-	json_t *answer = ask(c, folder);
+	json_auto_t *answer = ask(c, folder);
 	const json_t *checkpoints = json_object_get(answer, "checkpoints");
-	const bool starts =
-		field_flag(checkpoints, "required") || field_flag(checkpoints, "loading");
-
-	json_decref(answer);
-	return starts;
+	return field_flag(checkpoints, "required") || field_flag(checkpoints, "loading");
 }
 
 enum exits catch_up_after_join(struct ctl *c, const char *folder)

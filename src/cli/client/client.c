@@ -8,12 +8,12 @@
 #include "cli/client/client.h"
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/program.h"
 #include <fcntl.h>
 #include <limits.h>
@@ -571,11 +571,8 @@ char *client_entry(const char *path, enum exits *x)
 
 bool client_is_utf8(const char *s)
 {
-	json_t *j = json_string(s);
-	bool ok = j != NULL;
-
-	json_decref(j);
-	return ok;
+	json_auto_t *j = json_string(s);
+	return j != NULL;
 }
 
 json_t *client_path(json_t *o, const char *key, const char *path)
@@ -583,7 +580,7 @@ json_t *client_path(json_t *o, const char *key, const char *path)
 	char key_hex[32];
 
 	if (client_is_utf8(path)) {
-		(void)json_object_set_new(o, key, json_string(path));
+		field_set_text(o, key, path);
 		return o;
 	}
 	char *hex = malloc(2 * strlen(path) + 1);
@@ -591,7 +588,7 @@ json_t *client_path(json_t *o, const char *key, const char *path)
 	if (hex)
 		ids_hex(bytes_text(path), hex);
 	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	(void)json_object_set_new(o, key_hex, json_string(hex ? hex : ""));
+	field_set_text(o, key_hex, hex ? hex : "");
 	free(hex);
 	return o;
 }

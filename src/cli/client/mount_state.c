@@ -24,7 +24,7 @@ struct mount_state mount_state_load(const struct paths *p, const char *name)
 	char path[2 * PATHS_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/mounts/%s", p->data, name);
-	json_t *record = json_load_file(path, 0, NULL);
+	json_auto_t *record = json_load_file(path, 0, NULL);
 
 	if (json_unpack(record, "{s:s, s:s, s?s}", "state", &origin, "options", &options, "disk",
 			&disk) == 0) {
@@ -35,7 +35,6 @@ struct mount_state mount_state_load(const struct paths *p, const char *name)
 		(void)snprintf(state.options, sizeof(state.options), "%s", options);
 		(void)snprintf(state.disk, sizeof(state.disk), "%s", disk);
 	}
-	json_decref(record);
 	return state;
 }
 

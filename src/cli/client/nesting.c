@@ -8,10 +8,10 @@
  */
 #include "cli/client/nesting.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "fuse/ignore/rules.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include <unistd.h>
 

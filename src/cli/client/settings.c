@@ -3,10 +3,10 @@
 #include "cli/client/settings.h"
 #include "cli/client/borrow.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
+#include "os/field.h"
 
 enum exits settings_set(const struct paths *p, const char *key, const char *value)
 {
@@ -27,7 +27,7 @@ void settings_new_folder(const struct paths *p, const char *name, const json_t *
 	struct conf conf = {0};
 
 	/* An older daemon would refuse a file with that value. */
-	if (!json_is_true(json_object_get(answer, "can_warn")))
+	if (!field_flag(answer, "can_warn"))
 		return;
 	(void)snprintf(key, sizeof(key), "folder.%s.brake", name);
 	const bool is_given = !conf_load(p->config, &conf, why, sizeof(why)) &&
@@ -74,7 +74,7 @@ static enum exits set_in(const struct paths *p, const char *folder, const struct
 		x = k->values[n] ? settings_set(p, key, k->values[n]) : EXIT_DONE;
 		if (conf_get(p->config, key, value, sizeof(value), why, sizeof(why)))
 			value[0] = 0;
-		(void)json_object_set_new(o, k->names[n], json_string(value));
+		field_set_text(o, k->names[n], value);
 	}
 	return x;
 }

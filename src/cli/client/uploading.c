@@ -3,10 +3,10 @@
 #include "cli/client/uploading.h"
 #include "base/format.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define STOP_USEC UINT64_C(20000000)
 #define STALL_USEC UINT64_C(10000000)
@@ -117,12 +117,11 @@ void uploading_finish(const char *path, uint64_t deadline_usec)
 
 	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
 		return;
-	json_t *folders = follow(&c, path, deadline_usec);
+	json_auto_t *folders = follow(&c, path, deadline_usec);
 
 	ctl_close(&c);
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		warn(json_array_get(folders, i));
-	json_decref(folders);
 }
 
 void uploading_finish_before_stop(void)

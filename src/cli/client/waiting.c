@@ -12,10 +12,10 @@
  */
 #include "cli/client/waiting.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/progress.h"
 #include "cli/term/terminal.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define COUNT_SHARE 25
 #define ANSWER_MS 50
@@ -59,8 +59,7 @@ static bool ask_progress(struct waiting *w)
 		return false;
 	json_t *parameters = parameters_of(w);
 
-	(void)json_object_set_new(parameters, "count",
-				  json_boolean(clock_usec() >= w->next_count_usec));
+	field_set_flag(parameters, "count", clock_usec() >= w->next_count_usec);
 	return !ctl_request(&w->ctl, "progress", parameters, -1);
 }
 
@@ -85,8 +84,7 @@ static void update_bar(struct waiting *w, const json_t *figures)
 	}
 	if (bar->total_files)
 		bar->bytes = MIN(bar->bytes, bar->total_bytes);
-	bar->label = json_is_true(json_object_get(figures, "connected")) ? goals[w->goal].label
-									 : "No peer connected";
+	bar->label = field_flag(figures, "connected") ? goals[w->goal].label : "No peer connected";
 	progress_draw(bar);
 }
 
@@ -122,7 +120,7 @@ static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
 
 		if (x)
 			return x;
-		const bool done = json_is_true(json_object_get(answer, "done"));
+		const bool done = field_flag(answer, "done");
 
 		json_decref(answer);
 		if (done)

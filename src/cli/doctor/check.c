@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* check.c - the result of one check */
 #include "cli/doctor/check.h"
-#include "cli/client/field.h"
+#include "os/field.h"
 
 void check_ok(struct check *c, const char *format, ...)
 {

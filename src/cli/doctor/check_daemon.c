@@ -2,11 +2,11 @@
 /* check_daemon.c - check the configuration, the daemon and autostart */
 #include "cli/doctor/check_daemon.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
 #include "mount/letgo.h"
+#include "os/field.h"
 #include <unistd.h>
 
 void check_daemon_setup(struct check *c)

@@ -8,11 +8,11 @@
  */
 #include "cli/doctor/check_folder.h"
 #include "cli/adopt/adoption.h"
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
+#include "os/field.h"
 
 static enum check_topic topic_of(enum problem_kind kind)
 {
@@ -250,8 +250,7 @@ void check_folder_keepers(struct check *c)
 
 	/* Make the diagnosis offer another keeper, and not only to wait for one that is gone. */
 	if (!has_enough_keepers(c->folder))
-		(void)json_object_set_new(json_object_get(c->folder, "safety"), "needs_keeper",
-					  json_true());
+		field_set_flag(json_object_get(c->folder, "safety"), "needs_keeper", true);
 	check_folder_diagnose(c, TOPIC_KEEPERS);
 	if (field_is(c->folder, "role", "helper"))
 		check_skip(c, "a helper cannot see which files the keepers have");
@@ -269,8 +268,7 @@ void check_folder_sync(struct check *c)
 			      "folder open");
 		return;
 	}
-	(void)json_object_set_new(c->folder, "adoptions",
-				  adoption_peek(field_text(c->folder, "name")));
+	field_set(c->folder, "adoptions", adoption_peek(field_text(c->folder, "name")));
 	check_folder_diagnose(c, TOPIC_SYNC);
 	check_ok(c, "nothing on this device blocks changes");
 }

@@ -2,10 +2,10 @@
 /* check_fuse.c - check that this user can mount FUSE file systems */
 #include "cli/doctor/check_fuse.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "mount/attach.h"
 #include "mount/refusal.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/program.h"
 #include <fcntl.h>
 #include <sys/stat.h>

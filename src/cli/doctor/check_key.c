@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* check_key.c - check the device key */
 #include "cli/doctor/check_key.h"
-#include "cli/client/field.h"
 #include "cli/mounts/account.h"
 #include "config/device.h"
 #include "daemon/unopened.h"
+#include "os/field.h"
 
 static void report_unreadable(struct check *c, enum err e, const char *why)
 {
@@ -53,7 +53,7 @@ static void check_stores(struct check *c, const struct device_id *device)
 		struct device_id owner;
 
 		if (unopened_store_owner(field_text(folder, "store"), &owner) &&
-		    (!device || memcmp(device, &owner, sizeof(owner)) != 0))
+		    (!device || !device_equal(device, &owner)))
 			report_mismatch(c, folder, &owner, device != NULL);
 	}
 }

@@ -6,10 +6,10 @@
  * the firewall's rules.  So a firewall is only named as a possible cause while a member is absent.
  */
 #include "cli/doctor/check_ports.h"
-#include "cli/client/field.h"
 #include "cli/status/wording.h"
 #include "daemon/port.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/nets.h"
 #include <arpa/inet.h>
 #include <fcntl.h>

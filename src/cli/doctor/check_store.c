@@ -2,10 +2,10 @@
 /* check_store.c - check the file system and the free space of a store */
 #include "cli/doctor/check_store.h"
 #include "base/format.h"
-#include "cli/client/field.h"
 #include "cli/doctor/check_folder.h"
 #include "cli/mounts/account.h"
 #include "cli/status/diagnose.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include "store/storefs.h"
 #include <errno.h>

@@ -7,7 +7,6 @@
 #include "cli/doctor/doctor.h"
 #include "base/format.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/doctor/check_daemon.h"
 #include "cli/doctor/check_folder.h"
 #include "cli/doctor/check_fuse.h"
@@ -15,6 +14,7 @@
 #include "cli/doctor/check_ports.h"
 #include "cli/doctor/check_store.h"
 #include "cli/doctor/isolate.h"
+#include "os/field.h"
 
 struct check_type {
 	const char *id; /* part of the JSON interface */

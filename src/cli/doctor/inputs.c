@@ -2,7 +2,6 @@
 /* inputs.c - the configuration and the daemon's answers, which all checks share */
 #include "cli/doctor/inputs.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/doctor/isolate.h"
@@ -10,6 +9,7 @@
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
 #include "mount/letgo.h"
+#include "os/field.h"
 
 static json_t *ask_daemon(const void *paths)
 {
@@ -82,16 +82,15 @@ static void list_folders(struct inputs *in, const json_t *peers)
 	}
 	json_array_foreach(json_object_get(in->status, "folders"), i, folder)
 	{
-		(void)json_object_set_new(
-			folder, "other_members",
-			diagnose_other_members(peers, field_text(folder, "name")));
+		field_set(folder, "other_members",
+			  diagnose_other_members(peers, field_text(folder, "name")));
 		(void)json_array_append(in->folders, folder);
 	}
 	json_array_foreach(json_object_get(in->status, "unopened"), i, folder)
 	{
 		const struct conf_folder *c = conf_folder(&in->conf, field_text(folder, "name"));
 
-		(void)json_object_set_new(folder, "last_mount", output_text(c ? c->mount : ""));
+		field_set(folder, "last_mount", output_text(c ? c->mount : ""));
 		(void)json_object_set(folder, "logs_to_journal",
 				      json_object_get(in->status, "systemd"));
 		(void)json_array_append(in->folders, folder);
@@ -100,7 +99,7 @@ static void list_folders(struct inputs *in, const json_t *peers)
 
 void inputs_gather(struct inputs *in)
 {
-	json_t *answers = NULL;
+	json_auto_t *answers = NULL;
 
 	if (conf_load(in->paths.config, &in->conf, in->conf_error, sizeof(in->conf_error)))
 		in->conf = (struct conf){0};
@@ -113,7 +112,6 @@ void inputs_gather(struct inputs *in)
 	in->status = peers ? json_incref(json_object_get(answers, "status")) : NULL;
 	in->daemon_hangs = !in->status && letgo_process(&in->paths);
 	list_folders(in, peers);
-	json_decref(answers);
 }
 
 void inputs_free(struct inputs *in)

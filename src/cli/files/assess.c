@@ -2,17 +2,17 @@
 /* assess.c - complete the daemon's status with what only the command knows */
 #include "cli/files/assess.h"
 #include "cli/adopt/adoption.h"
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
+#include "os/field.h"
 
 static void complete_folder(json_t *folder, const json_t *peers)
 {
 	const char *name = field_text(folder, "name");
 	json_t *members = diagnose_other_members(peers, name);
 
-	(void)json_object_set_new(folder, "adoptions", adoption_status(name));
+	field_set(folder, "adoptions", adoption_status(name));
 	diagnose_folder(folder, members);
-	(void)json_object_set_new(folder, "other_members", members);
+	field_set(folder, "other_members", members);
 }
 
 void assess_status(json_t *status, const json_t *peers)

@@ -6,12 +6,12 @@
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define SILENT_WORK_USEC 4000000 /* in addition, for the work of this device */
 #define SILENT_WAIT_USEC 1000000 /* a longer wait for other devices is announced */
@@ -41,13 +41,11 @@ static void compare_checkpoints(json_t *result)
 	json_t *now = json_object_get(result, "checkpoints");
 	const json_t *before = json_object_get(result, "checkpoints_before");
 
-	(void)json_object_set_new(now, "made",
-				  json_boolean(before && field_number(now, "latest") >
-								 field_number(before, "latest")));
-	(void)json_object_set_new(
-		now, "log_truncated",
-		json_boolean(before &&
-			     field_number(now, "truncated") > field_number(before, "truncated")));
+	field_set_flag(now, "made",
+		       before && field_number(now, "latest") > field_number(before, "latest"));
+	field_set_flag(now, "log_truncated",
+		       before &&
+			       field_number(now, "truncated") > field_number(before, "truncated"));
 	(void)json_object_del(result, "checkpoints_before");
 }
 
@@ -79,10 +77,10 @@ static void sum_up(json_t *result, bool dry_run)
 	compare_checkpoints(result);
 	for (size_t i = 0; i < ARRAY_LEN(counters); i++)
 		(void)json_object_del(result, counters[i]);
-	(void)json_object_set_new(result, "freed", json_integer(freed));
-	(void)json_object_set_new(result, "erased", json_integer(erased));
-	(void)json_object_set_new(result, "awaited", json_integer(awaited));
-	(void)json_object_set_new(result, "dry_run", json_boolean(dry_run));
+	field_set_signed(result, "freed", freed);
+	field_set_signed(result, "erased", erased);
+	field_set_signed(result, "awaited", awaited);
+	field_set_flag(result, "dry_run", dry_run);
 }
 
 /* Merge the answer to one call into the result.  A real run can have two rounds. */
@@ -91,9 +89,8 @@ static void merge(json_t *result, json_t *answer, bool dry_run)
 	static const char *const sums[] = {"versions", "garbage"};
 
 	for (size_t i = 0; i < ARRAY_LEN(sums) && !dry_run; i++)
-		(void)json_object_set_new(answer, sums[i],
-					  json_integer(signed_field(result, sums[i]) +
-						       signed_field(answer, sums[i])));
+		field_set_signed(answer, sums[i],
+				 signed_field(result, sums[i]) + signed_field(answer, sums[i]));
 	(void)json_object_del(result, "next");
 	(void)json_object_del(result, "waits_for");
 	(void)json_object_update(result, answer);
@@ -209,7 +206,7 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 
 	if (worst)
 		return worst;
-	json_t *all = json_pack("{s:[]}", "folders");
+	json_auto_t *all = json_pack("{s:[]}", "folders");
 
 	json_array_foreach(names, i, name)
 	{
@@ -228,7 +225,6 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 	}
 	if (output_is_json())
 		output_document(all);
-	json_decref(all);
 	json_decref(names);
 	return worst;
 }

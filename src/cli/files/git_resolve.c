@@ -10,9 +10,9 @@
  * without a file system monitor and without transports.
  */
 #include "cli/files/git_resolve.h"
-#include "cli/client/field.h"
 #include "cli/files/undo.h"
 #include "codec/gitref.h"
+#include "os/field.h"
 #include "os/program.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -299,21 +299,18 @@ static bool merge_list(struct repo *r, const json_t *list)
 
 static void add_number(json_t *o, const char *key, json_int_t by)
 {
-	(void)json_object_set_new(o, key, json_integer((json_int_t)field_number(o, key) + by));
+	field_set_signed(o, key, (json_int_t)field_number(o, key) + by);
 }
 
 /* Have the daemon resolve what it has left of a repository until the reftables were merged. */
 static bool resolve_rest(const json_t *repo, const char *keep)
 {
-	json_t *answer = NULL;
-	const bool ok = !client_once(false, "resolve",
-				     json_pack("{s:[O], s:s, s:b}", "paths", repo, "keep", keep,
-					       "has_run_git", true),
-				     &answer) &&
-			!field_number(answer, "unresolved");
-
-	json_decref(answer);
-	return ok;
+	json_auto_t *answer = NULL;
+	return !client_once(false, "resolve",
+			    json_pack("{s:[O], s:s, s:b}", "paths", repo, "keep", keep,
+				      "has_run_git", true),
+			    &answer) &&
+	       !field_number(answer, "unresolved");
 }
 
 /* Return NULL, or the reason for a failure.  r->error may have the details. */
@@ -362,7 +359,7 @@ enum exits git_resolve_finish(json_t *answer, const char *keep)
 						      "why", text, "message", text));
 		add_number(answer, "resolved", -1);
 		add_number(answer, "unresolved", 1);
-		(void)json_object_set_new(answer, "file", json_string("1 conflict"));
+		field_set_text(answer, "file", "1 conflict");
 	}
 	(void)json_object_del(answer, "repositories");
 	if (field_number(answer, "resolved") || !json_array_size(failed) ||

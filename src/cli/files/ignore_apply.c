@@ -3,11 +3,11 @@
 #include "cli/files/ignore_apply.h"
 #include "base/ids.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/waiting.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <stdlib.h>
 
 static json_t *request_for(const json_t *plan, const json_t *entry, const char *path)

@@ -2,11 +2,11 @@
 /* list_changes.c - the command "changes" */
 #include "cli/files/list_changes.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "os/when.h"
 #include <stdlib.h>
 

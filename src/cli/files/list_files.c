@@ -3,8 +3,8 @@
 #include "cli/files/list_files.h"
 #include "base/format.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <stdlib.h>
 
 /* The daemon adds up only a part of a large subdirectory. */
@@ -45,7 +45,7 @@ static enum exits list_pages(const char *path, json_t *entries)
 			return x;
 		json_array_foreach(json_object_get(page, "entries"), i, entry)
 		{
-			(void)json_object_set_new(entry, "state", json_string(state_of(entry)));
+			field_set_text(entry, "state", state_of(entry));
 			(void)json_array_append(entries, entry);
 			if (!output_is_json())
 				print_entry(entry);

@@ -9,7 +9,6 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/client/uploading.h"
 #include "cli/client/waiting.h"
@@ -20,6 +19,7 @@
 #include "cli/term/progress.h"
 #include "codec/manifest.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <stdlib.h>
 
 static json_int_t number(const json_t *o, const char *key)
@@ -34,7 +34,7 @@ static json_int_t files(const json_t *o, const char *key)
 
 static bool yes(const json_t *o, const char *key)
 {
-	return json_is_true(json_object_get(o, key));
+	return field_flag(o, key);
 }
 
 static enum exits parse_copies(const char *text, unsigned *ret)
@@ -191,12 +191,11 @@ static enum exits fetch_failure(const char *path, const json_t *o)
 
 	if (x)
 		return x;
-	json_t *reason = fetch_obstacle(path, why);
+	json_auto_t *reason = fetch_obstacle(path, why);
 
 	x = client_fail(EXIT_NOT_HERE, "cannot fetch all of %s: %s incomplete. %s", path,
 			count_of(o, "absent", "file is", "files are").text,
 			reason ? json_string_value(reason) : "Run peerfs why on it.");
-	json_decref(reason);
 	json_decref(why);
 	return x;
 }
@@ -448,9 +447,8 @@ static enum exits scrub(const char *name, json_t *sum)
 		if (x)
 			return x;
 		for (size_t k = 0; k < ARRAY_LEN(counts); k++)
-			(void)json_object_set_new(
-				sum, counts[k],
-				json_integer(number(sum, counts[k]) + number(o, counts[k])));
+			field_set_signed(sum, counts[k],
+					 number(sum, counts[k]) + number(o, counts[k]));
 		bar.label = yes(o, "healing") ? "Repairing" : bar.label;
 		bar.bytes = (uint64_t)number(sum, "bytes");
 		bar.total_bytes = MAX(bar.total_bytes, bar.bytes);
@@ -505,7 +503,7 @@ static enum exits scrub_outcome(const json_t *folders)
 
 static enum exits report_unopened(enum exits x)
 {
-	json_t *status = NULL;
+	json_auto_t *status = NULL;
 	const enum exits asked = client_once(false, "status", NULL, &status);
 	const json_t *list = asked ? NULL : json_object_get(status, "unopened");
 
@@ -513,7 +511,6 @@ static enum exits report_unopened(enum exits x)
 		x = client_fail(
 			EXIT_PARTLY, "%s",
 			json_string_value(json_object_get(json_array_get(list, k), "text")));
-	json_decref(status);
 	return asked ? asked : x;
 }
 

@@ -630,7 +630,7 @@ static enum exits cannot_salvage(const struct store *s, enum err e)
 				   "lost. Free some space, and run the command again.",
 				   s->path);
 	if (e != ERR_DAMAGED && (e != ERR_REFUSED || files_read_local(s->path, &local) ||
-				 memcmp(&local.device, &s->device.pub, sizeof(local.device)) != 0))
+				 !device_equal(&local.device, &s->device.pub)))
 		return cannot_open(s, e);
 	return client_fail(
 		EXIT_FAILED,
@@ -1048,7 +1048,7 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 	enum err e = check_journal(s, s->path);
 
 	if (!e && !files_read_local(s->path, &local) &&
-	    memcmp(&local.device, &s->device.pub, sizeof(local.device)) != 0)
+	    !device_equal(&local.device, &s->device.pub))
 		e = ERR_REFUSED;
 	if (!e)
 		e = look_at_store(s);

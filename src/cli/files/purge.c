@@ -4,11 +4,11 @@
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_purge.h"
 #include "cli/term/confirm.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -37,11 +37,8 @@ static bool may_be_left(const json_t *result)
 
 static bool has_obstacle(const json_t *result)
 {
-	json_t *problems = json_array();
-	const bool has = show_purge_add_obstacles(problems, result, field_text(result, "folder"));
-
-	json_decref(problems);
-	return has;
+	json_auto_t *problems = json_array();
+	return show_purge_add_obstacles(problems, result, field_text(result, "folder"));
 }
 
 static void show_progress(const json_t *result)
@@ -184,16 +181,15 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	json_t *problems = json_array();
 
 	if (revived)
-		(void)json_object_set_new(result, "exists", json_true());
+		field_set_flag(result, "exists", true);
 	if (x) {
 		(void)show_purge_add_obstacles(problems, result, field_text(result, "folder"));
 		show_purge_add_slow_members(problems, result);
 	}
 	show_purge_add_older_history(problems, result);
-	(void)json_object_set_new(result, "problems", problems);
-	(void)json_object_set_new(
-		result, "done",
-		json_boolean(!x && !revived && !may_be_left(result) && !is_left_in_bucket(result)));
+	field_set(result, "problems", problems);
+	field_set_flag(result, "done",
+		       !x && !revived && !may_be_left(result) && !is_left_in_bucket(result));
 	if (output_is_json()) {
 		output_document(result);
 	} else {
@@ -269,8 +265,8 @@ static enum exits fail_unknown(json_t *plan, const char *path)
 	json_t *problems = json_array();
 
 	show_purge_add_older_history(problems, plan);
-	(void)json_object_set_new(plan, "problems", problems);
-	(void)json_object_set_new(plan, "done", json_false());
+	field_set(plan, "problems", problems);
+	field_set_flag(plan, "done", false);
 	if (was_requested && !output_is_json()) {
 		output_say("a purge of %s was requested earlier:", path);
 		show_purge_devices(plan);
@@ -313,7 +309,7 @@ static enum exits run_plan(const struct purge_options *options, json_t *plan, co
 		field_flag(plan, "requested") || field_number(plan, "file_count") || revived;
 
 	free(revived);
-	(void)json_object_set_new(plan, "dry_run", json_boolean(options->dry_run));
+	field_set_flag(plan, "dry_run", options->dry_run);
 	if (!is_new && !(is_known && json_object_get(plan, "purge")))
 		return refuse_empty(plan, options->path);
 	if (options->dry_run)

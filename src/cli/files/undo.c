@@ -11,7 +11,6 @@
 #include "base/ids.h"
 #include "base/treewalk.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/status/show.h"
@@ -21,6 +20,7 @@
 #include "codec/hlc.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/when.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -250,10 +250,10 @@ static enum exits ask_entry(struct out *o, const char *after, const json_t *befo
 	json_t *p = client_path(json_object(), "path", o->from);
 
 	if (o->at)
-		(void)json_object_set_new(p, "at", json_integer(o->at));
+		field_set_signed(p, "at", o->at);
 	if (before) {
 		(void)client_path(p, "after", after);
-		(void)json_object_set_new(p, "changed", json_integer(number(before, "changed")));
+		field_set_signed(p, "changed", number(before, "changed"));
 	}
 	return ask(o->ctl, "past", p, ret);
 }
@@ -338,7 +338,7 @@ static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 	(void)walk;
 	o->from[l->from_len] = 0;
 	o->to[l->to_len] = 0;
-	if (!child && !json_is_true(json_object_get(l->page, "more")))
+	if (!child && !field_flag(l->page, "more"))
 		return ERR_NOENT;
 	const enum exits x = child ? take_child(o, l, child) : next_page(o, l);
 
@@ -436,7 +436,7 @@ static enum exits ask_restore(struct ctl *c, json_t *take_parameters, struct pro
 /* Report the instant that --at led to.  The answer itself is printed unless outside is set. */
 static void report_instant(const json_t *answer, bool outside)
 {
-	const bool thinned = json_is_true(json_object_get(answer, "thinned"));
+	const bool thinned = field_flag(answer, "thinned");
 	const int64_t at_ms = number(answer, "at_ms");
 
 	if (outside && json_object_get(answer, "at_ms")) {
@@ -455,14 +455,14 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 	json_t *p = client_path(json_object(), "path", path), *answer;
 
 	if (at)
-		(void)json_object_set_new(p, "at", json_integer(at));
+		field_set_signed(p, "at", at);
 	if (to)
 		(void)client_path(p, "to", to);
 	enum exits x = ask_restore(c, p, &bar, &answer);
 
 	if (x)
 		return x;
-	bool outside = json_is_true(json_object_get(answer, "outside"));
+	bool outside = field_flag(answer, "outside");
 
 	if (json_object_get(answer, "at_ms"))
 		at = (json_int_t)hlc_last_of_ms(number(answer, "at_ms"));

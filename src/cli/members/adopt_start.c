@@ -4,7 +4,6 @@
 #include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adoption.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
 #include "cli/client/point.h"
@@ -13,6 +12,7 @@
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -94,11 +94,10 @@ bool adopt_start_resume(const struct adopt_resume *wanted, enum exits *ret)
 		*ret = client_connect(&p, true, &c);
 	if (*ret)
 		return true;
-	json_t *folder = client_peek(&c, "folder", json_pack("{s:s}", "name", s.found.folder));
+	json_auto_t *folder = client_peek(&c, "folder", json_pack("{s:s}", "name", s.found.folder));
 	const bool matches = folder && (!wanted->folder_id ||
 					strcmp(field_text(folder, "id"), wanted->folder_id) == 0);
 
-	json_decref(folder);
 	ctl_close(&c);
 	if (matches)
 		*ret = resume(&p, &s.found, wanted);

@@ -19,7 +19,6 @@
 #include "cli/bucket/bucket_progress.h"
 #include "cli/bucket/bucket_set.h"
 #include "cli/client/catch_up.h"
-#include "cli/client/field.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/members/sheet.h"
@@ -30,6 +29,7 @@
 #include "folder/bucket_claim.h"
 #include "folder/recovery_fetch.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -6,7 +6,6 @@
  */
 #include "cli/members/invite.h"
 #include "cli/client/catch_up.h"
-#include "cli/client/field.h"
 #include "cli/client/point.h"
 #include "cli/client/prompt.h"
 #include "cli/client/settings.h"
@@ -19,6 +18,7 @@
 #include "config/conf.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "store/aside.h"
 #include <fcntl.h>
 

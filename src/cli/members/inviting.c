@@ -5,7 +5,6 @@
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/members/pair.h"
 #include "cli/members/qr.h"
 #include "cli/members/setup.h"
@@ -13,6 +12,7 @@
 #include "config/conf.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/nets.h"
 #include <fcntl.h>
 #include <poll.h>

@@ -8,13 +8,13 @@
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/mount_state.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <libgen.h>
 #include <sys/file.h>
@@ -188,12 +188,11 @@ static enum exits find_dirs(struct conversion *c, struct ctl *daemon)
 /* Mount the folder on c->dir, unless it is there. */
 static bool ensure_mounted(const struct conversion *c)
 {
-	json_t *only = json_pack("{s:b}", c->departure.folder, true);
+	json_auto_t *only = json_pack("{s:b}", c->departure.folder, true);
 	const enum exits x = mounting_restore(
 		&c->paths,
 		&(struct mount_selection){.unmounted_too = true, .quiet = true, .only = only});
 
-	json_decref(only);
 	return !x && mount_connection(c->dir);
 }
 

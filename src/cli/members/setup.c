@@ -4,13 +4,13 @@
 #include "base/format.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define STALL_USEC 20000000
 
@@ -28,19 +28,17 @@ static bool connect_daemon(struct ctl *ret)
 
 static uint64_t folder_number(struct ctl *c, const struct setup *s, const char *key)
 {
-	json_t *folder = client_peek(c, "folder", json_pack("{s:s}", "name", s->folder));
+	json_auto_t *folder = client_peek(c, "folder", json_pack("{s:s}", "name", s->folder));
 	const uint64_t number = field_number(folder, key);
 
-	json_decref(folder);
 	return number;
 }
 
 static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
 {
-	json_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", s->dir));
+	json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", s->dir));
 	const uint64_t bytes = field_number(json_object_get(survey, "absent"), "bytes");
 
-	json_decref(survey);
 	return bytes;
 }
 

@@ -44,11 +44,10 @@ static bool is_on(const struct paths *p)
 
 static bool runs_in_unit(const struct paths *p)
 {
-	json_t *status = client_status(p);
+	json_auto_t *status = client_status(p);
 	const json_int_t pid = json_integer_value(json_object_get(status, "pid"));
 	struct systemctl_output main;
 
-	json_decref(status);
 	return pid &&
 	       systemctl(&main, "show", "--value", "--property=MainPID", UNIT_NAME, (char *)NULL) &&
 	       strtoll(main.text, NULL, 10) == pid;
@@ -152,10 +151,9 @@ static enum exits install_unit(const struct paths *p, const struct unit *unit)
 /* Upgrade a running daemon that is too old to hand its mounts to another process. */
 static enum exits upgrade_daemon(const struct paths *p)
 {
-	json_t *status = client_status(p);
+	json_auto_t *status = client_status(p);
 	const bool old = status && !json_object_get(status, "systemd");
 
-	json_decref(status);
 	return old ? client_restart(p) : EXIT_DONE;
 }
 

@@ -25,11 +25,10 @@ static enum exits on_stopping(const struct paths *p)
 	if (!getenv("MAINPID"))
 		return EXIT_DONE;
 	auto_lock lock = mount_state_lock(p);
-	json_t *status = client_status(p);
+	json_auto_t *status = client_status(p);
 	const enum exits x = unmounting_all(status, true);
 
 	uploading_finish_before_stop();
-	json_decref(status);
 	return x;
 }
 

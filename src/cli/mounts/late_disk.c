@@ -10,9 +10,9 @@
 #include "cli/mounts/late_disk.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/mount_state.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include "store/files.h"
 #include <fcntl.h>
@@ -65,16 +65,15 @@ static enum exits renew_in_unit(const struct paths *p, const json_t *status)
 
 enum exits late_disk_open_stores(const struct paths *p)
 {
-	json_t *status = client_status(p);
+	json_auto_t *status = client_status(p);
 	enum exits x = EXIT_DONE;
 
 	if (has_store_appeared(status)) {
-		x = json_is_true(json_object_get(status, "systemd")) ? renew_in_unit(p, status)
-								     : client_start(p, true);
+		x = field_flag(status, "systemd") ? renew_in_unit(p, status)
+						  : client_start(p, true);
 		client_poke_all(p);
 		bucket_programs_start(p);
 	}
-	json_decref(status);
 	return x;
 }
 
@@ -96,9 +95,8 @@ static void add_waiting(const struct paths *p, const json_t *status, json_t *wai
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
 		if (is_store_missing(folder))
-			(void)json_object_set_new(
-				waiting, field_text(folder, "name"),
-				json_pack("{s:s}", "store", field_text(folder, "store")));
+			field_set(waiting, field_text(folder, "name"),
+				  json_pack("{s:s}", "store", field_text(folder, "store")));
 	}
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
@@ -107,8 +105,7 @@ static void add_waiting(const struct paths *p, const json_t *status, json_t *wai
 
 		if (state.origin == MOUNT_WAITING && field_text(folder, "last_mount")[0] &&
 		    !field_text(folder, "mount")[0])
-			(void)json_object_set_new(waiting, name,
-						  json_pack("{s:s}", "disk", state.disk));
+			field_set(waiting, name, json_pack("{s:s}", "disk", state.disk));
 	}
 }
 
@@ -198,9 +195,8 @@ static bool wait_once(const struct paths *p, late_disk_mounter *mount, json_t *t
 void late_disk_wait(const struct paths *p, late_disk_mounter *mount)
 {
 	auto_lock lock = take_over(p);
-	json_t *tried = json_object();
+	json_auto_t *tried = json_object();
 
 	while (wait_once(p, mount, tried))
 		continue;
-	json_decref(tried);
 }

@@ -2,7 +2,6 @@
 /* mounting.c - mount one folder or all of them */
 #include "cli/mounts/mounting.h"
 #include "cli/adopt/stray.h"
-#include "cli/client/field.h"
 #include "cli/client/point.h"
 #include "cli/mounts/idle_mount.h"
 #include "cli/mounts/late_disk.h"
@@ -10,6 +9,7 @@
 #include "codec/member.h"
 #include "mount/attach.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <poll.h>
 
 #define RELEASE_USEC 3000000 /* for the daemon to notice an unmount */

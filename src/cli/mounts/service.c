@@ -3,7 +3,6 @@
 #include "cli/mounts/service.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
 #include "cli/client/uploading.h"
@@ -11,6 +10,7 @@
 #include "cli/mounts/unmounting.h"
 #include "mount/letgo.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -157,13 +157,12 @@ enum exits service_stop(const struct paths *p, enum service_busy busy)
 
 	if (x)
 		return x;
-	json_t *remount = json_object();
+	json_auto_t *remount = json_object();
 
 	x = stop_locked(p, busy, remount);
 	if (json_object_size(remount))
 		(void)mounting_restore(p,
 				       &(struct mount_selection){.quiet = true, .only = remount});
-	json_decref(remount);
 	if (!x)
 		unmounting_dead();
 	if (!letgo_process(p))

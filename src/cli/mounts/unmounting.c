@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* unmounting.c - unmount one folder or all of them */
 #include "cli/mounts/unmounting.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
 #include "cli/mounts/writeback.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include <sys/stat.h>
 
@@ -41,12 +41,11 @@ static bool find_mount(const struct paths *p, const struct located *folder, char
 		return true;
 	if (ctl_connect(p->socket, &ctl))
 		return false;
-	json_t *answer = client_peek(&ctl, "folder", json_pack("{s:s}", "name", folder->name));
+	json_auto_t *answer = client_peek(&ctl, "folder", json_pack("{s:s}", "name", folder->name));
 	const bool found = has_our_mount(field_text(answer, "mount"));
 
 	if (found)
 		(void)snprintf(ret, PATHS_MAX, "%s", field_text(answer, "mount"));
-	json_decref(answer);
 	ctl_close(&ctl);
 	return found;
 }

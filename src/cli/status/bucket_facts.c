@@ -3,11 +3,11 @@
 #include "cli/status/bucket_facts.h"
 #include "bucket/s3_process.h"
 #include "bucket/s3_settings.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "folder/hostbucket.h"
+#include "os/field.h"
 #include <unistd.h>
 
 #define NO_UPLOADS "New contents stay on this disk, and are not confirmed to other devices."
@@ -39,16 +39,15 @@ void bucket_facts_complete(const json_t *facts)
 	if (!bucket)
 		return;
 	(void)bucket_facts_find(field_text(facts, "store"), dir);
-	(void)json_object_set_new(bucket, "program_running",
-				  json_boolean(s3_process_is_running(dir)));
+	field_set_flag(bucket, "program_running", s3_process_is_running(dir));
 	if (s3_settings_load(dir, &settings, why)) {
-		(void)json_object_set_new(bucket, "settings_error", output_text(why));
+		field_set(bucket, "settings_error", output_text(why));
 		return;
 	}
 	s3_settings_url(&settings, url);
-	(void)json_object_set_new(bucket, "url", output_text(url));
-	(void)json_object_set_new(bucket, "endpoint", output_text(settings.endpoint));
-	(void)json_object_set_new(bucket, "region", output_text(settings.region));
+	field_set(bucket, "url", output_text(url));
+	field_set(bucket, "endpoint", output_text(settings.endpoint));
+	field_set(bucket, "region", output_text(settings.region));
 	s3_settings_fini(&settings);
 }
 

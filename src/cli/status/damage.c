@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* damage.c - see damage.h */
 #include "cli/status/damage.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
+#include "os/field.h"
 
 void damage_diagnose(json_t *problems, const json_t *folder)
 {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
 #include "cli/status/diagnose.h"
-#include "cli/client/field.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/damage.h"
 #include "cli/status/problem.h"
@@ -14,6 +13,7 @@
 #include "cli/status/skew.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 #include "os/paths.h"
 #include <unistd.h>
 
@@ -548,7 +548,7 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
 			 const json_t *members, bool suggests_conflicts)
 {
-	json_t *merged = diagnose_merge_quarantine(list);
+	json_auto_t *merged = diagnose_merge_quarantine(list);
 	const json_t *entry;
 	size_t i;
 
@@ -556,7 +556,6 @@ void diagnose_quarantine(json_t *problems, const json_t *list, const char *folde
 	{
 		check_quarantined(problems, entry, folder, members, suggests_conflicts);
 	}
-	json_decref(merged);
 }
 
 static void check_alerts(json_t *problems, const json_t *folder, const json_t *members)
@@ -706,8 +705,8 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 
 	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
 	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
-		(void)json_object_set_new(copies, "safe", json_false());
-	json_t *single = safety_describe_single(folder);
+		field_set_flag(copies, "safe", false);
+	json_auto_t *single = safety_describe_single(folder);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
 
 	if (unsafe && !field_is(worst, "severity", "error")) {
@@ -721,11 +720,10 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 		link = " and ";
 		safety = "safe";
 	}
-	(void)json_object_set_new(folder, "verdict", json_string(id));
-	(void)json_object_set_new(folder, "verdict_text",
-				  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
-	json_decref(single);
-	(void)json_object_set_new(folder, "problems", take_problems);
+	field_set_text(folder, "verdict", id);
+	field_set(folder, "verdict_text",
+		  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
+	field_set(folder, "problems", take_problems);
 }
 
 json_t *diagnose_other_members(const json_t *peers, const char *folder)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* problem.c - a list of problems, each with the commands that fix it */
 #include "cli/status/problem.h"
-#include "cli/client/field.h"
+#include "os/field.h"
 
 #define INDENT 11 /* columns before the text of a problem */
 #define WIDTH_MAX 100
@@ -208,7 +208,7 @@ json_t *problem_add_message(json_t *list, enum problem_kind kind, const char *me
 
 void problem_make_note(json_t *problem)
 {
-	(void)json_object_set_new(problem, "severity", json_string(severities[NOTE].name));
+	field_set_text(problem, "severity", severities[NOTE].name);
 }
 
 void problem_explain(json_t *problem, const char *format, ...)
@@ -216,7 +216,7 @@ void problem_explain(json_t *problem, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	(void)json_object_set_new(problem, "detail", output_vtext(format, args));
+	field_set(problem, "detail", output_vtext(format, args));
 	va_end(args);
 }
 

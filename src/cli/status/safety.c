@@ -7,10 +7,10 @@
  * older daemon sends only the total, so nothing is said then about where they are.
  */
 #include "cli/status/safety.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "codec/manifest.h"
+#include "os/field.h"
 
 static const struct {
 	const char *key;
@@ -160,13 +160,12 @@ json_t *safety_describe_lost(const json_t *paths, uint64_t count)
 
 static void name_lost_files(json_t *problem, const json_t *safety, uint64_t count)
 {
-	json_t *text = safety_describe_lost(json_object_get(safety, "no_holder_paths"), count);
+	json_auto_t *text = safety_describe_lost(json_object_get(safety, "no_holder_paths"), count);
 	const char *detail = field_text(problem, "detail");
 
 	if (text)
 		problem_explain(problem, "%s%s%s", detail, detail[0] ? " " : "",
 				json_string_value(text));
-	json_decref(text);
 }
 
 static bool misses_a_member(const json_t *members)

@@ -2,10 +2,10 @@
 /* show_alerts.c - print alerts and the outcome of a decision: see show_alerts.h */
 #include "cli/status/show_alerts.h"
 #include "base/format.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 #define EXAMPLES 5 /* paths that are shown of a list that needs no action */
 #define LEFT_SHOWN 10 /* the daemon lists the important reasons first */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* show_checkpoints.c - see show_checkpoints.h */
 #include "cli/status/show_checkpoints.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 
 static const char *device_of(const json_t *member)
 {

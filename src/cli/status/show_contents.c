@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* show_contents.c - the text about paths: status PATH, why, holders, du, pin, evict, keep, scrub */
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 
 /* ---- who has it ---- */
 
@@ -134,7 +134,7 @@ static bool print_obstacles(const json_t *answer)
 		/* An older daemon sends no "health". */
 		for (size_t k = 0; k < ARRAY_LEN(flags); k++)
 			if (field_is(block, "what", flags[k][0]))
-				(void)json_object_set_new(health, flags[k][1], json_true());
+				field_set_flag(health, flags[k][1], true);
 	}
 	diagnose_unavailable(problems, answer);
 	diagnose_health(problems, health, field_text(answer, "folder"));

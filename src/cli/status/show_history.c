@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* show_history.c - the text of conflicts, resolve, versions and restore */
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 
 /* Return a path below a mount point as one shell word, valid as long as output_quote()'s result. */
 static const char *quote_path(const char *mount, const char *path)
@@ -94,7 +94,7 @@ static void print_repository(const json_t *conflict, const char *mount)
 	for (size_t i = 0; !json_array_size(tips) && i < json_array_size(entries); i++)
 		output_say("    file  %s",
 			   quote_path(mount, field_text(json_array_get(entries, i), "path")));
-	if (json_is_true(json_object_get(conflict, "needs_repair")))
+	if (field_flag(conflict, "needs_repair"))
 		output_say("    git fails or misses branches until a device that may write runs:");
 	else
 		output_say("    To keep every tip as a branch, run:");

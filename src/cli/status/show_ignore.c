@@ -3,8 +3,8 @@
 #include "cli/status/show_ignore.h"
 #include "base/format.h"
 #include "base/wr.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
+#include "os/field.h"
 #include "os/paths.h"
 
 static void check_action(json_t *problems, const json_t *folder, const char *action,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* show_members.c - the text of peers, devices, role, revoke and retire */
-#include "cli/client/field.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "codec/wire.h"
+#include "os/field.h"
 
 static struct phrase whole_seconds(uint64_t ms)
 {

@@ -2,10 +2,10 @@
 /* show_purge.c - see show_purge.h */
 #include "cli/status/show_purge.h"
 #include "base/ids.h"
-#include "cli/client/field.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -174,11 +174,10 @@ void show_purge_add_older_history(json_t *problems, const json_t *plan)
 
 void show_purge_older_history(const json_t *plan)
 {
-	json_t *problems = json_array();
+	json_auto_t *problems = json_array();
 
 	show_purge_add_older_history(problems, plan);
 	problem_print_all(problems);
-	json_decref(problems);
 }
 
 static void print_file(const json_t *file)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* show_space.c - text about the space in a store, for status, du and gc */
 #include "cli/status/show_space.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 
 #define HISTORY_SHARE 16 /* history above this fraction of cache_size is named as a cause */
 
@@ -244,7 +244,7 @@ void show_space_usage(const json_t *answer)
 
 	if (!space)
 		return;
-	json_t *problems = json_array();
+	json_auto_t *problems = json_array();
 
 	output_say("  the store takes %s on this device:",
 		   format_bytes(field_number(space, "total")).text);
@@ -252,7 +252,6 @@ void show_space_usage(const json_t *answer)
 	add_blockers(problems, json_object_get(space, "retained"), field_text(answer, "folder"),
 		     false);
 	problem_print_all(problems);
-	json_decref(problems);
 }
 
 /* ---- gc ---- */
@@ -338,11 +337,10 @@ static void print_unacknowledged(const json_t *folder)
 	if (bytes && !json_array_size(members))
 		output_say("  not freed: %s waits for other members to confirm its removal",
 			   format_bytes(bytes).text);
-	json_t *problems = json_array();
+	json_auto_t *problems = json_array();
 
 	add_blockers(problems, retained, field_text(folder, "name"), true);
 	problem_print_all(problems);
-	json_decref(problems);
 }
 
 static void print_former_member(const json_t *retained, const char *folder)

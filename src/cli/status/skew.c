@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* skew.c - the problems of members whose clocks are off */
 #include "cli/status/skew.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/field.h"
 #include <stdlib.h>
 
 static const char *consequence(const json_t *clock)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* versions.c - the problems of a folder whose devices run different versions of peerfs */
 #include "cli/status/versions.h"
-#include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "codec/wire.h"
+#include "os/field.h"
 
 static void offer_upgrade(json_t *problem, bool here)
 {

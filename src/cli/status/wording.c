@@ -3,8 +3,8 @@
 #include "cli/status/wording.h"
 #include "base/bytes.h"
 #include "base/escape.h"
-#include "cli/client/field.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <stdio.h>
 #include <time.h>
 

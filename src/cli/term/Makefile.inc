@@ -3,5 +3,4 @@ libcli_a_SOURCES += \
 	src/cli/term/confirm.c src/cli/term/confirm.h \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
-	src/cli/term/suggest.c src/cli/term/suggest.h \
 	src/cli/term/terminal.c src/cli/term/terminal.h

@@ -3,6 +3,7 @@
 #include "cli/term/output.h"
 #include "base/escape.h"
 #include "cli/term/terminal.h"
+#include "os/field.h"
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -71,7 +72,7 @@ void output_set(const char *key, json_t *take_value)
 {
 	if (out.json && !out.additions)
 		out.additions = json_object();
-	(void)json_object_set_new(out.additions, key, take_value); /* frees the value on failure */
+	field_set(out.additions, key, take_value); /* frees the value on failure */
 }
 
 void output_set_text(const char *key, const char *text)

@@ -8,7 +8,6 @@
  */
 #include "cli/watch/event_stream.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -16,6 +15,7 @@
 #include "cli/watch/dir_watch.h"
 #include "cli/watch/event_text.h"
 #include "cli/watch/notifier.h"
+#include "os/field.h"
 #include <poll.h>
 #include <unistd.h>
 
@@ -119,8 +119,7 @@ static void emit_watching(struct stream *s, bool is_first)
 			: event_text_plain("watching", "connected to the daemon");
 
 	if (is_first)
-		(void)json_object_set_new(event, "unresolved",
-					  json_integer((json_int_t)unresolved));
+		field_set_number(event, "unresolved", unresolved);
 	emit(s, event);
 }
 
@@ -149,7 +148,7 @@ static void on_gap(struct stream *s, uint64_t missed)
 	json_t *event = event_text_plain(
 		"gap", "events were not read in time, and some may be missing. Run: peerfs log");
 
-	(void)json_object_set_new(event, "missed_warnings", json_integer((json_int_t)missed));
+	field_set_number(event, "missed_warnings", missed);
 	emit(s, event);
 }
 

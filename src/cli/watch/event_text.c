@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* event_text.c - see event_text.h */
 #include "cli/watch/event_text.h"
-#include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 enum fix { FIX_NONE, FIX_CONFLICTS, FIX_DECIDE, FIX_STATUS };
 
@@ -120,7 +120,7 @@ json_t *event_text_began(const json_t *condition, json_t *known)
 			       field_text(condition, "what"));
 	json_t *event = describe(condition, kind->began_type, kind->began_text, detail);
 
-	(void)json_object_set_new(event, "commands", commands_for(condition, kind->fix, known));
+	field_set(event, "commands", commands_for(condition, kind->fix, known));
 	return event;
 }
 
@@ -145,6 +145,6 @@ json_t *event_text_logged(const json_t *logged)
 
 	(void)json_object_set(event, "time_ms", json_object_get(logged, "time_ms"));
 	if (has_folder)
-		(void)json_object_set_new(event, "folder", json_string(name));
+		field_set_text(event, "folder", name);
 	return event;
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* log_journal.c - see log_journal.h */
 #include "cli/watch/log_journal.h"
-#include "cli/client/field.h"
 #include "cli/mounts/unit_file.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>

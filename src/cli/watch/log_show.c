@@ -37,11 +37,10 @@ static void print_json(const struct log_entry *entry)
 	if (!safe)
 		return;
 	(void)escape_text(bytes_text(entry->text), safe, size);
-	json_t *object = json_pack("{s:I, s:s, s:s}", "time_ms", (json_int_t)entry->time_ms,
-				   "level", entry->level, "text", safe);
+	json_auto_t *object = json_pack("{s:I, s:s, s:s}", "time_ms", (json_int_t)entry->time_ms,
+					"level", entry->level, "text", safe);
 
 	output_json_line(object);
-	json_decref(object);
 	free(safe);
 }
 

@@ -10,9 +10,9 @@
 #include "base/escape.h"
 #include "base/format.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "os/program.h"
 #include <sys/syscall.h>
 #include <sys/wait.h>

@@ -2,8 +2,8 @@
 /* prometheus.c - see prometheus.h.  docs/servers.md lists the metrics. */
 #include "cli/watch/prometheus.h"
 #include "base/escape.h"
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
+#include "os/field.h"
 
 #define SHORT_ID 16 /* hexadecimal digits */
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* sample.c - see sample.h */
 #include "cli/watch/sample.h"
-#include "cli/client/field.h"
 #include "os/ctl.h"
+#include "os/field.h"
 #include "os/paths.h"
 
 static json_t *failed(struct sample_failure *ret, enum exits code, const char *text)

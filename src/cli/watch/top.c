@@ -7,12 +7,12 @@
  */
 #include "cli/watch/top.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "cli/watch/sample.h"
 #include "cli/watch/top_view.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -54,7 +54,7 @@ static void set_rates(json_t *now, const json_t *before, uint64_t usec)
 		const uint64_t bytes = count - MIN(count, field_number(before, keys[i][0]));
 		const double rate = before && usec ? (double)bytes * 1e6 / (double)usec : 0;
 
-		(void)json_object_set_new(now, keys[i][1], json_integer((json_int_t)rate));
+		field_set_signed(now, keys[i][1], (int64_t)rate);
 	}
 }
 
@@ -79,7 +79,7 @@ static void set_member_rates(json_t *folder, const json_t *before, uint64_t usec
 			at--;
 		(void)json_array_insert(sorted, at, member);
 	}
-	(void)json_object_set_new(folder, "connected", sorted);
+	field_set(folder, "connected", sorted);
 }
 
 static void take_sample(struct top *t, int timeout_ms)

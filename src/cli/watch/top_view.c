@@ -3,7 +3,7 @@
 #include "cli/watch/top_view.h"
 #include "base/bytes.h"
 #include "base/format.h"
-#include "cli/client/field.h"
+#include "os/field.h"
 #include "os/paths.h"
 
 #define NAME_COLUMNS 16

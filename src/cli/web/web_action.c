@@ -11,6 +11,7 @@
 #include "cli/web/web_overview.h"
 #include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
+#include "os/field.h"
 
 #define WORDS_MAX 7
 
@@ -102,6 +103,6 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	json_decref(arguments);
 	web_overview_invalidate();
 	if (line && strcmp(name, "invite") == 0)
-		(void)json_object_set_new(result, "qr", qr_rows(line));
+		field_set(result, "qr", qr_rows(line));
 	return result;
 }

@@ -8,8 +8,8 @@
 #include "cli/web/web_backend.h"
 #include "base/text.h"
 #include "cli/client/client.h"
-#include "cli/client/field.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -135,10 +135,9 @@ static json_t *receive_contents(const struct web_backend *backend, struct ctl *c
 	if (!result)
 		result = receive_result(backend, c);
 	if (!json_object_get(result, "error"))
-		(void)json_object_set_new(
-			result, "lines",
-			json_stringn_nocheck(contents.len ? (const char *)contents.at : "",
-					     contents.len));
+		field_set(result, "lines",
+			  json_stringn_nocheck(contents.len ? (const char *)contents.at : "",
+					       contents.len));
 	wr_fini(&contents);
 	return result;
 }

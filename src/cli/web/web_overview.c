@@ -11,13 +11,13 @@
  */
 #include "cli/web/web_overview.h"
 #include "base/ratelimit.h"
-#include "cli/client/field.h"
 #include "cli/files/assess.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"
 #include "cli/web/web_stale.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <pthread.h>
 
 /* A survey is repeated without a change after this many times its own duration, or later. */
@@ -123,8 +123,7 @@ static json_t *refresh_quick(const struct web_backend *backend)
 		return peers;
 	}
 	(void)json_object_set(status, "peers", json_object_get(peers, "peers"));
-	(void)json_object_set_new(status, "sampled_ms",
-				  json_integer((json_int_t)(clock_usec() / 1000)));
+	field_set_signed(status, "sampled_ms", (json_int_t)(clock_usec() / 1000));
 	json_decref(peers);
 	state.quick = status;
 	(void)charge(&state.quick_budget, &quick_allowance, began);
@@ -178,11 +177,11 @@ static void add_survey(json_t *folder)
 
 	if (safety && (is_current || (!field_flag(safety, "safe") && has_same_keepers &&
 				      field_number(survey, "files")))) {
-		(void)json_object_set_new(folder, "safety", json_deep_copy(safety));
+		field_set(folder, "safety", json_deep_copy(safety));
 		return;
 	}
 	(void)json_object_del(folder, "safety");
-	(void)json_object_set_new(folder, "checking", json_true());
+	field_set_flag(folder, "checking", true);
 }
 
 static void add_decision(json_t *decisions, const json_t *folder, const json_t *about,
@@ -214,7 +213,7 @@ static json_t *decisions_of(const json_t *folder)
 				    wording_member_word(entry, members).text);
 		add_decision(decisions, folder, entry, problems);
 	}
-	json_t *quarantine = diagnose_merge_quarantine(json_object_get(folder, "set_aside"));
+	json_auto_t *quarantine = diagnose_merge_quarantine(json_object_get(folder, "set_aside"));
 
 	json_array_foreach(quarantine, i, entry)
 	{
@@ -226,7 +225,6 @@ static json_t *decisions_of(const json_t *folder)
 		add_decision(decisions, folder, entry, problems);
 		json_decref(list);
 	}
-	json_decref(quarantine);
 	return decisions;
 }
 
@@ -239,7 +237,7 @@ static json_t *make_answer(void)
 	assess_status(answer, answer);
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
-		(void)json_object_set_new(folder, "decisions", decisions_of(folder));
+		field_set(folder, "decisions", decisions_of(folder));
 	}
 	return answer;
 }

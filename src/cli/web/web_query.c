@@ -6,10 +6,10 @@
  * checks their values.
  */
 #include "cli/web/web_query.h"
-#include "cli/client/field.h"
 #include "cli/status/show.h"
 #include "cli/web/web_overview.h"
 #include "cli/web/web_stale.h"
+#include "os/field.h"
 
 #define CONFLICTS_MAX 50 /* in one answer */
 
@@ -50,9 +50,8 @@ static json_t *conflicts(const struct web_backend *backend, const char *name, js
 			continue;
 		json_t *copy = json_copy(conflict); /* later fingerprints need the original */
 
-		(void)json_object_set_new(copy, "what", json_string(show_conflict_text(conflict)));
-		(void)json_object_set_new(copy, "fingerprint",
-					  web_stale_conflict_fingerprint(list, conflict));
+		field_set_text(copy, "what", show_conflict_text(conflict));
+		field_set(copy, "fingerprint", web_stale_conflict_fingerprint(list, conflict));
 		(void)json_array_append_new(page, copy);
 	}
 	json_decref(answer);
@@ -97,13 +96,12 @@ bool web_query_exists(const char *name)
 json_t *web_query_answer(const struct web_backend *backend, const char *name, const json_t *request)
 {
 	const struct query *query = find(name);
-	json_t *parameters = json_object();
+	json_auto_t *parameters = json_object();
 
 	assert(query);
 	for (const char *const *key = query->parameters; *key; key++)
 		(void)json_object_set(parameters, *key, json_object_get(request, *key));
 	json_t *answer = query->answer(backend, name, parameters);
 
-	json_decref(parameters);
 	return answer;
 }

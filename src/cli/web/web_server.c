@@ -43,20 +43,17 @@ static struct http_reply on_operation(void *arg, const struct http_request *requ
 
 	if (!is_query && !web_action_exists(name))
 		return http_text(404, "no such operation");
-	json_t *parameters = json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
+	json_auto_t *parameters =
+		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
 
-	if (!json_is_object(parameters)) {
-		json_decref(parameters);
+	if (!json_is_object(parameters))
 		return http_text(400, "the request is not a JSON object");
-	}
-	json_t *answer = is_query ? web_query_answer(&web->backend, name, parameters)
-				  : web_action_run(&web->backend, name, parameters);
+	json_auto_t *answer = is_query ? web_query_answer(&web->backend, name, parameters)
+				       : web_action_run(&web->backend, name, parameters);
 
 	web_text_escape(answer);
 	char *body = json_dumps(answer, JSON_COMPACT);
 
-	json_decref(answer);
-	json_decref(parameters);
 	return (struct http_reply){200, "application/json", body, body ? strlen(body) : 0};
 }
 

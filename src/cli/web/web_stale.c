@@ -9,9 +9,9 @@
  */
 #include "cli/web/web_stale.h"
 #include "base/hash.h"
-#include "cli/client/field.h"
 #include "cli/web/web_text.h"
 #include "os/clock.h"
+#include "os/field.h"
 
 static json_t *fingerprint_of(json_t *take_value)
 {
@@ -141,14 +141,13 @@ static json_t *check_conflict(const struct web_backend *backend, const json_t *l
 		return web_backend_error(
 			EXIT_CONFLICT, "Nothing was changed, because this conflict has changed "
 				       "since the page showed it. Look at it again, then choose.");
-	json_t *group = group_of(list, conflict);
+	json_auto_t *group = group_of(list, conflict);
 
 	json_array_foreach(group, i, conflict)
 	{
 		is_open = is_open || is_being_written(backend, mount, conflict) ||
 			  is_being_written(backend, mount, json_object_get(conflict, "with"));
 	}
-	json_decref(group);
 	if (!is_open)
 		return NULL;
 	return web_backend_error(EXIT_CONFLICT,

@@ -9,6 +9,7 @@
 #include "base/escape.h"
 #include "base/ids.h"
 #include "base/wr.h"
+#include "os/field.h"
 #include "os/paths.h"
 
 char *web_text_from_hex(const json_t *value)
@@ -65,8 +66,7 @@ static void add_both_forms(json_t *object, const char *key)
 	if (other && !known)
 		ids_hex(bytes_of(name), other);
 	if (other)
-		(void)json_object_set_new(object, known ? key : hex_key,
-					  json_string_nocheck(other));
+		field_set(object, known ? key : hex_key, json_string_nocheck(other));
 	free(other);
 }
 

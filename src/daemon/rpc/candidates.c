@@ -28,7 +28,7 @@ static bool was_named(struct folder *f, const struct device_id *device, const ch
 static struct candidate *find_or_add(struct candidates *c, const struct node_member *m)
 {
 	for (uint32_t k = 0; k < c->count; k++)
-		if (memcmp(&c->at[k].member.device, &m->device, sizeof(m->device)) == 0)
+		if (device_equal(&c->at[k].member.device, &m->device))
 			return &c->at[k];
 	if (c->count == CANDIDATES_MAX) {
 		c->overflow = true;

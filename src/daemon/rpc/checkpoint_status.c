@@ -3,6 +3,7 @@
 #include "daemon/rpc/checkpoint_status.h"
 #include "base/hash.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
@@ -119,8 +120,7 @@ json_t *checkpoint_status_json(struct host *h)
 			  "total_bytes", (json_int_t)s.total, "blockers", blockers);
 
 	(void)json_object_update_new(object, aftermath);
-	(void)json_object_set_new(object, "needs_space",
-				  json_boolean(s.is_behind && host_health(h).disk_full));
+	field_set_flag(object, "needs_space", s.is_behind && host_health(h).disk_full);
 	return object;
 }
 

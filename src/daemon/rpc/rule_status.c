@@ -2,6 +2,7 @@
 /* rule_status.c - a folder's merge rules and the devices to upgrade, as JSON */
 #include "daemon/rpc/rule_status.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_rules.h"
 
 /* The names are part of the JSON interface.  A rule of a later version is named by its bit. */
@@ -57,13 +58,13 @@ void rule_status_add(struct folder *f, json_t *object)
 	node_rules_report(n, clock_usec(), &rules);
 	while (node_rules_next_outdated(n, &cursor, &member))
 		(void)json_array_append_new(outdated, outdated_json(&member, rules.needed));
-	(void)json_object_set_new(object, "first_release", first_release_json(n));
+	field_set(object, "first_release", first_release_json(n));
 	host_unlock(f->host);
-	(void)json_object_set_new(object, "compatible", json_boolean(rules.compatible));
-	(void)json_object_set_new(object, "rules", rule_names(rules.active));
-	(void)json_object_set_new(object, "rules_needed", rule_names(rules.needed));
-	(void)json_object_set_new(object, "needs_upgrade", outdated);
-	(void)json_object_set_new(object, "refusals", json_integer(rules.refusals));
+	field_set_flag(object, "compatible", rules.compatible);
+	field_set(object, "rules", rule_names(rules.active));
+	field_set(object, "rules_needed", rule_names(rules.needed));
+	field_set(object, "needs_upgrade", outdated);
+	field_set_signed(object, "refusals", rules.refusals);
 	if (rules.refused[0])
-		(void)json_object_set_new(object, "refused_device", json_string(rules.refused));
+		field_set_text(object, "refused_device", rules.refused);
 }

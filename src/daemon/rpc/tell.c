@@ -12,6 +12,7 @@
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_clock.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
@@ -60,12 +61,12 @@ void tell_put(json_t *o, const char *key, const char *s)
 	char *digits = plain ? NULL : malloc(2 * strlen(s) + 1);
 	char key_hex[32];
 
-	(void)json_object_set_new(o, key, plain ? plain : tell_text(s));
+	field_set(o, key, plain ? plain : tell_text(s));
 	if (!digits)
 		return;
 	ids_hex(bytes_text(s), digits);
 	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	(void)json_object_set_new(o, key_hex, json_string(digits));
+	field_set_text(o, key_hex, digits);
 	free(digits);
 }
 
@@ -155,7 +156,7 @@ static void add_counts(json_t *o, const struct node_counts *c)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(all); i++)
-		(void)json_object_set_new(o, all[i].name, number(all[i].value));
+		field_set_number(o, all[i].name, all[i].value);
 }
 
 static void add_space(json_t *o, struct host *h)
@@ -164,10 +165,10 @@ static void add_space(json_t *o, struct host *h)
 
 	if (host_space(h, &s))
 		return;
-	(void)json_object_set_new(o, "store_free", number(s.avail * s.block));
-	(void)json_object_set_new(o, "journal_bytes", number(s.journal_bytes));
-	(void)json_object_set_new(o, "data_bytes", number(s.data_bytes));
-	(void)json_object_set_new(o, "pack_bytes", number(s.pack_bytes));
+	field_set_number(o, "store_free", s.avail * s.block);
+	field_set_number(o, "journal_bytes", s.journal_bytes);
+	field_set_number(o, "data_bytes", s.data_bytes);
+	field_set_number(o, "pack_bytes", s.pack_bytes);
 }
 
 static const char *why_text(enum aside_why why)
@@ -188,9 +189,9 @@ static const char *why_text(enum aside_why why)
 static void add_device(json_t *o, const struct picture *p, const struct device_id *d)
 {
 	for (uint32_t i = 0; i < p->members_count; i++)
-		if (memcmp(&p->members[i].device, d, sizeof(*d)) == 0)
-			(void)json_object_set_new(o, "name", tell_text(p->members[i].name));
-	(void)json_object_set_new(o, "device", hex(d->b, sizeof(d->b)));
+		if (device_equal(&p->members[i].device, d))
+			field_set(o, "name", tell_text(p->members[i].name));
+	field_set(o, "device", hex(d->b, sizeof(d->b)));
 }
 
 /* The logs whose device gave one number to two bundles. */
@@ -201,7 +202,7 @@ static json_t *forks_json(const struct picture *p)
 	for (uint32_t k = 0; k < p->forks_count; k++) {
 		json_t *o = json_object();
 		add_device(o, p, &p->forks[k].device);
-		(void)json_object_set_new(o, "bundles", number(p->forks[k].at.seq));
+		field_set_number(o, "bundles", p->forks[k].at.seq);
 		(void)json_array_append_new(list, o);
 	}
 	return list;
@@ -224,16 +225,16 @@ static json_t *aside_json(const struct picture *p, bool open)
 		if (open && is_decided(a))
 			continue;
 		json_t *o = json_object();
-		(void)json_object_set_new(o, "decided", json_boolean(is_decided(a)));
-		(void)json_object_set_new(o, "retired", json_boolean(a->is_retired));
+		field_set_flag(o, "decided", is_decided(a));
+		field_set_flag(o, "retired", a->is_retired);
 		add_device(o, p, &a->device);
-		(void)json_object_set_new(o, "why", json_string(why_text(a->why)));
-		(void)json_object_set_new(o, "bundles", number(a->bundles));
-		(void)json_object_set_new(o, "bytes", number(a->bytes));
+		field_set_text(o, "why", why_text(a->why));
+		field_set_number(o, "bundles", a->bundles);
+		field_set_number(o, "bytes", a->bytes);
 		if (a->why == ASIDE_BRAKE)
-			(void)json_object_set_new(o, "what", json_string(brake_text(a->brake)));
+			field_set_text(o, "what", brake_text(a->brake));
 		if (a->since_ms)
-			(void)json_object_set_new(o, "since_ms", json_integer(a->since_ms));
+			field_set_signed(o, "since_ms", a->since_ms);
 		(void)json_array_append_new(list, o);
 	}
 	return list;
@@ -275,8 +276,8 @@ static json_t *aside_by_json(const struct picture *p)
 			continue;
 		json_t *o = json_object();
 		add_device(o, p, &p->members[k].device);
-		(void)json_object_set_new(o, "bundles", number(p->members[k].aside));
-		(void)json_object_set_new(o, "author", tell_text(author));
+		field_set_number(o, "bundles", p->members[k].aside);
+		field_set(o, "author", tell_text(author));
 		(void)json_array_append_new(list, o);
 	}
 	return list;
@@ -361,50 +362,49 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		traffic += p->members[i].fetched;
 	}
 	folders_where(d, f, &where);
-	(void)json_object_set_new(o, "name", tell_text(f->name));
-	(void)json_object_set_new(o, "id", hex(f->id.b, HASH_LEN));
-	(void)json_object_set_new(o, "mount", tell_text(where.dir));
-	(void)json_object_set_new(o, "last_mount", tell_text(where.remembered));
-	(void)json_object_set_new(o, "nodes", number(where.counts.nodes));
-	(void)json_object_set_new(o, "ignored_files", number(where.counts.ignored_files));
-	(void)json_object_set_new(o, "ignored_bytes", number(where.counts.ignored_bytes));
+	field_set(o, "name", tell_text(f->name));
+	field_set(o, "id", hex(f->id.b, HASH_LEN));
+	field_set(o, "mount", tell_text(where.dir));
+	field_set(o, "last_mount", tell_text(where.remembered));
+	field_set_number(o, "nodes", where.counts.nodes);
+	field_set_number(o, "ignored_files", where.counts.ignored_files);
+	field_set_number(o, "ignored_bytes", where.counts.ignored_bytes);
 	if (where.counts.ignore_error[0])
 		tell_put(o, "ignore_error", where.counts.ignore_error);
-	(void)json_object_set_new(o, "slowed", slowed_json(&where.counts));
-	(void)json_object_set_new(o, "opens_waiting", number(where.counts.paced));
-	(void)json_object_set_new(o, "inotify", json_boolean(where.counts.events));
-	(void)json_object_set_new(o, "inotify_told", number(where.counts.events_told));
-	(void)json_object_set_new(o, "inotify_missed", number(where.counts.events_missed));
-	(void)json_object_set_new(o, "store", tell_text(f->store));
+	field_set(o, "slowed", slowed_json(&where.counts));
+	field_set_number(o, "opens_waiting", where.counts.paced);
+	field_set_flag(o, "inotify", where.counts.events);
+	field_set_number(o, "inotify_told", where.counts.events_told);
+	field_set_number(o, "inotify_missed", where.counts.events_missed);
+	field_set(o, "store", tell_text(f->store));
 	if (p) {
-		(void)json_object_set_new(o, "role", json_string(role_text(p->role)));
-		(void)json_object_set_new(o, "members", number(members));
-		(void)json_object_set_new(o, "connected", number(connected));
-		(void)json_object_set_new(o, "freshness_unknown",
-					  json_boolean(meets_only_helpers(p)));
-		(void)json_object_set_new(o, "behind", number(behind));
-		(void)json_object_set_new(o, "fetched_bytes", number(traffic));
+		field_set_text(o, "role", role_text(p->role));
+		field_set_number(o, "members", members);
+		field_set_number(o, "connected", connected);
+		field_set_flag(o, "freshness_unknown", meets_only_helpers(p));
+		field_set_number(o, "behind", behind);
+		field_set_number(o, "fetched_bytes", traffic);
 		add_counts(o, &p->counts);
 		if (!count_conflicts(f->host, &conflicts))
-			(void)json_object_set_new(o, "conflicts", number(conflicts));
-		(void)json_object_set_new(o, "set_aside", aside_json(p, false));
-		(void)json_object_set_new(o, "set_aside_by", aside_by_json(p));
-		(void)json_object_set_new(o, "forks", forks_json(p));
-		(void)json_object_set_new(o, "duplicate_keys", duplicates_json(d, f, p));
-		(void)json_object_set_new(o, "clocks", clocks_json(f->host, p));
+			field_set_number(o, "conflicts", conflicts);
+		field_set(o, "set_aside", aside_json(p, false));
+		field_set(o, "set_aside_by", aside_by_json(p));
+		field_set(o, "forks", forks_json(p));
+		field_set(o, "duplicate_keys", duplicates_json(d, f, p));
+		field_set(o, "clocks", clocks_json(f->host, p));
 	}
 	const enum removal removal = loop_own_removal(d->loop, f);
 
-	(void)json_object_set_new(o, "revoked", json_boolean(removal == REMOVAL_REVOKED));
-	(void)json_object_set_new(o, "retired", json_boolean(removal == REMOVAL_RETIRED));
+	field_set_flag(o, "revoked", removal == REMOVAL_REVOKED);
+	field_set_flag(o, "retired", removal == REMOVAL_RETIRED);
 	add_space(o, f->host);
 	rule_status_add(f, o);
 	json_t *checkpoints = checkpoint_status_json(f->host);
 
 	/* A full disk may refuse even the announcement of a checkpoint. */
 	if (behind && host_health(f->host).disk_full)
-		(void)json_object_set_new(checkpoints, "needs_space", json_true());
-	(void)json_object_set_new(o, "checkpoints", checkpoints);
+		field_set_flag(checkpoints, "needs_space", true);
+	field_set(o, "checkpoints", checkpoints);
 	free(p);
 	return o;
 }
@@ -433,12 +433,12 @@ json_t *tell_status(struct daemon *d)
 	}
 	o = json_pack("{s:i, s:s, s:s, s:s, s:i}", "pid", (int)getpid(), "version", PEERFS_VERSION,
 		      "name", name, "addresses", addrs, "port", (int)loop_port(d->loop));
-	(void)json_object_set_new(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
-	(void)json_object_set_new(o, "folders", list);
-	(void)json_object_set_new(o, "folders_unopened", number(unopened_count(d->unopened)));
+	field_set(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
+	field_set(o, "folders", list);
+	field_set_number(o, "folders_unopened", unopened_count(d->unopened));
 	if (d->discovery_error)
 		tell_put(o, "discovery_error", port_error_text(d->discovery_error));
-	(void)json_object_set_new(o, "handover", number(HANDOVER_FORMAT));
+	field_set_number(o, "handover", HANDOVER_FORMAT);
 	return o;
 }
 
@@ -448,13 +448,12 @@ static void add_conduct(json_t *o, struct conduct c)
 {
 	const uint64_t now = clock_usec();
 
-	(void)json_object_set_new(o, "lies", number(c.lies));
-	(void)json_object_set_new(
-		o, "barred_ms",
-		number(conduct_is_barred(&c, now) ? (c.barred_usec - now) / 1000 : 0));
-	(void)json_object_set_new(o, "slowed_ms", number(c.slowed_usec / 1000));
-	(void)json_object_set_new(o, "unreadable", json_boolean(c.unreadable));
-	(void)json_object_set_new(o, "other_wire_version", number(c.other_version));
+	field_set_number(o, "lies", c.lies);
+	field_set_number(o, "barred_ms",
+			 conduct_is_barred(&c, now) ? (c.barred_usec - now) / 1000 : 0);
+	field_set_number(o, "slowed_ms", c.slowed_usec / 1000);
+	field_set_flag(o, "unreadable", c.unreadable);
+	field_set_number(o, "other_wire_version", c.other_version);
 }
 
 /* Name the relay of a session, in place of the route that the replica knows. */
@@ -475,7 +474,7 @@ static void add_route(json_t *o, const struct picture *p, const struct node_memb
 	const char *through = "";
 
 	for (uint32_t k = 0; k < p->members_count && m->relayed; k++)
-		if (memcmp(&p->members[k].device, &m->through, sizeof(m->through)) == 0)
+		if (device_equal(&p->members[k].device, &m->through))
 			through = p->members[k].name;
 	tell_put(o, "route", m->relayed ? "relayed" : m->connected ? "direct" : "none");
 	tell_put(o, "through", through);
@@ -487,38 +486,37 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	struct loop_session s;
 	json_t *o = json_object();
 
-	(void)json_object_set_new(o, "folder", tell_text(f->name));
-	(void)json_object_set_new(o, "name", tell_text(m->name));
-	(void)json_object_set_new(o, "joined_as", tell_text(m->joined_as));
-	(void)json_object_set_new(o, "device", hex(m->device.b, sizeof(m->device.b)));
-	(void)json_object_set_new(o, "role", json_string(role_text(m->role)));
-	(void)json_object_set_new(o, "sheet", json_boolean(m->sheet));
-	(void)json_object_set_new(o, "self", json_boolean(m->self));
-	(void)json_object_set_new(o, "keeper", json_boolean(m->keeps));
-	(void)json_object_set_new(o, "silent", json_boolean(m->is_silent));
-	(void)json_object_set_new(o, "contact_ms", json_integer(m->contact_ms));
-	(void)json_object_set_new(o, "full", json_boolean(m->is_full));
-	(void)json_object_set_new(o, "connected", json_boolean(m->connected));
-	(void)json_object_set_new(o, "addresses", tell_text(m->addr));
-	(void)json_object_set_new(o, "lacks_bundles", number(m->lacks));
-	(void)json_object_set_new(o, "set_aside_bundles", number(m->aside));
-	(void)json_object_set_new(o, "fetched_bytes", number(m->fetched));
-	(void)json_object_set_new(o, "served_bytes", number(m->served));
-	(void)json_object_set_new(o, "wrong_pieces", number(m->wrong));
-	(void)json_object_set_new(o, "lan", json_boolean(m->connected && !m->far));
-	(void)json_object_set_new(o, "last_seen_ms",
-				  json_integer(m->connected || m->self
-						       ? clock_wall_ms()
-						       : loop_last_seen(d->loop, f, &m->device)));
+	field_set(o, "folder", tell_text(f->name));
+	field_set(o, "name", tell_text(m->name));
+	field_set(o, "joined_as", tell_text(m->joined_as));
+	field_set(o, "device", hex(m->device.b, sizeof(m->device.b)));
+	field_set_text(o, "role", role_text(m->role));
+	field_set_flag(o, "sheet", m->sheet);
+	field_set_flag(o, "self", m->self);
+	field_set_flag(o, "keeper", m->keeps);
+	field_set_flag(o, "silent", m->is_silent);
+	field_set_signed(o, "contact_ms", m->contact_ms);
+	field_set_flag(o, "full", m->is_full);
+	field_set_flag(o, "connected", m->connected);
+	field_set(o, "addresses", tell_text(m->addr));
+	field_set_number(o, "lacks_bundles", m->lacks);
+	field_set_number(o, "set_aside_bundles", m->aside);
+	field_set_number(o, "fetched_bytes", m->fetched);
+	field_set_number(o, "served_bytes", m->served);
+	field_set_number(o, "wrong_pieces", m->wrong);
+	field_set_flag(o, "lan", m->connected && !m->far);
+	field_set_signed(o, "last_seen_ms",
+			 m->connected || m->self ? clock_wall_ms()
+						 : loop_last_seen(d->loop, f, &m->device));
 	add_route(o, p, m);
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		if (s.path == LINK_RELAYED)
 			add_circuit(o, f, &s.relay);
-		(void)json_object_set_new(o, "address", tell_text(s.addr));
-		(void)json_object_set_new(o, "sent_bytes", number(s.sent));
-		(void)json_object_set_new(o, "received_bytes", number(s.received));
-		(void)json_object_set_new(o, "round_trip_usec", number(s.rtt_usec));
+		field_set(o, "address", tell_text(s.addr));
+		field_set_number(o, "sent_bytes", s.sent);
+		field_set_number(o, "received_bytes", s.received);
+		field_set_number(o, "round_trip_usec", s.rtt_usec);
 	}
 	return o;
 }
@@ -669,17 +667,17 @@ enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct fo
 
 	if (!e) {
 		tell_put(o, "path", path);
-		(void)json_object_set_new(o, "folder", tell_text(f->name));
-		(void)json_object_set_new(o, "type", json_string(tell_type(a.s.type)));
-		(void)json_object_set_new(o, "state", json_string(state_of(&a)));
-		(void)json_object_set_new(o, "size", number(a.here.size));
-		(void)json_object_set_new(o, "local", number(a.here.local));
-		(void)json_object_set_new(o, "conflict", json_boolean(a.conflict.seen));
-		(void)json_object_set_new(o, "conflict_copy", json_boolean(a.s.kind == SHOWN_COPY));
+		field_set(o, "folder", tell_text(f->name));
+		field_set_text(o, "type", tell_type(a.s.type));
+		field_set_text(o, "state", state_of(&a));
+		field_set_number(o, "size", a.here.size);
+		field_set_number(o, "local", a.here.local);
+		field_set_flag(o, "conflict", a.conflict.seen);
+		field_set_flag(o, "conflict_copy", a.s.kind == SHOWN_COPY);
 	}
 	if (!e && a.failed && a.here.local < a.here.size) { /* a later read found the rest */
-		(void)json_object_set_new(o, "last_failure", json_string(err_text(a.failure)));
-		(void)json_object_set_new(o, "last_failure_ms", json_integer(a.failed_ms));
+		field_set_text(o, "last_failure", err_text(a.failure));
+		field_set_signed(o, "last_failure_ms", a.failed_ms);
 	}
 	loop_put(d->loop, f);
 	if (e) {

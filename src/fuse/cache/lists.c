@@ -18,6 +18,7 @@
  *     entry, but for what the kernel itself changed
  */
 #include "fuse/cache/lists.h"
+#include "base/bisect.h"
 #include "base/hash.h"
 #include "base/room.h"
 #include <pthread.h>
@@ -125,16 +126,7 @@ bool lists_equal(const struct list *a, const struct list *b)
 
 uint32_t lists_behind(const struct list *l, uint64_t cookie)
 {
-	uint32_t low = 0, high = l->count;
-
-	while (low < high) {
-		const uint32_t mid = low + (high - low) / 2;
-		if (l->items[mid].cookie <= cookie)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return BISECT(k, l->count, l->items[k].cookie <= cookie);
 }
 
 /* ---- under the lock ---- */

@@ -188,7 +188,7 @@ static bool has_tree(const struct pasttree *t, int64_t time_ms)
 	struct past_dir root;
 	enum err e = ERR_OK;
 
-	if (thin_round_down(time_ms, THIN_DAY_MS) < hosthistory_start_ms(t->host))
+	if (thin_round_down(time_ms, DAY_MS) < hosthistory_start_ms(t->host))
 		return false;
 	past_root(&root);
 	host_lock(t->host);

@@ -37,7 +37,7 @@ uint32_t agreement_members(const struct agreement *a)
 
 bool agreement_is_self(const struct agreement *a, const struct roster_member *m)
 {
-	return memcmp(&m->device, a->self, sizeof(m->device)) == 0;
+	return device_equal(&m->device, a->self);
 }
 
 bool agreement_has_old_member(const struct agreement *a)

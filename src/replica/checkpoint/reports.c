@@ -100,7 +100,7 @@ uint64_t reports_lost(const struct reports *r)
 
 static bool is_own(const struct reports *r, const struct device_id *d)
 {
-	return memcmp(d, &r->c.device->pub, sizeof(*d)) == 0;
+	return device_equal(d, &r->c.device->pub);
 }
 
 /* ---- storing ---- */

@@ -6,6 +6,7 @@
  * to the data log, and the ranges of the database lead to the journal.
  */
 #include "replica/content/image.h"
+#include "base/bisect.h"
 #include "base/room.h"
 #include <stdlib.h>
 
@@ -37,16 +38,8 @@ static enum err append(struct overlay *o, struct extent x)
 /* Return the first range that ends after off, or NULL. */
 static const struct extent *find(const struct overlay *o, uint64_t off)
 {
-	uint32_t low = 0;
+	const uint32_t low = BISECT(k, o->count, o->at[k].off + o->at[k].len <= off);
 
-	for (uint32_t high = o->count; low < high;) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (o->at[middle].off + o->at[middle].len <= off)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low < o->count ? &o->at[low] : NULL;
 }
 

@@ -104,7 +104,7 @@ uint32_t roster_device(const struct roster *r, const struct device_id *d)
 {
 	const struct numbered_device *found = hashtable_chain(&r->by_device, device_hash(r, d));
 
-	while (found && memcmp(&found->id, d, sizeof(*d)) != 0)
+	while (found && !device_equal(&found->id, d))
 		found = found->link.next;
 	return found ? found->number : SEATS_NONE;
 }

@@ -9,9 +9,9 @@
  *  1. It has none yet.  So a member can be found by a device that has lost its cards.
  *  2. Its addresses have changed, and a member cannot read cards.  This is rate-limited.
  */
+#include "base/duration.h"
 #include "replica/members/roster_impl.h"
 
-#define DAY_MS (INT64_C(24) * 3600 * 1000)
 #define ROOM_FOR_OTHER_RECORDS 1024
 
 const struct cards *roster_cards(const struct roster *r)

@@ -92,7 +92,7 @@ bool roster_exceeds_quota(const struct roster *r, struct bytes record,
 	if ((sender && !has_used_quota(r, sender)) || member_decode(record, &m))
 		return false;
 	vector_unref(m.vec);
-	if (sender && memcmp(sender, &m.author, sizeof(m.author)) != 0)
+	if (sender && !device_equal(sender, &m.author))
 		return false;
 	hash_blake(record, &hash);
 	return has_used_quota(r, &m.author) && !roster_has(r, &hash);

@@ -18,11 +18,6 @@
 
 #define CHAIN_MAX 16 /* records after the first one */
 
-static bool same_device(const struct device_id *a, const struct device_id *b)
-{
-	return memcmp(a, b, sizeof(*a)) == 0;
-}
-
 static enum removal removal_by(const struct member_record *m)
 {
 	if (m->kind == MEMBER_REMOVE)
@@ -65,7 +60,7 @@ uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const st
 			   uint64_t inc)
 {
 	const uint32_t position =
-		same_device(d, &r->device.pub) ? find_removal(r, ROSTER_SELF) : SEATS_NONE;
+		device_equal(d, &r->device.pub) ? find_removal(r, ROSTER_SELF) : SEATS_NONE;
 
 	return roster_limit_except(r, d, born, inc,
 				   position == SEATS_NONE ? SEATS_NONE : r->order[position]);
@@ -163,9 +158,9 @@ bool roster_is_removal_notice(struct bytes message)
 static bool is_credible(const struct roster *r, struct bytes record, const struct member_record *m,
 			const struct device_id *promoted)
 {
-	const bool leaves = m->kind == MEMBER_RETIRE && same_device(&m->author, &m->subject);
+	const bool leaves = m->kind == MEMBER_RETIRE && device_equal(&m->author, &m->subject);
 	const bool admin = roster_role(r, &m->author) == ROLE_ADMIN ||
-			   (promoted && same_device(&m->author, promoted));
+			   (promoted && device_equal(&m->author, promoted));
 	struct hash hash;
 
 	if ((!admin && !leaves) || memcmp(&m->folder, &r->folder, sizeof(r->folder)) != 0) /* I1 */
@@ -189,7 +184,7 @@ enum removal roster_own_removal(const struct roster *r, struct bytes notice)
 	while (wire_roster_next(&chain, &record) && decode(record, &m)) {
 		const bool credible = is_credible(r, record, &m, promoted);
 
-		if (credible && removes(&m) && same_device(&m.subject, &r->device.pub))
+		if (credible && removes(&m) && device_equal(&m.subject, &r->device.pub))
 			return removal_by(&m);
 		subject = m.subject;
 		promoted = credible && makes_admin(&m) ? &subject : NULL;

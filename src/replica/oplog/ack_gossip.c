@@ -89,7 +89,7 @@ void ack_gossip_free(struct ack_gossip *g)
 
 static bool is_by(const struct latest *entry, const struct device_id *device)
 {
-	return memcmp(&entry->device, device, sizeof(*device)) == 0;
+	return device_equal(&entry->device, device);
 }
 
 static bool is_of_member(const struct ack_gossip *g, const struct latest *entry)

@@ -203,7 +203,7 @@ static struct counted *counted_of(struct brake *b, const struct device_id *d)
 
 	for (uint32_t k = 0; k < b->counted_count; k++) {
 		struct counted *c = &b->counted[k];
-		if (memcmp(&c->device, d, sizeof(*d)) == 0)
+		if (device_equal(&c->device, d))
 			return c;
 		if (!least || c->sum < least->sum)
 			least = c;
@@ -439,7 +439,7 @@ enum err brake_tried(struct brake *b, struct step *s, const struct bundle *of, u
 bool brake_rests(const struct brake *b, const struct device_id *d)
 {
 	for (uint32_t k = 0; k < b->resting_count; k++)
-		if (memcmp(&b->resting[k].device, d, sizeof(*d)) == 0)
+		if (device_equal(&b->resting[k].device, d))
 			return true;
 	return false;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* contacts.c - a sorted set of member ids, and the messages that keep a peer's copy current */
 #include "replica/oplog/contacts.h"
+#include "base/bisect.h"
 #include "base/room.h"
 
 static_assert(NODE_PEERS_MAX <= GOSSIP_CONTACTS_MAX, "a device can list all its sessions");
@@ -14,17 +15,7 @@ void contacts_fini(struct contacts *c)
 /* Return the index at which an id is, or would be inserted. */
 static uint32_t position(const struct contacts *c, uint64_t id)
 {
-	uint32_t low = 0, high = c->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (c->ids[middle] < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return BISECT(k, c->count, c->ids[k] < id);
 }
 
 bool contacts_has(const struct contacts *c, uint64_t id)

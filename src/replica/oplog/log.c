@@ -237,7 +237,7 @@ bool log_is_own(struct log *l, uint64_t inc, const struct device_id *self)
 {
 	struct device_id d;
 
-	return log_device(l, inc, &d) && memcmp(&d, self, sizeof(d)) == 0;
+	return log_device(l, inc, &d) && device_equal(&d, self);
 }
 
 const struct vector *log_held(const struct log *l)

@@ -20,6 +20,7 @@
  *
  * I1  unapplied has every held bundle that is not applied, in order of arrival
  */
+#include "base/bisect.h"
 #include "base/room.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/oplog/log_impl.h"
@@ -222,15 +223,8 @@ static void weigh_all(struct log *l)
 
 struct target *log_accept_target(const struct targets *all, uint64_t inc)
 {
-	uint32_t low = 0, high = all->count;
+	const uint32_t low = BISECT(k, all->count, all->at[k].inc < inc);
 
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (all->at[mid].inc < inc)
-			low = mid + 1;
-		else
-			high = mid;
-	}
 	return low < all->count && all->at[low].inc == inc ? &all->at[low] : NULL;
 }
 

@@ -217,7 +217,7 @@ bool log_dots_may(const struct log *l, const struct bundle *b, uint64_t inc, str
 	if (dot.inc == inc || bundle_tells(&b->head, dot.inc))
 		return true;
 	i = log_inc_of(l, dot.inc);
-	return i && i->trunk.inc && memcmp(&i->device, &b->head.device, sizeof(i->device)) == 0;
+	return i && i->trunk.inc && device_equal(&i->device, &b->head.device);
 }
 
 enum err log_dots_lives(struct log *l, const struct bundle *b)

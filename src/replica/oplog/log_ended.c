@@ -18,8 +18,7 @@ static bool has_successor(const struct log *l, const struct log_inc *i, const st
 	for (uint32_t k = 0; k < l->incs_count; k++) {
 		const struct log_inc *other = &l->incs[k];
 
-		if (other->depth > i->depth &&
-		    memcmp(&other->device, &i->device, sizeof(i->device)) == 0 &&
+		if (other->depth > i->depth && device_equal(&other->device, &i->device) &&
 		    vector_get(cut, other->inc))
 			return true;
 	}

@@ -261,7 +261,7 @@ enum err log_fork_recall(struct log *l, const struct bundle *b)
 
 	if (!log_base_has(l, first))
 		return ERR_OK;
-	if (own && memcmp(&own->device, &b->head.device, sizeof(own->device)) == 0) {
+	if (own && device_equal(&own->device, &b->head.device)) {
 		l->own_branch = first.inc; /* the next incarnation goes on from the trunk */
 		return ERR_OK;
 	}

@@ -18,6 +18,7 @@
  *
  * I1  while there are no more incarnations than a share in all, nothing here costs anything
  */
+#include "base/bisect.h"
 #include "base/room.h"
 #include "replica/oplog/log_impl.h"
 #include <stdlib.h>
@@ -27,16 +28,7 @@
 
 uint32_t log_incs_position(const struct log *l, uint64_t inc)
 {
-	uint32_t low = 0, high = l->incs_count;
-
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (l->incs[mid].inc < inc)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return BISECT(k, l->incs_count, l->incs[k].inc < inc);
 }
 
 struct log_inc *log_inc_of(const struct log *l, uint64_t inc)
@@ -51,11 +43,6 @@ struct tally { /* of the incarnations of a device that count */
 	uint32_t near, far; /* from there: how many within a share, and how many beyond */
 	uint32_t out; /* how many the roster limits */
 };
-
-static bool same(const struct device_id *a, const struct device_id *b)
-{
-	return memcmp(a, b, sizeof(*a)) == 0;
-}
 
 /* A record of the roster has seen it. */
 static bool granted(const struct log *l, uint64_t inc)
@@ -74,11 +61,11 @@ static struct tally count(const struct log *l, const struct device_id *d)
 	struct tally t = {0};
 
 	for (uint32_t k = 0; k < l->incs_count; k++)
-		if (same(&l->incs[k].device, d) && granted(l, l->incs[k].inc))
+		if (device_equal(&l->incs[k].device, d) && granted(l, l->incs[k].inc))
 			t.base = MAX(t.base, l->incs[k].depth);
 	for (uint32_t k = 0; k < l->incs_count; k++) {
 		const struct log_inc *i = &l->incs[k];
-		if (!i->seq || !same(&i->device, d) || granted(l, i->inc))
+		if (!i->seq || !device_equal(&i->device, d) || granted(l, i->inc))
 			continue;
 		if (limited(l, i))
 			t.out++;
@@ -94,7 +81,7 @@ uint32_t log_incs_depth(const struct log *l, const struct device_id *d, struct w
 {
 	const struct log_inc *i = log_inc_of(l, after.inc);
 
-	return i && same(&i->device, d) ? i->depth + 1 : 1;
+	return i && device_equal(&i->device, d) ? i->depth + 1 : 1;
 }
 
 void log_incs_look(struct log *l)
@@ -113,7 +100,7 @@ void log_incs_look(struct log *l)
 		const struct tally t = count(l, &d);
 		for (uint32_t m = k; m < l->incs_count; m++) {
 			struct log_inc *i = &l->incs[m];
-			if (!same(&i->device, &d))
+			if (!device_equal(&i->device, &d))
 				continue;
 			i->looked = true;
 			i->over = (t.near > LOG_SHARE || i->depth > t.base + LOG_SHARE) &&
@@ -127,7 +114,7 @@ bool log_incs_over(const struct log *l, const struct log_inc *i)
 {
 	const struct log_inc *own = log_inc_of(l, l->current);
 
-	return i->over && !(own && same(&own->device, &i->device));
+	return i->over && !(own && device_equal(&own->device, &i->device));
 }
 
 /* ---- new ones ---- */
@@ -142,7 +129,7 @@ static bool wanted(const struct log *l, const struct bundle *b, const struct log
 {
 	for (uint32_t k = 0; k < l->waiting_count; k++) {
 		const struct bundle_head *h = &l->waiting[k]->head;
-		if (!same(&h->device, &b->head.device) && names(h, p, b->head.inc))
+		if (!device_equal(&h->device, &b->head.device) && names(h, p, b->head.inc))
 			return true;
 	}
 	return granted(l, p->in.inc);
@@ -170,7 +157,7 @@ static bool room(const struct log *l, const struct bundle *b, const struct log_p
 {
 	const struct log_inc *own = log_inc_of(l, l->current);
 
-	if (l->incs_count < LOG_SHARE || (own && same(&own->device, &b->head.device)))
+	if (l->incs_count < LOG_SHARE || (own && device_equal(&own->device, &b->head.device)))
 		return true;
 	if (l->incs_count < LOG_INCARNATIONS_MAX - KEPT_BACK && within(l, b, p))
 		return true;

@@ -414,7 +414,7 @@ static enum err import_life(struct log *l, struct rd *r)
 	(void)rd_u64(&fields);
 	const struct log_inc *home = log_inc_of(l, rd_u64(&fields));
 
-	if (!home || memcmp(&home->device, &device, sizeof(device)) != 0)
+	if (!home || !device_equal(&home->device, &device))
 		return fail(ERR_MALFORMED);
 	return import_row(l, r, &row_items[ITEM_LIFE]);
 }

@@ -134,7 +134,7 @@ static bool is_written_by(struct bytes record, const struct device_id *author)
 	if (member_decode(record, &m))
 		return false;
 	vector_unref(m.vec);
-	return memcmp(&m.author, author, sizeof(*author)) == 0;
+	return device_equal(&m.author, author);
 }
 
 enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const struct peer *to,

@@ -107,7 +107,7 @@ void stable_free(struct stable *st)
 
 static bool is_self(const struct stable *st, const struct device_id *d)
 {
-	return memcmp(d, &st->c.device->pub, sizeof(*d)) == 0;
+	return device_equal(d, &st->c.device->pub);
 }
 
 static struct said *find(const struct stable *st, const struct device_id *d)
@@ -548,7 +548,7 @@ static uint64_t unacked(const struct log *l, const struct device_id *d, const st
 	for (uint32_t k = 0; k < log_incs(l); k++) {
 		const struct log_inc *i = log_inc_at(l, k);
 		uint64_t most = MIN(vector_get(a->held, i->inc), i->applied);
-		if (memcmp(&i->device, d, sizeof(*d)) == 0)
+		if (device_equal(&i->device, d))
 			sum += most - MIN(vector_get(a->acked, i->inc), most);
 	}
 	return sum;

@@ -16,10 +16,10 @@
  * I4  A round that fell short is not repeated until something has changed.
  */
 #include "replica/retention/cache.h"
+#include "base/duration.h"
 
 #define UNLIMITED (INT64_MAX / 4) /* sums of such amounts do not overflow */
 #define GAP_BYTES (3 * (int64_t)CACHE_BLOCK_BYTES) /* I2; several threads store blocks at once */
-#define SECOND UINT64_C(1000000)
 
 static int64_t amount(uint64_t bytes)
 {
@@ -180,13 +180,14 @@ void cache_round_began(struct cache *cache, uint64_t now)
 void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
 {
 	const uint64_t took =
-		MIN(now - cache->began_usec, 60 * SECOND); /* it may have been frozen */
-	const uint64_t rest = fell_short ? MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 9 * took)
-					 : MIN(4 * took, SECOND);
+		MIN(now - cache->began_usec, 60 * SECOND_USEC); /* it may have been frozen */
+	const uint64_t rest =
+		fell_short ? MAX(MIN(20 * took + SECOND_USEC / 10, 2 * SECOND_USEC), 9 * took)
+			   : MIN(4 * took, SECOND_USEC);
 
 	cache->fell_short = fell_short;
 	cache->overflowed &= fell_short;
-	cache->is_slow = took > 2 * SECOND;
+	cache->is_slow = took > 2 * SECOND_USEC;
 	cache->next_usec = MAX(now + rest, cache->refused_usec);
 }
 

@@ -515,7 +515,7 @@ static bool may_be_in_others_alert(const struct collect *c, const struct head *v
 	struct alert alert;
 
 	return !l->alone && !c->view->bad && log_device(l->log, ended->ender.inc, &ender) &&
-	       memcmp(&ender, l->self, sizeof(ender)) == 0 &&
+	       device_equal(&ender, l->self) &&
 	       reachable_lists_root(c->reachable, version->content) &&
 	       alerts_find(c->view, l->self, &alert) != ERR_NOENT;
 }

@@ -83,7 +83,7 @@ bool custody_may_change(const struct roster *roster, const struct member_record 
 			const struct device_id *self)
 {
 	if (record->kind == MEMBER_KEEP || record->kind == MEMBER_ROLE)
-		return memcmp(&record->subject, self, sizeof(*self)) == 0;
+		return device_equal(&record->subject, self);
 	return custody_removes_writer(roster, record);
 }
 

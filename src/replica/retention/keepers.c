@@ -68,7 +68,7 @@ void keepers_free(struct keepers *k)
 static struct keeper *find(const struct keepers *k, const struct device_id *d)
 {
 	for (uint32_t n = 0; n < k->count; n++)
-		if (memcmp(&k->at[n].device, d, sizeof(*d)) == 0)
+		if (device_equal(&k->at[n].device, d))
 			return &k->at[n];
 	return NULL;
 }
@@ -191,7 +191,7 @@ enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 		if (!one->yes ||
 		    (one->is_helper ? role != ROLE_HELPER : role < ROLE_WRITER)) /* I1 */
 			drop(k, one);
-		else if (memcmp(&one->device, k->c.self, sizeof(one->device)) == 0)
+		else if (device_equal(&one->device, k->c.self))
 			own = one->said;
 	}
 	*ret = memcmp(&own, &k->own, sizeof(own)) != 0   ? KEEPERS_OWN
@@ -250,7 +250,7 @@ const struct device_id *keepers_next(const struct keepers *k, uint32_t *position
 	while (*position < k->count) {
 		const struct device_id *device = &k->at[(*position)++].device;
 
-		if (memcmp(device, k->c.self, sizeof(*device)) != 0)
+		if (!device_equal(device, k->c.self))
 			return device;
 	}
 	return NULL;
@@ -368,8 +368,7 @@ static const struct ack_promise *promised(struct keepers *k, struct keeper *one)
 
 	if (!p || !has_terms(one, p) ||
 	    (k->was_helper && !stable_has_same_roster(k->c.stable, &one->device)) ||
-	    memcmp(&one->device, k->c.self, sizeof(one->device)) == 0 ||
-	    !check_promise(k, one, p) || !one->applied)
+	    device_equal(&one->device, k->c.self) || !check_promise(k, one, p) || !one->applied)
 		return NULL;
 	if (one->is_helper)
 		return is_signed(k, one, p) ? p : NULL;
@@ -384,8 +383,7 @@ static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enu
 	if (how == KEEPERS_HAS)
 		return p && !ack_excludes(p, id) &&
 		       holding_was_under(k->c.view, id, &rule, one->through);
-	return memcmp(&one->device, k->c.self, sizeof(one->device)) != 0 &&
-	       holding_is_under(k->c.view, id, &rule);
+	return !device_equal(&one->device, k->c.self) && holding_is_under(k->c.view, id, &rule);
 }
 
 enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id)

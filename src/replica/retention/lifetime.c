@@ -20,7 +20,7 @@
 
 static bool is_self(const struct lifetime *l, const struct device_id *device)
 {
-	return memcmp(device, l->self, sizeof(*device)) == 0;
+	return device_equal(device, l->self);
 }
 
 /* Return true if this device has written in another log than its current one.  It may then have

@@ -23,14 +23,13 @@
  * I2  The journal has a file's first use of each day, so a rebuilt index loses less than a day.
  */
 #include "replica/retention/working_set.h"
+#include "base/duration.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
 
-#define HOUR_MS INT64_C(3600000) /* the precision of the time of a use */
-#define DAY_MS (24 * HOUR_MS)
 #define EVICT_PAUSE_USEC (UINT64_C(10) * 1000 * 1000) /* an eviction walks the whole tree */
 #define SCAN_ROWS 256 /* in one step */
 #define SAMPLE_CHUNKS 4096 /* of a version; the rest is assumed to be like them */

@@ -86,8 +86,7 @@ static const struct peer *session_of(const struct prune *p, const struct device_
 {
 	for (uint32_t k = 0; k < spread_count(p->c.spread); k++) {
 		const struct peer *peer = spread_at(p->c.spread, k);
-		if (peer->greeted && !peer->joining &&
-		    memcmp(&peer->device, member, sizeof(*member)) == 0)
+		if (peer->greeted && !peer->joining && device_equal(&peer->device, member))
 			return peer;
 	}
 	return NULL;

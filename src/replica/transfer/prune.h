@@ -3,14 +3,14 @@
 #ifndef PRUNE_H
 #define PRUNE_H
 
+#include "base/duration.h"
 #include "codec/block_filter.h"
 #include "replica/oplog/spread.h"
 
-#define PRUNE_SECOND UINT64_C(1000000)
-#define PRUNE_PERIOD_USEC (86400 * PRUNE_SECOND) /* between two rounds that nobody suggests */
-#define PRUNE_RETRY_USEC (3600 * PRUNE_SECOND) /* until a missing list is requested again */
+#define PRUNE_PERIOD_USEC (86400 * SECOND_USEC) /* between two rounds that nobody suggests */
+#define PRUNE_RETRY_USEC (3600 * SECOND_USEC) /* until a missing list is requested again */
 /* A suggested round starts no sooner than this after the previous one, or after the start. */
-#define PRUNE_GAP_USEC (10 * PRUNE_SECOND)
+#define PRUNE_GAP_USEC (10 * SECOND_USEC)
 #define PRUNE_GAP_PER_BLOCK_USEC 5000
 
 enum prune_phase { PRUNE_IDLE, PRUNE_LISTING, PRUNE_SWEEPING };

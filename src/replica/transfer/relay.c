@@ -131,7 +131,7 @@ bool relay_on_contacts(struct relay *r, struct peer *from, const struct gossip *
 
 bool relay_route(const struct relay *r, const struct device_id *to, struct device_id *ret_through)
 {
-	if (memcmp(to, r->c.self, sizeof(*to)) == 0 || roster_role(r->c.roster, to) == ROLE_NONE)
+	if (device_equal(to, r->c.self) || roster_role(r->c.roster, to) == ROLE_NONE)
 		return false;
 	for (uint32_t k = 0; k < spread_count(r->c.spread); k++) {
 		const struct peer *p = spread_at(r->c.spread, k);

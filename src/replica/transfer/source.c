@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* source.c - see source.h */
 #include "replica/transfer/source.h"
-
-#define SECOND UINT64_C(1000000)
+#include "base/duration.h"
 
 /* Until it is known better: 100 Mbit/s nearby, 10 Mbit/s elsewhere. */
 struct source source_of(uint64_t peer, enum ratelimit_class c, bool blind, uint64_t now)
@@ -17,7 +16,7 @@ struct source source_of(uint64_t peer, enum ratelimit_class c, bool blind, uint6
 
 static uint64_t behind(const struct source *s, uint64_t before, uint32_t bytes)
 {
-	return MAX(s->rtt, before * SECOND / s->rate) + bytes * SECOND / s->rate;
+	return MAX(s->rtt, before * SECOND_USEC / s->rate) + bytes * SECOND_USEC / s->rate;
 }
 
 uint64_t source_delay(const struct source *s, uint32_t bytes, bool urgent)
@@ -59,7 +58,7 @@ struct source_ask source_ask(struct source *s, uint32_t bytes, bool urgent, uint
 
 static uint64_t rate_since(const struct source_ask *a, uint64_t given, uint64_t now)
 {
-	return MAX((given - a->given) * SECOND / MAX(now - a->at, (uint64_t)100), (uint64_t)1);
+	return MAX((given - a->given) * SECOND_USEC / MAX(now - a->at, (uint64_t)100), (uint64_t)1);
 }
 
 /* A lower rate counts only if the answer had to queue: else too little was asked. */

@@ -3,9 +3,9 @@
  */
 #include "base/escape.h"
 #include "base/format.h"
+#include "base/suggest.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
-#include "cli/term/suggest.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above */

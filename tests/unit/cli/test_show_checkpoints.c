@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_show_checkpoints.c - status reports the states of checkpoints that mounts rarely show */
-#include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
+#include "os/field.h"
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

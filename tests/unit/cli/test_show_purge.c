@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_show_purge.c - the notes about obstacles to a purge that mounts rarely show */
-#include "cli/client/field.h"
 #include "cli/status/show_purge.h"
+#include "os/field.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

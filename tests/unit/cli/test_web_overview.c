@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_web_overview.c - the page's load on a daemon, and what it claims from an old survey */
-#include "cli/client/field.h"
 #include "cli/web/web_overview.h"
+#include "os/field.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_backfill.c - a restored device gets the rows that protect blocks which only it has */
+#include "base/duration.h"
 #include "pair_steps.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
@@ -17,7 +18,6 @@
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define TICK_USEC 100000
 #define LOAD_STEPS_MAX 100000
-#define DAY_MS INT64_C(86400000)
 #define FILE_CHUNKS 4
 #define LARGE_CHUNKS 40 /* such a version has manifest nodes */
 

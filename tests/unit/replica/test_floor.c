@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_floor.c - when the logs are truncated, and what a new index has afterwards */
+#include "base/duration.h"
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -16,7 +17,6 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define SECOND UINT64_C(1000000)
-#define HOUR_MS INT64_C(3600000)
 
 static struct pair p;
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_history_range.c - a member never reports less history than it has */
+#include "base/duration.h"
 #include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -15,8 +16,6 @@
 #undef fail
 
 #define OK(call) assert_int_equal((call), ERR_OK)
-#define HOUR_MS INT64_C(3600000)
-#define DAY_MS (24 * HOUR_MS)
 #define KEEP_MS (3 * DAY_MS)
 
 static struct pair p;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_keep.c - a node's history: how long it is kept, read, and brought back */
+#include "base/duration.h"
 #include "fake_suite.h"
 #include "pair.h"
 #include "replica/tree/query/past.h"
@@ -8,9 +9,6 @@
 #include <stdlib.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
-
-#define DAY_USEC (UINT64_C(86400) * 1000 * 1000)
-#define DAY_MS (INT64_C(86400) * 1000)
 
 static uint32_t versions(struct side *s, const char *name)
 {

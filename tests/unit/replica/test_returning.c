@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_returning.c - what surrounds loading a checkpoint: unseen edits, and fetching the history */
+#include "base/duration.h"
 #include "codec/history_wire.h"
 #include "pair_steps.h"
 #include "replica/node_backfill.h"
@@ -21,7 +22,6 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define SECOND UINT64_C(1000000)
-#define DAY_MS INT64_C(86400000)
 #define VERSIONS 200 /* of about a kilobyte, so that they take several pages */
 
 static struct pair p;

@@ -14,8 +14,8 @@
 
 #define START INT64_C(1793000000000) /* the wall time of a pair's time 0 */
 #define MINUTE INT64_C(60000)
-#define HOUR THIN_HOUR_MS
-#define DAY THIN_DAY_MS
+#define HOUR HOUR_MS
+#define DAY DAY_MS
 #define MIDNIGHT (START - START % DAY + DAY)
 #define GONE (-1)
 

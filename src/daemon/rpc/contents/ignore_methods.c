@@ -4,6 +4,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
+#include "os/field.h"
 #include <inttypes.h>
 
 #define STATUS_VISITS 30000 /* entries that one status compares with the rules */
@@ -57,8 +58,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick)
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, &m);
 	unionfs_rules_end(files);
 	if (m.to_share || m.to_unshare || !m.is_complete)
-		(void)json_object_set_new(folder, "ignore_mismatches",
-					  mismatches_json(&m, STATUS_ENTRIES));
+		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
 	wr_fini(&m.entries);
 }
 

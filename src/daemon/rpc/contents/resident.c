@@ -15,6 +15,7 @@
 #include "folder/hostrebuild.h"
 #include "folder/residency.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_copies.h"
@@ -269,16 +270,6 @@ enum exits resident_keep_helper(struct daemon *d, const char *path, const char *
 
 /* ---- du, holders, why ---- */
 
-static void put(json_t *o, const char *key, uint64_t number)
-{
-	(void)json_object_set_new(o, key, json_integer((json_int_t)number));
-}
-
-static void put_flag(json_t *o, const char *key, bool is)
-{
-	(void)json_object_set_new(o, key, json_boolean(is));
-}
-
 static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 			    struct folders_say *say)
 {
@@ -296,8 +287,8 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 	tell_put(o, "path", path);
 	tell_put(o, "folder", p->f->name);
 	tell_put(o, "type", tell_type(p->s.type));
-	put(o, "copies_wanted", p->keeping.wanted);
-	put(o, "keepers_silent", p->keeping.silent);
+	field_set_number(o, "copies_wanted", p->keeping.wanted);
+	field_set_number(o, "keepers_silent", p->keeping.silent);
 	*ret = o;
 	return EXIT_DONE;
 }
@@ -311,7 +302,7 @@ enum exits resident_survey(struct daemon *d, const char *path, bool with_space, 
 	if (p)
 		x = survey_of(p, path, ret, say);
 	if (p && !x && with_space && inode_equal(p->s.id, INODE_ROOT))
-		(void)json_object_set_new(*ret, "space", space_json(d, p->f));
+		field_set(*ret, "space", space_json(d, p->f));
 	spot_free(d, p);
 	return x;
 }
@@ -337,7 +328,7 @@ static bool add_holders(struct spot_of *p, const struct version_of *v, json_t *h
 	bool any = false;
 
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
-		const bool author = v->is && memcmp(&m->device, &v->device, sizeof(m->device)) == 0;
+		const bool author = v->is && device_equal(&m->device, &v->device);
 		host_lock(p->f->host);
 		const enum node_holds h = node_holds(host_node(p->f->host), file_of(p), &m->device);
 		host_unlock(p->f->host);
@@ -369,7 +360,7 @@ static void add_aside(struct spot_of *p, json_t *blocks)
 		if (m->self && m->role < ROLE_WRITER)
 			add_block(blocks, "role", role_text(m->role));
 		for (const struct node_aside *a = at; a < at + count; a++)
-			if (memcmp(&a->device, &m->device, sizeof(m->device)) == 0 &&
+			if (device_equal(&a->device, &m->device) &&
 			    (a->why == ASIDE_BRAKE || !a->is_rejected))
 				add_block(blocks, a->why == ASIDE_BRAKE ? "brake" : "quarantine",
 					  m->name);
@@ -400,19 +391,19 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 		   failed = node_last_failure(n, p->s.id, &failure, &failed_ms);
 	host_unlock(p->f->host);
 	tell_put(o, "pin", h.pinned_itself ? "keep" : h.pinned ? "inherited" : "auto");
-	put_flag(o, "kept_here", h.kept);
-	put_flag(o, "pushed", pushed);
+	field_set_flag(o, "kept_here", h.kept);
+	field_set_flag(o, "pushed", pushed);
 	if (failed) {
 		tell_put(o, "last_failure", err_text(failure));
-		put(o, "last_failure_ms", (uint64_t)failed_ms);
+		field_set_number(o, "last_failure_ms", (uint64_t)failed_ms);
 	}
 	if (!v->is)
 		return;
 	tell_put(o, "author", v->author);
-	put(o, "modified_ms", (uint64_t)MAX(v->mtime_ns / 1000000, 0));
-	(void)json_object_set_new(o, "version",
-				  json_sprintf("%016llx-%llu", (unsigned long long)v->dot.inc,
-					       (unsigned long long)v->dot.op));
+	field_set_number(o, "modified_ms", (uint64_t)MAX(v->mtime_ns / 1000000, 0));
+	field_set(o, "version",
+		  json_sprintf("%016llx-%llu", (unsigned long long)v->dot.inc,
+			       (unsigned long long)v->dot.op));
 }
 
 static void add_why(struct spot_of *p, json_t *o)
@@ -447,9 +438,9 @@ static void add_why(struct spot_of *p, json_t *o)
 		if (all[k].is)
 			add_block(blocks, all[k].what, "");
 	add_aside(p, blocks);
-	(void)json_object_set_new(o, "holders", holders);
-	(void)json_object_set_new(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
-	(void)json_object_set_new(o, "blocks", blocks);
+	field_set(o, "holders", holders);
+	field_set(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
+	field_set(o, "blocks", blocks);
 }
 
 static uint64_t number_in(const json_t *o, const char *key)
@@ -463,8 +454,7 @@ static void add_cache_limit(struct daemon *d, struct spot_of *p, json_t *o)
 	const uint64_t limit = host_policy(p->f->host).cache_size;
 	const uint64_t absent = number_in(json_object_get(o, "absent"), "bytes");
 	const char *pin = json_string_value(json_object_get(o, "pin"));
-	const bool is_held =
-		json_is_true(json_object_get(o, "kept_here")) || (pin && strcmp(pin, "auto") != 0);
+	const bool is_held = field_flag(o, "kept_here") || (pin && strcmp(pin, "auto") != 0);
 	json_t *blocks = json_object_get(o, "blocks");
 	struct files_space files;
 
@@ -479,7 +469,7 @@ static void add_cache_limit(struct daemon *d, struct spot_of *p, json_t *o)
 
 	if (number_in(space, "current") + number_in(space, "history") + absent > limit)
 		add_block(blocks, "cache full", "");
-	(void)json_object_set_new(o, "space", space);
+	field_set(o, "space", space);
 }
 
 static void add_older_version(const struct spot_of *p, const char *path, json_t *o)
@@ -510,7 +500,7 @@ static json_t *ignored_json(const struct mount_why *w)
 
 	if (r->file) {
 		tell_put(o, "file", r->file);
-		put(o, "line", r->line);
+		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
 	}
 	return o;
@@ -529,7 +519,7 @@ enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct
 		*ret = json_object();
 		tell_put(*ret, "path", path);
 		tell_put(*ret, "folder", f->name);
-		(void)json_object_set_new(*ret, "health", health_json(d, f));
+		field_set(*ret, "health", health_json(d, f));
 		loop_put(d->loop, f);
 	} else {
 		x = spot_in(d, f, rest, &p, say);
@@ -541,10 +531,10 @@ enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct
 		add_cache_limit(d, p, *ret);
 		add_older_version(p, path, *ret);
 		add_faulty(d, p, json_object_get(*ret, "blocks"));
-		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
+		field_set(*ret, "health", health_json(d, p->f));
 	}
 	if (!x)
-		(void)json_object_set_new(*ret, "ignored", ignored_json(&why));
+		field_set(*ret, "ignored", ignored_json(&why));
 	spot_free(d, p);
 	return x;
 }
@@ -807,8 +797,7 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 			 healing, "after", digits, "pieces", (json_int_t)s.pieces, "bytes",
 			 (json_int_t)s.bytes, "found", (json_int_t)s.damaged, "left",
 			 (json_int_t)p->keeping.damaged, "files", survey_json(&files));
-	(void)json_object_set_new(*ret, "store_damaged",
-				  json_boolean(aside_state(f->store) == ASIDE_DAMAGED));
+	field_set_flag(*ret, "store_damaged", aside_state(f->store) == ASIDE_DAMAGED);
 	spot_free(d, p);
 	return EXIT_DONE;
 }
@@ -840,8 +829,8 @@ static void add_copies(struct spot_of *p, json_t *o, bool quick)
 		(void)!survey(p->f->host, &p->s, &s);
 	json_decref(s.damaged_paths);
 	if (s.whole) {
-		put(o, "size", s.all.bytes);
-		put(o, "local", survey_local(&s));
+		field_set_number(o, "size", s.all.bytes);
+		field_set_number(o, "local", survey_local(&s));
 	}
 	const bool counted = s.whole,
 		   safe = !s.single.files && (has_two || (counted && s.copies && k->current));
@@ -854,15 +843,14 @@ static void add_copies(struct spot_of *p, json_t *o, bool quick)
 	s.copies = s.whole ? MAX(MIN(s.copies, k->current), k->complete) : k->complete;
 	for (uint32_t i = 0; i < p->count; i++)
 		admins += p->members[i].role == ROLE_ADMIN; /* a recovery key is one too */
-	(void)json_object_set_new(
-		o, "safety",
-		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o, s:b, s:b, s:o, s:i}",
-			  "copies", (int)s.copies, "copies_wanted", (int)k->wanted, "keepers",
-			  (int)k->keepers, "whole", s.whole, "only_here_files",
-			  (json_int_t)s.only_here.files, "only_here_bytes",
-			  (json_int_t)s.only_here.bytes, "unkept", survey_unkept_json(&s),
-			  "needs_keeper", unassigned, "no_holder_paths", lost, "safe", safe,
-			  "counted", counted, "only_on", only_on, "admins", (int)admins));
+	field_set(o, "safety",
+		  json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o, s:b, s:b, s:o, s:i}",
+			    "copies", (int)s.copies, "copies_wanted", (int)k->wanted, "keepers",
+			    (int)k->keepers, "whole", s.whole, "only_here_files",
+			    (json_int_t)s.only_here.files, "only_here_bytes",
+			    (json_int_t)s.only_here.bytes, "unkept", survey_unkept_json(&s),
+			    "needs_keeper", unassigned, "no_holder_paths", lost, "safe", safe,
+			    "counted", counted, "only_on", only_on, "admins", (int)admins));
 }
 
 static void add_safety(struct spot_of *p, json_t *o, bool quick)
@@ -870,25 +858,25 @@ static void add_safety(struct spot_of *p, json_t *o, bool quick)
 	const struct node_keeping *k = &p->keeping;
 
 	add_copies(p, o, quick);
-	(void)json_object_set_new(o, "databases", databases_json(p->f->host));
-	put_flag(o, "keeps", k->keeps);
-	put_flag(o, "has_promise", k->has_promise);
-	put_flag(o, "was_keeping_helper", k->was_keeping_helper);
-	put_flag(o, "no_room", k->no_room);
+	field_set(o, "databases", databases_json(p->f->host));
+	field_set_flag(o, "keeps", k->keeps);
+	field_set_flag(o, "has_promise", k->has_promise);
+	field_set_flag(o, "was_keeping_helper", k->was_keeping_helper);
+	field_set_flag(o, "no_room", k->no_room);
 	tell_put(o, "streaming",
 		 k->streaming == CACHE_STREAMS_SIZE   ? "cache_size"
 		 : k->streaming == CACHE_STREAMS_DISK ? "keep_free"
 						      : "");
-	put_flag(o, "fetching", k->fetching || k->errands);
-	put_flag(o, "pins", k->pins);
-	put(o, "pieces_awaited", k->wants);
-	put(o, "files_lacking", k->lacking);
-	(void)json_object_set_new(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
-	put(o, "working_set_unavailable", k->used_unavailable);
-	put(o, "working_set_no_space", k->used_no_space);
-	put(o, "pieces_damaged", k->damaged);
-	put(o, "evicted_bytes", k->evicted);
-	put(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
+	field_set_flag(o, "fetching", k->fetching || k->errands);
+	field_set_flag(o, "pins", k->pins);
+	field_set_number(o, "pieces_awaited", k->wants);
+	field_set_number(o, "files_lacking", k->lacking);
+	field_set(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
+	field_set_number(o, "working_set_unavailable", k->used_unavailable);
+	field_set_number(o, "working_set_no_space", k->used_no_space);
+	field_set_number(o, "pieces_damaged", k->damaged);
+	field_set_number(o, "evicted_bytes", k->evicted);
+	field_set_number(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
 }
 
 static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer)
@@ -903,8 +891,8 @@ static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer
 	if (p->s.type != TYPE_DIR && !json_object_get(sums, "in_bucket"))
 		return;
 	tell_put(answer, "state", residency_state(r));
-	put(answer, "size", r.size);
-	put(answer, "local", r.local);
+	field_set_number(answer, "size", r.size);
+	field_set_number(answer, "local", r.local);
 	if (p->s.type == TYPE_DIR)
 		(void)json_object_set(answer, "files", json_object_get(sums, "files"));
 }
@@ -924,7 +912,7 @@ enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
 		x = tell_path(d, path, ret, say);
 	if (!x) {
 		add_sums(p, sums, *ret);
-		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
+		field_set(*ret, "health", health_json(d, p->f));
 	}
 	json_decref(sums);
 	spot_free(d, p);
@@ -946,8 +934,8 @@ void resident_add_safety(struct daemon *d, json_t *status, bool quick)
 			add_safety(p, o, quick);
 			health_add(d, p->f, o);
 			guard_add_status(p->f, o);
-			(void)json_object_set_new(
-				o, "space", quick ? space_last_json(d, p->f) : space_json(d, p->f));
+			field_set(o, "space",
+				  quick ? space_last_json(d, p->f) : space_json(d, p->f));
 		}
 		spot_free(d, p);
 	}

@@ -22,6 +22,7 @@
 #include "folder/hosthistory.h"
 #include "folder/hostjournal.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_lists.h"
@@ -62,11 +63,6 @@ struct run {
 	bool has_waited; /* for acknowledgements */
 	json_t *answer;
 };
-
-static void put(json_t *object, const char *key, uint64_t number)
-{
-	(void)json_object_set_new(object, key, json_integer((json_int_t)number));
-}
 
 static bool wait_for(struct run *run, uint64_t ms, bool (*test)(void *run))
 {
@@ -131,7 +127,7 @@ static json_t *blockers_json(struct node *n, bool of_answer)
 		int64_t since_ms = 0;
 
 		for (const struct collect_blocker *b = blockers; b < blockers + blocking; b++) {
-			if (memcmp(&b->device, &m->device, sizeof(m->device)) != 0)
+			if (!device_equal(&b->device, &m->device))
 				continue;
 			why = b->connected ? "behind" : "absent";
 			since_ms = b->since_ms;
@@ -151,7 +147,7 @@ static void put_unreadable(json_t *object, struct node *n, const struct collect_
 {
 	char path[PATH_MAX];
 
-	put(object, "unreadable", result->bytes[COLLECT_PREDECESSOR]);
+	field_set_number(object, "unreadable", result->bytes[COLLECT_PREDECESSOR]);
 	if (result->bytes[COLLECT_PREDECESSOR] &&
 	    !view_path(node_view(n), result->unreadable_file, path, sizeof(path)))
 		tell_put(object, "unreadable_file", path + 1);
@@ -165,18 +161,18 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	struct node_lists_report lists;
 
 	node_lists_report(n, &lists);
-	put(object, "retention", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED]);
-	put(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
-	put(object, "clock", bytes[COLLECT_CLOCK]);
-	put(object, "conflicts", bytes[COLLECT_BASE]);
-	put(object, "held_changes", bytes[COLLECT_HELD]);
-	put(object, "mass_changes", bytes[COLLECT_ALERT]);
-	put(object, "open", bytes[COLLECT_OPEN]);
-	put(object, "unread", bytes[COLLECT_UNREAD]);
-	(void)json_object_set_new(object, "awaits_history", json_boolean(result->lacks_history));
+	field_set_number(object, "retention", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED]);
+	field_set_number(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
+	field_set_number(object, "clock", bytes[COLLECT_CLOCK]);
+	field_set_number(object, "conflicts", bytes[COLLECT_BASE]);
+	field_set_number(object, "held_changes", bytes[COLLECT_HELD]);
+	field_set_number(object, "mass_changes", bytes[COLLECT_ALERT]);
+	field_set_number(object, "open", bytes[COLLECT_OPEN]);
+	field_set_number(object, "unread", bytes[COLLECT_UNREAD]);
+	field_set_flag(object, "awaits_history", result->lacks_history);
 	put_unreadable(object, n, result);
-	(void)json_object_set_new(object, "members", blockers_json(n, of_answer));
-	(void)json_object_set_new(object, "needs_admin", json_boolean(lists.needs_admin));
+	field_set(object, "members", blockers_json(n, of_answer));
+	field_set_flag(object, "needs_admin", lists.needs_admin);
 	return object;
 }
 
@@ -202,14 +198,14 @@ static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, ui
 	uint64_t left = stored;
 
 	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-		put(object, parts[i].key, MIN(parts[i].bytes, left));
+		field_set_number(object, parts[i].key, MIN(parts[i].bytes, left));
 		left -= MIN(parts[i].bytes, left);
 	}
 	const uint64_t garbage = MIN(bytes[COLLECT_GARBAGE] + bytes[COLLECT_UNREAD], left);
 
-	put(object, "garbage", garbage + dead);
-	put(object, "unclassified", left - garbage);
-	put(object, "only_copy", bytes[COLLECT_UNCOPIED]);
+	field_set_number(object, "garbage", garbage + dead);
+	field_set_number(object, "unclassified", left - garbage);
+	field_set_number(object, "only_copy", bytes[COLLECT_UNCOPIED]);
 }
 
 json_t *space_last_json(const struct daemon *d, struct folder *f)
@@ -224,21 +220,22 @@ json_t *space_last_json(const struct daemon *d, struct folder *f)
 	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(f->host));
 
 	node_collect_report(n, &report);
-	(void)json_object_set_new(object, "retained", retained_json(n, &report.last, false));
+	field_set(object, "retained", retained_json(n, &report.last, false));
 	host_unlock(f->host);
 	const uint64_t live = packs.allocated - packs.dead; /* with the blocks' headers */
 	const uint64_t headers = (report.last.blocks - report.last.freed_blocks) * PACK_HEAD;
 	const uint64_t stored = live - MIN(live, headers);
 
 	put_packs(object, report.last.bytes, stored, packs.dead);
-	(void)json_object_set_new(object, "helper", json_boolean(is_helper));
-	put(object, "metadata", files.metadata + live - stored);
-	put(object, "recent_writes", files.data);
-	put(object, "ignored", files.ignored);
-	put(object, "reserve", files.reserve);
-	put(object, "total",
-	    packs.allocated + files.metadata + files.data + files.ignored + files.reserve);
-	put(object, "measured_ms", (uint64_t)MAX(report.ended_ms, 0));
+	field_set_flag(object, "helper", is_helper);
+	field_set_number(object, "metadata", files.metadata + live - stored);
+	field_set_number(object, "recent_writes", files.data);
+	field_set_number(object, "ignored", files.ignored);
+	field_set_number(object, "reserve", files.reserve);
+	field_set_number(object, "total",
+			 packs.allocated + files.metadata + files.data + files.ignored +
+				 files.reserve);
+	field_set_number(object, "measured_ms", (uint64_t)MAX(report.ended_ms, 0));
 	return object;
 }
 
@@ -338,7 +335,7 @@ json_t *space_json(const struct daemon *d, struct folder *f)
 	json_t *space = space_last_json(d, f);
 
 	if (erasure)
-		(void)json_object_set_new(space, "retained_if_erased", erasure);
+		field_set(space, "retained_if_erased", erasure);
 	return space;
 }
 
@@ -428,8 +425,8 @@ static void put_metadata(struct run *run, const char *journal_key, const char *i
 	struct files_space space;
 
 	if (!host_space(run->folder->host, &space))
-		put(run->answer, journal_key, space.journal_bytes);
-	put(run->answer, index_key, footprint_index_size(run->folder->store));
+		field_set_number(run->answer, journal_key, space.journal_bytes);
+	field_set_number(run->answer, index_key, footprint_index_size(run->folder->store));
 }
 
 /* The result says why a checkpoint cannot be made, so a refusal is no error here. */
@@ -444,7 +441,7 @@ static void begin_checkpoint(struct run *run, const struct space_request *reques
 		run->phase = PHASE_DONE;
 		return;
 	}
-	(void)json_object_set_new(run->answer, "checkpoints_before", checkpoint_status_json(h));
+	field_set(run->answer, "checkpoints_before", checkpoint_status_json(h));
 	run->floor = floor_of(h);
 	(void)!host_step(h, &ev);
 	(void)checkpoint_status_progress(h, &run->mark);
@@ -525,8 +522,7 @@ static struct collect_report put_retained(struct run *run)
 	host_lock(h);
 	node_collect_answer(host_node(h), &report);
 	if (!report.skipped)
-		(void)json_object_set_new(run->answer, "retained",
-					  retained_json(host_node(h), &report.last, true));
+		field_set(run->answer, "retained", retained_json(host_node(h), &report.last, true));
 	host_unlock(h);
 	return report;
 }
@@ -573,10 +569,10 @@ static enum err start(struct run *run, const struct space_request *request)
 		return ERR_OK;
 	(void)host_settle(h, CALL_MS); /* members can acknowledge only what is published */
 	if (!run->has_waited) {
-		(void)json_object_set_new(run->answer, "returned_before",
-					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
+		field_set_signed(run->answer, "returned_before",
+				 reclaim_usage(host_reclaimer(h)).returned);
 		put_metadata(run, "journal_before", "index_before");
-		put(run->answer, "data_log_freed", free_data_log(h, request));
+		field_set_number(run->answer, "data_log_freed", free_data_log(h, request));
 	}
 	note_erased(h, request);
 	const enum err e = host_step(h, &ev);
@@ -601,8 +597,9 @@ static enum err put_round(struct run *run)
 {
 	const struct collect_report report = put_retained(run);
 
-	put(run->answer, "versions", report.last.expired_versions);
-	put(run->answer, "garbage", report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
+	field_set_number(run->answer, "versions", report.last.expired_versions);
+	field_set_number(run->answer, "garbage",
+			 report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
 	return report.skipped ? ERR_AGAIN : ERR_OK;
 }
 
@@ -702,33 +699,32 @@ static void put_end(const struct daemon *d, struct run *run)
 	struct host *h = run->folder->host;
 	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(h));
 
-	(void)json_object_set_new(run->answer, "returned", json_integer(packs.returned));
+	field_set_signed(run->answer, "returned", packs.returned);
 	if (run->phase == PHASE_ACKS || run->phase == PHASE_LISTS)
 		tell_put(run->answer, "waits_for", run->phase == PHASE_ACKS ? "acks" : "lists");
 	if (run->phase == PHASE_CHECKPOINT)
 		tell_put(run->answer, "waits_for",
 			 run->awaits_members ? "checkpoint" : "truncation");
 	if (run->phase != PHASE_DONE) {
-		(void)json_object_set_new(
-			run->answer, "next",
-			json_pack("{s:i, s:b, s:I, s:I, s:I, s:I}", "phase", (int)run->phase,
-				  "waited", run->has_waited, "ticket", (json_int_t)run->ticket,
-				  "mark", (json_int_t)run->mark, "floor", (json_int_t)run->floor,
-				  "opened", (json_int_t)run->folder->opened_usec));
+		field_set(run->answer, "next",
+			  json_pack("{s:i, s:b, s:I, s:I, s:I, s:I}", "phase", (int)run->phase,
+				    "waited", run->has_waited, "ticket", (json_int_t)run->ticket,
+				    "mark", (json_int_t)run->mark, "floor", (json_int_t)run->floor,
+				    "opened", (json_int_t)run->folder->opened_usec));
 		return;
 	}
-	put(run->answer, "dead", packs.dead);
-	(void)json_object_set_new(run->answer, "checkpoints", checkpoint_status_json(h));
+	field_set_number(run->answer, "dead", packs.dead);
+	field_set(run->answer, "checkpoints", checkpoint_status_json(h));
 	host_lock(h);
 	tell_put(run->answer, "role", role_text(node_role(host_node(h), &d->device.pub)));
 	host_unlock(h);
 	const enum removal removal = loop_own_removal(d->loop, run->folder);
 
-	(void)json_object_set_new(run->answer, "revoked", json_boolean(removal == REMOVAL_REVOKED));
-	(void)json_object_set_new(run->answer, "retired", json_boolean(removal == REMOVAL_RETIRED));
+	field_set_flag(run->answer, "revoked", removal == REMOVAL_REVOKED);
+	field_set_flag(run->answer, "retired", removal == REMOVAL_RETIRED);
 	/* host_health() shrinks the reserve to fit the smaller store, so it precedes the sizes. */
-	(void)json_object_set_new(run->answer, "disk_full", json_boolean(host_health(h).disk_full));
-	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));
+	field_set_flag(run->answer, "disk_full", host_health(h).disk_full);
+	field_set(run->answer, "space", space_json(d, run->folder));
 }
 
 /* Read the position of the client.  After a restart of the daemon, it starts again. */
@@ -744,7 +740,7 @@ static struct run run_of(struct folder *f, const json_t *next)
 			    .ticket = (uint64_t)json_integer_value(json_object_get(next, "ticket")),
 			    .mark = (uint32_t)json_integer_value(json_object_get(next, "mark")),
 			    .floor = (uint64_t)json_integer_value(json_object_get(next, "floor")),
-			    .has_waited = is_valid && json_is_true(json_object_get(next, "waited")),
+			    .has_waited = is_valid && field_flag(next, "waited"),
 			    .answer = json_object()};
 }
 

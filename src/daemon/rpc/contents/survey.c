@@ -4,6 +4,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostbucket.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_copies.h"
 #include "replica/node_salvage.h"
 
@@ -200,7 +201,7 @@ json_t *survey_unkept_json(const struct survey *s)
 	json_t *o = json_object();
 
 	for (size_t i = 0; i < UNKEPT_CLASSES; i++)
-		(void)json_object_set_new(o, keys[i], sum_json(s->unkept[i]));
+		field_set(o, keys[i], sum_json(s->unkept[i]));
 	return o;
 }
 
@@ -232,8 +233,8 @@ json_t *survey_json(struct survey *s)
 		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
 		survey_unkept_json(s));
 
-	(void)json_object_set_new(o, "single_copy", sum_json(s->single));
+	field_set(o, "single_copy", sum_json(s->single));
 	if (s->in_bucket.files)
-		(void)json_object_set_new(o, "in_bucket", sum_json(s->in_bucket));
+		field_set(o, "in_bucket", sum_json(s->in_bucket));
 	return o;
 }

@@ -7,6 +7,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/bucket_claim.h"
 #include "folder/hostbucket.h"
+#include "os/field.h"
 
 #define WAIT_MS 500 /* the longest wait of one call */
 #define REST_MS 5
@@ -49,13 +50,12 @@ static json_t *facts_json(const struct hostbucket_status *s)
 		"skipped_object", s->skipped[0] ? s->skipped : NULL);
 
 	for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
-		(void)json_object_set_new(object, numbers[i].key,
-					  json_integer((json_int_t)numbers[i].value));
+		field_set_number(object, numbers[i].key, numbers[i].value);
 	if (!s->error)
 		return object;
 	tell_put(object, "error", error_name(s));
 	tell_put(object, "problem", s->problem[0] ? s->problem : err_text(s->error));
-	(void)json_object_set_new(object, "failing_since_ms", json_integer(s->failing_since_ms));
+	field_set_signed(object, "failing_since_ms", s->failing_since_ms);
 	return object;
 }
 
@@ -64,7 +64,7 @@ void bucket_methods_add_facts(struct host *h, json_t *object)
 	const struct hostbucket_status status = hostbucket_status(h);
 
 	if (status.state != HOSTBUCKET_NONE)
-		(void)json_object_set_new(object, "bucket", facts_json(&status));
+		field_set(object, "bucket", facts_json(&status));
 }
 
 static json_t *folder_json(const struct folder *f)
@@ -195,7 +195,7 @@ enum exits bucket_methods_set(struct daemon *d, const struct bucket_methods_requ
 	bucket_claim_name(files_local(host_files(f->host))->store_id, name);
 	x = reply(d, f, x, ret);
 	if (!x && request->check)
-		(void)json_object_set_new(*ret, "claim", json_string(name));
+		field_set_text(*ret, "claim", name);
 	return x;
 }
 
@@ -308,7 +308,7 @@ enum exits bucket_methods_wait(struct daemon *d, const char *folder, json_t **re
 	const bool done = host_wait(f->host, limits, are_transfers_over, &w);
 
 	(void)reply(d, f, EXIT_DONE, ret);
-	(void)json_object_set_new(*ret, "done", json_boolean(done));
+	field_set_flag(*ret, "done", done);
 	return EXIT_DONE;
 }
 

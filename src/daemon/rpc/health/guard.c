@@ -5,6 +5,7 @@
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/tell.h"
+#include "os/field.h"
 #include "replica/node_guard.h"
 #include <stdlib.h>
 
@@ -14,7 +15,7 @@ static const char *name_of(const struct node_member *members, uint32_t count,
 			   const struct device_id *d)
 {
 	for (uint32_t k = 0; k < count; k++)
-		if (memcmp(&members[k].device, d, sizeof(*d)) == 0)
+		if (device_equal(&members[k].device, d))
 			return members[k].name;
 	return "";
 }
@@ -44,8 +45,7 @@ static void name_cause(struct node *n, const struct node_member *members, uint32
 	if (!id || !ids_unhex(id, d.b, sizeof(d.b)))
 		return;
 	node_guard_peer(n, &d, &peer);
-	(void)json_object_set_new(holder, "author",
-				  tell_text(name_of(members, count, &peer.cause)));
+	field_set(holder, "author", tell_text(name_of(members, count, &peer.cause)));
 }
 
 void guard_add_status(struct folder *f, json_t *status)
@@ -73,7 +73,7 @@ void guard_add_status(struct folder *f, json_t *status)
 	for (size_t k = 0; k < json_array_size(holders); k++)
 		name_cause(n, members, count, json_array_get(holders, k));
 	host_unlock(f->host);
-	(void)json_object_set_new(status, "alerts", list);
+	field_set(status, "alerts", list);
 	free(members);
 }
 
@@ -108,7 +108,7 @@ static json_t *list_json(const struct revert_list *l)
 
 		tell_put(o, "path", l->at[k].path);
 		if (l->at[k].reason != REVERT_RESTORED)
-			(void)json_object_set_new(o, "why", json_string(reasons[l->at[k].reason]));
+			field_set_text(o, "why", reasons[l->at[k].reason]);
 		(void)json_array_append_new(paths, o);
 	}
 	return json_pack("{s:I, s:o}", "count", (json_int_t)l->count, "paths", paths);
@@ -128,14 +128,12 @@ static enum err undo(struct folder *f, const struct alert *alert, json_t *result
 	if (!e) {
 		const struct revert_result *r = revert_result(revert);
 
-		(void)json_object_set_new(result, "restored", list_json(&r->restored));
-		(void)json_object_set_new(result, "brought_back", list_json(&r->brought_back));
-		(void)json_object_set_new(result, "reverted", list_json(&r->reverted));
-		(void)json_object_set_new(result, "left", list_json(&r->left));
-		(void)json_object_set_new(result, "unchanged",
-					  json_integer((json_int_t)r->unchanged));
-		(void)json_object_set_new(result, "earlier_changes",
-					  json_integer((json_int_t)alert->changes - 1));
+		field_set(result, "restored", list_json(&r->restored));
+		field_set(result, "brought_back", list_json(&r->brought_back));
+		field_set(result, "reverted", list_json(&r->reverted));
+		field_set(result, "left", list_json(&r->left));
+		field_set_number(result, "unchanged", r->unchanged);
+		field_set_signed(result, "earlier_changes", (json_int_t)alert->changes - 1);
 	}
 	revert_free(revert);
 	return e;
@@ -165,8 +163,7 @@ enum exits guard_decide(struct folder *f, const struct node_member *author, bool
 				      "and run the command again; it continues where it stopped",
 				      verb, f->name, err_text(e));
 	if (accept)
-		(void)json_object_set_new(result, "dismissed",
-					  json_integer((json_int_t)alert.changes));
+		field_set_number(result, "dismissed", alert.changes);
 	return EXIT_DONE;
 }
 

@@ -7,15 +7,11 @@
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosterase.h"
+#include "os/field.h"
 #include "os/watchers.h"
 #include "replica/node_open_files.h"
 #include "replica/node_purge.h"
 #include "store/aside.h"
-
-static void put_flag(json_t *object, const char *key, bool value)
-{
-	(void)json_object_set_new(object, key, json_boolean(value));
-}
 
 static void put_error(json_t *object, const char *key, enum err e)
 {
@@ -97,9 +93,9 @@ static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 	if (waits_for_ignored)
 		hosterase_visit_ignored(host, list_ignored_files, &list);
 	if (json_array_size(list.files))
-		(void)json_object_set_new(object, "open_files",
-					  json_pack("{s:b, s:b, s:O}", "awaited", is_awaited,
-						    "more", list.has_more, "files", list.files));
+		field_set(object, "open_files",
+			  json_pack("{s:b, s:b, s:O}", "awaited", is_awaited, "more", list.has_more,
+				    "files", list.files));
 	json_decref(list.files);
 }
 
@@ -109,23 +105,23 @@ static void add_store(struct host *host, json_t *object)
 	const enum aside_state damage = aside_state(host_store(host));
 
 	if (health.stop)
-		(void)json_object_set_new(object, "stopped", stop_json(&health));
+		field_set(object, "stopped", stop_json(&health));
 	if (health.disk_full) /* another program may have filled it while the folder was idle */
 		watchers_signal();
-	put_flag(object, "disk_full", health.disk_full);
-	put_flag(object, "store_damaged", damage != ASIDE_INTACT);
-	put_flag(object, "repair_incomplete", damage == ASIDE_INCOMPLETE);
+	field_set_flag(object, "disk_full", health.disk_full);
+	field_set_flag(object, "store_damaged", damage != ASIDE_INTACT);
+	field_set_flag(object, "repair_incomplete", damage == ASIDE_INCOMPLETE);
 	put_error(object, "ignored_error", health.private_error);
 	put_error(object, "index_error", health.index_error);
 	put_error(object, "seal_error",
 		  health.seal_error == ERR_AGAIN ? ERR_OK : health.seal_error);
-	put_flag(object, "seal_waiting", health.seal_error == ERR_AGAIN);
+	field_set_flag(object, "seal_waiting", health.seal_error == ERR_AGAIN);
 	json_t *edit = health.seal_error == ERR_AGAIN ? waiting_edits_json(host) : NULL;
 
 	if (edit)
-		(void)json_object_set_new(object, "waiting_edit", edit);
+		field_set(object, "waiting_edit", edit);
 	add_open_files(host, health.withholds, object);
-	put_flag(object, "logs_to_journal", report_uses_journal());
+	field_set_flag(object, "logs_to_journal", report_uses_journal());
 }
 
 static void add_policy(struct host *host, json_t *object)
@@ -136,13 +132,12 @@ static void add_policy(struct host *host, json_t *object)
 
 	for (size_t i = 0; i < RATELIMIT_CLASSES; i++)
 		limited |= policy.up[i] || policy.down[i];
-	put_flag(object, "paused", policy.paused);
-	put_flag(object, "rate_limited", limited);
-	(void)json_object_set_new(object, "cache_size",
-				  json_integer((json_int_t)policy.cache_size));
-	put_flag(object, "cache_full",
-		 policy.cache_size && !host_space(host, &space) &&
-			 space.pack_bytes > policy.cache_size);
+	field_set_flag(object, "paused", policy.paused);
+	field_set_flag(object, "rate_limited", limited);
+	field_set_number(object, "cache_size", policy.cache_size);
+	field_set_flag(object, "cache_full",
+		       policy.cache_size && !host_space(host, &space) &&
+			       space.pack_bytes > policy.cache_size);
 }
 
 void health_add(struct daemon *d, struct folder *f, json_t *object)
@@ -158,9 +153,9 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 	const bool key_exposed = node_is_member(n) && node_key_exposed(n);
 
 	host_unlock(f->host);
-	put_flag(object, "read_only", read_only);
-	put_flag(object, "missing_key", missing_key);
-	put_flag(object, "key_exposed", key_exposed);
+	field_set_flag(object, "read_only", read_only);
+	field_set_flag(object, "missing_key", missing_key);
+	field_set_flag(object, "key_exposed", key_exposed);
 }
 
 json_t *health_json(struct daemon *d, struct folder *f)

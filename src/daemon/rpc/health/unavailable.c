@@ -7,6 +7,7 @@
  */
 #include "daemon/rpc/health/unavailable.h"
 #include "daemon/rpc/tell.h"
+#include "os/field.h"
 #include "replica/tree/query/holding.h"
 #include <limits.h>
 
@@ -39,7 +40,7 @@ static bool add_file(struct search *s, const struct node_member *m, struct inode
 	json_t *o = json_pack("{s:o, s:b}", "device", tell_text(m->name), "self", m->self);
 
 	if (m->is_full)
-		(void)json_object_set_new(o, "full", json_true());
+		field_set_flag(o, "full", true);
 	tell_put(o, "path", path + (path[0] == '/'));
 	(void)json_array_append_new(s->files, o);
 	return true;

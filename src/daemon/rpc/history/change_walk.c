@@ -16,6 +16,7 @@
 #include "daemon/rpc/history/recall.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
+#include "os/field.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
 
@@ -66,7 +67,7 @@ static void on_change(void *arg, const struct changes_event *event)
 	if (event->stamp.inc) {
 		const struct device_id author = node_author_device(n, event->stamp.inc);
 
-		if (s->request->device && memcmp(&author, &s->device, sizeof(author)) != 0)
+		if (s->request->device && !device_equal(&author, &s->device))
 			return;
 		(void)node_author(n, event->stamp.inc, name);
 	}
@@ -284,7 +285,7 @@ static json_t *item_json(const struct change_item *item)
 			  kinds[item->event.kind], "type", tell_type(item->event.type));
 
 	if (item->event.stamp.inc)
-		(void)json_object_set_new(o, "device", tell_text(item->device));
+		field_set(o, "device", tell_text(item->device));
 	tell_put(o, "path", item->path);
 	if (item->to)
 		tell_put(o, "to", item->to);

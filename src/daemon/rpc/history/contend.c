@@ -8,6 +8,7 @@
  * listed and counted as one (gitconflict.h).
  */
 #include "daemon/rpc/history/contend.h"
+#include "base/bisect.h"
 #include "base/room.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/history/gitconflict.h"
@@ -15,6 +16,7 @@
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
+#include "os/field.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/past.h"
 #include <stdarg.h>
@@ -73,12 +75,11 @@ static void add_version(json_t *o, struct node *n, const struct past_version *v)
 	char name[MEMBER_NAME_MAX + 1];
 
 	(void)node_author(n, v->dot.inc, name);
-	(void)json_object_set_new(o, "device", tell_text(name));
-	(void)json_object_set_new(o, "time_ms", json_integer(v->written_ms));
-	(void)json_object_set_new(o, "size",
-				  json_integer((json_int_t)manifest_size(past_bytes(v))));
-	(void)json_object_set_new(o, "inode", recall_id(v->inode.inc, v->inode.op));
-	(void)json_object_set_new(o, "version", recall_id(v->dot.inc, v->dot.op));
+	field_set(o, "device", tell_text(name));
+	field_set_signed(o, "time_ms", v->written_ms);
+	field_set_signed(o, "size", (json_int_t)manifest_size(past_bytes(v)));
+	field_set(o, "inode", recall_id(v->inode.inc, v->inode.op));
+	field_set(o, "version", recall_id(v->dot.inc, v->dot.op));
 }
 
 /* A side that is no entry: who removed the file. */
@@ -106,18 +107,18 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 
 		tell_path_of(node_view(n), &c.other, path, PATH_BYTES);
 		tell_put(other, "path", path);
-		(void)json_object_set_new(other, "type", json_string(tell_type(c.other.type)));
+		field_set_text(other, "type", tell_type(c.other.type));
 		if (c.theirs.content_len)
 			add_version(other, n, &c.theirs);
-		(void)json_object_set_new(o, "with", other);
+		field_set(o, "with", other);
 	} else if (c.removed.t) {
-		(void)json_object_set_new(o, "with", removal_json(n, &c));
+		field_set(o, "with", removal_json(n, &c));
 	}
 	if (c.base.content_len) {
 		json_t *base = json_object();
 
 		add_version(base, n, &c.base);
-		(void)json_object_set_new(o, "base", base);
+		field_set(o, "base", base);
 	}
 	past_conflict_fini(&c);
 	return ERR_OK;
@@ -159,10 +160,10 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	json_t *o = json_object();
 
 	tell_path_of(node_view(n), &c->s, l->path, PATH_BYTES);
-	(void)json_object_set_new(o, "folder", tell_text(l->folder));
+	field_set(o, "folder", tell_text(l->folder));
 	tell_put(o, "path", l->path);
-	(void)json_object_set_new(o, "kind", json_string(kinds[c->kind].kind));
-	(void)json_object_set_new(o, "what", json_string(kinds[c->kind].text));
+	field_set_text(o, "kind", kinds[c->kind].kind);
+	field_set_text(o, "what", kinds[c->kind].text);
 	const struct inode_id unit = find_unit(node_view(n), c->s, INODE_ROOT);
 
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
@@ -193,12 +194,12 @@ json_t *contend_list(struct daemon *d)
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		folders_where(d, f, &where);
-		(void)json_object_set_new(mounts, f->name, tell_text(where.dir));
-		(void)json_object_set_new(quarantine, f->name, tell_quarantine(d, f));
+		field_set(mounts, f->name, tell_text(where.dir));
+		field_set(quarantine, f->name, tell_quarantine(d, f));
 		host_lock(f->host);
 		node_display_name(host_node(f->host), &d->device.pub, name);
 		host_unlock(f->host);
-		(void)json_object_set_new(names, f->name, tell_text(name));
+		field_set(names, f->name, tell_text(name));
 		l.folder = f->name;
 		l.bad = ERR_OK;
 		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
@@ -344,15 +345,8 @@ static bool is_below(struct view *v, const struct shown *s, struct inode_id dir)
 static bool ask_group(struct all *l, const struct shown *s, struct inode_id unit)
 {
 	const struct listed key = listed_of(s, CONFLICT_NONE);
-	uint32_t low = 0, high = l->count;
+	uint32_t low = BISECT(k, l->count, group_compare(&l->at[k], &key) < 0);
 
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (group_compare(&l->at[mid], &key) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
 	bool any = low < l->count && group_compare(&l->at[low], &key) == 0;
 	for (; low < l->count && group_compare(&l->at[low], &key) == 0; low++) {
 		l->at[low].asked = true;

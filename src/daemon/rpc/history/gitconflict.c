@@ -10,6 +10,7 @@
 #include "daemon/rpc/history/gitconflict.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
+#include "os/field.h"
 #include "replica/node_git.h"
 #include "replica/tree/git/gitpacked.h"
 #include "replica/tree/names.h"
@@ -375,7 +376,7 @@ bool gitconflict_may_choose(struct host *h, const struct gitconflict *c, char *w
 	for (size_t k = 0; k < json_array_size(c->tips); k++) {
 		const json_t *tip = json_array_get(c->tips, k);
 		const char *ref = json_string_value(json_object_get(tip, "ref"));
-		const bool packed = json_is_true(json_object_get(tip, "packed"));
+		const bool packed = field_flag(tip, "packed");
 
 		if (!json_object_get(tip, "copy_of"))
 			continue;

@@ -95,7 +95,7 @@ static struct sources find_sources(const struct job *job, struct inode_id file, 
 
 		if (m->connected || m->relayed) {
 			found.has_keeper |= has_copy;
-			found.has_author |= memcmp(&author, &m->device, sizeof(author)) == 0;
+			found.has_author |= device_equal(&author, &m->device);
 		} else if (has_copy) {
 			found.absent_keeper = m->name;
 		}

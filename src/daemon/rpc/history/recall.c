@@ -20,6 +20,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -389,8 +390,8 @@ void recall_add_instant(json_t *o, const struct recall_choice *c)
 {
 	if (!past_is_time(c->at))
 		return;
-	(void)json_object_set_new(o, "at_ms", json_integer(c->at_ms));
-	(void)json_object_set_new(o, "thinned", json_boolean(c->thinned));
+	field_set_signed(o, "at_ms", c->at_ms);
+	field_set_flag(o, "thinned", c->thinned);
 }
 
 void recall_choice_fini(struct daemon *d, struct recall_choice *c)
@@ -426,12 +427,12 @@ static void add_author(json_t *o, const char *key, struct node *n, uint64_t inc)
 	if (!inc)
 		return;
 	(void)node_author(n, inc, name);
-	(void)json_object_set_new(o, key, tell_text(name));
+	field_set(o, key, tell_text(name));
 }
 
 static void add_ms(json_t *o, const char *key, int64_t ms)
 {
-	(void)json_object_set_new(o, key, json_integer(ms));
+	field_set_signed(o, key, ms);
 }
 
 static const char *state_text(enum past_state s)
@@ -450,16 +451,16 @@ static json_t *version_json(struct node *n, const struct past_version *p)
 	add_ms(o, "time_ms", p->shown_ms);
 	add_ms(o, "written_ms", p->written_ms);
 	add_author(o, "device", n, p->dot.inc);
-	(void)json_object_set_new(o, "state", json_string(state_text(p->state)));
-	(void)json_object_set_new(o, "size", json_integer((json_int_t)size));
+	field_set_text(o, "state", state_text(p->state));
+	field_set_number(o, "size", size);
 	if (!node_local_bytes(n, past_bytes(p), &local))
-		(void)json_object_set_new(o, "local", json_integer((json_int_t)local));
+		field_set_number(o, "local", local);
 	add_ms(o, "mtime_ms", p->mtime_ns / 1000000);
 	if (p->until_ms)
 		add_ms(o, "until_ms", p->until_ms);
 	add_author(o, "by", n, p->by);
-	(void)json_object_set_new(o, "inode", recall_id(p->inode.inc, p->inode.op));
-	(void)json_object_set_new(o, "version", recall_id(p->dot.inc, p->dot.op));
+	field_set(o, "inode", recall_id(p->inode.inc, p->inode.op));
+	field_set(o, "version", recall_id(p->dot.inc, p->dot.op));
 	return o;
 }
 
@@ -477,7 +478,7 @@ static void add_end(json_t *o, struct node *n, const struct past_entry *x)
 {
 	char path[PATHS_ENTRY_MAX];
 
-	(void)json_object_set_new(o, "state", json_string(x->moved ? "moved" : "removed"));
+	field_set_text(o, "state", x->moved ? "moved" : "removed");
 	add_ms(o, "until_ms", x->until_ms);
 	add_author(o, "by", n, x->until.inc);
 	if (x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)))
@@ -489,7 +490,7 @@ static json_t *ended_json(struct node *n, const struct past_entry *x)
 	json_t *o = json_object();
 
 	add_name(o, (struct bytes){x->name, x->name_len});
-	(void)json_object_set_new(o, "type", json_string(tell_type(x->type)));
+	field_set_text(o, "type", tell_type(x->type));
 	add_end(o, n, x);
 	return o;
 }
@@ -596,8 +597,8 @@ static void add_removed_below(struct folder *f, const char *path, json_t *o)
 					     .stop = &r.is_incomplete};
 	const bool more = tour(f->host, &visitor, &skipped) || skipped || r.is_incomplete;
 
-	(void)json_object_set_new(o, "removed_below", r.list);
-	(void)json_object_set_new(o, "more", json_boolean(more));
+	field_set(o, "removed_below", r.list);
+	field_set_flag(o, "more", more);
 }
 
 /* Under the lock: what stood at a name and has no versions. */
@@ -684,7 +685,7 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	}
 	if (e)
 		return e;
-	(void)json_object_set_new(o, "type", json_string(tell_type(x.type)));
+	field_set_text(o, "type", tell_type(x.type));
 	if (x.ended)
 		add_end(o, n, &x);
 	if (x.type == TYPE_DIR)
@@ -698,8 +699,8 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	past_versions_fini(&l);
 	if (!e)
 		e = add_conflict_versions(n, &parent, name, list);
-	(void)json_object_set_new(o, "versions", list);
-	(void)json_object_set_new(o, "ended", list_others(n, &parent, name));
+	field_set(o, "versions", list);
+	field_set(o, "ended", list_others(n, &parent, name));
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
 }
 
@@ -716,19 +717,19 @@ enum exits recall_versions(struct daemon *d, const char *path, bool below, json_
 	json_t *o = json_object();
 
 	tell_put(o, "path", path);
-	(void)json_object_set_new(o, "folder", tell_text(f->name));
-	(void)json_object_set_new(o, "mount", json_stringn(path, (size_t)(rest - path)));
+	field_set(o, "folder", tell_text(f->name));
+	field_set(o, "mount", json_stringn(path, (size_t)(rest - path)));
 	host_lock(f->host);
 	enum err e = add_versions(host_node(f->host), rest, o, &dir);
 	const bool awaits_history = checkpoint_status_awaits_history(host_node(f->host));
 
 	host_unlock(f->host);
-	(void)json_object_set_new(o, "awaits_history", json_boolean(awaits_history));
+	field_set_flag(o, "awaits_history", awaits_history);
 	if (!e && dir.count) {
 		json_t *list = json_array();
 
 		e = list_ended(f, &dir, NULL, list);
-		(void)json_object_set_new(o, "ended", list);
+		field_set(o, "ended", list);
 		if (below)
 			add_removed_below(f, rest, o);
 	}
@@ -756,7 +757,7 @@ static void add_target(json_t *o, struct bytes target)
 	if (!hex)
 		return;
 	ids_hex(target, hex);
-	(void)json_object_set_new(o, "target_hex", json_string(hex));
+	field_set_text(o, "target_hex", hex);
 	free(hex);
 }
 
@@ -783,11 +784,10 @@ static enum err add_children(struct view *v, const struct recall_choice *c,
 		add_name(one, (struct bytes){name, len});
 		(void)json_array_append_new(list, one);
 	}
-	(void)json_object_set_new(o, "entries", list);
-	(void)json_object_set_new(o, "more", json_boolean(!e));
-	(void)json_object_set_new(o, "changed", json_integer((json_int_t)changed));
-	(void)json_object_set_new(o, "mtime_ns",
-				  json_integer(past_dir_mtime(v, c->entry.inode, c->at, changed)));
+	field_set(o, "entries", list);
+	field_set_flag(o, "more", !e);
+	field_set_number(o, "changed", changed);
+	field_set_signed(o, "mtime_ns", past_dir_mtime(v, c->entry.inode, c->at, changed));
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -808,8 +808,8 @@ enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **
 	enum err e = past_stat(v, c.entry.inode, &a);
 
 	if (!e) {
-		(void)json_object_set_new(o, "type", json_string(tell_type(a.type)));
-		(void)json_object_set_new(o, "mode", json_integer(a.mode));
+		field_set_text(o, "type", tell_type(a.type));
+		field_set_signed(o, "mode", a.mode);
 		if (a.type == TYPE_SYMLINK)
 			add_target(o, a.target);
 	}
@@ -820,12 +820,10 @@ enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **
 		const int64_t ns = past_file_mtime(&a, &c.version);
 
 		if (c.entry.type != TYPE_DIR)
-			(void)json_object_set_new(o, "mtime_ns", json_integer(ns));
-		(void)json_object_set_new(o, "at", json_integer((json_int_t)c.at));
-		(void)json_object_set_new(o, "inode",
-					  recall_id(c.version.inode.inc, c.version.inode.op));
-		(void)json_object_set_new(o, "version",
-					  recall_id(c.version.dot.inc, c.version.dot.op));
+			field_set_signed(o, "mtime_ns", ns);
+		field_set_number(o, "at", c.at);
+		field_set(o, "inode", recall_id(c.version.inode.inc, c.version.inode.op));
+		field_set(o, "version", recall_id(c.version.dot.inc, c.version.dot.op));
 		*ret = o;
 	} else {
 		json_decref(o);

@@ -16,6 +16,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "replica/node_sides.h"
 #include <fcntl.h>
 #include <poll.h>
@@ -479,9 +480,9 @@ static json_t *told(const struct recall_choice *c, const struct job *j)
 			   : c->at                    ? c->at_ms
 						      : c->entry.until_ms;
 
-	(void)json_object_set_new(o, "restored", json_integer((json_int_t)j->restored));
-	(void)json_object_set_new(o, "unchanged", json_integer((json_int_t)j->unchanged));
-	(void)json_object_set_new(o, "time_ms", json_integer(ms));
+	field_set_number(o, "restored", j->restored);
+	field_set_number(o, "unchanged", j->unchanged);
+	field_set_signed(o, "time_ms", ms);
 	if (c->entry.type == TYPE_FILE) {
 		const struct bytes content = past_bytes(&c->version);
 		uint64_t local = 0;
@@ -490,8 +491,7 @@ static json_t *told(const struct recall_choice *c, const struct job *j)
 		const enum err e = node_local_bytes(host_node(j->folder->host), content, &local);
 		host_unlock(j->folder->host);
 		const uint64_t size = e ? local : manifest_size(content);
-		(void)json_object_set_new(o, "elsewhere",
-					  json_integer((json_int_t)(size - MIN(local, size))));
+		field_set_signed(o, "elsewhere", (json_int_t)(size - MIN(local, size)));
 	}
 	return o;
 }

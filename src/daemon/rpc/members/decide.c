@@ -14,6 +14,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostbucket.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -59,7 +60,7 @@ static bool is_open(const struct node_aside *a, const struct node_member *m, boo
 {
 	return (a->why == ASIDE_BRAKE || a->why == ASIDE_INCS ||
 		((accept || !a->is_rejected) && a->why == ASIDE_LIMIT)) &&
-	       memcmp(&a->device, &m->device, sizeof(m->device)) == 0;
+	       device_equal(&a->device, &m->device);
 }
 
 static bool held(const struct found *r, const struct node_member *m, bool accept)
@@ -181,7 +182,7 @@ static enum exits reject_held(struct folder *f, const struct found *r, const str
 	(void)host_wait(f->host, (struct eventcount_limits){.timeout_ms = REBUILD_WAIT_MS},
 			has_tree_settled, f->host);
 	if (!guard_has_alert(f, &m->device) || had_alert) {
-		(void)json_object_set_new(result, "set_aside", files);
+		field_set(result, "set_aside", files);
 		return EXIT_DONE;
 	}
 	json_decref(files);
@@ -196,7 +197,7 @@ static bool has_rejected(struct folder *f, const struct device_id *device)
 
 	for (uint32_t k = 0; r && k < r->aside_count; k++)
 		has |= r->aside[k].why == ASIDE_LIMIT && r->aside[k].is_rejected &&
-		       memcmp(&r->aside[k].device, device, sizeof(*device)) == 0;
+		       device_equal(&r->aside[k].device, device);
 	free(r);
 	return has;
 }
@@ -220,10 +221,10 @@ static NOINLINE enum exits decide_member(struct folder *f, const struct found *r
 	const enum exits x = guard_decide(f, m, accept, result, s);
 
 	if (accept && !m->self && has_rejected(f, &m->device))
-		(void)json_object_set_new(result, "still_rejected", json_true());
+		field_set_flag(result, "still_rejected", true);
 	/* Only another device can release an author's changes. */
 	if (m->self && guard_check_pushed(f, r->members, r->members_count, &unused) == EXIT_FALSE)
-		(void)json_object_set_new(result, "still_held", json_true());
+		field_set_flag(result, "still_held", true);
 	return x;
 }
 
@@ -237,7 +238,7 @@ static enum exits decide_in(struct folder *f, const struct device_id *device, bo
 	for (uint32_t k = 0; r && k < r->members_count; k++) {
 		const struct node_member *m = &r->members[k];
 
-		if (memcmp(&m->device, device, sizeof(*device)) != 0 ||
+		if (!device_equal(&m->device, device) ||
 		    !is_target(r, m, accept ? TARGET_ACCEPTABLE : TARGET_REJECTABLE))
 			continue;
 		json_t *result = json_pack("{s:o}", "folder", tell_text(f->name));
@@ -365,7 +366,7 @@ static bool has_left(struct folder *f, const struct device_id *device)
 
 	for (uint32_t k = 0; r && k < r->members_count; k++)
 		has |= r->members[k].left != ROLE_NONE &&
-		       memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+		       device_equal(&r->members[k].device, device);
 	free(r);
 	return has;
 }
@@ -376,8 +377,7 @@ static bool is_sheet(struct folder *f, const struct device_id *device)
 	bool is = false;
 
 	for (uint32_t k = 0; r && k < r->members_count; k++)
-		is |= r->members[k].sheet &&
-		      memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+		is |= r->members[k].sheet && device_equal(&r->members[k].device, device);
 	free(r);
 	return is;
 }
@@ -399,7 +399,7 @@ static bool is_reachable(struct folder *f, const struct device_id *device)
 
 	for (uint32_t k = 0; r && k < r->members_count; k++)
 		is |= (r->members[k].connected || r->members[k].relayed) &&
-		      memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+		      device_equal(&r->members[k].device, device);
 	free(r);
 	return is;
 }
@@ -436,23 +436,21 @@ static enum exits check_last_copies(struct folder *f, const struct device_id *de
 static void add_former(struct folder *f, const struct device_id *device, enum role role,
 		       bool has_store, json_t *result)
 {
-	json_t *paths = json_array();
+	json_auto_t *paths = json_array();
 	uint64_t files = 0;
 
 	tell_put(result, "former_role", role_text(role));
 	if (has_store && !stranded_count(f->host, device, paths, &files)) {
-		(void)json_object_set_new(result, "stranded_files",
-					  json_integer((json_int_t)files));
+		field_set_number(result, "stranded_files", files);
 		(void)json_object_set(result, "stranded_paths", paths);
 	}
-	json_decref(paths);
 }
 
 /* *ret stays if the device is no member there. */
 static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 			  const struct decide_seat *a, json_t **ret, struct folders_say *s)
 {
-	const bool self = memcmp(&ev->member.subject, &d->device.pub, sizeof(d->device.pub)) == 0;
+	const bool self = device_equal(&ev->member.subject, &d->device.pub);
 
 	host_lock(f->host);
 	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;

@@ -8,6 +8,7 @@
  * just as well be misspelled.
  */
 #include "daemon/rpc/purge/purge_methods.h"
+#include "base/duration.h"
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
@@ -18,6 +19,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostbucket.h"
 #include "folder/hosterase.h"
+#include "os/field.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_history_range.h"
@@ -32,7 +34,6 @@
 #define CALL_MS 500
 #define REST_MS 50
 #define DIGEST_TEXT 17
-#define DAY_MS INT64_C(86400000)
 #define MARGIN_MS                                                                                  \
 	INT64_C(3600000) /* so that a gc with history_days is still enough a little later */
 
@@ -187,14 +188,11 @@ static void add_older_history(struct host *h, enum stage stage, json_t *answer)
 	host_unlock(h);
 	const bool has_any = json_array_size(members) > 0;
 
-	(void)json_object_set_new(answer, "older_history", members);
-	(void)json_object_set_new(answer, "keeps_history",
-				  json_boolean(host_policy(h).keep_ms != 1));
-	(void)json_object_set_new(answer, "unknown_before_ms",
-				  json_integer(has_any ? start_ms : 0));
-	(void)json_object_set_new(
-		answer, "history_days",
-		json_integer(has_any ? MAX(now_ms - start_ms - MARGIN_MS, 0) / DAY_MS : 0));
+	field_set(answer, "older_history", members);
+	field_set_flag(answer, "keeps_history", host_policy(h).keep_ms != 1);
+	field_set_signed(answer, "unknown_before_ms", has_any ? start_ms : 0);
+	field_set_signed(answer, "history_days",
+			 has_any ? MAX(now_ms - start_ms - MARGIN_MS, 0) / DAY_MS : 0);
 }
 
 /* Return true if the older history has been dropped everywhere since the path was purged.  Only
@@ -206,7 +204,7 @@ static bool must_repeat(const json_t *answer)
 
 	json_array_foreach(members, i, member)
 	{
-		if (!json_is_true(json_object_get(member, "dropped")))
+		if (!field_flag(member, "dropped"))
 			return false;
 	}
 	return json_array_size(members) > 0;
@@ -257,7 +255,7 @@ static void add_to(json_t *object, const char *key, uint64_t number)
 	const uint64_t sum = (uint64_t)json_integer_value(json_object_get(object, key));
 	const uint64_t total = sum + MIN(number, INT64_MAX - sum);
 
-	(void)json_object_set_new(object, key, json_integer((json_int_t)total));
+	field_set_number(object, key, total);
 }
 
 /* Programs that save by renaming give one path many inodes, which the user knows as one file. */
@@ -301,7 +299,7 @@ static void add_files(json_t *plan, const struct purge_result *result)
 		if (json_array_size(files) < LISTED_MAX)
 			(void)json_array_append(files, file);
 	}
-	(void)json_object_set_new(plan, "files", files);
+	field_set(plan, "files", files);
 	add_to(plan, "file_count", json_object_size(by_path));
 	json_decref(by_path);
 }
@@ -360,16 +358,16 @@ static json_t *plan_json(struct host *h, const struct purge_result *result)
 			add_kept_names(h, item, kept);
 	}
 	add_files(plan, result);
-	(void)json_object_set_new(plan, "kept_names", kept);
-	(void)json_object_set_new(plan, "exists", json_boolean(exists));
+	field_set(plan, "kept_names", kept);
+	field_set_flag(plan, "exists", exists);
 	return plan;
 }
 
 static void add_state(struct folder *f, json_t *answer)
 {
 	tell_put(answer, "folder", f->name);
-	(void)json_object_set_new(answer, "purge", purge_status_json(f->host));
-	(void)json_object_set_new(answer, "checkpoints", checkpoint_status_json(f->host));
+	field_set(answer, "purge", purge_status_json(f->host));
+	field_set(answer, "checkpoints", checkpoint_status_json(f->host));
 }
 
 /* ---- requests ---- */
@@ -499,18 +497,17 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	}
 	purge_other_paths_add(h, result->list, wr_view(&job->earlier), plan);
 	tell_put(plan, "plan", digest);
-	(void)json_object_set_new(plan, "new", json_boolean(is_new));
-	(void)json_object_set_new(plan, "remains", json_boolean(job->is_for_remains));
+	field_set_flag(plan, "new", is_new);
+	field_set_flag(plan, "remains", job->is_for_remains);
 	e = request->start && is_new ? start(job, result->list) : ERR_OK;
 	if (e) {
 		json_decref(plan);
 		return explain(request->path, e, say);
 	}
 	*ret = plan;
-	(void)json_object_set_new(*ret, "requested",
-				  json_boolean(was_asked(job, job->is_for_remains)));
-	(void)json_object_set_new(*ret, "requested_earlier", json_boolean(was_asked_earlier(job)));
-	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
+	field_set_flag(*ret, "requested", was_asked(job, job->is_for_remains));
+	field_set_flag(*ret, "requested_earlier", was_asked_earlier(job));
+	field_set(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
 	add_state(job->folder, *ret);
 	hosterase_retry(h);

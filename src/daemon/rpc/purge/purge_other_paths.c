@@ -3,6 +3,7 @@
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
+#include "os/field.h"
 #include "replica/tree/history/history_purge.h"
 
 #define YIELD_ROWS 256
@@ -74,6 +75,6 @@ void purge_other_paths_add(struct host *h, struct bytes list, struct bytes earli
 		names.ended = 0; /* it may be about another view */
 	}
 	host_unlock(h);
-	(void)json_object_set_new(plan, "other_paths", paths);
-	(void)json_object_set_new(plan, "other_paths_more", json_boolean(has_more));
+	field_set(plan, "other_paths", paths);
+	field_set_flag(plan, "other_paths_more", has_more);
 }

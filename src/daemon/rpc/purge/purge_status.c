@@ -6,6 +6,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostbucket.h"
 #include "folder/hosterase.h"
+#include "os/field.h"
 #include "os/paths.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -170,7 +171,7 @@ static json_t *checkpoint_edit_json(struct host *h, const struct purge_status *p
 	json_t *entry = waiting_edits_json(h);
 
 	if (entry)
-		(void)json_object_set_new(entry, "why", json_string("edit"));
+		field_set_text(entry, "why", "edit");
 	return entry;
 }
 
@@ -204,11 +205,8 @@ static json_t *progress_json(struct host *h, bool names_file)
 
 bool purge_status_is_erased(struct host *h)
 {
-	json_t *progress = progress_json(h, false);
-	const bool is_erased = !progress || json_is_true(json_object_get(progress, "erased"));
-
-	json_decref(progress);
-	return is_erased;
+	json_auto_t *progress = progress_json(h, false);
+	return !progress || field_flag(progress, "erased");
 }
 
 json_t *purge_status_json(struct host *h)
@@ -219,10 +217,9 @@ json_t *purge_status_json(struct host *h)
 		return NULL;
 	json_t *revived = json_array();
 	const enum err e = find_revived(h, revived);
-	const bool is_done =
-		json_is_true(json_object_get(status, "erased")) && !e && !json_array_size(revived);
+	const bool is_done = field_flag(status, "erased") && !e && !json_array_size(revived);
 
-	(void)json_object_set_new(status, "done", json_boolean(is_done));
-	(void)json_object_set_new(status, "revived", revived);
+	field_set_flag(status, "done", is_done);
+	field_set(status, "revived", revived);
 	return status;
 }

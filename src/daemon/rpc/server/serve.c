@@ -28,6 +28,7 @@
 #include "daemon/rpc/watch/activity.h"
 #include "daemon/rpc/watch/metrics.h"
 #include "daemon/unopened.h"
+#include "os/field.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -101,7 +102,7 @@ static void add_purge(struct daemon *d, json_t *folder)
 
 	if (!f)
 		return;
-	(void)json_object_set_new(folder, "purge", purge_status_json(f->host));
+	field_set(folder, "purge", purge_status_json(f->host));
 	loop_put(d->loop, f);
 }
 
@@ -119,11 +120,10 @@ static enum exits on_status(struct asked *a)
 	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
 		add_purge(a->d, folder);
 	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
-		ignore_methods_add_status(a->d, folder,
-					  json_is_true(json_object_get(a->parameters, "quick")));
-	resident_add_safety(a->d, a->result, json_is_true(json_object_get(a->parameters, "quick")));
-	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
-	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
+		ignore_methods_add_status(a->d, folder, field_flag(a->parameters, "quick"));
+	resident_add_safety(a->d, a->result, field_flag(a->parameters, "quick"));
+	field_set(a->result, "unopened", unopened_json(a->d->unopened));
+	field_set_flag(a->result, "systemd", manager_is_there());
 	return EXIT_DONE;
 }
 
@@ -145,14 +145,13 @@ static enum exits resolve(struct asked *a, bool whole_directories)
 	const size_t count = json_array_size(list);
 	const char **paths = calloc(count + 1, sizeof(*paths));
 	char **bytes = calloc(count + 1, sizeof(*bytes));
-	struct contend_ask ask = {
-		.paths = paths,
-		.keep = path_in(a, "keep", 0),
-		.whole_directories = whole_directories,
-		.again = whole_directories && json_is_true(json_object_get(a->parameters, "again")),
-		.runs_git = json_is_true(json_object_get(a->parameters, "runs_git")),
-		.has_run_git = json_is_true(json_object_get(a->parameters, "has_run_git")),
-		.all = json_is_true(json_object_get(a->parameters, "all"))};
+	struct contend_ask ask = {.paths = paths,
+				  .keep = path_in(a, "keep", 0),
+				  .whole_directories = whole_directories,
+				  .again = whole_directories && field_flag(a->parameters, "again"),
+				  .runs_git = field_flag(a->parameters, "runs_git"),
+				  .has_run_git = field_flag(a->parameters, "has_run_git"),
+				  .all = field_flag(a->parameters, "all")};
 
 	while (paths && bytes && ask.count < count) {
 		const json_t *o = json_array_get(list, ask.count);
@@ -190,9 +189,8 @@ static enum exits on_versions(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	return path ? recall_versions(a->d, path,
-				      json_is_true(json_object_get(a->parameters, "below")),
-				      &a->result, &a->say)
+	return path ? recall_versions(a->d, path, field_flag(a->parameters, "below"), &a->result,
+				      &a->say)
 		    : lacking(a, "path");
 }
 
@@ -252,10 +250,9 @@ static enum exits on_restore_unreadable(struct asked *a)
 
 static enum exits on_purge(struct asked *a)
 {
-	const struct purge_methods_request request = {
-		.path = path_in(a, "path", 0),
-		.start = json_is_true(json_object_get(a->parameters, "start")),
-		.expected = text_in(a, "plan")};
+	const struct purge_methods_request request = {.path = path_in(a, "path", 0),
+						      .start = field_flag(a->parameters, "start"),
+						      .expected = text_in(a, "plan")};
 
 	return request.path ? purge_methods_run(a->d, &request, &a->result, &a->say)
 			    : lacking(a, "path");
@@ -264,7 +261,7 @@ static enum exits on_purge(struct asked *a)
 static enum exits on_purge_wait(struct asked *a)
 {
 	const char *name = text_in(a, "name");
-	const bool is_for_remains = json_is_true(json_object_get(a->parameters, "remains"));
+	const bool is_for_remains = field_flag(a->parameters, "remains");
 
 	return name ? purge_methods_wait(a->d, name, is_for_remains, &a->result, &a->say)
 		    : lacking(a, "name");
@@ -318,9 +315,8 @@ static enum exits on_survey(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	return path ? resident_survey(a->d, path,
-				      json_is_true(json_object_get(a->parameters, "space")),
-				      &a->result, &a->say)
+	return path ? resident_survey(a->d, path, field_flag(a->parameters, "space"), &a->result,
+				      &a->say)
 		    : lacking(a, "path");
 }
 
@@ -370,16 +366,15 @@ static enum exits on_progress(struct asked *a)
 {
 	const json_int_t copies = json_integer_value(json_object_get(a->parameters, "copies"));
 	const struct resident_wait w = {path_in(a, "path", 0), text_in(a, "what"), (uint8_t)copies};
-	const bool count = json_is_true(json_object_get(a->parameters, "count"));
+	const bool count = field_flag(a->parameters, "count");
 
 	return backlog_measure(a->d, &w, count, &a->result, &a->say);
 }
 
 static enum exits on_uploads(struct asked *a)
 {
-	return uploads_list(a->d, path_in(a, "path", 0),
-			    json_is_true(json_object_get(a->parameters, "wait")), &a->result,
-			    &a->say);
+	return uploads_list(a->d, path_in(a, "path", 0), field_flag(a->parameters, "wait"),
+			    &a->result, &a->say);
 }
 
 static enum exits on_scrub(struct asked *a)
@@ -393,11 +388,10 @@ static enum exits on_scrub(struct asked *a)
 static enum exits on_gc(struct asked *a)
 {
 	const json_t *age = json_object_get(a->parameters, "older_than_ms");
-	const struct space_request request = {
-		.folder = text_in(a, "name"),
-		.older_than_ms = age ? json_integer_value(age) : -1,
-		.dry_run = json_is_true(json_object_get(a->parameters, "dry_run")),
-		.next = json_object_get(a->parameters, "next")};
+	const struct space_request request = {.folder = text_in(a, "name"),
+					      .older_than_ms = age ? json_integer_value(age) : -1,
+					      .dry_run = field_flag(a->parameters, "dry_run"),
+					      .next = json_object_get(a->parameters, "next")};
 
 	if ((age && !json_is_integer(age)) || request.older_than_ms < -1 ||
 	    request.older_than_ms > INT64_MAX / 2)
@@ -431,8 +425,8 @@ static enum exits on_bucket_set(struct asked *a)
 {
 	const struct bucket_methods_request request = {
 		.folder = text_in(a, "name"),
-		.check = json_is_true(json_object_get(a->parameters, "check")),
-		.take_over = json_is_true(json_object_get(a->parameters, "take_over"))};
+		.check = field_flag(a->parameters, "check"),
+		.take_over = field_flag(a->parameters, "take_over")};
 
 	return request.folder ? bucket_methods_set(a->d, &request, &a->result, &a->say)
 			      : lacking(a, "name");
@@ -614,9 +608,8 @@ static bool leave_lost(struct asked *a, const struct depart_ask *ask)
 static enum exits on_leave(struct asked *a)
 {
 	const struct depart_ask ask = {
-		text_in(a, "name"), json_is_true(json_object_get(a->parameters, "check")),
-		json_is_true(json_object_get(a->parameters, "force")),
-		json_is_true(json_object_get(a->parameters, "keep_files")),
+		text_in(a, "name"), field_flag(a->parameters, "check"),
+		field_flag(a->parameters, "force"), field_flag(a->parameters, "keep_files"),
 		(uint64_t)json_integer_value(json_object_get(a->parameters, "edit_mark"))};
 	struct depart_result result = {0};
 
@@ -633,7 +626,7 @@ static enum exits on_leave(struct asked *a)
 static enum exits on_decide(struct asked *a)
 {
 	const struct decide_ask ask = {text_in(a, "device"), text_in(a, "folder"),
-				       json_is_true(json_object_get(a->parameters, "accept"))};
+				       field_flag(a->parameters, "accept")};
 
 	return ask.device ? decide(a->d, &ask, &a->result, &a->say) : lacking(a, "device");
 }
@@ -644,8 +637,8 @@ static enum exits seat(struct asked *a, enum member_kind what)
 				  text_in(a, "folder"),
 				  what,
 				  ROLE_NONE,
-				  json_is_true(json_object_get(a->parameters, "force")),
-				  json_is_true(json_object_get(a->parameters, "fetched"))};
+				  field_flag(a->parameters, "force"),
+				  field_flag(a->parameters, "fetched")};
 	const char *role = text_in(a, "role");
 
 	if (!ask.device)
@@ -679,8 +672,7 @@ static enum exits on_stranded(struct asked *a)
 	const char *device = text_in(a, "device");
 
 	return device ? decide_stranded(a->d, device, text_in(a, "folder"),
-					json_is_true(json_object_get(a->parameters, "fetch")),
-					&a->result, &a->say)
+					field_flag(a->parameters, "fetch"), &a->result, &a->say)
 		      : lacking(a, "device");
 }
 
@@ -688,8 +680,7 @@ static enum exits on_join(struct asked *a)
 {
 	struct folders_joining how = {.invitation = text_in(a, "invitation"),
 				      .local = text_in(a, "name"),
-				      .patient =
-					      json_is_true(json_object_get(a->parameters, "wait"))};
+				      .patient = field_flag(a->parameters, "wait")};
 	char name[MEMBER_NAME_MAX + 1] = "";
 
 	if (!how.invitation)
@@ -704,11 +695,10 @@ static enum exits on_join(struct asked *a)
 
 static enum exits recover(struct asked *a, bool read_only)
 {
-	struct folders_recovery how = {
-		.name = text_in(a, "name"),
-		.spool_fd = a->fd,
-		.read_only = read_only,
-		.force = json_is_true(json_object_get(a->parameters, "force"))};
+	struct folders_recovery how = {.name = text_in(a, "name"),
+				       .spool_fd = a->fd,
+				       .read_only = read_only,
+				       .force = field_flag(a->parameters, "force")};
 	const char *id = text_in(a, "id");
 	uint64_t missing = 0;
 
@@ -798,7 +788,7 @@ static enum exits on_yield(struct asked *a)
 
 	if (fd < 0)
 		return lacking(a, "descriptor");
-	if (manager_is_there() && json_is_true(json_object_get(a->parameters, "systemd"))) {
+	if (manager_is_there() && field_flag(a->parameters, "systemd")) {
 		(void)snprintf(a->say.text, sizeof(a->say.text),
 			       "another systemd unit already runs this device's daemon");
 		return EXIT_REFUSED;
@@ -848,8 +838,7 @@ static void add_skipped(struct asked *a, const char *method)
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(for_all); i++)
 		if (strcmp(for_all[i], method) == 0)
-			(void)json_object_set_new(a->result, "skipped_folders",
-						  unopened_json(a->d->unopened));
+			field_set(a->result, "skipped_folders", unopened_json(a->d->unopened));
 }
 
 static const struct {

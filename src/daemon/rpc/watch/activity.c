@@ -3,6 +3,7 @@
 #include "daemon/rpc/watch/activity.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/node_downloads.h"
 
 #define DOWNLOADS_LISTED 10
@@ -16,8 +17,7 @@ struct sample {
 
 static void put(json_t *object, const char *key, uint64_t number)
 {
-	(void)json_object_set_new(object, key,
-				  json_integer((json_int_t)MIN(number, (uint64_t)INT64_MAX)));
+	field_set_signed(object, key, (json_int_t)MIN(number, (uint64_t)INT64_MAX));
 }
 
 /* Describe a file and its progress.  The path is empty if the file has none. */
@@ -60,7 +60,7 @@ static void add_downloads(struct sample *s, json_t *folder)
 		(void)json_array_append_new(list, file);
 	}
 	put(folder, "files_downloading", count);
-	(void)json_object_set_new(folder, "downloads", list);
+	field_set(folder, "downloads", list);
 }
 
 static void add_reads(struct sample *s, json_t *folder)
@@ -80,7 +80,7 @@ static void add_reads(struct sample *s, json_t *folder)
 		(void)json_array_append_new(list, file);
 	}
 	put(folder, "reads_waiting", reads.total);
-	(void)json_object_set_new(folder, "reads", list);
+	field_set(folder, "reads", list);
 }
 
 static json_t *member_json(const struct sample *s, const struct node_member *m,
@@ -122,7 +122,7 @@ static void add_members(const struct sample *s, uint32_t count, json_t *folder)
 	put(folder, "sent_bytes", total.sent);
 	put(folder, "received_bytes", total.received);
 	put(folder, "other_members", members);
-	(void)json_object_set_new(folder, "connected", list);
+	field_set(folder, "connected", list);
 }
 
 static json_t *folder_json(struct sample *s)
@@ -137,7 +137,7 @@ static json_t *folder_json(struct sample *s)
 	const uint32_t count = node_members(host_node(host), s->members, MEMBERS_MAX);
 
 	host_unlock(host);
-	(void)json_object_set_new(folder, "disk_full", json_boolean(host_health(host).disk_full));
+	field_set_flag(folder, "disk_full", host_health(host).disk_full);
 	put(folder, "files_unsealed", counts.works);
 	put(folder, "bytes_unsealed", counts.bytes_unsealed);
 	add_members(s, count, folder);

@@ -14,6 +14,7 @@
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/conditions.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "os/warnings.h"
 #include "os/watchers.h"
 #include <poll.h>
@@ -116,11 +117,10 @@ static void refuse(struct ctl *c, enum err e)
 						    "already. End one of them",
 						    WATCHERS_MAX)
 				     : json_sprintf("cannot watch events: %s", err_text(e));
-	json_t *answer = json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed", "parameters",
-				   "exit", EXIT_FAILED, "text", text);
+	json_auto_t *answer = json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed",
+					"parameters", "exit", EXIT_FAILED, "text", text);
 
 	(void)!ctl_send(c, answer, -1);
-	json_decref(answer);
 }
 
 bool events_stream(void *daemon, const char *method, const json_t *parameters, struct ctl *c)
@@ -135,7 +135,7 @@ bool events_stream(void *daemon, const char *method, const json_t *parameters, s
 		refuse(c, e);
 		return true;
 	}
-	if (!json_is_true(json_object_get(parameters, "replay")))
+	if (!field_flag(parameters, "replay"))
 		s.next_warning = warnings_count().all;
 	serve(&s);
 	watchers_remove(&s.watcher);

@@ -6,12 +6,8 @@
 #include "daemon/rpc/health/unavailable.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
+#include "os/field.h"
 #include "os/warnings.h"
-
-static void put(json_t *object, const char *key, uint64_t number)
-{
-	(void)json_object_set_new(object, key, json_integer((json_int_t)number));
-}
 
 static void add_keeping(struct folder *f, json_t *folder)
 {
@@ -22,20 +18,20 @@ static void add_keeping(struct folder *f, json_t *folder)
 	host_lock(f->host);
 	node_keeping(host_node(f->host), &k);
 	host_unlock(f->host);
-	put(folder, "keepers", k.keepers);
-	put(folder, "keepers_current", k.current);
-	put(folder, "keepers_complete", k.complete);
-	put(folder, "copies_wanted", k.wanted);
-	put(folder, "pieces_awaited", k.wants);
-	put(folder, "pieces_damaged", k.damaged);
-	put(folder, "files_lacking", k.lacking);
-	put(folder, "working_set_unavailable", k.used_unavailable);
-	put(folder, "working_set_no_space", k.used_no_space);
-	put(folder, "evicted_bytes", k.evicted);
-	put(folder, "scrubbed_ms", (uint64_t)host_scrubbed_ms(f->host));
-	(void)json_object_set_new(folder, "keeps", json_boolean(k.keeps));
-	(void)json_object_set_new(folder, "no_room", json_boolean(k.no_room));
-	(void)json_object_set_new(folder, "unavailable_files", unavailable_json(f->host, &root));
+	field_set_number(folder, "keepers", k.keepers);
+	field_set_number(folder, "keepers_current", k.current);
+	field_set_number(folder, "keepers_complete", k.complete);
+	field_set_number(folder, "copies_wanted", k.wanted);
+	field_set_number(folder, "pieces_awaited", k.wants);
+	field_set_number(folder, "pieces_damaged", k.damaged);
+	field_set_number(folder, "files_lacking", k.lacking);
+	field_set_number(folder, "working_set_unavailable", k.used_unavailable);
+	field_set_number(folder, "working_set_no_space", k.used_no_space);
+	field_set_number(folder, "evicted_bytes", k.evicted);
+	field_set_number(folder, "scrubbed_ms", (uint64_t)host_scrubbed_ms(f->host));
+	field_set_flag(folder, "keeps", k.keeps);
+	field_set_flag(folder, "no_room", k.no_room);
+	field_set(folder, "unavailable_files", unavailable_json(f->host, &root));
 }
 
 /* Give a folder its other current members, with their traffic over all sessions. */
@@ -58,11 +54,11 @@ static void add_members(struct daemon *d, struct folder *f, const json_t *peers,
 			continue;
 		const struct loop_traffic traffic = loop_traffic_of(d->loop, f, &device);
 
-		put(member, "sent_bytes", traffic.sent);
-		put(member, "received_bytes", traffic.received);
+		field_set_number(member, "sent_bytes", traffic.sent);
+		field_set_number(member, "received_bytes", traffic.received);
 		(void)json_array_append(members, member);
 	}
-	(void)json_object_set_new(folder, "other_members", members);
+	field_set(folder, "other_members", members);
 }
 
 json_t *metrics_json(struct daemon *d)
@@ -85,8 +81,8 @@ json_t *metrics_json(struct daemon *d)
 		loop_put(d->loop, f);
 	}
 	json_decref(peers);
-	(void)json_object_set_new(status, "unopened", unopened_json(d->unopened));
-	put(status, "errors_logged", logged.errors);
-	put(status, "warnings_logged", logged.all - logged.errors);
+	field_set(status, "unopened", unopened_json(d->unopened));
+	field_set_number(status, "errors_logged", logged.errors);
+	field_set_number(status, "warnings_logged", logged.all - logged.errors);
 	return status;
 }

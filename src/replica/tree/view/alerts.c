@@ -38,7 +38,7 @@ static bool is_by(struct view *v, uint64_t life, const struct device_id *d)
 {
 	struct device_id found;
 
-	return device_of(v, life, &found) && memcmp(&found, d, sizeof(*d)) == 0;
+	return device_of(v, life, &found) && device_equal(&found, d);
 }
 
 /* Return true if a stamp lies among the records with which a device undid a change. */

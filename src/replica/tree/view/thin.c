@@ -336,7 +336,7 @@ static bool is_scheduled(int64_t from_ms, const struct ending *end, int64_t hori
 	if (from_ms > end->time_ms) /* two clocks disagreed, so it lived at no instant */
 		return from_ms > horizon_ms - THIN_HOURLY_AFTER_MS;
 	const bool daily = ended_ms <= horizon_ms - THIN_DAILY_AFTER_MS;
-	return thin_round_down(end->time_ms - 1, daily ? THIN_DAY_MS : THIN_HOUR_MS) >= from_ms;
+	return thin_round_down(end->time_ms - 1, daily ? DAY_MS : HOUR_MS) >= from_ms;
 }
 
 /* Count the replaced versions of an inode after the timestamp t, up to THIN_LAST_VERSIONS.  Empty
@@ -386,7 +386,7 @@ bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms
 
 	if (!thin_get_state(v, &s))
 		return false;
-	s.horizon_ms = thin_round_down(now_ms, THIN_HOUR_MS);
+	s.horizon_ms = thin_round_down(now_ms, HOUR_MS);
 	s.horizon_t = UINT64_MAX;
 	return is_dropped(v, h, &s);
 }
@@ -412,5 +412,5 @@ bool thin_may_affect(struct view *v, int64_t time_ms)
 	if (!thin_get_state(v, &s) || time_ms >= s.horizon_ms - THIN_HOURLY_AFTER_MS)
 		return false;
 	const bool daily = time_ms < s.horizon_ms - THIN_DAILY_AFTER_MS;
-	return time_ms % (daily ? THIN_DAY_MS : THIN_HOUR_MS) != 0;
+	return time_ms % (daily ? DAY_MS : HOUR_MS) != 0;
 }

@@ -22,13 +22,12 @@
 #ifndef THIN_H
 #define THIN_H
 
+#include "base/duration.h"
 #include "replica/tree/history/history.h"
 
 #define THIN_LAST_VERSIONS 10
-#define THIN_HOUR_MS INT64_C(3600000)
-#define THIN_DAY_MS (24 * THIN_HOUR_MS)
-#define THIN_HOURLY_AFTER_MS THIN_DAY_MS
-#define THIN_DAILY_AFTER_MS (7 * THIN_DAY_MS)
+#define THIN_HOURLY_AFTER_MS DAY_MS
+#define THIN_DAILY_AFTER_MS (7 * DAY_MS)
 
 /*
  * The row STATE_THIN, and the body of J_THIN.  A rebuilt index has rows for versions whose contents
@@ -46,7 +45,7 @@ void thin_encode_state(struct wr *w, const struct thin_state *s);
 /* Store an encoded state.  Returns ERR_DAMAGED if it is invalid. */
 enum err thin_put_state(struct view *v, struct bytes encoded) MUST_USE;
 
-/* Round a time down to a multiple of THIN_HOUR_MS or THIN_DAY_MS. */
+/* Round a time down to a multiple of HOUR_MS or DAY_MS. */
 static inline int64_t thin_round_down(int64_t ms, int64_t period_ms)
 {
 	return ms - ms % period_ms;

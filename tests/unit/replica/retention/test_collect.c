@@ -2,6 +2,7 @@
 /* test_collect.c - which blocks the collector drops, and when */
 #include <stdio.h>
 
+#include "base/duration.h"
 #include "brakefix.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
@@ -10,8 +11,6 @@
 #include "replica/tree/view/alerts.h"
 
 #define SECOND_MS INT64_C(1000)
-#define HOUR_MS (3600 * SECOND_MS)
-#define DAY_MS (24 * HOUR_MS)
 #define KEEP_MS (20 * HOUR_MS) /* too short for thinning */
 #define LARGE 40 /* chunks: such a version has manifest nodes */
 #define DEEP (7 * LARGE) /* chunks: such a version has two levels of them */

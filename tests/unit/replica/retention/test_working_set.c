@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_working_set.c - which changed files a device fetches by itself, and when */
+#include "base/duration.h"
 #include "pair.h"
 #include "replica/db/schema.h"
 #include <setjmp.h>
@@ -8,7 +9,6 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 
-#define DAY_USEC (UINT64_C(86400) * 1000 * 1000)
 #define SIZE 20000
 #define LARGE 100000
 #define PLENTY (UINT64_C(1) << 40)

@@ -22,7 +22,7 @@ static void rest(struct pair *p)
 {
 	for (int k = 0; k < 3; k++) {
 		pair_run(p);
-		pair_wait(p, PRUNE_SECOND);
+		pair_wait(p, SECOND_USEC);
 	}
 	pair_run(p);
 }
@@ -458,7 +458,7 @@ static void test_a_full_helper_of_a_large_folder(void **state)
 		step(w.a, (struct event){.kind = EV_TICK});
 		while (pair_run_one(&w.p))
 			continue;
-		w.p.now += PRUNE_SECOND / 100;
+		w.p.now += SECOND_USEC / 100;
 	}
 	assert_in_range(blocks(w.helper), 10, 13);
 	assert_int_equal(w.helper->journal.len, journal);

@@ -95,7 +95,7 @@ static struct inode_id write_and_delete(struct fix *f)
 
 	assert_int_equal(fix_content(f, file, "b"), ERR_OK);
 	assert_int_equal(local_set(f->v, &f->e, file, &x), ERR_OK);
-	set_time(f, START_MS + THIN_DAY_MS);
+	set_time(f, START_MS + DAY_MS);
 	assert_int_equal(unlink_name(f, INODE_ROOT, "f"), ERR_OK);
 	return file;
 }
@@ -145,7 +145,7 @@ static void test_deleted_file(void **state)
 		struct history_version last = {0};
 		struct walk versions = history_versions(file, UINT64_MAX);
 
-		to->now_ms = START_MS + 9 * THIN_DAY_MS;
+		to->now_ms = START_MS + 9 * DAY_MS;
 		if (k & 1)
 			collect(from);
 		if (k & 2) {
@@ -163,7 +163,7 @@ static void test_deleted_file(void **state)
 		assert_versions(to, "bxa-");
 		assert_has_xattr(to, file);
 		assert_true(history_versions_next(to->v, &versions, &last));
-		assert_int_equal(last.since_ms, START_MS + THIN_DAY_MS);
+		assert_int_equal(last.since_ms, START_MS + DAY_MS);
 		assert_int_equal(last.ender_in.seq, 1);
 		history_version_fini(&last);
 		fix_free(to);
@@ -241,9 +241,9 @@ static void test_filters(void **state)
 		     early);
 		assert_int_equal(count_rows(early, BYTES_OF(version_rows)), 0);
 		assert_versions(early, "");
-		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS}, late);
+		copy(from, &(struct history_filter){.cutoff_ms = START_MS + DAY_MS}, late);
 		assert_versions(late, "bx");
-		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS + 1}, none);
+		copy(from, &(struct history_filter){.cutoff_ms = START_MS + DAY_MS + 1}, none);
 		for (const char *kind = "vnix"; *kind; kind++) /* those with names or contents */
 			assert_int_equal(
 				count_rows(none,
@@ -391,7 +391,7 @@ static void test_an_expired_base_of_a_conflict_stays(void **state)
 
 static void test_dates_follow_the_receivers_clock(void **state)
 {
-	const struct history_filter ahead = {.lead_ms = 365 * THIN_DAY_MS};
+	const struct history_filter ahead = {.lead_ms = 365 * DAY_MS};
 	const int64_t due_ms = START_MS + ahead.lead_ms;
 	struct fix *from = start(), *to = start(), *kept = start(), *expired = start();
 	const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
@@ -401,7 +401,7 @@ static void test_dates_follow_the_receivers_clock(void **state)
 	copy(from, &ahead, to);
 	copy(to, &(struct history_filter){.cutoff_ms = due_ms}, kept);
 	assert_int_equal(count_rows(kept, BYTES_OF(version_rows)), 1);
-	copy(to, &(struct history_filter){.cutoff_ms = due_ms + THIN_DAY_MS}, expired);
+	copy(to, &(struct history_filter){.cutoff_ms = due_ms + DAY_MS}, expired);
 	assert_int_equal(count_rows(expired, BYTES_OF(version_rows)), 0);
 	assert_int_equal(history_pages_date(&ahead, 0), 0);
 	assert_int_equal(history_pages_date(&ahead, INT64_MAX), INT64_MAX);
@@ -414,7 +414,7 @@ static void test_dates_follow_the_receivers_clock(void **state)
 /* A rebuilt index has rows of thinned versions.  A device that imported one would offer it. */
 static void test_thinned_versions_are_left_out(void **state)
 {
-	const struct thin_state thinned = {0, START_MS + 2 * THIN_DAY_MS, UINT64_MAX};
+	const struct thin_state thinned = {0, START_MS + 2 * DAY_MS, UINT64_MAX};
 	struct fix *from = start();
 	const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
 	struct past_version version;
@@ -441,7 +441,7 @@ static void test_thinned_versions_are_left_out(void **state)
 /* The receiver may have the last copy of the block, and a later version may reuse it. */
 static void test_a_version_with_blocks_is_never_left_out(void **state)
 {
-	const struct thin_state thinned = {0, START_MS + 2 * THIN_DAY_MS, UINT64_MAX};
+	const struct thin_state thinned = {0, START_MS + 2 * DAY_MS, UINT64_MAX};
 	const struct history_filter expired = {.cutoff_ms = INT64_MAX};
 	const struct manifest root = {
 		.size = 1, .count = 1, .at = {{.kind = ENTRY_CHUNK, .len = 1, .stored = 1}}};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* test_times.c - history and times in a folder whose timestamps are ahead of the clocks */
+#include "base/duration.h"
 #include "codec/hlc.h"
 #include "historyfix.h"
 
 #define START_MS INT64_C(1793000000000)
-#define HOUR_MS INT64_C(3600000)
 #define YEAR_MS (8760 * HOUR_MS)
 #define NS(ms) ((START_MS + (ms)) * 1000000)
 #define AT(ms) hlc_last_of_ms(START_MS + (ms))

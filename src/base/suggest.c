@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: MIT
 /* suggest.c - choose the word that a user most likely meant */
-#include "cli/term/suggest.h"
-#include <ctype.h>
+#include "base/suggest.h"
 
 #define WORD_MAX 32
 
 static bool same_letter(uint8_t a, uint8_t b)
 {
-	return tolower(a) == tolower(b);
+	const int lower = a | 0x20;
+
+	return a == b || (lower == (b | 0x20) && lower >= 'a' && lower <= 'z');
 }
 
-/* Count the insertions, deletions, substitutions and swaps of neighbours that turn a into b. */
-static size_t edit_distance(struct bytes a, struct bytes b)
+size_t suggest_distance(struct bytes a, struct bytes b)
 {
 	uint8_t d[WORD_MAX + 1][WORD_MAX + 1] = {{0}};
 
+	if (a.len > WORD_MAX || b.len > WORD_MAX)
+		return SIZE_MAX;
 	for (size_t i = 0; i <= a.len; i++) {
 		for (size_t j = 0; j <= b.len; j++) {
 			if (i == 0 || j == 0) {
@@ -39,7 +41,7 @@ void suggest_consider(struct suggestion *s, struct bytes candidate)
 
 	if (typed.len > WORD_MAX || candidate.len > WORD_MAX)
 		return;
-	const size_t distance = edit_distance(typed, candidate);
+	const size_t distance = suggest_distance(typed, candidate);
 	const bool close = distance <= (typed.len > 4 ? 2u : 1u) ||
 			   (typed.len >= 3 && bytes_prefix(candidate, typed));
 
