@@ -16,24 +16,27 @@ AC_PROG_MKDIR_P
 m4_ifdef([PKG_PROG_PKG_CONFIG], [PKG_PROG_PKG_CONFIG([0.29])],
 	[m4_fatal([pkg-config is needed: apt-get install pkg-config])])
 
-missing=
-AS_IF([test -z "$PKG_CONFIG"], [missing="$missing pkg-config"])
+missing= modules=
+AS_IF([test -z "$PKG_CONFIG"], [missing=" pkg-config" modules=", pkg-config"])
 # PEERFS_NEED(VARIABLE, MODULE, DEBIAN PACKAGE): gather what is missing, to tell it all at once
 AC_DEFUN([PEERFS_NEED], [PKG_CHECK_MODULES([$1], [$2],
-	[$1_CFLAGS=$(AS_ECHO(["$$1_CFLAGS"]) | sed 's/-I/-isystem /g')], [missing="$missing $3"])])
+	[$1_CFLAGS=$(AS_ECHO(["$$1_CFLAGS"]) | sed 's/-I/-isystem /g')], [missing="$missing $3" modules="$modules, $2"])])
 PEERFS_NEED([FUSE], [fuse3 >= 3.14], [libfuse3-dev])
 PEERFS_NEED([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
 PEERFS_NEED([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
 PEERFS_NEED([INIH], [inih], [libinih-dev])
 PEERFS_NEED([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
-PEERFS_NEED([ZSTD], [libzstd >= 1.5], [libzstd-dev])
+PEERFS_NEED([ZSTD], [libzstd >= 1.4.8], [libzstd-dev])
 PEERFS_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])
-PEERFS_NEED([UV], [libuv >= 1.44], [libuv1-dev])
+PEERFS_NEED([UV], [libuv >= 1.40], [libuv1-dev])
 PEERFS_NEED([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev])
-PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
-PEERFS_NEED([EXPAT], [expat >= 2.4], [libexpat1-dev])
+PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.72], [libmicrohttpd-dev])
+PEERFS_NEED([EXPAT], [expat >= 2.2], [libexpat1-dev])
+AC_CHECK_LIB([unistring], [u8_casefold], [:],
+	[missing="$missing libunistring-dev" modules="$modules, libunistring"])
 AS_IF([test -n "$missing"], [AC_MSG_ERROR([
-  missing libraries; on Debian 12 this brings them:
+  missing or too old: ${modules@%:@, }
+  Install their development packages, or use the portable tarball (README.md). On Debian, run:
     apt-get install$missing])])
 
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
@@ -55,7 +58,7 @@ AC_SUBST([have_gcrypt])
 
 AC_ARG_WITH([curl], [AS_HELP_STRING([--without-curl],
 	[do not build peerfs-s3, which S3 buckets need])], [], [with_curl=check])
-AS_IF([test "$with_curl" != no], [PKG_CHECK_MODULES([CURL], [libcurl >= 7.88], [with_curl=yes],
+AS_IF([test "$with_curl" != no], [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [with_curl=yes],
 	[AS_IF([test "$with_curl" = yes], [AC_MSG_ERROR([apt-get install libcurl4-openssl-dev])],
 		[AC_MSG_WARN([no libcurl, so S3 buckets cannot be used: apt-get install libcurl4-openssl-dev])])])])
 AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
