@@ -2,8 +2,8 @@
 """The commands in the user pages work, and print what the pages show.
 
 The commands run in order, on terminals of the computers that their prompts name.  A change needs
-time to reach another device, so a command that only reads is repeated until its output matches.
-Every other command runs once.
+time to reach another device, so a command that does nothing new the second time is repeated until
+its output matches.  Every other command runs once.
 """
 
 import difflib
@@ -31,8 +31,8 @@ NOT_RUN = {
 }
 EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
                "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}
-ONLY_READS = re.compile(
-    r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|status|versions|why))\b")
+REPEATABLE = re.compile(
+    r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|keep|pin|status|versions|why))\b")
 WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 
@@ -74,7 +74,7 @@ class Reader:
             return not difference
 
         try:
-            if difference and ONLY_READS.match(step.command):
+            if difference and REPEATABLE.match(step.command):
                 eventually(matches)
         finally:
             assert not difference, difference
