@@ -53,6 +53,7 @@
 #define SILENT_MS (INT64_C(7) * 86400000) /* of failures, after which nothing is promised */
 #define SAMPLE_ONE_IN 64
 #define PACE_MS 1000
+#define COUNT_FAILURES_MAX 3 /* a bucket whose old versions cannot be counted is still usable */
 #define LEAVE_FAILURES_MAX 5 /* then the objects are left in the bucket */
 #define LOCAL_FREE_MIN                                                                             \
 	(UINT64_C(64) << 20) /* with less, ERR_NOSPC is taken for the local disk's                 \
@@ -74,6 +75,7 @@ struct bucket_mover {
 	uint64_t skipped_usec, skipped_delay; /* when that is due */
 	uint64_t delete_usec; /* no deletion is due before this time */
 	bool has_counted_versions;
+	unsigned count_failures; /* in a row */
 	uint64_t started_usec;
 	struct sweep sweep;
 	bool is_sweeping;
@@ -557,7 +559,8 @@ static enum err count_versions(struct bucket_mover *m, bool erase)
 	struct inventory_versions versions;
 	const enum err e = inventory_old_versions(m->r, erase, &versions);
 
-	m->has_counted_versions = true;
+	m->count_failures = e ? m->count_failures + 1 : 0;
+	m->has_counted_versions = !e || m->count_failures >= COUNT_FAILURES_MAX;
 	if (e)
 		return e;
 	if (erase && versions.may_exist)
@@ -870,10 +873,10 @@ static enum err work(struct bucket_mover *m)
 
 	if (mode_of(m) != BUCKET_ON)
 		return ERR_AGAIN;
-	const enum err verifying = auditing ? auditing : verify_suspects(m);
+	enum err verifying = auditing ? auditing : verify_suspects(m);
 
 	if (!verifying && !m->has_counted_versions && !m->status.is_incomplete)
-		(void)count_versions(m, false);
+		verifying = count_versions(m, false);
 	enum err e = upload(m);
 
 	if (e || verifying)

@@ -2,9 +2,11 @@
 """Buckets with versions, locks, limited keys, slow links and unreadable objects."""
 
 import concurrent.futures
+import contextlib
 import errno
 import json
 import os
+import signal
 import threading
 from xml.etree import ElementTree
 
@@ -113,6 +115,26 @@ def purge_says_that_old_versions_remain(make):
     keeper.run("daemon", "restart")
     eventually(lambda: "purged data" in keeper.run("bucket", "status"), what="the reminder")
     assert "its objects" not in keeper.run("bucket", "unset", "docs")
+
+
+def old_versions_are_counted_again_after_a_failure(make):
+    def kill_at_first_count(action, key):
+        if key == "docs/probe/absent" and not killed:
+            killed.extend(keeper.programs_and_workers())
+            for pid in killed:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+
+    server = start_server(make, Provider)
+    server.is_versioned = True
+    keeper = lone_keeper(make, server)
+    keeper.run("daemon", "stop")
+    server.versions["docs/packs/" + "0" * 32, "1"] = bytes(MIB)
+    killed, server.denies = [], kill_at_first_count
+    keeper.run("daemon", "start")
+    eventually(lambda: "1.0 MiB in old object versions" in keeper.run("bucket", "status"),
+               what="the count")
+    assert killed
 
 
 @pytest.mark.full
