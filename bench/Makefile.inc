@@ -54,7 +54,7 @@ EXTRA_DIST += bench/network/punch.py
 
 noinst_PROGRAMS += bench/space/fill
 bench_space_fill_LDADD = $(SYS_LIBS)
-EXTRA_DIST += bench/space/bounded.py bench/space/collect.py
+EXTRA_DIST += bench/space/bounded.py bench/space/collect.py bench/space/keeper.py
 
 EXTRA_DIST += bench/bucket/bucket.py bench/bucket/recover.py bench/bucket/traffic.py
 

@@ -526,9 +526,12 @@ static enum err grow(struct index *x)
 
 	x->lock(x->lock_arg);
 	read_close(x);
+	x->closed_txn = last_txn(&x->db);
 	int r = mdb_env_info(x->db.env, &info);
 	if (!r)
 		r = mdb_env_set_mapsize(x->db.env, info.me_mapsize * 2);
+	if (r) /* LMDB has already dropped the old map; ensure_open() tries again */
+		shelf_close(&x->db);
 	x->unlock(x->lock_arg);
 	return r ? lmdb_fail("grow", r) : ERR_OK;
 }
@@ -697,7 +700,7 @@ static int finish_copy(struct index *x, const struct shelf *copy, uint64_t *ret_
 static enum err write_copy(struct index *x, struct shelf *copy, uint64_t *ret_live)
 {
 	MDB_txn *txn;
-	int r = shelf_create(x->copy_path, copy);
+	int r = shelf_create(x->copy_path, file_bytes(&x->db), copy);
 
 	if (!r)
 		r = mdb_txn_begin(x->db.env, NULL, MDB_RDONLY, &txn);

@@ -11,12 +11,12 @@
  * I2  a block has SHELF_BLOCK_BYTES of rows at most, or one row
  */
 #include "store/shelf.h"
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAP_BYTES (UINT64_C(64) << 30)
-#define MAP_BYTES_MIN (UINT64_C(64) << 20)
+#define MAP_STEP (UINT64_C(64) << 20)
 /* LMDB writes its lock file through a shared mapping, which raises SIGBUS on a full copy-on-write
  * disk.  The store's lock excludes other processes, and store/index keeps the rules for readers. */
 #define OPEN_FLAGS (MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD)
@@ -77,25 +77,18 @@ void shelf_close(struct shelf *s)
 	s->env = NULL;
 }
 
-/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
- * Under valgrind(1) the answer is EINVAL. */
-static int open_env(struct shelf *s, const char *path, unsigned flags)
+/* Map twice the size of the file, and some more.  Address space is scarce on some ARM kernels, and
+ * store/index enlarges a map that is full. */
+static int open_env(struct shelf *s, const char *path, unsigned flags, uint64_t file_bytes)
 {
-	int r = ENOMEM;
+	const uint64_t size = (2 * file_bytes / MAP_STEP + 1) * MAP_STEP;
+	int r = (size_t)size == size ? mdb_env_create(&s->env) : ENOMEM;
 
-	for (uint64_t size = MAP_BYTES; (r == ENOMEM || r == EINVAL) && size >= MAP_BYTES_MIN;
-	     size /= 4) {
-		shelf_close(s);
-		r = mdb_env_create(&s->env);
-		if (r)
-			break;
+	if (!r)
 		r = mdb_env_set_maxdbs(s->env, 2);
-		if (!r)
-			r = mdb_env_set_mapsize(s->env, (size_t)size);
-		if (!r)
-			r = mdb_env_open(s->env, path, OPEN_FLAGS | flags, 0600);
-	}
-	return r;
+	if (!r)
+		r = mdb_env_set_mapsize(s->env, (size_t)size);
+	return r ? r : mdb_env_open(s->env, path, OPEN_FLAGS | flags, 0600);
 }
 
 /* Set *ret_size to the size that the meta page gives the file, or to 0 if the file has that size.
@@ -160,10 +153,10 @@ static int open_tables(struct shelf *s)
 	return r;
 }
 
-static int open_shelf(const char *path, unsigned flags, struct shelf *ret)
+static int open_shelf(const char *path, unsigned flags, uint64_t file_bytes, struct shelf *ret)
 {
 	struct shelf s = {0};
-	int r = open_env(&s, path, flags);
+	int r = open_env(&s, path, flags, file_bytes);
 
 	if (!r)
 		r = check_size(s.env);
@@ -178,12 +171,16 @@ static int open_shelf(const char *path, unsigned flags, struct shelf *ret)
 
 int shelf_open(const char *dir, struct shelf *ret)
 {
-	return open_shelf(dir, 0, ret);
+	char path[PATH_MAX];
+	struct stat st;
+
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", dir);
+	return open_shelf(dir, 0, stat(path, &st) == 0 ? (uint64_t)st.st_size : 0, ret);
 }
 
-int shelf_create(const char *path, struct shelf *ret)
+int shelf_create(const char *path, uint64_t source_bytes, struct shelf *ret)
 {
-	return open_shelf(path, MDB_NOSUBDIR, ret);
+	return open_shelf(path, MDB_NOSUBDIR, source_bytes, ret);
 }
 
 /* ---- reading ---- */

@@ -22,9 +22,10 @@ struct shelf {
 	MDB_env *env;
 	MDB_dbi rows, meta; /* tables of one file; the second is the owner's */
 };
-/* The one in dir, made if there is none.  ENOMEM, EINVAL: even with the least map. */
+/* The one in dir, made if there is none.  ENOMEM: there is no address space for it. */
 int shelf_open(const char *dir, struct shelf *ret);
-int shelf_create(const char *path, struct shelf *ret); /* the same for a file of any name */
+/* Create one in a file of any name, with room for a copy of a file of source_bytes. */
+int shelf_create(const char *path, uint64_t source_bytes, struct shelf *ret);
 void shelf_close(struct shelf *s); /* accepts a zeroed one; no transaction is left */
 /*
  * Use this instead of mdb_txn_commit().  LMDB does not write the pages that a transaction has both

@@ -733,7 +733,8 @@ static void grow_in_child(const char *dir)
 	}
 	if (index_commits(x) != n)
 		_exit(3);
-	_exit(0);
+	rl.rlim_cur += 400 << 20; /* a compact copy needs more than the smallest map too */
+	_exit(setrlimit(RLIMIT_AS, &rl) < 0 || index_compact(x, true) ? 4 : 0);
 }
 
 static void test_grow(void **state)
