@@ -10,6 +10,7 @@
 #include "os/clock.h"
 #include <curl/curl.h>
 #include <peerfs_version.h>
+#include <unistd.h>
 
 #define BUFFER_SIZE (256L << 10)
 #define IDLE_SECONDS_MAX 60L /* routers forget idle connections without telling either end */
@@ -134,6 +135,23 @@ static bool trust_only(struct exchange *x, const char *ca)
 	return SET(CAINFO_BLOB, &blob) && SET(CAINFO, (char *)NULL) && SET(CAPATH, (char *)NULL);
 }
 
+/* The libcurl of the portable build knows only where Debian keeps the certificates. */
+static bool trust_system(struct exchange *x)
+{
+	static const char *const bundles[] = {"/etc/pki/tls/certs/ca-bundle.crt",
+					      "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+					      "/etc/ssl/ca-bundle.pem"};
+	char *usual = NULL;
+
+	if (curl_easy_getinfo(x->easy, CURLINFO_CAINFO, &usual) || !usual ||
+	    access(usual, F_OK) == 0)
+		return true;
+	for (size_t i = 0; i < ARRAY_LEN(bundles); i++)
+		if (access(bundles[i], F_OK) == 0)
+			return SET(CAINFO, bundles[i]);
+	return true;
+}
+
 /* Return NULL if there is no memory. */
 static struct curl_slist *list_headers(const struct exchange_request *r)
 {
@@ -212,7 +230,7 @@ static enum exchange_end transfer(struct exchange *x)
 
 static enum exchange_end run(struct exchange *x, struct curl_slist *headers)
 {
-	if (!headers || !set_general_options(x) || !set_request(x, headers))
+	if (!headers || !set_general_options(x) || !set_request(x, headers) || !trust_system(x))
 		return EXCHANGE_NO_MEMORY;
 	if (x->request->ca && !trust_only(x, x->request->ca)) {
 		(void)snprintf(x->detail, sizeof(x->detail),

@@ -169,6 +169,17 @@ def the_worker_reads_the_systems_certificates_but_not_the_store():
             expect(client.put("a", b"data"), "OK")
 
 
+def certificates_are_found_where_other_distributions_keep_them():
+    if not os.path.exists("/etc/debian_version"):
+        skip("needs Debian's libcurl, as in the portable build")
+    with tempfile.TemporaryDirectory() as top:
+        ca_file = s3.make_certificates(top)
+        with Mock(certificates=top) as server, connected(server, ca_file=None) as client:
+            machine.tmpfs("/etc/ssl")
+            shutil.copy(ca_file, "/etc/ssl/ca-bundle.pem")
+            expect(client.put("a", b"data"), "OK")
+
+
 @pytest.mark.machine(systemd=True)
 def it_runs_under_the_restrictions_of_the_units(make):
     run_program("--version")
