@@ -469,7 +469,7 @@ static void allow_place(void *arg, const char *place)
 /* Before the first byte of a peer or of a store is read. */
 static void confine(const struct daemon *d)
 {
-	struct confine *c = confine_begin();
+	struct confine *c = confine_begin(getenv("NOTIFY_SOCKET"));
 	char path[PATHS_MAX];
 
 	device_places(&d->paths, &d->conf, allow_place, &(struct allowing){c, d->unopened});
@@ -653,12 +653,14 @@ int main(int argc, char **argv)
 	(void)pthread_mutex_init(&s.mutex, NULL);
 	(void)pthread_mutex_init(&s.d.mutex, NULL);
 	s.d.inherits_confinement = s.left >= 0 && confine_is_done();
-	if (s.left >= 0)
+	if (s.left >= 0) {
+		confine_inherit();
 		x = take_over(&s, s.left);
+	}
 	s.left = -1;
 	if (!x)
 		x = configure(&s);
-	if (!x && s.d.conf.confine == CONF_YES && !s.d.inherits_confinement)
+	if (!x && s.d.conf.confine == CONF_YES && !confine_has(CONFINE_FILES | CONFINE_CALLS))
 		confine(&s.d);
 	if (!x)
 		x = start(&s);

@@ -25,23 +25,52 @@
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 
+#define PROTECTIONS "PEERFS_CONFINED" /* in the environment, because the kernel does not tell */
+
+static unsigned protections;
+
+static enum err record(unsigned added)
+{
+	char text[16];
+
+	protections |= added;
+	(void)snprintf(text, sizeof(text), "%u", protections);
+	(void)setenv(PROTECTIONS, text, 1);
+	return ERR_OK;
+}
+
+void confine_inherit(void)
+{
+	const char *text = getenv(PROTECTIONS);
+
+	protections = text ? (unsigned)strtoul(text, NULL, 10) : 0;
+}
+
+bool confine_has(unsigned any)
+{
+	return protections & any;
+}
+
 /* ---- files ---- */
 
 #define REFER (UINT64_C(1) << 13) /* <linux/landlock.h>, ABI 2 */
 #define TRUNCATE (UINT64_C(1) << 14) /* ABI 3 */
+#define CONNECT (UINT64_C(1) << 16) /* LANDLOCK_ACCESS_FS_RESOLVE_UNIX, ABI 9 */
+#define SCOPE_ABSTRACT UINT64_C(1) /* LANDLOCK_SCOPE_ABSTRACT_UNIX_SOCKET, ABI 6 */
 #define READ (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
 #define RUN (READ | LANDLOCK_ACCESS_FS_EXECUTE)
 #define WRITE                                                                                      \
 	(READ | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_REMOVE_DIR |                    \
 	 LANDLOCK_ACCESS_FS_REMOVE_FILE | LANDLOCK_ACCESS_FS_MAKE_DIR |                            \
-	 LANDLOCK_ACCESS_FS_MAKE_REG | LANDLOCK_ACCESS_FS_MAKE_SOCK | TRUNCATE | REFER)
+	 LANDLOCK_ACCESS_FS_MAKE_REG | LANDLOCK_ACCESS_FS_MAKE_SOCK | TRUNCATE | REFER | CONNECT)
 #define OF_A_FILE                                                                                  \
 	(LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE |                            \
-	 LANDLOCK_ACCESS_FS_EXECUTE | TRUNCATE)
+	 LANDLOCK_ACCESS_FS_EXECUTE | TRUNCATE | CONNECT)
 
 struct confine {
 	int ruleset;
 	uint64_t known; /* the rights that this kernel can take away */
+	uint64_t scoped;
 	bool failed;
 	bool ecryptfs; /* an allowed path is on it */
 };
@@ -52,7 +81,7 @@ static void allow(struct confine *c, const char *path, uint64_t rights)
 	struct stat st;
 	struct statfs fs;
 
-	if (fd < 0 || fstat(fd, &st) < 0)
+	if (!(rights & c->known) || fd < 0 || fstat(fd, &st) < 0)
 		return;
 	c->ecryptfs |= fstatfs(fd, &fs) == 0 && fs.f_type == ECRYPTFS_SUPER_MAGIC;
 	const struct landlock_path_beneath_attr rule = {
@@ -82,26 +111,39 @@ static int allow_beside(struct dl_phdr_info *loaded, size_t size, void *arg)
 	return 0;
 }
 
-struct confine *confine_begin(void)
+struct confine *confine_begin(const char *socket)
 {
 	/* For the time zone, who asks the mount, and what the C library reads. */
 	static const char *const system[] = {"/etc",  "/usr", "/lib",        "/lib64",
 					     "/proc", "/sys", "/dev/urandom"};
+	/* The C library looks up hosts and users through sockets in these directories. */
+	static const char *const name_services[] = {
+		"/run/systemd/resolve", "/run/avahi-daemon",   "/run/nscd",         "/run/nslcd",
+		"/run/samba/winbindd",  "/run/systemd/userdb", "/var/lib/sss/pipes"};
+	const bool is_abstract = socket && socket[0] == '@';
 	const long abi =
 		syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
 	struct confine *c = abi > 0 ? calloc(1, sizeof(*c)) : NULL;
 
 	if (!c)
 		return NULL;
-	c->known = (REFER - 1) | (abi >= 2 ? REFER : 0) | (abi >= 3 ? TRUNCATE : 0);
+	c->known = (REFER - 1) | (abi >= 2 ? REFER : 0) | (abi >= 3 ? TRUNCATE : 0) |
+		   (abi >= 9 ? CONNECT : 0);
+	c->scoped = abi >= 6 && !is_abstract ? SCOPE_ABSTRACT : 0;
 	/* Signals are left: a peerfs-poke that lags must be killed, or it would carry its order
 	 * out. */
-	const struct landlock_ruleset_attr attr = {.handled_access_fs = c->known};
+	const struct {
+		uint64_t handled_access_fs, handled_access_net, scoped;
+	} attr = {c->known, 0, c->scoped}; /* older kernels accept unknown fields that are 0 */
 
 	c->ruleset = (int)syscall(SYS_landlock_create_ruleset, &attr, sizeof(attr), 0);
 	for (size_t k = 0; k < ARRAY_LEN(system); k++)
 		allow(c, system[k], READ);
 	resolver_paths(allow_resolver, c);
+	for (size_t k = 0; k < ARRAY_LEN(name_services); k++)
+		allow(c, name_services[k], CONNECT);
+	if (socket && !is_abstract)
+		allow(c, socket, CONNECT);
 	allow(c, "/dev/null", WRITE);
 	(void)dl_iterate_phdr(allow_beside, c);
 	return c;
@@ -124,9 +166,11 @@ enum err confine_end(struct confine *take)
 	auto_fd ruleset = take->ruleset;
 	const bool done = !take->failed && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 			  syscall(SYS_landlock_restrict_self, ruleset, 0) == 0;
+	const unsigned added = CONFINE_FILES | (take->scoped ? CONFINE_ABSTRACT_SOCKETS : 0) |
+			       (take->known & CONNECT ? CONFINE_PATH_SOCKETS : 0);
 
 	free(take);
-	return done ? ERR_OK : fail(ERR_IO);
+	return done ? record(added) : fail(ERR_IO);
 }
 
 /* ---- calls ---- */
@@ -227,7 +271,7 @@ enum err confine_calls(void)
 
 	if (f)
 		seccomp_release(f);
-	return done ? ERR_OK : fail(ERR_NOTSUP);
+	return done ? record(CONFINE_CALLS) : fail(ERR_NOTSUP);
 }
 
 enum err confine_unix_sockets(void)

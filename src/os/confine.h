@@ -16,9 +16,13 @@
  * beside its own, and has what confine_allow() gave it.  NULL: this kernel has
  * no Landlock, or there is no memory; the other two accept that.  If an allowed path is on
  * eCryptfs, every directory can still be listed.
+ *
+ * Where the kernel can restrict Unix sockets, the process reaches only those of the name services,
+ * those in its writable directories, and socket, which may be NULL.  Landlock cannot allow a single
+ * abstract socket, so an address that starts with "@" allows them all.
  */
 struct confine;
-struct confine *confine_begin(void);
+struct confine *confine_begin(const char *socket);
 /* A file, or a directory with all below it; one that is not there is passed over. */
 void confine_allow(struct confine *c, const char *path, bool write);
 enum err confine_end(struct confine *take) MUST_USE; /* ERR_NOTSUP: NULL; ERR_IO */
@@ -28,8 +32,19 @@ enum err confine_end(struct confine *take) MUST_USE; /* ERR_NOTSUP: NULL; ERR_IO
 enum err confine_calls(void) MUST_USE;
 bool confine_is_done(void); /* that, by the program that this process was before */
 
-/* Refuse new Unix sockets with EPERM, because Landlock lets a process connect to any.
+/* Refuse new Unix sockets with EPERM, because older Landlock lets a process connect to any.
  * ERR_NOTSUP: the kernel has no seccomp. */
 enum err confine_unix_sockets(void) MUST_USE;
+
+#define CONFINE_FILES 1U
+#define CONFINE_CALLS 2U
+#define CONFINE_ABSTRACT_SOCKETS 4U
+#define CONFINE_PATH_SOCKETS 8U
+
+/* Return true if this process is known to have any of these protections. */
+bool confine_has(unsigned any);
+
+/* After exec(), learn the protections of the previous program.  Version 0.2.0 recorded none. */
+void confine_inherit(void);
 
 #endif

@@ -72,7 +72,7 @@ static bool needs_unix_sockets(void)
 
 static void confine(void)
 {
-	struct confine *c = confine_begin();
+	struct confine *c = confine_begin(NULL);
 
 	confine_allow(c, "/var/lib/ca-certificates",
 		      false); /* openSUSE links /etc/ssl/certs there */

@@ -95,7 +95,8 @@ def as_displayed(text):
 
 
 def masked(text):
-    """Replace each varying value with its name."""
+    """Replace each varying value with its name.  Drop the line that only older kernels cause."""
+    text = re.sub(r"  skipped: the sandbox does not restrict .*\n( {11}.*\n)*", "", text)
     return ANY_VARYING.sub(lambda match: f"<{match.lastgroup}>", text)
 
 

@@ -14,7 +14,8 @@
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        setmntent() reads this file
- * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
+ * SHIM_SOCKETS       when the daemon listens, it connects to these Unix sockets and logs the
+ * results SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
  */
 #define FUSE_USE_VERSION 314
@@ -29,9 +30,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/un.h>
 #include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <time.h>
@@ -160,6 +163,26 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
 		return real(fd, parts, count, offset);
 	errno = ENOSPC;
 	return -1;
+}
+
+int listen(int fd, int backlog)
+{
+	for (const char *at = getenv("SHIM_SOCKETS"); at && *at; at += strspn(at, " ")) {
+		struct sockaddr_un to = {.sun_family = AF_UNIX};
+		const int len = (int)strcspn(at, " ");
+		const int client = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+		(void)snprintf(to.sun_path, sizeof(to.sun_path), "%.*s", len, at);
+		if (*at == '@')
+			to.sun_path[0] = 0;
+		const int failed = connect(client, (struct sockaddr *)&to,
+					   (socklen_t)(sizeof(to.sun_family) + (size_t)len));
+
+		(void)dprintf(STDERR_FILENO, "connect %.*s: %d\n", len, at, failed ? errno : 0);
+		(void)close(client);
+		at += len;
+	}
+	return (int)syscall(SYS_listen, fd, backlog);
 }
 
 FILE *setmntent(const char *path, const char *mode)

@@ -69,6 +69,30 @@ void check_daemon_running(struct check *c)
 			    "Run", "peerfs daemon restart");
 }
 
+/* No command adds what the kernel lacks, so this reports no problem. */
+void check_daemon_sandbox(struct check *c)
+{
+	static const char *const protections[][2] = {
+		{"files", "files (needs Landlock)"},
+		{"calls", "system calls (needs seccomp)"},
+		{"abstract_sockets", "abstract Unix sockets (needs Landlock in Linux 6.12)"},
+		{"path_sockets",
+		 "socket files such as the session bus (needs Landlock in Linux 7.1)"},
+	};
+	const json_t *sandbox = json_object_get(c->inputs->status, "sandbox");
+	char text[256] = "the sandbox does not restrict";
+	size_t missing = 0;
+
+	for (size_t i = 0; sandbox && i < ARRAY_LEN(protections); i++)
+		if (!field_flag(sandbox, protections[i][0]))
+			(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %s",
+				       missing++ ? "," : "", protections[i][1]);
+	if (missing == ARRAY_LEN(protections) && c->inputs->conf.confine == CONF_NO)
+		check_skip(c, "the sandbox is off, because device.confine is no");
+	else if (missing)
+		check_skip(c, text);
+}
+
 /* ---- autostart ---- */
 
 static json_t *report_outside(struct check *c, const char *unit)

@@ -11,6 +11,9 @@ void check_daemon_setup(struct check *c);
 /* Check that the daemon answers, and has the version of this command. */
 void check_daemon_running(struct check *c);
 
+/* Name the protections that the running daemon lacks. */
+void check_daemon_sandbox(struct check *c);
+
 /* Check that systemd starts the daemon. */
 void check_daemon_autostart(struct check *c);
 

@@ -31,6 +31,7 @@ static const struct check_type device_checks[] = {
 	{.id = "store", .run = check_store_default},
 	{.id = "ports", .run = check_ports},
 	{.id = "daemon", .run = check_daemon_running},
+	{.id = "sandbox", .run = check_daemon_sandbox},
 	{.id = "autostart", .run = check_daemon_autostart},
 	{0},
 };

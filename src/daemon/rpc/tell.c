@@ -12,6 +12,7 @@
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
 #include "os/clock.h"
+#include "os/confine.h"
 #include "os/field.h"
 #include "replica/node_clock.h"
 #include "replica/tree/query/gitdir.h"
@@ -439,6 +440,12 @@ json_t *tell_status(struct daemon *d)
 	if (d->discovery_error)
 		tell_put(o, "discovery_error", port_error_text(d->discovery_error));
 	field_set_number(o, "handover", HANDOVER_FORMAT);
+	(void)json_object_set_new(o, "sandbox",
+				  json_pack("{s:b, s:b, s:b, s:b}", "files",
+					    confine_has(CONFINE_FILES), "calls",
+					    confine_has(CONFINE_CALLS), "abstract_sockets",
+					    confine_has(CONFINE_ABSTRACT_SOCKETS), "path_sockets",
+					    confine_has(CONFINE_PATH_SOCKETS)));
 	return o;
 }
 

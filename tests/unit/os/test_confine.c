@@ -52,7 +52,7 @@ static int files(void)
 	    mkdir("shown", 0700) < 0 || !opens("secret", O_CREAT) ||
 	    !opens("shown/file", O_CREAT) || symlink("../secret", "own/link") < 0 || !runs())
 		return 1;
-	struct confine *c = confine_begin();
+	struct confine *c = confine_begin(NULL);
 
 	confine_allow(c, "own", true);
 	confine_allow(c, "shown", false);
