@@ -45,6 +45,7 @@ include src/store/remote/Makefile.inc
 include src/config/Makefile.inc
 include src/net/Makefile.inc
 include src/folder/Makefile.inc
+include src/folder/loop/Makefile.inc
 include src/mount/Makefile.inc
 include src/fuse/ignore/Makefile.inc
 include src/fuse/cache/Makefile.inc

@@ -12,7 +12,7 @@
  * are equal is checked after.
  */
 #include "figure.h"
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 #include "os/rand.h"
 #include "twins.h"
 #include <getopt.h>

@@ -14,7 +14,7 @@
 #include "config/exits.h"
 #include "daemon/handover.h"
 #include "daemon/manager.h"
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 #include "fuse/mount.h"
 #include "os/paths.h"
 #include <pthread.h>

@@ -3,7 +3,7 @@
 #ifndef JOIN_WAIT_H
 #define JOIN_WAIT_H
 
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 
 struct join_wait {
 	struct loop *loop;

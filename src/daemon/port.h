@@ -4,7 +4,7 @@
 #define PORT_H
 
 #include "config/conf.h"
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 #include "os/paths.h"
 
 /*

@@ -4,7 +4,6 @@ libsys_a_SOURCES += \
 	src/folder/arrivals.c src/folder/arrivals.h \
 	src/folder/bucket_claim.c src/folder/bucket_claim.h \
 	src/folder/bucket_log.c src/folder/bucket_log.h \
-	src/folder/duplicates.c src/folder/duplicates.h \
 	src/folder/bucket_mover.c src/folder/bucket_mover.h \
 	src/folder/hostbucket.c src/folder/hostbucket.h \
 	src/folder/host.c src/folder/host.h \
@@ -31,14 +30,7 @@ libsys_a_SOURCES += \
 	src/folder/import.c src/folder/import.h \
 	src/folder/inbox.c src/folder/inbox.h \
 	src/folder/log_objects.c src/folder/log_objects.h \
-	src/folder/loop.c src/folder/loop.h \
-	src/folder/loop_impl.h \
-	src/folder/loop_invite.c \
-	src/folder/loop_link.c \
-	src/folder/loop_members.c \
-	src/folder/loop_traffic.c \
 	src/folder/plain.c src/folder/plain.h \
-	src/folder/presence.c src/folder/presence.h \
 	src/folder/recovery_build.c src/folder/recovery_build.h \
 	src/folder/recovery_fetch.c src/folder/recovery_fetch.h \
 	src/folder/hostrepair.c src/folder/hostrepair.h \

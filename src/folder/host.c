@@ -99,13 +99,13 @@ uint64_t host_edit_mark(struct host *h)
 	return atomic_compare_exchange_strong(&h->edit_mark, &mark, fresh) ? fresh : mark;
 }
 
-enum err host_begin(struct host *h, struct event *ev, struct actions *a)
+/* Call it under the lock. */
+static enum err step(struct host *h, struct event *ev, struct actions *a)
 {
 	struct plain_id at_risk = {.number = 0};
 	enum err e = ERR_OK;
 
 	memset(a, 0, sizeof(*a));
-	host_lock(h);
 	h->staging -= ev->kind == EV_WRITE;
 	if (h->dead)
 		e = fail(ERR_IO);
@@ -163,6 +163,12 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	(void)hostload_update(h);
 	hosttime_stepped(h, ev->now_usec, room > 0);
 	return e;
+}
+
+enum err host_begin(struct host *h, struct event *ev, struct actions *a)
+{
+	host_lock(h);
+	return step(h, ev, a);
 }
 
 struct batch { /* what one step asked for */
@@ -253,6 +259,23 @@ enum err host_step(struct host *h, struct event *ev)
 		(void)host_wait(
 			h, (struct eventcount_limits){EVENTCOUNT_FOREVER, REBUILD_REST_MS, false},
 			has_rebuilt, h);
+	return e;
+}
+
+enum err host_step_if(struct host *h, struct event *ev,
+		      enum err (*check)(void *arg, struct node *n), void *arg)
+{
+	struct actions a = {0};
+
+	assert(!h->c.is_private && ev->kind != EV_WRITE);
+	host_lock(h);
+	enum err e = h->dead ? fail(ERR_IO) : check(arg, h->node);
+
+	if (e)
+		node_drop_event(ev);
+	else
+		e = step(h, ev, &a);
+	host_end(h, &a);
 	return e;
 }
 

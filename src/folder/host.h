@@ -129,6 +129,10 @@ bool host_settle(struct host *h, unsigned timeout_ms);
 
 /* Fills in now, wall and journal_at, steps, and carries out the actions. */
 enum err host_step(struct host *h, struct event *ev) MUST_USE;
+/* Call check() and then step, without releasing the lock between them.  An error of check() is
+ * returned without a step.  It is not for EV_WRITE, or for the store of ignored files. */
+enum err host_step_if(struct host *h, struct event *ev,
+		      enum err (*check)(void *arg, struct node *n), void *arg) MUST_USE;
 /* Write a verified block to the packs, and step its EV_PIECE.  Call it without the lock. */
 enum err host_store_block(struct host *h, struct event *ev, struct bytes sealed) MUST_USE;
 /* One EV_OPEN undone, on a full disk, too: then the version is cut when there is room again. */

@@ -13,7 +13,7 @@
 #include "cli/members/sheet_words.h"
 #include "cli/term/output.h"
 #include "codec/words.h"
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"

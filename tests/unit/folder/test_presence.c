@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_presence.c - duplicate keys, and the files of last-seen times and removal notices */
 #include "codec/seen.h"
-#include "folder/presence.h"
+#include "folder/loop/presence.h"
 #include "scratch.h"
 #include <setjmp.h>
 #include <stdarg.h>

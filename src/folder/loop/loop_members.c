@@ -5,8 +5,8 @@
  * These are facts for "peerfs status".  They come from sessions and are kept in each folder's
  * presence.  None of them changes which changes are accepted.
  */
-#include "folder/loop_impl.h"
-#include "folder/presence.h"
+#include "folder/loop/loop_impl.h"
+#include "folder/loop/presence.h"
 #include "os/clock.h"
 
 #define SEEN_EVERY_USEC (UINT64_C(600) * 1000 * 1000)
@@ -26,27 +26,6 @@ static void send_message(struct loop *l, uint64_t session, struct wr *w)
 }
 
 /* ---- this device's name ---- */
-
-void loop_device_name(struct loop *l, char ret[MEMBER_NAME_MAX + 1])
-{
-	loop_lock(l);
-	memcpy(ret, l->device_name, sizeof(l->device_name));
-	loop_unlock(l);
-}
-
-void loop_announce_name(struct loop *l, struct folder *f)
-{
-	char name[MEMBER_NAME_MAX + 1];
-
-	loop_device_name(l, name);
-	struct event ev = {.kind = EV_DISPLAY_NAME, .display_name = bytes_text(name)};
-	const enum err e = host_step(f->host, &ev);
-
-	if (e && e != ERR_REFUSED)
-		report(REPORT_WARN, "%s: cannot rename this device to \"%s\": %s", f->name, name,
-		       e == ERR_FULL ? "it was renamed too often, or the member list is full"
-				     : err_text(e));
-}
 
 void loop_rename(struct loop *l, const char *name)
 {

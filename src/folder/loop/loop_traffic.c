@@ -5,7 +5,7 @@
  * I1  A total never decreases.  A session's last known counts move to the folder's map under the
  *     same hold of the loop's lock in which the session is removed.
  */
-#include "folder/loop_impl.h"
+#include "folder/loop/loop_impl.h"
 
 static struct loop_traffic ended_sessions(const struct folder *f, const struct device_id *d)
 {

@@ -6,7 +6,7 @@
  * handshake which device has answered, and the first release ignores any but the inviter.  The
  * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
  */
-#include "folder/loop_impl.h"
+#include "folder/loop/loop_impl.h"
 #include "os/nets.h"
 #include "os/rand.h"
 

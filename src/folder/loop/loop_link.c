@@ -5,7 +5,7 @@
  * I1  sessions[] is touched by the loop's thread and, to read, under the lock
  */
 #include "folder/inbox.h"
-#include "folder/loop_impl.h"
+#include "folder/loop/loop_impl.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "replica/oplog/spread.h"

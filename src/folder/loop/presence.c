@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* presence.c - see presence.h */
-#include "folder/presence.h"
+#include "folder/loop/presence.h"
 #include "codec/seen.h"
 #include "codec/wire.h"
 #include "os/fdio.h"

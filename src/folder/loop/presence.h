@@ -13,7 +13,7 @@
 
 #include "base/ids.h"
 #include "base/wr.h"
-#include "folder/duplicates.h"
+#include "folder/loop/duplicates.h"
 
 struct presence;
 

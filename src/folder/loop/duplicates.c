@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* duplicates.c - see duplicates.h */
-#include "folder/duplicates.h"
+#include "folder/loop/duplicates.h"
 #include <stdio.h>
 #include <string.h>
 

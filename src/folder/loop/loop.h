@@ -10,8 +10,8 @@
 
 #include "base/map.h"
 #include "codec/circuit_wire.h"
-#include "folder/duplicates.h"
 #include "folder/host.h"
+#include "folder/loop/duplicates.h"
 #include "net/conduct.h"
 #include <pthread.h>
 

@@ -3,7 +3,7 @@
 #ifndef LOOP_IMPL_H
 #define LOOP_IMPL_H
 
-#include "folder/loop.h"
+#include "folder/loop/loop.h"
 #include "os/machine.h"
 
 #define SESSIONS_MAX 1024
@@ -51,6 +51,9 @@ struct loop {
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
 enum err loop_review_circuits(struct loop *l) MUST_USE; /* circuit_review(), from any thread */
+void loop_announce_name(struct loop *l, struct folder *f);
+void loop_run_jobs(struct loop *l); /* those of loop_call() */
+void loop_look_around(struct loop *l, bool routes_changed); /* announce new addresses */
 struct link_ops loop_link_ops(struct loop *l);
 enum err loop_link_enable_circuits(struct loop *l) MUST_USE;
 /* Catch up with the peers of a folder whose disk was full, if it has space again. */
@@ -60,7 +63,6 @@ void loop_link_catch_up(struct loop *l, const struct folder *f);
 void loop_traffic_end(struct loop *l, struct session *s);
 
 /* ---- loop_members.c ---- */
-void loop_announce_name(struct loop *l, struct folder *f);
 
 /* The rest is for the loop's thread. */
 
