@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/base/advice.h \
 	src/base/bisect.h \
 	src/base/duration.h \
 	src/base/banned.h \

@@ -41,10 +41,7 @@ struct key_file {
 
 static enum err damaged(const char *path, char *why, size_t why_len)
 {
-	(void)snprintf(why, why_len,
-		       "the device key %s is damaged. Restore it from a backup, or move it "
-		       "away and join the folders again as a new device.",
-		       path);
+	(void)snprintf(why, why_len, DEVICE_DAMAGED ". " DEVICE_RESTORE, path);
 	return fail(ERR_DAMAGED);
 }
 
@@ -60,9 +57,7 @@ static enum err file_read(const char *path, struct key_file *ret, char *why, siz
 		return fail(ERR_IO);
 	}
 	if (fstat(fd, &st) < 0 || (st.st_mode & 077)) {
-		(void)snprintf(why, why_len,
-			       "the device key %s is readable by other users. Run: chmod 600 '%s'",
-			       path, path);
+		(void)snprintf(why, why_len, DEVICE_EXPOSED ". Run: chmod 600 '%s'", path, path);
 		return fail(ERR_REFUSED);
 	}
 	if (fdio_read_some(fd, ret->at, sizeof(ret->at), 0, &ret->len) ||
@@ -130,7 +125,7 @@ enum err device_read(const struct paths *p, struct sign_pair *ret, char *why, si
 
 	if (!e && f.len == SEALED_LEN &&
 	    syscall(SYS_keyctl, KEYCTL_READ, keyring_find(&f), f.at, DEVICE_SEED) != DEVICE_SEED) {
-		(void)snprintf(why, why_len, "this device's key is locked. Run: peerfs unlock");
+		(void)snprintf(why, why_len, DEVICE_LOCKED ". Run: peerfs unlock");
 		e = ERR_AGAIN;
 	}
 	if (!e)

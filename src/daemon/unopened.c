@@ -87,25 +87,31 @@ bool unopened_may_have_store(const struct paths *p, const char *name)
 
 enum entry_byte { ENTRY_DROPPED, ENTRY_WHY, ENTRY_LOSS, ENTRY_STRINGS };
 
-/* Add a folder, whose text is given by format.  An entry has the bytes of enum entry_byte, followed
- * by the three strings. */
+/* Add a folder, whose cause is given by format.  An entry has the bytes of enum entry_byte,
+ * followed by the strings. */
 __attribute__((format(printf, 4, 5))) static void
 add(struct map *list, const char *name, struct unopened folder, const char *format, ...)
 {
-	char text[3 * PATHS_MAX];
+	char cause[2 * PATHS_MAX + 256], text[3 * PATHS_MAX];
+	const char *const strings[] = {
+		folder.store,        folder.disk,          text, cause, folder.advice.detail,
+		folder.advice.label, folder.advice.command};
 	struct wr entry = {0};
 	va_list args;
 
 	va_start(args, format);
-	(void)vsnprintf(text, sizeof(text), format, args);
+	(void)vsnprintf(cause, sizeof(cause), format, args);
 	va_end(args);
+	folder.advice.cause = cause;
+	advice_join(&folder.advice, text, sizeof(text));
 	report(REPORT_ERROR, "%s", text);
 	wr_u8(&entry, false);
 	wr_u8(&entry, (uint8_t)folder.why);
 	wr_u8(&entry, (uint8_t)folder.loss);
-	wr_raw(&entry, folder.store, strlen(folder.store) + 1);
-	wr_raw(&entry, folder.disk, strlen(folder.disk) + 1);
-	wr_raw(&entry, text, strlen(text) + 1);
+	for (size_t k = 0; k < ARRAY_LEN(strings); k++) {
+		wr_bytes(&entry, bytes_text(strings[k] ? strings[k] : ""));
+		wr_u8(&entry, 0);
+	}
 	if (entry.bad || map_put(list, bytes_text(name), wr_view(&entry)))
 		report(REPORT_ERROR, "out of memory");
 	wr_fini(&entry);
@@ -119,6 +125,14 @@ static struct unopened read_entry(struct bytes entry)
 
 	folder.disk = folder.store + strlen(folder.store) + 1;
 	folder.text = folder.disk + strlen(folder.disk) + 1;
+	const char **parts[] = {&folder.advice.cause, &folder.advice.detail, &folder.advice.label,
+				&folder.advice.command},
+		   *at = folder.text;
+
+	for (size_t k = 0; k < ARRAY_LEN(parts); k++) {
+		at += strlen(at) + 1;
+		*parts[k] = at[0] ? at : NULL;
+	}
 	return folder;
 }
 
@@ -137,10 +151,14 @@ void unopened_drop(struct map *list, const char *name)
 				 __ATOMIC_RELAXED);
 }
 
-static struct unopened missing(const char *store, const char *disk, enum unopened_loss loss)
+static struct unopened missing(const char *store, const char *disk, enum unopened_loss loss,
+			       struct advice advice)
 {
-	return (struct unopened){
-		.why = UNOPENED_MISSING, .loss = loss, .store = store, .disk = disk};
+	return (struct unopened){.why = UNOPENED_MISSING,
+				 .loss = loss,
+				 .store = store,
+				 .disk = disk,
+				 .advice = advice};
 }
 
 bool unopened_store_owner(const char *store, struct device_id *ret)
@@ -160,66 +178,74 @@ void unopened_add_error(struct map *list, const char *name, const char *store,
 
 	if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
 	    !device_equal(&owner, device))
-		add(list, name,
-		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
 		    "cannot open \"%s\": its store %s was created with another device key. To see "
 		    "how to restore that key, run: peerfs doctor",
 		    name, store);
 	else if (e == ERR_DAMAGED || e == ERR_NOENT)
-		add(list, name,
-		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
 		    "cannot open \"%s\": its store %s is damaged. Run: peerfs daemon stop && "
 		    "peerfs fsck %s --repair",
 		    name, store, name);
 	else if (e == ERR_VERSION)
 		add(list, name,
-		    (struct unopened){.why = UNOPENED_NEWER, .store = store, .disk = ""},
-		    "cannot open \"%s\": a newer version of peerfs wrote its store. Upgrade "
-		    "peerfs.",
-		    name);
+		    (struct unopened){.why = UNOPENED_NEWER,
+				      .store = store,
+				      .advice.detail = "Upgrade peerfs."},
+		    "cannot open \"%s\": a newer version of peerfs wrote its store", name);
 	else
-		add(list, name,
-		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
 		    "cannot open \"%s\" (store %s): %s. The daemon's log says why.", name, store,
 		    err_text(e));
 }
 
 void unopened_add_unreachable(struct map *list, const char *name, const char *store)
 {
-	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
-	    "cannot open \"%s\": its store %s was missing when the daemon started. Run: peerfs "
-	    "daemon start",
-	    name, store);
+	const struct advice fix = {.label = "Run", .command = "peerfs daemon start"};
+
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST, fix),
+	    "cannot open \"%s\": its store %s was missing when the daemon started", name, store);
 }
 
 /* Add a folder whose store is missing from the place where it was last opened. */
 static void add_missing(struct map *list, const char *name, const char *store, const char *disk,
 			bool unmounted)
 {
-	if (unmounted)
-		add(list, name, missing(store, disk, UNOPENED_MAYBE_LOST),
-		    "cannot open \"%s\": its store %s is on a disk that is not mounted. The folder "
-		    "comes up when the disk is mounted on %s.",
-		    name, store, disk);
-	else
-		add(list, name, missing(store, "", disk[0] ? UNOPENED_LOST : UNOPENED_MAYBE_LOST),
-		    "cannot open \"%s\": its store %s is missing. The folder comes up when the "
-		    "store "
-		    "is moved back or its disk is mounted. If it is gone for good, run: peerfs "
-		    "leave %s --force",
-		    name, store, name);
+	char text[PATHS_MAX + 64];
+
+	if (unmounted) {
+		(void)snprintf(text, sizeof(text),
+			       "The folder comes up when the disk is mounted on %s.", disk);
+		add(list, name,
+		    missing(store, disk, UNOPENED_MAYBE_LOST, (struct advice){.detail = text}),
+		    "cannot open \"%s\": its store %s is on a disk that is not mounted", name,
+		    store);
+		return;
+	}
+	const struct advice fix = {
+		NULL, "The folder comes up when the store is moved back or its disk is mounted.",
+		"If it is gone for good, run", text};
+
+	(void)snprintf(text, sizeof(text), "peerfs leave %s --force", name);
+	add(list, name, missing(store, "", disk[0] ? UNOPENED_LOST : UNOPENED_MAYBE_LOST, fix),
+	    "cannot open \"%s\": its store %s is missing", name, store);
 }
 
 /* Add a folder whose store is missing, although there is one in another place. */
 static void add_misplaced(struct map *list, const char *name, const char *store, const char *actual,
 			  bool is_default)
 {
-	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
-	    "cannot open \"%s\": its store %s is missing, but there is one in %s. If that is the "
-	    "right one, run: peerfs daemon stop; peerfs config %s folder.%s.store%s%s; peerfs "
-	    "daemon start",
-	    name, store, actual, is_default ? "unset" : "set", name, is_default ? "" : " ",
-	    is_default ? "" : actual);
+	char command[2 * PATHS_MAX];
+	const struct advice fix = {.label = "If that is the right one, run", .command = command};
+
+	(void)snprintf(
+		command, sizeof(command),
+		"peerfs daemon stop; peerfs config %s folder.%s.store%s%s; peerfs daemon start",
+		is_default ? "unset" : "set", name, is_default ? "" : " ",
+		is_default ? "" : actual);
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST, fix),
+	    "cannot open \"%s\": its store %s is missing, but there is one in %s", name, store,
+	    actual);
 }
 
 static bool is_link(const char *path)
@@ -356,6 +382,18 @@ static json_t *json_text(struct bytes text)
 	return string ? string : json_stringn(safe, escape_text(text, safe, sizeof(safe)));
 }
 
+static json_t *json_part(const char *text)
+{
+	return text ? json_text(bytes_text(text)) : NULL;
+}
+
+static json_t *json_advice(const struct advice *a)
+{
+	return json_pack("{s:o, s:o*, s:o*, s:o*}", "cause", json_part(a->cause), "detail",
+			 json_part(a->detail), "label", json_part(a->label), "command",
+			 json_part(a->command));
+}
+
 json_t *unopened_json(const struct map *list)
 {
 	static const char *const causes[] = {[UNOPENED_MISSING] = "store_missing",
@@ -365,10 +403,10 @@ json_t *unopened_json(const struct map *list)
 	struct unopened folder;
 
 	for (struct bytes name = bytes_text(""); next(list, &name, &folder);)
-		(void)json_array_append_new(all, json_pack("{s:o, s:o, s:s, s:o}", "name",
-							   json_text(name), "store",
-							   json_text(bytes_text(folder.store)),
-							   "why", causes[folder.why], "text",
-							   json_text(bytes_text(folder.text))));
+		(void)json_array_append_new(
+			all,
+			json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", json_text(name), "store",
+				  json_part(folder.store), "why", causes[folder.why], "text",
+				  json_part(folder.text), "advice", json_advice(&folder.advice)));
 	return all;
 }

@@ -8,6 +8,7 @@
 #ifndef UNOPENED_H
 #define UNOPENED_H
 
+#include "base/advice.h"
 #include "base/map.h"
 #include "codec/store.h"
 #include "config/conf.h"
@@ -29,6 +30,7 @@ struct unopened { /* the strings belong to the list */
 	const char *store;
 	const char *disk; /* the mount point of its disk if that is not mounted, otherwise "" */
 	const char *text; /* the cause and the fix */
+	struct advice advice; /* the parts of text; not separated for UNOPENED_ERROR */
 };
 
 /* Record where the store of an open folder is, so that its absence can be recognised later. */

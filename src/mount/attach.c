@@ -139,27 +139,37 @@ static bool conf_allows_others(void)
 	return found;
 }
 
-/* What must be so before anybody can mount. */
-static enum err check_system(const struct attach_options *o, const struct text *t)
+static enum err needs_root(struct advice *ret, enum err e, const char *cause, const char *command)
 {
-	if (access("/dev/fuse", F_OK) < 0)
-		return say(t, ERR_NOENT,
-			   "cannot mount: /dev/fuse is missing. In a container, pass the device "
-			   "in. Otherwise run as root: modprobe fuse");
+	*ret = (struct advice){cause, NULL, "Run as root", command};
+	return fail(e);
+}
+
+/* What must be so before anybody can mount. */
+enum err mount_diagnose_system(const struct attach_options *o, struct advice *ret)
+{
+	static char cause[128];
+
+	if (access("/dev/fuse", F_OK) < 0) {
+		*ret = (struct advice){"cannot mount: /dev/fuse is missing",
+				       "In a container, pass the device in.",
+				       "Otherwise run as root", "modprobe fuse"};
+		return fail(ERR_NOENT);
+	}
 	if (geteuid() == 0)
 		return ERR_OK;
-	if (access("/dev/fuse", R_OK | W_OK) < 0)
-		return say(t, ERR_REFUSED,
-			   "cannot open /dev/fuse: %s. Run as root: chmod 666 /dev/fuse",
-			   strerror(errno));
+	if (access("/dev/fuse", R_OK | W_OK) < 0) {
+		(void)snprintf(cause, sizeof(cause), "cannot open /dev/fuse: %s", strerror(errno));
+		return needs_root(ret, ERR_REFUSED, cause, "chmod 666 /dev/fuse");
+	}
 	if (!in_path("fusermount3"))
-		return say(t, ERR_NOENT,
-			   "cannot mount: fusermount3 is not installed. Run as root: apt-get "
-			   "install fuse3");
+		return needs_root(ret, ERR_NOENT, "cannot mount: fusermount3 is not installed",
+				  "apt-get install fuse3");
 	if (o->allow_other && !conf_allows_others())
-		return say(t, ERR_PERM,
-			   "cannot give other users access: /etc/fuse.conf does not allow it. Run "
-			   "as root: echo user_allow_other >>/etc/fuse.conf");
+		return needs_root(
+			ret, ERR_PERM,
+			"cannot give other users access: /etc/fuse.conf does not allow it",
+			"echo user_allow_other >>/etc/fuse.conf");
 	return ERR_OK;
 }
 
@@ -236,7 +246,12 @@ static enum err open_mount(const char *dir, const char *folder, const struct att
 
 enum err mount_check_system(const struct attach_options *o, char *text, size_t text_len)
 {
-	return check_system(o, &(const struct text){text, text_len});
+	struct advice advice = {.cause = ""};
+	const enum err e = mount_diagnose_system(o, &advice);
+
+	if (e)
+		advice_join(&advice, text, text_len);
+	return e;
 }
 
 enum err mount_check_dir(const char *dir, char *text, size_t text_len)
@@ -250,7 +265,7 @@ enum err mount_attach(const char *dir, const char *folder, const struct attach_o
 	const struct text t = {text, text_len};
 	char *whole = NULL;
 
-	enum err e = check_system(o, &t);
+	enum err e = mount_check_system(o, text, text_len);
 	if (!e && mount_is_dead(dir))
 		e = mount_detach(dir, true, text, text_len);
 	if (!e)

@@ -7,6 +7,7 @@
 #ifndef ATTACH_H
 #define ATTACH_H
 
+#include "base/advice.h"
 #include "mount/abandon.h"
 #include "mount/remount.h"
 
@@ -34,6 +35,8 @@ enum err mount_again(const char *from, const char *dir, const char *options, cha
 /* The two checks of mount_attach() alone: what any mount needs; what dir must be. */
 enum err mount_check_system(const struct attach_options *o, char *text, size_t text_len) MUST_USE;
 enum err mount_check_dir(const char *dir, char *text, size_t text_len) MUST_USE;
+/* Check like mount_check_system().  The advice is valid until the next check. */
+enum err mount_diagnose_system(const struct attach_options *o, struct advice *ret) MUST_USE;
 bool mount_is_dead(const char *dir); /* "Transport endpoint is not connected" */
 
 #endif

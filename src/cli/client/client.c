@@ -251,17 +251,6 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	return EXIT_DONE;
 }
 
-void client_describe_absence(const struct paths *p, long process, char *text, size_t size)
-{
-	if (process)
-		(void)snprintf(text, size,
-			       "the daemon (process %ld) is not answering. It may still be "
-			       "starting: see %s/daemon.log",
-			       process, p->data);
-	else
-		(void)snprintf(text, size, "the daemon is not running");
-}
-
 static bool is_any_folder(void *arg, const struct located *folder)
 {
 	(void)arg, (void)folder;
@@ -271,17 +260,19 @@ static bool is_any_folder(void *arg, const struct located *folder)
 enum exits client_not_running(const struct paths *p)
 {
 	const long process = letgo_process(p);
-	char text[PATHS_MAX + 256];
 
-	client_describe_absence(p, process, text, sizeof(text));
-	if (!process && !locate_each(is_any_folder, NULL))
+	if (process)
+		return client_fail(EXIT_NO_DAEMON,
+				   CLIENT_HANGS
+				   ". " CLIENT_MAY_BE_STARTING
+				   ". Otherwise run: peerfs daemon stop; peerfs daemon start",
+				   process, p->data);
+	if (!locate_each(is_any_folder, NULL))
 		return client_fail(
-			EXIT_NO_DAEMON,
-			"%s, and this device has no folders yet. Run \"peerfs create NAME DIR\" to "
-			"share a directory, or \"peerfs join CODE DIR\" to join a folder.",
-			text);
-	return client_fail(EXIT_NO_DAEMON, "%s. %s peerfs daemon start", text,
-			   process ? "Otherwise run: peerfs daemon stop;" : "Run:");
+			EXIT_NO_DAEMON, CLIENT_NO_DAEMON
+			", and this device has no folders yet. Run \"peerfs create NAME DIR\" to "
+			"share a directory, or \"peerfs join CODE DIR\" to join a folder.");
+	return client_fail(EXIT_NO_DAEMON, CLIENT_NO_DAEMON ". Run: peerfs daemon start");
 }
 
 bool client_is_other_version(const json_t *status)

@@ -38,8 +38,10 @@ enum exits client_start(const struct paths *p, bool replace);
 void client_set_starter(enum exits (*start)(const struct paths *p));
 /* Report that no daemon answers.  Returns EXIT_NO_DAEMON. */
 enum exits client_not_running(const struct paths *p);
-/* Write the first part of that report, without the fix.  process is that of letgo_process(). */
-void client_describe_absence(const struct paths *p, long process, char *text, size_t size);
+/* The parts of that report.  The process is that of letgo_process(). */
+#define CLIENT_NO_DAEMON "the daemon is not running"
+#define CLIENT_HANGS "the daemon (process %ld) is not answering"
+#define CLIENT_MAY_BE_STARTING "It may still be starting: see %s/daemon.log"
 /* Return true if an answer to "status" comes from another version than this command. */
 bool client_is_other_version(const json_t *status);
 /* Ask like client_ask(), but print nothing.  Returns NULL on any error. */

@@ -32,15 +32,16 @@ static void report_absence(struct check *c)
 {
 	const struct paths *p = &c->inputs->paths;
 	const long process = letgo_process(p);
-	char text[PATHS_MAX + 256], unit[SYSTEM_UNIT_MAX];
+	char unit[SYSTEM_UNIT_MAX];
+	json_t *problem =
+		process ? problem_add(c->problems, PROBLEM_DAEMON_HANGS, CLIENT_HANGS, process)
+			: problem_add(c->problems, PROBLEM_NO_DAEMON, CLIENT_NO_DAEMON);
 
-	client_describe_absence(p, process, text, sizeof(text));
-	json_t *problem = problem_add_message(
-		c->problems, process ? PROBLEM_DAEMON_HANGS : PROBLEM_NO_DAEMON, text);
-
-	/* "peerfs daemon stop" would wait for an answer too. */
-	if (process)
+	if (process) {
+		problem_explain(problem, CLIENT_MAY_BE_STARTING, p->data);
+		/* "peerfs daemon stop" would wait for an answer too. */
 		problem_fix(problem, "If it does not recover, end it", "kill -KILL %ld", process);
+	}
 	if (system_unit_enabled(unit))
 		problem_fix(problem, process ? "Then run as root" : "Run as root",
 			    "systemctl restart %s", output_quote(unit));

@@ -89,15 +89,15 @@ static void check_privileges(struct check *c)
 void check_fuse_system(struct check *c)
 {
 	const struct attach_options options = {.allow_other = allows_others(&c->inputs->conf)};
-	char text[512];
+	struct advice advice;
 
 	if (mounts_nothing(c->inputs)) {
 		check_skip(c, "FUSE is not needed, because this device mounts no folder");
 		return;
 	}
 	check_ok(c, "FUSE is available to this user");
-	if (mount_check_system(&options, text, sizeof(text))) {
-		json_t *p = problem_add_message(c->problems, PROBLEM_FUSE, text);
+	if (mount_diagnose_system(&options, &advice)) {
+		json_t *p = problem_add_advice(c->problems, PROBLEM_FUSE, &advice);
 
 		if (!json_array_size(c->inputs->folders))
 			problem_explain(p, "A device that will only be a helper needs no FUSE. %s",

@@ -9,14 +9,24 @@
 static void report_unreadable(struct check *c, enum err e, const char *why)
 {
 	const struct paths *p = &c->inputs->paths;
-	json_t *problem = problem_add_message(c->problems, PROBLEM_DEVICE_KEY, why);
+	json_t *problem;
 
-	if (e == ERR_DAMAGED)
+	if (e == ERR_AGAIN) {
+		problem = problem_add(c->problems, PROBLEM_DEVICE_KEY, DEVICE_LOCKED);
+		problem_fix(problem, "Run", "peerfs unlock");
+	} else if (e == ERR_REFUSED) {
+		problem = problem_add(c->problems, PROBLEM_DEVICE_KEY, DEVICE_EXPOSED, p->key);
+		problem_fix(problem, "Run", "chmod 600 '%s'", p->key);
+	} else if (e == ERR_DAMAGED) {
+		problem = problem_add(c->problems, PROBLEM_DEVICE_KEY, DEVICE_DAMAGED, p->key);
+		problem_explain(problem, DEVICE_RESTORE);
 		problem_fix(problem, "If there is no backup", "mv %s %s.damaged",
 			    output_quote(p->key), output_quote(p->key));
-	else if (e == ERR_IO)
+	} else {
+		problem = problem_add(c->problems, PROBLEM_DEVICE_KEY, "%s", why);
 		problem_fix(problem, "If it belongs to another user, run as root",
 			    "chown -R %s: %s", account_name(), output_quote(p->data));
+	}
 }
 
 static void report_mismatch(struct check *c, const json_t *folder, const struct device_id *owner,

@@ -72,10 +72,13 @@ static void check_unopened(struct check *c)
 		(void)json_array_extend(c->problems, json_object_get(c->folder, "problems"));
 		return;
 	}
-	json_t *p = problem_add_message(c->problems, PROBLEM_CANNOT_OPEN,
-					field_text(c->folder, "text"));
+	struct advice a = {.cause = field_text(c->folder, "text")}; /* older daemons give no more */
 
-	if (json_array_size(json_object_get(p, "fixes")))
+	(void)json_unpack(json_object_get(c->folder, "advice"), "{s:s, s?s, s?s, s?s}", "cause",
+			  &a.cause, "detail", &a.detail, "label", &a.label, "command", &a.command);
+	json_t *p = problem_add_advice(c->problems, PROBLEM_CANNOT_OPEN, &a);
+
+	if (a.command)
 		return;
 	if (field_is(c->folder, "why", "newer_version"))
 		problem_fix(p, "Then run", "peerfs daemon restart");

@@ -173,36 +173,14 @@ json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ..
 	return json_array_insert_new(list, at, problem) == 0 ? problem : NULL;
 }
 
-/* Return the end of the words that introduce a command, or NULL. */
-static const char *find_command(const char *sentence)
+json_t *problem_add_advice(json_t *list, enum problem_kind kind, const struct advice *advice)
 {
-	const char *colon = strstr(sentence, ": "), *stop = strstr(sentence, ". ");
-	const char *run = strcasestr(sentence, "run");
+	json_t *problem = problem_add(list, kind, "%s", advice->cause);
 
-	return colon && run && run < colon && (!stop || colon < stop) ? colon : NULL;
-}
-
-json_t *problem_add_message(json_t *list, enum problem_kind kind, const char *message)
-{
-	const char *first = strstr(message, ". "), *last = first;
-
-	if (!first)
-		return problem_add(list, kind, "%s", message);
-	json_t *problem = problem_add(list, kind, "%.*s", (int)(first - message), message);
-
-	while (last && !find_command(last + 2))
-		last = strstr(last + 2, ". ");
-	if (!last) {
-		problem_explain(problem, "%s", first + 2);
-		return problem;
-	}
-	const char *colon = find_command(last + 2);
-	char label[128];
-
-	if (last > first)
-		problem_explain(problem, "%.*s", (int)(last - first - 1), first + 2);
-	(void)snprintf(label, sizeof(label), "%.*s", (int)(colon - last - 2), last + 2);
-	problem_fix(problem, label, "%s", colon + 2);
+	if (advice->detail)
+		problem_explain(problem, "%s", advice->detail);
+	if (advice->command)
+		problem_fix(problem, advice->label, "%s", advice->command);
 	return problem;
 }
 

@@ -8,6 +8,7 @@
 #ifndef PROBLEM_H
 #define PROBLEM_H
 
+#include "base/advice.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 
@@ -116,12 +117,8 @@ enum problem_kind {
 json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ...)
 	OUTPUT_PRINTF(3, 4);
 
-/*
- * Insert a problem that another module has worded as an error message.  The first sentence becomes
- * the text.  If the message ends like "Run as root: COMMAND", that becomes the fix.  Any sentences
- * between the two become the detail.
- */
-json_t *problem_add_message(json_t *list, enum problem_kind kind, const char *message);
+/* Insert a problem that another module has worded. */
+json_t *problem_add_advice(json_t *list, enum problem_kind kind, const struct advice *advice);
 
 /* Lower the severity of a problem to "note". */
 void problem_make_note(json_t *problem);
