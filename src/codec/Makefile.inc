@@ -27,6 +27,7 @@ libcore_a_SOURCES += \
 	src/codec/purge_list.c src/codec/purge_list.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/history_wire.c src/codec/history_wire.h \
+	src/codec/xattr_list.h \
 	src/codec/rescue_entry.c src/codec/rescue_entry.h \
 	src/codec/seal.c src/codec/seal.h src/codec/seal_impl.h \
 	src/codec/seen.c src/codec/seen.h \

@@ -16,9 +16,9 @@
  */
 #include "replica/node_absent.h"
 #include "replica/node_impl.h"
-#include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/write/move.h"
+#include "replica/tree/write/recreate.h"
 
 #define CHECKED_CHUNKS 65536 /* of all versions, in one query */
 
@@ -196,7 +196,6 @@ static bool find_heir(struct node *n, const struct emitter *emitter, const struc
 static enum err link_as_copy(struct node *n, const struct emitter *emitter, struct inode_id file,
 			     const struct place *beside, uint64_t version_t)
 {
-	uint8_t name[NAME_BYTES_MAX], other[NAME_BYTES_MAX];
 	char author[MEMBER_NAME_MAX + 1];
 	auto_showing entry = {0};
 	struct view_attr attr;
@@ -213,11 +212,12 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 		return e;
 	pin_own_name(&op, &entry);
 	n->view->hooks.device(n->view->hooks.arg, attr.version.inc, author);
-	const struct bytes wanted = {name, names_conflict(beside->name, version_t, author, name)};
-	struct place at = {beside->parent, wanted};
+	struct recreate_name name = {*beside, author, version_t, .salt = file};
+	struct place at;
 
-	for (uint32_t attempt = 0; !place_lookup(n->view, at.parent, at.name, &entry); attempt++)
-		at.name = (struct bytes){other, names_further(wanted, file, attempt, other)};
+	e = pin_ok(&op) ? recreate_find_name(n->view, &name, NULL, &at) : op.bad;
+	if (e)
+		return e;
 	emitter->next(emitter->arg, &dot, &t);
 	pin_put(&op, (struct name_id){t, dot.inc, 0}, file, &at, NULL, true);
 	return pin_ok(&op) ? ERR_OK : op.bad;

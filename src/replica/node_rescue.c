@@ -417,7 +417,10 @@ static enum err end_load(struct node *n)
 
 static struct salvage salvage_of(struct node *n)
 {
-	return (struct salvage){n->view, n->log, &n->config.device.pub, n->config.device_name};
+	const struct checkpoint *base = node_base_get(n);
+
+	return (struct salvage){n->view, n->log, &n->config.device.pub, n->config.device_name,
+				base && base->head.purged};
 }
 
 static enum err write_entry(struct node *n, const struct rescue_entry *entry)

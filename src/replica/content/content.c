@@ -88,6 +88,7 @@ static void file_free(struct content *c, struct file *f)
 	free(f->follow);
 	free(f->copy);
 	free(f->old_place);
+	wr_fini(&f->old_xattrs);
 	sidecars_delete(c->sidecars, f->sidecar);
 	image_free(f->image);
 	free(f);

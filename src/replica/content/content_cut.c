@@ -10,11 +10,11 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 #include "replica/tree/merge/reg.h"
-#include "replica/tree/names.h"
-#include "replica/tree/write/pin.h"
+#include "replica/tree/write/recreate.h"
 
 #define NAME_SHOWN 96 /* bytes, in a report */
 #define UNKNOWN_NAME "removed file"
+#define XATTR_BYTES_MAX (8u << 10) /* of a copy, which any ordinary step may write */
 #define LOST_DIR_PREFIX "removed directory - "
 
 static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
@@ -169,12 +169,25 @@ static void forget_place(struct file *f)
 {
 	free(f->old_place);
 	f->old_place = NULL;
+	wr_fini(&f->old_xattrs);
+}
+
+/* Remember what a conflict copy needs, in case the next tree lacks the file. */
+static enum err remember_for_copy(struct content *c, struct file *f, const struct place *at)
+{
+	auto_recreation now = {0};
+
+	if (!recreate_describe(c->k.view, f->inode, XATTR_BYTES_MAX, &now)) {
+		wr_reset(&f->old_xattrs);
+		wr_bytes(&f->old_xattrs, now.what.xattrs);
+	}
+	return f->old_xattrs.bad ? fail(ERR_NOMEM) : remember_place(f, at);
 }
 
 static enum err set_old_place(struct content *c, struct step *s, struct file *f,
 			      const struct place *at)
 {
-	const enum err e = remember_place(f, at);
+	const enum err e = remember_for_copy(c, f, at);
 
 	return e ? e : content_mark_old_place(c, s, f);
 }
@@ -185,7 +198,7 @@ enum err content_place_before_rebuild(struct content *c, struct file *f)
 
 	if (f->old_place || f->copy || !may_be_written(f) || view_find(c->k.view, f->inode, &now))
 		return ERR_OK;
-	return remember_place(f, &(struct place){now.at, {now.name, now.name_len}});
+	return remember_for_copy(c, f, &(struct place){now.at, {now.name, now.name_len}});
 }
 
 /*
@@ -319,55 +332,56 @@ void content_pause(struct content *c, bool is_paused)
 	c->is_paused = is_paused;
 }
 
-/* Return the place for a draft's conflict copy, with the name in buffer.  If its directory is gone,
- * the copy goes into the root.  A prefix then keeps "resolve" from taking it for a version of an
- * unrelated file there. */
-static struct place place_of_copy(struct content *c, const struct work *w,
-				  uint8_t buffer[NAME_BYTES_MAX])
+/* Describe the file of a draft.  If the tree lacks it, the open file knows more than the history.
+ */
+static enum err describe(struct content *c, const struct file *f, struct recreation *ret)
 {
-	uint8_t prefixed[sizeof(LOST_DIR_PREFIX) + NAME_BYTES_MAX] = LOST_DIR_PREFIX;
-	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+	struct make *what = &ret->what;
+	struct view_attr a;
 
-	if (w->beside && view_is_shown(c->k.view, w->beside_dir)) {
-		at = (struct place){w->beside_dir, {w->beside_name, w->beside_len}};
-	} else if (w->beside) {
-		memcpy(prefixed + strlen(LOST_DIR_PREFIX), w->beside_name, w->beside_len);
-		at.name = (struct bytes){prefixed, strlen(LOST_DIR_PREFIX) + w->beside_len};
+	*what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	const enum err e = recreate_describe(c->k.view, f->inode, XATTR_BYTES_MAX, ret);
+
+	if (f->was.type && view_stat(c->k.view, f->inode, &a)) {
+		what->mode = f->was.mode;
+		what->has_owner = f->was.has_owner;
+		what->uid = f->was.uid;
+		what->gid = f->was.gid;
+		if (f->old_xattrs.len)
+			what->xattrs = wr_view(&f->old_xattrs);
 	}
-	at.name =
-		(struct bytes){buffer, names_conflict(at.name, w->at.t, c->k.device_name, buffer)};
-	return at;
+	what->content = wr_view(&f->manifest);
+	what->mtime_ns = f->sealing->mtime_ns;
+	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-/* Save a draft whose file is gone as a new file, which is listed as a conflict. */
+/* Save a draft whose file is gone as a new file, which is listed as a conflict.  If its directory
+ * is gone, the copy goes into the root.  A prefix then keeps "resolve" from taking it for a version
+ * of an unrelated file there. */
 static enum err emit_beside(struct content *c, struct step *s, const struct file *f)
 {
 	const struct work *w = f->sealing;
-	const struct bytes manifest = wr_view(&f->manifest);
 	struct emitter em = outbox_emitter(c->k.outbox);
-	struct make what = {.type = TYPE_FILE, .mode = 0644, .content = manifest};
+	uint8_t prefixed[sizeof(LOST_DIR_PREFIX) + NAME_BYTES_MAX] = LOST_DIR_PREFIX;
+	struct recreate_name name = {{INODE_ROOT, bytes_text(UNKNOWN_NAME)},
+				     c->k.device_name,
+				     w->at.t,
+				     .salt = {w->at.dot.inc, w->at.dot.op}};
+	auto_recreation old = {0};
 	struct inode_id made;
-	struct view_attr a;
-	uint8_t pref[NAME_BYTES_MAX], other[NAME_BYTES_MAX];
+	enum err e = describe(c, f, &old);
 
-	what.mtime_ns = w->mtime_ns;
-	if (!view_stat(c->k.view, w->inode, &a))
-		what.mode = a.mode;
-	else if (f->was.type)
-		what.mode = f->was.mode;
-	struct place at = place_of_copy(c, w, pref);
-	const struct bytes wanted = at.name;
-
-	outbox_begin(c->k.outbox, s);
-	enum err e = local_make(c->k.view, &em, at.parent, at.name, &what, &made);
-	for (uint32_t try = 0; e == ERR_EXIST; try++) {
-		const struct inode_id id = {w->at.dot.inc, w->at.dot.op};
-
-		at.name = (struct bytes){other, names_further(wanted, id, try, other)};
-		e = local_make(c->k.view, &em, at.parent, at.name, &what, &made);
+	if (e)
+		return e;
+	if (w->beside && view_is_shown(c->k.view, w->beside_dir)) {
+		name.beside = (struct place){w->beside_dir, {w->beside_name, w->beside_len}};
+	} else if (w->beside) {
+		memcpy(prefixed + strlen(LOST_DIR_PREFIX), w->beside_name, w->beside_len);
+		name.beside.name =
+			(struct bytes){prefixed, strlen(LOST_DIR_PREFIX) + w->beside_len};
 	}
-	if (!e)
-		e = pin_as_conflict(c->k.view, &em, &at);
+	outbox_begin(c->k.outbox, s);
+	e = recreate_copy(c->k.view, &em, &name, &old.what, &made);
 	enum err e2 = outbox_end(c->k.outbox);
 	return e ? e : e2;
 }

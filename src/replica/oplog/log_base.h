@@ -25,11 +25,6 @@ const struct vector *log_base_cut(const struct log *l); /* borrowed; NULL withou
 bool log_base_has(const struct log *l, struct where in);
 /* Return true if the record with this dot was applied from a bundle within the base. */
 bool log_base_has_dot(struct log *l, struct dot dot);
-/* Move *dot, which starts as zeros, to the last dot of the next run of applied records, and set
- * *ret_in to the bundle of that run.  Runs are split so that the log `other` has all dots of a run
- * in one bundle, or none of them.  Returns ERR_NOENT after the last run. */
-enum err log_base_next_run(struct log *l, struct log *other, struct dot *dot,
-			   struct where *ret_in) MUST_USE;
 /* Return true if the logs have not applied the base, so that the tree must be loaded from it. */
 bool log_base_is_ahead(const struct log *l);
 /* Return true if a bundle of this log, with this whole vector, has seen all of seen. */

@@ -596,33 +596,3 @@ bool log_base_has_dot(struct log *l, struct dot dot)
 		found = log_also(l, dot, k, &in);
 	return found;
 }
-
-/* A record that waits for a draft is published after later ones, so a log can have the last dot of
- * a joined run and lack an earlier one. */
-enum err log_base_next_run(struct log *l, struct log *other, struct dot *dot, struct where *ret_in)
-{
-	struct step_key k;
-	struct bytes key, value;
-
-	step_key_init(&k, TABLE_DOTS);
-	step_key_u64(&k, dot->inc);
-	step_key_u64(&k, dot->op);
-	const enum err e = kv_next_in(l->kv, step_key_view(&k), 1, true, &key, &value);
-
-	if (e)
-		return e;
-	if (key.len != k.len)
-		return fail(ERR_DAMAGED);
-	struct rd r = rd_of(value);
-	struct dot first = {bytes_get_be64(key.at + 1), rd_u64(&r)};
-	const uint64_t last = bytes_get_be64(key.at + 9);
-
-	if (first.inc == dot->inc)
-		first.op = MAX(first.op, dot->op + 1);
-	const struct log_span span = find(other, TABLE_DOTS, first);
-
-	if (!is_in_run(&span, first))
-		return fail(ERR_DAMAGED);
-	*dot = (struct dot){first.inc, MIN(last, span.to)};
-	return log_dots_find(l, *dot, ret_in) ? ERR_OK : fail(ERR_DAMAGED);
-}

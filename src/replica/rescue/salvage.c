@@ -7,16 +7,12 @@
  */
 #include "replica/rescue/salvage.h"
 #include "base/hash.h"
-#include "codec/gitref.h"
-#include "codec/manifest.h"
 #include "replica/oplog/log_base.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/merge/saved_edits.h"
 #include "replica/tree/names.h"
-#include "replica/tree/query/gitdir.h"
-#include "replica/tree/write/local.h"
-#include "replica/tree/write/pin.h"
+#include "replica/tree/write/recreate.h"
 
 #define SAME_TIME_MAX 16 /* past versions of one file that are compared with an edit */
 
@@ -107,6 +103,8 @@ static enum salvage_fate fate_of(const struct salvage *s, const struct rescue_en
 	const bool is_shown = view_is_shown(s->view, entry->self.inode);
 	auto_inode inode = {0};
 
+	if (s->has_purged && entry->is_untouched && log_base_has_dot(s->log, entry->dot))
+		return SALVAGE_ENDED; /* the entry has waited since an earlier checkpoint */
 	if (entry->type != TYPE_FILE && is_shown)
 		return SALVAGE_SHOWN;
 	if (entry->type != TYPE_FILE)
@@ -120,6 +118,8 @@ static enum salvage_fate fate_of(const struct salvage *s, const struct rescue_en
 			return SALVAGE_SHOWN;
 		return was_removed(s, entry, &inode.heads[k].o) ? SALVAGE_ENDED : SALVAGE_LOST;
 	}
+	if (entry->is_name_only && is_shown) /* the members had the version, and have edited it */
+		return SALVAGE_ENDED;
 	return was_replaced(s, entry) ? SALVAGE_ENDED : SALVAGE_LOST;
 }
 
@@ -129,18 +129,31 @@ enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry
 	const struct saved_edits_mark mark = mark_of_edit(entry);
 
 	*ret = fate_of(s, entry);
+	if (*ret == SALVAGE_SHOWN && (entry->is_untouched || entry->is_name_only))
+		*ret = SALVAGE_ENDED; /* do not download all that others have written since the cut
+				       */
 	if (*ret == SALVAGE_LOST && saved_edits_has(s->view, &mark))
 		*ret = SALVAGE_SAVED;
 	return s->view->bad;
 }
 
-/* ---- directories ---- */
+/* ---- writing ---- */
+
+static struct make make_of(enum inode_type type, const struct rescue_name *n)
+{
+	return (struct make){.type = type,
+			     .mode = n->mode,
+			     .has_owner = n->has_owner,
+			     .uid = n->uid,
+			     .gid = n->gid,
+			     .xattrs = n->xattrs};
+}
 
 /* Go from *dir into the directory with a name, and create it if it is missing. */
 static enum err enter(struct view *v, const struct emitter *emitter,
 		      const struct rescue_name *wanted, struct inode_id *dir)
 {
-	const struct make what = {.type = TYPE_DIR, .mode = wanted->mode};
+	const struct make what = make_of(TYPE_DIR, wanted);
 	uint8_t other[NAME_BYTES_MAX];
 	struct bytes name = wanted->name;
 	struct shown taken;
@@ -187,84 +200,24 @@ static enum err make_parent(struct view *v, const struct emitter *emitter,
 	return ERR_OK;
 }
 
-/* ---- files and symbolic links ---- */
-
-/* Return ERR_OK if a name has the contents of an entry, ERR_EXIST for others, or ERR_NOENT. */
-static enum err compare_at(struct view *v, const struct place *at, const struct rescue_entry *entry)
-{
-	struct view_attr attr;
-	struct shown s;
-	enum err e = view_lookup(v, at->parent, at->name, &s);
-
-	if (!e)
-		e = view_stat(v, s.id, &attr);
-	if (e)
-		return e;
-	if (attr.type != entry->type)
-		return ERR_EXIST;
-	const bool is_same = attr.type == TYPE_FILE ? manifest_equal(attr.content, entry->content)
-						    : bytes_equal(attr.target, entry->content);
-
-	return is_same ? ERR_OK : ERR_EXIST;
-}
-
-/* Write the attempt-th conflict name for an entry at a place.  git accepts only some names. */
-static size_t conflict_name(const struct salvage *s, const struct rescue_entry *entry,
-			    const struct place *at, uint32_t attempt, uint8_t ret[NAME_BYTES_MAX])
-{
-	const struct inode_id id = {entry->dot.inc, entry->dot.op};
-	uint8_t first[NAME_BYTES_MAX];
-	struct gitdir_place git;
-
-	if (gitdir_locate(s->view, at->parent, &git) && git.area == GITDIR_REFS) {
-		uint8_t number[8];
-		char tag[GITREF_TAG_LEN + 1];
-
-		bytes_put_u64(number, hash_copy_id(id, (struct dot){0, attempt}).op);
-		ids_hex((struct bytes){number, GITREF_TAG_LEN / 2}, tag);
-		return gitref_conflict_name(at->name, s->device_name, tag, ret);
-	}
-	const size_t len =
-		names_conflict(at->name, entry->t, s->device_name, attempt ? first : ret);
-
-	return attempt ? names_further((struct bytes){first, len}, id, attempt - 1, ret) : len;
-}
-
-static enum err create(struct view *v, const struct emitter *emitter,
-		       const struct rescue_entry *entry, const struct place *at,
-		       struct inode_id *ret)
-{
-	struct make what = {.type = entry->type, .mode = entry->self.mode};
-
-	if (entry->type == TYPE_FILE) {
-		what.content = entry->content;
-		what.mtime_ns = entry->mtime_ns;
-	} else {
-		what.target = entry->content;
-	}
-	return local_make(v, emitter, at->parent, at->name, &what, ret);
-}
-
 static enum err write_beside(const struct salvage *s, const struct emitter *emitter,
 			     const struct rescue_entry *entry, const struct place *own,
 			     struct inode_id *ret)
 {
-	uint8_t name[NAME_BYTES_MAX];
-	struct place at = {.parent = own->parent};
-	enum err e = compare_at(s->view, own, entry);
+	struct recreate_name name = {*own, s->device_name, entry->t,
+				     .salt = {entry->dot.inc, entry->dot.op}};
+	struct make what = make_of(entry->type, &entry->self);
+	struct shown taken;
+	const enum err e = view_lookup(s->view, own->parent, own->name, &taken);
 
+	*(entry->type == TYPE_FILE ? &what.content : &what.target) = entry->content;
+	what.mtime_ns = entry->mtime_ns;
+	what.keeps_mtime = entry->mtime_ns != 0; /* release 0.2.0 stored none for a link */
 	if (e == ERR_NOENT && entry->is_new)
-		return create(s->view, emitter, entry, own, ret);
-	if (e == ERR_NOENT)
-		e = ERR_EXIST;
-	for (uint32_t attempt = 0; e == ERR_EXIST; attempt++) {
-		at.name = (struct bytes){name, conflict_name(s, entry, own, attempt, name)};
-		e = compare_at(s->view, &at, entry);
-	}
-	if (e != ERR_NOENT)
+		return local_make(s->view, emitter, own->parent, own->name, &what, ret);
+	if (e ? e != ERR_NOENT : recreate_is_same(s->view, &taken, &what))
 		return e;
-	e = create(s->view, emitter, entry, &at, ret);
-	return e ? e : pin_as_conflict(s->view, emitter, &at);
+	return recreate_copy(s->view, emitter, &name, &what, ret);
 }
 
 static enum err write_edit(const struct salvage *s, const struct emitter *emitter,

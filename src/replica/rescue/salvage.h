@@ -11,11 +11,12 @@ struct salvage { /* everything is borrowed */
 	struct log *log;
 	const struct device_id *self;
 	const char *device_name; /* for conflict names */
+	bool has_purged; /* the base, or a checkpoint before it, has a purge */
 };
 
 enum salvage_fate {
 	SALVAGE_SHOWN, /* the tree has the edit, in its place or as a conflict copy */
-	SALVAGE_ENDED, /* somebody who had seen it has replaced or removed it since */
+	SALVAGE_ENDED, /* it was knowingly replaced or removed, or is shown and not ours to keep */
 	SALVAGE_SAVED, /* this or another device has written it again; that copy may be gone */
 	SALVAGE_LOST
 };

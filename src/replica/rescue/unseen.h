@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * unseen.h - find the current versions that this device wrote and that a checkpoint lacks
+ * unseen.h - find the visible files whose version or name a checkpoint lacks
  *
- * The search covers the live tree.  If the device was retired, that tree has lost its last edits,
+ * The search covers the live tree, whoever wrote it: an author that was restored from a backup
+ * cannot save its own versions.  If this device was retired, that tree has lost its last edits,
  * so the search then also computes the tree that the device had, in the spare tables.  Edits that
- * were rejected, or that followed a revocation or the loss of write access, are left out.  A
- * version also counts as lacking if the checkpoint has its record, but has skipped every name that
- * its file still has.  So does any author's version if the checkpoint has left out a name that this
- * device gave the file before it removed another, or if the checkpoint has dropped a deleted file
- * that this device has named in the live tree after it had applied the deletion.
+ * were rejected, or that followed a revocation or the loss of write access, are left out.
  *
- * Other devices normally save their own versions.  A device that was restored from a backup cannot,
- * so this one may have the only copy.  If the checkpoint lacks a record that no bundle can bring
- * back, the search therefore finds the versions of all authors in the live tree.  Otherwise it
- * finds only those whose bundles may depend on a branch that the checkpoint has ended.
+ * A device cannot know which files were purged while it was away.  In a folder that has had a
+ * purge, a name therefore counts only if a user of this device gave it.
  */
 #ifndef UNSEEN_H
 #define UNSEEN_H
@@ -45,7 +40,7 @@ void unseen_free(struct unseen *u); /* accepts NULL */
  * Returns ERR_AGAIN until the search is complete, and ERR_STALE if it must start again.  Other
  * errors are those of loader_step().
  */
-#define UNSEEN_STEP_BYTES (128u << 10)
+#define UNSEEN_STEP_BYTES (RESCUE_ENTRY_MAX + (96u << 10))
 enum err unseen_step(struct unseen *u, struct wr *found) MUST_USE;
 
 /* Return the quarantined bundles that this search and earlier ones have covered.  It is borrowed.

@@ -2,6 +2,7 @@
 /* test_returning.c - what surrounds loading a checkpoint: unseen edits, and fetching the history */
 #include "base/duration.h"
 #include "codec/history_wire.h"
+#include "codec/rescue_entry.h"
 #include "pair_steps.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
@@ -695,7 +696,7 @@ static struct inode_id restore_with_dropped_dir(void)
 }
 
 /* The members skip another record in the bundle that creates a file, and then delete that file. */
-static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
+static void test_a_renamed_file_is_not_saved_as_new(void **state)
 {
 	(void)state;
 	const struct inode_id dir = restore_with_dropped_dir();
@@ -718,7 +719,8 @@ static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
 	pair_link(&p);
 	pair_steps_pass(&p, 90);
 	pair_same(&p);
-	assert_int_equal(count(&p.a, "", "mine"), 0);
+	assert_int_equal(count(&p.a, "", "mine"), 1);
+	assert_int_equal(count(&p.a, "renamed (conflict ", "mine"), 1);
 }
 
 static void link_into(struct side *s, struct inode_id file, struct inode_id dir, const char *name)
@@ -840,7 +842,7 @@ static void test_a_file_whose_new_name_is_abandoned_is_saved(void **state)
 	assert_int_equal(count(&p.a, "link (conflict ", "known"), 1);
 }
 
-static void test_an_abandoned_name_does_not_revive_a_deleted_file(void **state)
+static void test_an_abandoned_name_of_a_deleted_file_gets_a_copy(void **state)
 {
 	(void)state;
 	link_in_abandoned_bundle(true);
@@ -848,7 +850,8 @@ static void test_an_abandoned_name_does_not_revive_a_deleted_file(void **state)
 	pair_link(&p);
 	pair_steps_pass(&p, 90);
 	pair_same(&p);
-	assert_int_equal(count(&p.a, "", "known"), 0);
+	assert_int_equal(count(&p.a, "", "known"), 1);
+	assert_int_equal(count(&p.a, "link (conflict ", "known"), 1);
 }
 
 static void test_a_dir_moved_into_a_dropped_dir_keeps_its_files(void **state)
@@ -1071,12 +1074,12 @@ static struct side *join_and_rename(void)
 	return old;
 }
 
-static void assert_revived_copies(struct side *old, unsigned copies)
+static void assert_revived_copies(struct side *old, const char *name, unsigned copies)
 {
 	pair_steps_pass(&p, 90);
 	assert_int_not_equal(log_base_number(old->node->log), 0);
 	for (int k = 0; k < 2; k++) {
-		assert_int_equal(count(p.ends[k], "moved (conflict old ", "kept"), copies);
+		assert_int_equal(count(p.ends[k], name, "kept"), copies);
 		assert_int_equal(count(p.ends[k], "", "kept"), copies);
 	}
 }
@@ -1096,7 +1099,7 @@ static void test_a_revived_file_is_saved(void **state)
 		assert_int_equal(count(&p.a, "moved", "kept"), 1);
 		upgrade(old);
 		pair_link(&p);
-		assert_revived_copies(old, 1);
+		assert_revived_copies(old, "moved (conflict old ", 1);
 		assert_int_equal(pair_entries(&p.a), 3);
 	}
 }
@@ -1119,7 +1122,7 @@ static void test_a_retired_device_saves_only_the_file_that_it_revived(void **sta
 	checkpoint();
 	upgrade(old);
 	pair_let_in(&p.a, old, ROLE_WRITER);
-	assert_revived_copies(old, 1);
+	assert_revived_copies(old, "moved (conflict first ", 1); /* A has loaded before it */
 	assert_int_equal(pair_entries(&p.a), 2);
 }
 
@@ -1135,10 +1138,10 @@ static void test_a_rename_without_the_deletion_revives_nothing(void **state)
 	pair_steps_pass(&p, 5); /* A returns to its base, and no longer sends the deletion */
 	upgrade(old);
 	pair_let_in(&p.a, old, ROLE_WRITER);
-	assert_revived_copies(old, 0);
+	assert_revived_copies(old, "moved (conflict old ", 0);
 }
 
-static void test_a_rename_before_the_deletion_arrives_saves_nothing(void **state)
+static void test_a_rename_before_the_deletion_arrives_gets_a_copy(void **state)
 {
 	(void)state;
 	for (int has_discard = 0; has_discard <= 1; has_discard++) {
@@ -1151,7 +1154,7 @@ static void test_a_rename_before_the_deletion_arrives_saves_nothing(void **state
 		pair_steps_pass(&p, 150);
 		upgrade(old);
 		pair_link(&p);
-		assert_revived_copies(old, 0);
+		assert_revived_copies(old, "moved (conflict old ", 1);
 	}
 }
 
@@ -1387,6 +1390,8 @@ static uint64_t purge(const char *name)
 	purge_plan_free(plan);
 	pair_steps_pass(&p, 150);
 	for (struct side *s = &p.a; s; s = s == &p.a ? &p.b : NULL) {
+		if (node_role(p.a.node, &s->config.device.pub) == ROLE_NONE)
+			continue;
 		request = (struct purge_request){.what = PURGE_FILES_ERASED,
 						 .number = node_purge_files_due(s->node)};
 		assert_true(request.number > 0);
@@ -1438,6 +1443,217 @@ static void test_a_second_purge_erases_a_late_edit_of_a_purged_file(void **state
 	assert_int_equal(purge("secret"), 3);
 	assert_false(has_old_version(&p.a, secret) || has_old_version(&p.b, secret));
 	assert_true(has_old_version(&p.a, other) && has_old_version(&p.b, other));
+}
+
+/* A renames a file and loses that in a restore.  B has the new name, but never touched the file. */
+static void test_a_rename_by_another_device_brings_no_purged_file_back(void **state)
+{
+	(void)state;
+	for (int is_purged = 0; is_purged <= 1; is_purged++) {
+		if (is_purged)
+			pair_fini(&p);
+		begin(ROLE_WRITER);
+		pair_put(&p.a, "secret", bytes_text("base"));
+		pair_steps_pass(&p, 1);
+		const struct side image = p.a;
+
+		OK(pair_rename(&p.a, "secret", "renamed"));
+		pair_steps_pass(&p, 1);
+		pair_steps_restore(&p.a, &image);
+		pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+		OK(pair_unlink_name(&p.a, "secret"));
+		checkpoint();
+		if (is_purged)
+			assert_int_equal(purge("secret"), 1);
+		pair_let_in(&p.a, &p.b, ROLE_WRITER);
+		pair_steps_pass(&p, 90);
+		pair_same(&p);
+		assert_int_equal(count(&p.a, "renamed (conflict ", "base"), !is_purged);
+		assert_int_equal(pair_entries(&p.a), !is_purged);
+	}
+}
+
+static void test_a_purged_file_returns_only_if_it_was_renamed(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	const struct side image = p.b;
+
+	change_files(&p.a);
+	pair_steps_pass(&p, 150);
+	assert_int_equal(purge("deleted"), 1);
+	assert_int_equal(purge("untouched"), 1);
+	pair_steps_restore(&p.b, &image);
+	OK(pair_rename(&p.b, "deleted", "renamed"));
+	come_back();
+	assert_int_equal(count(&p.a, "renamed (conflict ", "base"), 1);
+	assert_int_equal(pair_entries(&p.a), 2);
+}
+
+/* ---- names and metadata ---- */
+
+static void test_a_rename_of_a_file_that_was_edited_gets_no_copy(void **state)
+{
+	(void)state;
+	const struct side image = take_image_and_checkpoint();
+
+	pair_steps_restore(&p.b, &image);
+	OK(pair_rename(&p.b, "both", "renamed"));
+	come_back();
+	assert_int_equal(count(&p.a, "renamed", "seen"), 1);
+	assert_int_equal(pair_entries(&p.a), 1);
+}
+
+static void test_a_renamed_file_gets_its_contents_from_the_history(void **state)
+{
+	static uint8_t large[300000];
+	struct view_attr attr;
+	struct shown copy;
+	uint64_t local;
+
+	(void)state;
+	memset(large, 'x', sizeof(large));
+	begin(ROLE_WRITER);
+	const struct inode_id file = pair_put(&p.a, "large", BYTES_OF(large));
+
+	for (unsigned k = 0; view_stat(p.b.node->view, file, &attr) || !attr.content.len; k++) {
+		assert_true(k < 10000);
+		creep();
+	}
+	OK(node_local_bytes(p.b.node, attr.content, &local));
+	assert_int_equal(local, 0);
+	const struct side image = p.b;
+
+	OK(pair_unlink_name(&p.a, "large"));
+	checkpoint();
+	pair_steps_restore(&p.b, &image);
+	OK(pair_rename(&p.b, "large", "renamed"));
+	come_back();
+	OK(view_next(p.b.node->view, INODE_ROOT, bytes_text("renamed"), &copy));
+	OK(view_stat(p.b.node->view, copy.id, &attr));
+	OK(node_local_bytes(p.b.node, attr.content, &local));
+	assert_int_equal(local, sizeof(large));
+}
+
+static void retire_and_invite(void)
+{
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+}
+
+/* git and editors save a file by renaming another over it. */
+static void test_a_new_file_that_was_saved_twice_keeps_its_name(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	pair_unlink(&p);
+	pair_put(&p.b, "config", bytes_text("first"));
+	restart(&p.b);
+	for (int k = 0; k < 4; k++) {
+		pair_put(&p.b, "lock", bytes_text("mine"));
+		OK(pair_rename(&p.b, "lock", k % 2 ? "config" : "deleted"));
+	}
+	change_files(&p.a);
+	retire_and_invite();
+	assert_int_equal(count(&p.a, "config", "mine"), 1);
+	assert_int_equal(count(&p.a, "config (", "mine"), 0);
+	assert_int_equal(count(&p.a, "deleted (conflict ", "mine"), 1);
+}
+
+static const uint8_t tag[XATTR_VALUE_MAX_BYTES] = "approved";
+
+static void set_metadata(struct inode_id id, size_t tag_len)
+{
+	struct event ev = {.kind = EV_SETATTR,
+			   .setattr = {.inode = id, .mode = 0750, .uid = 1500, .gid = 1501}};
+
+	ev.setattr.set_mode = ev.setattr.set_owner = true;
+	OK(pair_step(&p.b, &ev));
+	ev = (struct event){
+		.kind = EV_XATTR,
+		.xattr = {.inode = id, .key = bytes_text("user.tag"), .value = {tag, tag_len}}};
+	OK(pair_step(&p.b, &ev));
+}
+
+/* Check the first entry of a directory, and return it. */
+static struct inode_id assert_metadata(struct inode_id dir, size_t tag_len)
+{
+	struct view_attr attr;
+	struct shown entry;
+	struct bytes value;
+
+	OK(view_next(p.a.node->view, dir, bytes_text(""), &entry));
+	OK(view_stat(p.a.node->view, entry.id, &attr));
+	assert_true(attr.mode == 0750 && attr.has_owner && attr.uid == 1500 && attr.gid == 1501);
+	OK(view_xattr(p.a.node->view, entry.id, bytes_text("user.tag"), &value));
+	assert_true(bytes_equal(value, (struct bytes){tag, tag_len}));
+	return entry.id;
+}
+
+static void test_a_saved_file_and_its_directory_keep_their_metadata(void **state)
+{
+	struct inode_id dir;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	OK(pair_mkdir(&p.b, "dir", &dir));
+	set_metadata(dir, 0);
+	pair_steps_pass(&p, 1);
+	pair_unlink(&p);
+	set_metadata(pair_put(&p.b, "new", bytes_text("mine")), sizeof(tag));
+	move_into(&p.b, "new", dir);
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_RMDIR,
+				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
+	retire_and_invite();
+	(void)assert_metadata(assert_metadata(INODE_ROOT, 0), sizeof(tag));
+}
+
+/* The purge leaves only the open file to know the metadata. */
+static void test_the_copy_of_an_open_file_keeps_its_metadata(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	const struct inode_id id = pair_put(&p.b, "deleted", bytes_text("base"));
+
+	set_metadata(id, 8);
+	pair_steps_pass(&p, 1);
+	const struct side image = p.b;
+
+	OK(pair_unlink_name(&p.a, "deleted"));
+	pair_steps_pass(&p, 150);
+	assert_int_equal(purge("deleted"), 1);
+	pair_steps_restore(&p.b, &image);
+	const uint64_t file = pair_open(&p.b, id, true);
+
+	pair_link(&p);
+	pair_steps_pass(&p, 90);
+	OK(pair_write(&p.b, file, 0, bytes_text("mine")));
+	OK(pair_close(&p.b, file, true));
+	pair_steps_pass(&p, 5);
+	(void)assert_metadata(INODE_ROOT, 8);
+}
+
+static void test_an_entry_of_release_020_decodes(void **state)
+{
+	static const char stored[] = "\3\1dot.inc.dot.op..clock...scanned.mtime...\1\0x"
+				     "inode.of.a.link.\377\1\4link"
+				     "inode.of.its.dir\300\1\3dir";
+	struct rescue_entry entry;
+	struct rescue_name dir;
+
+	(void)state;
+	OK(rescue_entry_decode((struct bytes){(const uint8_t *)stored, sizeof(stored) - 1},
+			       &entry));
+	assert_true(entry.is_new && !entry.is_name_only && !entry.is_untouched);
+	assert_true(entry.self.mode == 0777 && !entry.self.has_owner && !entry.self.xattrs.len);
+	assert_true(rescue_entry_dir(&entry, 0, &dir));
+	assert_true(dir.mode == 0700 && bytes_equal(dir.name, bytes_text("dir")));
 }
 
 /* ---- history ---- */
@@ -1697,12 +1913,12 @@ int main(void)
 		TEST(test_an_abandoned_version_that_was_overtaken_is_saved),
 		TEST(test_a_second_device_saves_only_what_the_first_lacked),
 		TEST(test_a_backup_that_is_restored_twice_saves_its_edits_once),
-		TEST(test_a_renamed_file_is_not_saved_as_nameless),
+		TEST(test_a_renamed_file_is_not_saved_as_new),
 		TEST(test_a_file_moved_into_a_dropped_dir_stays),
 		TEST(test_a_file_moved_over_a_dropped_file_stays),
 		TEST(test_a_file_linked_into_a_dropped_dir_stays),
 		TEST(test_a_file_whose_new_name_is_abandoned_is_saved),
-		TEST(test_an_abandoned_name_does_not_revive_a_deleted_file),
+		TEST(test_an_abandoned_name_of_a_deleted_file_gets_a_copy),
 		TEST(test_a_dir_moved_into_a_dropped_dir_keeps_its_files),
 		TEST(test_a_moved_file_stays_if_its_author_never_returns),
 		TEST(test_a_conflict_copy_moved_into_a_dropped_dir_stays),
@@ -1714,7 +1930,7 @@ int main(void)
 		TEST(test_a_revived_file_is_saved),
 		TEST(test_a_retired_device_saves_only_the_file_that_it_revived),
 		TEST(test_a_rename_without_the_deletion_revives_nothing),
-		TEST(test_a_rename_before_the_deletion_arrives_saves_nothing),
+		TEST(test_a_rename_before_the_deletion_arrives_gets_a_copy),
 		TEST(test_a_revived_file_that_was_deleted_again_stays_deleted),
 		TEST(test_an_open_file_keeps_its_place_across_a_hand_over),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
@@ -1722,6 +1938,14 @@ int main(void)
 		TEST(test_the_versions_of_a_known_branch_are_saved),
 		TEST(test_a_dropped_bundle_repeats_no_record),
 		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
+		TEST(test_a_rename_by_another_device_brings_no_purged_file_back),
+		TEST(test_a_purged_file_returns_only_if_it_was_renamed),
+		TEST(test_a_rename_of_a_file_that_was_edited_gets_no_copy),
+		TEST(test_a_renamed_file_gets_its_contents_from_the_history),
+		TEST(test_a_new_file_that_was_saved_twice_keeps_its_name),
+		TEST(test_a_saved_file_and_its_directory_keep_their_metadata),
+		TEST(test_the_copy_of_an_open_file_keeps_its_metadata),
+		cmocka_unit_test(test_an_entry_of_release_020_decodes),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
 		TEST(test_expired_history_is_not_sent),

@@ -11,6 +11,7 @@
 #include "base/format.h"
 #include "base/treewalk.h"
 #include "codec/manifest.h"
+#include "codec/xattr_list.h"
 #include "daemon/rpc/file_load.h"
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/tell.h"
@@ -18,11 +19,13 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include "replica/node_sides.h"
+#include "replica/tree/write/recreate.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 
 #define READ_BYTES (1u << 20)
+#define XATTR_BYTES_MAX (128u << 10) /* in the step that creates an entry */
 #define LISTING_BYTES_MAX (1u << 30)
 #define READ_MS 20000 /* without a byte that comes */
 #define READ_REST_MS 20 /* between two attempts to read */
@@ -44,18 +47,10 @@ struct job {
 	struct meter meter;
 };
 struct thing { /* one entry on its way back */
-	struct inode_id from; /* whose attributes it has */
-	struct make what;
-	struct wr target, content;
+	struct recreation old;
 	struct inode_id file; /* with version: the contents, if they must be here first */
 	struct dot version;
 };
-
-static void thing_fini(struct thing *t)
-{
-	wr_fini(&t->target);
-	wr_fini(&t->content);
-}
 
 /* ---- one entry ---- */
 
@@ -73,22 +68,12 @@ static enum err describe(struct view *v, const struct past_entry *x, uint64_t at
 {
 	struct past_version then = {.t = 0};
 	struct view_attr a;
-	enum err e = past_stat(v, x->inode, &a);
+	enum err e = recreate_describe(v, x->inode, XATTR_BYTES_MAX, &t->old);
 
-	if (e)
+	if (!e)
+		e = past_stat(v, x->inode, &a);
+	if (e || a.type != TYPE_FILE)
 		return e;
-	t->from = x->inode;
-	t->what = (struct make){.type = a.type,
-				.mode = a.mode,
-				.rdev = a.rdev,
-				.has_owner = a.has_owner,
-				.uid = a.uid,
-				.gid = a.gid,
-				.mtime_ns = a.mtime_ns};
-	wr_bytes(&t->target, a.target);
-	t->what.target = wr_view(&t->target);
-	if (a.type != TYPE_FILE)
-		return t->target.bad ? fail(ERR_NOMEM) : ERR_OK;
 	if (!version) {
 		e = past_version(v, x->inode, at, &then);
 		version = &then;
@@ -96,55 +81,32 @@ static enum err describe(struct view *v, const struct past_entry *x, uint64_t at
 	if (e && e != ERR_NOENT)
 		return e;
 	if (version->content)
-		wr_bytes(&t->content, past_bytes(version));
+		wr_bytes(&t->old.content, past_bytes(version));
 	else
-		manifest_inline(&t->content, (struct bytes){NULL, 0}); /* nothing was sealed */
-	t->what.content = wr_view(&t->content);
-	t->what.mtime_ns = past_file_mtime(&a, version);
+		manifest_inline(&t->old.content, (struct bytes){NULL, 0}); /* nothing was sealed */
+	t->old.what.content = wr_view(&t->old.content);
+	t->old.what.mtime_ns = past_file_mtime(&a, version);
 	if (version->content && !is_current(v, version)) {
 		t->file = version->inode;
 		t->version = version->dot;
 	}
 	past_version_fini(&then);
-	return t->content.bad ? fail(ERR_NOMEM) : ERR_OK;
+	return t->old.content.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-static enum err restore_xattrs(struct host *h, struct inode_id from, struct inode_id to)
+/* Set the attributes that did not fit into one step. */
+static enum err restore_xattrs(struct host *h, struct bytes excess, struct inode_id to)
 {
-	struct wr key = {0}, value = {0}, after = {0};
+	struct event ev = {.kind = EV_XATTR, .by_daemon = true, .xattr.inode = to};
+	struct attr_value a;
 	enum err e = ERR_OK;
 
-	while (!e) {
-		struct event ev = {.kind = EV_XATTR, .by_daemon = true};
-
-		host_lock(h);
-		e = past_xattr(node_view(host_node(h)), from, wr_view(&after), &key, &value);
-		host_unlock(h);
-		ev.xattr.inode = to;
-		ev.xattr.key = wr_view(&key);
-		ev.xattr.value =
-			(struct bytes){value.at ? value.at : (const uint8_t *)"", value.len};
-		if (!e)
-			e = host_step(h, &ev);
-		wr_reset(&after);
-		wr_bytes(&after, wr_view(&key));
+	for (struct rd list = rd_of(excess); !e && xattr_list_next(&list, &a);) {
+		ev.xattr.key = a.xattr.key;
+		ev.xattr.value = a.xattr.value;
+		e = host_step(h, &ev);
 	}
-	wr_fini(&key);
-	wr_fini(&value);
-	wr_fini(&after);
-	return e == ERR_NODATA ? ERR_OK : e;
-}
-
-/* Under the lock: whether what is shown is just that. */
-static bool is_same(struct view *v, const struct shown *s, const struct make *what)
-{
-	struct view_attr a;
-
-	if (s->type != what->type || view_stat(v, s->id, &a))
-		return false;
-	if (s->type == TYPE_FILE)
-		return manifest_equal(a.content, what->content);
-	return s->type != TYPE_SYMLINK || bytes_equal(a.target, what->target);
+	return e;
 }
 
 static enum err set_mtime(struct host *h, struct inode_id inode, int64_t ns)
@@ -181,8 +143,9 @@ static bool needs_load(struct host *h, const struct place *at, const struct thin
 		return false;
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
-	const bool needs = node_may_write(host_node(h)) &&
-			   (view_lookup(v, at->parent, at->name, &s) || !is_same(v, &s, &t->what));
+	const bool needs =
+		node_may_write(host_node(h)) && (view_lookup(v, at->parent, at->name, &s) ||
+						 !recreate_is_same(v, &s, &t->old.what));
 
 	host_unlock(h);
 	return needs;
@@ -209,7 +172,7 @@ static bool try_put(void *arg)
 	struct view *v = node_view(host_node(h));
 	bool there = !view_lookup(v, a->at->parent, a->at->name, &s);
 
-	a->same = there && is_same(v, &s, &t->what);
+	a->same = there && recreate_is_same(v, &s, &t->old.what);
 	there = there && s.type != TYPE_SYMLINK; /* a new one takes its place */
 	host_unlock(h);
 	if (a->same) {
@@ -219,14 +182,11 @@ static bool try_put(void *arg)
 	}
 	ev.restore.dir = a->at->parent;
 	ev.restore.name = a->at->name;
-	ev.restore.what = t->what;
+	ev.restore.what = t->old.what;
 	enum err e = host_step(h, &ev);
 
 	if (!e && !there)
-		e = restore_xattrs(h, t->from, ev.restore.inode);
-	/* A file's version has it; a directory gets it when it is filled. */
-	if (!e && !there && t->what.type != TYPE_FILE && t->what.type != TYPE_DIR)
-		e = set_mtime(h, ev.restore.inode, t->what.mtime_ns);
+		e = restore_xattrs(h, wr_view(&t->old.excess), ev.restore.inode);
 	a->inode = ev.restore.inode;
 	a->result = e;
 	return e != ERR_AGAIN;
@@ -274,14 +234,14 @@ enum err regain_put(struct host *h, const struct shown *file, const struct past_
 	host_unlock(h);
 	if (!e)
 		e = put(h, &at, &t, &made, &same);
-	thing_fini(&t);
+	recreate_fini(&t.old);
 	return same ? ERR_UNREACHABLE : e; /* equal contents are no more readable than before */
 }
 
 static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)
 {
-	if (t->what.type == TYPE_FILE)
-		meter_add_file(&j->meter, t->what.content);
+	if (t->old.what.type == TYPE_FILE)
+		meter_add_file(&j->meter, t->old.what.content);
 	j->restored += !e && !same;
 	j->unchanged += !e && same;
 	j->failed += e != ERR_OK;
@@ -334,7 +294,7 @@ static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 	if (!e)
 		e = put(h, &at, &t, &made, &same);
 	count(j, &t, at.name, e, same);
-	thing_fini(&t);
+	recreate_fini(&t.old);
 	if (!e && x.type == TYPE_DIR) {
 		const struct level down = {
 			.was = x.dir, .from = x.inode, .dir = made, .made = !same};
@@ -397,7 +357,7 @@ static enum err restore_parents(struct job *j, const char *rest, struct inode_id
 			*dir = s.id;
 		else if (!e)
 			e = put(h, &at, &t, dir, &same);
-		thing_fini(&t);
+		recreate_fini(&t.old);
 		if (e)
 			return e;
 		was = x.dir;
@@ -515,7 +475,7 @@ static enum err restore(struct job *j, const struct recall_choice *c, const stru
 		e = put(h, at, &t, &made, &same);
 	}
 	count(j, &t, at->name, e, same);
-	thing_fini(&t);
+	recreate_fini(&t.old);
 	return e || c->entry.type != TYPE_DIR ? e : restore_tree(j, &c->entry, made, !same);
 }
 
@@ -634,7 +594,7 @@ static enum err apply_item(struct host *h, struct inode_id dir, struct bytes pat
 	if (!e)
 		e = removes ? host_step(h, &removal) : put(h, &at, &t, &dir, &same);
 	past_version_fini(&version);
-	thing_fini(&t);
+	recreate_fini(&t.old);
 	return e;
 }
 

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "codec/manifest.h"
 #include "replica/tree/names.h"
+#include "replica/tree/write/recreate.h"
 
 bool gitscan_check(struct gitscan *g, enum err e)
 {
@@ -237,19 +238,24 @@ void gitscan_unlink(struct gitscan *g, const struct shown *s)
 		(void)gitscan_check(g, local_unlink(g->op.v, g->op.e, s->at, gitscan_name_of(s)));
 }
 
+#define XATTR_BYTES_MAX (96u << 10) /* of one file */
+#define XATTR_BYTES_PER_FIX 1024
+
 static bool make_like(struct gitscan *g, const struct place *at, struct make *what,
 		      struct inode_id like, struct inode_id *ret)
 {
-	struct view_attr a;
+	auto_recreation r = {0};
 
-	if (!begin_fix(g) || !gitscan_check(g, past_stat(g->op.v, like, &a)))
+	if (!begin_fix(g) ||
+	    !gitscan_check(g, recreate_describe(g->op.v, like, XATTR_BYTES_MAX, &r)))
 		return false;
-	what->mode = a.mode;
-	what->has_owner = a.has_owner;
-	what->uid = a.uid;
-	what->gid = a.gid;
-	what->mtime_ns = a.mtime_ns;
-	return gitscan_check(g, local_make(g->op.v, g->op.e, at->parent, at->name, what, ret));
+	g->fixes = MIN(g->fixes + (uint32_t)(r.xattr_bytes / XATTR_BYTES_PER_FIX),
+		       (uint32_t)GITSCAN_FIXES_MAX);
+	r.what.type = what->type; /* HEAD may be a symbolic link */
+	r.what.rdev = 0;
+	r.what.target = what->target;
+	r.what.content = what->content;
+	return gitscan_check(g, local_make(g->op.v, g->op.e, at->parent, at->name, &r.what, ret));
 }
 
 bool gitscan_make_dir(struct gitscan *g, struct inode_id dir, struct bytes name,

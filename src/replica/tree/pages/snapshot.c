@@ -230,19 +230,6 @@ enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t byte
 
 /* ---- reading pages without a view ---- */
 
-enum err snapshot_list_files(struct bytes page, struct wr *ret)
-{
-	auto_page p = page_reader(NULL, PAGE_SNAPSHOT, page);
-	auto_item item = {0};
-
-	while (page_has_more(&p)) {
-		snapshot_item_code(&p, &item);
-		if (item.kind == ITEM_INODE && item.inode.type != TYPE_DIR)
-			ids_key_inode(ret, item.inode.id);
-	}
-	return ret->bad ? fail(ERR_NOMEM) : page_error(&p);
-}
-
 enum err snapshot_hash(struct bytes page, struct hash *digest)
 {
 	auto_page p = page_reader(NULL, PAGE_SNAPSHOT, page);

@@ -52,9 +52,6 @@ enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t byte
  * or on the order in which the records had arrived.  Returns ERR_MALFORMED.
  */
 enum err snapshot_hash(struct bytes page, struct hash *digest) MUST_USE;
-/* Append the ids of a page's inodes, except directories, with ids_key_inode().  They ascend within
- * a page and from one page to the next.  Returns ERR_MALFORMED or ERR_NOMEM. */
-enum err snapshot_list_files(struct bytes page, struct wr *ret) MUST_USE;
 
 /* Import the next page into a view that was empty.  It never returns ERR_AGAIN.  The hooks
  * must already know the logs.  The page is not trusted: after a failure the view must be discarded.

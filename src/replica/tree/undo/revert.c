@@ -16,14 +16,13 @@
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
 #include "replica/tree/undo/revert_scope.h"
-#include "replica/tree/write/local.h"
+#include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
 #define STEP_ENTRIES 256
 #define STEP_RECORDS 128 /* a step starts no further entry after so many records, or bytes */
 #define STEP_BYTES (48u << 10) /* with one file more, this fits the journal space of EV_DECIDE */
-#define XATTRS_MAX 512 /* of one file */
-#define XATTR_BYTES_MAX (256u << 10)
+#define XATTR_BYTES_MAX (384u << 10) /* of one file */
 #define NEXT_OPS 3 /* a file created within so many records of a removal took the name at once */
 
 enum pass { PASS_SCAN, PASS_SURVEY, PASS_RESTORE, PASS_REPORT, PASS_DONE };
@@ -147,39 +146,7 @@ static enum err on_emit(void *arg, struct record *record)
 	return e;
 }
 
-static void copy_xattrs(struct revert *r, struct inode_id from, struct inode_id to)
-{
-	const size_t limit = r->bytes + XATTR_BYTES_MAX;
-	auto_wr after = {0};
-	auto_wr key = {0};
-	auto_wr value = {0};
-
-	for (uint32_t k = 0; k < XATTRS_MAX && r->bytes < limit && !r->bad; k++) {
-		if (!succeeds(r, past_xattr(r->v, from, wr_view(&after), &key, &value)))
-			return;
-		const struct attr_value a = {
-			.field = ATTR_XATTR,
-			.xattr = {wr_view(&key), value.len ? wr_view(&value) : bytes_text("")}};
-
-		(void)succeeds(r, local_set(r->v, begin_write(r), to, &a));
-		wr_reset(&after);
-		wr_bytes(&after, wr_view(&key));
-	}
-}
-
 /* ---- what there was ---- */
-
-struct original {
-	struct make what;
-	struct wr target, content;
-};
-
-static void original_fini(struct original *o)
-{
-	wr_fini(&o->target);
-	wr_fini(&o->content);
-}
-#define auto_original __attribute__((cleanup(original_fini))) struct original
 
 /* Append the manifest of a version.  Returns false if it is no longer known. */
 static bool get_manifest(struct revert *r, struct inode_id inode, struct dot dot, struct wr *ret)
@@ -195,25 +162,15 @@ static bool get_manifest(struct revert *r, struct inode_id inode, struct dot dot
 	return succeeds(r, ret->bad ? fail(ERR_NOMEM) : ERR_OK) && ret->len;
 }
 
-static bool get_original(struct revert *r, const struct alert_entry *e, struct original *o)
+static bool get_original(struct revert *r, const struct alert_entry *e, struct recreation *o)
 {
-	struct view_attr a;
-
-	if (!succeeds(r, past_stat(r->v, e->inode, &a)))
+	if (!succeeds(r, recreate_describe(r->v, e->inode, XATTR_BYTES_MAX, o)))
 		return false;
-	wr_bytes(&o->target, a.target);
-	if (a.type == TYPE_FILE && !get_manifest(r, e->inode, e->version, &o->content))
+	if (o->what.type == TYPE_FILE && !get_manifest(r, e->inode, e->version, &o->content))
 		return false;
-	o->what = (struct make){.type = a.type,
-				.mode = a.mode,
-				.rdev = a.rdev,
-				.has_owner = a.has_owner,
-				.uid = a.uid,
-				.gid = a.gid,
-				.target = wr_view(&o->target),
-				.content = wr_view(&o->content),
-				.mtime_ns = e->mtime_ns};
-	return succeeds(r, o->target.bad ? fail(ERR_NOMEM) : ERR_OK);
+	o->what.content = wr_view(&o->content);
+	o->what.mtime_ns = e->mtime_ns;
+	return true;
 }
 
 /* Describe a directory as an entry, wherever it is or was.  Returns false for the root. */
@@ -328,20 +285,14 @@ static bool find_shown(struct revert *r, struct inode_id id, struct shown *ret)
 	return succeeds(r, view_find(r->v, id, ret));
 }
 
-static bool create(struct revert *r, const struct alert_entry *e, const struct original *o,
+static bool create(struct revert *r, const struct alert_entry *e, const struct recreation *o,
 		   struct inode_id dir)
 {
-	const struct attr_value mtime = {.field = ATTR_TIMES, .mtime_ns = e->mtime_ns};
-	struct make what = o->what;
 	struct inode_id made;
 
-	if (what.type != TYPE_FILE && what.type != TYPE_DIR) {
-		what.attrs = &mtime;
-		what.attrs_count = 1;
-	}
-	if (!succeeds(r, local_make(r->v, begin_write(r), dir, name_of(&e->place), &what, &made)))
+	if (!succeeds(r,
+		      local_make(r->v, begin_write(r), dir, name_of(&e->place), &o->what, &made)))
 		return false;
-	copy_xattrs(r, e->inode, made);
 	set_copy(r, e->inode, made);
 	return true;
 }
@@ -390,13 +341,9 @@ static bool find_occupant(struct revert *r, const struct alert_entry *e, struct 
 
 static bool is_same(struct revert *r, const struct shown *s, const struct make *what)
 {
-	struct view_attr a;
+	const bool same = recreate_is_same(r->v, s, what);
 
-	if (s->type != what->type || !succeeds(r, view_stat(r->v, s->id, &a)))
-		return false;
-	if (s->type == TYPE_FILE)
-		return a.content.len && manifest_equal(a.content, what->content);
-	return s->type != TYPE_SYMLINK || bytes_equal(a.target, what->target);
+	return succeeds(r, r->v->bad) && same;
 }
 
 /* Return true if replacing an entry would also remove an equal file that is not from the change. */
@@ -508,7 +455,7 @@ static bool is_unedited(struct revert *r, const struct alert_entry *e, struct in
 
 static void undo_rewrite(struct revert *r, const struct alert_entry *e)
 {
-	auto_original o = {0};
+	auto_recreation o = {0};
 	auto_wr written = {0};
 	struct inode_id same;
 	struct shown s;
@@ -571,7 +518,7 @@ static void undo_move(struct revert *r, const struct alert_entry *e, struct inod
 }
 
 /* Free a removed name, if the change has reused it.  Returns false if the entry is dealt with. */
-static bool free_name(struct revert *r, const struct alert_entry *e, const struct original *o,
+static bool free_name(struct revert *r, const struct alert_entry *e, const struct recreation *o,
 		      const struct shown *s)
 {
 	if (is_same(r, s, &o->what)) {
@@ -596,7 +543,7 @@ static bool free_name(struct revert *r, const struct alert_entry *e, const struc
 static void undo_removal(struct revert *r, const struct alert_entry *e, struct inode_id dir)
 {
 	const struct bytes name = name_of(&e->place);
-	auto_original o = {0};
+	auto_recreation o = {0};
 	struct shown s;
 
 	if (!get_original(r, e, &o)) {
@@ -627,7 +574,7 @@ static void undo_removal(struct revert *r, const struct alert_entry *e, struct i
  */
 static bool undo_entry(struct revert *r, const struct alert_entry *e)
 {
-	auto_original o = {0};
+	auto_recreation o = {0};
 	struct alert_entry missing;
 	struct inode_id dir;
 
@@ -783,7 +730,7 @@ static void restore_next(struct revert *r)
 /* Return true if the name of an entry shows what it did before the entry. */
 static bool is_as_before(struct revert *r, const struct alert_entry *e)
 {
-	auto_original o = {0};
+	auto_recreation o = {0};
 	struct shown s;
 
 	return find_occupant(r, e, &s) && get_original(r, e, &o) && is_same(r, &s, &o.what);

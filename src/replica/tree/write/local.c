@@ -8,6 +8,7 @@
 #include "replica/tree/write/local.h"
 #include "base/hash.h"
 #include "codec/manifest.h"
+#include "codec/xattr_list.h"
 #include "replica/tree/merge/discards.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/write/move.h"
@@ -82,6 +83,7 @@ static void emit_attrs(struct op *op, struct inode_id i, const struct make *what
 	uint32_t usual = what->type == TYPE_DIR ? 0755 : what->type == TYPE_SYMLINK ? 0777 : 0644;
 	struct attr_value mode = {.field = ATTR_MODE, .mode = what->mode & 07777};
 	struct attr_value owner = {.field = ATTR_OWNER, .owner = {what->uid, what->gid}};
+	struct attr_value xattr;
 
 	if (mode.mode != usual)
 		emit_attr(op, i, &mode);
@@ -89,6 +91,10 @@ static void emit_attrs(struct op *op, struct inode_id i, const struct make *what
 		emit_attr(op, i, &owner);
 	for (uint32_t k = 0; k < what->attrs_count; k++)
 		emit_attr(op, i, &what->attrs[k]);
+	for (struct rd list = rd_of(what->xattrs); xattr_list_next(&list, &xattr);)
+		emit_attr(op, i, &xattr);
+	if (what->keeps_mtime && what->type != TYPE_FILE && what->type != TYPE_DIR)
+		emit_attr(op, i, &(struct attr_value){ATTR_TIMES, .mtime_ns = what->mtime_ns});
 }
 
 enum err local_make(struct view *v, const struct emitter *e, struct inode_id dir, struct bytes name,

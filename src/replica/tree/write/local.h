@@ -22,6 +22,8 @@ struct make {
 	const struct attr_value *attrs; /* further ones */
 	uint32_t attrs_count;
 	bool unnamed; /* its name is removed from the start: it can be opened, and linked */
+	bool keeps_mtime; /* a symlink or a special file gets mtime_ns too */
+	struct bytes xattrs; /* see codec/xattr_list.h */
 };
 /* dir is a shown directory everywhere.  Errors are those of POSIX: ERR_EXIST, ERR_NOENT,
  * ERR_NOTDIR, ERR_NAMETOOLONG (also: VIEW_DEPTH_MAX), ERR_INVAL (bad name); ERR_NOMEM. */

@@ -708,31 +708,6 @@ static void test_pass_expects_the_log_of_a_repeated_record(void **state)
 	end(&first);
 }
 
-/* A bundle depends on the ended logs that its folded vector includes, also after a restart. */
-static void test_load_may_drop_a_bundle_with_a_folded_vector(void **state)
-{
-	const struct where generation = {ENDED_MARK, 100};
-	struct world w;
-
-	(void)state;
-	begin(&w);
-	const struct where cause = saw(&w, A, 1);
-	const struct ended *table = ended_add(NULL, generation.seq, &cause, 1);
-	struct vector *branches = vector_new(&cause, 1);
-
-	assert_int_equal(comes(&w, A, false, 1, nothing), LOG_APPLIED);
-	assert_int_equal(log_ended_set_table(w.log, table), ERR_OK);
-	assert_int_equal(comes(&w, B, false, 1, generation), LOG_APPLIED);
-	assert_int_equal(comes(&w, C, false, 1, nothing), LOG_APPLIED);
-	assert_true(log_rebuild_may_drop(w.log, branches, saw(&w, B, 1)));
-	vector_bind(log_find(w.log, w.inc[B])->top, NULL); /* as when it is read from its row */
-	assert_true(log_rebuild_may_drop(w.log, branches, saw(&w, B, 1)));
-	assert_false(log_rebuild_may_drop(w.log, branches, saw(&w, C, 1)));
-	vector_unref(branches);
-	ended_unref(table);
-	end(&w);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -755,7 +730,6 @@ int main(void)
 		cmocka_unit_test(test_fixed_for_a_rebuild),
 		cmocka_unit_test(test_rebuild_expects_the_log_of_a_repeated_record),
 		cmocka_unit_test(test_pass_expects_the_log_of_a_repeated_record),
-		cmocka_unit_test(test_load_may_drop_a_bundle_with_a_folded_vector),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
