@@ -95,6 +95,8 @@ void oracle_fini(struct world *w)
 	free(o->bundles);
 	free(o->closed);
 	free(o->lines);
+	for (uint32_t k = 0; k < SIM_NODES_MAX; k++)
+		wr_fini(&o->viewed[k]);
 	drafts_free(o->drafts);
 	blobs_free(o->plain);
 	map_free(o->dots);
@@ -481,6 +483,7 @@ void oracle_restored(struct simnode *n)
 	struct line l = {n->no, o->images[n->no], o->bundles_count};
 
 	closed_drop(n, any_closed); /* what came after the image was given up */
+	wr_reset(&o->viewed[n->no]);
 	drafts_truncate(n, 0); /* the numbers of the image's drafts may have been reused */
 	for (uint32_t k = l.from; k < l.to; k++)
 		if (o->bundles[k].node == n->no)

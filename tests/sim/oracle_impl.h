@@ -55,6 +55,8 @@ struct oracle {
 	struct map *hashes; /* sum of some bytes -> hash_blake() of them */
 	struct map *dots; /* dot -> hash of the record that travels under it */
 	struct map *skippable; /* the dots for returning_may_be_skipped() */
+	struct wr
+		viewed[SIM_NODES_MAX]; /* the files that each user saw before a load: returning.c */
 	struct drafts *drafts;
 	struct seen *bundles;
 	uint32_t bundles_count, bundles_room;
@@ -78,6 +80,8 @@ bool oracle_replaces(const struct record *x, const struct record *version);
 bool oracle_holds(const struct simnode *n, struct seen *s);
 /* Return true if a node has applied a bundle, still has its tag, and a vector counts it. */
 bool oracle_holds_within(const struct simnode *n, const struct seen *s, const struct vector *cut);
+/* Return true if a node has a bundle, and has not applied it. */
+bool oracle_quarantines(const struct simnode *n, const struct seen *s);
 /* With --verbose, print all records about an inode. */
 void oracle_say_records(struct world *w, struct inode_id id);
 

@@ -2,15 +2,8 @@
 /*
  * returning.c - see returning.h
  *
- * A load may drop bundles that the checkpoint's author never accepted.  Their contents must still
- * reach the others, in new bundles, unless their own device has replaced or removed them, or a
- * device that had seen them has removed their file.
- *
- * I1  a version that the checkpoint has is not written again, unless its file never had a name
- *     in the checkpoint's tree (as far as a restored store can know), the device has removed a name
- *     after a link that is left out, or it knows of the file's deletion, and a name that is left
- *     out has revived the file
- * I2  a file that the checkpoint has deleted does not come back under its own name
+ * README.md states the rules R1 to R6.  They are judged from the contents that programs closed, the
+ * trees that users saw, and the changes that they made, and never from how the rescue decides.
  */
 #include "returning.h"
 #include "checkpointing.h"
@@ -23,6 +16,7 @@
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
 #include "replica/tree/cells.h"
+#include "tree.h"
 
 bool returning_may_be_skipped(const struct world *w, const struct record *r)
 {
@@ -109,10 +103,26 @@ void returning_loaded(struct simnode *n)
 	}
 }
 
-void returning_searched(const struct simnode *n)
+static void note_viewed(struct simnode *n)
+{
+	char why[256];
+	struct tree *t = n->liar || n->dying ? NULL : tree_of(n, why, sizeof(why));
+	struct hash sum;
+
+	for (uint32_t k = 0; t && k < t->count; k++) {
+		const struct bytes manifest = {t->at[k].content, t->at[k].content_len};
+
+		if (manifest.len && oracle_content_sum(n->w, manifest, &sum))
+			wr_raw(&n->w->oracle->viewed[n->no], &sum, sizeof(sum));
+	}
+	tree_drop(t);
+}
+
+void returning_searched(struct simnode *n)
 {
 	struct oracle *o = n->w->oracle;
 
+	note_viewed(n);
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		if (s->node == n->no && s->author_lacks &&
 		    oracle_holds_within(n, s, node_vector(n->node)))
@@ -125,131 +135,28 @@ void returning_checkpointed(const struct simnode *n, const struct seen *s)
 		note_skippable(n, s);
 }
 
-/* Return true if the checkpoint that a node loads has the record that created a file.  Without it,
- * the checkpoint has skipped all other records about that file. */
-static bool has_creation(const struct simnode *n, struct inode_id file)
+/* R5: return true if a file has changes, and all are in the checkpoint that a node loads. */
+static bool is_untouched(const struct simnode *n, struct inode_id file)
 {
 	const struct oracle *o = n->w->oracle;
-
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			if (r->kind == REC_INODE && inode_equal(r->inode, file) &&
-			    checkpointing_load_has(n, s))
-				return true;
-	return false;
-}
-
-/* Return true if the checkpoint that a node loads has skipped all names of a saved file.
- * Unless the node takes the file for a new one, names that its store lacks do not count.
- */
-static bool has_only_skipped_names(const struct simnode *n, const struct rescue_entry *saved)
-{
-	const struct oracle *o = n->w->oracle;
-	const struct inode_id file = saved->self.inode;
 	bool has_any = false;
 
-	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
-			if (r->kind != REC_LINK || !r->link.has_place ||
-			    !inode_equal(r->inode, file) || !checkpointing_load_has(n, s))
+			if (!inode_equal(r->inode, file) || r->kind == REC_ATTR)
 				continue;
-			if (returning_may_be_skipped(n->w, r))
-				has_any = true;
-			else if (saved->is_new || oracle_holds(n, s))
+			if (s->lie || !checkpointing_load_has(n, s) ||
+			    returning_may_be_skipped(n->w, r))
 				return false;
+			has_any = true;
 		}
 	}
-	return has_any;
-}
-
-static bool has_removed_name_after(const struct simnode *n, const struct seen *in,
-				   const struct record *name)
-{
-	const struct oracle *o = n->w->oracle;
-
-	for (const struct seen *s = in + 1; s < o->bundles + o->bundles_count; s++)
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			if (s->node == n->no && s->b->head.inc != in->b->head.inc &&
-			    r->kind == REC_LINK && !r->link.has_place &&
-			    inode_equal(r->inode, name->inode))
-				return true;
-	return false;
-}
-
-/* Return true if a node has named a file in a bundle whose number the checkpoint that it loads has
- * for another bundle, and has removed a name of that file in a later log. */
-static bool relies_on_abandoned_name(const struct simnode *n, struct inode_id file)
-{
-	const struct checkpoint *c = node_checkpoint_to_load(n->node);
-	const struct oracle *o = n->w->oracle;
-
-	for (const struct seen *s = o->bundles; c && s < o->bundles + o->bundles_count; s++) {
-		if (s->node != n->no || checkpointing_load_has(n, s) ||
-		    s->b->head.seq > vector_get(c->head.cut, s->b->head.inc))
-			continue;
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			if (r->kind == REC_LINK && r->link.has_place &&
-			    inode_equal(r->inode, file) && has_removed_name_after(n, s, r))
-				return true;
-	}
-	return false;
-}
-
-/* Return true if a node holds a record in any bundle.  A restored store seals the records that were
- * unpublished in its backup again, so the checkpoint may have them in a bundle that it lacks. */
-static bool holds_record(const struct simnode *n, struct dot dot)
-{
-	const struct oracle *o = n->w->oracle;
-
-	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			if (dot_compare(r->dot, dot) == 0 && oracle_holds(n, s))
-				return true;
-	return false;
-}
-
-/* Return true if a node holds a removal of a file that the checkpoint to load has, and the
- * file has got a name that this checkpoint lacks. */
-static bool has_revived(const struct simnode *n, struct inode_id file)
-{
-	const struct oracle *o = n->w->oracle;
-	const struct vector *unused;
-	/* A name stays unpublished while an edit of its file waits for missing blocks. */
-	bool has_name = outbox_name_after(n->node->outbox, file, 0, &unused);
-	bool has_removal = false;
-
-	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
-			if (r->kind != REC_LINK || !inode_equal(r->inode, file))
-				continue;
-			const bool is_within = checkpointing_load_has(n, s);
-
-			if (r->link.has_place)
-				has_name |= !is_within || returning_may_be_skipped(n->w, r);
-			else
-				has_removal |= is_within && holds_record(n, r->dot);
-		}
-	}
-	return has_removal && has_name;
-}
-
-/* Check a saved edit against a record in the bundles of the checkpoint. */
-static void check_not_saved(struct simnode *n, const struct record *r,
-			    const struct rescue_entry *saved)
-{
-	if (returning_may_be_skipped(n->w, r))
-		return;
-	if (dot_compare(r->dot, saved->dot) == 0) /* I1 */
-		world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
-	if (saved->is_new && r->kind == REC_CONTENT &&
-	    inode_equal(r->inode, saved->self.inode)) /* I2 */
-		world_fail(n->w, "node %u: takes a known file for a new one", n->no);
+	return has_any && !outbox_count(n->node->outbox); /* the oracle sees only bundles */
 }
 
 void returning_saved(struct simnode *n, const struct compact_entry *entry)
 {
 	struct bytes body = {entry->body.at + sizeof(uint64_t), entry->body.len - sizeof(uint64_t)};
-	const struct oracle *o = n->w->oracle;
 	struct rescue_entry saved;
 
 	if (rescue_entry_decode(body, &saved)) {
@@ -260,16 +167,8 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
-	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, &saved) ||
-	    relies_on_abandoned_name(n, saved.self.inode) ||
-	    (!saved.is_new && has_revived(n, saved.self.inode)))
-		return;
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		if (n->liar || s->lie || !checkpointing_load_has(n, s))
-			continue;
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
-			check_not_saved(n, r, &saved);
-	}
+	if (!n->liar && is_untouched(n, saved.self.inode))
+		world_fail(n->w, "node %u: saves a file that nobody has touched", n->no);
 }
 
 static bool is_ended_by_author(const struct oracle *o, uint32_t author, const struct record *r)
@@ -402,24 +301,6 @@ static bool is_under_quarantined_edit(const struct world *w, const struct seen *
 	return false;
 }
 
-/* Return true if a bundle is quarantined in a branch of a log that forked at its first bundle.
- * Such a branch has no trunk that dates it, so every earlier retirement limits it. */
-static bool is_in_undated_branch(const struct world *w, const struct seen *s)
-{
-	struct log *log = w->nodes[0].node->log;
-	const struct bundle_tag wanted = bundle_tag_of(&s->b->hash);
-
-	for (uint32_t k = 0; k < log_unapplied(log); k++) {
-		const struct where in = log_unapplied_at(log, k)->in;
-		const struct where trunk = log_find(log, in.inc)->trunk;
-		const struct bundle_tag tag = log_tag(log, in);
-
-		if (memcmp(&tag, &wanted, sizeof(tag)) == 0)
-			return trunk.inc && trunk.seq == 0;
-	}
-	return false;
-}
-
 /* Return true if a retirement has quarantined a bundle since its author's last load. */
 static bool awaits_next_load(const struct world *w, const struct seen *s)
 {
@@ -428,7 +309,7 @@ static bool awaits_next_load(const struct world *w, const struct seen *s)
 	if (!author->was_only_retired)
 		return false;
 	return (author->awaits_rescue && is_quarantined(w, s)) ||
-	       (s->was_applied_at_load && is_in_undated_branch(w, s));
+	       (s->was_applied_at_load && oracle_quarantines(&w->nodes[0], s));
 }
 
 bool returning_explains(struct world *w, const struct closed *c)
@@ -451,6 +332,40 @@ bool returning_explains(struct world *w, const struct closed *c)
 		}
 	}
 	return false;
+}
+
+/* Return true if the members have accepted some contents, which R2 then protects, or if an admin or
+ * a user has decided against them. */
+static bool is_accounted_for(struct world *w, uint32_t viewer, const struct hash *sum)
+{
+	const struct oracle *o = w->oracle;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
+			if (!oracle_has_contents(w, r, sum))
+				continue;
+			if (oracle_holds(&w->nodes[0], s) || oracle_quarantines(&w->nodes[0], s) ||
+			    is_given_up(o, viewer, r) || is_removed_knowingly(w, s, r))
+				return true;
+		}
+	}
+	return false;
+}
+
+void returning_check_viewed(struct world *w) /* R3 */
+{
+	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		const struct wr *all = &w->oracle->viewed[n->no];
+
+		if (plan_lies(w->p) || !world_counts(w, n->no) || !node_may_write(n->node) ||
+		    !node_idle(n->node) || (n->limited && !n->was_only_retired))
+			continue;
+		for (size_t at = 0; at < all->len; at += sizeof(struct hash))
+			if (!is_accounted_for(w, n->no, (const struct hash *)(all->at + at)))
+				world_fail(w,
+					   "node %u: lost: a file that its user saw before a load",
+					   n->no);
+	}
 }
 
 /* Return true if a member gave up its base, and had not finished loading one when it wrote a

@@ -9,7 +9,9 @@
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
 /* Note that a node has searched its tree for the edits that a load could lose. */
-void returning_searched(const struct simnode *n);
+void returning_searched(struct simnode *n);
+/* Check at the end of a run that the files which users saw at that moment have survived. */
+void returning_check_viewed(struct world *w);
 /* Note that a node has made a checkpoint that has a bundle. */
 void returning_checkpointed(const struct simnode *n, const struct seen *s);
 

@@ -13,8 +13,6 @@
 #include "purging.h"
 #include "replica/node_backfill.h"
 #include "replica/node_impl.h"
-#include "replica/oplog/log_base.h"
-#include "replica/rescue/unseen.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
@@ -798,49 +796,10 @@ static bool is_moved_to(const struct simnode *n, const struct told *name)
 	return is_moved;
 }
 
-/* Return true if a file was created in a bundle whose number the base has for another bundle.
- * The members skip all records about that file, and its author saves it under another id. */
-static bool is_creation_abandoned(const struct simnode *n, struct inode_id file)
-{
-	const struct oracle *o = n->w->oracle;
-	bool is_abandoned = false;
-
-	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++) {
-			if (r->kind != REC_INODE || !inode_equal(r->inode, file))
-				continue;
-			if (oracle_holds(n, s))
-				return false;
-			is_abandoned |= log_base_has(
-				n->node->log, (struct where){s->b->head.inc, s->b->head.seq});
-		}
-	}
-	return is_abandoned;
-}
-
-/* Return true if a file got a name, and all earlier ones, in a directory that a base had dropped.
- */
-static bool is_orphan(const struct simnode *n, const struct told *name)
+static bool holds_creation(const struct simnode *n, struct inode_id file)
 {
 	for (struct told x = {0}; next_told(n, &x);)
-		if (x.r->kind == REC_LINK && x.r->link.has_place && x.r->t <= name->r->t &&
-		    inode_equal(x.r->inode, name->r->inode) && !returning_may_be_skipped(n->w, x.r))
-			return false;
-	return true;
-}
-
-/* Return true if a name is skipped because a checkpoint had dropped its file after a removal.  The
- * author still had the file, because an edit or a rename had revived it there. */
-static bool is_revived(const struct simnode *n, const struct told *name)
-{
-	const struct record *r = name->r;
-
-	if (!returning_has_skipped_file(n, r->inode) ||
-	    (checkpointing_base_has(n, name->in) && !returning_may_be_skipped(n->w, r)))
-		return false;
-	for (struct told x = {0}; next_told(n, &x);)
-		if (x.r->kind == REC_LINK && !x.r->link.has_place && x.r->t < r->t &&
-		    inode_equal(x.r->inode, r->inode) && checkpointing_base_has(n, x.in))
+		if (x.r->kind == REC_INODE && inode_equal(x.r->inode, file))
 			return true;
 	return false;
 }
@@ -860,8 +819,9 @@ static bool is_saved(const struct simnode *n, const struct told *name)
 	return has_copy || !has_version || !n->w->healed || is_never_rescued(n->w, name->in);
 }
 
-/* Check that each moved file has a name.  check_version() takes any removal of a name for the end
- * of a version.  A file of a forked log may go by another id, and a promotion may be skipped. */
+/* R4: check that each moved file has a name.  check_version() takes any removal of a name for the
+ * end of a version.  A file of a forked log may go by another id, and a promotion may be skipped.
+ */
 static void check_moves(const struct simnode *n)
 {
 	for (struct told y = {0}; !plan_lies(n->w->p) && !n->w->failed && next_told(n, &y);) {
@@ -870,8 +830,10 @@ static void check_moves(const struct simnode *n)
 		if (r->kind != REC_LINK || !r->link.has_place || r->link.pinned ||
 		    inode_derived(r->inode) || reg_live_name(node_view(n->node), r->inode, NULL) ||
 		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y) ||
-		    is_creation_abandoned(n, r->inode) ||
-		    ((is_orphan(n, &y) || is_revived(n, &y)) && is_saved(n, &y)))
+		    !holds_creation(n, r->inode) ||
+		    ((returning_may_be_skipped(n->w, r) ||
+		      returning_has_skipped_file(n, r->inode)) &&
+		     is_saved(n, &y)))
 			continue;
 		oracle_say_records(n->w, r->inode);
 		world_fail(n->w, "node %u: lost: inode %llx.%llu was moved, and has no name", n->no,
@@ -907,14 +869,23 @@ static bool was_set_aside(const struct simnode *n, const struct told *x,
 	return true;
 }
 
-/* Return true if a discard record of a version's file has seen the version.  If its author's disk
- * lost it, that device may have committed the version again, in a line of its life that the record
- * has not seen. */
+/* R6: return true if a power failure or a restore has taken a bundle with this record from its
+ * author.  The author then has two pasts, even if it has published the record again. */
+static bool was_rolled_back(const struct simnode *n, const struct record *r)
+{
+	for (struct told x = {0}; next_told(n, &x);)
+		if (dot_compare(x.r->dot, r->dot) == 0 && x.in->may_be_lost)
+			return true;
+	return false;
+}
+
+/* Return true if a user has deleted a version's file for good, after seeing that version. */
 static bool is_discarded(const struct simnode *n, const struct record *version)
 {
 	for (struct told x = {0}; next_told(n, &x);)
 		if (x.r->kind == REC_DISCARD && inode_equal(x.r->inode, version->inode) &&
-		    !x.in->may_be_lost && knew(n, &x, version) && !was_set_aside(n, &x, version))
+		    !was_rolled_back(n, x.r) && knew(n, &x, version) &&
+		    !was_set_aside(n, &x, version))
 			return true;
 	return false;
 }
@@ -933,8 +904,7 @@ static bool may_be_kept(const struct simnode *n, struct inode_id file)
 			return true;
 		if (r->kind != REC_CONTENT || r->content.dropped)
 			continue;
-		/* A store that has lost a bundle publishes its later records as a new log. */
-		if (y.in->may_be_lost || !is_discarded(n, r))
+		if (was_rolled_back(n, r) || !is_discarded(n, r))
 			return true;
 		any_version = true;
 	}
@@ -1072,22 +1042,16 @@ bool oracle_has_contents(struct world *w, const struct record *r, const struct h
 	       memcmp(&own, sum, sizeof(own)) == 0;
 }
 
-/* Return true if a node has a bundle in quarantine because of a rejection.  A bundle that only a
- * retirement keeps there does not count, because its author must save copies. */
-static bool is_kept_as_rejected(const struct simnode *n, const struct seen *s)
+bool oracle_quarantines(const struct simnode *n, const struct seen *s)
 {
 	const struct bundle_tag wanted = bundle_tag_of(&s->b->hash);
-	const struct simnode *author = &n->w->nodes[s->node];
 	struct log *log = n->node->log;
 
-	for (uint32_t k = 0; author->rejected && k < log_unapplied(log); k++) {
-		const struct where in = log_unapplied_at(log, k)->in;
-		const struct bundle_tag tag = log_tag(log, in);
+	for (uint32_t k = 0; k < log_unapplied(log); k++) {
+		const struct bundle_tag tag = log_tag(log, log_unapplied_at(log, k)->in);
 
-		if (memcmp(&tag, &wanted, sizeof(tag)) != 0)
-			continue;
-		return !author->was_only_retired ||
-		       in.seq > unseen_retired(log, n->node->roster, log_find(log, in.inc), NULL);
+		if (memcmp(&tag, &wanted, sizeof(tag)) == 0)
+			return true;
 	}
 	return false;
 }
@@ -1102,7 +1066,8 @@ static bool published(struct world *w, const struct closed *c)
 		struct seen *s = &o->bundles[k];
 		const struct bundle *b = s->b;
 		const bool counts = oracle_holds(&w->nodes[0], s) ||
-				    (s->node == c->node && is_kept_as_rejected(&w->nodes[0], s));
+				    (s->node == c->node && w->nodes[s->node].rejected &&
+				     oracle_quarantines(&w->nodes[0], s));
 
 		for (uint32_t j = 0; counts && j < b->count; j++)
 			if (oracle_has_contents(w, &b->records[j], &c->sum))
@@ -1136,6 +1101,7 @@ void oracle_end(struct world *w)
 		return;
 	}
 	returning_check_skipped(w);
+	returning_check_viewed(w);
 	check_bundles(w);
 	check_held(w);
 	if (node_idle(w->nodes[0].node)) { /* else it is alone, and keeps what it did to itself */
