@@ -148,7 +148,7 @@ const struct command cmd_history_commands[] = {
 		.name = "changes",
 		.arguments = "[PATH]",
 		.summary = "List who changed what",
-		.details = "Without PATH, list the changes in all mounted folders. To see a folder "
+		.details = "Without PATH, list the changes in all folders. To see a folder "
 			   "as it was, look into .peerfs/at/TIME in its root.",
 		.example = "peerfs changes\n"
 			   "peerfs changes thesis --since yesterday --device laptop",

@@ -149,12 +149,15 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .name = command_value(call, "name"),
 				      .at = command_value(call, "at"),
 				      .choice = choice_of(call),
+				      .no_mount = command_flag(call, "no-mount"),
 				      .wait = command_flag(call, "wait"),
 				      .adopt = command_flag(call, "adopt"),
 				      .move = command_flag(call, "move")};
 
 	if (j.adopt && !j.dir)
 		return command_misuse(call->command, "--adopt needs a directory");
+	if (j.no_mount && j.dir)
+		return command_misuse(call->command, "--no-mount takes no directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
 	return invite_join(&j);
@@ -208,6 +211,8 @@ static const struct command_option join_options[] = {
 	{"name", "NAME", "Give the folder another name on this device"},
 	{"at", "HOST[:PORT]",
 	 "The address of the inviting device or of a helper, if neither is found"},
+	{"no-mount", NULL,
+	 "Do not mount the folder. This is the default without DIR if FUSE is unavailable."},
 	{"wait", NULL, "If the inviting device does not answer, wait until the invitation expires"},
 	{"adopt", NULL,
 	 "Add the files that are already in DIR to the folder. The originals are kept in "

@@ -10,17 +10,14 @@
 #include "cli/status/show.h"
 #include "cli/term/output.h"
 #include "os/field.h"
-#include <sys/stat.h>
 
 /* Return true if an argument means a folder by its name.  An existing path in a folder takes
  * precedence, so "status docs" next to the mount point "docs" is about that path. */
 static bool is_folder_name(const char *arg)
 {
 	struct located folder;
-	struct stat st;
 
-	return locate_by_name(arg, &folder) &&
-	       (lstat(arg, &st) < 0 || !locate_by_path(arg, &folder));
+	return !strchr(arg, '/') && locate_named_path(arg, &folder);
 }
 
 /* An older daemon calls every directory local.  Correct its answer with a survey. */

@@ -9,7 +9,6 @@
 #include "cli/term/output.h"
 #include <assert.h>
 #include <getopt.h>
-#include <sys/stat.h>
 
 enum { OPTION_ARGUMENT = 1, OPTION_HELP = 'h', OPTION_JSON = 256, OPTION_FIRST };
 
@@ -213,13 +212,13 @@ enum exits dispatch_parse(int count, char **words, struct call *ret)
 	return x;
 }
 
-/* Return true if a PATH argument names something in a folder, and so is not a folder's name. */
-static bool is_path_in_folder(const struct command *command, const char *arg)
+/* Return true if an argument that starts with a folder's name may also mean a removed entry. */
+static bool may_be_removed(const struct command *command, const char *arg)
 {
 	struct located folder;
-	struct stat st;
 
-	return (command->paths_may_be_gone || lstat(arg, &st) == 0) && locate_by_path(arg, &folder);
+	return command->paths_may_be_gone && locate_named_path(arg, &folder) &&
+	       locate_by_path(".", &folder);
 }
 
 /* Set *ret to the argument as the command expects it, to be freed. */
@@ -229,19 +228,12 @@ static enum exits resolve_arg(const struct call *call, int index, char **ret)
 	const char *arg = call->args[index];
 	struct located folder;
 
-	if (bytes_equal(kind, bytes_text("FOLDER")) && locate_folder(arg, &folder)) {
+	if (bytes_equal(kind, bytes_text("FOLDER")) && locate_folder(arg, &folder))
 		arg = folder.name;
-	} else if (bytes_equal(kind, bytes_text("PATH")) && locate_by_name(arg, &folder) &&
-		   !is_path_in_folder(call->command, arg)) {
-		if (!folder.dir[0])
-			return client_fail(EXIT_NO_SUCH,
-					   "folder \"%s\" is not mounted. Run: peerfs mount %s DIR",
-					   arg, arg);
-		arg = folder.dir;
-	}
 	if (!call->command->accepts_bytes && !client_is_utf8(arg))
 		return client_fail(EXIT_USAGE, "\"%s\" is not UTF-8", arg);
-	*ret = strdup(arg);
+	if (asprintf(ret, "%s%s", may_be_removed(call->command, arg) ? "./" : "", arg) < 0)
+		*ret = NULL;
 	return *ret ? EXIT_DONE : client_fail(EXIT_FAILED, "out of memory");
 }
 

@@ -10,6 +10,7 @@
 #include "mount/refusal.h"
 #include "os/mountinfo.h"
 #define FUSE_USE_VERSION 314
+#include "os/fdio.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
@@ -252,6 +253,14 @@ enum err mount_check_system(const struct attach_options *o, char *text, size_t t
 	if (e)
 		advice_join(&advice, text, text_len);
 	return e;
+}
+
+bool mount_is_possible(void)
+{
+	auto_fd fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+
+	return fd >= 0 && (geteuid() == 0 || in_path("fusermount3")) &&
+	       !refusal_lacks_privileges() && !refusal_by_container();
 }
 
 enum err mount_check_dir(const char *dir, char *text, size_t text_len)

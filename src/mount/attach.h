@@ -37,6 +37,8 @@ enum err mount_check_system(const struct attach_options *o, char *text, size_t t
 enum err mount_check_dir(const char *dir, char *text, size_t text_len) MUST_USE;
 /* Check like mount_check_system().  The advice is valid until the next check. */
 enum err mount_diagnose_system(const struct attach_options *o, struct advice *ret) MUST_USE;
+/* Return true if this process has FUSE and the right to mount. */
+bool mount_is_possible(void);
 bool mount_is_dead(const char *dir); /* "Transport endpoint is not connected" */
 
 #endif

@@ -8,6 +8,8 @@
 #include "base/bytes.h"
 #include "os/fdio.h"
 #include <fcntl.h>
+#include <linux/capability.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 
 #define PROFILE_BYTES_MAX 65536
@@ -79,6 +81,15 @@ bool refusal_lacks_privileges(void)
 	return geteuid() != 0 && prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
 }
 
+bool refusal_by_container(void)
+{
+	if (geteuid() != 0)
+		return prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN, 0, 0, 0) == 0;
+	/* Without a descriptor this always fails, but the permission is checked first. */
+	return mount("peerfs", "/", "fuse.peerfs", MS_NOSUID | MS_NODEV, "") < 0 &&
+	       (errno == EPERM || errno == EACCES);
+}
+
 bool refusal_by_apparmor(const char *dir)
 {
 	return geteuid() != 0 && apparmor_is_enabled() && exists(REFUSAL_PROFILE) &&
@@ -93,7 +104,7 @@ const char *refusal_advice(const char *dir)
 		return ". " REFUSAL_APPARMOR
 		       ". Choose a directory there, or allow this one in " REFUSAL_LOCAL_PROFILE
 		       ".";
-	if (exists("/.dockerenv") || exists("/run/.containerenv") ||
+	if (refusal_by_container() || exists("/.dockerenv") || exists("/run/.containerenv") ||
 	    exists("/run/systemd/container"))
 		return ". A container needs /dev/fuse and CAP_SYS_ADMIN to mount.";
 	return "";

@@ -17,6 +17,9 @@
 /* Return true if fusermount3 would run without its privileges. */
 bool refusal_lacks_privileges(void);
 
+/* Return true if not even root may mount here, as in a container without CAP_SYS_ADMIN. */
+bool refusal_by_container(void);
+
 /* Return true if AppArmor's profile for fusermount3 forbids this user's mounts on dir.  Only root
  * can see the loaded profiles, so this reads the files. */
 bool refusal_by_apparmor(const char *dir);

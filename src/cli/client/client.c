@@ -530,7 +530,7 @@ static char *nearest(char *text, size_t *done)
 	}
 }
 
-char *client_entry(const char *path, enum exits *x)
+static char *absolute_entry(const char *path, enum exits *x)
 {
 	char *text = is_path(path) ? strdup(path) : NULL, *ret = NULL;
 	size_t len = text ? strlen(text) : 0, done = len;
@@ -558,6 +558,28 @@ char *client_entry(const char *path, enum exits *x)
 		return ret;
 	free(ret);
 	return NULL;
+}
+
+char *client_entry(const char *path, enum exits *x)
+{
+	struct located folder;
+	const char *rest = locate_named_path(path, &folder);
+	char *whole;
+
+	if (!rest)
+		return absolute_entry(path, x);
+	*x = EXIT_USAGE;
+	if (!is_path(path) ||
+	    asprintf(&whole, "%s%s", folder.dir[0] ? folder.dir : folder.name, rest) < 0)
+		return NULL;
+	for (size_t len = strlen(whole); len > 1 && whole[len - 1] == '/';)
+		whole[--len] = 0;
+	if (!folder.dir[0])
+		return whole;
+	char *ret = absolute_entry(whole, x);
+
+	free(whole);
+	return ret;
 }
 
 bool client_is_utf8(const char *s)

@@ -67,7 +67,8 @@ enum exits client_wait_exit(int pidfd, long process);
 /* dir as an absolute path without following its last part, which may not exist. */
 enum exits client_absolute(const char *dir, char ret[PATHS_MAX]);
 /* The absolute path of an entry, whose last parts need not exist any more, to be freed; NULL: what
- * is wrong is said, and *x is the code. */
+ * is wrong is said, and *x is the code.  FOLDER[/PATH] stays as it is while that folder is not
+ * mounted. */
 char *client_entry(const char *path, enum exits *x);
 bool client_is_utf8(const char *s);
 /* Put a path into a request.  Names on a disk are bytes, JSON is text: one that is not goes as hex,

@@ -2,6 +2,7 @@
 /* locate.c - find a folder of this device by its name or by a path inside it */
 #include "cli/client/locate.h"
 #include "base/bytes.h"
+#include "mount/attach.h"
 #include "os/ctl.h"
 #include <dirent.h>
 #include <errno.h>
@@ -225,4 +226,28 @@ bool locate_folder(const char *arg, struct located *ret)
 	if (!strchr(arg, '/') && strcmp(arg, ".") != 0 && strcmp(arg, "..") != 0)
 		return false;
 	return !is_mounted || lstat(arg, &st) == 0 || errno != ENOENT;
+}
+
+const char *locate_named_path(const char *arg, struct located *ret)
+{
+	const char *rest = arg + strcspn(arg, "/");
+	char name[CONF_FOLDER_NAME_MAX + 2];
+	struct search s = {.wanted = name};
+	struct stat st;
+
+	(void)snprintf(name, sizeof(name), "%.*s", (int)(rest - arg), arg);
+	if (!conf_folder_name_ok(name) || !locate_each(match_name, &s))
+		return NULL;
+	/* An existing entry takes precedence, except for the folder's own bare mount point. */
+	if (lstat(name, &st) == 0 && locate_by_path(arg, ret)) {
+		if (strcmp(ret->name, name) != 0 || mount_connection(ret->dir))
+			return NULL;
+	} else if (*rest && lstat(arg, &st) == 0) {
+		return NULL;
+	}
+	each_mounted(match_name, &s);
+	*ret = s.found;
+	if (!mount_connection(ret->dir))
+		ret->dir[0] = 0;
+	return rest;
 }

@@ -42,4 +42,8 @@ bool locate_by_path(const char *path, struct located *ret);
  */
 bool locate_folder(const char *arg, struct located *ret);
 
+/* If a PATH argument means FOLDER[/PATH], return the part after the name, and otherwise NULL.
+ * ret->dir is "" unless the folder is mounted now. */
+const char *locate_named_path(const char *arg, struct located *ret);
+
 #endif

@@ -38,6 +38,17 @@ struct mount_state mount_state_load(const struct paths *p, const char *name)
 	return state;
 }
 
+bool mount_state_is_unwanted(const char *name)
+{
+	char why[256];
+	struct paths *p = malloc(sizeof(*p));
+	const bool is = p && !paths_find(p, why, sizeof(why)) &&
+			mount_state_load(p, name).origin == MOUNT_UNWANTED;
+
+	free(p);
+	return is;
+}
+
 static int open_directory(const struct paths *p)
 {
 	char path[PATHS_MAX + 16];

@@ -19,7 +19,7 @@ enum mount_origin {
 	MOUNT_REQUESTED, /* mounted by name; also the state of a folder without a record */
 	MOUNT_RESTORED, /* mounted by a start of the daemon, so "mount NAME DIR" may move it */
 	MOUNT_WAITING, /* to be restored when the disk of its mount point appears */
-	MOUNT_UNWANTED, /* unmounted by the user */
+	MOUNT_UNWANTED, /* unmounted by the user, or joined without a mount */
 };
 
 struct mount_state {
@@ -30,6 +30,7 @@ struct mount_state {
 };
 
 struct mount_state mount_state_load(const struct paths *p, const char *name);
+bool mount_state_is_unwanted(const char *name);
 
 /* Save the state durably.  A failure is printed as a warning. */
 bool mount_state_save(const struct paths *p, const char *name, const struct mount_state *state);

@@ -2,6 +2,7 @@
 /* check_fuse.c - check that this user can mount FUSE file systems */
 #include "cli/doctor/check_fuse.h"
 #include "cli/client/client.h"
+#include "cli/client/mount_state.h"
 #include "mount/attach.h"
 #include "mount/refusal.h"
 #include "os/fdio.h"
@@ -21,7 +22,8 @@ static bool mounts_nothing(const struct inputs *in)
 	json_array_foreach(in->folders, i, folder)
 	{
 		if (field_text(folder, "last_mount")[0] ||
-		    (inputs_is_open(folder) && !field_is(folder, "role", "helper")))
+		    (inputs_is_open(folder) && !field_is(folder, "role", "helper") &&
+		     !mount_state_is_unwanted(field_text(folder, "name"))))
 			return false;
 	}
 	return i > 0 && !in->conf_error[0];
@@ -39,17 +41,18 @@ static bool allows_others(const struct conf *conf)
 static void try_device(struct check *c)
 {
 	auto_fd fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-	const int error = errno;
+	const int error = fd < 0 ? errno : EPERM;
 
-	if (fd >= 0)
+	if (fd >= 0 && !refusal_by_container())
 		return;
-	json_t *p = problem_add(c->problems, PROBLEM_FUSE, "cannot open /dev/fuse: %s",
-				strerror(error));
+	json_t *p =
+		problem_add(c->problems, PROBLEM_FUSE, "cannot %s: %s",
+			    fd < 0 ? "open /dev/fuse" : "mount file systems here", strerror(error));
 
 	if (error == ENODEV || error == ENXIO)
 		problem_fix(p, "Run as root", "modprobe fuse");
 	else
-		problem_fix(p, "Allow the device for this container or service. With Docker",
+		problem_fix(p, "Allow FUSE mounts for this container or service. With Docker",
 			    "docker run --device /dev/fuse --cap-add SYS_ADMIN ...");
 }
 
@@ -92,7 +95,10 @@ void check_fuse_system(struct check *c)
 	struct advice advice;
 
 	if (mounts_nothing(c->inputs)) {
-		check_skip(c, "FUSE is not needed, because this device mounts no folder");
+		check_skip(c, mount_is_possible()
+				      ? "FUSE is not needed, because this device mounts no folder"
+				      : "FUSE is not needed: this device mounts no folder, and "
+					"could not mount one");
 		return;
 	}
 	check_ok(c, "FUSE is available to this user");
@@ -100,7 +106,7 @@ void check_fuse_system(struct check *c)
 		json_t *p = problem_add_advice(c->problems, PROBLEM_FUSE, &advice);
 
 		if (!json_array_size(c->inputs->folders))
-			problem_explain(p, "A device that will only be a helper needs no FUSE. %s",
+			problem_explain(p, "A device that only stores a folder needs no FUSE. %s",
 					field_text(p, "detail"));
 		return;
 	}

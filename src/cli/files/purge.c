@@ -95,6 +95,22 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	return EXIT_DONE;
 }
 
+static bool exists(const char *path)
+{
+	struct paths p;
+	struct stat st;
+	struct ctl c;
+
+	if (path[0] == '/')
+		return lstat(path, &st) == 0;
+	if (client_paths(&p) || client_connect(&p, false, &c))
+		return false;
+	json_auto_t *entry = client_peek(&c, "status", client_path(json_object(), "path", path));
+
+	ctl_close(&c);
+	return entry != NULL;
+}
+
 /* Return the path of a purged file that exists again, or NULL.  A member's unseen edit brings a
  * file back.  The caller frees the path. */
 static char *find_revived(const json_t *result)
@@ -105,11 +121,10 @@ static char *find_revived(const json_t *result)
 	json_array_foreach(json_object_get(result, "files"), i, file)
 	{
 		char *path = show_purge_path(result, file);
-		struct stat st;
 
 		/* A late edit without a name is listed under the purged path, even the root. */
 		if (path && field_text(file, "path")[0] && field_is(file, "state", "deleted") &&
-		    lstat(path, &st) == 0)
+		    exists(path))
 			return path;
 		free(path);
 	}

@@ -33,7 +33,7 @@ struct joining {
 	struct invitation i;
 	char dir[PATHS_MAX];
 	bool made;
-	bool has_returned;
+	bool has_returned, no_mount;
 	struct adopt_start adoption;
 };
 
@@ -197,6 +197,13 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);
 		return finish(j, c, name, mounted);
 	}
+	if (j->no_mount) {
+		(void)mount_state_save(p, name, &(struct mount_state){.origin = MOUNT_UNWANTED});
+		output_set_text("folder", name);
+		output_say("joined \"%s\" without mounting it%s", name,
+			   j->given->no_mount ? "" : ", because this device cannot use FUSE");
+		return finish(j, c, name, name);
+	}
 	j->made = false; /* it is named in what is said */
 	if (no_place)
 		return point_tell(no_place, "joined", name, "DIR");
@@ -322,6 +329,8 @@ static enum exits join(struct joining *j)
 		x = adopt_start_offer(given->dir, true, &j->adoption);
 	if (!x && given->dir && !j->adoption.has_files)
 		x = prepare_dir(j, given->dir);
+	if (x && given->dir && !mount_is_possible())
+		output_warn("to join without a mount, replace the directory by --no-mount");
 	if (!x && j->by_code)
 		x = pair(j);
 	if (!x && j->adoption.has_files && j->i.role < ROLE_WRITER)
@@ -330,7 +339,8 @@ static enum exits join(struct joining *j)
 			"cannot adopt %s: the invitation is for a %s, which cannot add files. "
 			"Ask for a writer's invitation.",
 			given->dir, role_text((enum role)j->i.role));
-	if (!x && !given->dir && j->i.role != ROLE_HELPER)
+	j->no_mount = !given->dir && (given->no_mount || !mount_is_possible());
+	if (!x && !given->dir && !j->no_mount && j->i.role != ROLE_HELPER)
 		no_place = default_dir(j);
 	if (!x) /* a code cannot be used again */
 		x = no_place && !j->by_code ? no_place : enter(j, no_place);

@@ -14,6 +14,7 @@ struct invite_join {
 	const char *at; /* HOST or HOST:PORT of the device that invites */
 	enum setup_choice choice;
 	bool adopt; /* the files in dir, which is given then */
+	bool no_mount; /* implied if dir is NULL and this device cannot mount */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
 };

@@ -16,7 +16,7 @@ enum setup_choice {
 
 struct setup {
 	enum setup_choice choice;
-	const char *folder, *dir; /* the folder is mounted on dir */
+	const char *folder, *dir; /* dir is the mount point, or else the folder's name */
 	bool is_new;
 	uint64_t adopted_bytes; /* that are about to be added */
 	bool moves; /* their originals will be removed */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
 #include "cli/status/diagnose.h"
+#include "cli/client/mount_state.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/damage.h"
 #include "cli/status/problem.h"
@@ -314,7 +315,9 @@ static void check_mount(json_t *problems, const json_t *folder)
 {
 	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper"))
 		return;
-	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
+	const bool is_chosen = !field_text(folder, "last_mount")[0] &&
+			       mount_state_is_unwanted(field_text(folder, "name"));
+	json_t *p = problem_add(problems, is_chosen ? PROBLEM_NO_MOUNT_POINT : PROBLEM_NOT_MOUNTED,
 				"the folder is not mounted, so programs cannot see its files");
 
 	problem_fix(p, "Run", "peerfs mount %s%s", output_quote(field_text(folder, "name")),

@@ -80,6 +80,7 @@ static const struct {
 	[PROBLEM_ONLY_KEEPER] = {"only_keeper", NOTE, NULL},
 	[PROBLEM_SINGLE_COPY] = {"single_copy", NOTE, NULL},
 	[PROBLEM_ADOPTING] = {"adopting", NOTE, "adopting files"},
+	[PROBLEM_NO_MOUNT_POINT] = {"no_mount_point", NOTE, NULL},
 	[PROBLEM_WAITING] = {"waiting", NOTE, NULL},
 	[PROBLEM_SLOWED] = {"slowed", NOTE, NULL},
 	[PROBLEM_IGNORE_UNCHECKED] = {"ignore_unchecked", NOTE, NULL},

@@ -103,12 +103,13 @@ static void print_repository(const json_t *conflict, const char *mount)
 
 static void print_conflict(const json_t *conflict, const json_t *mounts, const json_t *own_names)
 {
-	const char *folder = field_text(conflict, "folder"), *mount = field_text(mounts, folder);
+	const char *folder = field_text(conflict, "folder");
+	const char *mount = field_text(mounts, folder)[0] ? field_text(mounts, folder) : folder;
 	const char *own_name = field_text(own_names, folder);
 	const json_t *with = json_object_get(conflict, "with");
 
-	output_say("%s%s%s: %s", mount[0] ? "" : folder, mount[0] ? "" : ", not mounted: ",
-		   quote_path(mount, field_text(conflict, "path")), show_conflict_text(conflict));
+	output_say("%s: %s", quote_path(mount, field_text(conflict, "path")),
+		   show_conflict_text(conflict));
 	if (field_is(conflict, "kind", "git")) {
 		print_repository(conflict, mount);
 		return;

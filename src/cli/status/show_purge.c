@@ -657,7 +657,8 @@ void show_purge_diagnose(json_t *problems, const json_t *folder)
 	size_t i;
 
 	json_array_foreach(json_object_get(purge, "revived"), i, file)
-		add_revived(problems, file, field_text(folder, "mount"));
+		add_revived(problems, file,
+			    field_text(folder, field_text(folder, "mount")[0] ? "mount" : "name"));
 	if (!purge || field_flag(purge, "erased") ||
 	    show_purge_add_obstacles(problems, folder, field_text(folder, "name")))
 		return;

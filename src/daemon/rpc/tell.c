@@ -557,6 +557,15 @@ void tell_path_of(struct view *v, const struct shown *s, char *buf, size_t size)
 	(void)snprintf(buf + len, size - len, "%.*s", (int)s->name_len, (const char *)s->name);
 }
 
+bool tell_has_tree(struct daemon *d, struct folder *f)
+{
+	host_lock(f->host);
+	const enum role role = node_role(host_node(f->host), &d->device.pub);
+
+	host_unlock(f->host);
+	return role != ROLE_HELPER;
+}
+
 struct folder *tell_folder_at(struct daemon *d, const char *path, const char **rest,
 			      struct folders_say *say)
 {
@@ -565,18 +574,28 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		folders_where(d, f, &where);
-		size_t len = strlen(where.dir);
+		const char *root = path[0] == '/' ? where.dir : f->name;
+		const size_t len = strlen(root);
+		const bool found =
+			len && strncmp(path, root, len) == 0 && (path[len] == '/' || !path[len]);
 
-		if (len && strncmp(path, where.dir, len) == 0 && (path[len] == '/' || !path[len])) {
+		if (found && (where.dir[0] || tell_has_tree(d, f))) {
 			*rest = path + len;
 			return f;
 		}
 		loop_put(d->loop, f);
+		if (found) {
+			(void)snprintf(say->text, sizeof(say->text),
+				       "cannot look up %s: this device is a helper, which "
+				       "cannot read the files",
+				       path);
+			return NULL;
+		}
 	}
-	(void)snprintf(
-		say->text, sizeof(say->text),
-		"%s is not in a mounted peerfs folder. To list the folders, run: peerfs status",
-		path);
+	(void)snprintf(say->text, sizeof(say->text),
+		       "%s is not in a mounted peerfs folder. For an unmounted one, write "
+		       "FOLDER/PATH. To list the folders, run: peerfs status",
+		       path);
 	return NULL;
 }
 

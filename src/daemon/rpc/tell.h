@@ -17,8 +17,9 @@ json_t *tell_quarantine(struct daemon *d,
 			struct folder *f); /* what is to be accepted or rejected */
 /* Of a path, absolute, below a mount.  EXIT_NO_SUCH and say. */
 enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct folders_say *say);
-/* The folder whose mount holds path, an absolute one, and one user more; *rest: what follows the
- * mount point.  NULL and say. */
+bool tell_has_tree(struct daemon *d, struct folder *f); /* false on a helper */
+/* Return a reference to the folder of a path, which is either below a mount point or FOLDER[/PATH].
+ * *rest is the part after the mount point or name.  Otherwise fill in say and return NULL. */
 struct folder *tell_folder_at(struct daemon *d, const char *path, const char **rest,
 			      struct folders_say *say);
 /* Under the lock: follow names from the root. */

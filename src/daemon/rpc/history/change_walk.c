@@ -230,15 +230,18 @@ static enum exits walk_all_folders(struct search *s, struct daemon *d, struct fo
 
 	for (uint32_t i = 0; !x && (f = loop_at(d->loop, i)); i++) {
 		folders_where(d, f, &where);
-		any |= where.dir[0] != 0;
-		if (where.dir[0])
-			x = walk_folder(s, f, where.dir, where.dir + strlen(where.dir), say);
+		const char *root = where.dir[0] ? where.dir : f->name;
+
+		if (tell_has_tree(d, f)) {
+			any = true;
+			x = walk_folder(s, f, root, root + strlen(root), say);
+		}
 		loop_put(d->loop, f);
 	}
 	return any ? x
-		   : folders_failed(
-			     say, EXIT_NO_SUCH,
-			     "no folder is mounted. To list the folders, run: peerfs status");
+		   : folders_failed(say, EXIT_NO_SUCH,
+				    "this device can read no folder. To list the folders, run: "
+				    "peerfs status");
 }
 
 /* Find the device of the request among the members of one folder, or of all if only is NULL. */

@@ -897,6 +897,11 @@ static enum exits defer_tables(struct ending *x, const struct listed *l)
 	const int32_t side = is_side(keep) ? find_side(x->folder->host, g, keep) : holder;
 	struct inode_id gitdir = l->repo->repo;
 
+	if (x->path[0] != '/')
+		return folders_failed(
+			&x->why->released, EXIT_CONFLICT,
+			"git needs a mount to merge the branches. Run: peerfs mount %s",
+			x->folder->name);
 	if (!x->ask->runs_git || !l->whole || holder < 0 ||
 	    (!is_side(keep) && strcmp(keep, "both") != 0))
 		return folders_failed(&x->why->released, EXIT_CONFLICT,
@@ -922,6 +927,8 @@ static enum exits defer_tables(struct ending *x, const struct listed *l)
 
 static void note_repository(struct ending *x, const struct gitconflict *repo)
 {
+	if (x->path[0] != '/') /* git cannot check it without a mount */
+		return;
 	json_t *o = json_pack("{s:O*}", "reftables", repo->reftables);
 
 	put_path_of(x, o, "path", repo->repo);
