@@ -46,6 +46,9 @@ include src/config/Makefile.inc
 include src/net/Makefile.inc
 include src/folder/Makefile.inc
 include src/folder/loop/Makefile.inc
+include src/folder/bucket/Makefile.inc
+include src/folder/jobs/Makefile.inc
+include src/folder/open/Makefile.inc
 include src/mount/Makefile.inc
 include src/fuse/ignore/Makefile.inc
 include src/fuse/cache/Makefile.inc

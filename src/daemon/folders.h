@@ -70,7 +70,7 @@ enum exits folders_join(struct daemon *d, struct folders_joining *how,
 struct folders_recovery {
 	const char *name;
 	struct folder_id id;
-	int spool_fd; /* of folder/recovery_fetch.h */
+	int spool_fd; /* of folder/bucket/recovery_fetch.h */
 	bool force; /* go on if some changes are not accepted */
 	bool read_only; /* see hostbucket_make_read_only() */
 };

@@ -15,6 +15,7 @@
 #include "replica/tree/query/conflicts.h"
 #include "store/files.h"
 #include "store/marks.h"
+#include "store/segments.h"
 
 struct host;
 struct host_front { /* the mounts' side; called without the lock, from any thread; may be NULL */
@@ -153,6 +154,13 @@ enum err host_conflicts(struct host *h,
 			void *arg) MUST_USE;
 /* Under the lock: open the bundle at this place of the journal.  The caller frees it. */
 enum err host_read_bundle(struct host *h, uint64_t at, uint32_t len, struct bundle **ret) MUST_USE;
+struct host_journal_range {
+	uint64_t from, to;
+	bool ends_in_frames; /* result: to is after the compacted part */
+};
+/* Call journal_scan() while no compaction runs.  Call it without the folder lock. */
+enum err host_scan_journal(struct host *h, struct host_journal_range *range,
+			   segments_visitor *visit, void *arg) MUST_USE;
 /* Under the lock: node_stat(), with the blocks of an ignored file's plain file. */
 enum err host_stat(struct host *h, struct inode_id inode, uint64_t file,
 		   struct node_stat *ret) MUST_USE;

@@ -1,65 +1,21 @@
 // SPDX-License-Identifier: MIT
-/*
- * hosthands.c - carry out the actions of a step
- *
- * Messages to one session must leave in the order of the steps that made them, whichever threads
- * those ran on.  So they are queued under the node's lock, and whoever comes first hands the
- * queue to the link, one at a time; bytes of bundles are read from the journal at that moment.
- * Pieces are read by the pool.  Those that a reader waits for keep their order, in a queue of their
- * own; the others have none, and travel as bulk.
- *
- * A bundle leaves only when the journal is durable up to its end: a power cut must not take it
- * from its author, who would put the same records into another bundle, and what saw what would
- * depend on which of the two a member took them from (found by the simulator).  Nor may a power
- * cut take what the device has acknowledged: that waits likewise.  The sync is a job of the pool,
- * so neither a program nor the network waits for it; other messages need not wait.
- *
- * A block that must first be downloaded from the bucket is set aside, together with the later
- * urgent messages of its session.  They all return to the front of their queue when a download
- * ends.
- *
- * I1  each queue holds messages in the order of their steps; only the thread that set sending
- *     takes from it
- */
+/* hosthands.c - carry out the actions of a step */
+#include "base/escape.h"
 #include "folder/host_impl.h"
+#include "folder/outgoing.h"
 #include "os/rand.h"
-#include "replica/transfer/mapping.h"
+#include "replica/node_absent.h"
+#include <limits.h>
 #include <stdlib.h>
+#include <time.h>
 
-/* ---- the queues to the link ---- */
+#define LOGGED_COMMAND_MAX 600 /* bytes; a longer one would be cut off in the log */
 
-static void outgoing_free(struct outgoing *o)
-{
-	free(o->message);
-	free(o);
-}
-
-static struct outgoing *outgoing_of(struct action *a)
-{
-	struct outgoing *o = calloc(1, sizeof(*o));
-
-	if (!o) {
-		report(REPORT_ERROR, "cannot send a message to another device: out of memory");
-		return NULL;
-	}
-	o->kind = a->kind;
-	if (a->kind == ACT_SEND) {
-		o->peer = a->send.peer;
-		o->promise = a->send.promise;
-		o->indexed = a->send.indexed;
-		o->bulk = a->send.bulk;
-		o->message = a->send.message;
-		o->len = a->send.len;
-		a->send.message = NULL; /* ours now */
-	} else {
-		o->peer = a->stored.peer;
-		o->addr = a->stored.addr;
-		o->name = a->stored.name;
-		o->len = a->stored.len;
-		o->end = o->addr + o->len;
-	}
-	return o;
-}
+struct kept { /* what only the loop's thread may tell the link */
+	struct kept *next;
+	struct device_id device;
+	char addr[WIRE_ADDR_MAX];
+};
 
 /*
  * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
@@ -103,20 +59,6 @@ static void tell_front(struct host *h, const struct action *a)
 		f->stale(f->arg, a->file.inode, a->file.file);
 }
 
-/* NULL: it is in none.  One who asks faster than the disk reads must not fill the memory. */
-static struct queue *queue_of(struct host *h, const struct action *a)
-{
-	if (!h->c.link)
-		return NULL;
-	if (a->kind == ACT_SEND_PIECE)
-		return a->stored.urgent && !link_promise(h->c.link, a->stored.peer, a->stored.len)
-			       ? &h->urgent
-			       : NULL;
-	if (a->kind != ACT_SEND)
-		return a->kind == ACT_SEND_BUNDLE ? &h->bundles : NULL;
-	return a->send.durable ? &h->bundles : a->send.urgent ? &h->urgent : &h->messages;
-}
-
 void hosthands_queue(struct host *h, struct actions *a)
 {
 	for (uint32_t i = 0; i < a->count; i++) {
@@ -126,387 +68,8 @@ void hosthands_queue(struct host *h, struct actions *a)
 			h->front.changed(h->front.arg, &act->notify);
 		if (act->kind == ACT_NOTIFY)
 			tell_front(h, act);
-		struct queue *q = queue_of(h, act);
-		struct outgoing *o = q ? outgoing_of(act) : NULL;
-
-		if (!o)
-			continue;
-		if (act->kind == ACT_SEND && q == &h->bundles)
-			o->end = files_journal_end(h->files);
-		(void)pthread_mutex_lock(&h->out_mutex);
-		*q->last = o;
-		q->last = &o->next;
-		(void)pthread_mutex_unlock(&h->out_mutex);
+		outgoing_queue(h, act);
 	}
-}
-
-/* Turn the result of reading a block of a remote pack into that of hosthands_read_block(). */
-static enum err from_bucket(struct host *h, uint64_t addr, enum err e)
-{
-	if (!e || !offload_is_remote(packs_offload(files_packs(h->files)), (uint32_t)(addr >> 32)))
-		return e;
-	return e == ERR_AGAIN && !downloads_request(h->downloads, addr, 0) ? ERR_AGAIN : ERR_NOENT;
-}
-
-enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *to)
-{
-	for (;;) {
-		const bool was_remote = offload_is_remote(packs_offload(files_packs(h->files)),
-							  (uint32_t)(block.addr >> 32));
-		const enum err e = files_pack_read(h->files, block.addr, to, block.len);
-		const uint64_t tried = block.addr;
-		uint32_t len;
-		uint8_t kind;
-
-		if (was_remote && e != ERR_DAMAGED)
-			return from_bucket(h, tried, e);
-		if (!e && packs_has(files_packs(h->files), &block))
-			return ERR_OK;
-		host_lock(h);
-		const enum err row =
-			mapping_piece(index_kv(h->index), &block.name, &block.addr, &kind, &len);
-
-		host_unlock(h);
-		if (row || block.addr == tried)
-			return row ? row : from_bucket(h, tried, e);
-	}
-}
-
-/*
- * Make the message for *len stored bytes, and set *len to its length.  The bytes are the block with
- * this name, or a bundle if name is NULL.  A block that has been dropped meanwhile gives WIRE_NO,
- * and so does one that the bucket cannot supply.  ERR_AGAIN: its download has been started.
- */
-static enum err framed(struct host *h, uint64_t addr, const struct hash *name, uint8_t **ret,
-		       size_t *len)
-{
-	uint8_t *m = malloc(1 + *len);
-	struct wr no = {0};
-
-	if (!m)
-		return fail(ERR_NOMEM);
-	m[0] = name ? WIRE_DATA : WIRE_BUNDLE;
-	const enum err e =
-		name ? hosthands_read_block(h, (struct pack_piece){addr, (uint32_t)*len, *name},
-					    m + 1)
-		     : files_journal_read(h->files, addr, m + 1, *len);
-
-	if (!e) {
-		*ret = m;
-		++*len;
-		return ERR_OK;
-	}
-	free(m);
-	if (!name || e != ERR_NOENT)
-		return e;
-	wire_encode(&no,
-		    &(struct wire_message){.type = WIRE_NO, .names = {.count = 1, .at = name->b}});
-	*ret = wr_take(&no, len);
-	return *ret ? ERR_OK : fail(ERR_NOMEM);
-}
-
-/* Return false if the block is being downloaded, and the call must be repeated. */
-static bool outgoing_send(struct host *h, struct outgoing *o)
-{
-	enum err e = ERR_OK;
-
-	if (o->kind == ACT_SEND_PIECE)
-		e = link_promise(h->c.link, o->peer, -(int64_t)o->len);
-	if (!e && o->kind != ACT_SEND)
-		e = framed(h, o->addr, o->kind == ACT_SEND_PIECE ? &o->name : NULL, &o->message,
-			   &o->len);
-	if (e == ERR_AGAIN && !(e = link_promise(h->c.link, o->peer, (int64_t)o->len)))
-		return false;
-	if (!e) {
-		const bool is_refusal = o->kind == ACT_SEND_PIECE && o->message[0] != WIRE_DATA;
-
-		e = link_send(h->c.link, o->peer, o->bulk && !is_refusal ? LINK_BULK : LINK_CONTROL,
-			      o->message, o->len);
-		o->message = NULL; /* taken, also on error */
-	}
-	if (e && e != ERR_CLOSED) {
-		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
-		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
-	}
-	return true;
-}
-
-static void send_list(struct host *h, struct outgoing *list)
-{
-	while (list) {
-		struct outgoing *next = list->next;
-
-		(void)outgoing_send(h, list); /* these queues have no blocks */
-		outgoing_free(list);
-		list = next;
-	}
-}
-
-/* Take all of a queue, if there is something and nobody is at it (I1). */
-static struct outgoing *take(struct host *h, struct queue *q)
-{
-	struct outgoing *list = NULL;
-
-	(void)pthread_mutex_lock(&h->out_mutex);
-	if (!q->sending && q->first) {
-		list = q->first;
-		q->first = NULL;
-		q->last = &q->first;
-		q->sending = true;
-	}
-	(void)pthread_mutex_unlock(&h->out_mutex);
-	return list;
-}
-
-static void done(struct host *h, struct queue *q)
-{
-	(void)pthread_mutex_lock(&h->out_mutex);
-	q->sending = false;
-	(void)pthread_mutex_unlock(&h->out_mutex);
-}
-
-static uint64_t end_of(const struct outgoing *list)
-{
-	uint64_t end = 0;
-
-	for (; list; list = list->next)
-		end = MAX(end, list->end);
-	return end;
-}
-
-static bool has_promise(const struct outgoing *list)
-{
-	while (list && !list->promise)
-		list = list->next;
-	return list;
-}
-
-/* Make sure that no start finds rows from before a message that relies on the present ones. */
-static enum err commit_for(struct host *h, const struct outgoing *list)
-{
-	while (list && !list->indexed)
-		list = list->next;
-	const enum err e = list ? index_flush(h->index) : ERR_OK;
-
-	return e == ERR_NOSPC ? index_mark_outdated(h->index) : e;
-}
-
-static enum err sync_for(struct host *h, const struct outgoing *list)
-{
-	enum err e = has_promise(list) ? files_pack_sync(h->files) : ERR_OK;
-
-	if (!e)
-		e = commit_for(h, list);
-	return e ? e : files_sync(h->files);
-}
-
-struct due { /* bundles taken from their queue that wait for a sync */
-	struct host *h;
-	struct outgoing *list;
-};
-
-/* Put a list that is not empty back at the front of its queue. */
-static void put_back(struct host *h, struct queue *q, struct outgoing *list)
-{
-	struct outgoing *tail = list;
-
-	while (tail->next)
-		tail = tail->next;
-	(void)pthread_mutex_lock(&h->out_mutex);
-	tail->next = q->first;
-	if (!q->first)
-		q->last = &tail->next;
-	q->first = list;
-	(void)pthread_mutex_unlock(&h->out_mutex);
-}
-
-/* Sync and send a list that was taken.  Return false if it must wait for disk space. */
-static bool send_durably(struct host *h, struct outgoing *list)
-{
-	const enum err e = sync_for(h, list);
-
-	if (!e) {
-		send_list(h, list);
-	} else if (e == ERR_NOSPC) {
-		put_back(h, &h->bundles, list);
-	} else { /* the store is broken and has said so: nothing is published any more */
-		while (list) {
-			struct outgoing *next = list->next;
-
-			outgoing_free(list);
-			list = next;
-		}
-	}
-	done(h, &h->bundles);
-	return e != ERR_NOSPC;
-}
-
-static void bundles_job(void *arg)
-{
-	const struct due d = *(struct due *)arg;
-
-	free(arg);
-	if (send_durably(d.h, d.list))
-		hosthands_flush(d.h);
-}
-
-static void bundles_flush(struct host *h)
-{
-	struct outgoing *list;
-
-	while ((list = take(h, &h->bundles))) {
-		struct due *d = NULL;
-
-		if (has_promise(list) || !files_is_synced(h->files, end_of(list)))
-			d = malloc(sizeof(*d));
-		if (d) {
-			*d = (struct due){h, list};
-			if (pool_submit(h->pool, bundles_job, d) == ERR_OK)
-				return;
-			free(d);
-		}
-		if (!send_durably(h, list)) /* without memory for a job: here and now */
-			return;
-	}
-}
-
-/* Only the thread that is sending from the urgent queue uses the stalled one. */
-static bool is_behind_stalled(const struct host *h, const struct outgoing *o)
-{
-	for (const struct outgoing *s = h->stalled.first; s && !o->bulk; s = s->next)
-		if (s->peer == o->peer && !s->bulk)
-			return true;
-	return false;
-}
-
-static void send_or_stall(struct host *h, struct outgoing *list)
-{
-	for (struct outgoing *o = list, *next; o; o = next) {
-		next = o->next;
-		if (!is_behind_stalled(h, o) && outgoing_send(h, o)) {
-			outgoing_free(o);
-			continue;
-		}
-		o->next = NULL;
-		*h->stalled.last = o;
-		h->stalled.last = &o->next;
-	}
-}
-
-static struct outgoing *take_urgent(struct host *h)
-{
-	struct queue *q = &h->urgent;
-
-	(void)pthread_mutex_lock(&h->out_mutex);
-	if (!q->sending && h->has_downloaded && h->stalled.first) {
-		*h->stalled.last = q->first;
-		q->last = q->first ? q->last : h->stalled.last;
-		q->first = h->stalled.first;
-		h->stalled = (struct queue){.last = &h->stalled.first};
-	}
-	h->has_downloaded &= q->sending;
-	(void)pthread_mutex_unlock(&h->out_mutex);
-	return take(h, q);
-}
-
-static void urgent_job(void *arg)
-{
-	struct host *h = arg;
-	struct outgoing *list;
-
-	while ((list = take_urgent(h))) {
-		send_or_stall(h, list);
-		done(h, &h->urgent);
-	}
-}
-
-static void urgent_flush(struct host *h)
-{
-	(void)pthread_mutex_lock(&h->out_mutex);
-	const bool due = (h->urgent.first || h->has_downloaded) && !h->urgent.sending;
-
-	(void)pthread_mutex_unlock(&h->out_mutex);
-	if (due && (!h->pool || pool_submit_first(h->pool, urgent_job, h)))
-		urgent_job(h);
-}
-
-void hosthands_flush(struct host *h)
-{
-	struct outgoing *list;
-
-	while ((list = take(h, &h->messages))) {
-		send_list(h, list);
-		done(h, &h->messages);
-	}
-	urgent_flush(h);
-	bundles_flush(h);
-}
-
-static void queue_fini(struct queue *q)
-{
-	while (q->first) {
-		struct outgoing *o = q->first;
-
-		q->first = o->next;
-		outgoing_free(o);
-	}
-}
-
-void hosthands_fini(struct host *h)
-{
-	queue_fini(&h->messages);
-	queue_fini(&h->bundles);
-	queue_fini(&h->urgent);
-	queue_fini(&h->stalled);
-	while (h->kept) {
-		struct kept *k = h->kept;
-
-		h->kept = k->next;
-		free(k);
-	}
-	wr_fini(&h->missed);
-}
-
-/* ---- pieces ---- */
-
-struct piece_job {
-	struct host *h;
-	struct outgoing *piece;
-};
-
-static void piece_send(void *arg)
-{
-	struct piece_job *j = arg;
-	struct host *h = j->h;
-	struct outgoing *o = j->piece;
-
-	free(j);
-	if (outgoing_send(h, o)) {
-		outgoing_free(o);
-		return;
-	}
-	(void)pthread_mutex_lock(&h->out_mutex);
-	*h->urgent.last = o;
-	h->urgent.last = &o->next;
-	(void)pthread_mutex_unlock(&h->out_mutex);
-	urgent_flush(h);
-}
-
-static void piece_queue(struct host *h, struct action *a)
-{
-	struct piece_job *j = malloc(sizeof(*j));
-	struct outgoing *o = outgoing_of(a);
-
-	/* Or one who asks faster than the disk reads would fill the memory with jobs. */
-	if (j && o && h->c.link && !link_promise(h->c.link, a->stored.peer, a->stored.len)) {
-		o->bulk = true;
-		*j = (struct piece_job){h, o};
-		if (!pool_submit(h->pool, piece_send, j))
-			return;
-		(void)!link_promise(h->c.link, a->stored.peer, -(int64_t)a->stored.len);
-	}
-	free(o);
-	free(j);
 }
 
 /* ---- bundles ---- */
@@ -551,17 +114,65 @@ static void keep(struct host *h, const struct action *a)
 		return;
 	k->device = a->keep.device;
 	memcpy(k->addr, a->keep.addr, sizeof(k->addr));
-	(void)pthread_mutex_lock(&h->small);
-	struct kept **last = &h->kept;
+	struct kept **last = jobs_state(h->jobs, JOB_DIAL);
 
+	(void)pthread_mutex_lock(&h->small);
 	while (*last)
 		last = &(*last)->next;
 	*last = k;
 	(void)pthread_mutex_unlock(&h->small);
 	host_lock(h);
-	host_schedule_tick(h, 0);
+	jobs_schedule(h->jobs, JOB_DIAL, 0);
 	host_unlock(h);
 }
+
+/* A former member that joins again dials its inviter as a joiner, whatever the replica says. */
+static bool is_inviter(struct host *h, const struct device_id *device)
+{
+	host_lock(h);
+	const bool is = h->joining && device_equal(device, &h->c.join.inviter);
+
+	host_unlock(h);
+	return is;
+}
+
+static enum err keep_told(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->small);
+	struct kept **first = jobs_state(h->jobs, JOB_DIAL), *list = *first;
+	const bool paused = h->policy.paused;
+
+	*first = NULL;
+	(void)pthread_mutex_unlock(&h->small);
+	host_unlock(h);
+	while (list) {
+		struct kept *next = list->next;
+		enum err e = ERR_OK;
+		const bool dials = h->c.link && !is_inviter(h, &list->device);
+
+		if (dials && list->addr[0] && !paused)
+			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
+		else if (dials)
+			link_forget(h->c.link, h->c.folder_no, &list->device);
+		if (e)
+			report(REPORT_WARN, "cannot connect to %s: %s", list->addr, err_text(e));
+		free(list);
+		list = next;
+	}
+	host_lock(h);
+	return ERR_OK;
+}
+
+static void free_kept(void *first)
+{
+	for (struct kept *k = *(struct kept **)first, *next; k; k = next) {
+		next = k->next;
+		free(k);
+	}
+}
+
+const struct job_kind hosthands_dial_job = {
+	.run = keep_told, .state_size = sizeof(struct kept *), .fini = free_kept, .on_loop = true};
 
 static void to_front(struct host *h, const struct action *a)
 {
@@ -574,18 +185,10 @@ void hosthands_downloaded(void *host, const uint64_t *tags, size_t count, enum e
 {
 	struct host *h = host;
 
-	if (h->looking)
-		return;
 	for (size_t k = 0; k < count; k++)
 		to_front(h, &(struct action){.kind = ACT_READ_AGAIN, .read = {tags[k], e}});
 	eventcount_signal(&h->changes);
-	(void)pthread_mutex_lock(&h->out_mutex);
-	h->has_downloaded = true;
-	(void)pthread_mutex_unlock(&h->out_mutex);
-	urgent_flush(h);
-	host_lock(h);
-	hostgit_stepped(h, &(struct event){.kind = EV_PIECE});
-	host_unlock(h);
+	outgoing_downloaded(h);
 }
 
 static void front_notified(struct host *h)
@@ -614,7 +217,7 @@ enum err hosthands_take_missed(struct host *h, struct rd *r)
 	return r->bad ? fail(ERR_DAMAGED) : h->missed.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-void hosthands_tell_missed(struct host *h)
+static void tell_missed(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->small);
 	struct wr w = h->missed;
@@ -652,6 +255,41 @@ void hosthands_tell_missed(struct host *h)
 	front_notified(h);
 }
 
+/* Waits for calls that are under way in other threads. */
+static void set_front(struct host *h, const struct host_front *f, bool left)
+{
+	(void)pthread_rwlock_wrlock(&h->front_lock);
+	host_lock(h);
+	h->have_front = f != NULL;
+	h->front_left = left;
+	h->front = f ? *f : (struct host_front){0};
+	view_tell_before(node_view(h->node), h->front.changed != NULL);
+	host_unlock(h);
+	(void)pthread_rwlock_unlock(&h->front_lock);
+	tell_missed(h);
+}
+
+void host_set_front(struct host *h, const struct host_front *f)
+{
+	set_front(h, f, false);
+}
+
+void host_leave_front(struct host *h)
+{
+	set_front(h, NULL, true);
+}
+
+void host_rejoin(struct host *h, const struct host_join *join,
+		 void (*on_joined)(void *arg, enum err err, const char *text), void *arg)
+{
+	host_lock(h);
+	h->c.join = *join;
+	h->c.on_joined = on_joined;
+	h->c.on_joined_arg = arg;
+	h->joining = join->joining;
+	host_unlock(h);
+}
+
 static void joined(struct host *h, enum err e, const char *text)
 {
 	(void)pthread_mutex_lock(&h->lock);
@@ -659,6 +297,48 @@ static void joined(struct host *h, enum err e, const char *text)
 		h->c.on_joined(h->c.on_joined_arg, e, text);
 	h->joining = false;
 	(void)pthread_mutex_unlock(&h->lock);
+}
+
+bool host_older_command(struct host *h, struct inode_id file, const char *path, char *ret,
+			size_t size)
+{
+	char word[PATH_MAX], date[32];
+	int64_t ms = 0;
+	struct tm tm;
+
+	host_lock(h);
+	const bool found = node_absent_older_version(h->node, file, &ms);
+
+	host_unlock(h);
+	const time_t seconds = (time_t)(ms / 1000);
+
+	if (!found || escape_shell(path, word, sizeof(word)) >= sizeof(word) ||
+	    !gmtime_r(&seconds, &tm) || !strftime(date, sizeof(date), "%FT%T", &tm))
+		return false;
+	return (size_t)snprintf(ret, size, "peerfs restore %s --at %s.%03dZ --to \"$(mktemp -d)\"",
+				word, date, (int)(ms % 1000)) < size;
+}
+
+/* Log a failed read with the command that opens an older version.  Returns false if there is none.
+ */
+static bool report_older(struct host *h, struct inode_id file, const char *failure)
+{
+	char inside[LOGGED_COMMAND_MAX], path[2 * LOGGED_COMMAND_MAX], command[LOGGED_COMMAND_MAX];
+
+	if (inode_none(file))
+		return false;
+	host_lock(h);
+	const bool has_path = h->front.dir &&
+			      !view_path(node_view(h->node), file, inside, sizeof(inside)) &&
+			      (size_t)snprintf(path, sizeof(path), "%s/%s", h->front.dir,
+					       inside + (inside[0] == '/')) < sizeof(path);
+
+	host_unlock(h);
+	if (!has_path || !host_older_command(h, file, path, command, sizeof(command)))
+		return false;
+	report(REPORT_WARN, "%s. An older version is on this device. To open it, run: %s", failure,
+	       command);
+	return true;
 }
 
 static void log_report(struct host *h, const struct action *a)
@@ -669,7 +349,7 @@ static void log_report(struct host *h, const struct action *a)
 		       h->c.name ? ": " : "", a->report.text);
 	if (a->report.is_alert)
 		report_alert("%s", text);
-	else if (!hostcare_report_older(h, a->report.unreadable, text))
+	else if (!report_older(h, a->report.unreadable, text))
 		report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", text);
 }
 
@@ -686,7 +366,7 @@ static void carry_one(struct host *h, struct action *a)
 	}
 	case ACT_SEND_PIECE:
 		if (!a->stored.urgent)
-			piece_queue(h, a);
+			outgoing_send_block(h, a);
 		break;
 	case ACT_READ_AGAIN:
 	case ACT_NEW_DATA:
@@ -710,7 +390,7 @@ static void carry_one(struct host *h, struct action *a)
 		log_report(h, a);
 		break;
 	case ACT_NOTIFY: /* hosthands_queue() */
-	case ACT_FREE: /* hostcare_stepped() */
+	case ACT_FREE: /* hostspace.c */
 	case ACT_SEND:
 	case ACT_SEND_BUNDLE:
 	case ACT_BUNDLE: /* host_end() */
@@ -722,7 +402,7 @@ void hosthands_carry(struct host *h, struct actions *a)
 {
 	bool told = false;
 
-	hosthands_flush(h);
+	outgoing_flush(h);
 	for (uint32_t i = 0; i < a->count; i++) {
 		carry_one(h, &a->at[i]);
 		told = told || a->at[i].kind == ACT_NOTIFY;

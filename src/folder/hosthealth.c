@@ -24,6 +24,7 @@ const char *host_stop_text(enum host_stop stop)
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 {
 	h->dead = true;
+	jobs_stop(h->jobs);
 	index_abandon(h->index);
 	eventcount_signal(&h->changes);
 	h->health.stop = e == ERR_NOMEM ? HOST_STOP_MEMORY : stop;
@@ -49,6 +50,11 @@ void hosthealth_stepped(struct host *h, const struct event *ev)
 	h->health.seal_error = ev->sealed.err == ERR_VERSION ? ERR_OK : ev->sealed.err;
 }
 
+uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len)
+{
+	return 2 * len + h->unsealed + MIN(s->data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
+}
+
 static bool lacks_free_space(struct host *h)
 {
 	struct files_space space;
@@ -68,6 +74,16 @@ bool hosthealth_refill(struct host *h)
 		e = admission_check(h->files, h->index, make.kind, node_room(h->node, &make));
 	host_unlock(h);
 	return e != ERR_NOSPC && !lacks_free_space(h);
+}
+
+void hosthealth_set_full(struct host *h, bool is_full)
+{
+	h->health.no_space = is_full;
+}
+
+void hosthealth_set_private_error(struct host *h, enum err e)
+{
+	h->health.private_error = e;
 }
 
 bool host_lacks_space(struct host *h)

@@ -23,7 +23,7 @@
 static struct notes_history read_note(struct host *h)
 {
 	const int64_t now_ms = clock_wall_ms() + (h->dead ? 0 : node_clock_correction_ms(h->node));
-	struct notes_history note = {.keep_ms = h->care.policy.keep_ms};
+	struct notes_history note = {.keep_ms = h->policy.keep_ms};
 
 	(void)!notes_history(index_kv(h->index), &note);
 	if (note.start_ms > now_ms + HISTORY_AHEAD_MS) /* the clock was wrong */

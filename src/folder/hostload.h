@@ -16,11 +16,6 @@
 
 struct host;
 
-struct host_load {
-	_Atomic uint64_t period; /* rises with each change; odd while changes should wait */
-	uint64_t deadline_usec; /* of the waits; 0 if no load is running */
-};
-
 /* Update the state, and return true if changes should wait.  Call this under the folder lock, at
  * least after each step. */
 bool hostload_update(struct host *h);

@@ -107,3 +107,23 @@ enum err hostrebuild_start(struct host *h, struct actions *a)
 	h->rebuild.may_serve |= node_settled(h->node);
 	return ERR_OK;
 }
+
+enum err hostrebuild_end(struct host *h, enum err e, struct actions *a)
+{
+	node_rebuild_close(h->node);
+	h->rebuild.is_running = false;
+	if (e == ERR_STALE)
+		h->rebuild.restarts = node_settled(h->node) ? 0 : h->rebuild.restarts + 1;
+	return !e || e == ERR_STALE ? hostrebuild_start(h, a) : e;
+}
+
+void hostrebuild_stop(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->lock);
+	struct pool *thread = h->rebuild.thread;
+
+	h->rebuild.is_stopped = true;
+	h->rebuild.thread = NULL;
+	(void)pthread_mutex_unlock(&h->lock);
+	pool_free(thread);
+}

@@ -8,23 +8,15 @@
 
 struct host;
 
-struct host_rebuild {
-	void (*job)(
-		void *host); /* runs a rebuild that has begun; NULL: none runs in the background */
-	struct pool *thread; /* of that job; NULL until it is needed */
-	unsigned restarts; /* background rebuilds that were abandoned in a row */
-	bool is_running; /* in the background */
-	bool is_blocking; /* nobody else may step or look */
-	bool is_stopped; /* the folder is being closed */
-	/* A replay at the start may leave out changes that a rebuild had applied.  So the tree is
-	 * served during a rebuild only if it has been settled, or the previous daemon served it. */
-	bool is_impossible; /* the journal has gaps (hostsalvage.h) */
-	bool may_serve;
-};
-
 /* Run the short rebuilds that are due, and start a long one in the background.  The actions of the
  * former are added to a.  Only the index's thread gets the lock meanwhile. */
 enum err hostrebuild_start(struct host *h, struct actions *a) MUST_USE;
+
+/* End a background rebuild with its result, and call hostrebuild_start() unless it has failed. */
+enum err hostrebuild_end(struct host *h, enum err e, struct actions *a) MUST_USE;
+/* Abandon a running rebuild, and start no other.  The next start of the daemon repeats it.
+ * Call this one without the lock. */
+void hostrebuild_stop(struct host *h);
 
 /* Return true if no rebuild is due, and the front has seen all that the last one has changed. */
 bool hostrebuild_is_over(struct host *h);

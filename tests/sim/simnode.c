@@ -539,7 +539,7 @@ static void start(struct simnode *n, struct bytes files)
 	load_index(n, &journal, &piece);
 	n->config.io = simio_of(n);
 	enum err e = replay(n, journal, piece);
-	n->may_serve = files.len && journal && !e; /* as in folder/hoststart.c */
+	n->may_serve = files.len && journal && !e; /* as in folder/open/hoststart.c */
 	if (e == ERR_DAMAGED && journal && n->w->checkpointing) /* it may precede a load */
 		e = replay_into_new_index(n);
 	if (!e && files.len)

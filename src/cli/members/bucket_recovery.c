@@ -3,7 +3,7 @@
  * bucket_recovery.c - restore a folder from a bucket and a recovery key
  *
  * 1. The command downloads the log through a peerfs-s3 of its own, and signs this device's
- * admission (folder/recovery_fetch.h).
+ * admission (folder/bucket/recovery_fetch.h).
  * 2. The daemon builds the store from that, completely or not at all.
  * 3. The device takes the prefix over, as "peerfs bucket set --take-over" does, and so gets the
  * packs.
@@ -26,8 +26,8 @@
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "config/conf.h"
-#include "folder/bucket_claim.h"
-#include "folder/recovery_fetch.h"
+#include "folder/bucket/bucket_claim.h"
+#include "folder/bucket/recovery_fetch.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>

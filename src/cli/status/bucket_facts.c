@@ -6,7 +6,7 @@
 #include "cli/client/locate.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
-#include "folder/hostbucket.h"
+#include "folder/bucket/hostbucket.h"
 #include "os/field.h"
 #include <unistd.h>
 

@@ -6,9 +6,9 @@
  * I2  jobs run in order; whoever gave one waits for it
  */
 #include "folder/loop/loop.h"
-#include "folder/hostrepair.h"
 #include "folder/loop/loop_impl.h"
 #include "folder/loop/presence.h"
+#include "folder/open/hostrepair.h"
 #include "net/circuit.h"
 #include "os/addresses.h"
 #include "os/clock.h"

@@ -10,6 +10,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_floor_crashes \
 	tests/unit/folder/test_host \
 	tests/unit/folder/test_ingest \
+	tests/unit/folder/test_jobs \
 	tests/unit/folder/test_journal_crashes \
 	tests/unit/folder/test_outgoing \
 	tests/unit/folder/test_pack_crashes \
@@ -31,6 +32,8 @@ tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=burst_deadline \
 	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write
+tests_unit_folder_test_jobs_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec
 tests_unit_folder_test_outgoing_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_outgoing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,--wrap=link_send \
 	-Wl,--wrap=files_journal_end,--wrap=files_is_synced,--wrap=files_sync

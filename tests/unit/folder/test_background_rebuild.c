@@ -4,13 +4,14 @@
  *
  * The tests stop the job before its first slice by holding the mutex of compactions.
  */
-#include "folder/hostjournal.h"
+#include "folder/jobs/hostjournal.h"
 #include "hostfix.h"
 #include "replica/node_impl.h"
 #include "replica/node_rebuild.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
+#include "folder/hostrebuild.h"
 #include <cmocka.h>
 #undef fail
 
@@ -56,14 +57,14 @@ static bool is_idle(void *unused)
 
 static void hold_job(void)
 {
-	assert_int_equal(pthread_mutex_lock(&host->journal.mutex), 0);
+	assert_int_equal(pthread_mutex_lock(&host->compacting), 0);
 	demand_rebuild();
 	assert_false(is_idle(NULL));
 }
 
 static void release_job(void)
 {
-	assert_int_equal(pthread_mutex_unlock(&host->journal.mutex), 0);
+	assert_int_equal(pthread_mutex_unlock(&host->compacting), 0);
 }
 
 static void await_job(void)

@@ -2,7 +2,7 @@
 /* test_bucket_claim.c - at most one store has a prefix, whatever fails and whoever comes between */
 #include "codec/bucket_format.h"
 #include "fake_objects.h"
-#include "folder/bucket_claim.h"
+#include "folder/bucket/bucket_claim.h"
 #include "os/rand.h"
 #include <setjmp.h>
 #include <stdarg.h>

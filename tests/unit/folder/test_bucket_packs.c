@@ -7,9 +7,9 @@
 #include "base/rng.h"
 #include "crashfix.h"
 #include "fake_objects.h"
-#include "folder/bucket_claim.h"
+#include "folder/bucket/bucket_claim.h"
+#include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
-#include "folder/hostbucket.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "replica/node_collect.h"
@@ -793,11 +793,12 @@ static void test_an_erasure_counts_the_objects_of_a_take_over(void **state)
 
 #define SLOW_TAG UINT64_MAX
 static sem_t has_arrived, may_continue;
+static void (*on_download)(void *h, const uint64_t *tags, size_t count, enum err e);
 
 static void delay_download(void *h, const uint64_t *tags, size_t count, enum err e)
 {
 	if (!count || tags[0] != SLOW_TAG) {
-		hosthands_downloaded(h, tags, count, e);
+		on_download(h, tags, count, e);
 		return;
 	}
 	(void)sem_post(&has_arrived);
@@ -826,6 +827,7 @@ static void test_a_slow_download_does_not_bring_erased_bytes_back(void **state)
 
 	(void)sem_init(&has_arrived, 0, 0);
 	(void)sem_init(&may_continue, 0, 0);
+	on_download = host->on_download;
 	host->on_download = delay_download;
 	set();
 	drop_cache();

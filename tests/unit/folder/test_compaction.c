@@ -9,7 +9,7 @@
 #include "codec/manifest.h"
 #include "floorfix.h"
 #include "folder/host_impl.h"
-#include "folder/hostjournal.h"
+#include "folder/jobs/hostjournal.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "os/rand.h"

@@ -9,8 +9,8 @@
 #include "crashfix.h"
 #include "fake_objects.h"
 #include "floorfix.h"
-#include "folder/bucket_log.h"
-#include "folder/hostjournal.h"
+#include "folder/bucket/bucket_log.h"
+#include "folder/jobs/hostjournal.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -350,7 +350,8 @@ static void test_a_scrub_begins_when_it_is_due(void **state)
 	host_set_policy(h, &(struct host_policy){.scrub_days = 1});
 	host_tick(h);
 	host_lock(h);
-	assert_true(!h->care.scrubbing && !h->care.scrub_usec);
+	assert_true(jobs_is_idle(h->jobs, JOB_SCRUB) &&
+		    !jobs_get(h->jobs, JOB_SCRUB)->backoff_usec);
 	assert_int_equal(notes_set_scrub(index_kv(h->index), &(struct notes_scrub){.ended_ms = 1}),
 			 ERR_OK);
 	host_unlock(h);

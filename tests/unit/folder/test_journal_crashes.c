@@ -6,7 +6,7 @@
  */
 #include "crashfix.h"
 #include "folder/host_impl.h"
-#include "folder/hostjournal.h"
+#include "folder/jobs/hostjournal.h"
 #include "store/journal.h"
 #include <setjmp.h>
 #include <stdarg.h>

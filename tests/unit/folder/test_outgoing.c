@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_outgoing.c - messages that may be sent only after a sync, when the sync fails */
 #include "folder/host_impl.h"
+#include "folder/outgoing.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -63,15 +64,16 @@ static int setup(void **state)
 {
 	(void)state;
 	host.c.link = (struct link *)&host; /* never dereferenced */
-	host.bundles = (struct queue){.last = &host.bundles.first};
+	host.out = outgoing_queues_new();
 	memset(sent, 0, sizeof(sent));
-	return pthread_mutex_init(&host.out_mutex, NULL);
+	return host.out ? 0 : -1;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	return pthread_mutex_destroy(&host.out_mutex);
+	outgoing_queues_free(host.out);
+	return 0;
 }
 
 static void send_after_sync(char letter, enum err result)
@@ -82,8 +84,8 @@ static void send_after_sync(char letter, enum err result)
 	assert_non_null(a.send.message);
 	a.send.message[0] = (uint8_t)letter;
 	sync_result = result;
-	hosthands_queue(&host, &(struct actions){.at = &a, .count = 1});
-	hosthands_flush(&host);
+	outgoing_queue(&host, &a);
+	outgoing_flush(&host);
 }
 
 static void test_messages_wait_in_order_while_the_disk_is_full(void **state)
@@ -101,7 +103,8 @@ static void test_a_broken_store_sends_nothing(void **state)
 	(void)state;
 	send_after_sync('a', ERR_IO);
 	assert_string_equal(sent, "");
-	assert_null(host.bundles.first);
+	send_after_sync('b', ERR_OK);
+	assert_string_equal(sent, "b"); /* the first one has left the queue */
 }
 
 int main(void)

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "crashfix.h"
 #include "folder/host_impl.h"
+#include "folder/outgoing.h"
 #include "os/fdio.h"
 #include "replica/transfer/mapping.h"
 #include <dirent.h>
@@ -420,16 +421,16 @@ static void test_old_addresses_are_followed(void **state)
 	drop(gone, true);
 	OK(reclaim_now(host->reclaim));
 	assert_true(locate(moved, &now) && now.addr != blocks[moved].addr);
-	OK(hosthands_read_block(host, blocks[moved], bytes));
+	OK(outgoing_read_block(host, blocks[moved], bytes));
 	hash_blake((struct bytes){bytes, 5000}, &name);
 	assert_memory_equal(&name, &blocks[moved].name, sizeof(name));
-	assert_int_equal(hosthands_read_block(host, blocks[gone], bytes), ERR_NOENT);
+	assert_int_equal(outgoing_read_block(host, blocks[gone], bytes), ERR_NOENT);
 	free(bytes);
 
 	const struct piece stale = {.addr = blocks[moved].addr,
 				    .entry = {.name = name, .stored = 5000}};
 
-	assert_true(hostcare_unreadable(host, &stale)); /* so the reader maps its range again */
+	assert_true(hostscrub_unreadable(host, &stale)); /* so the reader maps its range again */
 	assert_true(is_complete());
 }
 

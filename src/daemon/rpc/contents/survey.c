@@ -2,7 +2,7 @@
 /* survey.c - see survey.h */
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/tell.h"
-#include "folder/hostbucket.h"
+#include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/node_copies.h"

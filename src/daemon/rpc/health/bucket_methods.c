@@ -5,8 +5,8 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/health/databases.h"
 #include "daemon/rpc/tell.h"
-#include "folder/bucket_claim.h"
-#include "folder/hostbucket.h"
+#include "folder/bucket/bucket_claim.h"
+#include "folder/bucket/hostbucket.h"
 #include "os/field.h"
 
 #define WAIT_MS 500 /* the longest wait of one call */

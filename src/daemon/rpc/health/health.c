@@ -6,7 +6,7 @@
 #include "daemon/rpc/health/waiting_edits.h"
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
-#include "folder/hosterase.h"
+#include "folder/jobs/hosterase.h"
 #include "os/field.h"
 #include "os/watchers.h"
 #include "replica/node_open_files.h"

@@ -12,7 +12,7 @@
 #include "daemon/rpc/members/held_files.h"
 #include "daemon/rpc/members/stranded.h"
 #include "daemon/rpc/tell.h"
-#include "folder/hostbucket.h"
+#include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include <stdarg.h>

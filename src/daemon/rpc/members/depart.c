@@ -15,7 +15,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/file_load.h"
 #include "daemon/rpc/health/databases.h"
-#include "folder/hostbucket.h"
+#include "folder/bucket/hostbucket.h"
 #include "folder/tour.h"
 #include <stdlib.h>
 

@@ -1,0 +1,486 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostspace.c - disk space: credit for writes, reservations, evictions, and trimming the data log
+ *
+ * After a write was refused for lack of space, a job looks for space once a second.  It gives back
+ * the data log and refills the reserve, and it ends the waits that the full disk has caused.
+ *
+ * I1  a data log segment is removed when no row needs it, no write to it still awaits its step, and
+ *     the index has committed that: so neither memory nor a replay refers to it
+ */
+#include "folder/hostspace.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "os/watchers.h"
+#include "replica/node_cache.h"
+
+#define SEGMENTS_IN_FREE_SPACE 16
+#define SEGMENT_BYTES_MIN (1u << 20)
+#define CREDIT_MAX (1u << 20)
+#define RESERVE_HOLES_MAX 32 /* of a plain file; the rest of the range counts as one hole */
+#define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
+#define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
+#define SEALING_WAIT_MS 10000 /* a write that lacks space waits this long for the sealer */
+#define MAKE_ROOM_MS 10000 /* a write waits so long for an eviction */
+#define TRIM_SEGMENTS_MAX 256
+/* With less free space than so many data logs, it is trimmed at once. */
+#define LOW_SPACE_FACTOR 4
+
+struct spare_segment { /* of the data log: seen without use */
+	uint64_t no, since_usec;
+	bool rested; /* for long enough */
+	uint64_t commit; /* of the index, that was due then */
+};
+
+struct space {
+	_Atomic uint64_t reserved; /* bytes, when EV_RESERVE was stepped last: no more are now */
+	atomic_bool reserved_known;
+	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
+	uint64_t write_bytes; /* that waiting writes need; this and the next are under the lock */
+	bool evicting; /* for EV_EVICT */
+	pthread_mutex_t trim_lock; /* of the next two; taken before the node's */
+	struct spare_segment spare[TRIM_SEGMENTS_MAX];
+	uint32_t spare_count;
+};
+
+static struct space *state_of(const struct host *h)
+{
+	return jobs_state(h->jobs, JOB_SPACE);
+}
+
+static uint64_t disk_free(const struct files_space *s)
+{
+	return s->blocks ? s->avail * s->block : UINT64_MAX; /* some tell no size */
+}
+
+struct cache_usage host_usage_of(struct host *h, const struct files_space *s)
+{
+	const uint64_t cached = usage_totals(packs_usage(files_packs(h->files))).cached;
+
+	return (struct cache_usage){
+		.stored = s->pack_bytes - MIN(s->pack_bytes, cached),
+		.freeing = reclaim_is_busy(h->reclaim) ? reclaim_usage(h->reclaim).dead : 0,
+		.available = disk_free(s)};
+}
+
+bool host_cache_usage(struct host *h, struct cache_usage *ret)
+{
+	struct files_space s;
+
+	if (files_space(h->files, &s))
+		return false;
+	*ret = host_usage_of(h, &s);
+	return true;
+}
+
+/* ---- giving up bytes ---- */
+
+static void stepped(struct host *h, const struct event *ev, const struct actions *a)
+{
+	struct space *c = state_of(h);
+
+	for (uint32_t k = 0; k < a->count; k++) {
+		const struct action *act = &a->at[k];
+		if (act->kind != ACT_FREE)
+			continue;
+		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
+		reclaim_add(h->reclaim, &p);
+	}
+	if (c->evicting || ev->kind == EV_EVICT) {
+		struct node_keeping k;
+		node_keeping(h->node, &k);
+		c->evicting = k.evicting;
+		if (!c->evicting && h->reclaim)
+			reclaim_hurry(h->reclaim);
+	}
+}
+
+bool hostspace_is_evicting(const struct host *h)
+{
+	return state_of(h)->evicting;
+}
+
+uint64_t hostspace_awaited_bytes(const struct host *h)
+{
+	return state_of(h)->write_bytes;
+}
+
+bool host_is_evicting(struct host *h)
+{
+	host_lock(h);
+	const bool is = state_of(h)->evicting || reclaim_is_busy(h->reclaim);
+
+	host_unlock(h);
+	return is;
+}
+
+struct room_wait {
+	struct host *host;
+	uint64_t need, looks;
+	bool fits;
+};
+
+static bool room_wait_is_over(void *arg)
+{
+	struct room_wait *w = arg;
+	struct host *h = w->host;
+	struct files_space s;
+
+	host_lock(h);
+	const bool busy = !h->dead && (jobs_get(h->jobs, JOB_CARE)->successes < w->looks ||
+				       node_cache_is_busy(h->node));
+
+	host_unlock(h);
+	const bool freeing =
+		host_is_evicting(h) || offload_awaits_answer(packs_offload(files_packs(h->files)));
+
+	w->fits = !files_space(h->files, &s) && disk_free(&s) >= w->need;
+	return w->fits || (!busy && !freeing);
+}
+
+/*
+ * Start an eviction if a write that needs that many bytes would go below keep_free.  If the write
+ * does not fit into the free space, wait for the eviction, and return true if it fits then.  Call
+ * it without the lock.
+ */
+static bool make_room(struct host *h, const struct files_space *s, uint64_t need)
+{
+	struct room_wait w = {.host = h->parent ? h->parent : h, .need = need};
+	const struct job *care = jobs_get(w.host->jobs, JOB_CARE);
+	struct space *c = state_of(w.host);
+	const bool waits = disk_free(s) < need;
+
+	if (!w.host->keep_free || disk_free(s) >= w.host->keep_free + need)
+		return false;
+	host_lock(w.host);
+	w.looks = care->successes + 1 + care->is_running;
+	c->write_bytes += waits ? need : 0;
+	jobs_schedule(w.host->jobs, JOB_CARE, 0);
+	host_unlock(w.host);
+	if (!waits)
+		return false;
+	(void)host_wait(w.host, (struct eventcount_limits){.timeout_ms = MAKE_ROOM_MS},
+			room_wait_is_over, &w);
+	host_lock(w.host);
+	c->write_bytes -= need;
+	host_unlock(w.host);
+	return w.fits;
+}
+
+/* ---- the data log ---- */
+
+struct trim {
+	struct host *h;
+	bool hurry; /* the disk is short of space */
+	bool awaits_commit; /* result: a segment can go after the next index commit */
+};
+
+/* Whether segment must stay (I1). */
+static bool segment_needed(void *arg, uint64_t segment)
+{
+	struct trim *t = arg;
+	struct host *h = t->h;
+	const uint64_t now = clock_usec();
+	struct space *space = state_of(h);
+	struct spare_segment *s = space->spare, *const end = s + space->spare_count;
+
+	host_lock(h);
+	const bool no_writers = t->hurry && !h->staging;
+	const bool used = h->dead || node_segment_in_use(h->node, segment);
+	const uint64_t commit = index_commit_due(h->index);
+
+	if (!used)
+		host_want_chores(h, now);
+	host_unlock(h);
+	while (s < end && s->no != segment)
+		s++;
+	if (s == end) {
+		if (used || space->spare_count == TRIM_SEGMENTS_MAX)
+			return true;
+		space->spare[space->spare_count++] =
+			(struct spare_segment){.no = segment, .since_usec = now};
+	}
+	if (!s->rested) {
+		s->rested = no_writers || now >= s->since_usec + SPARE_USEC;
+		s->commit = commit;
+	}
+	if (!used && (!s->rested || index_commits(h->index) < s->commit)) {
+		t->awaits_commit |= s->rested;
+		return true;
+	}
+	*s = space->spare[--space->spare_count];
+	return used;
+}
+
+/* Returns true if more can go after an index commit. */
+static bool trim_data(struct host *h, bool hurry)
+{
+	struct trim t = {.h = h, .hurry = hurry};
+
+	(void)pthread_mutex_lock(&state_of(h)->trim_lock);
+	host_lock(h);
+	const bool used = h->dead || node_segment_in_use(h->node, files_data_segment(h->files));
+	host_unlock(h);
+	if (!used)
+		files_data_end_segment(h->files, hurry ? 1 : SPARE_BYTES_MIN);
+	files_data_trim(h->files, files_data_segment(h->files), segment_needed, &t);
+	(void)pthread_mutex_unlock(&state_of(h)->trim_lock);
+	return t.awaits_commit;
+}
+
+static uint64_t data_log_bytes(struct host *h)
+{
+	struct files_space s;
+
+	return files_space(h->files, &s) ? 0 : s.data_bytes;
+}
+
+uint64_t host_trim_data_log(struct host *h)
+{
+	const uint64_t before = data_log_bytes(h);
+
+	if (h->looking || !before)
+		return 0;
+	/* A segment that is not synced stays open, and cannot be removed. */
+	if (!files_sync(h->files) && trim_data(h, true) && !index_flush(h->index))
+		(void)trim_data(h, true);
+	const uint64_t after = data_log_bytes(h);
+
+	if (after < before)
+		files_update_space(h->files);
+	return before - MIN(before, after);
+}
+
+uint64_t host_erase_unsealed(struct host *h)
+{
+	const uint64_t before = data_log_bytes(h);
+
+	if (host_step(h, &(struct event){.kind = EV_EXPIRE_DRAFTS}))
+		return 0;
+	if (host_lacks_space(h))
+		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
+	(void)host_trim_data_log(h);
+	const uint64_t after = data_log_bytes(h);
+
+	return before - MIN(before, after);
+}
+
+/* A sync removes the plain files that were discarded. */
+static void remove_plain_files(struct host *h)
+{
+	if (plaindir_has_discarded(files_plain(h->files)) && !files_sync(h->files))
+		files_update_space(h->files);
+}
+
+void hostspace_await_data_log(struct host *h)
+{
+	remove_plain_files(h);
+	if (!h->health.no_space) /* only the first refusal is slow */
+		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
+	if (data_log_bytes(h) > h->unsealed)
+		(void)host_trim_data_log(h);
+}
+
+void hostspace_look_soon(struct host *h)
+{
+	if (jobs_is_idle(h->jobs, JOB_SPACE))
+		jobs_schedule(h->jobs, JOB_SPACE, 0);
+}
+
+void hostspace_trim(struct host *h)
+{
+	struct files_space s;
+
+	(void)trim_data(h, false);
+	if (files_space(h->files, &s) || !s.blocks || s.data_bytes <= h->unsealed ||
+	    s.avail * s.block / LOW_SPACE_FACTOR >= s.data_bytes)
+		return;
+	host_lock(h);
+	hostspace_look_soon(h);
+	host_unlock(h);
+}
+
+void hostspace_refused(struct host *h)
+{
+	host_lock(h);
+	hosthealth_set_full(h, true);
+	hoststep_ended(h, clock_usec(), false);
+	host_unlock(h);
+}
+
+/* ---- room for writes ---- */
+
+/* Of the disk, for so many reserved bytes. */
+static uint64_t room_for(uint64_t reserved)
+{
+	return reserved + MIN(reserved, HOST_TWICE_BYTES);
+}
+
+/* The other way round: how many can be reserved in all. */
+static uint64_t reservable(struct host *h, const struct files_space *s)
+{
+	const uint64_t unsealed = h->unsealed, have = disk_free(s) - MIN(disk_free(s), unsealed);
+
+	return have - MIN(have / 2, HOST_TWICE_BYTES);
+}
+
+static enum err reserve(struct host *h, struct event *ev)
+{
+	struct actions a;
+
+	enum err e = host_begin(h, ev, &a);
+	if (!e) {
+		state_of(h)->reserved = ev->reserve.unused;
+		state_of(h)->reserved_known = true;
+	}
+	host_end(h, &a);
+	return e;
+}
+
+/* The replica takes all of a plain file for a hole, so tell it which parts need room. */
+static enum err reserve_holes(struct host *h, struct plain_id id, struct event *ev)
+{
+	const uint64_t end = ev->reserve.off + ev->reserve.len;
+	uint64_t at = ev->reserve.off;
+	enum err e = ERR_OK;
+
+	for (unsigned k = 1; !e && at < end; k++) {
+		e = plain_seek(h->plain, id, true, &at);
+		if (at >= end || (e && e != ERR_NODATA))
+			break;
+		ev->reserve.off = at;
+		if (k == RESERVE_HOLES_MAX || plain_seek(h->plain, id, false, &at))
+			at = end;
+		ev->reserve.len = MIN(at, end) - ev->reserve.off;
+		e = reserve(h, ev);
+	}
+	return e;
+}
+
+enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
+{
+	struct event ev = {.kind = EV_RESERVE, .reserve = {.file = file, .off = off, .len = len}};
+	struct files_space s;
+	struct plain_id id;
+
+	enum err e = host_find_plain(h, file, &id);
+	if (!e)
+		e = files_space(h->files, &s);
+	if (!e && len <= s.pack_bytes && make_room(h, &s, h->unsealed + room_for(len)))
+		e = files_space(h->files, &s);
+	if (e)
+		return e;
+	state_of(h)->credit = 0;
+	ev.reserve.most = reservable(h, &s);
+	return id.number ? reserve_holes(h, id, &ev) : reserve(h, &ev);
+}
+
+static uint64_t reserved_now(struct host *h)
+{
+	struct event ev = {.kind = EV_RESERVE};
+
+	if (state_of(h)->reserved_known && !state_of(h)->reserved)
+		return 0;
+	return reserve(h, &ev) ? 0 : ev.reserve.unused;
+}
+
+enum err host_space_left(struct host *h, struct files_space *ret)
+{
+	enum err e = files_space(h->files, ret);
+
+	if (e || !ret->blocks)
+		return e;
+	const uint64_t reserved = reserved_now(h), most = reservable(h, ret);
+	ret->free -= MIN(ret->free, reserved / ret->block);
+	ret->avail = (most - MIN(most, reserved)) / ret->block;
+	return ERR_OK;
+}
+
+static bool has_reserved(struct host *h, struct inode_id inode)
+{
+	struct node_stat s;
+
+	host_lock(h);
+	const bool has = !node_stat(h->node, inode, 0, &s) && s.reserved;
+	host_unlock(h);
+	return has;
+}
+
+static enum err check_room(struct host *h, struct inode_id inode, size_t len)
+{
+	struct files_space s;
+	enum err e =
+		reserve_fill(files_reserve(h->files)) ? files_space(h->files, &s) : fail(ERR_NOSPC);
+
+	if (e)
+		return e;
+	const uint64_t need = host_space_needed(h, &s, len);
+	if (make_room(h, &s, need))
+		e = files_space(h->files, &s);
+	if (e)
+		return e;
+	const uint64_t have = disk_free(&s);
+	const uint64_t left = have - MIN(have, need);
+	const uint64_t before = room_for(state_of(h)->reserved);
+	const uint64_t kept =
+		state_of(h)->reserved_known && before <= left ? before : room_for(reserved_now(h));
+	/* One unsealed write keeps its whole segment, so segments shrink with the free space. */
+	if (have / SEGMENTS_IN_FREE_SPACE < DATA_SEGMENT_BYTES)
+		files_data_end_segment(
+			h->files, (uint32_t)MAX(have / SEGMENTS_IN_FREE_SPACE, SEGMENT_BYTES_MIN));
+	state_of(h)->credit = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
+	return have < need || (left < kept && !has_reserved(h, inode)) ? fail(ERR_NOSPC) : ERR_OK;
+}
+
+enum err host_room(struct host *h, struct inode_id inode, size_t len)
+{
+	if (atomic_fetch_sub(&state_of(h)->credit, (int64_t)len) >= (int64_t)len)
+		return ERR_OK;
+	enum err e = check_room(h, inode, len);
+
+	if (e != ERR_NOSPC)
+		return e;
+	hostspace_await_data_log(h);
+	e = check_room(h, inode, len);
+	if (e == ERR_NOSPC)
+		hostspace_refused(h);
+	return e;
+}
+
+/* ---- the job ---- */
+
+static enum err look_for_space(struct host *h)
+{
+	host_unlock(h);
+	remove_plain_files(h);
+	if (!host_trim_data_log(h))
+		files_update_space(h->files);
+	const bool full = !hosthealth_refill(h);
+
+	host_lock(h);
+	hosthealth_set_full(h, full);
+	if (full)
+		return ERR_NOSPC;
+	jobs_reset(h->jobs, JOB_TICK);
+	jobs_schedule(h->jobs, JOB_CHORES, 0);
+	eventcount_signal(&h->changes);
+	watchers_signal();
+	return ERR_OK;
+}
+
+static void init(void *state)
+{
+	(void)pthread_mutex_init(&((struct space *)state)->trim_lock, NULL);
+}
+
+static void fini(void *state)
+{
+	(void)pthread_mutex_destroy(&((struct space *)state)->trim_lock);
+}
+
+const struct job_kind hostspace_job = {.run = look_for_space,
+				       .stepped = stepped,
+				       .state_size = sizeof(struct space),
+				       .init = init,
+				       .fini = fini,
+				       .retry_usec = HOST_RETRY_USEC};

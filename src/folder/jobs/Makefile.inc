@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+libsys_a_SOURCES += \
+	src/folder/jobs/hostgit.c \
+	src/folder/jobs/hostcards.c \
+	src/folder/jobs/hostjournal.c src/folder/jobs/hostjournal.h \
+	src/folder/jobs/hosterase.c src/folder/jobs/hosterase.h \
+	src/folder/jobs/hostscrub.c \
+	src/folder/jobs/hostplain.c src/folder/jobs/hostplain.h \
+	src/folder/jobs/hostcare.c \
+	src/folder/jobs/hosttime.c \
+	src/folder/jobs/hostrebuild_job.c src/folder/jobs/hostrebuild_job.h

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostcare.c - a folder's policy at work: limits by the hour, the size of its cache, the scrub
+ *
+ * Part of host.h.  The loop's thread looks at disk and clock now and then, and tells the node what
+ * follows; whatever reads or writes packs is a job of the pool.
+ */
+#include "base/duration.h"
+#include "folder/bucket/hostbucket.h"
+#include "folder/host_impl.h"
+#include "folder/hosthistory.h"
+#include "folder/hostspace.h"
+#include "folder/jobs/hostplain.h"
+#include "os/clock.h"
+#include "replica/node_cache.h"
+#include <time.h>
+
+#define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
+#define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
+#define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
+#define WATCH_DISK_USEC (2 * SECOND_USEC) /* while downloads wait for space */
+#define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
+
+struct care {
+	bool dial; /* it was paused */
+};
+
+static struct care *state_of(const struct host *h)
+{
+	return jobs_state(h->jobs, JOB_CARE);
+}
+
+void host_set_policy(struct host *h, const struct host_policy *p)
+{
+	host_lock(h);
+	state_of(h)->dial |= h->policy.paused && !p->paused;
+	h->policy = *p;
+	eventcount_signal(&h->changes);
+	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+void host_dial_again(struct host *h)
+{
+	host_lock(h);
+	state_of(h)->dial = true;
+	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+static void stepped(struct host *h, const struct event *ev, const struct actions *a)
+{
+	hostbucket_stepped(h, ev, a);
+	if (node_cache_wants_usage(h->node) && h->reclaim) {
+		reclaim_hurry(h->reclaim);
+		jobs_schedule(h->jobs, JOB_CARE, 0);
+	} else if (ev->kind == EV_SEALED && h->policy.cache_size) {
+		jobs_schedule(h->jobs, JOB_CARE, ev->now_usec + SECOND_USEC);
+	}
+}
+
+void hostcare_reclaimed(void *host)
+{
+	struct host *h = host;
+
+	hostbucket_reclaimed(h);
+	host_lock(h);
+	eventcount_signal(&h->changes);
+	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+/* Whether the limits hold now; *next: seconds until that may change. */
+static bool is_limited(const struct host_policy *p, uint64_t *next)
+{
+	const time_t t = (time_t)(clock_wall_ms() / 1000);
+	struct tm tm;
+
+	if (!p->free_hours || !localtime_r(&t, &tm))
+		return true;
+	*next = MIN(*next, (uint64_t)(3601 - tm.tm_min * 60 - tm.tm_sec));
+	return !(p->free_hours >> tm.tm_hour & 1);
+}
+
+/* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
+static void measure(struct host *h, const struct host_policy *p, uint64_t write_bytes,
+		    struct event *ev)
+{
+	struct cache_policy *cache = &ev->policy.cache;
+	struct files_space s;
+
+	if (files_space(h->files, &s))
+		return;
+	const uint64_t keep_free = p->keep_free == HOST_KEEP_FREE_AUTO
+					   ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
+					   : p->keep_free;
+
+	if (h->c.is_private) {
+		reclaim_set_limits(h->reclaim, 0, keep_free);
+		return;
+	}
+	h->keep_free = MAX(keep_free, KEEP_FREE_MIN);
+	cache->size = p->cache_size;
+	cache->keep_free = s.blocks ? h->keep_free + MAX(h->unsealed, write_bytes) : 0;
+	cache->usage = host_usage_of(h, &s);
+	hostbucket_apply_policy(h, ev);
+	ev->policy.working_set.free_bytes = cache_room(cache);
+	ev->policy.working_set.total_bytes = cache_capacity(cache);
+	/* Dead space must come back before the limit is reached, or live files would go instead. */
+	reclaim_set_limits(h->reclaim, cache->size - MIN(cache->size, cache_headroom(cache) / 2),
+			   cache->keep_free + CACHE_BLOCK_BYTES);
+}
+
+static enum err look(struct host *h)
+{
+	const uint64_t now = clock_usec();
+	struct care *c = state_of(h);
+	struct event policy = {.kind = EV_POLICY};
+	uint64_t seconds = CARE_USEC / SECOND_USEC;
+	struct node_keeping keeping = {.no_room = false};
+	const struct host_policy p = h->policy;
+	const uint64_t write_bytes = hostspace_awaited_bytes(h);
+
+	policy.policy.dial = c->dial;
+	c->dial = false;
+	host_unlock(h);
+	if (is_limited(&p, &seconds)) {
+		memcpy(policy.policy.up, p.up, sizeof(p.up));
+		memcpy(policy.policy.down, p.down, sizeof(p.down));
+	}
+	measure(h, &p, write_bytes, &policy);
+	hosthistory_note_retention(h, p.keep_ms);
+	policy.policy.keep_ms = p.keep_ms;
+	policy.policy.no_relay = p.no_relay;
+	policy.policy.relay_rate = p.relay_rate;
+	policy.policy.working_set.window_ms = p.working_set_days * DAY_MS;
+	policy.policy.working_set.large_bytes = LARGE_DOWNLOAD_BYTES;
+	const enum err e = host_step(h, &policy);
+
+	hostplain_look(h);
+	host_lock(h);
+	if (e)
+		return e;
+	eventcount_signal(&h->changes);
+	node_keeping(h->node, &keeping);
+	jobs_start(h->jobs, JOB_SCRUB);
+	jobs_schedule(h->jobs, JOB_CARE,
+		      now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND_USEC));
+	return ERR_OK;
+}
+
+const struct job_kind hostcare_job = {
+	.run = look, .stepped = stepped, .state_size = sizeof(struct care), .on_loop = true};
