@@ -58,6 +58,7 @@ include src/fuse/Makefile.inc
 include src/daemon/Makefile.inc
 include src/daemon/rpc/Makefile.inc
 include src/daemon/rpc/health/Makefile.inc
+include src/daemon/rpc/claims/Makefile.inc
 include src/daemon/rpc/contents/Makefile.inc
 include src/daemon/rpc/members/Makefile.inc
 include src/daemon/rpc/history/Makefile.inc

@@ -14,6 +14,7 @@
 #include "config/device.h"
 #include "daemon/folders.h"
 #include "daemon/port.h"
+#include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/server/serve.h"
 #include "daemon/rpc/watch/events.h"
 #include "daemon/transfer.h"
@@ -109,6 +110,7 @@ static void *stop_thread(void *arg)
 	if (s->left >= 0 && s->next[0])
 		keep_socket_if_full(s);
 	ctl_stop(s->ctl);
+	claim_store_stop();
 	if (s->left >= 0)
 		folders_hand_over(&s->d, s->left);
 	else
@@ -558,6 +560,8 @@ static enum exits start(struct serving *s)
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);
 	s->had = NULL;
+	if (!claim_store_start(&s->d))
+		return give_up(s, EXIT_FAILED, "cannot start a thread: out of memory");
 	e = serve_socket(s, &ops);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot listen on %s: %s", s->d.paths.socket,

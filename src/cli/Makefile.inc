@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/cmd_bucket.c \
+	src/cli/cmd_claims.c \
 	src/cli/cmd_config.c \
 	src/cli/cmd_contents.c \
 	src/cli/cmd_daemon.c \

@@ -9,6 +9,7 @@ const struct command_family commands_families[] = {
 	{"See the state", cmd_status_commands},
 	{"Watch", cmd_watch_commands},
 	{"Choose what is on this device", cmd_contents_commands},
+	{"Take turns on a file", cmd_claims_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
 	{"Members", cmd_members_commands},
 	{"In a browser", cmd_web_commands},

@@ -144,7 +144,8 @@ static enum exits parse_options(int count, char **words, struct call *call, bool
 		if (index >= 0)
 			call->values[index] = optarg ? optarg : "";
 	}
-	while (optind < count) /* after "--" */
+	call->after_dashes = count - optind;
+	while (optind < count)
 		call->args[call->count++] = words[optind++];
 	return EXIT_DONE;
 }

@@ -6,6 +6,7 @@
 #include "cli/client/command.h"
 
 extern const struct command cmd_bucket_commands[];
+extern const struct command cmd_claims_commands[];
 extern const struct command cmd_config_commands[];
 extern const struct command cmd_contents_commands[];
 extern const struct command cmd_daemon_commands[];

@@ -58,9 +58,13 @@
 /* The device sends and understands WIRE_HEADER_ASK and WIRE_HEADERS. */
 #define FEATURE_HEADERS 0x08000000u
 
+/* The device honours claims on files.  They need no message of their own. */
+#define FEATURE_CLAIMS 0x40000000u
+
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
 	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
-	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS | FEATURE_HEADERS)
+	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS | FEATURE_HEADERS |         \
+	 FEATURE_CLAIMS)
 
 #endif

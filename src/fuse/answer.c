@@ -131,6 +131,14 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	return ERR_OK;
 }
 
+double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)
+{
+	if (!S_ISREG(st->st_mode) || !unionfs_is_protected(m->fs, inode))
+		return MOUNT_TIMEOUT;
+	st->st_mode &= ~(mode_t)0222;
+	return 0;
+}
+
 enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, struct inode_id inode,
 		     struct fuse_entry_param *ret)
 {
@@ -150,9 +158,9 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 		return e;
 	memset(ret, 0, sizeof(*ret));
 	ret->ino = k.nodeid;
-	ret->attr_timeout = MOUNT_TIMEOUT;
 	ret->entry_timeout = MOUNT_TIMEOUT;
 	answer_fill(m, ids_ino(k.inode), &s, &ret->attr);
+	ret->attr_timeout = answer_protect(m, k.inode, &ret->attr);
 	return ERR_OK;
 }
 

@@ -22,18 +22,20 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	struct mount *m = fuse_req_userdata(req);
 	struct known k;
 	struct stat st;
+	double timeout = 0;
 	(void)fi;
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
 		unionfs_lock(m->fs);
 		e = answer_stat(m, &k, &st);
+		timeout = e ? 0 : answer_protect(m, k.inode, &st);
 		unionfs_unlock(m->fs);
 	}
 	if (e)
 		answer_error(req, e);
 	else
-		(void)fuse_reply_attr(req, &st, MOUNT_TIMEOUT);
+		(void)fuse_reply_attr(req, &st, timeout);
 }
 
 static int64_t to_ns(struct timespec t)
@@ -171,6 +173,7 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	if (!e && !file) {
 		nodes_state(m->nodes, &k, &n);
 		file = n.detached ? n.file : 0; /* by a descriptor that says so to nobody */
+		e = to_set ? unionfs_check_inode(m->fs, k.inode) : ERR_OK;
 	}
 	if (e) {
 		answer_error(req, e);
@@ -246,6 +249,8 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 	struct known k;
 
 	enum err e = answer_node(m, nodeid, &k);
+	if (!e)
+		e = unionfs_check_inode(m->fs, k.inode);
 	if (e) {
 		answer_error(req, e);
 		return;

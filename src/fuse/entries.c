@@ -291,6 +291,8 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 
 	if (context_is_resent() && was_done(m, ev))
 		return ERR_OK;
+	if (unionfs_check_names(m->fs, &operands))
+		return ERR_REFUSED;
 	lists_touched(m->lists, dir->nodeid);
 	memcpy(operands.inodes, named, sizeof(operands.inodes));
 	context_set_operands(&operands);

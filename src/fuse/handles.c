@@ -214,6 +214,8 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	struct known k;
 
 	enum err e = answer_node(m, nodeid, &k);
+	if (!e && writes(fi))
+		e = unionfs_check_inode(m->fs, k.inode);
 	if (e) {
 		answer_error(req, e);
 		return;

@@ -356,6 +356,13 @@ static void on_recheck(void *arg)
 	follower_wake(m->follower);
 }
 
+static void on_prepare(void *arg)
+{
+	struct mount *m = arg;
+
+	unionfs_invalidate_claimed(m->fs);
+}
+
 static int forget_name(struct mount *m, uint64_t nodeid, const char *name, size_t len)
 {
 	const bool is_dotpeerfs = dotpeerfs_is_name(nodeid, name);
@@ -509,6 +516,7 @@ static enum err new_parts(struct mount *m, const struct mount_options *o, struct
 					.forget = forget,
 					.expire = expire,
 					.recheck = on_recheck,
+					.prepare = on_prepare,
 					.arg = m};
 	e = unionfs_new_notify(m->fs, c, &m->notify);
 	if (!e && o->events)

@@ -13,6 +13,7 @@ libsys_a_SOURCES += \
 	src/os/paths.c src/os/paths.h \
 	src/os/program.c src/os/program.h \
 	src/os/rand.c src/os/rand.h \
+	src/os/range_lock.h \
 	src/os/readers.c src/os/readers.h \
 	src/os/report.c src/os/report.h \
 	src/os/resolver.c src/os/resolver.h \

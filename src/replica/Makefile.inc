@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/admit.c src/replica/admit.h \
+	src/replica/claims.c src/replica/claims.h \
 	src/replica/clocks.c src/replica/clocks.h \
 	src/replica/node_compact.c src/replica/node_compact.h \
 	src/replica/expiry.c src/replica/expiry.h \

@@ -57,6 +57,7 @@ struct call {
 	const struct command *command;
 	char **args;
 	int count;
+	int after_dashes; /* how many of the arguments follow "--" */
 	const char *values[COMMAND_OPTIONS_MAX]; /* in the order of the command's options */
 };
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/files/assess.c src/cli/files/assess.h \
+	src/cli/files/claiming.c src/cli/files/claiming.h \
 	src/cli/files/file_bar.c src/cli/files/file_bar.h \
 	src/cli/files/gc.c src/cli/files/gc.h \
 	src/cli/files/git_resolve.c src/cli/files/git_resolve.h \

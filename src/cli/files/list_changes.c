@@ -8,6 +8,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/when.h"
+#include <fnmatch.h>
 #include <stdlib.h>
 
 #define DEFAULT_SINCE "24h"
@@ -15,6 +16,19 @@
 static const char *device_of(const json_t *change)
 {
 	return json_object_get(change, "device") ? field_text(change, "device") : "?";
+}
+
+/* Return true if a change concerns only an editor's lock, swap or probe file. */
+static bool is_editor_file(const json_t *change)
+{
+	static const char *const patterns[] = {".*.sw[a-px]", ".*.swpx",   "4913", ".*.kate-swp",
+					       ".#*",         ".~lock.*#", "~$*"};
+	const char *slash = strrchr(field_text(change, "path"), '/');
+
+	for (size_t i = 0; slash && i < ARRAY_LEN(patterns); i++)
+		if (fnmatch(patterns[i], slash + 1, 0) == 0)
+			return !field_is(change, "type", "dir") && !field_text(change, "to")[0];
+	return false;
 }
 
 static void print_change(const json_t *change, int device_width)
@@ -32,12 +46,18 @@ static void print_changes(const json_t *answer)
 {
 	const json_t *changes = json_object_get(answer, "changes");
 	const size_t count = json_array_size(changes);
-	size_t device_width = 0;
+	size_t device_width = 0, hidden = 0;
 
 	for (size_t i = 0; i < count; i++)
 		device_width = MAX(device_width, strlen(device_of(json_array_get(changes, i))));
 	for (size_t i = 0; i < count; i++)
-		print_change(json_array_get(changes, i), (int)device_width);
+		if (is_editor_file(json_array_get(changes, i)))
+			hidden++;
+		else
+			print_change(json_array_get(changes, i), (int)device_width);
+	if (hidden)
+		output_say("not shown: %s to editors' lock and swap files. --json lists all.",
+			   format_count(hidden, "change", "changes").text);
 	if (!count)
 		output_say("no changes since %s",
 			   wording_time(field_number(answer, "since_ms")).text);

@@ -425,6 +425,27 @@ static void check_contents(json_t *problems, const json_t *folder)
 	}
 }
 
+void diagnose_claims(json_t *problems, const json_t *claims)
+{
+	for (size_t i = 0; i < json_array_size(claims); i++) {
+		const json_t *c = json_array_get(claims, i);
+		const bool is_forced = json_object_get(c, "forced_by");
+
+		if (!field_flag(c, "mine") || (!is_forced && !field_flag(c, "contested")))
+			continue;
+		json_t *p =
+			problem_add(problems, PROBLEM_CLAIM_BROKEN, "%s has %s %s",
+				    field_text(c, is_forced ? "forced_by" : "contested_by"),
+				    is_forced ? "released this device's claim on" : "also claimed",
+				    field_text(c, "path"));
+
+		if (!field_flag(c, "command"))
+			problem_fix(p, "To give up the file, run", "peerfs release %s/%s",
+				    output_quote(field_text(c, "mount")),
+				    output_quote(field_text(c, "path")));
+	}
+}
+
 static void check_working_set(json_t *problems, const json_t *folder)
 {
 	const uint64_t unavailable = field_number(folder, "working_set_unavailable");
@@ -760,6 +781,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	check_contents(problems, folder);
 	show_space_check_cache(problems, folder);
 	check_working_set(problems, folder);
+	diagnose_claims(problems, json_object_get(folder, "claims"));
 	check_delays(problems, folder);
 	/* A former member can do nothing about the other devices. */
 	if (is_member) {

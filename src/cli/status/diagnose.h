@@ -33,4 +33,7 @@ void diagnose_quarantine(json_t *problems, const json_t *list, const char *folde
 /* Add a problem for each of the "unavailable_files" of a folder or a path. */
 void diagnose_unavailable(json_t *problems, const json_t *answer);
 
+/* Add a problem for each claim of this device that no longer protects its file. */
+void diagnose_claims(json_t *problems, const json_t *claims);
+
 #endif

@@ -118,6 +118,20 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 	}
 }
 
+static void add_claim(json_t *problems, const json_t *claim, const char *path)
+{
+	if (!claim)
+		return;
+	const bool is_mine = field_flag(claim, "mine");
+	json_t *p = problem_add(
+		problems, PROBLEM_CLAIMED, "claimed by %s %s, so it is read-only %s",
+		field_text(claim, "name"), wording_age(field_number(claim, "since_ms")).text,
+		is_mine ? "on other devices" : "here");
+
+	problem_fix(p, is_mine ? "When you are done, run" : "If that claim is abandoned, run",
+		    "peerfs release %s%s", is_mine ? "" : "--force ", output_quote(path));
+}
+
 /* Print the problems that affect a path.  Returns true if there are any. */
 static bool print_obstacles(const json_t *answer)
 {
@@ -136,6 +150,7 @@ static bool print_obstacles(const json_t *answer)
 			if (field_is(block, "what", flags[k][0]))
 				field_set_flag(health, flags[k][1], true);
 	}
+	add_claim(problems, json_object_get(answer, "claim"), field_text(answer, "path"));
 	diagnose_unavailable(problems, answer);
 	diagnose_health(problems, health, field_text(answer, "folder"));
 	problem_print_all(problems);

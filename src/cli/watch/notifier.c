@@ -30,6 +30,7 @@ static const struct {
 	{"error", "error", "errors"},
 	{"alert", "alert", "alerts"},
 	{"conflict", "conflict", "conflicts"},
+	{"claim", "broken claim", "broken claims"},
 	{"joined", "new device", "new devices"},
 	{"watching", NULL, NULL}, /* only if something is unresolved */
 };

@@ -8,7 +8,7 @@
 #include "os/paths.h"
 #include <jansson.h>
 
-#define NOTIFIER_TYPES 5
+#define NOTIFIER_TYPES 6
 
 struct notifier {
 	char program[PATHS_MAX];

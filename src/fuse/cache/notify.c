@@ -370,6 +370,8 @@ static void *notify_thread(void *arg)
 	bool soon = false;
 
 	while (wait_kick(n, soon)) {
+		if (n->c.prepare)
+			n->c.prepare(n->c.arg);
 		forget_again(n);
 		while (!stopping(n) && nodes_take_due(n->c.nodes, &d)) {
 			if (d.is_name)

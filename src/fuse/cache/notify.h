@@ -22,6 +22,7 @@ struct notify_config {
 	int (*forget)(void *arg, uint64_t nodeid, const char *name, size_t len);
 	int (*expire)(void *arg, uint64_t nodeid, const char *name, size_t len);
 	void (*recheck)(void *arg); /* nodes_recheck() has marked a node; may be NULL */
+	void (*prepare)(void *arg); /* on the thread, to queue more for its round; may be NULL */
 	void *arg;
 };
 enum err notify_new(const struct notify_config *c, struct notify **ret) MUST_USE;

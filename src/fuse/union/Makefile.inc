@@ -5,6 +5,7 @@ libfront_a_SOURCES += \
 	src/fuse/union/relocate.c src/fuse/union/relocate.h \
 	src/fuse/union/route.c src/fuse/union/route.h \
 	src/fuse/union/unionfs.c src/fuse/union/unionfs.h \
+	src/fuse/union/unionfs_claims.c \
 	src/fuse/union/unionfs_impl.h \
 	src/fuse/union/unionfs_journal.c \
 	src/fuse/union/unionfs_rules.c src/fuse/union/unionfs_rules.h \

@@ -69,6 +69,7 @@ void unionfs_free(struct unionfs *u)
 	pthread_mutex_destroy(&u->survey_lock);
 	pthread_rwlock_destroy(&u->users);
 	hashtable_free(&u->originals);
+	claims_fini(&u->claims);
 	free(u);
 }
 
@@ -76,6 +77,12 @@ void unionfs_changed(struct unionfs *u, const struct change *c)
 {
 	rules_changed(u->rules, c);
 	route_changed(u, c);
+	if (c->kind == CHANGE_ALL ||
+	    (c->kind == CHANGE_ATTR && inode_equal(c->inode, INODE_ROOT))) {
+		u->claims_are_current = false;
+		u->modes_are_stale = true;
+		notify_kick(u->notify);
+	}
 	if (c->kind == CHANGE_ENTRY || c->kind == CHANGE_DATA || c->kind == CHANGE_ALL)
 		cross_changed(u, c->kind == CHANGE_ALL ? NULL : &c->inode);
 }

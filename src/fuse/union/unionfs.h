@@ -171,6 +171,23 @@ enum err unionfs_sync(struct unionfs *u, struct inode_id inode) MUST_USE;
 /* Return the time in ns that a write to the inode would set now.  It has whole milliseconds. */
 int64_t unionfs_now_ns(struct unionfs *u, struct inode_id inode);
 
+/* ---- claims (replica/claims.h) ---- */
+
+/* Return the claim on a file or NULL, and whether it is another device's.  These need the lock. */
+const struct claim *unionfs_claim(struct unionfs *u, struct inode_id inode);
+bool unionfs_is_protected(struct unionfs *u, struct inode_id inode);
+
+/* Return ERR_REFUSED if another device has claimed the file, or one of the names. */
+struct policy_operands;
+enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode) MUST_USE;
+enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *operands) MUST_USE;
+
+/* Queue the attributes of claimed files for invalidation, if the claims have changed. */
+void unionfs_invalidate_claimed(struct unionfs *u);
+
+/* Return true if a program has the file open for writing. */
+bool unionfs_has_writer(struct unionfs *u, struct inode_id inode);
+
 /* ---- state ---- */
 
 /* Return true if the inode is replicated, so that other devices can read and change it. */

@@ -8,6 +8,7 @@
 #include "fuse/cache/lists.h"
 #include "fuse/cache/notify.h"
 #include "fuse/ignore/rules.h"
+#include "replica/claims.h"
 
 #define UNIONFS_COPY_BYTES (1u << 20) /* of a file that is copied to the other tree, at a time */
 
@@ -39,6 +40,10 @@ struct unionfs {
 	pthread_mutex_t originals_lock; /* no lock is taken after it */
 	struct hashtable originals; /* the entries that are being copied, by inode */
 	_Atomic size_t originals_count;
+
+	/* unionfs_claims.c */
+	struct claims claims; /* under the folder lock */
+	_Atomic bool claims_are_current, has_claims, modes_are_stale;
 
 	/* unionfs_rules.c */
 	pthread_rwlock_t users;

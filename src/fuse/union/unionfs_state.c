@@ -85,6 +85,7 @@ static enum err describe(struct unionfs *u, struct inode_id inode, const char *k
 	struct node *n = trees_node(u->trees, inode);
 	struct node_stat s;
 	const enum err e = node_stat(n, inode, 0, &s);
+	const struct claim *c = strcmp(key, "claim") == 0 ? unionfs_claim(u, inode) : NULL;
 
 	if (e)
 		return e;
@@ -105,6 +106,10 @@ static enum err describe(struct unionfs *u, struct inode_id inode, const char *k
 		node_holders(n, file_of(n, inode), buf, size);
 	else if (strcmp(key, "pin") == 0)
 		(void)snprintf(buf, size, "%s", pin_of(n, inode));
+	else if (c)
+		node_display_name(n, &c->device,
+				  buf + snprintf(buf, size, "%s %" PRId64 " ",
+						 c->is_mine ? "mine" : "other", c->since_ms));
 	else
 		return fail(ERR_NODATA);
 	return ERR_OK;

@@ -131,7 +131,7 @@ def help_covers_every_command(make):
         for line in command["example"].splitlines():
             assert f"\n  {line}\n" in text
             if line.startswith(f"peerfs {name}"):
-                assert {w for w in shlex.split(line) if w.startswith("--")} <= own | {"--json"}
+                assert {w for w in shlex.split(line) if w.startswith("--")} <= own | {"--json", "--"}
 
 
 def json_everywhere(make):
@@ -165,6 +165,8 @@ def json_everywhere(make):
         assert ask(a, "wait", "docs")["done"]
     for command in "status why holders du fetch pin unpin changes versions restore".split():
         ask(a, command, a.path("f"))
+    for words in ("claim", a.path("f")), ("claims",), ("release", a.path("f")):
+        ask(a, *words)
     assert ask(a, "purge", a.path("f"), "--dry-run")["versions"] == 2
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",

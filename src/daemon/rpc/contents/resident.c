@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/candidates.h"
+#include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/contents/space.h"
 #include "daemon/rpc/contents/survey.h"
@@ -438,6 +439,8 @@ static void add_why(struct spot_of *p, json_t *o)
 		if (all[k].is)
 			add_block(blocks, all[k].what, "");
 	add_aside(p, blocks);
+	field_set(o, "claim",
+		  claim_list_at(p->f->host, p->s.at, (struct bytes){p->s.name, p->s.name_len}));
 	field_set(o, "holders", holders);
 	field_set(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
 	field_set(o, "blocks", blocks);

@@ -17,6 +17,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
 #include "os/field.h"
+#include "replica/claims.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/past.h"
 #include <stdarg.h>
@@ -815,6 +816,14 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 	int32_t which = may_be_device(l, keep) ? find_by_author(x->g, keep) : -1;
 	enum err e;
 
+	host_lock(h);
+	const bool is_claimed = claims_protect(
+		host_node(h), (struct place){x->g->dir, {x->g->file, x->g->file_len}});
+
+	host_unlock(h);
+	if (is_claimed)
+		return folders_failed(&x->why->released, EXIT_CONFLICT,
+				      "another device has claimed it. Run: peerfs claims");
 	/* The side that stays may have packed or deleted its ref, so that only copies are files. */
 	const bool only_copies = l->is_ref && name_holder(x->g) < 0 && !x->g->placed;
 	const int32_t side = l->repo && is_side(keep) ? find_side(h, x->g, keep) : -1;

@@ -7,6 +7,9 @@
  */
 #include "daemon/rpc/server/serve.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/claims/claim_methods.h"
+#include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/contents/backlog.h"
 #include "daemon/rpc/contents/browse.h"
 #include "daemon/rpc/contents/ignore_methods.h"
@@ -121,6 +124,8 @@ static enum exits on_status(struct asked *a)
 		add_purge(a->d, folder);
 	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
 		ignore_methods_add_status(a->d, folder, field_flag(a->parameters, "quick"));
+	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
+		field_set(folder, "claims", claim_list_all(a->d, field_text(folder, "name")));
 	resident_add_safety(a->d, a->result, field_flag(a->parameters, "quick"));
 	field_set(a->result, "unopened", unopened_json(a->d->unopened));
 	field_set_flag(a->result, "systemd", manager_is_there());
@@ -265,6 +270,45 @@ static enum exits on_purge_wait(struct asked *a)
 
 	return name ? purge_methods_wait(a->d, name, is_for_remains, &a->result, &a->say)
 		    : lacking(a, "name");
+}
+
+/* ---- claims ---- */
+
+static enum exits on_claim(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	if (!path || !field_number(a->parameters, "id"))
+		return lacking(a, path ? "id" : "path");
+	return claim_methods_serve(a->d, true, path, a->parameters, &a->result, &a->say);
+}
+
+static enum exits on_release(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	return path ? claim_methods_serve(a->d, false, path, a->parameters, &a->result, &a->say)
+		    : lacking(a, "path");
+}
+
+static enum exits on_claim_end(struct asked *a)
+{
+	bool was_forced = false;
+	const bool is_done = claim_store_end(a->d, field_number(a->parameters, "id"), &was_forced);
+
+	a->result = json_pack("{s:b, s:b}", "done", is_done, "forced", was_forced);
+	return EXIT_DONE;
+}
+
+static enum exits on_claims(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+	json_auto_t *folder = name ? tell_folder(a->d, name) : NULL;
+
+	if (name && !folder)
+		return folders_none(a->d, name, &a->say);
+	a->result = json_pack("{s:o}", "claims", claim_list_all(a->d, name));
+	return EXIT_DONE;
 }
 
 /* ---- contents ---- */
@@ -897,6 +941,11 @@ static const struct {
 	{"progress", on_progress},
 	{"uploads", on_uploads},
 	{"end_mount", on_end_mount},
+	/* claims */
+	{"claim", on_claim},
+	{"claim_end", on_claim_end},
+	{"claims", on_claims},
+	{"release", on_release},
 	/* merge rules */
 	{"compatible", on_compatible},
 	{"create_compatible", on_create_compatible},

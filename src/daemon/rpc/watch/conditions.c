@@ -8,9 +8,11 @@
  */
 #include "daemon/rpc/watch/conditions.h"
 #include "base/hash.h"
+#include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/contend.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
+#include "os/field.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/view/alerts.h"
 #include "store/aside.h"
@@ -168,6 +170,26 @@ static void note_quarantine(struct scan *s)
 	json_decref(list);
 }
 
+static void note_claims(struct scan *s)
+{
+	json_auto_t *list = claim_list_folder(s->daemon, s->folder);
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		json_t *claim = json_array_get(list, i),
+		       *forcer = json_object_get(claim, "forced_by");
+		json_t *other = forcer ? forcer : json_object_get(claim, "contested_by");
+
+		if (!other || !field_flag(claim, "mine"))
+			continue;
+		json_t *details = note(s, forcer ? "claim_forced" : "claim_contested",
+				       bytes_text(field_text(claim, "path")), 0);
+
+		(void)json_object_update(details, claim);
+		(void)json_object_set(details, "what", other);
+		announce(s, details);
+	}
+}
+
 static void note_flag(struct scan *s, const char *type, bool is_set)
 {
 	if (is_set)
@@ -195,6 +217,7 @@ static void scan_others(struct scan *s)
 		(void)json_array_append_new(s->folders, tell_text(s->folder->name));
 	if (counts.set_aside)
 		note_quarantine(s);
+	note_claims(s);
 	const bool disk_full = host_health(host).disk_full;
 
 	s->any_disk_full |= disk_full;

@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: MIT
+/* claim_methods.c - see claim_methods.h */
+#include "daemon/rpc/claims/claim_methods.h"
+#include "codec/features.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/candidates.h"
+#include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/claims/claim_store.h"
+#include "daemon/rpc/tell.h"
+#include "fuse/union/unionfs.h"
+#include "fuse/union/unionfs_rules.h"
+#include "os/field.h"
+#include <stdlib.h>
+
+static const struct eventcount_limits slice = {.timeout_ms = 1000, .rest_ms = 1, .expensive = true};
+
+struct request {
+	struct daemon *daemon;
+	struct folder *folder;
+	struct host *host;
+	struct node *node;
+	const json_t *parameters;
+	struct claim claim;
+	struct shown file; /* the type is 0 if there is none */
+	struct candidates candidates;
+	const struct candidate *via;
+	bool is_strict; /* disconnected witnesses count too */
+	struct claims list;
+	json_t *answer;
+	enum err error;
+	struct node_member members[MEMBERS_MAX];
+	char parent[PATHS_ENTRY_MAX];
+};
+
+/* ---- witnesses ---- */
+
+enum witnesses { WITNESSES_ABSENT, WITNESSES_AWAITED, WITNESSES_DONE };
+
+static bool is_outdated(struct node *n, const struct node_member *m)
+{
+	uint64_t sessions[NODE_PEERS_MAX];
+
+	for (uint32_t i = node_member_sessions(n, FEATURE_CLAIMS, sessions); i-- > 0;)
+		if (m->connected && sessions[i] == m->peer)
+			return false;
+	return m->heard || m->is_first_release;
+}
+
+/* Put the members that have not confirmed into the answer.  The caller holds the lock. */
+static enum witnesses count_witnesses(struct request *r)
+{
+	const uint32_t count = node_members(r->node, r->members, MEMBERS_MAX);
+	json_t *unconfirmed = json_array(), *absent = json_array(), *outdated = json_array();
+	enum witnesses result = WITNESSES_DONE;
+
+	for (const struct node_member *m = r->members; m < r->members + count; m++) {
+		const bool is_writer = m->role >= ROLE_WRITER && !m->sheet && !m->self;
+		const bool is_present = m->connected || m->self;
+		const bool is_asked = r->via ? device_equal(&m->device, &r->via->member.device)
+					     : is_writer || (!r->is_strict &&
+							     m->role == ROLE_HELPER && is_present);
+
+		if (is_writer && is_outdated(r->node, m))
+			(void)json_array_append_new(outdated, tell_text(m->name));
+		if (!is_asked || claims_has_witness(r->node, m))
+			continue;
+		(void)json_array_append_new(unconfirmed, tell_text(m->name));
+		if (!is_present)
+			(void)json_array_append_new(absent, tell_text(m->name));
+		if (!is_present && r->is_strict)
+			result = WITNESSES_ABSENT;
+		else if (is_present && result == WITNESSES_DONE)
+			result = WITNESSES_AWAITED;
+	}
+	field_set(r->answer, "unconfirmed", unconfirmed);
+	field_set(r->answer, "disconnected", absent);
+	field_set(r->answer, "outdated", outdated);
+	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(r->node));
+	return result;
+}
+
+static enum exits find_via(struct request *r, struct folders_say *say)
+{
+	r->candidates.argument = json_string_value(json_object_get(r->parameters, "via"));
+	if (!r->candidates.argument)
+		return EXIT_DONE;
+	host_lock(r->host);
+	const uint32_t count = node_members(r->node, r->members, MEMBERS_MAX);
+
+	host_unlock(r->host);
+	for (const struct node_member *m = r->members; m < r->members + count; m++)
+		candidates_add(&r->candidates, r->folder, m, m->role != ROLE_NONE && !m->sheet);
+	const enum exits x = candidates_choose(&r->candidates, &r->via, say);
+
+	return x || r->via ? x
+			   : folders_failed(say, EXIT_NO_SUCH,
+					    "\"%s\" is not a member of \"%s\". Run: peerfs devices",
+					    r->candidates.argument, r->folder->name);
+}
+
+/* ---- claim ---- */
+
+/* Find the claim of this request, or the user's earlier one.  Otherwise choose a slot. */
+static bool find_own(struct request *r)
+{
+	r->claim.is_held = false;
+	r->claim.slot = claims_free_slot(r->node, &r->list);
+	for (uint32_t i = 0; i < r->list.count; i++) {
+		const struct claim *c = &r->list.at[i];
+		const bool is_users = !r->claim.is_command && !c->is_command && c->is_held;
+
+		if (!c->is_mine || (c->id != r->claim.id && !is_users) ||
+		    !claims_is_at(r->node, c, claims_place(&r->claim)))
+			continue;
+		r->claim.slot = c->slot;
+		if (!c->is_forced)
+			r->claim = *c;
+		return !c->is_forced;
+	}
+	return false;
+}
+
+static enum err write_claim(struct request *r, bool is_held)
+{
+	r->claim.is_held = is_held;
+	r->claim.since_ms = host_wall_ms(r->host);
+	return r->claim.slot < CLAIMS_SLOTS ? claim_store_put(r->host, &r->claim, NULL)
+					    : fail(ERR_FULL);
+}
+
+/* Take the next step of I3 in claims.h.  Return true if the client should get the answer now. */
+static bool advance(struct request *r)
+{
+	host_lock(r->host);
+	r->error = claims_load(r->node, &r->list);
+	const bool is_stored = find_own(r);
+	const enum witnesses witnesses = count_witnesses(r);
+	const struct claim *rival = claims_rival(r->node, &r->list, &r->claim);
+	json_t *described = claim_list_describe(r->node, &r->list, rival);
+
+	host_unlock(r->host);
+	field_set(r->answer, "rival", described ? described : json_null());
+	const bool is_confirmed = witnesses == WITNESSES_DONE ||
+				  (!r->is_strict && field_flag(r->parameters, "anyway"));
+	const bool gives_way =
+		witnesses == WITNESSES_ABSENT ||
+		(rival && (!is_stored || rival->is_held || rival->id <= r->claim.id));
+
+	if (r->error)
+		return true;
+	if (gives_way && is_stored && !r->claim.is_held)
+		r->error = claim_store_remove(r->host, &r->claim);
+	else if (!gives_way && !is_stored)
+		r->error = write_claim(r, false);
+	else if (!rival && is_confirmed && !r->claim.is_held)
+		r->error = write_claim(r, true);
+	const bool is_taken = rival && rival->is_held;
+	const bool is_done = r->claim.is_held && is_confirmed && !is_taken;
+
+	field_set_flag(r->answer, "done", is_done);
+	return r->error || is_done || (is_taken && !field_flag(r->parameters, "wait"));
+}
+
+static bool try_claim(void *request)
+{
+	claim_store_lock();
+	const bool is_over = advance(request);
+
+	claim_store_unlock();
+	return is_over;
+}
+
+static enum exits claim(struct request *r, struct folders_say *say)
+{
+	const enum exits x = find_via(r, say);
+
+	r->claim.id = field_number(r->parameters, "id");
+	r->claim.is_command = field_flag(r->parameters, "command");
+	r->is_strict = r->claim.is_command || r->via;
+	if (!r->file.type && !r->claim.is_command)
+		r->error = fail(ERR_NOENT);
+	if (x || r->error)
+		return x;
+	const bool is_over = host_wait(r->host, slice, try_claim, r);
+
+	/* While no member answers, records are published only on request. */
+	if (!is_over && r->via && json_is_null(json_object_get(r->answer, "rival")) &&
+	    !json_array_size(json_object_get(r->answer, "disconnected")))
+		(void)host_settle(r->host, 0);
+	if (!r->error && r->claim.is_held && !r->claim.is_command)
+		r->error = host_fsync(r->host);
+	return EXIT_DONE;
+}
+
+/* ---- release ---- */
+
+static bool is_saved(void *request)
+{
+	struct request *r = request;
+	struct unionfs *files =
+		folders_hold_files(r->daemon, loop_get(r->daemon->loop, r->folder->name));
+	const bool is_open = files && unionfs_has_writer(files, r->file.id);
+
+	if (files)
+		unionfs_rules_end(files);
+	field_set_flag(r->answer, "open", is_open);
+	host_lock(r->host);
+	const bool is_written = node_is_written(r->node, r->file.id);
+
+	host_unlock(r->host);
+	return !is_open && !is_written;
+}
+
+static bool is_delivered(void *request)
+{
+	struct request *r = request;
+
+	host_lock(r->host);
+	const enum witnesses witnesses = count_witnesses(r);
+
+	host_unlock(r->host);
+	return witnesses == WITNESSES_DONE;
+}
+
+/* Reduce the list to the claims that the request ends, and return their number. */
+static uint32_t select_released(struct request *r, bool force)
+{
+	uint32_t count = 0;
+
+	host_lock(r->host);
+	r->error = claims_load(r->node, &r->list);
+	for (uint32_t i = 0; i < r->list.count; i++) {
+		const struct claim *c = &r->list.at[i];
+
+		if (!claims_is_at(r->node, c, claims_place(&r->claim)) ||
+		    (!c->is_mine && !claims_counts(r->node, c)))
+			continue;
+		if (force || (c->is_mine && !c->is_command))
+			r->list.at[count++] = *c;
+		else
+			field_set(r->answer, "rival", claim_list_describe(r->node, &r->list, c));
+	}
+	host_unlock(r->host);
+	return r->list.count = count;
+}
+
+static void release(struct request *r)
+{
+	const bool force = field_flag(r->parameters, "force");
+
+	if (!force && r->file.type && select_released(r, false) && !r->list.at[0].is_forced &&
+	    !host_wait(r->host, slice, is_saved, r))
+		return;
+	claim_store_lock();
+	field_set_number(r->answer, "released", select_released(r, force));
+	for (uint32_t i = 0; !r->error && i < r->list.count; i++) {
+		const struct claim *c = &r->list.at[i];
+
+		r->error = c->is_mine ? claim_store_remove(r->host, c)
+				      : claim_store_put(r->host, c, &r->claim.device);
+	}
+	claim_store_unlock();
+	if (!r->error && r->list.count) {
+		r->error = host_fsync(r->host);
+		(void)host_wait(r->host, slice, is_delivered, r);
+	}
+	field_set_flag(r->answer, "done", true);
+}
+
+/* ---- both ---- */
+
+/* Find the directory and the name.  ERR_XDEV: the path is ignored. */
+static enum err locate(struct request *r, const char *rest, bool is_claim)
+{
+	const char *slash = strrchr(rest, '/');
+	struct mount_why why;
+	struct shown dir;
+
+	if (!slash || !name_ok(bytes_text(slash + 1)))
+		return fail(slash ? ERR_INVAL : ERR_ISDIR);
+	if (is_claim && !folders_why(r->daemon, r->folder, rest, &why) &&
+	    (why.exists ? why.entry.private : why.ruling.ignored))
+		return fail(ERR_XDEV);
+	(void)snprintf(r->claim.name, sizeof(r->claim.name), "%s", slash + 1);
+	(void)snprintf(r->parent, sizeof(r->parent), "%.*s", (int)(slash - rest), rest);
+	host_lock(r->host);
+	enum err e = node_may_write(r->node) ? tell_walk(node_view(r->node), r->parent, &dir)
+					     : fail(ERR_ROFS);
+
+	if (!e) {
+		r->claim.dir = dir.id;
+		e = view_lookup(node_view(r->node), dir.id, bytes_text(r->claim.name), &r->file);
+		e = e == ERR_NOENT ? ERR_OK : e;
+	}
+	host_unlock(r->host);
+	return is_claim && r->file.type == TYPE_DIR ? fail(ERR_ISDIR) : e;
+}
+
+static const char *reason_of(enum err e)
+{
+	if (e == ERR_ISDIR)
+		return "it is a directory, and only files can be claimed";
+	if (e == ERR_XDEV)
+		return "it is ignored, so other devices do not see it";
+	return e == ERR_FULL ? "this device has too many claims. Run: peerfs claims" : err_text(e);
+}
+
+enum exits claim_methods_serve(struct daemon *d, bool is_claim, const char *path,
+			       const json_t *parameters, json_t **ret, struct folders_say *say)
+{
+	const char *rest = "";
+	struct request *r = calloc(1, sizeof(*r));
+	enum exits x = EXIT_DONE;
+
+	if (!r)
+		return folders_failed(say, EXIT_FAILED, "out of memory");
+	r->folder = tell_folder_at(d, path, &rest, say);
+	if (!r->folder) {
+		free(r);
+		return EXIT_NO_SUCH;
+	}
+	r->daemon = d;
+	r->host = r->folder->host;
+	r->node = host_node(r->host);
+	r->parameters = parameters;
+	r->claim = (struct claim){.device = d->device.pub, .is_mine = true};
+	r->answer = json_pack("{s:b}", "done", false);
+	r->error = locate(r, rest, is_claim);
+	if (!r->error && is_claim)
+		x = claim(r, say);
+	else if (!r->error)
+		release(r);
+	if (r->error)
+		x = folders_failed(say, exits_of(r->error), "cannot %s %s: %s",
+				   is_claim ? "claim" : "release", path, reason_of(r->error));
+	*ret = x ? NULL : json_incref(r->answer);
+	json_decref(r->answer);
+	claims_fini(&r->list);
+	loop_put(d->loop, r->folder);
+	free(r);
+	folders_wait_told(d);
+	return x;
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MIT
+/* claim_store.c - see claim_store.h */
+#include "daemon/rpc/claims/claim_store.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "os/range_lock.h"
+#include "store/suspect.h"
+
+#define CHECK_MS 500
+#define SETTLE_MS 1000
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static pthread_t thread;
+static bool is_running, is_due; /* under the mutex */
+
+void claim_store_lock(void)
+{
+	(void)pthread_mutex_lock(&mutex);
+}
+
+void claim_store_unlock(void)
+{
+	(void)pthread_mutex_unlock(&mutex);
+}
+
+static enum err set(struct host *h, const struct claim *c, const struct device_id *forced_by,
+		    struct bytes value)
+{
+	char key[CLAIMS_KEY_MAX];
+
+	assert(c->is_mine == !forced_by); /* I1 of claims.h */
+	claims_key(c, forced_by, key);
+	struct event ev = {.kind = EV_XATTR,
+			   .by_daemon = true,
+			   .xattr = {.inode = INODE_ROOT, .key = bytes_text(key), .value = value}};
+
+	return host_step(h, &ev);
+}
+
+enum err claim_store_put(struct host *h, const struct claim *c, const struct device_id *forced_by)
+{
+	struct wr value = {0};
+
+	claims_encode(c, forced_by, &value);
+	const enum err e = value.bad ? fail(ERR_NOMEM) : set(h, c, forced_by, wr_view(&value));
+
+	wr_fini(&value);
+	if (!is_due)
+		(void)pthread_cond_signal(&changed);
+	is_due = true;
+	return e;
+}
+
+enum err claim_store_remove(struct host *h, const struct claim *c)
+{
+	return set(h, c, NULL, (struct bytes){NULL, 0});
+}
+
+static bool is_abandoned(const struct daemon *d, const struct claim *c)
+{
+	auto_fd fd = range_lock_open(&d->paths, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 ? errno == ENOENT : range_lock(fd, F_OFD_GETLK, F_WRLCK, c->id) == F_UNLCK;
+}
+
+static bool needs_process(const struct claim *c)
+{
+	return c->is_mine && (c->is_command || !c->is_held);
+}
+
+/* Return true if the claim is gone.  The kernel reports closes late, so a command's writes are
+ * committed first.  Files whose ingestion takes longer are barriers that the release cannot pass.
+ */
+static bool end_claim(struct host *h, const struct claim *c)
+{
+	struct node *n = host_node(h);
+	auto_claims now = {0};
+	struct shown s;
+
+	if (c->is_held)
+		(void)host_settle(h, SETTLE_MS);
+	claim_store_lock();
+	host_lock(h);
+	enum err e = claims_load(n, &now);
+
+	if (c->is_held && !node_lookup(n, c->dir, bytes_text(c->name), &s) &&
+	    node_is_written(n, s.id))
+		e = ERR_BUSY;
+	host_unlock(h);
+	for (uint32_t i = 0; !e && i < now.count; i++)
+		if (now.at[i].id == c->id && needs_process(&now.at[i]))
+			e = claim_store_remove(h, &now.at[i]);
+	claim_store_unlock();
+	return !e;
+}
+
+bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced)
+{
+	auto_claims list = {0};
+	bool is_done = true;
+	struct folder *f;
+
+	for (uint32_t k = 0; (f = loop_at(d->loop, k)); k++) {
+		host_lock(f->host);
+		if (claims_load(host_node(f->host), &list) ||
+		    node_role(host_node(f->host), &d->device.pub) < ROLE_WRITER)
+			list.count = 0;
+		host_unlock(f->host);
+		for (uint32_t i = 0; i < list.count; i++) {
+			const struct claim *c = &list.at[i];
+
+			if (!needs_process(c) || (id && c->id != id))
+				continue;
+			*was_forced |= c->is_forced;
+			is_done &= is_abandoned(d, c) && end_claim(f->host, c);
+		}
+		loop_put(d->loop, f);
+	}
+	return is_done;
+}
+
+static void *watch(void *daemon)
+{
+	bool was_forced = false;
+
+	claim_store_lock();
+	while (is_running) {
+		is_due = false;
+		claim_store_unlock();
+		const bool is_done = claim_store_end(daemon, 0, &was_forced);
+
+		claim_store_lock();
+		is_due |= !is_done;
+		while (is_running && !is_due)
+			(void)pthread_cond_wait(&changed, &mutex);
+		const struct timespec until = clock_in_ms(CHECK_MS);
+
+		while (is_running && !pthread_cond_timedwait(&changed, &mutex, &until))
+			;
+	}
+	claim_store_unlock();
+	return NULL;
+}
+
+bool claim_store_start(struct daemon *d)
+{
+	claim_store_lock();
+	clock_cond_init(&changed);
+	const bool has_started = is_running = suspect_thread(&thread, watch, d);
+
+	claim_store_unlock();
+	return has_started;
+}
+
+void claim_store_stop(void)
+{
+	claim_store_lock();
+	const bool was_running = is_running;
+
+	is_running = false;
+	(void)pthread_cond_signal(&changed);
+	claim_store_unlock();
+	if (was_running)
+		(void)pthread_join(thread, NULL);
+}

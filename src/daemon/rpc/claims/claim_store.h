@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * claim_store.h - write claims, and end those whose processes are gone
+ *
+ * A pending claim, and that of a command, lasts as long as its lock (os/range_lock.h).  The kernel
+ * does not announce the end of a lock, so a thread looks regularly while there are such claims.
+ */
+#ifndef PEERFS_CLAIM_STORE_H
+#define PEERFS_CLAIM_STORE_H
+
+#include "daemon/folders.h"
+#include "replica/claims.h"
+
+/* Hold this lock from reading the claims until writing one.  It comes before the folder lock. */
+void claim_store_lock(void);
+void claim_store_unlock(void);
+
+/* Write a claim of this device or, with forced_by, the forced release of another device's. */
+enum err claim_store_put(struct host *h, const struct claim *c,
+			 const struct device_id *forced_by) MUST_USE;
+enum err claim_store_remove(struct host *h, const struct claim *c) MUST_USE;
+
+/* End the claim with this id, or all for 0, if their locks are gone.  Return false if some remain.
+ * Set *was_forced if one had been released by force. */
+bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced);
+
+/* Start and stop the thread.  The folders must be open in between. */
+bool claim_store_start(struct daemon *d);
+void claim_store_stop(void);
+
+#endif

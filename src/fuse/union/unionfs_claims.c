@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unionfs_claims.c - protect the files that other devices have claimed: part of unionfs.h
+ *
+ * The claims are read again after the root's attributes have changed.  Without claims, a check is
+ * two atomic loads.  The kernel must not cache the mode of a protected file, because a claim can
+ * end without any change of the tree.  Only a new claim therefore needs an invalidation.
+ */
+#include "fuse/union/unionfs.h"
+#include "fuse/union/unionfs_impl.h"
+
+#define LINKS_MAX 8 /* names of one file that are checked */
+
+static bool may_have_claims(struct unionfs *u)
+{
+	return !u->claims_are_current || u->has_claims;
+}
+
+/* The caller holds the lock. */
+static const struct claims *current(struct unionfs *u)
+{
+	if (!u->claims_are_current) {
+		u->has_claims = true;
+		u->claims_are_current = true;
+		if (claims_load(host_node(u->host), &u->claims))
+			u->claims_are_current = false;
+		u->has_claims = u->claims.count > 0;
+	}
+	return &u->claims;
+}
+
+const struct claim *unionfs_claim(struct unionfs *u, struct inode_id inode)
+{
+	const struct claim *c = NULL;
+	struct shown s;
+
+	if (!may_have_claims(u))
+		return NULL;
+	const struct claims *list = current(u);
+	struct node *n = host_node(u->host);
+
+	for (uint32_t k = 0; !c && k < LINKS_MAX && !view_find_kth(node_view(n), inode, k, &s); k++)
+		c = claims_find(n, list, (struct place){s.at, {s.name, s.name_len}});
+	return c;
+}
+
+bool unionfs_is_protected(struct unionfs *u, struct inode_id inode)
+{
+	const struct claim *c = unionfs_claim(u, inode);
+
+	return c && !c->is_mine;
+}
+
+enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode)
+{
+	if (!may_have_claims(u))
+		return ERR_OK;
+	host_lock(u->host);
+	const bool is_protected = unionfs_is_protected(u, inode);
+
+	host_unlock(u->host);
+	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
+}
+
+enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *operands)
+{
+	bool is_protected = false;
+
+	if (!may_have_claims(u))
+		return ERR_OK;
+	host_lock(u->host);
+	for (size_t i = 0; i < ARRAY_LEN(operands->names); i++) {
+		const struct place at = {operands->names[i].dir, operands->names[i].name};
+		const struct claim *c = claims_find(host_node(u->host), current(u), at);
+
+		is_protected |= c && !c->is_mine;
+	}
+	host_unlock(u->host);
+	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
+}
+
+void unionfs_invalidate_claimed(struct unionfs *u)
+{
+	struct shown s;
+
+	if (!atomic_exchange(&u->modes_are_stale, false))
+		return;
+	host_lock(u->host);
+	for (uint32_t i = current(u)->count; i-- > 0;) {
+		const struct claim *c = &u->claims.at[i];
+
+		if (!c->is_mine &&
+		    !view_lookup(node_view(host_node(u->host)), c->dir, bytes_text(c->name), &s))
+			(void)nodes_attr_due(u->nodes, s.id);
+	}
+	host_unlock(u->host);
+}
+
+bool unionfs_has_writer(struct unionfs *u, struct inode_id inode)
+{
+	return nodes_is_written(u->nodes, &(struct known){nodes_nodeid(u->nodes, inode), inode});
+}

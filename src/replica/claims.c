@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MIT
+/* claims.c - see claims.h */
+#include "replica/claims.h"
+#include "base/room.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_guard.h"
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PREFIX "peerfs.claim."
+#define FORCED_PREFIX "peerfs.claim-forced."
+#define QUARANTINES_MAX 64
+
+enum { FLAG_HELD = 1, FLAG_COMMAND = 2 };
+
+void claims_key(const struct claim *c, const struct device_id *forced_by, char ret[CLAIMS_KEY_MAX])
+{
+	char device[2 * sizeof(c->device.b) + 1];
+
+	ids_hex(BYTES_OF(c->device.b), device);
+	(void)snprintf(ret, CLAIMS_KEY_MAX, "%s%s.%04x", forced_by ? FORCED_PREFIX : PREFIX, device,
+		       (unsigned)c->slot);
+}
+
+void claims_encode(const struct claim *c, const struct device_id *forced_by, struct wr *to)
+{
+	wr_u64(to, c->id);
+	wr_u64(to, (uint64_t)c->since_ms);
+	wr_raw(to, forced_by ? forced_by : &c->device, sizeof(c->device));
+	if (forced_by)
+		return;
+	wr_u16(to, c->slot);
+	wr_u8(to, (c->is_held ? FLAG_HELD : 0) | (c->is_command ? FLAG_COMMAND : 0));
+	ids_key_inode(to, c->dir);
+	wr_bytes(to, bytes_text(c->name));
+}
+
+bool claims_decode(struct bytes value, struct claim *ret)
+{
+	struct rd r = rd_of(value);
+	struct claim c = {.id = rd_u64(&r)};
+
+	c.since_ms = (int64_t)rd_u64(&r);
+	rd_copy(&r, &c.device, sizeof(c.device));
+	c.slot = rd_u16(&r);
+	const uint8_t flags = rd_u8(&r);
+
+	c.is_held = flags & FLAG_HELD;
+	c.is_command = flags & FLAG_COMMAND;
+	c.dir = ids_rd_key_inode(&r);
+	const struct bytes name = rd_bytes(&r, rd_left(&r));
+
+	if (!name.at || !name_ok(name) || c.slot >= CLAIMS_SLOTS || c.since_ms < 0 ||
+	    flags > (FLAG_HELD | FLAG_COMMAND))
+		return false;
+	memcpy(c.name, name.at, name.len);
+	*ret = c;
+	return true;
+}
+
+/* Append the claim under a key, unless it is invalid or its device was never a member. */
+static enum err load_one(struct node *n, const char *key, struct claims *list)
+{
+	char expected[CLAIMS_KEY_MAX];
+	struct bytes value;
+	struct claim c;
+	const enum err e = view_xattr(node_view(n), INODE_ROOT, bytes_text(key), &value);
+
+	if (e || !claims_decode(value, &c) || !node_knows(n, &c.device))
+		return e;
+	claims_key(&c, NULL, expected);
+	if (strcmp(key, expected) != 0)
+		return ERR_OK;
+	claims_key(&c, &c.forced_by, expected);
+	if (!view_xattr(node_view(n), INODE_ROOT, bytes_text(expected), &value)) {
+		struct rd r = rd_of(value);
+
+		c.is_forced = rd_u64(&r) == c.id && rd_u64(&r) == (uint64_t)c.since_ms;
+		rd_copy(&r, &c.forced_by, sizeof(c.forced_by));
+	}
+	struct claim *at = room_for_one(list->at, list->count, &list->room, sizeof(c));
+
+	if (!at)
+		return fail(ERR_NOMEM);
+	list->at = at;
+	at[list->count++] = c;
+	return ERR_OK;
+}
+
+static enum err mark_own(struct node *n, struct claims *list)
+{
+	struct node_member *members = malloc(MEMBERS_MAX * sizeof(*members));
+
+	if (!members)
+		return fail(ERR_NOMEM);
+	for (uint32_t k = node_members(n, members, MEMBERS_MAX); k-- > 0;)
+		for (uint32_t i = 0; members[k].self && i < list->count; i++)
+			list->at[i].is_mine = device_equal(&list->at[i].device, &members[k].device);
+	free(members);
+	return ERR_OK;
+}
+
+enum err claims_load(struct node *n, struct claims *list)
+{
+	char key[XATTR_NAME_MAX_BYTES + 1] = PREFIX;
+	struct bytes next;
+
+	for (list->count = 0;;) {
+		enum err e = view_xattr_next(node_view(n), INODE_ROOT, bytes_text(key), &next);
+
+		if (e == ERR_NODATA || (!e && !bytes_prefix(next, bytes_text(PREFIX))))
+			return list->count ? mark_own(n, list) : ERR_OK;
+		if (e)
+			return e;
+		(void)snprintf(key, sizeof(key), "%.*s", (int)next.len, (const char *)next.at);
+		e = load_one(n, key, list);
+		if (e)
+			return e;
+	}
+}
+
+void claims_fini(struct claims *list)
+{
+	free(list->at);
+}
+
+bool claims_counts(struct node *n, const struct claim *c)
+{
+	return !c->is_forced && node_role(n, &c->device) >= ROLE_WRITER;
+}
+
+bool claims_is_at(struct node *n, const struct claim *c, struct place at)
+{
+	struct shown a, b; /* directories that were created apart may be shown as one */
+
+	return bytes_equal(bytes_text(c->name), at.name) &&
+	       (inode_equal(c->dir, at.parent) ||
+		(!view_find(node_view(n), c->dir, &a) && !view_find(node_view(n), at.parent, &b) &&
+		 inode_equal(a.id, b.id)));
+}
+
+const struct claim *claims_find(struct node *n, const struct claims *list, struct place at)
+{
+	const struct claim *found = NULL;
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct claim *c = &list->at[i];
+
+		if (!claims_is_at(n, c, at) || !claims_counts(n, c))
+			continue;
+		if (c->is_mine && c->is_held)
+			return c;
+		if (!c->is_mine && (!found || c->is_held))
+			found = c;
+	}
+	return found;
+}
+
+bool claims_protect(struct node *n, struct place at)
+{
+	auto_claims list = {0};
+	const struct claim *c = claims_load(n, &list) ? NULL : claims_find(n, &list, at);
+
+	return c && !c->is_mine;
+}
+
+const struct claim *claims_rival(struct node *n, const struct claims *list, const struct claim *c)
+{
+	const struct place at = claims_place(c);
+	const struct claim *found = NULL;
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct claim *other = &list->at[i];
+
+		if (!claims_is_at(n, other, at) || !claims_counts(n, other) ||
+		    (device_equal(&other->device, &c->device) &&
+		     (other->id == c->id || other->is_command != c->is_command)))
+			continue;
+		if (other->is_held)
+			return other;
+		if (!found || other->id < found->id)
+			found = other;
+	}
+	return found;
+}
+
+uint16_t claims_free_slot(struct node *n, const struct claims *list)
+{
+	uint16_t slot = 0;
+
+	for (uint32_t i = 0; i < list->count; i++)
+		if (list->at[i].is_mine && list->at[i].slot == slot &&
+		    view_is_shown(node_view(n), list->at[i].dir))
+			slot++;
+	return slot;
+}
+
+bool claims_may_be_hidden(struct node *n)
+{
+	struct node_aside all[QUARANTINES_MAX];
+
+	for (uint32_t i = node_aside(n, all, QUARANTINES_MAX); i-- > 0;)
+		if (all[i].why == ASIDE_BRAKE || (!all[i].is_rejected && !all[i].is_retired &&
+						  node_role(n, &all[i].device) >= ROLE_WRITER))
+			return true;
+	return false;
+}
+
+bool claims_has_witness(struct node *n, const struct node_member *m)
+{
+	struct node_guard_peer guard;
+	struct node_counts counts;
+
+	node_counts(n, &counts);
+	if (counts.records_held || !node_settled(n) || node_checkpoint_is_behind(n) ||
+	    claims_may_be_hidden(n))
+		return false;
+	node_guard_peer(n, &m->device, &guard);
+	return m->self || (m->heard && !m->lacks && !guard.holds);
+}

@@ -1,0 +1,352 @@
+# SPDX-License-Identifier: MIT
+"""peerfs claim, release and claims, and the lock and swap files of editors."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import os
+import random
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+from devices import FULL, PATIENCE, Device, eventually, freeze, helper, pair, read, same, write
+from network import Machine, switch
+from released import Released020
+from watching import Follower
+
+PATIENT = ("--timeout", str(PATIENCE))
+INCREMENT = 'n=$(cat "$0") && echo $((n + 1)) >"$0"'
+
+
+def holders(device):
+    return sorted(c["name"] for c in device.json("claims")["claims"] if "forced_by" not in c)
+
+
+def is_writable(path):
+    return bool(os.stat(path).st_mode & 0o222)
+
+
+def start(device, *words, **options):
+    return subprocess.Popen([device.program, *words], env=device.environ, **options)
+
+
+def hold(device, name, script="echo; read _"):
+    """Start a command with a claim.  It ends when its input is closed."""
+    job = start(device, "claim", device.path(name), "--", "bash", "-c", script,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+    assert job.stdout.readline() == b"\n"
+    return job
+
+
+def pause(device):
+    device.run("pause")
+    eventually(lambda: not device.connected())
+
+
+@helper
+def with_file(make, **settings):
+    a, b = pair(make, **settings)
+    write(a.path("f"), b"0\n")
+    same(a, b)
+    return a, b
+
+
+@helper
+def three(make):
+    a, b = with_file(make)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: all(d.connected() == 2 for d in (a, b, c)))
+    same(a, b, c)
+    return a, b, c
+
+
+def claimed_file_is_read_only_elsewhere(make):
+    a, b = with_file(make)
+    f, other = b.path("f"), b.path("other")
+    write(other, b"x")
+    assert is_writable(f)
+    assert a.json("claim", a.path("f"), *PATIENT)["unconfirmed"] == []
+    eventually(lambda: not is_writable(f))
+    for act in (lambda: write(f, b"x"), lambda: os.truncate(f, 0), lambda: os.unlink(f),
+                lambda: os.rename(other, f), lambda: os.rename(f, other),
+                lambda: os.chmod(f, 0o644), lambda: os.setxattr(f, "user.x", b"x")):
+        pytest.raises(PermissionError, act)
+    assert os.getxattr(f, "user.peerfs.claim").split()[::2] == [b"other", b"alpha"]
+    assert os.getxattr(a.path("f"), "user.peerfs.claim").startswith(b"mine ")
+    assert "claimed by alpha" in b.run("why", f) and f"{f}: claimed by alpha" in b.run("claims")
+    for command in "claim", "release":
+        b.run(command, f, code=8)
+        assert "claimed by alpha" in b.error
+    a.run("claim", a.path("f"))
+    assert holders(a) == ["alpha"]
+
+    os.rename(a.path("f"), a.path("f~"))  # as an editor saves
+    eventually(lambda: not os.path.exists(f) and is_writable(b.path("f~")))
+    pytest.raises(PermissionError, write, f, b"x")
+    data = os.urandom(1 << 20)
+    with open(a.path("f"), "wb") as file:
+        a.run("release", a.path("f"), code=4)
+        assert "open for writing" in a.error
+        file.write(data)
+    eventually(lambda: not is_writable(f))
+    write(a.path("f"), data[::-1])
+    a.run("release", a.path("f"))
+    eventually(lambda: is_writable(f))
+    assert read(f) == data[::-1]
+    write(f, b"mine")
+
+
+def claim_survives_restarts_and_is_not_copied(make):
+    a, b = pair(make)
+    os.mkdir(a.path("d"))
+    write(a.path("d/f"), b"one")
+    a.run("claim", a.path("d/f"))
+    os.rename(a.path("d"), a.path("e"))
+    subprocess.check_call(["cp", "-a", a.path("e"), a.path("copy")])
+    eventually(lambda: read(b.path("copy/f")) == b"one")
+    b.run("daemon", "restart")
+    a.kill()
+    a.start()
+    for device in a, b:
+        assert [c["path"] for c in device.json("claims")["claims"]] == ["e/f"]
+        assert os.listxattr(device.dir) == os.listxattr(device.path("e")) == []
+    assert is_writable(b.path("copy/f")) and not is_writable(b.path("e/f"))
+    shutil.rmtree(a.path("e"))
+    a.run("restore", a.path("e"))
+    assert read(a.path("e/f")) == b"one" and holders(a) == []
+
+
+def forced_release_and_former_members(make):
+    a, b = with_file(make)
+    b.run("claim", b.path("f"))
+    eventually(lambda: [c["pending"] for c in a.json("claims")["claims"]] == [False])
+    with Follower(b, "events", "--json") as events:
+        events.wait("watching")
+        a.run("release", "--force", a.path("f"))
+        assert events.wait("claim")["text"] == "f: the claim of this device was released by alpha"
+    assert is_writable(a.path("f")) and "alpha has released" in b.run("status")
+    b.run("claim", b.path("f"))
+    eventually(lambda: not is_writable(a.path("f")))
+
+    pause(a)  # a late forced release must not end a newer claim
+    b.run("release", b.path("f"))
+    b.run("claim", b.path("f"))
+    a.run("release", "--force", a.path("f"))
+    a.run("resume")
+    eventually(lambda: not is_writable(a.path("f")))
+    a.run("revoke", "beta", "--yes")
+    assert holders(a) == [] and is_writable(a.path("f"))
+    write(a.path("f"), b"free")
+
+
+def one_of_two_simultaneous_claims_succeeds(make):
+    devices = with_file(make)
+    for _ in range(100 if FULL else 5):
+        codes = [p.wait(PATIENCE) for p in [start(d, "claim", d.path("f")) for d in devices]]
+        assert sorted(codes) == [0, 8]
+        winner = devices[codes.index(0)]
+        winner.run("release", winner.path("f"))
+        eventually(lambda: not any(map(holders, devices)))
+
+
+def claims_made_apart_meet(make):
+    """The directories are created apart too, and become one."""
+    a, b = pair(make)
+    pause(a)
+    for device, other in (a, b), (b, a):
+        os.mkdir(device.path("d"))
+        write(device.path("d/f"), device.name.encode())
+        device.run("claim", device.path("d/f"))
+        assert f"could not ask {other.name}" in device.error
+    with Follower(a, "events", "--json") as on_a, Follower(b, "events", "--json") as on_b:
+        on_a.wait("watching")
+        on_b.wait("watching")
+        a.run("resume")
+        assert on_a.wait("claim")["text"] == "d/f is also claimed by beta"
+        assert on_b.wait("claim")["text"] == "d/f is also claimed by alpha"
+    assert {data for _, data in same(a, b).values()} == {None, b"alpha", b"beta"}
+    assert is_writable(a.path("d/f"))
+    b.run("release", b.path("d/f"))
+    assert not is_writable(b.path("d/f"))
+    b.run("resolve", b.path("d/f"), "--keep", "mine", code=8)
+    assert "has claimed it" in b.error
+
+
+def claim_passes_through_a_helper(make):
+    a, b = with_file(make)
+    server = make("server")
+    server.run("join", a.invite("--role", "helper"))
+    eventually(lambda: a.connected() == b.connected() == 2)
+    pause(b)
+    a.run("claim", a.path("f"), "--timeout", "0.1", "--", "touch", a.path("ran"), code=7)
+    assert "no confirmation from beta" in a.error and not os.path.exists(a.path("ran"))
+    a.run("claim", a.path("f"), "--via", "server", "--", "sh", "-c", INCREMENT, a.path("f"))
+    assert a.json("claim", a.path("f"))["unconfirmed"] == ["beta"]
+    pause(a)
+    b.run("resume")
+    eventually(lambda: not is_writable(b.path("f")) and read(b.path("f")) == b"1\n")
+
+
+@pytest.mark.slow(5)
+def silence_and_quarantine_confirm_nothing(make):
+    a, b = with_file(make, brake="yes")
+    pid = b.pid()
+    freeze(pid)
+    a.run("claim", a.path("f"), "--timeout", "0.1", "--", "true", code=7)
+    assert holders(a) == []
+    a.run("claim", a.path("f"), "--via", "alpha", "--", "true")
+    os.kill(pid, signal.SIGCONT)
+    os.mkdir(b.path("many"))
+    for n in range(1050):
+        write(b.path("many", str(n)), b"x")
+    eventually(lambda: len(os.listdir(a.path("many"))) == 1050)
+    shutil.rmtree(a.path("many"))
+    eventually(lambda: b.status()["set_aside"])
+    b.run("claim", b.path("f"), "--", "true", code=4)
+    assert "quarantined" in b.error
+
+
+@pytest.mark.slow(2)
+def old_member_is_named(make):
+    a, old = make("alpha"), make("old", Released020)
+    a.create()
+    old.join(a.invite())
+    write(a.path("f"), b"one")
+    same(a, old)
+    answer = a.json("claim", a.path("f"), *PATIENT)
+    assert (answer["outdated"], answer["unconfirmed"]) == (["old"], [])
+    assert os.listxattr(old.dir) == []
+    write(old.path("f"), b"two")
+    eventually(lambda: read(a.path("f")) == b"two")
+
+
+def command_status_and_bad_input(make):
+    a = make("alpha")
+    a.create()
+    f = a.path("absent")
+    for script, code in ("exit 0", 0), ("exit 42", 42), ("kill $$", 143):
+        a.run("claim", f, "--", "sh", "-c", script, code=code)
+    assert a.run("claim", f, "--", "echo", "--json") == "--json\n"
+    write(a.path(".peerfsignore.local"), b"")
+    for words, code, text in [((f, "--", "/nonexistent"), 127, "cannot run"),
+                              ((f,), 10, "no such file"), ((a.dir,), 1, "only files"),
+                              ((a.path(".peerfsignore.local"),), 1, "ignored"),
+                              ((f, "true"), 2, "put -- before"), ((a.home,), 10, "not in a"),
+                              ((f, "--timeout", "soon"), 2, "invalid --timeout"),
+                              ((f, "--via", "nobody", "--", "true"), 10, "not a member")]:
+        a.run("claim", *words, code=code)
+        assert text in a.error, a.error
+    a.run("release", f, code=4)
+    assert a.run("claims") == "no files are claimed\n"
+    write(f, b"0")
+    jobs = [start(a, "claim", f, "--", "sh", "-c", INCREMENT, f) for _ in range(40)]
+    assert [job.wait(PATIENCE) for job in jobs] == [0] * 40 and read(f) == b"40\n"
+
+
+def claim_lasts_as_long_as_caller_or_command(make):
+    a, b = with_file(make)
+    job = hold(a, "f", 'for n in {3..9}; do eval "exec $n>&-"; done; echo; read _')
+    a.run("daemon", "restart")
+    job.kill()
+    job.wait(PATIENCE)
+    a.kill()
+    a.start()
+    for device in a, b:
+        device.run("claim", device.path("f"), "--timeout", "1", "--", "true", code=7)
+        assert "claimed by a command on alpha" in device.error
+    job.stdin.close()
+    b.run("claim", b.path("f"), *PATIENT, "--", "true")
+
+    job = hold(a, "f")  # as in a power failure
+    a.kill()
+    os.killpg(job.pid, signal.SIGKILL)
+    eventually(lambda: Device.ended(job.pid))
+    a.start()
+    b.run("claim", b.path("f"), *PATIENT, "--", "true")
+
+
+def claimed_increments_are_not_lost(make):
+    """The second counter is not claimed, and is replaced by a rename."""
+    devices = three(make)
+    rounds = 100 if FULL else 10
+    write(devices[0].path("g"), b"0")
+    same(*devices)
+    script = f'{INCREMENT} && expr $(cat "$1") + 1 >"$1.new" && mv "$1.new" "$1"'
+
+    def count(d):
+        for _ in range(rounds):
+            d.run("claim", d.path("f"), *PATIENT, "--", "sh", "-c", script, d.path("f"), d.path("g"))
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(count, devices))
+    assert [int(data) for _, data in same(*devices).values()] == [3 * rounds] * 2
+
+
+def changes_hides_swap_files(make):
+    a = make("alpha")
+    a.create()
+    for name in "notes.swp", ".notes.swp", ".~lock.a.odt#":
+        write(a.path(name), b"x")
+    eventually(lambda: len(a.json("changes")["changes"]) == 3 and not a.status()["files_unsealed"])
+    shown, hidden = a.run("changes").splitlines()
+    assert shown.endswith("/notes.swp") and hidden.startswith("not shown: 2 changes")
+
+
+@contextlib.contextmanager
+def partition(*pairs):
+    """Drop the packets between pairs of machines."""
+    routes = [*pairs, *((b, a) for a, b in pairs)]
+    for a, b in routes:
+        a.ip(f"route add blackhole {b.address}")
+    yield
+    for a, b in routes:
+        a.ip(f"route del blackhole {b.address}")
+
+
+@pytest.mark.slow(15)
+def commands_never_overlap_despite_partitions_and_kills(make):
+    lan, machines = switch(), [make(name, Machine) for name in ("a", "b", "c", "server")]
+    for n, machine in enumerate(machines):
+        machine.address = f"10.7.0.{n + 1}"
+        machine.plug(lan, machine.address)
+    *writers, server = machines
+    writers[0].create()
+    server.run("join", writers[0].invite("--role", "helper"))
+    for device in writers[1:]:
+        device.join(writers[0].invite())
+    eventually(lambda: all(d.connected() == 3 for d in machines))
+    seed = int(os.environ.get("SEED", random.randrange(1 << 32)))
+    print("SEED", seed)
+    chance, log = random.Random(seed), os.path.join(server.home, "turns")
+    script = 'echo $$ >>"$0"; sleep 0.05; echo $$ >>"$0"'
+
+    def begin():
+        return [start(d, "claim", d.path("f"), "--via", "server", *PATIENT, "--", "sh", "-c",
+                      script, log) for d in writers]
+
+    for fault in ["writers", "alone", "daemon", "caller"] * (15 if FULL else 1):
+        if fault == "writers":
+            with partition(*itertools.combinations(writers, 2)):
+                assert [job.wait(PATIENCE) for job in begin()] == [0] * 3
+            continue
+        victim = chance.choice(machines if fault == "daemon" else writers)
+        pid, size = victim.pid(), len(read(log))
+        jobs = begin()
+        eventually(lambda: len(read(log)) > size, pause=0.005)
+        if fault == "alone":
+            with partition(*((victim, other) for other in machines if other is not victim)):
+                victim.run("claim", victim.path("g"), "--via", "server", "--timeout", "0.1", "--",
+                           "true", code=7)
+        elif fault == "daemon":
+            victim.kill(pid)
+            victim.run(*(("daemon", "start") if victim is server else ("mount", "docs")))
+        else:
+            chance.choice(jobs).kill()
+        assert [job.wait(PATIENCE) for job in jobs].count(0) >= 2
+    eventually(lambda: not any(map(holders, writers)))
+    turns = read(log).split()
+    assert turns[::2] == turns[1::2]
