@@ -6,6 +6,7 @@
 #include "cli/families.h"
 #include "cli/files/git_resolve.h"
 #include "cli/files/list_changes.h"
+#include "cli/files/merge_conflicts.h"
 #include "cli/files/purge.h"
 #include "cli/files/undo.h"
 #include "cli/status/show.h"
@@ -13,8 +14,15 @@
 
 static enum exits run_conflicts(const struct call *call)
 {
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(false, "conflicts", NULL, &answer);
+
 	(void)call;
-	return request_and_print("conflicts", NULL, show_conflicts);
+	if (x)
+		return x;
+	merge_conflicts_annotate(answer);
+	request_print(answer, show_conflicts);
+	return EXIT_DONE;
 }
 
 static enum exits run_resolve(const struct call *call)
@@ -22,8 +30,15 @@ static enum exits run_resolve(const struct call *call)
 	const char *keep = command_value(call, "keep");
 	enum exits x;
 
+	if (command_flag(call, "merge"))
+		return keep || command_flag(call, "whole") || command_flag(call, "again")
+			       ? command_misuse(call->command, "--merge cannot be combined with "
+							       "--keep, --whole or --again")
+			       : merge_conflicts_run(call);
+	if (command_flag(call, "dry-run"))
+		return command_misuse(call->command, "--dry-run needs --merge");
 	if (!keep)
-		return command_misuse(call->command, "missing option --keep");
+		return command_misuse(call->command, "missing option --keep or --merge");
 	if (command_flag(call, "again") && !command_flag(call, "whole"))
 		return command_misuse(call->command, "--again needs --whole");
 	json_t *paths = json_array(), *answer;
@@ -105,6 +120,8 @@ static const struct command_option resolve_options[] = {
 	 "What to keep: one side, both under their present names, the version "
 	 "that both sides started from, the version of DEVICE, or the conflict "
 	 "copy NAME"},
+	{"merge", NULL, "Combine the edits of a text file, unless they overlap"},
+	{"dry-run", NULL, "Only show the result of --merge"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
 	{"whole", NULL, "Undo all of the other side's concurrent changes below the directory PATH"},
 	{"again", NULL, "Switch sides after an earlier --whole, and undo all changes since then"},
@@ -138,6 +155,7 @@ const struct command cmd_history_commands[] = {
 		.arguments = "PATH...",
 		.summary = "Resolve a conflict on every device",
 		.example = "peerfs resolve notes.txt --keep mine\n"
+			   "peerfs resolve notes --merge --all\n"
 			   "peerfs resolve vault --whole --keep theirs",
 		.options = resolve_options,
 		.accepts_bytes = true,

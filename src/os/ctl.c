@@ -10,6 +10,7 @@
  */
 #include "os/ctl.h"
 #include "base/bytes.h"
+#include "codec/base64.h"
 #include "os/fdio.h"
 #include "os/report.h"
 #include <fcntl.h>
@@ -248,6 +249,27 @@ enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters,
 
 	json_decref(m);
 	return e;
+}
+
+json_t *ctl_bytes(struct bytes data)
+{
+	const size_t size = data.len / 3 * 4 + 5;
+	char *text = malloc(size);
+
+	if (text)
+		base64_encode(data, text, size);
+	json_t *string = json_string(text);
+
+	free(text);
+	return string;
+}
+
+bool ctl_get_bytes(const json_t *string, struct wr *ret)
+{
+	const char *text = json_string_value(string);
+
+	return text && wr_span(ret, strlen(text) + 1) &&
+	       base64_decode(bytes_text(text), ret->at, ret->len, &ret->len);
 }
 
 enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass, json_t **ret)

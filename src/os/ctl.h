@@ -47,6 +47,10 @@ enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters,
 enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass,
 		 json_t **ret) MUST_USE;
 
+/* Convert bytes to a base64url string, and back into an empty buffer. */
+json_t *ctl_bytes(struct bytes data);
+bool ctl_get_bytes(const json_t *string, struct wr *ret);
+
 /* The daemon's side: a thread for each client, so that an answer may take its time. */
 struct ctl_server;
 struct ctl_ops {

@@ -25,6 +25,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_values \
 	tests/fuzz/fuzz_web \
 	tests/fuzz/fuzz_text \
+	tests/fuzz/fuzz_diff3 \
 	tests/fuzz/fuzz_adopt_log \
 	tests/fuzz/fuzz_presence \
 	tests/fuzz/fuzz_purge \
@@ -87,6 +88,7 @@ tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_SITE)
 tests_fuzz_fuzz_conf_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_ctl_SOURCES = tests/fuzz/fuzz_ctl.c $(FUZZ_SITE)
 tests_fuzz_fuzz_ctl_LDADD = $(FUZZ_MAIN_SLOWER) $(DAEMON_LIBS)
+tests_fuzz_fuzz_diff3_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_fuse_SOURCES = tests/fuzz/fuzz_fuse.c $(FUZZ_SITE)
 tests_fuzz_fuzz_fuse_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crew_start
 tests_fuzz_fuzz_fuse_LDADD = $(FUZZ_MAIN_SLOWER) $(FRONT_LIBS)

@@ -4,6 +4,8 @@ libcli_a_SOURCES += \
 	src/cli/files/claiming.c src/cli/files/claiming.h \
 	src/cli/files/file_bar.c src/cli/files/file_bar.h \
 	src/cli/files/gc.c src/cli/files/gc.h \
+	src/cli/files/merge_conflicts.c src/cli/files/merge_conflicts.h \
+	src/cli/files/merge_text.c src/cli/files/merge_text.h \
 	src/cli/files/git_resolve.c src/cli/files/git_resolve.h \
 	src/cli/files/ignore_apply.c src/cli/files/ignore_apply.h \
 	src/cli/files/list_changes.c src/cli/files/list_changes.h \

@@ -118,6 +118,11 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 		print_side(side_label(conflict, own_name, "one"), mount, conflict);
 	print_side(side_label(with, own_name, "other"), mount, with);
 	print_side("base", mount, json_object_get(conflict, "base"));
+	if (json_object_get(conflict, "mergeable"))
+		output_say("    %s: peerfs resolve %s --merge",
+			   field_flag(conflict, "mergeable") ? "It can be merged"
+							     : "If it is text, try",
+			   quote_path(mount, field_text(with, "path")));
 }
 
 /* Returns true if any folder has quarantined changes. */

@@ -654,6 +654,8 @@ static enum err add_conflict_versions(struct node *n, const struct past_dir *par
 		e = past_next_conflict_name(node_view(n), parent, name, buffer, &other.len);
 		if (e)
 			break;
+		if (memmem(other.at, other.len, RECALL_MERGING, strlen(RECALL_MERGING)))
+			continue;
 		e = past_versions(node_view(n), parent, other, &l);
 		for (uint32_t i = 0; !e && i < l.count; i++)
 			add_conflict_version(n, list, l.at[i], other);

@@ -14,6 +14,7 @@
 
 #define RECALL_PAGE 256 /* names looked at under one lock */
 #define RECALL_LISTED_MAX 10000 /* names told of a directory */
+#define RECALL_MERGING "~merging-" /* the device in the name of a merge's temporary file */
 /* The wait for a file that is being written to become a version. */
 #define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 

@@ -647,30 +647,23 @@ static bool is_saved(void *arg)
 	return !is_written;
 }
 
-/* List the sides in a file, and remove it.  The history then has it on every device, for as long as
- * the versions that it names. */
-static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret)
+enum err regain_save(struct host *h, const struct place *at, uint32_t mode, struct bytes data,
+		     struct inode_id *ret)
 {
-	const struct bytes name = bytes_text(SIDES_FILE);
-	struct event removal = {.kind = EV_UNLINK, .by_daemon = true, .name = {dir, name}};
-	struct event ev = {.kind = EV_MAKE,
-			   .by_daemon = true,
-			   .make = {.dir = dir, .name = name, .open = true, .write = true}};
+	struct event ev = {
+		.kind = EV_MAKE,
+		.by_daemon = true,
+		.make = {.dir = at->parent, .name = at->name, .open = true, .write = true}};
 
-	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
-	host_lock(h);
-	enum err e = node_sides_list(host_node(h), dir, ret);
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = mode};
+	enum err e = host_step(h, &ev);
 
-	host_unlock(h);
 	if (e)
 		return e;
-	(void)!host_step(h, &removal); /* a crash may have left one */
-	e = host_step(h, &ev);
-	if (e)
-		return e;
-	for (size_t off = 0; !e && off < ret->len; off += READ_BYTES)
+	*ret = ev.make.inode;
+	for (size_t off = 0; !e && off < data.len; off += READ_BYTES)
 		e = host_write(h, ev.make.inode,
-			       (struct bytes){ret->at + off, MIN(ret->len - off, READ_BYTES)},
+			       (struct bytes){data.at + off, MIN(data.len - off, READ_BYTES)},
 			       &(struct event){.kind = EV_WRITE,
 					       .write = {.file = ev.make.file, .off = off}});
 	const enum err released = host_release(h, ev.make.file, true);
@@ -681,6 +674,25 @@ static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret
 		       (struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
 		       is_saved, &(struct put_attempt){.host = h, .inode = ev.make.inode}))
 		e = fail(ERR_TIMEDOUT);
+	return e;
+}
+
+/* List the sides in a file, and remove it.  The history then has it on every device, for as long as
+ * the versions that it names. */
+static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret)
+{
+	const struct bytes name = bytes_text(SIDES_FILE);
+	struct event removal = {.kind = EV_UNLINK, .by_daemon = true, .name = {dir, name}};
+	struct inode_id saved;
+
+	host_lock(h);
+	enum err e = node_sides_list(host_node(h), dir, ret);
+
+	host_unlock(h);
+	if (e)
+		return e;
+	(void)!host_step(h, &removal); /* a crash may have left one */
+	e = regain_save(h, &(struct place){dir, name}, 0644, wr_view(ret), &saved);
 	const enum err removed = host_step(h, &removal);
 
 	return e ? e : removed;

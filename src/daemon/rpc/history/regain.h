@@ -21,6 +21,9 @@ enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) 
 /* Do that, and make the version the current one of an existing file. */
 enum err regain_put(struct host *h, const struct shown *file,
 		    const struct past_version *version) MUST_USE;
+/* Create a file, and wait until data is its version.  *ret is set as soon as the file exists. */
+enum err regain_save(struct host *h, const struct place *at, uint32_t mode, struct bytes data,
+		     struct inode_id *ret) MUST_USE;
 struct regain_choice {
 	struct inode_id dir;
 	const char *keep;

@@ -22,6 +22,7 @@
 #include "daemon/rpc/history/change_walk.h"
 #include "daemon/rpc/history/contend.h"
 #include "daemon/rpc/history/last_readable.h"
+#include "daemon/rpc/history/merge_method.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/members/depart.h"
@@ -186,6 +187,14 @@ static enum exits on_resolve(struct asked *a)
 static enum exits on_resolve_whole(struct asked *a)
 {
 	return resolve(a, true);
+}
+
+static enum exits on_merge(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	return path ? merge_method_run(a->d, path, a->parameters, &a->result, &a->say)
+		    : lacking(a, "path");
 }
 
 /* ---- history ---- */
@@ -909,6 +918,7 @@ static const struct {
 	{"restore_unreadable", on_restore_unreadable},
 	{"resolve", on_resolve},
 	{"resolve_whole", on_resolve_whole},
+	{"merge", on_merge},
 	{"poke", on_poke},
 	{"restart", on_restart},
 	{"role", on_role},
