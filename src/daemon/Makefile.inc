@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
-	src/daemon/folders.c src/daemon/folders.h \
+	src/daemon/folders_open.c src/daemon/folders.h \
 	src/daemon/folders_impl.h \
 	src/daemon/folders_mounts.c \
+	src/daemon/folders_say.c \
 	src/daemon/handover.c src/daemon/handover.h \
 	src/daemon/join_wait.c src/daemon/join_wait.h \
 	src/daemon/manager.c src/daemon/manager.h \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* folders_impl.h - what folders.c, folders_mounts.c and depart.c share */
+/* folders_impl.h - what folders_open.c, folders_mounts.c and depart.c share */
 #ifndef FOLDERS_IMPL_H
 #define FOLDERS_IMPL_H
 

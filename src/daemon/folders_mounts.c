@@ -2,7 +2,7 @@
 /*
  * folders_mounts.c - the mounts of folders: begun, ended, and left to the next daemon
  *
- * Part of folders.c (folders_impl.h).
+ * Part of folders.h (folders_impl.h).
  *
  * I2  f->mount is set and cleared under the loop's lock; whoever clears it stops the mount
  */

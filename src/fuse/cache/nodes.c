@@ -44,15 +44,6 @@ static uint64_t hash_by_name(const void *name)
 	return hash_xxh(nodes_name_bytes(n), n->parent);
 }
 
-struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid)
-{
-	struct knode *k = hashtable_chain(&t->by_nodeid, nodeid);
-
-	while (k && k->nodeid != nodeid)
-		k = k->by_nodeid.next;
-	return k;
-}
-
 struct knode *nodes_find(struct nodes *t, struct inode_id inode)
 {
 	struct knode *k = hashtable_chain(&t->by_inode, hash_inode(inode));

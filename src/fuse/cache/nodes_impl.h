@@ -92,7 +92,6 @@ static inline bool nodes_lookups_unknown(const struct knode *k)
 
 /* Under the lock. */
 struct knode *nodes_find(struct nodes *t, struct inode_id inode); /* not detached; NULL */
-struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid); /* NULL */
 /* One like that, with its id, which no other has; the root is there already.  NULL: no memory. */
 struct knode *nodes_put(struct nodes *t, const struct knode *is);
 /* The node of that id, made if nothing was kept of it.  NULL: no memory. */
@@ -103,6 +102,16 @@ enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct byte
 /* Twice the buckets when entries crowd; staying as it is costs speed only. */
 void nodes_grow(struct nodes *t);
 void nodes_free_unused(struct nodes *t, struct knode *k); /* if there is no reason to keep it */
+
+/* NULL: there is none. */
+static inline struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid)
+{
+	struct knode *k = hashtable_chain(&t->by_nodeid, nodeid);
+
+	while (k && k->nodeid != nodeid)
+		k = k->by_nodeid.next;
+	return k;
+}
 
 static inline struct bytes nodes_name_bytes(const struct kname *n)
 {

@@ -57,35 +57,6 @@ const struct log_inc *log_find(const struct log *l, uint64_t inc)
 	return log_inc_of(l, inc);
 }
 
-enum err log_inc_store(struct log *l, const struct log_inc *i)
-{
-	struct step_key k;
-	struct wr w = {0};
-
-	step_key_init(&k, TABLE_LOG);
-	step_key_u64(&k, i->inc);
-	wr_raw(&w, i->device.b, sizeof(i->device.b));
-	wr_u64(&w, i->nonce);
-	wr_u64(&w, i->follows.inc);
-	wr_u64(&w, i->follows.seq);
-	wr_u64(&w, i->trunk.inc);
-	wr_u64(&w, i->trunk.seq);
-	wr_u32(&w, i->depth);
-	wr_u64(&w, i->most_t);
-	wr_u64(&w, i->seq);
-	wr_u64(&w, i->applied);
-	wr_raw(&w, i->last.b, HASH_LEN);
-	wr_raw(&w, i->born.b, HASH_LEN);
-	vector_encode(&w, i->vec);
-	wr_u8(&w, i->borrowed);
-	wr_u8(&w, i->top == i->vec); /* as a rule */
-	if (i->top != i->vec)
-		vector_encode(&w, i->top);
-	enum err e = w.bad ? fail(ERR_NOMEM) : kv_put(l->kv, step_key_view(&k), wr_view(&w));
-	wr_fini(&w);
-	return e;
-}
-
 static enum err inc_add(struct log *l, const struct log_inc *new, struct log_inc **ret)
 {
 	if (l->incs_count >= LOG_INCARNATIONS_MAX)

@@ -462,14 +462,6 @@ bool log_stray(const struct log *l)
 	return l->stray;
 }
 
-void log_unsettle(struct log *l)
-{
-	if (l->rebuilding)
-		return;
-	l->stray = true;
-	(void)!view_note_stray(l->view); /* rows that cannot be written are not committed either */
-}
-
 /* Whether all that vec counts is accepted. */
 static bool within(const struct targets *all, const struct vector *vec)
 {

@@ -33,14 +33,6 @@ static bool tag_equal(struct bundle_tag a, struct bundle_tag b)
 
 /* ---- the forks known ---- */
 
-struct log_fork *log_fork_of(const struct log *l, uint64_t inc)
-{
-	for (uint32_t k = 0; k < l->forks_count; k++)
-		if (l->forks[k].at.inc == inc)
-			return &l->forks[k];
-	return NULL;
-}
-
 uint32_t log_forks(const struct log *l)
 {
 	return l->forks_count;
@@ -50,25 +42,6 @@ const struct log_fork *log_fork_at(const struct log *l, uint32_t k)
 {
 	assert(k < l->forks_count);
 	return &l->forks[k];
-}
-
-bool log_renamed(const struct log *l, struct where *in)
-{
-	const struct log_fork *f = log_fork_of(l, in->inc);
-
-	if (!f || !f->mine || in->seq <= f->at.seq)
-		return false;
-	*in = (struct where){f->mine, in->seq - f->at.seq};
-	return true;
-}
-
-uint64_t log_tip(const struct log *l, uint64_t inc)
-{
-	struct where in = {inc, UINT64_MAX};
-
-	while (log_renamed(l, &in))
-		;
-	return in.inc;
 }
 
 /* Whether the view stands at its branches: then its trunk has ended. */

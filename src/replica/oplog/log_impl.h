@@ -103,7 +103,6 @@ struct log {
 };
 
 /* log.c */
-enum err log_inc_store(struct log *l, const struct log_inc *i) MUST_USE; /* its row */
 /* Whether bundle a lies in the past of incarnation inc of the same device. */
 bool log_descends(const struct log *l, uint64_t inc, struct where a);
 /* Add a log whose bundles are all applied.  The vector gets references.  ERR_FULL, ERR_NOMEM. */
@@ -124,7 +123,6 @@ enum err log_base_begin_load(struct log *l, uint64_t number, const struct vector
  * after another, *k from 0; false: no more. */
 bool log_meant_next(const struct log *l, struct where in, uint32_t *k, struct where *ret);
 /* log_fork.c */
-struct log_fork *log_fork_of(const struct log *l, uint64_t inc); /* NULL: none is known */
 uint64_t log_fork_number(struct bundle_tag first); /* of the branch that begins with that bundle */
 struct log_placed { /* a bundle's head in terms of branches */
 	struct where in, follows;
@@ -199,6 +197,8 @@ enum err log_dots_load(struct log *l) MUST_USE;
 /* Return the index in l->incs at which an incarnation is, or would be inserted. */
 uint32_t log_incs_position(const struct log *l, uint64_t inc);
 struct log_inc *log_inc_of(const struct log *l, uint64_t inc); /* NULL: unknown */
+enum err log_inc_store(struct log *l, const struct log_inc *i) MUST_USE; /* its row */
+struct log_fork *log_fork_of(const struct log *l, uint64_t inc); /* NULL: none is known */
 /* Where in its device's line an incarnation stands that follows, or branches off, there. */
 uint32_t log_incs_depth(const struct log *l, const struct device_id *d, struct where after);
 void log_incs_look(struct log *l); /* count them, if there is news */

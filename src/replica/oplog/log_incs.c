@@ -336,3 +336,67 @@ enum err log_incs_end_replay(struct log *l)
 	l->stray |= was_misled;
 	return was_misled ? view_note_stray(l->view) : ERR_OK;
 }
+
+enum err log_inc_store(struct log *l, const struct log_inc *i)
+{
+	struct step_key k;
+	struct wr w = {0};
+
+	step_key_init(&k, TABLE_LOG);
+	step_key_u64(&k, i->inc);
+	wr_raw(&w, i->device.b, sizeof(i->device.b));
+	wr_u64(&w, i->nonce);
+	wr_u64(&w, i->follows.inc);
+	wr_u64(&w, i->follows.seq);
+	wr_u64(&w, i->trunk.inc);
+	wr_u64(&w, i->trunk.seq);
+	wr_u32(&w, i->depth);
+	wr_u64(&w, i->most_t);
+	wr_u64(&w, i->seq);
+	wr_u64(&w, i->applied);
+	wr_raw(&w, i->last.b, HASH_LEN);
+	wr_raw(&w, i->born.b, HASH_LEN);
+	vector_encode(&w, i->vec);
+	wr_u8(&w, i->borrowed);
+	wr_u8(&w, i->top == i->vec); /* as a rule */
+	if (i->top != i->vec)
+		vector_encode(&w, i->top);
+	enum err e = w.bad ? fail(ERR_NOMEM) : kv_put(l->kv, step_key_view(&k), wr_view(&w));
+	wr_fini(&w);
+	return e;
+}
+
+struct log_fork *log_fork_of(const struct log *l, uint64_t inc)
+{
+	for (uint32_t k = 0; k < l->forks_count; k++)
+		if (l->forks[k].at.inc == inc)
+			return &l->forks[k];
+	return NULL;
+}
+
+bool log_renamed(const struct log *l, struct where *in)
+{
+	const struct log_fork *f = log_fork_of(l, in->inc);
+
+	if (!f || !f->mine || in->seq <= f->at.seq)
+		return false;
+	*in = (struct where){f->mine, in->seq - f->at.seq};
+	return true;
+}
+
+uint64_t log_tip(const struct log *l, uint64_t inc)
+{
+	struct where in = {inc, UINT64_MAX};
+
+	while (log_renamed(l, &in))
+		;
+	return in.inc;
+}
+
+void log_unsettle(struct log *l)
+{
+	if (l->rebuilding)
+		return;
+	l->stray = true;
+	(void)!view_note_stray(l->view); /* rows that cannot be written are not committed either */
+}

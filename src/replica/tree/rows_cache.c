@@ -2,7 +2,7 @@
 /*
  * rows_cache.c - what the kv has said of the view's rows, kept for the next question
  *
- * Part of rows.c.  The rules ask for the same few rows again and again, as does the next record:
+ * Part of rows.h.  The rules ask for the same few rows again and again, as does the next record:
  * for one by its key, or for all of a family, which are the links of an inode, or what stands at a
  * name.  A family has one row or none as a rule, and is kept like a single one; so is whether there
  * are any rows of a kind of 'V', most of which a tree without conflicts has not.
@@ -263,4 +263,16 @@ void rows_check(struct view *v) /* I1 */
 		enum err e = kv_next_in(v->kv, BYTES_OF(kind), 2, false, &key, &value);
 		assert(v->kinds[k] == !e);
 	}
+}
+
+void rows_fail(struct view *v, enum err e)
+{
+	if (v->bad == ERR_OK)
+		v->bad = e;
+}
+
+void rows_wr(struct view *v, const struct wr *w)
+{
+	if (w->bad)
+		rows_fail(v, fail(ERR_NOMEM));
 }

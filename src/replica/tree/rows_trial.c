@@ -2,7 +2,7 @@
 /*
  * rows_trial.c - count the work of the view, end it at a limit, and take back what it had stored
  *
- * Part of rows.c.  What one record costs has no bound of its own: a move walks up a tree of any
+ * Part of rows.h.  What one record costs has no bound of its own: a move walks up a tree of any
  * depth, a name is compared with all its rivals.  So whatever loops pays as it goes, and a limit
  * stops it by the way that a failing disk does (v->bad).  While there is a limit, what each stored
  * row replaces is written down; rows are put back last first.

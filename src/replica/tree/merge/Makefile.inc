@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
-	src/replica/tree/merge/reg.c src/replica/tree/merge/reg.h \
+	src/replica/tree/merge/reg_apply.c src/replica/tree/merge/reg.h \
 	src/replica/tree/merge/reg_names.c \
 	src/replica/tree/merge/discards.c src/replica/tree/merge/discards.h \
+	src/replica/tree/merge/reg_order.c \
 	src/replica/tree/merge/saved_edits.c src/replica/tree/merge/saved_edits.h \
 	src/replica/tree/merge/orphans.c src/replica/tree/merge/orphans.h \
 	src/replica/tree/merge/revival.c src/replica/tree/merge/revival.h \

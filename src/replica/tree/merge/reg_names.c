@@ -2,7 +2,7 @@
 /*
  * reg_names.c - where the registers say that a file is
  *
- * Part of reg.c.  A name stands where its latest head puts it.  A pin is nobody's wish: it gives
+ * Part of reg.h.  A name stands where its latest head puts it.  A pin is nobody's wish: it gives
  * way to any head beside it.  A file that has no name by that is kept where a removal had not seen
  * an edit, or where what it stood beside was removed meanwhile, for each removal had counted on the
  * other file.  An edit that a discard record has seen keeps nothing (discards.c).

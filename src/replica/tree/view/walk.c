@@ -124,7 +124,7 @@ static uint64_t check_names(struct view *v, const struct inode_row *i)
 	return n;
 }
 
-/* I2 of reg.c, of one inode; how many rows it has. */
+/* I2 of reg_apply.c, of one inode; how many rows it has. */
 static uint64_t check_copies(struct view *v, const struct inode_row *i)
 {
 	for (uint32_t k = 0; k < i->heads_count && i->heads_count > 1; k++) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * folders.c - what the daemon does with whole folders
+ * folders_open.c - what the daemon does with whole folders
  *
  * A folder that is being created or joined has a file ".new-NAME" beside its store; the next start
  * removes a store that still has one, so that what did not come to an end leaves nothing behind.
@@ -23,7 +23,6 @@
 #include "store/storefs.h"
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,16 +32,6 @@
 #define REJOIN_SETTLE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
 #define KEEP_VERSIONS_DAYS 30
-
-enum exits folders_failed(struct folders_say *s, enum exits code, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(s->text, sizeof(s->text), format, args);
-	va_end(args);
-	return code;
-}
 
 /* ---- stores ---- */
 
@@ -840,18 +829,6 @@ enum exits folders_recover(struct daemon *d, const struct folders_recovery *how,
 }
 
 /* ---- invite ---- */
-
-enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s)
-{
-	struct unopened folder;
-
-	if (unopened_get(d->unopened, name, &folder))
-		return folders_failed(s, unopened_exit(&folder), "%s", folder.text);
-	return folders_failed(
-		s, EXIT_NO_SUCH,
-		"there is no folder \"%s\" on this device. To list the folders, run: peerfs status",
-		name);
-}
 
 /* A device without peers does not publish its changes.  A joiner would find nothing to catch up
  * with, and take the folder for empty until they arrive. */

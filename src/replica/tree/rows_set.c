@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * rows.c - keys, the write set, and vectors by their key
+ * rows_set.c - keys, the write set, and vectors by their key
  *
  * Reading merges the few rows written for the record in hand over those of the kv; with v->old set
  * it does not, and shows the state before that record.  Nothing reaches the kv before
@@ -17,9 +17,9 @@
  *	'V' 'y'				(empty)		to be made again
  *	'v' hash[16]			vector
  */
-#include "replica/tree/rows.h"
 #include "base/hash.h"
 #include "base/room.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 /* ---- keys ---- */
@@ -135,18 +135,6 @@ bool rows_key_place(const struct rkey *k, size_t skip, struct inode_id *parent, 
 }
 
 /* ---- the write set ---- */
-
-void rows_fail(struct view *v, enum err e)
-{
-	if (v->bad == ERR_OK)
-		v->bad = e;
-}
-
-void rows_wr(struct view *v, const struct wr *w)
-{
-	if (w->bad)
-		rows_fail(v, fail(ERR_NOMEM));
-}
 
 void *rows_grow(struct view *v, void *at, uint32_t count, uint32_t *room, size_t size)
 {
