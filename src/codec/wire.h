@@ -66,7 +66,7 @@ enum wire_type {
 	WIRE_KEEP_PROMISE = 35, /* the promise that the writer has signed for the helper */
 	/* Only with RULE_CHECKPOINTS; both use data: */
 	WIRE_CHECKPOINT = 40, /* codec/checkpoint_format.h */
-	WIRE_HISTORY = 41, /* replica/node_backfill.h */
+	WIRE_HISTORY = 41, /* replica/parts/load/node_backfill.h */
 	/* Only with FEATURE_HEADERS; both use names: */
 	WIRE_HEADER_ASK = 42, /* asks for the headers of blocks */
 	WIRE_HEADERS = 43, /* the answer: the last 32 bytes of each header, or zeros */

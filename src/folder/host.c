@@ -2,7 +2,7 @@
 /* host.c - the folder lock, and the simple requests that need no step */
 #include "folder/host_impl.h"
 #include "os/clock.h"
-#include "replica/node_plain.h"
+#include "replica/parts/fs/node_plain.h"
 #include "store/journal.h"
 #include <stdlib.h>
 

@@ -278,7 +278,7 @@ const char *host_stop_text(enum host_stop stop);
  * loop asks again after each host_tick() and when sooner() tells it to. */
 int host_timeout(struct host *h);
 void host_tick(struct host *h);
-/* Return the folder's time (replica/node_clock.h).  Call it without the lock. */
+/* Return the folder's time (replica/parts/time/node_clock.h).  Call it without the lock. */
 int64_t host_wall_ms(struct host *h);
 /* Look at the local clock, and ask members whose clocks were off for new readings. */
 void host_check_clocks(struct host *h);

@@ -4,7 +4,7 @@
 #include "folder/host_impl.h"
 #include "folder/outgoing.h"
 #include "os/rand.h"
-#include "replica/node_absent.h"
+#include "replica/parts/fs/node_absent.h"
 #include <limits.h>
 #include <stdlib.h>
 #include <time.h>

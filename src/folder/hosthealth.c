@@ -3,7 +3,7 @@
 #include "folder/admission.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
-#include "replica/node_open_files.h"
+#include "replica/parts/query/node_open_files.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */

@@ -12,7 +12,7 @@
 #include "codec/hlc.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
-#include "replica/node_clock.h"
+#include "replica/parts/time/node_clock.h"
 #include "replica/retention/history_gap.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/view/thin.h"

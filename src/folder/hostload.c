@@ -3,7 +3,7 @@
 #include "folder/hostload.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
-#include "replica/node_rescue.h"
+#include "replica/parts/load/node_rescue.h"
 
 static bool is_waiting_period(uint64_t period)
 {

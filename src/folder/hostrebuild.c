@@ -3,7 +3,7 @@
 #include "folder/hostrebuild.h"
 #include "folder/host_impl.h"
 #include "folder/hostio.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include "store/journal.h"
 
 /* Below both limits a rebuild takes some tens of milliseconds. */

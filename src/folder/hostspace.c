@@ -12,7 +12,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "os/watchers.h"
-#include "replica/node_cache.h"
+#include "replica/parts/keeping/node_cache.h"
 
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)

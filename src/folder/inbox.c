@@ -15,7 +15,7 @@
 #include "folder/arrivals.h"
 #include "folder/hostseed.h"
 #include "os/nets.h"
-#include "replica/node_cache.h"
+#include "replica/parts/keeping/node_cache.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <stdlib.h>

@@ -20,7 +20,7 @@
  */
 #include "folder/plain.h"
 #include "replica/content/extents.h"
-#include "replica/node_plain.h"
+#include "replica/parts/fs/node_plain.h"
 #include "replica/step/step.h"
 #include <pthread.h>
 

@@ -5,7 +5,8 @@
  * No peer ever fetches an ignored file, so chunking, hashing and encrypting it gains nothing.  A
  * file starts in the ordinary form, in blocks.  The write that takes it beyond PLAIN_MIN_BYTES
  * moves its contents into a plain file (store/plaindir.h), and a truncation to 0 bytes gives that
- * up again.  Names, sizes, times and open files stay in the replica (replica/node_plain.h).
+ * up again.  Names, sizes, times and open files stay in the replica
+ * (replica/parts/fs/node_plain.h).
  *
  * Only the host calls this module.  Call its functions without the node's lock, unless they say
  * otherwise.  Besides the errors of a step, they return those of store/plaindir.h.

@@ -28,7 +28,7 @@
 #include "fuse/answer.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "replica/node_absent.h"
+#include "replica/parts/fs/node_absent.h"
 #include "store/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>

@@ -2,8 +2,8 @@
 /* claims.c - see claims.h */
 #include "replica/claims.h"
 #include "base/room.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_guard.h"
+#include "replica/parts/accept/node_guard.h"
+#include "replica/parts/agree/node_checkpoint.h"
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -13,24 +13,23 @@
  * event on to one or more modules.
  */
 #include "replica/node_events.h"
-#include "replica/content/barrier.h"
 #include "replica/content/follow.h"
 #include "replica/content/waiting_drafts.h"
-#include "replica/node_backfill.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_floor_raise.h"
-#include "replica/node_git.h"
-#include "replica/node_guard.h"
-#include "replica/node_helpers.h"
 #include "replica/node_impl.h"
-#include "replica/node_import.h"
-#include "replica/node_lists.h"
-#include "replica/node_manifest.h"
 #include "replica/node_parts.h"
-#include "replica/node_purge_run.h"
-#include "replica/node_thin.h"
-#include "replica/node_tree.h"
+#include "replica/parts/accept/node_guard.h"
+#include "replica/parts/accept/node_publish.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/fs/node_git.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_lists.h"
+#include "replica/parts/keeping/node_helpers.h"
+#include "replica/parts/load/node_backfill.h"
+#include "replica/parts/load/node_floor_raise.h"
+#include "replica/parts/load/node_purge_run.h"
+#include "replica/parts/peers/node_import.h"
+#include "replica/parts/peers/node_rules.h"
+#include "replica/parts/replay/node_tree.h"
 #include <stdlib.h>
 
 /* Journal space in bytes. */
@@ -90,19 +89,12 @@ static enum err on_load(struct node *n, struct event *ev)
 static enum err on_cut(struct node *n, struct event *ev)
 {
 	(void)ev;
-	n->cut_all = true;
-	content_database_hurry(n->databases);
-	return content_cut_all(n->content, &n->step);
+	return node_publish_all(n);
 }
 
 static enum err on_invite(struct node *n, struct event *ev)
 {
 	return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
-}
-
-static enum err on_heads(struct node *n, struct event *ev)
-{
-	return roster_sync_on_heads(&n->roster_sync, &n->step, ev->peer, ev->message.bytes);
 }
 
 static enum err on_history(struct node *n, struct event *ev)
@@ -156,81 +148,29 @@ static enum err on_bundle_sealed(struct node *n, struct event *ev)
 	enum err e = outbox_sealed(n->outbox, &n->step, ev->bundle_sealed.err, raw);
 
 	free(ev->bundle_sealed.take_raw);
-	if (n->own_limited || log_stray(n->log))
+	if (node_accept_is_limited(n) || log_stray(n->log))
 		node_accept_look(n);
 	if (!e)
 		e = node_net_apply_waiting(n);
-	if (log_stray(n->log) && !n->unsettled)
+	if (log_stray(n->log) && node_settled(n))
 		node_accept_look(n);
 	return e;
 }
 
-/* Apply bundles that waited for the roster or a later step.  They may endorse quarantined ones.
- * They may also remove an open file, which the rest of the tick must know before it acknowledges
- * them. */
-static enum err apply_late(struct node *n)
-{
-	enum err e = node_net_apply_waiting(n);
-
-	node_accept_look(n);
-	return e ? e : content_removed(n->content, &n->step);
-}
-
 static enum err on_start(struct node *n, struct event *ev)
 {
-	enum err e = node_manifest_recover(n);
-
 	node_tree_track_changes(n);
-	if (!e)
-		e = content_database_start(n->databases, &n->step);
-	if (!e)
-		e = node_keep_begin(n);
-	if (!e)
-		e = node_cache_load(n);
-	if (!e)
-		e = node_thin_start(n);
+	const enum err e = part_start_all(n);
+
 	write_state_set_moved(&n->write, ev->start.moved);
 	node_dial_all(n);
-	return e ? e : node_begin(n);
+	return e ? e : node_net_begin(n);
 }
 
 static enum err on_tick(struct node *n, struct event *ev)
 {
-	reads_tick(n->reads, &n->step);
-	n->waiting_due |= brake_tick(n->brake, n->now);
-	enum err collected = node_lists_tick(n);
-	if (!collected)
-		collected = node_collect_tick(n, !ev->tick.full);
-	if (!collected)
-		collected = node_helpers_tick(n);
-	if (collected)
-		return collected;
-	if (ev->tick.full) {
-		barrier_disk_full(n->content);
-		return node_cache_tick(n);
-	}
-	outbox_tick(n->outbox, &n->step);
-	spread_tick(n->spread, &n->step);
-	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
-	if (!e && n->keys_due)
-		e = node_net_give_keys(n);
-	if (!e)
-		e = node_rules_tick(n);
-	if (!e)
-		e = node_cards_tick(n);
-	if (!e)
-		e = node_clock_sweep_history(n);
-	if (!e)
-		e = node_guard_tick(n);
-	if (!e)
-		e = node_keep_tick(n);
-	if (!e)
-		e = node_tidy_tick(n);
-	if (!e)
-		e = node_parts_tick(n);
-	if (!e)
-		e = appends_tick(&n->appends, n->content, &n->step);
-	return e ? e : content_tick(n->content, &n->step);
+	(void)ev;
+	return part_tick_all(n, node_parts_tick_order);
 }
 
 /* ---- journal space ---- */
@@ -278,8 +218,7 @@ static size_t bundle_sealed_room(const struct node *n, const struct event *ev)
 static size_t tick_room(const struct node *n, const struct event *ev)
 {
 	(void)ev;
-	return waiting_room(n) + node_parts_room(n) +
-	       (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
+	return waiting_room(n) + part_room_all(n);
 }
 
 static size_t sealed_room(const struct node *n, const struct event *ev)
@@ -377,7 +316,7 @@ static const struct event_type types[] = {
 	[EV_FEATURES] = {node_rules_on_features, .room = NEVER_WRITES},
 	[EV_DOWN] = {node_net_on_down, .room = NEVER_WRITES},
 	[EV_ROSTER] = {node_net_on_roster, .room = ROOM_ROSTER, .extra_room = roster_room},
-	[EV_HEADS] = {on_heads, .room = NEVER_WRITES},
+	[EV_HEADS] = {node_net_on_heads, .room = NEVER_WRITES},
 	[EV_CARDS] = {node_cards_on_message, .room = NEVER_WRITES},
 	/* node_room() has the one case in which a vector does write. */
 	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
@@ -470,7 +409,7 @@ size_t node_room(const struct node *n, const struct event *ev)
 	size_t room = type->room;
 	if (type->extra_room)
 		room += type->extra_room(n, ev);
-	if (n->cuts_due) /* any step that writes first commits the drafts that a crash left */
+	if (n->write.cuts_due) /* any step that writes first commits the drafts that a crash left */
 		room += ROOM_COMMIT;
 	return room;
 }

@@ -273,8 +273,8 @@ static void make_keep_promise(struct draft *d)
 	uint8_t signature[SIG_LEN];
 
 	assert(no_files);
-	if (keepers_is_helper(n->keep.keepers, &n->config.device.pub) && node_vector(n))
-		(void)!keepers_sign_for(n->keep.keepers, &n->config.device.pub, no_files, d->sender,
+	if (keepers_is_helper(n->keepers, &n->config.device.pub) && node_vector(n))
+		(void)!keepers_sign_for(n->keepers, &n->config.device.pub, no_files, d->sender,
 					&promise);
 	map_free(no_files);
 	ack_promise_get_signature(&promise, signature);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_floor.c - the journal entry of a floor */
-#include "replica/floor.h"
+#include "replica/parts/floor/floor.h"
 
 #define OFFSET (UINT64_C(1) << 40) /* of the entry */
 

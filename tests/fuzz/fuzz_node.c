@@ -15,7 +15,7 @@
  */
 #include "fake_suite.h"
 #include "hostile.h"
-#include "replica/node_cache.h"
+#include "replica/parts/keeping/node_cache.h"
 #include <assert.h>
 #include <stdlib.h>
 

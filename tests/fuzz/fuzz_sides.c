@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_sides.c - the listing of a directory's sides.  The input is XORed into a valid listing. */
 #include "pair.h"
-#include "replica/node_sides.h"
+#include "replica/parts/query/node_sides.h"
 
 static struct pair pair;
 static struct wr valid;

@@ -5,8 +5,8 @@
 
 #include "folder/host.h"
 #include "os/clock.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
 #include "versionsfix.h"
 
 #define FLOORFIX_NEVER (INT64_C(1) << 40) /* an age that no checkpoint has */

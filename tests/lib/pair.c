@@ -2,9 +2,9 @@
 /* pair.c - see pair.h */
 #include "pair.h"
 #include "base/burst.h"
-#include "replica/node_cache.h"
-#include "replica/node_floor_start.h"
 #include "replica/node_impl.h"
+#include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/replay/node_floor_start.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* pair_steps.c - see pair_steps.h */
 #include "pair_steps.h"
-#include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
-#include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_purge.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above */

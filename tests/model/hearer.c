@@ -4,7 +4,7 @@
 #include "fake_suite.h"
 #include "replay.h"
 #include "replica/node_impl.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include "replica/tree/view_impl.h"
 #include <stdlib.h>
 

@@ -8,8 +8,8 @@
  */
 #include "compacting.h"
 #include "base/hash.h"
-#include "replica/node_compact.h"
-#include "replica/node_floor.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/replay/node_compact.h"
 #include "simnode.h"
 
 #define ENTRY_HEAD 5

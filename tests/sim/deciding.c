@@ -2,7 +2,7 @@
 /* deciding.c - users who accept or reject mass changes: see deciding.h */
 #include "deciding.h"
 #include "needed.h"
-#include "replica/node_guard.h"
+#include "replica/parts/accept/node_guard.h"
 #include "simnode.h"
 
 #define ASIDE_LOOKED_AT 64

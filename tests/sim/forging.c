@@ -2,10 +2,10 @@
 /* forging.c - see forging.h */
 #include "forging.h"
 #include "checkpointing.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
 #include "replica/node_impl.h"
-#include "replica/node_purge.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/floor/node_purge.h"
 #include "simnet.h"
 
 #define SERIAL_LEAD_MAX 3 /* of a false report over the last true one */

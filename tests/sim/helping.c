@@ -139,7 +139,7 @@ static bool must_promise(struct simnode *member, const struct simnode *helper)
 	struct world *w = member->w;
 
 	if (w->p->nodes[helper->no].cache ||
-	    !keepers_is_helper(member->node->keep.keepers, &helper->config.device.pub))
+	    !keepers_is_helper(member->node->keepers, &helper->config.device.pub))
 		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (world_counts(w, n->no) && n->config.rules &&

@@ -4,8 +4,8 @@
  */
 #include "keeping.h"
 #include "helping.h"
-#include "replica/node_cache.h"
 #include "replica/node_impl.h"
+#include "replica/parts/keeping/node_cache.h"
 #include "world.h"
 
 #define KEEP_FREE (UINT64_C(64) << 20)

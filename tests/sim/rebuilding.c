@@ -3,7 +3,7 @@
 #include "rebuilding.h"
 #include "compacting.h"
 #include "replica/node_impl.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include "simio.h"
 
 /* Feed up to so many frames.  Returns ERR_AGAIN if more may follow. */

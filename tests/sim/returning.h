@@ -4,7 +4,7 @@
 #define RETURNING_H
 
 #include "oracle_impl.h"
-#include "replica/node_compact.h"
+#include "replica/parts/replay/node_compact.h"
 
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */

@@ -34,7 +34,7 @@ static bool is_unanimous(const struct clocks *c)
 
 enum err timing_step(struct simnode *n, struct event *ev)
 {
-	const struct clocks *c = &n->node->clock.clocks;
+	const struct clocks *c = node_clock_readings(n->node);
 	const int64_t expected_ms = c->own_ms + (int64_t)(ev->now_usec / 1000);
 	const bool unanimous = is_unanimous(c);
 
@@ -75,7 +75,7 @@ static bool hears(struct simnode *n, const struct simnode *other)
 {
 	const struct clocks_reading *r =
 		is_up(n) && is_up(other) && n->config.rules && other->config.rules
-			? clocks_find(&n->node->clock.clocks, &other->config.device.pub)
+			? clocks_find(node_clock_readings(n->node), &other->config.device.pub)
 			: NULL;
 	const struct peer *p = r && r->session ? spread_find(n->node->spread, r->session) : NULL;
 
@@ -90,7 +90,7 @@ static bool hears_all(struct simnode *n)
 
 	for (uint32_t k = 0; k < n->w->count; k++)
 		count += hears(n, &n->w->nodes[k]);
-	return count && count == n->node->clock.clocks.count;
+	return count && count == node_clock_readings(n->node)->count;
 }
 
 static void check_report(struct simnode *n, const struct simnode *about)

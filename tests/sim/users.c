@@ -9,8 +9,8 @@
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
-#include "replica/node_absent.h"
 #include "replica/node_impl.h"
+#include "replica/parts/fs/node_absent.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "tree.h"
@@ -163,7 +163,7 @@ static bool allowed(enum err e)
 static bool do_names(struct act *a, struct event *ev, const char *what)
 {
 	struct simnode *n = a->n;
-	const bool has_crash_drafts = n->node->cuts_due && content_works(n->node->content);
+	const bool has_crash_drafts = n->node->write.cuts_due && content_works(n->node->content);
 	enum err e = simnode_step(n, ev);
 
 	world_say(n->w, "node %u: %s /%s /%s: %s", n->no, what, a->path[0], a->path[1],
@@ -183,7 +183,7 @@ static bool do_names(struct act *a, struct event *ev, const char *what)
 	}
 	/* The first step after a rebuild also turns the drafts from before a crash into versions.
 	 */
-	if (!has_crash_drafts || n->node->cuts_due)
+	if (!has_crash_drafts || n->node->write.cuts_due)
 		check_rest(a, what);
 	return e == ERR_OK && !n->w->failed;
 }

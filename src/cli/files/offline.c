@@ -26,7 +26,7 @@
 #include "folder/open/hoststart.h"
 #include "folder/tour.h"
 #include "os/fdio.h"
-#include "replica/node_salvage.h"
+#include "replica/parts/query/node_salvage.h"
 #include "store/aside.h"
 #include "store/journal.h"
 #include <dirent.h>

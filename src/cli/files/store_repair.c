@@ -7,7 +7,7 @@
 #include "folder/open/hostrepair.h"
 #include "folder/open/hostsalvage.h"
 #include "os/fdio.h"
-#include "replica/node_salvage.h"
+#include "replica/parts/query/node_salvage.h"
 #include "store/aside.h"
 #include <fcntl.h>
 #include <sys/wait.h>

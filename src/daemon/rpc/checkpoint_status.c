@@ -4,11 +4,11 @@
 #include "base/hash.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/node_backfill.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
-#include "replica/node_rescue.h"
-#include "replica/node_rules.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/load/node_backfill.h"
+#include "replica/parts/load/node_rescue.h"
+#include "replica/parts/peers/node_rules.h"
 
 /*
  * Return true if a checkpoint was requested, but cannot begin because no member is connected. After

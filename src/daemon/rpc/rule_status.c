@@ -3,7 +3,7 @@
 #include "daemon/rpc/rule_status.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/node_rules.h"
+#include "replica/parts/peers/node_rules.h"
 
 /* The names are part of the JSON interface.  A rule of a later version is named by its bit. */
 static json_t *rule_names(uint32_t rules)

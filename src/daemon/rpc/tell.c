@@ -14,7 +14,7 @@
 #include "os/clock.h"
 #include "os/confine.h"
 #include "os/field.h"
-#include "replica/node_clock.h"
+#include "replica/parts/time/node_clock.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
 #include <stdlib.h>

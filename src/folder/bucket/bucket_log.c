@@ -16,8 +16,8 @@
  * full one.  There are therefore few small objects, and a byte is uploaded a logarithmic number of
  * times.  Merging reads the journal, not the bucket.
  *
- * The objects leave out what the journal's floor replaces (replica/floor.h), and have its
- * checkpoint and its history instead.  When the floor moves, the whole chain is uploaded again.
+ * The objects leave out what the journal's floor replaces (replica/parts/floor/floor.h), and have
+ * its checkpoint and its history instead.  When the floor moves, the whole chain is uploaded again.
  *
  * I1  only the durable part of the journal is uploaded
  * I2  an object is deleted only when the chain in the bucket has all its entries, or if it is
@@ -30,9 +30,9 @@
 #include "base/values.h"
 #include "folder/bucket/import.h"
 #include "folder/bucket/log_objects.h"
-#include "replica/node_compact.h"
-#include "replica/node_floor.h"
-#include "replica/node_import.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/peers/node_import.h"
+#include "replica/parts/replay/node_compact.h"
 #include <stdlib.h>
 
 #define FULL_BYTES (16u << 20) /* an object ends with the first frame that reaches this size */

@@ -9,10 +9,10 @@
 #include "codec/bucket_format.h"
 #include "folder/inbox.h"
 #include "os/clock.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
-#include "replica/node_import.h"
-#include "replica/node_rescue.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/load/node_rescue.h"
+#include "replica/parts/peers/node_import.h"
 
 #define BATCH_BYTES_MAX (WIRE_BYTES_MAX / 2)
 #define LOOK_MS 1000 /* the longest time between two ticks during a load */

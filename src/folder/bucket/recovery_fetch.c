@@ -13,7 +13,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
-#include "replica/admit.h"
+#include "replica/parts/peers/admit.h"
 #include <stdlib.h>
 
 struct recovery_fetch {

@@ -9,7 +9,7 @@
 #include "folder/host_impl.h"
 #include "os/fdio.h"
 #include "os/report.h"
-#include "replica/node_cards.h"
+#include "replica/parts/peers/node_cards.h"
 #include <fcntl.h>
 #include <stdlib.h>
 

@@ -12,7 +12,7 @@
 #include "folder/hostspace.h"
 #include "folder/jobs/hostplain.h"
 #include "os/clock.h"
-#include "replica/node_cache.h"
+#include "replica/parts/keeping/node_cache.h"
 #include <time.h>
 
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */

@@ -20,8 +20,8 @@
 #include "folder/jobs/hostjournal.h"
 #include "os/fdio.h"
 #include "os/paths.h"
-#include "replica/node_collect.h"
-#include "replica/node_purge.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_collect.h"
 #include "store/aside.h"
 #include <fcntl.h>
 

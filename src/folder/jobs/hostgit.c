@@ -2,12 +2,12 @@
 /*
  * hostgit.c - read git's packed-refs, indexes and lists of reftables for the replica
  *
- * Part of host.h.  The replica cannot read contents itself (replica/node_git.h).  A job of the pool
- * reads each version that it asks for.  The job never waits for the network: it starts a download,
- * and runs again when a block arrives or a peer connects.
+ * Part of host.h.  The replica cannot read contents itself (replica/parts/fs/node_git.h).  A job of
+ * the pool reads each version that it asks for.  The job never waits for the network: it starts a
+ * download, and runs again when a block arrives or a peer connects.
  */
 #include "folder/host_impl.h"
-#include "replica/node_git.h"
+#include "replica/parts/fs/node_git.h"
 #include "replica/tree/git/gitpacked.h"
 
 struct git {

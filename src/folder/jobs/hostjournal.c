@@ -2,16 +2,17 @@
 /*
  * hostjournal.c - decide when to compact the journal, and do it
  *
- * A compaction appends a snapshot (replica/node_compact.h), and then filters the frames before it
- * into segments, a few MiB at a time.  After each segment the journal file gives those frames up.
- * The folder lock is held for the snapshot and for one frame at a time, never for a write or a
- * sync.
+ * A compaction appends a snapshot (replica/parts/replay/node_compact.h), and then filters the
+ * frames before it into segments, a few MiB at a time.  After each segment the journal file gives
+ * those frames up. The folder lock is held for the snapshot and for one frame at a time, never for
+ * a write or a sync.
  *
  * A new segment absorbs the previous one if that is not larger, so a byte is rewritten a
  * logarithmic number of times until its segment is full.  Entries also die later, when blocks are
  * collected.  All segments are therefore examined whenever the journal has grown by about their
  * size.  A private replica has one segment, which is rewritten when as much has been appended.
- * After the floor has moved (replica/floor.h), every segment with a dead entry is rewritten.
+ * After the floor has moved (replica/parts/floor/floor.h), every segment with a dead entry is
+ * rewritten.
  *
  * I1  a segment is committed only after the index, and with it the journal up to the snapshot
  */
@@ -19,8 +20,8 @@
 #include "base/duration.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
-#include "replica/node_compact.h"
-#include "replica/node_floor.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/replay/node_compact.h"
 #include "store/aside.h"
 #include "store/journal.h"
 

@@ -17,7 +17,7 @@
 #include "folder/hostio.h"
 #include "folder/hostrebuild.h"
 #include "os/clock.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include "store/journal.h"
 
 #define SLICE_USEC 4000

@@ -12,8 +12,8 @@
 #include "folder/hostspace.h"
 #include "os/clock.h"
 #include "replica/content/content.h"
-#include "replica/node_clock.h"
-#include "replica/node_collect.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/time/node_clock.h"
 #include <limits.h>
 #include <malloc.h>
 

@@ -25,9 +25,9 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/watchers.h"
-#include "replica/node_floor.h"
-#include "replica/node_import.h"
-#include "replica/node_salvage.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/peers/node_import.h"
+#include "replica/parts/query/node_salvage.h"
 #include "store/aside.h"
 #include "store/suspect.h"
 

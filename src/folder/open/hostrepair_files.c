@@ -16,8 +16,8 @@
 #include "folder/open/hostrepair_files.h"
 #include "folder/host_impl.h"
 #include "folder/tour.h"
-#include "replica/node_plain.h"
-#include "replica/node_salvage_redo.h"
+#include "replica/parts/fs/node_plain.h"
+#include "replica/parts/query/node_salvage_redo.h"
 #include "replica/tree/query/gitdir.h"
 
 #define COPY_BYTES (256u << 10)

@@ -4,7 +4,8 @@
  *
  * Opening is recovery, always: rows up to the position that the index committed, then pieces and
  * journal frames behind it, then EV_START.  An index that cannot be used is made again from the
- * beginning of the journal, and from the checkpoint that is its floor (replica/floor.h).
+ * beginning of the journal, and from the checkpoint that is its floor
+ * (replica/parts/floor/floor.h).
  *
  * I1  where the store stands is noted when what begins anew there, if it was moved, is durable
  * I2  a power cut takes what was not synced, from its first loss on: the journal ends before the
@@ -28,7 +29,7 @@
 #include "os/rand.h"
 #include "replica/content/content.h"
 #include "replica/db/schema.h"
-#include "replica/node_floor_start.h"
+#include "replica/parts/replay/node_floor_start.h"
 #include "store/aside.h"
 #include "store/journal.h"
 #include <dirent.h>

@@ -9,7 +9,7 @@
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
-#include "replica/node_absent.h"
+#include "replica/parts/fs/node_absent.h"
 
 /* ---- life cycle ---- */
 

@@ -13,7 +13,7 @@
  *     purged ones.
  */
 #include "store/remote/takeover.h"
-#include "replica/node_purge.h"
+#include "replica/parts/floor/node_purge.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <semaphore.h>

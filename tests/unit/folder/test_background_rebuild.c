@@ -7,7 +7,8 @@
 #include "folder/jobs/hostjournal.h"
 #include "hostfix.h"
 #include "replica/node_impl.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/accept/node_accept_impl.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -40,7 +41,7 @@ static void demand_rebuild(void)
 {
 	host_lock(host);
 	log_unsettle(host->node->log);
-	host->node->unsettled = true;
+	host->node->accept->unsettled = true;
 	host_unlock(host);
 	assert_int_equal(host_step(host, &(struct event){.kind = EV_TICK}), ERR_OK);
 }

@@ -12,7 +12,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "replica/node_collect.h"
+#include "replica/parts/gc/node_collect.h"
 #include "store/remote/sweep.h"
 #include <fcntl.h>
 #include <glob.h>

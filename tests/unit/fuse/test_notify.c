@@ -4,7 +4,8 @@
 #include "fuse/cache/notify.h"
 #include "os/rand.h"
 #include "replica/node_impl.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/accept/node_accept_impl.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include <ftw.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -158,7 +159,7 @@ static void rebuild(struct node *node)
 	struct actions actions = {0};
 	uint64_t cut;
 
-	node->unsettled = true;
+	node->accept->unsettled = true;
 	assert_int_equal(node_rebuild_begin(node), ERR_OK);
 	assert_int_equal(files_journal_walk(host_files(host), 0, feed_frame, node, &cut), ERR_OK);
 	assert_int_equal(node_rebuild_swap(node, &actions), ERR_OK);

@@ -2,8 +2,8 @@
 /* test_admit.c - who is let in, who is not, and what those may do who only read */
 #include "fake_suite.h"
 #include "pair.h"
-#include "replica/admit.h"
 #include "replica/db/schema.h"
+#include "replica/parts/peers/admit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
 /* test_alerts.c - alerts about mass changes, decisions on them, and members with other settings */
 #include "brakefix.h"
 #include "pair_steps.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
-#include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/parts/accept/node_guard.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
 #include "replica/tree/query/past.h"
 
 #define SECOND (UINT64_C(1000) * 1000)

@@ -2,12 +2,12 @@
 /* test_backfill.c - a restored device gets the rows that protect blocks which only it has */
 #include "base/duration.h"
 #include "pair_steps.h"
-#include "replica/node_backfill.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/load/node_backfill.h"
 #include "replica/tree/notes.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_checkpoint.c - checkpoints are made, verified by every member, adopted and loaded */
 #include "pair.h"
-#include "replica/node_base.h"
-#include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
+#include "replica/parts/agree/node_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "codec/features.h"
 #include "codec/hlc.h"
 #include "pair.h"
-#include "replica/node_clock.h"
+#include "replica/parts/time/node_clock.h"
 #include "replica/tree/query/past.h"
 #include <setjmp.h>
 #include <stdarg.h>

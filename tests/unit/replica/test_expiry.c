@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_expiry.c - the expiry clock follows real time, and no jump */
-#include "replica/expiry.h"
+#include "replica/parts/time/expiry.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -2,11 +2,11 @@
 /* test_floor.c - when the logs are truncated, and what a new index has afterwards */
 #include "base/duration.h"
 #include "pair_steps.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/gc/node_collect.h"
 #include "versionsfix.h"
 #include <setjmp.h>
 #include <stdarg.h>

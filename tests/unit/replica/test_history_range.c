@@ -2,11 +2,11 @@
 /* test_history_range.c - a member never reports less history than it has */
 #include "base/duration.h"
 #include "pair_steps.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_history_range.h"
 #include "replica/node_impl.h"
-#include "replica/node_purge.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_history_range.h"
 #include "replica/retention/history_gap.h"
 #include "replica/retention/purge_plan.h"
 #include <setjmp.h>

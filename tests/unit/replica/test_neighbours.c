@@ -2,7 +2,7 @@
 /* test_neighbours.c - a large folder has few sessions, stays connected, and can read everything */
 #include "crowd.h"
 #include "fake_suite.h"
-#include "replica/neighbours.h"
+#include "replica/parts/keeping/neighbours.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -3,15 +3,15 @@
 #include "codec/features.h"
 #include "codec/hlc.h"
 #include "pair_steps.h"
-#include "replica/node_base.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_floor.h"
-#include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
-#include "replica/node_import.h"
-#include "replica/node_purge.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/agree/node_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/load/node_floor_raise_impl.h"
+#include "replica/parts/peers/node_import.h"
 #include "replica/tree/history/history_rows.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -745,7 +745,7 @@ static void test_a_rebuild_during_the_erasure_spares_an_edited_version(void **st
 
 static bool has_exported_secret(const struct side *s)
 {
-	const struct snapshot_cursor *at = &s->node->floor->export.history;
+	const struct snapshot_cursor *at = &s->node->floor_raise->export.history;
 
 	return at->key_len > HISTORY_KEY_HEAD + INODE_ID_LEN && at->key[0] == TABLE_HISTORY &&
 	       at->key[1] == ROW_VERSION &&

@@ -5,10 +5,10 @@
  * The admin A revokes B.  C has applied a file of B that A had not seen, so C must rebuild.
  */
 #include "pair.h"
-#include "replica/node_base.h"
-#include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
-#include "replica/node_rebuild.h"
+#include "replica/parts/agree/node_base.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/replay/node_rebuild.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* test_unpublished.c - records that are still unpublished when their author loads a checkpoint */
 #include "pair_steps.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/accept/node_accept_impl.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_floor.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -397,7 +398,7 @@ static void leave_out_a_bundle(bool finds_fork)
 	checkpoint();
 	pair_disconnect(&p, session);
 	/* The rate limit leaves time for other steps between two rebuilds. */
-	author->node->rebuilt_usec[0] = author->node->rebuilt_usec[1] =
+	author->node->accept->rebuilt_usec[0] = author->node->accept->rebuilt_usec[1] =
 		p.now + (NODE_REBUILD_BURST - 1) * NODE_REBUILD_USEC;
 	pair_connect(&p.a, author);
 	pair_steps_pass(&p, 60);

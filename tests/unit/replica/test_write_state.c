@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_write_state.c - the phases in which a device may write, and the transitions between them */
-#include "replica/write_state.h"
+#include "replica/parts/core/write_state.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -5,8 +5,8 @@
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/node_copies.h"
-#include "replica/node_salvage.h"
+#include "replica/parts/keeping/node_copies.h"
+#include "replica/parts/query/node_salvage.h"
 
 struct surveying {
 	struct host *h;

@@ -12,7 +12,8 @@
 struct survey_sum {
 	uint64_t files, bytes;
 };
-/* Where the files are that no other keeper has confirmed; see replica/node_copies.h. */
+/* Where the files are that no other keeper has confirmed; see replica/parts/keeping/node_copies.h.
+ */
 enum survey_unkept {
 	UNKEPT_THIS_DEVICE_ONLY, /* here, and no other copy is known */
 	UNKEPT_ALSO_ELSEWHERE, /* here and on another member */

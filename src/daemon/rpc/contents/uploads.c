@@ -13,7 +13,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "replica/node_copies.h"
+#include "replica/parts/keeping/node_copies.h"
 #include <stdlib.h>
 
 #define NAMED_MAX 10

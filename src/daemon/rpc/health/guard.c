@@ -6,7 +6,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/tell.h"
 #include "os/field.h"
-#include "replica/node_guard.h"
+#include "replica/parts/accept/node_guard.h"
 #include <stdlib.h>
 
 #define WORD_MAX (4 * MEMBER_NAME_MAX + 16)

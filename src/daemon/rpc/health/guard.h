@@ -2,8 +2,9 @@
 /*
  * guard.h - alerts and held changes in the answers of the control socket
  *
- * The replica makes all decisions (replica/node_guard.h).  This module steps it and turns its
- * results into JSON.  peerfs-json(5) describes the keys.  Call these without the folder lock.
+ * The replica makes all decisions (replica/parts/accept/node_guard.h).  This module steps it and
+ * turns its results into JSON.  peerfs-json(5) describes the keys.  Call these without the folder
+ * lock.
  */
 #ifndef GUARD_H
 #define GUARD_H

@@ -9,8 +9,8 @@
 #include "folder/jobs/hosterase.h"
 #include "os/field.h"
 #include "os/watchers.h"
-#include "replica/node_open_files.h"
-#include "replica/node_purge.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/query/node_open_files.h"
 #include "store/aside.h"
 
 static void put_error(json_t *object, const char *key, enum err e)

@@ -11,7 +11,7 @@
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
 #include "os/field.h"
-#include "replica/node_git.h"
+#include "replica/parts/fs/node_git.h"
 #include "replica/tree/git/gitpacked.h"
 #include "replica/tree/names.h"
 

@@ -18,7 +18,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
-#include "replica/node_sides.h"
+#include "replica/parts/query/node_sides.h"
 #include "replica/tree/write/recreate.h"
 #include <fcntl.h>
 #include <poll.h>

@@ -3,7 +3,7 @@
 #include "daemon/rpc/members/held_files.h"
 #include "base/map.h"
 #include "daemon/rpc/tell.h"
-#include "replica/node_guard.h"
+#include "replica/parts/accept/node_guard.h"
 
 enum effect { EFFECT_CREATED, EFFECT_CHANGED, EFFECT_REMOVED, EFFECTS };
 

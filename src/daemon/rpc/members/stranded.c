@@ -5,7 +5,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "replica/node_copies.h"
+#include "replica/parts/keeping/node_copies.h"
 
 struct count {
 	struct host *host;

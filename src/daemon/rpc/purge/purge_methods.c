@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * purge_methods.c - see purge_methods.h.  replica/node_purge.c has the design.
+ * purge_methods.c - see purge_methods.h.  replica/parts/floor/node_purge.c has the design.
  *
  * History that has expired, or was dropped or thinned, stays in the unused bytes of the stores'
  * files.  No plan finds these remains, but every purge overwrites them.  A path without history is
@@ -20,10 +20,10 @@
 #include "folder/bucket/hostbucket.h"
 #include "folder/jobs/hosterase.h"
 #include "os/field.h"
-#include "replica/node_backfill.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_history_range.h"
-#include "replica/node_purge.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_history_range.h"
+#include "replica/parts/load/node_backfill.h"
 #include "replica/retention/purge_plan.h"
 #include "replica/tree/view/thin.h"
 #include <inttypes.h>

@@ -8,9 +8,9 @@
 #include "folder/jobs/hosterase.h"
 #include "os/field.h"
 #include "os/paths.h"
-#include "replica/node_checkpoint.h"
-#include "replica/node_collect.h"
-#include "replica/node_purge.h"
+#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/tree/query/past.h"
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/node_downloads.h"
+#include "replica/parts/keeping/node_downloads.h"
 
 #define DOWNLOADS_LISTED 10
 

@@ -4,7 +4,7 @@
 #include "members.h"
 #include "replica/members/seats.h"
 #include "replica/node_impl.h"
-#include "replica/node_rules.h"
+#include "replica/parts/peers/node_rules.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -330,7 +330,7 @@ static void test_joins_and_retirements(void **state)
 	come_and_go(&p, cycles);
 	print_message("%u cycles made %u records\n", cycles, members_records(&p.a));
 	assert_in_range(members_records(&p.a), cycles, 7 * cycles + 10);
-	assert_false(roster_key(p.b.node->roster, p.a.node->epoch, key));
+	assert_false(roster_key(p.b.node->roster, node_roster_epoch(p.a.node), key));
 	join_anew(&p, ROLE_WRITER, MEMBERS_NEW);
 	(void)members_settle(&p);
 	assert_int_equal(pair_entries(&p.b), 10);
@@ -404,10 +404,11 @@ static void test_false_link_misleads_no_joiner(void **state)
 	members_init(&p, MEMBERS_NEW);
 	come_and_go(&p, 10);
 	struct side *stolen = members_add(&p.a, "stolen", ROLE_ADMIN, MEMBERS_NEW);
-	struct members_flood link = {.author = stolen,
-				     .record = {.kind = MEMBER_KEYS, .epoch = p.a.node->epoch},
-				     .parent = members_last_record(&p.a),
-				     .count = 1};
+	struct members_flood link = {
+		.author = stolen,
+		.record = {.kind = MEMBER_KEYS, .epoch = node_roster_epoch(p.a.node)},
+		.parent = members_last_record(&p.a),
+		.count = 1};
 
 	make_false_link(stolen, &link.record, &box);
 	members_flood(&p.a, &link);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_rules.c - statements about tree rules: when a rule is active, and who is refused */
 #include "pair.h"
-#include "replica/node_rules.h"
+#include "replica/parts/peers/node_rules.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

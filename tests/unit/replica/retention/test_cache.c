@@ -2,6 +2,7 @@
 /* test_cache.c - the limits of the cache, streamed reads, and what an eviction must spare */
 #include "brakefix.h"
 #include "replica/node_impl.h"
+#include "replica/parts/keeping/keeping_impl.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/tree/history/history.h"
 
@@ -54,7 +55,7 @@ static void configure(struct side *s, uint64_t size, uint64_t available)
 /* Let three seconds pass, and measure B's store whenever its replica asks. */
 static void rest(struct pair *p)
 {
-	const struct cache_policy *policy = &p->b.node->cache.limits.policy;
+	const struct cache_policy *policy = &p->b.node->cache->limits.policy;
 
 	for (int k = 0; k < 6; k++) {
 		pair_run(p);
@@ -480,7 +481,7 @@ static uint64_t evict_one(struct pair *p)
 	const uint64_t before = view_work(p->b.node->view);
 
 	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
-	while (evict_is_busy(p->b.node->keep.evict))
+	while (evict_is_busy(p->b.node->evict))
 		assert_int_equal(pair_step(&p->b, &(struct event){.kind = EV_TICK}), ERR_OK);
 	return view_work(p->b.node->view) - before;
 }

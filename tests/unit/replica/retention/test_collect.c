@@ -4,8 +4,8 @@
 
 #include "base/duration.h"
 #include "brakefix.h"
-#include "replica/node_collect.h"
 #include "replica/node_impl.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/retention/history_gap.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/view/alerts.h"

@@ -148,7 +148,7 @@ static void publish_unchecked(struct team *t, struct side *by, bool garbled)
 	struct map *none = map_new();
 	struct ack_promise promise;
 
-	OK(keepers_sign_for(by->node->keep.keepers, &t->helper->config.device.pub, none,
+	OK(keepers_sign_for(by->node->keepers, &t->helper->config.device.pub, none,
 			    &by->config.device, &promise));
 	promise.bundles.b[0] ^= garbled;
 	stable_promise(t->helper->node->stable, &(struct step){.now = t->pair.now}, &promise);
@@ -248,7 +248,7 @@ static void test_a_former_keeper_evicts_nothing_that_it_had(void **state)
 		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
 	for (int starts = 0; starts < 2; starts++) {
 		meet(&t, t.a, t.helper);
-		assert_int_equal(keepers_current(t.helper->node->keep.keepers, true), 1);
+		assert_int_equal(keepers_current(t.helper->node->keepers, true), 1);
 		OK(pair_step(t.helper, &small));
 		rest(&t);
 		assert_true(has_all_blocks_of(t.helper, t.a));

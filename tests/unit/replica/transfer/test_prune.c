@@ -8,7 +8,7 @@
 #include "brakefix.h"
 #include "codec/features.h"
 #include "replica/node_impl.h"
-#include "replica/node_lists.h"
+#include "replica/parts/gc/node_lists.h"
 
 #define CHUNKS 40 /* enough for a manifest with nodes */
 #define JUNK 20

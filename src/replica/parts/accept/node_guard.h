@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * node_guard.h - the replica's side of mass changes: alerts, decisions, and who holds what
+ *
+ * tree/alerts finds mass changes, tree/revert undoes them, and oplog/brake holds them back.  This
+ * module connects them with the roster and the acknowledgements, because the devices of one folder
+ * can have different settings:
+ *
+ * - A decision about an alert is a record in the log (codec/decision.h).  A device that holds the
+ *   change cannot apply that record.  If there may be such a device, the decision comes with a
+ *   *release*: a MEMBER_ACCEPT that lets the author's bundles through.  A mark in its vector says
+ *   that it dismisses no alert.
+ * - Any other MEMBER_ACCEPT comes from a device that held the change.  It dismisses the alert.
+ * - A MEMBER_REJECT quarantines the change, and the alert goes with the rebuild.  If another member
+ *   has built on the change, it is applied after all, and raises an alert on the holders too.
+ * - The first release holds the records that undo a mass rewrite.  Every other writer that finds
+ *   them harmless releases them.
+ *
+ * tree/alert_rows.h has the query for collectors, alert_rows_protects().
+ */
+#ifndef NODE_GUARD_H
+#define NODE_GUARD_H
+
+#include "replica/oplog/log.h"
+#include "replica/parts/core/part.h"
+#include "replica/tree/undo/revert.h"
+
+struct tree_state;
+
+/* What is known about another member and the changes of this device. */
+struct node_guard_peer {
+	bool holds; /* it has received changes and does not apply them */
+	struct device_id cause; /* the author of the change that needs a decision there */
+	bool unconfirmed; /* it has not yet said that it applied our latest mass change */
+};
+void node_guard_peer(struct node *n, const struct device_id *member, struct node_guard_peer *ret);
+
+/* Find where the k-th bundle that is stored but not applied is in the journal.  Or ERR_NOENT. */
+enum err node_guard_unapplied(struct node *n, uint32_t k, struct arrival *ret) MUST_USE;
+
+/* ---- for the other parts of the node ---- */
+
+/* Apply the roster's acceptances to the alerts.  Call this after each frame of a replay. */
+enum err node_guard_review(struct tree_state *tree) MUST_USE;
+enum err node_guard_on_decide(struct node *n, struct event *ev) MUST_USE; /* EV_DECIDE */
+
+/* Let a new tree find mass changes. */
+void node_guard_watch(struct tree_state *tree);
+/* Take over the state of a rebuilt tree's alerts. */
+void node_guard_take_over(struct tree_state *live, const struct tree_state *rebuilt);
+
+extern const struct part node_guard_part;
+
+#endif

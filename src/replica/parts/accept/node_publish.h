@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* node_publish.h - when the records of this device become bundles */
+#ifndef NODE_PUBLISH_H
+#define NODE_PUBLISH_H
+
+#include "replica/parts/core/part.h"
+
+/* Publish all records without waiting for acknowledgements. */
+void node_publish_hurry(struct node *n);
+/* Do the same, and commit all drafts. */
+enum err node_publish_all(struct node *n) MUST_USE;
+
+extern const struct part node_publish_part;
+
+#endif

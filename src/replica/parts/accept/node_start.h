@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* node_start.h - choice of incarnation and writer id */
+#ifndef NODE_START_H
+#define NODE_START_H
+
+#include "replica/parts/core/part.h"
+
+struct tree_state;
+
+enum err node_replay_inc(struct tree_state *tree, struct bytes body) MUST_USE; /* J_INC */
+enum err node_replay_life(struct tree_state *tree, struct bytes body) MUST_USE; /* J_LIFE */
+enum err node_begin_write(struct node *n) MUST_USE; /* before something is written */
+enum err node_begin(struct node *n) MUST_USE; /* once there are keys: an incarnation, and works */
+enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then */
+/* A member has so many bundles of the current incarnation: if that is more than this device, a new
+ * one is due; node_accept_told() begins it. */
+bool node_accept_outlived(const struct node *n, uint64_t seq);
+enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
+
+extern const struct part node_start_part;
+
+#endif

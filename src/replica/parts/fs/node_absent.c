@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_absent.c - files whose visible version is not on this device
+ *
+ * A device knows of a new version before it has its contents.  If it cannot get them, a user may
+ * still save over the file from an editor that holds the previous version.  The records of that
+ * save have seen the new version, so the merge rules would find no conflict, although nobody here
+ * has seen the edit.  This module preserves such an unread version with ordinary records:
+ *
+ *  - Before a rename or an editor's removal takes the file's name, the file is linked under a
+ *    conflict name.
+ *  - A version that overwrites the whole file does not name the unread one as its base.  That one
+ *    stays a head of the register, and is shown as a conflict copy.
+ *
+ * The decision depends on what this device stores and who is connected.  Only its records travel.
+ */
+#include "replica/parts/fs/node_absent.h"
+#include "replica/content/reads.h"
+#include "replica/parts/core/core.h"
+#include "replica/retention/working_set.h"
+#include "replica/transfer/relay.h"
+#include "replica/tree/query/gitdir.h"
+#include "replica/tree/write/move.h"
+#include "replica/tree/write/recreate.h"
+
+#define CHECKED_CHUNKS 65536 /* of all versions, in one query */
+
+static enum err require_block(void *kv, const struct missing *block)
+{
+	return mapping_has(kv, &block->name);
+}
+
+/* Return true if no block of a version is missing, among the first *budget, which counts down. */
+static bool is_stored(struct node *n, struct bytes manifest, uint32_t *budget)
+{
+	struct mapping_walk walk = {.show = require_block, .arg = n->kv, .looks = *budget};
+	struct manifest m;
+
+	if (!*budget || manifest_decode(manifest, &m))
+		return false;
+	const enum err e = mapping_walk(n->kv, &m, &walk);
+
+	*budget = walk.looks;
+	return !e && !walk.blind;
+}
+
+static bool is_absent(struct node *n, struct inode_id file)
+{
+	uint32_t budget = CHECKED_CHUNKS;
+	struct view_attr attr;
+
+	return !view_stat(n->view, file, &attr) && attr.content.len &&
+	       !is_stored(n, attr.content, &budget);
+}
+
+/* Return true if a connected device can be expected to supply the visible version. */
+static bool has_source(struct node *n, struct inode_id file, const struct view_attr *attr)
+{
+	const struct device_id author = node_author_device(n, attr->version.inc);
+	const bool was_refused = duty_has_failed(working_set_duty(n->working_set), file);
+
+	if (reads_failed_since(n->reads, file, attr->ctime_ns / 1000000))
+		return false;
+	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
+		const struct device_id *device = &spread_at(n->spread, i)->device;
+
+		if (device_equal(device, &author))
+			return true;
+		if (was_refused)
+			continue;
+		if (roster_role(n->roster, device) == ROLE_HELPER ||
+		    keepers_holds(n->keepers, device, file) != KEEPERS_NOT)
+			return true;
+	}
+	struct device_id through;
+
+	return !was_refused && relay_route(n->relay, &author, &through);
+}
+
+bool node_absent_is_unreadable(struct node *n, struct inode_id file)
+{
+	struct view_attr attr;
+
+	return !view_stat(n->view, file, &attr) && attr.type == TYPE_FILE && attr.version.inc &&
+	       !log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
+	       !has_source(n, file, &attr) && is_absent(n, file);
+}
+
+struct older {
+	bool is_selectable; /* no newer version has an earlier time, as by a clock that is behind */
+	uint64_t visible_t; /* the timestamp of the file's visible version */
+	int64_t shown_ms; /* when the older version came to the name */
+	struct dot base; /* the older version, if it is one of the same inode */
+};
+
+/* Find the newest version at a location that is stored here and precedes that of the file. */
+static bool find_older(struct node *n, struct inode_id file, const struct place *at,
+		       bool may_be_empty, struct older *ret)
+{
+	const struct past_dir dir = {.count = 1, .at = {at->parent}};
+	struct past_versions list = {0};
+	uint32_t budget = CHECKED_CHUNKS;
+	struct view_attr attr;
+	bool passed = false, found = false;
+	int64_t earliest_ms = INT64_MAX;
+
+	if (view_stat(n->view, file, &attr))
+		return false;
+	const enum err e = past_versions(n->view, &dir, at->name, &list);
+
+	for (uint32_t i = 0; !e && !found && i < list.count; i++) {
+		const struct past_version *v = &list.at[i];
+
+		ret->is_selectable = v->shown_ms < earliest_ms;
+		earliest_ms = MIN(earliest_ms, v->shown_ms);
+		if (dot_compare(v->dot, attr.version) == 0) {
+			passed = true;
+			ret->visible_t = v->t;
+			continue;
+		}
+		found = passed && v->state != PAST_COPY &&
+			(may_be_empty || manifest_size(past_bytes(v))) &&
+			is_stored(n, past_bytes(v), &budget);
+		ret->shown_ms = v->shown_ms;
+		ret->base = inode_equal(v->inode, file) ? v->dot : (struct dot){0};
+	}
+	past_versions_fini(&list);
+	return found;
+}
+
+static struct place place_of(const struct shown *entry)
+{
+	return (struct place){entry->at, {entry->name, entry->name_len}};
+}
+
+bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *ret_ms)
+{
+	struct older older;
+	struct shown entry;
+
+	if (!is_absent(n, file) || view_find(n->view, file, &entry))
+		return false;
+	const struct place at = place_of(&entry);
+
+	if (!find_older(n, file, &at, false, &older) || !older.is_selectable)
+		return false;
+	*ret_ms = older.shown_ms;
+	return true;
+}
+
+/* ---- unread versions ---- */
+
+/* Return true if the file is unreadable, and this device has an earlier version of the location.
+ * git merges its own files, and keeps nothing of value in those that it overwrites unread. */
+static bool is_unread(struct node *n, struct inode_id file, const struct place *at,
+		      struct older *ret)
+{
+	struct inode_id repository;
+
+	if (!node_absent_is_unreadable(n, file) ||
+	    gitdir_enclosing(n->view, at->parent, &repository))
+		return false;
+	/* Every device has an empty version, whether or not anybody here has opened it. */
+	return find_older(n, file, at, working_set_contains(n->working_set, file), ret);
+}
+
+bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base)
+{
+	struct node *n = node;
+	struct older older;
+	struct shown entry;
+
+	if (!node_absent_is_unreadable(n, file) || view_find(n->view, file, &entry))
+		return false;
+	const struct place at = place_of(&entry);
+
+	if (!is_unread(n, file, &at, &older))
+		return false;
+	*ret_base = older.base;
+	return true;
+}
+
+/* Find the file that took the place of the entry that an editor is removing.  See move_heir(). */
+static bool find_heir(struct node *n, const struct emitter *emitter, const struct place *removed,
+		      struct shown *ret)
+{
+	struct op op = pin_begin(n->view, emitter);
+	auto_showing entry = {0}, heir = {0};
+
+	if (place_lookup(n->view, removed->parent, removed->name, &entry) ||
+	    !move_heir(&op, &entry, &heir))
+		return false;
+	*ret = heir.s;
+	return true;
+}
+
+/* Give the file a further name beside a location.  The link is a pin, so it counts as a conflict.
+ */
+static enum err link_as_copy(struct node *n, const struct emitter *emitter, struct inode_id file,
+			     const struct place *beside, uint64_t version_t)
+{
+	char author[MEMBER_NAME_MAX + 1];
+	auto_showing entry = {0};
+	struct view_attr attr;
+	struct dot dot;
+	uint64_t t;
+	enum err e = view_stat(n->view, file, &attr);
+
+	if (e)
+		return e;
+	struct op op = pin_begin(n->view, emitter);
+
+	e = place_find(n->view, file, &entry);
+	if (e)
+		return e;
+	pin_own_name(&op, &entry);
+	n->view->hooks.device(n->view->hooks.arg, attr.version.inc, author);
+	struct recreate_name name = {*beside, author, version_t, .salt = file};
+	struct place at;
+
+	e = pin_ok(&op) ? recreate_find_name(n->view, &name, NULL, &at) : op.bad;
+	if (e)
+		return e;
+	emitter->next(emitter->arg, &dot, &t);
+	pin_put(&op, (struct name_id){t, dot.inc, 0}, file, &at, NULL, true);
+	return pin_ok(&op) ? ERR_OK : op.bad;
+}
+
+/* Return true if a rename will succeed in replacing the file. */
+static bool replaces(struct node *n, const struct event *ev, struct inode_id file)
+{
+	struct shown source;
+
+	return !view_lookup(n->view, ev->rename.from_dir, ev->rename.from, &source) &&
+	       source.type != TYPE_DIR && !inode_equal(source.file, file);
+}
+
+enum err node_absent_preserve(struct node *n, const struct emitter *emitter, const struct event *ev)
+{
+	const bool renames = ev->kind == EV_RENAME;
+	struct place at = renames ? (struct place){ev->rename.to_dir, ev->rename.to}
+				  : (struct place){ev->name.dir, ev->name.name};
+	struct shown entry, heir;
+	struct older older;
+
+	if (renames ? ev->rename.flags != 0 : ev->by_daemon)
+		return ERR_OK;
+	if (view_lookup(n->view, at.parent, at.name, &entry) || entry.kind != SHOWN_LINK ||
+	    !node_absent_is_unreadable(n, entry.id))
+		return ERR_OK;
+	if (renames ? !replaces(n, ev, entry.id) : !find_heir(n, emitter, &at, &heir))
+		return ERR_OK;
+	at = place_of(renames ? &entry : &heir);
+	if (!is_unread(n, entry.id, &at, &older))
+		return ERR_OK;
+	return link_as_copy(n, emitter, entry.id, &at, older.visible_t);
+}
+
+bool node_absent_was_prefetched(struct node *n, struct inode_id file)
+{
+	return ahead_is_unused(n->ahead, file);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* node_absent.h - queries about a file whose visible version is not on this device */
+#ifndef NODE_ABSENT_H
+#define NODE_ABSENT_H
+
+#include "base/ids.h"
+#include "replica/step/step.h"
+
+struct node;
+
+/*
+ * Find the newest earlier version of a file that is completely on this device.  *ret_ms receives a
+ * time at which the file's name showed that version.  Returns false if there is none, or if the
+ * visible version is here itself.
+ */
+bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *ret_ms);
+
+/*
+ * Return true if another device wrote the file's visible version, a part of it is not here, and no
+ * connected device can be expected to supply it.  Writes that are no version yet do not count.
+ */
+bool node_absent_is_unreadable(struct node *n, struct inode_id file);
+
+/* Return true if the file was prefetched, and has had no EV_USE since. */
+bool node_absent_was_prefetched(struct node *n, struct inode_id file);
+
+bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base);
+/* Call this before the records of EV_RENAME or EV_UNLINK.  It may link the file that they replace.
+ */
+enum err node_absent_preserve(struct node *n, const struct emitter *emitter,
+			      const struct event *ev) MUST_USE;
+
+#endif

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+/* node_changes.c - report the changes of the visible tree at the end of a step */
+#include "replica/parts/fs/node_changes.h"
+#include "replica/content/follow.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/tree_state.h"
+#include "replica/parts/fs/node_git.h"
+#include "replica/parts/fs/node_local.h"
+
+struct node_changes {
+	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
+	bool sealing_shown; /* what is sealed was written over the version that is shown */
+};
+
+static void begin_step(struct node *n, const struct event *ev)
+{
+	if (ev->kind == EV_SEALED) {
+		n->changes->sealing = content_work_inode(n->content, ev->sealed.work);
+		n->changes->sealing_shown = content_work_shown(n->content, ev->sealed.work);
+	}
+	if (ev->kind == EV_RELEASE)
+		n->changes->sealing = content_shown_inode(n->content, ev->file.file);
+}
+
+/* Return whether the change only turns writes that were already visible here into a version. */
+static bool commits_writes(struct node *n, const struct event *ev, const struct change *c)
+{
+	struct view_attr a;
+
+	if (ev->kind != EV_SEALED && ev->kind != EV_RELEASE) /* an empty file is sealed at once */
+		return false;
+	if (c->kind == CHANGE_ENTRY || !inode_equal(c->inode, n->changes->sealing))
+		return false;
+	if (c->kind != CHANGE_DATA)
+		return true; /* size and time were those of the writes */
+	return (ev->kind == EV_RELEASE || n->changes->sealing_shown) &&
+	       !view_stat(n->view, c->inode, &a) &&
+	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
+}
+
+static enum err report_changes(struct node *n, const struct event *ev)
+{
+	enum err e = n->tree->changes.is_lost ? fail(ERR_NOMEM) : ERR_OK;
+
+	for (uint32_t k = 0; k < n->tree->changes.count && !e; k++) {
+		struct change c = n->tree->changes.at[k];
+		bool news = true;
+		if (c.kind == CHANGE_DATA) {
+			follow_changed(n->content, &n->step, c.inode);
+			e = content_changed(n->content, &n->step, c.inode, &news);
+		}
+		if (e || !news)
+			continue;
+		c.cause = ev;
+		c.commits_writes = commits_writes(n, ev, &c);
+		struct action *a = step_act(&n->step, ACT_NOTIFY);
+		if (a)
+			a->notify = c;
+	}
+	tree_state_clear_changes(n->tree);
+	return e;
+}
+
+static enum err end_step(struct node *n, const struct event *ev)
+{
+	enum err e = content_removed(n->content, &n->step);
+	const enum err noted = node_git_note(n);
+
+	if (!e)
+		e = node_local_finish(n, ev);
+	if (!e)
+		e = report_changes(n, ev);
+	if (!e)
+		e = noted ? noted : node_git_repair(n, ev);
+	return e ? e : report_changes(n, ev); /* those of the repair */
+}
+
+const struct part node_changes_part = {
+	PART_STATE(changes),
+	.begin_step = begin_step,
+	.end_step = end_step,
+};

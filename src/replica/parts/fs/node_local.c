@@ -1,0 +1,438 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_local.c - what programs on the mount do to the tree and to contents
+ *
+ * An operation on the tree is one group of records in the outbox.
+ */
+#include "replica/parts/fs/node_local.h"
+#include "replica/content/appends.h"
+#include "replica/content/barrier.h"
+#include "replica/content/content_database.h"
+#include "replica/content/content_sidecar.h"
+#include "replica/parts/accept/node_notes.h"
+#include "replica/parts/accept/node_start.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/tree_state.h"
+#include "replica/parts/fs/node_absent.h"
+#include "replica/parts/keeping/node_keep.h"
+
+static enum err set_one(struct node *n, const struct emitter *em, struct inode_id inode,
+			struct attr_value v)
+{
+	const enum err e = local_set(n->view, em, inode, &v);
+
+	if (e != ERR_NOENT || !content_set_dropped(n->content, inode, &v))
+		return e;
+	return v.field == ATTR_XATTR ? fail(ERR_NOTSUP) : ERR_OK;
+}
+
+static enum err emit_setattr(struct node *n, const struct emitter *em, struct event *ev)
+{
+	struct inode_id i = ev->setattr.inode;
+	bool done = false;
+	enum err e = ERR_OK;
+
+	if (ev->setattr.set_mode)
+		e = set_one(n, em, i,
+			    (struct attr_value){.field = ATTR_MODE, .mode = ev->setattr.mode});
+	if (!e && ev->setattr.set_owner)
+		e = set_one(n, em, i,
+			    (struct attr_value){.field = ATTR_OWNER,
+						.owner = {ev->setattr.uid, ev->setattr.gid}});
+	if (!e && ev->setattr.set_mtime)
+		e = content_touch(n->content, &n->step, i, ev->setattr.file, ev->setattr.mtime_ns,
+				  &done);
+	if (!e && ev->setattr.set_mtime && !done)
+		e = set_one(
+			n, em, i,
+			(struct attr_value){.field = ATTR_TIMES, .mtime_ns = ev->setattr.mtime_ns});
+	return e;
+}
+
+static enum err emit_xattr(struct node *n, const struct emitter *em, struct event *ev)
+{
+	struct bytes old;
+	enum err e = view_xattr(n->view, ev->xattr.inode, ev->xattr.key, &old);
+
+	if (e && e != ERR_NODATA)
+		return e;
+	if (e == ERR_NODATA && (ev->xattr.replace || !ev->xattr.value.at))
+		return ERR_NODATA;
+	if (!e && ev->xattr.create)
+		return ERR_EXIST;
+	if (ev->xattr.key.len == 0 || ev->xattr.key.len > XATTR_NAME_MAX_BYTES)
+		return fail(ERR_RANGE);
+	if (ev->xattr.value.len > XATTR_VALUE_MAX_BYTES)
+		return fail(ERR_TOOBIG);
+	return set_one(n, em, ev->xattr.inode,
+		       (struct attr_value){.field = ATTR_XATTR,
+					   .xattr = {ev->xattr.key, ev->xattr.value}});
+}
+
+static enum err emit_link(struct node *n, const struct emitter *em, struct event *ev)
+{
+	const struct inode_id i = ev->link.inode;
+	struct view_attr a;
+
+	/* It never had a name, and its last close has discarded what was written. */
+	if (!view_stat(n->view, i, &a) && a.type == TYPE_FILE && !a.nlink && !a.content.len &&
+	    !content_is_written(n->content, i))
+		return fail(ERR_NOENT);
+	return local_link(n->view, em, i, ev->link.dir, ev->link.name);
+}
+
+static enum err emit_make(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_make(n->view, em, ev->make.dir, ev->make.name, &ev->make.what,
+			  &ev->make.inode);
+}
+
+static enum err emit_unlink(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_unlink(n->view, em, ev->name.dir, ev->name.name);
+}
+
+static enum err emit_rmdir(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_rmdir(n->view, em, ev->name.dir, ev->name.name);
+}
+
+static enum err emit_rename(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_rename(n->view, em, &(struct place){ev->rename.from_dir, ev->rename.from},
+			    &(struct place){ev->rename.to_dir, ev->rename.to}, ev->rename.flags);
+}
+
+static enum err emit_restore(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_restore(n->view, em, ev->restore.dir, ev->restore.name, &ev->restore.what,
+			     &ev->restore.inode);
+}
+
+static enum err emit_settle(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_settle(n->view, em, &ev->settle);
+}
+
+/*
+ * A version is on its way: its dot is given, or it will stand on what is shown now.  One that is
+ * put over the file meanwhile would count as having seen it.
+ */
+static bool is_written(struct node *n, const struct event *ev)
+{
+	struct place at = {ev->restore.dir, ev->restore.name};
+	struct shown s;
+
+	/* Unpublished commits of a database are in neither side of its conflict. */
+	for (uint32_t k = 0; ev->kind == EV_SETTLE && ev->settle.keep >= 0 && k < ev->settle.count;
+	     k++)
+		if (!view_lookup(n->view, ev->settle.dir, ev->settle.names[k], &s) &&
+		    content_database_state(n->databases, s.id) &&
+		    content_is_written(n->content, s.id))
+			return true;
+	if (ev->kind == EV_SETTLE && ev->settle.base)
+		at = (struct place){ev->settle.dir, ev->settle.names[ev->settle.keep]};
+	else if (ev->kind != EV_RESTORE)
+		return false;
+	return view_lookup(n->view, at.parent, at.name, &s) == ERR_OK &&
+	       content_is_written(n->content, s.id);
+}
+
+/* Refuse to remove a version on the strength of contents that are not its own. */
+static enum err protect_entry(struct node *n, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	if (view_lookup(n->view, dir, name, &s) || !content_database_misleads(n->databases, &s))
+		return ERR_OK;
+	step_report(&n->step, true,
+		    "cannot remove %.100s: another device has changed the database while it is in "
+		    "use here. Close it first",
+		    (const char *)s.name);
+	return ERR_BUSY;
+}
+
+static enum err protect_databases(struct node *n, const struct event *ev)
+{
+	enum err e = ERR_OK;
+
+	if (!content_database_any(n->databases))
+		return ERR_OK;
+	if (ev->kind == EV_UNLINK)
+		return protect_entry(n, ev->name.dir, ev->name.name);
+	if (ev->kind == EV_RENAME)
+		return protect_entry(n, ev->rename.to_dir, ev->rename.to);
+	for (uint32_t k = 0;
+	     !e && ev->kind == EV_SETTLE && ev->settle.keep >= 0 && k < ev->settle.count; k++)
+		e = protect_entry(n, ev->settle.dir, ev->settle.names[k]);
+	return e;
+}
+
+/* The file whose name the operation takes, if that is its last. */
+static enum err before_loss(struct node *n, const struct event *ev)
+{
+	struct place at = {ev->name.dir, ev->name.name};
+	struct shown s;
+	struct view_attr a;
+
+	if (ev->kind == EV_RENAME)
+		at = (struct place){ev->rename.to_dir, ev->rename.to};
+	if ((ev->kind != EV_UNLINK && ev->kind != EV_RENAME) ||
+	    (ev->kind == EV_RENAME && ev->rename.flags))
+		return ERR_OK;
+	if (view_lookup(n->view, at.parent, at.name, &s) || s.kind != SHOWN_LINK ||
+	    s.type != TYPE_FILE || view_stat(n->view, s.id, &a) || a.nlink > 1)
+		return ERR_OK; /* the operation itself tells what is wrong */
+	return content_beside(n->content, &n->step, s.id, &at);
+}
+
+/* Run an operation on the tree.  The records that emit() writes form one group. */
+static enum err change_tree(struct node *n, struct event *ev,
+			    enum err (*emit)(struct node *, const struct emitter *, struct event *))
+{
+	bool done = false;
+	/* A reader needs sidecars, too, but must not move them to another database. */
+	enum err e = node_may_write(n) || ev->kind != EV_RENAME
+			     ? content_sidecar_operate(n->content, &n->step, ev, &done)
+			     : ERR_OK;
+
+	if (e || done) /* a database that has got a hot journal will need a writer id */
+		return e || ev->kind != EV_RENAME ? e : node_begin_write(n);
+	if (!node_may_write(n))
+		return fail(ERR_ROFS);
+	if (is_written(n, ev))
+		return ERR_AGAIN;
+	const bool new_file = ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE &&
+			      !ev->make.what.content.len;
+	if (new_file && !content_has_room(n->content))
+		return fail(ERR_NFILE); /* before its name is made */
+	if ((ev->kind == EV_MAKE || ev->kind == EV_RESTORE) &&
+	    view_inodes(n->view) >= node_inodes_max(n))
+		return fail(ERR_NOSPC);
+	e = protect_databases(n, ev);
+	if (!e)
+		e = node_begin_write(n);
+	if (!e)
+		e = before_loss(n, ev);
+	if (e)
+		return e;
+	outbox_begin(n->outbox, &n->step);
+	const struct emitter em = outbox_emitter(n->outbox);
+	e = ev->kind == EV_RENAME || ev->kind == EV_UNLINK ? node_absent_preserve(n, &em, ev)
+							   : ERR_OK;
+	if (!e)
+		e = emit(n, &em, ev);
+	enum err e2 = outbox_end(n->outbox);
+	e = e ? e : e2;
+	if (!e && new_file)
+		e = content_made(n->content, &n->step, ev);
+	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
+		content_wake(n->content, &n->step, ev->link.inode);
+	return e ? e : node_keep_tree_changed(n, ev);
+}
+
+enum err node_local_on_make(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_make);
+}
+
+enum err node_local_on_unlink(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_unlink);
+}
+
+enum err node_local_on_rmdir(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_rmdir);
+}
+
+enum err node_local_on_rename(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_rename);
+}
+
+enum err node_local_on_link(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_link);
+}
+
+enum err node_local_on_setattr(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_setattr);
+}
+
+enum err node_local_on_xattr(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_xattr);
+}
+
+enum err node_local_on_settle(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_settle);
+}
+
+enum err node_local_on_restore(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_restore);
+}
+
+/* Of a version that is named, past ones too. */
+static enum err open_version(struct node *n, struct event *ev)
+{
+	struct past_version v;
+
+	if (ev->open.write)
+		return fail(ERR_INVAL);
+	enum err e = past_content(n->view, ev->open.inode, ev->open.version, &v);
+	if (e)
+		return e;
+	e = content_open_version(n->content, &v, &ev->open.file);
+	past_version_fini(&v);
+	return e;
+}
+
+enum err node_local_on_open(struct node *n, struct event *ev)
+{
+	if (sidecars_is_id(ev->open.inode)) {
+		const enum err e = content_open(n->content, ev);
+		return e ? e : content_database_after(n->databases, &n->step, ev);
+	}
+	if (ev->open.write && !node_may_write(n))
+		return fail(ERR_ROFS);
+	if (ev->open.version.inc)
+		return open_version(n, ev);
+	enum err e = node_keep_opened(n, ev);
+	return e ? e : content_open(n->content, ev);
+}
+
+static enum err change_content(struct node *n, struct event *ev,
+			       enum err (*change)(struct content *, struct step *, struct event *))
+{
+	const bool may_write = node_may_write(n);
+	bool is_sidecar = false;
+	enum err e = content_database_before(n->databases, ev, may_write, &is_sidecar);
+
+	if (!e && !may_write && !is_sidecar)
+		e = fail(ERR_ROFS);
+	if (!e && may_write)
+		e = node_begin_write(n);
+	if (!e)
+		e = change(n->content, &n->step, ev);
+	if (!e)
+		e = content_database_after(n->databases, &n->step, ev);
+	return e ? e : node_notes_changed(n, ev);
+}
+
+enum err node_local_on_write(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_write);
+}
+
+enum err node_local_on_truncate(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_truncate);
+}
+
+enum err node_local_on_zero(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_zero);
+}
+
+enum err node_local_on_copy(struct node *n, struct event *ev)
+{
+	if (content_is_outdated(n->content, ev->copy.from)) /* its blocks may be gone elsewhere */
+		return ERR_NOTSUP;
+	return change_content(n, ev, content_copy);
+}
+
+enum err node_local_on_release(struct node *n, struct event *ev)
+{
+	bool is_sidecar = false;
+	enum err e = content_database_before(n->databases, ev, true, &is_sidecar);
+
+	appends_closing(n->appends, n->content, &n->step, ev);
+	if (!e)
+		e = barrier_closing(n->content, &n->step, ev);
+	if (!e)
+		e = content_release(n->content, &n->step, ev);
+	return e || !is_sidecar ? e : content_database_after(n->databases, &n->step, ev);
+}
+
+enum err node_local_on_sidecar(struct node *n, struct event *ev)
+{
+	if (ev->sidecar.what != SIDECAR_ADOPT)
+		return content_database_enter(n->databases, ev);
+	if (!node_may_write(n))
+		return fail(ERR_ROFS);
+	const enum err e = node_begin_write(n);
+
+	return e ? e : content_sidecar_adopt(n->content, &n->step, &ev->sidecar.at);
+}
+
+enum err node_local_finish(struct node *n, const struct event *ev)
+{
+	const bool names = ev->kind == EV_MAKE || ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
+			   ev->kind == EV_LINK;
+	const struct database_step step = {.may_journal = n->may_journal,
+					   .may_publish = !n->write.cuts_due && log_life(n->log),
+					   .by_program = names,
+					   .changes = n->tree->changes.at,
+					   .changes_count = n->tree->changes.count};
+
+	return content_database_finish(n->databases, &n->step, &step);
+}
+
+static enum err emit_redo(struct node *n, const struct emitter *em, struct event *ev)
+{
+	(void)n;
+	return em->emit(em->arg, ev->record);
+}
+
+enum err node_local_on_redo(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_redo);
+}
+
+/* ---- hooks ---- */
+
+static enum err start(struct node *n)
+{
+	return content_database_start(n->databases, &n->step);
+}
+
+static enum err rebuilt(struct node *n)
+{
+	struct action *all = step_act(&n->step, ACT_NOTIFY);
+
+	if (all)
+		all->notify = (struct change){.kind = CHANGE_ALL};
+	const enum err e = content_recheck(n->content, &n->step);
+	return e ? e : start(n);
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	const uint64_t drafts = content_deadline(n->content);
+	const uint64_t appends = appends_deadline(n->appends, n->content);
+	const uint64_t databases = content_database_deadline(n->databases);
+
+	return MIN(drafts, MIN(appends, databases));
+}
+
+static enum err tick(struct node *n)
+{
+	const enum err e = appends_tick(n->appends, n->content, &n->step);
+
+	return e ? e : content_tick(n->content, &n->step);
+}
+
+static enum err full_tick(struct node *n)
+{
+	barrier_disk_full(n->content);
+	return ERR_OK;
+}
+
+const struct part node_local_part = {
+	PART_STATE(appends),  .start = start, .rebuilt = rebuilt,
+	.deadline = deadline, .tick = tick,   .full_tick = full_tick,
+};

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/parts/keeping/keeping_impl.h \
+	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
+	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
+	src/replica/parts/keeping/node_contact.c src/replica/parts/keeping/node_contact.h \
+	src/replica/parts/keeping/node_cache.c src/replica/parts/keeping/node_cache.h \
+	src/replica/parts/keeping/node_keep_history.c src/replica/parts/keeping/node_keep_history.h \
+	src/replica/parts/keeping/node_helpers.c src/replica/parts/keeping/node_helpers.h \
+	src/replica/parts/keeping/node_keep.c src/replica/parts/keeping/node_keep.h \
+	src/replica/parts/keeping/node_pieces.c src/replica/parts/keeping/node_pieces.h \
+	src/replica/parts/keeping/node_copies.c src/replica/parts/keeping/node_copies.h \
+	src/replica/parts/keeping/node_downloads.c src/replica/parts/keeping/node_downloads.h

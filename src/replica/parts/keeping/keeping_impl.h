@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+/* keeping_impl.h - the two states that all modules of this directory may read */
+#ifndef KEEPING_IMPL_H
+#define KEEPING_IMPL_H
+
+#include "replica/retention/cache.h"
+#include "replica/retention/duty.h"
+#include "replica/retention/helper_cache.h"
+#include "replica/retention/keepers.h"
+
+enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTY_HISTORY, DUTIES };
+
+struct node_keep { /* written by node_keep.c */
+	struct duty *duties[DUTIES]; /* the working set's download has the number DUTIES */
+	enum keepers_state evict_state; /* the keepers on which the last EV_EVICT relies */
+	bool evict_may_journal; /* false in a tick on a full disk */
+	bool is_local_step; /* the running step is an operation of this device */
+	uint64_t pins, damaged; /* rows */
+	bool keeps; /* this device does */
+	bool united; /* directories were met that are shown as one: pins may have to follow */
+	bool kept_united; /* the same for what this device keeps */
+	const struct vector *promised; /* what was applied then; owned */
+	uint64_t promised_failed; /* duty_state.failed_changes then */
+	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */
+};
+
+struct node_cache { /* written by node_cache.c */
+	struct cache limits;
+	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
+	uint64_t goal; /* the bytes that the round is to free */
+	uint64_t freed_before; /* the total of freed bytes when the round began */
+	uint64_t unused_bytes; /* that the working set asks for, from files outside the set */
+	bool spares_used; /* the round is for the working set, or its space has not come back yet */
+	bool is_collected; /* no version was superseded since the collector was last asked */
+	bool evict_collects; /* the collector works for "peerfs evict" */
+	uint64_t collects_usec; /* when the round asked it */
+	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
+	bool no_room; /* the disk is too full for pinned and kept files */
+	struct helper_cache helper;
+	bool has_skipped; /* this helper had no room for a block that it was offered */
+};
+
+#endif

@@ -1,0 +1,503 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_cache.c - keep the store within cache_size and keep_free
+ *
+ * retention/cache.c says how much room is needed.  A round gets it first from the garbage
+ * collector, which drops superseded versions, and then by evicting the files that were used
+ * longest ago.  A helper evicts its oldest blocks instead (retention/helper_cache.c).  It makes
+ *room for new blocks only.  Members list all their blocks in every session, so making room for
+ *those would fetch the same blocks again and again.
+ *
+ *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ */
+#include "replica/parts/keeping/node_cache.h"
+#include "replica/content/reads.h"
+#include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_trust.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/node_roster.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/keeping/node_contact.h"
+#include "replica/retention/evict.h"
+#include "replica/retention/working_set.h"
+#include "replica/tree/notes.h"
+
+#define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
+
+static bool reaches_keeper(const struct node *n)
+{
+	return keepers_in_state(n->keepers, KEEPERS_REACHABLE) > 0;
+}
+
+static struct cache_demand demand_of(const struct node *n)
+{
+	return (struct cache_demand){.read = fetch_bytes(n->fetch, FETCH_TO_READ),
+				     .fetched = fetch_bytes(n->fetch, FETCH_TO_CACHE),
+				     .held = fetch_bytes(n->fetch, FETCH_TO_HOLD) +
+					     fetch_bytes(n->fetch, FETCH_REQUIRED),
+				     .scanned = reads_scanned_size(n->reads),
+				     .can_evict = reaches_keeper(n)};
+}
+
+/* ---- blocks ---- */
+
+static enum fetch_use use_of_duty(size_t number)
+{
+	static const enum fetch_use uses[] = {
+		[DUTY_ERRANDS] = FETCH_TO_CACHE, [DUTY_PINS] = FETCH_TO_HOLD,
+		[DUTY_KEEPS] = FETCH_TO_HOLD,    [DUTY_DAEMON] = FETCH_REQUIRED,
+		[DUTY_HISTORY] = FETCH_TO_HOLD,  [DUTIES] = FETCH_TO_REFRESH};
+
+	return uses[number];
+}
+
+static enum fetch_use use_of(void *node, struct waiter waiter)
+{
+	struct node *n = node;
+
+	if (waiter.kind == WAITER_DUTY)
+		return use_of_duty(waiter.id & 0xff);
+	if (waiter.kind == WAITER_PEER)
+		return FETCH_TO_FORWARD;
+	if (waiter.kind == WAITER_PAGE)
+		return FETCH_TO_REFRESH;
+	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
+		return FETCH_TO_CACHE;
+	if (waiter.kind == WAITER_RESTORE) /* its id is 1 if it loads only manifest nodes */
+		return waiter.id ? FETCH_REQUIRED : FETCH_TO_HOLD;
+	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
+}
+
+/* The headroom is left to new blocks, so that the others never cause a round. */
+static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, uint32_t bytes,
+					  uint64_t in_flight)
+{
+	const struct cache *limits = &n->cache->limits;
+	const uint32_t margin =
+		use > FETCH_TO_REFRESH ? 0 : (uint32_t)cache_headroom(&limits->policy);
+	const enum fetch_verdict verdict = cache_admit(limits, use, bytes + margin, in_flight);
+
+	n->cache->has_skipped |= verdict == FETCH_NO_SPACE;
+	return verdict;
+}
+
+static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
+{
+	struct node *n = node;
+	const struct cache_policy *policy = &n->cache->limits.policy;
+
+	if (policy->backlog && use != FETCH_REQUIRED && policy->usage.stored >= policy->backlog)
+		return FETCH_LATER;
+	if (mirror_is_helper(&n->mirror))
+		return admit_on_helper(n, use, bytes, in_flight);
+	/* Their duties ask again when there is space.  Until then they would block the queue. */
+	if (use == FETCH_TO_HOLD && n->cache->no_room)
+		return FETCH_CANCEL;
+	return cache_admit(&n->cache->limits, use, bytes, in_flight);
+}
+
+static void on_read_ahead(void *node, struct inode_id file)
+{
+	evict_watch(((struct node *)node)->evict, file);
+}
+
+/* Returns false if there is no memory. */
+static bool node_cache_init(struct node *n)
+{
+	ahead_set_listener(n->ahead, on_read_ahead, n);
+	fetch_set_space(n->fetch, &(struct fetch_space){n, use_of, admit});
+	fetch_set_stream(n->fetch, streambuf_new(n->kv));
+	return fetch_stream(n->fetch);
+}
+
+bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
+		      const struct cache_usage *usage)
+{
+	struct cache *limits = &n->cache->limits;
+	const struct cache_demand demand = demand_of(n);
+	const enum fetch_use use = fetch_use_of(n->fetch, name);
+
+	if (usage) {
+		/* The measurement may be older than the EV_POLICY that reported the end. */
+		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
+		limits->policy.usage = *usage;
+	}
+	if (mirror_is_helper(&n->mirror))
+		return admit_on_helper(n, use, bytes, 0) == FETCH_NOW;
+	return use != FETCH_TO_FORWARD && cache_place(limits, &demand, use, bytes);
+}
+
+/* ---- helpers ---- */
+
+enum err node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer)
+{
+	struct holding_rule rule;
+	struct hash block;
+
+	for (uint32_t k = 0; k < offer->names.count; k++) {
+		memcpy(block.b, offer->names.at + (size_t)k * HASH_LEN, HASH_LEN);
+		const enum err e =
+			helper_cache_hold(&n->cache->helper, n->kv, &block, log_held(n->log));
+
+		if (e)
+			return e;
+	}
+	if (keepers_rule(n->keepers, by, &rule))
+		n->cache->helper.grace_usec = n->now + HELPER_CACHE_GRACE_USEC;
+	return ERR_OK;
+}
+
+/* Load the held blocks at a start, once the keepers are known; save them at the end of a step. */
+static enum err node_cache_load(struct node *n)
+{
+	return helper_cache_load(&n->cache->helper, n->kv, log_held(n->log),
+				 node_roster_has_keys(n) || keepers_was_helper(n->keepers));
+}
+
+static enum err node_cache_save(struct node *n, const struct event *ev)
+{
+	struct helper_cache *helper = &n->cache->helper;
+
+	(void)ev;
+	if (!helper->is_saved && !mirror_is_helper(&n->mirror))
+		return ERR_OK;
+	return helper_cache_save(helper, n->kv);
+}
+
+enum cache_streaming node_cache_streaming(const struct node *n)
+{
+	const struct cache *limits = &n->cache->limits;
+	const struct cache_policy *policy = &limits->policy;
+
+	if (!mirror_is_helper(&n->mirror))
+		return cache_streaming(limits);
+	if (cache_admit(limits, FETCH_TO_CACHE, FETCH_GUESSED_BYTES, 0) != FETCH_NO_SPACE)
+		return CACHE_STORES;
+	return policy->size && policy->usage.stored + FETCH_GUESSED_BYTES > policy->size
+		       ? CACHE_STREAMS_SIZE
+		       : CACHE_STREAMS_DISK;
+}
+
+/* Until node_cache_load(), any block may have been acknowledged.  Those of a device that has had
+ * keys may be its own.  A former keeper may have the last copies of old versions, which no other
+ * keeper's promise covers.  Nor does a promise cover a quarantined change, which may still be
+ * accepted. */
+static void begin_helper_step(struct node *n, const struct event *ev)
+{
+	struct node_cache *c = n->cache;
+
+	if (ev->kind == EV_START || node_roster_has_keys(n) ||
+	    keepers_is_helper(n->keepers, &n->config.device.pub))
+		helper_cache_hold_all(&c->helper,
+				      node_roster_has_keys(n) ? NULL : log_held(n->log));
+	else if (ev->kind == EV_PIECE)
+		c->limits.fell_short &= !helper_cache_stored(&c->helper, &ev->piece.name);
+	else if (!node_trust_waits(n, &node_cache_part) && !keepers_was_helper(n->keepers) &&
+		 !node_is_undecided(n, c->helper.through) &&
+		 helper_cache_release(&c->helper, n->keepers, n->log, n->now))
+		c->limits.fell_short = false;
+}
+
+/* Fetch the blocks that were skipped, once there is much more room than a round leaves. */
+static void refill_helper(struct node *n)
+{
+	const struct cache *limits = &n->cache->limits;
+	const uint64_t enough =
+		4 * cache_headroom(&limits->policy) + 2 * (uint64_t)CACHE_BLOCK_BYTES;
+
+	if (!n->cache->has_skipped || fetch_count(n->fetch) || cache_disk_is_low(limits) ||
+	    cache_room(&limits->policy) < enough)
+		return;
+	n->cache->has_skipped = false;
+	mirror_ask_again(&n->mirror);
+}
+
+/* ---- rounds ---- */
+
+static bool is_fetching(const struct node *n)
+{
+	return duty_state(n->keep->duties[DUTY_ERRANDS]).busy;
+}
+
+/* A fetch is a use.  Otherwise the fetched files would be the first to be evicted. */
+bool node_cache_fetches(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct view_attr attr;
+
+	if (!keepers_others(n->keepers) || view_stat(n->view, id, &attr) || attr.type != TYPE_FILE)
+		return true;
+	(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
+	evict_watch(n->evict, id);
+	return true;
+}
+
+bool node_cache_spares(struct node *n, struct inode_id file)
+{
+	const struct node_cache *c = n->cache;
+	int64_t used_ms;
+
+	if (c->round != ROUND_EVICTS)
+		return false;
+	if (c->spares_used && working_set_contains(n->working_set, file))
+		return true;
+	return is_fetching(n) && !notes_used(n->kv, file, &used_ms) &&
+	       used_ms >= c->fetch_began_ms && used_ms <= n->step.wall_ms;
+}
+
+static uint64_t freed_total(const struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	return evict_freed(n->evict) + report.freed_bytes + n->cache->helper.freed;
+}
+
+/* Return false if the collector is known to find nothing. */
+static bool may_have_superseded(const struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	return !n->cache->is_collected || report.last.bytes[COLLECT_SUPERSEDED] ||
+	       report.last.bytes[COLLECT_OPEN] || report.last.has_fallbacks;
+}
+
+/* Return when the round stops waiting for the collector. */
+static uint64_t collected_at(const struct node *n)
+{
+	if (!node_collect_is_busy(n))
+		return 0;
+	return node_collect_deadline(n) ? n->cache->collects_usec + COLLECTOR_WAIT_USEC
+					: UINT64_MAX;
+}
+
+/* Report that a keeper has become reachable, unreachable or silent. */
+static void node_cache_keepers_changed(struct node *n)
+{
+	n->cache->limits.changed = true;
+	n->cache->is_collected = false;
+	node_collect_review_fallbacks(n);
+}
+
+void node_cache_drop_superseded(struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	if (!report.last.bytes[COLLECT_UNREAD] && !may_have_superseded(n) &&
+	    !node_collect_may_reclaim(n) && !node_collect_is_busy(n))
+		return;
+	node_collect_reclaim(n, UINT64_MAX);
+	n->cache->evict_collects = n->cache->is_collected = true;
+}
+
+static uint64_t freed_by_round(const struct node *n)
+{
+	return freed_total(n) - n->cache->freed_before;
+}
+
+static uint64_t round_due(const struct node *n)
+{
+	if (!n->cache->limits.policy.size && !n->cache->limits.policy.keep_free &&
+	    !n->cache->unused_bytes)
+		return UINT64_MAX;
+	const struct cache_demand demand = demand_of(n);
+
+	return n->cache->unused_bytes ? 0 : cache_deadline(&n->cache->limits, &demand);
+}
+
+static void begin_round(struct node *n)
+{
+	struct node_cache *c = n->cache;
+	const struct cache_demand demand = demand_of(n);
+
+	c->spares_used = cache_deadline(&c->limits, &demand) > n->now;
+	c->goal = c->spares_used ? c->unused_bytes : cache_excess(&c->limits, &demand);
+	c->freed_before = freed_total(n);
+	if (c->spares_used)
+		c->unused_bytes = 0;
+	else
+		cache_round_began(&c->limits, n->now);
+	node_contact_dial(n);
+	if (mirror_is_helper(&n->mirror)) {
+		/* A helper serves devices that are never online together, so it does not wait for a
+		 * session. */
+		if (keepers_in_state(n->keepers, KEEPERS_LIVING) || !keepers_others(n->keepers))
+			helper_cache_begin(&c->helper, c->goal);
+		c->round = ROUND_EVICTS;
+		return;
+	}
+	if (may_have_superseded(n))
+		node_collect_reclaim(n, c->goal);
+	c->is_collected = true;
+	c->collects_usec = n->now;
+	c->round = ROUND_COLLECTS;
+}
+
+static void end_round(struct node *n)
+{
+	struct node_cache *c = n->cache;
+	const uint64_t freed = freed_by_round(n);
+
+	if (!c->spares_used)
+		cache_round_ended(&c->limits, freed < c->goal, n->now);
+	c->limits.is_stale |= freed > 0;
+	c->spares_used &= freed > 0;
+	c->round = ROUND_IDLE;
+}
+
+static enum err begin_eviction(struct node *n)
+{
+	struct node_cache *c = n->cache;
+	const uint64_t freed = freed_by_round(n);
+
+	c->round = ROUND_EVICTS;
+	if (freed >= c->goal || !reaches_keeper(n))
+		return ERR_OK;
+	if (c->spares_used) /* fewer files may go than in other rounds */
+		evict_doubt(n->evict);
+	return evict_begin(n->evict, INODE_ROOT, c->goal - freed);
+}
+
+enum err node_cache_tick(struct node *n)
+{
+	struct node_cache *c = n->cache;
+	struct evict *evict = n->evict;
+	enum err e = ERR_OK;
+
+	streambuf_tick(fetch_stream(n->fetch), n->now);
+	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
+		begin_round(n);
+	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
+		e = begin_eviction(n);
+	if (!e)
+		e = evict_work(evict, &n->step);
+	if (!e)
+		e = helper_cache_work(&c->helper, &n->step);
+	if (c->round == ROUND_EVICTS && !evict_is_busy(evict) && !c->helper.goal)
+		end_round(n);
+	return e;
+}
+
+uint64_t node_cache_deadline(const struct node *n)
+{
+	const uint64_t stream_due = streambuf_deadline(fetch_stream(n->fetch));
+
+	if (evict_is_busy(n->evict))
+		return evict_has_work(n->evict) ? 0 : stream_due;
+	if (n->cache->round == ROUND_EVICTS)
+		return 0;
+	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
+}
+
+bool node_cache_is_busy(const struct node *n)
+{
+	return n->cache->round != ROUND_IDLE || n->cache->limits.is_stale ||
+	       round_due(n) != UINT64_MAX;
+}
+
+/* ---- steps ---- */
+
+void node_cache_configure(struct node *n, const struct cache_policy *policy)
+{
+	struct node_cache *c = n->cache;
+
+	cache_configure(&c->limits, policy, n->now);
+	if (c->round == ROUND_IDLE && !policy->usage.freeing)
+		c->spares_used = false;
+}
+
+bool node_cache_wants_usage(const struct node *n)
+{
+	return n->cache->limits.is_stale;
+}
+
+/* Return true if more may be evictable after the event. */
+static bool may_release(enum event_kind kind)
+{
+	return kind == EV_ACK || kind == EV_BUNDLE || kind == EV_ROSTER || kind == EV_RELEASE ||
+	       kind == EV_PIN || kind == EV_KEEP || kind == EV_COPIES || kind == EV_UNLINK ||
+	       kind == EV_RENAME;
+}
+
+/* Return true if more blocks may belong only to superseded versions after the event. */
+static bool may_supersede(const struct event *ev)
+{
+	return ev->kind == EV_BUNDLE || ev->kind == EV_ROSTER || ev->kind == EV_SEALED ||
+	       ev->kind == EV_UNLINK || ev->kind == EV_RENAME || ev->kind == EV_PIN ||
+	       (ev->kind == EV_OPEN && ev->open.version.inc);
+}
+
+/* This runs before the handler of each event, and node_cache_end_step() after it. */
+static void node_cache_begin_step(struct node *n, const struct event *ev)
+{
+	struct node_cache *c = n->cache;
+
+	begin_helper_step(n, ev);
+	c->limits.changed |= may_release(ev->kind);
+	c->is_collected &= !may_supersede(ev);
+	if (ev->kind == EV_PIECE)
+		cache_stored(&c->limits, ev->piece.stored);
+	if (ev->kind == EV_OPEN)
+		evict_watch(n->evict, ev->open.inode);
+	if (ev->kind == EV_EVICT) {
+		streambuf_clear(fetch_stream(n->fetch));
+		ahead_reset(n->ahead);
+	}
+	if (ev->kind != EV_FETCH || ev->by_daemon)
+		return;
+	c->limits.fell_short = false; /* the fetch fails only after a new attempt to make room */
+	if (!is_fetching(n))
+		c->fetch_began_ms = n->step.wall_ms;
+}
+
+static void node_cache_end_step(struct node *n)
+{
+	struct cache *limits = &n->cache->limits;
+	const bool no_room = cache_disk_is_low(limits);
+
+	refill_helper(n);
+	n->cache->evict_collects = n->cache->evict_collects && node_collect_is_busy(n);
+	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAMBUF_WINDOW));
+	/* Two windows of files must survive a round, which may free half of the cache. */
+	ahead_limit(n->ahead,
+		    cache_streaming(limits) ? UINT64_MAX : cache_capacity(&limits->policy) / 6 + 1);
+	/* The caller learns of it from the next EV_POLICY, and then watches the disk. */
+	limits->is_stale |= no_room && !n->cache->no_room;
+	n->cache->no_room = no_room;
+}
+
+void node_cache_want_room(struct node *n, uint64_t bytes)
+{
+	n->cache->unused_bytes += bytes;
+}
+
+void node_cache_refused(struct node *n)
+{
+	cache_refused(&n->cache->limits, n->now);
+}
+
+enum keepers_state node_cache_keeper_state(const struct node *n)
+{
+	return n->cache->evict_collects ? n->keep->evict_state : KEEPERS_REACHABLE;
+}
+
+static void fini(struct node *n)
+{
+	helper_cache_fini(&n->cache->helper);
+}
+
+static void note_step(struct node *n, const struct event *ev)
+{
+	if (node_contact_end_step(n, ev))
+		node_cache_keepers_changed(n);
+	node_cache_end_step(n);
+}
+
+const struct part node_cache_part = {
+	PART_STATE(cache),      .waits_for = DOUBT_UNSETTLED, .init = node_cache_init,
+	.fini = fini,           .start = node_cache_load,     .begin_step = node_cache_begin_step,
+	.note_step = note_step, .end_step = node_cache_save,  .deadline = node_cache_deadline,
+};

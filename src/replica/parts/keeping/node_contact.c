@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_contact.c - which keepers can be reached, and which have been silent for too long
+ *
+ * A promise has no age, and an idle keeper signs nothing.  Contact is therefore taken from what
+ * this device sees anyway: its own sessions, the sessions that its peers report, and the time in a
+ * keeper's latest acknowledgement, which members relay.  In a large folder, a keeper is dialled
+ * after a day without contact.
+ *
+ * A session outlasts a suspend of this device until the transport finds it dead.  For that long, it
+ * counts only if something has arrived in it since.
+ *
+ * Rows: STATE_CONTACT device -> time u64, big-endian.  They are not journaled.  If one is lost, the
+ * keeper only becomes silent earlier.
+ */
+#include "replica/parts/keeping/node_contact.h"
+#include "base/duration.h"
+#include "codec/hlc.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_dial.h"
+#include "replica/retention/evict.h"
+
+#define SILENT_AFTER_MS (7 * DAY_MS)
+#define DOUBT_USEC UINT64_C(50000000) /* longer than the transport waits for an answer */
+#define FROZEN_USEC (2 * HISTORY_PASS_USEC) /* a running replica has a step in each pass */
+
+struct node_contact { /* a zeroed struct is valid */
+	uint64_t step_usec, slept_usec; /* of the previous step */
+	uint64_t doubt_usec; /* until then, sessions from before a suspend may be dead; or 0 */
+	uint64_t dial_usec; /* when to look for keepers that are due to be dialled */
+	int64_t dated_ms; /* when the times of contact were last updated */
+	bool has_changed; /* the state of a keeper, in this step */
+};
+
+/* Return when the keeper last signed an acknowledgement, or else when it became a keeper. */
+static int64_t signed_ms(struct node *n, const struct device_id *keeper)
+{
+	const struct member_record *record;
+	struct hash hash;
+	struct ack ack;
+	int64_t ms = 0;
+
+	if (stable_latest(n->stable, keeper, &ack)) {
+		ms = hlc_ms(ack.t);
+		ack_fini(&ack);
+		return ms;
+	}
+	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
+		if ((record->kind == MEMBER_KEEP || record->kind == MEMBER_HELPER_KEEP) &&
+		    device_equal(&record->subject, keeper))
+			ms = record->wall_ms;
+	return ms;
+}
+
+/* Update the time of the last contact.  While the keeper is online, it is stored only daily and
+ * before a stop, so that an idle disk can sleep. */
+static void date_contact(struct node *n, const struct device_id *keeper, struct keepers_contact *c,
+			 bool stops)
+{
+	const int64_t now_ms = n->step.wall_ms;
+	struct step_key key;
+	struct bytes row;
+	uint8_t value[8];
+
+	step_key_init(&key, TABLE_STATE);
+	step_key_u8(&key, STATE_CONTACT);
+	step_key_raw(&key, keeper->b, sizeof(keeper->b));
+	const bool has_row = !kv_get(n->kv, step_key_view(&key), &row) && row.len == sizeof(value);
+	const int64_t stored_ms = has_row ? (int64_t)bytes_get_be64(row.at) : 0;
+	const int64_t times[] = {c->last_ms, stored_ms,
+				 c->is_online ? now_ms : signed_ms(n, keeper)};
+
+	c->last_ms = 0;
+	for (size_t k = 0; k < ARRAY_LEN(times); k++)
+		if (times[k] < now_ms + DAY_MS) /* a later time is from a wrong clock */
+			c->last_ms = MAX(c->last_ms, MIN(times[k], now_ms));
+	if (c->is_online ? llabs(c->last_ms - stored_ms) < (stops ? HOUR_MS : DAY_MS)
+			 : c->last_ms < stored_ms + HOUR_MS)
+		return;
+	bytes_put_be64(value, (uint64_t)c->last_ms);
+	if (kv_put(n->kv, step_key_view(&key), BYTES_OF(value)))
+		n->step.acts->bad = true;
+}
+
+/* Return what the sessions show of a keeper.  A peer that does not forward blocks only shows that
+ * it lives. */
+static enum keepers_state state_by_sessions(struct node *n, const struct device_id *keeper)
+{
+	enum keepers_state state = KEEPERS_SILENT;
+
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (!p->greeted || p->joining || (n->contact->doubt_usec && p->may_be_dead))
+			continue;
+		const bool has_session = contacts_has(&p->contacts, gossip_id(keeper));
+
+		if (device_equal(&p->device, keeper) || (has_session && p->offers_forwarding))
+			return KEEPERS_REACHABLE;
+		if (has_session)
+			state = KEEPERS_LIVING;
+	}
+	return state;
+}
+
+/* Update the state of all keepers.  Unless dates_all, only a change of sessions sets a time. */
+static void update(struct node *n, bool dates_all, bool stops)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
+		struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+		enum keepers_state state = state_by_sessions(n, keeper);
+		const bool is_online = state != KEEPERS_SILENT;
+		const bool was_online = c->is_online;
+
+		c->is_online = is_online;
+		if (dates_all || is_online != was_online)
+			date_contact(n, keeper, c, stops);
+		if (!is_online && c->last_ms && n->step.wall_ms - c->last_ms < SILENT_AFTER_MS)
+			state = KEEPERS_LIVING;
+		n->contact->has_changed |= state != c->state;
+		c->state = state;
+	}
+}
+
+void node_contact_load(struct node *n)
+{
+	if (!n->step.replaying)
+		update(n, true, false);
+	n->contact->dated_ms = n->step.replaying ? 0 : n->step.wall_ms;
+}
+
+static void dial(struct node *n, int64_t unless_after_ms)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
+		const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+
+		if (c->state != KEEPERS_REACHABLE && c->last_ms <= unless_after_ms)
+			node_dial_request(n, keeper);
+	}
+}
+
+void node_contact_dial(struct node *n)
+{
+	dial(n, INT64_MAX);
+}
+
+static void node_contact_begin_step(struct node *n, const struct event *ev)
+{
+	struct node_contact *c = n->contact;
+	const bool has_resumed =
+		ev->slept_usec > c->slept_usec + DOUBT_USEC || n->now > c->step_usec + FROZEN_USEC;
+	const bool doubt_ends = c->doubt_usec && c->doubt_usec <= n->now;
+
+	c->step_usec = n->now;
+	c->slept_usec = ev->slept_usec;
+	if (doubt_ends)
+		c->doubt_usec = 0;
+	for (uint32_t k = 0; has_resumed && k < spread_count(n->spread); k++) {
+		spread_at(n->spread, k)->may_be_dead = true;
+		c->doubt_usec = n->now + DOUBT_USEC;
+	}
+	if (has_resumed || doubt_ends || llabs(n->step.wall_ms - c->dated_ms) >= MINUTE_MS)
+		node_contact_load(n);
+	if (c->has_changed)
+		evict_doubt(n->evict);
+}
+
+bool node_contact_end_step(struct node *n, const struct event *ev)
+{
+	struct node_contact *c = n->contact;
+	const bool is_from_peer = ev->kind >= EV_UP && ev->kind < EV_START;
+	struct peer *from = is_from_peer && c->doubt_usec ? spread_find(n->spread, ev->peer) : NULL;
+
+	if (from)
+		from->may_be_dead = false;
+	if (from || (is_from_peer && ev->kind <= EV_ACK))
+		update(n, ev->kind == EV_ACK, false);
+	if (ev->kind == EV_CUT)
+		update(n, true, true);
+	if (ev->kind == EV_TICK && c->dial_usec <= n->now) {
+		dial(n, n->step.wall_ms - DAY_MS);
+		c->dial_usec = n->now + HISTORY_PASS_USEC;
+	}
+	if (!c->has_changed)
+		return false;
+	c->has_changed = false;
+	evict_doubt(n->evict);
+	return true;
+}
+
+static uint64_t node_contact_deadline(const struct node *n)
+{
+	return n->contact->doubt_usec && keepers_others(n->keepers) ? n->contact->doubt_usec
+								    : UINT64_MAX;
+}
+
+const struct part node_contact_part = {
+	PART_STATE(contact),
+	.begin_step = node_contact_begin_step,
+	.deadline = node_contact_deadline,
+};

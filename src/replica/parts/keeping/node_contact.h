@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* node_contact.h - which keepers can be reached, and which have been silent for too long */
+#ifndef PEERFS_NODE_CONTACT_H
+#define PEERFS_NODE_CONTACT_H
+
+#include "replica/parts/core/part.h"
+#include "replica/step/event.h"
+
+/* Set the state of every keeper.  Call it after keepers_read(). */
+void node_contact_load(struct node *n);
+
+/* Call this after the event's handler.  It returns true if the state of a keeper has changed. */
+bool node_contact_end_step(struct node *n, const struct event *ev);
+
+/* Ask for sessions with the keepers that cannot be reached. */
+void node_contact_dial(struct node *n);
+
+extern const struct part node_contact_part;
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* node_keep.h - pins, keeping, eviction and damaged blocks */
+#ifndef NODE_KEEP_H
+#define NODE_KEEP_H
+
+#include "replica/parts/core/part.h"
+#include "replica/retention/collect.h"
+
+enum collect_class node_keep_class(void *node, struct inode_id file); /* struct collect_config */
+enum err node_keep_ending(struct node *n, struct inode_id file) MUST_USE; /* struct outbox_hooks */
+enum err node_keep_roster_record(struct node *n, struct bytes record) MUST_USE; /* was added */
+void node_keep_touched(struct node *n, struct inode_id id); /* struct view_hooks */
+enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
+void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err);
+bool node_keep_is_damaged(void *node, const struct hash *name);
+void node_keep_met(struct node *n); /* somebody new may be asked */
+enum err node_keep_on_damaged(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_stored(struct node *n, const struct hash *name,
+			  uint64_t at) MUST_USE; /* a piece is */
+enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_policy(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_heal(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_helper(struct node *n, struct event *ev) MUST_USE; /* EV_KEEP_HELPER */
+enum err node_keep_on_use(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_tree_changed(struct node *n, const struct event *ev) MUST_USE; /* locally */
+enum err node_keep_opened(struct node *n, struct event *ev) MUST_USE; /* EV_OPEN */
+
+extern const struct part node_keep_part;
+
+#endif

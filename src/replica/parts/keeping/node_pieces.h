@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/* node_pieces.h - block requests and arrivals */
+#ifndef NODE_PIECES_H
+#define NODE_PIECES_H
+
+#include "replica/parts/core/part.h"
+#include "replica/transfer/fetch.h"
+
+struct node_counts;
+struct peer;
+
+void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
+enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
+enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIECE */
+enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
+enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
+enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
+/* Pass the result of a request to its waiter.  This is for struct fetch_hooks. */
+void node_pieces_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
+			 enum err err);
+/* Fill in pieces and piece_bytes. */
+void node_pieces_count(const struct node *n, struct node_counts *ret);
+
+extern const struct part node_pieces_part;
+extern const struct part node_pieces_supply_part;
+
+#endif

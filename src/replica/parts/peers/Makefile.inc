@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/parts/peers/admit.c src/replica/parts/peers/admit.h \
+	src/replica/parts/peers/node_import.c src/replica/parts/peers/node_import.h \
+	src/replica/parts/peers/node_net.c src/replica/parts/peers/node_net.h \
+	src/replica/parts/peers/node_cards.c src/replica/parts/peers/node_cards.h \
+	src/replica/parts/peers/node_rules.c src/replica/parts/peers/node_rules.h

@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_rules.c - keep the roster's statements about tree rules true, and turn old devices away
+ *
+ * A statement is written only when the roster is wrong:
+ *
+ *  1. An inviter states a joiner's rules together with its admission, from the features of their
+ *     session (node_net.c).  So an ordinary join never interrupts a rule.
+ *  2. A device states its own rules after it has created a folder or was upgraded.
+ *  3. A writer corrects the statement about a device whose session shows fewer rules.  That device
+ *     was downgraded, and the first release cannot say so itself.
+ *  4. A writer records that the history depends on a rule.  This is only for helpers and recovery
+ *     keys, which have no tree to ask.
+ *  5. An admin records that the roster has outgrown the first release, once no member runs it.
+ *
+ * Two copies of one store that run different versions would contradict each other for ever, so a
+ * device makes only a few statements about itself after each start.  A correction only removes
+ * rules, so there are never more corrections by one device than statements that add rules.
+ */
+#include "replica/parts/peers/node_rules.h"
+#include "replica/parts/accept/node_trust.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/node_roster.h"
+#include "replica/parts/peers/node_net.h"
+
+#define STATEMENTS_PER_START 4
+#define REFUSAL_SHOWN_USEC (UINT64_C(24) * 3600 * 1000 * 1000)
+
+struct node_rules {
+	bool due; /* a tick is wanted, to compare the roster's statements with the facts */
+	bool warned_of_quota, warned_of_size;
+	uint32_t statements; /* about this device, since the start */
+	uint32_t refusals;
+	struct device_id refused; /* the last device that was refused for lack of a rule */
+	char refused_name[MEMBER_NAME_MAX + 1];
+	uint64_t refused_until; /* usec: status shows the refusal until then */
+};
+
+static const struct roster_member *find_self(const struct node *n)
+{
+	return roster_find(n->roster, &n->config.device.pub);
+}
+
+/* ---- queries ---- */
+
+static uint32_t needed_by_tree(struct node *n)
+{
+	return view_depends_on_discards(n->view) ? RULE_SEEN_REMOVAL & n->config.rules : 0;
+}
+
+static uint32_t needed_rules(struct node *n)
+{
+	const struct roster_member *self = find_self(n);
+
+	if (self && roster_has_tree(self))
+		return needed_by_tree(n) | (roster_rules_needed(n->roster) & n->config.rules &
+					    (RULE_LARGE_ROSTER | RULE_CHECKPOINTS));
+	return roster_rules_needed(n->roster) & n->config.rules;
+}
+
+void node_rules_report(struct node *n, uint64_t now_usec, struct node_rules_report *ret)
+{
+	const struct node_rules *state = n->rules;
+
+	*ret = (struct node_rules_report){.active = node_rules_active(n),
+					  .needed = needed_rules(n),
+					  .refusals = state->refusals,
+					  .compatible = !roster_rules_allowed(n->roster)};
+	if (now_usec < state->refused_until)
+		memcpy(ret->refused, state->refused_name, sizeof(ret->refused));
+}
+
+/* Return the rules that this device or a member with a tree supports. */
+static uint32_t rules_of_any(const struct node *n)
+{
+	uint32_t rules = n->config.rules;
+
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+
+		rules |= roster_has_tree(m) ? m->rules : 0;
+	}
+	return rules;
+}
+
+bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outdated *ret)
+{
+	const struct roster_member *self = find_self(n);
+	const uint32_t wanted = rules_of_any(n);
+
+	while (*cursor < roster_count(n->roster)) {
+		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
+		const uint32_t lacks = wanted & ~(m == self ? n->config.rules : m->rules);
+
+		if (!lacks || !roster_has_tree(m))
+			continue;
+		*ret = (struct node_outdated){.device = m->device, .lacks = lacks};
+		memcpy(ret->name, m->name, sizeof(ret->name));
+		return true;
+	}
+	return false;
+}
+
+bool node_rules_next_first_release(struct node *n, uint32_t *cursor, struct node_first_release *ret)
+{
+	const struct roster_member *self = find_self(n);
+
+	while (*cursor < roster_count(n->roster)) {
+		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
+
+		if (m == self || m->role == ROLE_NONE || m->sheet || (m->rules & RULE_LARGE_ROSTER))
+			continue;
+		*ret = (struct node_first_release){.device = m->device,
+						   .is_helper = m->role == ROLE_HELPER,
+						   .is_cut_off = roster_records(n->roster) >=
+								 ROSTER_OLD_MAX};
+		memcpy(ret->name, m->name, sizeof(ret->name));
+		return true;
+	}
+	return false;
+}
+
+/* ---- statements ---- */
+
+enum err node_rules_on_compatible(struct node *n, struct event *ev)
+{
+	const uint32_t allowed = ev->compatible ? 0 : RULES_MASK;
+
+	if (node_role(n, &n->config.device.pub) != ROLE_ADMIN)
+		return fail(ERR_REFUSED);
+	if (ev->compatible && needed_rules(n))
+		return fail(ERR_VERSION);
+	if (allowed == roster_rules_allowed(n->roster))
+		return ERR_OK;
+	return node_roster_say(n, &(struct member_record){.kind = MEMBER_ALLOW, .rules = allowed});
+}
+
+static enum err state_own_rules(struct node *n, const struct roster_member *self)
+{
+	if (self->rules == n->config.rules || n->rules->statements == STATEMENTS_PER_START)
+		return ERR_OK;
+	n->rules->statements++;
+	return node_roster_say(
+		n, &(struct member_record){.kind = MEMBER_RULES, .rules = n->config.rules});
+}
+
+/* Only a new session is evidence.  An older one may have outlived an upgrade of its device. */
+static enum err correct_downgraded(struct node *n, struct peer *p)
+{
+	const struct roster_member *m = roster_find(n->roster, &p->device);
+	const bool is_new = p->features_unchecked;
+
+	p->features_unchecked = false;
+	if (!is_new || !m || !roster_has_tree(m) || !(m->rules & ~p->features))
+		return ERR_OK;
+	step_report(&n->step, true,
+		    "%s now runs an older version of peerfs, so the folder returns to older merge "
+		    "rules. Upgrade peerfs on that device",
+		    m->name);
+	return node_roster_write(n, &(struct member_record){.kind = MEMBER_RULES,
+							    .subject = p->device,
+							    .rules = m->rules & p->features});
+}
+
+/* While a member lacks a rule, the writers undo its effects, so the history does not need it. */
+static enum err record_needed_rules(struct node *n)
+{
+	const uint32_t recorded = roster_rules_needed(n->roster);
+	const uint32_t open = n->config.rules & ~recorded & ~roster_rules_lacking(n->roster);
+	const uint32_t added =
+		open && !node_trust_waits(n, &node_rules_part) ? open & needed_by_tree(n) : 0;
+
+	if (!added)
+		return ERR_OK;
+	return node_roster_say(n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = added});
+}
+
+static enum err record_large_roster(struct node *n, const struct roster_member *self)
+{
+	if (self->role != ROLE_ADMIN || !(n->config.rules & RULE_LARGE_ROSTER) ||
+	    (roster_rules_needed(n->roster) & RULE_LARGE_ROSTER) || !roster_is_large(n->roster) ||
+	    roster_keeps_old_limits(n->roster))
+		return ERR_OK;
+	return node_roster_say(
+		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_LARGE_ROSTER});
+}
+
+static void warn_about_old_members(struct node *n)
+{
+	if (n->rules->warned_of_size || roster_records(n->roster) < ROSTER_OLD_MAX ||
+	    !roster_has_old_member(n->roster))
+		return;
+	n->rules->warned_of_size = true;
+	step_report(
+		&n->step, true,
+		"devices with an older peerfs may miss changes and revocations: the member list "
+		"is too long for them. Upgrade peerfs on every device, or revoke the others");
+}
+
+static enum err write_statements(struct node *n)
+{
+	const struct roster_member *self = find_self(n);
+
+	if (!self || self->role == ROLE_NONE || self->sheet)
+		return ERR_OK;
+	const bool is_writer = self->role >= ROLE_WRITER;
+	enum err e = state_own_rules(n, self);
+
+	if (e || !is_writer)
+		return e;
+	e = record_large_roster(n, find_self(n));
+	if (e)
+		return e;
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		e = correct_downgraded(n, spread_at(n->spread, k));
+		if (e)
+			return e;
+	}
+	return record_needed_rules(n);
+}
+
+static enum err node_rules_tick(struct node *n)
+{
+	n->rules->due = false;
+	if (!n->config.rules || !node_roster_admits(n))
+		return ERR_OK;
+	const enum err e = write_statements(n);
+
+	warn_about_old_members(n);
+	if (e != ERR_FULL || n->rules->warned_of_quota)
+		return e == ERR_FULL ? ERR_OK : e;
+	n->rules->warned_of_quota = true;
+	step_report(
+		&n->step, true,
+		"cannot record which merge rules the devices support: this device has used up "
+		"its share of the member list. To renew it, run on an admin: peerfs role DEVICE "
+		"ROLE");
+	return ERR_OK;
+}
+
+/* ---- sessions ---- */
+
+static void note_refusal(struct node *n, const struct device_id *device, struct bytes name)
+{
+	struct node_rules *state = n->rules;
+
+	assert(name.len <= MEMBER_NAME_MAX);
+	state->refusals++;
+	state->refused = *device;
+	state->refused_until = n->step.now + REFUSAL_SHOWN_USEC;
+	memcpy(state->refused_name, name.at, name.len);
+	state->refused_name[name.len] = '\0';
+	step_report(&n->step, true,
+		    "refused %s: the folder's history depends on merge rules that its version of "
+		    "peerfs lacks. Upgrade peerfs on that device, then let it try again",
+		    state->refused_name);
+}
+
+static void forget_refusal(struct node *n, const struct device_id *device)
+{
+	if (device_equal(device, &n->rules->refused))
+		n->rules->refused_until = 0;
+}
+
+enum err node_rules_on_join(struct node *n, struct event *ev)
+{
+	const enum err e = node_net_join(n, ev, needed_rules(n));
+
+	if (e == ERR_VERSION) {
+		note_refusal(n, &ev->join.device, ev->join.name);
+		return ERR_OK; /* the refusal is on its way, and the joiner hangs up */
+	}
+	const struct peer *from = spread_find(n->spread, ev->peer);
+
+	if (!e && from && !from->joining)
+		forget_refusal(n, &from->device);
+	return e;
+}
+
+/*
+ * A recovery key admits the device on which it is used, so it is refused in that device's place,
+ * before it receives the roster.  The first release ignores REFUSE in a member's session, but it
+ * does print "version not supported" for a bundle of a version that it does not know.
+ */
+static enum err refuse_recovery_key(struct node *n, struct peer *p, const char *name)
+{
+	static const uint8_t too_new[SIG_LEN] = {'P', 'F', 'S', 'B', UINT8_MAX};
+	const struct wire_message m = {.type = WIRE_BUNDLE, .bundle = {too_new, sizeof(too_new)}};
+
+	note_refusal(n, &p->device, bytes_text(name));
+	const enum err e = step_send(&n->step, p->session, &m);
+
+	return e ? e : node_net_part_with(n, p, ERR_VERSION);
+}
+
+enum err node_rules_on_features(struct node *n, struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+
+	if (!p)
+		return ERR_OK;
+	const struct roster_member *m = roster_find(n->roster, &p->device);
+
+	p->features = ev->features;
+	if (!m || m->role == ROLE_NONE)
+		return ERR_OK;
+	if (m->sheet && (needed_rules(n) & ~p->features))
+		return refuse_recovery_key(n, p, m->name);
+	if (m->sheet)
+		forget_refusal(n, &p->device);
+	p->features_unchecked = (m->rules & ~p->features) != 0;
+	n->rules->due |= p->features_unchecked;
+	return ERR_OK;
+}
+
+/* ---- hooks ---- */
+
+static void roster_grew(struct node *n)
+{
+	n->rules->due = node_roster_admits(n) && n->config.rules;
+}
+
+static enum err start(struct node *n)
+{
+	roster_grew(n); /* the roster may have changed */
+	return ERR_OK;
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	return n->rules->due ? 0 : UINT64_MAX;
+}
+
+const struct part node_rules_part = {
+	PART_STATE(rules),          .waits_for = DOUBT_UNSETTLED, .start = start,
+	.roster_grew = roster_grew, .deadline = deadline,         .tick = node_rules_tick,
+};

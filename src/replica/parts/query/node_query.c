@@ -1,0 +1,366 @@
+// SPDX-License-Identifier: MIT
+/* node_query.c - questions about a node; none changes anything. */
+#include "replica/content/content_database.h"
+#include "replica/content/content_sidecar.h"
+#include "replica/content/reads.h"
+#include "replica/content/waiting_drafts.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/node_roster.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/keeping/node_pieces.h"
+#include "replica/parts/peers/admit.h"
+#include "replica/parts/time/node_clock.h"
+#include "replica/retention/evict.h"
+#include "replica/transfer/relay.h"
+
+#define COUNT_LOOKS 512 /* at chunks, in one call: some milliseconds */
+
+struct view *node_view(struct node *n)
+{
+	return n->view;
+}
+
+enum err node_seek(struct node *n, uint64_t file, uint64_t off, bool hole, uint64_t *ret)
+{
+	return content_seek(n->content, file, off, hole, ret);
+}
+
+struct by_ino {
+	struct node *n;
+	uint64_t ino;
+	struct inode_id found;
+	bool is;
+};
+
+static bool made_by(void *arg, uint64_t life)
+{
+	struct by_ino *b = arg;
+	struct view_attr a;
+
+	b->is = ids_of_ino(b->ino, life, &b->found) &&
+		view_stat(b->n->view, b->found, &a) == ERR_OK;
+	return !b->is;
+}
+
+enum err node_by_ino(struct node *n, uint64_t ino, struct inode_id *ret)
+{
+	struct by_ino b = {
+		.n = n, .ino = ino, .found = INODE_ROOT, .is = ino == ids_ino(INODE_ROOT)};
+	enum err e = b.is ? ERR_OK : log_lives(n->log, made_by, &b);
+
+	if (e)
+		return e;
+	*ret = b.found;
+	return b.is ? ERR_OK : ERR_NOENT;
+}
+
+enum err node_lookup(struct node *n, struct inode_id dir, struct bytes name, struct shown *ret)
+{
+	return content_sidecar_lookup(n->content, dir, name, ret);
+}
+
+enum err node_next(struct node *n, struct inode_id dir, struct bytes after, struct shown *ret)
+{
+	return content_sidecar_next(n->content, dir, after, ret);
+}
+
+enum err node_find(struct node *n, struct inode_id id, struct shown *ret)
+{
+	return content_sidecar_find(n->content, id, ret);
+}
+
+struct inode_id node_database_of(struct node *n, struct inode_id id)
+{
+	const struct sidecar *sc = content_sidecar_get(n->content, id);
+
+	return sc ? sc->is.database : (struct inode_id){0, 0};
+}
+
+bool node_database_misleads(struct node *n, const struct shown *entry)
+{
+	return content_database_misleads(n->databases, entry);
+}
+
+/* ---- for the sealer ---- */
+
+enum sqlite_kind node_work_journal(struct node *n, uint64_t work)
+{
+	return content_work_journal(n->content, work);
+}
+
+enum err node_work_map(struct node *n, uint64_t work, uint64_t off, uint64_t len,
+		       struct node_map *map)
+{
+	struct sink sink = {.pieces = map->pieces,
+			    .max = map->count,
+			    .missing = map->missing,
+			    .missing_max = map->missing_count};
+	enum err e = content_work_map(n->content, work, off, len, &sink);
+
+	map->count = sink.count;
+	map->missing_count = sink.missing_count;
+	return !e && sink.missing_count ? ERR_AGAIN : e;
+}
+
+bool node_next_waiting_draft(struct node *n, uint64_t after, struct waiting_draft *ret)
+{
+	return waiting_drafts_next(n->content, after, ret);
+}
+
+uint64_t node_work_size(struct node *n, uint64_t work)
+{
+	return content_work_size(n->content, work);
+}
+
+enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct entry *ret)
+{
+	return content_work_reuse(n->content, work, off, ret);
+}
+
+enum err node_known(struct node *n, const struct entry *e, struct bytes plain, struct entry *ret)
+{
+	struct entry had;
+	enum err err = mapping_known(n->kv, &e->id, &had);
+
+	if (!err && e->kind == ENTRY_NODE)
+		err = mapping_node_is(n->kv, &had.name, plain);
+	if (err)
+		return err;
+	node_collect_keep(n, &had.name);
+	evict_reused(n->evict, &had.name, n->now);
+	*ret = had;
+	return ERR_OK;
+}
+
+bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind)
+{
+	return fetch_expects(n->fetch, peer, name, kind);
+}
+
+uint64_t node_take_unasked(struct node *n, uint64_t peer)
+{
+	struct peer *p = spread_find(n->spread, peer);
+	const uint64_t before = p ? p->unasked : 0;
+
+	if (p)
+		p->unasked = 0;
+	return before;
+}
+
+uint32_t node_member_sessions(struct node *n, uint32_t feature, uint64_t ret[NODE_PEERS_MAX])
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < spread_count(n->spread) && count < NODE_PEERS_MAX; k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (!p->joining && !p->we_join && (p->features & feature))
+			ret[count++] = p->session;
+	}
+	return count;
+}
+
+uint32_t node_peer_incarnations(struct node *n, uint64_t peer)
+{
+	const struct peer *p = spread_find(n->spread, peer);
+
+	return p && p->theirs ? p->theirs->count : 0;
+}
+
+uint64_t node_unsealed(const struct node *n)
+{
+	return content_bytes(n->content);
+}
+
+uint64_t node_unsealed_since(const struct node *n)
+{
+	return content_written_since(n->content);
+}
+
+bool node_segment_in_use(struct node *n, uint64_t segment)
+{
+	return content_segment_in_use(n->content, segment);
+}
+
+void node_keys(struct node *n, struct node_keys *ret)
+{
+	uint8_t first[KEY_LEN];
+
+	memset(ret, 0, sizeof(*ret));
+	if (!roster_key(n->roster, ROSTER_FIRST_EPOCH, first))
+		return;
+	seal_fixed_keys(first, ret->id_key, ret->cut_key);
+	explicit_bzero(first, sizeof(first));
+	ret->have = !node_keys_of(n, node_roster_epoch(n), &ret->newest);
+}
+
+enum err node_keys_of(struct node *n, uint32_t epoch, struct seal_keys *ret)
+{
+	uint8_t key[KEY_LEN];
+
+	if (!roster_key(n->roster, epoch, key))
+		return ERR_NOENT;
+	seal_keys_init(ret, key, epoch);
+	explicit_bzero(key, sizeof(key));
+	return ERR_OK;
+}
+
+void node_secrets(struct node *n, void (*show)(const void *at, size_t len))
+{
+	show(n, sizeof(*n));
+	roster_secrets(n->roster, show);
+}
+
+bool node_key_exposed(struct node *n)
+{
+	return node_roster_has_keys(n) && roster_exposed(n->roster, node_roster_epoch(n));
+}
+
+/* ---- members ---- */
+
+bool node_is_member(struct node *n)
+{
+	return node_roster_admits(n) && roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+}
+
+bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
+{
+	return roster_name(n->roster, name);
+}
+
+static void describe(struct node *n, const struct roster_member *m, struct node_member *ret)
+{
+	*ret = (struct node_member){
+		.device = m->device, .role = m->role, .left = m->left, .sheet = m->sheet};
+	memcpy(ret->name, m->name, sizeof(ret->name));
+	memcpy(ret->joined_as, m->joined_as, sizeof(ret->joined_as));
+	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
+	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
+	ret->keeps = keepers_rule(n->keepers, &m->device, &(struct holding_rule){NULL, NULL});
+	ret->is_first_release = !m->rules;
+	ret->self = device_equal(&m->device, &n->config.device.pub);
+	if (ret->keeps && !ret->self) {
+		const struct keepers_contact *c = keepers_contact(n->keepers, &m->device);
+
+		ret->is_silent = c->state == KEEPERS_SILENT;
+		ret->contact_ms = c->is_online ? node_clock_wall_ms(n) : c->last_ms;
+	}
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+		if (!device_equal(&p->device, &m->device))
+			continue;
+		ret->connected = true;
+		ret->peer = p->session;
+		ret->lacks = log_lacks(n->log, p->theirs);
+		ret->heard = p->greeted && vector_covers(log_held(n->log), p->theirs);
+		ret->fetched = p->fetched;
+		ret->served = p->served;
+		ret->wrong = p->wrong;
+		ret->far = p->class == RATELIMIT_WAN;
+		ret->is_full =
+			p->keep.full && keepers_is_helper(n->keepers, &m->device) &&
+			keepers_progress(n->keepers, &m->device, p->theirs) == KEEPERS_PARTIAL;
+	}
+	if (!ret->connected)
+		ret->relayed = relay_route(n->relay, &m->device, &ret->through);
+}
+
+uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
+{
+	uint32_t count = 0, excess = roster_count(n->roster) - MIN(roster_count(n->roster), max);
+
+	for (uint32_t k = 0; k < roster_count(n->roster) && count < max; k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+
+		if (excess && m->role == ROLE_NONE) /* the earliest former members make way */
+			excess--;
+		else
+			describe(n, m, &ret[count++]);
+	}
+	return count;
+}
+
+void node_display_name(struct node *n, const struct device_id *d, char name[MEMBER_NAME_MAX + 1])
+{
+	const struct roster_member *m = roster_find(n->roster, d);
+
+	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", m ? m->name : "");
+}
+
+bool node_has_member_session(struct node *n)
+{
+	return spread_listening(n->spread);
+}
+
+bool node_invites(struct node *n, int64_t wall_ms)
+{
+	return roster_role(n->roster, &n->config.device.pub) == ROLE_ADMIN &&
+	       admit_has_open_invitation(n->kv, n->roster, wall_ms);
+}
+
+/* ---- figures ---- */
+
+void node_counts(struct node *n, struct node_counts *ret)
+{
+	*ret = (struct node_counts){.inodes = view_inodes(n->view),
+				    .files = view_names(n->view),
+				    .bundles = log_arrivals(n->log) - 1,
+				    .waiting_bundles = log_waiting(n->log),
+				    .set_aside = log_unapplied(n->log),
+				    .records_held = outbox_count(n->outbox),
+				    .works = content_works(n->content),
+				    .bytes_unsealed = content_bytes(n->content),
+				    .parked_reads = reads_count(n->reads)};
+	node_pieces_count(n, ret);
+	struct forgetting f;
+
+	if (view_forgetting(n->view, &f) == ERR_OK)
+		ret->removed = f.inodes;
+}
+
+enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
+{
+	struct manifest m;
+
+	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED)
+					     : mapping_count(n->kv, &m, COUNT_LOOKS, c);
+}
+
+enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
+{
+	struct manifest m;
+
+	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED) : mapping_local(n->kv, &m, ret);
+}
+
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to,
+		    bool *lacks_node)
+{
+	struct manifest m;
+
+	if (manifest_decode(manifest, &m))
+		return fail(ERR_DAMAGED);
+	return m.is_inline || *off >= m.size ? ERR_NOENT
+					     : mapping_names(n->kv, &m, off, to, lacks_node);
+}
+
+enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to)
+{
+	return mapping_pieces(n->kv, after, most, to);
+}
+
+bool node_last_failure(struct node *n, struct inode_id inode, enum err *e, int64_t *wall_ms)
+{
+	return reads_last_failure(n->reads, inode, e, wall_ms);
+}
+
+const struct vector *node_vector(struct node *n)
+{
+	return log_applied(n->log);
+}
+
+void node_check(struct node *n)
+{
+	part_check_all(n);
+	view_check(n->view);
+}

@@ -1,0 +1,707 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_sides.c - a directory as one side had it before concurrent changes were merged
+ *
+ * The sides are the records below the directory that no other one there has seen.  A change after
+ * the merge has seen them all, and so leaves only one.  Repairs (tree/unchanged.c) do not count.
+ *
+ * A record is kept if the chosen side had seen it, or if the same device wrote it before the merge.
+ * That side had the names whose link is kept, and those whose end in the history is not.  The
+ * history has only the timestamp of such a name's beginning, which counts as kept if it precedes
+ * every record that is undone.
+ *
+ * Even "hg log" writes Mercurial's caches and its dirstate, so they do not count as changes either.
+ * The caches are removed, and the dirstate gets its last version that is kept.
+ *
+ * Keeping a side destroys this evidence, so a listing of all sides is made first.  Any writer can
+ * forge one.  It consists of:
+ *
+ *   side:  u64 incarnation, u32 length of its entries, entries sorted by path
+ *   entry: u32 length, path, inode (2 u64), version (2 u64)
+ */
+#include "replica/parts/query/node_sides.h"
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "replica/content/content_database.h"
+#include "replica/parts/core/core.h"
+#include "replica/tree/names.h"
+#include "replica/tree/query/ancestor.h"
+#include "replica/tree/undo/unchanged.h"
+
+#define SIDES_MAX 64
+#define RAW(object) ((struct bytes){(const uint8_t *)&(object), sizeof(object)})
+
+struct sides { /* failures are in v->bad */
+	struct node *n;
+	struct view *v;
+	struct map *plan;
+	const char *keep; /* NULL: choose sides[index] */
+	uint32_t index;
+	struct bytes listing;
+	bool is_hg; /* the top directory is named .hg */
+	struct origin sides[SIDES_MAX];
+	uint32_t count;
+	const struct origin *chosen; /* NULL while the sides are being found */
+	uint64_t first_undone_t;
+	struct map *links; /* parent, inode, name -> "", or "?" for the place of a removal */
+	struct map *moved; /* the inodes whose move is undone */
+	struct map *dirs; /* inode -> path: the directories that the chosen side had */
+	struct ids queue; /* the same, in the order in which they were found */
+	bool is_dry; /* only find first_undone_t and moved */
+	struct wr path; /* of the current entry */
+};
+
+/* ---- paths ---- */
+
+static void set_path(struct sides *s, struct bytes dir, struct bytes name)
+{
+	wr_reset(&s->path);
+	wr_bytes(&s->path, dir);
+	wr_u8(&s->path, '/');
+	wr_bytes(&s->path, name);
+	rows_wr(s->v, &s->path);
+}
+
+static struct sides_item get_item(const struct sides *s)
+{
+	struct sides_item item = {0};
+	struct bytes value;
+
+	if (map_get(s->plan, wr_view(&s->path), &value))
+		memcpy(&item, value.at, sizeof(item));
+	return item;
+}
+
+static void put_item(struct sides *s, const struct sides_item *item)
+{
+	rows_fail(s->v, map_put(s->plan, wr_view(&s->path), RAW(*item)));
+}
+
+/* Return true if the current path has this prefix, which starts with "/.hg". */
+static bool is_in_hg(const struct sides *s, const char *prefix)
+{
+	return memmem(s->path.at, s->path.len, prefix, strlen(prefix)) ||
+	       (s->is_hg && bytes_prefix(wr_view(&s->path), bytes_text(prefix + strlen("/.hg"))));
+}
+
+static bool is_volatile(const struct sides *s)
+{
+	return bytes_equal(wr_view(&s->path), bytes_text("/" SIDES_FILE)) ||
+	       is_in_hg(s, "/.hg/cache") || is_in_hg(s, "/.hg/wcache") ||
+	       is_in_hg(s, "/.hg/dirstate");
+}
+
+/* ---- records ---- */
+
+static bool knows(struct sides *s, const struct origin *side, const struct origin *o)
+{
+	return !dot_compare(side->dot, o->dot) || reg_saw(s->v, side, o);
+}
+
+static uint32_t count_knowing(struct sides *s, const struct origin *o)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < s->count; k++)
+		count += knows(s, &s->sides[k], o);
+	return count;
+}
+
+/* Return true if a record has seen more than one side.  The history has no vector for a removal,
+ * so the log is asked too.  For another device, it knows only the vector of the latest bundle. */
+static bool is_after_merge(struct sides *s, const struct origin *o)
+{
+	const struct where in = reg_bundle_of(s->v, o);
+	const struct log_inc *log = log_find(s->n->log, in.inc);
+	uint64_t arrival = UINT64_MAX, own_side = UINT64_MAX, last_side = 0;
+	char name[MEMBER_NAME_MAX + 1];
+	uint32_t seen = 0;
+
+	for (const struct origin *side = s->sides; side < s->sides + s->count; side++) {
+		const struct where at = reg_bundle_of(s->v, side);
+		uint64_t number = UINT64_MAX;
+
+		seen += reg_saw(s->v, o, side) || (log && at.seq && log->seq == in.seq &&
+						   vector_get(log->vec, at.inc) >= at.seq);
+		(void)!log_arrivals_find(s->n->log, at, &number);
+		last_side = MAX(last_side, number);
+		if (node_author(s->n, side->dot.inc, name))
+			own_side = number;
+	}
+	if (seen > 1 || rows_vector(s->v, o->vec) || (log && log->seq == in.seq))
+		return seen > 1;
+	(void)!log_arrivals_find(s->n->log, in, &arrival);
+	return node_author(s->n, o->dot.inc, name) && own_side < last_side && last_side < arrival;
+}
+
+static bool is_kept(struct sides *s, const struct origin *o)
+{
+	if (knows(s, s->chosen, o))
+		return true;
+	const struct device_id a = node_author_device(s->n, o->dot.inc);
+	const struct device_id b = node_author_device(s->n, s->chosen->dot.inc);
+
+	if (bytes_equal(RAW(a), RAW(b)) && !is_after_merge(s, o))
+		return true;
+	s->first_undone_t = MIN(s->first_undone_t, o->t);
+	return false;
+}
+
+/* Describe a record of which the vector is not known. */
+static struct origin origin_of(struct sides *s, struct dot dot, uint64_t t)
+{
+	struct origin o = {.dot = dot, .t = t};
+
+	(void)log_dots_find(s->n->log, dot, &o.in);
+	return o;
+}
+
+static void note_side(struct sides *s, const struct origin *o)
+{
+	if (count_knowing(s, o))
+		return;
+	for (uint32_t k = s->count; k-- > 0;)
+		if (reg_saw(s->v, o, &s->sides[k]))
+			s->sides[k] = s->sides[--s->count];
+	if (s->count == SIDES_MAX)
+		rows_fail(s->v, ERR_STALE);
+	else
+		s->sides[s->count++] = *o;
+}
+
+static bool is_named(struct node *n, uint64_t author, const char *keep)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	const bool is_own = node_author(n, author, name);
+
+	return !strcmp(keep, is_own ? "mine" : "theirs") || !strcmp(keep, name);
+}
+
+static void choose(struct sides *s)
+{
+	uint32_t matches = 0;
+
+	for (const struct origin *side = s->sides; side < s->sides + s->count; side++) {
+		if (s->keep ? is_named(s->n, side->dot.inc, s->keep)
+			    : side == s->sides + s->index) {
+			s->chosen = side;
+			matches++;
+		}
+	}
+	if (s->count < 2 || matches != 1)
+		rows_fail(s->v, s->count < 2 ? ERR_STALE : ERR_INVAL);
+}
+
+/* ---- what the chosen side had ---- */
+
+/* Find the latest version of a file that is kept. */
+static bool find_version(struct sides *s, const struct inode_row *file, struct sides_entry *ret)
+{
+	struct walk w = history_versions(file->id, UINT64_MAX);
+	auto_past old = {0};
+
+	for (const struct head *h = file->heads; h < file->heads + file->heads_count; h++)
+		if (is_kept(s, &h->o) && h->o.t > ret->t)
+			*ret = (struct sides_entry){TYPE_FILE, file->id, h->o.dot, h->o.t};
+	while (history_versions_next(s->v, &w, &old) && old.h.o.t > ret->t) {
+		const struct origin end = {.dot = old.ender, .t = old.until_t, .in = old.ender_in};
+
+		if (history_is_lost(s->v, old.h.o.dot) || !is_kept(s, &old.h.o))
+			continue;
+		*ret = (struct sides_entry){TYPE_FILE, file->id, old.h.o.dot, old.h.o.t};
+		/* The version that replaced it may have been thinned. */
+		return old.end != HISTORY_REPLACED || !knows(s, s->chosen, &end);
+	}
+	return ret->t > 0;
+}
+
+static bool load_inode(struct sides *s, struct inode_id id, struct inode_row *ret)
+{
+	return cells_inode(s->v, id, ret) || history_inode(s->v, id, ret);
+}
+
+/* Note that the chosen side had an inode at the current path.  Of several, the latest counts. */
+static void want(struct sides *s, struct inode_id id)
+{
+	struct sides_item item = get_item(s);
+	struct sides_entry entry = {.inode = id};
+	auto_inode i = {0};
+	struct bytes known;
+
+	if (!load_inode(s, id, &i) || (i.type == TYPE_FILE && !find_version(s, &i, &entry))) {
+		rows_fail(s->v, s->is_dry || is_volatile(s) ? ERR_OK : ERR_NODATA);
+		return;
+	}
+	if (i.type == TYPE_DIR) {
+		if (map_get(s->dirs, RAW(id), &known))
+			return;
+		rows_fail(s->v, map_put(s->dirs, RAW(id), wr_view(&s->path)));
+		rows_ids_push(s->v, &s->queue, id);
+		entry.t = UINT64_MAX;
+	}
+	if (s->is_dry || entry.t < item.wanted.t)
+		return;
+	entry.type = i.type;
+	item.wanted = entry;
+	put_item(s, &item);
+}
+
+/* Read the next name that has ended, and the record that ended it. */
+static bool next_ended(struct sides *s, struct walk *w, struct history_name *h, struct origin *end)
+{
+	auto_link l = {0};
+
+	if (!history_names_next(s->v, w, h))
+		return false;
+	*end = origin_of(s, history_writer_of(s->v, &w->at, bytes_text("")), h->until.t);
+	for (uint32_t k = cells_link(s->v, h->inode, h->n, &l) ? l.count : 0; k-- > 0;)
+		if (!dot_compare(l.heads[k].o.dot, end->dot))
+			*end = l.heads[k].o;
+	return true;
+}
+
+/* Return true if the chosen side has removed this name of a file too, wherever it was by then. */
+static bool has_kept_removal(struct sides *s, const struct history_name *h)
+{
+	struct walk w = history_formers(h->n);
+
+	rows_key_inode(&w.prefix, h->inode);
+	for (auto_wr value = {0}; rows_each(s->v, &w, &value);) {
+		const struct origin end =
+			origin_of(s, history_writer_of(s->v, &w.at, wr_view(&value)), 0);
+
+		if (knows(s, s->chosen, &end) && count_knowing(s, &end) < s->count)
+			return true;
+	}
+	return false;
+}
+
+/* Return true if the chosen side has moved or removed the same name too.  The second removal of a
+ * directory leaves no trace once its register is collected, so that one may come back empty. */
+static bool has_kept_end(struct sides *s, const struct history_name *h)
+{
+	struct walk w = history_names(h->parent, (struct bytes){h->name, h->name_len});
+	struct history_name other;
+	struct origin end;
+	auto_link l = {0};
+
+	while (next_ended(s, &w, &other, &end) && other.until.t >= h->from_t)
+		if (inode_equal(other.inode, h->inode) && is_kept(s, &end) &&
+		    (h->type != TYPE_DIR || other.from_t <= h->from_t))
+			return true;
+	for (w = cells_links(h->inode); cells_links_next(s->v, &w, &l);)
+		for (uint32_t k = 0; k < l.count; k++)
+			if ((h->type == TYPE_DIR || !name_id_compare(l.n, h->n)) &&
+			    is_kept(s, &l.heads[k].o))
+				return true;
+	return false;
+}
+
+/* Want the entries that had a name in the current directory until a record that is undone.  A
+ * conflict name ends only after the merge, and stands for the original name. */
+static void want_ended(struct sides *s, struct inode_id dir, struct bytes name, bool is_copy)
+{
+	struct walk w = history_names(dir, name);
+	struct history_name h;
+	struct origin end;
+
+	while (next_ended(s, &w, &h, &end)) {
+		auto_inode i = {0};
+
+		if (knows(s, s->chosen, &end) || history_is_lost(s->v, end.dot))
+			continue;
+		const bool is_created = load_inode(s, h.inode, &i) && !inode_derived(h.inode);
+		const struct origin birth =
+			origin_of(s, (struct dot){h.inode.inc, h.inode.op}, i.born.t);
+
+		if (!is_copy && is_after_merge(s, &end) &&
+		    (!is_created || count_knowing(s, &birth)))
+			rows_fail(s->v, ERR_STALE);
+		if ((is_created && !is_kept(s, &birth)) || has_kept_removal(s, &h) ||
+		    (!is_copy && has_kept_end(s, &h)))
+			continue;
+		/* If the chosen side had a file here, it has removed the directory too. */
+		const enum inode_type had = get_item(s).wanted.type;
+
+		if (h.type == TYPE_DIR && had && had != TYPE_DIR)
+			continue;
+		if (h.moved && !is_copy)
+			rows_fail(s->v, map_put(s->moved, RAW(h.inode), bytes_text("")));
+		if (is_copy ? is_created && get_item(s).present.type == TYPE_FILE &&
+				      !map_get(s->moved, RAW(h.inode), &(struct bytes){0})
+			    : h.from_t < s->first_undone_t ||
+				      (is_created && birth.t > s->first_undone_t))
+			want(s, h.inode);
+	}
+}
+
+static void want_entries(struct sides *s, struct inode_id dir, struct bytes path)
+{
+	uint8_t after[NAME_BYTES_MAX], next[NAME_BYTES_MAX], buf[NAME_BYTES_MAX];
+	struct bytes key = RAW(dir), value, name = {after, 0}, original = {buf, 0};
+	struct inode_id ids[2];
+
+	while (map_next(s->links, key, true, &key, &value) && bytes_prefix(key, RAW(dir))) {
+		memcpy(ids, key.at, sizeof(ids));
+		set_path(s, path, (struct bytes){key.at + sizeof(ids), key.len - sizeof(ids)});
+		if (!value.len || !map_get(s->moved, RAW(ids[1]), &value))
+			want(s, ids[1]);
+	}
+	while (history_name_after(s->v, dir, name, next, &name.len)) {
+		memcpy(after, next, name.len);
+		const bool is_copy =
+			names_is_dated(name) && names_original(name, buf, &original.len);
+
+		set_path(s, path, is_copy ? original : name);
+		if (!is_volatile(s))
+			want_ended(s, dir, name, is_copy);
+	}
+}
+
+static void want_tree(struct sides *s, const struct parts *top, bool is_dry)
+{
+	struct bytes path;
+
+	s->is_dry = is_dry;
+	for (; s->queue.count; s->queue.count--)
+		(void)map_del(s->dirs, RAW(s->queue.at[s->queue.count - 1]));
+	for (uint32_t k = 0; k < top->count; k++)
+		want_entries(s, top->at[k], bytes_text(""));
+	for (uint32_t k = 0; k < s->queue.count && !s->v->bad; k++)
+		if (map_get(s->dirs, RAW(s->queue.at[k]), &path))
+			want_entries(s, s->queue.at[k], path);
+}
+
+/* ---- the present tree ---- */
+
+static void keep_link(struct sides *s, struct inode_id id, const struct place *at, bool is_guess)
+{
+	auto_wr key = {0};
+
+	wr_bytes(&key, RAW(at->parent));
+	wr_bytes(&key, RAW(id));
+	wr_bytes(&key, at->name);
+	rows_wr(s->v, &key);
+	rows_fail(s->v, map_put(s->links, wr_view(&key), bytes_text(is_guess ? "?" : "")));
+}
+
+static void scan_link(struct sides *s, const struct link_row *l, bool is_dir)
+{
+	const struct place *removed = NULL;
+	bool any_kept = false;
+
+	for (const struct link_head *h = l->heads; h < l->heads + l->count; h++) {
+		uint8_t buf[NAME_BYTES_MAX];
+		struct bytes original = {buf, 0};
+		const bool is_repair = h->has_prev &&
+				       names_original(h->prev.name, buf, &original.len) &&
+				       (!h->has_place || bytes_equal(original, h->place.name));
+
+		if (!s->chosen) {
+			if (!is_repair)
+				note_side(s, &h->o);
+		} else if (is_kept(s, &h->o)) {
+			any_kept = true;
+			if (h->has_place)
+				keep_link(s, l->id, &h->place, false);
+			if (h->has_place && h->pinned && names_is_dated(h->place.name))
+				rows_fail(s->v, ERR_STALE);
+		} else if (!h->has_place && h->has_prev) {
+			removed = &h->prev;
+		}
+	}
+	/* A directory that its contents have kept alive is not in the history. */
+	if (is_dir && removed && !any_kept)
+		keep_link(s, l->id, removed, true);
+}
+
+static void scan_inode(struct sides *s, struct inode_id id)
+{
+	struct walk w = cells_links(id);
+	auto_inode i = {0};
+	auto_link l = {0};
+
+	if (!cells_inode(s->v, id, &i))
+		return;
+	for (const struct head *h = i.heads; h < i.heads + i.heads_count && !s->chosen; h++) {
+		const struct origin o = unchanged_origin(s->v, id, h);
+
+		note_side(s, &o);
+	}
+	while (cells_links_next(s->v, &w, &l))
+		scan_link(s, &l, i.type == TYPE_DIR);
+}
+
+static void want_dirstate(struct sides *s, struct bytes dir, const struct shown *e)
+{
+	uint8_t buf[NAME_BYTES_MAX];
+	struct bytes original = {buf, 0};
+	struct walk formers = history_formers(e->n);
+	struct inode_id file = e->file;
+
+	if (names_original(gitscan_name_of(e), buf, &original.len))
+		set_path(s, dir, original);
+	do
+		want(s, file);
+	while (history_formers_next(s->v, &formers, &file));
+}
+
+/* Find the sides in the first walk, and the links that are kept in the second. */
+static void scan_entry(struct sides *s, struct bytes dir, const struct showing *e)
+{
+	struct sides_item item = get_item(s);
+	auto_parts parts = {0};
+	struct view_attr a = {0};
+
+	rows_fail(s->v, facts_stat(s->v, e->s.id, &a));
+	item.present = (struct sides_entry){e->s.type, e->s.id, a.version, 0};
+	put_item(s, &item);
+	if (node_is_written(s->n, e->s.id) ||
+	    content_is_edited(s->n->content, e->s.id, a.version) ||
+	    content_database_state(s->n->databases, e->s.id))
+		rows_fail(s->v, ERR_BUSY);
+	if (is_volatile(s)) {
+		if (s->chosen && e->s.type == TYPE_FILE && is_in_hg(s, "/.hg/dirstate"))
+			want_dirstate(s, dir, &e->s);
+		return;
+	}
+	if (e->s.type != TYPE_DIR || !dirs_parts(s->v, e->s.id, &parts))
+		scan_inode(s, e->s.file);
+	for (uint32_t k = 0; k < parts.count; k++)
+		scan_inode(s, parts.at[k]);
+	for (uint32_t k = 0; k < e->hidden_count; k++)
+		scan_inode(s, e->hidden[k].i);
+}
+
+/* The plan is also the queue of the walk: an entry sorts after its directory. */
+static void scan_tree(struct sides *s, struct inode_id top)
+{
+	struct sides_item dir = {.present = {.type = TYPE_DIR, .inode = top}};
+	struct bytes path = bytes_text(""), value = RAW(dir);
+
+	do {
+		auto_showing e = {0};
+
+		memmove(&dir, value.at, sizeof(dir));
+		for (struct shown last = {0};
+		     dir.present.type == TYPE_DIR &&
+		     !place_next(s->v, dir.present.inode, gitscan_name_of(&last), &e);
+		     last = e.s) {
+			set_path(s, path, gitscan_name_of(&e.s));
+			scan_entry(s, path, &e);
+		}
+	} while (!s->v->bad && map_next(s->plan, path, true, &path, &value));
+}
+
+/* ---- listings ---- */
+
+static void write_side(struct wr *w, uint64_t author, const struct map *plan)
+{
+	struct sides_item item;
+
+	wr_u64(w, author);
+	wr_u32(w, 0);
+	const size_t start = w->len;
+
+	for (struct bytes path = bytes_text(""), value;
+	     map_next(plan, path, true, &path, &value);) {
+		memcpy(&item, value.at, sizeof(item));
+		if (!item.wanted.type)
+			continue;
+		wr_u32(w, (uint32_t)path.len);
+		wr_bytes(w, path);
+		wr_u64(w, item.wanted.inode.inc);
+		wr_u64(w, item.wanted.inode.op);
+		wr_u64(w, item.wanted.version.inc);
+		wr_u64(w, item.wanted.version.op);
+	}
+	if (!w->bad)
+		wr_patch_u32(w, start - sizeof(uint32_t), (uint32_t)(w->len - start));
+}
+
+static bool read_side(struct rd *r, uint64_t *author, struct bytes *entries)
+{
+	*author = rd_u64(r);
+	*entries = rd_bytes(r, rd_u32(r));
+	return !r->bad;
+}
+
+/* Want the next entry of a side.  Return false if it is invalid or has left the history. */
+static bool want_listed_entry(struct sides *s, struct rd *r)
+{
+	const struct bytes path = rd_bytes(r, rd_u32(r));
+	struct sides_entry entry = {0};
+	auto_past version = {0};
+	auto_inode i = {0};
+
+	entry.inode.inc = rd_u64(r);
+	entry.inode.op = rd_u64(r);
+	entry.version.inc = rd_u64(r);
+	entry.version.op = rd_u64(r);
+	const uint8_t *slash = r->bad ? NULL : memrchr(path.at, '/', path.len);
+
+	if (!slash || !load_inode(s, entry.inode, &i))
+		return false;
+	const struct bytes dir = {path.at, (size_t)(slash - path.at)};
+	const struct bytes name = {slash + 1, path.len - dir.len - 1};
+
+	wr_reset(&s->path);
+	wr_bytes(&s->path, dir);
+	if (!name_ok(name) || (dir.len && get_item(s).wanted.type != TYPE_DIR))
+		return false;
+	set_path(s, dir, name);
+	struct sides_item item = get_item(s);
+
+	entry.type = i.type;
+	item.wanted = entry;
+	put_item(s, &item);
+	return i.type != TYPE_FILE || ancestor_version(s->v, entry.inode, entry.version, &version);
+}
+
+static void want_listed(struct sides *s)
+{
+	struct bytes entries;
+	uint32_t matches = 0;
+	uint64_t author;
+
+	for (struct rd all = rd_of(s->listing); read_side(&all, &author, &entries);) {
+		if (!is_named(s->n, author, s->keep))
+			continue;
+		matches++;
+		for (struct rd r = rd_of(entries); rd_left(&r) && !s->v->bad;)
+			if (!want_listed_entry(s, &r))
+				rows_fail(s->v, ERR_NODATA);
+	}
+	if (matches != 1)
+		rows_fail(s->v, ERR_INVAL);
+}
+
+uint64_t node_sides_other(struct node *n, struct bytes listing, const char *keep)
+{
+	struct bytes entries;
+	uint64_t author;
+
+	for (struct rd all = rd_of(listing); read_side(&all, &author, &entries);)
+		if (!is_named(n, author, keep))
+			return author;
+	return 0;
+}
+
+/* ---- the comparison ---- */
+
+static void compare(struct sides *s, struct sides_item *item)
+{
+	const struct sides_entry *a = &item->present, *b = &item->wanted;
+	auto_past present = {0}, wanted = {0};
+	auto_showing e = {0};
+
+	item->is_same =
+		a->type == b->type && (a->type == TYPE_DIR || inode_equal(a->inode, b->inode));
+	if (a->type == TYPE_FILE)
+		(void)ancestor_version(s->v, a->inode, a->version, &present);
+	if (b->type == TYPE_FILE && ancestor_version(s->v, b->inode, b->version, &wanted)) {
+		item->is_same = manifest_equal(present.h.content, wanted.h.content);
+		item->is_needed = !item->is_same || count_knowing(s, &wanted.h.o) < s->count;
+	}
+	if (item->is_same || s->listing.len || !present.h.content.len || is_volatile(s) ||
+	    count_knowing(s, &present.h.o) < s->count || place_find(s->v, a->inode, &e))
+		return;
+	/* Both sides had this version.  Unless one has moved it, it is from an earlier conflict. */
+	while (e.s.kind != SHOWN_ROOT) {
+		const struct inode_id parent = e.s.at;
+		struct walk w = cells_links(e.s.id);
+		auto_link l = {0};
+
+		while (cells_links_next(s->v, &w, &l))
+			for (uint32_t k = 0; k < l.count; k++)
+				if (count_knowing(s, &l.heads[k].o) < s->count)
+					return;
+		if (place_find(s->v, parent, &e))
+			break;
+	}
+	rows_fail(s->v, ERR_STALE);
+}
+
+static void want_side(struct sides *s, const struct parts *top)
+{
+	const int64_t keep_ms = s->n->config.keep_ms;
+
+	choose(s);
+	if (s->v->bad)
+		return;
+	scan_tree(s, top->at[0]);
+	want_tree(s, top, true);
+	want_tree(s, top, false);
+	if (keep_ms && hlc_ms(s->first_undone_t) < s->n->step.wall_ms - keep_ms)
+		rows_fail(s->v, ERR_NODATA); /* removals may have left the history */
+}
+
+static void make_plan(struct sides *s, const struct parts *top)
+{
+	struct bytes path, value;
+
+	scan_tree(s, top->at[0]);
+	if (s->listing.len)
+		want_listed(s);
+	else
+		want_side(s, top);
+	wr_reset(&s->path);
+	while (!s->v->bad && map_next(s->plan, wr_view(&s->path), true, &path, &value)) {
+		set_path(s, bytes_text(""), (struct bytes){path.at + 1, path.len - 1});
+		struct sides_item item = get_item(s);
+
+		compare(s, &item);
+		put_item(s, &item);
+	}
+}
+
+static enum err plan_directory(struct sides *s, struct inode_id dir)
+{
+	auto_parts top = {0};
+	struct shown entry;
+
+	if (view_find(s->v, dir, &entry) || !dirs_parts(s->v, dir, &top))
+		return fail(ERR_NOTDIR);
+	s->is_hg = bytes_equal(gitscan_name_of(&entry), bytes_text(".hg"));
+	s->first_undone_t = UINT64_MAX;
+	s->links = map_new();
+	s->dirs = map_new();
+	s->moved = map_new();
+	if (s->plan && s->links && s->dirs && s->moved)
+		make_plan(s, &top);
+	else
+		rows_fail(s->v, fail(ERR_NOMEM));
+	map_free(s->links);
+	map_free(s->dirs);
+	map_free(s->moved);
+	rows_ids_fini(&s->queue);
+	wr_fini(&s->path);
+	const enum err e = s->v->bad;
+
+	s->v->bad = ERR_OK;
+	return e;
+}
+
+enum err node_sides_plan(struct node *n, struct inode_id dir, const char *keep,
+			 struct bytes listing, struct map *plan)
+{
+	struct sides s = {.n = n, .v = n->view, .plan = plan, .keep = keep, .listing = listing};
+
+	return plan_directory(&s, dir);
+}
+
+enum err node_sides_list(struct node *n, struct inode_id dir, struct wr *ret)
+{
+	for (uint32_t k = 0, count = 1; k < count; k++) {
+		struct sides s = {.n = n, .v = n->view, .plan = map_new(), .index = k};
+		const enum err e = plan_directory(&s, dir);
+
+		if (!e)
+			write_side(ret, s.sides[k].dot.inc, s.plan);
+		map_free(s.plan);
+		if (e && e != ERR_NODATA && e != ERR_STALE)
+			return e;
+		count = s.count;
+	}
+	return ret->bad ? fail(ERR_NOMEM) : ret->len ? ERR_OK : ERR_STALE;
+}

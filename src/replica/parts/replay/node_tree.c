@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: MIT
+/* node_tree.c - see node_tree.h */
+#include "replica/parts/replay/node_tree.h"
+#include "codec/hlc.h"
+#include "replica/oplog/log_base.h"
+#include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_guard.h"
+#include "replica/parts/accept/node_identity.h"
+#include "replica/parts/accept/node_start.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/tree_state.h"
+#include "replica/parts/floor/node_floor.h"
+#include "replica/parts/keeping/node_keep.h"
+#include "replica/parts/replay/node_compact.h"
+#include "replica/parts/time/node_clock.h"
+#include "replica/tree/merge/recent.h"
+#include "replica/tree/times.h"
+
+/* ---- hooks ---- */
+
+static struct where on_where(void *arg, struct dot dot)
+{
+	struct tree_state *tree = arg;
+
+	return log_where(tree->log, dot);
+}
+
+static bool on_also(void *arg, struct dot dot, uint32_t k, struct where *ret)
+{
+	struct tree_state *tree = arg;
+
+	return log_also(tree->log, dot, k, ret);
+}
+
+static bool on_line(void *arg, struct where a, struct where b)
+{
+	struct tree_state *tree = arg;
+
+	return log_line(tree->log, a, b);
+}
+
+static bool on_has_record(void *arg, struct dot dot)
+{
+	struct tree_state *tree = arg;
+
+	return tree->node->config.is_private || log_applied_dot(tree->log, dot) ||
+	       outbox_has(tree->outbox, dot);
+}
+
+static int64_t on_wall(void *arg)
+{
+	const struct tree_state *tree = arg;
+
+	return tree->step->wall_ms;
+}
+
+static bool on_unsealed(void *arg, struct inode_id inode, uint64_t t)
+{
+	struct tree_state *tree = arg;
+
+	return content_unsealed(tree->node->content, inode, t);
+}
+
+static void on_touched(void *arg, struct inode_id id)
+{
+	const struct tree_state *tree = arg;
+
+	if (!tree->step->replaying)
+		node_keep_touched(tree->node, id);
+}
+
+static enum err on_ending(void *arg, struct inode_id file)
+{
+	const struct tree_state *tree = arg;
+
+	return node_keep_ending(tree->node, file);
+}
+
+static bool build(struct tree_state *tree, struct kv *kv)
+{
+	const struct view_hooks view = {.arg = tree,
+					.where = on_where,
+					.line = on_line,
+					.device = node_device,
+					.changed = tree_state_changed,
+					.now = node_clock_history_date,
+					.also = on_also,
+					.touched = on_touched,
+					.arrived = node_clock_arrival,
+					.wall = on_wall,
+					.preceded = node_clock_preceded,
+					.has_record = on_has_record};
+	const struct outbox_hooks outbox = {tree, on_unsealed, on_ending};
+
+	tree->view = view_new(kv, &view);
+	tree->log = tree->view ? log_new(kv, tree->view, &tree->node->config.folder) : NULL;
+	tree->outbox = tree->log ? outbox_new(kv, tree->view, tree->log, &outbox) : NULL;
+	if (!tree->outbox)
+		return false;
+	if (!(tree->node->config.rules & RULE_SEEN_REMOVAL))
+		view_skip_discards(tree->view);
+	if (tree->node->config.is_private)
+		outbox_make_private(tree->outbox);
+	node_accept_rules(tree);
+	node_guard_watch(tree);
+	return true;
+}
+
+struct tree_state *node_tree_new(struct node *n, struct kv *kv, struct step *step)
+{
+	struct tree_state *tree = calloc(1, sizeof(*tree));
+
+	if (!tree)
+		return NULL;
+	tree->node = n;
+	tree->step = step;
+	if (build(tree, kv))
+		return tree;
+	node_tree_free(tree);
+	return NULL;
+}
+
+void node_tree_free(struct tree_state *tree)
+{
+	if (!tree)
+		return;
+	outbox_free(tree->outbox);
+	log_free(tree->log);
+	view_free(tree->view);
+	vector_unref(tree->dates.admission);
+	free(tree->changes.at);
+	free(tree);
+}
+
+/* ---- replay ---- */
+
+/* Return true if a rebuild has got a bundle's changes from the base. */
+static bool is_loaded(const struct tree_state *tree, struct bytes raw)
+{
+	struct bundle_head head = {0};
+
+	if (!log_rebuilding(tree->log) || !log_base_number(tree->log))
+		return false;
+	const bool is = !bundle_decode(raw, &head) &&
+			log_base_has(tree->log, (struct where){head.inc, head.seq});
+
+	bundle_head_fini(&head);
+	return is;
+}
+
+static enum err replay_bundle(struct tree_state *tree, const struct compact_entry *entry,
+			      const struct bundle_opener *opener)
+{
+	struct bundle *b;
+
+	if (is_loaded(tree, entry->body) ||
+	    floor_replaces(node_floor_get(tree->node), entry->kind, entry->body, entry->at))
+		return ERR_OK;
+	const enum err e = opener->open(opener->arg, entry->body, &b);
+
+	return e ? e : node_compact_replay_bundle(tree, entry, b);
+}
+
+/* In a rebuild, own records enter the tree with their bundles, as those of other devices do. */
+static enum err replay_own(struct tree_state *tree, const struct compact_entry *entry,
+			   const struct bundle_opener *opener)
+{
+	struct compact_entry published = {.kind = J_PUBLISHED};
+
+	if (!log_rebuilding(tree->log))
+		return outbox_replay_own(tree->outbox, entry->body, entry->at);
+	const enum err e = outbox_went_out(tree->outbox, entry->body, &published.body);
+
+	if (e)
+		return e;
+	published.at = entry->at + (size_t)(published.body.at - entry->body.at);
+	return replay_bundle(tree, &published, opener);
+}
+
+/* The bundles that older versions made in a private replica are ignored, so it has only one log. */
+static enum err replay_inc(struct tree_state *tree, struct bytes body)
+{
+	if (!tree->node->config.is_private || !log_current(tree->log))
+		return node_replay_inc(tree, body);
+	return node_replay_life(tree, (struct bytes){body.at, MIN(body.len, sizeof(uint64_t))});
+}
+
+bool node_tree_has(enum journal_kind kind)
+{
+	return kind == J_RECORDS || kind == J_OWN || kind == J_BUNDLE || kind == J_HELD ||
+	       kind == J_INC || kind == J_LIFE || kind == J_DATE || kind == J_PUBLISHED ||
+	       kind == J_APPLIED || kind == J_SNAPSHOT;
+}
+
+enum err node_tree_replay(struct tree_state *tree, const struct compact_entry *entry,
+			  const struct bundle_opener *opener)
+{
+	switch ((uint8_t)entry->kind) {
+	case J_RECORDS:
+		return outbox_replay(tree->outbox, entry->body);
+	case J_OWN:
+		return replay_own(tree, entry, opener);
+	case J_PUBLISHED:
+	case J_BUNDLE:
+	case J_HELD:
+		return replay_bundle(tree, entry, opener);
+	case J_INC:
+		return replay_inc(tree, entry->body);
+	case J_LIFE:
+		return node_replay_life(tree, entry->body);
+	case J_DATE:
+		return node_clock_replay_date(tree, entry->body);
+	case J_APPLIED:
+		outbox_make_private(tree->outbox); /* fsck does not know it in advance */
+		return outbox_replay(tree->outbox, entry->body);
+	default:
+		assert(entry->kind == J_SNAPSHOT);
+		return node_compact_replay_snapshot(tree, entry);
+	}
+}
+
+/* A change is dated no later than its arrival, plus the tolerance.  The logical clock covers a wall
+ * clock that has gone back since. */
+void node_tree_track_changes(struct node *n)
+{
+	const bool is_new = view_inodes(n->view) == 1 && !log_applied(n->log);
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	recent_start(n->view, is_new ? 0 : MAX(n->step.wall_ms, hlc_ms(t)) + TIMES_TOLERANCE_MS);
+}
