@@ -15,15 +15,21 @@ WEB_FILES = \
 	data/web/files.js \
 	data/web/format.js \
 	data/web/invite.js \
+	data/web/login.js \
 	data/web/main.js \
 	data/web/map.js \
 	data/web/overview.js \
 	data/web/paths.js \
+	data/web/preview.js \
 	data/web/rates.js \
+	data/web/recent.js \
 	data/web/residency.js \
 	data/web/route.js \
+	data/web/setup.js \
 	data/web/space.js \
 	data/web/store.js \
+	data/web/sums.js \
+	data/web/upload.js \
 	data/web/widgets.js \
 	data/web/icon.svg
 EXTRA_DIST += $(WEB_FILES) data/web/README.md
@@ -38,3 +44,16 @@ web_files.inc: $(WEB_FILES) data/web/Makefile.inc
 		od -An -v -tu1 $(srcdir)/$$file | sed 's/[0-9][0-9]*/&,/g'; \
 		echo ")"; \
 	done >$@.tmp && mv $@.tmp $@
+
+# The units of "peerfs web --listen".  The system template runs for the user that the instance names.
+systemduserunit_DATA += data/peerfs-web.service
+systemdsystemunit_DATA += data/peerfs-web@.service
+EXTRA_DIST += data/peerfs-web.service.in
+CLEANFILES += data/peerfs-web.service data/peerfs-web@.service
+data/peerfs-web.service: data/peerfs-web.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) data && \
+		sed 's|[@]bindir@|$(bindir)|g' $(srcdir)/data/peerfs-web.service.in >$@.tmp && mv $@.tmp $@
+data/peerfs-web@.service: data/peerfs-web.service
+	$(AM_V_GEN)sed -e '/^Description=/a After=network.target remote-fs.target nss-user-lookup.target' \
+		-e '/^\[Service]/a User=%i' -e 's/web\.env/web-%i.env/' \
+		-e 's/^WantedBy=.*/WantedBy=multi-user.target/' data/peerfs-web.service >$@.tmp && mv $@.tmp $@

@@ -1,26 +1,47 @@
 // SPDX-License-Identifier: MIT
 // The token, and requests to the server.
 
-// Move the token out of the address bar. Session storage belongs to this tab and this port, unlike
-// a cookie.
-export function takeToken() {
-  const token = location.hash.match(/^#token=(\w+)$/)?.[1];
-  if (!token) return false;
-  sessionStorage.setItem("token", token);
-  history.replaceState(null, "", "#overview");
-  return true;
+// The token of the local page lasts as long as its tab, and that of a login until it expires.
+// Unlike a cookie, neither is sent to another port, or with a request that another site makes.
+const storage = location.protocol === "https:" ? localStorage : sessionStorage;
+
+export const authorization = () => `Bearer ${storage.getItem("token")}`;
+
+async function post(path, parameters) {
+  try {
+    const response = await fetch(path,
+      { method: "POST", headers: { Authorization: authorization() }, body: JSON.stringify(parameters) });
+    return response.ok ? await response.json() : { error: (await response.text()).trim() };
+  } catch {
+    return {
+      error: storage === sessionStorage
+        ? "the server of this page has stopped. Run: peerfs web"
+        : "the server does not answer",
+    };
+  }
 }
 
 // Run an operation. The answer has "error" if it failed.
-export async function call(name, parameters = {}) {
-  try {
-    const response = await fetch(`api/${name}`, {
-      method: "POST",
-      headers: { Authorization: `Bearer ${sessionStorage.getItem("token")}` },
-      body: JSON.stringify(parameters),
-    });
-    return response.ok ? await response.json() : { error: await response.text() };
-  } catch {
-    return { error: "the server of this page has stopped. Run: peerfs web" };
-  }
+export const call = (name, parameters = {}) => post(`api/${name}`, parameters);
+
+// Exchange a password or a code for the token. Return the error, if any.
+export async function logIn(secret) {
+  const { token, error } = await post("login", secret);
+  if (token) storage.setItem("token", token);
+  return error;
+}
+
+export function logOut() {
+  storage.removeItem("token");
+  location.reload();
+}
+
+// Move the token, or the code that gives it, out of the address bar.
+export async function takeToken() {
+  const [, kind, value] = location.hash.match(/^#(token|code)=(\w+)$/) ?? [];
+  if (!kind || storage !== sessionStorage) return false;
+  history.replaceState(null, "", "#overview");
+  if (kind === "code") await logIn({ code: value });
+  else storage.setItem("token", value);
+  return true;
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The conflicts of a folder, and the mass changes that wait for a decision.
 
-import { act, confirmAct } from "./actions.js";
+import { act, confirmAct, errorsOf } from "./actions.js";
 import { comparison } from "./compare.js";
+import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { notMounted } from "./files.js";
 import { bytes, capital, number, time } from "./format.js";
 import { baseName, hex } from "./paths.js";
+import { openPreview, picture } from "./preview.js";
 import { link } from "./route.js";
 import { query, redraw } from "./store.js";
 import { button, empty, failure, forScreenReaders, loading, muted, name, problem } from "./widgets.js";
@@ -60,7 +62,7 @@ function sidesOf(conflict, ownName) {
   ].filter(Boolean);
 }
 
-function sideCard(side, resolve) {
+function sideCard(side, path, resolve) {
   const what = side.isBase ? "the base" : side.state ? "the removal" : "this version";
   const keep = () => resolve(side.keep, side.isBase ? what : [what, " from ", side.title()]);
   return el("div", { class: "side" },
@@ -68,8 +70,28 @@ function sideCard(side, resolve) {
     side.time_ms !== undefined &&
       muted(`${time(side.time_ms, true)}, ${side.state ?? bytes(side.size)}`),
     muted(side.isBase ? "Both sides started from this." : name(side.path?.slice(1))),
-    side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],
-      keep, { class: "small" }));
+    side.version && picture(path, side),
+    el("div", { class: "buttons" },
+      side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],
+        keep, { class: "small" }),
+      side.version && button(["Open", forScreenReaders([" ", side.title()])],
+        () => openPreview(path, side, side.title), { class: "small" })));
+}
+
+function openMerge(path, title, fingerprint) {
+  const label = () => ["Merge ", name(title)];
+  const target = { path: path.hex, fingerprint };
+  openDialog(label(), () => {
+    const result = query("merge_preview", target, { once: true });
+    if (!result) return loading();
+    return errorsOf(result)?.map(failure) ?? [
+      el("p", {}, "This text replaces the file on every device. Both sides stay in the history."),
+      el("pre", { class: "preview", tabindex: 0 }, result.lines),
+      el("div", { class: "buttons end" },
+        button("Cancel", closeDialog),
+        button("Merge", () => act(label(), "merge", target), { class: "primary" })),
+    ];
+  }, "large");
 }
 
 function differences(folder, sides) {
@@ -102,17 +124,21 @@ const titleOf = (conflict) =>
   ((conflict.kind === "content" || conflict.kind === "name") && conflict.with?.path) || conflict.path;
 
 function conflictBody(folder, conflict, ownName) {
+  const pathTo = (side) => ({ text: folder.mount + side.path, hex: folder.mount_hex + side.path_hex });
+  const merge = () => openMerge(pathTo(conflict), baseName(titleOf(conflict)), conflict.fingerprint);
   const resolve = (keep, what) => confirmAct({
     label: ["Resolve ", name(baseName(titleOf(conflict)))],
     effect: ["This keeps ", what, " on every device. Replaced versions stay in the history."],
     verb: "Resolve",
-  }, "resolve", { path: folder.mount_hex + conflict.path_hex, keep, fingerprint: conflict.fingerprint });
+  }, "resolve", { path: pathTo(conflict).hex, keep, fingerprint: conflict.fingerprint });
   if (conflict.kind === "git") return repository(conflict, resolve);
   const sides = sidesOf(conflict, ownName);
   const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
   return [
-    el("div", { class: "sides" }, sides.map((side) => sideCard(side, resolve))),
+    el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
     (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
+      conflict.base && conflict.with?.version && !conflict.repository &&
+        button("Merge…", merge, { class: "small" }),
       button(isTwoEntries ? "Keep both" : "Keep as it is",
         () => resolve(hex("both"), "everything under its present name"), { class: "small" }),
       isTwoEntries && muted("Each stays under its present name.")),

@@ -6,13 +6,15 @@ import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
-import { baseName, childOf, hex } from "./paths.js";
-import { copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
+import { baseName, childOf, hex, isMounted } from "./paths.js";
+import { openPreview } from "./preview.js";
+import { claimOf, copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
 import { query } from "./store.js";
 import { badge, button, failure, forScreenReaders, loading, muted, name, table } from "./widgets.js";
 
 const ROWS_MAX = 200;
 const ACTIONS = [forScreenReaders("Actions"), "actions"];
+export const REMOVED_COLUMNS = [["Name", "title"], ["When"], ["By"], ACTIONS];
 const HOLDERS = {
   keeper: "keeps it",
   "keeper to be": "will keep it",
@@ -31,8 +33,9 @@ function summary(entry, path) {
   const files = entry.type === "dir" && entry.whole && muted(count(entry.files, "file"));
   return [
     el("p", { class: "tags" },
-      [sizeOf(entry), files, whereOf(entry), copiesOf(entry)].map((tag) => tag && el("span", {}, tag))),
-    entry.type === "file" && holders(path),
+      [sizeOf(entry), files, whereOf(entry), copiesOf(entry), claimOf(entry)]
+        .map((tag) => tag && el("span", {}, tag))),
+    entry.type === "file" && isMounted(path) && holders(path),
     el("div", { class: "buttons" }, residencyButtons(entry, path)),
   ];
 }
@@ -46,13 +49,16 @@ function versionRow(version, path) {
     verb: "Restore",
   }, "restore", { path: path.hex, at: hex(new Date(version.time_ms).toISOString()) });
   // Restoring goes by time, and finds only the versions that had the file's name at some time.
-  const action = ["replaced", "removed", "moved"].includes(version.state)
+  const action = isMounted(path) && ["replaced", "removed", "moved"].includes(version.state)
     ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
     : badge(version.state, version.state === "current" ? "good" : "");
-  return { key: version.version, cells: [when, name(version.device), bytes(version.size), action] };
+  const open = () => openPreview(path, version,
+    () => [button("Versions", () => openDetails(path)), muted(`Saved ${when}`)]);
+  const title = button(when, open, { class: "link", "aria-label": `Open the version of ${when}` });
+  return { key: version.version, cells: [title, name(version.device), bytes(version.size), action] };
 }
 
-function removedRow(entry, dir) {
+export function removedRow(entry, dir) {
   const path = childOf(dir, entry);
   async function restore() {
     // If the name is in use again, the user has to choose among its versions.
@@ -66,8 +72,9 @@ function removedRow(entry, dir) {
   return {
     key: entry.name_hex,
     cells: [
-      name(entry.name), time(entry.until_ms), name(entry.by),
-      entry.state !== "moved"
+      button(name(entry.name), () => openDetails(path), { class: "link" }),
+      time(entry.until_ms), name(entry.by),
+      isMounted(path) && entry.state !== "moved"
         ? button("Restore", restore, { class: "small", "aria-label": `Restore ${entry.name}` })
         : badge(entry.state),
     ],
@@ -91,7 +98,7 @@ function history(path) {
     return section("Versions", "versions", [["Saved", "title"], ["By"], ["Size", "number"], ACTIONS],
       answer.versions ?? [], (version) => versionRow(version, path));
   }
-  return section("Removed or moved away", "removed", [["Name", "title"], ["When"], ["By"], ACTIONS],
+  return section("Removed or moved away", "removed", REMOVED_COLUMNS,
     answer.ended.sort((a, b) => b.until_ms - a.until_ms), (entry) => removedRow(entry, path));
 }
 

@@ -9,9 +9,10 @@ const dialog = document.getElementById("dialog");
 let current;
 
 // Show a dialog. body() returns its contents, and is called again whenever the page is drawn.
-export function openDialog(title, body) {
+export function openDialog(title, body, style = "") {
   dialog.close();
   dialog.replaceChildren();
+  dialog.className = style;
   current = { title, body };
   dialog.showModal();
   redraw();
@@ -29,4 +30,7 @@ export function drawDialog() {
     current.body());
 }
 
-dialog.addEventListener("close", redraw);
+dialog.addEventListener("close", () => {
+  if (!dialog.open) dialog.replaceChildren(); // this stops audio and video
+  redraw();
+});

@@ -2,7 +2,7 @@
 // Create elements, and patch the document to match new ones.
 
 const SVG = "http://www.w3.org/2000/svg";
-const HANDLERS = ["onclick", "onchange", "oninput"];
+const HANDLERS = ["onclick", "onchange", "oninput", "ondrop"];
 
 const isShown = (value) => value !== undefined && value !== null && value !== false;
 
@@ -26,6 +26,7 @@ export function svg(tag, attributes = {}, ...children) {
 }
 
 function patchElement(old, fresh) {
+  if ("fixed" in old.dataset) return;
   for (const name of old.getAttributeNames()) {
     if (!fresh.hasAttribute(name)) old.removeAttribute(name);
   }
@@ -63,7 +64,9 @@ function patchChildren(parent, nodes) {
 
 // Give an element new children. Nodes that match are kept, and with them the focus, the selection
 // and typed text. A node matches only one with the same data-key, so a button that has the focus
-// never comes to act on another file.
+// never comes to act on another file. An element with data-fixed is left as it is. One with
+// data-src gets its source only once it is in the document, so that it is loaded only once.
 export function patch(parent, ...children) {
   patchChildren(parent, [...el("div", {}, children).childNodes]);
+  for (const media of parent.querySelectorAll("[data-src]:not([src])")) media.src = media.dataset.src;
 }

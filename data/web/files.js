@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: MIT
-// The file browser. It asks for one page of a directory at a time.
+// The file browser. It asks for one page of a directory, or of a search, at a time.
 
 import { openDetails } from "./details.js";
 import { el } from "./dom.js";
 import { time } from "./format.js";
-import { childOf, hex, pathOf, stepsTo } from "./paths.js";
-import { copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
+import { childOf, hex, pathOf, rootOf, stepsTo } from "./paths.js";
+import { openPreview } from "./preview.js";
+import { recentChanges, removedFiles } from "./recent.js";
+import { claimOf, copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
 import { link } from "./route.js";
-import { query } from "./store.js";
+import { query, UNTIL_ACTION } from "./store.js";
+import { withSums } from "./sums.js";
+import { upload, uploadButton, uploadList } from "./upload.js";
 import {
   badge, button, empty, failure, fixes, forScreenReaders, icon, loading, muted, name, table,
 } from "./widgets.js";
 
-const COLUMNS = [
-  ["Name", "title"], ["Size", "number"], ["Modified", "wide"], ["On this device"], ["Copies"],
-  [forScreenReaders("Actions"), "actions"],
-];
+const PAGE = 100; // as in the daemon
+const SORTS = { name: "Name", size: "Size", modified: "Modified" };
+const LISTS = [["", "Browse"], ["changes", "Recent changes"], ["removed", "Removed files"]];
 
-const previousPages = new Map(); // by the link of a page
 let last; // the page that stays while another one of the same directory is loading
 
-const linkTo = (route, changes) => link("files", { folder: route.folder, dir: route.dir, ...changes });
+const linkTo = ({ folder, dir, sort, down }, changes) => link("files", { folder, dir, sort, down, ...changes });
 
-function breadcrumbs(folder, route, dir) {
-  const relative = { text: dir.text.slice(folder.mount.length), hex: route.dir ?? "" };
+const skipOf = (route) => Math.max(0, Math.floor(route.skip) || 0);
+
+function breadcrumbs({ folder, route }, dir) {
+  const relative = { text: dir.text.slice(rootOf(folder).text.length), hex: route.dir ?? "" };
   const steps = [{ text: folder.name, hex: "" }, ...stepsTo(relative)];
   return el("nav", { class: "crumbs", "aria-label": "Path" }, steps.map((step, i) => [
     i > 0 && muted("/"),
@@ -32,30 +36,47 @@ function breadcrumbs(folder, route, dir) {
   ]));
 }
 
-function toolbar(folder, route, dir) {
-  const search = ({ target }) => location.replace(linkTo(route, { prefix: target.value }));
-  const label = "Name starts with";
+function toolbar(context, dir, uploadDir) {
+  const { route } = context;
+  const oninput = ({ target }) => location.replace(linkTo(route, { search: target.value }));
+  const label = "Search all names";
   return el("div", { class: "card-head toolbar" },
-    breadcrumbs(folder, route, dir),
+    breadcrumbs(context, dir),
     el("div", { class: "buttons" },
       el("input", {
-        type: "search", placeholder: label, "aria-label": label, value: route.prefix,
-        "data-key": dir.hex, oninput: search,
+        type: "search", placeholder: label, "aria-label": label, value: route.search, dir: "auto", oninput,
       }),
-      button("Removed files", () => openDetails(dir))));
+      uploadDir && uploadButton(uploadDir)));
 }
 
-function row(entry, route, dir) {
+const tabs = (route) => el("nav", { class: "tabs", "aria-label": "Lists" }, LISTS.map(([list, title]) =>
+  el("a", { href: linkTo(route, { list }), "aria-current": list === (route.list ?? "") && "page" }, title)));
+
+function heading(route, sort) {
+  if (route.search) return SORTS[sort];
+  const isChosen = sort === (route.sort ?? "name");
+  const href = linkTo(route, { sort, down: isChosen ? !route.down : sort !== "name" });
+  return el("a", { href, "aria-label": `Sort by ${sort}`, "aria-current": isChosen && "true" },
+    SORTS[sort], isChosen && (route.down ? " ▾" : " ▴"));
+}
+
+// After a search, the name of an entry is its path in the folder.
+function row(entry, { folder, route }, dir) {
   const path = childOf(dir, entry);
+  const steps = stepsTo(childOf({ text: "", hex: "" }, entry));
+  const label = name(steps.pop().text);
   const details = () => openDetails(path, entry);
+  const open = () => openPreview(path, undefined, () => button("Versions", details));
   const title = entry.type === "dir"
-    ? el("a", { href: linkTo(route, { dir: childOf({ hex: route.dir ?? "" }, entry).hex }) }, name(entry.name))
-    : name(entry.name);
+    ? el("a", { href: linkTo(route, { dir: path.hex.slice(rootOf(folder).hex.length) }) }, label)
+    : entry.type === "file" ? button(label, open, { class: "link" }) : label;
+  const parent = steps.length > 0 && el("a", { class: "parent", href: linkTo(route, { dir: steps.at(-1).hex }) },
+    steps.map((step) => [name(step.text), "/"]));
   return {
-    key: entry.name_hex,
+    key: path.hex,
     cells: [
       el("div", { class: "entry" }, icon(entry.type),
-        el("span", {}, title, entry.conflict_copy && badge("conflict", "warning"))),
+        el("span", {}, title, entry.conflict_copy && badge("conflict", "warning"), claimOf(entry), parent)),
       sizeOf(entry),
       muted(time(entry.modified_ms)),
       whereOf(entry),
@@ -67,43 +88,95 @@ function row(entry, route, dir) {
   };
 }
 
-function pager(route, { entries, more }) {
-  const page = (after) => linkTo(route, { prefix: route.prefix, after });
-  const next = more && page(entries.at(-1).name_hex);
-  const previous = route.after && previousPages.get(page(route.after));
-  const step = (label, href) => el("a", { class: "button small", href: href || false }, label);
-  if (next) previousPages.set(next, page(route.after));
-  return Boolean(next || route.after) && el("nav", { class: "pager buttons end", "aria-label": "Pages" },
-    step("First", route.after && page()), step("Previous", previous), step("Next", next));
+function entryTable(context, dir, entries) {
+  const { route, overview: { files_only: filesOnly } } = context;
+  const columns = [
+    [heading(route, "name"), "title"], [heading(route, "size"), "number"], [heading(route, "modified")],
+    [!filesOnly && "On this device"], [!filesOnly && "Copies"], [forScreenReaders("Actions"), "actions"],
+  ];
+  return table("files", columns, withSums(entries, dir).map((entry) => row(entry, context, dir)));
 }
 
-function listing(route, dir, answer) {
+function pager(route, more) {
+  const skip = skipOf(route);
+  const step = (label, isPossible, to) => el("a", {
+    class: "button small",
+    href: isPossible && linkTo(route, { search: route.search, list: route.list, skip: to }),
+  }, label);
+  return (more || skip > 0) && el("nav", { class: "pager buttons end", "aria-label": "Pages" },
+    step("First", skip > 0, 0), step("Previous", skip > 0, skip - PAGE), step("Next", more, skip + PAGE));
+}
+
+const pagedBy = (route) => (items, render) => [
+  render(items.slice(skipOf(route), skipOf(route) + PAGE)),
+  pager(route, items.length > skipOf(route) + PAGE),
+];
+
+function listing(context, dir, answer) {
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
-  if (!answer.entries.length && !route.after) {
-    return empty("dir", route.prefix ? "No name starts with that" : "This directory is empty");
+  if (!answer.entries.length && !skipOf(context.route)) return empty("dir", "This directory is empty");
+  return [entryTable(context, dir, answer.entries), pager(context.route, answer.more)];
+}
+
+// Each answer says where the next one starts. The results so far are shown meanwhile.
+function searchResults(context, root) {
+  const { route } = context;
+  const found = [];
+  let answer = { more: true };
+  while (answer?.more && found.length <= skipOf(route) + PAGE) {
+    answer = query("search", { path_hex: root.hex, words: route.search, after_hex: answer.after_hex },
+      { once: UNTIL_ACTION });
+    found.push(...answer?.entries ?? []);
   }
+  if (answer?.error) return failure(answer.error);
+  if (answer && !found.length) return empty("file", "No name contains that");
+  const { compare } = new Intl.Collator(undefined, { numeric: true });
+  const order = (a, b) => (b.type === "dir") - (a.type === "dir") || compare(a.name, b.name);
   return [
-    pager(route, answer),
-    table("files", COLUMNS, answer.entries.map((entry) => row(entry, route, dir))),
-    pager(route, answer),
+    found.length > 0 && pagedBy(route)(found, (page) => entryTable(context, root, page.sort(order))),
+    !answer && el("p", { class: "loading muted" }, "Searching…"),
   ];
 }
 
 export function notMounted(folder) {
-  const advice = folder.problems.find((problem) => problem.id === "not_mounted");
+  const advice = folder.problems.find((problem) => ["not_mounted", "no_mount_point"].includes(problem.id));
   return el("div", { class: "card" }, advice
     ? empty("dir", "This folder is not mounted", fixes(advice.fixes))
     : empty("helper", "A helper cannot read the files that it stores"));
 }
 
-export function filesView({ folder, route }) {
-  if (!folder.mount) return notMounted(folder);
-  const path = folder.mount_hex + (route.dir ?? "");
-  const answer = query("list",
-    { path_hex: path, after_hex: route.after, prefix_hex: hex(route.prefix ?? "") });
-  if (answer || last?.path !== path) last = { path, route, answer };
-  const dir = last.answer?.path ? pathOf(last.answer, "path") : { text: folder.mount, hex: path };
-  return el("section", { class: "card flush" },
-    toolbar(folder, route, dir), listing(last.route, dir, last.answer));
+function directory(context, root) {
+  const { overview, folder, route } = context;
+  const path = root.hex + (route.dir ?? "");
+  const answer = query("list_sorted",
+    { path_hex: path, sort: route.sort, descending: Boolean(route.down), skip: skipOf(route) });
+  if (answer || last?.path !== path) last = { path, answer };
+  const dir = last.answer?.path ? pathOf(last.answer, "path") : { text: root.text, hex: path };
+  const mayUpload = overview.uploads ?? (Boolean(folder.mount) && folder.role !== "reader");
+  return {
+    dir,
+    body: listing(context, dir, last.answer),
+    uploadDir: mayUpload && hex(folder.name) + (route.dir ?? ""),
+  };
+}
+
+function chosenList(context, root) {
+  const { route } = context;
+  if (route.search) return { body: searchResults(context, root) };
+  if (route.list === "changes") return { body: recentChanges(root, pagedBy(route)) };
+  if (route.list === "removed") return { body: removedFiles(root, pagedBy(route)) };
+  return directory(context, root);
+}
+
+export function filesView(context) {
+  if (context.folder.role === "helper") return notMounted(context.folder);
+  const root = rootOf(context.folder);
+  const { dir = root, body, uploadDir } = chosenList(context, root);
+  const ondrop = (event) => {
+    event.preventDefault();
+    if (uploadDir) upload(uploadDir, event.dataTransfer.files);
+  };
+  return el("section", { class: "card flush", ondrop, ondragover: (event) => event.preventDefault() },
+    toolbar(context, dir, uploadDir), tabs(context.route), uploadList(), body);
 }

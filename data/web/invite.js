@@ -6,11 +6,13 @@ import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { el, svg } from "./dom.js";
 import { hex } from "./paths.js";
+import { openPairing } from "./setup.js";
 import { redraw } from "./store.js";
 import { button, copyable, failure, muted, problem } from "./widgets.js";
 
 const QUIET_ZONE = 4; // modules
 const ROLES = {
+  admin: "for your own computers: it can take over if this one is lost (by code only)",
   writer: "reads and changes files",
   reader: "only reads files",
   helper: "stores and relays encrypted data, and cannot read it",
@@ -55,7 +57,10 @@ export function openInvite(folder) {
     return [
       el("fieldset", {}, el("legend", {}, "Its role"), Object.entries(ROLES).map(choice)),
       result && errorsOf(result).map(failure),
-      el("div", { class: "buttons end" }, button("Create invitation", create, { class: "primary" })),
+      el("p", {}, muted("A code works on this network. An invitation is longer, and can be sent in a message.")),
+      el("div", { class: "buttons end" },
+        button("Create invitation", create),
+        button("Show a code", () => openPairing(folder, role), { class: "primary" })),
     ];
   });
 }

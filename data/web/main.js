@@ -2,17 +2,20 @@
 // Navigation, and drawing the current view.
 
 import { clearNotice } from "./actions.js";
-import { takeToken } from "./api.js";
+import { logOut, takeToken } from "./api.js";
 import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { number } from "./format.js";
+import { loginView } from "./login.js";
 import { overviewView } from "./overview.js";
 import { recordRates } from "./rates.js";
 import { currentRoute, link } from "./route.js";
 import { query, redraw, refresh, startDrawing } from "./store.js";
-import { badge, failure, icon, loading, name } from "./widgets.js";
+import { badge, button, failure, icon, loading, name } from "./widgets.js";
 
 const POLL_MS = 1000;
+const FILES_ONLY_POLL_MS = 10000;
+const HEARTBEAT_MS = 60000;
 // The other views are loaded when they are first shown, so that the overview appears sooner.
 const VIEWS = new Map([
   ["overview", { title: "Overview", render: overviewView }],
@@ -27,12 +30,18 @@ const main = document.getElementById("main");
 // The first answer examines no files, so it comes at once even for a very large folder.
 function latestOverview() {
   const first = query("overview", { first_paint: true }, { once: true });
-  return first && (query("overview", {}, { everyMs: POLL_MS }) ?? first);
+  return first && (query("overview", {}, { everyMs: first.files_only ? FILES_ONLY_POLL_MS : POLL_MS }) ?? first);
 }
 
 const undecided = (folder) => (folder.conflicts ?? 0) + folder.decisions.length;
 
+const needsLogin = (overview) => overview?.error === "not logged in";
+
 function navigation(overview, route) {
+  if (location.protocol === "https:") {
+    return el("div", { class: "top bare" }, el("span", { class: "brand" }, "peerfs"),
+      overview?.files_only && button("Log out", logOut, { class: "small" }));
+  }
   const waiting = (overview?.folders ?? []).reduce((sum, folder) => sum + undecided(folder), 0);
   const tab = ([view, { title }]) =>
     el("a", { href: link(view, { folder: route.folder }), "aria-current": view === route.view && "page" },
@@ -65,8 +74,9 @@ function renderView(view, context) {
 
 function body(overview, route) {
   if (!overview) return loading();
+  if (needsLogin(overview)) return loginView();
   if (overview.error) return failure(overview.error);
-  recordRates(overview);
+  if (!overview.files_only) recordRates(overview);
   const { folders } = overview;
   if (route.view === "overview" || !folders.length) return overviewView({ overview });
   const folder = folders.find((one) => one.name === route.folder) ??
@@ -79,6 +89,7 @@ function draw() {
   const route = currentRoute();
   if (!VIEWS.has(route.view)) route.view = "overview";
   const overview = latestOverview();
+  if (overview?.files_only || needsLogin(overview)) route.view = "files";
   const { title } = VIEWS.get(route.view);
   const focused = document.activeElement;
 
@@ -93,11 +104,13 @@ function draw() {
 }
 
 window.addEventListener("hashchange", () => {
-  if (takeToken()) refresh();
+  takeToken().then((isNew) => isNew && refresh());
   closeDialog();
   clearNotice();
   redraw();
   window.scrollTo(0, 0);
 });
-takeToken();
+// A hidden page makes no queries, but still counts as open for --idle.
+setInterval(() => document.hidden && fetch("icon.svg").catch(() => {}), HEARTBEAT_MS);
+await takeToken();
 startDrawing(draw);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The overview: for each folder, whether it is safe, its problems, its space and its transfers.
 
+import { act, confirmAct } from "./actions.js";
 import { el } from "./dom.js";
 import { bytes, capital, number } from "./format.js";
+import { hex } from "./paths.js";
 import { ratesPanel } from "./rates.js";
 import { link } from "./route.js";
 import { spacePanel } from "./space.js";
-import { copyable, empty, fixes, icon, muted, name, problem } from "./widgets.js";
+import { button, empty, fixes, icon, muted, name, problem } from "./widgets.js";
 
 // The problems that can be fixed in this page.
 const DECIDED_HERE = { conflicts: "Show the conflicts", mass_change: "Decide", quarantine: "Decide" };
@@ -64,6 +66,21 @@ const heading = (folder) =>
     el("div", {}, el("h2", {}, folder.name), el("p", { class: "muted" }, name(folder.mount))),
     verdict(folder));
 
+function settings({ name: title, paused, keeps, mount, mount_hex: path, role }) {
+  const verb = paused ? "Resume" : "Pause";
+  const keep = () => act(`Keep all of ${title} here`, "keep", { path, what: hex("all") });
+  const onDemand = () => confirmAct({
+    label: `Store ${title} on demand`,
+    effect: "This device stops being a keeper, so the folder has one full copy less.",
+    verb: "Stop keeping",
+    dangerous: true,
+  }, "keep", { path, what: hex("none") });
+  return el("div", { class: "buttons" },
+    button(verb, () => act(`${verb} ${title}`, verb.toLowerCase(), { folder: hex(title) }), { class: "small" }),
+    Boolean(mount) && role !== "reader" &&
+      button(keeps ? "Store on demand" : "Keep everything here", keeps ? onDemand : keep, { class: "small" }));
+}
+
 const folderCard = (folder, isOpen) =>
   el("article", { class: "card folder", "data-key": folder.name },
     heading(folder),
@@ -71,17 +88,20 @@ const folderCard = (folder, isOpen) =>
     isOpen && [
       el("dl", { class: "facts" }, safetyFact(folder), filesFact(folder), devicesFact(folder)),
       el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
+      settings(folder),
     ]);
 
-const noFolders = () =>
-  el("div", { class: "card" }, empty("dir", "No folders yet",
-    el("p", { class: "fix" }, muted("To share a directory:"), copyable("peerfs create NAME DIR")),
-    el("p", { class: "fix" }, muted("To join a folder:"), copyable("peerfs join INVITATION DIR"))));
+const addFolder = (home) => el("div", { class: "buttons" },
+  button("Create a folder", async () => (await import("./setup.js")).openCreate(home)),
+  button("Join a folder", async () => (await import("./setup.js")).openJoin(home)));
 
-export function overviewView({ overview: { folders, unopened = [] } }) {
-  if (!folders.length && !unopened.length) return noFolders();
+export function overviewView({ overview: { folders, home, unopened = [] } }) {
+  if (!folders.length && !unopened.length) {
+    return el("div", { class: "card" }, empty("dir", "No folders yet", addFolder(home)));
+  }
   return [
     unopened.map((folder) => folderCard(folder, false)),
     folders.map((folder) => folderCard(folder, true)),
+    addFolder(home),
   ];
 }

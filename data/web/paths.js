@@ -9,6 +9,13 @@ export const hex = (text) =>
 // Return the path in an object from the server, whose key is "path", "name" or "mount".
 export const pathOf = (object, key) => ({ text: object[key], hex: object[`${key}_hex`] });
 
+// The daemon also knows a folder by its name, which works without a mount.
+export const rootOf = (folder) =>
+  (folder.mount ? pathOf(folder, "mount") : { text: folder.name, hex: hex(folder.name) });
+
+// Only the local page has absolute paths, and only those can be pinned or restored.
+export const isMounted = (path) => path.hex.startsWith(SLASH);
+
 export const childOf = (dir, entry) =>
   ({ text: `${dir.text}/${entry.name}`, hex: dir.hex + SLASH + entry.name_hex });
 

@@ -3,8 +3,8 @@
 
 import { act } from "./actions.js";
 import { el } from "./dom.js";
-import { bytes, count, number } from "./format.js";
-import { baseName } from "./paths.js";
+import { age, bytes, count, number } from "./format.js";
+import { baseName, isMounted } from "./paths.js";
 import { badge, button, muted, name } from "./widgets.js";
 
 const hasContents = ({ type }) => type === "file" || type === "dir";
@@ -25,8 +25,11 @@ function localPart({ whole, files, local, size }) {
   return state("partly", `${Math.max(1, Math.floor((100 * local) / size))} % here`);
 }
 
+export const claimOf = ({ claim }) =>
+  claim && badge(["claimed by ", name(claim.name), `, ${age(claim.since_ms)}`], "accent claim");
+
 export function whereOf(entry) {
-  if (!hasContents(entry)) return undefined;
+  if (!hasContents(entry) || !entry.pin) return undefined;
   return [
     localPart(entry),
     entry.pin !== "auto" && badge("pinned", "accent"),
@@ -37,7 +40,7 @@ export function whereOf(entry) {
 // Count the known copies. Only keepers report theirs, so there may be more.
 export function copiesOf(entry) {
   const { whole, files, copies, local, size, unkept } = entry;
-  if (!hasContents(entry) || !whole || !files) return undefined;
+  if (!hasContents(entry) || !whole || !files || !unkept) return undefined;
   const isHere = local >= size;
   if (copies) {
     const keepers = count(copies + (isHere && entry.kept_here), "keeper");
@@ -52,7 +55,7 @@ export function copiesOf(entry) {
 }
 
 export function residencyButtons(entry, path, style) {
-  if (!hasContents(entry)) return undefined;
+  if (!hasContents(entry) || !isMounted(path)) return undefined;
   const title = baseName(path.text);
   const action = (verb, disabled) =>
     button(verb, () => act([`${verb} `, name(title)], verb.toLowerCase(), { path: path.hex }),

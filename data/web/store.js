@@ -11,6 +11,8 @@ const PAUSE_FACTOR = 200; // times the duration of a request, which limits the d
 const OUTDATED_FACTOR = 20; // the same, once the answer is known to be outdated
 const FOLLOW_UPS = 5; // requests without that limit after an action, to show its progress
 
+export const UNTIL_ACTION = "until an action";
+
 const entries = new Map();
 let drawView = () => {};
 
@@ -57,7 +59,8 @@ async function load(entry) {
 }
 
 // Return the latest answer to a query, or undefined until the first one arrives. With once, the
-// answer never changes. everyMs fixes the pause, for a query whose cost the server limits. When
+// answer never changes, and with UNTIL_ACTION only after an action.
+// everyMs fixes the pause, for a query whose cost the server limits. When
 // stamp changes, the answer is outdated, and is requested again sooner.
 export function query(name, parameters = {}, { once, everyMs, stamp } = {}) {
   const key = JSON.stringify([name, parameters]);
@@ -77,7 +80,7 @@ export function query(name, parameters = {}, { once, everyMs, stamp } = {}) {
 export function refresh({ afterAction } = {}) {
   for (const entry of entries.values()) {
     if (afterAction) entry.followUps = FOLLOW_UPS;
-    if (!entry.once || entry.value?.error) load(entry);
+    if (!entry.once || entry.value?.error || (afterAction && entry.once === UNTIL_ACTION)) load(entry);
   }
 }
 

@@ -69,3 +69,16 @@ export const table = (kind, columns, rows) =>
       columns.map(([heading, style]) => el("th", { scope: "col", class: style }, heading)))),
     el("tbody", {}, rows.map(({ key, cells }) => el("tr", { "data-key": key },
       cells.map((cell, i) => el("td", { class: columns[i][1] }, cell))))));
+
+export const field = (label, attributes) => el("label", { class: "field" }, label,
+  el("input", { required: true, autocapitalize: "none", spellcheck: "false", ...attributes }));
+
+// Make a form, which keeps what the user has typed. submit() gets the values by their names.
+export function form(verb, submit, ...children) {
+  const onsubmit = (event) => {
+    event.preventDefault();
+    submit(Object.fromEntries(new FormData(event.target)));
+  };
+  return el("form", { "data-fixed": true, onsubmit }, children,
+    el("div", { class: "buttons end" }, el("button", { class: "primary" }, verb)));
+}

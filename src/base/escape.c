@@ -33,6 +33,41 @@ size_t escape_next(struct bytes *text, char ret[ESCAPE_CHAR_MAX])
 	return strlen(ret);
 }
 
+/* Return the character that contains the byte at an offset, or 0. */
+static uint32_t char_at(struct bytes text, size_t offset)
+{
+	uint32_t c = 0;
+
+	if (offset >= text.len)
+		return 0;
+	for (int i = 0; i < 3 && offset > 0 && (text.at[offset] & 0xc0) == 0x80; i++)
+		offset--;
+	return text_next_char(text_after(text, offset), &c) ? c : 0;
+}
+
+static bool can_be_joined(uint32_t c)
+{
+	return c >= 0x600 && !is_deceptive(c); /* Arabic is the first script with joiners */
+}
+
+size_t escape_next_in_name(struct bytes whole, struct bytes *rest, char ret[ESCAPE_CHAR_MAX])
+{
+	const size_t offset = whole.len - rest->len;
+	uint32_t c = 0;
+	const size_t len = text_next_char(*rest, &c);
+	bool keeps = (c == 0x200c || c == 0x200d) && (can_be_joined(char_at(whole, offset - 1)) ||
+						      can_be_joined(char_at(whole, offset + len)));
+
+	/* The flag of a region is a black flag and up to six tag characters. */
+	for (size_t i = 1; c >= 0xe0020 && c <= 0xe007f && i <= 6; i++)
+		keeps |= char_at(whole, offset - i * len) == 0x1f3f4;
+	if (!len || !keeps)
+		return escape_next(rest, ret);
+	(void)snprintf(ret, ESCAPE_CHAR_MAX, "%.*s", (int)len, (const char *)rest->at);
+	*rest = text_after(*rest, len);
+	return len;
+}
+
 size_t escape_text(struct bytes text, char *ret, size_t size)
 {
 	size_t used = 0;

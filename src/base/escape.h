@@ -14,6 +14,10 @@
  */
 size_t escape_next(struct bytes *text, char ret[ESCAPE_CHAR_MAX]);
 
+/* Do the same for a browser, which can shape text.  *rest is the end of whole.  The invisible
+ * characters that Persian, Indic scripts and emoji need are kept, but not within ASCII text. */
+size_t escape_next_in_name(struct bytes whole, struct bytes *rest, char ret[ESCAPE_CHAR_MAX]);
+
 /* Write the safe form of text to ret as a string.  Whatever does not fit in size bytes is dropped,
  * at a character boundary.  Returns the length of the string. */
 size_t escape_text(struct bytes text, char *ret, size_t size);

@@ -3,41 +3,98 @@
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/families.h"
+#include "cli/web/web_listen.h"
+#include "cli/web/web_password.h"
 #include "cli/web/web_server.h"
 
-static enum exits run_web(const struct call *call)
+#define LOCAL_OPTIONS 3 /* the first ones; the others belong to --listen */
+
+static enum exits run_local(const struct call *call)
 {
-	const char *text = command_value(call, "port");
-	uint64_t port = 0;
+	const char *text = command_value(call, "port"), *idle = command_value(call, "idle");
+	const char *why = "it must be from 1 second to 1 year";
+	uint64_t port = 0, idle_ms = 0;
 
 	if (text && (!values_count(text, &port, NULL) || port < 1 || port > UINT16_MAX))
 		return client_fail(EXIT_USAGE, "invalid --port \"%s\": use a number from 1 to %d",
 				   text, UINT16_MAX);
+	if (idle && (!values_duration(idle, VALUES_NO_UNIT, &idle_ms, &why) ||
+		     idle_ms < VALUES_SECOND || idle_ms > 365 * VALUES_DAY))
+		return client_fail(EXIT_USAGE, "invalid --idle \"%s\": %s", idle, why);
+	const struct web_server_options options = {.host = WEB_ACCESS_HOST,
+						   .port = (unsigned)port,
+						   .idle_seconds =
+							   (unsigned)(idle_ms / VALUES_SECOND),
+						   .only_print = command_flag(call, "print")};
 	const enum exits x = client_once(false, "peers", NULL, NULL); /* is the daemon running? */
 
-	return x ? x : web_server_run((unsigned)port, command_flag(call, "print"));
+	return x ? x : web_server_run(&options);
+}
+
+static enum exits run_web(const struct call *call)
+{
+	const bool listens = command_flag(call, "listen");
+
+	for (size_t i = 0; call->command->options[i].name; i++)
+		if (call->values[i] && listens == (i < LOCAL_OPTIONS))
+			return command_misuse(call->command, "--%s %s --listen",
+					      call->command->options[i].name,
+					      listens ? "cannot be combined with" : "needs");
+	if (call->count && !listens)
+		return command_misuse(call->command, "a list of folders needs --listen");
+	return listens ? web_listen_run(call) : run_local(call);
+}
+
+static enum exits run_password(const struct call *call)
+{
+	return web_password_set(command_value(call, "file"));
 }
 
 static const struct command_option web_options[] = {
 	{"print", NULL, "Print the link instead of opening a browser"},
 	{"port", "PORT", "Listen on this port instead of a free one"},
+	{"idle", "DURATION", "Stop once no page has been open for this long"},
+	{"listen", "ADDRESS", "Serve the files of the named folders at PORT or HOST:PORT"},
+	{"cert", "FILE", "The TLS certificate and its chain, in PEM format"},
+	{"key", "FILE", "Its private key, unless that is in the same file"},
+	{"proxy", "URL", "Instead, leave TLS to a reverse proxy with this public address"},
+	{"uploads", NULL, "Allow uploads"},
+	{"expires", "DURATION", "How long a login lasts (default: 30d)"},
+	{0},
+};
+
+static const struct command_option password_options[] = {
+	{"file", "FILE", "Read the password from FILE, or from standard input for -"},
 	{0},
 };
 
 const struct command cmd_web_commands[] = {
 	{
 		.name = "web",
+		/* Only names count: the path of a subdirectory must not publish its folder. */
+		.arguments = "[NAME...]",
 		.summary = "Open a page with the folders, devices, files and conflicts",
 		.details =
 			"The page is served on 127.0.0.1 until you press Ctrl-C. Its link contains "
 			"a secret token, which is new each time.\n"
 			"For a computer without a browser, log in with \"ssh -L "
 			"27184:127.0.0.1:27184 HOST\", run the second example there, and open its "
-			"link here.",
+			"link here.\n"
+			"With --listen, other computers and phones can log in and read the files "
+			"and their history. That needs a password and TLS.",
 		.example = "peerfs web\n"
-			   "peerfs web --print --port 27184",
+			   "peerfs web --print --port 27184\n"
+			   "peerfs web --listen 0.0.0.0:27184 --cert cert.pem --key key.pem docs",
 		.options = web_options,
 		.run = run_web,
+	},
+	{
+		.name = "web password",
+		.summary = "Set the password of web --listen",
+		.details = "This ends all logins, also on a running server.",
+		.example = "peerfs web password",
+		.options = password_options,
+		.run = run_password,
 	},
 	{0},
 };

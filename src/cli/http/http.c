@@ -16,6 +16,9 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 128U
+#define TLS_CLIENT_CONNECTIONS_MAX 32U /* from one address */
+#define TLS_VERSIONS "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+#define SOURCE_BLOCK (256U << 10)
 #define IDLE_SECONDS 30U
 #define TOO_LONG "the request is too long: the limit is 256 KiB"
 static_assert(HTTP_BODY_MAX >> 10 == 256, "the message states the limit");
@@ -24,12 +27,14 @@ struct http_server {
 	struct MHD_Daemon *daemon;
 	const struct http_service *service;
 	unsigned port;
+	_Atomic unsigned begun, ended; /* admitted requests */
 };
 
 /* A request whose body is arriving. */
 struct upload {
 	const struct http_route *route;
 	struct wr body;
+	void *sink_state;
 };
 
 /* ---- replies ---- */
@@ -45,22 +50,60 @@ struct http_reply http_text(unsigned status, const char *line)
 	return reply;
 }
 
+void http_add_header(struct http_reply *reply, const char *name, const char *format, ...)
+{
+	char value[1024];
+	va_list args;
+
+	va_start(args, format);
+	reply->headers.bad |= vsnprintf(value, sizeof(value), format, args) >= (int)sizeof(value);
+	va_end(args);
+	wr_raw(&reply->headers, name, strlen(name) + 1);
+	wr_raw(&reply->headers, value, strlen(value) + 1);
+}
+
+/* Make a response that owns the body or the source.  After a failure, they are released. */
+static struct MHD_Response *response_of(const struct http_reply *reply)
+{
+	const struct http_source *source = &reply->source;
+	struct MHD_Response *response =
+		source->read ? MHD_create_response_from_callback(source->size, SOURCE_BLOCK,
+								 source->read, source->arg,
+								 source->close)
+			     : MHD_create_response_from_buffer(reply->len, reply->body,
+							       MHD_RESPMEM_MUST_FREE);
+
+	if (!response && source->read)
+		source->close(source->arg);
+	if (!response)
+		free(reply->body);
+	return response;
+}
+
 static enum MHD_Result send_reply(const struct http_service *service,
 				  struct MHD_Connection *connection, struct http_reply reply)
 {
-	if (!reply.body)
+	__attribute__((cleanup(wr_fini))) struct wr headers = reply.headers;
+
+	if (!reply.body && !reply.source.read)
 		reply = http_text(MHD_HTTP_INTERNAL_SERVER_ERROR, "out of memory");
-	struct MHD_Response *response =
-		MHD_create_response_from_buffer(reply.len, reply.body, MHD_RESPMEM_MUST_FREE);
+	struct MHD_Response *response = response_of(&reply);
 
-	if (!response) {
-		free(reply.body);
+	if (!response)
 		return MHD_NO;
-	}
-	enum MHD_Result ok = MHD_add_response_header(response, "Content-Type", reply.type);
+	enum MHD_Result ok =
+		headers.bad ? MHD_NO
+			    : MHD_add_response_header(response, "Content-Type", reply.type);
 
+	for (size_t at = 0; ok == MHD_YES && at < headers.len;) {
+		const char *name = (const char *)headers.at + at, *value = name + strlen(name) + 1;
+
+		ok = MHD_add_response_header(response, name, value);
+		at += strlen(name) + strlen(value) + 2;
+	}
 	for (const char *const *h = service->headers; ok == MHD_YES && h && *h; h += 2)
-		ok = MHD_add_response_header(response, h[0], h[1]);
+		if (!MHD_get_response_header(response, h[0]))
+			ok = MHD_add_response_header(response, h[0], h[1]);
 	if (ok == MHD_YES)
 		ok = MHD_queue_response(connection, reply.status, response);
 	MHD_destroy_response(response);
@@ -72,6 +115,14 @@ static enum MHD_Result send_reply(const struct http_service *service,
 const char *http_header(const struct http_request *request, const char *name)
 {
 	return MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+}
+
+const struct sockaddr *http_client(const struct http_request *request)
+{
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+
+	return info ? info->client_addr : NULL;
 }
 
 static bool matches(const char *pattern, const char *path)
@@ -105,23 +156,36 @@ static const struct http_route *find_route(const struct http_service *service,
 	return NULL;
 }
 
-static enum MHD_Result begin(const struct http_service *service, const struct http_request *request,
+static enum MHD_Result begin(struct http_server *server, const struct http_request *request,
 			     void **state)
 {
+	const struct http_service *service = server->service;
 	struct http_reply refusal = {.body = NULL};
 	const struct http_route *route = find_route(service, request, &refusal);
 	const char *length = http_header(request, "Content-Length");
 
 	if (!route)
 		return send_reply(service, request->connection, refusal);
-	if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX)
-		return send_reply(service, request->connection,
-				  http_text(MHD_HTTP_CONTENT_TOO_LARGE, TOO_LONG));
+	/* refuse_rest() cannot write to a TLS connection, and a sink checks the size in advance. */
+	if (http_header(request, "Transfer-Encoding") ? service->certificate || !route->handle
+						      : !length && !route->handle)
+		return send_reply(
+			service, request->connection,
+			http_text(MHD_HTTP_LENGTH_REQUIRED, "the request needs a Content-Length"));
+	if (route->handle && length && strtoull(length, NULL, 10) > HTTP_BODY_MAX)
+		return send_reply(service, request->connection, http_text(413, TOO_LONG));
 	struct upload *upload = calloc(1, sizeof(*upload));
 
 	if (!upload)
 		return MHD_NO;
 	upload->route = route;
+	if (!route->handle)
+		upload->sink_state = service->sink->begin(service->arg, request, &refusal);
+	if (!route->handle && !upload->sink_state) {
+		free(upload);
+		return send_reply(service, request->connection, refusal);
+	}
+	server->begun++;
 	*state = upload;
 	return MHD_YES;
 }
@@ -143,6 +207,8 @@ static enum MHD_Result refuse_rest(struct MHD_Connection *connection)
 static struct http_reply finish(const struct http_service *service, const struct upload *upload,
 				struct http_request request)
 {
+	if (upload->sink_state)
+		return service->sink->finish(upload->sink_state);
 	if (upload->body.bad)
 		return (struct http_reply){.body = NULL};
 	request.body = (struct bytes){upload->body.at, upload->body.len};
@@ -153,22 +219,26 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *connect
 				       const char *path, const char *method, const char *version,
 				       const char *part, size_t *part_len, void **state)
 {
-	const struct http_server *server = arg;
+	struct http_server *server = arg;
 	const struct http_request request = {.method = strcmp(method, "HEAD") == 0 ? "GET" : method,
 					     .path = path,
 					     .connection = connection};
 
 	(void)version;
 	if (!*state)
-		return begin(server->service, &request, state);
+		return begin(server, &request, state);
 	if (!*part_len)
 		return send_reply(server->service, connection,
 				  finish(server->service, *state, request));
 	struct upload *upload = *state;
 
-	if (*part_len > HTTP_BODY_MAX - upload->body.len)
+	if (upload->sink_state)
+		server->service->sink->write(upload->sink_state,
+					     (struct bytes){(const uint8_t *)part, *part_len});
+	else if (*part_len > HTTP_BODY_MAX - upload->body.len)
 		return refuse_rest(connection);
-	wr_raw(&upload->body, part, *part_len);
+	else
+		wr_raw(&upload->body, part, *part_len);
 	*part_len = 0;
 	return MHD_YES;
 }
@@ -177,10 +247,15 @@ static void on_completed(void *arg, struct MHD_Connection *connection, void **st
 			 enum MHD_RequestTerminationCode reason)
 {
 	struct upload *upload = *state;
+	struct http_server *server = arg;
 
-	(void)arg, (void)connection, (void)reason;
-	if (upload)
-		wr_fini(&upload->body);
+	(void)connection, (void)reason;
+	if (!upload)
+		return;
+	if (upload->sink_state)
+		server->service->sink->close(upload->sink_state);
+	server->ended++;
+	wr_fini(&upload->body);
 	free(upload);
 	*state = NULL;
 }
@@ -258,6 +333,7 @@ enum exits http_start(const char *host, unsigned port, const struct http_service
 		      struct http_server **ret)
 {
 	const unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
+			       (service->certificate ? MHD_USE_TLS : 0U) |
 			       (service->concurrent ? MHD_USE_THREAD_PER_CONNECTION : 0U);
 	const sigset_t signals = stop_signals();
 	int fd = -1;
@@ -276,12 +352,20 @@ enum exits http_start(const char *host, unsigned port, const struct http_service
 	server->daemon = MHD_start_daemon(
 		flags, 0, NULL, NULL, on_http_request, server, MHD_OPTION_LISTEN_SOCKET, fd,
 		MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
-		IDLE_SECONDS, MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
-		MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL, MHD_OPTION_END);
+		IDLE_SECONDS, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
+		MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
+		service->certificate ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END,
+		service->certificate, MHD_OPTION_HTTPS_MEM_KEY, service->key,
+		MHD_OPTION_HTTPS_PRIORITIES, TLS_VERSIONS, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+		TLS_CLIENT_CONNECTIONS_MAX, MHD_OPTION_END);
 	if (!server->daemon) { /* the library may have closed fd */
 		free(server);
-		return client_fail(EXIT_FAILED, "cannot start the HTTP server: %s",
-				   strerror(errno));
+		return client_fail(
+			EXIT_FAILED, "cannot start the HTTP server: %s",
+			service->certificate
+				? "the certificate or its key is invalid. Both must be in PEM "
+				  "format and belong together, and the key must have no passphrase."
+				: strerror(errno));
 	}
 	*ret = server;
 	return EXIT_DONE;
@@ -292,12 +376,15 @@ unsigned http_port(const struct http_server *server)
 	return server->port;
 }
 
-void http_wait_for_signal(void)
+void http_wait(struct http_server *server, unsigned idle_seconds)
 {
 	const sigset_t signals = stop_signals();
-	int number;
+	const struct timespec period = {.tv_sec = (time_t)idle_seconds};
+	unsigned ended = server->ended;
 
-	(void)sigwait(&signals, &number);
+	while (sigtimedwait(&signals, NULL, idle_seconds ? &period : NULL) < 0 &&
+	       (errno == EINTR || server->begun != ended))
+		ended = server->ended;
 	(void)pthread_sigmask(SIG_UNBLOCK, &signals, NULL);
 }
 

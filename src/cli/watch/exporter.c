@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: MIT
 /* exporter.c - see exporter.h */
 #include "cli/watch/exporter.h"
-#include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/http/http.h"
+#include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
 #include "cli/watch/prometheus.h"
 #include "cli/watch/sample.h"
-#include <arpa/inet.h>
 
 #define TIMEOUT_MS 5000 /* half of Prometheus's default, so that a stuck daemon is reported */
-#define HOST_MAX 256
 
 /* Return the metrics, to be freed, or NULL and the reason. */
 static char *collect(struct sample_failure *failure)
@@ -57,8 +55,10 @@ static struct http_reply on_metrics(void *arg, const struct http_request *reques
 	(void)arg, (void)request;
 	if (!text)
 		return http_text(503, failure.text);
-	return (struct http_reply){200, "text/plain; version=0.0.4; charset=utf-8", text,
-				   strlen(text)};
+	return (struct http_reply){.status = 200,
+				   .type = "text/plain; version=0.0.4; charset=utf-8",
+				   .body = text,
+				   .len = strlen(text)};
 }
 
 static struct http_reply on_root(void *arg, const struct http_request *request)
@@ -67,46 +67,16 @@ static struct http_reply on_root(void *arg, const struct http_request *request)
 	return http_text(200, "The metrics of peerfs are at /metrics.");
 }
 
-/* Copy the host of "HOST", "HOST:PORT" or "[V6]:PORT".  Returns what follows it. */
-static const char *split_host(const char *address, char ret[HOST_MAX])
-{
-	const bool has_brackets = address[0] == '[';
-	const char *host = address + has_brackets;
-	const size_t len = strcspn(host, has_brackets ? "]" : ":");
-
-	(void)snprintf(ret, HOST_MAX, "%.*s", (int)MIN(len, (size_t)HOST_MAX), host);
-	return host + len + (has_brackets && host[len]);
-}
-
-static bool is_loopback(const char *host)
-{
-	struct in_addr v4;
-
-	return strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 ||
-	       (inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET);
-}
-
 /* A web page could read a server on the loopback address through a name that it points there. */
 static const char *refuse_other_hosts(void *arg, const struct http_request *request)
 {
 	const char *header = http_header(request, "Host");
-	char host[HOST_MAX];
+	char host[HTTP_SYNTAX_HOST_MAX];
 
 	(void)arg;
-	(void)split_host(header ? header : "localhost", host);
-	return is_loopback(host) ? NULL : "Use a loopback address or localhost in the URL.";
-}
-
-static bool parse_address(const char *address, char ret_host[HOST_MAX], uint64_t *ret_port)
-{
-	const char *port = address;
-
-	if (strchr(address, ':')) {
-		port = split_host(address, ret_host);
-		if (!ret_host[0] || *port++ != ':')
-			return false;
-	}
-	return values_count(port, ret_port, NULL) && *ret_port <= UINT16_MAX;
+	(void)http_syntax_host(header ? header : "localhost", host);
+	return http_syntax_is_loopback(host) ? NULL
+					     : "Use a loopback address or localhost in the URL.";
 }
 
 enum exits exporter_serve(const char *address)
@@ -114,16 +84,16 @@ enum exits exporter_serve(const char *address)
 	static const struct http_route routes[] = {
 		{"GET", "/metrics", on_metrics}, {"GET", "/", on_root}, {0}};
 	struct http_service service = {.routes = routes};
-	char host[HOST_MAX] = "127.0.0.1", url[HOST_MAX + 32];
+	char host[HTTP_SYNTAX_HOST_MAX] = "127.0.0.1", url[HTTP_SYNTAX_HOST_MAX + 32];
 	uint64_t port = EXPORTER_PORT;
 	struct http_server *server;
 
-	if (address && !parse_address(address, host, &port))
+	if (address && !http_syntax_address(address, host, &port))
 		return client_fail(EXIT_USAGE,
 				   "invalid --listen \"%s\": give a port, or an address and a port "
 				   "as in 192.0.2.7:%d or [::]:%d",
 				   address, EXPORTER_PORT, EXPORTER_PORT);
-	service.refuse = is_loopback(host) ? refuse_other_hosts : NULL;
+	service.refuse = http_syntax_is_loopback(host) ? refuse_other_hosts : NULL;
 	const enum exits x = http_start(host, (unsigned)port, &service, &server);
 
 	if (x)
@@ -136,7 +106,7 @@ enum exits exporter_serve(const char *address)
 	output_say("serving %s", url);
 	output_set_text("url", url);
 	output_flush();
-	http_wait_for_signal();
+	http_wait(server, 0);
 	http_stop(server);
 	return EXIT_DONE;
 }

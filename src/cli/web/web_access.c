@@ -9,16 +9,27 @@
  *     of the host, and so to the servers of other users.
  *  3. Host must name this server, so a site cannot reach it under its own name (DNS rebinding).
  *  4. Origin, if there is one, must be this server.
+ *  5. A picture or a download cannot send a header.  Its link is signed instead, for one file and
+ *     a limited time.
+ *
+ * With --listen, a login gives a token that is signed with the password's key, and TLS replaces
+ * rule 3.  A signature is the time of signing and a keyed hash, so the server stores no sessions.
  */
 #include "cli/web/web_access.h"
-#include "base/ids.h"
+#include "base/hash.h"
+#include "cli/web/web_password.h"
+#include "os/clock.h"
+#include "os/paths.h"
 #include "os/rand.h"
 #include <sodium.h>
 
 #define HTTP_PORT 80
+#define LINK_MS (INT64_C(12) * 3600 * 1000)
+#define LOGIN_SUBJECT "login" /* that of a link starts with a slash */
 
 static const char policy[] =
 	"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+	"media-src 'self'; frame-src 'self'; "
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
 	"worker-src 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
@@ -34,13 +45,88 @@ const char *const web_access_headers[] = {
 };
 /* clang-format on */
 
-void web_access_init(struct web_access *access)
+void web_access_random(char ret[WEB_ACCESS_TOKEN_LEN + 1])
 {
 	uint8_t secret[WEB_ACCESS_TOKEN_LEN / 2];
 
 	rand_seed(secret);
-	ids_hex(BYTES_OF(secret), access->token);
-	access->port = 0;
+	ids_hex(BYTES_OF(secret), ret);
+}
+
+bool web_access_is_token(const char *text, const char *token)
+{
+	return strlen(text) == WEB_ACCESS_TOKEN_LEN &&
+	       sodium_memcmp(text, token, WEB_ACCESS_TOKEN_LEN) == 0;
+}
+
+/* ---- signatures ---- */
+
+static bool get_key(const struct web_access *access, struct hash *ret)
+{
+	hash_blake(bytes_text(access->token), ret);
+	return !access->share || web_password_key(ret);
+}
+
+static struct web_access_signature sign(const struct hash *key, int64_t time_ms,
+					const char *subject)
+{
+	struct web_access_signature signature;
+	struct hash timed_key, mac;
+	uint8_t time[8];
+
+	bytes_put_be64(time, (uint64_t)time_ms);
+	hash_keyed(key->b, BYTES_OF(time), &timed_key);
+	hash_keyed(timed_key.b, bytes_text(subject), &mac);
+	ids_hex(BYTES_OF(time), signature.text);
+	ids_hex(BYTES_OF(mac.b), signature.text + 2 * sizeof(time));
+	return signature;
+}
+
+/* Check the signature at the start of text, which is long enough for one. */
+static bool is_signed(const struct web_access *access, const char *text, const char *subject,
+		      int64_t lifetime_ms)
+{
+	char digits[17] = "";
+	struct hash key;
+
+	memcpy(digits, text, sizeof(digits) - 1);
+	const int64_t time_ms = strtoll(digits, NULL, 16);
+
+	if (access->share)
+		lifetime_ms = MIN(lifetime_ms, access->share->login_ms);
+	return get_key(access, &key) &&
+	       sodium_memcmp(text, sign(&key, time_ms, subject).text, WEB_ACCESS_SIGNATURE_LEN) ==
+		       0 &&
+	       llabs(clock_wall_ms() - time_ms) < lifetime_ms;
+}
+
+struct web_access_signature web_access_login(const struct hash *key)
+{
+	return sign(key, clock_wall_ms(), LOGIN_SUBJECT);
+}
+
+struct web_access_signature web_access_sign_link(const struct web_access *access, const char *rest)
+{
+	struct hash key;
+
+	assert(rest[0] == '/');
+	return get_key(access, &key) ? sign(&key, clock_wall_ms(), rest)
+				     : (struct web_access_signature){""};
+}
+
+/* ---- requests ---- */
+
+bool web_access_covers(const struct web_access *access, const char *path)
+{
+	if (!path)
+		return false;
+	for (const char *at = path; (at = strstr(at, "/.")); at++)
+		if (paths_is_within(at, "/.") || paths_is_within(at, "/.."))
+			return false;
+	for (int i = 0; access->share && i < access->share->count; i++)
+		if (paths_is_within(path, access->share->folders[i]))
+			return true;
+	return !access->share;
 }
 
 /* Return what follows prefix in text, or "" if text is NULL or does not start with it. */
@@ -63,21 +149,51 @@ static bool is_own_host(const char *host, unsigned port)
 	return false;
 }
 
+static bool is_own_origin(const struct web_access *access, const char *origin, const char *host)
+{
+	if (access->share && access->share->proxy_origin)
+		return strcasecmp(origin, access->share->proxy_origin) == 0;
+	return host && host[0] &&
+	       strcmp(after(origin, access->share ? "https://" : "http://"), host) == 0;
+}
+
+static const char *check_link(const struct web_access *access, const char *link)
+{
+	if (strcspn(link, "/") == WEB_ACCESS_SIGNATURE_LEN &&
+	    is_signed(access, link, link + WEB_ACCESS_SIGNATURE_LEN, LINK_MS))
+		return NULL;
+	return "this link is wrong or has expired. Open the file in the page again.";
+}
+
+static const char *check_token(const struct web_access *access, const char *token)
+{
+	if (!access->share)
+		return web_access_is_token(token, access->token)
+			       ? NULL
+			       : "wrong or missing token. Open the link that peerfs web shows.";
+	if (strlen(token) == WEB_ACCESS_SIGNATURE_LEN &&
+	    is_signed(access, token, LOGIN_SUBJECT, INT64_MAX))
+		return NULL;
+	return "not logged in"; /* the page recognizes this text */
+}
+
 const char *web_access_refusal(const struct web_access *access, const struct http_request *request)
 {
 	const char *host = http_header(request, "Host");
 	const char *origin = http_header(request, "Origin");
-	const char *token = after(http_header(request, "Authorization"), "Bearer ");
+	const char *site = http_header(request, "Sec-Fetch-Site");
+	const bool is_api = bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_API));
+	const bool is_file = bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_FILE));
+	const bool is_foreign =
+		site && strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;
 
-	if (!is_own_host(host, access->port))
+	if (!access->share && !is_own_host(host, access->port))
 		return "wrong host. Open the link that peerfs web shows. If you forward the port, "
 		       "use the same number at both ends.";
-	if (origin && strcmp(after(origin, "http://"), host) != 0)
+	if ((origin && !is_own_origin(access, origin, host)) || (is_foreign && (is_api || is_file)))
 		return "requests from other sites are refused";
-	if (!bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_API)))
-		return NULL;
-	if (strlen(token) != WEB_ACCESS_TOKEN_LEN ||
-	    sodium_memcmp(token, access->token, WEB_ACCESS_TOKEN_LEN) != 0)
-		return "wrong or missing token. Open the link that peerfs web shows.";
-	return NULL;
+	if (is_file)
+		return check_link(access, after(request->path, WEB_ACCESS_FILE));
+	return is_api ? check_token(access, after(http_header(request, "Authorization"), "Bearer "))
+		      : NULL;
 }

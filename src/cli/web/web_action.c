@@ -7,15 +7,19 @@
  * parameter can become only the value of a fixed option, or an argument after "--".
  */
 #include "cli/web/web_action.h"
+#include "base/text.h"
 #include "cli/members/qr.h"
+#include "cli/web/web_job.h"
 #include "cli/web/web_overview.h"
 #include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
 
-#define WORDS_MAX 7
+#define WORDS_MAX 9
+#define JOBS "create join pair" /* the actions that run as in web_job.h */
 
-/* A word may end in "$NAME", which stands for that parameter.  Its value is in hexadecimal. */
+/* A word may end in "$NAME", which stands for that parameter.  Its value is in hexadecimal.
+ * A word that starts with "?--NAME" is left out unless the request has that parameter. */
 static const struct action {
 	const char *name;
 	const char *words[WORDS_MAX + 1];
@@ -33,6 +37,22 @@ static const struct action {
 	{"uninvite", {"invite", "--revoke", "--", "$folder"}, NULL},
 	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},
 	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
+	{"keep", {"keep", "--", "$path", "$what"}, NULL},
+	{"pause", {"pause", "--", "$folder"}, NULL},
+	{"resume", {"resume", "--", "$folder"}, NULL},
+	{"autostart", {"autostart", "--", "on"}, NULL},
+	{"merge", {"resolve", "--merge", "--", "$path"}, web_stale_check_resolve},
+	{"merge_preview",
+	 {"resolve", "--json", "--merge", "--dry-run", "--", "$path"},
+	 web_stale_check_resolve},
+	{"create",
+	 {"create", "--json", "?--keep", "?--on-demand", "?--adopt", "--", "$folder", "$path"},
+	 NULL},
+	{"join",
+	 {"join", "--json", "--file=-", "?--at=$at", "?--keep", "?--on-demand", "?--adopt", "--",
+	  "$path"},
+	 NULL},
+	{"pair", {"invite", "--json", "--role=$role", "--", "$folder"}, NULL},
 };
 
 static const struct action *find(const char *name)
@@ -69,6 +89,13 @@ static json_t *expand(const char *word, const json_t *request)
 	return result;
 }
 
+static bool has_option(const json_t *request, const char *option)
+{
+	const char *mark = strchr(option, '$');
+
+	return mark ? field_text(request, mark + 1)[0] != 0 : field_flag(request, option);
+}
+
 json_t *web_action_arguments(const char *name, const json_t *request)
 {
 	const struct action *action = find(name);
@@ -78,7 +105,11 @@ json_t *web_action_arguments(const char *name, const json_t *request)
 	json_t *arguments = json_array();
 
 	for (const char *const *word = action->words; *word; word++) {
-		if (json_array_append_new(arguments, expand(*word, request)) < 0) {
+		const bool is_optional = **word == '?';
+
+		if (is_optional && !has_option(request, *word + strlen("?--")))
+			continue;
+		if (json_array_append_new(arguments, expand(*word + is_optional, request)) < 0) {
 			json_decref(arguments);
 			return NULL;
 		}
@@ -96,8 +127,19 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	const struct action *action = find(name);
 	json_t *result = action && action->check ? action->check(backend, request) : NULL;
 
-	if (!result)
+	/* The code for "join" is its input, because other users can read arguments. */
+	if (!result && text_is_one_of(bytes_text(name), JOBS))
+		result = web_job_start(
+			arguments, strcmp(name, "pair") == 0 ? NULL : field_text(request, "code"));
+	else if (!result)
 		result = web_backend_run(backend, arguments);
+	const json_t *merged =
+		json_array_get(json_object_get(json_object_get(result, "printed"), "merged"), 0);
+
+	if (merged) {
+		field_set(result, "lines", json_incref(json_object_get(merged, "text")));
+		(void)json_object_del(result, "printed");
+	}
 	const char *line = json_string_value(json_array_get(json_object_get(result, "output"), 0));
 
 	json_decref(arguments);

@@ -19,6 +19,9 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#define STREAM_BUFFER (1 << 20) /* the daemon decrypts the next part meanwhile */
+#define PRINTED_MAX (16U << 20)
+
 json_t *web_backend_error(enum exits code, const char *format, ...)
 {
 	char text[2048];
@@ -56,12 +59,14 @@ static json_t *connection_lost(enum err e)
 }
 
 /* Connect and send a request.  Returns NULL, or the failure. */
-static json_t *send_request(struct ctl *c, const char *method, json_t *take_parameters, int fd)
+static NOINLINE json_t *send_request(struct ctl *c, const char *method, json_t *take_parameters,
+				     int fd, bool waits)
 {
 	struct paths paths; /* the socket moves when an earlier version's daemon is replaced */
 	char why[512];
 
-	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, c)) {
+	if (paths_find(&paths, why, sizeof(why)) ||
+	    (waits ? client_connect_soon(&paths, c) : ctl_connect(paths.socket, c))) {
 		json_decref(take_parameters);
 		return web_backend_error(EXIT_NO_DAEMON,
 					 "the daemon is not running. Run: peerfs daemon start");
@@ -99,7 +104,7 @@ json_t *web_backend_ask(const struct web_backend *backend, const char *method,
 			json_t *take_parameters)
 {
 	struct ctl c;
-	json_t *result = send_request(&c, method, take_parameters, -1);
+	json_t *result = send_request(&c, method, take_parameters, -1, false);
 
 	if (result)
 		return result;
@@ -108,32 +113,62 @@ json_t *web_backend_ask(const struct web_backend *backend, const char *method,
 	return result;
 }
 
-/* Read a stream to its end.  Returns NULL, or the failure. */
-static json_t *read_stream(const struct web_backend *backend, int fd, struct wr *to)
+json_t *web_backend_stream_open(struct web_backend_stream *stream, json_t *take_parameters)
 {
-	uint8_t part[4096];
+	int ends[2];
 
-	while (await(backend, fd)) {
-		const ssize_t len = read(fd, part, sizeof(part));
-
-		if (len < 0)
-			return connection_lost(fdio_errno(errno));
-		if (len == 0)
-			return NULL;
-		wr_raw(to, part, (size_t)len);
-		if (to->bad || to->len > WEB_BACKEND_READ_MAX)
-			return web_backend_error(EXIT_FALSE, "the file is too large to show");
+	web_backend_stream_close(stream);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
+		json_decref(take_parameters);
+		return web_backend_error(EXIT_FAILED, "cannot create a socket: %s",
+					 strerror(errno));
 	}
-	return stopping();
+	(void)setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &(int){STREAM_BUFFER}, sizeof(int));
+	json_t *failure = send_request(&stream->control, "past_read", take_parameters, ends[1],
+				       stream->was_open);
+
+	(void)close(ends[1]);
+	if (failure)
+		(void)close(ends[0]);
+	stream->fd = ends[0];
+	stream->is_open = stream->was_open = !failure;
+	return failure;
 }
 
-static json_t *receive_contents(const struct web_backend *backend, struct ctl *c, int stream)
+size_t web_backend_stream_read(const struct web_backend *backend, struct web_backend_stream *stream,
+			       void *to, size_t size, json_t **ret)
 {
-	struct wr contents = {0};
-	json_t *result = read_stream(backend, stream, &contents);
+	const ssize_t len = await(backend, stream->fd) ? read(stream->fd, to, size) : 0;
 
-	if (!result)
-		result = receive_result(backend, c);
+	if (len > 0)
+		return (size_t)len;
+	*ret = len ? connection_lost(fdio_errno(errno)) : receive_result(backend, &stream->control);
+	return 0;
+}
+
+void web_backend_stream_close(struct web_backend_stream *stream)
+{
+	if (!stream->is_open)
+		return;
+	(void)close(stream->fd);
+	ctl_close(&stream->control);
+	stream->is_open = false;
+}
+
+json_t *web_backend_read(const struct web_backend *backend, json_t *take_parameters)
+{
+	struct web_backend_stream stream = {.is_open = false};
+	json_t *result = web_backend_stream_open(&stream, take_parameters);
+	struct wr contents = {0};
+	uint8_t part[1024];
+
+	for (size_t len = 1; len && !result;) {
+		len = web_backend_stream_read(backend, &stream, part, sizeof(part), &result);
+		wr_raw(&contents, part, len);
+		if (len && (contents.bad || contents.len > WEB_BACKEND_READ_MAX))
+			result = web_backend_error(EXIT_FALSE, "the file is too large to show");
+	}
+	web_backend_stream_close(&stream);
 	if (!json_object_get(result, "error"))
 		field_set(result, "lines",
 			  json_stringn_nocheck(contents.len ? (const char *)contents.at : "",
@@ -142,30 +177,9 @@ static json_t *receive_contents(const struct web_backend *backend, struct ctl *c
 	return result;
 }
 
-json_t *web_backend_read(const struct web_backend *backend, json_t *take_parameters)
-{
-	struct ctl c;
-	int ends[2];
-
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
-		json_decref(take_parameters);
-		return web_backend_error(EXIT_FAILED, "cannot create a socket: %s",
-					 strerror(errno));
-	}
-	auto_fd stream = ends[0];
-	json_t *result = send_request(&c, "past_read", take_parameters, ends[1]);
-
-	(void)close(ends[1]);
-	if (result)
-		return result;
-	result = receive_contents(backend, &c, stream);
-	ctl_close(&c);
-	return result;
-}
-
 /* ---- commands ---- */
 
-int web_backend_spawn(char *const argv[], int out, int err, pid_t *ret)
+int web_backend_spawn(char *const argv[], const int fds[3], pid_t *ret)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
@@ -177,9 +191,11 @@ int web_backend_spawn(char *const argv[], int out, int err, pid_t *ret)
 	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSID);
 	(void)posix_spawn_file_actions_init(&files);
 	const bool ready =
-		!posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO) &&
-		!posix_spawn_file_actions_adddup2(&files, err, STDERR_FILENO) &&
-		!posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+		!posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO) &&
+		!posix_spawn_file_actions_adddup2(&files, fds[2], STDERR_FILENO) &&
+		!(fds[0] < 0 ? posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null",
+								O_RDONLY, 0)
+			     : posix_spawn_file_actions_adddup2(&files, fds[0], STDIN_FILENO));
 	const int error =
 		ready ? posix_spawnp(ret, argv[0], &files, &attributes, argv, environ) : ENOMEM;
 
@@ -208,6 +224,24 @@ static json_t *lines_of(int fd)
 	return lines;
 }
 
+json_t *web_backend_printed(int fd)
+{
+	uint64_t size = 0;
+	char *text = fdio_size(fd, &size) || size > PRINTED_MAX ? NULL : malloc((size_t)size + 1);
+	json_t *merged = json_object();
+	json_error_t end;
+	size_t len = 0;
+
+	if (text && fdio_read_some(fd, text, (size_t)size, 0, &len))
+		len = 0;
+	for (size_t at = 0; at < len; at += (size_t)end.position)
+		if (json_object_update_new(merged, json_loadb(text + at, len - at,
+							      JSON_DISABLE_EOF_CHECK, &end)) < 0)
+			break;
+	free(text);
+	return merged;
+}
+
 /* Wait for a child, and return its exit code.  If the server stops first, end the child. */
 static int await_child(const struct web_backend *backend, pid_t child)
 {
@@ -221,7 +255,7 @@ static int await_child(const struct web_backend *backend, pid_t child)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILED;
 }
 
-static int spawn_self(const json_t *arguments, int out, int err, pid_t *ret)
+int web_backend_spawn_self(const json_t *arguments, const int fds[3], pid_t *ret)
 {
 	const size_t count = json_array_size(arguments) + 1;
 	char **argv = calloc(count + 1, sizeof(*argv));
@@ -233,7 +267,7 @@ static int spawn_self(const json_t *arguments, int out, int err, pid_t *ret)
 		error = argv[i] ? 0 : ENOMEM;
 	}
 	if (!error && argv[0])
-		error = web_backend_spawn(argv, out, err, ret);
+		error = web_backend_spawn(argv, fds, ret);
 	for (size_t i = 0; argv && i < count; i++)
 		free(argv[i]);
 	free(argv);
@@ -246,12 +280,18 @@ json_t *web_backend_run(const struct web_backend *backend, const json_t *argumen
 	auto_fd out = memfd_create("output", MFD_CLOEXEC);
 	auto_fd err = memfd_create("errors", MFD_CLOEXEC);
 	pid_t child = 0;
-	const int error = out < 0 || err < 0 ? errno : spawn_self(arguments, out, err, &child);
+	const int error =
+		out < 0 || err < 0
+			? errno
+			: web_backend_spawn_self(arguments, (int[]){-1, out, err}, &child);
 
 	if (error || !child)
 		return web_backend_error(EXIT_FAILED, "cannot run peerfs: %s", strerror(error));
 	const int code = await_child(backend, child);
+	const char *option = json_string_value(json_array_get(arguments, 1));
+	const bool is_json = option && strcmp(option, "--json") == 0;
 
-	return json_pack("{s:i, s:o, s:o}", "exit", code, "output", lines_of(out), "errors",
+	return json_pack("{s:i, s:o, s:o}", "exit", code, is_json ? "printed" : "output",
+			 is_json ? web_backend_printed(out) : lines_of(out), "errors",
 			 lines_of(err));
 }

@@ -4,11 +4,18 @@
 #define WEB_BACKEND_H
 
 #include "cli/term/output.h"
+#include "os/ctl.h"
 
 #define WEB_BACKEND_READ_MAX (1U << 20) /* bytes of a version or of a command's output */
 
 struct web_backend {
 	int stop_fd; /* when it becomes readable, all waiting calls fail */
+};
+
+struct web_backend_stream { /* it starts zeroed */
+	struct ctl control;
+	int fd;
+	bool is_open, was_open;
 };
 
 /*
@@ -26,12 +33,27 @@ json_t *web_backend_ask(const struct web_backend *backend, const char *method,
 /* Call "past_read", and return the contents as "lines". */
 json_t *web_backend_read(const struct web_backend *backend, json_t *take_parameters);
 
+/* Request "past_read".  Returns NULL, or the failure.  Close the stream in either case.  A stream
+ * that has been open before waits for a daemon that is restarting. */
+json_t *web_backend_stream_open(struct web_backend_stream *stream, json_t *take_parameters);
+
+/* Wait for some bytes, and return their number.  At the end, return 0 and the result in *ret. */
+size_t web_backend_stream_read(const struct web_backend *backend, struct web_backend_stream *stream,
+			       void *to, size_t size, json_t **ret);
+void web_backend_stream_close(struct web_backend_stream *stream);
+
 /* Run this program with the arguments in a JSON array.  Returns its "exit" code, and the lines of
- * its "output" and its "errors". */
+ * its "output" and its "errors".  If the first option is --json, the output is in "printed". */
 json_t *web_backend_run(const struct web_backend *backend, const json_t *arguments);
 
-/* Start a program from the PATH with no blocked signals, and with output and errors going to the
- * two descriptors.  Returns 0 or an errno. */
-int web_backend_spawn(char *const argv[], int out, int err, pid_t *ret);
+/* Return the JSON objects that a command has written to a file, merged into one. */
+json_t *web_backend_printed(int fd);
+
+/* Start a program from the PATH with no blocked signals, and with these descriptors as its input,
+ * output and errors.  An input of -1 is empty.  Returns 0 or an errno. */
+int web_backend_spawn(char *const argv[], const int fds[3], pid_t *ret);
+
+/* Do the same for this program, with the arguments in a JSON array. */
+int web_backend_spawn_self(const json_t *arguments, const int fds[3], pid_t *ret);
 
 #endif

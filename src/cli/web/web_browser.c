@@ -4,12 +4,16 @@
  *
  * Every user can read the arguments of a process.  The browser therefore gets the path of a file
  * that only this user can read, and that file redirects it to the link.
+ *
+ * A browser from Snap or Flatpak cannot read that file in a hidden directory.  It gets a link with
+ * a code instead.  The code gives the token once, and only to a connection of this user.
  */
 #include "cli/web/web_browser.h"
 #include "cli/client/client.h"
 #include "cli/web/web_backend.h"
 #include "os/fdio.h"
 #include <fcntl.h>
+#include <netinet/in.h>
 
 /* Returns false with errno set, and leaves no file then. */
 static bool write_redirect(const char *path, const char *link)
@@ -54,20 +58,43 @@ static bool is_set(const char *variable)
 	return value && value[0];
 }
 
-bool web_browser_open(char *path)
+bool web_browser_open(char *target)
 {
 	char fallback[] = "xdg-open";
-	char *argv[] = {is_set("BROWSER") ? getenv("BROWSER") : fallback, path, NULL};
+	char *argv[] = {is_set("BROWSER") ? getenv("BROWSER") : fallback, target, NULL};
 	pid_t child;
 
 	if (!is_set("BROWSER") && !is_set("DISPLAY") && !is_set("WAYLAND_DISPLAY"))
 		return false;
 	/* A browser's own messages could contain the link. */
 	auto_fd null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	const int error = null < 0 ? errno : web_backend_spawn(argv, null, null, &child);
+	const int error =
+		null < 0 ? errno : web_backend_spawn(argv, (int[]){-1, null, null}, &child);
 
 	if (error)
 		output_warn("cannot start the browser %s: %s. Set BROWSER to another program.",
 			    argv[0], strerror(error));
 	return !error;
+}
+
+bool web_browser_is_own(const struct sockaddr *client, unsigned port)
+{
+	FILE *table = client && client->sa_family == AF_INET ? fopen("/proc/net/tcp", "re") : NULL;
+	char line[256], wanted[64], uid[16];
+	struct sockaddr_in from;
+	bool is_own = false;
+
+	if (!table)
+		return false;
+	memcpy(&from, client, sizeof(from));
+	(void)snprintf(wanted, sizeof(wanted), ": %08X:%04X %08X:%04X 01 ", from.sin_addr.s_addr,
+		       ntohs(from.sin_port), htonl(INADDR_LOOPBACK), port); /* 01: established */
+	while (!is_own && fgets(line, sizeof(line), table)) {
+		const char *found = strstr(line, wanted);
+
+		is_own = found && sscanf(found + strlen(wanted), "%*s %*s %*s %15s", uid) == 1 &&
+			 strtoul(uid, NULL, 10) == geteuid();
+	}
+	(void)fclose(table);
+	return is_own;
 }

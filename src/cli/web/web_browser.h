@@ -4,12 +4,16 @@
 #define WEB_BROWSER_H
 
 #include <stdbool.h>
+#include <sys/socket.h>
 
 /* Write a private file that redirects to link.  Returns its path, to be freed, or NULL after a
  * warning. */
 char *web_browser_write_redirect(const char *link, unsigned port);
 
-/* Start $BROWSER or xdg-open on a file.  Returns false if there is no browser to start. */
-bool web_browser_open(char *path);
+/* Start $BROWSER or xdg-open on a file or link.  Returns false if there is no browser. */
+bool web_browser_open(char *target);
+
+/* Return true if this user owns the connection from a client to a port of the loopback address. */
+bool web_browser_is_own(const struct sockaddr *client, unsigned port);
 
 #endif

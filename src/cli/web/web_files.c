@@ -42,7 +42,10 @@ struct http_reply web_files_get(const char *path)
 
 		if (body)
 			memcpy(body, files[i].contents, files[i].len);
-		return (struct http_reply){200, type_of(files[i].path), body, files[i].len};
+		return (struct http_reply){.status = 200,
+					   .type = type_of(files[i].path),
+					   .body = body,
+					   .len = files[i].len};
 	}
 	return http_text(404, "not found");
 }

@@ -235,6 +235,7 @@ static json_t *make_answer(void)
 
 	json_array_foreach(json_object_get(answer, "folders"), i, folder) add_survey(folder);
 	assess_status(answer, answer);
+	field_set(answer, "home", json_string(getenv("HOME")));
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
 		field_set(folder, "decisions", decisions_of(folder));

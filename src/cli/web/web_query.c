@@ -7,34 +7,57 @@
  */
 #include "cli/web/web_query.h"
 #include "cli/status/show.h"
+#include "cli/web/web_download.h"
+#include "cli/web/web_job.h"
 #include "cli/web/web_overview.h"
 #include "cli/web/web_stale.h"
+#include "cli/web/web_text.h"
+#include "cli/web/web_upload.h"
 #include "os/field.h"
 
 #define CONFLICTS_MAX 50 /* in one answer */
 
-struct query {
+/* Whether --listen offers a query: not at all, for the paths in its folders, or always. */
+enum scope { LOCAL, BY_PATH, EVERYWHERE };
+
+struct asking {
+	const struct web_backend *backend;
+	const struct web_access *access;
 	const char *name;
-	json_t *(*answer)(const struct web_backend *backend, const char *name, json_t *parameters);
-	const char *parameters[4];
+	json_t *parameters;
 };
 
-static json_t *forward(const struct web_backend *backend, const char *name, json_t *parameters)
+struct query {
+	const char *name;
+	json_t *(*answer)(const struct asking *q);
+	enum scope scope;
+	const char *parameters[5];
+};
+
+static json_t *forward(const struct asking *q)
 {
-	return web_backend_ask(backend, name, json_incref(parameters));
+	return web_backend_ask(q->backend, q->name, json_incref(q->parameters));
 }
 
-static json_t *overview(const struct web_backend *backend, const char *name, json_t *parameters)
+static json_t *overview(const struct asking *q)
 {
-	(void)name;
-	return web_overview_get(backend, field_flag(parameters, "first_paint"));
+	const struct web_access_share *share = q->access->share;
+
+	if (!share)
+		return web_overview_get(q->backend, field_flag(q->parameters, "first_paint"));
+	json_t *folders = json_array();
+
+	for (int i = 0; i < share->count; i++)
+		(void)json_array_append_new(folders, json_pack("{s:s}", "name", share->folders[i]));
+	return json_pack("{s:b, s:b, s:o}", "files_only", true, "uploads", share->uploads,
+			 "folders", folders);
 }
 
 /* List a page of the conflicts of one folder, with their descriptions and fingerprints. */
-static json_t *conflicts(const struct web_backend *backend, const char *name, json_t *parameters)
+static json_t *conflicts(const struct asking *q)
 {
-	json_t *answer = web_backend_ask(backend, name, NULL), *conflict;
-	const uint64_t skip = field_number(parameters, "skip");
+	json_t *answer = web_backend_ask(q->backend, q->name, NULL), *conflict;
+	const uint64_t skip = field_number(q->parameters, "skip");
 	json_int_t total = 0;
 	size_t i;
 
@@ -45,7 +68,7 @@ static json_t *conflicts(const struct web_backend *backend, const char *name, js
 
 	json_array_foreach(list, i, conflict)
 	{
-		if (!field_is(conflict, "folder", field_text(parameters, "folder")) ||
+		if (!field_is(conflict, "folder", field_text(q->parameters, "folder")) ||
 		    (uint64_t)total++ < skip || json_array_size(page) == CONFLICTS_MAX)
 			continue;
 		json_t *copy = json_copy(conflict); /* later fingerprints need the original */
@@ -59,49 +82,95 @@ static json_t *conflicts(const struct web_backend *backend, const char *name, js
 }
 
 /* Read a version as text.  Its bytes reach the browser only inside a JSON string. */
-static json_t *contents(const struct web_backend *backend, const char *name, json_t *parameters)
+static json_t *contents(const struct asking *q)
 {
-	json_t *answer = web_backend_read(backend, json_incref(parameters));
+	json_t *answer = web_backend_read(q->backend, json_incref(q->parameters));
 	const json_t *lines = json_object_get(answer, "lines");
 
-	(void)name;
 	if (strlen(field_text(answer, "lines")) == json_string_length(lines))
 		return answer;
 	json_decref(answer);
 	return web_backend_error(EXIT_FALSE, "the file is not text");
 }
 
+static json_t *file(const struct asking *q)
+{
+	return web_download_link(q->backend, q->access, q->parameters);
+}
+
+static json_t *upload_check(const struct asking *q)
+{
+	return web_upload_check(q->backend, q->access, q->parameters);
+}
+
+static json_t *job(const struct asking *q)
+{
+	json_t *answer = web_job_poll(q->parameters);
+
+	if (json_object_get(answer, "exit"))
+		web_overview_invalidate();
+	return answer;
+}
+
 static const struct query queries[] = {
-	{"overview", overview, {"first_paint"}},
-	{"list", forward, {"path_hex", "after_hex", "prefix_hex"}},
-	{"why", forward, {"path_hex"}},
-	{"versions", forward, {"path_hex"}},
-	{"conflicts", conflicts, {"folder", "skip"}},
-	{"contents", contents, {"path_hex", "inode", "version"}},
+	{"overview", overview, EVERYWHERE, {"first_paint"}},
+	{"list", forward, LOCAL, {"path_hex", "after_hex", "prefix_hex"}},
+	{"why", forward, LOCAL, {"path_hex"}},
+	{"conflicts", conflicts, LOCAL, {"folder", "skip"}},
+	{"contents", contents, LOCAL, {"path_hex", "inode", "version"}},
+	{"job", job, LOCAL, {"job", "answer", "cancel"}},
+	{"list_sorted", forward, BY_PATH, {"path_hex", "sort", "descending", "skip"}},
+	{"list_entry", forward, BY_PATH, {"path_hex"}},
+	{"search", forward, BY_PATH, {"path_hex", "words", "after_hex"}},
+	{"versions", forward, BY_PATH, {"path_hex", "below"}},
+	{"changes", forward, BY_PATH, {"path_hex", "since_ms"}},
+	{"file", file, BY_PATH, {"path_hex", "inode", "version"}},
+	{"upload_check", upload_check, BY_PATH, {"path_hex", "size"}},
 };
 
-static const struct query *find(const char *name)
+const struct query *web_query_find(const struct web_access *access, const char *name)
 {
 	for (size_t i = 0; i < ARRAY_LEN(queries); i++)
-		if (strcmp(queries[i].name, name) == 0)
+		if (strcmp(queries[i].name, name) == 0 &&
+		    (!access->share || queries[i].scope != LOCAL))
 			return &queries[i];
 	return NULL;
 }
 
-bool web_query_exists(const char *name)
+/* Remove what a listing says about keepers and members. */
+static void hide_devices(const json_t *answer)
 {
-	return find(name);
+	static const char *const keys[] = {"pin", "kept_here", "copies", "unkept"};
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "entries"), i, entry)
+	{
+		for (size_t k = 0; k < ARRAY_LEN(keys); k++)
+			(void)json_object_del(entry, keys[k]);
+		(void)json_object_del(json_object_get(entry, "claim"), "device");
+	}
 }
 
-json_t *web_query_answer(const struct web_backend *backend, const char *name, const json_t *request)
+json_t *web_query_answer(const struct web_backend *backend, const struct web_access *access,
+			 const struct query *query, const json_t *request)
 {
-	const struct query *query = find(name);
 	json_auto_t *parameters = json_object();
+	char *path = web_text_from_hex(json_object_get(request, "path_hex"));
+	const bool is_covered = web_access_covers(access, path);
 
-	assert(query);
-	for (const char *const *key = query->parameters; *key; key++)
-		(void)json_object_set(parameters, *key, json_object_get(request, *key));
-	json_t *answer = query->answer(backend, name, parameters);
+	free(path);
+	if (access->share && query->scope != EVERYWHERE && !is_covered)
+		return web_backend_error(EXIT_NO_SUCH, "the path is not in a folder of this page");
+	for (const char *const *key = query->parameters; *key; key++) {
+		json_t *value = json_object_get(request, *key);
 
+		if (value && json_object_set(parameters, *key, value) < 0)
+			return NULL;
+	}
+	json_t *answer = query->answer(&(struct asking){backend, access, query->name, parameters});
+
+	if (access->share)
+		hide_devices(answer);
 	return answer;
 }

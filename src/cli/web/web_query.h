@@ -3,13 +3,16 @@
 #ifndef WEB_QUERY_H
 #define WEB_QUERY_H
 
+#include "cli/web/web_access.h"
 #include "cli/web/web_backend.h"
 
-/* Return true if there is a query of that name. */
-bool web_query_exists(const char *name);
+struct query;
 
-/* Answer a query that exists.  Failures are as in web_backend.h. */
-json_t *web_query_answer(const struct web_backend *backend, const char *name,
-			 const json_t *request);
+/* Return the query of that name, or NULL if the server offers none. */
+const struct query *web_query_find(const struct web_access *access, const char *name);
+
+/* Answer a query.  Failures are as in web_backend.h. */
+json_t *web_query_answer(const struct web_backend *backend, const struct web_access *access,
+			 const struct query *query, const json_t *request);
 
 #endif

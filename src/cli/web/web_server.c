@@ -3,23 +3,36 @@
  * web_server.c - serve the page until the user stops it
  *
  * GET returns the files of the page.  POST /api/NAME runs a query or an action: the request and
- * the reply are JSON objects, and the reply has "error" if it failed.  The server does nothing
- * between requests.
+ * the reply are JSON objects, and the reply has "error" if it failed.  POST /login exchanges a
+ * password or a code for the token.  The server does nothing between requests.
  */
 #include "cli/web/web_server.h"
 #include "cli/client/client.h"
 #include "cli/web/web_access.h"
 #include "cli/web/web_action.h"
 #include "cli/web/web_browser.h"
+#include "cli/web/web_download.h"
 #include "cli/web/web_files.h"
+#include "cli/web/web_job.h"
+#include "cli/web/web_password.h"
 #include "cli/web/web_query.h"
 #include "cli/web/web_text.h"
+#include "cli/web/web_upload.h"
 #include "os/fdio.h"
+#include "os/field.h"
+#include <stdatomic.h>
 #include <sys/eventfd.h>
+
+#define OPERATIONS_MAX 12 /* at once; each takes one of the daemon's control connections */
+#define LOGIN_BYTES_MAX 4096
+#define BUSY "too many requests at once. Try again later."
 
 struct web {
 	struct web_access access;
 	struct web_backend backend;
+	char code[WEB_ACCESS_TOKEN_LEN + 1]; /* see web_browser.c */
+	atomic_bool is_code_used;
+	atomic_uint operations;
 };
 
 static const char *refuse(void *arg, const struct http_request *request)
@@ -35,33 +48,98 @@ static struct http_reply on_file(void *arg, const struct http_request *request)
 	return web_files_get(request->path);
 }
 
+static struct http_reply json_reply(json_t *take_answer)
+{
+	web_text_escape(take_answer);
+	char *body = json_dumps(take_answer, JSON_COMPACT);
+
+	json_decref(take_answer);
+	return (struct http_reply){.status = 200,
+				   .type = "application/json",
+				   .body = body,
+				   .len = body ? strlen(body) : 0};
+}
+
 static struct http_reply on_operation(void *arg, const struct http_request *request)
 {
-	const struct web *web = arg;
+	struct web *web = arg;
 	const char *name = request->path + strlen(WEB_ACCESS_API);
-	const bool is_query = web_query_exists(name);
+	const struct query *query = web_query_find(&web->access, name);
+	struct http_reply reply;
 
-	if (!is_query && !web_action_exists(name))
+	if (!query && (web->access.share || !web_action_exists(name)))
 		return http_text(404, "no such operation");
 	json_auto_t *parameters =
 		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
 
 	if (!json_is_object(parameters))
 		return http_text(400, "the request is not a JSON object");
-	json_auto_t *answer = is_query ? web_query_answer(&web->backend, name, parameters)
-				       : web_action_run(&web->backend, name, parameters);
+	if (++web->operations > OPERATIONS_MAX && web->access.share)
+		reply = http_text(503, BUSY);
+	else if (query)
+		reply = json_reply(
+			web_query_answer(&web->backend, &web->access, query, parameters));
+	else
+		reply = json_reply(web_action_run(&web->backend, name, parameters));
+	web->operations--;
+	return reply;
+}
 
-	web_text_escape(answer);
-	char *body = json_dumps(answer, JSON_COMPACT);
+static struct http_reply on_download(void *arg, const struct http_request *request)
+{
+	const struct web *web = arg;
 
-	return (struct http_reply){200, "application/json", body, body ? strlen(body) : 0};
+	return web_download_reply(&web->backend, &web->access, request);
+}
+
+static void *on_upload(void *arg, const struct http_request *request, struct http_reply *ret)
+{
+	struct web *web = arg;
+	void *upload = NULL;
+
+	if (++web->operations > OPERATIONS_MAX)
+		*ret = http_text(503, BUSY);
+	else
+		upload = web_upload_begin(&web->backend, &web->access, request, ret);
+	web->operations--;
+	return upload;
+}
+
+static struct http_reply log_in(const char *password, const struct sockaddr *client)
+{
+	struct hash key;
+	const unsigned status = web_password_check(password, client, &key);
+
+	if (status == 200)
+		return json_reply(json_pack("{s:s}", "token", web_access_login(&key).text));
+	return http_text(status, status == 429 ? "too many wrong passwords. Try again in a minute."
+					       : "wrong password");
+}
+
+static struct http_reply on_login(void *arg, const struct http_request *request)
+{
+	struct web *web = arg;
+
+	if (request->body.len > LOGIN_BYTES_MAX)
+		return http_text(413, "the password is too long");
+	json_auto_t *parameters =
+		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
+
+	if (web->access.share)
+		return log_in(field_text(parameters, "password"), http_client(request));
+	if (web_access_is_token(field_text(parameters, "code"), web->code) &&
+	    web_browser_is_own(http_client(request), web->access.port) &&
+	    !atomic_exchange(&web->is_code_used, true))
+		return json_reply(json_pack("{s:s}", "token", web->access.token));
+	return http_text(403, "wrong or used code. Open the link that peerfs web shows.");
 }
 
 /* Tell the user how to open the page.  Output that is not a terminal may be a log, so it gets the
  * link only on request.  Returns the path of the redirecting file, to be freed, or NULL. */
-static char *announce(const struct web_access *access, bool only_print)
+static char *announce(const struct web *web, bool only_print)
 {
-	char link[128];
+	const struct web_access *access = &web->access;
+	char link[128], code_link[128];
 
 	(void)snprintf(link, sizeof(link), "http://%s:%u/#token=%s", WEB_ACCESS_HOST,
 		       (unsigned)access->port, access->token);
@@ -74,7 +152,9 @@ static char *announce(const struct web_access *access, bool only_print)
 	}
 	char *redirect = web_browser_write_redirect(link, access->port);
 
-	if (redirect && web_browser_open(redirect))
+	(void)snprintf(code_link, sizeof(code_link), "http://%s:%u/#code=%s", WEB_ACCESS_HOST,
+		       (unsigned)access->port, web->code);
+	if (redirect && web_browser_open(strstr(redirect, "/.") ? code_link : redirect))
 		output_say("Opening the page in your browser.");
 	if (isatty(STDOUT_FILENO))
 		output_say(
@@ -89,38 +169,57 @@ static char *announce(const struct web_access *access, bool only_print)
 	return redirect;
 }
 
-enum exits web_server_run(unsigned port, bool only_print)
+static void announce_share(const struct web_server_options *options, unsigned port)
 {
+	output_set("port", json_integer(port));
+	output_say("serving %s on %s, port %u, %s", options->certificate ? "HTTPS" : "the proxy",
+		   options->host, port, options->share->uploads ? "with uploads" : "read-only");
+}
+
+enum exits web_server_run(const struct web_server_options *options)
+{
+	static const struct http_sink sink = {on_upload, web_upload_write, web_upload_finish,
+					      web_upload_close};
 	static const struct http_route routes[] = {
 		{"POST", WEB_ACCESS_API "*", on_operation},
+		{"PUT", WEB_UPLOAD_PREFIX "*", NULL},
+		{"POST", "/login", on_login},
+		{"GET", WEB_ACCESS_FILE "*", on_download},
 		{"GET", "/*", on_file},
 		{0},
 	};
 	auto_fd stop_fd = eventfd(0, EFD_CLOEXEC);
-	struct web web = {.backend.stop_fd = stop_fd};
+	struct web web = {.access.share = options->share, .backend.stop_fd = stop_fd};
 	const struct http_service service = {.arg = &web,
 					     .routes = routes,
 					     .refuse = refuse,
 					     .headers = web_access_headers,
-					     .concurrent = true};
+					     .concurrent = true,
+					     .sink = &sink,
+					     .certificate = options->certificate,
+					     .key = options->key};
 	struct http_server *server;
 
 	if (stop_fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create an event: %s", strerror(errno));
-	web_access_init(&web.access);
-	const enum exits x = http_start(WEB_ACCESS_HOST, port, &service, &server);
+	web_access_random(web.access.token);
+	web_access_random(web.code);
+	const enum exits x = http_start(options->host, options->port, &service, &server);
 
 	if (x)
 		return x;
 	web.access.port = http_port(server);
-	char *redirect = announce(&web.access, only_print);
+	char *redirect = options->share ? NULL : announce(&web, options->only_print);
 
+	if (options->share)
+		announce_share(options, web.access.port);
 	output_flush();
-	http_wait_for_signal();
+	http_wait(server, options->idle_seconds);
 	if (redirect)
 		(void)unlink(redirect);
 	free(redirect);
 	(void)eventfd_write(stop_fd, 1);
 	http_stop(server);
+	web_job_stop();
 	return EXIT_DONE;
 }

@@ -3,11 +3,18 @@
 #ifndef WEB_SERVER_H
 #define WEB_SERVER_H
 
-#include "config/exits.h"
-#include <stdbool.h>
+#include "cli/web/web_access.h"
 
-/* Serve on a port of the loopback address, or on a free one if port is 0.  With only_print, print
- * the link instead of opening a browser.  Errors are reported. */
-enum exits web_server_run(unsigned port, bool only_print);
+struct web_server_options {
+	const char *host;
+	unsigned port; /* 0: a free one */
+	unsigned idle_seconds; /* as in http_wait() */
+	bool only_print; /* print the link instead of opening a browser */
+	const struct web_access_share *share; /* NULL for the local page */
+	const char *certificate, *key; /* as in struct http_service */
+};
+
+/* Serve the page.  Errors are reported. */
+enum exits web_server_run(const struct web_server_options *options);
 
 #endif

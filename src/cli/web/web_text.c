@@ -39,7 +39,7 @@ static void escape_string(json_t *string, bool keeps_lines)
 		const uint8_t first = rest.at[0];
 		char safe[ESCAPE_CHAR_MAX];
 
-		(void)escape_next(&rest, safe);
+		(void)escape_next_in_name(bytes_of(string), &rest, safe);
 		if (keeps_lines && (first == '\t' || first == '\n' || first == '\r'))
 			wr_u8(&out, first);
 		else
@@ -73,7 +73,7 @@ static void add_both_forms(json_t *object, const char *key)
 /* A value can have several parents, so all names get their two forms before any is escaped. */
 static void add_hex_forms(json_t *value)
 {
-	static const char *const keys[] = {"name", "path", "mount"};
+	static const char *const keys[] = {"name", "path", "mount", "after", "to"};
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		add_both_forms(value, keys[i]);

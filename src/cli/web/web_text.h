@@ -11,7 +11,7 @@ char *web_text_from_hex(const json_t *value);
 
 /*
  * Make every string in an object safe to show, in place, with base/escape.h.  The strings need not
- * be UTF-8.  The string "lines" keeps its tabs and line ends.  A "name", "path" or "mount" gets a
+ * be UTF-8.  The string "lines" keeps its tabs and line ends.  A name or a path gets a
  * sibling with the suffix "_hex", by which the page refers to it.
  */
 void web_text_escape(json_t *object);

@@ -2,12 +2,13 @@
 /*
  * browse.c - one page of a directory, with where the contents of each entry are
  *
- * The cost of a page does not depend on the size of the directory or of the trees below it.  The
- * subdirectories of a page share a fixed number of files to add up, and a page of very large
- * files ends early.
+ * A page comes from the directory in byte order, from sorting it, or from a search.  The cost of
+ * describing it does not depend on the size of the trees below it: its subdirectories share a fixed
+ * number of files to add up, and a time limit.  The caller can then ask for single entries in full.
  */
 #include "daemon/rpc/contents/browse.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/contents/name_search.h"
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
@@ -17,67 +18,94 @@
 #define PAGE_USEC 300000
 
 struct page {
-	struct shown entries[BROWSE_PAGE + 1]; /* the extra one shows that more follow */
+	struct shown entries[BROWSE_PAGE];
+	char *names[BROWSE_PAGE]; /* relative paths, after a search */
 	size_t count;
 	size_t directories;
+	struct name_search search;
 };
 
-static struct bytes name_of(const struct shown *entry)
+/* Return false when the page is full. */
+static bool keep_entry(void *arg, const struct shown *entry, const char *name)
 {
-	return (struct bytes){entry->name, entry->name_len};
+	struct page *page = arg;
+
+	assert(page->count < BROWSE_PAGE);
+	page->directories += entry->type == TYPE_DIR;
+	page->entries[page->count] = *entry;
+	page->names[page->count++] =
+		name ? strdup(name) : strndup((const char *)entry->name, entry->name_len);
+	return page->count < BROWSE_PAGE;
 }
 
-static void keep_entry(struct page *page)
-{
-	page->directories += page->entries[page->count++].type == TYPE_DIR;
-}
-
-/* Find the entries of a page.  Call this under the folder lock. */
-static enum err find_entries(struct view *v, const char *path, const struct browse_request *request,
-			     struct page *page)
+/* Call this under the folder lock. */
+static enum err find_in_byte_order(struct view *v, struct inode_id dir,
+				   const struct browse_request *request, struct page *page)
 {
 	const struct bytes prefix = bytes_text(request->prefix ? request->prefix : "");
 	struct bytes after = bytes_text(request->after ? request->after : "");
-	struct shown dir;
-	enum err e = tell_walk(v, path, &dir);
+	struct shown next;
+	enum err e;
 
-	if (e)
-		return e;
-	if (dir.type != TYPE_DIR)
-		return fail(ERR_NOTDIR);
 	if (bytes_compare(after, prefix) < 0) { /* view_next() would skip the prefix itself */
 		after = prefix;
-		if (!view_lookup(v, dir.id, prefix, &page->entries[0]))
-			keep_entry(page);
+		if (!view_lookup(v, dir, prefix, &next))
+			(void)keep_entry(page, &next, NULL);
 	}
-	while (page->count < ARRAY_LEN(page->entries)) {
-		struct shown *next = &page->entries[page->count];
-
-		e = view_next(v, dir.id, after, next);
-		if (e || !bytes_prefix(name_of(next), prefix))
-			break;
-		after = name_of(next);
-		keep_entry(page);
+	while (!(e = view_next(v, dir, after, &next)) &&
+	       bytes_prefix((struct bytes){next.name, next.name_len}, prefix)) {
+		if (page->count == BROWSE_PAGE)
+			return ERR_AGAIN;
+		after = (struct bytes){page->entries[page->count].name, next.name_len};
+		(void)keep_entry(page, &next, NULL);
 	}
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-/* Describe an entry.  Returns NULL if it has gone meanwhile. */
-static json_t *entry_json(struct host *h, const struct shown *entry, uint64_t files_max)
+/* Find the entries of a page.  Returns ERR_AGAIN if more may follow. */
+static enum err find_entries(struct host *h, const char *path, const struct browse_request *request,
+			     struct page *page)
+{
+	const struct name_sort sort = {request->column, request->descending, request->skip,
+				       keep_entry, page};
+	struct shown dir;
+
+	host_lock(h);
+	enum err e = tell_walk(node_view(host_node(h)), path, &dir);
+
+	if (!e && request->kind == BROWSE_ITSELF)
+		(void)keep_entry(page, &dir, NULL);
+	else if (!e && dir.type != TYPE_DIR)
+		e = fail(ERR_NOTDIR);
+	else if (!e && request->kind == BROWSE_BYTE_ORDER)
+		e = find_in_byte_order(node_view(host_node(h)), dir.id, request, page);
+	host_unlock(h);
+	if (!e && request->kind == BROWSE_SORTED)
+		return name_sort_run(h, dir.id, &sort);
+	if (e || request->kind != BROWSE_SEARCH)
+		return e;
+	page->search.words = request->words;
+	page->search.found = keep_entry;
+	page->search.arg = page;
+	(void)snprintf(page->search.position, sizeof(page->search.position), "%s",
+		       request->after ? request->after : "");
+	return name_search_run(h, dir.id, &page->search);
+}
+
+/* Describe an entry within the limits in sums.  Returns NULL if it has gone meanwhile. */
+static json_t *entry_json(struct host *h, const struct shown *entry, const char *name,
+			  struct survey sums)
 {
 	const bool is_dir = entry->type == TYPE_DIR;
-	struct survey sums = {.until_usec = is_dir ? clock_usec() + PAGE_USEC : 0,
-			      .files_max = files_max};
 	struct node_holding holding;
 	struct node_stat st;
-	char name[NAME_BYTES_MAX + 1];
 
 	host_lock(h);
 	const enum err e = node_stat(host_node(h), entry->id, 0, &st);
 
 	node_holding(host_node(h), is_dir ? entry->id : entry->file, &holding);
 	host_unlock(h);
-	if (e)
+	if (e || !name)
 		return NULL;
 	(void)!survey(h, entry, &sums); /* an error leaves "whole" false */
 	json_decref(sums.damaged_paths);
@@ -92,22 +120,37 @@ static json_t *entry_json(struct host *h, const struct shown *entry, uint64_t fi
 			      (json_int_t)sums.all.bytes, "local", (json_int_t)survey_local(&sums),
 			      "copies", (int)sums.copies, "unkept", survey_unkept_json(&sums));
 
-	(void)snprintf(name, sizeof(name), "%.*s", (int)entry->name_len, (const char *)entry->name);
 	tell_put(o, "name", name);
 	return o;
 }
 
-static json_t *page_json(struct host *h, const struct page *page)
+/* After the time limit, a page in byte order ends.  Other pages leave the sums incomplete. */
+static json_t *page_json(struct host *h, const struct page *page, enum browse_kind kind, bool more)
 {
-	const uint64_t files_max = SUBDIRECTORY_FILES / MAX(page->directories, (size_t)1);
 	const uint64_t until_usec = clock_usec() + PAGE_USEC;
+	struct survey limits = {.until_usec = until_usec,
+				.files_max =
+					SUBDIRECTORY_FILES / MAX(page->directories, (size_t)1)};
 	json_t *list = json_array();
-	size_t done = 0;
+	size_t i;
 
-	while (done < MIN(page->count, (size_t)BROWSE_PAGE) &&
-	       (!json_array_size(list) || clock_usec() < until_usec))
-		(void)json_array_append_new(list, entry_json(h, &page->entries[done++], files_max));
-	return json_pack("{s:o, s:b}", "entries", list, "more", done < page->count);
+	if (kind == BROWSE_ITSELF)
+		limits = (struct survey){.files_max = 0};
+	for (i = 0; i < page->count; i++) {
+		const struct shown *entry = &page->entries[i];
+
+		if (kind == BROWSE_BYTE_ORDER && json_array_size(list) &&
+		    clock_usec() >= until_usec)
+			break;
+		if (kind == BROWSE_BYTE_ORDER)
+			limits.until_usec = entry->type == TYPE_DIR ? clock_usec() + PAGE_USEC : 0;
+		(void)json_array_append_new(list, entry_json(h, entry, page->names[i], limits));
+	}
+	json_t *o = json_pack("{s:o, s:b}", "entries", list, "more", more || i < page->count);
+
+	if (kind == BROWSE_SEARCH)
+		tell_put(o, "after", page->search.position);
+	return o;
 }
 
 static enum err list_page(struct host *h, const char *path, const struct browse_request *request,
@@ -117,14 +160,14 @@ static enum err list_page(struct host *h, const char *path, const struct browse_
 
 	if (!page)
 		return fail(ERR_NOMEM);
-	host_lock(h);
-	const enum err e = find_entries(node_view(host_node(h)), path, request, page);
+	const enum err e = find_entries(h, path, request, page);
 
-	host_unlock(h);
-	if (!e)
-		*ret = page_json(h, page);
+	if (!e || e == ERR_AGAIN)
+		*ret = page_json(h, page, request->kind, e == ERR_AGAIN);
+	for (size_t i = 0; i < page->count; i++)
+		free(page->names[i]);
 	free(page);
-	return e;
+	return e == ERR_AGAIN ? ERR_OK : e;
 }
 
 enum exits browse_list(struct daemon *d, const struct browse_request *request, json_t **ret,
@@ -132,7 +175,8 @@ enum exits browse_list(struct daemon *d, const struct browse_request *request, j
 {
 	const char *path;
 
-	if ((request->after && strlen(request->after) > NAME_BYTES_MAX) ||
+	if ((request->kind != BROWSE_SEARCH && request->after &&
+	     strlen(request->after) > NAME_BYTES_MAX) ||
 	    (request->prefix && strlen(request->prefix) > NAME_BYTES_MAX))
 		return folders_failed(say, EXIT_USAGE,
 				      "cannot list %s: a name has at most %d bytes", request->path,

@@ -3,6 +3,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/recall.c src/daemon/rpc/history/recall.h \
 	src/daemon/rpc/history/change_list.c src/daemon/rpc/history/change_list.h \
 	src/daemon/rpc/history/change_walk.c src/daemon/rpc/history/change_walk.h \
+	src/daemon/rpc/history/file_read.c src/daemon/rpc/history/file_read.h \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \
 	src/daemon/rpc/history/regain.c src/daemon/rpc/history/regain.h \
 	src/daemon/rpc/history/last_readable.c src/daemon/rpc/history/last_readable.h \

@@ -5,7 +5,7 @@
  * A version over the present one, or a new file, with the old manifest: what stood there becomes
  * history in its turn.  Missing blocks are fetched first, because other devices may drop them at
  * any time.  A directory is walked as it stood at the moment, one entry a step; what has come since
- * stays.  The bytes of a version for elsewhere go to a pipe.
+ * stays.
  */
 #include "daemon/rpc/history/regain.h"
 #include "base/format.h"
@@ -15,13 +15,9 @@
 #include "daemon/rpc/file_load.h"
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/tell.h"
-#include "os/clock.h"
-#include "os/fdio.h"
 #include "os/field.h"
 #include "replica/parts/query/node_sides.h"
 #include "replica/tree/write/recreate.h"
-#include <fcntl.h>
-#include <poll.h>
 #include <stdlib.h>
 
 #define READ_BYTES (1u << 20)
@@ -29,7 +25,6 @@
 #define LISTING_BYTES_MAX (1u << 30)
 #define READ_MS 20000 /* without a byte that comes */
 #define READ_REST_MS 20 /* between two attempts to read */
-#define POUR_MS 60000 /* without a byte that is taken */
 
 struct level {
 	struct past_dir was; /* the directory as it stood */
@@ -746,128 +741,4 @@ enum err regain_side(struct host *h, struct regain_choice *c)
 	map_free(plan);
 	wr_fini(&listing);
 	return e;
-}
-
-/* ---- bytes for elsewhere ---- */
-
-/* Whether the last read of inode failed since then. */
-static bool has_failed(struct host *h, struct inode_id inode, int64_t since_ms, enum err *why)
-{
-	int64_t at_ms;
-
-	host_lock(h);
-	bool failed = node_last_failure(host_node(h), inode, why, &at_ms) && at_ms >= since_ms;
-
-	host_unlock(h);
-	return failed;
-}
-
-struct read_attempt {
-	struct host *host;
-	struct inode_id inode;
-	uint64_t file, off, tag;
-	int64_t since_ms;
-	uint8_t *to;
-	uint32_t len;
-	enum err result;
-	enum err fetch_error; /* set if result is ERR_AGAIN and the bytes will not come */
-};
-
-static bool try_read(void *arg)
-{
-	struct read_attempt *a = arg;
-
-	a->result = host_read(a->host, a->file, a->off, READ_BYTES, a->tag, false, a->to, &a->len);
-	return a->result != ERR_AGAIN ||
-	       has_failed(a->host, a->inode, a->since_ms, &a->fetch_error);
-}
-
-/* The next bytes of an open version, waiting for those that are elsewhere. */
-static enum err read_some(struct host *h, const struct regain_version *rv, uint64_t file,
-			  uint64_t off, struct wr *buf)
-{
-	static uint64_t tags = UINT64_C(1) << 63; /* those of the mounts count from 1 */
-	struct read_attempt a = {.host = h,
-				 .inode = rv->inode,
-				 .file = file,
-				 .off = off,
-				 .tag = __atomic_fetch_add(&tags, 1, __ATOMIC_RELAXED),
-				 .since_ms = host_wall_ms(h),
-				 .to = buf->at};
-	const uint64_t until = clock_usec() + READ_MS * UINT64_C(1000);
-
-	(void)host_wait(h,
-			(struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
-			try_read, &a);
-	if (a.result != ERR_AGAIN) {
-		buf->len = a.len;
-		return a.result;
-	}
-	const enum err e = host_step(h, &(struct event){.kind = EV_READ_CANCEL, .read.tag = a.tag});
-
-	return e ? e : fail(clock_usec() >= until ? ERR_TIMEDOUT : a.fetch_error);
-}
-
-/* Into a pipe; whoever reads it may be slow, or stop. */
-static enum err pour(int fd, struct bytes b)
-{
-	while (b.len) {
-		struct pollfd p = {.fd = fd, .events = POLLOUT};
-		int ready = poll(&p, 1, POUR_MS);
-		ssize_t n = ready > 0 ? write(fd, b.at, b.len) : -1;
-
-		if (ready == 0)
-			return fail(ERR_TIMEDOUT);
-		if (n < 0 && errno != EINTR && errno != EAGAIN)
-			return fail(fdio_errno(errno));
-		if (n > 0)
-			b = (struct bytes){b.at + n, b.len - (size_t)n};
-	}
-	return ERR_OK;
-}
-
-static enum err read_all(struct host *h, const struct regain_version *rv, uint64_t file, int fd)
-{
-	uint8_t *at = malloc(READ_BYTES);
-	struct wr buf = {.at = at, .room = READ_BYTES};
-	enum err e = at ? ERR_OK : fail(ERR_NOMEM);
-
-	for (uint64_t off = 0; !e; off += buf.len) {
-		e = read_some(h, rv, file, off, &buf);
-		if (e || !buf.len)
-			break;
-		e = pour(fd, wr_view(&buf));
-	}
-	free(at);
-	return e;
-}
-
-enum exits regain_read(struct daemon *d, const struct regain_version *rv, int fd,
-		       struct folders_say *say)
-{
-	struct event ev = {.kind = EV_OPEN};
-	const char *rest;
-	struct folder *f = tell_folder_at(d, rv->path, &rest, say);
-
-	if (!f)
-		return EXIT_NO_SUCH;
-	ev.open.inode = rv->inode;
-	ev.open.version = rv->dot;
-	enum err e = fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
-
-	e = e ? e : host_step(f->host, &ev);
-
-	if (!e) {
-		e = read_all(f->host, rv, ev.open.file, fd);
-		enum err e2 = host_release(f->host, ev.open.file, false);
-
-		e = e ? e : e2;
-	}
-	loop_put(d->loop, f);
-	if (e)
-		(void)snprintf(say->text, sizeof(say->text),
-			       "cannot read the contents of %s: %s. To see which devices are "
-			       "connected, run: peerfs peers",
-			       rv->path, err_text(e));
-	return e ? exits_of(e) : EXIT_DONE;
 }

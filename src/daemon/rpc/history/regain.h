@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* regain.h - bringing back what stood at a path: into the folder, or as bytes for elsewhere */
+/* regain.h - bringing back what stood at a path */
 #ifndef REGAIN_H
 #define REGAIN_H
 
@@ -35,13 +35,5 @@ struct regain_choice {
 /* Undo the other sides' concurrent changes below a directory.  The errors are those of
  * node_sides_plan() and of local operations, and ERR_UNREACHABLE. */
 enum err regain_side(struct host *h, struct regain_choice *c) MUST_USE;
-/* Write the bytes of a version to a descriptor; a pipe, so that no path is touched here. */
-struct regain_version {
-	const char *path; /* any in the folder */
-	struct inode_id inode;
-	struct dot dot;
-};
-enum exits regain_read(struct daemon *d, const struct regain_version *v, int fd,
-		       struct folders_say *say);
 
 #endif

@@ -21,6 +21,7 @@
 #include "daemon/rpc/health/waiting_edits.h"
 #include "daemon/rpc/history/change_walk.h"
 #include "daemon/rpc/history/contend.h"
+#include "daemon/rpc/history/file_read.h"
 #include "daemon/rpc/history/last_readable.h"
 #include "daemon/rpc/history/merge_method.h"
 #include "daemon/rpc/history/regain.h"
@@ -230,15 +231,36 @@ static enum exits on_past(struct asked *a)
 	return p.path ? recall_entry(a->d, &p, &a->result, &a->say) : lacking(a, "path");
 }
 
+static bool version_in(const struct asked *a, struct file_read_request *ret)
+{
+	return recall_parse_id(text_in(a, "inode"), &ret->inode.inc, &ret->inode.op) &&
+	       recall_parse_id(text_in(a, "version"), &ret->version.inc, &ret->version.op);
+}
+
+static enum exits on_file_info(struct asked *a)
+{
+	struct file_read_request r = {.path = path_in(a, "path", 0)};
+
+	if (!r.path || (text_in(a, "version") && !version_in(a, &r)))
+		return lacking(a, r.path ? "version" : "path");
+	return file_read_info(a->d, &r, &a->result, &a->say);
+}
+
 static enum exits on_past_read(struct asked *a)
 {
-	struct regain_version v = {.path = path_in(a, "path", 0)};
+	struct file_read_request r = {.path = path_in(a, "path", 0)};
+	json_int_t offset = 0, length = INT64_MAX, for_ms = 0;
 
-	if (!v.path || a->fd < 0 ||
-	    !recall_parse_id(text_in(a, "inode"), &v.inode.inc, &v.inode.op) ||
-	    !recall_parse_id(text_in(a, "version"), &v.dot.inc, &v.dot.op))
-		return lacking(a, !v.path ? "path" : a->fd < 0 ? "descriptor" : "version");
-	return regain_read(a->d, &v, a->fd, &a->say);
+	if (!r.path || a->fd < 0 || !version_in(a, &r))
+		return lacking(a, !r.path ? "path" : a->fd < 0 ? "descriptor" : "version");
+	if (json_unpack(a->parameters, "{s?I, s?I, s?I}", "offset", &offset, "length", &length,
+			"for_ms", &for_ms) ||
+	    offset < 0 || length < 0 || for_ms < 0 || for_ms > INT32_MAX)
+		return lacking(a, "offset, length or for_ms");
+	r.offset = (uint64_t)offset;
+	r.for_ms = (uint32_t)for_ms;
+	r.length = (uint64_t)length;
+	return file_read_send(a->d, &r, a->fd, &a->say);
 }
 
 static enum exits on_restore(struct asked *a)
@@ -373,12 +395,53 @@ static enum exits on_survey(struct asked *a)
 		    : lacking(a, "path");
 }
 
+static enum exits list_entries(struct asked *a, struct browse_request request)
+{
+	request.path = path_in(a, "path", 0);
+	request.after = path_in(a, "after", 1);
+	request.prefix = path_in(a, "prefix", 2);
+	return request.path ? browse_list(a->d, &request, &a->result, &a->say) : lacking(a, "path");
+}
+
 static enum exits on_list(struct asked *a)
 {
-	const struct browse_request request = {path_in(a, "path", 0), path_in(a, "after", 1),
-					       path_in(a, "prefix", 2)};
+	return list_entries(a, (struct browse_request){.kind = BROWSE_BYTE_ORDER});
+}
 
-	return request.path ? browse_list(a->d, &request, &a->result, &a->say) : lacking(a, "path");
+static enum exits on_list_entry(struct asked *a)
+{
+	return list_entries(a, (struct browse_request){.kind = BROWSE_ITSELF});
+}
+
+static enum exits on_list_sorted(struct asked *a)
+{
+	const char *sort = "name";
+	json_int_t skip = 0;
+	int descending = false;
+
+	if (json_unpack(a->parameters, "{s?s, s?b, s?I}", "sort", &sort, "descending", &descending,
+			"skip", &skip) ||
+	    skip < 0)
+		return lacking(a, "sort, descending or skip");
+	struct browse_request request = {
+		.kind = BROWSE_SORTED, .descending = descending, .skip = (uint64_t)skip};
+
+	if (strcmp(sort, "size") == 0)
+		request.column = NAME_SORT_SIZE;
+	else if (strcmp(sort, "modified") == 0)
+		request.column = NAME_SORT_MODIFIED;
+	else if (strcmp(sort, "name") != 0)
+		return lacking(a, "sort");
+	return list_entries(a, request);
+}
+
+static enum exits on_search(struct asked *a)
+{
+	const char *words = text_in(a, "words");
+
+	if (!words || strlen(words) >= PATHS_MAX)
+		return lacking(a, "words");
+	return list_entries(a, (struct browse_request){.kind = BROWSE_SEARCH, .words = words});
 }
 
 static enum exits on_ignore_list(struct asked *a)
@@ -936,6 +999,10 @@ static const struct {
 	{"sync_blocks", on_sync_blocks},
 	{"survey", on_survey},
 	{"list", on_list},
+	{"list_sorted", on_list_sorted},
+	{"list_entry", on_list_entry},
+	{"search", on_search},
+	{"file_info", on_file_info},
 	{"why", on_why},
 	{"ignore_list", on_ignore_list},
 	{"ignore_apply", on_ignore_apply},

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Show a file or one of its versions, and offer it for download.
+
+import { openDialog } from "./dialog.js";
+import { el } from "./dom.js";
+import { bytes } from "./format.js";
+import { baseName } from "./paths.js";
+import { query, redraw } from "./store.js";
+import { failure, loading, muted, name } from "./widgets.js";
+
+const TEXT_MAX = 256 << 10;
+const TAGS = { image: "img", audio: "audio", video: "video" };
+
+const noPreview = () => el("p", { class: "muted centred" }, "This browser cannot show the file.");
+
+// Without a version, the link leads to the current one.
+const linkTo = (path, { inode, version } = {}) =>
+  query("file", { path_hex: path.hex, inode, version }, { once: true });
+
+function decode(data) {
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[data.slice(0, 2)] ?? "utf-8";
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(data, { stream: true });
+  } catch {
+    return new TextDecoder("windows-1252").decode(data);
+  }
+}
+
+// Fetch the start of a file. This also finds out why a picture or a video has failed.
+async function fetchStart(file) {
+  try {
+    const response = await fetch(file.url, { headers: { Range: `bytes=0-${TEXT_MAX - 1}` } });
+    if (response.ok) file.text = decode(new Uint8Array(await response.arrayBuffer()));
+    else file.failure = await response.text();
+  } catch {
+    file.failure = "the download was interrupted";
+  }
+  redraw();
+}
+
+function text(file) {
+  file.fetching ??= fetchStart(file);
+  if (file.failure) return failure(file.failure);
+  if (file.text === undefined) return loading();
+  if (/[\0-\x06]/.test(file.text)) return noPreview();
+  return [
+    el("pre", { class: "preview", tabindex: 0 }, file.text),
+    file.size > TEXT_MAX && el("p", {}, muted(`This is the first ${bytes(TEXT_MAX)}.`)),
+  ];
+}
+
+const tagOf = (file) => !file.fetching && TAGS[file.media_type?.split("/")[0]];
+
+function contents(file, title) {
+  const shared = { class: "preview", "data-fixed": true, "data-key": file.url, "data-src": file.url };
+  const onerror = () => text(file);
+  if (tagOf(file) === "img") return el("img", { ...shared, alt: title, onerror });
+  if (tagOf(file)) return el(tagOf(file), { ...shared, controls: true, playsinline: true, onerror });
+  if (file.media_type !== "application/pdf") return text(file);
+  return navigator.pdfViewerEnabled ? el("iframe", { ...shared, title }) : noPreview();
+}
+
+// Show a version if it is a picture.
+export function picture(path, version) {
+  const file = linkTo(path, version);
+  return file && tagOf(file) === "img" && contents(file, baseName(path.text));
+}
+
+// Open the dialog. extra() returns what to show beside the size.
+export function openPreview(path, version, extra) {
+  const title = baseName(path.text);
+  openDialog(name(title), () => {
+    const file = linkTo(path, version);
+    if (!file) return loading();
+    if (file.error) return failure(file.error);
+    return [
+      el("div", { class: "buttons" },
+        el("a", { class: "button", href: file.url, download: true }, "Download"),
+        file.media_type === "application/pdf" &&
+          el("a", { class: "button", href: file.url, target: "_blank" }, "Open in a tab"),
+        extra?.(), muted(bytes(file.size))),
+      contents(file, title),
+    ];
+  }, "large");
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MIT
+// The recent changes and the removed files of a whole folder.
+
+import { openDetails, REMOVED_COLUMNS, removedRow } from "./details.js";
+import { el } from "./dom.js";
+import { time } from "./format.js";
+import { pathOf } from "./paths.js";
+import { query } from "./store.js";
+import { badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
+
+const DAYS = 7;
+const DAY_MS = 86400000;
+const CHANGE_COLUMNS = [["Name", "title"], ["Change"], ["When"], ["By"]];
+
+const incomplete = (command) =>
+  el("p", { class: "muted centred" }, `The list is incomplete. For one directory, run: peerfs ${command} DIR`);
+
+function changeRow(change, root) {
+  const path = pathOf(change, change.to ? "to" : "path");
+  const relative = (text) => name(text.slice(root.text.length + 1));
+  return {
+    key: `${path.hex} ${change.time_ms}`,
+    cells: [
+      [button(relative(path.text), () => openDetails(path), { class: "link" }),
+        change.to && muted(" from ", relative(change.path))],
+      badge(change.change, change.change === "removed" ? "warning" : ""),
+      muted(time(change.time_ms)),
+      name(change.device),
+    ],
+  };
+}
+
+// paged(items, render) shows one page of a list.
+export function recentChanges(root, paged) {
+  const since = (Math.floor(Date.now() / DAY_MS) - DAYS) * DAY_MS;
+  const answer = query("changes", { path_hex: root.hex, since_ms: since });
+  if (!answer) return loading();
+  if (answer.error) return failure(answer.error);
+  if (!answer.changes.length) return empty("file", `No changes in the last ${DAYS} days`);
+  return [
+    paged(answer.changes, (page) => table("changes", CHANGE_COLUMNS, page.map((one) => changeRow(one, root)))),
+    answer.truncated && incomplete("changes"),
+  ];
+}
+
+export function removedFiles(root, paged) {
+  const answer = query("versions", { path_hex: root.hex, below: true });
+  if (!answer) return loading();
+  if (answer.error) return failure(answer.error);
+  const removed = [...answer.ended, ...answer.removed_below]
+    .filter(({ state }) => state === "removed").sort((a, b) => b.until_ms - a.until_ms);
+  if (!removed.length) return empty("file", "No removed files in the history");
+  return [
+    paged(removed, (page) => table("removed", REMOVED_COLUMNS, page.map((one) => removedRow(one, root)))),
+    answer.more && incomplete("versions"),
+  ];
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+/*
+ * web_password.c - the password of --listen, and the limits on guesses
+ *
+ * The file has one line, the Argon2id hash with its random salt.  It is read for each request, so a
+ * new password ends all logins at once.  Blanks around a password do not count, because editors
+ * and phone keyboards add them.
+ */
+#include "cli/web/web_password.h"
+#include "base/hash.h"
+#include "base/ratelimit.h"
+#include "base/text.h"
+#include "cli/client/client.h"
+#include "cli/client/prompt.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <pthread.h>
+#include <sodium.h>
+
+#define FILE_NAME "web-password"
+#define CHARACTERS_MIN 8
+#define HASH_PASSES 4
+#define HASH_MEMORY (16U << 20) /* a NAS has little */
+#define CLIENT_BURST 5
+#define CLIENT_INTERVAL_MS 60000
+#define TOTAL_BURST 20
+#define TOTAL_INTERVAL_MS 15000
+
+/* The lock also lets only one hash use its memory at a time. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static uint64_t client_limits[1024], total_limit;
+
+static NOINLINE int open_directory(bool creates)
+{
+	struct paths paths;
+	char why[512];
+
+	if (paths_find(&paths, why, sizeof(why)) || (creates && paths_make(paths.data)))
+		return -1;
+	return open(paths.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+static enum exits store(struct bytes password)
+{
+	char hash[crypto_pwhash_STRBYTES];
+	size_t characters = 0;
+
+	for (struct bytes rest = password; rest.len; characters++) {
+		uint32_t c = 0;
+		const size_t len = text_next_char(rest, &c);
+
+		if (!len || c < ' ')
+			return client_fail(EXIT_USAGE, "invalid password: it must be one line of "
+						       "Unicode text, without tabs");
+		rest = text_after(rest, len);
+	}
+	if (characters < CHARACTERS_MIN || password.len >= PROMPT_SECRET_MAX)
+		return client_fail(
+			EXIT_USAGE,
+			"invalid password: it needs at least %d characters, and less than 1 KiB",
+			CHARACTERS_MIN);
+	if (crypto_pwhash_argon2id_str(hash, (const char *)password.at, password.len, HASH_PASSES,
+				       HASH_MEMORY) < 0)
+		return client_fail(EXIT_FAILED, "out of memory");
+	auto_fd dir = open_directory(true);
+	const enum err e =
+		dir < 0 ? fdio_errno(errno) : fdio_replace(dir, FILE_NAME, bytes_text(hash), 0600);
+
+	if (e)
+		return client_fail(exits_of(e), "cannot store the password: %s", err_text(e));
+	output_say("the password is set, and all earlier logins have ended");
+	return EXIT_DONE;
+}
+
+static enum exits ask_and_store(void)
+{
+	char typed[2][PROMPT_SECRET_MAX];
+	enum exits x = prompt_secret("New password: ", typed[0]);
+
+	if (!x)
+		x = prompt_secret("Repeat it: ", typed[1]);
+	if (!x)
+		x = strcmp(typed[0], typed[1]) == 0
+			    ? store(text_trim(bytes_text(typed[0])))
+			    : client_fail(EXIT_USAGE,
+					  "the two passwords differ. Nothing was changed.");
+	explicit_bzero(typed, sizeof(typed));
+	return x;
+}
+
+enum exits web_password_set(const char *file)
+{
+	struct wr text = {0};
+
+	if (!file && isatty(STDIN_FILENO))
+		return ask_and_store();
+	enum exits x = prompt_file(file ? file : "-", NULL, &text);
+
+	if (!x)
+		x = store(text_trim(wr_view(&text)));
+	prompt_erase(&text);
+	return x;
+}
+
+static bool load(char ret[crypto_pwhash_STRBYTES], struct hash *ret_key)
+{
+	auto_fd dir = open_directory(false);
+	auto_fd fd = openat(dir, FILE_NAME, O_RDONLY | O_CLOEXEC);
+	size_t len = 0;
+
+	if (fd < 0 || fdio_read_some(fd, ret, crypto_pwhash_STRBYTES - 1, 0, &len))
+		return false;
+	ret[len] = 0;
+	hash_blake(bytes_text(ret), ret_key);
+	/* The key of an empty or truncated file would be easy to guess. */
+	return crypto_pwhash_argon2id_str_needs_rehash(ret, HASH_PASSES, HASH_MEMORY) >= 0;
+}
+
+bool web_password_key(struct hash *ret)
+{
+	char hash[crypto_pwhash_STRBYTES];
+
+	return load(hash, ret);
+}
+
+/* An IPv6 client is known by its network, in which it can choose any address. */
+static uint64_t *limit_of(const struct sockaddr *client)
+{
+	struct sockaddr_in v4 = {.sin_port = 0};
+	struct sockaddr_in6 v6;
+	struct bytes id = {(const uint8_t *)&v4.sin_addr, sizeof(v4.sin_addr)};
+
+	if (client && client->sa_family == AF_INET)
+		memcpy(&v4, client, sizeof(v4));
+	if (client && client->sa_family == AF_INET6) {
+		memcpy(&v6, client, sizeof(v6));
+		id = (struct bytes){v6.sin6_addr.s6_addr,
+				    IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr) ? 16 : 8};
+	}
+	return &client_limits[hash_xxh(id, 0) % ARRAY_LEN(client_limits)];
+}
+
+unsigned web_password_check(const char *guess, const struct sockaddr *client, struct hash *ret)
+{
+	const struct bytes password = text_trim(bytes_text(guess));
+	uint64_t *client_limit = limit_of(client);
+	char hash[crypto_pwhash_STRBYTES];
+	unsigned status = 200;
+
+	(void)pthread_mutex_lock(&lock);
+	const uint64_t now_ms = clock_usec() / 1000;
+	uint64_t own = *client_limit, total = total_limit;
+
+	if (!ratelimit_take(&own, CLIENT_BURST, CLIENT_INTERVAL_MS, now_ms) ||
+	    !ratelimit_take(&total, TOTAL_BURST, TOTAL_INTERVAL_MS, now_ms)) {
+		status = 429;
+	} else if (!load(hash, ret) ||
+		   crypto_pwhash_argon2id_str_verify(hash, (const char *)password.at,
+						     password.len) != 0) {
+		status = 403; /* only wrong guesses count */
+		*client_limit = own;
+		total_limit = total;
+	}
+	(void)pthread_mutex_unlock(&lock);
+	return status;
+}

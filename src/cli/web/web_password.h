@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* web_password.h - the password of --listen, and the limits on guesses */
+#ifndef WEB_PASSWORD_H
+#define WEB_PASSWORD_H
+
+#include "base/ids.h"
+#include "config/exits.h"
+#include <sys/socket.h>
+
+/* Ask for a new password, or read it from a file unless that is NULL, and store its hash.  Errors
+ * are reported. */
+enum exits web_password_set(const char *file);
+
+/* Get the key that signs logins.  It changes whenever a password is set.  Returns false if there is
+ * no valid password file. */
+bool web_password_key(struct hash *ret);
+
+/* Check a guess.  Returns the HTTP status: 200 with the key of that password, 403, or 429. */
+unsigned web_password_check(const char *guess, const struct sockaddr *client, struct hash *ret);
+
+#endif

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+/* name_key.c - compare names as people do; the only user of libunistring */
+#include "daemon/rpc/contents/name_key.h"
+#include "base/text.h"
+#include <unicase.h>
+#include <unictype.h>
+
+static bool is_accent_or_joiner(uint32_t c)
+{
+	return (c >= 0x300 && c <= 0x36f) || c == 0x200c || c == 0x200d;
+}
+
+static void fold_unicode(struct bytes name, struct wr *to)
+{
+	size_t size = 0;
+	uint8_t *folded = u8_casefold(name.at, name.len, NULL, UNINORM_NFKD, NULL, &size);
+
+	to->bad |= !folded;
+	for (struct bytes rest = {folded, folded ? size : 0}; rest.len;) {
+		uint32_t c = 0;
+		const size_t len = text_next_char(rest, &c);
+		const int digit = uc_decimal_value(c);
+
+		if (digit >= 0)
+			wr_u8(to, (uint8_t)('0' + digit));
+		else if (!is_accent_or_joiner(c))
+			wr_raw(to, rest.at, len);
+		rest = text_after(rest, len ? len : 1);
+	}
+	free(folded);
+}
+
+void name_key_fold(struct bytes name, struct wr *ret)
+{
+	size_t ascii = 0;
+
+	wr_reset(ret);
+	while (ascii < name.len && name.at[ascii] < 0x80)
+		wr_u8(ret, text_lower(name.at[ascii++]));
+	if (ascii < name.len)
+		fold_unicode(text_after(name, ascii), ret);
+	wr_u8(ret, 0);
+}
+
+void name_key_natural(const char *folded, struct wr *to)
+{
+	while (*folded) {
+		if (*folded < '0' || *folded > '9') {
+			wr_u8(to, *folded == '.' ? 1 : (uint8_t)*folded);
+			folded++;
+			continue;
+		}
+		folded += strspn(folded, "0");
+		const size_t digits = strspn(folded, "0123456789");
+
+		wr_u8(to, '0');
+		wr_u8(to, (uint8_t)MIN(digits + 1, (size_t)UINT8_MAX));
+		wr_raw(to, folded, digits);
+		folded += digits;
+	}
+	wr_u8(to, 0);
+}

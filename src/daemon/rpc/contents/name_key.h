@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/* name_key.h - compare names as people do */
+#ifndef NAME_KEY_H
+#define NAME_KEY_H
+
+#include "base/wr.h"
+
+/* Replace *ret with the form in which a name is searched, followed by a NUL.  It has no case, no
+ * accents, no joiners and only ASCII digits, and is the same for all Unicode forms of the name. */
+void name_key_fold(struct bytes name, struct wr *ret);
+
+/* Append the key by which a folded name is sorted, and a NUL.  In the order of strcmp(), numbers
+ * then compare by value, and "a.txt" precedes "a 2.txt". */
+void name_key_natural(const char *folded, struct wr *to);
+
+#endif

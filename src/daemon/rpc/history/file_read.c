@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: MIT
+/*
+ * file_read.c - find a version of a shared file, and send its bytes
+ *
+ * Current files, old versions and the sides of conflicts are all read by their ids.  This needs no
+ * mount, sees no ignored file, and follows no symbolic link.
+ */
+#include "daemon/rpc/history/file_read.h"
+#include "codec/manifest.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/tell.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <poll.h>
+
+#define PART_BYTES (1U << 20)
+#define FETCH_WAIT ((struct eventcount_limits){.timeout_ms = 20000, .rest_ms = 1})
+#define SEND_MS 60000 /* without a byte that the client takes */
+
+static json_t *info_json(enum inode_type type, uint64_t size, struct inode_id inode,
+			 struct dot version)
+{
+	return json_pack("{s:s, s:I, s:o, s:o}", "type", tell_type(type), "size", (json_int_t)size,
+			 "inode", recall_id(inode.inc, inode.op), "version",
+			 recall_id(version.inc, version.op));
+}
+
+static enum err describe_version(struct node *n, const struct file_read_request *request,
+				 json_t **ret)
+{
+	struct past_version v;
+	const enum err e = past_content(node_view(n), request->inode, request->version, &v);
+
+	if (e)
+		return e;
+	*ret = info_json(TYPE_FILE, manifest_size(past_bytes(&v)), request->inode,
+			 request->version);
+	past_version_fini(&v);
+	return ERR_OK;
+}
+
+static enum err describe_entry(struct node *n, const char *path, json_t **ret)
+{
+	struct node_stat st;
+	struct shown s;
+	enum err e = tell_walk(node_view(n), path, &s);
+
+	if (!e)
+		e = node_stat(n, s.id, 0, &st);
+	if (e)
+		return e;
+	*ret = st.unsealed ? info_json(s.type, st.size, s.id, (struct dot){0, 0})
+			   : info_json(s.type, st.size, s.file, st.a.version);
+	return ERR_OK;
+}
+
+enum exits file_read_info(struct daemon *d, const struct file_read_request *request, json_t **ret,
+			  struct folders_say *say)
+{
+	const char *rest;
+	struct folder *f = tell_folder_at(d, request->path, &rest, say);
+
+	if (!f)
+		return EXIT_NO_SUCH;
+	host_lock(f->host);
+	const enum err e = inode_none(request->inode)
+				   ? describe_entry(host_node(f->host), rest, ret)
+				   : describe_version(host_node(f->host), request, ret);
+
+	host_unlock(f->host);
+	loop_put(d->loop, f);
+	if (e)
+		return folders_failed(say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
+				      "cannot open %s: %s", request->path, err_text(e));
+	return EXIT_DONE;
+}
+
+struct reading {
+	struct host *host;
+	struct inode_id inode;
+	uint64_t file, offset, left, tag;
+	int64_t since_ms;
+	uint8_t *part;
+	uint32_t len;
+	enum err result;
+	enum err fetch_error; /* set if result is ERR_AGAIN and the bytes will not come */
+};
+
+static bool try_read(void *reading)
+{
+	struct reading *r = reading;
+	int64_t failed_ms;
+
+	r->result = host_read(r->host, r->file, r->offset, (uint32_t)MIN(r->left, PART_BYTES),
+			      r->tag, false, r->part, &r->len);
+	if (r->result != ERR_AGAIN)
+		return true;
+	host_lock(r->host);
+	const bool has_failed =
+		node_last_failure(host_node(r->host), r->inode, &r->fetch_error, &failed_ms);
+
+	host_unlock(r->host);
+	return has_failed && failed_ms >= r->since_ms;
+}
+
+/* Read the next part, and wait for it if it is on another device. */
+static enum err read_part(struct reading *r)
+{
+	static _Atomic uint64_t tags = UINT64_C(1) << 63; /* those of the mounts count from 1 */
+
+	r->tag = tags++;
+	r->since_ms = host_wall_ms(r->host);
+	const bool has_ended = host_wait(r->host, FETCH_WAIT, try_read, r);
+
+	if (r->result != ERR_AGAIN)
+		return r->result;
+	const enum err e =
+		host_step(r->host, &(struct event){.kind = EV_READ_CANCEL, .read.tag = r->tag});
+
+	return e ? e : fail(has_ended ? r->fetch_error : ERR_TIMEDOUT);
+}
+
+/* Returns ERR_CANCELED when the time is over. */
+static enum err send_part(int fd, struct bytes part, uint64_t until_usec)
+{
+	while (part.len) {
+		const ssize_t len = write(fd, part.at, part.len);
+		const int error = len < 0 ? errno : 0;
+		const uint64_t now = clock_usec();
+
+		if (error && error != EINTR && error != EAGAIN)
+			return fail(fdio_errno(error));
+		if (until_usec && now >= until_usec)
+			return ERR_CANCELED;
+		const int wait_ms = until_usec ? (int)((until_usec - now) / 1000) : SEND_MS;
+
+		if (len >= 0)
+			part = (struct bytes){part.at + len, part.len - (size_t)len};
+		else if (poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, wait_ms) == 0)
+			return until_usec ? ERR_CANCELED : fail(ERR_TIMEDOUT);
+	}
+	return ERR_OK;
+}
+
+static enum err send_range(struct host *h, const struct file_read_request *request, int fd)
+{
+	struct event ev = {.kind = EV_OPEN,
+			   .open = {.inode = request->inode, .version = request->version}};
+	enum err e =
+		fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ? fail(fdio_errno(errno)) : host_step(h, &ev);
+
+	if (e)
+		return e;
+	const uint64_t until_usec =
+		request->for_ms ? clock_usec() + request->for_ms * UINT64_C(1000) : 0;
+	struct reading r = {.host = h,
+			    .inode = request->inode,
+			    .file = ev.open.file,
+			    .offset = request->offset,
+			    .left = request->length,
+			    .part = malloc(PART_BYTES)};
+
+	for (e = r.part ? ERR_OK : fail(ERR_NOMEM); !e && r.left; r.left -= r.len) {
+		e = read_part(&r);
+		if (e || !r.len)
+			break;
+		e = send_part(fd, (struct bytes){r.part, r.len}, until_usec);
+		r.offset += r.len;
+	}
+	free(r.part);
+	const enum err release_error = host_release(h, r.file, false);
+
+	return e && e != ERR_CANCELED ? e : release_error;
+}
+
+enum exits file_read_send(struct daemon *d, const struct file_read_request *request, int fd,
+			  struct folders_say *say)
+{
+	const char *rest;
+	struct folder *f = tell_folder_at(d, request->path, &rest, say);
+
+	if (!f)
+		return EXIT_NO_SUCH;
+	const enum err e = send_range(f->host, request, fd);
+
+	loop_put(d->loop, f);
+	if (e)
+		return folders_failed(
+			say, exits_of(e),
+			"cannot read the contents of %s: %s. To see which devices are "
+			"connected, run: peerfs peers",
+			request->path, err_text(e));
+	return EXIT_DONE;
+}
