@@ -150,7 +150,8 @@ function directory(context, root) {
   const { overview, folder, route } = context;
   const path = root.hex + (route.dir ?? "");
   const answer = query("list_sorted",
-    { path_hex: path, sort: route.sort, descending: Boolean(route.down), skip: skipOf(route) });
+    { path_hex: path, sort: route.sort, descending: Boolean(route.down), skip: skipOf(route) },
+    { stamp: [folder.bundles, folder.pieces].join() });
   if (answer || last?.path !== path) last = { path, answer };
   const dir = last.answer?.path ? pathOf(last.answer, "path") : { text: root.text, hex: path };
   const mayUpload = overview.uploads ?? (Boolean(folder.mount) && folder.role !== "reader");

@@ -3,11 +3,15 @@
  * fuzz_web.c - no request adds an option to a command, and no name reaches the page unescaped
  *
  * The input is the name of an action, a newline, and its JSON.  The whole input also serves as a
- * file's name and contents.
+ * file's name and contents, and as a path, a link and a Range header.
  */
 #include "base/escape.h"
+#include "base/text.h"
+#include "cli/http/http_syntax.h"
 #include "cli/web/web_action.h"
+#include "cli/web/web_download.h"
 #include "cli/web/web_text.h"
+#include "daemon/rpc/contents/name_key.h"
 #include "os/field.h"
 #include "os/paths.h"
 
@@ -30,8 +34,9 @@ static void check_arguments(const json_t *arguments)
 		has_separator |= strcmp(word, "--") == 0;
 		assert(has_separator || starts_with(word, "--at=") ||
 		       starts_with(word, "--keep=") || starts_with(word, "--role=") ||
-		       strcmp(word, "--yes") == 0 || strcmp(word, "--print") == 0 ||
-		       strcmp(word, "--revoke") == 0);
+		       text_is_one_of(bytes_text(word),
+				      "--yes --print --revoke --json --merge --dry-run --keep "
+				      "--on-demand --adopt --file=-"));
 	}
 	assert(has_separator == (arguments != NULL));
 }
@@ -43,7 +48,7 @@ static void check_safe(const char *text, const char *allowed)
 		const char *at = (const char *)rest.at;
 		char safe[ESCAPE_CHAR_MAX];
 
-		(void)escape_next(&rest, safe);
+		(void)escape_next_in_name(bytes_text(text), &rest, safe);
 		assert(starts_with(at, safe) || strchr(allowed, *at));
 	}
 }
@@ -60,8 +65,45 @@ static void check_name(const char *bytes, size_t len)
 
 	assert((back != NULL) == (len < PATHS_ENTRY_MAX && !memchr(bytes, 0, len)));
 	assert(!back || (strlen(back) == len && memcmp(back, bytes, len) == 0));
+	struct wr encoded = {0};
+
+	http_syntax_file_name(back ? back : "", &encoded);
+	for (size_t i = 0; i + 1 < encoded.len; i++)
+		assert(encoded.at[i] > ' ' && encoded.at[i] < 0x7f &&
+		       !strchr("\"';,/\\?#", encoded.at[i]));
+	wr_fini(&encoded);
 	free(back);
 	json_decref(answer);
+}
+
+static void check_headers(const char *text, uint64_t size)
+{
+	const struct http_syntax_range range = http_syntax_range(text, size);
+	char host[HTTP_SYNTAX_HOST_MAX];
+	uint64_t port;
+
+	assert(range.offset <= size && range.length <= size - range.offset);
+	assert(range.status == 200 ? range.length == size
+				   : (range.status == 206) == (range.length > 0));
+	assert(!http_syntax_address(text, host, &port) || port <= UINT16_MAX);
+	json_decref(web_download_parse(text));
+}
+
+static void check_path(const char *path)
+{
+	char folder[] = "docs";
+	const struct web_access_share share = {.folders = (char *[]){folder}, .count = 1};
+	struct wr folded = {0}, key = {0};
+
+	if (web_access_covers(&(struct web_access){.share = &share}, path))
+		assert((strcmp(path, folder) == 0 || starts_with(path, "docs/")) &&
+		       !strstr(path, "/../") && strcmp(basename(path), "..") != 0);
+	name_key_fold(bytes_text(path), &folded);
+	assert(!folded.bad && strlen((const char *)folded.at) + 1 == folded.len);
+	name_key_natural((const char *)folded.at, &key);
+	assert(!key.bad && strlen((const char *)key.at) + 1 == key.len);
+	wr_fini(&folded);
+	wr_fini(&key);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -77,6 +119,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	check_arguments(arguments);
 	check_name(input, size);
+	check_headers(name, size);
+	check_path(name);
 	web_text_escape(request); /* as if the daemon had sent it */
 	json_decref(arguments);
 	json_decref(request);

@@ -8,8 +8,10 @@ import base64
 import http.client
 import json
 import os
+import re
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import urllib.parse
@@ -17,6 +19,7 @@ import urllib.parse
 from devices import PATIENCE, eventually, free_port, skip
 
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
+PASSWORD = "correct hörse"
 CHROMIUM_FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
                   "--disable-background-networking", "--disable-component-update", "--disable-sync"]
 
@@ -25,9 +28,16 @@ def hexed(name):
     return os.fsencode(name).hex()
 
 
-def request(port, method, path, body=None, headers=None):
+def connect(port, tls=None, source="127.0.0.1"):
+    options = {"timeout": PATIENCE, "source_address": (source, 0)}
+    if tls:
+        return http.client.HTTPSConnection("127.0.0.1", port, context=tls, **options)
+    return http.client.HTTPConnection("127.0.0.1", port, **options)
+
+
+def request(port, method, path, body=None, headers=None, **options):
     """Return the status, the headers and the body of a reply."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
+    connection = connect(port, **options)
     try:
         connection.request(method, path, body, headers or {})
         reply = connection.getresponse()
@@ -39,9 +49,12 @@ def request(port, method, path, body=None, headers=None):
 class Server:
     """A running "peerfs web".  At the end of a "with" block it must stop cleanly."""
 
-    def __init__(self, device):
+    tls = None
+
+    def __init__(self, device, **options):
         self.process = subprocess.Popen(device.command(device.program, "web", "--print"),
-                                        env=device.environ, stdout=subprocess.PIPE, text=True)
+                                        env=device.environ, stdout=subprocess.PIPE, text=True,
+                                        **options)
         self.url = self.process.stdout.readline().strip()
         assert self.url, "peerfs web printed no link"
         link = urllib.parse.urlsplit(self.url)
@@ -59,15 +72,68 @@ class Server:
         self.process.stdout.close()
         assert self.process.wait(PATIENCE) == 0
 
+    def request(self, method, path, body=None, headers=None):
+        return request(self.port, method, path, body, {**self.authorization, **(headers or {})},
+                       tls=self.tls)
+
+    def link(self, path, **version):
+        answer = self.call("file", **{**version, "path_hex": hexed(path)})
+        assert "url" in answer, answer
+        return answer["url"].removeprefix(".")
+
+    def get(self, link, headers=None):
+        """Request a link as a browser does: without the token."""
+        return request(self.port, "GET", link, None, headers, tls=self.tls)
+
+    def put(self, path, body, headers=None):
+        return self.request("PUT", f"/api/upload/{hexed(path)}", body, headers)[0]
+
     def call(self, operation, **parameters):
-        status, _, body = request(self.port, "POST", f"/api/{operation}", json.dumps(parameters),
-                                  self.authorization)
+        status, _, body = self.request("POST", f"/api/{operation}", json.dumps(parameters))
         assert status == 200, (status, body)
         return json.loads(body)
 
     def act(self, action, **parameters):
         """Run an action, whose parameters are sent in hexadecimal."""
         return self.call(action, **{key: hexed(value) for key, value in parameters.items()})
+
+
+def certificate(device):
+    """Return the options for a self-signed certificate, which is created once."""
+    public, private = (os.path.join(device.home, name) for name in ("cert.pem", "key.pem"))
+    if not shutil.which("openssl"):
+        skip("no openssl")
+    if not os.path.exists(public):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-out", public, "-keyout", private],
+                       check=True, capture_output=True)
+    return ["--cert", public, "--key", private]
+
+
+class Listener(Server):
+    """A running "peerfs web --listen" for the folder docs, with a login."""
+
+    def __init__(self, device, *options):
+        if not os.path.exists(os.path.join(device.home, "data", "web-password")):
+            device.run("web", "password", typed=PASSWORD)
+        if "--proxy" not in options:
+            options = [*certificate(device), *options]
+            self.tls = ssl.create_default_context(cafile=options[1])
+        self.process = subprocess.Popen(
+            [device.program, "web", "--listen", "127.0.0.1:0", *options, "docs"],
+            env=device.environ, stdout=subprocess.PIPE, text=True)
+        self.port = int(re.search(r"port (\d+)", self.process.stdout.readline())[1])
+        self.url = f"https://127.0.0.1:{self.port}/"
+        assert self.log_in(PASSWORD) == 200
+
+    def log_in(self, password, source="127.0.0.1"):
+        status, _, body = request(self.port, "POST", "/login", json.dumps({"password": password}),
+                                  tls=self.tls, source=source)
+        if status == 200:
+            self.token = json.loads(body)["token"]
+            self.authorization = {"Authorization": f"Bearer {self.token}"}
+        return status
 
 
 class Browser:
@@ -88,6 +154,7 @@ class Browser:
         if os.geteuid() == 0:
             flags.append("--no-sandbox")
         session = self.send("/session", capabilities={"alwaysMatch": {
+            "acceptInsecureCerts": True,
             "goog:chromeOptions": {"binary": chromium, "args": flags},
             "goog:loggingPrefs": {"browser": "WARNING"}}})
         self.prefix = f"/session/{session['sessionId']}"
@@ -145,15 +212,41 @@ class Browser:
                                  f"{self.complaints()}") from None
 
     def activate(self, label):
-        """Give the focus to the link or button whose name starts with label, and press Enter."""
+        """Give the focus to the link or button whose name starts with label, and press Enter.
+
+        The page may replace the control in between.  The key is then dropped, and sent again.
+        """
         script = """
             const scope = document.querySelector("dialog[open]") ?? document;
-            const control = [...scope.querySelectorAll("a[href], button:enabled")].find(
-                (one) => (one.ariaLabel ?? one.textContent).startsWith(arguments[0]));
+            const fits = (one) => (one.ariaLabel ?? one.textContent).startsWith(arguments[0]);
+            const control = [...scope.querySelectorAll("a[href], button:enabled")].find(fits);
             control?.focus();
-            return control === document.activeElement;"""
-        eventually(lambda: self.run(script, label), what=f"the control {label!r}")
-        self.press(ENTER)
+            if (control !== document.activeElement) return false;
+            addEventListener("keydown", (event) => {
+                window.missedKey = event.target !== control || !fits(control);
+                if (window.missedKey) event.preventDefault();
+            }, { once: true, capture: true });
+            return true;"""
+
+        def attempt():
+            if not self.run(script, label):
+                return False
+            self.press(ENTER)
+            return not self.run("return window.missedKey")
+
+        eventually(attempt, what=f"the control {label!r}")
+
+    def until(self, condition):
+        """Wait until a JavaScript expression is true.  $ finds an element."""
+        script = f"const $ = (s) => document.querySelector(s); return Boolean({condition})"
+        eventually(lambda: self.run(script), what=condition)
+
+    def fill(self, selector, text):
+        """Replace the text of a field, or choose a file."""
+        self.until(f"$({json.dumps(selector)})")
+        self.run("document.querySelector(arguments[0]).value = ''", selector)
+        element, = self.send("/element", using="css selector", value=selector).values()
+        self.send(f"/element/{element}/value", text=text)
 
     def complaints(self):
         """Return the new errors and warnings in the console, such as violations of the policy."""

@@ -4,8 +4,6 @@
 SEED chooses the points of interruption, and PEERFS_FULL=1 tries more of them.
 """
 
-import ctypes
-import errno
 import fcntl
 import os
 import random
@@ -19,6 +17,7 @@ import pytest
 from adopting import (HOLDING, aside, assert_tree, describe, mounted, put,
                       varied_tree)
 from devices import FULL, eventually, mount_options, read, skip, write
+from old_kernel import refuse_unnamed_files
 from stepped import Stepped
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
@@ -171,18 +170,6 @@ def power_cuts(make):
             assert not os.path.exists(aside(a))
             a.stop()
         os.unlink(image + ".after")
-
-
-def refuse_unnamed_files():
-    """Make O_TMPFILE fail in this process, as it does on FUSE before Linux 6.1."""
-    allow, fail, masked_equal = 0x7FFF0000, 0x50000 | errno.EOPNOTSUPP, 7
-    seccomp = ctypes.CDLL("libseccomp.so.2")
-    seccomp.seccomp_init.restype = ctypes.c_void_p
-    rules = ctypes.c_void_p(seccomp.seccomp_init(allow))
-    assert seccomp.seccomp_rule_add_array(
-        rules, fail, seccomp.seccomp_syscall_resolve_name(b"openat"), 1,
-        struct.pack("IIQQ", 2, masked_equal, os.O_TMPFILE, os.O_TMPFILE)) == 0
-    assert seccomp.seccomp_load(rules) == 0
 
 
 def without_unnamed_files(make):

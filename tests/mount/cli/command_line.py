@@ -154,6 +154,7 @@ def json_everywhere(make):
                   "config set log.level info", "config get log.level", "config unset log.level",
                   "peers add 127.0.0.1:9", "peers remove 127.0.0.1:9", "rename alpha"]:
         ask(a, *words.split())
+    ask(a, "web", "password", typed="long enough")
     assert ask(a, "create", "docs", a.dir)["ok"]
     assert ask(a, "ignore", "apply", "docs")["entries"] == []
     invitation = ask(a, "invite", "docs", "--print", "--uses", "2", "--expires", "1w")

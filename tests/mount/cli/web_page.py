@@ -88,7 +88,7 @@ def files(browser, a, b):
     browser.activate(MARKUP)
     browser.wait_for(FILE_SHOWN, ".files")
     assert browser.texts(".crumbs a") == ["docs", MARKUP]
-    assert browser.texts(".state") == ["Elsewhere"]
+    eventually(lambda: browser.texts(".state") == ["Elsewhere"], what="the residency")
     finish(browser, f"Pin {FILE_SHOWN}")
     browser.wait_for("pinned", ".files")
     eventually(lambda: a.about(os.path.join(MARKUP, FILE))["state"] == "local")
@@ -102,17 +102,18 @@ def files(browser, a, b):
     finish(browser, "Restore the version", confirm="Restore")
     eventually(lambda: read(b.path(MARKUP, FILE)) == b"first")
     os.unlink(a.path(MARKUP, FILE))
-    finish(browser, "Removed files", f"Restore {FILE_SHOWN}", confirm="Restore")
+    finish(browser, "Removed files", f"Restore {MARKUP}/{FILE_SHOWN}", confirm="Restore")
     assert read(a.path(MARKUP, FILE)) == b"first"
 
     browser.activate("docs")
     browser.activate("many")
     browser.activate("Next")
-    eventually(lambda: browser.texts(".entry")[:1] not in ([], ["0000"]), what="the second page")
-    assert len(browser.texts(".entry")) <= 100
-    browser.run("document.querySelector('input').focus()")
+    eventually(lambda: browser.texts(".entry") == [f"{k:04}" for k in range(100, 200)],
+               what="the second page")
+    browser.run("document.querySelector('[type=search]').focus()")
     browser.press("104")
-    eventually(lambda: browser.texts(".entry") == [f"104{k}" for k in range(10)], what="a search")
+    eventually(lambda: browser.texts(".entry .link") == ["0104", *(f"104{k}" for k in range(10))],
+               what="a search")
     check_layout(browser)
 
 
@@ -124,16 +125,19 @@ def conflicts(browser, a, b):
     write(b.path(FILE), BASE.replace(b"one", b"<i>1</i>"))
     write(a.path(FILE), BASE + b"four\n")
     shutil.rmtree(b.path("many"))
+    eventually(lambda: a.settled() and b.settled())
     b.run("resume")
+    eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
     browser.wait_for("<script>alert(1)</script>", ".diff")
     assert sorted(browser.texts(".side strong")) == sorted(["alpha", DEVICE, "Base"])
-    assert sorted(browser.texts(".diff mark")) == ["<i>1</i>", "four", "one"]
+    eventually(lambda: sorted(browser.texts(".diff mark")) == ["<i>1</i>", "four", "one"])
     browser.activate("Base and alpha")
     eventually(lambda: browser.texts(".diff mark") == ["four"], what="the diff with the base")
     check_layout(browser)
 
     # The sides change while the question is open, and both are then from one device.
     browser.activate("Keep the base")
+    eventually(lambda: b.status()["conflicts"], what="the conflict on the other device")
     for name in set(os.listdir(b.dir)) - {MARKUP}:
         write(b.path(name), read(b.path(name)) + b"FRESH\n")
     eventually(lambda: [DEVICE in title for title in browser.texts(".side strong")] ==
@@ -150,7 +154,6 @@ def conflicts(browser, a, b):
     assert read(a.path(FILE)) == kept and not a.status()["conflicts"]
 
     browser.wait_for(f"mass change: {DEVICE} removed", ".decision")
-    eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
     finish(browser, "Reject", confirm="Reject")
     assert len(os.listdir(a.path("many"))) == 1100
     assert browser.run(CHECK_DIFF)
@@ -189,6 +192,7 @@ def every_view(make):
     for k in range(1100):  # removing them is a mass change
         write(a.path("many", f"{k:04}"), b"x")
     a.run("wait", "docs", "--copies", "1")
+    eventually(lambda: os.path.getsize(a.path(MARKUP, FILE)) == 300000)
     with Server(a) as server, Browser() as browser:
         overview(browser, server)
         files(browser, a, b)
