@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/contents/browse.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/contents/name_search.h"
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/tell.h"
@@ -121,6 +122,9 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 			      "copies", (int)sums.copies, "unkept", survey_unkept_json(&sums));
 
 	tell_put(o, "name", name);
+	(void)json_object_set_new(
+		o, "claim",
+		claim_list_at(h, entry->at, (struct bytes){entry->name, entry->name_len}));
 	return o;
 }
 
