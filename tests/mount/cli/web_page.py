@@ -125,7 +125,7 @@ def conflicts(browser, a, b):
     write(b.path(FILE), BASE.replace(b"one", b"<i>1</i>"))
     write(a.path(FILE), BASE + b"four\n")
     shutil.rmtree(b.path("many"))
-    eventually(lambda: a.settled() and b.settled())
+    eventually(lambda: not any(device.status()["files_unsealed"] for device in (a, b)))
     b.run("resume")
     eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
     browser.wait_for("<script>alert(1)</script>", ".diff")
@@ -142,6 +142,8 @@ def conflicts(browser, a, b):
         write(b.path(name), read(b.path(name)) + b"FRESH\n")
     eventually(lambda: [DEVICE in title for title in browser.texts(".side strong")] ==
                [True, True, False], what="the new sides")
+    eventually(lambda: "".join(browser.texts(".side")).count(f"{len(BASE) + 11} bytes") == 2,
+               what="the new versions of both sides")
     browser.wait_for("FRESH", ".diff")
     browser.activate("Resolve")
     browser.wait_for("has changed since the page showed it", "#notice")
