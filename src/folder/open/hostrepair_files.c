@@ -19,8 +19,10 @@
 #include "replica/parts/fs/node_plain.h"
 #include "replica/parts/query/node_salvage_redo.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/write/recreate.h"
 
 #define COPY_BYTES (256u << 10)
+#define XATTR_BYTES_MAX (128u << 10) /* in the step that creates a directory */
 #define TEMPORARY ".peerfs-repair.tmp" /* in the root */
 
 struct run {
@@ -129,6 +131,7 @@ static enum err describe(struct run *run)
 static enum err find_directory(struct run *run, struct inode_id *dir)
 {
 	const struct inode_id old = *dir;
+	struct shown like = {.id = INODE_ROOT};
 	char *rest = run->path;
 
 	if (translate(run->awaited, dir))
@@ -145,12 +148,17 @@ static enum err find_directory(struct run *run, struct inode_id *dir)
 		return ERR_OK;
 	*dir = INODE_ROOT;
 	for (const char *name; !e && (name = strtok_r(rest, "/", &rest));) {
-		struct event ev = {.kind = EV_RESTORE,
-				   .restore = {.dir = *dir,
-					       .name = bytes_text(name),
-					       .what = {.type = TYPE_DIR, .mode = 0700}}};
+		auto_recreation r = {0};
 
-		e = step(run->to, &ev);
+		host_lock(run->from);
+		e = view_lookup(node_view(run->from->node), like.id, bytes_text(name), &like);
+		e = e ? e
+		      : recreate_describe(node_view(run->from->node), like.id, XATTR_BYTES_MAX, &r);
+		host_unlock(run->from);
+		struct event ev = {.kind = EV_RESTORE,
+				   .restore = {*dir, bytes_text(name), .what = r.what}};
+
+		e = e ? e : step(run->to, &ev);
 		*dir = ev.restore.inode;
 	}
 	return e;

@@ -224,6 +224,33 @@ def without_an_index_the_intact_bundles_count(make):
     assert not os.path.exists(a.path("third/2"))
 
 
+def a_dropped_directory_returns_with_its_metadata(make):
+    admin, b = pair(make)
+    os.mkdir(b.path("directory"), 0o750)
+    os.setxattr(b.path("directory"), "user.colour", b"red")
+    write(b.path("directory/edited"), b"base")
+    same(admin, b)
+    admin.run("pause")
+    eventually(lambda: not b.connected(), what="the disconnection")
+    write(b.path("directory/edited"), b"kept")
+    eventually(lambda: not b.status()["files_unsealed"], what="the version")
+    stop(b)
+    admin.run("retire", "beta", "--force")
+    shutil.rmtree(admin.path("directory"))
+    admin.run("gc")
+    eventually(lambda: admin.status()["checkpoints"]["latest"], what="a checkpoint")
+    journal = store(b) + "/journal"
+    damage(journal, "truncate", read(journal).index(b"directory") / os.path.getsize(journal))
+    b.run("fsck", "docs", "--repair")
+    admin.run("resume")
+    b.start()
+    eventually(lambda: b.status()["retired"], what="the retirement")
+    b.join(admin.invite())
+    eventually(lambda: read(b.path("directory/edited")) == b"kept", what="the file")
+    assert os.stat(b.path("directory")).st_mode & 0o777 == 0o750
+    assert os.getxattr(b.path("directory"), "user.colour") == b"red"
+
+
 def files_outlive_the_record_of_their_directory(make):
     a, _ = begin(make, "alone")
     os.mkdir(a.path("directory"))

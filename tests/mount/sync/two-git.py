@@ -263,7 +263,10 @@ def gc_prunes_what_the_other_uses(make):
     ra, rb = init_bare(a, "r"), b.path("r")
     advance(ra, "packed")
     git(ra, "gc", "-q")
-    advance(ra, "loose", "packed")
+    loose = advance(ra, "loose", "packed")
+    tagged = f"{ra}/objects/{loose[:2]}/{loose[2:]}"
+    os.chmod(tagged, 0o644)
+    os.setxattr(tagged, "user.tag", b"kept")
     unused = advance(ra, "unused")
     with apart(a, b):
         git(ra, "branch", "-D", "packed", "loose", "unused")
@@ -271,6 +274,7 @@ def gc_prunes_what_the_other_uses(make):
         tip = advance(rb, "loose", "loose")
         git(rb, "multi-pack-index", "write")
     assert refs(ra)["loose"] == tip
+    assert os.getxattr(tagged, "user.tag") == b"kept"
     assert not conflicts(a)
     check_usable(ra)
     assert f"r/objects/{unused[:2]}/{unused[2:]}" not in same(a, b)

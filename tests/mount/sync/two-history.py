@@ -76,6 +76,20 @@ def replaced(make):
     same(a, b)
 
 
+def attributes_beyond_one_step(make):
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"f")
+    wanted = {f"user.{n}": os.urandom(60000) for n in range(6)}
+    for key, value in wanted.items():
+        os.setxattr(a.path("f"), key, value)
+    eventually(lambda: not a.status()["files_unsealed"], what="the version")
+    os.unlink(a.path("f"))
+    a.run("restore", a.path("f"))
+    shows(a, "f", b"f")
+    assert {key: os.getxattr(a.path("f"), key) for key in wanted} == wanted
+
+
 def removed(make):
     """What is removed is listed, and the other device brings it back with its attributes."""
     a, b = pair(make)

@@ -241,7 +241,8 @@ void gitscan_unlink(struct gitscan *g, const struct shown *s)
 #define XATTR_BYTES_MAX (96u << 10) /* of one file */
 #define XATTR_BYTES_PER_FIX 1024
 
-static bool make_like(struct gitscan *g, const struct place *at, struct make *what,
+/* Create a file, or without a manifest a directory, with the metadata of another inode. */
+static bool make_like(struct gitscan *g, const struct place *at, struct bytes manifest,
 		      struct inode_id like, struct inode_id *ret)
 {
 	auto_recreation r = {0};
@@ -251,10 +252,10 @@ static bool make_like(struct gitscan *g, const struct place *at, struct make *wh
 		return false;
 	g->fixes = MIN(g->fixes + (uint32_t)(r.xattr_bytes / XATTR_BYTES_PER_FIX),
 		       (uint32_t)GITSCAN_FIXES_MAX);
-	r.what.type = what->type; /* HEAD may be a symbolic link */
+	r.what.type = manifest.len ? TYPE_FILE : TYPE_DIR; /* HEAD may be a symbolic link */
 	r.what.rdev = 0;
-	r.what.target = what->target;
-	r.what.content = what->content;
+	r.what.target = (struct bytes){0};
+	r.what.content = manifest;
 	return gitscan_check(g, local_make(g->op.v, g->op.e, at->parent, at->name, &r.what, ret));
 }
 
@@ -264,18 +265,9 @@ bool gitscan_make_dir(struct gitscan *g, struct inode_id dir, struct bytes name,
 	struct shown s;
 
 	if (!gitscan_lookup(g, dir, name, &s))
-		return make_like(g, &(struct place){dir, name}, &(struct make){.type = TYPE_DIR},
-				 dir, ret);
+		return make_like(g, &(struct place){dir, name}, bytes_text(""), dir, ret);
 	*ret = s.id;
 	return s.type == TYPE_DIR;
-}
-
-static void make_file(struct gitscan *g, const struct place *at, struct bytes content,
-		      struct inode_id like)
-{
-	struct inode_id id;
-
-	(void)make_like(g, at, &(struct make){.type = TYPE_FILE, .content = content}, like, &id);
 }
 
 void gitscan_restore(struct gitscan *g, struct inode_id dir, const struct past_entry *e)
@@ -286,7 +278,7 @@ void gitscan_restore(struct gitscan *g, struct inode_id dir, const struct past_e
 	if (gitscan_lookup(g, dir, past_name(e), &s) || !pin_ok(&g->op) ||
 	    past_version(g->op.v, e->inode, PAST_LATEST, &last))
 		return;
-	make_file(g, &(struct place){dir, past_name(e)}, past_bytes(&last), e->inode);
+	(void)make_like(g, &(struct place){dir, past_name(e)}, past_bytes(&last), e->inode, &s.id);
 	past_version_fini(&last);
 }
 
@@ -305,7 +297,7 @@ void gitscan_make_ref(struct gitscan *g, const struct place *at, const struct gi
 	line[len] = '\n';
 	manifest_inline(&content, (struct bytes){line, len + 1});
 	rows_wr(g->op.v, &content);
-	make_file(g, at, wr_view(&content), head.id);
+	(void)make_like(g, at, wr_view(&content), head.id, &s.id);
 	if (!gitref_conflict_parts(at->name, &stem, &label) ||
 	    !gitscan_lookup(g, at->parent, at->name, &s))
 		return;

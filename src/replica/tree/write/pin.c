@@ -139,20 +139,6 @@ void pin_put(struct op *op, struct name_id n, struct inode_id i, const struct pl
 	pin_emit(op, &r);
 }
 
-enum err pin_as_conflict(struct view *v, const struct emitter *e, const struct place *at)
-{
-	struct op op = pin_begin(v, e);
-	auto_showing s = {0};
-	const enum err bad = place_lookup(v, at->parent, at->name, &s);
-
-	if (bad)
-		return bad;
-	const struct place shown = pin_place(&s);
-
-	pin_put(&op, s.s.n, s.s.id, &shown, NULL, true);
-	return pin_ok(&op) ? ERR_OK : op.bad;
-}
-
 void pin_remove(struct op *op, struct name_id n, struct inode_id i, const struct place *prev)
 {
 	pin_put(op, n, i, NULL, prev, false);

@@ -33,9 +33,6 @@ void pin_list_fini(struct list *l);
 /* A name of an inode: its place, or removed from prev. */
 void pin_put(struct op *op, struct name_id n, struct inode_id i, const struct place *at,
 	     const struct place *prev, bool pinned);
-/* Write the name of a new file again as a pin, which is listed as a conflict until somebody
- * resolves it. */
-enum err pin_as_conflict(struct view *v, const struct emitter *e, const struct place *at) MUST_USE;
 void pin_remove(struct op *op, struct name_id n, struct inode_id i, const struct place *prev);
 /* Remove a name for good, not as part of a rename.  If it is the last name of a regular file, a
  * discard record follows. */

@@ -119,11 +119,19 @@ enum err recreate_find_name(struct view *v, struct recreate_name *name, const st
 enum err recreate_copy(struct view *v, const struct emitter *emitter, struct recreate_name *name,
 		       const struct make *what, struct inode_id *ret)
 {
+	struct shown made;
 	struct place at;
 	enum err e = recreate_find_name(v, name, what, &at);
 
 	if (e)
 		return e == ERR_EXIST ? ERR_OK : e;
 	e = local_make(v, emitter, at.parent, at.name, what, ret);
-	return e ? e : pin_as_conflict(v, emitter, &at);
+	e = e ? e : view_lookup(v, at.parent, at.name, &made);
+	if (e)
+		return e;
+	struct op op = pin_begin(v, emitter);
+
+	/* A pinned name is listed as a conflict until somebody resolves it. */
+	pin_put(&op, made.n, made.id, &(struct place){made.at, at.name}, NULL, true);
+	return pin_ok(&op) ? ERR_OK : op.bad;
 }
