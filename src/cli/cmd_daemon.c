@@ -5,6 +5,7 @@
 #include "cli/client/client.h"
 #include "cli/client/unlock.h"
 #include "cli/families.h"
+#include "cli/members/unattended.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/hooks.h"
@@ -208,6 +209,13 @@ static const struct command_option hook_options[] = {
 	{0},
 };
 
+static const struct command_option serve_options[] = {
+	{"file", "FILE", "Join the folder of the invitation in FILE, and keep a full copy"},
+	{"at", "HOST[:PORT]", "The address of the inviting device or of a helper"},
+	{"check", NULL, "Only check that the daemon has folders, and that none has an error"},
+	{0},
+};
+
 const struct command cmd_daemon_commands[] = {
 	{
 		.name = "autostart",
@@ -218,6 +226,16 @@ const struct command cmd_daemon_commands[] = {
 			   "whether autostart is on.",
 		.example = "peerfs autostart on",
 		.run = run_autostart,
+	},
+	{
+		.name = "serve",
+		.arguments = "[DIR]",
+		.summary = "Run an always-on member, as in a container",
+		.details = "Runs in the foreground until it is stopped. If this device can mount, "
+			   "new folders are mounted in DIR.",
+		.example = "peerfs serve --file invitation.txt",
+		.options = serve_options,
+		.run = unattended_run,
 	},
 	{
 		.name = "daemon start",

@@ -76,12 +76,21 @@ enum exits client_become(void)
 			   strerror(errno));
 }
 
+static bool logs_to_stderr;
+
+void client_log_to_stderr(void)
+{
+	logs_to_stderr = true;
+}
+
 /* The log, begun anew when it has grown long. */
 static int open_log(const struct paths *p)
 {
 	char path[PATHS_MAX + 16], old[PATHS_MAX + 32];
 	struct stat st;
 
+	if (logs_to_stderr)
+		return fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (paths_make(p->data))
 		return -1;
 	(void)snprintf(path, sizeof(path), "%s/daemon.log", p->data);
@@ -105,7 +114,10 @@ static void detach(char *const argv[], int log, int ready)
 	if (fork() != 0)
 		_exit(0);
 	const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	sigset_t none;
 
+	(void)sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)dup2(null, 0);
 	(void)dup2(null, 1);
 	(void)dup2(log >= 0 ? log : null, 2);

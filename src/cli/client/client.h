@@ -75,4 +75,7 @@ bool client_is_utf8(const char *s);
  * as key_hex.  Returns o. */
 json_t *client_path(json_t *o, const char *key, const char *path);
 
+/* Make the programs that this process starts log to its standard error, and not to daemon.log. */
+void client_log_to_stderr(void);
+
 #endif

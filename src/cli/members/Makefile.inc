@@ -12,7 +12,8 @@ libcli_a_SOURCES += \
 	src/cli/members/rename.c src/cli/members/rename.h \
 	src/cli/members/setup.c src/cli/members/setup.h \
 	src/cli/members/sheet.c src/cli/members/sheet.h \
-	src/cli/members/sheet_words.c src/cli/members/sheet_words.h
+	src/cli/members/sheet_words.c src/cli/members/sheet_words.h \
+	src/cli/members/unattended.c src/cli/members/unattended.h
 if QRENCODE
 libcli_a_SOURCES += src/cli/members/qr.c
 else

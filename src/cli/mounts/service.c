@@ -12,8 +12,12 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/syscall.h>
+
+#define UNLOCK_MS 60000
+#define UNLOCK_POLL_MS 10
 
 bool service_is_running(const struct paths *p)
 {
@@ -112,7 +116,8 @@ static enum exits stop_by_signal(const struct paths *p, enum service_busy busy)
 static enum exits ask_to_stop(const struct paths *p, const json_t *status)
 {
 	const long process = (long)json_integer_value(json_object_get(status, "pid"));
-	auto_fd pidfd = open_process(process);
+	/* In another container, the daemon's number belongs to a different process. */
+	auto_fd pidfd = is_peerfsd(process) ? open_process(process) : -1;
 	struct ctl ctl;
 	enum exits x = client_connect(p, false, &ctl);
 
@@ -120,6 +125,11 @@ static enum exits ask_to_stop(const struct paths *p, const json_t *status)
 		return x;
 	x = client_ask(&ctl, "stop", NULL, -1, NULL);
 	ctl_close(&ctl);
+	for (int ms = 0; !x && pidfd < 0 && letgo_process(p) == process; ms += UNLOCK_POLL_MS) {
+		if (ms >= UNLOCK_MS)
+			return client_fail(EXIT_TIME, "the daemon is still stopping");
+		(void)poll(NULL, 0, UNLOCK_POLL_MS); /* a wait for its lock has no time limit */
+	}
 	return x ? x : client_wait_exit(pidfd, process);
 }
 

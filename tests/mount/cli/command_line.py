@@ -150,6 +150,7 @@ def json_everywhere(make):
     assert ask(a, "version")["version"] == a.run("--version").split()[1]
     ask(a, "status", code=5)
     ask(a, "web", code=5)
+    ask(a, "serve", "--check", code=1)
     for words in ["init", "help", "daemon start", "daemon status", "config check", "config list",
                   "config set log.level info", "config get log.level", "config unset log.level",
                   "peers add 127.0.0.1:9", "peers remove 127.0.0.1:9", "rename alpha"]:
