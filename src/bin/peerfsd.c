@@ -532,7 +532,7 @@ static enum exits start(struct serving *s)
 
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));
-	e = port_listen(s->d.loop, &s->d.conf, &s->d.paths);
+	e = s->d.listen_error = port_listen(s->d.loop, &s->d.conf, &s->d.paths);
 	if (e && (s->had || s->d.left.count)) { /* open files of programs matter more */
 		report(REPORT_ERROR, "cannot listen on %s any more: %s", s->d.conf.listen,
 		       err_text(e));

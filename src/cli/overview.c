@@ -161,7 +161,10 @@ static void print_members(const json_t *folder)
 {
 	const json_t *members = json_object_get(folder, "other_members"), *member;
 	const char *role =
-		wording_role(wording_is_member(folder) ? field_text(folder, "role") : "none");
+		field_flag(folder, "joining")
+			? "not a member yet"
+			: wording_role(wording_is_member(folder) ? field_text(folder, "role")
+								 : "none");
 	size_t i;
 
 	print_label("Members");

@@ -264,6 +264,10 @@ bool conf_normal_form(const struct conf_key *key, const char *value, struct conf
 				MEMBER_NAME_MAX);
 		return set_text(ret, value, "", CONF_SCHEMA_TEXT);
 	case LISTEN:
+		if (strchr(value, ','))
+			return set_list(ret, value) &&
+			       (addresses_ok(ret->text) ||
+				refuse(ret, "expected a list of ADDRESS:PORT, without port 0"));
 		if (!address_ok(value, strlen(value), 0))
 			return refuse(ret, "expected ADDRESS:PORT or [IPV6]:PORT");
 		return set_text(ret, value, "", CONF_SCHEMA_TEXT);

@@ -34,6 +34,7 @@ struct daemon {
 	pthread_mutex_t mutex; /* creating, joining, mounting: one at a time */
 	struct manager_left left; /* mounts of a daemon that crashed, until folders are open */
 	struct map *unopened; /* folders that could not be opened at start: unopened.h */
+	enum err listen_error; /* the result of port_listen() */
 	enum err discovery_error; /* the result of loop_discover() */
 	bool inherits_confinement; /* from the daemon that this process was before */
 	bool closed; /* under the mutex: no folder is open any more */

@@ -50,13 +50,29 @@ static enum err listen_on(struct loop *loop, const char *address, uint16_t port)
 	return loop_listen(loop, with_port);
 }
 
+/* Use each address of device.listen, even after a failure.  Returns the first error. */
+static enum err each_address(const struct conf *conf, enum err (*use)(struct loop *, const char *),
+			     struct loop *loop)
+{
+	char list[sizeof(conf->listen)], *rest;
+	enum err first = ERR_OK;
+
+	memcpy(list, conf->listen, sizeof(list));
+	for (char *one = strtok_r(list, ", ", &rest); one; one = strtok_r(NULL, ", ", &rest)) {
+		const enum err e = use(loop, one);
+
+		first = first ? first : e;
+	}
+	return first;
+}
+
 enum err port_listen(struct loop *loop, const struct conf *conf, const struct paths *p)
 {
 	const char *colon = strrchr(conf->listen, ':');
 	const bool any = colon && strtoul(colon + 1, NULL, 10) == 0;
 
 	if (!colon || (!any && is_configured(conf)))
-		return loop_listen(loop, conf->listen);
+		return each_address(conf, loop_listen, loop);
 	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const char *file = any ? CHOSEN_FILE : FALLBACK_FILE;
 	const uint16_t saved = load_port(data, file), usual = any ? 0 : CONF_PORT;
@@ -85,19 +101,20 @@ static enum err try_bind(const struct addrinfo *at)
 	return errno == EADDRINUSE ? ERR_BUSY : errno == EACCES ? ERR_PERM : ERR_UNREACHABLE;
 }
 
-enum err port_try(const struct conf *conf)
+static enum err try_address(struct loop *unused, const char *address)
 {
 	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
 				       .ai_socktype = SOCK_STREAM};
-	const char *colon = strrchr(conf->listen, ':');
-	const int brackets = conf->listen[0] == '[';
+	const char *colon = strrchr(address, ':');
+	const int brackets = address[0] == '[';
 	char host[CONF_TEXT];
 	struct addrinfo *at;
 
-	if (!colon || !is_configured(conf))
+	(void)unused;
+	if (!colon)
 		return ERR_OK;
-	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - conf->listen) - 2 * brackets,
-		       conf->listen + brackets);
+	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - address) - 2 * brackets,
+		       address + brackets);
 	if (getaddrinfo(strcmp(host, "*") == 0 ? "0.0.0.0" : host, colon + 1, &hints, &at))
 		return ERR_OK;
 	const enum err e = try_bind(at);
@@ -106,8 +123,17 @@ enum err port_try(const struct conf *conf)
 	return e;
 }
 
+enum err port_try(const struct conf *conf)
+{
+	return is_configured(conf) ? each_address(conf, try_address, NULL) : ERR_OK;
+}
+
 const char *port_error_text(enum err e)
 {
+	if (e == ERR_PERM)
+		return "not permitted; a port below 1024 needs CAP_NET_BIND_SERVICE";
+	if (e == ERR_FULL)
+		return "there are too many addresses";
 	if (e == ERR_BUSY)
 		return "the port is in use";
 	if (e == ERR_UNREACHABLE)

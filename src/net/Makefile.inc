@@ -8,6 +8,7 @@ libsys_a_SOURCES += \
 	src/net/conduct.c src/net/conduct.h \
 	src/net/conn.c \
 	src/net/dial.c \
+	src/net/dial_log.c src/net/dial_log.h \
 	src/net/discover.c \
 	src/net/flow.c src/net/flow.h \
 	src/net/hello.c src/net/hello.h \

@@ -16,6 +16,7 @@
  *
  * Loop thread, except for the fields under the lock.
  */
+#include "net/dial_log.h"
 #include "net/link_impl.h"
 #include "os/clock.h"
 #include <stdlib.h>
@@ -220,6 +221,17 @@ static void drop(struct conn *c)
 	uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
+static void log_failure(const struct conn *c, enum err why)
+{
+	const char *text = c->failure           ? c->failure
+			   : why == ERR_REFUSED ? "it declines this device or folder"
+						: err_text(why);
+
+	if (why && why != ERR_EXIST && why != ERR_CANCELED && text[0] &&
+	    c->route.path == LINK_DIRECT)
+		dial_log_error(c->link, c->keep, c->addr, text);
+}
+
 void conn_end(struct conn *c, enum err why)
 {
 	struct link *l = c->link;
@@ -235,6 +247,8 @@ void conn_end(struct conn *c, enum err why)
 	say_nonsense(c, why);
 	bool was_dial = k && (c->state == CONN_DIALLING || c->state == CONN_HELLO ||
 			      c->state == CONN_WAITING);
+	if (was_dial)
+		log_failure(c, why);
 	bool was_session = c->state == CONN_UP || c->state == CONN_DRAINING;
 	for (size_t n = 0; n < LINK_BULK_MAX; n++)
 		if (c->bulks.at[n])
@@ -484,6 +498,37 @@ void conn_probe(struct conn *s)
 
 /* ---- reading ---- */
 
+/* Send the only message of an introduction.  Without memory, the session times out. */
+static void ask_for_roster(struct conn *c)
+{
+	struct wr w = {0};
+
+	introduction_request(&w, c->features);
+	struct flow_item *item = w.bad ? NULL : malloc(sizeof(*item));
+
+	if (!item) {
+		wr_fini(&w);
+		return;
+	}
+	*item = (struct flow_item){.bytes = w.at, .len = w.len};
+	c->queued += w.len;
+	flow_push(&c->out.queue[LINK_CONTROL], item);
+	conn_flush(c);
+}
+
+static enum err hear_introduction(struct conn *c, struct bytes message)
+{
+	const enum introduction_verdict verdict = introduction_judge(message);
+
+	if (verdict == INTRODUCTION_RECORDS)
+		c->link->ops.message(c->link->ops.arg, c->id, message);
+	if (verdict != INTRODUCTION_NO_ROSTER)
+		return ERR_OK;
+	/* This session may have displaced one in which the device would have joined. */
+	dial_soon(c->link, c->folder, &LINK_ANYBODY);
+	return fail(ERR_CLOSED);
+}
+
 /* A peer sends its features before any message, so the first report is final. */
 static void report_features(struct conn *c, uint32_t features)
 {
@@ -493,6 +538,10 @@ static void report_features(struct conn *c, uint32_t features)
 		return;
 	c->features_reported = true;
 	c->features = features;
+	if (c->introduction) {
+		ask_for_roster(c);
+		return;
+	}
 	if (c->link->hooks)
 		c->link->hooks->greeted(c);
 	if (c->announced && ops->features)
@@ -551,6 +600,8 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 		return e;
 	in_use(s);
 	report_features(c, 0);
+	if (c->introduction)
+		return hear_introduction(c, message);
 	if (c->in.class == LINK_BULK) {
 		bulk_flows(c, len);
 		probe_expect(s);
@@ -642,6 +693,8 @@ static void hear(struct conn *c)
 	l->corked--;
 	if (!e && c->stranger && c->received > LINK_JOINER_BYTES)
 		e = fail(ERR_FULL);
+	if (!e && c->introduction && c->received > INTRODUCTION_BYTES_MAX)
+		e = fail(ERR_FULL);
 	if (!e && is_paused(c)) {
 		(void)uv_read_stop((uv_stream_t *)&c->tcp);
 		c->held = true;
@@ -710,6 +763,7 @@ static void on_connected(uv_connect_t *req, int status)
 
 	if (c->state == CONN_DEAD)
 		return;
+	c->failure = status < 0 ? uv_strerror(status) : NULL;
 	enum err e = status < 0 ? fail(link_err(status)) : start(c);
 	c->state = e ? c->state : CONN_HELLO;
 	if (!e)
@@ -722,6 +776,7 @@ void conn_dial(struct conn *c, const struct sockaddr *to)
 {
 	c->connecting.data = c;
 	int r = uv_tcp_connect(&c->connecting, &c->tcp, to, on_connected);
+	c->failure = r ? uv_strerror(r) : "no answer";
 	if (r)
 		conn_end(c, link_err(r));
 }
@@ -854,6 +909,8 @@ static uint64_t dead_at(const struct conn *c)
 
 	if (c->dialled && c->stranger) /* an invited device asks to join at once */
 		return c->born_ms + c->link->times.half_open_ms;
+	if (c->introduction)
+		return MIN(c->heard_ms + c->link->times.half_open_ms, c->born_ms + INTRODUCTION_MS);
 	if (c->expires_ms)
 		return c->expires_ms;
 	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;

@@ -17,6 +17,7 @@
  * Loop thread only; called by link.c and conn.c.
  */
 #include "base/ratelimit.h"
+#include "net/dial_log.h"
 #include "net/link_impl.h"
 #include "os/resolver.h"
 #include <stdlib.h>
@@ -97,6 +98,7 @@ static void soon(struct link *l, struct keep *k)
 	k->wait_ms = l->times.retry_min_ms;
 	k->next_ms = 0;
 	k->again = true;
+	dial_log_clear(l, k); /* the addresses or the network have changed */
 	link_arm(l, 0);
 }
 
@@ -109,6 +111,7 @@ void dial_lost(const struct conn *s)
 
 	if (!k)
 		return;
+	dial_log_clear(l, k);
 	if (lasted)
 		k->wait_ms = l->times.retry_min_ms;
 	k->found_ms = k->next_ms = 0;
@@ -143,6 +146,10 @@ static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *res)
 		}
 	if (k)
 		resolver_report(r->addr, status ? uv_strerror(status) : NULL);
+	if (k && status)
+		dial_log_error(l, k, r->addr, "cannot look up the name");
+	for (const struct addrinfo *a = status ? NULL : res; a; a = a->ai_next)
+		dial_log_resolved(l, r->addr, a->ai_addr);
 	if (k && !status && !conn_busy(l, k->folder, &k->who))
 		for (struct addrinfo *a = res; a && count < LINK_ADDRS_MAX; a = a->ai_next, count++)
 			dial_address(l, k, r->addr, a->ai_addr);
@@ -220,7 +227,7 @@ void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 static bool is_taken(const struct link *l, uint32_t folder, const char *addr)
 {
 	for (const struct conn *c = l->conns; c; c = c->next)
-		if (c->state == CONN_UP && !c->session && !c->probe.stalled &&
+		if (c->state == CONN_UP && !c->session && !c->probe.stalled && !c->introduction &&
 		    c->folder == folder && strcmp(c->addr, addr) == 0)
 			return true;
 	return false;
@@ -325,7 +332,9 @@ static void keep(struct link *l, struct command *m)
 		k->folder = m->folder;
 		k->who = m->who;
 		k->next = l->keeps;
+		pthread_mutex_lock(&l->lock);
 		l->keeps = k;
+		pthread_mutex_unlock(&l->lock);
 	}
 	bool differs = fresh || k->joining != m->joining || strcmp(k->addrs, m->addrs) != 0;
 	free(k->addrs);
@@ -345,7 +354,11 @@ static void drop(struct link *l, struct keep **at)
 	struct keep *k = *at;
 	struct conn *next;
 
+	pthread_mutex_lock(&l->lock);
 	*at = k->next;
+	l->keeps_count--;
+	pthread_mutex_unlock(&l->lock);
+	dial_log_clear(l, k);
 	for (struct resolve *r = l->resolving; r; r = r->next)
 		if (r->keep == k)
 			r->keep = NULL;
@@ -358,9 +371,6 @@ static void drop(struct link *l, struct keep **at)
 	}
 	free(k->addrs);
 	free(k);
-	pthread_mutex_lock(&l->lock);
-	l->keeps_count--;
-	pthread_mutex_unlock(&l->lock);
 }
 
 static void folder_gone(struct link *l, uint32_t folder)

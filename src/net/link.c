@@ -337,7 +337,7 @@ static enum err listen_on(struct link *l, const struct sockaddr *to, uint16_t *p
 	enum err e = bind_and_listen(s, to, port);
 	if (e)
 		uv_close((uv_handle_t *)&s->tcp, on_listener_closed);
-	else
+	else if (!l->port)
 		l->port = *port;
 	return e;
 }
@@ -544,7 +544,7 @@ enum err link_send(struct link *l, uint64_t session, enum link_class class, uint
 	*i = (struct flow_item){.bytes = take_message, .len = len};
 	pthread_mutex_lock(&l->lock);
 	struct conn *c = session_of(l, session);
-	enum err e = has_room(l, c, len, &wake);
+	enum err e = c && c->open && c->introduction ? ERR_CLOSED : has_room(l, c, len, &wake);
 	if (!e) {
 		if (take_message[0] != WIRE_REFUSE && !circuit_wire_is_type(take_message[0]))
 			c->stranger = false;

@@ -10,6 +10,7 @@
 
 #include "base/rng.h"
 #include "codec/circuit_wire.h"
+#include "codec/introduction.h"
 #include "net/budget.h"
 #include "net/flow.h"
 #include "net/hello.h"
@@ -97,6 +98,8 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	struct conn_circuits circuits;
 	bool relay_only; /* a joiner's session with another device than its inviter; not announced
 			  */
+	bool introduction; /* set before the session is up */
+	const char *failure; /* of a dial, if it says more than the error; "": nothing to record */
 	uint32_t features; /* of the peer */
 	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
@@ -147,6 +150,7 @@ struct keep { /* a device we want a session with */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
 	uint64_t found_ms; /* a bucket, for dials because of beacons */
 	struct keep_call call;
+	struct dial_error *errors; /* dial_log.c */
 };
 
 struct resolve { /* a host name being looked up */
@@ -198,13 +202,13 @@ struct link {
 	uint64_t addrs_digest; /* nets_digest() at the last look */
 	struct listener listeners[LINK_LISTENERS_MAX];
 	struct conn *conns, *conns_last;
-	struct keep *keeps;
+	struct keep *keeps; /* changed under the lock */
 	struct resolve *resolving;
 	char *also; /* link_try_also(); owned; NULL: none */
 	struct discover *discover; /* NULL: no beacons */
 	const struct link_hooks *hooks; /* NULL without circuit_enable() */
 	struct circuits *circuits;
-	uint16_t port; /* of the last listener */
+	uint16_t port; /* of the first listener */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */
 	uint8_t *spare; /* one batch buffer that no conn uses */
@@ -222,7 +226,10 @@ struct link {
 	uint32_t slot_hint;
 	struct conn *dirty;
 	struct command *commands, **commands_end;
-	unsigned keeps_count;
+	unsigned keeps_count, names_added;
+	struct link_name {
+		char addr[NETS_ADDR_TEXT], name[WIRE_ADDR_MAX];
+	} names[2 * LINK_ADDRS_MAX]; /* dial_log.c */
 	struct link_folder_entry {
 		bool used;
 		uint32_t no;

@@ -16,6 +16,7 @@
  *
  * Loop thread; called by conn.c.
  */
+#include "net/dial_log.h"
 #include "net/link_impl.h"
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -155,7 +156,7 @@ static enum err come_up(struct conn *c)
 		dial_over(l, k, c->addr, ERR_OK);
 	give_up_dials(c);
 	link_arm(l, c->born_ms + MIN(l->times.keepalive_ms, l->times.dead_ms));
-	if (c->dialled && c->stranger)
+	if (c->introduction || (c->dialled && c->stranger))
 		link_arm(l, c->born_ms + l->times.half_open_ms);
 	conn_flush(c);
 	if (c->relay_only)
@@ -164,7 +165,8 @@ static enum err come_up(struct conn *c)
 			     .folder = c->folder,
 			     .who = c->who,
 			     .dialled = c->dialled,
-			     .joining = c->joining,
+			     .joining = c->joining || c->introduction,
+			     .introduction = c->introduction,
 			     .addr = c->addr,
 			     .path = c->route.path,
 			     .relay = c->route.relay};
@@ -263,6 +265,27 @@ static enum err third_came(struct conn *c)
 	return come_up(c);
 }
 
+/* Return true if a device that was not dialled may show its admission. */
+static bool may_introduce(struct conn *c)
+{
+	struct link *l = c->link;
+	const struct device_id *peer = &c->hello->peer;
+	unsigned count = 0;
+
+	c->failure = "";
+	if (!c->keep || c->route.path != LINK_DIRECT || device_equal(peer, &l->self.device))
+		return false;
+	dial_log_error(l, c->keep, c->addr, DIAL_LOG_OTHER_DEVICE);
+	for (const struct conn *o = l->conns; o; o = o->next)
+		count += o->introduction && o->folder == c->folder;
+	const bool is_configured = l->also && nets_is_listed(l->also, c->addr);
+
+	return l->ops.other_device &&
+	       l->ops.other_device(l->ops.arg, c->folder, peer, is_configured ? NULL : &c->who,
+				   c->addr) &&
+	       count < INTRODUCTIONS_MAX;
+}
+
 /* Decide what a dial is for, now that it is known which device has answered. */
 static enum err identify(struct conn *c)
 {
@@ -276,7 +299,8 @@ static enum err identify(struct conn *c)
 		return fail(ERR_CANCELED); /* this device has joined meanwhile */
 	if (device_equal(peer, &c->who))
 		return ERR_OK;
-	if (c->joining ? !any_will_do : !anybody)
+	c->introduction = !c->joining && !anybody && may_introduce(c);
+	if (c->joining ? !any_will_do : !anybody && !c->introduction)
 		return fail(ERR_FORGED); /* not the device we want */
 	c->who = *peer;
 	if (c->joining && anybody) {

@@ -143,3 +143,11 @@ bool nets_first_public(const char *list, char *ret, size_t size)
 	}
 	return false;
 }
+
+bool nets_is_listed(const char *list, const char *name)
+{
+	for (const char *at = list; *(at += strspn(at, ", ")); at += strcspn(at, ", "))
+		if (strcspn(at, ", ") == strlen(name) && strncmp(at, name, strlen(name)) == 0)
+			return true;
+	return false;
+}

@@ -42,5 +42,7 @@ bool nets_is_private(const char *name);
 /* Copy the first host name or address in a comma-separated list that is not private.  Returns false
  * if all are private. */
 bool nets_first_public(const char *list, char *ret, size_t size);
+/* Return true if an address is in a comma-separated list. */
+bool nets_is_listed(const char *list, const char *name);
 
 #endif

@@ -2,6 +2,7 @@
 /* fuzz_wire.c - any bytes are a message or are refused; a message re-encodes to the same bytes */
 #include "codec/block_filter.h"
 #include "codec/circuit_wire.h"
+#include "codec/introduction.h"
 #include "codec/wire.h"
 #include <stdlib.h>
 
@@ -49,12 +50,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct wire_message m;
 	struct wr w = {0};
+	const enum introduction_verdict verdict = introduction_judge((struct bytes){data, size});
 
 	try_circuit((struct bytes){data, size});
 	if (wire_decode((struct bytes){data, size}, &m))
 		return 0;
 	wire_encode(&w, &m);
 	assert(bytes_equal(wr_view(&w), (struct bytes){data, size}));
+	assert((verdict == INTRODUCTION_RECORDS) == (m.type == WIRE_ROSTER));
+	assert((verdict == INTRODUCTION_NO_ROSTER) ==
+	       (m.type == WIRE_VECTOR &&
+		memcmp(&m.vector.roster, &(struct hash){{0}}, HASH_LEN) == 0));
 	if (m.type == WIRE_LIST)
 		use_list(&m.list);
 	if (m.type == WIRE_VECTOR)

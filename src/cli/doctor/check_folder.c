@@ -41,6 +41,7 @@ static enum check_topic topic_of(enum problem_kind kind)
 		{PROBLEM_NO_MOUNT_POINT, TOPIC_MOUNT},
 		{PROBLEM_DUPLICATE_KEY, TOPIC_MEMBERS},
 		{PROBLEM_FAULTY_MEMBER, TOPIC_MEMBERS},
+		{PROBLEM_REPLACED, TOPIC_MEMBERS},
 		{PROBLEM_PROTOCOL, TOPIC_MEMBERS},
 		{PROBLEM_CUT_OFF, TOPIC_MEMBERS},
 		{PROBLEM_TREE_MAY_DIFFER, TOPIC_MEMBERS},
@@ -203,12 +204,21 @@ void check_folder_mount_hangs(struct check *c)
 
 static void report_absent(struct check *c, const json_t *member)
 {
-	json_t *p = problem_add(c->problems, PROBLEM_MEMBER_ABSENT, "%s%s is %s",
-				field_flag(member, "keeper") ? "the keeper " : "",
+	/* Other members may be switched off, but a helper should always be on. */
+	const bool is_cut_off = field_is(member, "role", "helper") && !count_reachable(c->folder);
+	const json_t *failure;
+	size_t i;
+	json_t *p = problem_add(c->problems, is_cut_off ? PROBLEM_OFFLINE : PROBLEM_MEMBER_ABSENT,
+				"%s%s is %s", field_flag(member, "keeper") ? "the keeper " : "",
 				wording_member(member), wording_presence(member).text);
 
 	if (field_text(member, "addresses")[0])
 		problem_explain(p, "It was last known at %s.", field_text(member, "addresses"));
+	json_array_foreach(json_object_get(member, "dial_errors"), i, failure)
+	{
+		problem_explain(p, "%s %s: %s.", i ? field_text(p, "detail") : "Last errors:",
+				field_text(failure, "address"), field_text(failure, "error"));
+	}
 	problem_fix(p, "If such a device is switched on, run there", "peerfs doctor");
 	problem_fix(p, "If it has a new address", "peerfs peers add HOST");
 }

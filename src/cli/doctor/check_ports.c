@@ -39,6 +39,10 @@ static void check_listen(struct check *c)
 	}
 	p = problem_add(c->problems, PROBLEM_PORT, "cannot listen on %s: %s", listen,
 			port_error_text(e));
+	if (strchr(listen, ',')) {
+		problem_fix(p, "To change the list", "peerfs config set device.listen LIST");
+		return;
+	}
 	if (e == ERR_BUSY || e == ERR_PERM)
 		(void)snprintf(address, sizeof(address), "%.*s:0", (int)(colon - listen), listen);
 	else
@@ -137,7 +141,8 @@ static void check_reach(struct check *c, unsigned port)
 		offer_to_open(p, firewall, port);
 	} else if (!misses_a_member(c->inputs)) {
 		return;
-	} else if (bytes_prefix(bytes_text(c->inputs->conf.listen), bytes_text("127."))) {
+	} else if (bytes_prefix(bytes_text(c->inputs->conf.listen), bytes_text("127.")) &&
+		   !strchr(c->inputs->conf.listen, ',')) {
 		p = problem_add(c->problems, PROBLEM_LOOPBACK,
 				"other computers cannot connect to a loopback address");
 		problem_fix(p, "To use all addresses",
@@ -178,6 +183,10 @@ void check_ports(struct check *c)
 		return;
 	}
 	check_ok(c, "the daemon listens on TCP port %u", port);
+	if (field_text(in->status, "listen_error")[0])
+		problem_fix(problem_add(c->problems, PROBLEM_PORT, "cannot listen on all of %s: %s",
+					in->conf.listen, field_text(in->status, "listen_error")),
+			    "Correct device.listen, then run", "peerfs daemon restart");
 	check_reach(c, port);
 	check_discovery(c);
 }

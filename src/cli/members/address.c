@@ -2,6 +2,7 @@
 /* address.c - network addresses as users type them, and the list in the key device.peers */
 #include "cli/members/address.h"
 #include "cli/client/client.h"
+#include "cli/term/output.h"
 #include <arpa/inet.h>
 #include <strings.h>
 
@@ -129,6 +130,31 @@ enum exits address_add_peer(const char *address)
 	if (!x)
 		x = store_list(&p, list);
 	return x ? x : client_once(true, "look", NULL, NULL);
+}
+
+void address_remember_names(const struct paths *p, const char *addresses)
+{
+	char copy[WIRE_ADDR_MAX], why[CONF_WHY], *rest;
+
+	(void)snprintf(copy, sizeof(copy), "%s", addresses);
+	for (char *one = strtok_r(copy, ",", &rest); one; one = strtok_r(NULL, ",", &rest)) {
+		char list[LIST_MAX] = "";
+		struct address address;
+		struct in_addr number;
+		bool is_known;
+
+		if (!split(one, &address) || strchr(address.host, ':') ||
+		    inet_aton(address.host, &number) ||
+		    append_others(p, &address, list, &is_known) || is_known)
+			continue;
+		const size_t len = strlen(list);
+
+		(void)snprintf(list + len, sizeof(list) - len, "%s%s", len ? "," : "", one);
+		if (conf_set(p->config, PEERS_KEY, list, why, sizeof(why)))
+			output_warn("cannot remember the address %s: %s", one, why);
+		else
+			(void)client_once(false, "look", NULL, NULL);
+	}
 }
 
 enum exits address_remove_peer(const struct address *address)

@@ -6,6 +6,7 @@
 #include "codec/wire.h"
 #include "config/conf.h"
 #include "config/exits.h"
+#include "os/paths.h"
 
 struct address {
 	char host[CONF_TEXT];
@@ -29,5 +30,8 @@ enum exits address_add_peer(const char *address);
 /* Remove an address from device.peers.  Without a port, all addresses of that host are removed.
  * Returns EXIT_NO_SUCH if there is none. */
 enum exits address_remove_peer(const struct address *address);
+
+/* Append the host names in a list of addresses to device.peers.  A failure is only a warning. */
+void address_remember_names(const struct paths *p, const char *addresses);
 
 #endif

@@ -277,6 +277,7 @@ static enum exits enter(struct joining *j, enum exits no_place)
 		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
 		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
 
+		address_remember_names(&p, j->i.addr);
 		j->has_returned = field_flag(joined, "returned");
 		if (j->has_returned)
 			output_set("returned", json_true());

@@ -100,6 +100,12 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 {
 	json_t *p;
 
+	if (field_flag(facts, "joining")) {
+		p = problem_add(problems, PROBLEM_JOINING,
+				"the inviting device has not admitted this one yet");
+		problem_fix(p, "If that device is switched on, run there", "peerfs doctor");
+		return;
+	}
 	if (field_flag(facts, "revoked"))
 		p = problem_add(problems, PROBLEM_REVOKED, "an admin has revoked this device");
 	else if (field_flag(facts, "retired"))
@@ -267,7 +273,7 @@ static void check_hindrances(json_t *problems, const json_t *facts)
 	if (field_flag(facts, "freshness_unknown")) {
 		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
 				"only helpers are connected, and they could withhold changes");
-		problem_explain(p, "This device cannot tell whether it is up to date.");
+		problem_explain(p, "This is normal while the other members are switched off.");
 	}
 }
 
@@ -313,7 +319,8 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 
 static void check_mount(json_t *problems, const json_t *folder)
 {
-	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper"))
+	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper") ||
+	    field_flag(folder, "joining"))
 		return;
 	const bool is_chosen = !field_text(folder, "last_mount")[0] &&
 			       mount_state_is_unwanted(field_text(folder, "name"));
@@ -639,13 +646,32 @@ static void check_conduct(json_t *problems, const json_t *member, const json_t *
 		    output_quote(field_text(member, "folder")));
 }
 
+static void check_replaced(json_t *problems, const json_t *member, const json_t *members)
+{
+	if (!field_text(member, "replaced_at")[0] || wording_is_reachable(member) ||
+	    !(field_flag(member, "keeper") || field_is(member, "role", "helper")))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_REPLACED,
+				"another device answers at %s, the address of %s",
+				field_text(member, "replaced_at"), wording_member(member));
+
+	problem_explain(p, "If it was reinstalled, the contents that it stored are gone.");
+	problem_fix(p, "In that case, run on an admin", "peerfs revoke %s %s",
+		    output_quote(wording_member_word(member, members).text),
+		    output_quote(field_text(member, "folder")));
+}
+
 static void check_connections(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *member;
 	json_t *p;
 	size_t i;
 
-	json_array_foreach(members, i, member) check_conduct(problems, member, members);
+	json_array_foreach(members, i, member)
+	{
+		check_conduct(problems, member, members);
+		check_replaced(problems, member, members);
+	}
 	if (field_number(folder, "connected") || field_number(folder, "members") < 2 ||
 	    field_flag(folder, "paused"))
 		return;

@@ -11,9 +11,11 @@
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
+#include "net/dial_log.h"
 #include "os/clock.h"
 #include "os/confine.h"
 #include "os/field.h"
+#include "os/nets.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
@@ -437,6 +439,8 @@ json_t *tell_status(struct daemon *d)
 	field_set(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	field_set(o, "folders", list);
 	field_set_number(o, "folders_unopened", unopened_count(d->unopened));
+	if (d->listen_error)
+		tell_put(o, "listen_error", port_error_text(d->listen_error));
 	if (d->discovery_error)
 		tell_put(o, "discovery_error", port_error_text(d->discovery_error));
 	field_set_number(o, "handover", HANDOVER_FORMAT);
@@ -487,6 +491,17 @@ static void add_route(json_t *o, const struct picture *p, const struct node_memb
 	tell_put(o, "through", through);
 }
 
+static void add_dial_error(void *member, const char *addr, const char *text)
+{
+	(void)json_array_append_new(
+		json_object_get(member, "dial_errors"),
+		json_pack("{s:o, s:s}", "address", tell_text(addr), "error", text));
+	/* A private address belongs to another device in each network. */
+	if (strcmp(text, DIAL_LOG_OTHER_DEVICE) == 0 && !nets_is_private(addr) &&
+	    nets_is_listed(field_text(member, "addresses"), addr))
+		tell_put(member, "replaced_at", addr);
+}
+
 static json_t *member_json(struct daemon *d, const struct folder *f, const struct picture *p,
 			   const struct node_member *m)
 {
@@ -516,6 +531,9 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 			 m->connected || m->self ? clock_wall_ms()
 						 : loop_last_seen(d->loop, f, &m->device));
 	add_route(o, p, m);
+	field_set(o, "dial_errors", json_array());
+	if (!m->connected)
+		dial_log_each(host_link(f->host), f->no, &m->device, add_dial_error, o);
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		if (s.path == LINK_RELAYED)

@@ -12,6 +12,7 @@
 #include "net/circuit.h"
 #include "os/addresses.h"
 #include "os/clock.h"
+#include "os/nets.h"
 #include "os/watchers.h"
 #include <stdlib.h>
 
@@ -443,23 +444,40 @@ void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files)
 
 /* ---- addresses ---- */
 
+/* List the addresses at which a listener on HOST:PORT is reached. */
+static void list_addrs(const char *listen, uint16_t port, char *ret, size_t size)
+{
+	const struct bytes host = {(const uint8_t *)listen,
+				   (size_t)(strrchr(listen, ':') - listen)};
+	const bool ipv6 =
+		bytes_equal(host, bytes_text("*")) || bytes_equal(host, bytes_text("[::]"));
+
+	if (ipv6 || bytes_equal(host, bytes_text("0.0.0.0")))
+		addresses_list(ret, size, port, ipv6);
+	else
+		(void)snprintf(ret, size, "%.*s:%u", (int)host.len, listen, port);
+}
+
+/* Each further listener adds one address.  The first comes last, because "join --at" takes its port
+ * there. */
 static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 {
-	const char *colon = strrchr(l->listen, ':');
-	size_t host = colon ? (size_t)(colon - l->listen) : 0;
+	char more[WIRE_ADDR_MAX], all[LOOP_ADDRS_MAX], best[LOOP_ADDRS_MAX], *rest;
+	size_t len = 0;
 
-	ret[0] = 0;
-	if (announces_fixed(l)) {
-		(void)snprintf(ret, LOOP_ADDRS_MAX, "%s", l->c.announce);
+	(void)snprintf(ret, LOOP_ADDRS_MAX, "%s", announces_fixed(l) ? l->c.announce : "");
+	if (ret[0] || !l->listen[0])
 		return;
+	memcpy(more, l->listen_more, sizeof(more));
+	for (char *one = strtok_r(more, ",", &rest); one; one = strtok_r(NULL, ",", &rest)) {
+		list_addrs(one, (uint16_t)strtoul(strrchr(one, ':') + 1, NULL, 10), all,
+			   sizeof(all));
+		if (!nets_first_public(all, best, sizeof(best)))
+			(void)snprintf(best, sizeof(best), "%.*s", (int)strcspn(all, ","), all);
+		if (len + strlen(best) < LOOP_ADDRS_MAX / 2)
+			len += (size_t)snprintf(ret + len, LOOP_ADDRS_MAX - len, "%s,", best);
 	}
-	if (!l->listen[0])
-		return;
-	if (!listens_on_all(l)) {
-		(void)snprintf(ret, LOOP_ADDRS_MAX, "%.*s:%u", (int)host, l->listen, l->port);
-		return;
-	}
-	addresses_list(ret, LOOP_ADDRS_MAX, l->port, !listens_on(l, "0.0.0.0"));
+	list_addrs(l->listen, l->port, ret + len, LOOP_ADDRS_MAX - len);
 }
 
 void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
@@ -476,11 +494,18 @@ uint16_t loop_port(const struct loop *l)
 
 enum err loop_listen(struct loop *l, const char *addr)
 {
-	enum err e = link_listen(l->link, addr + (strncmp(addr, "*:", 2) == 0), &l->port);
+	const size_t len = strlen(l->listen_more);
+	uint16_t port = 0;
+	enum err e = link_listen(l->link, addr + (strncmp(addr, "*:", 2) == 0), &port);
 
 	if (e)
 		return e;
-	(void)snprintf(l->listen, sizeof(l->listen), "%s", addr);
+	if (l->port) {
+		(void)snprintf(l->listen_more + len, sizeof(l->listen_more) - len, "%s,", addr);
+	} else {
+		(void)snprintf(l->listen, sizeof(l->listen), "%s", addr);
+		l->port = port;
+	}
 	find_addrs(l, l->addrs);
 	return ERR_OK;
 }

@@ -56,7 +56,7 @@ struct loop_config {
 	void *arg;
 };
 enum err loop_new(const struct loop_config *c, struct loop **ret) MUST_USE;
-/* Before loop_run().  "HOST:PORT"; ERR_BUSY: the port is in use. */
+/* Before loop_run(), once for each "HOST:PORT"; ERR_BUSY: the port is in use. */
 enum err loop_listen(struct loop *l, const char *addr) MUST_USE;
 /* After loop_listen(), before loop_run(): find peers on this machine's links and be found, if it
  * listens on all addresses.  An error is logged and returned. */

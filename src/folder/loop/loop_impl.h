@@ -13,7 +13,7 @@ struct session {
 	struct folder *folder;
 	struct device_id who;
 	bool member; /* it was seen to be one */
-	bool joining;
+	bool joining, introduction;
 	bool is_unnamed; /* at its start, because one of the two devices was joining */
 	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
@@ -36,6 +36,7 @@ struct loop {
 	struct link *link;
 	uint16_t port;
 	char listen[WIRE_ADDR_MAX];
+	char listen_more[WIRE_ADDR_MAX]; /* the further listeners, each followed by a comma */
 	char addrs[LOOP_ADDRS_MAX];
 	char device_name[MEMBER_NAME_MAX + 1];
 	uint64_t seen_due_usec; /* when the last-seen times of connected members are next saved */

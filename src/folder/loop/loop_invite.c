@@ -7,6 +7,7 @@
  * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
  */
 #include "folder/loop/loop_impl.h"
+#include "net/dial_log.h"
 #include "os/nets.h"
 #include "os/rand.h"
 
@@ -31,16 +32,28 @@ static bool find_address(struct loop *l, const struct node_member *m, char ret[W
 	return m->role == ROLE_HELPER && nets_first_public(m->addr, ret, WIRE_ADDR_MAX);
 }
 
-static void add_relay(struct relays *r, const char *address)
+static bool add_address(struct relays *r, const char *address)
 {
 	const size_t len = strlen(r->list);
 
 	for (const char *at = address; *at; at++)
 		if (*at <= ' ' || *at > '~') /* an invitation cannot hold it */
-			return;
+			return false;
 	if (r->count == RELAYS_MAX || len + strlen(address) + 1 >= sizeof(r->list))
-		return;
+		return false;
 	(void)snprintf(r->list + len, sizeof(r->list) - len, "%s,", address);
+	return true;
+}
+
+/* The joiner saves a host name, to find the relay after it has moved. */
+static void add_relay(struct loop *l, struct relays *r, const char *address)
+{
+	char name[WIRE_ADDR_MAX];
+
+	if (!add_address(r, address))
+		return;
+	if (dial_log_name_of(l->link, address, name))
+		(void)add_address(r, name);
 	r->count++;
 }
 
@@ -60,7 +73,7 @@ static enum err find_relays(struct loop *l, struct folder *f, struct relays *ret
 		for (const struct node_member *m = members; m < members + count; m++)
 			if ((m->connected ? m->role != ROLE_HELPER : 2) == rank &&
 			    find_address(l, m, address))
-				add_relay(ret, address);
+				add_relay(l, ret, address);
 	free(members);
 	return ERR_OK;
 }

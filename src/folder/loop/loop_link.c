@@ -134,6 +134,58 @@ static void on_other_version(void *arg, uint32_t no, const struct device_id *who
 	loop_put(arg, f);
 }
 
+/* Returns zeros for an unknown device. */
+static struct node_member find_member(struct folder *f, const struct device_id *d)
+{
+	struct node_member *all = calloc(MEMBERS_MAX, sizeof(*all)), found = {.role = ROLE_NONE};
+
+	host_lock(f->host);
+	const uint32_t count = all ? node_members(host_node(f->host), all, MEMBERS_MAX) : 0;
+
+	host_unlock(f->host);
+	for (uint32_t i = 0; i < count; i++)
+		if (device_equal(&all[i].device, d))
+			found = all[i];
+	free(all);
+	return found;
+}
+
+/* A new server's own addresses arrive only in a session with it. */
+static void dial_if_unlisted(struct loop *l, struct folder *f, const struct device_id *d,
+			     const char *addr)
+{
+	const struct node_member m = find_member(f, d);
+
+	if (m.role != ROLE_NONE && !m.addr[0])
+		(void)!link_keep(l->link, f->no, d, addr, false);
+}
+
+static bool is_server(struct folder *f, const struct device_id *d)
+{
+	const struct node_member m = find_member(f, d);
+
+	return m.role == ROLE_HELPER || m.keeps;
+}
+
+/* The handshake reveals this device's ID, so it is not completed at a laptop's former address. */
+static bool on_other_device(void *arg, uint32_t no, const struct device_id *who,
+			    const struct device_id *wanted, const char *addr)
+{
+	struct folder *f = loop_folder_no(arg, no);
+	uint8_t secret[32];
+
+	if (!f)
+		return false;
+	const bool is_known = is_or_was_member(f, who);
+	const bool introduce =
+		!is_known && !host_joining(f->host, secret) && (!wanted || is_server(f, wanted));
+
+	if (is_known)
+		dial_if_unlisted(arg, f, who, addr);
+	loop_put(arg, f);
+	return introduce;
+}
+
 static void on_up(void *arg, const struct link_up *up)
 {
 	struct loop *l = arg;
@@ -158,7 +210,8 @@ static void on_up(void *arg, const struct link_up *up)
 
 	*s = (struct session){
 		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
-	s->log_level = removed ? REPORT_DEBUG : REPORT_INFO;
+	s->introduction = up->introduction;
+	s->log_level = removed || up->introduction ? REPORT_DEBUG : REPORT_INFO;
 	s->is_unnamed = is_unnamed;
 	s->shown.dialled = up->dialled;
 	s->shown.path = up->path;
@@ -237,7 +290,8 @@ void loop_link_catch_up(struct loop *l, const struct folder *f)
 	}
 }
 
-/* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES. */
+/* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES.  An introduction is
+ * limited too. */
 static void on_message(void *arg, uint64_t id, struct bytes message)
 {
 	struct loop *l = arg;
@@ -252,6 +306,11 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	if (t.unreadable)
 		note_unreadable(l, s->folder, &t.author);
 	s->slept = clock_slept_usec();
+	if (s->introduction && is_or_was_member(s->folder, &s->who)) {
+		link_close(l->link, id, ERR_CLOSED);
+		dial_if_unlisted(l, s->folder, &s->who, s->shown.addr);
+		return;
+	}
 	if (!s->member && is_member(s->folder, &s->who)) {
 		s->member = true;
 		if (s->is_unnamed)
@@ -363,7 +422,8 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .inviter_missed = on_inviter_missed,
 				 .instance = on_instance,
 				 .features = on_features,
-				 .other_version = on_other_version};
+				 .other_version = on_other_version,
+				 .other_device = on_other_device};
 }
 
 /* ---- circuits ---- */

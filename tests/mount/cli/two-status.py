@@ -283,7 +283,8 @@ def a_helper_has_no_mount(make):
     a.create()
     h.run("join", a.invite("--role", "helper"))
     expect(h, "up to date", "this device cannot read them", "this device, a helper")
-    expect(a, "possibly out of date", "only helpers are connected")
+    expect(a, "up to date", "only helpers are connected")
+    assert problems(a)["only_helpers"]["severity"] == "note"
     assert json.loads(h.run("status", "docs", "--json"))["folders"][0]["problems"] == []
 
 

@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/net/test_bulk \
 	tests/unit/net/test_circuit \
 	tests/unit/net/test_hello \
+	tests/unit/net/test_introduction \
 	tests/unit/net/test_liars \
 	tests/unit/net/test_link \
 	tests/unit/net/test_other_version \
@@ -13,6 +14,7 @@ tests_unit_net_test_circuit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=nets_is_private
 tests_unit_net_test_circuit_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_hello_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_net_test_hello_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_introduction_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_liars_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_link_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_other_version_LDADD = $(TEST_SYS_LIBS)

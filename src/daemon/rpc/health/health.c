@@ -149,10 +149,12 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 	bucket_methods_add_facts(f->host, object);
 	host_lock(f->host);
 	const bool read_only = node_role(n, &d->device.pub) >= ROLE_WRITER && !node_may_write(n);
+	const bool is_new = !node_knows(n, &d->device.pub);
 	const bool missing_key = node_lacks_key(n);
 	const bool key_exposed = node_is_member(n) && node_key_exposed(n);
 
 	host_unlock(f->host);
+	field_set_flag(object, "joining", is_new && host_joining(f->host, (uint8_t[32]){0}));
 	field_set_flag(object, "read_only", read_only);
 	field_set_flag(object, "missing_key", missing_key);
 	field_set_flag(object, "key_exposed", key_exposed);

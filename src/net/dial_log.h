@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* dial_log.h - what dials have found out about addresses: their last errors, and their host names
+ */
+#ifndef PEERFS_DIAL_LOG_H
+#define PEERFS_DIAL_LOG_H
+
+#include "net/link.h"
+
+#define DIAL_LOG_OTHER_DEVICE "another device answers"
+
+struct keep;
+
+/* These three are for the loop's thread. */
+void dial_log_error(struct link *l, struct keep *k, const char *addr, const char *text);
+void dial_log_clear(struct link *l, struct keep *k);
+void dial_log_resolved(struct link *l, const char *name, const struct sockaddr *to);
+
+/* Show the last error of each address at which a device was dialled since its last session.  show
+ * runs under the link's lock. */
+void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
+		   void (*show)(void *arg, const char *addr, const char *text), void *arg);
+
+/* Find a HOST:PORT that has recently led to a numeric address. */
+bool dial_log_name_of(struct link *l, const char *addr, char ret[WIRE_ADDR_MAX]);
+
+#endif

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: MIT
+"""Servers that are reinstalled, move, or listen on several ports."""
+
+import base64
+import os
+import socket
+import subprocess
+
+import pytest
+
+from devices import Device, eventually, free_port, helper, read, same, write
+from released import Released, Released020
+
+NOWHERE = "127.0.0.1:9"
+
+
+@helper
+def hidden(make, name):
+    """Make a device that no other can dial."""
+    device = make(name)
+    device.run("config", "set", "device.announce", NOWHERE)
+    return device
+
+
+def set_address(near, address):
+    """Let the name vps.test stand for an address."""
+    hosts = os.path.join(near.home, "hosts")
+    is_new = not os.path.exists(hosts)
+    write(hosts, f"{address} vps.test\n".encode())
+    if is_new:
+        subprocess.check_call(["mount", "--bind", hosts, "/etc/hosts"])
+        for number in 10, 11:
+            subprocess.check_call(["ip", "addr", "add", f"198.51.100.{number}/32", "dev", "lo"])
+
+
+def add_server(make, admin, name, kind=Device):
+    server = make(name, kind)
+    server.run("config", "set", "device.listen", "198.51.100.10:27182")
+    server.run("join", admin.invite("--role", "helper"))
+    eventually(lambda: member(admin, name)["addresses"], what="the server's address")
+    return server
+
+
+def team(make, address):
+    north, south = hidden(make, "north"), hidden(make, "south")
+    set_address(north, "198.51.100.10")
+    north.create()
+    north.run("peers", "add", address)
+    vps = add_server(make, north, "vps")
+    north.run("daemon", "restart")  # now the numeric address answers first
+    eventually(lambda: north.connected() == 1 and address in addresses_in(north.invite()))
+    south.run("join", north.invite(), south.dir, "--wait")
+    eventually(lambda: member(south, "vps")["addresses"], what="the server's address")
+    return north, south, vps
+
+
+def addresses_in(invitation):
+    return base64.urlsafe_b64decode(invitation.split(":")[1] + "==").decode("latin-1")
+
+
+def member(device, name):
+    return next(peer for peer in device.json("peers")["peers"] if peer["name"] == name)
+
+
+def problem_ids(device):
+    return [problem["id"] for problem in device.status()["problems"]]
+
+
+def reinstall(make, kind):
+    north, south, vps = team(make, "198.51.100.10")
+    south.stop()
+    vps.stop()
+    add_server(make, north, "new", kind)
+    write(north.path("news"), b"text")
+    north.run("wait", "docs", "--helper")
+    north.stop()
+    south.start()
+    eventually(lambda: read(south.path("news")) == b"text", what="the change")
+    south.run("daemon", "restart")
+    eventually(lambda: "replaced" in problem_ids(south), what="the warning")
+    assert "198.51.100.10:27182, the address of vps" in south.run("status")
+
+
+def a_reinstalled_server_is_accepted(make):
+    reinstall(make, Device)
+
+
+@pytest.mark.slow(5)
+def a_reinstalled_server_runs_release_010(make):
+    reinstall(make, Released)
+
+
+@pytest.mark.slow(5)
+def a_reinstalled_server_runs_release_020(make):
+    reinstall(make, Released020)
+
+
+def members_remember_the_name(make):
+    north, south, vps = team(make, "vps.test")
+    assert south.run("config", "get", "device.peers").strip() == "vps.test:27182"
+    for device in north, south, vps:
+        device.stop()
+    south.start()
+    eventually(lambda: "vps.test:27182: connection refused" in south.run("doctor", code=4))
+    set_address(north, "198.51.100.11")
+    vps.run("config", "set", "device.listen", "198.51.100.11:27182")
+    vps.run("daemon", "start")
+    eventually(lambda: south.connected() == 1, what="the session")
+    assert member(south, "vps")["dial_errors"] == []
+
+
+def several_ports(make):
+    a, b = make("alpha"), hidden(make, "beta")
+    first, second = f"127.0.0.1:{a.port}", f"127.0.0.1:{free_port()}"
+    for wrong in first + ",", first + ",*:0", first + ",443":
+        a.run("config", "set", "device.listen", wrong, code=2)
+    a.run("config", "set", "device.listen", f"{first}, {second}")
+    a.create()
+    b.join(a.invite())
+    same(a, b)
+    eventually(lambda: member(b, "alpha")["addresses"] == f"{second},{first}")
+    with socket.create_server(("127.0.0.1", free_port())) as taken:
+        a.run("config", "set", "device.listen", f"127.0.0.1:{taken.getsockname()[1]},{second}")
+        a.run("daemon", "restart")
+        assert "the port is in use" in a.run("doctor", code=4)
+        eventually(lambda: member(b, "alpha").get("address") == second, what="the second port")
+
+
+def a_waiting_joiner_was_not_removed(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    invitation = a.invite()
+    a.stop()
+    b.run("daemon", "start")
+    with subprocess.Popen([b.program, "join", invitation, b.dir, "--wait"], env=b.environ) as join:
+        try:
+            eventually(lambda: [[problem["id"] for problem in folder["problems"]]
+                                for folder in b.json("status")["folders"]] == [["joining"]])
+            assert "no longer" not in b.run("status")
+        finally:
+            a.start()
+    assert join.returncode == 0 and "joining" not in problem_ids(b)
