@@ -93,6 +93,7 @@ enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 			char nonce[MOUNT_NONCE_TEXT], struct folders_say *say);
 /* Where it is mounted now, else ""; where it was last; of a mount, what there is to count. */
 struct folders_where {
+	unsigned connection; /* of the mount, or 0 */
 	char dir[PATHS_MAX], remembered[PATHS_MAX];
 	struct mount_counts counts;
 };

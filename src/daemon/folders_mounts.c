@@ -160,6 +160,16 @@ static void on_gone(void *arg, struct mount *mount)
 		free(r);
 }
 
+/* The command that mounts reads this from the file, which may be newer than d->conf. */
+static bool allows_others(const struct daemon *d, const char *name)
+{
+	char key[LOCAL_TEXT_MAX + 32], value[CONF_TEXT], why[CONF_WHY];
+
+	(void)snprintf(key, sizeof(key), "folder.%s.others", name);
+	return !conf_get(d->paths.config, key, value, sizeof(value), why, sizeof(why)) &&
+	       strcmp(value, "yes") == 0;
+}
+
 static enum exits mount_one(struct daemon *d, struct folder *f, const struct mounting *how,
 			    struct folders_say *s)
 {
@@ -167,6 +177,7 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 	const bool goes_on = how->state.len || how->take_ledger;
 	const struct conf_folder *c = conf_folder(&d->conf, f->name);
 	struct mount_options o = {.preserve_owner = c && c->owner == CONF_OWNER_PRESERVE,
+				  .others = allows_others(d, f->name),
 				  .uid = geteuid(),
 				  .gid = getegid(),
 				  .privileged = geteuid() == 0,
@@ -404,6 +415,7 @@ void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret
 
 	if (m && m->m) {
 		(void)snprintf(ret->dir, PATHS_MAX, "%s", mount_dir(m->m));
+		ret->connection = m->connection;
 		mount_counts(m->m, &ret->counts);
 	}
 	loop_unlock(d->loop);

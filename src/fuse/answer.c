@@ -8,6 +8,7 @@
  * host's report.
  */
 #include "fuse/answer.h"
+#include "replica/content/sidecars.h"
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -109,6 +110,26 @@ void answer_fill(const struct mount *m, uint64_t ino, const struct node_stat *s,
 	ret->st_atim = from_ns(s->atime_ns);
 }
 
+bool answer_shows_owner(struct mount *m, struct inode_id inode)
+{
+	struct view_attr a;
+
+	if (m->preserve_owner || !m->others)
+		return m->preserve_owner;
+	return sidecars_is_id(inode) ||
+	       (!unionfs_attr(m->fs, inode, &a) && unionfs_is_made_here(m->fs, inode, a.type));
+}
+
+static void fill_current(struct mount *m, struct inode_id inode, const struct node_stat *s,
+			 struct stat *ret)
+{
+	answer_fill(m, ids_ino(inode), s, ret);
+	if (s->a.has_owner && answer_shows_owner(m, inode)) {
+		ret->st_uid = s->a.uid;
+		ret->st_gid = s->a.gid;
+	}
+}
+
 enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 {
 	struct nodes_state n;
@@ -122,7 +143,7 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
 	s.size = MIN(s.size, n.size_max);
-	answer_fill(m, ids_ino(k->inode), &s, ret);
+	fill_current(m, k->inode, &s, ret);
 	/* tail(1) reads a file from its start if it is no larger than st_blksize. */
 	if (s.unsealed && unionfs_is_partly_absent(m->fs, k->inode))
 		ret->st_blksize = MOUNT_BLOCK_MIXED;
@@ -159,7 +180,7 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 	memset(ret, 0, sizeof(*ret));
 	ret->ino = k.nodeid;
 	ret->entry_timeout = MOUNT_TIMEOUT;
-	answer_fill(m, ids_ino(k.inode), &s, &ret->attr);
+	fill_current(m, k.inode, &s, &ret->attr);
 	ret->attr_timeout = answer_protect(m, k.inode, &ret->attr);
 	return ERR_OK;
 }

@@ -14,6 +14,10 @@ void answer_changed(fuse_req_t req, enum err e, uint64_t dir_nodeid, uint64_t ot
 mode_t answer_type_mode(enum inode_type t);
 /* Convert attributes to what stat(2) shows on this mount. */
 void answer_fill(const struct mount *m, uint64_t ino, const struct node_stat *s, struct stat *ret);
+/* Return true if an inode's recorded owner applies.  With only others = yes, it must have been
+ * created on this device, because the user IDs of another mean nothing here.  Call it under the
+ * lock. */
+bool answer_shows_owner(struct mount *m, struct inode_id inode);
 
 /* A name from the kernel as bytes: ERR_NAMETOOLONG, ERR_INVAL. */
 enum err answer_name(const char *name, struct bytes *ret) MUST_USE;

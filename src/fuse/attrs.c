@@ -52,13 +52,16 @@ static int64_t to_ns(struct timespec t)
 static enum err set_owner(fuse_req_t req, const struct stat *is, const struct stat *attr,
 			  int to_set, struct event *ev)
 {
-	const struct mount *m = fuse_req_userdata(req);
+	struct mount *m = fuse_req_userdata(req);
 	uid_t uid = to_set & FUSE_SET_ATTR_UID ? attr->st_uid : is->st_uid;
 	gid_t gid = to_set & FUSE_SET_ATTR_GID ? attr->st_gid : is->st_gid;
 
-	if (!m->preserve_owner && (uid != m->uid || gid != m->gid))
-		return fail(ERR_PERM);
-	if (m->preserve_owner) {
+	if (m->preserve_owner || uid != is->st_uid || gid != is->st_gid) {
+		unionfs_lock(m->fs);
+		const bool is_shown = answer_shows_owner(m, ev->setattr.inode);
+		unionfs_unlock(m->fs);
+		if (!is_shown)
+			return fail(ERR_PERM);
 		ev->setattr.set_owner = true;
 		ev->setattr.uid = uid;
 		ev->setattr.gid = gid;

@@ -199,16 +199,19 @@ static enum err inherit(fuse_req_t req, const struct known *dir, struct make *wh
 	unionfs_lock(m->fs);
 	enum err e = unionfs_attr(m->fs, dir->inode, &a);
 	e = e ? answer_dir_error(m, dir, e) : e;
+	const bool has_group = !e && a.has_owner && answer_shows_owner(m, dir->inode);
 	unionfs_unlock(m->fs);
 	if (e)
 		return e;
 	bool setgid = a.mode & S_ISGID;
 	if (setgid && what->type == TYPE_DIR)
 		what->mode |= S_ISGID;
-	if (m->preserve_owner) {
+	/* Root can use any file, so its files stay usable for the user who mounted. */
+	const bool is_own = !m->preserve_owner && (c->uid == m->uid || c->uid == 0);
+	if (m->preserve_owner || (m->others && (!is_own || (setgid && has_group)))) {
 		what->has_owner = true;
-		what->uid = c->uid;
-		what->gid = !setgid ? c->gid : a.has_owner ? a.gid : m->gid;
+		what->uid = is_own ? m->uid : c->uid;
+		what->gid = !setgid ? c->gid : has_group ? a.gid : m->gid;
 	}
 	return ERR_OK;
 }

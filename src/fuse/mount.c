@@ -679,6 +679,7 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	enum err e = listing_init(m);
 	numbers_init(&m->open);
 	m->preserve_owner = o->preserve_owner;
+	m->others = o->others;
 	m->privileged = o->privileged;
 	m->uid = o->uid;
 	m->gid = o->gid;

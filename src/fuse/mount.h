@@ -15,6 +15,7 @@
 
 struct mount;
 struct mount_options {
+	bool others; /* others = yes: local accounts own what they create */
 	bool preserve_owner; /* owner = preserve */
 	uint32_t uid, gid; /* owner = mounter: whose everything is */
 	bool privileged; /* mounted by root: device nodes, trusted xattrs */

@@ -40,7 +40,7 @@ struct mount {
 	struct paced *paced;
 	struct poke *poke; /* NULL: nobody is told of changes */
 	struct fuse_session *session;
-	bool preserve_owner, privileged;
+	bool preserve_owner, others, privileged;
 	bool acl; /* access control lists are kept, and the kernel checks by them */
 	bool expires; /* the kernel can be told to look up an absent name again */
 	bool direct_writes_are_coherent; /* a write with direct_io drops the cached pages */

@@ -28,7 +28,9 @@ static bool parse(char *line, struct mountinfo *ret)
 
 	*ret = (struct mountinfo){.on = NULL};
 	for (int k = 0; word; k++, word = strtok_r(NULL, " ", &save)) {
-		if (k == 2)
+		if (k == 0)
+			ret->id = (unsigned)strtoul(word, NULL, 10);
+		else if (k == 2)
 			numbers = word;
 		else if (k == 4)
 			ret->on = word;
@@ -36,6 +38,7 @@ static bool parse(char *line, struct mountinfo *ret)
 			ret->options = word;
 		else if (last)
 			break;
+		ret->propagates |= k > 5 && (strstr(word, "shared:") || strstr(word, "master:"));
 		last = k > 5 && strcmp(word, "-") == 0;
 	}
 	char *minor = numbers ? strchr(numbers, ':') : NULL;
@@ -55,7 +58,13 @@ static bool parse(char *line, struct mountinfo *ret)
 
 void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *arg)
 {
-	FILE *f = fopen(MOUNTINFO_PATH, "re");
+	mountinfo_each_in(MOUNTINFO_PATH, show, arg);
+}
+
+void mountinfo_each_in(const char *file, void (*show)(void *arg, const struct mountinfo *l),
+		       void *arg)
+{
+	FILE *f = fopen(file, "re");
 	char *line = NULL;
 	size_t room = 0;
 	struct mountinfo l;

@@ -15,6 +15,8 @@ import re
 
 from devices import SOURCE
 
+# system/gateways.py and system/helper_unit.py run these blocks.
+RECIPE = re.compile(r"```\w+\n((?:\[team]|\[Service]|restrict,)[^`]*)```")
 PROMPT = re.compile(r"([a-z]+)\$ (.+)")
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
 SIZE = r"[\d.]+ [KMGT]iB"
@@ -79,7 +81,13 @@ def server_steps():
     page = "docs/servers.md"
     sessions, monitoring = read_page(page).split("\n## Monitoring\n")
     assert "```console" not in monitoring and "\n## " not in monitoring
-    return read_steps(sessions, page)
+    return read_steps(RECIPE.sub(lambda block: "\n" * block[0].count("\n"), sessions), page)
+
+
+def recipe(start):
+    """Return the block of settings in servers.md that starts like this."""
+    (block,) = (m[1] for m in RECIPE.finditer(read_page("docs/servers.md")) if m[1].startswith(start))
+    return block
 
 
 def mentioned_commands(markdown):

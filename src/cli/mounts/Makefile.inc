@@ -12,4 +12,5 @@ libcli_a_SOURCES += \
 	src/cli/mounts/systemctl.c src/cli/mounts/systemctl.h \
 	src/cli/mounts/unit_file.c src/cli/mounts/unit_file.h \
 	src/cli/mounts/unmounting.c src/cli/mounts/unmounting.h \
+	src/cli/mounts/volume.c src/cli/mounts/volume.h \
 	src/cli/mounts/writeback.c src/cli/mounts/writeback.h

@@ -5,6 +5,7 @@
 #include "cli/client/point.h"
 #include "cli/mounts/idle_mount.h"
 #include "cli/mounts/late_disk.h"
+#include "cli/mounts/volume.h"
 #include "cli/term/output.h"
 #include "codec/member.h"
 #include "mount/attach.h"
@@ -52,10 +53,12 @@ static enum exits wait_released(const struct job *job, const char *old_dir)
 			return EXIT_DONE;
 		(void)poll(NULL, 0, RELEASE_POLL_MS);
 	} while (clock_usec() < deadline);
+	if (job->state.origin == MOUNT_REQUESTED && volume_end(job->ctl, job->name, old_dir))
+		return EXIT_DONE;
 	return client_fail(EXIT_FAILED,
 			   "cannot mount \"%s\": its earlier mount on %s is detached but still in "
-			   "use, or is in another mount namespace. Close the programs that use it, "
-			   "or run: peerfs daemon stop; peerfs mount %s",
+			   "use, or is in another mount namespace. Stop the programs or containers "
+			   "that use it, then run: peerfs mount %s",
 			   job->name, old_dir, job->name);
 }
 
@@ -81,6 +84,8 @@ static enum exits release(const struct job *job, const char *old_dir)
 
 	if (!old_dir[0])
 		return EXIT_DONE;
+	if (volume_check(old_dir))
+		return EXIT_FAILED;
 	const enum err e = mount_connection(old_dir)
 				   ? mount_detach(old_dir, false, text, sizeof(text))
 				   : ERR_OK;

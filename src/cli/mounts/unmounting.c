@@ -3,6 +3,7 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
+#include "cli/mounts/volume.h"
 #include "cli/mounts/writeback.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
@@ -59,6 +60,8 @@ static enum exits unmount_folder(const struct paths *p, const struct located *fo
 
 	if (!mounted && (!dir[0] || state.origin == MOUNT_UNWANTED))
 		return client_fail(EXIT_NO_SUCH, "\"%s\" is not mounted", folder->name);
+	if (mounted && !lazy && volume_check(dir))
+		return EXIT_FAILED;
 	(void)!chdir("/"); /* this process must not be what keeps the mount busy */
 	const enum exits x = mounted ? detach(dir, lazy) : EXIT_DONE;
 

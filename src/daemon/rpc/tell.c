@@ -365,6 +365,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		traffic += p->members[i].fetched;
 	}
 	folders_where(d, f, &where);
+	field_set_number(o, "connection", where.connection);
 	field_set(o, "name", tell_text(f->name));
 	field_set(o, "id", hex(f->id.b, HASH_LEN));
 	field_set(o, "mount", tell_text(where.dir));

@@ -6,8 +6,9 @@ import stat
 
 import pytest
 
-from devices import eventually, read
+from devices import eventually, read, write
 from machine import User, sh, tmpfs
+from transcript import recipe
 
 pytestmark = pytest.mark.machine(systemd=True)
 
@@ -51,4 +52,23 @@ def helper_runs_confined(make):
         sh("systemctl", verb, "peerfs-helper")
         eventually(lambda: server.connected() == 1, what="the session")
     assert server.status()["pack_bytes"] >= 1 << 20
+    sh("systemctl", "stop", "peerfs-helper")
+
+
+@pytest.mark.slow(5)
+def helper_serves_port_443(make):
+    laptop, server = make("laptop", User), make("server", Service)
+    server.run("init", "--name", "server", "--listen", "*:27182,*:443")
+    server.run("daemon", "start", code=None)
+    assert "CAP_NET_BIND_SERVICE" in server.error
+    os.makedirs("/run/systemd/system/peerfs-helper.service.d")
+    write("/run/systemd/system/peerfs-helper.service.d/port.conf", recipe("[Service]").encode())
+    sh("systemctl", "daemon-reload")
+    for verb in "start", "reload":
+        sh("systemctl", verb, "peerfs-helper")
+        assert server.json("status")["addresses"] == "127.0.0.1:443,127.0.0.1:27182"
+    laptop.run("config", "set", "device.announce", "127.0.0.1:9")
+    laptop.create()
+    laptop.run("peers", "add", "127.0.0.1:443")
+    server.run("join", laptop.invite("--role", "helper"))
     sh("systemctl", "stop", "peerfs-helper")
