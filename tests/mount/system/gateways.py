@@ -14,6 +14,7 @@ from machine import User, sh, tmpfs
 from transcript import recipe
 
 pytestmark = [pytest.mark.full, pytest.mark.machine]
+SAMBA, SFTP = recipe("[team]"), recipe("restrict,")
 
 
 @helper
@@ -31,8 +32,8 @@ def office(make, *programs):
     return alice, bob
 
 
-def settings(start, user):
-    return recipe(start).replace("/home/alice/team", user.dir).replace("= alice", "= " + user.name)
+def settings(text, user):
+    return text.replace("/home/alice/team", user.dir).replace("= alice", "= " + user.name)
 
 
 @contextlib.contextmanager
@@ -56,11 +57,16 @@ def exchange(client, other):
 
 def samba(make):
     alice, bob = office(make, "/usr/sbin/smbd", "smbclient")
+    write("/etc/fuse.conf", b"user_allow_other\n")
+    alice.run("config", "set", "folder.docs.others", "yes")
+    alice.run("umount", "docs")
+    alice.start()
     tmpfs("/var/log")
+    os.mkdir("/var/log/samba")
     places = "private dir", "lock dir", "state directory", "cache directory", "pid directory", "ncalrpc dir"
     write("smb.conf", "\n".join(["[global]", "interfaces = 127.0.0.1", "bind interfaces only = yes",
                                  *(place + " = /run/gateway" for place in places),
-                                 settings("[team]", alice)]).encode())
+                                 settings(SAMBA, alice)]).encode())
     conf = os.path.abspath("smb.conf")
     subprocess.run(["smbpasswd", "-c", conf, "-sa", bob.name], input=b"secret\nsecret\n", check=True)
 
@@ -80,7 +86,7 @@ def sftp(make):
     alice, bob = office(make, "/usr/sbin/sshd", "sftp")
     for key in "host", "key":
         sh("ssh-keygen", "-qt", "ed25519", "-N", "", "-f", key)
-    line = settings("restrict,", alice).replace("ssh-ed25519 AAAA...\n", read("key.pub").decode())
+    line = settings(SFTP, alice).replace("ssh-ed25519 AAAA...\n", read("key.pub").decode())
     write("authorized", line.encode())
     alice.shell("umask 077; mkdir .ssh; cp /run/gateway/authorized .ssh/authorized_keys")
     write("known", b"127.0.0.1 " + read("host.pub"))

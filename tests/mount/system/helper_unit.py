@@ -7,10 +7,11 @@ import stat
 import pytest
 
 from devices import eventually, read, write
-from machine import User, sh, tmpfs
+from machine import UNITS, User, sh, tmpfs
 from transcript import recipe
 
 pytestmark = pytest.mark.machine(systemd=True)
+PORT_443 = recipe("[Service]")
 
 
 class Service(User):
@@ -61,8 +62,8 @@ def helper_serves_port_443(make):
     server.run("init", "--name", "server", "--listen", "*:27182,*:443")
     server.run("daemon", "start", code=None)
     assert "CAP_NET_BIND_SERVICE" in server.error
-    os.makedirs("/run/systemd/system/peerfs-helper.service.d")
-    write("/run/systemd/system/peerfs-helper.service.d/port.conf", recipe("[Service]").encode())
+    os.makedirs(UNITS + "/peerfs-helper.service.d")
+    write(UNITS + "/peerfs-helper.service.d/port.conf", PORT_443.encode())
     sh("systemctl", "daemon-reload")
     for verb in "start", "reload":
         sh("systemctl", verb, "peerfs-helper")
