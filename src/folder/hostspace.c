@@ -35,7 +35,8 @@ struct spare_segment { /* of the data log: seen without use */
 struct space {
 	_Atomic uint64_t reserved; /* bytes, when EV_RESERVE was stepped last: no more are now */
 	atomic_bool reserved_known;
-	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
+	_Atomic int64_t
+		credit; /* bytes that writers may write before the disk is looked at again */
 	uint64_t write_bytes; /* that waiting writes need; this and the next are under the lock */
 	bool evicting; /* for EV_EVICT */
 	pthread_mutex_t trim_lock; /* of the next two; taken before the node's */
@@ -453,14 +454,20 @@ static enum err look_for_space(struct host *h)
 {
 	host_unlock(h);
 	remove_plain_files(h);
-	if (!host_trim_data_log(h))
+	const bool has_trimmed = host_trim_data_log(h) > 0;
+
+	if (!has_trimmed)
 		files_update_space(h->files);
 	const bool full = !hosthealth_refill(h);
 
 	host_lock(h);
+	const bool was_full = host_lacks_space(h);
+
 	hosthealth_set_full(h, full);
 	if (full)
 		return ERR_NOSPC;
+	if (!was_full && !has_trimmed)
+		return ERR_OK; /* the chores would only start this job again */
 	jobs_reset(h->jobs, JOB_TICK);
 	jobs_schedule(h->jobs, JOB_CHORES, 0);
 	eventcount_signal(&h->changes);

@@ -6,7 +6,7 @@
  * the address that it had on the disk.  It is only told not to evict, to pause its downloads while
  * the uploads are behind, and when a promise may be made.
  *
- * This module connects the host to store/remote and to the thread of folder/bucket_mover.  The
+ * This module connects the host to store/remote and to the thread of bucket_mover.c.  The
  * parts are made when a store with a bucket is opened, or at the first hostbucket_set(), and stay
  * until the store is closed.  The file FILES_BUCKET holds the mode.
  */

@@ -76,6 +76,26 @@ def after_a_full_disk(make):
         subprocess.call(["umount", "-l", disk])
 
 
+@pytest.mark.slow(30)
+def with_a_data_log_that_cannot_shrink(make):
+    """A deleted file that is still open keeps its segments, although the disk is nearly full."""
+    a = make("alpha")
+    disk = os.path.join(a.home, "data", "folders")
+    os.mkdir(disk)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", disk])
+    try:
+        a.create()
+        with open(a.path("scratch"), "wb", buffering=0) as scratch:
+            os.unlink(a.path("scratch"))
+            for _ in range(30):
+                scratch.write(b"x" * 4096)
+                write(a.path("f"), b"y" * (1 << 20))
+            falls_asleep(a.pid())
+            assert a.status()["data_bytes"] > 26 << 20  # over a quarter of the free space
+    finally:
+        subprocess.call(["umount", "-l", disk])
+
+
 def after_reading(make):
     """The chunks that it kept at hand go, and no thread keeps buffers of its own."""
     a = make("alpha")
