@@ -6,7 +6,8 @@
  * It is therefore right before and after a record about that name, and if the record is dropped.
  *
  * I1  rows_set.c discards a summary at any other write of a link row, and when a name may gain a
- * rival I2  no name before first_live is live, and first_live is not after the excluded name
+ *     rival
+ * I2  no name before first_live is live, and first_live is not after the excluded name
  */
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/dirs.h"
