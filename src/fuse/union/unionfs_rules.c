@@ -12,6 +12,7 @@
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
+#include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
 
@@ -401,6 +402,8 @@ static enum err require_contents(void *arg, const struct shown *s)
 		return ERR_OK;
 	if (s->type != TYPE_FILE)
 		return s->type == TYPE_DIR ? pathwalk_enter(&p->walk, s->id) : ERR_OK;
+	if (unionfs_check_inode(p->u, s->id))
+		return ERR_REFUSED;
 	const enum err e = host_residency(p->u->host, s->id, 0, &r);
 
 	return e || r.local == r.size ? e : ERR_UNREACHABLE;

@@ -14,8 +14,8 @@ import pytest
 
 from devices import FULL, PATIENCE, Device, eventually, freeze, helper, pair, read, same, write
 from network import Machine, switch
-from released import Released020
-from watching import Follower
+from released import Released, Released020
+from watching import Follower, make_conflicts
 
 PATIENT = ("--timeout", str(PATIENCE))
 INCREMENT = 'n=$(cat "$0") && echo $((n + 1)) >"$0"'
@@ -172,8 +172,45 @@ def claims_made_apart_meet(make):
     assert is_writable(a.path("d/f"))
     b.run("release", b.path("d/f"))
     assert not is_writable(b.path("d/f"))
-    b.run("resolve", b.path("d/f"), "--keep", "mine", code=8)
-    assert "has claimed it" in b.error
+
+
+def commands_respect_a_claim(make):
+    a, b = pair(make)
+    os.mkdir(a.path("d"))
+    write(a.path("d/f"), b"base")
+    same(a, b)
+    make_conflicts(a, b, ["d/f"])
+    before = same(a, b)
+    a.run("claim", a.path("d/f"), *PATIENT)
+    write(b.path(".peerfsignore.local"), b"f\n")
+    for words in [("restore", b.path("d/f")), ("resolve", b.path("d/f"), "--keep", "theirs"),
+                  ("resolve", b.path("d"), "--whole", "--keep", "theirs"),
+                  ("ignore", "apply", "docs", "--yes")]:
+        b.run(*words, code=None)
+        assert b.code and "Run: peerfs claims" in b.error, (words, b.error)
+    os.unlink(b.path(".peerfsignore.local"))
+    a.run("release", a.path("d/f"))
+    assert same(a, b) == before
+
+
+def claim_survives_a_repair_and_a_checkpoint(make):
+    a, b = with_file(make)
+    a.run("claim", a.path("f"))
+    eventually(lambda: [c["pending"] for c in b.json("claims")["claims"]] == [False])
+    a.run("umount", a.dir)
+    a.stop()
+    journal = a.home + "/data/folders/docs/journal"
+    write(journal, read(journal).replace(b"peerfs.claim", b"peerfs.cl4im", 1))
+    shutil.rmtree(a.home + "/data/folders/docs/index")
+    a.run("fsck", "docs", "--repair", code=None)
+    a.start()
+    eventually(lambda: not a.status()["store_damaged"] and holders(a) == ["alpha"])
+    eventually(lambda: a.json("gc", "--older-than", "0")["folders"][0]["checkpoints"]["truncated"])
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: not is_writable(c.path("f")))
+    a.run("release", a.path("f"))
+    eventually(lambda: is_writable(b.path("f")) and is_writable(c.path("f")))
 
 
 def claim_passes_through_a_helper(make):
@@ -211,8 +248,9 @@ def silence_and_quarantine_confirm_nothing(make):
 
 
 @pytest.mark.slow(2)
-def old_member_is_named(make):
-    a, old = make("alpha"), make("old", Released020)
+@pytest.mark.parametrize("release", [Released, Released020])
+def old_member_is_named(make, release):
+    a, old = make("alpha"), make("old", release)
     a.create()
     old.join(a.invite())
     write(a.path("f"), b"one")
@@ -220,6 +258,7 @@ def old_member_is_named(make):
     answer = a.json("claim", a.path("f"), *PATIENT)
     assert (answer["outdated"], answer["unconfirmed"]) == (["old"], [])
     assert os.listxattr(old.dir) == []
+    subprocess.check_call(["cp", "-r", "--preserve=xattr", old.dir, old.home + "/copy"])
     write(old.path("f"), b"two")
     eventually(lambda: read(a.path("f")) == b"two")
 

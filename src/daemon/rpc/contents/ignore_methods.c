@@ -80,6 +80,8 @@ static enum exits explain(struct folders_say *say, const char *verb, const char 
 			 "it hides a different shared entry. Rename or remove it to see that one."},
 		[ERR_BUSY] = {EXIT_FAILED,
 			      "the database has a journal. Close the program that uses it."},
+		[ERR_REFUSED] = {EXIT_CONFLICT,
+				 "another device has a claim there. Run: peerfs claims"},
 		[ERR_XDEV] = {EXIT_FAILED, "it is a socket, or a program is changing it"},
 		[ERR_NOTEMPTY] = {EXIT_FAILED, "it has new entries. Run the command again."},
 		[ERR_CLOSED] = {EXIT_NO_SUCH, "it is not in a mounted folder"},

@@ -990,6 +990,8 @@ static const char *side_failure(enum err e)
 		       "theirs or DEVICE.";
 	if (e == ERR_NODATA)
 		return "the history no longer has all of that side.";
+	if (e == ERR_REFUSED)
+		return "another device has claimed a file in it. Run: peerfs claims";
 	if (e == ERR_UNREACHABLE)
 		return "no connected device has all files of that side. To see which devices are "
 		       "connected, run: peerfs peers";

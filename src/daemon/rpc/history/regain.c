@@ -16,6 +16,7 @@
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/tell.h"
 #include "os/field.h"
+#include "replica/claims.h"
 #include "replica/parts/query/node_sides.h"
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
@@ -161,7 +162,7 @@ static bool try_put(void *arg)
 	struct host *h = a->host;
 	const struct thing *t = a->thing;
 	struct event ev = {.kind = EV_RESTORE};
-	struct shown s;
+	struct shown s = {0};
 
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
@@ -169,10 +170,12 @@ static bool try_put(void *arg)
 
 	a->same = there && recreate_is_same(v, &s, &t->old.what);
 	there = there && s.type != TYPE_SYMLINK; /* a new one takes its place */
+	const bool is_claimed = !a->same && claims_protect(host_node(h), *a->at);
+
 	host_unlock(h);
-	if (a->same) {
+	if (a->same || is_claimed) {
 		a->inode = s.id;
-		a->result = ERR_OK;
+		a->result = is_claimed ? fail(ERR_REFUSED) : ERR_OK;
 		return true;
 	}
 	ev.restore.dir = a->at->parent;
@@ -411,6 +414,8 @@ static enum exits say_failed(const char *path, const struct job *j, enum err e,
 	else if (e == ERR_UNREACHABLE)
 		next = ". No connected device has them, or this device is short of space. To see "
 		       "which, run: peerfs status";
+	else if (e == ERR_REFUSED)
+		next = ". Another device has claimed it. Run: peerfs claims";
 	else if (e == ERR_BUSY)
 		next = ". A program is writing to it: close the file and try again.";
 	else if (e == ERR_EXIST || e == ERR_NOTDIR)
@@ -533,11 +538,27 @@ static bool next_item(const struct map *plan, struct bytes *path, struct sides_i
 	return true;
 }
 
+static enum err find_place(struct view *v, struct inode_id dir, struct bytes path, struct place *at)
+{
+	struct shown s = {0};
+	enum err e = ERR_OK;
+
+	*at = (struct place){dir, {path.at + 1, path.len - 1}};
+	for (const uint8_t *slash; !e && (slash = memchr(at->name.at, '/', at->name.len));) {
+		const size_t len = (size_t)(slash - at->name.at);
+
+		e = view_lookup(v, at->parent, (struct bytes){at->name.at, len}, &s);
+		*at = (struct place){s.id, {slash + 1, at->name.len - len - 1}};
+	}
+	return e;
+}
+
 /* Replace *plan with a new one, and fetch the contents that it needs. */
 static enum err prepare_side(struct host *h, const struct regain_choice *c, struct bytes listing,
 			     struct map **plan)
 {
 	struct sides_item item;
+	struct place at;
 
 	map_free(*plan);
 	*plan = map_new();
@@ -548,6 +569,10 @@ static enum err prepare_side(struct host *h, const struct regain_choice *c, stru
 			     ? node_sides_plan(host_node(h), c->dir, c->keep, listing, *plan)
 			     : fail(ERR_ROFS);
 
+	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
+		if (!item.is_same && !find_place(node_view(host_node(h)), c->dir, path, &at) &&
+		    claims_protect(host_node(h), at))
+			e = fail(ERR_REFUSED);
 	host_unlock(h);
 	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
 		if (item.is_needed)
@@ -559,22 +584,15 @@ static enum err prepare_side(struct host *h, const struct regain_choice *c, stru
 static enum err apply_item(struct host *h, struct inode_id dir, struct bytes path,
 			   const struct sides_item *item, bool removes)
 {
-	struct place at = {dir, {path.at + 1, path.len - 1}};
+	struct place at;
 	struct past_version version = {0};
 	struct thing t = {0};
-	struct shown s = {0};
-	enum err e = ERR_OK;
 	bool same;
 
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
+	enum err e = find_place(v, dir, path, &at);
 
-	for (const uint8_t *slash; !e && (slash = memchr(at.name.at, '/', at.name.len));) {
-		const size_t len = (size_t)(slash - at.name.at);
-
-		e = view_lookup(v, at.parent, (struct bytes){at.name.at, len}, &s);
-		at = (struct place){s.id, {slash + 1, at.name.len - len - 1}};
-	}
 	if (!e && removes && node_is_written(host_node(h), item->present.inode))
 		e = fail(ERR_BUSY);
 	if (!e && !removes && item->wanted.type == TYPE_FILE)
