@@ -560,8 +560,7 @@ static enum exits start(struct serving *s)
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);
 	s->had = NULL;
-	if (!claim_store_start(&s->d))
-		return give_up(s, EXIT_FAILED, "cannot start a thread: out of memory");
+	claim_store_start(&s->d);
 	e = serve_socket(s, &ops);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot listen on %s: %s", s->d.paths.socket,

@@ -11,18 +11,9 @@
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
-static pthread_t thread;
-static bool is_running, is_due; /* under the mutex */
-
-void claim_store_lock(void)
-{
-	(void)pthread_mutex_lock(&mutex);
-}
-
-void claim_store_unlock(void)
-{
-	(void)pthread_mutex_unlock(&mutex);
-}
+/* These are under the mutex. */
+static struct daemon *watched; /* NULL after claim_store_stop() */
+static bool has_thread, is_due;
 
 static enum err set(struct host *h, const struct claim *c, const struct device_id *forced_by,
 		    struct bytes value)
@@ -46,9 +37,6 @@ enum err claim_store_put(struct host *h, const struct claim *c, const struct dev
 	const enum err e = value.bad ? fail(ERR_NOMEM) : set(h, c, forced_by, wr_view(&value));
 
 	wr_fini(&value);
-	if (!is_due)
-		(void)pthread_cond_signal(&changed);
-	is_due = true;
 	return e;
 }
 
@@ -80,7 +68,7 @@ static bool end_claim(struct host *h, const struct claim *c)
 
 	if (c->is_held)
 		(void)host_settle(h, SETTLE_MS);
-	claim_store_lock();
+	(void)pthread_mutex_lock(&mutex);
 	host_lock(h);
 	enum err e = claims_load(n, &now);
 
@@ -91,7 +79,7 @@ static bool end_claim(struct host *h, const struct claim *c)
 	for (uint32_t i = 0; !e && i < now.count; i++)
 		if (now.at[i].id == c->id && needs_process(&now.at[i]))
 			e = claim_store_remove(h, &now.at[i]);
-	claim_store_unlock();
+	(void)pthread_mutex_unlock(&mutex);
 	return !e;
 }
 
@@ -122,45 +110,57 @@ bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced)
 
 static void *watch(void *daemon)
 {
-	bool was_forced = false;
-
-	claim_store_lock();
-	while (is_running) {
-		is_due = false;
-		claim_store_unlock();
-		const bool is_done = claim_store_end(daemon, 0, &was_forced);
-
-		claim_store_lock();
-		is_due |= !is_done;
-		while (is_running && !is_due)
-			(void)pthread_cond_wait(&changed, &mutex);
+	(void)pthread_mutex_lock(&mutex);
+	while (watched && is_due) {
 		const struct timespec until = clock_in_ms(CHECK_MS);
 
-		while (is_running && !pthread_cond_timedwait(&changed, &mutex, &until))
-			;
+		(void)pthread_cond_timedwait(&changed, &mutex, &until);
+		is_due = false;
+		(void)pthread_mutex_unlock(&mutex);
+		const bool is_done = claim_store_end(daemon, 0, &(bool){false});
+
+		(void)pthread_mutex_lock(&mutex);
+		is_due |= !is_done;
 	}
-	claim_store_unlock();
+	has_thread = false;
+	(void)pthread_cond_broadcast(&changed);
+	(void)pthread_mutex_unlock(&mutex);
 	return NULL;
 }
 
-bool claim_store_start(struct daemon *d)
+void claim_store_lock(void)
 {
-	claim_store_lock();
-	clock_cond_init(&changed);
-	const bool has_started = is_running = suspect_thread(&thread, watch, d);
+	(void)pthread_mutex_lock(&mutex);
+}
 
+void claim_store_unlock(void)
+{
+	pthread_t thread;
+
+	is_due = true;
+	if (watched && !has_thread && suspect_thread(&thread, watch, watched)) {
+		has_thread = true;
+		(void)pthread_detach(thread);
+	}
+	(void)pthread_mutex_unlock(&mutex);
+}
+
+void claim_store_start(struct daemon *d)
+{
+	clock_cond_init(&changed);
+	watched = d;
+	if (claim_store_end(d, 0, &(bool){false}))
+		return;
+	claim_store_lock();
 	claim_store_unlock();
-	return has_started;
 }
 
 void claim_store_stop(void)
 {
-	claim_store_lock();
-	const bool was_running = is_running;
-
-	is_running = false;
-	(void)pthread_cond_signal(&changed);
-	claim_store_unlock();
-	if (was_running)
-		(void)pthread_join(thread, NULL);
+	(void)pthread_mutex_lock(&mutex);
+	watched = NULL;
+	(void)pthread_cond_broadcast(&changed);
+	while (has_thread)
+		(void)pthread_cond_wait(&changed, &mutex);
+	(void)pthread_mutex_unlock(&mutex);
 }

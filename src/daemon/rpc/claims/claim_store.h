@@ -11,7 +11,8 @@
 #include "daemon/folders.h"
 #include "replica/claims.h"
 
-/* Hold this lock from reading the claims until writing one.  It comes before the folder lock. */
+/* Hold this lock from reading the claims until writing one.  It comes before the folder lock.
+ * Unlocking starts the thread. */
 void claim_store_lock(void);
 void claim_store_unlock(void);
 
@@ -24,8 +25,8 @@ enum err claim_store_remove(struct host *h, const struct claim *c) MUST_USE;
  * Set *was_forced if one had been released by force. */
 bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced);
 
-/* Start and stop the thread.  The folders must be open in between. */
-bool claim_store_start(struct daemon *d);
+/* Call these after the folders were opened, and before they are closed. */
+void claim_store_start(struct daemon *d);
 void claim_store_stop(void);
 
 #endif
