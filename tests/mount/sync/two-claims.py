@@ -15,7 +15,7 @@ import pytest
 from devices import FULL, PATIENCE, Device, eventually, freeze, helper, pair, read, same, write
 from network import Machine, switch
 from released import Released, Released020
-from watching import Follower, make_conflicts
+from watching import Follower, diverge, make_conflicts
 
 PATIENT = ("--timeout", str(PATIENCE))
 INCREMENT = 'n=$(cat "$0") && echo $((n + 1)) >"$0"'
@@ -323,6 +323,34 @@ def claimed_increments_are_not_lost(make):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(count, devices))
     assert [int(data) for _, data in same(*devices).values()] == [3 * rounds] * 2
+
+
+def losing_lock_files_go_and_swap_files_stay(make):
+    a, b = pair(make)
+    locks = [".~lock.a.odt#", "~$a.docx"]
+    diverge(a, b, [*locks, ".a.swp"])
+    a.run("resume")
+    eventually(lambda: all(len(os.listdir(d.dir)) == 4 and d.status()["conflicts"] == 1
+                           for d in (a, b)))
+    files = same(a, b)
+    assert sorted(files[name][1] for name in files if name not in locks) == [b"alpha", b"beta"]
+
+
+def losing_lock_file_goes_after_the_winner(make):
+    """Its author is away while the other device sees the conflict and closes the document."""
+    a, b, c = three(make)
+    lock = ".~lock.a.odt#"
+    pause(b)
+    write(a.path(lock), b"alpha")
+    same(a, c)
+    pause(a)
+    write(b.path(lock), b"beta")
+    b.run("resume")
+    eventually(lambda: len(os.listdir(b.dir)) == len(os.listdir(c.dir)) == 3)
+    os.unlink(b.path(lock))
+    same(b, c)
+    a.run("resume")
+    eventually(lambda: all(os.listdir(d.dir) == ["f"] for d in (a, b, c)))
 
 
 def changes_hides_swap_files(make):

@@ -287,7 +287,8 @@ enum err node_git_note(struct node *n)
 		/* Committing a draft can also make a conflict copy. */
 		const struct bytes name = {c->name, c->name_len};
 		const bool is_copy = names_is_dated(name) &&
-				     !view_lookup(n->view, c->inode, name, &s) && s.suffixed;
+				     !view_lookup(n->view, c->inode, name, &s) &&
+				     (s.suffixed || unchanged_is_lock_copy(name));
 
 		if (!concurrent && !is_copy) {
 			e = note_collected(n, c->inode, name);

@@ -19,10 +19,15 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/write/local.h"
 #include "replica/tree/write/move.h"
 
 #define PASS_CONFLICTS 16
 #define INDEX_COPY "index (conflict "
+#define LIBREOFFICE_LOCK ".~lock."
+#define MS_OFFICE_LOCK "~$"
+#define LOCK_BYTES_MAX 1024
+#define LOCKS_MAX 256 /* examined in one directory */
 
 struct pass {
 	struct op op;
@@ -286,6 +291,35 @@ static void examine_pinned_index(struct pass *p, struct inode_id dir)
 		(void)examine(p, &s.s, bytes_text("index"));
 }
 
+bool unchanged_is_lock_copy(struct bytes name)
+{
+	return names_is_dated(name) &&
+	       (bytes_prefix(name, bytes_text(MS_OFFICE_LOCK)) ||
+		(bytes_prefix(name, bytes_text(LIBREOFFICE_LOCK)) && name.at[name.len - 1] == '#'));
+}
+
+/* An office suite does not find its lock file under a conflict name, so the copy would stay.  It is
+ * pinned if the other side has removed its own lock file already. */
+static void remove_own_locks(struct pass *p, struct inode_id dir, struct bytes prefix)
+{
+	struct view *v = p->op.v;
+	struct bytes name = prefix;
+	struct shown s;
+
+	for (uint32_t k = 0; k < LOCKS_MAX && pin_ok(&p->op) && !view_next(v, dir, name, &s); k++) {
+		__attribute__((cleanup(side_fini))) struct side copy = {0};
+
+		name = gitscan_name_of(&s);
+		if (!bytes_prefix(name, prefix))
+			return;
+		if (unchanged_is_lock_copy(name) && (s.suffixed || gitscan_is_pinned(v, &s)) &&
+		    load_side(v, dir, name, &copy) &&
+		    p->hooks->is_own(p->hooks->arg, copy.head->o.dot.inc) &&
+		    manifest_size(copy.head->content) <= LOCK_BYTES_MAX && !is_busy(p, &copy))
+			p->op.bad = local_unlink(v, p->op.e, dir, name);
+	}
+}
+
 enum err unchanged_pass(struct view *v, const struct emitter *e,
 			const struct unchanged_hooks *hooks, struct inode_id dir,
 			struct unchanged *progress)
@@ -313,6 +347,10 @@ enum err unchanged_pass(struct view *v, const struct emitter *e,
 	}
 	if (progress->done && p.is_git && pin_ok(&p.op))
 		examine_pinned_index(&p, dir);
+	if (progress->done && !in_git) {
+		remove_own_locks(&p, dir, bytes_text(LIBREOFFICE_LOCK));
+		remove_own_locks(&p, dir, bytes_text(MS_OFFICE_LOCK));
+	}
 	(void)pin_ok(&p.op);
 	return p.op.bad;
 }

@@ -27,6 +27,9 @@ enum err unchanged_pass(struct view *v, const struct emitter *e,
 			const struct unchanged_hooks *hooks, struct inode_id dir,
 			struct unchanged *progress) MUST_USE;
 
+/* Return true for a conflict copy of an office suite's lock file.  Its author's pass removes it. */
+bool unchanged_is_lock_copy(struct bytes name);
+
 /* Add the directories that have conflicts to *ret, some more than once.  ERR_NOMEM, ERR_IO. */
 enum err unchanged_list(struct view *v, struct ids *ret) MUST_USE;
 
