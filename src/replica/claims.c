@@ -4,6 +4,7 @@
 #include "base/room.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/core/core.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -64,15 +65,16 @@ static enum err load_one(struct node *n, const char *key, struct claims *list)
 	char expected[CLAIMS_KEY_MAX];
 	struct bytes value;
 	struct claim c;
-	const enum err e = view_xattr(node_view(n), INODE_ROOT, bytes_text(key), &value);
+	const enum err e = view_xattr(n->view, INODE_ROOT, bytes_text(key), &value);
 
 	if (e || !claims_decode(value, &c) || !node_knows(n, &c.device))
 		return e;
 	claims_key(&c, NULL, expected);
 	if (strcmp(key, expected) != 0)
 		return ERR_OK;
+	c.is_mine = device_equal(&c.device, &n->config.device.pub);
 	claims_key(&c, &c.forced_by, expected);
-	if (!view_xattr(node_view(n), INODE_ROOT, bytes_text(expected), &value)) {
+	if (!view_xattr(n->view, INODE_ROOT, bytes_text(expected), &value)) {
 		struct rd r = rd_of(value);
 
 		c.is_forced = rd_u64(&r) == c.id && rd_u64(&r) == (uint64_t)c.since_ms;
@@ -87,29 +89,16 @@ static enum err load_one(struct node *n, const char *key, struct claims *list)
 	return ERR_OK;
 }
 
-static enum err mark_own(struct node *n, struct claims *list)
-{
-	struct node_member *members = malloc(MEMBERS_MAX * sizeof(*members));
-
-	if (!members)
-		return fail(ERR_NOMEM);
-	for (uint32_t k = node_members(n, members, MEMBERS_MAX); k-- > 0;)
-		for (uint32_t i = 0; members[k].self && i < list->count; i++)
-			list->at[i].is_mine = device_equal(&list->at[i].device, &members[k].device);
-	free(members);
-	return ERR_OK;
-}
-
 enum err claims_load(struct node *n, struct claims *list)
 {
 	char key[XATTR_NAME_MAX_BYTES + 1] = PREFIX;
 	struct bytes next;
 
 	for (list->count = 0;;) {
-		enum err e = view_xattr_next(node_view(n), INODE_ROOT, bytes_text(key), &next);
+		enum err e = view_xattr_next(n->view, INODE_ROOT, bytes_text(key), &next);
 
 		if (e == ERR_NODATA || (!e && !bytes_prefix(next, bytes_text(PREFIX))))
-			return list->count ? mark_own(n, list) : ERR_OK;
+			return ERR_OK;
 		if (e)
 			return e;
 		(void)snprintf(key, sizeof(key), "%.*s", (int)next.len, (const char *)next.at);
@@ -135,7 +124,7 @@ bool claims_is_at(struct node *n, const struct claim *c, struct place at)
 
 	return bytes_equal(bytes_text(c->name), at.name) &&
 	       (inode_equal(c->dir, at.parent) ||
-		(!view_find(node_view(n), c->dir, &a) && !view_find(node_view(n), at.parent, &b) &&
+		(!view_find(n->view, c->dir, &a) && !view_find(n->view, at.parent, &b) &&
 		 inode_equal(a.id, b.id)));
 }
 
@@ -190,7 +179,7 @@ uint16_t claims_free_slot(struct node *n, const struct claims *list)
 
 	for (uint32_t i = 0; i < list->count; i++)
 		if (list->at[i].is_mine && list->at[i].slot == slot &&
-		    view_is_shown(node_view(n), list->at[i].dir))
+		    view_is_shown(n->view, list->at[i].dir))
 			slot++;
 	return slot;
 }
@@ -206,15 +195,21 @@ bool claims_may_be_hidden(struct node *n)
 	return false;
 }
 
-bool claims_has_witness(struct node *n, const struct node_member *m)
+bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published)
 {
+	const struct peer *p = spread_find(n->spread, m->peer);
+	const uint64_t own = log_current(n->log);
 	struct node_guard_peer guard;
-	struct node_counts counts;
 
-	node_counts(n, &counts);
-	if (counts.records_held || !node_settled(n) || node_checkpoint_is_behind(n) ||
-	    claims_may_be_hidden(n))
+	if (!published->seq && outbox_concerns(n->outbox, INODE_ROOT))
+		return false;
+	if (!published->seq)
+		*published = (struct where){own, vector_get(log_held(n->log), own)};
+	if (!node_settled(n) || node_checkpoint_is_behind(n) || claims_may_be_hidden(n))
 		return false;
 	node_guard_peer(n, &m->device, &guard);
-	return m->self || (m->heard && !m->lacks && !guard.holds);
+	if (m->self || !p || !m->heard || guard.holds)
+		return m->self;
+	/* If the current log is still empty, the claim is in an earlier one. */
+	return published->seq ? vector_get(p->theirs, published->inc) >= published->seq : !m->lacks;
 }

@@ -75,7 +75,8 @@ uint16_t claims_free_slot(struct node *n, const struct claims *list);
 /* Return true if changes of a writer are quarantined here.  They may contain claims. */
 bool claims_may_be_hidden(struct node *n);
 
-/* Return true if a member, which may be this device, is a witness of its claims (I3). */
-bool claims_has_witness(struct node *n, const struct node_member *m);
+/* Return true if a member, which may be this device, is a witness of its claims (I3).  Zero
+ * *published after writing a claim.  It keeps later changes from delaying the answer. */
+bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published);
 
 #endif

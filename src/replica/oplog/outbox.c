@@ -728,6 +728,14 @@ uint32_t outbox_count(const struct outbox *o)
 	return o->count;
 }
 
+bool outbox_concerns(const struct outbox *o, struct inode_id inode)
+{
+	for (uint32_t k = 0; k < o->count; k++)
+		if (inode_equal(o->items[k].inode, inode))
+			return true;
+	return false;
+}
+
 bool outbox_busy(const struct outbox *o)
 {
 	return o->busy;

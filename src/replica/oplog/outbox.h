@@ -156,6 +156,7 @@ enum err outbox_bound(const struct outbox *o, const struct vector *oldest,
 		      struct vector **acked) MUST_USE;
 
 uint32_t outbox_count(const struct outbox *o); /* records in no bundle yet */
+bool outbox_concerns(const struct outbox *o, struct inode_id inode); /* one of those does */
 bool outbox_busy(const struct outbox *o); /* a bundle is being sealed */
 
 #endif

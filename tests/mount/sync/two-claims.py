@@ -325,6 +325,15 @@ def claimed_increments_are_not_lost(make):
     assert [int(data) for _, data in same(*devices).values()] == [3 * rounds] * 2
 
 
+def other_work_does_not_delay_a_claim(make):
+    """The name of a new file stays unpublished while the file is being written."""
+    a, _ = with_file(make)
+    with open(a.path("download"), "wb", buffering=0) as file:
+        job = start(a, "claim", a.path("f"), "--", "true")
+        eventually(lambda: file.write(b"x") and job.poll() is not None, pause=0.01)
+    assert job.returncode == 0
+
+
 def losing_lock_files_go_and_swap_files_stay(make):
     a, b = pair(make)
     locks = [".~lock.a.odt#", "~$a.docx"]

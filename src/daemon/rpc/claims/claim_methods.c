@@ -26,6 +26,7 @@ struct request {
 	const struct candidate *via;
 	bool is_strict; /* disconnected witnesses count too */
 	struct claims list;
+	struct where published;
 	json_t *answer;
 	enum err error;
 	struct node_member members[MEMBERS_MAX];
@@ -62,7 +63,7 @@ static enum witnesses count_witnesses(struct request *r)
 
 		if (is_writer && is_outdated(r->node, m))
 			(void)json_array_append_new(outdated, tell_text(m->name));
-		if (!is_asked || claims_has_witness(r->node, m))
+		if (!is_asked || claims_has_witness(r->node, m, &r->published))
 			continue;
 		(void)json_array_append_new(unconfirmed, tell_text(m->name));
 		if (!is_present)
@@ -123,6 +124,7 @@ static bool find_own(struct request *r)
 static enum err write_claim(struct request *r, bool is_held)
 {
 	r->claim.is_held = is_held;
+	r->published = (struct where){0, 0};
 	r->claim.since_ms = host_wall_ms(r->host);
 	return r->claim.slot < CLAIMS_SLOTS ? claim_store_put(r->host, &r->claim, NULL)
 					    : fail(ERR_FULL);
