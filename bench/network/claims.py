@@ -84,7 +84,7 @@ def main() -> None:
     parser.add_argument("--against", type=Path, metavar="BUILD", help="measure the cost instead")
     parser.add_argument("--time", action="store_true", help="on an idle machine")
     parser.add_argument("--rounds", type=int, default=15, help="(default: 15)")
-    parser.add_argument("--files", type=int, default=1000, help="(default: 1000)")
+    parser.add_argument("--files", type=int, default=200, help="(default: 200)")
     options = parser.parse_args()
 
     def measure(top: Path) -> None:

@@ -318,7 +318,8 @@ def claimed_increments_are_not_lost(make):
 
     def count(d):
         for _ in range(rounds):
-            d.run("claim", d.path("f"), *PATIENT, "--", "sh", "-c", script, d.path("f"), d.path("g"))
+            d.run("claim", d.path("f"), *PATIENT, "--", "sh", "-c", script,
+                  d.path("f"), d.path("g"))
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(count, devices))
@@ -350,10 +351,11 @@ def losing_lock_file_goes_after_the_winner(make):
     a, b, c = three(make)
     lock = ".~lock.a.odt#"
     pause(b)
+    write(b.path(lock), b"beta")  # the earlier file keeps the name
+    eventually(lambda: not b.status()["files_unsealed"])
     write(a.path(lock), b"alpha")
     same(a, c)
     pause(a)
-    write(b.path(lock), b"beta")
     b.run("resume")
     eventually(lambda: len(os.listdir(b.dir)) == len(os.listdir(c.dir)) == 3)
     os.unlink(b.path(lock))
