@@ -183,9 +183,10 @@ def first_release_follows(make, decision):
     out = a.run(decision, "beta")
     assert ("reverted the contents of 1,100 entries" in out) == (decision == "reject"), out
     expected = b"0\n" if decision == "reject" else b"pay 0"
-    eventually(lambda: all(read(d.path("d", "f0")) == expected for d in (b, old))
-               and not old.status()["set_aside"], what="the decision everywhere")
+    eventually(lambda: read(b.path("d", "f0")) == expected, what="the decision on its author")
+    eventually(lambda: not old.status()["set_aside"], what="the end of the hold")
     same(a, b, old)
+    assert read(old.path("d", "f0")) == expected
     assert is_intact(old) == (decision == "reject")
     assert not alerts(a) and not alerts(b)
 
