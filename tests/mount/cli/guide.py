@@ -145,7 +145,7 @@ def mentioned_commands():
     for words in mentioned:
         name = " ".join(words[:2]) if " ".join(words[:2]) in options else words[0]
         assert name in options, words
-        assert {word for word in words if word.startswith("--")} <= options[name], words
+        assert {w for w in words if w.startswith("--")} <= options[name] | {"--"}, words
 
 
 @pytest.mark.no_mount
