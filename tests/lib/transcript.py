@@ -86,7 +86,7 @@ def server_steps():
 
 def recipe(start):
     """Return the block of settings in servers.md that starts like this."""
-    (block,) = (m[1] for m in RECIPE.finditer(read_page("docs/servers.md")) if m[1].startswith(start))
+    (block,) = (b for b in RECIPE.findall(read_page("docs/servers.md")) if b.startswith(start))
     return block
 
 

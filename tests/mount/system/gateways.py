@@ -63,16 +63,18 @@ def samba(make):
     alice.start()
     tmpfs("/var/log")
     os.mkdir("/var/log/samba")
-    places = "private dir", "lock dir", "state directory", "cache directory", "pid directory", "ncalrpc dir"
+    places = ("private dir", "lock dir", "state directory", "cache directory", "pid directory",
+              "ncalrpc dir")
     write("smb.conf", "\n".join(["[global]", "interfaces = 127.0.0.1", "bind interfaces only = yes",
                                  *(place + " = /run/gateway" for place in places),
                                  settings(SAMBA, alice)]).encode())
     conf = os.path.abspath("smb.conf")
-    subprocess.run(["smbpasswd", "-c", conf, "-sa", bob.name], input=b"secret\nsecret\n", check=True)
+    subprocess.run(["smbpasswd", "-c", conf, "-sa", bob.name],
+                   input=b"secret\nsecret\n", check=True)
 
     def client(command):
-        return not subprocess.call(["smbclient", "-s", conf, "-U", bob.name + "%secret", "//127.0.0.1/team",
-                                    "-c", command])
+        return not subprocess.call(["smbclient", "-s", conf, "-U", bob.name + "%secret",
+                                    "//127.0.0.1/team", "-c", command])
 
     with server(445, "/usr/sbin/smbd", "--foreground", "--no-process-group", "-s", conf):
         exchange(client, bob)
@@ -90,11 +92,13 @@ def sftp(make):
     write("authorized", line.encode())
     alice.shell("umask 077; mkdir .ssh; cp /run/gateway/authorized .ssh/authorized_keys")
     write("known", b"127.0.0.1 " + read("host.pub"))
-    write("config", b"ListenAddress 127.0.0.1\nHostKey /run/gateway/host\nSubsystem sftp internal-sftp\n")
+    write("config", b"ListenAddress 127.0.0.1\nHostKey /run/gateway/host\n"
+                    b"Subsystem sftp internal-sftp\n")
     os.makedirs("/run/sshd", exist_ok=True)
 
     def client(command):
-        return not subprocess.run(["sftp", "-F", "none", "-b", "-", "-i", "key", "-o", "IdentityAgent=none",
+        return not subprocess.run(["sftp", "-F", "none", "-b", "-", "-i", "key",
+                                   "-o", "IdentityAgent=none",
                                    "-o", "UserKnownHostsFile=known", alice.name + "@127.0.0.1"],
                                   input=command.encode(), check=False).returncode
 

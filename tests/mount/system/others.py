@@ -31,7 +31,8 @@ def an_account_owns_what_it_creates(make):
         above.chmod(above.stat().st_mode | 0o111)
     write(a.path(".peerfsignore"), b"*.tmp\n")
     os.chmod(a.dir, 0o777)
-    work = """set -e; mkdir -p album; echo x >>album/photo; echo y >>album/photo; chmod 600 album/photo
+    work = """set -e; mkdir -p album; echo x >>album/photo; echo y >>album/photo
+              chmod 600 album/photo
               echo x >new.tmp; echo y >>new.tmp; mv new.tmp saved; touch -d yesterday saved"""
     for _ in range(2):
         assert run_as(1001, a.dir, "sh", "-c", work) == 0
@@ -55,7 +56,8 @@ def an_account_owns_what_it_creates(make):
 
 @contextlib.contextmanager
 def container(propagation, script):
-    command = ["unshare", "-m", "--propagation", propagation, "sh", "-ec", script + "; echo up; exec cat"]
+    command = ["unshare", "-m", "--propagation", propagation,
+               "sh", "-ec", script + "; echo up; exec cat"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout.readline() == b"up\n"
         yield process.pid
