@@ -372,6 +372,8 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 			   (int)ev->kind, n->acts.journal.len, room);
 	if (grave(ev, e) && !(dying && e == ERR_IO) && !n->liar && !simnet_lies(n, ev->peer))
 		world_fail(w, "node %u: event %d: %s", n->no, (int)ev->kind, err_text(e));
+	if (e != ERR_IO && e != ERR_NOMEM)
+		part_check_all(n->node);
 	checkpointing_stepped(n, ev);
 	if (!dying)
 		conclude(n, ev, strikes(n));

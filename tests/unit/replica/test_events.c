@@ -2,6 +2,8 @@
 /* test_events.c - the event table: it is complete, reserves journal space and frees events */
 #include "pair.h"
 #include "replica/node_events.h"
+#include "replica/node_parts.h"
+#include "replica/parts/core/part.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -104,10 +106,39 @@ static void dropping_frees_what_the_event_owns(void **state)
 	node_drop_event(&(struct event){.kind = EV_TICK});
 }
 
+static unsigned occurrences(const struct part *const *list, const struct part *part)
+{
+	unsigned count = 0;
+
+	for (; *list; list++)
+		count += *list == part;
+	return count;
+}
+
+static void every_hook_of_a_part_is_reached_once(void **state)
+{
+	const struct node node = {.parts = node_parts};
+
+	(void)state;
+	for (const struct part *const *p = node_parts_tick_order; *p; p++)
+		assert_int_equal(occurrences(node_parts, *p), 1);
+	for (const struct part *const *p = node_parts; *p; p++) {
+		const struct part *part = *p;
+
+		assert_int_equal(occurrences(node_parts, part), 1);
+		assert_int_equal(occurrences(node_parts_tick_order, part),
+				 part->tick || part->full_tick);
+		assert_int_equal(!part->replay, !part->entries[0]);
+		for (size_t k = 0; k < ARRAY_LEN(part->entries) && part->entries[k]; k++)
+			assert_ptr_equal(part_of_entry(&node, part->entries[k]), part);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_kind_has_a_row),
+		cmocka_unit_test(every_hook_of_a_part_is_reached_once),
 		cmocka_unit_test(an_unknown_kind_is_refused),
 		cmocka_unit_test(reading_and_evicting_need_no_space),
 		cmocka_unit_test(some_events_write_only_if_they_can),

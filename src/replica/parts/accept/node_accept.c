@@ -6,6 +6,9 @@
  * When what is applied is no longer what is accepted the owner is told (node_wants_rebuild()), and
  * has the tree rebuilt from the accepted bundles (node_rebuild.c).  Contents, pieces, works and
  * open files stay as they are: an open file whose inode is gone goes on as one that was unlinked.
+ *
+ * I1  a tree that counts as settled is complete, and is built from the base
+ * I2  in a settled tree, an incarnation that has ended is limited
  */
 #include "replica/parts/accept/node_accept.h"
 #include "replica/oplog/log_base.h"
@@ -716,7 +719,16 @@ static enum err rebuilt(struct node *n)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	const struct node_accept *a = n->accept;
+
+	assert(a->unsettled || (!log_partial(n->log) && !log_base_is_ahead(n->log))); /* I1 */
+	assert(a->unsettled || !a->own_ended || a->own_limited); /* I2 */
+}
+
 const struct part node_accept_part = {
 	PART_STATE(accept), .fini = fini,       .entries = {J_BRAKE, J_RELEASED},
 	.replay = replay,   .rebuilt = rebuilt, .deadline = node_rebuild_due,
+	.check = check,
 };

@@ -23,6 +23,8 @@
  * the current incarnation, or sends a bundle of it that is not here, what is written and not yet in
  * a bundle goes into a new one, for it has not seen that; when both lives have sent bundles, the
  * log has forked (log_fork.c).
+ *
+ * I1  a device that has begun has an incarnation
  */
 #include "replica/parts/accept/node_start.h"
 #include "replica/content/content_database.h"
@@ -394,8 +396,14 @@ static uint64_t deadline(const struct node *n)
 	return write_state_is_started(&n->write) && node_accept_due(n) ? 0 : UINT64_MAX;
 }
 
+static void check(struct node *n)
+{
+	assert(!node_begun(n) || log_current(n->log)); /* I1 */
+}
+
 const struct part node_start_part = {
 	PART_STATE(start),
 	.end_step = node_accept_go_on,
 	.deadline = deadline,
+	.check = check,
 };

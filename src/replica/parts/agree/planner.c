@@ -14,6 +14,9 @@
  *     lacks the bundles or the base to verify it with, or all members have lost a later base
  * I2  the own report never names an older base than it has named before, unless no member has
  *     that one any more
+ * I3  the base is stored completely, because every rebuild starts from it
+ * I4  only a complete checkpoint after the base is offered for loading
+ * I5  the plan does not change while a job runs
  */
 #include "base/duration.h"
 #include "replica/checkpoint/agreement.h"
@@ -456,6 +459,20 @@ bool node_checkpoint_is_requested(const struct node *n)
 	return n->checkpoint->trigger.has_request || has_admin_in_hurry(n->checkpoint);
 }
 
+static void check(struct node *n)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint *base = node_base_get(n), *next = node_checkpoint_to_load(n);
+
+	assert(base ? base->stored == base->parts : !log_base_number(n->log)); /* I3 */
+	assert(!next || next->stored == next->parts); /* I4 */
+	assert(!next || !base || checkpoint_format_compare(&next->id, &base->id) > 0);
+	if (c->job) /* I5 */
+		assert(c->activity == (maker_config(c->job)->job == MAKER_MAKE
+					       ? CHECKPOINT_MAKING
+					       : CHECKPOINT_VERIFYING));
+}
+
 const struct part node_checkpoint_part = {
 	PART_STATE(checkpoint),
 	.waits_for = AGREE_WAITS_FOR,
@@ -470,4 +487,5 @@ const struct part node_checkpoint_part = {
 	.deadline = node_checkpoint_deadline,
 	.room = node_checkpoint_room,
 	.tick = node_checkpoint_tick,
+	.check = check,
 };

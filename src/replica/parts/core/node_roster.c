@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* node_roster.c - this device's keys, and the records that it adds to the roster */
+/*
+ * node_roster.c - this device's keys, and the records that it adds to the roster
+ *
+ * I1  the epoch is the roster's, so no change is encrypted with a key that has been replaced
+ */
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/core/core.h"
 
@@ -78,6 +82,12 @@ uint32_t node_rules_lacking(struct node *n)
 	return roster_rules_lacking(n->roster) & n->config.rules;
 }
 
+static void check(struct node *n)
+{
+	assert(n->keys->epoch == roster_epoch(n->roster)); /* I1 */
+}
+
 const struct part node_roster_part = {
 	PART_STATE(keys),
+	.check = check,
 };

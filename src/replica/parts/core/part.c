@@ -141,6 +141,8 @@ size_t part_room_all(const struct node *n)
 
 void part_check_all(struct node *n)
 {
+	if (!write_state_is_started(&n->write))
+		return;
 	for (const struct part *const *p = n->parts; *p; p++)
 		if ((*p)->check)
 			(*p)->check(n);

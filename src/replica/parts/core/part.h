@@ -47,7 +47,8 @@ struct part {
 	enum err (*tick)(struct node *n);
 	enum err (*full_tick)(struct node *n); /* in place of tick, on a full disk */
 
-	/* Assert its invariants between two steps.  It changes nothing, and walks no table. */
+	/* Assert its invariants between two steps, once started.  It must be cheap and change
+	 * nothing. */
 	void (*check)(struct node *n);
 };
 

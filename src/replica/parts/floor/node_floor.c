@@ -13,6 +13,9 @@
  *
  * I1  the journal has the floor's checkpoint, all bundles after it, and the history before it
  * I2  no entry that depends on a loaded tree comes before J_LOADED
+ * I3  the floor is the oldest adopted checkpoint, and is never after the base
+ * I4  a floor replaces only entries before its own
+ * I5  a settled tree has all bundles within the floor
  */
 #include "replica/parts/floor/node_floor.h"
 #include "base/map.h"
@@ -587,9 +590,23 @@ enum err node_floor_end_load(struct node *n)
 	return e ? e : release_decided(n);
 }
 
+static void check(struct node *n)
+{
+	const struct floor *f = &n->floor->floor;
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &f->id), *older;
+
+	assert(f->at ? c && c->is_adopted && c->stored == c->parts : !f->id.number); /* I1 */
+	assert(f->id.number <= log_base_number(n->log)); /* I3 */
+	for (size_t k = 0; c && (older = checkpoints_at(n->checkpoints, k)) && older != c; k++)
+		assert(!older->is_adopted);
+	assert(f->history_from <= f->at && f->lives_from <= f->at &&
+	       f->brakes_from <= f->at); /* I4 */
+	assert(n->floor->compacted <= f->at);
+	if (c && n->floor->phase == PHASE_SETTLED && !log_stray(n->log)) /* I5 */
+		assert(vector_covers(log_applied(n->log), c->head.cut));
+}
+
 const struct part node_floor_part = {
-	PART_STATE(floor),
-	.fini = fini,
-	.load = node_floor_load,
-	.rebuilt = node_floor_rebuilt,
+	PART_STATE(floor), .fini = fini, .load = node_floor_load, .rebuilt = node_floor_rebuilt,
+	.check = check,
 };

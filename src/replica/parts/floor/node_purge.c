@@ -14,6 +14,8 @@
  *
  * I1  No history is exported between the adoption of a purge and the writing of its row.
  * I2  A request ends only when the base has its list, because a proposal may never be adopted.
+ * I3  A purge is under way exactly while the last one is not erased.  Only then is there a list.
+ * I4  The row has the saved state, and any difference from that is due to be written.
  */
 #include "replica/parts/floor/node_purge.h"
 #include "replica/checkpoint/checkpoints.h"
@@ -459,8 +461,23 @@ void node_purge_cancel_request(struct node_purge *p)
 	p->is_request_changed = true;
 }
 
+static void check(struct node *n)
+{
+	const struct node_purge *p = n->purge;
+	struct purge_state row = {0};
+	struct bytes value;
+
+	assert(p->erased <= p->seen && (p->phase == PURGE_IDLE) == (p->erased == p->seen)); /* I3 */
+	assert(p->phase != PURGE_IDLE || (!p->list.len && !p->has_missed));
+	if (!get_row(n, ROW_ADOPTED, &value) && !purge_list_get_state(value, &row)) /* I4 */
+		assert(row.seen == p->saved_seen && row.erased == p->saved_erased);
+	assert(p->is_state_changed || (p->seen == p->saved_seen && p->erased == p->saved_erased &&
+				       p->has_missed == p->saved_missed));
+	assert(!p->is_deleted_changed || p->is_request_changed);
+}
+
 const struct part node_purge_part = {
 	PART_STATE(purge),         .needs_io = true,        .fini = node_purge_fini,
 	.load = node_purge_load,   .entries = {J_PURGE},    .replay = node_purge_replay,
-	.needs = node_purge_needs, .room = node_purge_room,
+	.needs = node_purge_needs, .room = node_purge_room, .check = check,
 };

@@ -13,6 +13,8 @@
  *
  * A repository that stays queued beyond one step is recorded, so that a crash does not lose it.
  * Rows: STATE_GIT inode -> (empty), as J_GIT says
+ *
+ * I1  versions are requested and held only for queued repositories
  */
 #include "replica/parts/fs/node_git.h"
 #include "base/room.h"
@@ -490,6 +492,12 @@ static enum err rebuilt(struct node *n)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	for (uint32_t k = 0; k < n->git->files_count; k++)
+		assert(find_repo(n->git, n->git->files[k].repo)); /* I1 */
+}
+
 const struct part node_git_part = {
 	PART_STATE(git),
 	.waits_for = DOUBT_STARTING | DOUBT_UNSETTLED | DOUBT_DRAFTS_UNCUT,
@@ -500,4 +508,5 @@ const struct part node_git_part = {
 	.replay = node_git_replay,
 	.rebuilt = rebuilt,
 	.deadline = node_git_deadline,
+	.check = check,
 };

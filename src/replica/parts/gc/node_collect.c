@@ -14,6 +14,11 @@
  * only take over blocks from versions that the job retains, so a busy folder cannot keep it
  * fetching.  A node is lost when its block is not here, and every other member has answered that it
  * does not have it.  A member may get it later, so each job asks again while versions stay for it.
+ *
+ * I1  a job runs only on a trusted tree, and under the roster that it began with
+ * I2  a job takes only applied bundles for stable
+ * I3  every ticket has been served, is being served, or waits
+ * I4  a listing frees nothing
  */
 #include "replica/parts/gc/node_collect.h"
 #include "base/duration.h"
@@ -1015,6 +1020,24 @@ static enum err rebuilt(struct node *n)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	const struct node_collect *c = n->collect;
+	const struct job *job = &c->job;
+	struct hash roster;
+
+	assert(c->tickets == c->served + c->has_request + (job->kind == JOB_REQUEST)); /* I3 */
+	assert(job->config.kv || !job->round);
+	if (!job->config.kv)
+		return;
+	roster_digest(n->roster, &roster);
+	assert(!node_trust_waits(n, &node_collect_part)); /* I1 */
+	assert(memcmp(&roster, &job->roster, sizeof(roster)) == 0);
+	assert(vector_covers(job->config.horizon, job->config.lifetime.stable)); /* I2 */
+	if (job->kind == JOB_LISTING && job->round) /* I4 */
+		assert(job->config.dry_run && !collect_result(job->round)->freed_blocks);
+}
+
 const struct part node_collect_part = {
 	PART_STATE(collect),
 	.waits_for = DOUBT_UNSETTLED | DOUBT_OWN_HIDDEN,
@@ -1025,4 +1048,5 @@ const struct part node_collect_part = {
 	.deadline = node_collect_deadline,
 	.tick = node_collect_tick,
 	.full_tick = node_collect_tick,
+	.check = check,
 };

@@ -14,6 +14,7 @@
  *
  * I1  A request waits until this device holds the helper's bundles and has its membership records.
  *     After loading a checkpoint, it also waits for the history.
+ * I2  The stored blocks are added only after all queued manifest nodes have been dealt with.
  */
 #include "replica/parts/gc/node_lists.h"
 #include "base/map.h"
@@ -540,6 +541,15 @@ static enum err end_step(struct node *n, const struct event *ev)
 	return e ? e : mirror_pump(&n->mirror, &n->step, node_lists_holds_pages(n));
 }
 
+static void check(struct node *n)
+{
+	const struct node_lists *l = n->lists;
+
+	assert(!l->has_ready || (l->count && !history_gap_is_open(n->kv))); /* I1 */
+	assert(l->read <= l->requested && l->requested <= l->nodes_count); /* I2 */
+	assert(l->phase != ADDING_STORED || l->read == l->nodes_count);
+}
+
 const struct part node_lists_part = {
 	PART_STATE(lists),
 	.waits_for = DOUBT_UNSETTLED | DOUBT_HISTORY_MISSING,
@@ -550,4 +560,5 @@ const struct part node_lists_part = {
 	.deadline = node_lists_deadline,
 	.tick = node_lists_tick,
 	.full_tick = node_lists_tick,
+	.check = check,
 };

@@ -11,6 +11,8 @@
  * Discard records are written only while every member supports them, but a device that does not may
  * be admitted at the same time.  It would keep the disputed files (tree/discards.c).  While there
  * is such a member, those files are not collected, and writers remove them again.
+ *
+ * I1  while the acknowledgement is held back, another look is scheduled
  */
 #include "replica/parts/gc/node_tidy.h"
 #include "replica/parts/accept/node_accept.h"
@@ -361,6 +363,11 @@ static void begin_step(struct node *n, const struct event *ev)
 		ev->kind == EV_SEALED && !content_work_shown(n->content, ev->sealed.work);
 }
 
+static void check(struct node *n)
+{
+	assert(!n->tidy->withheld || n->tidy->due != UINT64_MAX); /* I1 */
+}
+
 const struct part node_tidy_part = {
 	PART_STATE(tidy),
 	.waits_for = DOUBT_STARTING | DOUBT_UNSETTLED,
@@ -371,4 +378,5 @@ const struct part node_tidy_part = {
 	.note_step = node_tidy_note,
 	.deadline = node_tidy_deadline,
 	.tick = node_tidy_tick,
+	.check = check,
 };

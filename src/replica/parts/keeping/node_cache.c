@@ -9,6 +9,8 @@
  *those would fetch the same blocks again and again.
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ *
+ * I1  a helper evicts only within a round
  */
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/content/reads.h"
@@ -496,8 +498,14 @@ static void note_step(struct node *n, const struct event *ev)
 	node_cache_end_step(n);
 }
 
+static void check(struct node *n)
+{
+	assert(!n->cache->helper.goal || n->cache->round == ROUND_EVICTS); /* I1 */
+}
+
 const struct part node_cache_part = {
 	PART_STATE(cache),      .waits_for = DOUBT_UNSETTLED, .init = node_cache_init,
 	.fini = fini,           .start = node_cache_load,     .begin_step = node_cache_begin_step,
 	.note_step = note_step, .end_step = node_cache_save,  .deadline = node_cache_deadline,
+	.check = check,
 };

@@ -4,6 +4,8 @@
  *
  * On a helper, this file passes events to retention/helper_keeper.c.  On a writer or admin, it runs
  * one check (retention/helper_check.c) for each connected helper that is a keeper.
+ *
+ * I1  each check has a session of its own, with a helper that is still connected
  */
 #include "replica/parts/keeping/node_helpers.h"
 #include "replica/parts/accept/node_trust.h"
@@ -197,6 +199,16 @@ bool node_helpers_has_promise(const struct node *n)
 	       vector_covers(through, log_applied(n->log));
 }
 
+static void check_sessions(struct node *n)
+{
+	for (uint32_t k = 0; k < n->helpers->count; k++) { /* I1 */
+		const uint64_t session = helper_check_session(n->helpers->checks[k]);
+
+		assert(spread_find(n->spread, session));
+		assert(check_of(n->helpers, session) == n->helpers->checks[k]);
+	}
+}
+
 const struct part node_helpers_part = {
 	PART_STATE(helpers),
 	.waits_for = DOUBT_UNSETTLED,
@@ -206,4 +218,5 @@ const struct part node_helpers_part = {
 	.deadline = node_helpers_deadline,
 	.tick = node_helpers_tick,
 	.full_tick = node_helpers_tick,
+	.check = check_sessions,
 };

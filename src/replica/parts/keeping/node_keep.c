@@ -14,6 +14,7 @@
  * I1  a file goes only if enough other keepers have promised that they have it as it is here;
  *     unless the user asks for it, they must be reachable
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
+ * I3  the counts of pins and of damaged blocks are 0 only if there are no such rows
  */
 #include "replica/parts/keeping/node_keep.h"
 #include "replica/content/ahead.h"
@@ -1100,11 +1101,28 @@ static void begin_step(struct node *n, const struct event *ev)
 	n->keep->is_local_step = ev->kind <= EV_SEALED;
 }
 
+static void check(struct node *n)
+{
+	static const uint8_t pins[] = {TABLE_STATE, STATE_PIN};
+	static const uint8_t damaged[] = {TABLE_STATE, STATE_DAMAGED};
+	struct bytes key, value;
+
+	assert(n->keep->pins || kv_next_in(n->kv, BYTES_OF(pins), 2, false, &key, &value)); /* I3 */
+	assert(n->keep->damaged || kv_next_in(n->kv, BYTES_OF(damaged), 2, false, &key, &value));
+}
+
 const struct part node_keep_part = {
-	PART_STATE(keep),           .waits_for = DOUBT_UNSETTLED,
-	.init = node_keep_build,    .fini = node_keep_fini,
-	.entries = {J_PIN, J_USED}, .replay = replay,
-	.start = node_keep_begin,   .rebuilt = node_keep_begin,
-	.begin_step = begin_step,   .deadline = node_keep_deadline,
-	.tick = node_keep_tick,     .full_tick = node_cache_tick,
+	PART_STATE(keep),
+	.waits_for = DOUBT_UNSETTLED,
+	.init = node_keep_build,
+	.fini = node_keep_fini,
+	.entries = {J_PIN, J_USED},
+	.replay = replay,
+	.start = node_keep_begin,
+	.rebuilt = node_keep_begin,
+	.begin_step = begin_step,
+	.deadline = node_keep_deadline,
+	.tick = node_keep_tick,
+	.full_tick = node_cache_tick,
+	.check = check,
 };

@@ -35,6 +35,8 @@
  *     because the edit refers to that version's blocks, and its row may not have come
  * I5  the gap stays open when this device is removed, because it may be invited again without
  *     having to load another checkpoint
+ * I6  the row, which the collector reads, has the same gap as this module
+ * I7  a device that searches for more history serves its own, so that no two wait for each other
  */
 #include "replica/parts/load/node_backfill.h"
 #include "base/duration.h"
@@ -737,6 +739,18 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 	ret->source = b->source;
 }
 
+static void check(struct node *n)
+{
+	const struct node_backfill *b = n->backfill;
+	struct history_gap row;
+
+	assert(!b->waiting_usec || (b->gap.is_open && is_usable(n))); /* I1 */
+	if (!history_gap_get(n->kv, &row)) /* I6 */
+		assert(row.is_open == b->gap.is_open && row.has_own == b->gap.has_own &&
+		       row.start_ms == b->gap.start_ms);
+	assert(!b->is_searching || can_serve(&b->gap)); /* I7 */
+}
+
 const struct part node_backfill_part = {
 	PART_STATE(backfill),
 	.waits_for = DOUBT_STARTING | DOUBT_UNSETTLED | DOUBT_BEHIND | DOUBT_HISTORY_DROPPED,
@@ -751,4 +765,5 @@ const struct part node_backfill_part = {
 	.deadline = node_backfill_deadline,
 	.room = node_backfill_room,
 	.tick = node_backfill_tick,
+	.check = check,
 };

@@ -8,6 +8,9 @@
  *
  * A truncation therefore loses nothing, whenever it happens.  It waits for the retention time only
  * because most of the history has expired by then.
+ *
+ * I1  the tree is unsettled from the start of a load until it has been replaced
+ * I2  a truncation is held back only for a request
  */
 #include "replica/parts/load/node_floor_raise.h"
 #include "base/duration.h"
@@ -542,6 +545,12 @@ static bool node_floor_raise_needs(struct node *n, const struct compact_entry *e
 	return !floor_replaces(node_floor_get(n), entry->kind, entry->body, entry->at);
 }
 
+static void check(struct node *n)
+{
+	assert(node_floor_history(n) == FLOOR_HISTORY_IN_BASE || !node_settled(n)); /* I1 */
+	assert(!n->floor_raise->hold_usec || n->floor_raise->has_request); /* I2 */
+}
+
 const struct part node_floor_raise_part = {
 	PART_STATE(floor_raise),
 	.waits_for = DOUBT_UNSETTLED | DOUBT_OWN_HIDDEN | DOUBT_LOG_PARTIAL | DOUBT_BEHIND |
@@ -556,4 +565,5 @@ const struct part node_floor_raise_part = {
 	.deadline = node_floor_raise_deadline,
 	.room = node_floor_raise_room,
 	.tick = node_floor_raise_tick,
+	.check = check,
 };

@@ -25,6 +25,7 @@
  *
  * I1  A purge is reported as erased only after the owner has erased the files, which it begins
  *     after the last row and block have gone.
+ * I2  Rows and blocks are erased only while no bundle or rebuild can bring them back.
  */
 #include "replica/parts/load/node_purge_run.h"
 #include "replica/db/generations.h"
@@ -483,6 +484,16 @@ uint64_t node_purge_run_deadline(const struct node *n)
 	return n->purge_run->due_usec;
 }
 
+static void check(struct node *n)
+{
+	const struct purge_progress p = node_purge_progress(n);
+
+	assert(!n->purge_run->ticket || !node_purge_files_due(n)); /* I1 */
+	assert(node_purge_erased(n) <= p.erased);
+	assert(p.phase <= PURGE_TRUNCATING || node_floor_number(n) >= p.seen); /* I2 */
+	assert(!must_truncate_again(n));
+}
+
 const struct part node_purge_run_part = {
 	PART_STATE(purge_run),
 	.waits_for = DOUBT_UNSETTLED | DOUBT_BEHIND | DOUBT_FLOOR_MOVING,
@@ -493,4 +504,5 @@ const struct part node_purge_run_part = {
 	.end_step = node_purge_run_end_step,
 	.deadline = node_purge_run_deadline,
 	.tick = node_purge_run_tick,
+	.check = check,
 };

@@ -18,6 +18,7 @@
  *
  * I1  from the start of a search until the tree is replaced, no version is written
  * I2  the entries of a search count only if a load follows it, so they are never out of date
+ * I3  the list has the entries from the second pass on, and that pass never overtakes the first
  */
 #include "replica/parts/load/node_rescue.h"
 #include "base/duration.h"
@@ -65,6 +66,7 @@ struct node_rescue {
 	uint64_t retry_usec; /* no search begins before */
 	struct unseen *search;
 	struct checkpoint_id searched;
+	uint64_t unpublished; /* records, when the search began */
 	uint64_t next; /* the number of the next entry that the search finds */
 	bool needs_write_access; /* the first pass has met a lost entry without it */
 	uint64_t copies; /* written since the log last told of them */
@@ -293,6 +295,7 @@ static enum err begin_search(struct node *n, const struct checkpoint *c)
 	outbox_clock(n->outbox, &op, &config.clock);
 	set_phase(n, SEARCHING);
 	r->searched = c->id;
+	r->unpublished = outbox_count(n->outbox);
 	r->next = r->state.end;
 	r->search = unseen_new(&config);
 	if (r->search)
@@ -772,6 +775,27 @@ void node_rescue_status(const struct node *n, struct rescue_status *ret)
 				      .needs_write_access = r->needs_write_access};
 }
 
+static void check(struct node *n)
+{
+	const struct node_rescue *r = n->rescue;
+	const struct state *s = &r->state;
+	struct rescue_entry entry;
+	auto_wr buffer = {0};
+	uint64_t first = 0;
+
+	assert(r->phase == IDLE ? !n->write.is_frozen : !node_may_write(n)); /* I1 */
+	assert((r->phase == SEARCHING) == (r->search != NULL));
+	assert(!r->search || (outbox_count(n->outbox) <= r->unpublished && node_settled(n)));
+	assert((r->phase == PREPARED) == (s->checkpoint.number != 0)); /* I2 */
+	assert(r->phase == PREPARED ? s->end <= s->new_end : s->end == s->new_end);
+	assert(s->checked <= s->written && s->written <= s->end); /* I3 */
+	if (s->checked == s->new_end)
+		return;
+	const enum err e = rescue_list_next(n->kv, &first, &buffer, &entry);
+
+	assert(e ? e != ERR_NOENT : first == s->checked);
+}
+
 const struct part node_rescue_part = {
 	PART_STATE(rescue),
 	.waits_for = DOUBT_STARTING | DOUBT_UNSETTLED | DOUBT_DRAFTS_UNCUT | DOUBT_LOADING,
@@ -786,4 +810,5 @@ const struct part node_rescue_part = {
 	.deadline = node_rescue_deadline,
 	.room = node_rescue_room,
 	.tick = node_rescue_tick,
+	.check = check,
 };

@@ -344,9 +344,16 @@ enum err node_cards_on_message(struct node *n, struct event *ev)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) /* I1 */
+		assert(send_due(spread_at(n->spread, k)) <= n->now + NODE_CARDS_INTERVAL_USEC);
+}
+
 const struct part node_cards_part = {
 	PART_STATE(cards),
 	.end_step = node_cards_end_step,
 	.deadline = node_cards_deadline,
 	.tick = node_cards_tick,
+	.check = check,
 };

@@ -4,6 +4,8 @@
  *
  * Only a member's session may say anything but "let me in"; what a
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
+ *
+ * I1  a former member has no session in which it is treated as a member
  */
 #include "replica/parts/peers/node_net.h"
 #include "replica/content/reads.h"
@@ -796,6 +798,15 @@ static enum err tick(struct node *n)
 	return e || !n->net->keys_due ? e : node_net_give_keys(n);
 }
 
+static void check(struct node *n)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		assert(p->joining || p->we_join || !is_former_member(n, &p->device)); /* I1 */
+	}
+}
+
 const struct part node_net_part = {
 	PART_STATE(net),
 	.init = init,
@@ -806,6 +817,7 @@ const struct part node_net_part = {
 	.room = tick_room,
 	.tick = tick,
 	.full_tick = tick,
+	.check = check,
 };
 
 const struct part node_net_roster_part = {

@@ -19,6 +19,7 @@
  *     because of another entry that a filter may drop
  * I2  tombstones stay while a private replica is filtered: a record after the horizon must find
  *     the directories that it names
+ * I3  fingerprints exist only before the start, so a rebuild never matches them in the live tree
  */
 #include "replica/parts/replay/node_compact.h"
 #include "base/map.h"
@@ -798,6 +799,11 @@ static void begin_step(struct node *n, const struct event *ev)
 		node_compact_replay_end(n);
 }
 
+static void check(struct node *n)
+{
+	assert(!n->compact->fingerprints); /* I3 */
+}
+
 const struct part node_compact_part = {
 	PART_STATE(compact),
 	.waits_for = DOUBT_UNSETTLED | DOUBT_OWN_HIDDEN | DOUBT_LOAD_UNSAVED,
@@ -805,4 +811,5 @@ const struct part node_compact_part = {
 	.entries = {J_DRAFT, J_KNOWN},
 	.replay = node_compact_replay,
 	.begin_step = begin_step,
+	.check = check,
 };

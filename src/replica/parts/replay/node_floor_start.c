@@ -8,6 +8,8 @@
  * Up to the floor's entry, the replay skips what the floor replaces.  An own record does not tell
  * whether the checkpoint has it, so it is held back until its bundle comes, and is then applied or
  * skipped with that.  The records that are in no bundle yet are applied at the floor's entry.
+ *
+ * I1  no own record is still held back when the replica starts
  */
 #include "replica/parts/replay/node_floor_start.h"
 #include "base/map.h"
@@ -349,7 +351,13 @@ static void fini(struct node *n)
 	map_free(n->floor_start->unpublished);
 }
 
+static void check(struct node *n)
+{
+	assert(!n->floor_start->unpublished); /* I1 */
+}
+
 const struct part node_floor_start_part = {
 	PART_STATE(floor_start),
 	.fini = fini,
+	.check = check,
 };

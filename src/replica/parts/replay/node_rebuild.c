@@ -415,7 +415,20 @@ enum err node_rebuild_end(struct node *n, struct actions *a)
 	return e;
 }
 
+static void check_state(struct node *n)
+{
+	const struct node_rebuild *r = n->rebuild;
+
+	if (!r || r->phase == SWAPPED)
+		return;
+	assert(r->was_settled || (!node_settled(n) && !outbox_busy(n->outbox))); /* I1 */
+	assert(!r->shadow ||
+	       (log_rebuilding(r->shadow->log) && !r->shadow->changes.count)); /* I2 */
+	assert(!log_rebuilding(n->log) && !r->ignored.journal.len);
+}
+
 const struct part node_rebuild_part = {
 	.fini = node_rebuild_close,
 	.note_step = node_rebuild_end_step,
+	.check = check_state,
 };
