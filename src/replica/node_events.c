@@ -278,16 +278,16 @@ static void drop_vector(struct event *ev)
 
 static const struct event_type types[] = {
 	/* operations on the tree */
-	[EV_MAKE] = {node_local_on_make, .room = ROOM_WRITE},
-	[EV_UNLINK] = {node_local_on_unlink, .room = ROOM_STEP},
-	[EV_RMDIR] = {node_local_on_rmdir, .room = ROOM_STEP},
-	[EV_RENAME] = {node_local_on_rename, .room = ROOM_STEP},
-	[EV_LINK] = {node_local_on_link, .room = ROOM_WRITE},
-	[EV_SETATTR] = {node_local_on_setattr, .room = ROOM_STEP},
-	[EV_XATTR] = {node_local_on_xattr, .room = ROOM_WRITE, .extra_room = xattr_room},
-	[EV_SETTLE] = {node_local_on_settle, .room = ROOM_WRITE},
-	[EV_RESTORE] = {node_local_on_restore, .room = ROOM_WRITE},
-	[EV_REDO] = {node_local_on_redo, .room = ROOM_WRITE},
+	[EV_MAKE] = {node_local_on_tree, .room = ROOM_WRITE},
+	[EV_UNLINK] = {node_local_on_tree, .room = ROOM_STEP},
+	[EV_RMDIR] = {node_local_on_tree, .room = ROOM_STEP},
+	[EV_RENAME] = {node_local_on_tree, .room = ROOM_STEP},
+	[EV_LINK] = {node_local_on_tree, .room = ROOM_WRITE},
+	[EV_SETATTR] = {node_local_on_tree, .room = ROOM_STEP},
+	[EV_XATTR] = {node_local_on_tree, .room = ROOM_WRITE, .extra_room = xattr_room},
+	[EV_SETTLE] = {node_local_on_tree, .room = ROOM_WRITE},
+	[EV_RESTORE] = {node_local_on_tree, .room = ROOM_WRITE},
+	[EV_REDO] = {node_local_on_tree, .room = ROOM_WRITE},
 	/* operations on contents */
 	[EV_OPEN] = {node_local_on_open, .room = ROOM_STEP},
 	[EV_USE] = {node_keep_on_use, .room = ROOM_STEP},

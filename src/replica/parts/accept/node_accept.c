@@ -21,7 +21,7 @@
 
 void node_accept_head(struct node *n, struct hash *ret)
 {
-	if (roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER)
+	if (core_own_role(n) >= ROLE_WRITER)
 		roster_head(n->roster, ret);
 	else
 		roster_head_writing(n->roster, ret);
@@ -179,7 +179,7 @@ static void note_destroying(struct node *n, const struct bundle *b)
  * holds only what would stall it, and its user can let that go on here. */
 static bool may_decide(const struct node *n)
 {
-	return roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	return core_own_role(n) >= ROLE_WRITER;
 }
 
 /* What a member admitted here found when it came, or somebody accepted, is not held again; and of

@@ -6,8 +6,6 @@
 #include "replica/oplog/log.h"
 #include "replica/parts/core/part.h"
 
-struct tree_state;
-
 void node_accept_head(struct node *n, struct hash *ret); /* that bundles name now */
 void node_accept_rules(struct tree_state *tree);
 /* Raise *vec (replaced; NULL on error) to all that is held of d; ERR_NODATA: nothing is set aside.

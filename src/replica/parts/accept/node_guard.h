@@ -25,8 +25,6 @@
 #include "replica/parts/core/part.h"
 #include "replica/tree/undo/revert.h"
 
-struct tree_state;
-
 /* What is known about another member and the changes of this device. */
 struct node_guard_peer {
 	bool holds; /* it has received changes and does not apply them */

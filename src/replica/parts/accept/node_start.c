@@ -195,7 +195,7 @@ bool node_may_write(struct node *n)
 {
 	return node_roster_has_keys(n) && (!node_accept_is_limited(n) || may_leave_fork(n)) &&
 	       !n->write.is_frozen && !write_state_is_full(&n->write) && !n->config.is_read_only &&
-	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	       core_own_role(n) >= ROLE_WRITER;
 }
 
 /* The checkpoint may have another end of this device's log than the journal had. */
@@ -343,7 +343,7 @@ static bool under_way(const struct node *n)
 static bool limited_due(const struct node *n)
 {
 	return node_accept_is_limited(n) && !write_state_is_pending(&n->write) && node_settled(n) &&
-	       !under_way(n) && roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	       !under_way(n) && core_own_role(n) >= ROLE_WRITER;
 }
 
 /* a tick is wanted, for node_accept_go_on() */

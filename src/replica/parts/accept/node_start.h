@@ -5,8 +5,6 @@
 
 #include "replica/parts/core/part.h"
 
-struct tree_state;
-
 enum err node_replay_inc(struct tree_state *tree, struct bytes body) MUST_USE; /* J_INC */
 enum err node_replay_life(struct tree_state *tree, struct bytes body) MUST_USE; /* J_LIFE */
 enum err node_begin_write(struct node *n) MUST_USE; /* before something is written */

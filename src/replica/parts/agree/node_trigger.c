@@ -21,12 +21,10 @@ void node_trigger_cancel(struct node_trigger *t)
 
 static void want(struct node_trigger *t, struct node *n)
 {
-	uint64_t op;
-
 	node_publish_hurry(n);
 	t->wants = true;
 	t->has_waited = false;
-	outbox_clock(n->outbox, &op, &t->wanted_t);
+	t->wanted_t = core_timestamp(n);
 	vector_unref(t->wanted);
 	t->wanted = NULL;
 }

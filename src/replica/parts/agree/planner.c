@@ -141,7 +141,7 @@ static bool is_needed(const struct node *n)
  * give up its base, so it records the need even if such a device has been admitted meanwhile. */
 static enum err state_need(struct node *n)
 {
-	if (is_needed(n) || node_role(n, &n->config.device.pub) < ROLE_WRITER ||
+	if (is_needed(n) || core_own_role(n) < ROLE_WRITER ||
 	    (!agreement_is_enabled(&n->checkpoint->agreement) && !node_floor_number(n)))
 		return ERR_OK;
 	const enum err e = node_roster_say(
@@ -272,7 +272,7 @@ static enum err plan(struct node *n)
 static bool is_running(const struct node *n)
 {
 	return (n->config.rules & RULE_CHECKPOINTS) && write_state_is_started(&n->write) &&
-	       roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+	       core_own_role(n) != ROLE_NONE;
 }
 
 static enum err clear_spare(struct node *n)

@@ -21,7 +21,7 @@ enum err node_checkpoint_request(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
 
-	if (node_role(n, &n->config.device.pub) != ROLE_ADMIN)
+	if (core_own_role(n) != ROLE_ADMIN)
 		return ERR_REFUSED;
 	if (!n->config.io.read || !agreement_is_enabled(&c->agreement))
 		return ERR_VERSION;
@@ -179,7 +179,7 @@ enum err proposer_plan(struct node *n, const struct agreement_choice *choice)
 	struct node_checkpoint *c = n->checkpoint;
 	const struct checkpoint_report own = *reports_own(c->reports);
 	const struct checkpoint_id id = agreement_proposed(&c->agreement, choice);
-	const bool is_admin = node_role(n, &n->config.device.pub) == ROLE_ADMIN;
+	const bool is_admin = core_own_role(n) == ROLE_ADMIN;
 	const bool proposes = own.verdict == VERDICT_PROPOSED;
 
 	if (proposes && !is_admin)

@@ -1,11 +1,38 @@
 // SPDX-License-Identifier: MIT
-/* core.c - the running step, and the queries of node.h that need no part */
+/* core.c - the running step, and the queries that need no part */
 #include "replica/parts/core/core.h"
 #include "replica/content/content_database.h"
 
 void core_begin_step(struct node *n, struct actions *acts, bool replaying)
 {
 	n->step = (struct step){.kv = n->kv, .rng = &n->rng, .acts = acts, .replaying = replaying};
+}
+
+enum role core_own_role(const struct node *n)
+{
+	return roster_role(n->roster, &n->config.device.pub);
+}
+
+bool core_is_other_member(const struct node *n, const struct roster_member *m)
+{
+	return m->role != ROLE_NONE && !m->sheet &&
+	       !device_equal(&m->device, &n->config.device.pub);
+}
+
+bool core_is_alone(const struct node *n)
+{
+	for (uint32_t k = 0; k < roster_count(n->roster); k++)
+		if (core_is_other_member(n, roster_at(n->roster, k)))
+			return false;
+	return true;
+}
+
+uint64_t core_timestamp(const struct node *n)
+{
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	return t;
 }
 
 enum role node_role(struct node *n, const struct device_id *d)

@@ -122,4 +122,10 @@ static inline uint64_t node_inodes_max(const struct node *n)
 /* Begin a step, or other work that has actions.  It has no time and no journal offset yet. */
 void core_begin_step(struct node *n, struct actions *acts, bool replaying);
 
+enum role core_own_role(const struct node *n);
+/* Return true for a present member that is neither this device nor a recovery key. */
+bool core_is_other_member(const struct node *n, const struct roster_member *m);
+bool core_is_alone(const struct node *n); /* there is no such member */
+uint64_t core_timestamp(const struct node *n); /* the latest that was given or seen */
+
 #endif

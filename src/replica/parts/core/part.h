@@ -11,6 +11,7 @@
 #include "replica/step/step.h"
 
 struct node;
+struct tree_state;
 
 struct compact_entry {
 	enum journal_kind kind;

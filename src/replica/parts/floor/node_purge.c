@@ -328,10 +328,7 @@ enum err node_purge_plan(struct node *n, struct purge_plan *plan)
 
 uint64_t node_purge_now(const struct node *n)
 {
-	uint64_t op, t;
-
-	outbox_clock(n->outbox, &op, &t);
-	return t;
+	return core_timestamp(n);
 }
 
 /* ---- adoption ---- */

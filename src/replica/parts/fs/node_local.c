@@ -109,6 +109,12 @@ static enum err emit_restore(struct node *n, const struct emitter *em, struct ev
 			     &ev->restore.inode);
 }
 
+static enum err emit_redo(struct node *n, const struct emitter *em, struct event *ev)
+{
+	(void)n;
+	return em->emit(em->arg, ev->record);
+}
+
 static enum err emit_settle(struct node *n, const struct emitter *em, struct event *ev)
 {
 	return local_settle(n->view, em, &ev->settle);
@@ -186,9 +192,15 @@ static enum err before_loss(struct node *n, const struct event *ev)
 	return content_beside(n->content, &n->step, s.id, &at);
 }
 
-/* Run an operation on the tree.  The records that emit() writes form one group. */
-static enum err change_tree(struct node *n, struct event *ev,
-			    enum err (*emit)(struct node *, const struct emitter *, struct event *))
+static enum err (*const emitters[])(struct node *, const struct emitter *, struct event *) = {
+	[EV_MAKE] = emit_make,     [EV_UNLINK] = emit_unlink, [EV_RMDIR] = emit_rmdir,
+	[EV_RENAME] = emit_rename, [EV_LINK] = emit_link,     [EV_SETATTR] = emit_setattr,
+	[EV_XATTR] = emit_xattr,   [EV_SETTLE] = emit_settle, [EV_RESTORE] = emit_restore,
+	[EV_REDO] = emit_redo,
+};
+
+/* Run an operation on the tree.  The records that its emitter writes form one group. */
+enum err node_local_on_tree(struct node *n, struct event *ev)
 {
 	bool done = false;
 	/* A reader needs sidecars, too, but must not move them to another database. */
@@ -221,7 +233,7 @@ static enum err change_tree(struct node *n, struct event *ev,
 	e = ev->kind == EV_RENAME || ev->kind == EV_UNLINK ? node_absent_preserve(n, &em, ev)
 							   : ERR_OK;
 	if (!e)
-		e = emit(n, &em, ev);
+		e = emitters[ev->kind](n, &em, ev);
 	enum err e2 = outbox_end(n->outbox);
 	e = e ? e : e2;
 	if (!e && new_file)
@@ -229,51 +241,6 @@ static enum err change_tree(struct node *n, struct event *ev,
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);
 	return e ? e : node_keep_tree_changed(n, ev);
-}
-
-enum err node_local_on_make(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_make);
-}
-
-enum err node_local_on_unlink(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_unlink);
-}
-
-enum err node_local_on_rmdir(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_rmdir);
-}
-
-enum err node_local_on_rename(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_rename);
-}
-
-enum err node_local_on_link(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_link);
-}
-
-enum err node_local_on_setattr(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_setattr);
-}
-
-enum err node_local_on_xattr(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_xattr);
-}
-
-enum err node_local_on_settle(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_settle);
-}
-
-enum err node_local_on_restore(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_restore);
 }
 
 /* Of a version that is named, past ones too. */
@@ -380,17 +347,6 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 					   .changes_count = n->tree->changes.count};
 
 	return content_database_finish(n->databases, &n->step, &step);
-}
-
-static enum err emit_redo(struct node *n, const struct emitter *em, struct event *ev)
-{
-	(void)n;
-	return em->emit(em->arg, ev->record);
-}
-
-enum err node_local_on_redo(struct node *n, struct event *ev)
-{
-	return change_tree(n, ev, emit_redo);
 }
 
 /* ---- hooks ---- */

@@ -5,15 +5,7 @@
 
 #include "replica/parts/core/part.h"
 
-enum err node_local_on_make(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_unlink(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_rmdir(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_rename(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_link(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_setattr(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_xattr(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_settle(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_on_restore(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_tree(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_open(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_write(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_truncate(struct node *n, struct event *ev) MUST_USE;
@@ -22,7 +14,6 @@ enum err node_local_on_copy(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_release(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_sidecar(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_finish(struct node *n, const struct event *ev) MUST_USE;
-enum err node_local_on_redo(struct node *n, struct event *ev) MUST_USE;
 
 extern const struct part node_local_part;
 

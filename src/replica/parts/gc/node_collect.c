@@ -132,24 +132,9 @@ static void node_collect_fini(struct node *n)
 
 /* ---- members ---- */
 
-static bool is_other_member(const struct node *n, const struct roster_member *member)
-{
-	return member->role != ROLE_NONE && !member->sheet &&
-	       !device_equal(&member->device, &n->config.device.pub);
-}
-
-static bool is_alone(const struct node *n)
-{
-	for (uint32_t k = 0; k < roster_count(n->roster); k++)
-		if (is_other_member(n, roster_at(n->roster, k)))
-			return false;
-	return !stable_awaits_former_members(n->stable);
-}
-
 static bool can_read_tree(const struct node *n)
 {
-	return roster_role(n->roster, &n->config.device.pub) != ROLE_HELPER &&
-	       node_roster_has_keys(n);
+	return core_own_role(n) != ROLE_HELPER && node_roster_has_keys(n);
 }
 
 /* Return false while the tree lacks changes that it may show again. */
@@ -180,7 +165,7 @@ static bool is_lost(const struct node *n, const struct hash *name)
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *member = roster_at(n->roster, k);
 
-		if (is_other_member(n, member) && !has_refused(refusals, &member->device))
+		if (core_is_other_member(n, member) && !has_refused(refusals, &member->device))
 			return false;
 	}
 	return true;
@@ -532,7 +517,8 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 				    .now_ms = now_ms,
 				    .cutoff_ms = cutoff_of(now_ms, age_ms),
 				    .wall_cutoff_ms = cutoff_of(n->step.wall_ms, age_ms),
-				    .alone = is_alone(n),
+				    .alone = core_is_alone(n) &&
+					     !stable_awaits_former_members(n->stable),
 				    .is_thinned = n->config.keep_ms ? is_thinned : NULL,
 				    .arg = n,
 				    .patient = !request->trust_clock && !request->reclaim_bytes};
@@ -1001,7 +987,7 @@ uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_bl
 	for (uint32_t k = 0; k < roster_count(n->roster) && count < max; k++) {
 		const struct roster_member *member = roster_at(n->roster, k);
 
-		if (!is_other_member(n, member) ||
+		if (!core_is_other_member(n, member) ||
 		    (!outcome->result.unpublished &&
 		     vector_covers(stable_known(n->stable, &member->device), outcome->awaited)))
 			continue;

@@ -59,7 +59,7 @@ struct node_lists {
 	uint64_t spent_usec, counted_usec; /* the work for this list, up to that time */
 	uint64_t rest_usec; /* the time at which the next list may begin */
 	uint64_t pages_usec; /* until which pages wait; 0: no helper has connected yet */
-	bool pages_wait;
+	bool pages_wait; /* helpers are not offered the stored blocks: garbage may be among them */
 
 	enum phase phase;
 	struct request current; /* without its vector */
@@ -389,7 +389,7 @@ static enum err work_on_list(struct node_lists *l)
 static bool may_suggest(struct node *n, const struct peer *to)
 {
 	return (to->features & FEATURE_BLOCK_LISTS) && to->greeted && helper_at(n, to->session) &&
-	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	       core_own_role(n) >= ROLE_WRITER;
 }
 
 /* Tell the helpers that have not heard of this device's last collection, or all if it is urgent. */
@@ -463,12 +463,6 @@ static void hold_pages(struct node_lists *l, const struct collect_report *report
 	l->pages_wait = uncollected && n->now < l->pages_usec;
 }
 
-/* Return true while helpers must not be offered the stored blocks, as garbage may be among them. */
-static bool node_lists_holds_pages(const struct node *n)
-{
-	return n->lists->pages_wait;
-}
-
 static enum err node_lists_end_step(struct node *n)
 {
 	struct node_lists *l = n->lists;
@@ -538,7 +532,7 @@ static enum err end_step(struct node *n, const struct event *ev)
 	const enum err e = node_lists_end_step(n);
 
 	(void)ev;
-	return e ? e : mirror_pump(&n->mirror, &n->step, node_lists_holds_pages(n));
+	return e ? e : mirror_pump(&n->mirror, &n->step, n->lists->pages_wait);
 }
 
 static void check(struct node *n)

@@ -84,12 +84,11 @@ static enum err hold_for_borrowers(struct node *n, const struct oldest *h, struc
 	struct node_borrowing *b = &n->tidy->borrowing;
 	bool edits_replaced;
 	const bool borrows = content_borrows(n->content, &edits_replaced);
-	uint64_t op;
 	struct ack last;
 
 	stable_flush_blocks(n->stable, edits_replaced);
 	if (borrows || b->suspected)
-		outbox_clock(n->outbox, &op, &b->until_t);
+		b->until_t = core_timestamp(n);
 	b->suspected = borrows;
 	n->tidy->unaware |= borrows;
 	if (!borrows && h->t > b->until_t) {
@@ -192,13 +191,10 @@ static void note_disputes(struct node *n, const struct event *ev)
 
 static enum err tidy(struct node *n, const struct oldest *h, const struct vector *stable)
 {
-	uint64_t op, latest;
-
-	outbox_clock(n->outbox, &op, &latest);
 	struct forget_below b = {.applied = log_applied(n->log),
 				 .stable = stable,
 				 .held = h->t,
-				 .latest = latest,
+				 .latest = core_timestamp(n),
 				 .busy = busy,
 				 .arg = n,
 				 .keep_disputed = node_has_old_member(n),

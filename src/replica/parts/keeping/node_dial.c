@@ -37,12 +37,6 @@ static void fini(struct node *n)
 	free(n->dial->reads);
 }
 
-static bool is_other_member(const struct node *n, const struct roster_member *m)
-{
-	return m->role != ROLE_NONE && !m->sheet &&
-	       !device_equal(&m->device, &n->config.device.pub);
-}
-
 /* Tell the daemon to dial a device, or to stop. */
 static void keep(struct node *n, const struct roster_member *m, bool dial)
 {
@@ -124,7 +118,7 @@ static enum err read_members(struct node *n)
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
 
-		if (is_other_member(n, m))
+		if (core_is_other_member(n, m))
 			all[count++] = (struct neighbour){.device = m->device,
 							  .is_helper = m->role == ROLE_HELPER};
 	}

@@ -114,8 +114,7 @@ static bool may_check(const struct node *n, const struct peer *helper)
 {
 	return helper && helper->keep.generation && helper->greeted && !helper->joining &&
 	       keepers_is_helper(n->keepers, &helper->device) && node_roster_has_keys(n) &&
-	       !node_trust_waits(n, &node_helpers_part) &&
-	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	       !node_trust_waits(n, &node_helpers_part) && core_own_role(n) >= ROLE_WRITER;
 }
 
 static enum err update_checks(struct node *n)

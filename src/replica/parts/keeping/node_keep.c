@@ -912,7 +912,7 @@ enum err node_keep_on_helper(struct node *n, struct event *ev)
 	const struct member_record record = {
 		.kind = MEMBER_HELPER_KEEP, .subject = ev->hold.helper, .keeps = ev->hold.yes};
 
-	if (roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	if (core_own_role(n) != ROLE_ADMIN ||
 	    roster_role(n->roster, &record.subject) != ROLE_HELPER)
 		return fail(ERR_REFUSED);
 	if (keepers_is_helper(n->keepers, &record.subject) == ev->hold.yes)

@@ -67,11 +67,6 @@ static void enter(struct node *n, enum purge_phase phase)
  * before the members had erased theirs. */
 #define HELPER_ROUNDS 5
 
-static enum role own_role(const struct node *n)
-{
-	return roster_role(n->roster, &n->config.device.pub);
-}
-
 static bool has_blocks(const struct node *n)
 {
 	struct hash name = {{0}};
@@ -155,8 +150,9 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 	const bool is_known = c->head.purged == c->id.number &&
 			      node_purge_progress(n).list.len <= PURGE_LIST_BYTES_MAX;
 	auto_wr list = {0};
-	enum err e = is_known && !is_new_here && own_role(n) != ROLE_HELPER ? read_list(n, c, &list)
-									    : ERR_NOENT;
+	enum err e = is_known && !is_new_here && core_own_role(n) != ROLE_HELPER
+			     ? read_list(n, c, &list)
+			     : ERR_NOENT;
 
 	if (!e)
 		e = node_purge_add_list(n->purge, wr_view(&list), c == node_base_get(n));
@@ -208,7 +204,7 @@ static bool must_truncate_again(const struct node *n)
 	/* A rebuild copies rows while it runs, and ends a round of the collector.  On a later base
 	 * it also drops the versions that forget_rows() has spared, which a member may be editing.
 	 */
-	return (!node_settled(n) && own_role(n) != ROLE_HELPER) || node_floor_spares_branch(n);
+	return (!node_settled(n) && core_own_role(n) != ROLE_HELPER) || node_floor_spares_branch(n);
 }
 
 /*
@@ -328,8 +324,8 @@ static enum err advance(struct node *n)
 	switch (node_purge_progress(n).phase) {
 	case PURGE_TRUNCATING:
 		if (is_truncated(n))
-			enter(n,
-			      own_role(n) == ROLE_HELPER ? PURGE_AWAITS_MEMBERS : PURGE_FORGETTING);
+			enter(n, core_own_role(n) == ROLE_HELPER ? PURGE_AWAITS_MEMBERS
+								 : PURGE_FORGETTING);
 		break;
 	case PURGE_FORGETTING:
 		return forget_rows(n);
@@ -356,7 +352,7 @@ static enum err advance(struct node *n)
 
 static enum err on_request(struct node *n, const struct purge_request *request)
 {
-	enum err e = own_role(n) == ROLE_ADMIN
+	enum err e = core_own_role(n) == ROLE_ADMIN
 			     ? node_purge_add_request(n->purge, request, n->step.wall_ms,
 						      node_purge_now(n))
 			     : ERR_REFUSED;
@@ -395,7 +391,7 @@ enum err node_purge_run_on_event(struct node *n, struct event *ev)
 
 static bool must_cancel(const struct node *n)
 {
-	return node_purge_progress(n).has_request && own_role(n) != ROLE_ADMIN;
+	return node_purge_progress(n).has_request && core_own_role(n) != ROLE_ADMIN;
 }
 
 static void cancel(struct node *n)

@@ -234,7 +234,7 @@ static bool has_nothing_to_lose(const struct node *n, const struct checkpoint *c
 	const struct vector *held = log_held(n->log);
 	const uint64_t current = log_current(n->log);
 
-	if (roster_role(n->roster, &n->config.device.pub) == ROLE_HELPER)
+	if (core_own_role(n) == ROLE_HELPER)
 		return true;
 	if (log_base_number(n->log) || log_incs(n->log) > (current != 0) ||
 	    vector_get(c->head.cut, current))
@@ -288,11 +288,10 @@ static enum err begin_search(struct node *n, const struct checkpoint *c)
 				       .self = &n->config.device.pub,
 				       .checkpoint = c->id,
 				       .saved = r->state.saved};
-	uint64_t op;
 
 	if (base)
 		config.base = base->id;
-	outbox_clock(n->outbox, &op, &config.clock);
+	config.clock = core_timestamp(n);
 	set_phase(n, SEARCHING);
 	r->searched = c->id;
 	r->unpublished = outbox_count(n->outbox);

@@ -53,8 +53,7 @@ static void tell_admins(struct node *n, struct bytes record)
 {
 	struct member_record m;
 
-	if (!write_state_is_started(&n->write) ||
-	    roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	if (!write_state_is_started(&n->write) || core_own_role(n) != ROLE_ADMIN ||
 	    member_decode(record, &m))
 		return;
 	const struct roster_member *by = roster_find(n->roster, &m.author);
@@ -143,7 +142,7 @@ static enum err end_join(struct node *n, struct peer *inviter)
  */
 static enum err end_rejoin(struct node *n, struct peer *inviter)
 {
-	if (!node_roster_admits(n) || roster_role(n->roster, &n->config.device.pub) == ROLE_NONE ||
+	if (!node_roster_admits(n) || core_own_role(n) == ROLE_NONE ||
 	    is_former_member(n, &inviter->device))
 		return ERR_OK;
 	return step_act(&n->step, ACT_JOINED) ? end_join(n, inviter) : fail(ERR_NOMEM);
@@ -473,8 +472,7 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 static bool is_rejoin_void(struct node *n, const struct peer *p)
 {
 	return p && p->we_join && node_roster_admits(n) &&
-	       (roster_role(n->roster, &n->config.device.pub) == ROLE_NONE ||
-		is_former_member(n, &p->device));
+	       (core_own_role(n) == ROLE_NONE || is_former_member(n, &p->device));
 }
 
 /* The inviter lacks the record that removes this device, or one of its ancestors, and may have no

@@ -126,7 +126,7 @@ enum err node_rules_on_compatible(struct node *n, struct event *ev)
 {
 	const uint32_t allowed = ev->compatible ? 0 : RULES_MASK;
 
-	if (node_role(n, &n->config.device.pub) != ROLE_ADMIN)
+	if (core_own_role(n) != ROLE_ADMIN)
 		return fail(ERR_REFUSED);
 	if (ev->compatible && needed_rules(n))
 		return fail(ERR_VERSION);

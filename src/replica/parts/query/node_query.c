@@ -220,7 +220,7 @@ bool node_key_exposed(struct node *n)
 
 bool node_is_member(struct node *n)
 {
-	return node_roster_admits(n) && roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+	return node_roster_admits(n) && core_own_role(n) != ROLE_NONE;
 }
 
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
@@ -294,7 +294,7 @@ bool node_has_member_session(struct node *n)
 
 bool node_invites(struct node *n, int64_t wall_ms)
 {
-	return roster_role(n->roster, &n->config.device.pub) == ROLE_ADMIN &&
+	return core_own_role(n) == ROLE_ADMIN &&
 	       admit_has_open_invitation(n->kv, n->roster, wall_ms);
 }
 

@@ -209,14 +209,7 @@ bool node_salvage_has_unpublished(const struct node *n)
 
 bool node_salvage_is_alone(const struct node *n)
 {
-	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
-		const struct roster_member *m = roster_at(n->roster, k);
-
-		if (m->role != ROLE_NONE && !m->sheet &&
-		    !device_equal(&m->device, &n->config.device.pub))
-			return false;
-	}
-	return true;
+	return core_is_alone(n);
 }
 
 bool node_salvage_has_caught_up(struct node *n)

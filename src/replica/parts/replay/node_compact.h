@@ -19,8 +19,6 @@
 	(8u << 20) /* a compaction waits while the snapshot would be larger                        \
 		    */
 
-struct tree_state;
-
 struct compact;
 struct map;
 

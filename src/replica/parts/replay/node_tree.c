@@ -224,8 +224,7 @@ enum err node_tree_replay(struct tree_state *tree, const struct compact_entry *e
 void node_tree_track_changes(struct node *n)
 {
 	const bool is_new = view_inodes(n->view) == 1 && !log_applied(n->log);
-	uint64_t op, t;
+	const uint64_t t = core_timestamp(n);
 
-	outbox_clock(n->outbox, &op, &t);
 	recent_start(n->view, is_new ? 0 : MAX(n->step.wall_ms, hlc_ms(t)) + TIMES_TOLERANCE_MS);
 }

@@ -110,22 +110,11 @@ bool node_clock_fault(const struct node *n, const struct device_id *device,
 
 /* ---- the time of a step ---- */
 
-static bool has_other_members(const struct node *n)
-{
-	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
-		const struct roster_member *m = roster_at(n->roster, k);
-
-		if (m->role != ROLE_NONE && !m->sheet && !is_self(n, &m->device))
-			return true;
-	}
-	return false;
-}
-
 /* Keep timestamps at an earlier offset until a peer is heard, or for HOLD_MS. */
 static void hold_timestamps(struct node *n, int64_t offset_ms)
 {
 	struct node_clock *c = n->clock;
-	const bool hold = c->clocks.own_ms - offset_ms >= HOLD_ABOVE_MS && has_other_members(n);
+	const bool hold = c->clocks.own_ms - offset_ms >= HOLD_ABOVE_MS && !core_is_alone(n);
 
 	c->held_ms = offset_ms;
 	c->hold_until_ms = hold ? c->clocks.up_ms + HOLD_MS : 0;
@@ -135,11 +124,10 @@ static void hold_timestamps(struct node *n, int64_t offset_ms)
 static int64_t start(struct node *n, int64_t wall_ms)
 {
 	struct node_clock *c = n->clock;
-	uint64_t op, t;
 
 	if (!c->has_expiry) { /* begin at the last change, so that a wrong clock is not trusted */
-		outbox_clock(n->outbox, &op, &t);
-		const int64_t last_ms = n->tree->dates.ms ? n->tree->dates.ms : hlc_ms(t);
+		const int64_t last_ms =
+			n->tree->dates.ms ? n->tree->dates.ms : hlc_ms(core_timestamp(n));
 		expiry_init(&c->expiry, last_ms >= TIMES_EARLIEST_MS ? last_ms : wall_ms);
 	}
 	hold_timestamps(n, MAX(c->expiry.wall_ms, n->tree->dates.ms) - c->clocks.up_ms);

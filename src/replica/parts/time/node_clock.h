@@ -12,8 +12,6 @@
 #include "replica/parts/time/clocks.h"
 #include "replica/parts/time/expiry.h"
 
-struct tree_state;
-
 enum node_date_flags { /* of a J_DATE entry */
 		       NODE_DATE_CONFIRMED = 1, /* another device's clock agreed */
 		       NODE_DATE_BEHIND = 2 /* expiry_is_behind() */

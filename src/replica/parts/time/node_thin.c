@@ -8,14 +8,6 @@
 #include "replica/parts/time/node_thin.h"
 #include "replica/parts/core/core.h"
 
-static uint64_t latest_timestamp(const struct node *n)
-{
-	uint64_t op, t;
-
-	outbox_clock(n->outbox, &op, &t);
-	return t;
-}
-
 static enum err save_state(struct node *n, const struct thin_state *s)
 {
 	size_t mark;
@@ -39,7 +31,7 @@ static enum err node_thin_start(struct node *n)
 		return ERR_OK;
 	if (n->view->bad)
 		return n->view->bad;
-	return save_state(n, &(struct thin_state){.first_t = latest_timestamp(n)});
+	return save_state(n, &(struct thin_state){.first_t = core_timestamp(n)});
 }
 
 bool node_thin_expires(struct node *n, const struct history_version *h, int64_t now_ms)
@@ -54,7 +46,7 @@ bool node_thin_expires(struct node *n, const struct history_version *h, int64_t 
 	/* A horizon in the future came from a wrong clock that the user told us to trust. */
 	s.horizon_ms =
 		MAX(horizon_ms, MIN(s.horizon_ms, thin_round_down(n->step.wall_ms, HOUR_MS)));
-	s.horizon_t = MAX(latest_timestamp(n), s.horizon_t);
+	s.horizon_t = MAX(core_timestamp(n), s.horizon_t);
 	rows_fail(n->view, save_state(n, &s));
 	return !n->view->bad;
 }
