@@ -9,6 +9,7 @@
 #include "cli/files/merge_text.h"
 #include "base/text.h"
 #include "os/fdio.h"
+#include <fcntl.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,7 +70,9 @@ static int write_lines(struct bytes text, uint8_t end)
 		wr_bytes(&out, line);
 		wr_u8(&out, '\n');
 	}
-	return out.bad || fdio_write(fd, &(struct iovec){out.at, out.len}, 1, 0) ? -1 : dup(fd);
+	return out.bad || fdio_write(fd, &(struct iovec){out.at, out.len}, 1, 0)
+		       ? -1
+		       : fcntl(fd, F_DUPFD, 3);
 }
 
 static bool run_diff3(const struct input in[3], struct wr *ret)

@@ -184,9 +184,13 @@ def ask(d, **parameters):
 
 
 def a_side_that_changes_is_refused(make):
-    """The result is not stored if a side was saved since it was read, or is being written."""
+    """The result is not stored if a side was saved since it was read, is open, or is claimed."""
     a, b = pair(make)
     diverge(a, b, {name: (LINES, TOP, BOTTOM) for name in SAVES})
+    a.run("claim", a.path("rename"))
+    eventually(lambda: b.json("claims")["claims"], what="the claim")
+    b.run("resolve", b.path("rename"), "--merge", code=8)
+    assert "another device has claimed it" in b.error
     for name, save in SAVES.items():
         copy = a.path(*copies(a, name))
         versions = ask(a, path=copy)["versions"]

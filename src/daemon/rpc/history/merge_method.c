@@ -9,6 +9,7 @@
 #include "daemon/rpc/history/merge_method.h"
 #include "codec/hlc.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/lineage.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/tell.h"
@@ -112,7 +113,12 @@ static enum err store(struct job *j, struct bytes text)
 	struct past_version result = {0};
 	struct inode_id saved = {0, 0};
 	char label[32];
+	json_auto_t *claim = claim_list_at(j->host, file.at, names[0]);
+	json_auto_t *copy_claim = claim_list_at(j->host, file.at, names[1]);
 
+	if ((claim && !field_flag(claim, "mine")) ||
+	    (copy_claim && !field_flag(copy_claim, "mine")))
+		return refuse(j, "another device has claimed it");
 	(void)snprintf(label, sizeof(label), RECALL_MERGING "%x", (unsigned)clock_usec());
 	names[2].len = names_conflict(names[0], hlc_from_ms(clock_wall_ms()), label, temporary);
 	enum err e = regain_save(j->host, &(struct place){file.at, names[2]}, 0600, text, &saved);
