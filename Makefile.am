@@ -23,10 +23,11 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
 dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
-	docs/performance.svg docs/troubleshooting.md docs/web.png
+	docs/performance.svg docs/troubleshooting.md docs/web.png docs/nautilus.png
 
 include src/Makefile.inc
 include data/Makefile.inc
+include data/desktop/Makefile.inc
 include data/web/Makefile.inc
 include tests/lib/Makefile.inc
 include tests/unit/Makefile.inc

@@ -18,6 +18,9 @@
  *	  all of them parked no read of a local file would get through; the second request is not
  *	  counted among them.  It is for one page, or direct: by that the two are told apart.
  *
+ * A process that waits for a page cannot be frozen, which would abort a suspend.  So no read waits
+ * while SLEEP_FLAG exists.  Our thread looks for it only as long as the table has rows.
+ *
  * I1  a row leaves the table under the lock, by the one who then answers its request
  * I2  only a PARKED or READY row is taken by an interrupt; a BUSY one is marked, its thread answers
  *
@@ -28,6 +31,7 @@
 #include "fuse/answer.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/report.h"
 #include "replica/parts/fs/node_absent.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -38,6 +42,8 @@
 #define BUCKETS 1024
 #define BUFFERS_KEPT 16
 #define ECHO_USEC 1000000
+#define SLEEP_FLAG "/run/peerfs-sleep" /* made by peerfs-sleep.service */
+#define SLEEP_CHECK_USEC 200000
 #define USER_BACKGROUND "/sys/module/fuse/parameters/max_user_bgreq"
 
 enum state { BUSY, PARKED, READY };
@@ -51,7 +57,7 @@ struct row {
 	struct parked_read r;
 	uint8_t request[PARKED_REQUEST];
 	enum state state;
-	bool canceled; /* BUSY: interrupted */
+	bool canceled; /* BUSY: interrupted; READY: the host still has its tag */
 	bool again; /* BUSY: parked_again() came first */
 	enum err err; /* of parked_again() */
 };
@@ -67,6 +73,7 @@ struct parked {
 	uint64_t crowd; /* with so many rows, read-ahead is refused */
 	size_t page;
 	bool stop;
+	uint64_t sleep_check_usec; /* when to look for SLEEP_FLAG; 0: the thread has no timeout */
 	void *spare[BUFFERS_KEPT]; /* MOUNT_WRITE_MAX bytes each: fresh memory is slow */
 	unsigned spares;
 };
@@ -148,6 +155,8 @@ static enum err refusal(struct parked *p, const struct handle *h, const struct p
 	const uint64_t opened = __atomic_load_n(&h->opened_usec, __ATOMIC_RELAXED);
 	enum err e = ERR_OK;
 
+	if (access(SLEEP_FLAG, F_OK) == 0)
+		return fail(ERR_UNREACHABLE);
 	if (r->direct)
 		return ERR_OK;
 	pthread_mutex_lock(&p->lock);
@@ -299,6 +308,8 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	pthread_mutex_lock(&p->lock);
 	w->tag = ++p->tag;
 	hashtable_insert(&p->rows, w, w->tag);
+	if (!p->sleep_check_usec)
+		pthread_cond_signal(&p->cond);
 	pthread_mutex_unlock(&p->lock);
 	fuse_req_interrupt_func(req, interrupted, (void *)(uintptr_t)w->tag);
 	row_run(p, w, polite);
@@ -367,6 +378,35 @@ void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 	(void)!host_step(m->host, &(struct event){.kind = EV_USE, .open.inode = open->open.inode});
 }
 
+/* Wait for work, and fail all parked reads if a suspend begins.  The caller holds the lock. */
+static void wait_for_work(struct parked *p)
+{
+	struct hashtable_cursor cursor = {0};
+	const uint64_t now = clock_usec();
+
+	if (p->sleep_check_usec > now) {
+		const struct timespec until = clock_at(p->sleep_check_usec);
+
+		(void)pthread_cond_timedwait(&p->cond, &p->lock, &until);
+		return;
+	}
+	p->sleep_check_usec = p->rows.count ? now + SLEEP_CHECK_USEC : 0;
+	if (!p->rows.count) {
+		pthread_cond_wait(&p->cond, &p->lock);
+		return;
+	}
+	if (access(SLEEP_FLAG, F_OK) < 0)
+		return;
+	report(REPORT_INFO, "%s: waiting reads fail, because the system is suspending", p->m->dir);
+	for (struct row *w; (w = hashtable_next(&p->rows, &cursor));) {
+		if (w->state != PARKED)
+			continue;
+		w->canceled = true;
+		w->err = ERR_UNREACHABLE;
+		row_ready(p, w);
+	}
+}
+
 static void *parked_thread(void *arg)
 {
 	struct parked *p = arg;
@@ -375,7 +415,7 @@ static void *parked_thread(void *arg)
 	while (!p->stop) {
 		struct row *w = p->first;
 		if (!w) {
-			pthread_cond_wait(&p->cond, &p->lock);
+			wait_for_work(p);
 			continue;
 		}
 		row_unready(p, w);
@@ -385,6 +425,8 @@ static void *parked_thread(void *arg)
 		if (e)
 			hashtable_remove(&p->rows, w, w->tag);
 		pthread_mutex_unlock(&p->lock);
+		if (e && w->canceled)
+			cancel(p, w->tag);
 		if (e)
 			row_fail(p, w, e, true);
 		else
@@ -416,7 +458,7 @@ enum err parked_new(struct mount *m, struct parked **ret)
 	p->crowd = background_granted() / 2;
 	p->page = (size_t)sysconf(_SC_PAGESIZE);
 	pthread_mutex_init(&p->lock, NULL);
-	pthread_cond_init(&p->cond, NULL);
+	clock_cond_init(&p->cond);
 	if (hashtable_init(&p->rows, BUCKETS, offsetof(struct row, by_tag)) ||
 	    !suspect_thread(&p->thread, parked_thread, p)) {
 		parked_free(p);

@@ -9,6 +9,7 @@
 #include "cli/mounts/unit_file.h"
 #include "cli/term/output.h"
 #include "config/device.h"
+#include "os/program.h"
 #include <unistd.h>
 
 struct unit {
@@ -169,6 +170,52 @@ static bool is_locked(const struct paths *p)
 	return locked;
 }
 
+static bool is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value && value[0];
+}
+
+/* Start notifications in a desktop session.  Returns true if they are on. */
+static bool enable_notifications(const struct paths *p)
+{
+	struct systemctl_output output;
+	char path[PATHS_MAX];
+
+	if (!is_set("XDG_CURRENT_DESKTOP") && !is_set("WAYLAND_DISPLAY") &&
+	    (!is_set("DISPLAY") || is_set("SSH_CONNECTION")))
+		return false;
+	if (!program_find("notify-send", path)) {
+		output_say("For desktop notifications, install notify-send (Debian: "
+			   "libnotify-bin). Then run: peerfs autostart on");
+		return false;
+	}
+	unit_file_notify_path(p, path);
+	if (unit_file_write_notify(p))
+		return false;
+	if (!systemctl(&output, "enable", "--now", "--force", path, (char *)NULL)) {
+		output_warn("cannot enable " UNIT_NOTIFY ": %s", output.text);
+		return false;
+	}
+	output_say("Desktop notifications are on. To turn them off, run: systemctl --user disable "
+		   "--now peerfs-notify");
+	return true;
+}
+
+static void disable_notifications(const struct paths *p, const struct unit *unit)
+{
+	struct systemctl_output output;
+	char path[PATHS_MAX];
+
+	unit_file_notify_path(p, path);
+	if (access(path, F_OK) == 0 && !is_taken(unit)) {
+		(void)systemctl(&output, "stop", UNIT_NOTIFY, (char *)NULL);
+		(void)systemctl(&output, "disable", UNIT_NOTIFY, (char *)NULL);
+	}
+	(void)unlink(path);
+}
+
 enum exits autostart_enable(const struct paths *p)
 {
 	struct unit unit;
@@ -197,6 +244,7 @@ enum exits autostart_enable(const struct paths *p)
 			"autostart is on, but " UNIT_NAME
 			" did not start this device's daemon. Run: journalctl --user -u peerfs");
 	explain_on(p);
+	output_set("notifications", json_boolean(enable_notifications(p)));
 	return EXIT_DONE;
 }
 
@@ -234,6 +282,7 @@ enum exits autostart_disable(const struct paths *p)
 
 	if (x)
 		return x;
+	disable_notifications(p, &unit);
 	(void)unlink(path);
 	output_set("autostart", json_false());
 	output_say("autostart is off. After the next boot, run: peerfs daemon start");

@@ -17,6 +17,19 @@
 /* The lines of peerfs.service.in. */
 static const char *const template[] = {
 #include "peerfs.service.inc"
+	NULL};
+
+static const char *const notify_template[] = {
+	"[Unit]",
+	"Description=peerfs: desktop notifications",
+	"PartOf=peerfs.service",
+	"[Service]",
+	"ExecStart=\"@bindir@/peerfs\" events --notify",
+	"StandardOutput=null",
+	"StandardError=journal",
+	"[Install]",
+	"WantedBy=peerfs.service",
+	NULL,
 };
 
 static const char *const device_variables[] = {"PEERFS_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME",
@@ -95,7 +108,7 @@ static enum exits print_environment(FILE *to)
 	return EXIT_DONE;
 }
 
-static enum exits print_unit(FILE *to)
+static enum exits print_unit(FILE *to, const char *const *lines)
 {
 	static char bindir[PATH_MAX], sbindir[PATH_MAX];
 	enum exits x = find_directory_of("peerfs", bindir);
@@ -103,9 +116,9 @@ static enum exits print_unit(FILE *to)
 	if (!x)
 		x = find_directory_of("peerfsd", sbindir);
 	(void)fputs(GENERATED, to);
-	for (size_t i = 0; !x && i < ARRAY_LEN(template); i++) {
-		print_line(to, template[i], bindir, sbindir);
-		if (strcmp(template[i], "[Service]") == 0)
+	for (size_t i = 0; !x && lines[i]; i++) {
+		print_line(to, lines[i], bindir, sbindir);
+		if (strcmp(lines[i], "[Service]") == 0)
 			x = print_environment(to);
 	}
 	return x;
@@ -120,22 +133,22 @@ static char *read_unit(const char *path)
 	return !path[0] || fdio_slurp(AT_FDCWD, path, UNIT_BYTES_MAX, &text, &len) ? NULL : text;
 }
 
-static enum exits write_unit(const struct paths *p, const char *text)
+static enum exits write_unit(const struct paths *p, const char *name, const char *text)
 {
 	char path[PATHS_MAX];
 
 	config_directory(p, path);
 	auto_fd dir = paths_make(path) ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const enum err e =
-		dir < 0 ? fdio_errno(errno) : fdio_replace(dir, UNIT_NAME, bytes_text(text), 0644);
+		dir < 0 ? fdio_errno(errno) : fdio_replace(dir, name, bytes_text(text), 0644);
 
 	if (e)
-		return client_fail(EXIT_FAILED, "cannot write %s/" UNIT_NAME ": %s", path,
-				   err_text(e));
+		return client_fail(EXIT_FAILED, "cannot write %s/%s: %s", path, name, err_text(e));
 	return EXIT_DONE;
 }
 
-enum exits unit_file_provide(const struct paths *p, const char *installed, bool *written)
+static enum exits provide(const struct paths *p, const char *name, const char *const *lines,
+			  const char *installed, bool *written)
 {
 	char *text = NULL;
 	size_t len;
@@ -143,7 +156,7 @@ enum exits unit_file_provide(const struct paths *p, const char *installed, bool 
 
 	if (!stream)
 		return client_fail(EXIT_FAILED, "out of memory");
-	enum exits x = print_unit(stream);
+	enum exits x = print_unit(stream, lines);
 
 	if (fclose(stream) != 0 && !x)
 		x = client_fail(EXIT_FAILED, "out of memory");
@@ -151,10 +164,28 @@ enum exits unit_file_provide(const struct paths *p, const char *installed, bool 
 
 	*written = !x && !(existing && strcmp(existing, text + strlen(GENERATED)) == 0);
 	if (*written)
-		x = write_unit(p, text);
+		x = write_unit(p, name, text);
 	free(existing);
 	free(text);
 	return x;
+}
+
+enum exits unit_file_provide(const struct paths *p, const char *installed, bool *written)
+{
+	return provide(p, UNIT_NAME, template, installed, written);
+}
+
+void unit_file_notify_path(const struct paths *p, char ret[PATHS_MAX])
+{
+	config_directory(p, ret);
+	(void)snprintf(ret + strlen(ret), PATHS_MAX - strlen(ret), "/" UNIT_NOTIFY);
+}
+
+enum exits unit_file_write_notify(const struct paths *p)
+{
+	bool written;
+
+	return provide(p, UNIT_NOTIFY, notify_template, "", &written);
 }
 
 bool unit_file_serves(const struct paths *p, const char *path)

@@ -12,6 +12,7 @@
 #include "os/paths.h"
 
 #define UNIT_NAME "peerfs.service"
+#define UNIT_NOTIFY "peerfs-notify.service"
 
 /* Write the path of this device's own unit file, which is beside its configuration. */
 void unit_file_path(const struct paths *p, char ret[PATHS_MAX]);
@@ -21,6 +22,10 @@ void unit_file_path(const struct paths *p, char ret[PATHS_MAX]);
  * written and *written is false.  Errors are printed.
  */
 enum exits unit_file_provide(const struct paths *p, const char *installed, bool *written);
+
+/* Locate and write the unit that shows notifications while UNIT_NAME runs. */
+void unit_file_notify_path(const struct paths *p, char ret[PATHS_MAX]);
+enum exits unit_file_write_notify(const struct paths *p);
 
 /* Return true if the unit file at path runs the daemon of this device. */
 bool unit_file_serves(const struct paths *p, const char *path);
