@@ -136,7 +136,7 @@ def deleted_text_does_not_come_back(make, first):
         b.run("resolve", b.dir, "--all", first)
         a.run("resolve", a.dir, "--all", first)
         for name, save in SAVES.items():
-            save(a.path(name), read(a.path(name)).replace(b"five\n", b"line 5\n") + b"end\n")
+            save(a.path(name), read(a.path(name)).replace(b"five\n", b"line 5\n"))
     a.run("resolve", a.dir, "--all", "--merge", code=None)
     for name in SAVES:
         assert copies(a, name) or b"five" not in read(a.path(name)), name
@@ -151,7 +151,9 @@ def deleted_text_does_not_come_back(make, first):
 
 
 @pytest.mark.parametrize("first", ["--merge", "--keep=alpha"])
-def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first):
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("more", [b"", b"end"])
+def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first, more):
     """The line reaches the other side through a third device, while its author is away."""
     a, b = pair(make)
     c = make("gamma")
@@ -168,7 +170,9 @@ def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first):
             eventually(lambda: not d.connected(), what="the partition")
         b.run("resolve", b.dir, "--all", first)
         for name, save in SAVES.items():
-            save(a.path(name), LINES + b"end\n")
+            save(a.path(name), LINES + more)
+        b.run("resume")
+        meet(b, c)
     b.run("resolve", b.dir, "--all", "--merge", code=None)
     for name in SAVES:
         assert copies(b, name) or b"five" not in read(b.path(name)), name
@@ -223,6 +227,7 @@ class Note:
         if added and self.rng.random() < 0.5:
             line = self.rng.choice(added)
             self.lines.discard(line)
+            # An exact undo would count as a save without a change, which needs no merge.
             lines.add(extra := b"%03d-\n" % self.free.pop())
             self.lines.add(extra)
         else:

@@ -102,6 +102,41 @@ static void an_edit_stays_an_edit(void **state)
 	}
 }
 
+/* A's edit may reach B through a third device, so that B can merge it while A undoes it. */
+static void an_undone_edit_loses_unless_it_was_merged(void **state)
+{
+	(void)state;
+	for (unsigned how = 0; how < 4; how++) {
+		const bool by_rename = how & 1, merges = how & 2;
+		struct shown copy;
+		struct pair p;
+
+		(void)begin(&p);
+		struct side *c = pair_add(&p, "c");
+
+		pair_let_in(&p.a, c, ROLE_WRITER);
+		pair_meet(&p.a, &p.b);
+		settle(&p);
+		pair_meet(&p.a, c);
+		save(&p.a, by_rename, "word");
+		save(&p.b, by_rename, "work");
+		settle(&p);
+		if (merges) {
+			pair_meet(&p.b, c);
+			settle(&p);
+			save(&p.b, false, "both");
+			assert_int_equal(
+				view_next(node_view(p.b.node), INODE_ROOT, bytes_text("f"), &copy),
+				ERR_OK);
+			copy.name[copy.name_len] = 0;
+			assert_int_equal(pair_unlink_name(&p.b, (const char *)copy.name), ERR_OK);
+		}
+		save(&p.a, by_rename, "base");
+		pair_meet(&p.a, &p.b);
+		end(&p, merges ? NULL : "work");
+	}
+}
+
 /* The link breaks after any message, so none, one or both of the devices have made the repair. */
 static void a_repair_loses_to_later_work(void **state)
 {
@@ -217,6 +252,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(work_wins_in_either_order),
 		cmocka_unit_test(an_edit_stays_an_edit),
+		cmocka_unit_test(an_undone_edit_loses_unless_it_was_merged),
 		cmocka_unit_test(a_repair_loses_to_later_work),
 		cmocka_unit_test(an_unknown_ancestor_keeps_the_conflict),
 		cmocka_unit_test(only_a_new_empty_file_loses),

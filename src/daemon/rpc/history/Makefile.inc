@@ -9,5 +9,4 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/last_readable.c src/daemon/rpc/history/last_readable.h \
 	src/daemon/rpc/history/gitconflict.c src/daemon/rpc/history/gitconflict.h \
 	src/daemon/rpc/history/merge_method.c src/daemon/rpc/history/merge_method.h \
-	src/daemon/rpc/history/lineage.c src/daemon/rpc/history/lineage.h \
 	src/daemon/rpc/history/contend.c src/daemon/rpc/history/contend.h

@@ -10,13 +10,13 @@
 #include "codec/hlc.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/claims/claim_list.h"
-#include "daemon/rpc/history/lineage.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/ctl.h"
 #include "os/field.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/lineage.h"
 #include <inttypes.h>
 
 #define TEXT_MAX (1u << 20)
@@ -156,8 +156,13 @@ enum exits merge_method_run(struct daemon *d, const char *path, const json_t *pa
 	j.host = f->host;
 	host_lock(j.host);
 	enum err e = examine(&j, host_node(j.host));
+	const struct lineage sides = {&j.conflict.other,
+				      {j.conflict.mine.dot, j.conflict.theirs.dot},
+				      j.conflict.base.inode,
+				      j.conflict.base.dot,
+				      NULL};
 
-	if (!e && lineage_check(node_view(host_node(j.host)), &j.conflict))
+	if (!e && !lineage_is_safe(node_view(host_node(j.host)), &sides))
 		e = refuse(&j, "it overlaps an earlier conflict, so deleted text could come back");
 	host_unlock(j.host);
 	if (!e && j.expected && !ctl_get_bytes(json_object_get(parameters, "text"), &text))

@@ -19,6 +19,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/query/lineage.h"
 #include "replica/tree/write/local.h"
 #include "replica/tree/write/move.h"
 
@@ -35,6 +36,7 @@ struct pass {
 	struct unchanged *progress;
 	bool is_git; /* the directory has git's HEAD and index */
 	bool is_index; /* the current conflict is about that index */
+	struct lineage lineage; /* of the current conflict */
 };
 
 struct side {
@@ -114,10 +116,13 @@ static bool equals_base(struct pass *p, const struct side *s, const struct side 
 
 	if (p->is_index)
 		return equal || is_refreshed(p, s, base);
-	/* Going back to the ancestor after seeing the other side is a decision. */
+	p->lineage.unchanged = &s->head->o;
+	/* Going back to the ancestor after seeing the other side is a decision.  So is the undoing
+	 * of an edit that the other side may have merged. */
 	return equal && !reg_saw(p->op.v, &s->head->o, &other->head->o) &&
 	       (mode == facts_mode(&other->file) ||
-		(!past_stat(p->op.v, base->inode, &a) && mode == a.mode));
+		(!past_stat(p->op.v, base->inode, &a) && mode == a.mode)) &&
+	       lineage_is_safe(p->op.v, &p->lineage);
 }
 
 /* Return true if the author of o knew neither this file nor one that it has replaced. */
@@ -268,6 +273,12 @@ static bool examine(struct pass *p, const struct shown *s, struct bytes name)
 	skip_replaced(v, &holder, &copy);
 	p->is_index = p->is_git && bytes_equal(name, bytes_text("index"));
 	const struct history_version *base = find_base(v, &copy, &holder, &found) ? &found : NULL;
+
+	p->lineage = (struct lineage){&holder.entry.s,
+				      {copy.head->o.dot, holder.head->o.dot},
+				      found.inode,
+				      found.h.o.dot,
+				      NULL};
 	const bool copy_wins = !loses(p, &copy, &holder, base);
 	const struct side *winner = copy_wins ? &copy : &holder,
 			  *loser = copy_wins ? &holder : &copy;
@@ -326,7 +337,8 @@ enum err unchanged_pass(struct view *v, const struct emitter *e,
 {
 	struct gitdir_place git = {.area = GITDIR_OTHER};
 	const bool in_git = gitdir_locate(v, dir, &git);
-	struct pass p = {pin_begin(v, e), hooks, progress, in_git && git.area == GITDIR_TOP, false};
+	struct pass p = {pin_begin(v, e), hooks, progress, in_git && git.area == GITDIR_TOP,
+			 false,           {0}};
 
 	progress->done = !p.is_git && git.area != GITDIR_OTHER; /* gitmerge.h has its own rules */
 	for (uint32_t k = 0; k < PASS_CONFLICTS && !progress->done && pin_ok(&p.op); k++) {
