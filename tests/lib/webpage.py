@@ -127,9 +127,9 @@ class Listener(Server):
         self.url = f"https://127.0.0.1:{self.port}/"
         assert self.log_in(PASSWORD) == 200
 
-    def log_in(self, password, source="127.0.0.1"):
+    def log_in(self, password, source="127.0.0.1", forwarded=""):
         status, _, body = request(self.port, "POST", "/login", json.dumps({"password": password}),
-                                  tls=self.tls, source=source)
+                                  {"X-Forwarded-For": forwarded}, tls=self.tls, source=source)
         if status == 200:
             self.token = json.loads(body)["token"]
             self.authorization = {"Authorization": f"Bearer {self.token}"}

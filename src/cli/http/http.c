@@ -117,12 +117,20 @@ const char *http_header(const struct http_request *request, const char *name)
 	return MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
 }
 
-const struct sockaddr *http_client(const struct http_request *request)
+struct http_client http_client(const struct http_request *request)
 {
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+	struct http_client client = {"", ""};
 
-	return info ? info->client_addr : NULL;
+	if (info)
+		(void)getnameinfo(info->client_addr,
+				  info->client_addr->sa_family == AF_INET
+					  ? sizeof(struct sockaddr_in)
+					  : sizeof(struct sockaddr_in6),
+				  client.host, sizeof(client.host), client.port,
+				  sizeof(client.port), NI_NUMERICHOST | NI_NUMERICSERV);
+	return client;
 }
 
 static bool matches(const char *pattern, const char *path)

@@ -5,7 +5,6 @@
 
 #include "base/wr.h"
 #include "config/exits.h"
-#include <sys/socket.h>
 
 #define HTTP_BODY_MAX (256U << 10) /* of a request; a longer one gets status 413 */
 
@@ -86,8 +85,10 @@ void http_stop(struct http_server *server);
 /* Return the value of a request's header, or NULL if it has none. */
 const char *http_header(const struct http_request *request, const char *name);
 
-/* Return the address of the client, or NULL. */
-const struct sockaddr *http_client(const struct http_request *request);
+/* Return the numeric address of the client. */
+struct http_client {
+	char host[64], port[8];
+} http_client(const struct http_request *request);
 
 /* Add a header to a reply.  It replaces one of the service that has the same name. */
 void http_add_header(struct http_reply *reply, const char *name, const char *format, ...)

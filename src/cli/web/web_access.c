@@ -25,7 +25,7 @@
 
 #define HTTP_PORT 80
 #define LINK_MS (INT64_C(12) * 3600 * 1000)
-#define LOGIN_SUBJECT "login" /* that of a link starts with a slash */
+#define LOGIN_SUBJECT bytes_text("login") /* that of a link starts with a slash */
 
 static const char policy[] =
 	"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
@@ -68,7 +68,7 @@ static bool get_key(const struct web_access *access, struct hash *ret)
 }
 
 static struct web_access_signature sign(const struct hash *key, int64_t time_ms,
-					const char *subject)
+					struct bytes subject)
 {
 	struct web_access_signature signature;
 	struct hash timed_key, mac;
@@ -76,14 +76,14 @@ static struct web_access_signature sign(const struct hash *key, int64_t time_ms,
 
 	bytes_put_be64(time, (uint64_t)time_ms);
 	hash_keyed(key->b, BYTES_OF(time), &timed_key);
-	hash_keyed(timed_key.b, bytes_text(subject), &mac);
+	hash_keyed(timed_key.b, subject, &mac);
 	ids_hex(BYTES_OF(time), signature.text);
 	ids_hex(BYTES_OF(mac.b), signature.text + 2 * sizeof(time));
 	return signature;
 }
 
 /* Check the signature at the start of text, which is long enough for one. */
-static bool is_signed(const struct web_access *access, const char *text, const char *subject,
+static bool is_signed(const struct web_access *access, const char *text, struct bytes subject,
 		      int64_t lifetime_ms)
 {
 	char digits[17] = "";
@@ -100,6 +100,12 @@ static bool is_signed(const struct web_access *access, const char *text, const c
 	       llabs(clock_wall_ms() - time_ms) < lifetime_ms;
 }
 
+/* The name at the end of a link is only for the browser, and a proxy may encode it differently. */
+static struct bytes without_name(const char *link)
+{
+	return (struct bytes){(const uint8_t *)link, (size_t)(basename(link) - link)};
+}
+
 struct web_access_signature web_access_login(const struct hash *key)
 {
 	return sign(key, clock_wall_ms(), LOGIN_SUBJECT);
@@ -110,7 +116,7 @@ struct web_access_signature web_access_sign_link(const struct web_access *access
 	struct hash key;
 
 	assert(rest[0] == '/');
-	return get_key(access, &key) ? sign(&key, clock_wall_ms(), rest)
+	return get_key(access, &key) ? sign(&key, clock_wall_ms(), without_name(rest))
 				     : (struct web_access_signature){""};
 }
 
@@ -160,7 +166,7 @@ static bool is_own_origin(const struct web_access *access, const char *origin, c
 static const char *check_link(const struct web_access *access, const char *link)
 {
 	if (strcspn(link, "/") == WEB_ACCESS_SIGNATURE_LEN &&
-	    is_signed(access, link, link + WEB_ACCESS_SIGNATURE_LEN, LINK_MS))
+	    is_signed(access, link, without_name(link + WEB_ACCESS_SIGNATURE_LEN), LINK_MS))
 		return NULL;
 	return "this link is wrong or has expired. Open the file in the page again.";
 }

@@ -12,8 +12,8 @@
 #include "cli/client/client.h"
 #include "cli/web/web_backend.h"
 #include "os/fdio.h"
+#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 
 /* Returns false with errno set, and leaves no file then. */
 static bool write_redirect(const char *path, const char *link)
@@ -77,18 +77,17 @@ bool web_browser_open(char *target)
 	return !error;
 }
 
-bool web_browser_is_own(const struct sockaddr *client, unsigned port)
+bool web_browser_is_own(struct http_client client, unsigned port)
 {
-	FILE *table = client && client->sa_family == AF_INET ? fopen("/proc/net/tcp", "re") : NULL;
+	FILE *table = fopen("/proc/net/tcp", "re");
 	char line[256], wanted[64], uid[16];
-	struct sockaddr_in from;
 	bool is_own = false;
 
 	if (!table)
 		return false;
-	memcpy(&from, client, sizeof(from));
-	(void)snprintf(wanted, sizeof(wanted), ": %08X:%04X %08X:%04X 01 ", from.sin_addr.s_addr,
-		       ntohs(from.sin_port), htonl(INADDR_LOOPBACK), port); /* 01: established */
+	(void)snprintf(wanted, sizeof(wanted), ": %08X:%04lX %08X:%04X 01 ", inet_addr(client.host),
+		       strtoul(client.port, NULL, 10), htonl(INADDR_LOOPBACK),
+		       port); /* 01: established */
 	while (!is_own && fgets(line, sizeof(line), table)) {
 		const char *found = strstr(line, wanted);
 

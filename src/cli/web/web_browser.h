@@ -3,8 +3,7 @@
 #ifndef WEB_BROWSER_H
 #define WEB_BROWSER_H
 
-#include <stdbool.h>
-#include <sys/socket.h>
+#include "cli/http/http.h"
 
 /* Write a private file that redirects to link.  Returns its path, to be freed, or NULL after a
  * warning. */
@@ -14,6 +13,6 @@ char *web_browser_write_redirect(const char *link, unsigned port);
 bool web_browser_open(char *target);
 
 /* Return true if this user owns the connection from a client to a port of the loopback address. */
-bool web_browser_is_own(const struct sockaddr *client, unsigned port);
+bool web_browser_is_own(struct http_client client, unsigned port);
 
 #endif

@@ -15,8 +15,8 @@
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <pthread.h>
 #include <sodium.h>
 
@@ -127,23 +127,17 @@ bool web_password_key(struct hash *ret)
 }
 
 /* An IPv6 client is known by its network, in which it can choose any address. */
-static uint64_t *limit_of(const struct sockaddr *client)
+static uint64_t *limit_of(const char *client)
 {
-	struct sockaddr_in v4 = {.sin_port = 0};
-	struct sockaddr_in6 v6;
-	struct bytes id = {(const uint8_t *)&v4.sin_addr, sizeof(v4.sin_addr)};
+	struct bytes id = bytes_text(client);
+	struct in6_addr v6;
 
-	if (client && client->sa_family == AF_INET)
-		memcpy(&v4, client, sizeof(v4));
-	if (client && client->sa_family == AF_INET6) {
-		memcpy(&v6, client, sizeof(v6));
-		id = (struct bytes){v6.sin6_addr.s6_addr,
-				    IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr) ? 16 : 8};
-	}
+	if (inet_pton(AF_INET6, client, &v6) == 1 && !IN6_IS_ADDR_V4MAPPED(&v6))
+		id = (struct bytes){v6.s6_addr, 8};
 	return &client_limits[hash_xxh(id, 0) % ARRAY_LEN(client_limits)];
 }
 
-unsigned web_password_check(const char *guess, const struct sockaddr *client, struct hash *ret)
+unsigned web_password_check(const char *guess, const char *client, struct hash *ret)
 {
 	const struct bytes password = text_trim(bytes_text(guess));
 	uint64_t *client_limit = limit_of(client);

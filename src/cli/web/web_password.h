@@ -5,7 +5,6 @@
 
 #include "base/ids.h"
 #include "config/exits.h"
-#include <sys/socket.h>
 
 /* Ask for a new password, or read it from a file unless that is NULL, and store its hash.  Errors
  * are reported. */
@@ -16,6 +15,6 @@ enum exits web_password_set(const char *file);
 bool web_password_key(struct hash *ret);
 
 /* Check a guess.  Returns the HTTP status: 200 with the key of that password, 403, or 429. */
-unsigned web_password_check(const char *guess, const struct sockaddr *client, struct hash *ret);
+unsigned web_password_check(const char *guess, const char *client, struct hash *ret);
 
 #endif

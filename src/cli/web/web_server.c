@@ -105,10 +105,16 @@ static void *on_upload(void *arg, const struct http_request *request, struct htt
 	return upload;
 }
 
-static struct http_reply log_in(const char *password, const struct sockaddr *client)
+static struct http_reply log_in(const char *password, const struct http_request *request,
+				bool has_proxy)
 {
+	const struct http_client peer = http_client(request);
+	const char *client = has_proxy ? http_header(request, "X-Forwarded-For") : NULL;
 	struct hash key;
-	const unsigned status = web_password_check(password, client, &key);
+
+	while (client && strpbrk(client, ", ")) /* only the last address is from the proxy */
+		client += strcspn(client, ", ") + 1;
+	const unsigned status = web_password_check(password, client ? client : peer.host, &key);
 
 	if (status == 200)
 		return json_reply(json_pack("{s:s}", "token", web_access_login(&key).text));
@@ -126,7 +132,8 @@ static struct http_reply on_login(void *arg, const struct http_request *request)
 		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
 
 	if (web->access.share)
-		return log_in(field_text(parameters, "password"), http_client(request));
+		return log_in(field_text(parameters, "password"), request,
+			      web->access.share->proxy_origin);
 	if (web_access_is_token(field_text(parameters, "code"), web->code) &&
 	    web_browser_is_own(http_client(request), web->access.port) &&
 	    !atomic_exchange(&web->is_code_used, true))

@@ -19,20 +19,21 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 
-#define EXISTS "a file of that name exists"
+#define ACL "system.posix_acl_access"
 
 struct upload {
 	int dir, file;
 	int error; /* of the first write that failed */
 	bool exists, replaces, has_temporary;
-	mode_t mode; /* of the existing file */
+	struct stat old; /* if it exists */
 	char name[NAME_BYTES_MAX + 1], temporary[32];
 };
 
 static struct http_reply failure(int error)
 {
-	return error == EEXIST ? http_text(409, EXISTS)
+	return error == EEXIST ? http_text(409, "the file exists")
 			       : http_text(error == ENOSPC ? 507 : 403, strerror(error));
 }
 
@@ -92,7 +93,6 @@ static struct http_reply prepare(const struct web_backend *backend, const struct
 	char *path = web_text_from_hex(hex);
 	const char *refusal;
 	struct statfs fs;
-	struct stat st;
 
 	if (access->share && !access->share->uploads)
 		refusal = "uploads are not enabled";
@@ -109,11 +109,10 @@ static struct http_reply prepare(const struct web_backend *backend, const struct
 		return failure(ENOTCONN);
 	if (size > (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize)
 		return failure(ENOSPC);
-	u->exists = fstatat(u->dir, u->name, &st, AT_SYMLINK_NOFOLLOW) == 0;
-	u->mode = u->exists ? st.st_mode : 0;
-	if (u->exists && !S_ISREG(u->mode))
+	u->exists = fstatat(u->dir, u->name, &u->old, AT_SYMLINK_NOFOLLOW) == 0;
+	if (u->exists && !S_ISREG(u->old.st_mode))
 		return http_text(403, "only a regular file can be replaced");
-	if (u->exists && !(u->mode & 0222))
+	if (u->exists && !(u->old.st_mode & 0222))
 		return http_text(403, "the file is read-only, or another device has claimed it");
 	return (struct http_reply){.status = 200};
 }
@@ -134,6 +133,21 @@ json_t *web_upload_check(const struct web_backend *backend, const struct web_acc
 	return answer;
 }
 
+static bool copy_permissions(const struct upload *u)
+{
+	char path[32 + NAME_BYTES_MAX], acl[4096];
+
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", u->dir, u->name);
+	const ssize_t len = lgetxattr(path, ACL, acl, sizeof(acl));
+
+	if (len < 0 && errno != ENODATA && errno != EOPNOTSUPP)
+		return false;
+	(void)fremovexattr(u->file, ACL); /* it may have inherited one */
+	return fchown(u->file, (uid_t)-1, u->old.st_gid) == 0 &&
+	       fchmod(u->file, u->old.st_mode & 0777) == 0 &&
+	       (len <= 0 || fsetxattr(u->file, ACL, acl, (size_t)len, 0) == 0);
+}
+
 /* Returns 0 or an errno. */
 static int create_file(struct upload *u)
 {
@@ -149,7 +163,7 @@ static int create_file(struct upload *u)
 			openat(u->dir, u->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 		u->has_temporary = u->file >= 0;
 	}
-	return u->file < 0 || (u->exists && fchmod(u->file, u->mode & 0777) < 0) ? errno : 0;
+	return u->file < 0 || (u->exists && !copy_permissions(u)) ? errno : 0;
 }
 
 void *web_upload_begin(const struct web_backend *backend, const struct web_access *access,

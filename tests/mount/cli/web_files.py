@@ -4,6 +4,7 @@
 import http.client
 import os
 import stat
+import struct
 import unicodedata
 import urllib.parse
 
@@ -118,7 +119,8 @@ def files_stay_data(make):
             assert headers["Content-Disposition"] == \
                 "attachment; filename*=UTF-8''" + urllib.parse.quote(saved or name)
         assert server.token not in link
-        for forged in (link.replace(hexed(name), hexed("a.js")), link + "x", link[:40], "/file/",
+        assert server.get(link.lower())[0] == 200  # a proxy may encode the name differently
+        for forged in (link.replace(hexed(name), hexed("a.js")), link + "/", link[:40], "/file/",
                        link.replace("/0.0/", "/1.1/"), link[:6] + "f" + link[7:]):
             assert server.request("GET", forged)[0] == 403, forged
         for site in ("cross-site", "same-site"):
@@ -189,18 +191,33 @@ def check_uploads(server, a):
 
 
 def uploads(make):
-    a = alone(make)
+    a, b = pair(make)
     with Server(a) as server:
         check_uploads(server, a)
-        changes = [(os.path.basename(change["path"]), change["change"])
-                   for change in a.json("changes", a.dir)["changes"]]
-        assert changes == [("late", "created"), ("f", "modified"), ("f", "created")], changes
+        same(a, b)
+        for device in (a, b):
+            changes = [(os.path.basename(change["path"]), change["change"])
+                       for change in device.json("changes", device.dir)["changes"]]
+            assert changes == [("late", "created"), ("f", "modified"), ("f", "created")], changes
         assert server.put("docs/empty", b"") == 201 and read(a.path("empty")) == b""
         assert server.put("docs/huge", None, {"Content-Length": str(1 << 60)}) == 507
         assert server.put("docs/huge", None, {"Transfer-Encoding": "chunked"}) == 411
         assert server.put("docs/other", b"", {"Authorization": ""}) == 403
         a.run("umount", "docs")
         assert server.put("docs/other", b"") == 403 and not os.listdir(a.dir)
+
+
+def an_upload_keeps_the_acl(make):
+    a = make("alpha")
+    a.run("config", "set", "folder.docs.acl", "yes")
+    a.create()
+    write(a.path("f"), b"old")
+    entries = [(1, 6, -1), (2, 6, os.getuid()), (4, 0, -1), (16, 6, -1), (32, 0, -1)]
+    acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+    os.setxattr(a.path("f"), "system.posix_acl_access", acl)
+    with Server(a) as server:
+        assert server.put("docs/f", b"new", REPLACE) == 201
+    assert os.getxattr(a.path("f"), "system.posix_acl_access") == acl
 
 
 def uploads_before_linux_6_1(make):

@@ -77,8 +77,13 @@ def logins_last_and_end(make):
 
 @pytest.mark.slow(3)
 def guesses_are_limited(make):
-    with Listener(with_file(make)) as server:
-        assert [server.log_in("guess") for _ in range(6)] == [403] * 5 + [429]
+    a = with_file(make)
+    with Listener(a, *PROXY) as server:
+        assert [server.log_in("guess", forwarded=f"192.0.2.{k}, 2001:db8::{k}")
+                for k in range(6)] == [403] * 5 + [429]
+        assert server.log_in(PASSWORD, forwarded="192.0.2.1") == 200
+    with Listener(a) as server:
+        assert [server.log_in("guess", forwarded=str(k)) for k in range(6)] == [403] * 5 + [429]
         assert server.log_in(PASSWORD) == 429 and status_of(server) == 200
         assert server.log_in(PASSWORD, "127.0.0.2") == 200
         assert any(server.log_in("guess", f"127.0.0.{k}") == 429 for k in range(3, 30))
