@@ -57,7 +57,7 @@ def download(device: Device, mib: int) -> None:
     with path.open("wb") as file:
         for _ in range(mib):
             file.write(os.urandom(MIB))
-    wait_for("the version", device.settled, 600)
+    wait_for("the version", lambda: not device.status()["files_unsealed"], 600, pause=0.5)
     wait_until_quiet(device.pid())
     curl = ["curl", "--silent", "--fail", "--noproxy", "*", "--cacert", certificate(device)[1]]
     with Server(device) as plain, Listener(device) as encrypted:

@@ -31,7 +31,8 @@ def ranges(make):
     size = len(data)
     for name, contents in (("empty", b""), ("away", os.urandom(3 << 20)), ("f", data)):
         write(a.path(name), contents)
-    eventually(lambda: os.path.getsize(b.path("f")) == os.path.getsize(b.path("away")) == size)
+    eventually(lambda: [os.path.getsize(b.path(name)) for name in ("empty", "away", "f")]
+               == [0, size, size])
     with Server(b) as server:
         link = server.link("docs/f")
         for asked, first, last in [("2000000-2100000", 2000000, 2100000), ("0-0", 0, 0),
@@ -66,6 +67,7 @@ def versions_and_conflict_sides(make):
     b.run("pause")
     write(a.path("f"), b"alpha")
     write(b.path("f"), b"beta")
+    eventually(lambda: not any(device.status()["files_unsealed"] for device in (a, b)))
     b.run("resume")
     same(a, b)
     with Server(a) as server:
@@ -209,7 +211,7 @@ def uploads(make):
 
 def an_upload_keeps_the_acl(make):
     a = make("alpha")
-    a.run("config", "set", "folder.docs.acl", "yes")
+    a.run("config", "set", "folder.docs.owner", "preserve")
     a.create()
     write(a.path("f"), b"old")
     entries = [(1, 6, -1), (2, 6, os.getuid()), (4, 0, -1), (16, 6, -1), (32, 0, -1)]

@@ -302,6 +302,7 @@ def conflict(a, b, name, base, ours, theirs):
     b.run("pause")
     write(a.path(name), ours)
     write(b.path(name), theirs)
+    eventually(lambda: not any(device.status()["files_unsealed"] for device in (a, b)))
     b.run("resume")
     same(a, b)
 
