@@ -69,12 +69,13 @@ static enum exits merge_one(struct merge *m, const json_t *conflict, enum mode m
 		   &written);
 }
 
-/* Set the absolute paths of a conflict's two sides.  Returns false if they have none. */
+/* Set the paths of a conflict's two sides.  Returns false if they have none. */
 static bool locate(struct merge *m, const json_t *answer, const json_t *conflict)
 {
 	const char *mount =
 		field_text(json_object_get(answer, "mounts"), field_text(conflict, "folder"));
-	const size_t len = (size_t)snprintf(m->copy, PATHS_MAX, "%s", mount);
+	const size_t len = (size_t)snprintf(m->copy, PATHS_MAX, "%s",
+					    mount[0] ? mount : field_text(conflict, "folder"));
 
 	if (!len || len >= PATHS_MAX ||
 	    !undo_bytes_in(conflict, "path", m->copy + len, sizeof(m->copy) - len))

@@ -122,7 +122,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 		output_say("    %s: peerfs resolve %s --merge",
 			   field_flag(conflict, "mergeable") ? "It can be merged"
 							     : "If it is text, try",
-			   quote_path(mount, field_text(with, "path")));
+			   quote_path(mount[0] ? mount : folder, field_text(with, "path")));
 }
 
 /* Returns true if any folder has quarantined changes. */

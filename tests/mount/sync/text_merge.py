@@ -150,7 +150,7 @@ def deleted_text_does_not_come_back(make, first):
         assert all(read(a.path(n)) == b"a\n" + t + b"b\n" for n, t in before.items())
 
 
-@pytest.mark.parametrize("first", ["--merge", "--keep=alpha"])
+@pytest.mark.parametrize("first", ["--merge", pytest.param("--keep=alpha", marks=pytest.mark.full)])
 @pytest.mark.slow(4)
 @pytest.mark.parametrize("more", [b"", b"end"])
 def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first, more):
@@ -210,6 +210,15 @@ def a_side_that_changes_is_refused(make):
         a.run("resolve", a.path(name), "--merge")
         assert read(a.path(name)) == BOTH + b"more\nopen\n"
     assert not copies(a)
+
+
+def merging_needs_no_mount(make):
+    a, b = pair(make)
+    diverge(a, b, {"f": (LINES, TOP, BOTTOM)})
+    b.run("umount", b.dir)
+    assert "It can be merged: peerfs resolve docs/f --merge" in b.run("conflicts")
+    b.run("resolve", "docs/f", "--merge")
+    eventually(lambda: read(a.path("f")) == BOTH, what="the merge")
 
 
 class Note:
