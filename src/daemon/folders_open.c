@@ -71,6 +71,8 @@ static enum exits marker_make(struct daemon *d, const char *name, struct folders
 		return folders_failed(s, errno == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
 				      "cannot create %s: %s", path, strerror(errno));
 	(void)close(fd);
+	/* Otherwise late_disk.c would take the new store for a missing one that has returned. */
+	unopened_drop(d->unopened, name);
 	return EXIT_DONE;
 }
 
@@ -415,7 +417,6 @@ static enum exits create(struct daemon *d, const char *name, bool compatible, st
 	}
 	marker_remove(d, name);
 	unopened_remember(&d->paths, name, store);
-	unopened_drop(d->unopened, name);
 	loop_put(d->loop, f);
 	share_cache(d);
 	return EXIT_DONE;
@@ -812,7 +813,6 @@ static enum exits recover(struct daemon *d, const struct folders_recovery *how,
 	}
 	marker_remove(d, how->name);
 	unopened_remember(&d->paths, how->name, store);
-	unopened_drop(d->unopened, how->name);
 	loop_put(d->loop, f);
 	share_cache(d);
 	return EXIT_DONE;

@@ -152,6 +152,25 @@ static void wait_for_change(const json_t *status, json_t *waiting, json_t *ready
 	}
 }
 
+/* Remove the folders that the same daemon has created or joined anew since the status before.  That
+ * command mounts them. */
+static void drop_replaced(const struct paths *p, const json_t *before, json_t *ready)
+{
+	json_auto_t *status = client_status(p), *waiting = json_object();
+	const char *name;
+	json_t *needs;
+	void *next;
+
+	if (field_number(status, "pid") != field_number(before, "pid"))
+		return;
+	add_waiting(p, status, waiting);
+	json_object_foreach_safe(ready, next, name, needs)
+	{
+		if (!json_object_get(waiting, name))
+			(void)json_object_del(ready, name);
+	}
+}
+
 /* Become the only waiting process of this device.  One that waited for the previous daemon may be
  * about to exit; if it does not, SIGALRM ends this one. */
 static int take_over(const struct paths *p)
@@ -181,6 +200,7 @@ static bool wait_once(const struct paths *p, late_disk_mounter *mount, json_t *t
 
 	if (goes_on) {
 		wait_for_change(status, waiting, ready);
+		drop_replaced(p, status, ready);
 		(void)json_object_clear(tried);
 		(void)json_object_update(tried, ready);
 	}

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 
+from buckets import processes
 from devices import eventually, helper, mounted, read, skip, write
 
 
@@ -320,6 +321,32 @@ def deleted_store_is_replaced(make):
     a.create()
     status = a.json("status")
     assert (status["unopened"], status["folders_unopened"]) == ([], 0) and mounted(a.dir)
+
+
+def a_new_store_is_not_taken_for_the_deleted_one(make):
+    """The process that waits for the store must not replace the daemon during the join."""
+    def watchers():
+        return processes(lambda words, environment: words[1:4] == ["daemon", "hook", "disks"]
+                         and f"PEERFS_HOME={a.home}" in environment)
+
+    a, b = make("alpha"), make("beta")
+    os.mkdir(a.home + "-disk")
+    a.run("config", "set", "folder.docs.store", a.home + "-disk/store")
+    a.create()
+    b.create()
+    invitation = b.invite()
+    b.stop()
+    a.stop()
+    shutil.rmtree(a.home + "-disk/store")
+    a.run("daemon", "start")
+    pid = a.pid()
+    eventually(watchers, what="the waiting process")
+    with subprocess.Popen([a.program, "join", invitation, a.dir, "--wait"], env=a.environ) as join:
+        try:
+            eventually(lambda: not watchers(), what="the end of the waiting process")
+        finally:
+            b.start()
+    assert join.returncode == 0 and a.pid() == pid and mounted(a.dir)
 
 
 def late_mount_point(make):
