@@ -53,7 +53,7 @@ struct purge_plan {
 	bool is_in_entries; /* the present search is past the history */
 	struct map *blocks; /* of the purged versions; an inline version is one block */
 	struct map *contents; /* of the purged versions, as a whole */
-	bool has_sought_nameless;
+	bool has_sought_nameless, has_sought_listings;
 	struct walked version;
 	/* Where the phases go on: */
 	struct walk names;
@@ -180,6 +180,32 @@ static uint64_t before_current_version(struct view *v, struct inode_id file)
 		       : 0;
 }
 
+/* Search each directory above the path for removed listings. */
+static enum err search_listings(struct purge_plan *p)
+{
+	const char *path = p->config.path;
+	struct past_entry entry;
+	enum err e = ERR_OK;
+
+	p->has_sought_listings = true;
+	past_root(&entry.dir);
+	for (size_t at = 0; !e;) {
+		const struct past_dir dir = entry.dir;
+		const struct bytes name = {(const uint8_t *)path + at, strcspn(path + at, "/")};
+		char *above = join("", (struct bytes){(const uint8_t *)path, at ? at - 1 : 0});
+
+		for (uint32_t k = 0; k < dir.count && !e; k++)
+			e = above ? add_search(p, dir.at[k], above, p->config.listing, false)
+				  : fail(ERR_NOMEM);
+		free(above);
+		if (e || !path[at + name.len])
+			break;
+		at += name.len + 1;
+		e = past_enter(p->view, &dir, name, &entry);
+	}
+	return e == ERR_NOENT || e == ERR_NOTDIR ? ERR_OK : e;
+}
+
 static enum err add_former(struct purge_plan *p, const struct history_name *name, char *dir)
 {
 	struct purge_item found = {.entry = {name->inode, PURGE_DELETED, UINT64_MAX},
@@ -195,7 +221,9 @@ static enum err add_former(struct purge_plan *p, const struct history_name *name
 		found.entry.versions_t = MIN(name->until.t, earlier_t);
 		found.entry.names_t = name->until.t;
 	}
-	return add_item(p, &found, (struct bytes){name->name, name->name_len});
+	const enum err e = add_item(p, &found, (struct bytes){name->name, name->name_len});
+
+	return e || p->has_sought_listings || !p->config.listing.len ? e : search_listings(p);
 }
 
 static enum err add_present(struct purge_plan *p, const struct shown *entry, char *dir)

@@ -9,6 +9,7 @@
  *	one that has moved away	its versions and names from before the move
  *
  * It also concerns late edits that no path leads to, if they have the contents of a purged version.
+ * If a name has ended, it concerns the listings in the directories above the path too.
  */
 #ifndef PURGE_PLAN_H
 #define PURGE_PLAN_H
@@ -48,6 +49,7 @@ struct purge_plan_config {
 	struct past_dir parent; /* the directory of the path */
 	struct bytes name; /* its last part; empty for the root */
 	const char *path;
+	struct bytes listing; /* the name of removed files that list the names below them, if any */
 	uint64_t now_t; /* no record has a later timestamp */
 	struct bytes
 		earlier; /* the list of the purges that are under way; it must outlive the plan */

@@ -12,6 +12,7 @@ import pytest
 from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
 from git_workload import apart, git
 from released import Released
+from traces import Search, files_of
 
 
 def replace(path, data):
@@ -176,6 +177,27 @@ def damaged_listings_change_nothing(make):
         write(path, bad)
         same(a, b)
         refuses(a, "d", "theirs", "", "--again")
+
+
+@pytest.mark.slow(5)
+def a_purge_erases_the_listings_above_a_name(make):
+    a, b = pair(make)
+    name = "hush-5e1f07c9ab"
+    search = Search(a, name.encode())
+    for top in "d", "other":
+        os.makedirs(a.path(top, "sub"))
+    with apart(a, b):
+        write(b.path("d/sub", name), b"text")
+        for d in a, b:
+            for top in "d", "other":
+                write(d.path(top, d.name), b"work")
+    a.run("resolve", a.path("d"), a.path("other"), "--whole", "--keep", "mine")
+    same(a, b)
+    assert not a.json("purge", a.path("d/alpha"), "--dry-run")["files"]
+    said = a.run("purge", a.path("d/sub", name), "--yes")
+    assert not search.find(files_of(a) | files_of(b))
+    assert "d/.peerfs-sides" in said, said
+    a.run("resolve", a.path("other"), "--whole", "--again", "--keep", "theirs")
 
 
 def whole_directory_says_why_it_has_no_sides(make):

@@ -24,6 +24,7 @@
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_history_range.h"
 #include "replica/parts/load/node_backfill.h"
+#include "replica/parts/query/node_sides.h"
 #include "replica/retention/purge_plan.h"
 #include "replica/tree/view/thin.h"
 #include <inttypes.h>
@@ -214,7 +215,9 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 {
 	struct host *h = job->folder->host;
 	struct node *n = host_node(h);
-	struct purge_plan_config config = {.path = job->path, .finds_sharers = finds_sharers};
+	struct purge_plan_config config = {.path = job->path,
+					   .listing = bytes_text(SIDES_FILE),
+					   .finds_sharers = finds_sharers};
 
 	host_lock(h);
 	job->tag = tag_of(n, job->path);
