@@ -95,6 +95,8 @@ bool nets_is_neighbour(const struct nets *n, const union nets_addr *a)
 	return false;
 }
 
+/* 100.64.0.0/10 (RFC 6598) is left out on purpose.  A member that answers there is on a VPN such as
+ * Tailscale: it has that address in every network, can relay, and its traffic may be metered. */
 bool nets_is_private(const char *name)
 {
 	const bool six = name[0] == '[';
