@@ -219,7 +219,7 @@ void show_resolved(const json_t *answer)
 {
 	const uint64_t resolved = field_number(answer, "resolved");
 	const uint64_t unresolved = field_number(answer, "unresolved");
-	const json_t *failure, *dir, *dropped = json_object_get(answer, "dropped");
+	const json_t *failure, *dir, *path, *dropped = json_object_get(answer, "dropped");
 	size_t listed;
 
 	if (resolved == 1)
@@ -229,6 +229,12 @@ void show_resolved(const json_t *answer)
 	json_array_foreach(json_object_get(answer, "directories"), listed, dir)
 	{
 		print_directory(dir);
+	}
+	json_array_foreach(json_object_get(answer, "hidden"), listed, path)
+	{
+		output_say("%s: an ignored copy on this device hides the result. Rename or remove "
+			   "it to see the shared file.",
+			   output_quote(json_string_value(path)));
 	}
 	for (size_t i = 0; i < json_array_size(dropped); i++)
 		print_tip("dropped ", json_array_get(dropped, i));

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import Device, eventually, freeze, pair, read, tree, write
+from devices import Device, eventually, freeze, pair, read, same, tree, write
 from released import Released
 from terminal import Terminal
 
@@ -200,6 +200,26 @@ def apply_refuses(make):
     database = sqlite3.connect(a.path("x.db"))
     assert is_ignored(a, "x.db") and database.execute("select x from t").fetchall() == [(7,)]
     database.close()
+
+
+def resolve_names_a_hidden_result(make):
+    a, b = pair(make)
+    put(a, "d/notes", "d/plain")
+    same(a, b)
+    a.run("pause")
+    write(a.path(".peerfsignore.local"), b"notes\n")
+    apply(a)
+    os.unlink(a.path("d/plain"))
+    for name in "d/notes", "d/plain":
+        write(b.path(name), b"theirs")
+    eventually(lambda: not b.status()["files_unsealed"], what="the versions")
+    a.run("resume")
+    eventually(lambda: a.status()["conflicts"] == 2, what="the conflicts")
+    said = a.run("resolve", a.dir, "--all", "--keep", "theirs")
+    assert f"{a.path('d/notes')}: an ignored copy" in said and "plain" not in said, said
+    assert read(a.path("d/notes")) == b"d/notes"
+    os.unlink(a.path("d/notes"))
+    eventually(lambda: read(a.path("d/notes")) == b"theirs", what="the shared file")
 
 
 def ignored_files_follow(make):

@@ -746,6 +746,7 @@ struct ending { /* of conflicts, as asked */
 	uint64_t ended, entries, failures;
 	char file[NAME_BYTES_MAX + 1]; /* that the last one was about */
 	json_t *failed;
+	json_t *hidden; /* results that an ignored entry hides on this device */
 	json_t *dropped; /* tips of git refs */
 	json_t *directories; /* of which one side was kept */
 	json_t *repositories; /* that the caller finishes */
@@ -1058,6 +1059,20 @@ static void end_unit(struct ending *x, struct inode_id dir)
 	(void)snprintf(x->file, sizeof(x->file), "the directory");
 }
 
+static void note_if_hidden(struct ending *x, const struct listed *l)
+{
+	struct shown result = l->s;
+	struct mount_why why;
+
+	result.name_len = l->file_len;
+	memcpy(result.name, l->file, l->file_len);
+	set_path(x, &result);
+	if (json_array_size(x->hidden) < FAILED_MAX &&
+	    !folders_why(x->daemon, x->folder, x->path + x->mount_len, &why) && why.exists &&
+	    why.entry.hides)
+		(void)json_array_append_new(x->hidden, tell_text(x->path));
+}
+
 static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
 {
 	struct gitconflict *repo = l->repo;
@@ -1086,6 +1101,7 @@ static void end_listed(struct ending *x, const struct listed *l, uint32_t count)
 	} else {
 		(void)snprintf(x->file, sizeof(x->file), "%.*s", (int)l->file_len,
 			       (const char *)l->file);
+		note_if_hidden(x, l);
 	}
 }
 
@@ -1284,6 +1300,7 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 	x.failed = json_array();
 	x.directories = json_array();
 	x.dropped = json_array();
+	x.hidden = json_array();
 	x.repositories = json_array();
 	if (!done || !x.g || !x.path || !x.why)
 		x.exit = folders_failed(say, EXIT_FAILED, "out of memory");
@@ -1299,6 +1316,8 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 		tell_put(*ret, "file", x.file);
 		if (json_array_size(x.directories))
 			(void)json_object_set(*ret, "directories", x.directories);
+		if (json_array_size(x.hidden))
+			(void)json_object_set(*ret, "hidden", x.hidden);
 		if (a->runs_git)
 			(void)json_object_set(*ret, "repositories", x.repositories);
 	}
@@ -1306,6 +1325,7 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 	json_decref(x.directories);
 	json_decref(x.failed);
 	json_decref(x.dropped);
+	json_decref(x.hidden);
 	free(x.why);
 	free(x.path);
 	free(x.g);
