@@ -107,17 +107,6 @@ def free_port():
     return next(ports)
 
 
-def soon(acts, seconds):
-    """Whether the middle one of some like acts took less: a busy machine may stop us at any one."""
-    times = []
-    for act in acts:
-        begun = time.monotonic()
-        act()
-        times.append(time.monotonic() - begun)
-    times.sort()
-    return times[len(times) // 2] < seconds
-
-
 # With the default buffering, open() asks whether the file is a terminal: one more FUSE request.
 def read(path):
     with open(path, "rb", buffering=0) as f:
@@ -285,6 +274,10 @@ class Device:
 
     def connected(self):
         return self.status()["connected"]
+
+    def await_keeper(self):
+        """Wait for the news that another device is a keeper.  Until then, "wait --copies" fails."""
+        eventually(lambda: self.status()["safety"]["keepers"], what="a keeper")
 
     def settled(self):
         s = self.status()

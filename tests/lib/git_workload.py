@@ -41,6 +41,7 @@ def apart(a, b):
     b.run("pause")
     eventually(lambda: not b.connected() and not a.connected(), what="the partition")
     yield
+    eventually(lambda: not any(d.status()["files_unsealed"] for d in (a, b)), what="the versions")
     b.run("resume")
     same(a, b)
 

@@ -6,6 +6,7 @@ time to reach another device, so a command that does nothing new the second time
 its output matches.  Every other command runs once.
 """
 
+import dataclasses
 import difflib
 import json
 import pathlib
@@ -31,8 +32,12 @@ NOT_RUN = {
 }
 EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
                "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}
-REPEATABLE = re.compile(
-    r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|keep|pin|status|versions|why))\b")
+REPEATABLE = re.compile(r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|evict|fetch|keep|pin|"
+                        r"status|versions|wait|why))\b")
+# These changes must reach so many other keepers before a later command, which runs only once.
+COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory changes
+                "rm -r ~/Documents/mail": 2,  # reject counts the removals
+                "peerfs reject laptop --yes | head -n 3": 1}  # fsck counts the files
 WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 
@@ -78,6 +83,8 @@ class Reader:
                 eventually(matches)
         finally:
             assert not difference, difference
+        if copies := COPIES_AFTER.get(step.command):
+            self.run(dataclasses.replace(step, command=f"peerfs wait --copies {copies}", output=""))
 
     def pair(self, invite, join):
         """Run an invitation, and meanwhile the command that enters its code."""
@@ -108,7 +115,7 @@ def all_steps():
 def sessions():
     """The commands on alice's computers, except those in NOT_RUN, give the output that is shown."""
     steps = all_steps()
-    assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
+    assert {*NOT_RUN, *EXIT_STATUS, *COPIES_AFTER} <= {step.command for step in steps}
     assert {step.computer for step in steps} <= {*computers.ADDRESSES, *computers.TEAM,
                                                  computers.VAULT}
     remaining = (step for step in steps

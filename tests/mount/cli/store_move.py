@@ -80,6 +80,7 @@ def holes_stay_holes(make):
     write(a.path("large"), random.randbytes(40 << 20))
     write(a.path("small"), random.randbytes(1 << 20))
     b.run("keep", "docs", "all")
+    a.await_keeper()
     a.run("wait", "docs", "--copies", "1")
     a.run("evict", a.path("large"))
     with disk(a, 256) as other:

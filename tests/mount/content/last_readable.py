@@ -36,6 +36,7 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     publish(b, a)
     assert a.json("restore", "--unreadable", a.path("fetched"))["restored"] == 0
     b.stop()
+    eventually(lambda: not a.connected(), what="the disconnection")
     a.run("retire", "beta")
     a.run("gc", "docs")
     text = a.run("restore", "--unreadable", "docs", code=3) + a.error
@@ -53,6 +54,7 @@ def a_purge_erases_the_last_readable_version(make):
     put(b, secret=SIZE, other=SIZE)
     publish(b, a)
     b.stop()
+    eventually(lambda: not a.connected(), what="the disconnection")
     a.run("retire", "beta")
     a.run("purge", a.path("secret"), "--yes")
     assert "returned 1 file " in a.run("restore", "--unreadable", "docs", code=3)
@@ -64,6 +66,7 @@ def a_restore_names_the_absent_keeper(make):
     a, b = pair(make)
     a.run("config", "set", "folder.docs.working_set", "0")
     b.run("keep", "docs", "all")
+    a.await_keeper()
     old = put(a, edited=SIZE)
     put(a, evicted=SIZE)
     a.run("wait", "docs", "--copies", "1")
@@ -85,6 +88,7 @@ def a_restore_names_the_absent_keeper(make):
 def a_silent_keeper_needs_force(make):
     a, b = pair(make)
     b.run("keep", "docs", "all")
+    a.await_keeper()
     files = put(a, photo=SIZE)
     a.run("wait", "docs", "--copies", "1")
     b.stop()

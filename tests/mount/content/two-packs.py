@@ -69,6 +69,7 @@ def evicted_files_leave_without_holes(make):
     """The rest stays readable, also with a new index, and status tells the true size."""
     a, b = pair_without_holes(make)
     b.run("keep", b.dir, "all")
+    a.await_keeper()
     files = write_mixed(a, ["goes", "stays"], 10, 100 * KIB)
     a.run("wait", "--copies", "1", *WAIT)
     b.stop()

@@ -147,6 +147,7 @@ def filled_by_another_program(make, kind, greedy):
             write(a.path(name), data)
             a.run("pin", a.path(name))  # or the daemon would evict it by itself
         b.run("keep", b.dir, "all")
+        a.await_keeper()
         a.run("wait", a.dir, "--copies", "1")
         disk.fill(greedy)
         assert is_refused(write, a.path("large"), bytes(FREE))
@@ -276,6 +277,7 @@ def evict_that_frees_nothing_fails(make):
     a.create()
     b.join(a.invite())
     b.run("keep", b.dir, "all")
+    a.await_keeper()
     data = random.randbytes(100_000)
     for name in "pinned", "copy":
         write(a.path(name), data)

@@ -104,6 +104,7 @@ def begin(make, company):
         return a, None
     a, keeper = pair(make)
     keeper.run("keep", keeper.dir, "all")
+    a.await_keeper()
     return a, keeper
 
 
@@ -164,6 +165,8 @@ def every_file_returns_or_is_named(make, pattern, way, company):
     assert a.code == (3 if lost else 0), said
     a.start()
     await_repair(a)
+    if keeper:
+        eventually(a.connected, what="the keeper, which has the lost blocks")
     assert readable(a.dir) == {name: data for name, data in files.items() if name not in lost}, said
     assert a.status()["role"] == "admin"
     if keeper:
@@ -397,6 +400,7 @@ def orphan(make):
     """Return an admin, the store of a lost keeper that has the only contents, and its files."""
     a, keeper = begin(make, "keeper")
     write(a.home + "/words", a.run("recovery", "--print", "docs").encode())
+    eventually(lambda: "recovery key" in keeper.run("devices"), what="the recovery key")
     write(keeper.path(".peerfsignore"), b"*.o\n")
     write(keeper.path("large"), os.urandom(3_000_000))
     eventually(lambda: os.path.getsize(a.path("large")) == 3_000_000, what="the file's name")
@@ -488,6 +492,7 @@ def go_offline(a, keeper):
     """Return the length of a journal that has only the changes so far."""
     if keeper:
         a.run("role", keeper.name, "admin")
+        eventually(lambda: keeper.status()["role"] == "admin", what="the role")
         a.run("wait", "docs", "--copies", "1")
         same(a, keeper)
         stop(keeper)

@@ -164,7 +164,7 @@ def large_files_are_fetched_one_by_one(make):
     for path in paths:
         os.makedirs(os.path.dirname(a.path("r/.git", path)), exist_ok=True)
         write(a.path("r/.git", path), os.urandom(200000))
-    eventually(lambda: os.path.exists(b.path("r/.git", paths[-1])))
+    eventually(lambda: all(os.path.getsize(b.path("r/.git", path)) == 200000 for path in paths))
 
     def local():
         return [os.getxattr(b.path("r/.git", path), "user.peerfs.state") == b"local"

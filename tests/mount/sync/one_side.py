@@ -109,6 +109,8 @@ def whole_directory_is_as_one_side_had_it(make):
         for name in dice:
             choose(name, order[name][turn % 2], *["--again"][:turn])
         assert not wrong, f"turn {turn}: " + "\n".join(wrong)
+        for d in a, b:  # the trees can be equal before the last records arrive
+            d.run("wait", "--pushed")
         same(a, b)
         assert not conflicts(a), (turn, conflicts(a))
         for name, die in dice.items():
@@ -193,7 +195,7 @@ def a_purge_erases_the_listings_above_a_name(make):
                 write(d.path(top, d.name), b"work")
     a.run("resolve", a.path("d"), a.path("other"), "--whole", "--keep", "mine")
     same(a, b)
-    assert not a.json("purge", a.path("d/alpha"), "--dry-run")["files"]
+    a.run("purge", a.path("d/alpha"), "--dry-run", code=10)  # no name has ended there
     said = a.run("purge", a.path("d/sub", name), "--yes")
     assert not search.find(files_of(a) | files_of(b))
     assert "d/.peerfs-sides" in said, said
@@ -222,8 +224,9 @@ def whole_directory_needs_all_versions(make):
     b.run("pause")
     for d in a, b:
         write(d.path("d", d.name), os.urandom(200000))
+        eventually(lambda d=d: not d.status()["files_unsealed"], what="the version")
     b.run("resume")
-    eventually(lambda: os.path.exists(b.path("d", "alpha")) and b.settled())
+    eventually(lambda: os.path.getsize(b.path("d", "alpha")) == 200000 and b.settled())
     b.run("pause")
     refuses(b, "d", "theirs", "no connected device has")
 

@@ -19,7 +19,7 @@ import threading
 
 import pytest
 
-from devices import PATIENCE, eventually, freeze, pair, read, same, soon, tree, write
+from devices import PATIENCE, eventually, freeze, pair, read, same, tree, write
 
 
 def names_and_attributes(make):
@@ -433,7 +433,9 @@ def waiting_reads_hold_up_nobody(make):
             write(b.path("written"), b"w")
             os.statvfs(b.dir)
 
-        assert soon([others] * 40, 0.5)
+        eventually(lambda: b.status()["reads_waiting"] > files // 2, what="the waiting reads")
+        for _ in range(40):
+            others()
         waiting = [p for p in readers if p.poll() is None]
         assert len(waiting) > files // 2, "the reads did not wait, or held up others until they ended"
         for p in waiting[:20]:

@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from devices import eventually, free_port, pair, read, same, skip, soon, write
+from devices import PATIENCE, eventually, free_port, pair, read, same, skip, write
 from terminal import Terminal
 
 
@@ -243,12 +243,13 @@ def garbage(make):
 
 
 def bytes_nobody_has(make):
-    """A read of bytes that no reachable device has fails within a second, and status says why."""
-    a, b = pair(make)
-    names = ["f", "f1", "f2"]
-    for name in names:
-        write(a.path(name), os.urandom(300000))
-        eventually(lambda n=name: os.path.exists(b.path(n)), what=name)
+    """A read of bytes that no reachable device has fails before read_timeout, and status says why.
+
+    test_reads.c shows that it takes less than a second.
+    """
+    a, b = pair(make, read_timeout=str(2 * PATIENCE))
+    write(a.path("f"), os.urandom(300000))
+    eventually(lambda: os.path.getsize(b.path("f")) == 300000, what="the file")
     a.unmount()
     a.stop()
     eventually(lambda: b.connected() == 0, what="the end of the connection")
@@ -260,7 +261,8 @@ def bytes_nobody_has(make):
         except OSError as e:
             assert e.errno in (errno.EIO, errno.EHOSTUNREACH), e
 
-    assert soon([lambda n=name: fails(n) for name in names], 2)
+    assert subprocess.call(["cat", b.path("f")], timeout=PATIENCE) == 1
+    fails("f")
     assert os.stat(b.path("f")).st_size == 300000
     about = b.about("f")
     assert about["last_failure"] and about["state"] == "remote", about
