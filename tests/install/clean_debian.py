@@ -17,11 +17,16 @@ import machine
 from devices import SOURCE, write
 from machine import sh
 
-TREES = os.environ.get("PEERFS_TREES", "/var/cache/peerfs-check") + "/clean"
+CACHE = os.environ.get("PEERFS_TREES", "/var/cache/peerfs-check")
+TREES = CACHE + "/clean"
 PACKAGES = ["systemd-sysv", "dbus-user-session", "sudo", "ccache"]
 EXCHANGE = "/exchange"  # a directory of the host, in which the systems pass on what they build
 USERS = {"alice": 41000, "bob": 41001}  # alice may use sudo
 PATH = "/usr/lib/ccache:/usr/local/bin:/usr/bin"
+# Several users share the compiler cache.  The caller can choose cheaper builds.
+BUILD_SETTINGS = {"CCACHE_DIR": "/var/cache/ccache", "CCACHE_NOHASHDIR": "1", "CCACHE_UMASK": "0",
+                  **{name: value for name, value in os.environ.items()
+                     if name in ("CFLAGS", "DEB_CFLAGS_APPEND", "DEB_BUILD_OPTIONS")}}
 APT_SETTINGS = """APT::Get::Assume-Yes "true";
 APT::Install-Recommends "false";
 DPkg::Options { "--force-unsafe-io"; };
@@ -36,11 +41,11 @@ class System:
 
     def start(self, user, script, online=False, **options):
         """Start a shell script in the user's home directory.  The options are those of Popen."""
-        environment = {"PATH": PATH, "LANG": "C.UTF-8", "HOME": "/home/" + user,
-                       "CCACHE_DIR": "/var/cache/ccache", "CCACHE_NOHASHDIR": "1"}
+        environment = {"PATH": PATH, "LANG": "C.UTF-8", "HOME": "/home/" + user, **BUILD_SETTINGS}
         if user == "root":
             environment.update(HOME="/root", PATH=machine.PATH)
         elif user in USERS:
+            environment["PATH"] = f"/home/{user}/.local/bin:{PATH}"
             environment["XDG_RUNTIME_DIR"] = f"/run/user/{USERS[user]}"
         return subprocess.Popen(
             ["nsenter", "--target", str(self.init), "--mount", "--pid", "--uts", "--ipc",

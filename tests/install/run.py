@@ -10,6 +10,12 @@ The parts run in this order.  Each has a new system, and leaves its products in 
               tarball, builds the package from it, runs lintian, and upgrades to a later version.
     tarball   Builds, installs and uninstalls the tarball as HACKING.md says.
     package   Installs the package without a compiler.  Then upgrades, removes and purges it.
+    portable  Installs, upgrades and removes the portable tarball without root.
+    container Builds the Containerfile with buildah, and runs compose.yaml with podman and crun.
+    arm64     Runs the arm64 tarball under qemu as a peer, and checks the arm64 packages.
+
+The last three need an amd64 machine.  They run scripts/release unless DIR has its products.
+For a quicker run, set CFLAGS=-O0 DEB_CFLAGS_APPEND="-Og -g0" DEB_BUILD_OPTIONS=nocheck.
 
 Needs root and mmdebstrap.  The exit status is 77 if this machine cannot run such a system.
 """
@@ -18,6 +24,7 @@ import argparse
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -27,13 +34,21 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 os.environ.update(PYTHONPATH=sys.path[0], PYTHONDONTWRITEBYTECODE="1")  # for process 1
 
-from clean_debian import EXCHANGE, booted  # noqa: E402
+import emulated  # noqa: E402
+from clean_debian import BUILD_SETTINGS, CACHE, EXCHANGE, PATH, TREES, booted  # noqa: E402
 from devices import PATIENCE, SOURCE, eventually, skip  # noqa: E402
 from machine import sh  # noqa: E402
 
 TOP = pathlib.Path(SOURCE)
 VERSION = re.search(r"AC_INIT\(\[peerfs\], \[(.*?)\]", (TOP / "configure.ac").read_text())[1]
 LATER = VERSION + ".1"
+# The test's commands run outside the control groups of the system.
+CONTAINERS_CONF = """[containers]
+cgroups = "disabled"
+log_driver = "k8s-file"
+[engine]
+runtime = "crun"
+"""
 AS_HELPER = "sudo -Hu peerfs "
 
 
@@ -235,7 +250,127 @@ def package(system, _exchange):
     check_own_daemon(system)
 
 
-PARTS = {"clone": clone, "tarball": tarball, "package": package}
+def release(exchange, arch):
+    """Return the path of a portable tarball, after building it if necessary."""
+    path = f"{exchange}/{arch}/peerfs-{VERSION}-linux-{arch}.tar.gz"
+    if not os.path.exists(path):
+        subprocess.run([TOP / "scripts/release", os.path.dirname(path), arch], check=True, env={
+            **os.environ, **BUILD_SETTINGS, "CCACHE_DIR": TREES + "/bookworm.cache/ccache"})
+    return path
+
+
+def install_portable(system, exchange, *users):
+    release(exchange, "amd64")
+    system.run("root", "apt-get update; apt-get install fuse3", online=True)
+    for user in users:
+        system.run(user, f"cp {EXCHANGE}/amd64/*.tar.gz .; "
+                   + documented("README.md", "Install")[1])
+
+
+def portable(system, exchange):
+    install_portable(system, exchange, "alice", "bob")
+    loaded = system.run("bob", "ldd .local/*bin/*")
+    assert set(re.findall(r"lib(\S+)\.so\S* => (?!/home/bob)", loaded)) <= {
+        "c", "m", "dl", "rt", "pthread", "resolv", "expat"}
+    assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
+    system.run("bob", "grep -q LGPL .local/share/doc/peerfs/licences/libfuse3-3")
+    share(system)
+    system.run("bob", "peerfs autostart on; systemctl --user is-active peerfs; "
+                      "exec 3>Documents/log; peerfs-*/install; peerfs daemon restart; echo new >&3")
+    expect_text(system, "alice", "log", "new")
+    assert not system.succeeds("bob", "peerfs-*/install --remove")
+    system.run("bob", "peerfs autostart off; peerfs daemon stop; peerfs-*/install --remove")
+    assert system.run("bob", "find .local -type f -not -path '.local/share/peerfs/*'") == ""
+
+    system.run("root", "/home/bob/peerfs-*/install; systemctl enable --now peerfs@bob")
+    expect_text(system, "bob", "first", "from alice")
+
+
+def build_image(system, exchange):
+    """Build the image on a minimal Debian with ccache, in place of the one from a registry."""
+    subprocess.run([TOP / "scripts/distro-tree", "make", "bookworm", "ccache"], check=True,
+                   env=dict(os.environ, PEERFS_TREES=CACHE + "/base"))
+    sh("tar", "-cf", exchange + "/base.tar", "-C", CACHE + "/base/bookworm", ".")
+    shutil.rmtree(exchange + "/sources", ignore_errors=True)
+    sh(TOP / "scripts/copy-sources", exchange + "/sources")
+    settings = shlex.join(f"--env={name}={value}" for name, value in
+                          {**BUILD_SETTINGS, "PATH": PATH + ":/usr/sbin"}.items())
+    system.run("root", f"""apt-get install buildah crun podman podman-compose
+        echo {shlex.quote(CONTAINERS_CONF)} >/etc/containers/containers.conf
+        base=$(buildah from scratch); buildah add $base {EXCHANGE}/base.tar
+        buildah copy $base /etc/apt/apt.conf.d/90check /etc/apt/apt.conf.d/
+        buildah config {settings} $base; buildah commit --rm $base localhost/base
+        cd {EXCHANGE}/sources
+        buildah build --format docker -f packaging/Containerfile -t peerfs --pull-never \\
+            --build-arg BASE=localhost/base --isolation chroot -v $CCACHE_DIR:$CCACHE_DIR .""",
+               online=True)
+
+
+def container(system, exchange):
+    compose = f"cd {EXCHANGE}/sources/packaging; podman-compose "
+    name = "packaging_peerfs_1"
+
+    def await_start():
+        eventually(lambda: system.succeeds("root", f"podman logs {name} | grep 'serving until'"),
+                   what="the container's start", pause=1)
+        system.run("root", f"podman logs {name}; podman healthcheck run {name}")
+
+    def stop():
+        assert system.run("root", f"podman stop -t {PATIENCE} {name} >/dev/null; "
+                                  f"podman wait {name}") == "0"
+        system.run("root", f"podman rm {name}")
+
+    install_portable(system, exchange, "alice")
+    build_image(system, exchange)
+    invitation = invite(system)
+    system.run("root", f"echo {invitation} >{EXCHANGE}/sources/packaging/invitation; "
+                       f"{compose} up -d --no-build")
+    await_start()
+    status = system.run("root", f"podman exec {name} grep -E 'Uid|CapBnd' /proc/1/status")
+    assert "Uid:\t1000" in status and "CapBnd:\t0000000000000000" in status
+    eventually(lambda: system.succeeds("alice", "peerfs wait docs --copies 1"), what="the copy")
+    system.run("alice", "peerfs evict docs")
+    expect_text(system, "alice", "first", "from alice")
+    stop()
+
+    system.run("alice", "peerfs daemon stop")
+    system.run("root", f"podman run -d --name {name} --network host -v packaging_data:/data "
+                       "--device /dev/fuse --cap-add SYS_ADMIN localhost/peerfs")
+    await_start()
+    assert system.run("root", f"podman exec {name} cat /mnt/docs/first") == "from alice"
+    stop()
+
+
+def invite(system):
+    """Create alice's folder, and return an invitation to it."""
+    system.run("alice", "peerfs init --listen 127.0.0.1:27182; peerfs create docs ~/Documents; "
+                        "echo from alice >Documents/first")
+    return system.run("alice", "peerfs invite docs --print 2>/dev/null")
+
+
+def arm64(system, exchange):
+    fill = "head -c 3000000 /dev/urandom >Documents/{0}; sha256sum Documents/{0} >Documents/{0}.sum"
+    path = release(exchange, "arm64")
+    system.run("root", "dpkg --add-architecture arm64")
+    install_portable(system, exchange, "alice")
+    system.run("root", f"apt-get --simulate install {EXCHANGE}/arm64/peerfs{{,-s3}}_*_arm64.deb")
+    invitation = invite(system)
+    system.run("alice", fill.format("größe"))
+    with emulated.board(system, path) as pi:
+        assert pi.run("uname -m") == "aarch64"
+        pi.run("/peerfs-*/install; .local/sbin/peerfs-s3 --version; "
+               f"peerfs join {invitation} Documents --keep --at {emulated.HOST}")
+        eventually(lambda: system.succeeds("alice", "peerfs wait docs --copies 1"), what="the copy")
+        pi.run("sha256sum -c Documents/größe.sum; " + fill.format("ärm"))
+        pi.run("exec 3>Documents/log; peerfs daemon restart 3>&-; echo restarted >&3")
+        expect_text(system, "alice", "log", "restarted")
+        eventually(lambda: system.succeeds("alice", "sha256sum -c Documents/ärm.sum"))
+        # Linux 6.1 confines files and system calls, but not sockets.
+        assert "the sandbox does not restrict abstract" in pi.run("peerfs doctor --timeout 2m || :")
+        pi.run("peerfs daemon stop; peerfs fsck docs")
+
+
+PARTS = {part.__name__: part for part in (clone, tarball, package, portable, container, arm64)}
 
 
 def main():
@@ -250,7 +385,8 @@ def main():
         parser.error("the parts are: " + ", ".join(PARTS))
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse") or not shutil.which("mmdebstrap"):
         skip("needs root, /dev/fuse and mmdebstrap")
-    if "clone" not in arguments.parts and not list(pathlib.Path(exchange).glob(f"*_{LATER}_*.deb")):
+    needs_products = {"tarball", "package"} & set(arguments.parts) and "clone" not in arguments.parts
+    if needs_products and not list(pathlib.Path(exchange).glob(f"*_{LATER}_*.deb")):
         parser.error(f"there is no package in {exchange}. Run the part clone first.")
     os.umask(0o022)
     os.makedirs(exchange, exist_ok=True)
