@@ -32,7 +32,7 @@ const choice = (attributes, title, meaning) => el("label", { class: "choice" },
 
 const placeFields = () => [
   field("Directory on this device", { name: "path", placeholder: "~/Documents" }),
-  choice({ type: "checkbox", name: "adopt" }, "Share the files that are in it.",
+  choice({ type: "checkbox", name: "adopt" }, "Share the files that are in it (--adopt).",
     "The originals are kept beside it, as NAME.before-peerfs."),
   el("fieldset", {}, el("legend", {}, "What this device stores"),
     choice({ type: "radio", name: "store", value: "keep", checked: true }, "Everything.",
@@ -52,8 +52,8 @@ function progress(started, { exit, fingerprint, messages = [], warnings = [] }) 
   }
   return [
     fingerprint && [el("p", {}, "Answer yes on the other device if it shows:"), large(fingerprint.join(" "))],
-    el("p", { class: "loading muted" }, "Working…"),
-    cancel(started),
+    el("p", { class: "loading muted" }, "Working… This continues if you close the page."),
+    !started.adopts && cancel(started),
   ];
 }
 
@@ -65,6 +65,7 @@ function openSetup(verb, home, fields) {
       path: hex(typed.startsWith("/") ? typed : `${home}/${typed.replace(/^~(\/|$)/, "")}`),
       folder: hex(folder.trim()), code, at: hex(at.trim()), adopt: Boolean(adopt), [store]: true,
     });
+    started.adopts = Boolean(adopt);
     redraw();
   }
   openDialog(`${verb} a folder`, () => {

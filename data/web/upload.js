@@ -37,7 +37,7 @@ async function run(upload) {
   if (!result.error && (!result.exists || upload.replaces)) result = await put(upload);
   Object.assign(upload, { state: result.exists ? "asking" : "failed", error: result.error });
   if (!result.exists && !result.error) uploads.delete(upload);
-  refresh({ afterAction: true });
+  if (![...uploads].some(({ state }) => state === "waiting")) refresh({ afterAction: true });
   redraw();
 }
 
