@@ -5,6 +5,7 @@ If PEERFS_SCREENSHOTS names a directory, each step leaves a picture there.
 """
 
 import os
+import subprocess
 import wave
 
 import pytest
@@ -235,6 +236,22 @@ def all_file_tasks_on_the_desktop(make):
         browser.open(server.url)
         browser.activate("Files")
         file_tasks(browser, a)
+
+
+@pytest.mark.full
+def opened_with_a_code(make):
+    a = make(".hidden")
+    a.create()
+    write(opener := f"{a.home}/browser", b'#!/bin/sh\necho "$1" >"$0.link"\n')
+    os.chmod(opener, 0o700)
+    with Browser() as browser, subprocess.Popen(
+            [a.program, "web"], env=dict(a.environ, BROWSER=opener)) as web:
+        try:
+            eventually(lambda: b"/#code=" in read(f"{opener}.link"))
+            browser.open(read(f"{opener}.link").decode().strip())
+            browser.wait_for("docs", ".folder h2")
+        finally:
+            web.terminate()
 
 
 @helper
