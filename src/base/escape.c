@@ -38,11 +38,10 @@ static uint32_t char_at(struct bytes text, size_t offset)
 {
 	uint32_t c = 0;
 
-	if (offset >= text.len)
-		return 0;
-	for (int i = 0; i < 3 && offset > 0 && (text.at[offset] & 0xc0) == 0x80; i++)
-		offset--;
-	return text_next_char(text_after(text, offset), &c) ? c : 0;
+	for (size_t back = 0; offset < text.len && back < 4 && back <= offset; back++)
+		if (text_next_char(text_after(text, offset - back), &c) > back)
+			return c;
+	return 0;
 }
 
 static bool can_be_joined(uint32_t c)
@@ -59,8 +58,10 @@ size_t escape_next_in_name(struct bytes whole, struct bytes *rest, char ret[ESCA
 						      can_be_joined(char_at(whole, offset + len)));
 
 	/* The flag of a region is a black flag and up to six tag characters. */
-	for (size_t i = 1; c >= 0xe0020 && c <= 0xe007f && i <= 6; i++)
-		keeps |= char_at(whole, offset - i * len) == 0x1f3f4;
+	for (size_t i = 1; c >= 0xe0020 && c <= 0xe007f && i <= 6; i++) {
+		c = char_at(whole, offset - 4 * i + 3);
+		keeps = c == 0x1f3f4;
+	}
 	if (!len || !keeps)
 		return escape_next(rest, ret);
 	(void)snprintf(ret, ESCAPE_CHAR_MAX, "%.*s", (int)len, (const char *)rest->at);

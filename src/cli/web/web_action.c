@@ -102,24 +102,22 @@ json_t *web_action_arguments(const char *name, const json_t *request)
 
 	if (!action)
 		return NULL;
-	json_t *arguments = json_array();
+	json_auto_t *arguments = json_array();
 
 	for (const char *const *word = action->words; *word; word++) {
 		const bool is_optional = **word == '?';
 
 		if (is_optional && !has_option(request, *word + strlen("?--")))
 			continue;
-		if (json_array_append_new(arguments, expand(*word + is_optional, request)) < 0) {
-			json_decref(arguments);
+		if (json_array_append_new(arguments, expand(*word + is_optional, request)) < 0)
 			return NULL;
-		}
 	}
-	return arguments;
+	return json_incref(arguments);
 }
 
 json_t *web_action_run(const struct web_backend *backend, const char *name, const json_t *request)
 {
-	json_t *arguments = web_action_arguments(name, request);
+	json_auto_t *arguments = web_action_arguments(name, request);
 
 	if (!arguments)
 		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
@@ -142,7 +140,6 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	}
 	const char *line = json_string_value(json_array_get(json_object_get(result, "output"), 0));
 
-	json_decref(arguments);
 	web_overview_invalidate();
 	if (line && strcmp(name, "invite") == 0)
 		field_set(result, "qr", qr_rows(line));

@@ -81,7 +81,7 @@ static NOINLINE json_t *send_request(struct ctl *c, const char *method, json_t *
 
 static json_t *receive_result(const struct web_backend *backend, struct ctl *c)
 {
-	json_t *answer;
+	json_auto_t *answer = NULL;
 
 	if (!await(backend, c->fd))
 		return stopping();
@@ -92,12 +92,9 @@ static json_t *receive_result(const struct web_backend *backend, struct ctl *c)
 	json_t *result = json_object_get(answer, "parameters");
 
 	if (json_object_get(answer, "error"))
-		result = web_backend_error((enum exits)field_number(result, "exit"), "%s",
-					   field_text(result, "text"));
-	else
-		(void)json_incref(result);
-	json_decref(answer);
-	return result;
+		return web_backend_error((enum exits)field_number(result, "exit"), "%s",
+					 field_text(result, "text"));
+	return json_incref(result);
 }
 
 json_t *web_backend_ask(const struct web_backend *backend, const char *method,

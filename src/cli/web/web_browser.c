@@ -15,27 +15,6 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 
-/* Returns false with errno set, and leaves no file then. */
-static bool write_redirect(const char *path, const char *link)
-{
-	(void)unlink(path); /* left by a server that was killed */
-	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return false;
-	if (dprintf(fd,
-		    "<!doctype html>\n<meta charset=\"utf-8\">\n<title>peerfs</title>\n"
-		    "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n"
-		    "<a href=\"%s\">Open peerfs</a>\n",
-		    link, link) > 0)
-		return true;
-	const int saved_errno = errno;
-
-	(void)unlink(path);
-	errno = saved_errno;
-	return false;
-}
-
 char *web_browser_write_redirect(const char *link, unsigned port)
 {
 	struct paths paths;
@@ -43,10 +22,18 @@ char *web_browser_write_redirect(const char *link, unsigned port)
 
 	if (client_paths(&paths) || asprintf(&path, "%s/web-%u.html", paths.run, port) < 0)
 		return NULL;
-	if (write_redirect(path, link))
+	(void)unlink(path); /* left by a server that was killed */
+	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd >= 0 && dprintf(fd,
+			       "<!doctype html>\n<meta charset=\"utf-8\">\n<title>peerfs</title>\n"
+			       "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n"
+			       "<a href=\"%s\">Open peerfs</a>\n",
+			       link, link) > 0)
 		return path;
 	output_warn("cannot open a browser, because %s cannot be written: %s", path,
 		    strerror(errno));
+	(void)unlink(path);
 	free(path);
 	return NULL;
 }

@@ -166,8 +166,9 @@ static struct http_reply start_body(const struct web_backend *backend, json_t *p
 		reply = http_text(503, json_object_get(d->result, "error")
 					       ? field_text(d->result, "error")
 					       : "the file is being changed. Try again.");
-	if (!reply.source.read)
-		close_body(d);
+	else
+		return reply;
+	close_body(d);
 	return reply;
 }
 

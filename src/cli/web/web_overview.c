@@ -112,20 +112,17 @@ static json_t *refresh_quick(const struct web_backend *backend)
 		return NULL;
 	replace(&state.quick, NULL);
 	state.quick_asked_ms = clock_wall_ms();
-	json_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
 
 	if (json_object_get(status, "error"))
-		return status;
-	json_t *peers = web_backend_ask(backend, "peers", NULL);
+		return json_incref(status);
+	json_auto_t *peers = web_backend_ask(backend, "peers", NULL);
 
-	if (json_object_get(peers, "error")) {
-		json_decref(status);
-		return peers;
-	}
+	if (json_object_get(peers, "error"))
+		return json_incref(peers);
 	(void)json_object_set(status, "peers", json_object_get(peers, "peers"));
 	field_set_signed(status, "sampled_ms", (json_int_t)(clock_usec() / 1000));
-	json_decref(peers);
-	state.quick = status;
+	state.quick = json_incref(status);
 	(void)charge(&state.quick_budget, &quick_allowance, began);
 	return NULL;
 }

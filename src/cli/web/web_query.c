@@ -84,12 +84,11 @@ static json_t *conflicts(const struct asking *q)
 /* Read a version as text.  Its bytes reach the browser only inside a JSON string. */
 static json_t *contents(const struct asking *q)
 {
-	json_t *answer = web_backend_read(q->backend, json_incref(q->parameters));
+	json_auto_t *answer = web_backend_read(q->backend, json_incref(q->parameters));
 	const json_t *lines = json_object_get(answer, "lines");
 
 	if (strlen(field_text(answer, "lines")) == json_string_length(lines))
-		return answer;
-	json_decref(answer);
+		return json_incref(answer);
 	return web_backend_error(EXIT_FALSE, "the file is not text");
 }
 

@@ -89,14 +89,12 @@ static const json_t *find_conflict(const json_t *list, const char *path, const j
 	{
 		char *own = exact_path(conflict);
 		const size_t mount_len = own ? strlen(path) - MIN(strlen(own), strlen(path)) : 0;
-		json_t *present = own && strcmp(path + mount_len, own) == 0
-					  ? web_stale_conflict_fingerprint(list, conflict)
-					  : NULL;
-		const bool matches = json_equal(present, fingerprint);
+		json_auto_t *present = own && strcmp(path + mount_len, own) == 0
+					       ? web_stale_conflict_fingerprint(list, conflict)
+					       : NULL;
 
-		json_decref(present);
 		free(own);
-		if (matches) {
+		if (json_equal(present, fingerprint)) {
 			*ret_mount_len = mount_len;
 			return conflict;
 		}
@@ -161,16 +159,15 @@ json_t *web_stale_check_resolve(const struct web_backend *backend, const json_t 
 
 	if (!json_is_string(fingerprint))
 		return no_fingerprint();
-	json_t *answer = web_backend_ask(backend, "conflicts", NULL);
+	json_auto_t *answer = web_backend_ask(backend, "conflicts", NULL);
 
 	if (json_object_get(answer, "error"))
-		return answer;
+		return json_incref(answer);
 	char *path = web_text_from_hex(json_object_get(request, "path"));
 	json_t *failure = check_conflict(backend, json_object_get(answer, "conflicts"),
 					 path ? path : "", fingerprint);
 
 	free(path);
-	json_decref(answer);
 	return failure;
 }
 
@@ -224,10 +221,10 @@ static json_t *check_decision(const struct web_backend *backend, const json_t *r
 
 	if (!json_is_string(fingerprint))
 		return no_fingerprint();
-	json_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
 
 	if (json_object_get(status, "error"))
-		return status;
+		return json_incref(status);
 	char *name = web_text_from_hex(json_object_get(request, "folder"));
 	char *device = web_text_from_hex(json_object_get(request, "device"));
 
@@ -241,7 +238,6 @@ static json_t *check_decision(const struct web_backend *backend, const json_t *r
 	free(device);
 	free(name);
 	json_decref(present);
-	json_decref(status);
 	if (matches)
 		return NULL;
 	return web_backend_error(EXIT_CONFLICT,
@@ -264,15 +260,12 @@ json_t *web_stale_check_reject(const struct web_backend *backend, const json_t *
 /* If the name is in use again, "peerfs restore" would undo the latest edit of that file. */
 json_t *web_stale_check_undelete(const struct web_backend *backend, const json_t *request)
 {
-	json_t *answer = web_backend_ask(
+	json_auto_t *answer = web_backend_ask(
 		backend, "versions", json_pack("{s:s}", "path_hex", field_text(request, "path")));
 
 	if (json_object_get(answer, "error"))
-		return answer;
-	const bool is_removed = json_object_get(answer, "until_ms");
-
-	json_decref(answer);
-	if (is_removed)
+		return json_incref(answer);
+	if (json_object_get(answer, "until_ms")) /* it is still removed */
 		return NULL;
 	return web_backend_error(EXIT_CONFLICT,
 				 "Nothing was restored, because the name has come into use since "

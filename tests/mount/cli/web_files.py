@@ -249,7 +249,8 @@ def searching(make):
         os.mkdir(a.path(name))
     with Server(a) as server:
         for words, found in [("invoice", "a/b/Invoice 1.pdf"), (" PDF  inv", "a/b/Invoice 1.pdf"),
-                             ("RÉSUMÉ", decomposed), ("resume 한", decomposed), ("straße", "STRASSE"),
+                             ("RÉSUMÉ", decomposed), ("resume 한", decomposed),
+                             ("straße", "STRASSE"),
                              ("οδος", "ΟΔΟΣ"), ("نامهها 1403", PERSIAN), ("👩", family), ("🏴", flag),
                              ("paypal", r"pay\u200dpal"), ("latin", r"\xffLatin")]:
             assert search(server, words) == [found], words
