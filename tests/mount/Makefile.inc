@@ -39,6 +39,6 @@ tests_mount_shim_so_LDADD = -ldl
 
 # Everything that the Python tests run.
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
-	tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
+	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so
 .PHONY: mount-programs
