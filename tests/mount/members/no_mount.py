@@ -24,6 +24,7 @@ def commands_work_by_name(make):
     assert nas.json("join", invitation, "--no-mount", "--keep")["full_copy"]
     assert not os.path.exists("docs")
     a.run("role", "nas", "admin")
+    a.await_keeper()
     a.run("wait", "docs/dir", "--copies", "1")
     nas.stop()
     nas.run("daemon", "start")

@@ -101,7 +101,8 @@ def members_remember_the_name(make):
     for device in north, south, vps:
         device.stop()
     south.start()
-    eventually(lambda: "vps.test:27182: connection refused" in south.run("doctor", code=4))
+    eventually(lambda: "vps.test:27182: connection refused" in south.run("doctor", code=None))
+    south.run("doctor", code=4)
     set_address(north, "198.51.100.11")
     vps.run("config", "set", "device.listen", "198.51.100.11:27182")
     vps.run("daemon", "start")
