@@ -178,6 +178,24 @@ def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first, more)
         assert copies(b, name) or b"five" not in read(b.path(name)), name
 
 
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("edit", [BOTTOM, LINES], ids=["both", "one"])
+def undone_edits_stay_undone(make, edit):
+    """With many files, a device receives an edit well before the save that undoes it."""
+    a, b = pair(make)
+    names = [f"n{i}" for i in range(60)]
+    for name in names:
+        write(a.path(name), LINES[:800])
+    with apart(a, b):
+        for d, text in (b, edit), (b, LINES), (a, TOP), (a, LINES):
+            for name in names:
+                save_by_rename(d.path(name), text[:800])
+            seal(d)
+    eventually(lambda: not copies(a) and not copies(b), what="the repairs")
+    meet(a, b)
+    assert [name for name in names if read(a.path(name)) != LINES[:800]] == []
+
+
 def ask(d, **parameters):
     with contextlib.closing(connect(d)) as client:
         client.sendall(json.dumps({"method": "merge", "parameters": parameters}).encode() + b"\0")
@@ -236,9 +254,6 @@ class Note:
         if added and self.rng.random() < 0.5:
             line = self.rng.choice(added)
             self.lines.discard(line)
-            # An exact undo would count as a save without a change, which needs no merge.
-            lines.add(extra := b"%03d-\n" % self.free.pop())
-            self.lines.add(extra)
         else:
             line = b"%03d+\n" % self.free.pop()
             self.lines.add(line)

@@ -103,7 +103,7 @@ static void an_edit_stays_an_edit(void **state)
 }
 
 /* A's edit may reach B through a third device, so that B can merge it while A undoes it. */
-static void an_undone_edit_loses_unless_it_was_merged(void **state)
+static void an_undone_edit_is_a_change(void **state)
 {
 	(void)state;
 	for (unsigned how = 0; how < 4; how++) {
@@ -133,7 +133,37 @@ static void an_undone_edit_loses_unless_it_was_merged(void **state)
 		}
 		save(&p.a, by_rename, "base");
 		pair_meet(&p.a, &p.b);
-		end(&p, merges ? NULL : "work");
+		end(&p, NULL);
+	}
+}
+
+static void an_equal_save_does_not_hide_an_undone_edit(void **state)
+{
+	(void)state;
+	for (unsigned how = 0; how < 4; how++) {
+		struct pair p;
+
+		(void)begin(&p);
+		struct side *c = pair_add(&p, "c");
+
+		pair_let_in(&p.a, c, ROLE_WRITER);
+		pair_meet(&p.a, &p.b);
+		settle(&p);
+		pair_meet(&p.a, c);
+		settle(&p);
+		pair_unlink(&p);
+		if (how & 2)
+			save(c, how & 1, "base");
+		save(&p.a, how & 1, "word");
+		settle(&p);
+		save(&p.a, how & 1, "base");
+		if (!(how & 2))
+			save(c, how & 1, "base");
+		save(&p.b, how & 1, "work");
+		pair_meet(&p.a, c);
+		settle(&p);
+		pair_meet(&p.a, &p.b);
+		end(&p, NULL);
 	}
 }
 
@@ -252,7 +282,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(work_wins_in_either_order),
 		cmocka_unit_test(an_edit_stays_an_edit),
-		cmocka_unit_test(an_undone_edit_loses_unless_it_was_merged),
+		cmocka_unit_test(an_undone_edit_is_a_change),
+		cmocka_unit_test(an_equal_save_does_not_hide_an_undone_edit),
 		cmocka_unit_test(a_repair_loses_to_later_work),
 		cmocka_unit_test(an_unknown_ancestor_keeps_the_conflict),
 		cmocka_unit_test(only_a_new_empty_file_loses),

@@ -159,8 +159,7 @@ enum exits merge_method_run(struct daemon *d, const char *path, const json_t *pa
 	const struct lineage sides = {&j.conflict.other,
 				      {j.conflict.mine.dot, j.conflict.theirs.dot},
 				      j.conflict.base.inode,
-				      j.conflict.base.dot,
-				      NULL};
+				      j.conflict.base.dot};
 
 	if (!e && !lineage_is_safe(node_view(host_node(j.host)), &sides))
 		e = refuse(&j, "it overlaps an earlier conflict, so deleted text could come back");

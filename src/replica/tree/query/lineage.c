@@ -10,9 +10,7 @@
  * 1. The history forks only at the base: no later version was seen by two concurrent ones.
  * 2. No later conflict copy has replaced the file.
  * 3. Earlier conflicts did not end after the fork, when each side could have merged them.
- * 4. No side, and no undone edit, is a version that remains although its author has saved over it.
- *
- * An undone edit still comes back if unchanged.c drops the undoing before it knows of the merge.
+ * 4. No side is a version that remains although its author has saved over it.
  */
 #include "replica/tree/query/lineage.h"
 #include "codec/manifest.h"
@@ -76,25 +74,17 @@ static bool obeys_rules(struct view *v, const struct lineage *c, const struct pa
 	auto_past base = {0}, later = {0};
 	struct branches branches = {0};
 	bool obeys = ancestor_version(v, c->base_file, c->base, &base) && l->at[0].t <= base.h.o.t;
-	bool matters = !c->unchanged;
 
 	for (const struct past_version *p = l->at; p < l->at + l->count; p++) {
-		const bool differs = !manifest_equal(past_bytes(p), base.h.content);
-
 		if (p->t > base.h.o.t && load(v, p, &later) && reg_saw(v, &later.h.o, &base.h.o)) {
-			const bool is_undone =
-				c->unchanged && differs && reg_saw(v, c->unchanged, &later.h.o);
-
 			obeys = obeys && add(v, c, &branches, &later.h.o) &&
-				!inode_equal(hash_copy_id(p->inode, p->dot), c->file->id) &&
-				(!is_undone || p->until_ms);
-			matters |= is_undone;
+				!inode_equal(hash_copy_id(p->inode, p->dot), c->file->id);
 			fork_ms = MIN(fork_ms, p->written_ms);
-		} else if (differs) {
+		} else if (!manifest_equal(past_bytes(p), base.h.content)) {
 			ended_ms = MAX(ended_ms, p->until_ms);
 		}
 	}
-	return !v->bad && (!matters || (obeys && ended_ms < fork_ms));
+	return !v->bad && obeys && ended_ms < fork_ms;
 }
 
 static int oldest_first(const void *a, const void *b)

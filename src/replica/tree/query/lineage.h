@@ -10,11 +10,9 @@ struct lineage {
 	struct dot sides[2];
 	struct inode_id base_file;
 	struct dot base;
-	const struct origin *unchanged; /* a side that equals the base, or NULL */
 };
 
-/* Return false if both sides may have had an edit that the base lacks.  With unchanged, that counts
- * only if this side has undone an edit. */
+/* Return false if both sides may have had an edit that the base lacks. */
 bool lineage_is_safe(struct view *v, const struct lineage *c);
 
 #endif

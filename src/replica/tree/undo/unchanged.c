@@ -12,6 +12,8 @@
  * I2  That record is itself a save without a change, so it loses to concurrent work in turn.
  * I3  The work keeps its inode and name id, so its author's next save replaces it as usual.
  * I4  Each link record has a conflict name as its previous place.  That tells it from users' work.
+ * I5  Undoing an edit is a change.  Another device may have merged that edit, or may have let it
+ *     win a repair, without this device knowing yet.
  */
 #include "replica/tree/undo/unchanged.h"
 #include "codec/gitindex.h"
@@ -19,7 +21,6 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
-#include "replica/tree/query/lineage.h"
 #include "replica/tree/write/local.h"
 #include "replica/tree/write/move.h"
 
@@ -36,7 +37,6 @@ struct pass {
 	struct unchanged *progress;
 	bool is_git; /* the directory has git's HEAD and index */
 	bool is_index; /* the current conflict is about that index */
-	struct lineage lineage; /* of the current conflict */
 };
 
 struct side {
@@ -107,6 +107,46 @@ static bool is_refreshed(struct pass *p, const struct side *s, const struct hist
 	return !e && gitindex_equal(before, after);
 }
 
+/* Return true if h is an edit of the base, and the side or an equal version that it hides had seen
+ * it.  An empty version is only the first step of a save. */
+static bool is_undone(struct view *v, const struct side *s, const struct head *base,
+		      const struct head *h)
+{
+	auto_inode hidden = {0};
+	bool seen = false;
+
+	if (!manifest_size(h->content) || manifest_equal(h->content, base->content) ||
+	    !reg_saw(v, &h->o, &base->o))
+		return false;
+	for (const struct head *x = s->file.heads; x < s->file.heads + s->file.heads_count; x++)
+		seen |= manifest_equal(x->content, base->content) && reg_saw(v, &x->o, &h->o);
+	for (uint32_t k = 0; k < s->entry.hidden_count; k++)
+		if (cells_inode(v, s->entry.hidden[k].i, &hidden) && hidden.heads_count)
+			seen |= reg_saw(v, &hidden.heads[0].o, &h->o);
+	return seen;
+}
+
+/* Search the side's file and the files that were replaced under its name.  I5 */
+static bool undoes_edit(struct view *v, const struct side *s, const struct head *base)
+{
+	struct walk formers = history_formers(s->entry.s.n);
+	struct inode_id id = s->file.id;
+	auto_inode file = {0};
+	auto_past old = {0};
+
+	do {
+		struct walk versions = history_versions(id, UINT64_MAX);
+
+		for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
+			if (is_undone(v, s, base, &file.heads[k]))
+				return true;
+		while (history_versions_next(v, &versions, &old) && old.h.o.t > base->o.t)
+			if (is_undone(v, s, base, &old.h))
+				return true;
+	} while (history_formers_next(v, &formers, &id));
+	return false;
+}
+
 static bool equals_base(struct pass *p, const struct side *s, const struct side *other,
 			const struct history_version *base)
 {
@@ -116,13 +156,11 @@ static bool equals_base(struct pass *p, const struct side *s, const struct side 
 
 	if (p->is_index)
 		return equal || is_refreshed(p, s, base);
-	p->lineage.unchanged = &s->head->o;
-	/* Going back to the ancestor after seeing the other side is a decision.  So is the undoing
-	 * of an edit that the other side may have merged. */
+	/* Going back to the ancestor after seeing the other side is a decision. */
 	return equal && !reg_saw(p->op.v, &s->head->o, &other->head->o) &&
 	       (mode == facts_mode(&other->file) ||
 		(!past_stat(p->op.v, base->inode, &a) && mode == a.mode)) &&
-	       lineage_is_safe(p->op.v, &p->lineage);
+	       !undoes_edit(p->op.v, s, &base->h);
 }
 
 /* Return true if the author of o knew neither this file nor one that it has replaced. */
@@ -273,12 +311,6 @@ static bool examine(struct pass *p, const struct shown *s, struct bytes name)
 	skip_replaced(v, &holder, &copy);
 	p->is_index = p->is_git && bytes_equal(name, bytes_text("index"));
 	const struct history_version *base = find_base(v, &copy, &holder, &found) ? &found : NULL;
-
-	p->lineage = (struct lineage){&holder.entry.s,
-				      {copy.head->o.dot, holder.head->o.dot},
-				      found.inode,
-				      found.h.o.dot,
-				      NULL};
 	const bool copy_wins = !loses(p, &copy, &holder, base);
 	const struct side *winner = copy_wins ? &copy : &holder,
 			  *loser = copy_wins ? &holder : &copy;
@@ -337,8 +369,7 @@ enum err unchanged_pass(struct view *v, const struct emitter *e,
 {
 	struct gitdir_place git = {.area = GITDIR_OTHER};
 	const bool in_git = gitdir_locate(v, dir, &git);
-	struct pass p = {pin_begin(v, e), hooks, progress, in_git && git.area == GITDIR_TOP,
-			 false,           {0}};
+	struct pass p = {pin_begin(v, e), hooks, progress, in_git && git.area == GITDIR_TOP, false};
 
 	progress->done = !p.is_git && git.area != GITDIR_OTHER; /* gitmerge.h has its own rules */
 	for (uint32_t k = 0; k < PASS_CONFLICTS && !progress->done && pin_ok(&p.op); k++) {
