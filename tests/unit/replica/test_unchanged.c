@@ -48,14 +48,32 @@ static struct inode_id begin(struct pair *p)
 	return file;
 }
 
-static bool shows(struct side *s, const char *text)
+static bool has_text(struct side *s, struct inode_id file, const char *text)
 {
 	struct view_attr a;
 	struct manifest m;
+
+	return !view_stat(node_view(s->node), file, &a) && !manifest_decode(a.content, &m) &&
+	       bytes_equal(m.data, bytes_text(text));
+}
+
+static bool shows(struct side *s, const char *text)
+{
 	struct shown entry;
 
-	return !pair_lookup(s, "f", &entry) && !view_stat(node_view(s->node), entry.id, &a) &&
-	       !manifest_decode(a.content, &m) && bytes_equal(m.data, bytes_text(text));
+	return !pair_lookup(s, "f", &entry) && has_text(s, entry.id, text);
+}
+
+static bool shows_anywhere(struct side *s, const char *text)
+{
+	struct shown last = {0}, entry;
+
+	for (; !view_next(node_view(s->node), INODE_ROOT, (struct bytes){last.name, last.name_len},
+			  &entry);
+	     last = entry)
+		if (has_text(s, entry.id, text))
+			return true;
+	return false;
 }
 
 /* Expect only the file f with this text, or one conflict if it is NULL. */
@@ -164,6 +182,35 @@ static void an_equal_save_does_not_hide_an_undone_edit(void **state)
 		settle(&p);
 		pair_meet(&p.a, &p.b);
 		end(&p, NULL);
+	}
+}
+
+/* The file that B replaced is kept with a version of each device.  A later save has seen both. */
+static void a_later_save_does_not_remove_a_kept_edit(void **state)
+{
+	(void)state;
+	for (unsigned how = 0; how < 8; how++) {
+		struct pair p;
+
+		(void)begin(&p);
+		if (how & 4)
+			save(&p.a, false, "work");
+		save(&p.b, false, "edit");
+		if (!(how & 4))
+			save(&p.a, false, "work");
+		save(&p.b, true, "more");
+		pair_link(&p);
+		settle(&p);
+		assert_true(shows(&p.a, "more"));
+		pair_unlink(&p);
+		save(&p.a, how & 2, how & 1 ? "edit" : "last");
+		(void)pair_put(&p.a, "g", bytes_text("one")); /* a new conflict starts a pass */
+		(void)pair_put(&p.b, "g", bytes_text("two"));
+		pair_link(&p);
+		settle(&p);
+		pair_same(&p);
+		assert_true(shows_anywhere(&p.a, "work"));
+		pair_fini(&p);
 	}
 }
 
@@ -284,6 +331,7 @@ int main(void)
 		cmocka_unit_test(an_edit_stays_an_edit),
 		cmocka_unit_test(an_undone_edit_is_a_change),
 		cmocka_unit_test(an_equal_save_does_not_hide_an_undone_edit),
+		cmocka_unit_test(a_later_save_does_not_remove_a_kept_edit),
 		cmocka_unit_test(a_repair_loses_to_later_work),
 		cmocka_unit_test(an_unknown_ancestor_keeps_the_conflict),
 		cmocka_unit_test(only_a_new_empty_file_loses),

@@ -62,12 +62,37 @@ static bool load_side(struct view *v, struct inode_id dir, struct bytes name, st
 	return true;
 }
 
+/* Return true if a device that had this edit removed it, and the merge or a repair undid that. */
+static bool is_revived(struct view *v, const struct side *s, const struct head *version)
+{
+	const struct origin edit = unchanged_origin(v, s->file.id, version);
+	auto_link l = {0};
+	bool removed = false, revived = s->entry.s.kept;
+
+	if (!cells_link(v, s->file.id, s->entry.s.n, &l))
+		return false;
+	for (const struct link_head *h = l.heads; h < l.heads + l.count; h++) {
+		if (h->pinned)
+			return false;
+		removed |= !h->has_place && reg_saw(v, &h->o, &edit);
+		revived |= h->has_place && h->has_prev && names_is_dated(h->prev.name);
+	}
+	return removed && revived;
+}
+
 /* A file that an edit has kept also shows the versions that the other side wrote before replacing
- * it.  Select the latest one of its own side. */
+ * it.  Return true for one of those.  A later save of the other side has seen the edit as well. */
+static bool is_leftover(struct view *v, const struct side *s, const struct head *h,
+			const struct side *other)
+{
+	return s->entry.s.kept && reg_saw(v, &other->head->o, &h->o) && is_revived(v, s, h);
+}
+
+/* Select the latest version that belongs to this side. */
 static void skip_replaced(struct view *v, struct side *s, const struct side *other)
 {
-	while (s->entry.s.kept && s->head + 1 < s->file.heads + s->file.heads_count &&
-	       reg_saw(v, &other->head->o, &s->head->o))
+	while (s->head + 1 < s->file.heads + s->file.heads_count &&
+	       is_leftover(v, s, s->head, other))
 		s->head++;
 }
 
@@ -177,31 +202,13 @@ static bool is_new(struct view *v, const struct side *s, const struct origin *o)
 	return true;
 }
 
-/* Return true if a device that had this edit removed it, and the merge or a repair undid that. */
-static bool is_revived(struct view *v, const struct side *s)
-{
-	const struct origin edit = unchanged_origin(v, s->file.id, s->head);
-	auto_link l = {0};
-	bool removed = false, revived = s->entry.s.kept;
-
-	if (!cells_link(v, s->file.id, s->entry.s.n, &l))
-		return false;
-	for (const struct link_head *h = l.heads; h < l.heads + l.count; h++) {
-		if (h->pinned)
-			return false;
-		removed |= !h->has_place && reg_saw(v, &h->o, &edit);
-		revived |= h->has_place && h->has_prev && names_is_dated(h->prev.name);
-	}
-	return removed && revived;
-}
-
 /* Return true if other was written on top of the edit in s.  I2 */
 static bool is_replaced(struct view *v, const struct side *s, const struct side *other)
 {
 	const struct origin edit = unchanged_origin(v, s->file.id, s->head);
 
 	if (!inode_equal(s->file.id, other->file.id))
-		return reg_saw(v, &other->head->o, &edit) && is_revived(v, s);
+		return reg_saw(v, &other->head->o, &edit) && is_revived(v, s, s->head);
 	return edit.t != s->head->o.t && ancestor_descends(v, s->file.id, &other->head->o, &edit);
 }
 
@@ -214,7 +221,7 @@ static bool loses(struct pass *p, const struct side *s, const struct side *other
 
 	for (uint32_t k = 0; !same_file && k < s->file.heads_count; k++)
 		if (!manifest_equal(s->file.heads[k].content, s->head->content) &&
-		    !(s->entry.s.kept && reg_saw(v, &other->head->o, &s->file.heads[k].o)))
+		    !is_leftover(v, s, &s->file.heads[k], other))
 			return false; /* the file has a conflict of its own */
 	if (name_id_compare(s->entry.s.n, other->entry.s.n) != 0)
 		return !manifest_size(s->head->content) && is_new(v, s, &other->head->o) &&
@@ -316,7 +323,7 @@ static bool examine(struct pass *p, const struct shown *s, struct bytes name)
 			  *loser = copy_wins ? &holder : &copy;
 
 	if ((copy_wins && !loses(p, loser, winner, base)) ||
-	    (winner->entry.s.kept && is_revived(v, winner)) || is_busy(p, loser))
+	    (winner->entry.s.kept && is_revived(v, winner, winner->head)) || is_busy(p, loser))
 		return false;
 	repair(&p->op, &copy, &holder, copy_wins);
 	/* A forged version can make the records void.  They must not be written again and again. */
