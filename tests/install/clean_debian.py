@@ -25,6 +25,7 @@ USERS = {"alice": 41000, "bob": 41001}  # alice may use sudo
 PATH = "/usr/lib/ccache:/usr/local/bin:/usr/bin"
 # Several users share the compiler cache.  The caller can choose cheaper builds.
 BUILD_SETTINGS = {"CCACHE_DIR": "/var/cache/ccache", "CCACHE_NOHASHDIR": "1", "CCACHE_UMASK": "0",
+                  "CCACHE_SLOPPINESS": "locale",
                   **{name: value for name, value in os.environ.items()
                      if name in ("CFLAGS", "DEB_CFLAGS_APPEND", "DEB_BUILD_OPTIONS")}}
 APT_SETTINGS = """APT::Get::Assume-Yes "true";

@@ -295,7 +295,7 @@ def build_image(system, exchange):
     sh(TOP / "scripts/copy-sources", exchange + "/sources")
     settings = shlex.join(f"--env={name}={value}" for name, value in
                           {**BUILD_SETTINGS, "PATH": PATH + ":/usr/sbin"}.items())
-    system.run("root", f"""apt-get install buildah crun podman podman-compose
+    system.run("root", f"""apt-get install buildah crun podman docker-compose
         echo {shlex.quote(CONTAINERS_CONF)} >/etc/containers/containers.conf
         base=$(buildah from scratch); buildah add $base {EXCHANGE}/base.tar
         buildah copy $base /etc/apt/apt.conf.d/90check /etc/apt/apt.conf.d/
@@ -307,7 +307,7 @@ def build_image(system, exchange):
 
 
 def container(system, exchange):
-    compose = f"cd {EXCHANGE}/sources/packaging; podman-compose "
+    compose = f"cd {EXCHANGE}/sources/packaging; docker-compose -H unix:///run/podman/podman.sock"
     name = "packaging_peerfs_1"
 
     def await_start():
@@ -324,27 +324,26 @@ def container(system, exchange):
     build_image(system, exchange)
     invitation = invite(system)
     system.run("root", f"echo {invitation} >{EXCHANGE}/sources/packaging/invitation; "
-                       f"{compose} up -d --no-build")
+                       f"systemctl start podman.socket; {compose} up -d --no-build")
     await_start()
     status = system.run("root", f"podman exec {name} grep -E 'Uid|CapBnd' /proc/1/status")
     assert "Uid:\t1000" in status and "CapBnd:\t0000000000000000" in status
     eventually(lambda: system.succeeds("alice", "peerfs wait docs --copies 1"), what="the copy")
-    system.run("alice", "peerfs evict docs")
-    expect_text(system, "alice", "first", "from alice")
+    system.run("alice", "peerfs evict docs; seq 30000 | cmp - Documents/numbers")
     stop()
 
     system.run("alice", "peerfs daemon stop")
     system.run("root", f"podman run -d --name {name} --network host -v packaging_data:/data "
                        "--device /dev/fuse --cap-add SYS_ADMIN localhost/peerfs")
     await_start()
-    assert system.run("root", f"podman exec {name} cat /mnt/docs/first") == "from alice"
+    system.run("root", f"podman exec {name} sh -c 'seq 30000 | cmp - /mnt/docs/numbers'")
     stop()
 
 
 def invite(system):
     """Create alice's folder, and return an invitation to it."""
     system.run("alice", "peerfs init --listen 127.0.0.1:27182; peerfs create docs ~/Documents; "
-                        "echo from alice >Documents/first")
+                        "seq 30000 >Documents/numbers")
     return system.run("alice", "peerfs invite docs --print 2>/dev/null")
 
 
@@ -385,8 +384,8 @@ def main():
         parser.error("the parts are: " + ", ".join(PARTS))
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse") or not shutil.which("mmdebstrap"):
         skip("needs root, /dev/fuse and mmdebstrap")
-    needs_products = {"tarball", "package"} & set(arguments.parts) and "clone" not in arguments.parts
-    if needs_products and not list(pathlib.Path(exchange).glob(f"*_{LATER}_*.deb")):
+    if ({"tarball", "package"} & set(arguments.parts) and "clone" not in arguments.parts
+            and not list(pathlib.Path(exchange).glob(f"*_{LATER}_*.deb"))):
         parser.error(f"there is no package in {exchange}. Run the part clone first.")
     os.umask(0o022)
     os.makedirs(exchange, exist_ok=True)
