@@ -15,12 +15,17 @@
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "mount/letgo.h"
+#include "os/fdio.h"
 #include "os/field.h"
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define RETRY_NS 200000000
 
 static struct paths paths; /* too large for the stack */
 
@@ -32,7 +37,7 @@ static bool has_folders(void)
 	       field_number(status, "folders_unopened");
 }
 
-/* Return the status of the folder that an invitation is for, to be released, or NULL. */
+/* Return the status of an invitation's folder, to be released, or NULL if this is not a member. */
 static json_t *find_folder(const struct invitation *invitation)
 {
 	json_auto_t *status = client_status(&paths);
@@ -43,7 +48,8 @@ static json_t *find_folder(const struct invitation *invitation)
 	ids_hex(BYTES_OF(invitation->folder.b), id);
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		if (field_is(folder, "id", id))
+		if (field_is(folder, "id", id) && !field_is(folder, "role", "none") &&
+		    !field_flag(folder, "revoked") && !field_flag(folder, "retired"))
 			return json_incref(folder);
 	}
 	return NULL;
@@ -64,6 +70,8 @@ static enum exits join_and_keep(const struct call *call)
 	json_auto_t *folder = find_folder(&invitation);
 
 	if (!folder) {
+		output_say("joining \"%s\": waiting for the inviting device",
+			   invitation.folder_name);
 		x = invite_join(&(struct invite_join){.key = input.key,
 						      .at = command_value(call, "at"),
 						      .no_mount = true,
@@ -144,9 +152,27 @@ static enum exits supervise(const sigset_t *signals, long daemon, pid_t *setup)
 	return EXIT_DONE;
 }
 
+/* Wait until no other "serve" runs this device.  Return false if a signal has come first. */
+static bool await_turn(int lock, const sigset_t *signals)
+{
+	for (bool said = false; flock(lock, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+	     said = true) {
+		if (!said)
+			output_warn("waiting until the other \"peerfs serve\" of this device has "
+				    "ended");
+		const int number =
+			sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = RETRY_NS});
+
+		if (number > 0 && number != SIGCHLD)
+			return false;
+	}
+	return true;
+}
+
 static enum exits serve(const struct call *call)
 {
 	static const int numbers[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP};
+	char path[PATHS_MAX + 16];
 	sigset_t signals;
 
 	(void)sigemptyset(&signals);
@@ -155,9 +181,14 @@ static enum exits serve(const struct call *call)
 	(void)sigprocmask(SIG_BLOCK, &signals, NULL);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
-	(void)service_stop_marked(&paths);
+	(void)snprintf(path, sizeof(path), "%s/serve.lock", paths.data);
+	/* If this fails, the daemon cannot start either, and says why. */
+	auto_fd lock = paths_make(paths.data) ? -1 : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (!await_turn(lock, &signals))
+		return EXIT_DONE;
 	client_log_to_stderr();
-	enum exits x = client_start(&paths, false);
+	enum exits x = client_start(&paths, service_is_running(&paths));
 
 	if (x)
 		return x;
@@ -165,6 +196,8 @@ static enum exits serve(const struct call *call)
 	pid_t setup = fork();
 
 	if (setup == 0) {
+		(void)close(lock);
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 		(void)sigprocmask(SIG_UNBLOCK, &signals, NULL);
 		_exit((int)output_finish(set_up(call)));
 	}

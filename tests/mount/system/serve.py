@@ -13,9 +13,9 @@ NAMESPACES = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-
 UNPRIVILEGED = ["setpriv", "--bounding-set=-sys_admin", "--no-new-privs"]
 
 
-def children(pid):
+def children(pid, *pattern):
     return [int(child) for child in subprocess.run(
-        ["pgrep", "-P", str(pid)], stdout=subprocess.PIPE, check=False).stdout.split()]
+        ["pgrep", "-P", str(pid), *pattern], capture_output=True, check=False).stdout.split()]
 
 
 class Container(Device):
@@ -84,7 +84,7 @@ def it_keeps_and_mounts_when_it_can(make):
 def an_interrupted_first_start_is_completed(make):
     a, box = invited(make)
     a.stop()
-    box.launch(until=" serves ")
+    box.launch(until="waiting for the inviting device")
     eventually(lambda: box.json("daemon", "status")["folders"], what="the waiting join")
     box.run("serve", "--check", code=1)
     box.terminate()
@@ -100,14 +100,46 @@ def a_helper_fails_with_its_daemon(make):
     _, box = invited(make, "--role", "helper")
     box.launch()
     box.run("serve", "--check")
-    box.inside("kill", "-KILL", str(box.pid()))
+    os.kill(children(box.first, "-x", "peerfsd")[0], signal.SIGKILL)
     assert box.process.wait(PATIENCE) == 1
     write(box.file, b"nonsense")  # this must not take down the existing folder
     box.launch()
-    box.run("serve", code=1)
-    assert "another daemon" in box.error
     box.run("serve", "--check")
     box.terminate()
+
+
+def a_revoked_device_takes_a_new_invitation(make):
+    a, box = invited(make)
+    box.launch()
+    a.run("revoke", "box")
+    eventually(lambda: box.status().get("revoked"), what="the revocation")
+    box.run("serve", "--check", code=1)
+    box.terminate()
+    write(box.file, a.invite().encode())
+    box.launch()
+    assert box.status()["keeps"] and box.status()["role"] == "writer", box.log_text()
+    box.terminate()
+
+
+def it_waits_for_another_and_takes_over_its_daemon(make):
+    def start(until):
+        with open(a.log, "ab") as log:
+            process = subprocess.Popen([PEERFS, "serve"], env=a.environ, stdout=log, stderr=log)
+        eventually(lambda: until in a.log_text(), what=until)
+        return process
+
+    a = make("alpha")
+    first = start("serving until")
+    a.create()
+    second = start("waiting until the other")
+    with open(a.path("file"), "wb", buffering=0) as file:
+        first.kill()
+        eventually(lambda: a.log_text().count("serving until") == 2, what="the takeover")
+        file.write(b"the mount has stayed")
+    assert a.pid() in children(second.pid)
+    second.terminate()
+    assert second.wait(PATIENCE) == 0
+    a.run("daemon", "status", code=5)
 
 
 def bad_invitations_end_the_first_start(make):
