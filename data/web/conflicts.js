@@ -137,7 +137,7 @@ function conflictBody(folder, conflict, ownName) {
   return [
     el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
     (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
-      conflict.base && conflict.with?.version && !conflict.repository &&
+      conflict.version && conflict.with?.version && !conflict.repository &&
         button("Merge…", merge, { class: "small" }),
       button(isTwoEntries ? "Keep both" : "Keep as it is",
         () => resolve(hex("both"), "everything under its present name"), { class: "small" }),

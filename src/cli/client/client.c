@@ -618,6 +618,24 @@ json_t *client_path(json_t *o, const char *key, const char *path)
 	return o;
 }
 
+bool client_read_path(const json_t *o, const char *key, char *ret, size_t room)
+{
+	char key_hex[32];
+	const char *text = json_string_value(json_object_get(o, key));
+
+	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
+	const char *hex = json_string_value(json_object_get(o, key_hex));
+
+	if (!hex)
+		return text && snprintf(ret, room, "%s", text) < (int)room;
+	size_t len = strlen(hex) / 2;
+
+	if (len >= room || !ids_unhex(hex, (uint8_t *)ret, len))
+		return false;
+	ret[len] = 0;
+	return true;
+}
+
 enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret)
 {
 	struct paths p;

@@ -74,6 +74,8 @@ bool client_is_utf8(const char *s);
 /* Put a path into a request.  Names on a disk are bytes, JSON is text: one that is not goes as hex,
  * as key_hex.  Returns o. */
 json_t *client_path(json_t *o, const char *key, const char *path);
+/* Read a path from key or key_hex of an answer.  Return false if it is missing or too long. */
+bool client_read_path(const json_t *o, const char *key, char *ret, size_t room);
 
 /* Make the programs that this process starts log to its standard error, and not to daemon.log. */
 void client_log_to_stderr(void);

@@ -10,7 +10,7 @@
  * without a file system monitor and without transports.
  */
 #include "cli/files/git_resolve.h"
-#include "cli/files/undo.h"
+#include "cli/client/client.h"
 #include "codec/gitref.h"
 #include "os/field.h"
 #include "os/program.h"
@@ -279,8 +279,8 @@ static bool merge_list(struct repo *r, const json_t *list)
 	char path[PATHS_MAX];
 
 	(void)snprintf(m.lost.dir, PATHS_MAX, "%s/peerfs-XXXXXX", tmp && tmp[0] ? tmp : "/tmp");
-	const bool made = undo_bytes_in(list, "path", path, sizeof(path)) &&
-			  undo_bytes_in(list, "gitdir", m.live.dir, PATHS_MAX) &&
+	const bool made = client_read_path(list, "path", path, sizeof(path)) &&
+			  client_read_path(list, "gitdir", m.live.dir, PATHS_MAX) &&
 			  mkdtemp(m.lost.dir);
 	const bool ok = made && show_list(&m, r->dir, path) && has_head(&m.live) &&
 			has_head(&m.lost) && disable_hooks(&m.live) && merge_refs(&m) &&
@@ -319,7 +319,7 @@ static const char *finish(struct repo *r, const json_t *repo, const char *keep)
 	const json_t *lists = json_object_get(repo, "reftables");
 	char program[PATHS_MAX];
 
-	if (!undo_bytes_in(repo, "path", r->dir, sizeof(r->dir)))
+	if (!client_read_path(repo, "path", r->dir, sizeof(r->dir)))
 		return "its path is too long";
 	for (size_t k = 0; k < json_array_size(lists); k++)
 		if (!merge_list(r, json_array_get(lists, k)))

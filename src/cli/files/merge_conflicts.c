@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/files/merge_text.h"
-#include "cli/files/undo.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -78,11 +77,11 @@ static bool locate(struct merge *m, const json_t *answer, const json_t *conflict
 					    mount[0] ? mount : field_text(conflict, "folder"));
 
 	if (!len || len >= PATHS_MAX ||
-	    !undo_bytes_in(conflict, "path", m->copy + len, sizeof(m->copy) - len))
+	    !client_read_path(conflict, "path", m->copy + len, sizeof(m->copy) - len))
 		return false;
 	memcpy(m->file, m->copy, len);
-	if (!undo_bytes_in(json_object_get(conflict, "with"), "path", m->file + len,
-			   sizeof(m->file) - len))
+	if (!client_read_path(json_object_get(conflict, "with"), "path", m->file + len,
+			      sizeof(m->file) - len))
 		memcpy(m->file, m->copy, sizeof(m->file));
 	return true;
 }
@@ -105,7 +104,8 @@ void merge_conflicts_annotate(json_t *answer)
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		json_t *conflict = json_array_get(list, i);
 
-		if (!json_object_get(conflict, "base") || !locate(&m, answer, conflict))
+		if ((i >= ANNOTATED_MAX && !json_object_get(conflict, "base")) ||
+		    !locate(&m, answer, conflict))
 			continue;
 		const enum exits x =
 			i < ANNOTATED_MAX ? merge_one(&m, conflict, CHECK) : EXIT_NOT_HERE;

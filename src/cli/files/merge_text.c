@@ -148,8 +148,13 @@ bool merge_text_parse(struct bytes output, struct wr *ret)
 	    !take_section(&output, "||||||| base\n=======\n", &second) ||
 	    !bytes_equal(output, bytes_text(">>>>>>> second\n")))
 		return false;
-	wr_bytes(ret, wr_view(&first));
-	wr_bytes(ret, wr_view(&second));
+	/* An addition with which the other one starts is kept once, like two equal ones. */
+	const bool first_has_all = bytes_prefix(wr_view(&first), wr_view(&second));
+
+	if (first_has_all || !bytes_prefix(wr_view(&second), wr_view(&first)))
+		wr_bytes(ret, wr_view(&first));
+	if (!first_has_all)
+		wr_bytes(ret, wr_view(&second));
 	return true;
 }
 

@@ -98,26 +98,6 @@ static json_int_t number(const json_t *o, const char *key)
 	return json_integer_value(json_object_get(o, key));
 }
 
-/* A byte string that came as text or, with _hex behind its key, in hex; false: too long, or none.
- */
-bool undo_bytes_in(const json_t *o, const char *key, char *ret, size_t room)
-{
-	char key_hex[32];
-	const char *text = json_string_value(json_object_get(o, key));
-
-	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	const char *hex = json_string_value(json_object_get(o, key_hex));
-
-	if (!hex)
-		return text && snprintf(ret, room, "%s", text) < (int)room;
-	size_t len = strlen(hex) / 2;
-
-	if (len >= room || !ids_unhex(hex, (uint8_t *)ret, len))
-		return false;
-	ret[len] = 0;
-	return true;
-}
-
 /* Copy the daemon's stream into a file.  Returns 0 or an errno. */
 static int drain(int from, int to, struct progress *bar)
 {
@@ -229,7 +209,7 @@ static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
 		return EXIT_DONE;
 	if (type && strcmp(type, "symlink") == 0) {
 		times_of(entry, times);
-		if (!undo_bytes_in(entry, "target", target, sizeof(target)) ||
+		if (!client_read_path(entry, "target", target, sizeof(target)) ||
 		    symlink(target, o->to) < 0 ||
 		    utimensat(AT_FDCWD, o->to, times, AT_SYMLINK_NOFOLLOW) < 0)
 			return cannot_create(o->to);
@@ -296,7 +276,7 @@ static enum exits take_entry(struct out *o)
 static enum exits take_child(struct out *o, const struct level *l, const json_t *child)
 {
 	char name[NAME_MAX + 1];
-	const bool named = undo_bytes_in(child, "name", name, sizeof(name));
+	const bool named = client_read_path(child, "name", name, sizeof(name));
 
 	if (named)
 		treewalk_advance(&o->walk, bytes_text(name));

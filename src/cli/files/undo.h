@@ -12,7 +12,4 @@ enum exits undo_versions(const char *path);
 enum exits undo_restore(const char *path, const char *at, const char *to);
 enum exits undo_restore_unreadable(const char *path);
 
-/* Read a path from key or key_hex of an answer.  Return false if it is missing or too long. */
-bool undo_bytes_in(const json_t *o, const char *key, char *ret, size_t room);
-
 #endif

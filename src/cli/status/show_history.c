@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* show_history.c - the text of conflicts, resolve, versions and restore */
+#include "cli/client/client.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
@@ -7,11 +8,12 @@
 #include "os/field.h"
 
 /* Return a path below a mount point as one shell word, valid as long as output_quote()'s result. */
-static const char *quote_path(const char *mount, const char *path)
+static const char *quote_path(const char *mount, const json_t *object, const char *key)
 {
-	char *whole;
+	char bytes[PATHS_ENTRY_MAX], *whole;
+	const bool fits = client_read_path(object, key, bytes, sizeof(bytes));
 
-	if (asprintf(&whole, "%s%s", mount, path) < 0)
+	if (asprintf(&whole, "%s%s", mount, fits ? bytes : field_text(object, key)) < 0)
 		return "...";
 	const char *word = output_quote(whole);
 
@@ -55,14 +57,14 @@ static void print_side(const char *label, const char *mount, const json_t *side)
 		return;
 	if (!device[0]) /* it has no versions */
 		output_say("    %-6s %s, %s", label, field_text(side, "type"),
-			   quote_path(mount, path));
+			   quote_path(mount, side, "path"));
 	else if (field_text(side, "state")[0])
 		output_say("    %-6s %s  %s, %s", label, time.text, device,
 			   field_text(side, "state"));
 	else
 		output_say("    %-6s %s  %s, %s%s%s", label, time.text, device,
 			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",
-			   path[0] ? quote_path(mount, path) : "");
+			   path[0] ? quote_path(mount, side, "path") : "");
 }
 
 /* Return the word by which resolve selects a side.  An entry without versions has no author. */
@@ -85,20 +87,18 @@ static void print_tip(const char *label, const json_t *tip)
 
 static void print_repository(const json_t *conflict, const char *mount)
 {
-	const char *path = field_text(conflict, "path");
 	const json_t *tips = json_object_get(conflict, "tips");
 	const json_t *entries = json_object_get(conflict, "entries");
 
 	for (size_t i = 0; i < json_array_size(tips); i++)
 		print_tip("    tip   ", json_array_get(tips, i));
 	for (size_t i = 0; !json_array_size(tips) && i < json_array_size(entries); i++)
-		output_say("    file  %s",
-			   quote_path(mount, field_text(json_array_get(entries, i), "path")));
+		output_say("    file  %s", quote_path(mount, json_array_get(entries, i), "path"));
 	if (field_flag(conflict, "needs_repair"))
 		output_say("    git fails or misses branches until a device that may write runs:");
 	else
 		output_say("    To keep every tip as a branch, run:");
-	output_say("    peerfs resolve %s --keep both", quote_path(mount, path));
+	output_say("    peerfs resolve %s --keep both", quote_path(mount, conflict, "path"));
 }
 
 static void print_conflict(const json_t *conflict, const json_t *mounts, const json_t *own_names)
@@ -108,8 +108,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 	const char *own_name = field_text(own_names, folder);
 	const json_t *with = json_object_get(conflict, "with");
 
-	output_say("%s: %s", quote_path(mount, field_text(conflict, "path")),
-		   show_conflict_text(conflict));
+	output_say("%s: %s", quote_path(mount, conflict, "path"), show_conflict_text(conflict));
 	if (field_is(conflict, "kind", "git")) {
 		print_repository(conflict, mount);
 		return;
@@ -122,7 +121,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 		output_say("    %s: peerfs resolve %s --merge",
 			   field_flag(conflict, "mergeable") ? "It can be merged"
 							     : "If it is text, try",
-			   quote_path(mount[0] ? mount : folder, field_text(with, "path")));
+			   quote_path(mount, with, "path"));
 }
 
 /* Returns true if any folder has quarantined changes. */
@@ -158,7 +157,10 @@ static size_t print_whole_hints(const json_t *answer)
 	{
 		const char *mount = field_text(json_object_get(answer, "mounts"),
 					       field_text(conflict, "folder"));
-		const char *path = field_text(conflict, "repository"), *slash = strrchr(path, '/');
+		static char path[PATHS_ENTRY_MAX];
+		const char *slash = client_read_path(conflict, "repository", path, sizeof(path))
+					    ? strrchr(path, '/')
+					    : NULL;
 		char *top;
 
 		if (!slash || !mount[0] ||
@@ -281,7 +283,7 @@ static void print_former_entry(const json_t *entry, const char *mount, const cha
 
 	output_say("%s  %s by %s, %s: %s%s%s", wording_time(field_number(entry, "until_ms")).text,
 		   field_text(entry, "state"), field_text(entry, "by"), field_text(entry, "type"),
-		   name, now[0] ? ", now " : "", now[0] ? quote_path(mount, now) : "");
+		   name, now[0] ? ", now " : "", now[0] ? quote_path(mount, entry, "now") : "");
 }
 
 void show_versions(const json_t *answer)

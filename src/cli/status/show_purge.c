@@ -2,6 +2,7 @@
 /* show_purge.c - see show_purge.h */
 #include "cli/status/show_purge.h"
 #include "base/ids.h"
+#include "cli/client/client.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -22,13 +23,8 @@ struct shown_path {
 static struct shown_path bytes_at(const json_t *object, const char *key)
 {
 	struct shown_path path = {""};
-	char hex_key[16];
 
-	(void)snprintf(hex_key, sizeof(hex_key), "%s_hex", key);
-	const char *hex = field_text(object, hex_key);
-	const size_t len = strlen(hex) / 2;
-
-	if (!len || len >= sizeof(path.text) || !ids_unhex(hex, (uint8_t *)path.text, len))
+	if (!client_read_path(object, key, path.text, sizeof(path.text)))
 		(void)snprintf(path.text, sizeof(path.text), "%s", field_text(object, key));
 	return path;
 }

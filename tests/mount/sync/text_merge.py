@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import random
+import subprocess
 
 import pytest
 
@@ -28,7 +29,18 @@ def save_with_backup(path, data):
     os.unlink(path + "~")
 
 
-SAVES = {"in-place": write, "rename": save_by_rename, "backup": save_with_backup}
+def save_and_keep_backup(path, data):
+    os.rename(path, path + "~")
+    write(path, data)
+
+
+def remove_and_create(path, data):
+    os.unlink(path)
+    write(path, data)
+
+
+SAVES = {"in-place": write, "rename": save_by_rename, "backup": save_with_backup,
+         "recreate": remove_and_create}
 
 
 def seal(*devices):
@@ -78,6 +90,9 @@ def clean_merges_and_refusals(make):
     clean = {
         **{name: (LINES, TOP, BOTTOM, BOTH) for name in SAVES},
         "appends": (b"1\n", b"1\n\na\n", b"1\n\nb\n", b"1\n\na\n\nb\n"),
+        "longer": (b"1\n", b"1\nmilk\n", b"1\nmilk\neggs\n", b"1\nmilk\neggs\n"),
+        "shorter": (b"1", b"1\nmilk\neggs", b"1\nmilk", b"1\nmilk\neggs"),
+        "word": (b"1", b"1\nmilk", b"1\nmilky", b"1\nmilk\nmilky"),
         "no-newline": (b"1", b"1\r\na", b"1\r\nb", b"1\r\na\r\nb"),
         "newline-added": (b"1\n2\n3", b"1\n2\n3\n", b"1\n2\ny", b"1\n2\ny\n"),
         "was-empty": (b"", b"a\n", b"b\n", b"a\nb\n"),
@@ -142,6 +157,7 @@ def deleted_text_does_not_come_back(make, first):
         assert copies(a, name) or b"five" not in read(a.path(name)), name
     for name in copies(a):
         os.unlink(a.path(name))
+    write(a.path("recreate"), LINES)  # its removed copy was newer than the file
     for turn in range(2):
         before = {name: read(a.path(name)) for name in SAVES}
         diverge(a, b, {n: (None, b"a\n" + t, t + b"b\n") for n, t in before.items()})
@@ -228,6 +244,75 @@ def a_side_that_changes_is_refused(make):
         a.run("resolve", a.path(name), "--merge")
         assert read(a.path(name)) == BOTH + b"more\nopen\n"
     assert not copies(a)
+
+
+def saves_that_move_the_old_file_away(make):
+    """The old file is the base only if both devices have replaced it."""
+    a, b = pair(make)
+    saves = save_and_keep_backup, remove_and_create, save_by_rename, write
+    files = {f"f{i}{k}": (x, y) for i, x in enumerate(saves) for k, y in enumerate(saves)}
+    for name in *files, "gone":
+        write(a.path(name), LINES)
+    meet(a, b)
+    os.unlink(a.path("gone"))
+    for texts in (TOP, BOTTOM, BOTH), (b"a\n" + BOTH, BOTH + b"b\n", b"a\n" + BOTH + b"b\n"):
+        with apart(a, b):
+            for side, d in enumerate((a, b)):
+                for name, save in files.items():
+                    save[side](d.path(name), texts[side])
+                if not copies(d, "gone"):
+                    write(d.path("gone"), texts[side])
+        offers = a.run("conflicts").count("It can be merged")
+        a.run("resolve", a.dir, "--all", "--merge", code=3)
+        assert [name for name in files if read(a.path(name)) != texts[2]] == [], a.error
+        assert f"{a.path('gone')}: the history has no version" in a.error
+        assert offers == len(files)
+
+
+def a_side_that_both_have_discarded_is_no_base(make):
+    a, b = pair(make)
+    diverge(a, b, {"rename": (LINES, TOP, BOTTOM)})
+    with apart(a, b):
+        for d in a, b:
+            d.run("resolve", d.path("rename"), "--keep", "alpha")
+        for d, text in (a, LINES), (b, TOP + b"end\n"):
+            remove_and_create(d.path("rename"), text)
+    a.run("resolve", a.path("rename"), "--merge", code=None)
+    assert copies(a) or read(a.path("rename")) == LINES + b"end\n"
+
+
+def the_result_has_the_attributes_of_both_sides(make):
+    a, b = pair(make)
+    cases = [(0o700, False), (0o700, True), (0o755, True), (0o666, False)]
+    files = {f"{d.name}{i}": (d, *case) for d in (a, b) for i, case in enumerate(cases)}
+    for name in *files, "values":
+        write(a.path(name), LINES)
+    with apart(a, b):
+        for d, text in (a, TOP), (b, BOTTOM):
+            for name, (changer, mode, before_saving) in files.items():
+                if d is changer and before_saving:
+                    os.chmod(d.path(name), mode)
+                save_by_rename(d.path(name), text)
+                os.setxattr(d.path(name), f"user.{d.name}", b"1" if d is changer else b"")
+                if d is changer:
+                    os.chmod(d.path(name), mode)
+            save_by_rename(d.path("values"), text)
+            os.setxattr(d.path("values"), "user.k", d.name.encode())
+    a.run("resolve", a.dir, "--all", "--merge", code=3)
+    assert "values: an ACL or extended attribute differs" in a.error
+    for name, (changer, mode, _) in files.items():
+        assert os.stat(a.path(name)).st_mode & 0o7777 == mode, name
+        for d in a, b:
+            assert os.getxattr(a.path(name), f"user.{d.name}") == (b"1" if d is changer else b"")
+
+
+def the_printed_command_works_for_any_name(make):
+    a, b = pair(make)
+    diverge(a, b, {"it's \udcff": (LINES, TOP, BOTTOM)})
+    words = a.run("conflicts").split("It can be merged: peerfs ")[1].splitlines()[0]
+    parsed = subprocess.check_output(["bash", "-c", f"printf '%s\\n' {words}"])
+    a.run(*os.fsdecode(parsed).splitlines())
+    assert read(a.path("it's \udcff")) == BOTH
 
 
 def merging_needs_no_mount(make):

@@ -8,15 +8,20 @@
  */
 #include "daemon/rpc/history/merge_method.h"
 #include "codec/hlc.h"
+#include "codec/xattr_list.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/tell.h"
+#include "fuse/acl.h"
 #include "os/clock.h"
 #include "os/ctl.h"
 #include "os/field.h"
+#include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/lineage.h"
+#include "replica/tree/view/facts.h"
+#include "replica/tree/write/recreate.h"
 #include <inttypes.h>
 
 #define TEXT_MAX (1u << 20)
@@ -29,6 +34,8 @@ struct job {
 	char versions[80];
 	struct shown copy;
 	struct past_conflict conflict;
+	struct event chmod; /* for the file, if set_mode is true */
+	struct wr xattrs; /* the list of those that only the copy has */
 };
 
 static enum err refuse(struct job *j, const char *reason)
@@ -60,15 +67,71 @@ static enum err examine(void *arg, struct node *n)
 		return refuse(j, "a side has changed in the meantime");
 	if (!c->mine.content || !c->theirs.content || !inode_equal(j->copy.at, c->other.at))
 		return refuse(j, "the conflict is not between two versions of a file");
-	if (!c->base.content)
+	if (node_is_written(n, j->copy.id) || node_is_written(n, c->other.id))
+		return refuse(j, "a side is being written");
+	return ERR_OK;
+}
+
+/* Modes have no history, so one that was set after the base may be a side's own change.  If it is
+ * unclear who changed the mode, grant only what both sides grant, but keep a script executable. */
+static uint32_t merge_modes(struct view *v, const struct past_version *base, uint32_t a, uint32_t b)
+{
+	auto_inode old = {0};
+
+	if ((cells_inode(v, base->inode, &old) || history_inode(v, base->inode, &old)) &&
+	    old.mode_at.t <= base->t && (a == facts_mode(&old) || b == facts_mode(&old)))
+		return a == facts_mode(&old) ? b : a;
+	return (a & b) | ((a | b) & 0111 & (a & b) >> 2);
+}
+
+/* Many programs drop extended attributes when they save, so a missing one is no removal. */
+static enum err merge_attributes(struct job *j, struct view *v)
+{
+	const struct inode_id file = j->conflict.other.id;
+	auto_recreation copy = {0};
+	struct view_attr now;
+	struct bytes value;
+	enum err e = recreate_describe(v, j->copy.id, SIZE_MAX, &copy);
+
+	if (e || (e = view_stat(v, file, &now)))
+		return e;
+	const uint32_t mode = merge_modes(v, &j->conflict.base, now.mode, copy.what.mode);
+	bool differs = view_xattr(v, file, bytes_text(ACL_ACCESS), &value) !=
+		       view_xattr(v, j->copy.id, bytes_text(ACL_ACCESS), &value);
+	struct rd list = rd_of(copy.what.xattrs);
+
+	j->chmod = (struct event){
+		.kind = EV_SETATTR,
+		.by_daemon = true,
+		.setattr = {.inode = file, .set_mode = mode != now.mode, .mode = mode}};
+	for (struct attr_value x; xattr_list_next(&list, &x);)
+		if (view_xattr(v, file, x.xattr.key, &value))
+			xattr_list_put(&j->xattrs, x.xattr.key, x.xattr.value);
+		else
+			differs |= !bytes_equal(value, x.xattr.value);
+	if (differs)
+		return refuse(j, "an ACL or extended attribute differs between the sides. Make it "
+				 "equal first");
+	return j->xattrs.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+/* Find and check the base, and choose the result's attributes.  The caller holds the lock. */
+static enum err prepare(struct job *j, struct view *v)
+{
+	struct past_conflict *c = &j->conflict;
+	struct lineage l = {&c->other, {c->mine.dot, c->theirs.dot}, c->base.inode, c->base.dot};
+	const bool is_safe = lineage_check(v, &l);
+
+	if (!c->base.content && past_content(v, l.base_file, l.base, &c->base))
 		return refuse(j, "the history has no version that both sides started from");
 	if (manifest_size(past_bytes(&c->mine)) > TEXT_MAX ||
 	    manifest_size(past_bytes(&c->theirs)) > TEXT_MAX ||
 	    manifest_size(past_bytes(&c->base)) > TEXT_MAX)
 		return refuse(j, "it is larger than 1 MiB");
-	if (node_is_written(n, j->copy.id) || node_is_written(n, c->other.id))
-		return refuse(j, "a side is being written");
-	return ERR_OK;
+	if (!is_safe)
+		return refuse(j,
+			      "it overlaps an earlier conflict, so deleted text could come back");
+	return merge_attributes(j, v);
 }
 
 static enum err read_text(struct job *j, const struct past_version *v, bool fetch, json_t *texts)
@@ -135,6 +198,9 @@ static enum err store(struct job *j, struct bytes text)
 				      .count = 3,
 				      .base = &what}};
 
+	if (!e && j->chmod.setattr.set_mode) /* before the file has the text of a private copy */
+		e = host_step_if(j->host, &j->chmod, examine, j);
+	e = e ? e : regain_xattrs(j->host, wr_view(&j->xattrs), file.id);
 	e = e ? e : host_step_if(j->host, &ev, examine, j);
 	past_version_fini(&result);
 	if (e && !inode_none(saved))
@@ -156,13 +222,8 @@ enum exits merge_method_run(struct daemon *d, const char *path, const json_t *pa
 	j.host = f->host;
 	host_lock(j.host);
 	enum err e = examine(&j, host_node(j.host));
-	const struct lineage sides = {&j.conflict.other,
-				      {j.conflict.mine.dot, j.conflict.theirs.dot},
-				      j.conflict.base.inode,
-				      j.conflict.base.dot};
 
-	if (!e && !lineage_is_safe(node_view(host_node(j.host)), &sides))
-		e = refuse(&j, "it overlaps an earlier conflict, so deleted text could come back");
+	e = e ? e : prepare(&j, node_view(host_node(j.host)));
 	host_unlock(j.host);
 	if (!e && j.expected && !ctl_get_bytes(json_object_get(parameters, "text"), &text))
 		e = fail(ERR_INVAL);
@@ -170,6 +231,7 @@ enum exits merge_method_run(struct daemon *d, const char *path, const json_t *pa
 		e = j.expected ? store(&j, wr_view(&text))
 			       : read_texts(&j, field_flag(parameters, "fetch"), ret);
 	wr_fini(&text);
+	wr_fini(&j.xattrs);
 	past_conflict_fini(&j.conflict);
 	loop_put(d->loop, f);
 	if (e == ERR_UNREACHABLE || e == ERR_AGAIN)

@@ -91,7 +91,7 @@ static enum err describe(struct view *v, const struct past_entry *x, uint64_t at
 }
 
 /* Set the attributes that did not fit into one step. */
-static enum err restore_xattrs(struct host *h, struct bytes excess, struct inode_id to)
+enum err regain_xattrs(struct host *h, struct bytes excess, struct inode_id to)
 {
 	struct event ev = {.kind = EV_XATTR, .by_daemon = true, .xattr.inode = to};
 	struct attr_value a;
@@ -184,7 +184,7 @@ static bool try_put(void *arg)
 	enum err e = host_step(h, &ev);
 
 	if (!e && !there)
-		e = restore_xattrs(h, wr_view(&t->old.excess), ev.restore.inode);
+		e = regain_xattrs(h, wr_view(&t->old.excess), ev.restore.inode);
 	a->inode = ev.restore.inode;
 	a->result = e;
 	return e != ERR_AGAIN;

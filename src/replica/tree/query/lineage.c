@@ -18,6 +18,9 @@
 #include "replica/tree/query/ancestor.h"
 #include <stdlib.h>
 
+#define SAVE_MS 60000 /* how long a save may leave the name without a file */
+#define SEARCHED_MAX 100 /* the latest versions, among which a missing base is sought */
+
 struct branches {
 	uint32_t count, of_side[2];
 	struct origin first[ANCESTOR_LINES_MAX], last[ANCESTOR_LINES_MAX];
@@ -87,13 +90,72 @@ static bool obeys_rules(struct view *v, const struct lineage *c, const struct pa
 	return !v->bad && obeys && ended_ms < fork_ms;
 }
 
+/* Find the version that a device put under the name right after it took the base away.  Returns the
+ * sides that follow that version, as bits.  The later versions are between base and end. */
+static uint32_t sides_after(struct view *v, const struct lineage *c,
+			    const struct history_name *left, const struct past_version *base,
+			    const struct past_version *end)
+{
+	auto_past old = {0}, saved = {0}, side = {0};
+	const struct past_version *p = base;
+	uint32_t sides = 0;
+
+	while (p < end && (p->dot.inc != left->until.inc || inode_equal(p->inode, base->inode)))
+		p++;
+	if (p == end || p->shown_ms - SAVE_MS > left->until_ms || !load(v, base, &old) ||
+	    !load(v, p, &saved) || !reg_saw(v, &saved.h.o, &old.h.o) || history_was_copy(v, &old))
+		return 0;
+	struct walk w = history_names(left->parent, (struct bytes){left->name, left->name_len});
+
+	for (struct history_name h; history_names_next(v, &w, &h) && h.until.t > left->until.t;)
+		if (h.until.inc == p->dot.inc && h.until.t < p->t &&
+		    !inode_equal(h.inode, p->inode))
+			return 0; /* another file had the name in between */
+	for (const struct past_version *q = p; q < end; q++)
+		for (uint32_t i = 0; i < 2; i++)
+			if (dot_compare(q->dot, c->sides[i]) == 0 &&
+			    (q == p || (load(v, q, &side) && reg_saw(v, &side.h.o, &saved.h.o))))
+				sides |= 1u << i;
+	return sides;
+}
+
+/* Some programs save by moving or removing the old file, so that only the name relates it to the
+ * new one.  It is the base if two devices did that to it, and both sides come from these saves. */
+static void find_base(struct view *v, struct lineage *c, const struct past_versions *l)
+{
+	const struct bytes name = {c->file->name, c->file->name_len};
+
+	for (uint32_t k = l->count; k > 0 && l->count - k < SEARCHED_MAX; k--) {
+		const struct past_version *p = &l->at[k - 1];
+		struct walk w = history_names(c->file->at, name);
+		struct history_name left;
+		uint64_t first = 0;
+		uint32_t all = 0;
+
+		while (history_names_next(v, &w, &left) && left.until.t > p->t) {
+			if (!inode_equal(left.inode, p->inode) || left.until.inc == first)
+				continue;
+			const uint32_t sides = sides_after(v, c, &left, p, l->at + l->count);
+
+			all |= sides;
+			if (sides && !first) {
+				first = left.until.inc;
+			} else if (sides && all == 3) {
+				c->base_file = p->inode;
+				c->base = p->dot;
+				return;
+			}
+		}
+	}
+}
+
 static int oldest_first(const void *a, const void *b)
 {
 	return u64_compare(((const struct past_version *)a)->t,
 			   ((const struct past_version *)b)->t);
 }
 
-bool lineage_is_safe(struct view *v, const struct lineage *c)
+bool lineage_check(struct view *v, struct lineage *c)
 {
 	const struct past_dir dir = {1, {c->file->at}};
 	const struct bytes name = {c->file->name, c->file->name_len};
@@ -109,6 +171,8 @@ bool lineage_is_safe(struct view *v, const struct lineage *c)
 		e = past_versions(v, &dir, name, &list);
 	if (!e) {
 		qsort(list.at, list.count, sizeof(*list.at), oldest_first);
+		if (inode_none(c->base_file))
+			find_base(v, c, &list);
 		e = obeys_rules(v, c, &list) ? ERR_OK : ERR_STALE;
 	}
 	past_versions_fini(&list);

@@ -8,11 +8,12 @@
 struct lineage {
 	const struct shown *file; /* the side that has the name */
 	struct dot sides[2];
-	struct inode_id base_file;
+	struct inode_id base_file; /* or none, if the tree knows no common ancestor */
 	struct dot base;
 };
 
-/* Return false if both sides may have had an edit that the base lacks. */
-bool lineage_is_safe(struct view *v, const struct lineage *c);
+/* Return false if both sides may have had an edit that the base lacks.  If c has no base, it gets
+ * the version that both sides replaced with a new file, if there is one. */
+bool lineage_check(struct view *v, struct lineage *c);
 
 #endif
