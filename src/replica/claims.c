@@ -3,11 +3,12 @@
 #include "replica/claims.h"
 #include "base/room.h"
 #include "replica/parts/accept/node_guard.h"
-#include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include <stdio.h>
 #include <stdlib.h>
 
+#define WITNESS_WAITS_FOR (DOUBT_UNSETTLED | DOUBT_BEHIND)
 #define PREFIX "peerfs.claim."
 #define FORCED_PREFIX "peerfs.claim-forced."
 #define QUARANTINES_MAX 64
@@ -205,7 +206,7 @@ bool claims_has_witness(struct node *n, const struct node_member *m, struct wher
 		return false;
 	if (!published->seq)
 		*published = (struct where){own, vector_get(log_held(n->log), own)};
-	if (!node_settled(n) || node_checkpoint_is_behind(n) || claims_may_be_hidden(n))
+	if (node_trust_doubts(n, WITNESS_WAITS_FOR) || claims_may_be_hidden(n))
 		return false;
 	node_guard_peer(n, &m->device, &guard);
 	if (m->self || !p || !m->heard || guard.holds)

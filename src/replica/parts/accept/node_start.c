@@ -29,6 +29,7 @@
 #include "replica/parts/accept/node_start.h"
 #include "replica/content/content_database.h"
 #include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/core/tree_state.h"
@@ -75,6 +76,11 @@ static uint64_t unused(struct node *n)
 	return i && !i->seq && !outbox_count(n->outbox) && !content_works(n->content) ? i->inc : 0;
 }
 
+static bool must_wait(const struct node *n)
+{
+	return node_trust_waits(n, &node_start_part);
+}
+
 /*
  * What the next incarnation goes on from: what is accepted of the last one.  But where that has
  * come to an end and left something behind, which may refer to what is not accepted, it goes on
@@ -86,7 +92,7 @@ static struct where goes_on_from(struct node *n, bool has_loaded)
 	const struct log_inc *i = log_find(n->log, in.inc);
 	const bool is_limited =
 		log_own_limited(n->log) ||
-		(log_own_forked(n->log) && node_settled(n) && i && i->applied < i->seq);
+		(log_own_forked(n->log) && !must_wait(n) && i && i->applied < i->seq);
 	/* After a load, a draft may wait for ever for the blocks of its base. */
 	const bool all = is_limited &&
 			 (outbox_count(n->outbox) || (content_works(n->content) && !has_loaded));
@@ -163,7 +169,7 @@ static enum err begin_life(struct node *n)
 /* Return true between the rebuild after a fork of the own log and the next incarnation. */
 static bool may_leave_fork(const struct node *n)
 {
-	return node_accept_is_limited(n) && !node_accept_has_ended(n) && node_settled(n) &&
+	return node_accept_is_limited(n) && !node_accept_has_ended(n) && !must_wait(n) &&
 	       !outbox_busy(n->outbox) && write_state_is_active(&n->write);
 }
 
@@ -217,13 +223,13 @@ enum err node_start_over(struct node *n)
 {
 	enum err e = node_floor_is_loaded(n) ? end_load(n) : ERR_OK;
 
-	if (e || !node_settled(n))
+	if (e || must_wait(n))
 		return e;
 	if (write_state_is_pending(&n->write)) {
 		e = node_begin_incarnation(n);
 		node_accept_look(n);
 	}
-	if (e || !n->write.cuts_due || !node_settled(n))
+	if (e || !n->write.cuts_due || must_wait(n))
 		return e;
 	write_state_set_cuts_due(&n->write, false);
 	content_database_hurry(n->databases);
@@ -250,13 +256,13 @@ enum err node_begin(struct node *n)
 	if (e)
 		return e;
 	/* What a crash left may be cut before the tree stands. */
-	return !node_settled(n) && content_works(n->content) ? begin_life(n) : node_start_over(n);
+	return must_wait(n) && content_works(n->content) ? begin_life(n) : node_start_over(n);
 }
 
 void node_hand_over(struct node *n, struct wr *to)
 {
 	/* A successor with a new index may begin with the tree that the due rebuild would make. */
-	if (!node_settled(n) && content_before(n->content))
+	if (must_wait(n) && content_before(n->content))
 		to->bad = true;
 	content_hand_over(n->content, to);
 }
@@ -329,7 +335,7 @@ static enum err go_on_from_fork(struct node *n)
 
 static bool has_forked(const struct node *n)
 {
-	return log_own_forked(n->log) && !write_state_is_pending(&n->write) && node_settled(n) &&
+	return log_own_forked(n->log) && !write_state_is_pending(&n->write) && !must_wait(n) &&
 	       !outbox_busy(n->outbox);
 }
 
@@ -342,7 +348,7 @@ static bool under_way(const struct node *n)
 /* Its incarnation is limited, and nothing stands in the way of a new one. */
 static bool limited_due(const struct node *n)
 {
-	return node_accept_is_limited(n) && !write_state_is_pending(&n->write) && node_settled(n) &&
+	return node_accept_is_limited(n) && !write_state_is_pending(&n->write) && !must_wait(n) &&
 	       !under_way(n) && core_own_role(n) >= ROLE_WRITER;
 }
 
@@ -391,7 +397,7 @@ static enum err node_accept_go_on(struct node *n, const struct event *ev)
 
 static uint64_t deadline(const struct node *n)
 {
-	if (n->write.cuts_due && node_settled(n))
+	if (n->write.cuts_due && !must_wait(n))
 		return 0;
 	return write_state_is_started(&n->write) && node_accept_due(n) ? 0 : UINT64_MAX;
 }
@@ -403,6 +409,7 @@ static void check(struct node *n)
 
 const struct part node_start_part = {
 	PART_STATE(start),
+	.waits_for = DOUBT_UNSETTLED,
 	.end_step = node_accept_go_on,
 	.deadline = deadline,
 	.check = check,

@@ -3,7 +3,12 @@
  * node_trust.h - the reasons not to trust the tree
  *
  * Each part names the doubts that stop its work in waits_for of its struct part.  For a new state
- * in which the tree is incomplete, add a doubt here, and review every waits_for.
+ * in which the tree is incomplete, add a doubt here, and review every waits_for.  A job with
+ * other needs than its part, or without a part, declares a set named *_WAITS_FOR.  Call
+ * node_settled() only to learn whether a rebuild will follow.
+ *
+ * DOUBT_UNSETTLED applies whenever DOUBT_LOADING does.  The collector and eviction must not wait
+ * for DOUBT_BEHIND or DOUBT_LOAD_UNSAVED, because a load may need the space that they free.
  */
 #ifndef NODE_TRUST_H
 #define NODE_TRUST_H

@@ -9,6 +9,7 @@
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_tidy.h"
 
+#define TRIGGER_WAITS_FOR DOUBT_UNSETTLED
 #define FIRST_LOG_BYTES (256u << 10)
 #define LEAST_LOG_BYTES (8u << 10)
 #define GUESSED_INODE_BYTES 1024 /* before there is a checkpoint to measure */
@@ -126,7 +127,7 @@ enum err node_trigger_check(struct node_trigger *t, struct node *n, bool leads,
 	*seen = NULL;
 	if (!t->wants)
 		consider(t, n, leads, due_usec);
-	if (!t->wants || node_trust_doubts(n, DOUBT_UNSETTLED))
+	if (!t->wants || node_trust_doubts(n, TRIGGER_WAITS_FOR))
 		return ERR_OK;
 	const enum err e = update_wanted(t, n);
 

@@ -25,6 +25,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/retention/history_gap.h"
 
+#define PRUNE_WAITS_FOR DOUBT_UNSETTLED /* a helper never fetches history */
 #define REQUESTS_MAX 16 /* more helpers are served when they ask again */
 #define STORED_BLOCKS 2048 /* added in one step */
 #define FAILED_REST_USEC (60 * SECOND_USEC) /* after a listing that was given up */
@@ -487,7 +488,7 @@ static enum err node_lists_end_step(struct node *n)
 /* A former writer must first publish what it has written. */
 static bool may_prune(const struct node *n)
 {
-	return is_helper(n) && node_settled(n) && !outbox_count(n->outbox);
+	return is_helper(n) && !node_trust_doubts(n, PRUNE_WAITS_FOR) && !outbox_count(n->outbox);
 }
 
 /* It writes no journal entry. */

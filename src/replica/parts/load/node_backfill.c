@@ -57,6 +57,7 @@
 #include "replica/tree/notes.h"
 #include "replica/tree/pages/history_pages.h"
 
+#define UNDO_WAITS_FOR (DOUBT_STARTING | DOUBT_UNSETTLED)
 #define PAGE_BYTES (64u << 10)
 #define PAUSE_USEC 5000 /* between two pages, so that programs get the folder lock */
 #define ANSWER_USEC (30 * SECOND_USEC) /* then another member is asked */
@@ -663,8 +664,8 @@ static uint64_t plan(struct node *n, const struct peer **ret)
  * then bring the whole history. */
 static bool is_load_undone(const struct node *n)
 {
-	return n->backfill->gap.is_open &&
-	       !node_trust_doubts(n, DOUBT_STARTING | DOUBT_UNSETTLED) && !log_base_number(n->log);
+	return n->backfill->gap.is_open && !node_trust_doubts(n, UNDO_WAITS_FOR) &&
+	       !log_base_number(n->log);
 }
 
 static enum err node_backfill_tick(struct node *n)

@@ -31,6 +31,7 @@
 #include "replica/retention/working_set.h"
 #include "replica/tree/pages/history_pages.h"
 
+#define HISTORY_WAITS_FOR (DOUBT_STARTING | DOUBT_UNSETTLED)
 #define PAGE_BYTES (256u << 10)
 #define ROOM_BYTES (4 * PAGE_BYTES) /* a page, the uses and the floor */
 #define USES_IN_TICK 512
@@ -460,7 +461,7 @@ static enum err node_floor_raise_end_step(struct node *n, const struct event *ev
 		schedule(n);
 	}
 	state->news = news;
-	if (node_trust_doubts(n, DOUBT_STARTING | DOUBT_UNSETTLED))
+	if (node_trust_doubts(n, HISTORY_WAITS_FOR))
 		return ERR_OK;
 	return node_floor_set_doubt(n, false);
 }

@@ -784,7 +784,8 @@ static void check(struct node *n)
 
 	assert(r->phase == IDLE ? !n->write.is_frozen : !node_may_write(n)); /* I1 */
 	assert((r->phase == SEARCHING) == (r->search != NULL));
-	assert(!r->search || (outbox_count(n->outbox) <= r->unpublished && node_settled(n)));
+	assert(!r->search || (outbox_count(n->outbox) <= r->unpublished &&
+			      !node_trust_waits(n, &node_rescue_part)));
 	assert((r->phase == PREPARED) == (s->checkpoint.number != 0)); /* I2 */
 	assert(r->phase == PREPARED ? s->end <= s->new_end : s->end == s->new_end);
 	assert(s->checked <= s->written && s->written <= s->end); /* I3 */

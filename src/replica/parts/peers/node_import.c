@@ -3,9 +3,12 @@
 #include "replica/parts/peers/node_import.h"
 #include "replica/checkpoint/checkpoints.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/time/node_thin.h"
+
+#define IMPORT_WAITS_FOR DOUBT_UNSETTLED
 
 bool node_import_has_record(const struct node *n, const struct hash *record)
 {
@@ -88,7 +91,7 @@ enum err node_import_history(struct node *n, struct bytes body, int64_t *start_m
 	struct rd r = rd_of(body);
 	const uint64_t floor = rd_u64(&r);
 
-	if (!node_settled(n) || floor > log_base_number(n->log))
+	if (node_trust_doubts(n, IMPORT_WAITS_FOR) || floor > log_base_number(n->log))
 		return ERR_AGAIN;
 	/* The history of an older floor has expired or was purged.  Bundles give that of a newer
 	 * one. */

@@ -2,6 +2,7 @@
 /* node_salvage.c - see node_salvage.h */
 #include "replica/parts/query/node_salvage.h"
 #include "replica/oplog/log_base.h"
+#include "replica/parts/accept/node_trust.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
@@ -11,6 +12,8 @@
 #include "replica/tree/cells.h"
 #include <inttypes.h>
 #include <stdio.h>
+
+#define SALVAGE_WAITS_FOR (DOUBT_UNSETTLED | DOUBT_FLOOR_MOVING)
 
 bool node_salvage_has_block(struct node *n, const struct hash *name)
 {
@@ -214,8 +217,8 @@ bool node_salvage_is_alone(const struct node *n)
 
 bool node_salvage_has_caught_up(struct node *n)
 {
-	if (!node_settled(n) || node_net_has_backlog(n) || node_checkpoint_to_load(n) ||
-	    node_floor_is_busy(n))
+	if (node_trust_doubts(n, SALVAGE_WAITS_FOR) || node_net_has_backlog(n) ||
+	    node_checkpoint_to_load(n) || node_floor_is_busy(n))
 		return false;
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
