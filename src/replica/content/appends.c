@@ -163,3 +163,17 @@ enum err appends_tick(struct appends *a, struct content *c, struct step *s)
 	}
 	return ERR_OK;
 }
+
+void appends_check(const struct appends *a, struct content *c)
+{
+	uint32_t drafts = 0, flagged = 0, in_runs = 0;
+
+	for (const struct appends_run *r = a->runs; r < a->runs + APPENDS_RUNS; r++) {
+		drafts += r->draft != 0;
+		in_runs += delayed_file(c, r) != NULL;
+	}
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		flagged += content_is_delayed(f);
+	assert(drafts == a->delayed); /* I1 */
+	assert(flagged == in_runs); /* I2 */
+}

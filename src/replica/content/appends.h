@@ -50,5 +50,7 @@ void appends_closing(struct appends *a, struct content *c, const struct step *s,
 /* Return when appends_tick() has work, or UINT64_MAX. */
 uint64_t appends_deadline(const struct appends *a, struct content *c);
 enum err appends_tick(struct appends *a, struct content *c, struct step *s) MUST_USE;
+/* Assert the invariants. */
+void appends_check(const struct appends *a, struct content *c);
 
 #endif

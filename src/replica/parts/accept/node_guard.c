@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* node_guard.c - alerts, decisions, and who holds what: see node_guard.h */
+/*
+ * node_guard.c - alerts, decisions, and who holds what: see node_guard.h
+ *
+ * I1  a change of the held bundles is announced in its step, or in the one after a rebuild
+ */
 #include "replica/parts/accept/node_guard.h"
 #include "base/escape.h"
 #include "base/format.h"
@@ -496,6 +500,11 @@ static void roster_grew(struct node *n)
 	n->tree->alerts.review = true;
 }
 
+static void check(struct node *n)
+{
+	assert(n->tree->alerts.report || n->guard->unapplied == log_unapplied(n->log)); /* I1 */
+}
+
 const struct part node_guard_part = {
 	PART_STATE(guard),
 	.init = init,
@@ -504,4 +513,5 @@ const struct part node_guard_part = {
 	.end_step = node_guard_finish,
 	.deadline = node_guard_deadline,
 	.tick = node_guard_tick,
+	.check = check,
 };

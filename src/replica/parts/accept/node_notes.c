@@ -3,6 +3,8 @@
  * node_notes.c - files as programs here see them: with access times and reserved room (notes.h)
  *
  * A file that was never read here has the time at which it was made.
+ *
+ * I1  the count of reservations equals their rows, which are not read while it is 0
  */
 #include "replica/parts/accept/node_notes.h"
 #include "replica/parts/core/core.h"
@@ -171,8 +173,17 @@ static enum err load(struct node *n)
 	return notes_load(n->notes);
 }
 
+static void check(struct node *n)
+{
+	struct notes stored = {.kv = n->kv};
+	const enum err e = notes_load(&stored);
+
+	assert(e || stored.reserved == n->notes->reserved); /* I1 */
+}
+
 const struct part node_notes_part = {
 	PART_STATE(notes),
 	.init = init,
 	.load = load,
+	.check = check,
 };

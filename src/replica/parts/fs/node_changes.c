@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* node_changes.c - report the changes of the visible tree at the end of a step */
+/*
+ * node_changes.c - report the changes of the visible tree at the end of a step
+ *
+ * I1  the step that changes the visible tree also reports it, so the kernel caches nothing stale
+ */
 #include "replica/parts/fs/node_changes.h"
 #include "replica/content/follow.h"
 #include "replica/parts/core/core.h"
@@ -75,8 +79,14 @@ static enum err end_step(struct node *n, const struct event *ev)
 	return e ? e : report_changes(n, ev); /* those of the repair */
 }
 
+static void check(struct node *n)
+{
+	assert(!n->tree->changes.count && !n->tree->changes.is_lost); /* I1 */
+}
+
 const struct part node_changes_part = {
 	PART_STATE(changes),
 	.begin_step = begin_step,
 	.end_step = end_step,
+	.check = check,
 };

@@ -388,7 +388,12 @@ static enum err full_tick(struct node *n)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	appends_check(n->appends, n->content);
+}
+
 const struct part node_local_part = {
-	PART_STATE(appends),  .start = start, .rebuilt = rebuilt,
-	.deadline = deadline, .tick = tick,   .full_tick = full_tick,
+	PART_STATE(appends), .start = start,         .rebuilt = rebuilt, .deadline = deadline,
+	.tick = tick,        .full_tick = full_tick, .check = check,
 };

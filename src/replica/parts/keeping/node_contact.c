@@ -12,6 +12,8 @@
  *
  * Rows: STATE_CONTACT device -> time u64, big-endian.  They are not journaled.  If one is lost, the
  * keeper only becomes silent earlier.
+ *
+ * I1  a keeper counts as reachable, which permits eviction, only while a session leads to it
  */
 #include "replica/parts/keeping/node_contact.h"
 #include "base/duration.h"
@@ -198,8 +200,18 @@ static uint64_t node_contact_deadline(const struct node *n)
 								    : UINT64_MAX;
 }
 
+static void check(struct node *n)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));)
+		assert(keepers_contact(n->keepers, keeper)->state != KEEPERS_REACHABLE ||
+		       state_by_sessions(n, keeper) == KEEPERS_REACHABLE); /* I1 */
+}
+
 const struct part node_contact_part = {
 	PART_STATE(contact),
 	.begin_step = node_contact_begin_step,
 	.deadline = node_contact_deadline,
+	.check = check,
 };

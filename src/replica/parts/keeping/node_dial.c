@@ -9,6 +9,8 @@
  *
  * A device closes only sessions that it has dialled.  If the peer has chosen it too, the peer dials
  * again, and that session stays.
+ *
+ * I1  a read that awaits a session is retried within NEIGHBOURS_DIAL_USEC
  */
 #include "replica/parts/keeping/node_dial.h"
 #include "base/room.h"
@@ -334,9 +336,16 @@ static uint64_t node_dial_deadline(const struct node *n)
 	return d->choose_usec ? MIN(due, d->choose_usec) : due;
 }
 
+static void check(struct node *n)
+{
+	assert(!n->dial->reads_count ||
+	       node_dial_deadline(n) <= n->now + NEIGHBOURS_DIAL_USEC); /* I1 */
+}
+
 const struct part node_dial_part = {
 	PART_STATE(dial),
 	.fini = fini,
 	.end_step = node_dial_end_step,
 	.deadline = node_dial_deadline,
+	.check = check,
 };

@@ -6,6 +6,8 @@
  * while no current file is being fetched, so that the history survives the replacement of a keeper.
  * Promises say nothing about them.  A block that no connected device has is requested again only
  * when another source appears.
+ *
+ * I1  a scan skips no version as already requested
  */
 #include "replica/parts/keeping/node_keep_history.h"
 #include "codec/manifest.h"
@@ -227,9 +229,15 @@ enum err node_keep_history_tick(struct node *n)
 	return ERR_OK;
 }
 
+static void check(struct node *n)
+{
+	assert(!n->kept_history->is_scanning || !n->kept_history->done); /* I1 */
+}
+
 const struct part node_keep_history_part = {
 	PART_STATE(kept_history),
 	.waits_for = DOUBT_UNSETTLED,
 	.fini = fini,
 	.deadline = node_keep_history_deadline,
+	.check = check,
 };

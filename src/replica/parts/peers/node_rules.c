@@ -16,6 +16,8 @@
  * Two copies of one store that run different versions would contradict each other for ever, so a
  * device makes only a few statements about itself after each start.  A correction only removes
  * rules, so there are never more corrections by one device than statements that add rules.
+ *
+ * I1  if the roster is wrong about this device, a statement was attempted or is due
  */
 #include "replica/parts/peers/node_rules.h"
 #include "replica/parts/accept/node_trust.h"
@@ -331,7 +333,18 @@ static uint64_t deadline(const struct node *n)
 	return n->rules->due ? 0 : UINT64_MAX;
 }
 
+static void check(struct node *n)
+{
+	const struct roster_member *self = find_self(n);
+
+	if (self && self->role != ROLE_NONE && !self->sheet && n->config.rules &&
+	    node_roster_admits(n) && !n->rules->statements)
+		assert(self->rules == n->config.rules || n->rules->due); /* I1 */
+}
+
 const struct part node_rules_part = {
-	PART_STATE(rules),          .waits_for = DOUBT_UNSETTLED, .start = start,
-	.roster_grew = roster_grew, .deadline = deadline,         .tick = node_rules_tick,
+	PART_STATE(rules),    .waits_for = DOUBT_UNSETTLED,
+	.start = start,       .roster_grew = roster_grew,
+	.deadline = deadline, .tick = node_rules_tick,
+	.check = check,
 };

@@ -14,6 +14,9 @@
  *
  * The expiry clock is saved in J_CLOCKS.  Running time since the last entry is lost in a crash and
  * then counts as a pause, which only delays expiry.
+ *
+ * I1  only time that was seen as a pause is on trial for expiry
+ * I2  neither expiry nor new timestamps run ahead of the folder's time
  */
 #include "replica/parts/time/node_clock.h"
 #include "base/duration.h"
@@ -457,6 +460,15 @@ static uint64_t deadline(const struct node *n)
 								      : UINT64_MAX;
 }
 
+static void check(struct node *n)
+{
+	const struct expiry *e = &n->clock->expiry;
+
+	assert(e->trial_ms >= 0 && e->trial_ms <= e->pauses_ms); /* I1 */
+	assert(n->step.replaying ||
+	       (n->step.expiry_lag_ms >= 0 && n->step.stamp_lag_ms >= 0)); /* I2 */
+}
+
 const struct part node_clock_part = {
 	PART_STATE(clock),
 	.fini = node_clock_fini,
@@ -467,4 +479,5 @@ const struct part node_clock_part = {
 	.end_step = node_clock_end_step,
 	.deadline = deadline,
 	.tick = node_clock_sweep_history,
+	.check = check,
 };
