@@ -10,8 +10,10 @@
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/retention/purge_plan.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/cells.h"
+#include "replica/tree/history/history_purge.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "simpool.h"
@@ -74,6 +76,52 @@ static uint64_t before_current_version(struct simnode *n, struct inode_id inode)
 	return row.heads[0].o.t - 1;
 }
 
+/* Plan as the command does for the last name of an inode.  Returns NULL if there is none. */
+static struct purge_plan *plan_last_name(struct simnode *n, struct inode_id inode)
+{
+	struct view *v = node_view(n->node);
+	struct walk names = history_purge_names(NULL);
+	struct history_name name, last = {0};
+	struct purge_plan *plan = NULL;
+
+	while (history_names_next(v, &names, &name))
+		if (inode_equal(name.inode, inode) && name.until.t >= last.until.t)
+			last = name;
+	const struct purge_plan_config config = {
+		.parent = {1, {last.parent}}, .name = {last.name, last.name_len}, .path = ""};
+	enum err e = last.name_len ? purge_plan_new(v, &config, &plan) : ERR_OK;
+
+	while (plan && (e = node_purge_plan(n->node, plan)) == ERR_AGAIN)
+		continue;
+	if (e)
+		world_fail(n->w, "node %u: the plan of a purge says %s", n->no, err_text(e));
+	return plan;
+}
+
+static int compare_entries(const void *a, const void *b)
+{
+	return memcmp(a, b, INODE_ID_LEN);
+}
+
+/* Add the names of conflict copies that the command would erase with the marked file. */
+static void add_copy_names(struct simnode *n, struct wr *list)
+{
+	struct purge_plan *plan = plan_last_name(n, n->w->secret);
+
+	for (uint32_t k = 0; plan && k < purge_plan_result(plan)->item_count; k++) {
+		const struct purge_entry *entry = &purge_plan_result(plan)->items[k].entry;
+		struct inode_id file;
+		struct dot version;
+
+		if (history_origin(node_view(n->node), entry->inode, &file, &version) &&
+		    inode_equal(file, n->w->secret))
+			purge_list_put(list,
+				       &(struct purge_entry){entry->inode, 0, entry->names_t});
+	}
+	qsort(list->at, list->len / PURGE_ENTRY_BYTES, PURGE_ENTRY_BYTES, compare_entries);
+	purge_plan_free(plan);
+}
+
 /* Purge all versions and names of an inode that have ended.  Returns false if that is refused. */
 static bool purge(struct simnode *n, struct inode_id inode)
 {
@@ -83,6 +131,8 @@ static bool purge(struct simnode *n, struct inode_id inode)
 	struct wr list = {0};
 
 	purge_list_put(&list, &(struct purge_entry){inode, versions_t, now});
+	if (is_deleted && inode_equal(inode, n->w->secret))
+		add_copy_names(n, &list);
 	struct purge_request request = {.what = PURGE_ASK, .list = wr_view(&list)};
 	const enum err e = simnode_step(n, &(struct event){.kind = EV_PURGE, .purge = &request});
 

@@ -3,7 +3,8 @@
  * purge_plan.c - work out what a purge of one path erases, and what stays
  *
  *	FIND		walk the names that are or were below the path, and make the list
- *	NAMES		count the names in the history that the list erases
+ *	NAMES		count the names in the history that the list erases; add those of
+ *			conflict copies, and then count again
  *	VERSIONS	the same for the versions, and note their blocks
  *	TOMBSTONES	the same for the last versions of deleted files that are still in the tree
  *	NAMELESS	add late edits that have purged contents and no name, and then count again
@@ -457,11 +458,32 @@ static enum err seek_nameless(struct purge_plan *p)
 
 /* ---- counting ---- */
 
+/* List a former name of a conflict copy if the list erases its file's names of that time.  The
+ * search by path misses it after a rename.  The item gets the path of the file. */
+static enum err add_if_copy(struct purge_plan *p, const struct history_name *name)
+{
+	struct inode_id id;
+	struct dot version;
+	const struct purge_item *file =
+		past_was_copy(p->view, name->inode, &id, &version) ? find_item(p, id) : NULL;
+
+	if (!file || name->until.t > file->entry.names_t)
+		return p->view->bad;
+	const struct purge_item found = {.entry = {name->inode, 0, name->until.t},
+					 .state = PURGE_ITEM_DELETED,
+					 .type = TYPE_FILE,
+					 .path = file->path};
+
+	return add_item(p, &found, bytes_text(""));
+}
+
 static enum err count_name(struct purge_plan *p)
 {
 	struct history_name name;
 
 	if (!history_names_next(p->view, &p->names, &name)) {
+		if (!p->view->bad && p->result.item_count > purge_list_count(p->result.list))
+			return end_finding(p);
 		p->phase = VERSIONS;
 	} else if (history_purge_has_name(p->result.list, &name)) {
 		struct purge_item *item = find_item(p, name.inode);
@@ -469,6 +491,8 @@ static enum err count_name(struct purge_plan *p)
 		assert(item);
 		item->names++;
 		p->result.has_news |= !history_purge_has_name(p->config.earlier, &name);
+	} else {
+		return add_if_copy(p, &name);
 	}
 	return p->view->bad;
 }

@@ -8,7 +8,9 @@
  *	one that is there	its earlier versions and names
  *	one that has moved away	its versions and names from before the move
  *
- * It also concerns late edits that no path leads to, if they have the contents of a purged version.
+ * The names of a file include those of its conflict copies that never became files of their own.
+ *
+ * A plan also concerns late edits that no path leads to, if they have purged contents.
  * If a name has ended, it concerns the listings in the directories above the path too.
  */
 #ifndef PURGE_PLAN_H

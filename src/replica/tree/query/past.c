@@ -446,7 +446,7 @@ enum err past_ended(struct view *v, const struct past_dir *dir, struct bytes aft
 
 /* A copy that was dropped has no registers of its own: it is a version of a file, and has that
  * one's attributes. */
-static bool was_copy(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot)
+bool past_was_copy(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot)
 {
 	auto_inode i = {0};
 	uint32_t head;
@@ -463,7 +463,7 @@ enum err past_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 	struct dot dot;
 
 	begin(v);
-	if (was_copy(v, id, &file, &dot))
+	if (past_was_copy(v, id, &file, &dot))
 		id = file;
 	enum err e = facts_stat(v, id, ret);
 
@@ -505,7 +505,7 @@ enum err past_xattr(struct view *v, struct inode_id id, struct bytes after, stru
 	uint32_t head;
 
 	begin(v);
-	if (was_copy(v, id, &file, &dot))
+	if (past_was_copy(v, id, &file, &dot))
 		id = file;
 	if (!facts_inode(v, id, &i, &head))
 		return history_xattr(v, id, after, key, value) ? ERR_OK
@@ -597,7 +597,7 @@ static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 	struct dot dot;
 	uint32_t head = 0;
 
-	if (was_copy(v, inode, &file, &dot))
+	if (past_was_copy(v, inode, &file, &dot))
 		return ancestor_version(v, file, dot, ret) && is_written(t, &ret->h);
 	bool any = facts_inode(v, inode, &i, &head);
 
@@ -781,7 +781,7 @@ static void list_stay(struct view *v, struct past_versions *l, const struct stay
 	struct dot dot;
 	uint32_t head;
 
-	if (was_copy(v, s->inode, &file, &dot) && ancestor_version(v, file, dot, &h))
+	if (past_was_copy(v, s->inode, &file, &dot) && ancestor_version(v, file, dot, &h))
 		list_add(v, l, &h, s, PAST_REMOVED);
 	bool known = facts_inode(v, s->inode, &i, &head);
 	bool copy = known && !inode_equal(i.id, s->inode);

@@ -81,6 +81,8 @@ enum err past_before(struct view *v, const struct past_dir *dir, struct bytes na
 enum err past_ended(struct view *v, const struct past_dir *dir, struct bytes after,
 		    struct past_entry *ret) MUST_USE;
 
+/* Return true for a conflict copy that ended without becoming a file, and find its version. */
+bool past_was_copy(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot);
 /* Attributes of an inode that may be gone; target is borrowed, content is not told.  mtime_ns goes
  * with the version that is told. */
 enum err past_stat(struct view *v, struct inode_id id, struct view_attr *ret) MUST_USE;
