@@ -155,6 +155,11 @@ static enum err find_directory(struct run *run, struct inode_id *dir)
 		e = e ? e
 		      : recreate_describe(node_view(run->from->node), like.id, XATTR_BYTES_MAX, &r);
 		host_unlock(run->from);
+		if (r.excess.len)
+			report(REPORT_WARN,
+			       "%s: cannot restore all extended attributes of \"%s\": they are too "
+			       "large",
+			       run->to->store, name);
 		struct event ev = {.kind = EV_RESTORE,
 				   .restore = {*dir, bytes_text(name), .what = r.what}};
 

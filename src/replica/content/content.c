@@ -89,6 +89,7 @@ static void file_free(struct content *c, struct file *f)
 	free(f->copy);
 	free(f->old_place);
 	wr_fini(&f->old_xattrs);
+	wr_fini(&f->old_excess);
 	sidecars_delete(c->sidecars, f->sidecar);
 	image_free(f->image);
 	free(f);

@@ -170,6 +170,7 @@ static void forget_place(struct file *f)
 	free(f->old_place);
 	f->old_place = NULL;
 	wr_fini(&f->old_xattrs);
+	wr_fini(&f->old_excess);
 }
 
 /* Remember what a conflict copy needs, in case the next tree lacks the file. */
@@ -180,6 +181,8 @@ static enum err remember_for_copy(struct content *c, struct file *f, const struc
 	if (!recreate_describe(c->k.view, f->inode, XATTR_BYTES_MAX, &now)) {
 		wr_reset(&f->old_xattrs);
 		wr_bytes(&f->old_xattrs, now.what.xattrs);
+		wr_reset(&f->old_excess);
+		wr_bytes(&f->old_excess, wr_view(&now.excess));
 	}
 	return f->old_xattrs.bad ? fail(ERR_NOMEM) : remember_place(f, at);
 }
@@ -349,6 +352,8 @@ static enum err describe(struct content *c, const struct file *f, struct recreat
 		what->gid = f->was.gid;
 		if (f->old_xattrs.len)
 			what->xattrs = wr_view(&f->old_xattrs);
+		wr_bytes(&ret->excess, wr_view(&f->old_excess));
+		ret->id = f->inode;
 	}
 	what->content = wr_view(&f->manifest);
 	what->mtime_ns = f->sealing->mtime_ns;
@@ -380,6 +385,7 @@ static enum err emit_beside(struct content *c, struct step *s, const struct file
 		name.beside.name =
 			(struct bytes){prefixed, strlen(LOST_DIR_PREFIX) + w->beside_len};
 	}
+	recreate_warn(c->k.view, &old, name.beside.name);
 	outbox_begin(c->k.outbox, s);
 	e = recreate_copy(c->k.view, &em, &name, &old.what, &made);
 	enum err e2 = outbox_end(c->k.outbox);

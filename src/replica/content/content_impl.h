@@ -23,7 +23,7 @@ struct file {
 	struct view_attr was;
 	struct shown *copy; /* how it was shown then, if it was one; owned */
 	struct shown *old_place; /* see content_note_places(); owned; or NULL */
-	struct wr old_xattrs; /* the list of its extended attributes at that time */
+	struct wr old_xattrs, old_excess; /* its extended attributes then: struct recreation */
 	/* What that one had, if it was made here, or what was accepted of what was applied when the
 	 * view was about to be made again, or others' removal came; owned; NULL: nothing, if it is
 	 * known. */

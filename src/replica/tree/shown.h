@@ -56,6 +56,8 @@ struct view_hooks {
 	bool (*preceded)(void *arg, struct where in);
 	/* Return true if the tree has the record with this dot.  May be NULL. */
 	bool (*has_record)(void *arg, struct dot dot);
+	/* A copy of this inode will lack some extended attributes.  May be NULL. */
+	void (*omits_xattrs)(void *arg, struct inode_id id, struct bytes name);
 };
 
 enum shown_kind { SHOWN_ROOT = 1, SHOWN_DIR, SHOWN_LINK, SHOWN_COPY };

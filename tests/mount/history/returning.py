@@ -357,6 +357,8 @@ def open_files_of_a_revoked_device(make):
     os.mkdir(c.path("d"))
     for name in ("log", "d/log"):
         write(c.path(name), b"base,")
+    os.setxattr(c.path("log"), "user.large", bytes(9000))
+    eventually(lambda: "user.large" in os.listxattr(b.path("log")), what="the attribute")
     same(b, c)
     halt(c)
     a.run("revoke", "gamma", "--force")
@@ -368,6 +370,8 @@ def open_files_of_a_revoked_device(make):
         below.write(b"below")
     eventually(lambda: len(os.listdir(a.dir)) == 2, what="the copies")
     copies = sorted(same(a, b))
+    eventually(lambda: 'copy of "log" cannot keep all extended' in b.log_text(), what="the warning")
+    assert b.log_text().count("cannot keep all extended") == 1
     assert contents(a, "log (conflict beta ") == [b"base,top"]
     assert contents(a, "removed directory - log (conflict beta ") == [b"base,below"]
     for device in (a, b):

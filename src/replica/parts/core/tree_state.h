@@ -47,6 +47,7 @@ struct tree_state {
 	struct tree_trial trial;
 	struct tree_alerts alerts;
 	struct tree_changes changes;
+	struct inode_id warned; /* last, about omitted attributes; written by node_tree.c */
 };
 
 /* Note a change of the visible tree, to be reported at the end of the step. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* node_tree.c - see node_tree.h */
 #include "replica/parts/replay/node_tree.h"
+#include "base/escape.h"
 #include "codec/hlc.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/accept/node_accept.h"
@@ -69,6 +70,20 @@ static void on_touched(void *arg, struct inode_id id)
 		node_keep_touched(tree->node, id);
 }
 
+static void on_omits_xattrs(void *arg, struct inode_id id, struct bytes name)
+{
+	struct tree_state *tree = arg;
+	char text[160];
+
+	if (inode_equal(id, tree->warned)) /* a rescue lists a directory for each of its files */
+		return;
+	tree->warned = id;
+	(void)escape_text(name, text, sizeof(text));
+	step_report(tree->step, true,
+		    "a copy of \"%s\" cannot keep all extended attributes: they are too large",
+		    text);
+}
+
 static enum err on_ending(void *arg, struct inode_id file)
 {
 	const struct tree_state *tree = arg;
@@ -89,7 +104,8 @@ static bool build(struct tree_state *tree, struct kv *kv)
 					.arrived = node_clock_arrival,
 					.wall = on_wall,
 					.preceded = node_clock_preceded,
-					.has_record = on_has_record};
+					.has_record = on_has_record,
+					.omits_xattrs = on_omits_xattrs};
 	const struct outbox_hooks outbox = {tree, on_unsealed, on_ending};
 
 	tree->view = view_new(kv, &view);

@@ -256,6 +256,7 @@ static bool make_like(struct gitscan *g, const struct place *at, struct bytes ma
 	r.what.rdev = 0;
 	r.what.target = (struct bytes){0};
 	r.what.content = manifest;
+	recreate_warn(g->op.v, &r, at->name);
 	return gitscan_check(g, local_make(g->op.v, g->op.e, at->parent, at->name, &r.what, ret));
 }
 

@@ -290,6 +290,7 @@ static bool create(struct revert *r, const struct alert_entry *e, const struct r
 {
 	struct inode_id made;
 
+	recreate_warn(r->v, o, name_of(&e->place));
 	if (!succeeds(r,
 		      local_make(r->v, begin_write(r), dir, name_of(&e->place), &o->what, &made)))
 		return false;

@@ -54,6 +54,7 @@ enum err recreate_describe(struct view *v, struct inode_id id, size_t xattr_limi
 
 	if (e)
 		return e;
+	ret->id = id;
 	wr_bytes(&ret->target, a.target);
 	ret->what = (struct make){.type = a.type,
 				  .mode = a.mode,
@@ -65,6 +66,12 @@ enum err recreate_describe(struct view *v, struct inode_id id, size_t xattr_limi
 				  .mtime_ns = a.mtime_ns,
 				  .keeps_mtime = true};
 	return ret->target.bad ? fail(ERR_NOMEM) : list_xattrs(v, id, xattr_limit, ret);
+}
+
+void recreate_warn(struct view *v, const struct recreation *r, struct bytes name)
+{
+	if (r->excess.len && v->hooks.omits_xattrs)
+		v->hooks.omits_xattrs(v->hooks.arg, r->id, name);
 }
 
 bool recreate_is_same(struct view *v, const struct shown *s, const struct make *what)

@@ -11,6 +11,7 @@
 #include "replica/tree/write/local.h"
 
 struct recreation { /* a zeroed struct is empty */
+	struct inode_id id;
 	struct make what;
 	struct wr target, content, xattrs; /* the bytes that it borrows */
 	struct wr excess; /* the list of the attributes that were over the limit */
@@ -26,6 +27,8 @@ void recreate_fini(struct recreation *r);
  */
 enum err recreate_describe(struct view *v, struct inode_id id, size_t xattr_limit,
 			   struct recreation *ret) MUST_USE;
+/* Log a warning if attributes were over the limit.  Call it in a step. */
+void recreate_warn(struct view *v, const struct recreation *r, struct bytes name);
 /* Return true if an entry has the type, and the contents or link target, of a description. */
 bool recreate_is_same(struct view *v, const struct shown *s, const struct make *what);
 
