@@ -11,6 +11,7 @@
 #include "cli/members/bucket_recovery.h"
 #include "cli/members/leaving.h"
 #include "cli/members/sheet.h"
+#include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
 #include "cli/term/confirm.h"
@@ -214,18 +215,62 @@ static enum exits decide_changes(const struct call *call, bool accept)
 				 accept ? show_alerts_accepted : show_alerts_rejected);
 }
 
+/* Find out if the decision concerns quarantined edits that were saved as files.  Rejected ones
+ * count only if nothing else of the device waits in their folder. */
+static enum exits find_saved_edits(const struct call *call, bool *ret)
+{
+	json_auto_t *status = NULL;
+	const json_t *folder, *entry;
+	size_t i, k;
+	const enum exits x =
+		client_once(false, "status", json_pack("{s:b}", "quick", true), &status);
+
+	*ret = false;
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		bool waits = json_array_size(json_object_get(folder, "alerts")) > 0, saved = false;
+
+		if (command_arg(call, 1) && !field_is(folder, "name", command_arg(call, 1)))
+			continue;
+		json_array_foreach(json_object_get(folder, "set_aside"), k, entry)
+		{
+			if (!has_name_or_id(entry, call->args[0]))
+				continue;
+			*ret |= field_flag(entry, "saved") && !field_flag(entry, "decided");
+			saved |= field_flag(entry, "saved");
+			waits |= !field_flag(entry, "decided");
+		}
+		*ret |= saved && !waits;
+	}
+	return x;
+}
+
 static enum exits run_accept(const struct call *call)
 {
-	return decide_changes(call, true);
+	bool saved;
+	enum exits x = find_saved_edits(call, &saved);
+
+	if (saved && must_ask(call))
+		x = ask_about_device(call, "Accept the changes of", DIAGNOSE_SAVED_EDITS);
+	else if (saved)
+		(void)fprintf(stderr, "peerfs: warning: these edits were already saved as files, "
+				      "and accepting applies them a second time. To find displaced "
+				      "work, run: peerfs conflicts\n");
+	return x ? x : decide_changes(call, true);
 }
 
 static enum exits run_reject(const struct call *call)
 {
-	const enum exits x = ask_about_device(
-		call, "Reject the changes of",
-		"Rejecting undoes the device's latest mass change, on every member. If its\n"
-		"changes are held back, all of them are set aside, including later work.");
+	bool saved = false;
+	enum exits x = must_ask(call) ? find_saved_edits(call, &saved) : EXIT_DONE;
 
+	if (!x)
+		x = ask_about_device(call, "Reject the changes of",
+				     saved ? DIAGNOSE_SAVED_EDITS
+					   : "Rejecting undoes the device's latest mass change, on "
+					     "every member. If its\n"
+					     "changes are held back, all of them are set aside, "
+					     "including later work.");
 	return x ? x : decide_changes(call, false);
 }
 
@@ -402,6 +447,7 @@ const struct command cmd_members_commands[] = {
 		.arguments = "DEVICE [FOLDER]",
 		.summary = "Keep a device's mass change",
 		.example = "peerfs accept laptop",
+		.options = confirm_options,
 		.run = run_accept,
 	},
 	{

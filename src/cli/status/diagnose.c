@@ -530,6 +530,8 @@ json_t *diagnose_merge_quarantine(const json_t *list)
 			(void)json_array_append_new(merged, json_deep_copy(entry));
 		else if (!field_flag(entry, "retired"))
 			(void)json_object_del(json_array_get(merged, k), "retired");
+		if (!field_flag(entry, "saved"))
+			(void)json_object_del(json_array_get(merged, k), "saved");
 	}
 	return merged;
 }
@@ -549,11 +551,25 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 	}
 	if (field_flag(entry, "decided")) {
 		p = problem_add(problems, PROBLEM_REJECTED, "changes from %s were rejected", name);
-		problem_fix(p, "To apply them after all", "peerfs accept %s %s",
-			    output_quote(word.text), output_quote(folder));
+		problem_fix(p,
+			    field_flag(entry, "saved")
+				    ? "To apply them on top of their saved copies"
+				    : "To apply them after all",
+			    "peerfs accept %s %s", output_quote(word.text), output_quote(folder));
 		return;
 	}
 	p = problem_add(problems, PROBLEM_QUARANTINE, "changes from %s are quarantined", name);
+	if (field_flag(entry, "saved")) {
+		problem_explain(p, "%s%s", DIAGNOSE_SAVED_EDITS,
+				suggests_conflicts
+					? " To list the conflict copies, run: peerfs conflicts"
+					: "");
+		problem_fix(p, "To keep the files as they are", "peerfs reject %s %s",
+			    output_quote(word.text), output_quote(folder));
+		problem_fix(p, "To apply the changes again", "peerfs accept %s %s",
+			    output_quote(word.text), output_quote(folder));
+		return;
+	}
 	if (field_is(entry, "why", "mass change"))
 		problem_explain(p, "That device %s.", field_text(entry, "what"));
 	else if (field_is(entry, "why", "too many incarnations"))
@@ -565,7 +581,8 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 			p,
 			"That device was retired before the admin had received them. If the folder "
 			"has had a checkpoint since, the device also saves them as new files and "
-			"conflict copies, which stay if you reject the changes. Some changes may "
+			"conflict copies, which stay if you reject the changes. Accepting then "
+			"applies them twice. Some changes may "
 			"have no copy, so check the files first%s",
 			suggests_conflicts ? ". To list the copies, run: peerfs conflicts" : ".");
 	else

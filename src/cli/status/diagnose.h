@@ -36,4 +36,11 @@ void diagnose_unavailable(json_t *problems, const json_t *answer);
 /* Add a problem for each claim of this device that no longer protects its file. */
 void diagnose_claims(json_t *problems, const json_t *claims);
 
+/* The explanation for an entry of "set_aside" with "saved". */
+#define DIAGNOSE_SAVED_EDITS                                                                       \
+	"That device already saved its edits as files and conflict copies when it returned. "      \
+	"Rejecting is normally right: it keeps those, but not the device's deletions, renames, "   \
+	"hard links or attribute changes. Accepting applies the edits a second time, which can "   \
+	"put old versions in place of newer work."
+
 #endif

@@ -80,6 +80,9 @@ static bool has_lost_path(const json_t *list)
 
 static void print_set_aside(const json_t *files, const char *device, const char *folder)
 {
+	output_say("If %s saved copies of its changes when it returned, the copies stay, also at "
+		   "the paths below.",
+		   device);
 	print_list("set aside the removal of", json_object_get(files, "removed"), EXAMPLES);
 	print_list("set aside the changes to", json_object_get(files, "changed"), PATHS_SHOWN);
 	print_list("set aside the creation of", json_object_get(files, "created"), PATHS_SHOWN);
@@ -91,7 +94,6 @@ static void print_set_aside(const json_t *files, const char *device, const char 
 	output_say("Earlier changes from %s that were already applied are not undone. To get "
 		   "earlier versions back, see: peerfs help restore",
 		   device);
-	output_say("If %s saved copies of its changes when it returned, the copies stay.", device);
 	output_say("To apply the rejected changes after all, run: peerfs accept %s %s",
 		   output_quote(device), output_quote(folder));
 }

@@ -16,12 +16,15 @@
 #include "os/confine.h"
 #include "os/field.h"
 #include "os/nets.h"
+#include "replica/parts/accept/node_guard.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/rescue/salvage.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#define SAVED_SEARCH_BYTES (256u << 10) /* of the latest bundles of a quarantined log */
 #define ASIDE_MAX 256 /* incarnations told */
 #define FORKS_MAX 64
 
@@ -218,8 +221,32 @@ static bool is_decided(const struct node_aside *a)
 	return a->why == ASIDE_CAUSES; /* it goes with those */
 }
 
+/* Return true if the author of a quarantined log has saved its edits as files. */
+static bool is_saved(struct host *h, const struct picture *p, uint64_t inc)
+{
+	bool saved = false;
+	uint64_t bytes = 0;
+
+	host_lock(h);
+	for (uint32_t k = (uint32_t)p->counts.set_aside;
+	     k-- && !saved && bytes < SAVED_SEARCH_BYTES;) {
+		struct bundle *b = NULL;
+		struct arrival a;
+
+		if (node_guard_unapplied(host_node(h), k, &a) || a.in.inc != inc ||
+		    host_read_bundle(h, a.at, a.len, &b))
+			continue;
+		bytes += a.len;
+		for (uint32_t r = 0; r < b->count && !saved; r++)
+			saved = salvage_has_saved(node_view(host_node(h)), &b->records[r]);
+		bundle_free(b);
+	}
+	host_unlock(h);
+	return saved;
+}
+
 /* The bundles of each device that are held and not applied; open: those that wait for a word. */
-static json_t *aside_json(const struct picture *p, bool open)
+static json_t *aside_json(struct host *h, const struct picture *p, bool open)
 {
 	json_t *list = json_array();
 
@@ -230,6 +257,7 @@ static json_t *aside_json(const struct picture *p, bool open)
 		json_t *o = json_object();
 		field_set_flag(o, "decided", is_decided(a));
 		field_set_flag(o, "retired", a->is_retired);
+		field_set_flag(o, "saved", a->why == ASIDE_LIMIT && is_saved(h, p, a->inc));
 		add_device(o, p, &a->device);
 		field_set_text(o, "why", why_text(a->why));
 		field_set_number(o, "bundles", a->bundles);
@@ -259,7 +287,7 @@ static bool meets_only_helpers(const struct picture *p)
 json_t *tell_quarantine(struct daemon *d, struct folder *f)
 {
 	struct picture *p = picture_take(d, f);
-	json_t *list = p ? aside_json(p, true) : NULL;
+	json_t *list = p ? aside_json(f->host, p, true) : NULL;
 
 	free(p);
 	return list;
@@ -391,7 +419,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		add_counts(o, &p->counts);
 		if (!count_conflicts(f->host, &conflicts))
 			field_set_number(o, "conflicts", conflicts);
-		field_set(o, "set_aside", aside_json(p, false));
+		field_set(o, "set_aside", aside_json(f->host, p, false));
 		field_set(o, "set_aside_by", aside_by_json(p));
 		field_set(o, "forks", forks_json(p));
 		field_set(o, "duplicate_keys", duplicates_json(d, f, p));

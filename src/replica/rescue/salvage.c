@@ -49,6 +49,17 @@ static struct saved_edits_mark mark_of_new_file(const struct rescue_entry *entry
 	return make_mark(MARK_OF_NEW_FILE, id, 0, bytes_text(""));
 }
 
+bool salvage_has_saved(struct view *v, const struct record *r)
+{
+	if (r->kind != REC_CONTENT)
+		return false;
+	const struct saved_edits_mark mark =
+		make_mark(MARK_OF_EDIT, r->dot, r->t, r->content.content);
+
+	v->bad = ERR_OK;
+	return saved_edits_has(v, &mark);
+}
+
 /* ---- what has become of an edit ---- */
 
 /*

@@ -32,4 +32,7 @@ enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry
 enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
 		       const struct rescue_entry *entry, struct inode_id *ret) MUST_USE;
 
+/* Return true if some device has saved the version in a record with salvage_write(). */
+bool salvage_has_saved(struct view *v, const struct record *r);
+
 #endif

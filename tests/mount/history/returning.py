@@ -13,6 +13,7 @@ import time
 
 import pytest
 from devices import eventually, free_port, helper, pair, read, same, tree, write
+from terminal import Terminal
 from traces import store_of
 
 LARGE = random.Random(1).randbytes(700_000)
@@ -416,6 +417,14 @@ def rejection_says_what_stays(make):
     come_back(a, b)
     eventually(lambda: "peerfs reject beta" in a.run("status", code=None), what="the quarantine")
     eventually(lambda: os.path.exists(a.path("new")), what="the saved file")
+    eventually(lambda: "keep the files as they are: peerfs reject" in a.run("status", code=None),
+               what="the advice")
+    for command in "accept", "reject":
+        terminal = Terminal(a, command, "beta")
+        terminal.expect("already saved its edits")
+        terminal.expect("[y/N]")
+        terminal.type("n\n")
+        terminal.finish(1)
     text = a.run("reject", "beta", "--yes")
     assert "  new\n" in text and "the copies stay" in text, text
     assert read(a.path("new")) == read(b.path("new"))
@@ -423,6 +432,8 @@ def rejection_says_what_stays(make):
     same(a, b)
     text = b.run("gc", "docs", "--older-than", "0")
     assert "rejected changes are accepted" in text and "To decide" not in text, text
+    a.run("accept", "beta")
+    assert "a second time" in a.error, a.error
 
 
 def rejection_lasts(make):
@@ -438,6 +449,7 @@ def rejection_lasts(make):
     same(a, b)
     return_with_file(a, b, "retire", "wanted")
     text = a.run("accept", "beta")
+    assert "a second time" not in a.error, a.error
     assert "rejected earlier" in text and "run: peerfs accept beta docs" in text, text
     eventually(lambda: os.path.exists(a.path("wanted")), what="the accepted file")
     assert "rejected" not in same(a, b)
