@@ -193,9 +193,7 @@ static bool is_given_up(const struct oracle *o, uint32_t author, const struct re
 
 static bool is_quarantined(const struct world *w, const struct seen *s)
 {
-	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
-
-	return log && log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+	return oracle_quarantines(&w->nodes[0], s);
 }
 
 /* Return true if a rejection, and not a loss on its own device, keeps a bundle out of the tree. */
