@@ -87,7 +87,7 @@ tests_fuzz_fuzz_command_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_SITE)
 tests_fuzz_fuzz_conf_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_ctl_SOURCES = tests/fuzz/fuzz_ctl.c $(FUZZ_SITE)
-tests_fuzz_fuzz_ctl_LDADD = $(FUZZ_MAIN_SLOWER) $(DAEMON_LIBS)
+tests_fuzz_fuzz_ctl_LDADD = $(FUZZ_MAIN_SLOWER) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_diff3_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_fuse_SOURCES = tests/fuzz/fuzz_fuse.c $(FUZZ_SITE)
 tests_fuzz_fuzz_fuse_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crew_start
