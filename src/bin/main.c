@@ -17,8 +17,12 @@
 
 static enum exits run(int count, char **words)
 {
+	struct rlimit core = {0, 0};
 	struct call call;
 
+	/* A core dump could contain keys.  "claim" has none, and its program inherits the limit. */
+	(void)getrlimit(RLIMIT_CORE, &core);
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, core.rlim_max});
 	if (count > 0 && strcmp(words[0], COMPLETE_OPTION) == 0) {
 		complete_words(count - 1, words + 1);
 		return EXIT_DONE;
@@ -27,13 +31,14 @@ static enum exits run(int count, char **words)
 		return fstab_mount(count, words);
 	const enum exits x = dispatch_parse(count, words, &call);
 
+	if (call.command && strcmp(call.command->name, "claim") == 0)
+		(void)setrlimit(RLIMIT_CORE, &core);
 	return call.command ? dispatch_run(&call) : x;
 }
 
 int main(int argc, char **argv)
 {
 	rand_init();
-	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}); /* a core dump could contain keys */
 	report_level(REPORT_WARN);
 	client_set_starter(service_start);
 	return (int)output_finish(run(argc - 1, argv + 1));

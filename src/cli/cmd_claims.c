@@ -18,6 +18,7 @@ const struct command cmd_claims_commands[] = {
 	{
 		.name = "claim",
 		.arguments = "PATH [PROGRAM...]",
+		.usage = "PATH [OPTIONS] [-- PROGRAM...]",
 		.summary = "Make a file read-only on all other devices",
 		.details =
 			"The claim lasts until you release it. Offline, it succeeds and names the "
@@ -26,7 +27,7 @@ const struct command cmd_claims_commands[] = {
 			"release the file, and return the program's status. This fails unless "
 			"all writers confirm, or the device that every job names with --via.",
 		.example = "peerfs claim plan.dwg\n"
-			   "peerfs claim results.csv --via nas -- ./append-results",
+			   "peerfs claim results.csv --via nas -- sh -c './job >>results.csv'",
 		.options = claim_options,
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,

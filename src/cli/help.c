@@ -64,9 +64,12 @@ static json_t *describe(const struct command *command)
 
 static void explain(const struct command *command)
 {
-	(void)printf("usage: peerfs %s%s%s [OPTIONS]\n\n%s.\n", command->name,
-		     command->arguments ? " " : "", command->arguments ? command->arguments : "",
-		     command->summary);
+	(void)printf("usage: peerfs %s%s%s%s\n\n%s.\n", command->name,
+		     command->arguments ? " " : "",
+		     command->usage       ? command->usage
+		     : command->arguments ? command->arguments
+					  : "",
+		     command->usage ? "" : " [OPTIONS]", command->summary);
 	if (command->details) {
 		(void)putchar('\n');
 		print_wrapped(command->details, 0, 0);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* tour.c - see tour.h */
 #include "folder/tour.h"
+#include "base/map.h"
 #include "base/treewalk.h"
 #include <stdlib.h>
 
@@ -63,6 +64,7 @@ static void enter(struct walk *w, struct treewalk *tree, struct inode_id inode,
 static enum err visit(void *arg, struct treewalk *tree, void *dir)
 {
 	struct walk *w = arg;
+	uint8_t key[INODE_ID_LEN];
 
 	if (w->v->stop && *w->v->stop)
 		return ERR_CANCELED;
@@ -76,7 +78,8 @@ static enum err visit(void *arg, struct treewalk *tree, void *dir)
 	if (e)
 		return e;
 	w->v->entry(w->v->arg, &w->e);
-	if (w->e.a.type == TYPE_DIR)
+	if (w->e.a.type == TYPE_DIR && (!w->v->only || map_get(w->v->only, ids_key(key, w->e.inode),
+							       &(struct bytes){NULL, 0})))
 		enter(w, tree, w->e.inode, &w->e.a);
 	return ERR_OK;
 }

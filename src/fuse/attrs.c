@@ -12,6 +12,7 @@
 #include "fuse/acl.h"
 #include "fuse/answer.h"
 #include "fuse/handles.h"
+#include "fuse/poke.h"
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
@@ -20,6 +21,7 @@
 void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
+	const bool is_poke = poke_is(m->poke, req);
 	struct known k;
 	struct stat st;
 	double timeout = 0;
@@ -29,7 +31,9 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	if (!e) {
 		unionfs_lock(m->fs);
 		e = answer_stat(m, &k, &st);
-		timeout = e ? 0 : answer_protect(m, k.inode, &st);
+		/* peerfs-poke needs write permission to raise IN_CLOSE_WRITE. */
+		if (!e && !(is_poke && unionfs_is_protected(m->fs, k.inode)))
+			timeout = answer_protect(m, k.inode, &st);
 		unionfs_unlock(m->fs);
 	}
 	if (e)

@@ -305,6 +305,8 @@ static void on_notify(void *arg, const struct change *c)
 	const enum policy_verdict verdict = verdict_on(m, c);
 
 	dotpeerfs_changed(m, c, verdict == POLICY_INVALIDATE);
+	if (c->kind == CHANGE_ENTRY && (!c->was_known || c->was_type == TYPE_DIR))
+		unionfs_directory_moved(m->fs);
 	if (verdict == POLICY_IGNORE || verdict == POLICY_CONFIRM)
 		return;
 	unionfs_changed(m->fs, c);

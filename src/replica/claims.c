@@ -2,6 +2,7 @@
 /* claims.c - see claims.h */
 #include "replica/claims.h"
 #include "base/room.h"
+#include "replica/content/barrier.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -34,30 +35,38 @@ void claims_encode(const struct claim *c, const struct device_id *forced_by, str
 	wr_u16(to, c->slot);
 	wr_u8(to, (c->is_held ? FLAG_HELD : 0) | (c->is_command ? FLAG_COMMAND : 0));
 	ids_key_inode(to, c->dir);
-	wr_bytes(to, bytes_text(c->name));
+	wr_bytes(to, bytes_text(c->path));
+}
+
+static struct bytes name_at(const struct claim *c, size_t offset)
+{
+	return (struct bytes){(const uint8_t *)c->path + offset, strcspn(c->path + offset, "/")};
 }
 
 bool claims_decode(struct bytes value, struct claim *ret)
 {
 	struct rd r = rd_of(value);
-	struct claim c = {.id = rd_u64(&r)};
 
-	c.since_ms = (int64_t)rd_u64(&r);
-	rd_copy(&r, &c.device, sizeof(c.device));
-	c.slot = rd_u16(&r);
+	memset(ret, 0, sizeof(*ret));
+	ret->id = rd_u64(&r);
+	ret->since_ms = (int64_t)rd_u64(&r);
+	rd_copy(&r, &ret->device, sizeof(ret->device));
+	ret->slot = rd_u16(&r);
 	const uint8_t flags = rd_u8(&r);
 
-	c.is_held = flags & FLAG_HELD;
-	c.is_command = flags & FLAG_COMMAND;
-	c.dir = ids_rd_key_inode(&r);
-	const struct bytes name = rd_bytes(&r, rd_left(&r));
+	ret->is_held = flags & FLAG_HELD;
+	ret->is_command = flags & FLAG_COMMAND;
+	ret->dir = ids_rd_key_inode(&r);
+	const struct bytes path = rd_bytes(&r, rd_left(&r));
 
-	if (!name.at || !name_ok(name) || c.slot >= CLAIMS_SLOTS || c.since_ms < 0 ||
-	    flags > (FLAG_HELD | FLAG_COMMAND))
+	if (!path.at || path.len >= sizeof(ret->path))
 		return false;
-	memcpy(c.name, name.at, name.len);
-	*ret = c;
-	return true;
+	memcpy(ret->path, path.at, path.len);
+	for (size_t i = 0; i <= path.len; i += name_at(ret, i).len + 1)
+		if (!name_ok(name_at(ret, i)))
+			return false;
+	return strlen(ret->path) == path.len && ret->slot < CLAIMS_SLOTS && ret->since_ms >= 0 &&
+	       flags <= (FLAG_HELD | FLAG_COMMAND);
 }
 
 /* Append the claim under a key, unless it is invalid or its device was never a member. */
@@ -119,14 +128,36 @@ bool claims_counts(struct node *n, const struct claim *c)
 	return !c->is_forced && node_role(n, &c->device) >= ROLE_WRITER;
 }
 
-bool claims_is_at(struct node *n, const struct claim *c, struct place at)
+struct place claims_place(const struct claim *c)
+{
+	const char *slash = strrchr(c->path, '/');
+
+	return (struct place){c->dir, bytes_text(slash ? slash + 1 : c->path)};
+}
+
+struct place claims_named_place(struct node *n, const struct claim *c)
+{
+	struct shown dir = {.id = INODE_ROOT};
+
+	for (size_t i = 0; strchr(c->path + i, '/'); i += name_at(c, i).len + 1)
+		if (view_lookup(n->view, dir.id, name_at(c, i), &dir))
+			return (struct place){{0, 0}, claims_place(c).name};
+	return (struct place){dir.id, claims_place(c).name};
+}
+
+static bool is_at(struct node *n, const struct claim *c, struct place at)
 {
 	struct shown a, b; /* directories that were created apart may be shown as one */
 
-	return bytes_equal(bytes_text(c->name), at.name) &&
-	       (inode_equal(c->dir, at.parent) ||
-		(!view_find(n->view, c->dir, &a) && !view_find(n->view, at.parent, &b) &&
-		 inode_equal(a.id, b.id)));
+	return bytes_equal(claims_place(c).name, at.name) && !view_find(n->view, at.parent, &a) &&
+	       ((!view_find(n->view, c->dir, &b) && inode_equal(a.id, b.id)) ||
+		inode_equal(a.id, claims_named_place(n, c).parent));
+}
+
+bool claims_overlap(struct node *n, const struct claim *a, const struct claim *b)
+{
+	return strcmp(a->path, b->path) == 0 || is_at(n, a, claims_place(b)) ||
+	       is_at(n, b, claims_place(a));
 }
 
 const struct claim *claims_find(struct node *n, const struct claims *list, struct place at)
@@ -136,7 +167,7 @@ const struct claim *claims_find(struct node *n, const struct claims *list, struc
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct claim *c = &list->at[i];
 
-		if (!claims_is_at(n, c, at) || !claims_counts(n, c))
+		if (!is_at(n, c, at) || !claims_counts(n, c))
 			continue;
 		if (c->is_mine && c->is_held)
 			return c;
@@ -156,13 +187,12 @@ bool claims_protect(struct node *n, struct place at)
 
 const struct claim *claims_rival(struct node *n, const struct claims *list, const struct claim *c)
 {
-	const struct place at = claims_place(c);
 	const struct claim *found = NULL;
 
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct claim *other = &list->at[i];
 
-		if (!claims_is_at(n, other, at) || !claims_counts(n, other) ||
+		if (!claims_overlap(n, other, c) || !claims_counts(n, other) ||
 		    (device_equal(&other->device, &c->device) &&
 		     (other->id == c->id || other->is_command != c->is_command)))
 			continue;
@@ -174,13 +204,12 @@ const struct claim *claims_rival(struct node *n, const struct claims *list, cons
 	return found;
 }
 
-uint16_t claims_free_slot(struct node *n, const struct claims *list)
+uint16_t claims_free_slot(const struct claims *list)
 {
 	uint16_t slot = 0;
 
 	for (uint32_t i = 0; i < list->count; i++)
-		if (list->at[i].is_mine && list->at[i].slot == slot &&
-		    view_is_shown(n->view, list->at[i].dir))
+		if (list->at[i].is_mine && list->at[i].slot == slot)
 			slot++;
 	return slot;
 }
@@ -213,4 +242,9 @@ bool claims_has_witness(struct node *n, const struct node_member *m, struct wher
 		return m->self;
 	/* If the current log is still empty, the claim is in an earlier one. */
 	return published->seq ? vector_get(p->theirs, published->inc) >= published->seq : !m->lacks;
+}
+
+bool claims_is_ingesting(struct node *n, int64_t until_ms)
+{
+	return barrier_is_ingesting(n->content, until_ms);
 }

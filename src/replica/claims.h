@@ -2,8 +2,8 @@
 /*
  * claims.h - which device has claimed which file
  *
- * A claim is a hidden extended attribute of the root directory (peerfs-merge(7), CLAIMS).  It names
- * a directory and a name in it, so it survives a save by rename and follows a renamed directory.
+ * A claim is a hidden extended attribute of the root directory (peerfs-merge(7), CLAIMS).  It holds
+ * for the path that the user named, whatever is there, and follows a renamed directory as well.
  *
  * I1  A key has a device and a slot, and only that device writes it.  A forced release goes under a
  *     second key and names the claim that it ends, so it cannot end a later one.
@@ -19,6 +19,7 @@
 
 #define CLAIMS_SLOTS 1024 /* for each device */
 #define CLAIMS_KEY_MAX 96
+#define CLAIMS_PATH_MAX 4096
 
 struct claim {
 	struct device_id device;
@@ -27,8 +28,8 @@ struct claim {
 	int64_t since_ms;
 	bool is_held; /* otherwise it is pending */
 	bool is_command;
-	struct inode_id dir;
-	char name[NAME_BYTES_MAX + 1];
+	struct inode_id dir; /* the parent when it was claimed, or zeros if there was none */
+	char path[CLAIMS_PATH_MAX]; /* relative to the root */
 	/* claims_load() derives the rest. */
 	bool is_mine, is_forced;
 	struct device_id forced_by;
@@ -49,14 +50,13 @@ bool claims_decode(struct bytes value, struct claim *ret);
 enum err claims_load(struct node *n, struct claims *list) MUST_USE;
 void claims_fini(struct claims *list);
 
-static inline struct place claims_place(const struct claim *c)
-{
-	return (struct place){c->dir, bytes_text(c->name)};
-}
+/* Return the claim's name in its original directory, and in the one that its path leads to now. */
+struct place claims_place(const struct claim *c);
+struct place claims_named_place(struct node *n, const struct claim *c);
 
 /* Return true unless a claim was released by force, or its device may no longer write. */
 bool claims_counts(struct node *n, const struct claim *c);
-bool claims_is_at(struct node *n, const struct claim *c, struct place at);
+bool claims_overlap(struct node *n, const struct claim *a, const struct claim *b);
 
 /* Return the claim that decides whether this device may change a name, or NULL.  A claim that this
  * device holds comes first, so both holders can save when two claims have met. */
@@ -70,7 +70,7 @@ bool claims_protect(struct node *n, struct place at);
 const struct claim *claims_rival(struct node *n, const struct claims *list, const struct claim *c);
 
 /* Return a free slot of this device, or CLAIMS_SLOTS. */
-uint16_t claims_free_slot(struct node *n, const struct claims *list);
+uint16_t claims_free_slot(const struct claims *list);
 
 /* Return true if changes of a writer are quarantined here.  They may contain claims. */
 bool claims_may_be_hidden(struct node *n);
@@ -78,5 +78,8 @@ bool claims_may_be_hidden(struct node *n);
 /* Return true if a member, which may be this device, is a witness of its claims (I3).  Zero
  * *published after writing a claim.  It keeps later changes from delaying the answer. */
 bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published);
+
+/* Return barrier_is_ingesting(). */
+bool claims_is_ingesting(struct node *n, int64_t until_ms);
 
 #endif

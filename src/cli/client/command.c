@@ -65,7 +65,9 @@ enum exits command_misuse(const struct command *command, const char *format, ...
 	(void)client_fail(EXIT_USAGE, "%s", mistake);
 	(void)fprintf(stderr, "usage: peerfs %s%s%s%s\nRun \"peerfs %s --help\" for details.\n",
 		      command->name, command->arguments ? " " : "",
-		      command->arguments ? command->arguments : "",
-		      command->options ? " [OPTIONS]" : "", command->name);
+		      command->usage       ? command->usage
+		      : command->arguments ? command->arguments
+					   : "",
+		      command->options && !command->usage ? " [OPTIONS]" : "", command->name);
 	return EXIT_USAGE;
 }

@@ -36,6 +36,7 @@ struct call;
 struct command {
 	const char *name; /* one word, or two as in "daemon start"; NULL ends a table */
 	const char *arguments; /* may be NULL */
+	const char *usage; /* replaces the arguments and [OPTIONS] in the usage line; may be NULL */
 	const char *summary; /* one short line without a full stop */
 	const char *details; /* paragraphs, which the help wraps; may be NULL */
 	const char *example; /* one command on each line */

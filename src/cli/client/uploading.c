@@ -19,10 +19,11 @@ struct backlog { /* of the folders with an active upload */
 
 /* Return the folders with files left, or NULL if the daemon is too old or does not answer in time.
  */
-static json_t *ask(struct ctl *c, const char *path, bool wait, int timeout_ms)
+static json_t *ask(struct ctl *c, const char *path, json_t *period, bool wait, int timeout_ms)
 {
 	json_t *request = json_pack("{s:b}", "wait", wait), *answer;
 
+	(void)json_object_update(request, period);
 	if (ctl_request(c, "uploads", path ? client_path(request, "path", path) : request, -1) ||
 	    ctl_receive(c, timeout_ms, &answer))
 		return NULL;
@@ -51,15 +52,15 @@ static struct backlog backlog_of(const json_t *folders)
 }
 
 /* Return the last answer. */
-static json_t *follow(struct ctl *c, const char *path, uint64_t deadline_usec)
+static json_t *follow(struct ctl *c, const char *path, json_t *period, uint64_t deadline_usec)
 {
-	json_t *folders = ask(c, path, false, FIRST_ANSWER_MS);
+	json_t *folders = ask(c, path, period, false, FIRST_ANSWER_MS);
 	struct backlog left = backlog_of(folders), mark = left;
 	struct progress bar = progress_start("Uploading");
 	uint64_t now = clock_usec(), marked_usec = now;
 
 	while (left.folders && now < MIN(deadline_usec, marked_usec + STALL_USEC)) {
-		json_t *next = ask(c, path, true,
+		json_t *next = ask(c, path, period, true,
 				   (int)MIN((deadline_usec - now) / 1000, (uint64_t)INT32_MAX));
 
 		if (!next)
@@ -109,7 +110,7 @@ static void warn(const json_t *folder)
 	wr_fini(&names);
 }
 
-void uploading_finish(const char *path, uint64_t deadline_usec)
+void uploading_finish(const char *path, json_t *period, uint64_t deadline_usec)
 {
 	struct paths paths;
 	char why[512];
@@ -117,7 +118,7 @@ void uploading_finish(const char *path, uint64_t deadline_usec)
 
 	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
 		return;
-	json_auto_t *folders = follow(&c, path, deadline_usec);
+	json_auto_t *folders = follow(&c, path, period, deadline_usec);
 
 	ctl_close(&c);
 	for (size_t i = 0; i < json_array_size(folders); i++)
@@ -126,5 +127,5 @@ void uploading_finish(const char *path, uint64_t deadline_usec)
 
 void uploading_finish_before_stop(void)
 {
-	uploading_finish(NULL, clock_usec() + STOP_USEC);
+	uploading_finish(NULL, NULL, clock_usec() + STOP_USEC);
 }

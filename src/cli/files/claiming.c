@@ -5,6 +5,7 @@
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
+#include "cli/client/uploading.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -22,6 +23,7 @@
 #include <unistd.h>
 
 #define CONFIRM_MS 10000 /* without --timeout */
+#define SILENT_MS 3000 /* of a wait for the holder */
 #define SAVE_MS 60000
 #define RECONNECTS 3
 
@@ -66,6 +68,8 @@ static enum exits ask(const struct job *j, const char *method, json_t *take, jso
 	json_decref(*answer);
 	*answer = NULL;
 	field_set_number(parameters, "id", j->id);
+	if (j->via)
+		field_set(parameters, "via", json_string(j->via));
 	for (int i = 0; e && i < RECONNECTS; i++) {
 		struct ctl c;
 		const enum exits x = client_connect(&j->paths, false, &c);
@@ -94,15 +98,16 @@ static const char *names(const json_t *answer, const char *key)
 	return text.bad ? "?" : (const char *)text.at;
 }
 
-static enum exits refuse_taken(const struct job *j, enum exits code, const json_t *rival)
+/* Name the holder.  EXIT_DONE means that the wait goes on. */
+static enum exits report_taken(const struct job *j, enum exits code, const json_t *rival)
 {
-	return client_fail(code,
-			   "%s was claimed by %s%s %s. If that claim is abandoned, run: peerfs "
-			   "release --force %s",
-			   j->path, field_flag(rival, "command") ? "a command on " : "",
-			   field_text(rival, "name"),
-			   wording_age(field_number(rival, "since_ms")).text,
-			   output_quote(j->path));
+	return client_fail(
+		code,
+		"%s%s was claimed by %s%s %s. If that claim is abandoned, run: peerfs "
+		"release --force %s",
+		code ? "" : "waiting: ", j->path,
+		field_flag(rival, "command") ? "a command on " : "", field_text(rival, "name"),
+		wording_age(field_number(rival, "since_ms")).text, output_quote(j->path));
 }
 
 /* ---- claim ---- */
@@ -114,15 +119,18 @@ static void on_alarm(int number)
 }
 
 /* Queue behind this device's other commands for the path, without occupying the daemon. */
-static void await_local_turn(const struct job *j)
+static bool await_local_turn(const struct job *j, uint64_t ms)
 {
 	struct sigaction before;
 
 	(void)sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm}, &before);
-	(void)alarm((unsigned)MIN((j->timeout_ms - 1) / 1000 + 1, (uint64_t)INT32_MAX));
-	(void)range_lock(j->locks, F_OFD_SETLKW, F_WRLCK, hash_xxh(bytes_text(j->path), 0));
+	(void)alarm((unsigned)MIN((ms - 1) / 1000 + 1, (uint64_t)INT32_MAX));
+	const int result =
+		range_lock(j->locks, F_OFD_SETLKW, F_WRLCK, hash_xxh(bytes_text(j->path), 0));
+
 	(void)alarm(0);
 	(void)sigaction(SIGALRM, &before, NULL);
+	return result >= 0;
 }
 
 static enum exits refuse_unconfirmed(const struct job *j, const json_t *answer)
@@ -147,12 +155,11 @@ static enum exits acquire(const struct job *j, json_t **answer)
 	const bool has_deadline = j->timeout_ms && j->timeout_ms != UINT64_MAX;
 	uint64_t free_since_ms = now_ms();
 
-	for (bool is_late = false;;) {
+	for (bool is_late = false, has_told = false;;) {
 		const enum exits x =
 			ask(j, "claim",
-			    json_pack("{s:b, s:b, s:b, s:s*}", "command", j->command != NULL,
-				      "wait", now_ms() - j->began_ms < j->timeout_ms, "anyway",
-				      is_late, "via", j->via),
+			    json_pack("{s:b, s:b, s:b}", "command", j->command != NULL, "wait",
+				      now_ms() - j->began_ms < j->timeout_ms, "anyway", is_late),
 			    answer);
 		const json_t *rival = json_object_get(*answer, "rival");
 
@@ -164,7 +171,9 @@ static enum exits acquire(const struct job *j, json_t **answer)
 				       : now_ms() - free_since_ms >= CONFIRM_MS;
 		if (json_is_object(rival) &&
 		    (is_late || (!j->timeout_ms && !field_flag(rival, "pending"))))
-			return refuse_taken(j, has_deadline ? EXIT_TIME : EXIT_CONFLICT, rival);
+			return report_taken(j, has_deadline ? EXIT_TIME : EXIT_CONFLICT, rival);
+		if (json_is_object(rival) && !has_told && now_ms() - j->began_ms >= SILENT_MS)
+			has_told = !report_taken(j, EXIT_DONE, rival);
 		is_late |= field_flag(*answer, "quarantine");
 		if (is_late && (j->command || j->via))
 			return refuse_unconfirmed(j, *answer);
@@ -232,15 +241,36 @@ static enum exits run_command(char **command)
 	return (enum exits)(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }
 
-/* End a pending claim or a command's.  If that takes too long, the daemon does it later. */
-static void finish(const struct job *j)
+/* End a pending claim, or a command's after its files have been saved and uploaded. */
+static void finish(const struct job *j, const json_t *claim)
 {
 	json_auto_t *answer = NULL;
+	json_auto_t *period = json_pack("{s:O}", "since_ms", json_object_get(claim, "since_ms"));
+	const bool was_held = field_flag(claim, "done");
+	bool was_forced = false;
 
+	for (bool is_saving = was_held; is_saving; is_saving = field_flag(answer, "saving")) {
+		if (ask(j, "claim_end", json_copy(period), &answer))
+			return; /* the daemon ends the claim later */
+		(void)json_object_set(period, "until_ms", json_object_get(answer, "until_ms"));
+		was_forced |= field_flag(answer, "forced");
+	}
+	if (was_held)
+		uploading_finish(field_text(claim, "folder"), period, UINT64_MAX);
 	(void)range_lock(j->locks, F_OFD_SETLK, F_UNLCK, j->id);
-	if (!ask(j, "claim_end", json_object(), &answer) && field_flag(answer, "forced"))
+	for (const uint64_t end_ms = now_ms() + CONFIRM_MS;
+	     !ask(j, "claim_end", json_copy(period), &answer);) {
+		was_forced |= field_flag(answer, "forced");
+		if (field_flag(answer, "done") || !names(answer, "unconfirmed")[0] ||
+		    now_ms() > end_ms)
+			break;
+	}
+	if (was_forced)
 		output_warn("another device released the claim on %s by force", j->path);
-	(void)range_lock(j->locks, F_OFD_SETLK, F_UNLCK, hash_xxh(bytes_text(j->path), 0));
+	else if (names(answer, "unconfirmed")[0])
+		output_warn("the release has yet to reach %s", names(answer, "unconfirmed"));
+	else if (answer && !field_flag(answer, "done"))
+		output_warn("%s stays claimed until its latest changes can be sent", j->path);
 }
 
 static enum exits use_claim(const struct job *j, const json_t *answer)
@@ -290,13 +320,22 @@ enum exits claiming_claim(const struct call *call)
 		return errno == ENOENT ? client_not_running(&j.paths)
 				       : client_fail(EXIT_FAILED, "cannot lock a file in %s: %s",
 						     j.paths.data, strerror(errno));
-	if (j.command && j.timeout_ms)
-		await_local_turn(&j);
+	if (j.command && j.timeout_ms &&
+	    !await_local_turn(&j, MIN(j.timeout_ms, (uint64_t)SILENT_MS)) &&
+	    j.timeout_ms > SILENT_MS) {
+		output_warn("waiting: another command on this device is first in line for %s. To "
+			    "see the holder, run: peerfs claims",
+			    j.path);
+		(void)await_local_turn(&j, j.timeout_ms - SILENT_MS);
+	}
 	x = acquire(&j, &answer);
 	if (!x)
 		x = use_claim(&j, answer);
 	if (answer && (x || j.command))
-		finish(&j);
+		finish(&j, answer);
+	/* Background processes of the command may still share the locks. */
+	(void)range_lock(j.locks, F_OFD_SETLK, F_UNLCK, j.id);
+	(void)range_lock(j.locks, F_OFD_SETLK, F_UNLCK, hash_xxh(bytes_text(j.path), 0));
 	return x;
 }
 
@@ -325,9 +364,11 @@ enum exits claiming_release(const struct call *call)
 	if (x)
 		return x;
 	if (!field_number(answer, "released") && json_object_get(answer, "rival"))
-		return refuse_taken(&j, EXIT_CONFLICT, json_object_get(answer, "rival"));
+		return report_taken(&j, EXIT_CONFLICT, json_object_get(answer, "rival"));
 	if (!field_number(answer, "released"))
 		return client_fail(EXIT_FALSE, "%s is not claimed. Run: peerfs claims", j.path);
+	if (access(j.path, F_OK) == 0)
+		uploading_finish(j.path, NULL, UINT64_MAX);
 	output_say("released %s", j.path);
 	if (names(answer, "disconnected")[0])
 		output_say("the release has yet to reach %s", names(answer, "disconnected"));
@@ -346,7 +387,8 @@ static void print_claims(const json_t *answer)
 		if (json_object_get(c, "forced_by"))
 			continue;
 		count++;
-		output_say("%s/%s: claimed by %s%s%s %s", field_text(c, "mount"),
+		output_say("%s/%s: claimed by %s%s%s %s",
+			   field_text(c, field_text(c, "mount")[0] ? "mount" : "folder"),
 			   field_text(c, "path"), field_flag(c, "command") ? "a command on " : "",
 			   field_text(c, "name"), field_flag(c, "mine") ? " (this device)" : "",
 			   wording_age(field_number(c, "since_ms")).text);

@@ -377,7 +377,7 @@ static enum exits wait_for_goals(const struct nearby *a, const char *path, unsig
 			return x;
 	}
 	if (!a->pushed && !a->pulled && !a->copies && !a->helper)
-		uploading_finish(path, deadline_usec);
+		uploading_finish(path, NULL, deadline_usec);
 	return EXIT_DONE;
 }
 

@@ -3,10 +3,10 @@
 #include "cli/mounts/volume.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include <glob.h>
 #include <sys/socket.h>
-#include "os/field.h"
 
 struct scan { /* of one process's mounts */
 	const char *dir;

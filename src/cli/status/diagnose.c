@@ -448,7 +448,8 @@ void diagnose_claims(json_t *problems, const json_t *claims)
 
 		if (!field_flag(c, "command"))
 			problem_fix(p, "To give up the file, run", "peerfs release %s/%s",
-				    output_quote(field_text(c, "mount")),
+				    output_quote(field_text(
+					    c, field_text(c, "mount")[0] ? "mount" : "folder")),
 				    output_quote(field_text(c, "path")));
 	}
 }

@@ -184,6 +184,7 @@ enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *op
 
 /* Queue the attributes of claimed files for invalidation, if the claims have changed. */
 void unionfs_invalidate_claimed(struct unionfs *u);
+void unionfs_directory_moved(struct unionfs *u); /* a file may now be at a claimed path */
 
 /* Return true if a program has the file open for writing. */
 bool unionfs_has_writer(struct unionfs *u, struct inode_id inode);

@@ -4,7 +4,7 @@
  *
  * The claims are read again after the root's attributes have changed.  Without claims, a check is
  * two atomic loads.  The kernel must not cache the mode of a protected file, because a claim can
- * end without any change of the tree.  Only a new claim therefore needs an invalidation.
+ * end without any change of the tree.  Only a new claim or a moved directory needs an invalidation.
  */
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_impl.h"
@@ -79,6 +79,12 @@ enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *op
 	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
 }
 
+void unionfs_directory_moved(struct unionfs *u)
+{
+	if (u->has_claims && !atomic_exchange(&u->modes_are_stale, true))
+		notify_kick(u->notify);
+}
+
 void unionfs_invalidate_claimed(struct unionfs *u)
 {
 	struct shown s;
@@ -88,10 +94,12 @@ void unionfs_invalidate_claimed(struct unionfs *u)
 	host_lock(u->host);
 	for (uint32_t i = current(u)->count; i-- > 0;) {
 		const struct claim *c = &u->claims.at[i];
+		struct node *n = host_node(u->host);
+		const struct place at[] = {claims_place(c), claims_named_place(n, c)};
 
-		if (!c->is_mine &&
-		    !view_lookup(node_view(host_node(u->host)), c->dir, bytes_text(c->name), &s))
-			(void)nodes_attr_due(u->nodes, s.id);
+		for (size_t k = 0; !c->is_mine && k < ARRAY_LEN(at); k++)
+			if (!view_lookup(node_view(n), at[k].parent, at[k].name, &s))
+				(void)nodes_attr_due(u->nodes, s.id);
 	}
 	host_unlock(u->host);
 }

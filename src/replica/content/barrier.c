@@ -193,3 +193,12 @@ enum err barrier_oldest(struct content *c, uint64_t now, uint64_t *ret)
 	}
 	return e;
 }
+
+bool barrier_is_ingesting(struct content *c, int64_t until_ms)
+{
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->sealing && f->sealing->at.t && !work_is_stalled(f->sealing) &&
+		    (f->active ? f->active : f->sealing)->changed_ms <= until_ms)
+			return true;
+	return false;
+}

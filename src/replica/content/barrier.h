@@ -50,4 +50,7 @@ void barrier_disk_full(struct content *c);
 /* Set *ret to the clock of the oldest barrier, or to 0 if there is none. */
 enum err barrier_oldest(struct content *c, uint64_t now, uint64_t *ret) MUST_USE;
 
+/* Return true if a file, open or closed, is being ingested and has not changed after a time. */
+bool barrier_is_ingesting(struct content *c, int64_t until_ms);
+
 #endif

@@ -9,13 +9,17 @@ import random
 import shutil
 import signal
 import subprocess
+import sys
 
 import pytest
 
-from devices import FULL, PATIENCE, Device, eventually, freeze, helper, pair, read, same, write
+from adopting import Ordinary
+from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, freeze, helper, pair, read,
+                     same, skip, write)
 from network import Machine, switch
 from released import Released, Released020
 from watching import Follower, diverge, make_conflicts
+from webpage import Server
 
 PATIENT = ("--timeout", str(PATIENCE))
 INCREMENT = 'n=$(cat "$0") && echo $((n + 1)) >"$0"'
@@ -33,10 +37,10 @@ def start(device, *words, **options):
     return subprocess.Popen([device.program, *words], env=device.environ, **options)
 
 
-def hold(device, name, script="echo; read _"):
+def hold(device, name, script="echo; read _", **options):
     """Start a command with a claim.  It ends when its input is closed."""
     job = start(device, "claim", device.path(name), "--", "bash", "-c", script,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True, **options)
     assert job.stdout.readline() == b"\n"
     return job
 
@@ -115,9 +119,158 @@ def claim_survives_restarts_and_is_not_copied(make):
         assert [c["path"] for c in device.json("claims")["claims"]] == ["e/f"]
         assert os.listxattr(device.dir) == os.listxattr(device.path("e")) == []
     assert is_writable(b.path("copy/f")) and not is_writable(b.path("e/f"))
+    a.run("claim", a.path("e/f"))
     shutil.rmtree(a.path("e"))
+    a.run("release", a.path("e/f"))
     a.run("restore", a.path("e"))
     assert read(a.path("e/f")) == b"one" and holders(a) == []
+
+
+def claim_outlasts_its_directory(make):
+    a, b = pair(make)
+    for name in "d", "new":
+        os.makedirs(a.path(name, "sub"))
+        write(a.path(name, "sub/f"), b"one")
+    write(a.path("g"), b"")
+    same(a, b)
+    a.run("claim", a.path("d/sub/f"), *PATIENT)
+    shutil.rmtree(a.path("d"))
+    a.run("claim", a.path("g"), *PATIENT)  # this must not take the same slot
+    eventually(lambda: not is_writable(b.path("g")) and not os.path.exists(b.path("d")))
+    assert [c["path"] for c in b.json("claims")["claims"]] == ["d/sub/f", "g"]
+    f = b.path("d/sub/f")
+    for device in a, b:
+        eventually(lambda: is_writable(b.path("new/sub/f")))
+        os.rename(device.path("new"), device.path("d"))
+        eventually(lambda: not is_writable(f))
+        pytest.raises(PermissionError, write, f, b"x")
+        os.rename(device.path("d"), device.path("new"))
+    b.run("release", "--force", f)
+    assert [c["path"] for c in b.json("claims")["claims"]] == ["g"]
+
+
+@pytest.mark.parametrize("change", ["rmdir w", "rmdir w; mkdir w", "mv w old; mkdir w"])
+def job_outlasts_its_directory(make, change):
+    a, b = pair(make)
+    os.mkdir(a.path("w"))
+    same(a, b)
+    job = hold(a, "w/lock")
+    eventually(lambda: [c["pending"] for c in b.json("claims")["claims"]] == [False])
+    subprocess.check_call(change, shell=True, cwd=b.dir)
+    assert [c["path"] for c in b.json("claims")["claims"]] == ["w/lock"]
+    b.run("claim", b.dir + "/w/.//lock", "--timeout", "0", "--", "true", code=8)
+    job.stdin.close()
+    b.run("claim", b.path("w/lock"), *PATIENT, "--", "true")
+
+
+def waiting_job_names_the_holder(make):
+    a, b = pair(make)
+    job = hold(a, "f")
+    near, far = (start(d, "claim", d.path("f"), *PATIENT, "--", "true", stderr=subprocess.PIPE,
+                       text=True) for d in (a, b))
+    assert "waiting: another command on this device" in near.stderr.readline()
+    line = far.stderr.readline()
+    assert "waiting: " in line and "on alpha" in line and f"release --force {b.path('f')}" in line
+    job.stdin.close()
+    assert (near.wait(PATIENCE), far.wait(PATIENCE), far.stderr.read()) == (0, 0, "")
+
+
+@pytest.mark.parametrize("role", ["helper", "keeper"])
+def output_leaves_before_the_job_ends(make, role):
+    a, b = pair(make)
+    server = make("server")
+    server.run("config", "set", "folder.docs.lan_down", "1M")
+    if role == "helper":
+        server.run("join", a.invite("--role", "helper"))
+    else:
+        server.join(a.invite())
+        server.run("keep", "docs", "all")
+        eventually(lambda: a.status()["safety"]["keepers"] == 1)
+    eventually(lambda: a.connected() == b.connected() == 2)
+    os.makedirs(a.path("d/sub"))
+    same(a, b)
+    pause(b)
+    data, source = os.urandom(2 << 20), a.home + "/source"
+    write(source, data)
+    a.run("claim", a.path("lock"), "--via", "server", "--", "cp", "-p", source, a.path("d/sub/out"))
+    assert a.error == ""
+    a.kill()
+    b.run("resume")
+    b.run("claim", b.path("lock"), "--via", "server", *PATIENT, "--", "cmp", source,
+          b.path("d/sub/out"))
+
+
+def output_that_cannot_leave_is_named(make):
+    a, b = pair(make)
+    write(a.path("earlier"), os.urandom(1 << 20))
+    same(a, b)
+    a.run("claim", a.path("lock"), "--", "sh", "-c", 'head -c 1M /dev/urandom >"$0"', a.path("out"))
+    assert a.error.endswith("may be only on this device: out\n"), a.error
+    a.run("claim", a.path("earlier"))
+    a.run("release", a.path("earlier"))
+    assert a.error.endswith("may be only on this device: earlier\n"), a.error
+    job = hold(a, "lock", stderr=subprocess.PIPE)
+    pause(a)
+    assert b"the release has yet to reach beta" in job.communicate(timeout=PATIENCE)[1]
+
+
+@pytest.mark.slow(3)
+def release_follows_a_large_output_that_is_still_open(make):
+    """The wait starts an ingestion, so the last write cannot be committed at once."""
+    a, b = pair(make)
+    job = hold(a, "lock")
+    following = start(b, "claim", b.path("lock"), "--", "stat", "-c%s", b.path("out"),
+                      stdout=subprocess.PIPE)
+    with open(a.path("out"), "wb", buffering=0) as file:
+        file.write(os.urandom(96 << 20))
+        a.run("wait", "--pushed", "--timeout", "0.001", code=None)
+        file.write(b"x")
+        job.stdin.close()
+        assert int(following.communicate(timeout=PATIENCE)[0]) == file.tell()
+    job.wait(PATIENCE)
+
+
+def listing_without_a_mount(make):
+    a, nas = make("alpha"), make("nas")
+    a.create()
+    write(a.path("f"), b"")
+    a.run("claim", a.path("f"))
+    nas.run("join", a.invite(), "--no-mount")
+    eventually(lambda: nas.run("claims").startswith("docs/f: claimed by alpha"))
+
+
+def web_upload_respects_a_claim(make):
+    a, b = with_file(make)
+    a.run("claim", a.path("f"), *PATIENT)
+    eventually(lambda: not is_writable(b.path("f")))
+    with Server(b) as server:
+        assert server.put("docs/f", b"new", {"If-Match": "*"}) == 403
+    assert os.listdir(b.dir) == ["f"] and read(b.path("f")) == b"0\n"
+
+
+def ordinary_user_sees_the_holder_save(make):
+    if not shutil.which("setpriv") or not shutil.which("fusermount3"):
+        skip("no setpriv(1) or no fusermount3(1)")
+    a, b = make("alpha"), make("beta", Ordinary)
+    if subprocess.call(b.command("test", "-x", PEERFS)) != 0:
+        skip("nobody cannot reach " + PEERFS)
+    a.create()
+    write(a.path("f"), b"0")
+    a.run("claim", a.path("f"))
+    b.join(a.invite())
+    eventually(lambda: b.status()["inotify"] and holders(b) == ["alpha"])
+    script = """import os, sys
+from inotify import Watch
+top = sys.argv[1]
+watch = Watch(top, mask=8)
+print(os.access(top + "/f", os.W_OK), flush=True)
+watch.until([("CLOSE_WRITE", top, "f")])
+print(os.access(top + "/f", os.W_OK))"""
+    watcher = subprocess.Popen(b.command(sys.executable, "-B", "-c", script, b.dir),
+                               cwd=SOURCE + "/tests/lib", stdout=subprocess.PIPE)
+    assert watcher.stdout.readline() == b"False\n"
+    write(a.path("f"), b"saved")
+    assert watcher.stdout.read() == b"False\n"
 
 
 def forced_release_and_former_members(make):
@@ -181,10 +334,11 @@ def commands_respect_a_claim(make):
     same(a, b)
     make_conflicts(a, b, ["d/f"])
     before = same(a, b)
+    loser = "mine" if read(b.path("d/f")) == b"alpha" else "theirs"
     a.run("claim", a.path("d/f"), *PATIENT)
     write(b.path(".peerfsignore.local"), b"f\n")
     for words in [("restore", b.path("d/f")), ("resolve", b.path("d/f"), "--keep", "theirs"),
-                  ("resolve", b.path("d"), "--whole", "--keep", "theirs"),
+                  ("resolve", b.path("d"), "--whole", "--keep", loser),
                   ("ignore", "apply", "docs", "--yes")]:
         b.run(*words, code=None)
         assert b.code and "Run: peerfs claims" in b.error, (words, b.error)
@@ -270,6 +424,11 @@ def command_status_and_bad_input(make):
     for script, code in ("exit 0", 0), ("exit 42", 42), ("kill $$", 143):
         a.run("claim", f, "--", "sh", "-c", script, code=code)
     assert a.run("claim", f, "--", "echo", "--json") == "--json\n"
+    limits = "ulimit -Sc; ulimit -Hc"
+    script = f'ulimit -Sc hard; {limits}; "$0" claim "$1" -- bash -c "{limits}"'
+    lines = subprocess.check_output(["bash", "-c", script, a.program, f], env=a.environ).split()
+    assert lines[:2] == lines[2:]
+    assert "claim PATH [OPTIONS] [-- PROGRAM...]\n" in a.run("claim", "--help")
     write(a.path(".peerfsignore.local"), b"")
     for words, code, text in [((f, "--", "/nonexistent"), 127, "cannot run"),
                               ((f,), 10, "no such file"), ((a.dir,), 1, "only files"),
@@ -400,11 +559,12 @@ def commands_never_overlap_despite_partitions_and_kills(make):
     seed = int(os.environ.get("SEED", random.randrange(1 << 32)))
     print("SEED", seed)
     chance, log = random.Random(seed), os.path.join(server.home, "turns")
-    script = 'echo $$ >>"$0"; sleep 0.05; echo $$ >>"$0"'
+    # The job's work is a round trip to the other members, which gives a rival time to start.
+    script = 'echo $$ >>"$0"; echo >"$2/$$"; "$1" wait "$2" --pushed --timeout 1; echo $$ >>"$0"'
 
     def begin():
         return [start(d, "claim", d.path("f"), "--via", "server", *PATIENT, "--", "sh", "-c",
-                      script, log) for d in writers]
+                      script, log, d.program, d.dir) for d in writers]
 
     for fault in ["writers", "alone", "daemon", "caller"] * (15 if FULL else 1):
         if fault == "writers":

@@ -14,20 +14,25 @@ static void put_name(json_t *o, const char *key, struct node *n, const struct de
 
 json_t *claim_list_describe(struct node *n, const struct claims *list, const struct claim *c)
 {
-	char path[PATHS_ENTRY_MAX] = "", device[2 * sizeof(c->device.b) + 1];
+	char moved[PATHS_ENTRY_MAX] = "", device[2 * sizeof(c->device.b) + 1];
 
-	if (!c || view_path(node_view(n), c->dir, path, sizeof(path) - sizeof(c->name)))
+	if (!c)
 		return NULL;
-	const size_t len = path[1] ? strlen(path) : 0;
+	/* Show the path that the user named, unless the file has left it with its directory. */
+	const bool is_moved =
+		!c->is_command && !inode_equal(c->dir, INODE_ROOT) &&
+		tell_walk(node_view(n), c->path, &(struct shown){0}) &&
+		!view_path(node_view(n), c->dir, moved, sizeof(moved) - NAME_BYTES_MAX - 1);
 	const struct claim *rival = c->is_held && !c->is_forced ? claims_rival(n, list, c) : NULL;
 
-	(void)snprintf(path + len, sizeof(path) - len, "/%s", c->name);
+	(void)snprintf(strchr(moved, 0), NAME_BYTES_MAX + 2, "/%s",
+		       (const char *)claims_place(c).name.at);
 	ids_hex(BYTES_OF(c->device.b), device);
 	json_t *o = json_pack("{s:s, s:I, s:b, s:b, s:b, s:b}", "device", device, "since_ms",
 			      (json_int_t)c->since_ms, "mine", c->is_mine, "command", c->is_command,
 			      "pending", !c->is_held, "contested", rival && rival->is_held);
 
-	tell_put(o, "path", path + 1);
+	tell_put(o, "path", is_moved ? moved + 1 : c->path);
 	put_name(o, "name", n, &c->device);
 	if (rival && rival->is_held)
 		put_name(o, "contested_by", n, &rival->device);

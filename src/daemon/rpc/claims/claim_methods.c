@@ -6,6 +6,7 @@
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/claims/claim_store.h"
+#include "daemon/rpc/health/health.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
@@ -30,7 +31,6 @@ struct request {
 	json_t *answer;
 	enum err error;
 	struct node_member members[MEMBERS_MAX];
-	char parent[PATHS_ENTRY_MAX];
 };
 
 /* ---- witnesses ---- */
@@ -101,22 +101,26 @@ static enum exits find_via(struct request *r, struct folders_say *say)
 
 /* ---- claim ---- */
 
-/* Find the claim of this request, or the user's earlier one.  Otherwise choose a slot. */
+/* Find the claim of this request, or the user's earlier one.  Otherwise choose a slot.  A claim
+ * that has moved with its directory must be stored again, with the new path. */
 static bool find_own(struct request *r)
 {
 	r->claim.is_held = false;
-	r->claim.slot = claims_free_slot(r->node, &r->list);
+	r->claim.slot = claims_free_slot(&r->list);
 	for (uint32_t i = 0; i < r->list.count; i++) {
 		const struct claim *c = &r->list.at[i];
 		const bool is_users = !r->claim.is_command && !c->is_command && c->is_held;
 
 		if (!c->is_mine || (c->id != r->claim.id && !is_users) ||
-		    !claims_is_at(r->node, c, claims_place(&r->claim)))
+		    !claims_overlap(r->node, c, &r->claim))
 			continue;
 		r->claim.slot = c->slot;
-		if (!c->is_forced)
-			r->claim = *c;
-		return !c->is_forced;
+		r->claim.id = c->is_forced ? r->claim.id : c->id;
+		r->claim.is_held = c->is_held && !c->is_forced;
+		if (c->is_forced || strcmp(c->path, r->claim.path) != 0)
+			return false;
+		r->claim = *c;
+		return true;
 	}
 	return false;
 }
@@ -153,7 +157,7 @@ static bool advance(struct request *r)
 	if (gives_way && is_stored && !r->claim.is_held)
 		r->error = claim_store_remove(r->host, &r->claim);
 	else if (!gives_way && !is_stored)
-		r->error = write_claim(r, false);
+		r->error = write_claim(r, r->claim.is_held);
 	else if (!rival && is_confirmed && !r->claim.is_held)
 		r->error = write_claim(r, true);
 	const bool is_taken = rival && rival->is_held;
@@ -172,17 +176,14 @@ static bool try_claim(void *request)
 	return is_over;
 }
 
-static enum exits claim(struct request *r, struct folders_say *say)
+static void claim(struct request *r)
 {
-	const enum exits x = find_via(r, say);
-
-	r->claim.id = field_number(r->parameters, "id");
 	r->claim.is_command = field_flag(r->parameters, "command");
 	r->is_strict = r->claim.is_command || r->via;
 	if (!r->file.type && !r->claim.is_command)
 		r->error = fail(ERR_NOENT);
-	if (x || r->error)
-		return x;
+	if (r->error)
+		return;
 	const bool is_over = host_wait(r->host, slice, try_claim, r);
 
 	/* While no member answers, records are published only on request. */
@@ -191,7 +192,7 @@ static enum exits claim(struct request *r, struct folders_say *say)
 		(void)host_settle(r->host, 0);
 	if (!r->error && r->claim.is_held && !r->claim.is_command)
 		r->error = host_fsync(r->host);
-	return EXIT_DONE;
+	field_set_number(r->answer, "since_ms", (uint64_t)r->claim.since_ms);
 }
 
 /* ---- release ---- */
@@ -234,7 +235,7 @@ static uint32_t select_released(struct request *r, bool force)
 	for (uint32_t i = 0; i < r->list.count; i++) {
 		const struct claim *c = &r->list.at[i];
 
-		if (!claims_is_at(r->node, c, claims_place(&r->claim)) ||
+		if (!claims_overlap(r->node, c, &r->claim) ||
 		    (!c->is_mine && !claims_counts(r->node, c)))
 			continue;
 		if (force || (c->is_mine && !c->is_command))
@@ -269,33 +270,54 @@ static void release(struct request *r)
 	field_set_flag(r->answer, "done", true);
 }
 
-/* ---- both ---- */
+/* Save what a command wrote.  If its lock is gone, also end its claim, and deliver the release. */
+static void end(struct request *r)
+{
+	const int64_t given_ms = (int64_t)field_number(r->parameters, "until_ms");
+	const int64_t until_ms = given_ms ? given_ms : host_wall_ms(r->host);
+	bool was_forced = false;
 
-/* Find the directory and the name.  ERR_XDEV: the path is ignored. */
+	if (!claim_store_end(r->daemon, r->host, r->claim.id, until_ms, &was_forced))
+		field_set_flag(r->answer, "saving", !claim_store_save(r->host, until_ms));
+	else if (given_ms && !host_wait(r->host, slice, is_delivered, r))
+		(void)host_settle(r->host, 0); /* as in claim() */
+	else
+		field_set_flag(r->answer, "done", true);
+	field_set_number(r->answer, "until_ms", (uint64_t)until_ms);
+	field_set_flag(r->answer, "forced", was_forced);
+}
+
+/* ---- all ---- */
+
+/* Set the path, and find the directory and the file if they exist.  ERR_XDEV: it is ignored. */
 static enum err locate(struct request *r, const char *rest, bool is_claim)
 {
-	const char *slash = strrchr(rest, '/');
+	char *to = r->claim.path;
 	struct mount_why why;
-	struct shown dir;
 
-	if (!slash || !name_ok(bytes_text(slash + 1)))
-		return fail(slash ? ERR_INVAL : ERR_ISDIR);
+	if (strlen(rest) >= sizeof(r->claim.path))
+		return fail(ERR_NAMETOOLONG);
 	if (is_claim && !folders_why(r->daemon, r->folder, rest, &why) &&
 	    (why.exists ? why.entry.private : why.ruling.ignored))
 		return fail(ERR_XDEV);
-	(void)snprintf(r->claim.name, sizeof(r->claim.name), "%s", slash + 1);
-	(void)snprintf(r->parent, sizeof(r->parent), "%.*s", (int)(slash - rest), rest);
-	host_lock(r->host);
-	enum err e = node_may_write(r->node) ? tell_walk(node_view(r->node), r->parent, &dir)
-					     : fail(ERR_ROFS);
-
-	if (!e) {
-		r->claim.dir = dir.id;
-		e = view_lookup(node_view(r->node), dir.id, bytes_text(r->claim.name), &r->file);
-		e = e == ERR_NOENT ? ERR_OK : e;
+	for (size_t len; (len = strcspn(rest += strspn(rest, "/"), "/")); rest += len) {
+		if (name_ok((struct bytes){(const uint8_t *)rest, len}))
+			to = mempcpy(mempcpy(to, "/", to != r->claim.path), rest, len);
+		else if (len > 1) /* "." is left out */
+			return fail(ERR_INVAL);
 	}
+	host_lock(r->host);
+	const enum err e = node_may_write(r->node)
+				   ? tell_walk(node_view(r->node), r->claim.path, &r->file)
+				   : fail(ERR_ROFS);
+
+	r->claim.dir = claims_named_place(r->node, &r->claim).parent;
 	host_unlock(r->host);
-	return is_claim && r->file.type == TYPE_DIR ? fail(ERR_ISDIR) : e;
+	if (e)
+		r->file.type = 0;
+	if (is_claim && r->file.type == TYPE_DIR)
+		return fail(ERR_ISDIR);
+	return e == ERR_NOENT || (e == ERR_NOTDIR && !is_claim) ? ERR_OK : e;
 }
 
 static const char *reason_of(enum err e)
@@ -307,12 +329,12 @@ static const char *reason_of(enum err e)
 	return e == ERR_FULL ? "this device has too many claims. Run: peerfs claims" : err_text(e);
 }
 
-enum exits claim_methods_serve(struct daemon *d, bool is_claim, const char *path,
+enum exits claim_methods_serve(struct daemon *d, const char *method, const char *path,
 			       const json_t *parameters, json_t **ret, struct folders_say *say)
 {
 	const char *rest = "";
 	struct request *r = calloc(1, sizeof(*r));
-	enum exits x = EXIT_DONE;
+	const bool is_claim = strcmp(method, "claim") == 0;
 
 	if (!r)
 		return folders_failed(say, EXIT_FAILED, "out of memory");
@@ -326,12 +348,14 @@ enum exits claim_methods_serve(struct daemon *d, bool is_claim, const char *path
 	r->node = host_node(r->host);
 	r->parameters = parameters;
 	r->claim = (struct claim){.device = d->device.pub, .is_mine = true};
-	r->answer = json_pack("{s:b}", "done", false);
-	r->error = locate(r, rest, is_claim);
-	if (!r->error && is_claim)
-		x = claim(r, say);
-	else if (!r->error)
-		release(r);
+	r->claim.id = field_number(parameters, "id");
+	r->answer = json_pack("{s:b, s:s}", "done", false, "folder", r->folder->name);
+	enum exits x = health_require(r->folder, say) ? EXIT_FAILED : find_via(r, say);
+
+	if (!x && strcmp(method, "claim_end") == 0)
+		end(r);
+	else if (!x && !(r->error = locate(r, rest, is_claim)))
+		(is_claim ? claim : release)(r);
 	if (r->error)
 		x = folders_failed(say, exits_of(r->error), "cannot %s %s: %s",
 				   is_claim ? "claim" : "release", path, reason_of(r->error));

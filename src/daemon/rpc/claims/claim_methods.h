@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * claim_methods.h - the methods "claim" and "release" of peerfs-control(5)
+ * claim_methods.h - the methods "claim", "claim_end" and "release" of peerfs-control(5)
  *
  * Each returns within about a second, and the client repeats it until it is done.  All state is in
  * the stored claims, so a request can go on with another daemon.
@@ -11,7 +11,7 @@
 #include "daemon/folders.h"
 #include <jansson.h>
 
-enum exits claim_methods_serve(struct daemon *d, bool is_claim, const char *path,
+enum exits claim_methods_serve(struct daemon *d, const char *method, const char *path,
 			       const json_t *parameters, json_t **ret, struct folders_say *say);
 
 #endif

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* claim_store.c - see claim_store.h */
 #include "daemon/rpc/claims/claim_store.h"
+#include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/range_lock.h"
 #include "store/suspect.h"
 
 #define CHECK_MS 500
-#define SETTLE_MS 1000
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -57,23 +57,44 @@ static bool needs_process(const struct claim *c)
 	return c->is_mine && (c->is_command || !c->is_held);
 }
 
-/* Return true if the claim is gone.  The kernel reports closes late, so a command's writes are
- * committed first.  Files whose ingestion takes longer are barriers that the release cannot pass.
- */
+struct saving {
+	struct host *host;
+	int64_t until_ms;
+};
+
+static bool is_ingested(void *saving)
+{
+	const struct saving *s = saving;
+
+	host_lock(s->host);
+	const bool is_ingesting = claims_is_ingesting(host_node(s->host), s->until_ms);
+
+	host_unlock(s->host);
+	return !is_ingesting;
+}
+
+bool claim_store_save(struct host *h, int64_t until_ms)
+{
+	const struct eventcount_limits slice = {.timeout_ms = CHECK_MS, .rest_ms = 1};
+	struct saving s = {h, until_ms};
+
+	/* A draft cannot be committed while the file's previous one is being ingested. */
+	return host_wait(h, slice, is_ingested, &s) &&
+	       (host_settle(h, 0) || host_wait(h, slice, is_ingested, &s));
+}
+
+/* Return true if the claim is gone. */
 static bool end_claim(struct host *h, const struct claim *c)
 {
 	struct node *n = host_node(h);
 	auto_claims now = {0};
 	struct shown s;
 
-	if (c->is_held)
-		(void)host_settle(h, SETTLE_MS);
 	(void)pthread_mutex_lock(&mutex);
 	host_lock(h);
 	enum err e = claims_load(n, &now);
 
-	if (c->is_held && !node_lookup(n, c->dir, bytes_text(c->name), &s) &&
-	    node_is_written(n, s.id))
+	if (c->is_held && !tell_walk(node_view(n), c->path, &s) && node_is_written(n, s.id))
 		e = ERR_BUSY;
 	host_unlock(h);
 	for (uint32_t i = 0; !e && i < now.count; i++)
@@ -83,26 +104,37 @@ static bool end_claim(struct host *h, const struct claim *c)
 	return !e;
 }
 
-bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced)
+bool claim_store_end(struct daemon *d, struct host *h, uint64_t id, int64_t until_ms,
+		     bool *was_forced)
 {
 	auto_claims list = {0};
+	bool is_done = true;
+
+	host_lock(h);
+	if (claims_load(host_node(h), &list) ||
+	    node_role(host_node(h), &d->device.pub) < ROLE_WRITER)
+		list.count = 0;
+	host_unlock(h);
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct claim *c = &list.at[i];
+
+		if (!needs_process(c) || (id && c->id != id))
+			continue;
+		*was_forced |= c->is_forced;
+		is_done &= is_abandoned(d, c) &&
+			   (!c->is_held || claim_store_save(h, id ? until_ms : host_wall_ms(h))) &&
+			   end_claim(h, c);
+	}
+	return is_done;
+}
+
+static bool end_all(struct daemon *d)
+{
 	bool is_done = true;
 	struct folder *f;
 
 	for (uint32_t k = 0; (f = loop_at(d->loop, k)); k++) {
-		host_lock(f->host);
-		if (claims_load(host_node(f->host), &list) ||
-		    node_role(host_node(f->host), &d->device.pub) < ROLE_WRITER)
-			list.count = 0;
-		host_unlock(f->host);
-		for (uint32_t i = 0; i < list.count; i++) {
-			const struct claim *c = &list.at[i];
-
-			if (!needs_process(c) || (id && c->id != id))
-				continue;
-			*was_forced |= c->is_forced;
-			is_done &= is_abandoned(d, c) && end_claim(f->host, c);
-		}
+		is_done &= claim_store_end(d, f->host, 0, 0, &(bool){false});
 		loop_put(d->loop, f);
 	}
 	return is_done;
@@ -117,7 +149,7 @@ static void *watch(void *daemon)
 		(void)pthread_cond_timedwait(&changed, &mutex, &until);
 		is_due = false;
 		(void)pthread_mutex_unlock(&mutex);
-		const bool is_done = claim_store_end(daemon, 0, &(bool){false});
+		const bool is_done = end_all(daemon);
 
 		(void)pthread_mutex_lock(&mutex);
 		is_due |= !is_done;
@@ -149,7 +181,7 @@ void claim_store_start(struct daemon *d)
 {
 	clock_cond_init(&changed);
 	watched = d;
-	if (claim_store_end(d, 0, &(bool){false}))
+	if (end_all(d))
 		return;
 	claim_store_lock();
 	claim_store_unlock();

@@ -21,9 +21,14 @@ enum err claim_store_put(struct host *h, const struct claim *c,
 			 const struct device_id *forced_by) MUST_USE;
 enum err claim_store_remove(struct host *h, const struct claim *c) MUST_USE;
 
-/* End the claim with this id, or all for 0, if their locks are gone.  Return false if some remain.
- * Set *was_forced if one had been released by force. */
-bool claim_store_end(struct daemon *d, uint64_t id, bool *was_forced);
+/* Commit the files that were last written by a time, and wait a little for their ingestion.  Return
+ * false if that goes on.  A file that is still open is no barrier, so a release could pass it. */
+bool claim_store_save(struct host *h, int64_t until_ms);
+
+/* End the claim with this id, or all for 0, if their locks are gone and claim_store_save() is done.
+ * Return false if some remain.  Set *was_forced if one had been released by force. */
+bool claim_store_end(struct daemon *d, struct host *h, uint64_t id, int64_t until_ms,
+		     bool *was_forced);
 
 /* Call these after the folders were opened, and before they are closed. */
 void claim_store_start(struct daemon *d);

@@ -13,7 +13,10 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/parts/keeping/node_copies.h"
+#include "replica/tree/merge/dirs.h"
+#include "replica/tree/merge/recent.h"
 #include <stdlib.h>
 
 #define NAMED_MAX 10
@@ -31,6 +34,7 @@ struct scan {
 	uint32_t count, room;
 	bool is_awaited; /* a keeper or another member is going to take one of the files */
 	bool is_stuck; /* a draft cannot become a version, so drafts are not awaited */
+	int64_t since_ms, until_ms; /* if set, only the large files of that period count */
 	uint64_t until_usec;
 	bool is_incomplete;
 };
@@ -62,6 +66,16 @@ static void find_receivers(struct scan *s, struct daemon *d, const struct folder
 	}
 }
 
+static bool is_selected(const struct scan *s, const struct node_stat *st)
+{
+	const int64_t ms = st->ctime_ns / 1000000;
+	struct manifest m;
+
+	return !s->until_ms || (ms >= s->since_ms && ms <= s->until_ms &&
+				(st->unsealed || (st->size && !manifest_decode(st->a.content, &m) &&
+						  !m.is_inline)));
+}
+
 static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 {
 	struct node *n = host_node(s->host);
@@ -72,7 +86,7 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	host_lock(s->host);
 	node_holding(n, file, &holding);
 	const bool is_left = !holding.copies && node_copies_needs_upload(n, shown, file) &&
-			     !node_stat(n, shown, 0, &st);
+			     !node_stat(n, shown, 0, &st) && is_selected(s, &st);
 	const bool is_stuck = s->is_stuck && node_is_written(n, file);
 	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
 
@@ -117,7 +131,11 @@ static enum err find_files(struct scan *s, const char *path)
 	uint64_t skipped = 0;
 
 	host_lock(s->host);
-	enum err e = tell_walk(node_view(host_node(s->host)), path, &top);
+	struct view *v = node_view(host_node(s->host));
+	enum err e = tell_walk(v, path, &top);
+	/* The tour knows a united directory by only one of its ids. */
+	struct map *dirs =
+		e || !s->until_ms || dirs_any_union(v) ? NULL : recent_dirs(v, s->since_ms);
 	const bool is_idle = node_idle(host_node(s->host));
 
 	host_unlock(s->host);
@@ -130,12 +148,14 @@ static enum err find_files(struct scan *s, const char *path)
 					     .entry = on_entry,
 					     .skipped = on_skipped,
 					     .below = top.id,
+					     .only = dirs,
 					     .stop = &s->is_incomplete};
 
 	if (top.type == TYPE_FILE)
 		examine(s, top.id, top.file);
 	else if (top.type == TYPE_DIR)
 		e = tour(s->host, &visitor, &skipped);
+	map_free(dirs);
 	if (s->count)
 		qsort(s->files, s->count, sizeof(*s->files), newest_first);
 	return e;
@@ -217,7 +237,7 @@ static bool scan_folder(struct scan *s, const char *path, bool wait)
 	return s->count || s->is_incomplete;
 }
 
-enum exits uploads_list(struct daemon *d, const char *path, bool wait, json_t **ret,
+enum exits uploads_list(struct daemon *d, const char *path, const json_t *parameters, json_t **ret,
 			struct folders_say *say)
 {
 	const char *rest = "";
@@ -236,8 +256,10 @@ enum exits uploads_list(struct daemon *d, const char *path, bool wait, json_t **
 	for (uint32_t i = 1; f; f = path ? NULL : loop_at(d->loop, i++)) {
 		memset(s, 0, sizeof(*s));
 		s->host = f->host;
+		s->since_ms = (int64_t)field_number(parameters, "since_ms");
+		s->until_ms = (int64_t)field_number(parameters, "until_ms");
 		find_receivers(s, d, f);
-		if (scan_folder(s, rest, wait))
+		if (scan_folder(s, rest, field_flag(parameters, "wait")))
 			(void)json_array_append_new(folders, describe(s, f->name));
 		free(s->files);
 		loop_put(d->loop, f);

@@ -8,7 +8,7 @@
 
 /* Answer the control method "uploads", which peerfs-control(5) describes.  path is NULL for all
  * folders. With wait, ask the helpers, and pause if an upload is in progress. */
-enum exits uploads_list(struct daemon *d, const char *path, bool wait, json_t **ret,
+enum exits uploads_list(struct daemon *d, const char *path, const json_t *parameters, json_t **ret,
 			struct folders_say *say);
 
 #endif

@@ -9,7 +9,6 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/claims/claim_methods.h"
-#include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/contents/backlog.h"
 #include "daemon/rpc/contents/browse.h"
 #include "daemon/rpc/contents/ignore_methods.h"
@@ -40,6 +39,7 @@
 
 struct asked {
 	struct daemon *d;
+	const char *method;
 	json_t *parameters;
 	int fd; /* passed along, or -1 */
 	json_t *result; /* set on EXIT_DONE; NULL: {} */
@@ -309,26 +309,9 @@ static enum exits on_claim(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	if (!path || !field_number(a->parameters, "id"))
+	if (!path || (strcmp(a->method, "release") != 0 && !field_number(a->parameters, "id")))
 		return lacking(a, path ? "id" : "path");
-	return claim_methods_serve(a->d, true, path, a->parameters, &a->result, &a->say);
-}
-
-static enum exits on_release(struct asked *a)
-{
-	const char *path = path_in(a, "path", 0);
-
-	return path ? claim_methods_serve(a->d, false, path, a->parameters, &a->result, &a->say)
-		    : lacking(a, "path");
-}
-
-static enum exits on_claim_end(struct asked *a)
-{
-	bool was_forced = false;
-	const bool is_done = claim_store_end(a->d, field_number(a->parameters, "id"), &was_forced);
-
-	a->result = json_pack("{s:b, s:b}", "done", is_done, "forced", was_forced);
-	return EXIT_DONE;
+	return claim_methods_serve(a->d, a->method, path, a->parameters, &a->result, &a->say);
 }
 
 static enum exits on_claims(struct asked *a)
@@ -489,8 +472,7 @@ static enum exits on_progress(struct asked *a)
 
 static enum exits on_uploads(struct asked *a)
 {
-	return uploads_list(a->d, path_in(a, "path", 0), field_flag(a->parameters, "wait"),
-			    &a->result, &a->say);
+	return uploads_list(a->d, path_in(a, "path", 0), a->parameters, &a->result, &a->say);
 }
 
 static enum exits on_scrub(struct asked *a)
@@ -1020,9 +1002,9 @@ static const struct {
 	{"end_mount", on_end_mount},
 	/* claims */
 	{"claim", on_claim},
-	{"claim_end", on_claim_end},
+	{"claim_end", on_claim},
 	{"claims", on_claims},
-	{"release", on_release},
+	{"release", on_claim},
 	/* merge rules */
 	{"compatible", on_compatible},
 	{"create_compatible", on_create_compatible},
@@ -1036,7 +1018,7 @@ static const struct {
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)
 {
-	struct asked a = {.d = arg, .parameters = parameters, .fd = take_fd};
+	struct asked a = {.d = arg, .method = method, .parameters = parameters, .fd = take_fd};
 	enum exits x = EXIT_VERSION;
 
 	(void)snprintf(
