@@ -65,7 +65,7 @@ static const struct command_option du_options[] = {
 };
 
 static const struct command_option evict_options[] = {
-	{"force", NULL, "Also rely on keepers that have been silent for seven days"},
+	{"force", NULL, "Also rely on keepers that are silent or seem replaced"},
 	{0},
 };
 

@@ -22,6 +22,8 @@
 #include "os/resolver.h"
 #include <stdlib.h>
 
+#define SAME_HOST_BURST 3
+
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8])
 {
 	const char *colon = memrchr(text, ':', len);
@@ -126,6 +128,7 @@ static void dial_address(struct link *l, struct keep *k, const char *addr,
 {
 	struct conn *c = conn_new(l, k, NULL, addr);
 
+	dial_log_error(l, k, addr, NULL);
 	if (c)
 		conn_dial(c, to);
 	else
@@ -287,6 +290,27 @@ void dial_soon(struct link *l, uint32_t folder, const struct device_id *who)
 
 	if (k)
 		soon(l, k);
+}
+
+/* The host of a new session may be a reinstalled server.  Find that out without the back-off. */
+void dial_same_host(const struct conn *s)
+{
+	struct link *l = s->link;
+	const bool is_configured = l->also && nets_is_listed(l->also, s->addr);
+	char host[LINK_ADDR_TEXT], port[8];
+
+	if (s->introduction || s->route.path != LINK_DIRECT || nets_is_loopback(s->addr) ||
+	    dial_split(s->addr, strlen(s->addr), host, port))
+		return;
+	for (struct keep *k = l->keeps; k; k = k->next)
+		if (k->folder == s->folder && !device_equal(&k->who, &s->who) &&
+		    (is_configured || strstr(k->addrs, host)) &&
+		    ratelimit_take(&k->same_host_ms, SAME_HOST_BURST, LINK_RETRY_MAX_MS,
+				   uv_now(l->loop))) {
+			k->next_ms = 0;
+			k->again = true;
+		}
+	link_arm(l, 0);
 }
 
 void dial_all_soon(struct link *l)

@@ -17,12 +17,15 @@ void dial_log_error(struct link *l, struct keep *k, const char *addr, const char
 
 	for (int count = 1; *at && count < ERRORS_MAX && strcmp((*at)->addr, addr) != 0; count++)
 		at = &(*at)->next;
+	if (*at && !text)
+		return;
 	pthread_mutex_lock(&l->lock);
 	if (!*at)
 		*at = calloc(1, sizeof(**at));
 	if (*at) {
 		(void)snprintf((*at)->addr, sizeof((*at)->addr), "%s", addr);
-		(void)snprintf((*at)->text, sizeof((*at)->text), "%s", text);
+		(void)snprintf((*at)->text, sizeof((*at)->text), "%s",
+			       text ? text : "no answer yet");
 	}
 	pthread_mutex_unlock(&l->lock);
 }
@@ -42,7 +45,8 @@ void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
 	for (const struct keep *k = l->keeps; k; k = k->next)
 		if (k->folder == folder && device_equal(&k->who, who))
 			for (const struct dial_error *e = k->errors; e; e = e->next)
-				show(arg, e->addr, e->text);
+				if (e->text[0])
+					show(arg, e->addr, e->text);
 	pthread_mutex_unlock(&l->lock);
 }
 

@@ -10,7 +10,8 @@
 
 struct keep;
 
-/* These three are for the loop's thread. */
+/* These three are for the loop's thread.  An empty text hides the address.  NULL means that a dial
+ * begins, and replaces no error. */
 void dial_log_error(struct link *l, struct keep *k, const char *addr, const char *text);
 void dial_log_clear(struct link *l, struct keep *k);
 void dial_log_resolved(struct link *l, const char *name, const struct sockaddr *to);

@@ -97,11 +97,11 @@ struct link_ops {
 	 * It need not be a member.  May be NULL. */
 	void (*other_version)(void *arg, uint32_t folder, const struct device_id *who,
 			      uint8_t version);
-	/* Report that who has answered a dial for another device.  wanted is that device, or NULL
-	 * if the address is one of link_try_also().  Return true for an introduction
+	/* Report that who has answered a dial for another device.  wanted is that device.
+	 * is_configured: the address is one of link_try_also().  Return true for an introduction
 	 * (codec/introduction.h).  May be NULL. */
 	bool (*other_device)(void *arg, uint32_t folder, const struct device_id *who,
-			     const struct device_id *wanted, const char *addr);
+			     const struct device_id *wanted, const char *addr, bool is_configured);
 };
 enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct link_ops *ops,
 		  struct link **ret) MUST_USE;

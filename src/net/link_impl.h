@@ -149,6 +149,7 @@ struct keep { /* a device we want a session with */
 	unsigned tries; /* dials and look-ups under way */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
 	uint64_t found_ms; /* a bucket, for dials because of beacons */
+	uint64_t same_host_ms; /* the rate limit of dial_same_host() */
 	struct keep_call call;
 	struct dial_error *errors; /* dial_log.c */
 };
@@ -322,6 +323,7 @@ void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 		const struct sockaddr *at);
 /* Reset the back-off of one device, or of all. */
 void dial_soon(struct link *l, uint32_t folder, const struct device_id *who);
+void dial_same_host(const struct conn *s);
 void dial_all_soon(struct link *l);
 /* Abandon the dials and look-ups that began on the previous network, and dial again at once. */
 void dial_restart(struct link *l);

@@ -161,6 +161,7 @@ static enum err come_up(struct conn *c)
 	conn_flush(c);
 	if (c->relay_only)
 		return ERR_OK;
+	dial_same_host(c);
 	struct link_up up = {.session = c->id,
 			     .folder = c->folder,
 			     .who = c->who,
@@ -270,19 +271,21 @@ static bool may_introduce(struct conn *c)
 {
 	struct link *l = c->link;
 	const struct device_id *peer = &c->hello->peer;
+	const bool is_self = device_equal(peer, &l->self.device);
 	unsigned count = 0;
 
 	c->failure = "";
-	if (!c->keep || c->route.path != LINK_DIRECT || device_equal(peer, &l->self.device))
+	if (!c->keep || c->route.path != LINK_DIRECT)
 		return false;
-	dial_log_error(l, c->keep, c->addr, DIAL_LOG_OTHER_DEVICE);
+	dial_log_error(l, c->keep, c->addr, is_self ? "" : DIAL_LOG_OTHER_DEVICE);
+	if (is_self)
+		return false;
 	for (const struct conn *o = l->conns; o; o = o->next)
 		count += o->introduction && o->folder == c->folder;
 	const bool is_configured = l->also && nets_is_listed(l->also, c->addr);
 
 	return l->ops.other_device &&
-	       l->ops.other_device(l->ops.arg, c->folder, peer, is_configured ? NULL : &c->who,
-				   c->addr) &&
+	       l->ops.other_device(l->ops.arg, c->folder, peer, &c->who, c->addr, is_configured) &&
 	       count < INTRODUCTIONS_MAX;
 }
 

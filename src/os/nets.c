@@ -115,6 +115,11 @@ bool nets_is_private(const char *name)
 	       (b[0] == 192 && b[1] == 168) || (b[0] == 169 && b[1] == 254);
 }
 
+bool nets_is_loopback(const char *name)
+{
+	return strncmp(name, "127.", 4) == 0 || strncmp(name, "[::1]", 5) == 0;
+}
+
 void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT])
 {
 	char host[INET6_ADDRSTRLEN] = "?";

@@ -39,6 +39,7 @@ void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);
 /* Whether such a name is of a local network: private (RFC 1918, RFC 4193), link-local or loopback.
  */
 bool nets_is_private(const char *name);
+bool nets_is_loopback(const char *name);
 /* Copy the first host name or address in a comma-separated list that is not private.  Returns false
  * if all are private. */
 bool nets_first_public(const char *list, char *ret, size_t size);

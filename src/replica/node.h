@@ -230,8 +230,8 @@ struct node_member {
 	bool far; /* connected, and not on the local network */
 	bool relayed; /* its contents arrive through another member */
 	bool keeps; /* it is a keeper of something */
-	bool is_silent; /* another keeper, without contact for seven days: its copies do not count
-			 */
+	bool is_silent; /* another keeper whose copies do not count; see KEEPERS_SILENT */
+	bool is_replaced; /* silent because another device has answered at its address */
 	int64_t contact_ms; /* the last contact with another keeper, also through a member; or 0 */
 	bool is_full; /* a connected helper that is a keeper has no space for some files */
 	bool is_first_release;

@@ -23,6 +23,7 @@
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_helpers.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
@@ -351,6 +352,7 @@ static const struct event_type types[] = {
 	[EV_KEEP] = {node_keep_on_hold, .room = ROOM_KEEP},
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_KEEP_HELPER] = {node_keep_on_helper, .room = ROOM_ROSTER},
+	[EV_REPLACED] = {node_contact_on_replaced, .room = NEVER_WRITES},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},

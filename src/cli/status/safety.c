@@ -307,9 +307,11 @@ static void check_silent_keepers(json_t *problems, const json_t *folder, const j
 		if (!field_flag(member, "silent"))
 			continue;
 		json_t *p = problem_add(problems, PROBLEM_SILENT_KEEPER,
-					"the keeper %s has not been reachable for a week or more, "
-					"so its copies do not count",
-					wording_member(member));
+					"the keeper %s %s, so its copies do not count",
+					wording_member(member),
+					field_flag(member, "replaced")
+						? "has lost its address to another device"
+						: "has not been reachable for a week or more");
 
 		problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
 		problem_fix(p,

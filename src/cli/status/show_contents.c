@@ -13,7 +13,7 @@
 static const char *holder_text(const json_t *holder)
 {
 	if (field_flag(holder, "silent"))
-		return "keeper, but unreachable for a week or more, so it does not count";
+		return "keeper, but replaced or unreachable for a week, so it does not count";
 	if (field_is(holder, "as", "keeper"))
 		return "keeper";
 	if (field_is(holder, "as", "keeper to be"))

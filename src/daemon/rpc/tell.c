@@ -546,6 +546,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_flag(o, "self", m->self);
 	field_set_flag(o, "keeper", m->keeps);
 	field_set_flag(o, "silent", m->is_silent);
+	field_set_flag(o, "replaced", m->is_replaced);
 	field_set_signed(o, "contact_ms", m->contact_ms);
 	field_set_flag(o, "full", m->is_full);
 	field_set_flag(o, "connected", m->connected);
@@ -641,7 +642,8 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 	}
 	(void)snprintf(say->text, sizeof(say->text),
 		       "%s is not in a mounted peerfs folder. For an unmounted one, write "
-		       "FOLDER/PATH. To list the folders, run: peerfs status",
+		       "FOLDER/PATH, in a directory where that is not a local path. To list the "
+		       "folders, run: peerfs status",
 		       path);
 	return NULL;
 }

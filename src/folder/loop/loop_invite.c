@@ -19,7 +19,21 @@ struct relays {
 	unsigned count;
 };
 
-/* Find a member's public address: the one that was dialled, or else one that a helper announces. */
+/* Find a host name that has led to one of the addresses in a list. */
+static bool find_name(struct loop *l, const char *list, char ret[WIRE_ADDR_MAX])
+{
+	char address[WIRE_ADDR_MAX];
+
+	for (const char *at = list; *(at += strspn(at, ", ")); at += strcspn(at, ", ")) {
+		(void)snprintf(address, sizeof(address), "%.*s", (int)strcspn(at, ", "), at);
+		if (!nets_is_loopback(address) && dial_log_name_of(l->link, address, ret))
+			return true;
+	}
+	return false;
+}
+
+/* Find a member's public address: the one that was dialled, or else one that a helper announces.
+ * A host name will do even if it leads to a private address. */
 static bool find_address(struct loop *l, const struct node_member *m, char ret[WIRE_ADDR_MAX])
 {
 	struct loop_session s;
@@ -29,7 +43,8 @@ static bool find_address(struct loop *l, const struct node_member *m, char ret[W
 	if (m->connected && loop_session(l, m->peer, &s) && s.dialled && s.path == LINK_DIRECT &&
 	    nets_first_public(s.addr, ret, WIRE_ADDR_MAX))
 		return true;
-	return m->role == ROLE_HELPER && nets_first_public(m->addr, ret, WIRE_ADDR_MAX);
+	return (m->role == ROLE_HELPER && nets_first_public(m->addr, ret, WIRE_ADDR_MAX)) ||
+	       find_name(l, m->addr, ret);
 }
 
 static bool add_address(struct relays *r, const char *address)

@@ -8,6 +8,7 @@
 #include "folder/loop/loop_impl.h"
 #include "net/circuit.h"
 #include "os/clock.h"
+#include "os/nets.h"
 #include "replica/oplog/spread.h"
 
 #define BURST_WINDOWS UINT64_C(4)
@@ -160,26 +161,23 @@ static void dial_if_unlisted(struct loop *l, struct folder *f, const struct devi
 		(void)!link_keep(l->link, f->no, d, addr, false);
 }
 
-static bool is_server(struct folder *f, const struct device_id *d)
-{
-	const struct node_member m = find_member(f, d);
-
-	return m.role == ROLE_HELPER || m.keeps;
-}
-
 /* The handshake reveals this device's ID, so it is not completed at a laptop's former address. */
 static bool on_other_device(void *arg, uint32_t no, const struct device_id *who,
-			    const struct device_id *wanted, const char *addr)
+			    const struct device_id *wanted, const char *addr, bool is_configured)
 {
 	struct folder *f = loop_folder_no(arg, no);
 	uint8_t secret[32];
 
 	if (!f)
 		return false;
+	const struct node_member m = find_member(f, wanted);
 	const bool is_known = is_or_was_member(f, who);
-	const bool introduce =
-		!is_known && !host_joining(f->host, secret) && (!wanted || is_server(f, wanted));
+	const bool introduce = !is_known && !host_joining(f->host, secret) &&
+			       (is_configured || m.role == ROLE_HELPER || m.keeps);
 
+	if (m.keeps && !m.is_replaced && nets_is_listed(m.addr, addr) && !nets_is_loopback(addr))
+		(void)!host_step(f->host,
+				 &(struct event){.kind = EV_REPLACED, .member.subject = *wanted});
 	if (is_known)
 		dial_if_unlisted(arg, f, who, addr);
 	loop_put(arg, f);

@@ -48,13 +48,15 @@ bool keepers_own_next(struct keepers *k, bool yes, struct inode_id *id);
 /* ---- contact ---- */
 
 enum keepers_state {
-	KEEPERS_SILENT, /* no contact for seven days; its promise counts only for "evict --force" */
+	KEEPERS_SILENT, /* replaced, or no contact for seven days; counts only for "evict --force"
+			 */
 	KEEPERS_LIVING, /* its promise counts, but nothing is deleted automatically because of it */
 	KEEPERS_REACHABLE /* now, directly or through a member */
 };
 struct keepers_contact { /* node_contact.c fills it in after each keepers_read() */
 	enum keepers_state state;
 	bool is_online; /* this device or one of its peers has a session with the keeper */
+	bool is_replaced; /* another device has answered at its address since the last contact */
 	int64_t last_ms; /* of the last contact; 0: unknown */
 };
 /* Return the next other keeper, or NULL after the last.  *position is 0 at first. */

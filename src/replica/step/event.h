@@ -145,6 +145,7 @@ enum event_kind {
 		  */
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
+	EV_REPLACED, /* member.subject: another device has answered at its address */
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); hold.yes: silent keepers count too;
 		     ERR_NODATA: no other device keeps anything */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */

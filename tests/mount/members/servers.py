@@ -29,13 +29,13 @@ def set_address(near, address):
     write(hosts, f"{address} vps.test\n".encode())
     if is_new:
         subprocess.check_call(["mount", "--bind", hosts, "/etc/hosts"])
-        for number in 10, 11:
-            subprocess.check_call(["ip", "addr", "add", f"198.51.100.{number}/32", "dev", "lo"])
+        for local in address, "198.51.100.11":
+            subprocess.check_call(["ip", "addr", "add", f"{local}/32", "dev", "lo"])
 
 
 def add_server(make, admin, name, kind=Device):
     server = make(name, kind)
-    server.run("config", "set", "device.listen", "198.51.100.10:27182")
+    server.run("config", "set", "device.listen", socket.gethostbyname("vps.test") + ":27182")
     server.run("join", admin.invite("--role", "helper"))
     eventually(lambda: member(admin, name)["addresses"], what="the server's address")
     return server
@@ -93,6 +93,68 @@ def a_reinstalled_server_runs_release_010(make):
 @pytest.mark.slow(5)
 def a_reinstalled_server_runs_release_020(make):
     reinstall(make, Released020)
+
+
+def replace_the_keeper(make, address):
+    north = hidden(make, "north")
+    set_address(north, address)
+    north.create()
+    north.run("peers", "add", "vps.test")
+    vps = add_server(make, north, "vps")
+    data = os.urandom(200_000)
+    write(north.path("f"), data)
+    north.run("keep", "docs", "all", "--helper", "vps")
+    north.run("wait", "docs", "--copies", "1")
+    vps.stop()
+    new = add_server(make, north, "new")
+    eventually(lambda: {"replaced", "silent_keeper"} & set(problem_ids(north)), what="the warning")
+
+    def check():
+        north.run("evict", north.path("f"), code=13)
+        assert "--force" in north.error and read(north.path("f")) == data
+        north.run("wait", "docs", "--copies", "1", "--timeout", "0", code=7)
+        assert north.json("why", north.path("f"))["copies"] == 0
+        assert member(north, "vps")["replaced"] and "silent_keeper" in problem_ids(north)
+
+    check()
+    new.stop()
+    north.stop()
+    north.start()
+    check()
+    vps.run("daemon", "start")
+    eventually(lambda: not member(north, "vps")["silent"], what="the keeper's return")
+    north.run("wait", "docs", "--copies", "1")
+    vps.stop()
+    north.run("daemon", "restart")
+    north.run("evict", north.path("f"))
+
+
+def a_replaced_keeper_does_not_count(make):
+    replace_the_keeper(make, "198.51.100.10")
+
+
+def a_replaced_keeper_at_a_private_address_does_not_count(make):
+    replace_the_keeper(make, "10.78.0.3")
+
+
+def an_invitation_names_a_helper_with_a_private_address(make):
+    north, south = hidden(make, "north"), hidden(make, "south")
+    set_address(north, "10.78.0.3")
+    north.create()
+    north.run("peers", "add", "vps.test")
+    add_server(make, north, "vps")
+    north.run("daemon", "restart")  # now the numeric address answers first
+    eventually(lambda: north.connected() == 1 and "vps.test" in addresses_in(north.invite()))
+    south.run("join", north.invite(), south.dir, "--wait")
+
+
+def doctor_names_an_address_that_has_not_answered_yet(make):
+    north, south, vps = team(make, "vps.test")
+    for device in north, south, vps:
+        device.stop()
+    with socket.create_server(("198.51.100.10", 27182)):
+        south.start()
+        eventually(lambda: "vps.test:27182: no answer yet" in south.run("doctor", code=None))
 
 
 def members_remember_the_name(make):

@@ -7,10 +7,10 @@
 static const struct device_id old_server = {{1}};
 
 static bool allow(void *arg, uint32_t folder, const struct device_id *who,
-		  const struct device_id *wanted, const char *addr)
+		  const struct device_id *wanted, const char *addr, bool is_configured)
 {
 	(void)arg, (void)folder, (void)who, (void)addr;
-	return wanted && device_equal(wanted, &old_server);
+	return !is_configured && device_equal(wanted, &old_server);
 }
 
 /* A dials a device at the address of B. */

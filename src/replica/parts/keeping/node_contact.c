@@ -10,8 +10,12 @@
  * A session outlasts a suspend of this device until the transport finds it dead.  For that long, it
  * counts only if something has arrived in it since.
  *
- * Rows: STATE_CONTACT device -> time u64, big-endian.  They are not journaled.  If one is lost, the
- * keeper only becomes silent earlier.
+ * If another device answers at a keeper's address, the keeper may have been reinstalled.  It is
+ * then silent at once, until the next contact.
+ *
+ * Rows, each with a time as u64, big-endian.  They are not journaled.
+ *   STATE_CONTACT device      the last contact; if it is lost, the keeper becomes silent earlier
+ *   STATE_CONTACT device 'r'  when it was found replaced; if it is lost, the next dial restores it
  *
  * I1  a keeper counts as reachable, which permits eviction, only while a session leads to it
  */
@@ -54,21 +58,56 @@ static int64_t signed_ms(struct node *n, const struct device_id *keeper)
 	return ms;
 }
 
+static struct step_key row_key(const struct device_id *keeper, bool of_replacement)
+{
+	struct step_key key;
+
+	step_key_init(&key, TABLE_STATE);
+	step_key_u8(&key, STATE_CONTACT);
+	step_key_raw(&key, keeper->b, sizeof(keeper->b));
+	if (of_replacement)
+		step_key_u8(&key, 'r');
+	return key;
+}
+
+/* Returns 0 if there is no row. */
+static int64_t load_time(struct node *n, const struct step_key *key)
+{
+	struct bytes row;
+
+	if (kv_get(n->kv, step_key_view(key), &row) || row.len != sizeof(uint64_t))
+		return 0;
+	return (int64_t)bytes_get_be64(row.at);
+}
+
+static void store_time(struct node *n, const struct step_key *key, int64_t ms)
+{
+	uint8_t value[8];
+
+	bytes_put_be64(value, (uint64_t)ms);
+	if (kv_put(n->kv, step_key_view(key), BYTES_OF(value)))
+		n->step.acts->bad = true;
+}
+
+static void review_replacement(struct node *n, const struct device_id *keeper,
+			       struct keepers_contact *c)
+{
+	const struct step_key key = row_key(keeper, true);
+	const int64_t found_ms = load_time(n, &key);
+
+	c->is_replaced = found_ms && !c->is_online && signed_ms(n, keeper) <= found_ms;
+	if (found_ms && !c->is_replaced && kv_del(n->kv, step_key_view(&key)))
+		n->step.acts->bad = true;
+}
+
 /* Update the time of the last contact.  While the keeper is online, it is stored only daily and
  * before a stop, so that an idle disk can sleep. */
 static void date_contact(struct node *n, const struct device_id *keeper, struct keepers_contact *c,
 			 bool stops)
 {
 	const int64_t now_ms = n->step.wall_ms;
-	struct step_key key;
-	struct bytes row;
-	uint8_t value[8];
-
-	step_key_init(&key, TABLE_STATE);
-	step_key_u8(&key, STATE_CONTACT);
-	step_key_raw(&key, keeper->b, sizeof(keeper->b));
-	const bool has_row = !kv_get(n->kv, step_key_view(&key), &row) && row.len == sizeof(value);
-	const int64_t stored_ms = has_row ? (int64_t)bytes_get_be64(row.at) : 0;
+	const struct step_key key = row_key(keeper, false);
+	const int64_t stored_ms = load_time(n, &key);
 	const int64_t times[] = {c->last_ms, stored_ms,
 				 c->is_online ? now_ms : signed_ms(n, keeper)};
 
@@ -79,9 +118,7 @@ static void date_contact(struct node *n, const struct device_id *keeper, struct 
 	if (c->is_online ? llabs(c->last_ms - stored_ms) < (stops ? HOUR_MS : DAY_MS)
 			 : c->last_ms < stored_ms + HOUR_MS)
 		return;
-	bytes_put_be64(value, (uint64_t)c->last_ms);
-	if (kv_put(n->kv, step_key_view(&key), BYTES_OF(value)))
-		n->step.acts->bad = true;
+	store_time(n, &key, c->last_ms);
 }
 
 /* Return what the sessions show of a keeper.  A peer that does not forward blocks only shows that
@@ -117,9 +154,12 @@ static void update(struct node *n, bool dates_all, bool stops)
 		const bool was_online = c->is_online;
 
 		c->is_online = is_online;
-		if (dates_all || is_online != was_online)
+		if (dates_all || is_online != was_online) {
 			date_contact(n, keeper, c, stops);
-		if (!is_online && c->last_ms && n->step.wall_ms - c->last_ms < SILENT_AFTER_MS)
+			review_replacement(n, keeper, c);
+		}
+		if (!is_online && !c->is_replaced && c->last_ms &&
+		    n->step.wall_ms - c->last_ms < SILENT_AFTER_MS)
 			state = KEEPERS_LIVING;
 		n->contact->has_changed |= state != c->state;
 		c->state = state;
@@ -131,6 +171,21 @@ void node_contact_load(struct node *n)
 	if (!n->step.replaying)
 		update(n, true, false);
 	n->contact->dated_ms = n->step.replaying ? 0 : n->step.wall_ms;
+}
+
+enum err node_contact_on_replaced(struct node *n, struct event *ev)
+{
+	const struct device_id *keeper = &ev->member.subject;
+	const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+	const struct step_key key = row_key(keeper, true);
+
+	if (!c || c->is_online || c->is_replaced)
+		return ERR_OK;
+	const int64_t last_signed_ms = signed_ms(n, keeper); /* its clock may have been ahead */
+
+	store_time(n, &key, MAX(n->step.wall_ms, last_signed_ms));
+	update(n, true, false);
+	return ERR_OK;
 }
 
 static void dial(struct node *n, int64_t unless_after_ms)

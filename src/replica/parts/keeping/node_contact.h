@@ -12,6 +12,8 @@ void node_contact_load(struct node *n);
 /* Call this after the event's handler.  It returns true if the state of a keeper has changed. */
 bool node_contact_end_step(struct node *n, const struct event *ev);
 
+enum err node_contact_on_replaced(struct node *n, struct event *ev) MUST_USE; /* EV_REPLACED */
+
 /* Ask for sessions with the keepers that cannot be reached. */
 void node_contact_dial(struct node *n);
 

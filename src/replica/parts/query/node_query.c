@@ -243,6 +243,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		const struct keepers_contact *c = keepers_contact(n->keepers, &m->device);
 
 		ret->is_silent = c->state == KEEPERS_SILENT;
+		ret->is_replaced = c->is_replaced;
 		ret->contact_ms = c->is_online ? node_clock_wall_ms(n) : c->last_ms;
 	}
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
