@@ -2,6 +2,7 @@
 /* cmd_web.c - the command that serves the web page */
 #include "base/values.h"
 #include "cli/client/client.h"
+#include "cli/client/locate.h"
 #include "cli/families.h"
 #include "cli/web/web_listen.h"
 #include "cli/web/web_password.h"
@@ -26,7 +27,8 @@ static enum exits run_local(const struct call *call)
 						   .idle_seconds =
 							   (unsigned)(idle_ms / VALUES_SECOND),
 						   .only_print = command_flag(call, "print")};
-	const enum exits x = client_once(false, "peers", NULL, NULL); /* is the daemon running? */
+	/* On a new device, start the daemon, so that the page can create the first folder. */
+	const enum exits x = client_once(!locate_any(), "peers", NULL, NULL);
 
 	return x ? x : web_server_run(&options);
 }

@@ -114,7 +114,7 @@ def certificate(device):
 class Listener(Server):
     """A running "peerfs web --listen" for the folder docs, with a login."""
 
-    def __init__(self, device, *options):
+    def __init__(self, device, *options, stderr=None):
         if not os.path.exists(os.path.join(device.home, "data", "web-password")):
             device.run("web", "password", typed=PASSWORD)
         if "--proxy" not in options:
@@ -122,7 +122,7 @@ class Listener(Server):
             self.tls = ssl.create_default_context(cafile=options[1])
         self.process = subprocess.Popen(
             [device.program, "web", "--listen", "127.0.0.1:0", *options, "docs"],
-            env=device.environ, stdout=subprocess.PIPE, text=True)
+            env=device.environ, stdout=subprocess.PIPE, stderr=stderr, text=True)
         self.port = int(re.search(r"port (\d+)", self.process.stdout.readline())[1])
         self.url = f"https://127.0.0.1:{self.port}/"
         assert self.log_in(PASSWORD) == 200

@@ -263,12 +263,6 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	return EXIT_DONE;
 }
 
-static bool is_any_folder(void *arg, const struct located *folder)
-{
-	(void)arg, (void)folder;
-	return true;
-}
-
 enum exits client_not_running(const struct paths *p)
 {
 	const long process = letgo_process(p);
@@ -279,7 +273,7 @@ enum exits client_not_running(const struct paths *p)
 				   ". " CLIENT_MAY_BE_STARTING
 				   ". Otherwise run: peerfs daemon stop; peerfs daemon start",
 				   process, p->data);
-	if (!locate_each(is_any_folder, NULL))
+	if (!locate_any())
 		return client_fail(
 			EXIT_NO_DAEMON, CLIENT_NO_DAEMON
 			", and this device has no folders yet. Run \"peerfs create NAME DIR\" to "

@@ -69,6 +69,17 @@ bool locate_each(visitor *visit, void *arg)
 	return found;
 }
 
+static bool is_any_folder(void *arg, const struct located *folder)
+{
+	(void)arg, (void)folder;
+	return true;
+}
+
+bool locate_any(void)
+{
+	return locate_each(is_any_folder, NULL);
+}
+
 bool locate_store(const char *name, char ret[PATHS_MAX])
 {
 	char why[CONF_WHY];

@@ -24,6 +24,9 @@ json_t *locate_ask_daemon(const char *method);
 /* Call visit for each folder of this device, until it returns true.  Returns true if it did. */
 bool locate_each(bool (*visit)(void *arg, const struct located *folder), void *arg);
 
+/* Return true if this device has a folder. */
+bool locate_any(void);
+
 /* Find the folder with this name. */
 bool locate_by_name(const char *name, struct located *ret);
 

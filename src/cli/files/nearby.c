@@ -95,9 +95,8 @@ static enum exits evict_outcome(const char *path, const json_t *o, bool force)
 		return client_fail(
 			EXIT_LAST_COPY,
 			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
-			"days, "
-			"so this may be the last copy. Connect the keeper. If you are sure that it "
-			"has the contents, run: peerfs evict --force %s",
+			"days, so this may be the last copy. Connect the keeper. If you are sure "
+			"that it has the contents, run: peerfs evict --force %s",
 			count_of(o, "held", "file", "files").text, path, output_quote(path));
 	if (files(o, "held"))
 		return client_fail(EXIT_LAST_COPY,

@@ -359,7 +359,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 				  const struct progress *bar)
 {
 	struct out *o = calloc(1, sizeof(*o));
-	const char *name = strrchr(path, '/') + 1;
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
 	enum exits x = EXIT_DONE;
 
 	if (!o || treewalk_init(&o->walk, sizeof(struct level), DEPTH_MAX)) {
@@ -452,6 +452,8 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 		output_document(answer);
 	else
 		show_restored(path, answer);
+	if (outside && (!x || x == EXIT_PARTLY) && number(answer, "time_ms"))
+		output_say("  as of %s", wording_time(field_number(answer, "time_ms")).text);
 	report_instant(answer, outside);
 	json_decref(answer);
 	return x;

@@ -10,8 +10,10 @@
 #include "cli/client/locate.h"
 #include "cli/client/prompt.h"
 #include "cli/http/http_syntax.h"
+#include "cli/term/output.h"
 #include "cli/web/web_password.h"
 #include "cli/web/web_server.h"
+#include "mount/attach.h"
 
 #define LOGIN_MS (30 * VALUES_DAY)
 #define SCHEME "https://"
@@ -83,6 +85,16 @@ static enum exits serve_with_tls(const char *certificate_file, const char *key_f
 	return x;
 }
 
+static void warn_if_unmounted(const char *name)
+{
+	struct located folder;
+
+	if (locate_by_name(name, &folder) && !mount_connection(folder.dir))
+		output_warn(
+			"uploads to \"%s\" fail while it is not mounted. Run: peerfs mount %s%s",
+			name, output_quote(name), folder.dir[0] ? "" : " DIR");
+}
+
 enum exits web_listen_run(const struct call *call)
 {
 	const char *address = command_value(call, "listen"), *proxy = command_value(call, "proxy");
@@ -110,6 +122,8 @@ enum exits web_listen_run(const struct call *call)
 	if (!web_password_key(&login_key))
 		return client_fail(EXIT_REFUSED,
 				   "cannot listen: no password is set. Run: peerfs web password");
+	for (int i = 0; share.uploads && i < call->count; i++)
+		warn_if_unmounted(call->args[i]);
 	return proxy ? serve_behind_proxy(proxy, options, share)
 		     : serve_with_tls(certificate, key, options);
 }

@@ -66,7 +66,8 @@ static const char *open_directory(const struct web_backend *backend, char *path,
 	const json_t *ignored = json_object_get(why, "ignored");
 
 	if (!field_text(folder, "mount")[0])
-		return "the folder is not mounted on the server";
+		return "the folder is not mounted on the server. Run there: peerfs mount FOLDER "
+		       "DIR";
 	if (!field_is(dir, "type", "dir"))
 		return "there is no such directory";
 	if (!ignored && field_number(why, "exit") != EXIT_NO_SUCH)

@@ -149,7 +149,7 @@ def json_everywhere(make):
 
     assert ask(a, "version")["version"] == a.run("--version").split()[1]
     ask(a, "status", code=5)
-    ask(a, "web", code=5)
+    ask(a, "web", "--port", "0", code=2)
     ask(a, "serve", "--check", code=1)
     for words in ["init", "help", "daemon start", "daemon status", "config check", "config list",
                   "config set log.level info", "config get log.level", "config unset log.level",

@@ -17,9 +17,8 @@ def commit(device):
 
 def a_new_installation_says_how_to_begin(make):
     a = make("alpha")
-    for command in "status", "web":
-        a.run(command, code=5)
-        assert "peerfs create" in a.error and "peerfs join" in a.error, a.error
+    a.run("status", code=5)
+    assert "peerfs create" in a.error and "peerfs join" in a.error, a.error
     for word, command in ("share", "create"), ("folders", "status"):
         a.run(word, code=2)
         assert f'"peerfs {command}"' in a.error, a.error

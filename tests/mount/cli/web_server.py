@@ -95,9 +95,18 @@ def only_the_page_and_its_operations(make):
         assert server.call("list", path_hex=hexed(a.home))["exit"] == 10
 
 
+def only_a_new_device_starts_the_daemon(make):
+    a = make("alpha")
+    shutil.rmtree(os.path.join(a.home, "data"))  # the key; the loopback configuration stays
+    with Server(a):
+        assert a.json("status")["folders"] == []
+    a.create()
+    a.stop()
+    a.run("web", code=5)
+
+
 def token_stays_out_of_arguments_and_logs(make):
     a = make("alpha")
-    a.run("web", code=5)
     a.create()
     a.run("web", "--port", "65536", code=2)
     browser, port = os.path.join(a.home, "browser"), free_port()

@@ -2,9 +2,11 @@
 """A member without a mount, and FOLDER/PATH in place of a path."""
 
 import os
+import re
 import subprocess
 
 from devices import eventually, helper, pair, read, same, write
+from webpage import Listener, hexed
 
 
 @helper
@@ -50,6 +52,49 @@ def commands_work_by_name(make):
     assert nas.json("status", "docs/dir/file")["path"] == nas.path("dir/file")
 
 
+@helper
+def unmounted(make):
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"text")
+    a.run("umount", "docs")
+    os.mkdir(os.path.join(a.home, "elsewhere"))
+    os.chdir(os.path.join(a.home, "elsewhere"))
+    return a
+
+
+def every_path_command_takes_the_bare_name(make):
+    a = unmounted(make)
+    codes = {"status @": 0, "ls @": 0, "du @": 0, "why @": 0, "holders @": 0, "fetch @": 0,
+             "pin @": 0, "unpin @": 0, "evict @": 13, "keep @ all": 0, "keep @ none": 0,
+             "copies @ 1": 0, "wait @": 4, "versions @": 0, "changes @": 0,
+             "claim @": 1, "release @": 1, "ignore apply @": 10,
+             "resolve @ --all --keep mine": 10, "resolve @ --all --merge": 10,
+             "resolve @ --whole --keep mine": 8, "purge @ --dry-run": 10, "restore @": 2,
+             "restore @ --at now": 0, "restore @ --unreadable": 0}
+    for name, out in ("docs", "one"), ("docs/", "two"):
+        for line, code in codes.items():
+            a.run(*line.replace("@", name).split(), code=code)
+        os.mkdir(out)
+        a.run("restore", name, "--at", "now", "--to", out)
+        assert read(f"{out}/docs/f") == b"text"
+
+
+def a_copy_names_its_version(make):
+    a = unmounted(make)
+    a.run("restore", "docs/f", "--to", ".", code=10)
+    assert "--at now" in a.error
+    time = re.search(r"as of (.+)", a.run("restore", "docs/f", "--at", "now", "--to", "."))[1]
+    assert time in a.run("restore", "docs/f", "--at", "now")
+
+
+def uploads_ask_for_a_mount(make):
+    a = unmounted(make)
+    with open("errors", "w") as errors, Listener(a, "--uploads", stderr=errors) as web:
+        assert b"Run: peerfs mount docs" in read("errors")
+        assert b"peerfs mount" in web.request("PUT", f"/api/upload/{hexed('docs/new')}", b"x")[2]
+
+
 def a_conflict_is_resolved_while_unmounted(make):
     a, b = pair(make)
     write(a.path("f"), b"base")
@@ -78,6 +123,7 @@ def an_entry_takes_precedence_over_a_name(make):
     os.mkdir("docs")
     write("docs/f", b"outside")
     a.run("status", "docs/f", code=10)
+    assert "where that is not a local path" in a.error
 
 
 def no_mount_is_implied_without_the_right_to_mount(make):

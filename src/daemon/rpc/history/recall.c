@@ -334,7 +334,7 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 		return exits_of(e);
 	}
 	if (!at && c->entry.type && !c->entry.ended)
-		what = "it has no earlier version";
+		what = "it has no earlier version. To copy the current one, use --at now --to DIR";
 	else if (c->thinned)
 		what = "the history from that time is thinned to one state per hour or day, and "
 		       "the "

@@ -433,16 +433,20 @@ static enum exits say_failed(const char *path, const struct job *j, enum err e,
 	return j->restored || j->unchanged ? EXIT_PARTLY : exits_of(e);
 }
 
+static int64_t time_of(const struct recall_choice *c)
+{
+	if (c->entry.type == TYPE_FILE)
+		return c->version.written_ms;
+	return c->at ? c->at_ms : c->entry.until_ms;
+}
+
 static json_t *told(const struct recall_choice *c, const struct job *j)
 {
 	json_t *o = json_object();
-	const int64_t ms = c->entry.type == TYPE_FILE ? c->version.written_ms
-			   : c->at                    ? c->at_ms
-						      : c->entry.until_ms;
 
 	field_set_number(o, "restored", j->restored);
 	field_set_number(o, "unchanged", j->unchanged);
-	field_set_signed(o, "time_ms", ms);
+	field_set_signed(o, "time_ms", time_of(c));
 	if (c->entry.type == TYPE_FILE) {
 		const struct bytes content = past_bytes(&c->version);
 		uint64_t local = 0;
@@ -506,7 +510,7 @@ enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t *
 	j.meter = meter_start(a->progress_fd, &c, j.at);
 	at.name = last_part(c.rest);
 	if (outside)
-		*ret = json_pack("{s:b}", "outside", 1);
+		*ret = json_pack("{s:b, s:I}", "outside", 1, "time_ms", (json_int_t)time_of(&c));
 	else if (a->to)
 		x = find_to(c.folder, to_rest, at.name, &at.parent, say);
 	else
