@@ -68,7 +68,7 @@ def every_path_command_takes_the_bare_name(make):
     codes = {"status @": 0, "ls @": 0, "du @": 0, "why @": 0, "holders @": 0, "fetch @": 0,
              "pin @": 0, "unpin @": 0, "evict @": 13, "keep @ all": 0, "keep @ none": 0,
              "copies @ 1": 0, "wait @": 4, "versions @": 0, "changes @": 0,
-             "claim @": 1, "release @": 1, "ignore apply @": 10,
+             "claim @": 1, "release @": 4, "ignore apply @": 10,
              "resolve @ --all --keep mine": 10, "resolve @ --all --merge": 10,
              "resolve @ --whole --keep mine": 8, "purge @ --dry-run": 10, "restore @": 2,
              "restore @ --at now": 0, "restore @ --unreadable": 0}
