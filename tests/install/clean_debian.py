@@ -27,7 +27,7 @@ PATH = "/usr/lib/ccache:/usr/local/bin:/usr/bin"
 BUILD_SETTINGS = {"CCACHE_DIR": "/var/cache/ccache", "CCACHE_NOHASHDIR": "1", "CCACHE_UMASK": "0",
                   "CCACHE_SLOPPINESS": "locale",
                   **{name: value for name, value in os.environ.items()
-                     if name in ("CFLAGS", "DEB_CFLAGS_APPEND", "DEB_BUILD_OPTIONS")}}
+                     if name in ("CFLAGS", "DEB_BUILD_OPTIONS")}}
 APT_SETTINGS = """APT::Get::Assume-Yes "true";
 APT::Install-Recommends "false";
 DPkg::Options { "--force-unsafe-io"; };

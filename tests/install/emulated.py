@@ -23,14 +23,15 @@ rm -r root/lib/modules root/usr/share root/usr/lib/*/gconv
 chmod u+s root/bin/fusermount3
 """
 INIT = """#!/bin/busybox sh
-busybox mkdir -p /proc /sys /tmp /home/pi /usr/bin /usr/sbin
+busybox mkdir -p -m 1777 /tmp /var/tmp
+busybox mkdir -p /proc /sys /home/pi /usr/bin /usr/sbin
 busybox mount -t proc proc /proc
 busybox --install -s
 mount -t sysfs sysfs /sys
 mount -t devtmpfs dev /dev
 mount -t tmpfs -o uid=1000,mode=755 home /home/pi
-for module in fuse virtio virtio_ring virtio_mmio failover net_failover virtio_net; do
-    [ ! -e /$module.ko ] || insmod /$module.ko
+for module in /*.ko /*.ko /*.ko; do # repeated, because they depend on each other
+    insmod $module 2>/dev/null
 done
 chmod 666 /dev/fuse
 ln -s /proc/mounts /etc/mtab

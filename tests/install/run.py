@@ -15,7 +15,7 @@ The parts run in this order.  Each has a new system, and leaves its products in 
     arm64     Runs the arm64 tarball under qemu as a peer, and checks the arm64 packages.
 
 The last three need an amd64 machine.  They run scripts/release unless DIR has its products.
-For a quicker run, set CFLAGS=-O0 DEB_CFLAGS_APPEND="-Og -g0" DEB_BUILD_OPTIONS=nocheck.
+For a quicker run, set CFLAGS=-O0 DEB_BUILD_OPTIONS="nocheck noautodbgsym".
 
 Needs root and mmdebstrap.  The exit status is 77 if this machine cannot run such a system.
 """
