@@ -35,9 +35,14 @@ def show_peak(name: str, device: pair.Device, work: Callable[[], object]) -> Non
     pair.show(name, peak / 1024, "MiB")
 
 
-def keep(inviter: pair.Device, device: pair.Device, files: int) -> None:
-    device.cli("join", inviter.invite("--role", "admin"), device.dir, "--keep")
+def join(author: pair.Device, device: pair.Device, files: int) -> None:
+    device.cli("join", author.invite(), device.dir, "--on-demand")
     pair.wait_for("all names", lambda: device.status()["files"] == files, 3600, 0.5)
+    author.cli("wait", "bench")
+
+
+def keep(device: pair.Device, files: int) -> None:
+    device.cli("keep", "bench", "all")
     device.cli("wait", "bench", "--pulled")
     if device.status()["pack_bytes"] < files * FILE_BYTES:
         sys.exit("contents are missing")
@@ -50,11 +55,13 @@ def measure(author: pair.Device, keeper: pair.Device, third: pair.Device, files:
         if number % DIRECTORY_FILES == 0:
             directory.mkdir()
         (directory / str(number)).write_bytes(os.urandom(FILE_BYTES))
-    pair.wait_for("the author", author.settled, 3600, 0.5)
     keeper.cli("daemon", "start")
-    show_peak(f"keeper-{files}-join", keeper, lambda: keep(author, keeper, files))
+    show_peak(f"keeper-{files}-join", keeper, lambda: join(author, keeper, files))
+    show_peak(f"keeper-{files}-download", keeper, lambda: keep(keeper, files))
+    join(author, third, files)
+    pair.wait_for("both connections", lambda: third.connected() == 2, pause=0.5)
     author.stop()
-    show_peak(f"keeper-{files}-serve", keeper, lambda: keep(keeper, third, files))
+    show_peak(f"keeper-{files}-serve", keeper, lambda: keep(third, files))
     show_peak(f"keeper-{files}-read", keeper, lambda: subprocess.check_call(
         ["find", keeper.dir, "-type", "f", "-exec", "cat", "{}", "+"], stdout=subprocess.DEVNULL))
 
