@@ -69,6 +69,7 @@ def interrupted_at_random(make):
         a.stop()
 
 
+@pytest.mark.slow(2)
 def at_each_step(make):
     """status shows an unfinished adoption at each step, and the command that it gives works."""
     steps = {
@@ -92,6 +93,7 @@ def at_each_step(make):
         assert not os.path.exists(aside(a)) and "adopt" not in a.run("status", code=None)
 
 
+@pytest.mark.slow(2)
 def users_changes_stay(make):
     """Files that the user has edited, renamed or deleted since are not copied again."""
     for how in "kill", "ctrl-c", "reboot", "daemon":

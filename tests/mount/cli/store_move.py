@@ -74,6 +74,7 @@ def to_another_disk_and_back(make):
     assert tree(a.dir) == {**before, "note": (before["note"][0], b"first")}
 
 
+@pytest.mark.slow(2)
 def holes_stay_holes(make):
     """An evicted file takes no space on the new disk either."""
     a, b = pair(make)
@@ -113,6 +114,7 @@ def refusals_change_nothing(make):
     assert not os.path.exists(a.home + "/new")
 
 
+@pytest.mark.slow(2)
 def killed_while_copying(make):
     """The old store stays in use, and the same command starts again."""
     a = make("alpha")

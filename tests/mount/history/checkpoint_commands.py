@@ -146,6 +146,7 @@ def a_compatible_folder_truncates_nothing(make):
     assert not a.status()["checkpoints"]["latest"]
 
 
+@pytest.mark.slow(2)
 def join_returns_when_the_checkpoint_is_loaded(make):
     a, b, c = make("alpha"), make("beta"), make("gamma")
     a.create()

@@ -121,6 +121,7 @@ def accept_returns_after_the_rebuild_and_no_write_is_lost(make):
     assert_written(tree, observer, there)
 
 
+@pytest.mark.slow(3)
 def wait_returns_after_the_rebuild(make):
     _, observer = revoke_late(make)
     start_rebuild(observer)

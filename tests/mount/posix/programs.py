@@ -185,6 +185,7 @@ def small(node):
     assert os.listdir(node.dir) == []
 
 
+@pytest.mark.slow(2)
 def wide(node):
     """a directory of 1,000,000 entries: listed after a crash, and emptied while it is read"""
     count = 1_000_000 if FULL else 5_000

@@ -84,6 +84,7 @@ def nobody_notices(make):
     go_on_over(one, works(one, apart=True) + once_each(one), crash, CRASHES)
 
 
+@pytest.mark.slow(2)
 def ignored_too(make):
     """So do they in what is ignored."""
     one = alone(make)

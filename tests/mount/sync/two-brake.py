@@ -120,6 +120,7 @@ def rejected(make):
     assert now["honest"][1] == b"work"
 
 
+@pytest.mark.slow(2)
 def without(make):
     """brake = no: nothing is held."""
     a, b = make("alpha"), make("beta")

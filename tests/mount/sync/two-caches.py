@@ -329,6 +329,7 @@ def as_a_save_arrives(make, deed, files):
     return a, b
 
 
+@pytest.mark.slow(2)
 def appended_as_a_save_arrives(make):
     """Whichever of the two files is written to: it stays."""
     def append(path):
@@ -339,6 +340,7 @@ def appended_as_a_save_arrives(make):
     assert sum(content.endswith(b" work") for _, content in same(a, b).values()) == 40
 
 
+@pytest.mark.slow(2)
 def renamed_as_a_save_arrives(make):
     """Whichever of the two files is renamed: the new name shows the same on both devices."""
     a, b = as_a_save_arrives(make, lambda path: os.rename(path, path + " renamed"), 40)
@@ -409,6 +411,7 @@ def removed_and_back(make):
         os.close(fd)
 
 
+@pytest.mark.slow(2)
 def waiting_reads_hold_up_nobody(make):
     """Hundreds of reads that wait for an absent peer: names and local files answer at once."""
     a, b = pair(make, read_timeout="300")

@@ -337,6 +337,7 @@ def many_at_once(make):
     assert read(b.path("h")) == b"base"
 
 
+@pytest.mark.slow(2)
 def edited_while_removed(make):
     """A file that was removed there and edited here stays, is listed, and is kept or not."""
     for keep in ("both", "base", "mine", "theirs", None):

@@ -88,6 +88,7 @@ def watchers_of_each_handle_hear_of_growth(make):
                     got += file.read()
 
 
+@pytest.mark.slow(2)
 def a_busy_reader_gets_exactly_the_appended_bytes(make):
     """The reader keeps the last page in the kernel's cache while the file grows."""
     rng = random.Random(1)

@@ -107,6 +107,7 @@ def stays_here(make):
     assert not os.path.exists(store + "/private")
 
 
+@pytest.mark.slow(2)
 def as_git_has_it(make):
     """Random rules say of random paths what git check-ignore says."""
     one = alone(make, b"")

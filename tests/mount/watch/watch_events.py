@@ -81,6 +81,7 @@ def restart(make):
         assert stream.events("joined") == stream.events("resolved") == []
 
 
+@pytest.mark.slow(2)
 def mass_changes(make):
     """An alert is one event, although the daemon also logs it."""
     a, b, c = make("alpha"), make("beta"), make("gamma")
