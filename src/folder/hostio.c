@@ -101,8 +101,10 @@ enum err hostio_open_bundle(void *host, struct bytes raw, struct bundle **ret)
 	return ERR_OK;
 }
 
-struct node_io hostio_of(struct host *h)
+struct node_io hostio_of(struct host *h, bool has_checkpoints)
 {
+	if (!has_checkpoints)
+		return (struct node_io){.arg = h, .open_node = open_node};
 	return (struct node_io){.arg = h,
 				.read = read_journal,
 				.open_bundle = hostio_open_bundle,

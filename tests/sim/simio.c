@@ -74,7 +74,7 @@ static enum err open_node(void *simnode, const struct hash *name, uint64_t addr,
 struct node_io simio_of(struct simnode *n)
 {
 	if (!n->w->p->checkpoint_bytes || !n->config.rules)
-		return (struct node_io){0};
+		return (struct node_io){.arg = n, .open_node = open_node};
 	return (struct node_io){.arg = n,
 				.read = read_journal,
 				.open_bundle = simio_open_bundle,

@@ -598,13 +598,12 @@ static enum err compare_with_block(void *arg, struct bytes key, struct bytes val
 	return ERR_OK;
 }
 
-/* The collector needs this after a compaction has dropped the plaintext of a stored node. */
-static void test_a_manifest_node_can_be_read_from_its_pack(void **state)
+static void read_nodes_from_packs(bool is_private)
 {
 	unsigned nodes = 0;
 
-	(void)state;
-	begin(false, 1);
+	begin(is_private, 1);
+	assert_true(host->node->config.io.open_node != NULL);
 	save(INODE_ROOT, "large", FILE_MAX);
 	assert_true(host_settle(host, 60000));
 	host_lock(host);
@@ -612,6 +611,14 @@ static void test_a_manifest_node_can_be_read_from_its_pack(void **state)
 	host_unlock(host);
 	assert_true(nodes > 0);
 	host_close(host);
+}
+
+/* The collector needs this after a compaction has dropped the plaintext of a stored node. */
+static void test_a_manifest_node_can_be_read_from_its_pack(void **state)
+{
+	(void)state;
+	read_nodes_from_packs(false);
+	read_nodes_from_packs(true);
 }
 
 static void flip_byte(const char *path, off_t at)
