@@ -131,7 +131,8 @@ def help_covers_every_command(make):
         for line in command["example"].splitlines():
             assert f"\n  {line}\n" in text
             if line.startswith(f"peerfs {name}"):
-                assert {w for w in shlex.split(line) if w.startswith("--")} <= own | {"--json", "--"}
+                used = {w for w in shlex.split(line) if w.startswith("--")}
+                assert used <= own | {"--json", "--"}
 
 
 def json_everywhere(make):

@@ -302,7 +302,7 @@ static enum err locate(struct request *r, const char *rest, bool is_claim)
 		return fail(ERR_XDEV);
 	for (size_t len; (len = strcspn(rest += strspn(rest, "/"), "/")); rest += len) {
 		if (name_ok((struct bytes){(const uint8_t *)rest, len}))
-			to = mempcpy(mempcpy(to, "/", to != r->claim.path), rest, len);
+			to = mempcpy(stpcpy(to, to == r->claim.path ? "" : "/"), rest, len);
 		else if (len > 1) /* "." is left out */
 			return fail(ERR_INVAL);
 	}
