@@ -424,6 +424,8 @@ def command_status_and_bad_input(make):
     for script, code in ("exit 0", 0), ("exit 42", 42), ("kill $$", 143):
         a.run("claim", f, "--", "sh", "-c", script, code=code)
     assert a.run("claim", f, "--", "echo", "--json") == "--json\n"
+    for name in "ASAN_OPTIONS", "TSAN_OPTIONS":
+        a.environ[name] = a.environ.get(name, "") + ":disable_coredump=0"
     limits = "ulimit -Sc; ulimit -Hc"
     script = f'ulimit -Sc hard; {limits}; "$0" claim "$1" -- bash -c "{limits}"'
     lines = subprocess.check_output(["bash", "-c", script, a.program, f], env=a.environ).split()
