@@ -48,6 +48,7 @@ include src/replica/parts/agree/Makefile.inc
 include src/replica/parts/load/Makefile.inc
 include src/replica/parts/replay/Makefile.inc
 include src/replica/parts/query/Makefile.inc
+include src/replica/parts/repair/Makefile.inc
 include src/replica/Makefile.inc
 include src/os/Makefile.inc
 include src/bucket/Makefile.inc
@@ -69,6 +70,7 @@ include src/fuse/past/Makefile.inc
 include src/fuse/Makefile.inc
 include src/daemon/Makefile.inc
 include src/daemon/rpc/Makefile.inc
+include src/daemon/rpc/bucket/Makefile.inc
 include src/daemon/rpc/health/Makefile.inc
 include src/daemon/rpc/claims/Makefile.inc
 include src/daemon/rpc/contents/Makefile.inc
@@ -83,9 +85,13 @@ include src/cli/http/Makefile.inc
 include src/cli/status/Makefile.inc
 include src/cli/bucket/Makefile.inc
 include src/cli/adopt/Makefile.inc
+include src/cli/health/Makefile.inc
 include src/cli/mounts/Makefile.inc
 include src/cli/members/Makefile.inc
-include src/cli/files/Makefile.inc
+include src/cli/contents/Makefile.inc
+include src/cli/conflicts/Makefile.inc
+include src/cli/history/Makefile.inc
+include src/cli/store/Makefile.inc
 include src/cli/watch/Makefile.inc
 include src/cli/web/Makefile.inc
 include src/cli/doctor/Makefile.inc

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/base/banned.h \
 	src/base/burst.c src/base/burst.h \
 	src/base/bytes.h \
+	src/base/cleanup.h \
 	src/base/ended.c src/base/ended.h \
 	src/base/err.c src/base/err.h \
 	src/base/escape.c src/base/escape.h \

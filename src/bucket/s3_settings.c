@@ -6,6 +6,7 @@
  * rename changes everything.  Loading checks the values with the parsers that check user input.
  */
 #include "bucket/s3_settings.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "bucket/s3_profile.h"
 #include "bucket/s3_sources.h"
@@ -81,7 +82,7 @@ static enum err set_keys(struct s3_settings *s, const struct s3_keys *keys, char
 
 static enum err set_certificates(struct s3_settings *s, const struct s3_value *pem, char *why)
 {
-	__attribute__((cleanup(wr_fini))) struct wr out = {0};
+	auto_wr out = {0};
 	size_t len;
 
 	if (check(s3_values_certificates(pem->text, &out), pem, why))

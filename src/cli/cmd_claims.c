@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_claims.c - the commands that reserve a file for one device */
+#include "cli/contents/claiming.h"
 #include "cli/families.h"
-#include "cli/files/claiming.h"
 
 static const struct command_option claim_options[] = {
 	{"timeout", "DURATION", "Wait this long for the file, then give up with exit code 7"},

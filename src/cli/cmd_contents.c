@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* cmd_contents.c - the commands that decide which contents are on this device */
+#include "cli/contents/ignore_apply.h"
+#include "cli/contents/nearby.h"
 #include "cli/families.h"
-#include "cli/files/ignore_apply.h"
-#include "cli/files/nearby.h"
 
 static struct nearby request_of(const struct call *call)
 {

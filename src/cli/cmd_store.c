@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* cmd_store.c - the commands that clean, verify, export and move a folder's store */
 #include "cli/client/client.h"
+#include "cli/contents/nearby.h"
 #include "cli/families.h"
-#include "cli/files/gc.h"
-#include "cli/files/nearby.h"
-#include "cli/files/offline.h"
-#include "cli/files/store_move.h"
+#include "cli/history/gc.h"
 #include "cli/mounts/service.h"
+#include "cli/store/export.h"
+#include "cli/store/fsck.h"
+#include "cli/store/store_move.h"
 
 static enum exits run_gc(const struct call *call)
 {
@@ -49,16 +50,16 @@ static enum exits run_offline(const struct call *call, enum exits (*run)(const s
 
 static enum exits check_store(const struct call *call)
 {
-	const struct offline_options options = {.rebuilds = command_flag(call, "rebuild"),
-						.repairs = command_flag(call, "repair") ||
-							   command_flag(call, "accept-loss"),
-						.accepts_loss = command_flag(call, "accept-loss"),
-						.import_from = command_value(call, "import")};
+	const struct fsck_options options = {.rebuilds = command_flag(call, "rebuild"),
+					     .repairs = command_flag(call, "repair") ||
+							command_flag(call, "accept-loss"),
+					     .accepts_loss = command_flag(call, "accept-loss"),
+					     .import_from = command_value(call, "import")};
 
 	if (options.import_from && options.repairs)
 		return command_misuse(call->command,
 				      "--import cannot be used with --repair or --accept-loss");
-	return offline_fsck(call->args[0], &options);
+	return fsck_run(call->args[0], &options);
 }
 
 static enum exits run_fsck(const struct call *call)
@@ -68,7 +69,7 @@ static enum exits run_fsck(const struct call *call)
 
 static enum exits export_store(const struct call *call)
 {
-	return offline_export(call->args[0], call->args[1], command_value(call, "recovery-key"));
+	return export_run(call->args[0], call->args[1], command_value(call, "recovery-key"));
 }
 
 static enum exits run_export(const struct call *call)

@@ -2,7 +2,7 @@
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
 #include "cli/client/client.h"
-#include "cli/files/assess.h"
+#include "cli/health/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"

@@ -8,6 +8,7 @@
  * it has led to a success, so one bad answer cannot misdirect them.
  */
 #include "s3/operation.h"
+#include "base/cleanup.h"
 #include "base/duration.h"
 #include "base/text.h"
 #include "os/clock.h"
@@ -25,8 +26,6 @@
 #define PAUSE_MAX (10 * SECOND_USEC)
 #define SKEW_MIN 120 /* seconds; servers tolerate more, so a smaller skew is not the cause */
 #define ASK_BEFORE_BYTES (64U << 10)
-
-#define auto_wr __attribute__((cleanup(wr_fini))) struct wr
 
 struct attempts {
 	const struct operation *op;

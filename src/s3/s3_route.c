@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* s3_route.c - see s3_route.h */
 #include "s3/s3_route.h"
+#include "base/cleanup.h"
 #include "s3/sigv4.h"
 
 #define AWS_DOMAIN ".amazonaws.com"
@@ -115,7 +116,7 @@ static bool is_related(const char *server, const char *configured)
 static bool has_path(const struct s3_route *r, const struct s3_settings *s, const char *name,
 		     struct bytes path)
 {
-	__attribute__((cleanup(wr_fini))) struct wr expected = {0};
+	auto_wr expected = {0};
 
 	s3_route_path(r, s, name, &expected);
 	/* The path of a bucket may be written with or without a final slash. */

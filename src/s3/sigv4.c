@@ -6,6 +6,7 @@
  * sends that header twice, but signs it once.
  */
 #include "s3/sigv4.h"
+#include "base/cleanup.h"
 #include "s3/sha256.h"
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
@@ -74,7 +75,7 @@ void sigv4_sign(const struct sigv4_request *request, const struct s3_settings *k
 	const char *names = token ? HEADER_NAMES ";x-amz-security-token" : HEADER_NAMES;
 	char stamp[32] = "", date[DATE_LEN + 1] = "", scope[S3_REGION_MAX + 32],
 	     hex[SHA256_HEX_SIZE];
-	__attribute__((cleanup(wr_fini))) struct wr text = {0};
+	auto_wr text = {0};
 	uint8_t key[SHA256_SIZE];
 	struct tm utc = {0};
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_diff3.c - apart from line ends, a merged text is a subsequence of diff3's output */
-#include "cli/files/merge_text.h"
+#include "cli/conflicts/merge_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,6 +8,7 @@
  * failure.
  */
 #include "cli/http/http.h"
+#include "base/cleanup.h"
 #include "base/wr.h"
 #include "cli/client/client.h"
 #include <microhttpd.h>
@@ -83,7 +84,7 @@ static struct MHD_Response *response_of(const struct http_reply *reply)
 static enum MHD_Result send_reply(const struct http_service *service,
 				  struct MHD_Connection *connection, struct http_reply reply)
 {
-	__attribute__((cleanup(wr_fini))) struct wr headers = reply.headers;
+	auto_wr headers = reply.headers;
 
 	if (!reply.body && !reply.source.read)
 		reply = http_text(MHD_HTTP_INTERNAL_SERVER_ERROR, "out of memory");

@@ -11,7 +11,7 @@
  */
 #include "cli/web/web_overview.h"
 #include "base/ratelimit.h"
-#include "cli/files/assess.h"
+#include "cli/health/assess.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"

@@ -11,6 +11,7 @@
  * until the store is closed.  The file FILES_BUCKET holds the mode.
  */
 #include "folder/bucket/hostbucket.h"
+#include "base/cleanup.h"
 #include "bucket/s3_client.h"
 #include "folder/bucket/bucket_mover.h"
 #include "folder/host_impl.h"

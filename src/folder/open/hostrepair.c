@@ -27,7 +27,7 @@
 #include "os/watchers.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/peers/node_import.h"
-#include "replica/parts/query/node_salvage.h"
+#include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include "store/suspect.h"
 

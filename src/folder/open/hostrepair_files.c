@@ -17,7 +17,7 @@
 #include "folder/host_impl.h"
 #include "folder/tour.h"
 #include "replica/parts/fs/node_plain.h"
-#include "replica/parts/query/node_salvage_redo.h"
+#include "replica/parts/repair/node_salvage_redo.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/write/recreate.h"
 

@@ -11,7 +11,7 @@
 #include "folder/open/hoststart.h"
 #include "os/rand.h"
 #include "replica/db/schema.h"
-#include "replica/parts/query/node_salvage.h"
+#include "replica/parts/repair/node_salvage.h"
 #include "replica/parts/replay/node_floor_start.h"
 #include "store/aside.h"
 #include "store/journal.h"

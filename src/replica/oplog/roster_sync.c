@@ -17,6 +17,7 @@
  * I1  no peer gets more than ROSTER_SYNC_BURST answers at once, however often it asks
  */
 #include "replica/oplog/roster_sync.h"
+#include "base/cleanup.h"
 
 static bool is_member(const struct peer *p)
 {
@@ -63,7 +64,7 @@ static enum err send_batch(struct step *s, const struct peer *to, uint32_t count
 /* Send the records from position sent on, except those that are marked in skip (may be NULL). */
 static enum err send_records(struct roster *r, struct step *s, struct peer *to, const bool *skip)
 {
-	__attribute__((cleanup(wr_fini))) struct wr w = {0};
+	auto_wr w = {0};
 	struct bytes record;
 	uint32_t count = 0;
 
@@ -142,7 +143,7 @@ enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const
 {
 	uint32_t first = roster_records(y->roster), count = 0;
 	struct bytes record;
-	__attribute__((cleanup(wr_fini))) struct wr w = {0};
+	auto_wr w = {0};
 
 	for (size_t bytes = 0; first && roster_record(y->roster, first - 1, &record); first--) {
 		bytes += is_written_by(record, self) ? sizeof(uint32_t) + record.len : 0;

@@ -6,6 +6,7 @@
  *     take-over by another device therefore look like an outage, and damage no index row.
  */
 #include "store/remote/remote.h"
+#include "base/cleanup.h"
 #include "base/multihash.h"
 
 #define SLOW_BYTES_PER_MS 16

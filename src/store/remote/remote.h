@@ -29,12 +29,6 @@ struct remote { /* all parts are borrowed */
 	enum err (*open_node)(void *arg, struct bytes sealed, uint8_t **plain, size_t *len);
 };
 
-#define auto_free __attribute__((cleanup(remote_free_pointer)))
-static inline void remote_free_pointer(void *pointer)
-{
-	free(*(void **)pointer);
-}
-
 static inline struct packs *remote_packs(const struct remote *r)
 {
 	return files_packs(r->folder.files);

@@ -8,7 +8,7 @@
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/contents/space.h"
 #include "daemon/rpc/contents/survey.h"
-#include "daemon/rpc/health/databases.h"
+#include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/health/unavailable.h"
@@ -20,7 +20,7 @@
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/parts/load/node_backfill.h"
-#include "replica/parts/query/node_salvage.h"
+#include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include "store/reclaim.h"
 #include <limits.h>

@@ -6,7 +6,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/parts/keeping/node_copies.h"
-#include "replica/parts/query/node_salvage.h"
+#include "replica/parts/repair/node_salvage.h"
 
 struct surveying {
 	struct host *h;

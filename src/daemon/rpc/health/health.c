@@ -2,7 +2,7 @@
 /* health.c - the conditions that stop a whole folder, as JSON for status and why */
 #include "daemon/rpc/health/health.h"
 #include "daemon/folders_impl.h"
-#include "daemon/rpc/health/bucket_methods.h"
+#include "daemon/rpc/bucket/bucket_methods.h"
 #include "daemon/rpc/health/waiting_edits.h"
 #include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"

@@ -13,8 +13,8 @@
 #include "daemon/rpc/members/depart.h"
 #include "base/format.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/databases.h"
 #include "daemon/rpc/file_load.h"
-#include "daemon/rpc/health/databases.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/tour.h"
 #include <stdlib.h>

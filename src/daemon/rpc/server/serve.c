@@ -7,6 +7,7 @@
  */
 #include "daemon/rpc/server/serve.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/bucket/bucket_methods.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/claims/claim_methods.h"
 #include "daemon/rpc/contents/backlog.h"
@@ -16,7 +17,6 @@
 #include "daemon/rpc/contents/seed_methods.h"
 #include "daemon/rpc/contents/space.h"
 #include "daemon/rpc/contents/uploads.h"
-#include "daemon/rpc/health/bucket_methods.h"
 #include "daemon/rpc/health/waiting_edits.h"
 #include "daemon/rpc/history/change_walk.h"
 #include "daemon/rpc/history/contend.h"

@@ -2,6 +2,4 @@
 libcore_a_SOURCES += \
 	src/replica/parts/query/node_query.c \
 	src/replica/parts/query/node_open_files.c src/replica/parts/query/node_open_files.h \
-	src/replica/parts/query/node_sides.c src/replica/parts/query/node_sides.h \
-	src/replica/parts/query/node_salvage.c src/replica/parts/query/node_salvage.h \
-	src/replica/parts/query/node_salvage_redo.c src/replica/parts/query/node_salvage_redo.h
+	src/replica/parts/query/node_sides.c src/replica/parts/query/node_sides.h

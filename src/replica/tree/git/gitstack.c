@@ -7,8 +7,8 @@
  * They are restored from the history.
  *
  * The reftables themselves are never read.  A conflict copy of their list stays until "peerfs
- * resolve" has had git copy its tips (cli/files/git_resolve.c).  git does not see those tips before
- * that, so whatever git gc removes in the meantime is restored too.
+ * resolve" has had git copy its tips (cli/conflicts/git_resolve.c).  git does not see those tips
+ * before that, so whatever git gc removes in the meantime is restored too.
  */
 #include "replica/tree/git/gitstack.h"
 #include "replica/tree/git/gitobjects.h"

@@ -1,0 +1,538 @@
+// SPDX-License-Identifier: MIT
+/*
+ * nearby.c - see nearby.h
+ *
+ * What takes long is the daemon's work, and is asked after again and again: so a command may be
+ * interrupted, and a daemon stopped, at any time.
+ */
+#include "cli/contents/nearby.h"
+#include "base/format.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/client/request.h"
+#include "cli/client/uploading.h"
+#include "cli/client/waiting.h"
+#include "cli/status/bucket_facts.h"
+#include "cli/status/show.h"
+#include "cli/status/show_space.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "codec/manifest.h"
+#include "os/clock.h"
+#include "os/field.h"
+#include <stdlib.h>
+
+static json_int_t number(const json_t *o, const char *key)
+{
+	return json_integer_value(json_object_get(o, key));
+}
+
+static json_int_t files(const json_t *o, const char *key)
+{
+	return number(json_object_get(o, key), "files");
+}
+
+static bool yes(const json_t *o, const char *key)
+{
+	return field_flag(o, key);
+}
+
+static enum exits parse_copies(const char *text, unsigned *ret)
+{
+	uint64_t copies;
+
+	if (!values_count(text, &copies, NULL) || copies < 1 || copies > UINT8_MAX)
+		return client_fail(EXIT_USAGE,
+				   "invalid number of copies \"%s\": it must be from 1 to %d", text,
+				   UINT8_MAX);
+	*ret = (unsigned)copies;
+	return EXIT_DONE;
+}
+
+static json_t *with_path(const char *path, json_t *o)
+{
+	return path ? client_path(o, "path", path) : o;
+}
+
+static enum exits hold(const char *path, const char *what, unsigned long value)
+{
+	return client_once(
+		false, "hold",
+		with_path(path, json_pack("{s:s, s:i}", "what", what, "value", (int)value)), NULL);
+}
+
+/* What is to be done before the files are looked at. */
+static enum exits act(const char *command, const char *path, bool force)
+{
+	const bool fetches = strcmp(command, "fetch") == 0;
+
+	if (strcmp(command, "pin") == 0 || strcmp(command, "unpin") == 0)
+		return hold(path, "pin", command[0] == 'p');
+	if (!fetches && strcmp(command, "evict") != 0)
+		return EXIT_DONE;
+	const enum exits x = hold(path, command, force);
+
+	return x ? x
+		 : waiting_for(fetches ? WAITING_FETCHED : WAITING_EVICTED, path, 0, UINT64_MAX);
+}
+
+static struct phrase count_of(const json_t *o, const char *key, const char *one, const char *many)
+{
+	return format_count((uint64_t)files(o, key), one, many);
+}
+
+static bool has_bucket(const char *folder)
+{
+	char dir[PATHS_MAX];
+
+	return bucket_facts_locate(folder, dir);
+}
+
+/* Report the most important reason why contents stayed on this device. */
+static enum exits evict_outcome(const char *path, const json_t *o, bool force)
+{
+	if (files(o, "held") && number(o, "keepers_silent") && !force)
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
+			"days, so this may be the last copy. Connect the keeper. If you are sure "
+			"that it has the contents, run: peerfs evict --force %s",
+			count_of(o, "held", "file", "files").text, path, output_quote(path));
+	if (files(o, "held"))
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot evict %s in %s: too few keepers have a copy. Run: "
+				   "peerfs holders %s",
+				   count_of(o, "held", "file", "files").text, path,
+				   output_quote(path));
+	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper with a bucket. To "
+			"limit the copies on this disk, run: peerfs config set "
+			"folder.%s.cache_size SIZE",
+			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
+	if (files(o, "kept"))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
+			count_of(o, "kept", "file", "files").text, path, output_quote(path));
+	if (files(o, "pinned"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s pinned. Run: peerfs unpin %s", path,
+				   count_of(o, "pinned", "file is", "files are").text,
+				   output_quote(path));
+	if (files(o, "open"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s open. Close the programs that use "
+				   "the path and try again.",
+				   path, count_of(o, "open", "file is", "files are").text);
+	return EXIT_DONE;
+}
+
+static bool is_blocked_by(const json_t *why, const char *what)
+{
+	const json_t *block;
+	size_t i;
+
+	json_array_foreach(json_object_get(why, "blocks"), i, block)
+	{
+		if (field_is(block, "what", what))
+			return true;
+	}
+	return false;
+}
+
+/* Return the main reason why a fetch is incomplete, with the way out, as a JSON string. */
+static json_t *fetch_obstacle(const char *path, const json_t *why)
+{
+	const uint64_t limit = field_number(json_object_get(why, "health"), "cache_size");
+	const json_t *space = json_object_get(why, "space");
+	const char *folder = field_text(why, "folder");
+	const bool too_large = is_blocked_by(why, "too large"),
+		   full = is_blocked_by(why, "cache full");
+
+	if (is_blocked_by(why, "paused"))
+		return json_sprintf("The folder is paused. Run: peerfs resume %s",
+				    output_quote(folder));
+	if (is_blocked_by(why, "offline") ||
+	    (!too_large && !full && is_blocked_by(why, "offline holder")))
+		return json_sprintf("No device that is known to have the contents is connected. "
+				    "Run: peerfs why %s",
+				    output_quote(path));
+	if (too_large)
+		return json_sprintf("Its size (%s) exceeds cache_size (%s). Raise "
+				    "folder.%s.cache_size, or run: peerfs pin %s",
+				    format_bytes(field_number(why, "size")).text,
+				    format_bytes(limit).text, folder, output_quote(path));
+	if (full && show_space_history_matters(space, limit))
+		return json_sprintf(
+			"%s of history leaves too little room in cache_size (%s). Pin the path, or "
+			"erase the history with: peerfs gc %s --older-than 0",
+			format_bytes(field_number(space, "history")).text, format_bytes(limit).text,
+			output_quote(folder));
+	if (full)
+		return json_sprintf(
+			"Files that cannot be evicted leave too little room in cache_size (%s). "
+			"Raise folder.%s.cache_size, or run: peerfs pin %s",
+			format_bytes(limit).text, folder, output_quote(path));
+	if (is_blocked_by(why, "no space"))
+		return json_sprintf(
+			"The disk has no free space beyond keep_free. Run: peerfs status %s",
+			output_quote(folder));
+	return json_sprintf("Either no connected device has the contents, or there is no room for "
+			    "them. Run: peerfs why %s",
+			    output_quote(path));
+}
+
+static enum exits fetch_failure(const char *path, const json_t *o)
+{
+	json_t *why;
+	enum exits x = client_once(false, "why", with_path(path, json_object()), &why);
+
+	if (x)
+		return x;
+	json_auto_t *reason = fetch_obstacle(path, why);
+
+	x = client_fail(EXIT_NOT_HERE, "cannot fetch all of %s: %s incomplete. %s", path,
+			count_of(o, "absent", "file is", "files are").text,
+			reason ? json_string_value(reason) : "Run peerfs why on it.");
+	json_decref(why);
+	return x;
+}
+
+/* No command decides which contents of a bucket are cached on the local disk. */
+static enum exits in_bucket_failure(const char *command, const char *path, const json_t *o)
+{
+	const char *folder = field_text(o, "folder");
+
+	return client_fail(
+		strcmp(command, "fetch") == 0 ? EXIT_NOT_HERE : EXIT_PARTLY,
+		"cannot %s all of %s on this disk: %s in this device's bucket, and the disk is "
+		"only a cache. To have all contents here, run: peerfs bucket unset %s",
+		strcmp(command, "fetch") == 0 ? "put" : "hold", path,
+		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
+}
+
+static enum exits outcome(const char *command, const char *path, const json_t *o, bool force)
+{
+	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
+		return fetch_failure(path, o);
+	if ((strcmp(command, "fetch") == 0 || strcmp(command, "pin") == 0) && files(o, "in_bucket"))
+		return in_bucket_failure(command, path, o);
+	return strcmp(command, "evict") == 0 ? evict_outcome(path, o, force) : EXIT_DONE;
+}
+
+/* Return the bytes on this device, unless they may all be in files too small to be evicted. */
+static json_int_t evictable_bytes(const json_t *survey)
+{
+	const json_int_t local = number(survey, "local");
+
+	return local > MAX(number(survey, "files"), 1) * INLINE_BYTES_MAX ? local : 0;
+}
+
+static enum exits evictable_now(const char *path, json_int_t *ret)
+{
+	json_t *o;
+	const enum exits x = client_once(false, "survey", with_path(path, json_object()), &o);
+
+	if (x)
+		return x;
+	*ret = evictable_bytes(o);
+	json_decref(o);
+	return EXIT_DONE;
+}
+
+static enum exits one(const char *command, const char *path, const struct nearby *a)
+{
+	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0 ||
+			 (strcmp(command, "pin") == 0 && !output_is_json());
+	json_t *o;
+	json_int_t before = 0;
+	enum exits x = strcmp(command, "evict") == 0 ? evictable_now(path, &before) : EXIT_DONE;
+
+	if (!x)
+		x = act(command, path, a->force);
+	if (!x)
+		x = client_once(
+			false, why ? "why" : "survey",
+			with_path(path, json_pack("{s:b}", "space", strcmp(command, "du") == 0)),
+			&o);
+	if (x)
+		return x;
+	if (output_is_json())
+		output_document(o);
+	else
+		show_nearby(o, command, a->local);
+	x = outcome(command, path, o, a->force);
+	if (!x && before && evictable_bytes(o) == before)
+		x = client_fail(EXIT_PARTLY,
+				"cannot free any space in %s: what is left is holes, or also "
+				"belongs to files or old "
+				"versions that must stay on this device. Run: peerfs du %s",
+				path, output_quote(path));
+	json_decref(o);
+	return x;
+}
+
+enum exits nearby_each(const char *command, const struct nearby *a)
+{
+	enum exits worst = EXIT_DONE;
+
+	for (int k = 0; k < MAX(a->count, 1); k++) {
+		enum exits x;
+		char *path = client_entry(a->count ? a->paths[k] : ".", &x);
+
+		if (path)
+			x = one(command, path, a);
+		free(path);
+		worst = worst ? worst : x;
+	}
+	return worst;
+}
+
+static enum exits say(const struct nearby *a, const char *command, unsigned long value)
+{
+	enum exits x;
+	char *path = client_entry(a->paths[0], &x);
+
+	if (path)
+		x = hold(path, command, value);
+	if (path && !x)
+		x = one(command, path, a);
+	free(path);
+	return x;
+}
+
+static enum exits keep_on_helper(const struct nearby *a, bool all)
+{
+	enum exits x;
+	char *path = client_entry(a->paths[0], &x);
+
+	if (!path)
+		return x;
+	json_t *request = json_pack("{s:s, s:i, s:s}", "what", "keep_helper", "value", all,
+				    "device", a->device);
+
+	x = request ? client_once(false, "hold", with_path(path, request), NULL)
+		    : client_fail(EXIT_USAGE, "invalid device name: it is not UTF-8");
+	if (!x && output_is_json())
+		x = one("keep", path, a);
+	else if (!x && all)
+		output_say("%s is a keeper. To wait until it has everything, run: peerfs wait %s "
+			   "--copies 1",
+			   a->device, output_quote(a->paths[0]));
+	else if (!x)
+		output_say(
+			"%s is not a keeper. It may still have the only copy of evicted files. To "
+			"check, run: peerfs status",
+			a->device);
+	free(path);
+	return x;
+}
+
+enum exits nearby_keep(const struct nearby *a)
+{
+	const bool all = strcmp(a->paths[1], "all") == 0;
+
+	if (!all && strcmp(a->paths[1], "none") != 0)
+		return client_fail(EXIT_USAGE,
+				   "invalid argument \"%s\": it must be \"all\" or \"none\"",
+				   a->paths[1]);
+	return a->device ? keep_on_helper(a, all) : say(a, "keep", all);
+}
+
+enum exits nearby_copies(const struct nearby *a)
+{
+	unsigned copies = 0;
+	const enum exits x = parse_copies(a->paths[1], &copies);
+
+	return x ? x : say(a, "copies", copies);
+}
+
+static enum exits wait_for_goals(const struct nearby *a, const char *path, unsigned copies,
+				 uint64_t deadline_usec)
+{
+	const struct {
+		bool wanted;
+		enum waiting_goal goal;
+		const char *unmet;
+	} goals[] = {
+		{a->pushed || (!a->pulled && !a->copies && !a->helper), WAITING_PUSHED,
+		 "no other member has all of this device's changes yet"},
+		{a->pulled, WAITING_PULLED, "this device is not known to be up to date yet"},
+		{a->copies != NULL, WAITING_COPIES, "too few keepers have the contents yet"},
+		{a->helper, WAITING_HELPER, "no helper has the contents yet"},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(goals); k++) {
+		if (!goals[k].wanted)
+			continue;
+		const enum exits x = waiting_for(goals[k].goal, path, copies, deadline_usec);
+
+		if (x == EXIT_TIME)
+			return client_fail(x, "timed out: %s. Run: peerfs %s%s", goals[k].unmet,
+					   path ? "why " : "status",
+					   path ? output_quote(path) : "");
+		if (x)
+			return x;
+	}
+	if (!a->pushed && !a->pulled && !a->copies && !a->helper)
+		uploading_finish(path, NULL, deadline_usec);
+	return EXIT_DONE;
+}
+
+enum exits nearby_wait(const struct nearby *a)
+{
+	unsigned copies = 0;
+	uint64_t ms = 0;
+	const char *why;
+	enum exits x = a->copies ? parse_copies(a->copies, &copies) : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (a->timeout && !values_duration(a->timeout, VALUES_SECOND, &ms, &why))
+		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", a->timeout, why);
+	char *path = a->count ? client_entry(a->paths[0], &x) : NULL;
+
+	if (a->count && !path)
+		return x;
+	x = wait_for_goals(a, path, copies, a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX);
+	free(path);
+	if (output_is_json() && (!x || x == EXIT_TIME || x == EXIT_FALSE)) {
+		json_t *o = json_pack("{s:b, s:b}", "done", !x, "pointless", x == EXIT_FALSE);
+
+		output_document(o);
+		json_decref(o);
+	}
+	return x;
+}
+
+/* ---- scrub ---- */
+
+/* Start the bar.  Its total is the size of the contents that are stored on this device. */
+static enum exits start_scrub_bar(const char *name, struct progress *ret)
+{
+	json_t *folder;
+
+	*ret = progress_start("Verifying");
+	if (!ret->visible)
+		return EXIT_DONE;
+	const enum exits x =
+		client_once(false, "folder", json_pack("{s:s}", "name", name), &folder);
+
+	if (x)
+		return x;
+	ret->total_bytes = (uint64_t)number(folder, "piece_bytes");
+	json_decref(folder);
+	progress_draw(ret);
+	return EXIT_DONE;
+}
+
+/* Asking again at the end finds nothing more, and tells how the healing goes. */
+static enum exits scrub(const char *name, json_t *sum)
+{
+	static const char *const counts[] = {"pieces", "bytes", "found"};
+	json_t *o = NULL;
+	struct progress bar;
+	enum exits x = start_scrub_bar(name, &bar);
+
+	if (x)
+		return x;
+	for (bool more = true; more;) {
+		json_t *ask = json_pack("{s:s, s:O*}", "name", name, "after",
+					json_object_get(o, "after"));
+
+		json_decref(o);
+		x = client_once(false, "scrub", ask, &o);
+		if (x)
+			return x;
+		for (size_t k = 0; k < ARRAY_LEN(counts); k++)
+			field_set_signed(sum, counts[k],
+					 number(sum, counts[k]) + number(o, counts[k]));
+		bar.label = yes(o, "healing") ? "Repairing" : bar.label;
+		bar.bytes = (uint64_t)number(sum, "bytes");
+		bar.total_bytes = MAX(bar.total_bytes, bar.bytes);
+		progress_draw(&bar);
+		if (yes(o, "healing"))
+			(void)nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
+		more = !yes(o, "done") || yes(o, "healing");
+	}
+	progress_end(&bar);
+	(void)json_object_set(sum, "store_damaged", json_object_get(o, "store_damaged"));
+	(void)json_object_set(sum, "left", json_object_get(o, "left"));
+	(void)json_object_set(sum, "damaged",
+			      json_object_get(json_object_get(o, "files"), "damaged"));
+	(void)json_object_set(sum, "damaged_paths",
+			      json_object_get(json_object_get(o, "files"), "damaged_paths"));
+	json_decref(o);
+	return EXIT_DONE;
+}
+
+static enum exits scrub_outcome(const json_t *folders)
+{
+	enum exits x = EXIT_DONE;
+	const json_t *f;
+	size_t k;
+
+	json_array_foreach(folders, k, f)
+	{
+		if (yes(f, "store_damaged"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"the journal is damaged. Run: peerfs daemon stop && peerfs fsck %s "
+				"--repair",
+				output_quote(json_string_value(json_object_get(f, "name"))));
+		if (number(f, "damaged") && !number(f, "left"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"the contents of %s are lost, and there is no other member. "
+				"Restore from a backup, or remove the files above.",
+				format_count((uint64_t)number(f, "damaged"), "file", "files").text);
+		if (number(f, "left"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"cannot repair %s of \"%s\": no connected device has a good copy. "
+				"Repair resumes when one connects. Run: peerfs peers",
+				format_count((uint64_t)number(f, "left"), "damaged block",
+					     "damaged blocks")
+					.text,
+				json_string_value(json_object_get(f, "name")));
+	}
+	return x;
+}
+
+static enum exits report_unopened(enum exits x)
+{
+	json_auto_t *status = NULL;
+	const enum exits asked = client_once(false, "status", NULL, &status);
+	const json_t *list = asked ? NULL : json_object_get(status, "unopened");
+
+	for (size_t k = 0; k < json_array_size(list); k++)
+		x = client_fail(
+			EXIT_PARTLY, "%s",
+			json_string_value(json_object_get(json_array_get(list, k), "text")));
+	return asked ? asked : x;
+}
+
+enum exits nearby_scrub(const struct nearby *a)
+{
+	json_t *names, *name, *all = json_pack("{s:[]}", "folders");
+	enum exits x = client_folders(a->count ? a->paths[0] : NULL, &names);
+	size_t k;
+
+	json_array_foreach(x ? NULL : names, k, name)
+	{
+		json_t *sum = json_pack("{s:O}", "name", name);
+
+		x = scrub(json_string_value(name), sum);
+		(void)json_array_append_new(json_object_get(all, "folders"), sum);
+	}
+	if (!x) {
+		request_print(all, show_scrubbed);
+		x = scrub_outcome(json_object_get(all, "folders"));
+		x = a->count ? x : report_unopened(x);
+	}
+	json_decref(all);
+	json_decref(names);
+	return x;
+}

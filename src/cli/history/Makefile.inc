@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/history/gc.c src/cli/history/gc.h \
+	src/cli/history/purge.c src/cli/history/purge.h \
+	src/cli/history/undo.c src/cli/history/undo.h \
+	src/cli/history/list_changes.c src/cli/history/list_changes.h

@@ -1,0 +1,544 @@
+// SPDX-License-Identifier: MIT
+/*
+ * undo.c - what was, listed and brought back: the command's side
+ *
+ * Within the folder the daemon restores.  For a directory outside it, this program asks entry by
+ * entry and writes what it is told itself, the contents through a socket: the daemon touches no
+ * path of the user's.
+ */
+#include "cli/history/undo.h"
+#include "base/format.h"
+#include "base/ids.h"
+#include "base/treewalk.h"
+#include "cli/client/client.h"
+#include "cli/client/request.h"
+#include "cli/client/stream.h"
+#include "cli/status/show.h"
+#include "cli/status/wording.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "codec/hlc.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "os/field.h"
+#include "os/when.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#define DEPTH_MAX 2048
+
+static enum exits ask(struct ctl *c, const char *method, json_t *take_parameters, json_t **ret)
+{
+	return client_ask(c, method, take_parameters, -1, ret);
+}
+
+/* The entry's absolute path, to be freed, and a connection; NULL: *x says why, and it is said. */
+static char *connect_at(const char *path, struct ctl *c, enum exits *x)
+{
+	char *entry = client_entry(path, x);
+	struct paths p;
+
+	if (!entry)
+		return NULL;
+	*x = client_paths(&p);
+	if (!*x)
+		*x = client_connect(&p, false, c);
+	if (!*x)
+		return entry;
+	free(entry);
+	return NULL;
+}
+
+enum exits undo_versions(const char *path)
+{
+	struct ctl c;
+	json_t *answer;
+	enum exits x;
+	char *at = connect_at(path, &c, &x);
+
+	if (!at)
+		return x;
+	x = ask(&c, "versions", client_path(json_pack("{s:b}", "below", true), "path", at),
+		&answer);
+	if (!x) {
+		request_print(answer, show_versions);
+		json_decref(answer);
+	}
+	ctl_close(&c);
+	free(at);
+	return x;
+}
+
+/* ---- outside ---- */
+
+struct level { /* a directory that is written: lengths of its paths, and how far it is done */
+	size_t from_len, to_len;
+	json_t *page;
+	size_t next;
+	json_int_t mode;
+};
+struct out {
+	struct ctl *ctl;
+	char from[PATHS_ENTRY_MAX],
+		to[PATHS_ENTRY_MAX]; /* the entry in hand: in the folder, and here */
+	json_int_t at;
+	uint64_t restored, skipped, failed;
+	uint64_t files, bytes; /* regular files that were written completely */
+	struct progress bar;
+	struct treewalk walk;
+	enum exits first_failure; /* below the top directory */
+};
+
+static json_int_t number(const json_t *o, const char *key)
+{
+	return json_integer_value(json_object_get(o, key));
+}
+
+/* Copy the daemon's stream into a file.  Returns 0 or an errno. */
+static int drain(int from, int to, struct progress *bar)
+{
+	static char buf[1 << 16];
+
+	for (;;) {
+		ssize_t n = read(from, buf, sizeof(buf));
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return n < 0 ? errno : 0;
+		for (ssize_t done = 0; done < n;) {
+			ssize_t w = write(to, buf + done, (size_t)(n - done));
+
+			if (w < 0 && errno != EINTR)
+				return errno;
+			done += w > 0 ? w : 0;
+		}
+		bar->bytes += (uint64_t)n;
+		progress_draw(bar);
+	}
+}
+
+/* Ask for the bytes of a version, and write them into file fd. */
+static enum exits fetch_bytes(struct out *o, const json_t *entry, int fd)
+{
+	const char *inode = json_string_value(json_object_get(entry, "inode"));
+	const char *version = json_string_value(json_object_get(entry, "version"));
+	json_t *what = json_pack("{s:s, s:s}", "inode", inode, "version", version);
+	int stream;
+	const enum exits x =
+		stream_start(o->ctl, "past_read", client_path(what, "path", o->from), &stream);
+
+	if (x)
+		return x;
+	int error = drain(stream, fd, &o->bar);
+
+	(void)close(stream);
+	/* NFS reports a failed write when a descriptor of the file is closed. */
+	if (!error && close(fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
+		error = errno;
+	if (!error)
+		return stream_finish(o->ctl, NULL);
+	stream_abandon(o->ctl);
+	return client_fail(EXIT_FAILED, "cannot write %s: %s", o->to, strerror(error));
+}
+
+static enum exits cannot_create(const char *path)
+{
+	return client_fail(EXIT_FAILED, "cannot create %s: %s%s", path, strerror(errno),
+			   errno == EEXIST ? ". Choose another directory with --to DIR." : "");
+}
+
+static enum exits cannot_set_attributes(const char *path)
+{
+	return client_fail(EXIT_FAILED, "cannot set the mode and time of %s: %s", path,
+			   strerror(errno));
+}
+
+/* An entry's time of change, as futimens() takes it. */
+static void times_of(const json_t *entry, struct timespec ret[2])
+{
+	const int64_t ns = number(entry, "mtime_ns");
+
+	ret[0] = (struct timespec){.tv_nsec = UTIME_OMIT};
+	ret[1] = ret[0];
+	if (ns >= 0)
+		ret[1] = (struct timespec){.tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000};
+}
+
+static enum exits write_file(struct out *o, const json_t *entry)
+{
+	struct timespec times[2];
+	auto_fd fd = open(o->to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return cannot_create(o->to);
+	const uint64_t bytes_before = o->bar.bytes;
+	enum exits x = EXIT_DONE;
+
+	times_of(entry, times);
+	if (strcmp(json_string_value(json_object_get(entry, "version")), "0.0") != 0)
+		x = fetch_bytes(o, entry, fd);
+	o->bar.files++;
+	progress_draw(&o->bar);
+	if (x) {
+		(void)unlink(o->to); /* a part of a file is worse than none */
+		return x;
+	}
+	if (fchmod(fd, (mode_t)number(entry, "mode") & 0777) < 0 || futimens(fd, times) < 0)
+		return cannot_set_attributes(o->to);
+	o->files++;
+	o->bytes += o->bar.bytes - bytes_before;
+	return EXIT_DONE;
+}
+
+/* Make the entry in hand here.  *dir: it is a directory, to be filled. */
+static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
+{
+	char target[PATH_MAX];
+	struct timespec times[2];
+	const char *type = json_string_value(json_object_get(entry, "type"));
+
+	*dir = type && strcmp(type, "dir") == 0;
+	if (*dir && mkdir(o->to, 0700) < 0)
+		return cannot_create(o->to);
+	if (*dir)
+		return EXIT_DONE;
+	if (type && strcmp(type, "symlink") == 0) {
+		times_of(entry, times);
+		if (!client_read_path(entry, "target", target, sizeof(target)) ||
+		    symlink(target, o->to) < 0 ||
+		    utimensat(AT_FDCWD, o->to, times, AT_SYMLINK_NOFOLLOW) < 0)
+			return cannot_create(o->to);
+	} else if (type && strcmp(type, "file") == 0) {
+		return write_file(o, entry);
+	} else {
+		o->skipped++;
+		output_warn(
+			"skipped %s: a special file (%s) can be restored only inside the folder",
+			o->from, type);
+	}
+	return EXIT_DONE;
+}
+
+/* before: the page before, if the entry is a directory of which there is one. */
+static enum exits ask_entry(struct out *o, const char *after, const json_t *before, json_t **ret)
+{
+	json_t *p = client_path(json_object(), "path", o->from);
+
+	if (o->at)
+		field_set_signed(p, "at", o->at);
+	if (before) {
+		(void)client_path(p, "after", after);
+		field_set_signed(p, "changed", number(before, "changed"));
+	}
+	return ask(o->ctl, "past", p, ret);
+}
+
+static bool add_part(char path[PATHS_ENTRY_MAX], size_t len, const char *name)
+{
+	return snprintf(path + len, PATHS_ENTRY_MAX - len, "/%s", name) <
+	       (int)(PATHS_ENTRY_MAX - len);
+}
+
+/* The entry in hand, and if it is a directory, one level more. */
+static enum exits take_entry(struct out *o)
+{
+	json_t *entry;
+	bool dir;
+	enum exits x = ask_entry(o, NULL, NULL, &entry);
+
+	if (x)
+		return x;
+	if (!o->at) /* of a directory that was removed: all of it as of one moment */
+		o->at = number(entry, "at");
+	x = write_entry(o, entry, &dir);
+	o->restored += !x;
+	if (x || !dir) {
+		json_decref(entry);
+		return x;
+	}
+	const struct level level = {.from_len = strlen(o->from),
+				    .to_len = strlen(o->to),
+				    .page = entry,
+				    .mode = number(entry, "mode")};
+
+	if (treewalk_enter(&o->walk, &level))
+		return EXIT_DONE;
+	json_decref(entry);
+	return client_fail(EXIT_FAILED, "cannot restore %s: it is more than %d directories deep",
+			   o->from, DEPTH_MAX);
+}
+
+static enum exits take_child(struct out *o, const struct level *l, const json_t *child)
+{
+	char name[NAME_MAX + 1];
+	const bool named = client_read_path(child, "name", name, sizeof(name));
+
+	if (named)
+		treewalk_advance(&o->walk, bytes_text(name));
+	if (!named || !add_part(o->from, l->from_len, name) || !add_part(o->to, l->to_len, name))
+		return client_fail(EXIT_FAILED,
+				   "cannot restore an entry of %s: its path is too long", o->from);
+	return take_entry(o);
+}
+
+static enum exits next_page(struct out *o, struct level *l)
+{
+	const char *after = (const char *)treewalk_position(&o->walk).at;
+	json_t *page;
+	const enum exits x = ask_entry(o, after, l->page, &page);
+
+	if (x)
+		return x;
+	json_decref(l->page);
+	l->page = page;
+	l->next = 0;
+	return EXIT_DONE;
+}
+
+/* A failure is counted, and the walk continues. */
+static void count_result(struct out *o, enum exits x)
+{
+	if (!o->first_failure)
+		o->first_failure = x;
+	o->failed += x != EXIT_DONE;
+}
+
+/* The next entry of the deepest directory, its next page, or its end. */
+static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
+{
+	struct out *o = arg;
+	struct level *l = dir;
+	const json_t *child = json_array_get(json_object_get(l->page, "entries"), l->next++);
+
+	(void)walk;
+	o->from[l->from_len] = 0;
+	o->to[l->to_len] = 0;
+	if (!child && !field_flag(l->page, "more"))
+		return ERR_NOENT;
+	const enum exits x = child ? take_child(o, l, child) : next_page(o, l);
+
+	count_result(o, x);
+	return x && !child ? ERR_NOENT : ERR_OK; /* a page that fails ends its directory */
+}
+
+static enum err leave_level(void *arg, void *dir)
+{
+	struct out *o = arg;
+	const struct level *l = dir;
+	struct timespec times[2];
+
+	times_of(l->page, times);
+	json_decref(l->page);
+	if (chmod(o->to, (mode_t)l->mode & 0777) < 0 || utimensat(AT_FDCWD, o->to, times, 0) < 0)
+		count_result(o, cannot_set_attributes(o->to));
+	return ERR_OK;
+}
+
+static void report_outside(const struct out *o, const char *path, const char *to)
+{
+	output_set_text("path", path);
+	output_set_text("to", to);
+	output_set("restored", json_integer((json_int_t)(o->restored - o->skipped)));
+	output_set("skipped", json_integer((json_int_t)o->skipped));
+	output_set("failed", json_integer((json_int_t)o->failed));
+	output_set("files", json_integer((json_int_t)o->files));
+	output_set("bytes", json_integer((json_int_t)o->bytes));
+	if (o->restored > o->skipped)
+		output_say("restored %s%s into %s: %s, %s", o->failed ? "part of " : "", path, to,
+			   format_count(o->files, "file", "files").text,
+			   format_bytes(o->bytes).text);
+}
+
+/* The bar has the totals, if the daemon has sent them. */
+static enum exits restore_outside(struct ctl *ctl, const char *path, const char *to, json_int_t at,
+				  const struct progress *bar)
+{
+	struct out *o = calloc(1, sizeof(*o));
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	enum exits x = EXIT_DONE;
+
+	if (!o || treewalk_init(&o->walk, sizeof(struct level), DEPTH_MAX)) {
+		free(o);
+		return client_fail(EXIT_FAILED, "out of memory");
+	}
+	o->ctl = ctl;
+	o->at = at;
+	o->bar = *bar;
+	if (snprintf(o->from, PATHS_ENTRY_MAX, "%s", path) >= PATHS_ENTRY_MAX ||
+	    snprintf(o->to, PATHS_ENTRY_MAX, "%s/%s", to, name) >= PATHS_ENTRY_MAX)
+		x = client_fail(EXIT_USAGE, "cannot restore into %s: the path is too long", to);
+	else
+		x = take_entry(o);
+	(void)!treewalk_run(&o->walk, &(struct treewalk_visitor){o, walk_step, leave_level});
+	o->failed += x != EXIT_DONE;
+	progress_end(&o->bar);
+	report_outside(o, path, to);
+	if (!x)
+		x = o->first_failure && o->restored > 1 ? EXIT_PARTLY : o->first_failure;
+	treewalk_free(&o->walk);
+	free(o);
+	return x;
+}
+
+/* ---- restore ---- */
+
+/* Send the request, and draw the figures that the daemon reports meanwhile (rpc/meter.h). */
+static enum exits ask_restore(struct ctl *c, json_t *take_parameters, struct progress *bar,
+			      json_t **ret)
+{
+	struct ctl stream = {.fd = -1, .passed = -1};
+	json_t *figures;
+
+	if (!bar->visible)
+		return ask(c, "restore", take_parameters, ret);
+	const enum exits x = stream_start(c, "restore", take_parameters, &stream.fd);
+
+	if (x)
+		return x;
+	while (!ctl_receive(&stream, -1, &figures)) {
+		bar->files = (uint64_t)number(figures, "files");
+		bar->total_files = (uint64_t)number(figures, "total_files");
+		bar->bytes = (uint64_t)number(figures, "bytes");
+		bar->total_bytes = (uint64_t)number(figures, "total_bytes");
+		json_decref(figures);
+		progress_draw(bar);
+	}
+	ctl_close(&stream);
+	progress_end(bar);
+	return stream_finish(c, ret);
+}
+
+/* Report the instant that --at led to.  The answer itself is printed unless outside is set. */
+static void report_instant(const json_t *answer, bool outside)
+{
+	const bool thinned = field_flag(answer, "thinned");
+	const int64_t at_ms = number(answer, "at_ms");
+
+	if (outside && json_object_get(answer, "at_ms")) {
+		output_set("at_ms", json_integer(at_ms));
+		output_set("thinned", json_boolean(thinned));
+	}
+	if (thinned)
+		output_say("  used the state at %s: the history from the time that you gave is "
+			   "thinned",
+			   wording_time((uint64_t)at_ms).text);
+}
+
+static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
+{
+	struct progress bar = progress_start("Restoring");
+	json_t *p = client_path(json_object(), "path", path), *answer;
+
+	if (at)
+		field_set_signed(p, "at", at);
+	if (to)
+		(void)client_path(p, "to", to);
+	enum exits x = ask_restore(c, p, &bar, &answer);
+
+	if (x)
+		return x;
+	bool outside = field_flag(answer, "outside");
+
+	if (json_object_get(answer, "at_ms"))
+		at = (json_int_t)hlc_last_of_ms(number(answer, "at_ms"));
+	if (outside)
+		x = restore_outside(c, path, to, at, &bar);
+	else if (output_is_json())
+		output_document(answer);
+	else
+		show_restored(path, answer);
+	if (outside && (!x || x == EXIT_PARTLY) && number(answer, "time_ms"))
+		output_say("  as of %s", wording_time(field_number(answer, "time_ms")).text);
+	report_instant(answer, outside);
+	json_decref(answer);
+	return x;
+}
+
+/* A directory that is there, as an absolute path; the caller frees it.  NULL and said. */
+static char *directory(const char *to, enum exits *x)
+{
+	char *dir = realpath(to, NULL);
+	struct stat st;
+
+	*x = EXIT_NO_SUCH;
+	if (!dir) {
+		(void)client_fail(*x, "cannot restore into %s: %s", to, strerror(errno));
+		return NULL;
+	}
+	if (stat(dir, &st) == 0 && S_ISDIR(st.st_mode) && strlen(dir) < PATHS_ENTRY_MAX)
+		return dir;
+	*x = client_fail(EXIT_USAGE, "cannot restore into %s: it is not a directory", to);
+	free(dir);
+	return NULL;
+}
+
+enum exits undo_restore(const char *path, const char *at, const char *to)
+{
+	const int64_t now_ms = clock_wall_ms();
+	char *dir = NULL;
+	int64_t ms = 0;
+	struct ctl c;
+	enum exits x = EXIT_DONE;
+
+	if (at && !when_parse(at, now_ms, &ms))
+		return client_fail(EXIT_USAGE, "--at \"%s\" is not a time: %s", at,
+				   when_refusal(at, now_ms));
+	if (to && !(dir = directory(to, &x)))
+		return x;
+	char *from = connect_at(path, &c, &x);
+
+	if (from) {
+		x = run_restore(&c, from, dir, ms ? (json_int_t)hlc_last_of_ms(ms) : 0);
+		ctl_close(&c);
+	}
+	free(from);
+	free(dir);
+	return x;
+}
+
+enum exits undo_restore_unreadable(const char *path)
+{
+	enum exits x = EXIT_DONE;
+	json_t *answer;
+	struct ctl c;
+	char *from = connect_at(path, &c, &x);
+
+	if (!from)
+		return x;
+	x = ask(&c, "restore_unreadable", client_path(json_object(), "path", from), &answer);
+	ctl_close(&c);
+	free(from);
+	if (x)
+		return x;
+	const uint64_t restored = (uint64_t)number(answer, "restored");
+	const uint64_t failed = (uint64_t)number(answer, "failed");
+	const uint64_t waiting = (uint64_t)number(answer, "waiting");
+
+	if (output_is_json())
+		output_document(answer);
+	else
+		output_say("returned %s to the last readable version",
+			   format_count(restored, "file", "files").text);
+	if (failed)
+		x = client_fail(
+			EXIT_PARTLY,
+			"cannot restore %s, such as %s: no connected device has an earlier version",
+			format_count(failed, "unreadable file", "unreadable files").text,
+			output_quote(field_text(answer, "first_failed")));
+	if (waiting)
+		x = client_fail(EXIT_PARTLY,
+				"did not restore %s: the keeper %s has the current version, but is "
+				"not connected. Switch it on. If it is gone for good, run this on "
+				"an admin and try again: peerfs retire %s %s",
+				format_count(waiting, "unreadable file", "unreadable files").text,
+				field_text(answer, "keeper"),
+				output_quote(field_text(answer, "keeper")),
+				output_quote(field_text(answer, "folder")));
+	json_decref(answer);
+	return x;
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+/*
+ * databases.c - report the SQLite databases that need a journal on this device
+ *
+ * A database whose next image is on its way counts as a file that is being written.  One whose
+ * journal gives no image does not, because nobody should wait for it.  Requests that promise that
+ * everything is published therefore ask here.
+ */
+#include "daemon/rpc/databases.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/tell.h"
+#include "replica/content/sidecars.h"
+#include <limits.h>
+
+#define LISTED_MAX 100
+
+static void path_of(struct node *n, struct inode_id id, char *path, size_t size)
+{
+	if (view_path(node_view(n), id, path, size))
+		(void)snprintf(path, size, "a removed database");
+	else
+		memmove(path, path + 1, strlen(path)); /* without the leading slash */
+}
+
+json_t *databases_json(struct host *h)
+{
+	static const char *const states[] = {[DATABASE_PENDING] = "pending",
+					     [DATABASE_PUBLISHED] = "published",
+					     [DATABASE_STUCK] = "stuck"};
+	static const enum database_state worst_first[] = {DATABASE_STUCK, DATABASE_PENDING,
+							  DATABASE_PUBLISHED};
+	struct node *n = host_node(h);
+	json_t *list = json_array();
+	char path[PATH_MAX];
+
+	host_lock(h);
+	for (size_t i = 0; i < ARRAY_LEN(worst_first); i++) {
+		for (struct inode_id id = {0};
+		     json_array_size(list) < LISTED_MAX && node_next_database(n, &id);) {
+			if (node_database(n, id) != worst_first[i])
+				continue;
+			path_of(n, id, path, sizeof(path));
+			json_t *entry = json_pack("{s:s}", "state", states[worst_first[i]]);
+
+			tell_put(entry, "path", path);
+			(void)json_array_append_new(list, entry);
+		}
+	}
+	host_unlock(h);
+	return list;
+}
+
+const char *databases_block(struct host *h, const struct shown *file)
+{
+	host_lock(h);
+	const enum database_state state = node_database(host_node(h), file->id);
+	const bool is_behind =
+		file->kind == SHOWN_LINK && node_database_misleads(host_node(h), file);
+
+	host_unlock(h);
+	if (state == DATABASE_PENDING)
+		return "database pending";
+	if (state == DATABASE_STUCK)
+		return "database stuck";
+	return state == DATABASE_PUBLISHED || is_behind ? "database in use" : NULL;
+}
+
+bool databases_are_stuck(struct host *h, struct inode_id file, const char *action,
+			 struct folders_say *say)
+{
+	struct node *n = host_node(h);
+	char path[PATH_MAX];
+
+	host_lock(h);
+	const bool stuck = inode_none(file) ? node_stuck_database(n, &file)
+					    : node_database(n, file) == DATABASE_STUCK;
+
+	if (stuck)
+		path_of(n, file, path, sizeof(path));
+	host_unlock(h);
+	if (stuck)
+		(void)folders_failed(say, EXIT_FALSE,
+				     "cannot %s: %s may have commits that are only on this device, "
+				     "because peerfs cannot "
+				     "apply its SQLite journal. Open the database with its "
+				     "program, and close it.",
+				     action, path);
+	return stuck;
+}
+
+bool databases_is_journal(struct host *h, const char *path_in_folder)
+{
+	struct shown s = {.id = INODE_ROOT};
+	enum err e = ERR_OK;
+
+	host_lock(h);
+	for (const char *at = path_in_folder; !e && *(at += strspn(at, "/"));) {
+		const struct bytes name = {(const uint8_t *)at, strcspn(at, "/")};
+
+		e = node_lookup(host_node(h), s.id, name, &s);
+		at += name.len;
+	}
+	host_unlock(h);
+	return !e && sidecars_is_id(s.id);
+}
