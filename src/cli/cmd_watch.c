@@ -28,8 +28,12 @@ static enum exits run_top(const struct call *call)
 
 static enum exits run_events(const struct call *call)
 {
-	return event_stream_run(&(struct event_options){.folder = command_arg(call, 0),
-							.notify = command_flag(call, "notify")});
+	const char *program = command_value(call, "notify-with");
+
+	return event_stream_run(
+		&(struct event_options){.folder = command_arg(call, 0),
+					.notify = program || command_flag(call, "notify"),
+					.program = program});
 }
 
 static enum exits run_log(const struct call *call)
@@ -61,6 +65,7 @@ static const struct command_option top_options[] = {
 
 static const struct command_option events_options[] = {
 	{"notify", NULL, "Also show desktop notifications, with notify-send"},
+	{"notify-with", "PROGRAM", "Notify by running PROGRAM SUMMARY BODY"},
 	{0},
 };
 

@@ -9,4 +9,5 @@ libsys_a_SOURCES += \
 	src/config/conf_schema.h \
 	src/config/conf_set.c \
 	src/config/device.c src/config/device.h \
-	src/config/exits.c src/config/exits.h
+	src/config/exits.c src/config/exits.h \
+	src/config/problems.def

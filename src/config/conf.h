@@ -60,6 +60,7 @@ struct conf {
 	uint32_t beacons; /* enum conf_yes */
 	uint32_t confine; /* enum conf_yes */
 	char total_cache_size[CONF_TEXT]; /* values_size(), or "" */
+	char mute[CONF_TEXT]; /* comma list of IDs from problems.def, or "" */
 	uint32_t log_level; /* enum report_level */
 	struct conf_folder *folders; /* owned */
 	size_t folder_count;

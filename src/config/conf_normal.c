@@ -109,6 +109,27 @@ static bool set_list(struct conf_normal *n, const char *value)
 	}
 }
 
+static bool set_problems(struct conf_normal *n, const char *value)
+{
+	static const char ids[] =
+#define PROBLEM(name, id, ...) id " "
+#include "config/problems.def"
+#undef PROBLEM
+		;
+
+	if (!set_list(n, value))
+		return false;
+	for (const char *at = n->text; *(at += strspn(at, ", "));) {
+		const struct bytes id = {(const uint8_t *)at, strcspn(at, ", ")};
+
+		if (!text_is_one_of(id, ids))
+			return refuse(n, "expected IDs of problems, such as no_keeper. "
+					 "\"peerfs status --json\" shows them");
+		at += id.len;
+	}
+	return true;
+}
+
 /* ---- paths ---- */
 
 /* The home directory is $HOME, which also locates the file.  The daemon inherits it from the
@@ -278,6 +299,8 @@ bool conf_normal_form(const struct conf_key *key, const char *value, struct conf
 	case PROGRAMS:
 		return strchr(value, '/') ? refuse(ret, "expected names of programs, not paths")
 					  : set_list(ret, value);
+	case PROBLEMS:
+		return set_problems(ret, value);
 	case PATH:
 		return set_path(ret, value);
 	case SIZE:

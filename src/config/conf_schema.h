@@ -9,7 +9,19 @@
 
 #define CONF_SCHEMA_TEXT 181 /* the size of a text field, except for a path */
 
-enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, RATE, HOURS, NUMBER, CHOICE };
+enum conf_kind {
+	NAME,
+	LISTEN,
+	ADDRESSES,
+	PATH,
+	PROGRAMS,
+	PROBLEMS,
+	SIZE,
+	RATE,
+	HOURS,
+	NUMBER,
+	CHOICE
+};
 struct conf_key {
 	const char *section, *name;
 	enum conf_kind kind;

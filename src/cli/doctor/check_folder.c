@@ -14,57 +14,6 @@
 #include "mount/attach.h"
 #include "os/field.h"
 
-static enum check_topic topic_of(enum problem_kind kind)
-{
-	static const struct {
-		enum problem_kind kind;
-		enum check_topic topic;
-	} topics[] = {
-		{PROBLEM_STOPPED, TOPIC_STORE},
-		{PROBLEM_DISK_FULL, TOPIC_STORE},
-		{PROBLEM_IGNORED_STOPPED, TOPIC_STORE},
-		{PROBLEM_INDEX, TOPIC_STORE},
-		{PROBLEM_DAMAGED, TOPIC_STORE},
-		{PROBLEM_LOW_SPACE, TOPIC_STORE},
-		{PROBLEM_CACHE_FULL, TOPIC_STORE},
-		{PROBLEM_STREAMING, TOPIC_STORE},
-		{PROBLEM_COLLECTION_BLOCKED, TOPIC_STORE},
-		{PROBLEM_PURGE, TOPIC_STORE},
-		{PROBLEM_BUCKET_SETTINGS, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_PROGRAM, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_REFUSED, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_TAKEN, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_FULL, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_UNREACHABLE, TOPIC_BUCKET},
-		{PROBLEM_BUCKET_DAMAGED, TOPIC_BUCKET},
-		{PROBLEM_NOT_MOUNTED, TOPIC_MOUNT},
-		{PROBLEM_NO_MOUNT_POINT, TOPIC_MOUNT},
-		{PROBLEM_DUPLICATE_KEY, TOPIC_MEMBERS},
-		{PROBLEM_FAULTY_MEMBER, TOPIC_MEMBERS},
-		{PROBLEM_REPLACED, TOPIC_MEMBERS},
-		{PROBLEM_PROTOCOL, TOPIC_MEMBERS},
-		{PROBLEM_CUT_OFF, TOPIC_MEMBERS},
-		{PROBLEM_TREE_MAY_DIFFER, TOPIC_MEMBERS},
-		{PROBLEM_CHECKPOINT_MISMATCH, TOPIC_MEMBERS},
-		{PROBLEM_NEEDS_UPGRADE, TOPIC_MEMBERS},
-		{PROBLEM_COMPATIBLE, TOPIC_MEMBERS},
-		{PROBLEM_CLOCK, TOPIC_CLOCKS},
-		{PROBLEM_NO_HOLDER, TOPIC_KEEPERS},
-		{PROBLEM_THIS_DEVICE_ONLY, TOPIC_KEEPERS},
-		{PROBLEM_NO_KEEPER, TOPIC_KEEPERS},
-		{PROBLEM_FEW_KEEPERS, TOPIC_KEEPERS},
-		{PROBLEM_ONLY_KEEPER, TOPIC_KEEPERS},
-		{PROBLEM_SINGLE_COPY, TOPIC_KEEPERS},
-		{PROBLEM_SILENT_KEEPER, TOPIC_KEEPERS},
-		{PROBLEM_SINGLE_ADMIN, TOPIC_MEMBERS},
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(topics); i++)
-		if (topics[i].kind == kind)
-			return topics[i].topic;
-	return TOPIC_SYNC;
-}
-
 static size_t count_reachable(const json_t *folder)
 {
 	const json_t *member;
@@ -124,7 +73,7 @@ static bool is_harmless(const struct check *c, enum problem_kind kind)
 	       !has_full_keeper(c->folder);
 }
 
-void check_folder_diagnose(struct check *c, enum check_topic topic)
+void check_folder_diagnose(struct check *c, enum problem_topic topic)
 {
 	json_t *problem;
 	size_t i;
@@ -134,9 +83,7 @@ void check_folder_diagnose(struct check *c, enum check_topic topic)
 	{
 		const enum problem_kind kind = problem_kind_of(problem);
 
-		/* check_folder_members() names each absent member instead. */
-		if (topic_of(kind) != topic || kind == PROBLEM_OFFLINE ||
-		    kind == PROBLEM_ONLY_HELPERS)
+		if (problem_row(kind)->topic != topic)
 			continue;
 		if (is_harmless(c, kind))
 			problem_make_note(problem);

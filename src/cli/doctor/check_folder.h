@@ -5,18 +5,8 @@
 
 #include "cli/doctor/check.h"
 
-enum check_topic {
-	TOPIC_STORE,
-	TOPIC_BUCKET,
-	TOPIC_MOUNT,
-	TOPIC_MEMBERS,
-	TOPIC_CLOCKS,
-	TOPIC_KEEPERS,
-	TOPIC_SYNC
-};
-
 /* Add the problems of an open folder that belong to a topic. */
-void check_folder_diagnose(struct check *c, enum check_topic topic);
+void check_folder_diagnose(struct check *c, enum problem_topic topic);
 
 /* Check that the folder is mounted, and that the mount answers. */
 void check_folder_mount(struct check *c);

@@ -5,24 +5,20 @@
 #include "cli/status/diagnose.h"
 #include "os/field.h"
 
-static void complete_folder(json_t *folder, const json_t *peers)
-{
-	const char *name = field_text(folder, "name");
-	json_t *members = diagnose_other_members(peers, name);
-
-	field_set(folder, "adoptions", adoption_status(name));
-	diagnose_folder(folder, members);
-	field_set(folder, "other_members", members);
-}
-
-void assess_status(json_t *status, const json_t *peers)
+static void assess(json_t *status, const json_t *peers,
+		   json_t *(*list_adoptions)(const char *folder))
 {
 	json_t *folder;
 	size_t i;
 
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		complete_folder(folder, peers);
+		const char *name = field_text(folder, "name");
+
+		if (peers)
+			field_set(folder, "other_members", diagnose_other_members(peers, name));
+		field_set(folder, "adoptions", list_adoptions(name));
+		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
@@ -30,4 +26,19 @@ void assess_status(json_t *status, const json_t *peers)
 				      json_object_get(status, "systemd"));
 		diagnose_unopened(folder);
 	}
+}
+
+void assess_status(json_t *status, const json_t *peers)
+{
+	assess(status, peers, adoption_status);
+}
+
+json_t *assess_unattended(json_t *status, const json_t *peers)
+{
+	json_t *folders = json_array();
+
+	assess(status, peers, adoption_peek);
+	(void)json_array_extend(folders, json_object_get(status, "unopened"));
+	(void)json_array_extend(folders, json_object_get(status, "folders"));
+	return folders;
 }

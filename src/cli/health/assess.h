@@ -9,4 +9,8 @@
  * peers is the answer of "peers". */
 void assess_status(json_t *status, const json_t *peers);
 
+/* Do the same without deleting old records of adoptions, and return a new list of all folders, open
+ * or not.  For an answer of "metrics", which has the members, peers is NULL. */
+json_t *assess_unattended(json_t *status, const json_t *peers);
+
 #endif

@@ -8,10 +8,11 @@
  */
 #include "cli/members/unattended.h"
 #include "cli/client/client.h"
+#include "cli/health/assess.h"
 #include "cli/members/invite.h"
 #include "cli/members/join_input.h"
 #include "cli/mounts/service.h"
-#include "cli/status/diagnose.h"
+#include "cli/status/problem.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "mount/letgo.h"
@@ -213,25 +214,25 @@ static enum exits serve(const struct call *call)
 /* Container engines expect 1 for every failure. */
 static enum exits check_health(void)
 {
-	json_auto_t *status = NULL, *problems = json_array();
-	json_t *folder;
-	size_t i;
+	json_auto_t *status = NULL, *peers = NULL;
+	const json_t *folder, *problem;
+	size_t i, k;
 
-	if (client_once(false, "status", json_pack("{s:b}", "quick", true), &status))
+	if (client_once(false, "status", json_pack("{s:b, s:b}", "quick", true, "cached", true),
+			&status) ||
+	    client_once(false, "peers", NULL, &peers))
 		return EXIT_FAILED;
-	folder = json_array_get(json_object_get(status, "unopened"), 0);
-	if (folder)
-		return client_fail(EXIT_FAILED, "%s", field_text(folder, "text"));
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	json_auto_t *folders = assess_unattended(status, peers);
+
+	json_array_foreach(folders, i, folder)
 	{
-		const char *name = field_text(folder, "name");
-
-		diagnose_health(problems, folder, name);
-		const json_t *worst = json_array_get(problems, 0);
-
-		if (field_is(worst, "severity", "error") || field_is(folder, "role", "none"))
-			return client_fail(EXIT_FAILED, "\"%s\": %s", name,
-					   field_text(worst, "text"));
+		json_array_foreach(json_object_get(folder, "problems"), k, problem)
+		{
+			if (problem_row(problem_kind_of(problem))->serve == SERVE_FAILS)
+				return client_fail(EXIT_FAILED, "\"%s\": %s",
+						   field_text(folder, "name"),
+						   field_text(problem, "text"));
+		}
 	}
 	return i ? EXIT_DONE : client_fail(EXIT_FAILED, "this device has no folders yet");
 }

@@ -10,6 +10,7 @@ libcli_a_SOURCES += \
 	src/cli/watch/log_show.c src/cli/watch/log_show.h \
 	src/cli/watch/notifier.c src/cli/watch/notifier.h \
 	src/cli/watch/prometheus.c src/cli/watch/prometheus.h \
+	src/cli/watch/reminders.c src/cli/watch/reminders.h \
 	src/cli/watch/sample.c src/cli/watch/sample.h \
 	src/cli/watch/screen.c src/cli/watch/screen.h \
 	src/cli/watch/top.c src/cli/watch/top.h \

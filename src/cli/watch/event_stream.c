@@ -5,21 +5,32 @@
  * On each connection, the daemon first sends all current conditions.  Those of the first connection
  * are only counted.  Those of a later one are compared with the known ones, so a restart neither
  * repeats an event nor loses a condition that arose before this command had reconnected.
+ *
+ * Problems are found here, as status finds them: after each round of the daemon, at a limited rate,
+ * and whenever reminders.c asks for it.
  */
 #include "cli/watch/event_stream.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/health/assess.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "cli/watch/dir_watch.h"
 #include "cli/watch/event_text.h"
 #include "cli/watch/notifier.h"
+#include "cli/watch/reminders.h"
+#include "cli/watch/sample.h"
+#include "os/clock.h"
 #include "os/field.h"
 #include <poll.h>
 #include <unistd.h>
 
 #define RETRY_MS 1000 /* after a daemon has hung up without a round */
+#define ASSESS_TIMEOUT_MS 10000
+#define REST_FACTOR 200 /* the pause after an assessment, as a multiple of its duration */
+#define REST_MIN_MS 1000
+#define REST_MAX_MS 10000
 
 struct stream {
 	const struct event_options *options;
@@ -27,6 +38,10 @@ struct stream {
 	struct ctl daemon; /* fd -1: not connected */
 	int changes; /* of the socket's directory */
 	struct notifier notifier;
+	struct reminders reminders;
+	char mute[CONF_TEXT]; /* the setting */
+	uint64_t rested_ms; /* monotonic: the end of the pause after an assessment */
+	bool has_changed; /* the last assessment may be outdated */
 	json_t *known; /* key -> condition */
 	json_t *ended; /* the same, for those that end with this round */
 	json_t *folders; /* of the previous round; NULL before the first */
@@ -60,6 +75,27 @@ static bool is_wanted(const struct stream *s, const json_t *about)
 	       field_is(about, "folder", s->options->folder);
 }
 
+static uint64_t count_unresolved(const struct stream *s, bool with_quiet)
+{
+	const json_t *condition;
+	uint64_t count = 0;
+	const char *key;
+
+	json_object_foreach(s->known, key, condition)
+	{
+		count += is_wanted(s, condition) && !field_is(condition, "condition", "member") &&
+			 (with_quiet || !event_text_is_quiet(condition, s->mute));
+	}
+	return count;
+}
+
+static bool may_notify(const struct stream *s, const json_t *event)
+{
+	if (field_is(event, "type", "watching"))
+		return field_number(event, "unresolved") && count_unresolved(s, false);
+	return !event_text_is_quiet(event, s->mute);
+}
+
 static void emit(struct stream *s, json_t *take_event)
 {
 	if (take_event && is_wanted(s, take_event)) {
@@ -67,7 +103,7 @@ static void emit(struct stream *s, json_t *take_event)
 			output_json_line(take_event);
 		else
 			print_text(take_event);
-		if (s->options->notify)
+		if (s->options->notify && may_notify(s, take_event))
 			notifier_add(&s->notifier, take_event);
 	}
 	json_decref(take_event);
@@ -101,15 +137,7 @@ static void on_began(struct stream *s, json_t *condition)
 
 static void emit_watching(struct stream *s, bool is_first)
 {
-	const json_t *condition;
-	uint64_t unresolved = 0;
-	const char *key;
-
-	json_object_foreach(s->known, key, condition)
-	{
-		unresolved += is_first && is_wanted(s, condition) &&
-			      !field_is(condition, "condition", "member");
-	}
+	const uint64_t unresolved = is_first ? count_unresolved(s, true) : 0;
 	json_t *event =
 		unresolved
 			? event_text_plain("watching", "%s unresolved. Run: peerfs status",
@@ -139,7 +167,7 @@ static void on_round(struct stream *s, json_t *folders)
 		emit_watching(s, !s->folders);
 	json_decref(s->folders);
 	s->folders = json_incref(folders);
-	s->is_synced = true;
+	s->is_synced = s->has_changed = true;
 	s->was_down = false;
 }
 
@@ -168,6 +196,61 @@ static void on_message(struct stream *s, const json_t *message)
 		on_round(s, json_object_get(message, "folders"));
 }
 
+/* ---- problems ---- */
+
+/* Return the milliseconds until the next assessment, or -1. */
+static int time_to_assess(const struct stream *s)
+{
+	const uint64_t now_ms = clock_usec() / 1000;
+	const uint64_t due_ms =
+		s->has_changed ? MIN(s->rested_ms, s->reminders.due_ms) : s->reminders.due_ms;
+
+	if (s->daemon.fd < 0 || !s->is_synced)
+		return -1;
+	return due_ms > now_ms ? (int)(due_ms - now_ms) : 0;
+}
+
+static void assess(struct stream *s)
+{
+	const uint64_t began_usec = clock_usec();
+	struct sample_failure failure;
+	json_auto_t *facts = sample_take("metrics", ASSESS_TIMEOUT_MS, &failure);
+	const uint64_t rest_ms = (clock_usec() - began_usec) * REST_FACTOR / 1000;
+	json_auto_t *folders = facts ? assess_unattended(facts, NULL) : NULL;
+	json_auto_t *events = reminders_update(&s->reminders, folders, s->mute);
+
+	s->rested_ms = clock_usec() / 1000 + MIN(REST_MIN_MS + rest_ms, (uint64_t)REST_MAX_MS);
+	s->has_changed = !facts || field_flag(facts, "outdated");
+	for (size_t i = 0; i < json_array_size(events); i++)
+		emit(s, json_incref(json_array_get(events, i)));
+	(void)fflush(stdout);
+}
+
+/* Assess and notify, if that is due.  Returns the milliseconds until the next call, or -1. */
+static int work(struct stream *s)
+{
+	if (time_to_assess(s) == 0)
+		assess(s);
+	/* A logged error and the problem that it causes share one notification. */
+	const int notify_ms = notifier_work(&s->notifier, s->reminders.expects_more);
+	const enum notifier_outcome outcome = notifier_take_outcome(&s->notifier);
+
+	if (outcome != NOTIFIER_BUSY)
+		reminders_confirm(&s->reminders, outcome == NOTIFIER_DELIVERED);
+	const int assess_ms = time_to_assess(s);
+
+	return notify_ms < 0 || (assess_ms >= 0 && assess_ms < notify_ms) ? assess_ms : notify_ms;
+}
+
+/* While the configuration is invalid, nothing is muted. */
+static void read_mute(struct stream *s)
+{
+	char why[CONF_WHY];
+
+	if (conf_get(s->paths.config, "device.mute", s->mute, sizeof(s->mute), why, sizeof(why)))
+		s->mute[0] = 0;
+}
+
 /* ---- the connection ---- */
 
 static void note_down(struct stream *s, const char *text)
@@ -189,7 +272,8 @@ static void try_connect(struct stream *s)
 	(void)json_object_update(s->ended, s->known); /* unless the daemon sends them again */
 	/* All warnings of a daemon that has started since are news.  receive() notices a failure.
 	 */
-	(void)!ctl_request(&s->daemon, "events", json_pack("{s:b}", "replay", s->was_down), -1);
+	(void)!ctl_request(&s->daemon, "events",
+			   json_pack("{s:b, s:b}", "replay", s->was_down, "all_rounds", true), -1);
 }
 
 /* Handle the messages that have arrived.  Fails if the daemon refuses the stream. */
@@ -216,13 +300,14 @@ static enum exits receive(struct stream *s)
 static enum exits follow(struct stream *s)
 {
 	for (;;) {
+		read_mute(s);
 		const enum exits x = s->daemon.fd >= 0 ? receive(s) : EXIT_DONE;
 
 		if (x || fflush(stdout))
 			return x;
 		if (s->daemon.fd < 0)
 			try_connect(s);
-		const int timeout_ms = s->options->notify ? notifier_work(&s->notifier) : -1;
+		const int timeout_ms = work(s);
 		struct pollfd p[] = {
 			{.fd = STDOUT_FILENO},
 			{.fd = s->daemon.fd >= 0 ? s->daemon.fd : s->changes, .events = POLLIN},
@@ -242,7 +327,9 @@ static enum exits prepare(struct stream *s)
 		x = client_fail(EXIT_NO_SUCH, "there is no folder \"%s\". Run: peerfs status",
 				s->options->folder);
 	if (!x && s->options->notify)
-		x = notifier_init(&s->notifier);
+		x = notifier_init(&s->notifier, s->options->program);
+	if (!x && s->options->notify)
+		reminders_load(&s->reminders, &s->paths, s->notifier.program, s->options->folder);
 	if (!x && !(s->known && s->ended))
 		x = client_fail(EXIT_FAILED, "out of memory");
 	return x ? x : dir_watch_open(&s->changes);
@@ -264,6 +351,7 @@ enum exits event_stream_run(const struct event_options *options)
 	}
 	ctl_close(&s.daemon);
 	notifier_fini(&s.notifier);
+	reminders_fini(&s.reminders);
 	json_decref(s.known);
 	json_decref(s.ended);
 	json_decref(s.folders);

@@ -9,6 +9,7 @@
 struct event_options {
 	const char *folder; /* NULL: all */
 	bool notify;
+	const char *program; /* sends the notifications; NULL: notify-send */
 };
 
 /* Print events until standard output is closed.  While no daemon is running, wait for one. */

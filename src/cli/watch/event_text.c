@@ -2,6 +2,7 @@
 /* event_text.c - see event_text.h */
 #include "cli/watch/event_text.h"
 #include "cli/client/locate.h"
+#include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
@@ -12,28 +13,32 @@ enum fix { FIX_NONE, FIX_CONFLICTS, FIX_DECIDE, FIX_STATUS };
 /* A text follows the condition's subject: its path, its device, or nothing. */
 static const struct kind {
 	const char *condition;
+	enum problem_kind problem; /* PROBLEM_OTHER: it is none */
 	const char *began_type, *began_text;
 	const char *ended_type, *ended_text;
 	enum fix fix;
 } kinds[] = {
-	{"conflict", "conflict", ":", "resolved", ": the conflict has ended", FIX_CONFLICTS},
-	{"member", "joined", " has joined", "left", " is no longer a member", FIX_NONE},
-	{"mass_change", "alert", " has removed or rewritten", "alert_ended",
+	{"conflict", PROBLEM_CONFLICTS, "conflict", ":", "resolved", ": the conflict has ended",
+	 FIX_CONFLICTS},
+	{"member", PROBLEM_OTHER, "joined", " has joined", "left", " is no longer a member",
+	 FIX_NONE},
+	{"mass_change", PROBLEM_MASS_CHANGE, "alert", " has removed or rewritten", "alert_ended",
 	 " has no undecided mass change any more", FIX_DECIDE},
-	{"held", "alert", " has made changes that are held back", "alert_ended",
+	{"held", PROBLEM_QUARANTINE, "alert", " has made changes that are held back", "alert_ended",
 	 " has no undecided changes any more", FIX_DECIDE},
-	{"held_there", "alert", " holds back changes of this device", "alert_ended",
-	 " no longer holds back changes of this device", FIX_STATUS},
-	{"claim_contested", "claim", " is also claimed by", "claim_ended",
+	{"held_there", PROBLEM_QUARANTINED_THERE, "alert", " holds back changes of this device",
+	 "alert_ended", " no longer holds back changes of this device", FIX_STATUS},
+	{"claim_contested", PROBLEM_CLAIM_BROKEN, "claim", " is also claimed by", "claim_ended",
 	 " is no longer claimed twice", FIX_STATUS},
-	{"claim_forced", "claim", ": the claim of this device was released by", "claim_ended",
+	{"claim_forced", PROBLEM_CLAIM_BROKEN, "claim",
+	 ": the claim of this device was released by", "claim_ended",
 	 ": the forced release is acknowledged", FIX_STATUS},
-	{"disk_full", "error", "the store's disk is full", "recovered",
+	{"disk_full", PROBLEM_DISK_FULL, "error", "the store's disk is full", "recovered",
 	 "the store's disk has free space again", FIX_STATUS},
-	{"damaged", "error", "stored data is damaged", "recovered",
+	{"damaged", PROBLEM_DAMAGED, "error", "stored data is damaged", "recovered",
 	 "the damaged data has been replaced", FIX_STATUS},
-	{"removed", "error", "this device was removed from the folder", "recovered",
-	 "this device is a member again", FIX_STATUS},
+	{"removed", PROBLEM_NOT_MEMBER, "error", "this device was removed from the folder",
+	 "recovered", "this device is a member again", FIX_STATUS},
 };
 
 /* Returns NULL for a condition that only a newer daemon knows. */
@@ -43,6 +48,15 @@ static const struct kind *kind_of(const json_t *condition)
 		if (field_is(condition, "condition", kinds[i].condition))
 			return &kinds[i];
 	return NULL;
+}
+
+bool event_text_is_quiet(const json_t *condition, const char *mute)
+{
+	const struct kind *kind = kind_of(condition);
+
+	return kind && kind->problem != PROBLEM_OTHER &&
+	       (problem_row(kind->problem)->notify != ANNOUNCE_EACH ||
+		problem_is_muted(kind->problem, mute));
 }
 
 json_t *event_text_plain(const char *type, const char *format, ...)
@@ -133,6 +147,17 @@ json_t *event_text_ended(const json_t *condition)
 	const struct kind *kind = kind_of(condition);
 
 	return kind ? describe(condition, kind->ended_type, kind->ended_text, "") : NULL;
+}
+
+json_t *event_text_problem(const char *folder, json_t *problem)
+{
+	json_t *event = event_text_plain("problem", "%s", field_text(problem, "text"));
+
+	(void)json_object_update_missing(event, problem);
+	field_set_text(event, "folder", folder);
+	/* The fixes are safe only together with their explanations, which status prints. */
+	field_set(event, "commands", commands_for(event, FIX_STATUS, NULL));
+	return event;
 }
 
 json_t *event_text_logged(const json_t *logged)

@@ -5,6 +5,7 @@
  * A burst ends after QUIET_MS without an event, or after BURST_MS.  The summary is made of our own
  * words.  Names from other devices appear only in the body, which follows "--".  notify-send
  * interprets backslash escapes in the body and the desktop interprets markup, so both are escaped.
+ * Another program gets the summary and the body as plain text, with control characters escaped.
  */
 #include "cli/watch/notifier.h"
 #include "base/escape.h"
@@ -21,23 +22,39 @@
 #define QUIET_MS 2000
 #define BURST_MS 30000
 #define SPACING_MS 10000 /* at least, between two notifications */
-#define LINES_MAX 4
+#define DESKTOP_LINES 4
+#define PROGRAM_LINES 100
 #define LINE_BYTES 300
 
 static const struct {
 	const char *type, *singular, *plural;
 } types[NOTIFIER_TYPES] = {
+	{"problem", "problem", "problems"},
 	{"error", "error", "errors"},
 	{"alert", "alert", "alerts"},
 	{"conflict", "conflict", "conflicts"},
 	{"claim", "broken claim", "broken claims"},
 	{"joined", "new device", "new devices"},
-	{"watching", NULL, NULL}, /* only if something is unresolved */
+	{"watching", NULL, NULL},
 };
 
-enum exits notifier_init(struct notifier *n)
+static enum exits find_program(struct notifier *n, const char *program)
 {
-	*n = (struct notifier){.child_fd = -1};
+	(void)snprintf(n->program, sizeof(n->program), "%s", program);
+	if (program[0] && (strchr(program, '/') ? access(n->program, X_OK) == 0
+						: program_find(program, n->program)))
+		return EXIT_DONE;
+	return client_fail(
+		EXIT_USAGE,
+		"invalid --notify-with \"%s\": give an executable file, without arguments",
+		program);
+}
+
+enum exits notifier_init(struct notifier *n, const char *program)
+{
+	*n = (struct notifier){.child_fd = -1, .is_desktop = !program};
+	if (program)
+		return find_program(n, program);
 	if (program_find("notify-send", n->program))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED,
@@ -45,11 +62,20 @@ enum exits notifier_init(struct notifier *n)
 			   "run: apt install libnotify-bin");
 }
 
-static void append_escaped(struct wr *body, const char *text)
+static unsigned lines_max(const struct notifier *n)
+{
+	return n->is_desktop ? DESKTOP_LINES : PROGRAM_LINES;
+}
+
+static void append_escaped(struct notifier *n, const char *text)
 {
 	char safe[LINE_BYTES];
 
 	(void)escape_text(bytes_text(text), safe, sizeof(safe));
+	if (!n->is_desktop) {
+		wr_bytes(&n->body, bytes_text(safe));
+		return;
+	}
 	for (const char *at = safe; *at; at++) {
 		const char *replacement = *at == '&'    ? "&amp;"
 					  : *at == '<'  ? "&lt;"
@@ -57,7 +83,7 @@ static void append_escaped(struct wr *body, const char *text)
 					  : *at == '\\' ? "\\\\"
 							: (char[]){*at, 0};
 
-		wr_bytes(body, bytes_text(replacement));
+		wr_bytes(&n->body, bytes_text(replacement));
 	}
 }
 
@@ -67,19 +93,21 @@ void notifier_add(struct notifier *n, const json_t *event)
 
 	while (i < NOTIFIER_TYPES && !field_is(event, "type", types[i].type))
 		i++;
-	if (i == NOTIFIER_TYPES || (!types[i].singular && !field_number(event, "unresolved")))
+	if (i == NOTIFIER_TYPES)
 		return;
 	n->last_ms = clock_usec() / 1000;
 	n->first_ms = n->total ? n->first_ms : n->last_ms;
 	n->counts[i]++;
-	if (++n->total > LINES_MAX)
+	if (++n->total > lines_max(n))
 		return;
 	wr_bytes(&n->body, bytes_text(n->total > 1 ? "\n" : ""));
 	if (field_text(event, "folder")[0]) {
-		append_escaped(&n->body, field_text(event, "folder"));
+		append_escaped(n, field_text(event, "folder"));
 		wr_bytes(&n->body, bytes_text(": "));
 	}
-	append_escaped(&n->body, field_text(event, "text"));
+	append_escaped(n, field_text(event, "text"));
+	if (field_is(event, "type", "problem"))
+		wr_bytes(&n->body, bytes_text(". Run: peerfs status"));
 }
 
 static void summarize(const struct notifier *n, struct wr *summary)
@@ -103,10 +131,11 @@ static void run_child(struct notifier *n, char *summary)
 {
 	char name[] = "--app-name=peerfs", end[] = "--";
 	char *argv[] = {n->program, name, end, summary, (char *)n->body.at, NULL};
+	char *plain[] = {n->program, summary, (char *)n->body.at, NULL};
 
 	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
-	(void)execv(n->program, argv);
+	(void)execv(n->program, n->is_desktop ? argv : plain);
 	_exit(EXIT_FAILED);
 }
 
@@ -115,17 +144,18 @@ static void send_burst(struct notifier *n)
 	struct wr summary = {0};
 
 	summarize(n, &summary);
-	if (n->total > LINES_MAX) {
+	if (n->total > lines_max(n)) {
 		wr_bytes(&n->body, bytes_text("\nand "));
-		wr_bytes(&n->body, bytes_text(format_number(n->total - LINES_MAX).text));
+		wr_bytes(&n->body, bytes_text(format_number(n->total - lines_max(n)).text));
 		wr_bytes(&n->body, bytes_text(" more"));
 	}
 	wr_u8(&n->body, 0);
 	n->child = summary.bad || n->body.bad ? -1 : fork();
 	if (n->child == 0)
 		run_child(n, (char *)summary.at);
+	n->has_failed |= n->child < 0;
 	if (n->child < 0)
-		output_warn("cannot run notify-send: %s", strerror(errno));
+		output_warn("cannot run %s: %s", n->program, strerror(errno));
 	else
 		n->child_fd = (int)syscall(SYS_pidfd_open, n->child, 0);
 	wr_fini(&summary);
@@ -134,25 +164,28 @@ static void send_burst(struct notifier *n)
 	n->total = 0;
 }
 
-/* Collect notify-send if it has ended.  Returns false if it is still running. */
+/* Collect the program if it has ended.  Returns false if it is still running. */
 static bool reap(struct notifier *n)
 {
 	int status = 0;
 
 	if (n->child > 0 && waitpid(n->child, &status, n->child_fd >= 0 ? WNOHANG : 0) == 0)
 		return false;
+	n->has_failed |= status != 0;
 	if (status)
-		output_warn("notify-send has failed. Run this command in a desktop session.");
+		output_warn("%s has failed%s", n->program,
+			    n->is_desktop ? ". Run this command in a desktop session." : "");
 	if (n->child_fd >= 0)
 		(void)close(n->child_fd);
 	n->child = n->child_fd = -1;
 	return true;
 }
 
-int notifier_work(struct notifier *n)
+int notifier_work(struct notifier *n, bool expects_more)
 {
 	const uint64_t now_ms = clock_usec() / 1000;
-	const uint64_t end_ms = MIN(n->last_ms + QUIET_MS, n->first_ms + BURST_MS);
+	const uint64_t end_ms =
+		MIN(n->last_ms + (expects_more ? BURST_MS : QUIET_MS), n->first_ms + BURST_MS);
 	const uint64_t due_ms = MAX(end_ms, n->sent_ms ? n->sent_ms + SPACING_MS : 0);
 
 	if (!reap(n) || !n->total)
@@ -162,6 +195,16 @@ int notifier_work(struct notifier *n)
 	send_burst(n);
 	n->sent_ms = now_ms;
 	return -1;
+}
+
+enum notifier_outcome notifier_take_outcome(struct notifier *n)
+{
+	const bool has_failed = n->has_failed;
+
+	if (n->total || n->child > 0)
+		return NOTIFIER_BUSY;
+	n->has_failed = false;
+	return has_failed ? NOTIFIER_FAILED : NOTIFIER_DELIVERED;
 }
 
 void notifier_fini(struct notifier *n)

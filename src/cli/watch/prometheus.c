@@ -2,7 +2,7 @@
 /* prometheus.c - see prometheus.h.  docs/servers.md lists the metrics. */
 #include "cli/watch/prometheus.h"
 #include "base/escape.h"
-#include "cli/status/diagnose.h"
+#include "cli/health/assess.h"
 #include "os/field.h"
 
 #define SHORT_ID 16 /* hexadecimal digits */
@@ -191,20 +191,11 @@ static void write_problems(FILE *to, const json_t *folder)
 
 static void write_health(FILE *to, json_t *facts)
 {
-	json_t *folder;
-	size_t i;
+	json_auto_t *folders = assess_unattended(facts, NULL);
 
 	write_header(to, "folder_problems", "Problems that peerfs status reports, by kind.");
-	json_array_foreach(json_object_get(facts, "folders"), i, folder)
-	{
-		diagnose_folder(folder, json_object_get(folder, "other_members"));
-		write_problems(to, folder);
-	}
-	json_array_foreach(json_object_get(facts, "unopened"), i, folder)
-	{
-		diagnose_unopened(folder);
-		write_problems(to, folder);
-	}
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		write_problems(to, json_array_get(folders, i));
 }
 
 void prometheus_write(FILE *to, json_t *facts)
