@@ -78,6 +78,7 @@ include src/daemon/rpc/members/Makefile.inc
 include src/daemon/rpc/history/Makefile.inc
 include src/daemon/rpc/purge/Makefile.inc
 include src/daemon/rpc/watch/Makefile.inc
+include src/daemon/rpc/device/Makefile.inc
 include src/daemon/rpc/server/Makefile.inc
 include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc

@@ -729,38 +729,31 @@ const char *tell_type(enum inode_type t)
 	return (unsigned)t < ARRAY_LEN(names) ? names[t] : "";
 }
 
-enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct folders_say *say)
+enum exits tell_path(struct asked *asked)
 {
-	const char *rest;
-	struct folder *f = tell_folder_at(d, path, &rest, say);
+	const char *path = asked->path;
+	struct folder *f = asked->folder;
 	struct about a;
+	const enum err e = about(f, asked->rest, &a);
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	enum err e = about(f, rest, &a);
+	if (e)
+		return folders_failed(
+			&asked->say, e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
+			"cannot look up %s: %s", path, err_text(e));
 	json_t *o = json_object();
 
-	if (!e) {
-		tell_put(o, "path", path);
-		field_set(o, "folder", tell_text(f->name));
-		field_set_text(o, "type", tell_type(a.s.type));
-		field_set_text(o, "state", state_of(&a));
-		field_set_number(o, "size", a.here.size);
-		field_set_number(o, "local", a.here.local);
-		field_set_flag(o, "conflict", a.conflict.seen);
-		field_set_flag(o, "conflict_copy", a.s.kind == SHOWN_COPY);
-	}
-	if (!e && a.failed && a.here.local < a.here.size) { /* a later read found the rest */
+	tell_put(o, "path", path);
+	field_set(o, "folder", tell_text(f->name));
+	field_set_text(o, "type", tell_type(a.s.type));
+	field_set_text(o, "state", state_of(&a));
+	field_set_number(o, "size", a.here.size);
+	field_set_number(o, "local", a.here.local);
+	field_set_flag(o, "conflict", a.conflict.seen);
+	field_set_flag(o, "conflict_copy", a.s.kind == SHOWN_COPY);
+	if (a.failed && a.here.local < a.here.size) { /* a later read found the rest */
 		field_set_text(o, "last_failure", err_text(a.failure));
 		field_set_signed(o, "last_failure_ms", a.failed_ms);
 	}
-	loop_put(d->loop, f);
-	if (e) {
-		json_decref(o);
-		(void)snprintf(say->text, sizeof(say->text), "cannot look up %s: %s", path,
-			       err_text(e));
-		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e);
-	}
-	*ret = o;
+	asked->result = o;
 	return EXIT_DONE;
 }

@@ -3,7 +3,7 @@
 #ifndef TELL_H
 #define TELL_H
 
-#include "daemon/folders.h"
+#include "daemon/rpc/method.h"
 #include <jansson.h>
 
 /* As JSON; names are bytes, and what is not UTF-8 becomes replacement characters. */
@@ -16,7 +16,7 @@ json_t *tell_peers(struct daemon *d);
 json_t *tell_quarantine(struct daemon *d,
 			struct folder *f); /* what is to be accepted or rejected */
 /* Of a path, absolute, below a mount.  EXIT_NO_SUCH and say. */
-enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct folders_say *say);
+enum exits tell_path(struct asked *asked);
 bool tell_has_tree(struct daemon *d, struct folder *f); /* false on a helper */
 /* Return a reference to the folder of a path, which is either below a mount point or FOLDER[/PATH].
  * *rest is the part after the mount point or name.  Otherwise fill in say and return NULL. */

@@ -2,12 +2,11 @@
 /* bucket_methods.c - the control methods for a folder's bucket */
 #include "daemon/rpc/bucket/bucket_methods.h"
 #include "base/format.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/bucket_claim.h"
 #include "folder/bucket/hostbucket.h"
-#include "os/field.h"
 
 #define WAIT_MS 500 /* the longest wait of one call */
 #define REST_MS 5
@@ -77,15 +76,6 @@ static json_t *folder_json(const struct folder *f)
 	return object;
 }
 
-/* Release a folder and, if the method has succeeded, describe it. */
-static enum exits reply(struct daemon *d, struct folder *take_f, enum exits x, json_t **ret)
-{
-	if (!x)
-		*ret = folder_json(take_f);
-	loop_put(d->loop, take_f);
-	return x;
-}
-
 static json_t *all_folders_json(struct daemon *d)
 {
 	json_t *with = json_array(), *without = json_array();
@@ -101,19 +91,11 @@ static json_t *all_folders_json(struct daemon *d)
 	return json_pack("{s:o, s:o}", "folders", with, "without_bucket", without);
 }
 
-enum exits bucket_methods_status(struct daemon *d, const char *folder, json_t **ret,
-				 struct folders_say *say)
+/* Describe one folder, or all that have a bucket. */
+static enum exits on_bucket_status(struct asked *a)
 {
-	if (!folder) {
-		*ret = all_folders_json(d);
-		return EXIT_DONE;
-	}
-	struct folder *f = loop_get(d->loop, folder);
-
-	if (!f)
-		return folders_none(d, folder, say);
-	*ret = json_pack("{s:[o]}", "folders", folder_json(f));
-	loop_put(d->loop, f);
+	a->result = a->folder ? json_pack("{s:[o]}", "folders", folder_json(a->folder))
+			      : all_folders_json(a->d);
 	return EXIT_DONE;
 }
 
@@ -179,23 +161,21 @@ static enum exits claim(struct folder *f, bool take_over, struct folders_say *sa
 	return EXIT_DONE;
 }
 
-enum exits bucket_methods_set(struct daemon *d, const struct bucket_methods_request *request,
-			      json_t **ret, struct folders_say *say)
+/* With "check", only test whether this device may have a bucket. */
+static enum exits on_bucket_set(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, request->folder);
+	const bool check = field_flag(a->parameters, "check");
+	const bool take_over = field_flag(a->parameters, "take_over");
+	enum exits x = check_role(a->d, a->folder, take_over, &a->say);
 
-	if (!f)
-		return folders_none(d, request->folder, say);
-	enum exits x = check_role(d, f, request->take_over, say);
-
-	if (!x && !request->check)
-		x = claim(f, request->take_over, say);
+	if (!x && !check)
+		x = claim(a->folder, take_over, &a->say);
 	char name[OBJECTS_NAME_MAX];
 
-	bucket_claim_name(files_local(host_files(f->host))->store_id, name);
-	x = reply(d, f, x, ret);
-	if (!x && request->check)
-		field_set_text(*ret, "claim", name);
+	bucket_claim_name(files_local(host_files(a->folder->host))->store_id, name);
+	a->result = folder_json(a->folder);
+	if (check)
+		field_set_text(a->result, "claim", name);
 	return x;
 }
 
@@ -232,12 +212,12 @@ static enum exits start_leaving(struct folder *f, struct folders_say *say)
 	return EXIT_DONE;
 }
 
-enum exits bucket_methods_unset(struct daemon *d, const char *folder, json_t **ret,
-				struct folders_say *say)
+static enum exits on_bucket_unset(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, folder);
+	const enum exits x = start_leaving(a->folder, &a->say);
 
-	return f ? reply(d, f, start_leaving(f, say), ret) : folders_none(d, folder, say);
+	a->result = folder_json(a->folder);
+	return x;
 }
 
 /* ---- waiting ---- */
@@ -291,34 +271,41 @@ static enum exits check_can_wait(struct folder *f, struct folders_say *say)
 	return EXIT_DONE;
 }
 
-enum exits bucket_methods_wait(struct daemon *d, const char *folder, json_t **ret,
-			       struct folders_say *say)
+/* Wait briefly for the end of all transfers, and add "done" to the reply. */
+static enum exits on_bucket_wait(struct asked *a)
 {
 	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
-	struct folder *f = loop_get(d->loop, folder);
-
-	if (!f)
-		return folders_none(d, folder, say);
-	struct wait_state w = {.host = f->host};
-	const enum exits x = check_can_wait(f, say);
+	struct wait_state w = {.host = a->folder->host};
+	const enum exits x = check_can_wait(a->folder, &a->say);
 
 	if (x)
-		return reply(d, f, x, ret);
-	(void)host_settle(f->host, 0);
-	const bool done = host_wait(f->host, limits, are_transfers_over, &w);
+		return x;
+	(void)host_settle(a->folder->host, 0);
+	const bool done = host_wait(a->folder->host, limits, are_transfers_over, &w);
 
-	(void)reply(d, f, EXIT_DONE, ret);
-	field_set_flag(*ret, "done", done);
+	a->result = folder_json(a->folder);
+	field_set_flag(a->result, "done", done);
 	return EXIT_DONE;
 }
 
-void bucket_methods_retry(struct daemon *d)
+/* Repeat the failed requests of all folders now. */
+static enum exits on_bucket_retry(struct asked *a)
 {
 	struct folder *f;
 
-	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
 		if (hostbucket_status(f->host).error)
 			hostbucket_hurry(f->host);
-		loop_put(d->loop, f);
+		loop_put(a->d->loop, f);
 	}
+	return EXIT_DONE;
 }
+
+const struct method bucket_methods[] = {
+	{"bucket_status", BY_NAME | OR_ALL | NAMES_SKIPPED, on_bucket_status},
+	{"bucket_set", BY_NAME, on_bucket_set},
+	{"bucket_unset", BY_NAME, on_bucket_unset},
+	{"bucket_wait", BY_NAME, on_bucket_wait},
+	{"bucket_retry", 0, on_bucket_retry},
+	{0},
+};

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/claims/claim_list.c src/daemon/rpc/claims/claim_list.h \
-	src/daemon/rpc/claims/claim_methods.c src/daemon/rpc/claims/claim_methods.h \
-	src/daemon/rpc/claims/claim_store.c src/daemon/rpc/claims/claim_store.h
+	src/daemon/rpc/claims/claim_store.c src/daemon/rpc/claims/claim_store.h \
+	src/daemon/rpc/claims/claim_methods.c

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: MIT
-/* claim_methods.c - see claim_methods.h */
-#include "daemon/rpc/claims/claim_methods.h"
+/*
+ * claim_methods.c - the methods "claim", "claim_end" and "release" of peerfs-control(5)
+ *
+ * Each returns within about a second, and the client repeats it until it is done.  All state is in
+ * the stored claims, so a request can go on with another daemon.
+ */
+#include "base/cleanup.h"
 #include "codec/features.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/health/health.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
-#include "os/field.h"
 #include <stdlib.h>
 
 static const struct eventcount_limits slice = {.timeout_ms = 1000, .rest_ms = 1, .expensive = true};
@@ -329,41 +333,48 @@ static const char *reason_of(enum err e)
 	return e == ERR_FULL ? "this device has too many claims. Run: peerfs claims" : err_text(e);
 }
 
-enum exits claim_methods_serve(struct daemon *d, const char *method, const char *path,
-			       const json_t *parameters, json_t **ret, struct folders_say *say)
+static enum exits on_claim(struct asked *a)
 {
-	const char *rest = "";
-	struct request *r = calloc(1, sizeof(*r));
-	const bool is_claim = strcmp(method, "claim") == 0;
+	auto_free struct request *r = calloc(1, sizeof(*r));
+	const bool is_claim = strcmp(a->method, "claim") == 0;
 
 	if (!r)
-		return folders_failed(say, EXIT_FAILED, "out of memory");
-	r->folder = tell_folder_at(d, path, &rest, say);
-	if (!r->folder) {
-		free(r);
-		return EXIT_NO_SUCH;
-	}
-	r->daemon = d;
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	if (strcmp(a->method, "release") != 0 && !field_number(a->parameters, "id"))
+		return method_lacks(a, "id");
+	r->folder = a->folder;
+	r->daemon = a->d;
 	r->host = r->folder->host;
 	r->node = host_node(r->host);
-	r->parameters = parameters;
-	r->claim = (struct claim){.device = d->device.pub, .is_mine = true};
-	r->claim.id = field_number(parameters, "id");
+	r->parameters = a->parameters;
+	r->claim = (struct claim){.device = a->d->device.pub, .is_mine = true};
+	r->claim.id = field_number(a->parameters, "id");
 	r->answer = json_pack("{s:b, s:s}", "done", false, "folder", r->folder->name);
-	enum exits x = health_require(r->folder, say) ? EXIT_FAILED : find_via(r, say);
+	enum exits x = health_require(r->folder, &a->say) ? EXIT_FAILED : find_via(r, &a->say);
 
-	if (!x && strcmp(method, "claim_end") == 0)
+	if (!x && strcmp(a->method, "claim_end") == 0)
 		end(r);
-	else if (!x && !(r->error = locate(r, rest, is_claim)))
+	else if (!x && !(r->error = locate(r, a->rest, is_claim)))
 		(is_claim ? claim : release)(r);
 	if (r->error)
-		x = folders_failed(say, exits_of(r->error), "cannot %s %s: %s",
-				   is_claim ? "claim" : "release", path, reason_of(r->error));
-	*ret = x ? NULL : json_incref(r->answer);
-	json_decref(r->answer);
+		x = folders_failed(&a->say, exits_of(r->error), "cannot %s %s: %s",
+				   is_claim ? "claim" : "release", a->path, reason_of(r->error));
+	a->result = r->answer;
 	claims_fini(&r->list);
-	loop_put(d->loop, r->folder);
-	free(r);
-	folders_wait_told(d);
+	a->changes_tree = true;
 	return x;
 }
+
+static enum exits on_claims(struct asked *a)
+{
+	a->result = json_pack("{s:o}", "claims", claim_list_all(a->d, a->name));
+	return EXIT_DONE;
+}
+
+const struct method claim_methods[] = {
+	{"claim", BY_PATH, on_claim},
+	{"claim_end", BY_PATH, on_claim},
+	{"release", BY_PATH, on_claim},
+	{"claims", BY_NAME | OR_ALL, on_claims},
+	{0},
+};

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
-	src/daemon/rpc/contents/backlog.c src/daemon/rpc/contents/backlog.h \
-	src/daemon/rpc/contents/browse.c src/daemon/rpc/contents/browse.h \
-	src/daemon/rpc/contents/deposit.c src/daemon/rpc/contents/deposit.h \
-	src/daemon/rpc/contents/ignore_methods.c src/daemon/rpc/contents/ignore_methods.h \
+	src/daemon/rpc/contents/seed_methods.c \
+	src/daemon/rpc/contents/survey.c src/daemon/rpc/contents/survey.h \
 	src/daemon/rpc/contents/name_key.c src/daemon/rpc/contents/name_key.h \
 	src/daemon/rpc/contents/name_search.c src/daemon/rpc/contents/name_search.h \
 	src/daemon/rpc/contents/name_sort.c src/daemon/rpc/contents/name_sort.h \
-	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \
-	src/daemon/rpc/contents/seed_methods.c src/daemon/rpc/contents/seed_methods.h \
+	src/daemon/rpc/contents/browse.c \
 	src/daemon/rpc/contents/space.c src/daemon/rpc/contents/space.h \
-	src/daemon/rpc/contents/survey.c src/daemon/rpc/contents/survey.h \
-	src/daemon/rpc/contents/uploads.c src/daemon/rpc/contents/uploads.h
+	src/daemon/rpc/contents/deposit.c src/daemon/rpc/contents/deposit.h \
+	src/daemon/rpc/contents/uploads.c \
+	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \
+	src/daemon/rpc/contents/backlog.c \
+	src/daemon/rpc/contents/ignore_methods.c src/daemon/rpc/contents/ignore_methods.h

@@ -1,7 +1,18 @@
 // SPDX-License-Identifier: MIT
-/* backlog.c - measure how far a "wait" request is from its goal, for a progress bar */
-#include "daemon/rpc/contents/backlog.h"
-#include "daemon/folders_impl.h"
+/*
+ * backlog.c - measure how far a "wait" request is from its goal, for a progress bar
+ *
+ * The answer of the control method "progress" always has these keys:
+ *
+ * connected	whether any member is connected
+ * transferred	bytes moved towards the goal by the current connections; only its growth has
+ * 		a meaning
+ *
+ * With "count", the daemon visits every file concerned and adds "files", "total_files", "bytes",
+ * "total_bytes" and "usec", the time that this took.  Both totals are 0 if they cannot be known.
+ */
+#include "base/cleanup.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
@@ -104,10 +115,10 @@ static enum err count_files(struct backlog *b, const char *path_in_folder)
 	return top.type == TYPE_DIR ? tour(b->host, &visitor, &skipped) : ERR_OK;
 }
 
-static enum exits measure_folder(struct daemon *d, struct backlog *b, struct folder *take_folder,
-				 const char *path_in_folder, struct folders_say *say)
+static enum exits measure_folder(struct backlog *b, struct folder *f, const char *path_in_folder,
+				 struct folders_say *say)
 {
-	b->host = take_folder->host;
+	b->host = f->host;
 	host_lock(b->host);
 	const uint32_t count = node_members(host_node(b->host), b->members, MEMBERS_MAX);
 
@@ -121,25 +132,20 @@ static enum exits measure_folder(struct daemon *d, struct backlog *b, struct fol
 	}
 	const enum err e = b->count ? count_files(b, path_in_folder) : ERR_OK;
 
-	loop_put(d->loop, take_folder);
 	if (e)
 		return folders_failed(say, exits_of(e), "cannot count the files: %s", err_text(e));
 	return EXIT_DONE;
 }
 
-static enum exits measure(struct daemon *d, struct backlog *b, const char *path,
-			  struct folders_say *say)
+static enum exits measure_all(struct daemon *d, struct backlog *b, struct folders_say *say)
 {
-	const char *path_in_folder = "";
 	enum exits x = EXIT_DONE;
 	struct folder *f;
 
-	if (path) {
-		f = tell_folder_at(d, path, &path_in_folder, say);
-		return f ? measure_folder(d, b, f, path_in_folder, say) : EXIT_NO_SUCH;
+	for (uint32_t i = 0; !x && (f = loop_at(d->loop, i)); i++) {
+		x = measure_folder(b, f, "", say);
+		loop_put(d->loop, f);
 	}
-	for (uint32_t i = 0; !x && (f = loop_at(d->loop, i)); i++)
-		x = measure_folder(d, b, f, path_in_folder, say);
 	return x;
 }
 
@@ -164,9 +170,11 @@ static json_t *answer_of(const struct backlog *b, uint64_t usec)
 			 "total_bytes", (json_int_t)b->total_bytes, "usec", (json_int_t)usec);
 }
 
-enum exits backlog_measure(struct daemon *d, const struct resident_wait *wait, bool count,
-			   json_t **ret, struct folders_say *say)
+/* Answer "progress" for the goal of a "wait" request.  On failure, say has the message. */
+static enum exits on_progress(struct asked *a)
 {
+	const char *what = method_text(a, "what");
+	const uint32_t copies = (uint8_t)method_integer(a, "copies");
 	static const char *const goals[GOAL_COUNT] = {[GOAL_FETCHED] = "fetched",
 						      [GOAL_PULLED] = "pulled",
 						      [GOAL_PUSHED] = "pushed",
@@ -174,22 +182,27 @@ enum exits backlog_measure(struct daemon *d, const struct resident_wait *wait, b
 	const uint64_t start_usec = clock_usec();
 	size_t goal = 0;
 
-	while (goal < GOAL_COUNT && (!wait->what || strcmp(wait->what, goals[goal]) != 0))
+	while (goal < GOAL_COUNT && (!what || strcmp(what, goals[goal]) != 0))
 		goal++;
 	if (goal == GOAL_COUNT)
-		return folders_failed(say, EXIT_USAGE,
+		return folders_failed(&a->say, EXIT_USAGE,
 				      "\"what\" must be fetched, pulled, pushed or copies");
-	struct backlog *b = calloc(1, sizeof(*b));
+	auto_free struct backlog *b = calloc(1, sizeof(*b));
 
 	if (!b)
-		return folders_failed(say, EXIT_FAILED, "out of memory");
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	b->goal = (enum goal)goal;
-	b->copies = MAX(wait->copies, 1U);
-	b->count = count;
-	const enum exits x = measure(d, b, wait->path, say);
+	b->copies = MAX(copies, 1U);
+	b->count = field_flag(a->parameters, "count");
+	const enum exits x = a->folder ? measure_folder(b, a->folder, a->rest, &a->say)
+				       : measure_all(a->d, b, &a->say);
 
 	if (!x)
-		*ret = answer_of(b, clock_usec() - start_usec);
-	free(b);
+		a->result = answer_of(b, clock_usec() - start_usec);
 	return x;
 }
+
+const struct method backlog_methods[] = {
+	{"progress", BY_PATH | OR_ALL, on_progress},
+	{0},
+};

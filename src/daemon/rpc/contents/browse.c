@@ -6,17 +6,30 @@
  * describing it does not depend on the size of the trees below it: its subdirectories share a fixed
  * number of files to add up, and a time limit.  The caller can then ask for single entries in full.
  */
-#include "daemon/rpc/contents/browse.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/contents/name_search.h"
+#include "daemon/rpc/contents/name_sort.h"
 #include "daemon/rpc/contents/survey.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
 #define SUBDIRECTORY_FILES 10000
 #define PAGE_USEC 300000
+#define BROWSE_PAGE 100 /* entries in one answer, at most */
+
+enum browse_kind { BROWSE_BYTE_ORDER, BROWSE_SORTED, BROWSE_SEARCH, BROWSE_ITSELF };
+
+struct browse_request {
+	enum browse_kind kind;
+	const char *after; /* list only the names after this one, in byte order; or NULL */
+	const char *prefix; /* list only the names that start with this; or NULL */
+	const char *words; /* to search for */
+	enum name_sort_column column;
+	bool descending;
+	uint64_t skip;
+};
 
 struct page {
 	struct shown entries[BROWSE_PAGE];
@@ -174,27 +187,73 @@ static enum err list_page(struct host *h, const char *path, const struct browse_
 	return e == ERR_AGAIN ? ERR_OK : e;
 }
 
-enum exits browse_list(struct daemon *d, const struct browse_request *request, json_t **ret,
-		       struct folders_say *say)
+/* Answer the control methods "list", "list_sorted", "search" and "list_entry". */
+static enum exits list_entries(struct asked *a, struct browse_request request)
 {
-	const char *path;
+	request.after = method_path(a, "after");
+	request.prefix = method_path(a, "prefix");
 
-	if ((request->kind != BROWSE_SEARCH && request->after &&
-	     strlen(request->after) > NAME_BYTES_MAX) ||
-	    (request->prefix && strlen(request->prefix) > NAME_BYTES_MAX))
-		return folders_failed(say, EXIT_USAGE,
-				      "cannot list %s: a name has at most %d bytes", request->path,
+	if ((request.kind != BROWSE_SEARCH && request.after &&
+	     strlen(request.after) > NAME_BYTES_MAX) ||
+	    (request.prefix && strlen(request.prefix) > NAME_BYTES_MAX))
+		return folders_failed(&a->say, EXIT_USAGE,
+				      "cannot list %s: a name has at most %d bytes", a->path,
 				      NAME_BYTES_MAX);
-	struct folder *f = tell_folder_at(d, request->path, &path, say);
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	const enum err e = list_page(f->host, path, request, ret);
+	const enum err e = list_page(a->folder->host, a->rest, &request, &a->result);
 
-	loop_put(d->loop, f);
 	if (e)
-		return folders_failed(say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
-				      "cannot list %s: %s", request->path, err_text(e));
-	tell_put(*ret, "path", request->path);
+		return folders_failed(&a->say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
+				      "cannot list %s: %s", a->path, err_text(e));
+	tell_put(a->result, "path", a->path);
 	return EXIT_DONE;
 }
+
+static enum exits on_list(struct asked *a)
+{
+	return list_entries(a, (struct browse_request){.kind = BROWSE_BYTE_ORDER});
+}
+
+static enum exits on_list_entry(struct asked *a)
+{
+	return list_entries(a, (struct browse_request){.kind = BROWSE_ITSELF});
+}
+
+static enum exits on_list_sorted(struct asked *a)
+{
+	const char *sort = "name";
+	json_int_t skip = 0;
+	int descending = false;
+
+	if (json_unpack(a->parameters, "{s?s, s?b, s?I}", "sort", &sort, "descending", &descending,
+			"skip", &skip) ||
+	    skip < 0)
+		return method_lacks(a, "sort, descending or skip");
+	struct browse_request request = {
+		.kind = BROWSE_SORTED, .descending = descending, .skip = (uint64_t)skip};
+
+	if (strcmp(sort, "size") == 0)
+		request.column = NAME_SORT_SIZE;
+	else if (strcmp(sort, "modified") == 0)
+		request.column = NAME_SORT_MODIFIED;
+	else if (strcmp(sort, "name") != 0)
+		return method_lacks(a, "sort");
+	return list_entries(a, request);
+}
+
+static enum exits on_search(struct asked *a)
+{
+	const char *words = method_text(a, "words");
+
+	if (!words || strlen(words) >= PATHS_MAX)
+		return method_lacks(a, "words");
+	return list_entries(a, (struct browse_request){.kind = BROWSE_SEARCH, .words = words});
+}
+
+const struct method browse_methods[] = {
+	{"list", BY_PATH, on_list},
+	{"list_sorted", BY_PATH, on_list_sorted},
+	{"list_entry", BY_PATH, on_list_entry},
+	{"search", BY_PATH, on_search},
+	{0},
+};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* ignore_methods.c - see ignore_methods.h */
 #include "daemon/rpc/contents/ignore_methods.h"
-#include "daemon/folders_impl.h"
+#include "base/cleanup.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
-#include "os/field.h"
 #include <inttypes.h>
 
 #define STATUS_VISITS 30000 /* entries that one status compares with the rules */
@@ -95,49 +95,59 @@ static enum exits explain(struct folders_say *say, const char *verb, const char 
 			      reasons[e].text ? reasons[e].text : err_text(e));
 }
 
-enum exits ignore_methods_list(struct daemon *d, const char *path, json_t **ret,
-			       struct folders_say *say)
+/* List the entries at and below an absolute path. */
+static enum exits on_ignore_list(struct asked *a)
 {
 	const char *rest = "";
-	struct unionfs *files = folders_hold_files(d, tell_folder_at(d, path, &rest, say));
+	struct unionfs *files =
+		folders_hold_files(a->d, tell_folder_at(a->d, a->path, &rest, &a->say));
 	char text[PATHS_MAX];
 	struct mismatches m;
 
 	if (!files)
-		return explain(say, "check", path, ERR_CLOSED);
+		return explain(&a->say, "check", a->path, ERR_CLOSED);
 	const enum err e = unionfs_rules_list(files, rest, &m);
 
 	unionfs_rules_end(files);
 	if (e) {
 		wr_fini(&m.entries);
-		return explain(say, "check", path, e);
+		return explain(&a->say, "check", a->path, e);
 	}
-	*ret = mismatches_json(&m, SIZE_MAX);
+	a->result = mismatches_json(&m, SIZE_MAX);
 	(void)snprintf(text, sizeof(text), "%" PRIx64, m.edition);
-	tell_put(*ret, "rules", text);
-	(void)snprintf(text, sizeof(text), "%.*s", (int)(strlen(path) - strlen(rest)), path);
-	tell_put(*ret, "mount", text);
+	tell_put(a->result, "rules", text);
+	(void)snprintf(text, sizeof(text), "%.*s", (int)(strlen(a->path) - strlen(rest)), a->path);
+	tell_put(a->result, "mount", text);
 	return EXIT_DONE;
 }
 
-enum exits ignore_methods_apply(struct daemon *d, const char *path, bool share, const char *rules,
-				struct folders_say *say)
+/* Move one listed entry.  rules is the value that the list had. */
+static enum exits on_ignore_apply(struct asked *a)
 {
+	const char *rules = method_text(a, "rules");
+	const bool share = field_flag(a->parameters, "share");
+
+	if (!rules || !json_is_boolean(json_object_get(a->parameters, "share")))
+		return method_lacks(a, rules ? "share" : "rules");
 	const char *rest = "", *verb = share ? "share" : "unshare";
-	struct unionfs *files = folders_hold_files(d, tell_folder_at(d, path, &rest, say));
-	struct wr failed = {0};
+	struct unionfs *files =
+		folders_hold_files(a->d, tell_folder_at(a->d, a->path, &rest, &a->say));
+	auto_wr failed = {0};
 
 	if (!files)
-		return explain(say, verb, path, ERR_CLOSED);
+		return explain(&a->say, verb, a->path, ERR_CLOSED);
 	const enum err e =
 		unionfs_rules_apply(files, rest, share, strtoull(rules, NULL, 16), &failed);
 
 	unionfs_rules_end(files);
-	const enum exits x =
-		e ? explain(say, verb, failed.len && !failed.bad ? (const char *)failed.at : path,
-			    e)
-		  : EXIT_DONE;
-
-	wr_fini(&failed);
-	return x;
+	return e ? explain(&a->say, verb,
+			   failed.len && !failed.bad ? (const char *)failed.at : a->path, e)
+		 : EXIT_DONE;
 }
+
+/* These may take long, so they hold the mount instead of the folder. */
+const struct method ignore_methods[] = {
+	{"ignore_list", WITH_PATH, on_ignore_list},
+	{"ignore_apply", WITH_PATH, on_ignore_apply},
+	{0},
+};

@@ -9,12 +9,4 @@
 /* Add "ignore_mismatches" to the status of a folder, if there are any or may be. */
 void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick);
 
-/* List the entries at and below an absolute path. */
-enum exits ignore_methods_list(struct daemon *d, const char *path, json_t **ret,
-			       struct folders_say *say);
-
-/* Move one listed entry.  rules is the value that the list had. */
-enum exits ignore_methods_apply(struct daemon *d, const char *path, bool share, const char *rules,
-				struct folders_say *say);
-
 #endif

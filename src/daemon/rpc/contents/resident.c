@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* resident.c - see resident.h */
 #include "daemon/rpc/contents/resident.h"
+#include "base/cleanup.h"
 #include "base/format.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/contents/deposit.h"
@@ -12,11 +12,11 @@
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/health/unavailable.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostrebuild.h"
 #include "folder/residency.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/parts/load/node_backfill.h"
@@ -31,6 +31,11 @@
 #define ASIDE_MAX 16
 #define SMALL_FOLDER_FILES                                                                         \
 	10000 /* status adds up so many files even if they are known to be safe */
+
+struct resident_wait {
+	const char *what; /* "pushed", "pulled", "copies", "helper", "fetched", "evicted" */
+	uint32_t copies;
+};
 
 struct spot_of { /* a path, and its folder as it was a moment ago */
 	struct folder *f;
@@ -72,64 +77,42 @@ static void look(struct spot_of *p)
 	}
 }
 
-static void spot_free(struct daemon *d, struct spot_of *p)
-{
-	if (p && p->f)
-		loop_put(d->loop, p->f);
-	free(p);
-}
-
-/* Takes the user of f, which may be NULL.  rest: of the path, behind the mount point. */
+/* The caller frees *ret.  rest: of the path, behind the mount point. */
 static enum exits spot_in(struct daemon *d, struct folder *f, const char *rest,
 			  struct spot_of **ret, struct folders_say *say)
 {
-	struct spot_of *p = f ? calloc(1, sizeof(*p)) : NULL;
+	auto_free struct spot_of *p = calloc(1, sizeof(*p));
 
-	if (!p && f)
-		loop_put(d->loop, f);
 	if (!p)
-		return f ? folders_failed(say, EXIT_FAILED, "out of memory") : EXIT_NO_SUCH;
+		return folders_failed(say, EXIT_FAILED, "out of memory");
 	p->f = f;
 	host_lock(f->host);
 	const enum err e = tell_walk(node_view(host_node(f->host)), rest, &p->s);
 
 	host_unlock(f->host);
-	if (databases_is_journal(f->host, rest)) {
-		spot_free(d, p);
+	if (databases_is_journal(f->host, rest))
 		return folders_failed(
 			say, EXIT_FALSE,
 			"%s is a SQLite journal file, so it stays on this device. Its commits are "
 			"shared with the database. Run the command on that.",
 			rest + (rest[0] == '/'));
-	}
 	struct mount_why why;
-	if (e && !folders_why(d, f, rest, &why) && why.entry.private) {
-		spot_free(d, p);
+	if (e && !folders_why(d, f, rest, &why) && why.entry.private)
 		return folders_failed(say, EXIT_FALSE,
 				      "%s is ignored, so it stays on this device only. To see the "
 				      "rule, run peerfs why on it.",
 				      rest + (rest[0] == '/'));
-	}
 	if (e) {
 		if (e == ERR_NOENT || e == ERR_NOTDIR || !health_require(f, say))
 			(void)folders_failed(say, EXIT_FAILED,
 					     "cannot find %s in folder \"%s\": %s",
 					     rest + (rest[0] == '/'), f->name, err_text(e));
-		spot_free(d, p);
 		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : EXIT_FAILED;
 	}
 	look(p);
 	*ret = p;
+	p = NULL;
 	return EXIT_DONE;
-}
-
-static enum exits spot_at(struct daemon *d, const char *path, struct spot_of **ret,
-			  struct folders_say *say)
-{
-	const char *rest = "";
-	struct folder *f = tell_folder_at(d, path, &rest, say);
-
-	return spot_in(d, f, rest, ret, say);
 }
 
 static struct inode_id file_of(const struct spot_of *p)
@@ -192,33 +175,32 @@ static bool try_hold(void *arg)
 	return a->result != ERR_BUSY || a->event->kind != EV_EVICT;
 }
 
-enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
-			 struct folders_say *say)
+/* EV_FETCH, EV_PIN, EV_KEEP, EV_COPIES or EV_EVICT, whose inode is filled in here. */
+static enum exits hold(struct asked *a, struct event *ev)
 {
 	struct node_holding h = {.pinned = false};
-	struct spot_of *p = NULL;
-	enum exits x = spot_at(d, path, &p, say);
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 
 	if (!p)
 		return x;
 	ev->hold.inode = file_of(p);
-	struct hold_attempt a = {.host = p->f->host, .event = ev};
+	struct hold_attempt attempt = {.host = p->f->host, .event = ev};
 
 	(void)host_wait(
-		a.host,
+		attempt.host,
 		(struct eventcount_limits){.timeout_ms = EVENTCOUNT_FOREVER, .rest_ms = REST_MS},
-		try_hold, &a);
+		try_hold, &attempt);
 	host_lock(p->f->host);
 	node_holding(host_node(p->f->host), ev->hold.inode, &h);
 	host_unlock(p->f->host);
-	if (a.result)
-		x = refusal(p, ev, a.result, say);
+	if (attempt.result)
+		x = refusal(p, ev, attempt.result, &a->say);
 	else if (ev->kind == EV_PIN && !ev->hold.yes && h.pinned)
 		x = folders_failed(
-			say, EXIT_FALSE,
+			&a->say, EXIT_FALSE,
 			"%s is still pinned through a parent directory. Unpin that directory.",
-			path);
-	spot_free(d, p);
+			a->path);
 	return x;
 }
 
@@ -252,20 +234,20 @@ static enum exits keep_on_helper(const struct spot_of *p, const char *device, bo
 	return e ? refusal(p, &ev, e, say) : EXIT_DONE;
 }
 
-enum exits resident_keep_helper(struct daemon *d, const char *path, const char *device, bool yes,
-				struct folders_say *say)
+/* Make a helper a keeper of the folder whose root is at path, or end that.  The device is named as
+ * candidates.h describes. */
+static enum exits keep_helper(struct asked *a, const char *device, bool yes)
 {
-	struct spot_of *p = NULL;
-	enum exits x = spot_at(d, path, &p, say);
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 
 	if (p && !inode_equal(p->s.id, INODE_ROOT))
-		x = folders_failed(say, EXIT_USAGE,
+		x = folders_failed(&a->say, EXIT_USAGE,
 				   "a helper cannot see paths, so it keeps the whole folder or "
 				   "nothing. Run: peerfs keep %s %s --helper DEVICE",
 				   p->f->name, yes ? "all" : "none");
 	else if (p)
-		x = keep_on_helper(p, device, yes, say);
-	spot_free(d, p);
+		x = keep_on_helper(p, device, yes, &a->say);
 	return x;
 }
 
@@ -294,17 +276,16 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 	return EXIT_DONE;
 }
 
-enum exits resident_survey(struct daemon *d, const char *path, bool with_space, json_t **ret,
-			   struct folders_say *say)
+/* The files at and below a path, added up.  "space" adds that key for a folder's root. */
+static enum exits on_survey(struct asked *a)
 {
-	struct spot_of *p = NULL;
-	enum exits x = spot_at(d, path, &p, say);
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 
 	if (p)
-		x = survey_of(p, path, ret, say);
-	if (p && !x && with_space && inode_equal(p->s.id, INODE_ROOT))
-		field_set(*ret, "space", space_json(d, p->f));
-	spot_free(d, p);
+		x = survey_of(p, a->path, &a->result, &a->say);
+	if (p && !x && field_flag(a->parameters, "space") && inode_equal(p->s.id, INODE_ROOT))
+		field_set(a->result, "space", space_json(a->d, p->f));
 	return x;
 }
 
@@ -509,36 +490,33 @@ static json_t *ignored_json(const struct mount_why *w)
 	return o;
 }
 
-enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct folders_say *say)
+/* Who wrote a path, who has it, and what stands in its way. */
+static enum exits on_why(struct asked *a)
 {
-	const char *rest = "";
-	struct folder *f = tell_folder_at(d, path, &rest, say);
 	struct mount_why why = {.exists = false};
-	struct spot_of *p = NULL;
+	auto_free struct spot_of *p = NULL;
 	enum exits x = EXIT_DONE;
 
-	if (f && !folders_why(d, f, rest, &why) &&
+	if (!folders_why(a->d, a->folder, a->rest, &why) &&
 	    (why.exists ? why.entry.private : why.ruling.ignored)) {
-		*ret = json_object();
-		tell_put(*ret, "path", path);
-		tell_put(*ret, "folder", f->name);
-		field_set(*ret, "health", health_json(d, f));
-		loop_put(d->loop, f);
+		a->result = json_object();
+		tell_put(a->result, "path", a->path);
+		tell_put(a->result, "folder", a->folder->name);
+		field_set(a->result, "health", health_json(a->d, a->folder));
 	} else {
-		x = spot_in(d, f, rest, &p, say);
+		x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 	}
 	if (p)
-		x = survey_of(p, path, ret, say);
+		x = survey_of(p, a->path, &a->result, &a->say);
 	if (p && !x) {
-		add_why(p, *ret);
-		add_cache_limit(d, p, *ret);
-		add_older_version(p, path, *ret);
-		add_faulty(d, p, json_object_get(*ret, "blocks"));
-		field_set(*ret, "health", health_json(d, p->f));
+		add_why(p, a->result);
+		add_cache_limit(a->d, p, a->result);
+		add_older_version(p, a->path, a->result);
+		add_faulty(a->d, p, json_object_get(a->result, "blocks"));
+		field_set(a->result, "health", health_json(a->d, p->f));
 	}
 	if (!x)
-		field_set(*ret, "ignored", ignored_json(&why));
-	spot_free(d, p);
+		field_set(a->result, "ignored", ignored_json(&why));
 	return x;
 }
 
@@ -731,61 +709,71 @@ static bool needs_members(const struct resident_wait *w)
 	return strcmp(w->what, "evicted") != 0 && strcmp(w->what, "fetched") != 0;
 }
 
-enum exits resident_wait(struct daemon *d, const struct resident_wait *w, json_t **ret,
-			 struct folders_say *say)
+static enum exits wait_for_folder(struct asked *a, struct folder *f, const struct resident_wait *w,
+				  uint64_t *awaited)
 {
-	enum exits x = EXIT_DONE;
-	struct folder *f = NULL;
-	uint64_t awaited = 0;
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, f, a->rest, &p, &a->say);
 
-	for (uint32_t k = 0; !x && (w->path ? k == 0 : (f = loop_at(d->loop, k)) != NULL); k++) {
-		struct spot_of *p = NULL;
-
-		x = w->path ? spot_at(d, w->path, &p, say) : spot_in(d, f, "", &p, say);
-		if (p) {
-			x = wait_in(p, w, say);
-			if (x == EXIT_TIME && needs_members(w) &&
-			    loop_own_removal(d->loop, p->f) == REMOVAL_REVOKED)
-				x = folders_failed(say, EXIT_FALSE,
-						   "cannot wait: this device was revoked from "
-						   "\"%s\". Run: peerfs status %s",
-						   p->f->name, p->f->name);
-			awaited = p->keeping.wants;
-		}
-		spot_free(d, p);
-	}
-	if (x && x != EXIT_TIME)
+	if (!p)
 		return x;
-	*ret = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)awaited);
-	return EXIT_DONE;
+	x = wait_in(p, w, &a->say);
+	*awaited = p->keeping.wants;
+	if (x == EXIT_TIME && needs_members(w) &&
+	    loop_own_removal(a->d->loop, f) == REMOVAL_REVOKED)
+		return folders_failed(
+			&a->say, EXIT_FALSE,
+			"cannot wait: this device was revoked from \"%s\". Run: peerfs status %s",
+			f->name, f->name);
+	return x;
+}
+
+/* "done": whether it is so by now.  EXIT_FALSE: it is pointless to wait. */
+static enum exits on_wait(struct asked *a)
+{
+	const struct resident_wait w = {method_text(a, "what"),
+					(uint8_t)method_integer(a, "copies")};
+	enum exits x = EXIT_DONE;
+	uint64_t awaited = 0;
+	struct folder *f;
+
+	if (!w.what)
+		return method_lacks(a, "what");
+	if (a->folder)
+		x = wait_for_folder(a, a->folder, &w, &awaited);
+	for (uint32_t k = 0; !x && !a->folder && (f = loop_at(a->d->loop, k)); k++) {
+		x = wait_for_folder(a, f, &w, &awaited);
+		loop_put(a->d->loop, f);
+	}
+	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)awaited);
+	return x == EXIT_TIME ? EXIT_DONE : x;
 }
 
 /* ---- scrub, and status ---- */
 
-enum exits resident_scrub(struct daemon *d, const char *folder, const char *after, json_t **ret,
-			  struct folders_say *say)
+/* Verify some more of a folder, behind the piece of that name (hex; NULL: from the first on). */
+static enum exits on_scrub(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, folder);
+	struct folder *f = a->folder;
+	const char *after = method_text(a, "after");
 	struct host_scrub s = {.done = false};
-	struct spot_of *p = NULL;
+	auto_free struct spot_of *p = NULL;
 	char digits[2 * HASH_LEN + 1];
-	enum exits x = f ? spot_in(d, f, "", &p, say) : folders_none(d, folder, say);
+	enum exits x = spot_in(a->d, f, "", &p, &a->say);
 
 	if (p && after && !ids_unhex(after, s.after.b, HASH_LEN))
-		x = folders_failed(say, EXIT_USAGE, "\"after\" is not the hash of a block");
+		x = folders_failed(&a->say, EXIT_USAGE, "\"after\" is not the hash of a block");
 	enum err e = p && !after ? host_step(f->host, &(struct event){.kind = EV_HEAL}) : ERR_OK;
 
 	if (p && !x && !e)
 		e = host_scrub(f->host, &s, SCRUB_BYTES);
-	if (e && health_require(f, say))
+	if (e && health_require(f, &a->say))
 		x = exits_of(e);
 	else if (e)
-		x = folders_failed(say, exits_of(e), "cannot verify \"%s\": %s", folder,
+		x = folders_failed(&a->say, exits_of(e), "cannot verify \"%s\": %s", a->name,
 				   err_text(e));
-	if (!p || x) {
-		spot_free(d, p);
+	if (!p || x)
 		return x;
-	}
 	host_lock(f->host);
 	const bool healing = s.done && node_is_healing(host_node(f->host));
 	const bool is_alone = node_salvage_is_alone(host_node(f->host));
@@ -796,12 +784,11 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 	if (s.done && !healing && (is_alone || p->keeping.damaged))
 		(void)!survey(f->host, &p->s, &files);
 	ids_hex(BYTES_OF(s.after.b), digits);
-	*ret = json_pack("{s:b, s:b, s:s, s:I, s:I, s:I, s:I, s:o}", "done", s.done, "healing",
-			 healing, "after", digits, "pieces", (json_int_t)s.pieces, "bytes",
-			 (json_int_t)s.bytes, "found", (json_int_t)s.damaged, "left",
-			 (json_int_t)p->keeping.damaged, "files", survey_json(&files));
-	field_set_flag(*ret, "store_damaged", aside_state(f->store) == ASIDE_DAMAGED);
-	spot_free(d, p);
+	a->result = json_pack("{s:b, s:b, s:s, s:I, s:I, s:I, s:I, s:o}", "done", s.done, "healing",
+			      healing, "after", digits, "pieces", (json_int_t)s.pieces, "bytes",
+			      (json_int_t)s.bytes, "found", (json_int_t)s.damaged, "left",
+			      (json_int_t)p->keeping.damaged, "files", survey_json(&files));
+	field_set_flag(a->result, "store_damaged", aside_state(f->store) == ASIDE_DAMAGED);
 	return EXIT_DONE;
 }
 
@@ -900,25 +887,22 @@ static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer
 		(void)json_object_set(answer, "files", json_object_get(sums, "files"));
 }
 
-enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
-			   struct folders_say *say)
+enum exits resident_status(struct asked *a)
 {
-	struct spot_of *p = NULL;
-	json_t *sums = NULL;
-	enum exits x = spot_at(d, path, &p, say);
+	auto_free struct spot_of *p = NULL;
+	json_auto_t *sums = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 
 	if (!p)
 		return x == EXIT_FALSE ? EXIT_NO_SUCH
 				       : x; /* an ignored path is not in the folder */
-	x = survey_of(p, path, &sums, say);
+	x = survey_of(p, a->path, &sums, &a->say);
 	if (!x)
-		x = tell_path(d, path, ret, say);
+		x = tell_path(a);
 	if (!x) {
-		add_sums(p, sums, *ret);
-		field_set(*ret, "health", health_json(d, p->f));
+		add_sums(p, sums, a->result);
+		field_set(a->result, "health", health_json(a->d, p->f));
 	}
-	json_decref(sums);
-	spot_free(d, p);
 	return x;
 }
 
@@ -930,17 +914,48 @@ void resident_add_safety(struct daemon *d, json_t *status, bool quick)
 
 	json_array_foreach(json_object_get(status, "folders"), k, o)
 	{
-		const char *name = json_string_value(json_object_get(o, "name"));
-		struct spot_of *p = NULL;
+		struct folder *f = loop_get(d->loop, field_text(o, "name"));
+		auto_free struct spot_of *p = NULL;
 
-		if (say && name && !spot_in(d, loop_get(d->loop, name), "", &p, say) && p) {
+		if (!f)
+			continue;
+		if (say && !spot_in(d, f, "", &p, say) && p) {
 			add_safety(p, o, quick);
 			health_add(d, p->f, o);
 			guard_add_status(p->f, o);
 			field_set(o, "space",
 				  quick ? space_last_json(d, p->f) : space_json(d, p->f));
 		}
-		spot_free(d, p);
+		loop_put(d->loop, f);
 	}
 	free(say);
 }
+
+static enum exits on_hold(struct asked *a)
+{
+	static const struct {
+		const char *what;
+		enum event_kind kind;
+	} all[] = {{"fetch", EV_FETCH},
+		   {"pin", EV_PIN},
+		   {"keep", EV_KEEP},
+		   {"copies", EV_COPIES},
+		   {"evict", EV_EVICT}};
+	const char *device = method_text(a, "device"), *what = method_text(a, "what");
+	const json_int_t value = method_integer(a, "value");
+	struct event ev = {.hold = {.yes = value, .copies = (uint8_t)value, .bytes = UINT64_MAX}};
+
+	if (what && strcmp(what, "keep_helper") == 0)
+		return device ? keep_helper(a, device, value) : method_lacks(a, "device");
+	for (size_t k = 0; what && k < ARRAY_LEN(all); k++)
+		ev.kind = strcmp(what, all[k].what) == 0 ? all[k].kind : ev.kind;
+	if (!ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)
+		return method_lacks(a, !ev.kind ? "what" : "value");
+	return hold(a, &ev);
+}
+
+const struct method resident_methods[] = {
+	{"hold", BY_PATH, on_hold},   {"survey", BY_PATH, on_survey},
+	{"why", BY_PATH, on_why},     {"wait", BY_PATH | OR_ALL | NAMES_SKIPPED, on_wait},
+	{"scrub", BY_NAME, on_scrub}, {0},
+};

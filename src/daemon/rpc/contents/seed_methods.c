@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* seed_methods.c - the control methods with which an adoption avoids downloads */
-#include "daemon/rpc/contents/seed_methods.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/file_load.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostseed.h"
 #include <fcntl.h>
@@ -25,39 +24,42 @@ static enum err store(struct host *h, const char *path, struct hostseed_window *
 					   : fail(ERR_UNREACHABLE);
 }
 
-enum exits seed_methods_store(struct daemon *d, const char *path, int fd, uint64_t offset,
-			      json_t **ret, struct folders_say *say)
+/* Store missing chunks of the file at path.  fd is a memfd with its contents from offset on. */
+static enum exits on_seed(struct asked *a)
 {
-	const char *rest = "";
+	const json_int_t offset = method_integer(a, "offset");
 	struct stat st;
 
+	if (offset < 0)
+		return method_lacks(a, "offset");
 	/* Any other file might be under a peerfs mount, which the daemon must not touch. */
-	if (fcntl(fd, F_GET_SEALS) < 0 || fstat(fd, &st) < 0)
-		return folders_failed(say, EXIT_USAGE, "the request has no memfd");
-	struct hostseed_window window = {.fd = fd, .range = {offset, (uint64_t)st.st_size}};
-	struct folder *f = tell_folder_at(d, path, &rest, say);
+	if (fcntl(a->fd, F_GET_SEALS) < 0 || fstat(a->fd, &st) < 0)
+		return folders_failed(&a->say, EXIT_USAGE, "the request has no memfd");
+	struct hostseed_window window = {.fd = a->fd,
+					 .range = {(uint64_t)offset, (uint64_t)st.st_size}};
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	const enum err e = store(f->host, rest, &window);
+	const enum err e = store(a->folder->host, a->rest, &window);
 
-	loop_put(d->loop, f);
 	if (e)
-		return folders_failed(say, exits_of(e), "cannot store %s: %s", path, err_text(e));
-	*ret = json_pack("{s:I, s:b}", "next", (json_int_t)window.next, "differs", window.differs);
+		return folders_failed(&a->say, exits_of(e), "cannot store %s: %s", a->path,
+				      err_text(e));
+	a->result =
+		json_pack("{s:I, s:b}", "next", (json_int_t)window.next, "differs", window.differs);
 	return EXIT_DONE;
 }
 
-enum exits seed_methods_sync(struct daemon *d, const char *name, struct folders_say *say)
+/* Make all blocks durable that a folder has stored or downloaded. */
+static enum exits on_sync_blocks(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, name);
+	const enum err e = files_pack_sync(host_files(a->folder->host));
 
-	if (!f)
-		return folders_none(d, name, say);
-	const enum err e = files_pack_sync(host_files(f->host));
-
-	loop_put(d->loop, f);
-	return e ? folders_failed(say, exits_of(e), "cannot flush the store of \"%s\": %s", name,
-				  err_text(e))
+	return e ? folders_failed(&a->say, exits_of(e), "cannot flush the store of \"%s\": %s",
+				  a->name, err_text(e))
 		 : EXIT_DONE;
 }
+
+const struct method seed_methods[] = {
+	{"seed", BY_PATH, on_seed},
+	{"sync_blocks", BY_NAME, on_sync_blocks},
+	{0},
+};

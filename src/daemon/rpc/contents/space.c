@@ -13,16 +13,15 @@
  * stop at any time, and an interrupted command leaves nothing behind.
  */
 #include "daemon/rpc/contents/space.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health/health.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/hosthistory.h"
 #include "folder/jobs/hosterase.h"
 #include "folder/jobs/hostjournal.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
@@ -40,6 +39,12 @@
 #define ACKS_USEC 30000000 /* that gc waits for connected members to acknowledge */
 #define STALL_USEC 15000000 /* that gc waits for a checkpoint that makes no progress */
 #define REST_MS 5
+
+struct space_request {
+	int64_t older_than_ms; /* -1: keep_versions */
+	bool dry_run;
+	const json_t *next; /* from the previous answer; NULL at first */
+};
 
 enum phase {
 	PHASE_START,
@@ -766,23 +771,31 @@ static enum exits explain(struct folder *f, enum err e, struct folders_say *say)
 			      err_text(e));
 }
 
-enum exits space_collect(struct daemon *d, const struct space_request *request, json_t **ret,
-			 struct folders_say *say)
+/*
+ * Collect garbage now.  One call waits only briefly.  While its answer has "next", the client calls
+ * again with that value, and merges the answers.
+ */
+static enum exits on_gc(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, request->folder);
+	const json_t *age = json_object_get(a->parameters, "older_than_ms");
+	const struct space_request request = {.older_than_ms = age ? json_integer_value(age) : -1,
+					      .dry_run = field_flag(a->parameters, "dry_run"),
+					      .next = json_object_get(a->parameters, "next")};
 
-	if (!f)
-		return folders_none(d, request->folder, say);
-	struct run run = run_of(f, request->next);
-	const enum err e = host_health(f->host).stop ? ERR_IO : advance(&run, request);
-	const enum exits x = e ? explain(f, e, say) : EXIT_DONE;
+	if ((age && !json_is_integer(age)) || request.older_than_ms < -1 ||
+	    request.older_than_ms > INT64_MAX / 2)
+		return method_lacks(a, "older_than_ms");
+	struct run run = run_of(a->folder, request.next);
+	const enum err e = host_health(a->folder->host).stop ? ERR_IO : advance(&run, &request);
 
-	if (x) {
-		json_decref(run.answer);
-	} else {
-		put_end(d, &run);
-		*ret = run.answer;
-	}
-	loop_put(d->loop, f);
-	return x;
+	a->result = run.answer;
+	if (e)
+		return explain(a->folder, e, &a->say);
+	put_end(a->d, &run);
+	return EXIT_DONE;
 }
+
+const struct method space_methods[] = {
+	{"gc", BY_NAME, on_gc},
+	{0},
+};

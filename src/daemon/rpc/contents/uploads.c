@@ -6,14 +6,13 @@
  * is part of its change, so any member will do.  The command repeats the request while an upload is
  * "active", and decides when to give up (cli/client/uploading.c).
  */
-#include "daemon/rpc/contents/uploads.h"
+#include "base/cleanup.h"
 #include "base/room.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/contents/deposit.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/recent.h"
@@ -237,34 +236,40 @@ static bool scan_folder(struct scan *s, const char *path, bool wait)
 	return s->count || s->is_incomplete;
 }
 
-enum exits uploads_list(struct daemon *d, const char *path, const json_t *parameters, json_t **ret,
-			struct folders_say *say)
+static void add_folder(const struct asked *a, struct folder *f, struct scan *s, json_t *folders)
 {
-	const char *rest = "";
-	struct scan *s = malloc(sizeof(*s));
+	memset(s, 0, sizeof(*s));
+	s->host = f->host;
+	s->since_ms = (int64_t)field_number(a->parameters, "since_ms");
+	s->until_ms = (int64_t)field_number(a->parameters, "until_ms");
+	find_receivers(s, a->d, f);
+	if (scan_folder(s, a->rest, field_flag(a->parameters, "wait")))
+		(void)json_array_append_new(folders, describe(s, f->name));
+	free(s->files);
+}
+
+/* Answer the control method "uploads", which peerfs-control(5) describes.  path is NULL for all
+ * folders. With wait, ask the helpers, and pause if an upload is in progress. */
+static enum exits on_uploads(struct asked *a)
+{
+	auto_free struct scan *s = malloc(sizeof(*s));
+	struct folder *f;
 
 	if (!s)
-		return folders_failed(say, EXIT_FAILED, "out of memory");
-	struct folder *f = path ? tell_folder_at(d, path, &rest, say) : loop_at(d->loop, 0);
-
-	if (path && !f) {
-		free(s);
-		return EXIT_NO_SUCH;
-	}
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	json_t *folders = json_array();
 
-	for (uint32_t i = 1; f; f = path ? NULL : loop_at(d->loop, i++)) {
-		memset(s, 0, sizeof(*s));
-		s->host = f->host;
-		s->since_ms = (int64_t)field_number(parameters, "since_ms");
-		s->until_ms = (int64_t)field_number(parameters, "until_ms");
-		find_receivers(s, d, f);
-		if (scan_folder(s, rest, field_flag(parameters, "wait")))
-			(void)json_array_append_new(folders, describe(s, f->name));
-		free(s->files);
-		loop_put(d->loop, f);
+	if (a->folder)
+		add_folder(a, a->folder, s, folders);
+	for (uint32_t i = 0; !a->folder && (f = loop_at(a->d->loop, i)); i++) {
+		add_folder(a, f, s, folders);
+		loop_put(a->d->loop, f);
 	}
-	free(s);
-	*ret = json_pack("{s:o}", "folders", folders);
+	a->result = json_pack("{s:o}", "folders", folders);
 	return EXIT_DONE;
 }
+
+const struct method uploads_methods[] = {
+	{"uploads", BY_PATH | OR_ALL, on_uploads},
+	{0},
+};

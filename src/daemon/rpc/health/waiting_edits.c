@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* waiting_edits.c - edits that wait for the rest of their file: see waiting_edits.h */
 #include "daemon/rpc/health/waiting_edits.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/last_path.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 
 #define ATTEMPT_MS 10000 /* for an attempt to ingest the draft to end */
@@ -109,18 +109,19 @@ static const char *reason_of(enum err e)
 	return err_text(e);
 }
 
-enum exits waiting_edits_discard(struct daemon *d, const char *folder, const char *path,
-				 struct folders_say *say)
+/* Discard the waiting edits of the removed files that had a path, which is relative to the top of
+ * the folder.  It fails if there is none, or if such a file is open. */
+static enum exits on_discard_edit(struct asked *a)
 {
-	struct folder *f = loop_get(d->loop, folder);
+	const enum err e = discard(a->folder->host, a->path);
 
-	if (!f)
-		return folders_none(d, folder, say);
-	const enum err e = discard(f->host, path);
-
-	loop_put(d->loop, f);
 	if (!e)
 		return EXIT_DONE;
-	return folders_failed(say, e == ERR_EXIST || e == ERR_BUSY ? EXIT_REFUSED : exits_of(e),
-			      "cannot discard the edit of %s: %s", path, reason_of(e));
+	return folders_failed(&a->say, e == ERR_EXIST || e == ERR_BUSY ? EXIT_REFUSED : exits_of(e),
+			      "cannot discard the edit of %s: %s", a->path, reason_of(e));
 }
+
+const struct method waiting_edits_methods[] = {
+	{"discard_edit", BY_NAME | WITH_PATH, on_discard_edit},
+	{0},
+};

@@ -14,9 +14,4 @@ bool waiting_edits_find(struct node *n, struct inode_id file, struct waiting_dra
 /* Describe the oldest waiting edit, or return NULL.  Call it without the lock. */
 json_t *waiting_edits_json(struct host *h);
 
-/* Discard the waiting edits of the removed files that had a path, which is relative to the top of
- * the folder.  It fails if there is none, or if such a file is open. */
-enum exits waiting_edits_discard(struct daemon *d, const char *folder, const char *path,
-				 struct folders_say *say);
-
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * change_walk.c - the control method "changes": see change_walk.h
+ * change_walk.c - the control method "changes": who changed what below a path
  *
  * Each directory is visited once: at its present path, or at the path from which it was removed.
  * The changes inside a renamed directory are therefore listed under its new name.
@@ -8,21 +8,25 @@
  * Most renames stay in their directory.  To find the other half of those that concern the path
  * itself, the names next to it are read too.
  */
-#include "daemon/rpc/history/change_walk.h"
+#include "base/cleanup.h"
 #include "base/treewalk.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/history/change_list.h"
 #include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
-#include "os/field.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
 
 #define RENAMED_MAX 256
 #define ANSWER_BYTES_MAX (CTL_BYTES_MAX - CTL_BYTES_MAX / 8)
 #define PATH_BYTES_MAX (PATHS_ENTRY_MAX + (HOSTHISTORY_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
+
+struct change_walk_request {
+	const char *device; /* a DEVICE argument, or NULL for all */
+	int64_t since_ms;
+};
 
 struct search {
 	const struct change_walk_request *request;
@@ -316,31 +320,33 @@ static json_t *answer_json(struct search *s)
 			 s->list.is_truncated || bytes > ANSWER_BYTES_MAX, "changes", changes);
 }
 
-enum exits change_walk_list(struct daemon *d, const struct change_walk_request *request,
-			    json_t **ret, struct folders_say *say)
+/* List the changes below a path, which may be gone, or in all mounted folders.
+ * This reads the directories that may have changed, with the lock held for one
+ * name at a time.  On an error, say has the message. */
+static enum exits on_changes(struct asked *a)
 {
-	const char *rest = NULL;
-	struct folder *f = request->path ? tell_folder_at(d, request->path, &rest, say) : NULL;
+	const json_t *since = json_object_get(a->parameters, "since_ms");
+	const struct change_walk_request request = {method_text(a, "device"),
+						    json_integer_value(since)};
+	auto_free struct search *s = calloc(1, sizeof(*s));
 
-	if (request->path && !f)
-		return EXIT_NO_SUCH;
-	struct search *s = calloc(1, sizeof(*s));
-	enum exits x = EXIT_FAILED;
+	if (!json_is_integer(since))
+		return method_lacks(a, "since_ms");
+	if (!s)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	s->request = &request;
+	enum exits x = request.device ? find_device(s, a->d, a->folder, &a->say) : EXIT_DONE;
 
-	if (s) {
-		s->request = request;
-		x = request->device ? find_device(s, d, f, say) : EXIT_DONE;
-		if (!x)
-			x = f ? walk_folder(s, f, request->path, rest, say)
-			      : walk_all_folders(s, d, say);
-		if (!x)
-			*ret = answer_json(s);
-		change_list_free(&s->list);
-	} else {
-		(void)folders_failed(say, x, "out of memory");
-	}
-	free(s);
-	if (f)
-		loop_put(d->loop, f);
+	if (!x)
+		x = a->folder ? walk_folder(s, a->folder, a->path, a->rest, &a->say)
+			      : walk_all_folders(s, a->d, &a->say);
+	if (!x)
+		a->result = answer_json(s);
+	change_list_free(&s->list);
 	return x;
 }
+
+const struct method change_walk_methods[] = {
+	{"changes", BY_PATH | OR_ALL | NAMES_SKIPPED, on_changes},
+	{0},
+};

@@ -9,14 +9,14 @@
  */
 #include "daemon/rpc/history/contend.h"
 #include "base/bisect.h"
+#include "base/cleanup.h"
 #include "base/room.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/history/gitconflict.h"
 #include "daemon/rpc/history/recall.h"
 #include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
-#include "os/field.h"
 #include "replica/claims.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/past.h"
@@ -28,6 +28,22 @@
 #define GROUP_MAX 256
 #define REPOSITORY "the git repository"
 #define FAILED_MAX 100 /* told one by one */
+
+/*
+ * End the conflicts at absolute paths, with all also those below; of each what keep says stays:
+ * "mine", "theirs", "both", "base", or the name of one.  The folder's conflicts are gone through
+ * once.  EXIT_DONE if any has ended: *ret tells what has not.
+ */
+struct contend_ask {
+	const char *const *paths;
+	uint32_t count; /* at least 1 */
+	const char *keep;
+	bool all;
+	bool whole_directories; /* each path is a directory of which one side stays */
+	bool again; /* choose among the sides that it had at the previous choice */
+	bool runs_git; /* the caller finishes the "repositories" of the answer */
+	bool has_run_git; /* it has merged reftables, so a path may have no conflict left */
+};
 
 static bool same_entry(const struct shown *a, const struct shown *b)
 {
@@ -185,7 +201,7 @@ static void list_repo(struct listing *l, struct host *h, struct gitconflict *rep
 		l->left_out++;
 }
 
-json_t *contend_list(struct daemon *d)
+static enum exits on_conflicts(struct asked *a)
 {
 	struct listing l = {.list = json_array(), .path = malloc(PATH_BYTES)};
 	json_t *mounts = json_object(), *quarantine = json_object(), *names = json_object();
@@ -193,12 +209,12 @@ json_t *contend_list(struct daemon *d)
 	struct folders_where where;
 	struct folder *f;
 
-	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		folders_where(d, f, &where);
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
+		folders_where(a->d, f, &where);
 		field_set(mounts, f->name, tell_text(where.dir));
-		field_set(quarantine, f->name, tell_quarantine(d, f));
+		field_set(quarantine, f->name, tell_quarantine(a->d, f));
 		host_lock(f->host);
-		node_display_name(host_node(f->host), &d->device.pub, name);
+		node_display_name(host_node(f->host), &a->d->device.pub, name);
 		host_unlock(f->host);
 		field_set(names, f->name, tell_text(name));
 		l.folder = f->name;
@@ -212,12 +228,13 @@ json_t *contend_list(struct daemon *d)
 			list_repo(&l, f->host, repo);
 		gitconflict_free(l.repos);
 		l.repos = NULL;
-		loop_put(d->loop, f);
+		loop_put(a->d->loop, f);
 	}
 	free(l.path);
-	return json_pack("{s:o, s:o, s:o, s:o, s:I}", "own_names", names, "mounts", mounts,
-			 "quarantine", quarantine, "conflicts", l.list, "left_out",
-			 (json_int_t)l.left_out);
+	a->result = json_pack("{s:o, s:o, s:o, s:o, s:I}", "own_names", names, "mounts", mounts,
+			      "quarantine", quarantine, "conflicts", l.list, "left_out",
+			      (json_int_t)l.left_out);
+	return EXIT_DONE;
 }
 
 /* ---- which are meant ---- */
@@ -1288,8 +1305,8 @@ static void end_in_folder(struct ending *x, uint32_t k, bool *done)
 	loop_put(x->daemon->loop, x->folder);
 }
 
-enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t **ret,
-			   struct folders_say *say)
+static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t **ret,
+				  struct folders_say *say)
 {
 	struct ending x = {.daemon = d, .ask = a, .say = say};
 	bool *done = calloc(a->count, sizeof(*done));
@@ -1332,3 +1349,43 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 	free(done);
 	return x.exit;
 }
+
+static enum exits on_resolve(struct asked *a)
+{
+	const bool whole_directories = strcmp(a->method, "resolve_whole") == 0;
+	const json_t *list = json_object_get(a->parameters, "paths");
+	const size_t count = json_array_size(list);
+	auto_free const char **paths = calloc(count + 1, sizeof(*paths));
+	auto_free char **bytes = calloc(count + 1, sizeof(*bytes));
+	struct contend_ask ask = {.paths = paths,
+				  .keep = method_path(a, "keep"),
+				  .whole_directories = whole_directories,
+				  .again = whole_directories && field_flag(a->parameters, "again"),
+				  .runs_git = field_flag(a->parameters, "runs_git"),
+				  .has_run_git = field_flag(a->parameters, "has_run_git"),
+				  .all = field_flag(a->parameters, "all")};
+
+	while (paths && bytes && ask.count < count) {
+		const json_t *o = json_array_get(list, ask.count);
+
+		paths[ask.count] = method_path_of(o, "path", &bytes[ask.count]);
+		if (!paths[ask.count])
+			break;
+		ask.count++;
+	}
+	bool whole = count && ask.count == count;
+	enum exits x = whole && ask.keep ? contend_resolve(a->d, &ask, &a->result, &a->say)
+					 : method_lacks(a, whole ? "keep" : "path");
+
+	for (size_t k = 0; bytes && k < count; k++)
+		free(bytes[k]);
+	a->changes_tree = true;
+	return x;
+}
+
+const struct method contend_methods[] = {
+	{"conflicts", NAMES_SKIPPED, on_conflicts},
+	{"resolve", 0, on_resolve},
+	{"resolve_whole", 0, on_resolve},
+	{0},
+};

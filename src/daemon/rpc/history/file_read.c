@@ -5,10 +5,9 @@
  * Current files, old versions and the sides of conflicts are all read by their ids.  This needs no
  * mount, sees no ignored file, and follows no symbolic link.
  */
-#include "daemon/rpc/history/file_read.h"
 #include "codec/manifest.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -18,6 +17,13 @@
 #define PART_BYTES (1U << 20)
 #define FETCH_WAIT ((struct eventcount_limits){.timeout_ms = 20000, .rest_ms = 1})
 #define SEND_MS 60000 /* without a byte that the client takes */
+
+struct file_read_request {
+	struct inode_id inode; /* with it, the path may be any in the folder */
+	struct dot version; /* {0, 0}: the present contents, which may still be changing */
+	uint64_t offset, length;
+	uint32_t for_ms; /* stop after this long, once some bytes were sent; 0: no limit */
+};
 
 static json_t *info_json(enum inode_type type, uint64_t size, struct inode_id inode,
 			 struct dot version)
@@ -56,24 +62,28 @@ static enum err describe_entry(struct node *n, const char *path, json_t **ret)
 	return ERR_OK;
 }
 
-enum exits file_read_info(struct daemon *d, const struct file_read_request *request, json_t **ret,
-			  struct folders_say *say)
+static bool version_in(const struct asked *a, struct file_read_request *ret)
 {
-	const char *rest;
-	struct folder *f = tell_folder_at(d, request->path, &rest, say);
+	return recall_parse_id(method_text(a, "inode"), &ret->inode.inc, &ret->inode.op) &&
+	       recall_parse_id(method_text(a, "version"), &ret->version.inc, &ret->version.op);
+}
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	host_lock(f->host);
-	const enum err e = inode_none(request->inode)
-				   ? describe_entry(host_node(f->host), rest, ret)
-				   : describe_version(host_node(f->host), request, ret);
+/* Answer the control method "file_info".  Without an inode, it describes the entry at the path. */
+static enum exits on_file_info(struct asked *a)
+{
+	struct file_read_request r = {0};
 
-	host_unlock(f->host);
-	loop_put(d->loop, f);
+	if (method_text(a, "version") && !version_in(a, &r))
+		return method_lacks(a, "version");
+	host_lock(a->folder->host);
+	const enum err e = inode_none(r.inode)
+				   ? describe_entry(host_node(a->folder->host), a->rest, &a->result)
+				   : describe_version(host_node(a->folder->host), &r, &a->result);
+
+	host_unlock(a->folder->host);
 	if (e)
-		return folders_failed(say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
-				      "cannot open %s: %s", request->path, err_text(e));
+		return folders_failed(&a->say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
+				      "cannot open %s: %s", a->path, err_text(e));
 	return EXIT_DONE;
 }
 
@@ -175,22 +185,34 @@ static enum err send_range(struct host *h, const struct file_read_request *reque
 	return e && e != ERR_CANCELED ? e : release_error;
 }
 
-enum exits file_read_send(struct daemon *d, const struct file_read_request *request, int fd,
-			  struct folders_say *say)
+/* Write a range of a version to a pipe or socket.  Missing blocks are fetched. */
+static enum exits on_past_read(struct asked *a)
 {
-	const char *rest;
-	struct folder *f = tell_folder_at(d, request->path, &rest, say);
+	struct file_read_request r = {0};
+	json_int_t offset = 0, length = INT64_MAX, for_ms = 0;
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	const enum err e = send_range(f->host, request, fd);
+	if (!version_in(a, &r))
+		return method_lacks(a, "version");
+	if (json_unpack(a->parameters, "{s?I, s?I, s?I}", "offset", &offset, "length", &length,
+			"for_ms", &for_ms) ||
+	    offset < 0 || length < 0 || for_ms < 0 || for_ms > INT32_MAX)
+		return method_lacks(a, "offset, length or for_ms");
+	r.offset = (uint64_t)offset;
+	r.for_ms = (uint32_t)for_ms;
+	r.length = (uint64_t)length;
+	const enum err e = send_range(a->folder->host, &r, a->fd);
 
-	loop_put(d->loop, f);
 	if (e)
 		return folders_failed(
-			say, exits_of(e),
+			&a->say, exits_of(e),
 			"cannot read the contents of %s: %s. To see which devices are "
 			"connected, run: peerfs peers",
-			request->path, err_text(e));
+			a->path, err_text(e));
 	return EXIT_DONE;
 }
+
+const struct method file_read_methods[] = {
+	{"file_info", BY_PATH, on_file_info},
+	{"past_read", BY_PATH | WITH_FD, on_past_read},
+	{0},
+};

@@ -7,10 +7,9 @@
  * are then tried, newest first, because a connected device may have a later one than this device.
  * The unreadable version goes into the history, as with any restore.
  */
-#include "daemon/rpc/history/last_readable.h"
 #include "codec/manifest.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "replica/retention/fallback.h"
@@ -210,31 +209,32 @@ static enum err restore_path(struct job *job, const char *rest)
 	return e ? e : job->error;
 }
 
-enum exits last_readable_restore(struct daemon *d, const char *path, json_t **ret,
-				 struct folders_say *say)
+/* Return the unreadable files at or below a path to their last readable version.  The answer counts
+ * them as "restored", as "failed" if they have none, or as "waiting" for a keeper. */
+static enum exits on_restore_unreadable(struct asked *a)
 {
-	const char *rest;
-	struct folder *folder = tell_folder_at(d, path, &rest, say);
-
-	if (!folder)
-		return EXIT_NO_SUCH;
-	struct job job = {.host = folder->host,
+	struct job job = {.host = a->folder->host,
 			  .members = calloc(MEMBERS_MAX, sizeof(*job.members)),
 			  .answer = json_object()};
-	const enum err e = job.members && job.answer ? restore_path(&job, rest) : fail(ERR_NOMEM);
+	const enum err e =
+		job.members && job.answer ? restore_path(&job, a->rest) : fail(ERR_NOMEM);
 
-	tell_put(job.answer, "folder", folder->name);
-	loop_put(d->loop, folder);
+	tell_put(job.answer, "folder", a->folder->name);
 	free(job.members);
+	a->result = job.answer;
+	a->changes_tree = true;
 	if (e)
-		json_decref(job.answer);
-	if (e)
-		return folders_failed(say, job.restored ? EXIT_PARTLY : exits_of(e),
-				      "cannot restore all unreadable files in %s: %s", path,
+		return folders_failed(&a->say, job.restored ? EXIT_PARTLY : exits_of(e),
+				      "cannot restore all unreadable files in %s: %s", a->path,
 				      err_text(e));
-	*ret = job.answer;
-	(void)json_object_update_new(
-		*ret, json_pack("{s:I, s:I, s:I}", "restored", (json_int_t)job.restored, "failed",
-				(json_int_t)job.failed, "waiting", (json_int_t)job.waiting));
+	(void)json_object_update_new(a->result, json_pack("{s:I, s:I, s:I}", "restored",
+							  (json_int_t)job.restored, "failed",
+							  (json_int_t)job.failed, "waiting",
+							  (json_int_t)job.waiting));
 	return EXIT_DONE;
 }
+
+const struct method last_readable_methods[] = {
+	{"restore_unreadable", BY_PATH, on_restore_unreadable},
+	{0},
+};

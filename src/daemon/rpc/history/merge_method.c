@@ -6,17 +6,16 @@
  * conflict name, which a purge of the file covers.  One step then checks that the sides are
  * unchanged, gives the file these contents, and removes the copy and the temporary file.
  */
-#include "daemon/rpc/history/merge_method.h"
+#include "base/cleanup.h"
 #include "codec/hlc.h"
 #include "codec/xattr_list.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/acl.h"
 #include "os/clock.h"
 #include "os/ctl.h"
-#include "os/field.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/lineage.h"
@@ -210,38 +209,37 @@ static enum err store(struct job *j, struct bytes text)
 	return e;
 }
 
-enum exits merge_method_run(struct daemon *d, const char *path, const json_t *parameters,
-			    json_t **ret, struct folders_say *say)
+/* Read the texts of the conflict copy at path, or store their merge.  See peerfs-control(5). */
+static enum exits on_merge(struct asked *a)
 {
-	struct job j = {.expected = json_string_value(json_object_get(parameters, "versions"))};
-	struct folder *f = tell_folder_at(d, path, &j.path, say);
-	struct wr text = {0};
+	struct job j = {
+		.expected = method_text(a, "versions"), .host = a->folder->host, .path = a->rest};
+	auto_wr text = {0};
 
-	if (!f)
-		return EXIT_NO_SUCH;
-	j.host = f->host;
 	host_lock(j.host);
 	enum err e = examine(&j, host_node(j.host));
 
 	e = e ? e : prepare(&j, node_view(host_node(j.host)));
 	host_unlock(j.host);
-	if (!e && j.expected && !ctl_get_bytes(json_object_get(parameters, "text"), &text))
+	if (!e && j.expected && !ctl_get_bytes(json_object_get(a->parameters, "text"), &text))
 		e = fail(ERR_INVAL);
 	if (!e)
 		e = j.expected ? store(&j, wr_view(&text))
-			       : read_texts(&j, field_flag(parameters, "fetch"), ret);
-	wr_fini(&text);
+			       : read_texts(&j, field_flag(a->parameters, "fetch"), &a->result);
 	wr_fini(&j.xattrs);
 	past_conflict_fini(&j.conflict);
-	loop_put(d->loop, f);
 	if (e == ERR_UNREACHABLE || e == ERR_AGAIN)
 		return folders_failed(
-			say, EXIT_NOT_HERE,
+			&a->say, EXIT_NOT_HERE,
 			"no connected device has all of its versions. Run: peerfs peers");
 	if (e)
-		return folders_failed(say, j.refusal ? EXIT_CONFLICT : exits_of(e), "%s",
+		return folders_failed(&a->say, j.refusal ? EXIT_CONFLICT : exits_of(e), "%s",
 				      j.refusal ? j.refusal : err_text(e));
-	if (j.expected)
-		folders_wait_told(d);
+	a->changes_tree = j.expected;
 	return EXIT_DONE;
 }
+
+const struct method merge_methods[] = {
+	{"merge", BY_PATH, on_merge},
+	{0},
+};

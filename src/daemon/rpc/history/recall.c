@@ -15,17 +15,21 @@
 #include "base/treewalk.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
 #define RUN_GAP_MS 60000 /* between removals of one run */
 #define RUN_MAX (1u << 20) /* removals looked at */
+
+struct recall_page {
+	const char *after;
+	uint64_t changed; /* what the page before told; 0 with the first */
+};
 
 struct bytes recall_part(const char **rest)
 {
@@ -349,41 +353,29 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 	return EXIT_NO_SUCH;
 }
 
-static enum exits choose_path(struct daemon *d, const char *path, uint64_t at, bool may_go_back,
-			      struct recall_choice *ret, struct folders_say *say)
+enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct recall_choice *ret)
 {
-	struct recall_choice c = {.at = 0};
-
-	c.folder = tell_folder_at(d, path, &c.rest, say);
-	if (!c.folder)
-		return EXIT_NO_SUCH;
+	struct recall_choice c = {.folder = a->folder, .rest = a->rest};
 	enum err e = may_go_back ? choose_complete(at, &c) : choose_settled(c.folder->host, at, &c);
 	bool dir = !e && c.entry.type == TYPE_DIR;
-	enum exits x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+	enum exits x = e ? say_absent(a->path, at, &c, e, &a->say) : EXIT_DONE;
 
 	if (dir && !c.at && !c.entry.ended) {
-		(void)snprintf(say->text, sizeof(say->text),
-			       "cannot restore the directory %s: it still exists, so a time is "
-			       "needed. Add --at TIME.",
-			       path);
-		x = EXIT_USAGE;
+		x = folders_failed(&a->say, EXIT_USAGE,
+				   "cannot restore the directory %s: it still exists, so a time is "
+				   "needed. Add --at TIME.",
+				   a->path);
 	} else if (dir && !c.at) {
 		e = before_removal(c.folder, &c);
-		x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+		x = e ? say_absent(a->path, at, &c, e, &a->say) : EXIT_DONE;
 	} else if (!e && !dir && c.entry.type != TYPE_FILE && !c.at && !c.entry.ended) {
-		x = say_absent(path, at, &c, ERR_NOENT, say);
+		x = say_absent(a->path, at, &c, ERR_NOENT, &a->say);
 	}
 	if (x)
-		recall_choice_fini(d, &c);
+		past_version_fini(&c.version);
 	else
 		*ret = c;
 	return x;
-}
-
-enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
-			 struct folders_say *say)
-{
-	return choose_path(d, path, at, past_is_time(at), ret, say);
 }
 
 void recall_add_instant(json_t *o, const struct recall_choice *c)
@@ -392,14 +384,6 @@ void recall_add_instant(json_t *o, const struct recall_choice *c)
 		return;
 	field_set_signed(o, "at_ms", c->at_ms);
 	field_set_flag(o, "thinned", c->thinned);
-}
-
-void recall_choice_fini(struct daemon *d, struct recall_choice *c)
-{
-	past_version_fini(&c->version);
-	if (c->folder)
-		loop_put(d->loop, c->folder);
-	c->folder = NULL;
 }
 
 /* ---- JSON ---- */
@@ -706,48 +690,42 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
 }
 
-enum exits recall_versions(struct daemon *d, const char *path, bool below, json_t **ret,
-			   struct folders_say *say)
+/* Versions of a file, or what ended in a directory.  below adds the removals in its subdirectories.
+ */
+static enum exits on_versions(struct asked *a)
 {
 	struct recall_choice none = {.at = 0};
 	struct past_dir dir = {.count = 0};
-	const char *rest;
-	struct folder *f = tell_folder_at(d, path, &rest, say);
 
-	if (!f)
-		return EXIT_NO_SUCH;
 	json_t *o = json_object();
 
-	tell_put(o, "path", path);
-	field_set(o, "folder", tell_text(f->name));
-	field_set(o, "mount", json_stringn(path, (size_t)(rest - path)));
-	host_lock(f->host);
-	enum err e = add_versions(host_node(f->host), rest, o, &dir);
-	const bool awaits_history = checkpoint_status_awaits_history(host_node(f->host));
+	tell_put(o, "path", a->path);
+	field_set(o, "folder", tell_text(a->folder->name));
+	field_set(o, "mount", json_stringn(a->path, (size_t)(a->rest - a->path)));
+	host_lock(a->folder->host);
+	enum err e = add_versions(host_node(a->folder->host), a->rest, o, &dir);
+	const bool awaits_history = checkpoint_status_awaits_history(host_node(a->folder->host));
 
-	host_unlock(f->host);
+	host_unlock(a->folder->host);
 	field_set_flag(o, "awaits_history", awaits_history);
 	if (!e && dir.count) {
 		json_t *list = json_array();
 
-		e = list_ended(f, &dir, NULL, list);
+		e = list_ended(a->folder, &dir, NULL, list);
 		field_set(o, "ended", list);
-		if (below)
-			add_removed_below(f, rest, o);
+		if (field_flag(a->parameters, "below"))
+			add_removed_below(a->folder, a->rest, o);
 	}
-	loop_put(d->loop, f);
-	if (!e) {
-		*ret = o;
+	a->result = o;
+	if (!e)
 		return EXIT_DONE;
-	}
-	json_decref(o);
 	if (awaits_history && (e == ERR_NOENT || e == ERR_NOTDIR || e == ERR_NODATA))
 		return folders_failed(
-			say, EXIT_NO_SUCH,
+			&a->say, EXIT_NO_SUCH,
 			"%s: no such file or directory, but this device has not fetched all of the "
 			"history yet. To see what it waits for, run: peerfs status",
-			path);
-	return say_absent(path, 0, &none, e, say);
+			a->path);
+	return say_absent(a->path, 0, &none, e, &a->say);
 }
 
 /* ---- one entry, for who writes it elsewhere ---- */
@@ -793,12 +771,15 @@ static enum err add_children(struct view *v, const struct recall_choice *c,
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **ret,
-			struct folders_say *say)
+/* What stood at path, and of a directory the names behind after (or NULL). */
+static enum exits on_past(struct asked *a)
 {
+	const struct recall_page p = {method_path(a, "after"),
+				      field_number(a->parameters, "changed")};
+	const uint64_t at = field_number(a->parameters, "at");
 	struct recall_choice c;
-	struct view_attr a;
-	enum exits x = choose_path(d, p->path, p->at, false, &c, say);
+	struct view_attr attr;
+	enum exits x = recall_choose(a, at, false, &c);
 
 	if (x)
 		return x;
@@ -807,30 +788,36 @@ enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **
 
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
-	enum err e = past_stat(v, c.entry.inode, &a);
+	enum err e = past_stat(v, c.entry.inode, &attr);
 
 	if (!e) {
-		field_set_text(o, "type", tell_type(a.type));
-		field_set_signed(o, "mode", a.mode);
-		if (a.type == TYPE_SYMLINK)
-			add_target(o, a.target);
+		field_set_text(o, "type", tell_type(attr.type));
+		field_set_signed(o, "mode", attr.mode);
+		if (attr.type == TYPE_SYMLINK)
+			add_target(o, attr.target);
 	}
 	if (!e && c.entry.type == TYPE_DIR)
-		e = add_children(v, &c, p, o);
+		e = add_children(v, &c, &p, o);
 	host_unlock(h);
 	if (!e) {
-		const int64_t ns = past_file_mtime(&a, &c.version);
+		const int64_t ns = past_file_mtime(&attr, &c.version);
 
 		if (c.entry.type != TYPE_DIR)
 			field_set_signed(o, "mtime_ns", ns);
 		field_set_number(o, "at", c.at);
 		field_set(o, "inode", recall_id(c.version.inode.inc, c.version.inode.op));
 		field_set(o, "version", recall_id(c.version.dot.inc, c.version.dot.op));
-		*ret = o;
+		a->result = o;
 	} else {
 		json_decref(o);
-		x = say_absent(p->path, p->at, &c, e, say);
+		x = say_absent(a->path, at, &c, e, &a->say);
 	}
-	recall_choice_fini(d, &c);
+	past_version_fini(&c.version);
 	return x;
 }
+
+const struct method recall_methods[] = {
+	{"versions", BY_PATH, on_versions},
+	{"past", BY_PATH, on_past},
+	{0},
+};

@@ -8,7 +8,7 @@
 #ifndef RECALL_H
 #define RECALL_H
 
-#include "daemon/folders.h"
+#include "daemon/rpc/method.h"
 #include "folder/hosthistory.h"
 #include <jansson.h>
 
@@ -18,8 +18,8 @@
 /* The wait for a file that is being written to become a version. */
 #define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 
-struct recall_choice { /* what a path and a moment mean; recall_choice_fini() */
-	struct folder *folder; /* a user of it: loop_put() */
+struct recall_choice { /* what a path and a moment mean; release it with past_version_fini() */
+	struct folder *folder; /* borrowed from the request */
 	const char *rest; /* the path behind the mount */
 	struct past_dir parent;
 	struct past_entry entry;
@@ -35,25 +35,12 @@ struct bytes recall_part(const char **rest);
 enum err recall_parent(struct view *v, const char *rest, struct past_dir *dir,
 		       struct bytes *name) MUST_USE;
 /* Without a moment: of a file the version before the one that is shown, or the last one of what
- * was removed; of a directory that was removed, what went with it. */
-enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
-			 struct folders_say *say);
+ * was removed; of a directory that was removed, what went with it.  may_go_back allows an
+ * earlier moment if the versions at that time were thinned. */
+enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct recall_choice *ret);
 /* If the choice was made by a time, add the instant that was used to an answer. */
 void recall_add_instant(json_t *o, const struct recall_choice *c);
-void recall_choice_fini(struct daemon *d, struct recall_choice *c);
 
-/* Versions of a file, or what ended in a directory.  below adds the removals in its subdirectories.
- */
-enum exits recall_versions(struct daemon *d, const char *path, bool below, json_t **ret,
-			   struct folders_say *say);
-/* What stood at path, and of a directory the names behind after (or NULL). */
-struct recall_page {
-	const char *path, *after;
-	uint64_t at;
-	uint64_t changed; /* what the page before told; 0 with the first */
-};
-enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **ret,
-			struct folders_say *say);
 /* "inc.op" as hexadecimal numbers. */
 json_t *recall_id(uint64_t inc, uint64_t op);
 bool recall_parse_id(const char *text, uint64_t *inc, uint64_t *op);

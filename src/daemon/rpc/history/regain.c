@@ -14,8 +14,8 @@
 #include "codec/xattr_list.h"
 #include "daemon/rpc/file_load.h"
 #include "daemon/rpc/history/meter.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
-#include "os/field.h"
 #include "replica/claims.h"
 #include "replica/parts/query/node_sides.h"
 #include "replica/tree/write/recreate.h"
@@ -492,41 +492,47 @@ static struct bytes last_part(const char *rest)
 	return name;
 }
 
-enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t **ret,
-			  struct folders_say *say)
+/* "to": a directory in the same folder; without it, where the entry was.  The descriptor is the
+ * socket for meter.h.
+ * {"outside": true}: to is not in that folder: the caller writes it there itself.  EXIT_PARTLY and
+ * say: some of it could not be restored. */
+static enum exits on_restore(struct asked *a)
 {
+	const uint64_t moment = field_number(a->parameters, "at");
 	struct recall_choice c;
-	const char *to_rest = NULL;
+	const char *to = method_path(a, "to"), *to_rest = NULL;
 	struct place at;
 	enum err e = ERR_OK;
-	enum exits x = recall_choose(d, a->path, a->at, &c, say);
+	enum exits x = recall_choose(a, moment, past_is_time(moment), &c);
 
 	if (x)
 		return x;
 	struct job j = {.folder = c.folder, .at = c.at ? c.at : PAST_NOW - 1};
-	struct folder *there = a->to ? tell_folder_at(d, a->to, &to_rest, say) : NULL;
-	bool outside = a->to && there != c.folder;
+	struct folder *there = to ? tell_folder_at(a->d, to, &to_rest, &a->say) : NULL;
+	bool outside = to && there != c.folder;
 
-	j.meter = meter_start(a->progress_fd, &c, j.at);
+	j.meter = meter_start(a->fd, &c, j.at);
 	at.name = last_part(c.rest);
 	if (outside)
-		*ret = json_pack("{s:b, s:I}", "outside", 1, "time_ms", (json_int_t)time_of(&c));
-	else if (a->to)
-		x = find_to(c.folder, to_rest, at.name, &at.parent, say);
+		a->result =
+			json_pack("{s:b, s:I}", "outside", 1, "time_ms", (json_int_t)time_of(&c));
+	else if (to)
+		x = find_to(c.folder, to_rest, at.name, &at.parent, &a->say);
 	else
 		e = restore_parents(&j, c.rest, &at.parent, &at.name);
 	if (!x && !e && !outside)
 		e = restore(&j, &c, &at);
 	e = e ? e : j.why;
 	if (!x && e)
-		x = say_failed(a->path, &j, e, say);
+		x = say_failed(a->path, &j, e, &a->say);
 	else if (!x && !outside)
-		*ret = told(&c, &j);
+		a->result = told(&c, &j);
 	if (!x)
-		recall_add_instant(*ret, &c);
+		recall_add_instant(a->result, &c);
 	if (there)
-		loop_put(d->loop, there);
-	recall_choice_fini(d, &c);
+		loop_put(a->d->loop, there);
+	past_version_fini(&c.version);
+	a->changes_tree = true;
 	return x;
 }
 
@@ -764,3 +770,8 @@ enum err regain_side(struct host *h, struct regain_choice *c)
 	wr_fini(&listing);
 	return e;
 }
+
+const struct method regain_methods[] = {
+	{"restore", BY_PATH, on_restore},
+	{0},
+};

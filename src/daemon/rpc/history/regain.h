@@ -5,16 +5,6 @@
 
 #include "daemon/rpc/history/recall.h"
 
-struct regain_ask {
-	const char *path;
-	const char *to; /* a directory in the same folder, or NULL: where it stood */
-	uint64_t at;
-	int progress_fd; /* the socket for rpc/meter.h, or -1 */
-};
-/* {"outside": true}: to is not in that folder: the caller writes it there itself.  EXIT_PARTLY and
- * say: some of it could not be restored. */
-enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t **ret,
-			  struct folders_say *say);
 /* Fetch the missing blocks of a version.  Returns ERR_UNREACHABLE if no connected device has them.
  */
 enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;

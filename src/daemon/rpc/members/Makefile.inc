@@ -2,5 +2,6 @@
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/members/held_files.c src/daemon/rpc/members/held_files.h \
 	src/daemon/rpc/members/stranded.c src/daemon/rpc/members/stranded.h \
-	src/daemon/rpc/members/decide.c src/daemon/rpc/members/decide.h \
-	src/daemon/rpc/members/depart.c src/daemon/rpc/members/depart.h
+	src/daemon/rpc/members/decide.c \
+	src/daemon/rpc/members/depart.c \
+	src/daemon/rpc/members/invite_methods.c

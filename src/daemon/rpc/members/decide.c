@@ -1,26 +1,44 @@
 // SPDX-License-Identifier: MIT
 /*
- * decide.c - see decide.h
+ * decide.c - what is decided about a device: its bundles that are set aside, its role, its end
  *
  * A decision about held changes is a record of the roster, and one about an alert is a record of
  * the log (rpc/guard.h).  Either holds on every device.
  */
-#include "daemon/rpc/members/decide.h"
 #include "base/format.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/members/held_files.h"
 #include "daemon/rpc/members/stranded.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include <stdarg.h>
 #include <stdlib.h>
 
 #define ASIDE_MAX 256 /* incarnations told */
 #define REBUILD_WAIT_MS 60000
 #define PREVIEW_USEC 1000000 /* for counting stranded files before a removal */
+
+/*
+ * An admin's act on a member, named likewise: MEMBER_ROLE with role, MEMBER_REMOVE, MEMBER_RETIRE.
+ * Without a folder: in all that it is a member of; a role only if that is one.
+ * *result: {"name", "device", "folders": [{"name", "role", "files", "new_key", "unaware":
+ * [NAME...]} or {"name", "failed": TEXT}]}; unaware: members that are not connected, and have not
+ * heard. EXIT_NO_SUCH; EXIT_USAGE: the name fits several; EXIT_REFUSED: this device is no admin, it
+ * is the one to go, or no admin would be left.  If it was done in some folder, failures are in the
+ * result.  A removal adds "former_role", and for a device "stranded_files" and "stranded_paths"
+ * (stranded.h).  It fails with EXIT_LAST_COPY if there are any and it is a keeping helper: its
+ * store is unreadable then.  So does the retirement of a connected device.
+ */
+struct decide_seat {
+	const char *device, *folder;
+	enum member_kind what;
+	enum role role;
+	bool force; /* remove the device even if it may have the only copy of files */
+	bool fetched; /* it was connected when the command began, so treat it as connected */
+};
 
 struct found { /* in one folder */
 	struct folder *folder;
@@ -259,36 +277,45 @@ static enum exits nothing_held(struct folders_say *s, const char *device)
 		   device);
 }
 
-enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
-		  struct folders_say *text)
+/*
+ * Accept or reject the held changes of a device, or the alert about it.  The device is named as
+ * candidates.h describes.  If folder is NULL, decide in every folder that has something to decide.
+ * *result: {"name", "folders": [NAME...], "results": [...]}, with one result for each folder.
+ */
+static enum exits on_decide(struct asked *a)
 {
-	struct candidates c = {.argument = a->device};
+	const char *device = method_text(a, "device"), *folder = method_text(a, "folder");
+	const bool accept = field_flag(a->parameters, "accept");
+
+	if (!device)
+		return method_lacks(a, "device");
+	struct candidates c = {.argument = device};
 	const struct candidate *chosen = NULL;
 	struct folder *f;
 	enum exits failed = find_device(
-		d, a->folder, a->accept ? TARGET_ACCEPTABLE : TARGET_REJECTABLE, &c, &chosen, text);
+		a->d, folder, accept ? TARGET_ACCEPTABLE : TARGET_REJECTABLE, &c, &chosen, &a->say);
 
 	if (failed)
 		return failed;
 	if (!chosen)
-		return c.known ? nothing_held(text, a->device) : nobody(text, a->device, a->folder);
+		return c.known ? nothing_held(&a->say, device) : nobody(&a->say, device, folder);
 	json_t *done = json_pack("{s:o, s:[], s:[]}", "name", tell_text(chosen->member.name),
 				 "folders", "results");
 
-	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
 		const enum exits x =
-			!a->folder || strcmp(f->name, a->folder) == 0
-				? decide_in(f, &chosen->member.device, a->accept, done, text)
+			!folder || strcmp(f->name, folder) == 0
+				? decide_in(f, &chosen->member.device, accept, done, &a->say)
 				: EXIT_DONE;
 
 		failed = x ? x : failed;
-		loop_put(d->loop, f);
+		loop_put(a->d->loop, f);
 	}
 	if (failed || !json_array_size(json_object_get(done, "folders"))) {
 		json_decref(done);
-		return failed ? failed : nothing_held(text, a->device);
+		return failed ? failed : nothing_held(&a->say, device);
 	}
-	*result = done;
+	a->result = done;
 	return EXIT_DONE;
 }
 
@@ -507,8 +534,8 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 	return EXIT_DONE;
 }
 
-enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
-		       struct folders_say *s)
+static enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
+			      struct folders_say *s)
 {
 	struct node_member member = {.role = ROLE_NONE};
 	char id[2 * sizeof(member.device.b) + 1];
@@ -567,27 +594,79 @@ static json_t *preview_stranded(struct folder *f, const struct device_id *device
 			 (json_int_t)files, "complete", e == ERR_OK);
 }
 
-enum exits decide_stranded(struct daemon *d, const char *device, const char *folder, bool fetch,
-			   json_t **result, struct folders_say *s)
+/*
+ * Count the files that a removal would strand, and change nothing.  The count ends after a second,
+ * so that it cannot delay a revocation.  *result: {"folders": [{"name", "stranded_files",
+ * "complete"}]}.  The errors are EXIT_NO_SUCH and EXIT_USAGE, as in decide_seat().
+ *
+ * With fetch, prepare a retirement instead: start to fetch all those files, in the folders where
+ * this device is an admin and the other one is connected.
+ */
+static enum exits on_stranded(struct asked *a)
 {
+	const char *device = method_text(a, "device"), *folder = method_text(a, "folder");
+	const bool fetch = field_flag(a->parameters, "fetch");
+
+	if (!device)
+		return method_lacks(a, "device");
 	const struct decide_seat ask = {.device = device, .folder = folder, .what = MEMBER_REMOVE};
 	const uint64_t deadline = clock_usec() + PREVIEW_USEC;
 	struct node_member member = {.role = ROLE_NONE};
-	const enum exits x = find_member(d, &ask, &member, s);
+	const enum exits x = find_member(a->d, &ask, &member, &a->say);
 	struct folder *f;
 
 	if (x)
 		return x;
 	json_t *list = json_array();
 
-	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
 		if ((!folder || strcmp(f->name, folder) == 0) &&
 		    may_have_files(f, &member.device) &&
-		    (!fetch || may_fetch_from(d, f, &member.device)))
+		    (!fetch || may_fetch_from(a->d, f, &member.device)))
 			(void)json_array_append_new(
 				list, preview_stranded(f, &member.device, fetch, deadline));
-		loop_put(d->loop, f);
+		loop_put(a->d->loop, f);
 	}
-	*result = json_pack("{s:o}", "folders", list);
+	a->result = json_pack("{s:o}", "folders", list);
 	return EXIT_DONE;
 }
+
+static enum exits seat(struct asked *a, enum member_kind what)
+{
+	struct decide_seat ask = {method_text(a, "device"),
+				  method_text(a, "folder"),
+				  what,
+				  ROLE_NONE,
+				  field_flag(a->parameters, "force"),
+				  field_flag(a->parameters, "fetched")};
+	const char *role = method_text(a, "role");
+
+	if (!ask.device)
+		return method_lacks(a, "device");
+	if (what == MEMBER_ROLE &&
+	    (!role || !role_parse(role, &ask.role) || ask.role < ROLE_READER))
+		return folders_failed(&a->say, EXIT_USAGE,
+				      "the role must be reader, writer or admin");
+	return decide_seat(a->d, &ask, &a->result, &a->say);
+}
+
+static enum exits on_role(struct asked *a)
+{
+	return seat(a, MEMBER_ROLE);
+}
+
+static enum exits on_revoke(struct asked *a)
+{
+	return seat(a, MEMBER_REMOVE);
+}
+
+static enum exits on_retire(struct asked *a)
+{
+	return seat(a, MEMBER_RETIRE);
+}
+
+const struct method decide_methods[] = {
+	{"decide", NAMES_SKIPPED, on_decide}, {"role", NAMES_SKIPPED, on_role},
+	{"revoke", NAMES_SKIPPED, on_revoke}, {"retire", NAMES_SKIPPED, on_retire},
+	{"stranded", 0, on_stranded},         {0},
+};

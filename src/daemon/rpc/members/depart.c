@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * depart.c - see depart.h
+ * depart.c - the daemon's side of "peerfs leave": nothing goes that only this device has
  *
  * The names of all pieces that are here, and that the tree needs, are offered to the members that
  * are connected, a message at a time: what each of them lacks is a last copy.  Earlier versions do
@@ -10,11 +10,11 @@
  * version.  If a file lacks one and no keeper has confirmed it, a member offers all blocks too.
  * If one of them is only here, it fetches the nodes and checks the files again.
  */
-#include "daemon/rpc/members/depart.h"
 #include "base/format.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/file_load.h"
+#include "daemon/rpc/method.h"
+#include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/tour.h"
 #include <stdlib.h>
@@ -22,6 +22,18 @@
 #define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
 #define REST_MS 5 /* between two tests of a wait */
 #define LOOKS_MAX (1u << 26) /* at one file: a member can make one of more chunks than exist */
+
+struct depart_ask {
+	const char *folder;
+	bool check; /* only find out whether it may; else it is not mounted any more */
+	bool force; /* whatever is lost */
+	bool keep_files; /* the caller copies all files out, including the ignored ones */
+	uint64_t edit_mark; /* host_edit_mark() before that copy, or 0 */
+};
+struct depart_result {
+	bool heard; /* a member knows that this device has left, or there is none */
+	uint64_t edit_mark;
+};
 
 struct departing {
 	struct folder *f;
@@ -401,8 +413,13 @@ static bool say_so(struct daemon *d, struct departing *p)
 	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, test_alone);
 }
 
-enum exits depart(struct daemon *d, const struct depart_ask *a, struct depart_result *ret,
-		  struct folders_say *s)
+/*
+ * Retire this device, and remove its store.
+ * EXIT_LAST_COPY: changes, or contents of the present tree, are on no member that is
+ * connected; EXIT_REFUSED: it is the last admin of others; EXIT_TIME: a member does not answer.
+ */
+static enum exits depart(struct daemon *d, const struct depart_ask *a, struct depart_result *ret,
+			 struct folders_say *s)
 {
 	struct departing *p = calloc(1, sizeof(*p));
 
@@ -432,3 +449,40 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, struct depart_re
 	free(p);
 	return x;
 }
+
+/* Give up a folder whose store is missing.  Returns false if the request is not about one. */
+static bool leave_lost(struct asked *a, const struct depart_ask *ask)
+{
+	struct unopened folder;
+
+	if (!ask->force || ask->keep_files || !unopened_get(a->d->unopened, ask->folder, &folder) ||
+	    folder.loss == UNOPENED_NOT_LOST)
+		return false;
+	if (!ask->check) {
+		unopened_forget(&a->d->paths, ask->folder);
+		unopened_drop(a->d->unopened, ask->folder);
+	}
+	a->result = json_pack("{s:b, s:b}", "heard", false, "store_missing", true);
+	return true;
+}
+
+static enum exits on_leave(struct asked *a)
+{
+	const struct depart_ask ask = {
+		a->name, field_flag(a->parameters, "check"), field_flag(a->parameters, "force"),
+		field_flag(a->parameters, "keep_files"), (uint64_t)method_integer(a, "edit_mark")};
+	struct depart_result result = {0};
+
+	if (leave_lost(a, &ask))
+		return EXIT_DONE;
+	enum exits x = depart(a->d, &ask, &result, &a->say);
+
+	a->result = json_pack("{s:b, s:I}", "heard", result.heard, "edit_mark",
+			      (json_int_t)result.edit_mark);
+	return x;
+}
+
+const struct method depart_methods[] = {
+	{"leave", WITH_NAME, on_leave},
+	{0},
+};

@@ -2,4 +2,4 @@
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/purge/purge_other_paths.c src/daemon/rpc/purge/purge_other_paths.h \
 	src/daemon/rpc/purge/purge_status.c src/daemon/rpc/purge/purge_status.h \
-	src/daemon/rpc/purge/purge_methods.c src/daemon/rpc/purge/purge_methods.h
+	src/daemon/rpc/purge/purge_methods.c

@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: MIT
 /*
- * purge_methods.c - see purge_methods.h.  replica/parts/floor/node_purge.c has the design.
+ * purge_methods.c - the control method of peerfs purge
  *
  * History that has expired, or was dropped or thinned, stays in the unused bytes of the stores'
  * files.  No plan finds these remains, but every purge overwrites them.  A path without history is
  * therefore purged too, if a member may have remains.  The answer says so, because the path may
  * just as well be misspelled.
  */
-#include "daemon/rpc/purge/purge_methods.h"
 #include "base/duration.h"
 #include "base/format.h"
-#include "daemon/folders_impl.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/jobs/hosterase.h"
-#include "os/field.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_history_range.h"
@@ -37,6 +35,12 @@
 #define DIGEST_TEXT 17
 #define MARGIN_MS                                                                                  \
 	INT64_C(3600000) /* so that a gc with history_days is still enough a little later */
+
+struct purge_methods_request {
+	const char *path;
+	bool start; /* otherwise only say what would be erased */
+	const char *expected; /* with start: the "plan" of an earlier answer, or NULL */
+};
 
 struct job {
 	struct folder *folder;
@@ -517,23 +521,19 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	return EXIT_DONE;
 }
 
-enum exits purge_methods_run(struct daemon *d, const struct purge_methods_request *request,
-			     json_t **ret, struct folders_say *say)
+static enum exits on_purge(struct asked *a)
 {
-	struct job job = {0};
-
-	job.folder = tell_folder_at(d, request->path, &job.path, say);
-	if (!job.folder)
-		return EXIT_NO_SUCH;
-	job.mount_len = (size_t)(job.path - request->path);
-	job.path += strspn(job.path, "/");
-	enum exits x = check_folder(d, job.folder, request->path, say);
+	const struct purge_methods_request request = {a->path, field_flag(a->parameters, "start"),
+						      method_text(a, "plan")};
+	struct job job = {.folder = a->folder,
+			  .path = a->rest + strspn(a->rest, "/"),
+			  .mount_len = (size_t)(a->rest - a->path)};
+	enum exits x = check_folder(a->d, job.folder, a->path, &a->say);
 
 	if (!x)
-		x = run_job(&job, request, ret, say);
+		x = run_job(&job, &request, &a->result, &a->say);
 	purge_plan_free(job.plan);
 	wr_fini(&job.earlier);
-	loop_put(d->loop, job.folder);
 	return x;
 }
 
@@ -542,23 +542,27 @@ static bool is_done(void *host)
 	return purge_status_is_erased(host);
 }
 
-enum exits purge_methods_wait(struct daemon *d, const char *folder, bool is_for_remains,
-			      json_t **ret, struct folders_say *say)
+/* Wait for half a second, or until the last purge is complete, and describe its state.
+ * is_for_remains is the key "remains" of the plan. */
+static enum exits on_purge_wait(struct asked *a)
 {
+	const bool is_for_remains = field_flag(a->parameters, "remains");
 	const struct eventcount_limits limits = {.timeout_ms = CALL_MS, .rest_ms = REST_MS};
-	struct folder *f = loop_get(d->loop, folder);
 
-	if (!f)
-		return folders_none(d, folder, say);
-	(void)host_wait(f->host, limits, is_done, f->host);
-	const enum exits x = health_require(f, say);
+	(void)host_wait(a->folder->host, limits, is_done, a->folder->host);
+	const enum exits x = health_require(a->folder, &a->say);
 
 	if (!x) {
-		*ret = json_object();
-		add_state(f, *ret);
-		add_older_history(f->host, is_for_remains ? STAGE_REMAINS_AWAITED : STAGE_PURGED,
-				  *ret);
+		a->result = json_object();
+		add_state(a->folder, a->result);
+		add_older_history(a->folder->host,
+				  is_for_remains ? STAGE_REMAINS_AWAITED : STAGE_PURGED, a->result);
 	}
-	loop_put(d->loop, f);
 	return x;
 }
+
+const struct method purge_methods[] = {
+	{"purge", BY_PATH, on_purge},
+	{"purge_wait", BY_NAME, on_purge_wait},
+	{0},
+};

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
-/* activity.c - see activity.h */
-#include "daemon/rpc/watch/activity.h"
+/* activity.c - the control method "activity": traffic, downloads and waiting reads, for top */
+#include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
-#include "os/field.h"
 #include "replica/parts/keeping/node_downloads.h"
 
 #define DOWNLOADS_LISTED 10
@@ -146,23 +145,30 @@ static json_t *folder_json(struct sample *s)
 	return folder;
 }
 
-json_t *activity_json(struct daemon *d)
+/* Take a sample.  Its cost does not depend on the number of files or conflicts. */
+static enum exits on_activity(struct asked *a)
 {
 	struct sample *s = malloc(sizeof(*s));
 	char name[MEMBER_NAME_MAX + 1];
 
 	if (!s)
-		return NULL;
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	const uint64_t now = clock_usec();
 	json_t *folders = json_array();
 
-	s->daemon = d;
-	for (uint32_t i = 0; (s->folder = loop_at(d->loop, i)); i++) {
+	s->daemon = a->d;
+	for (uint32_t i = 0; (s->folder = loop_at(a->d->loop, i)); i++) {
 		(void)json_array_append_new(folders, folder_json(s));
-		loop_put(d->loop, s->folder);
+		loop_put(a->d->loop, s->folder);
 	}
 	free(s);
-	loop_device_name(d->loop, name);
-	return json_pack("{s:o, s:I, s:o}", "name", tell_text(name), "clock_usec", (json_int_t)now,
-			 "folders", folders);
+	loop_device_name(a->d->loop, name);
+	a->result = json_pack("{s:o, s:I, s:o}", "name", tell_text(name), "clock_usec",
+			      (json_int_t)now, "folders", folders);
+	return EXIT_DONE;
 }
+
+const struct method activity_methods[] = {
+	{"activity", 0, on_activity},
+	{0},
+};

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+/* folder_methods.c - the control methods that add a folder to this device, and mount it */
+#include "daemon/rpc/method.h"
+
+/* "create_compatible" is a method of its own, because an older daemon would ignore a parameter. */
+static enum exits on_create(struct asked *a)
+{
+	a->result = json_pack("{s:b}", "can_warn", true);
+	return folders_create(a->d, a->name, strcmp(a->method, "create_compatible") == 0, &a->say);
+}
+
+static enum exits on_compatible(struct asked *a)
+{
+	const json_t *value = json_object_get(a->parameters, "value");
+	struct event ev = {.kind = EV_COMPATIBLE, .compatible = json_is_true(value)};
+	struct folder_id id;
+
+	if (!json_is_boolean(value))
+		return method_lacks(a, "value");
+	const enum exits x = folders_step(a->d, a->name, &ev, &id, &a->say);
+
+	if (x != EXIT_VERSION)
+		return x;
+	return folders_failed(&a->say, x,
+			      "cannot make \"%s\" compatible: its history already depends on newer "
+			      "merge rules. Upgrade the older devices, or copy the files into a "
+			      "folder made with: peerfs create --compatible",
+			      a->name);
+}
+
+static enum exits on_join(struct asked *a)
+{
+	struct folders_joining how = {.invitation = method_text(a, "invitation"),
+				      .local = a->name,
+				      .patient = field_flag(a->parameters, "wait")};
+	char name[MEMBER_NAME_MAX + 1] = "";
+
+	if (!how.invitation)
+		return method_lacks(a, "invitation");
+	enum exits x = folders_join(a->d, &how, name, &a->say);
+
+	if (!x)
+		a->result = json_pack("{s:s, s:b, s:b}", "name", name, "can_warn",
+				      !how.has_returned, "returned", how.has_returned);
+	return x;
+}
+
+/* "recover_read_only" is a method of its own, because an older daemon would ignore a parameter. */
+static enum exits on_recover(struct asked *a)
+{
+	struct folders_recovery how = {.name = a->name,
+				       .spool_fd = a->fd,
+				       .read_only = strcmp(a->method, "recover_read_only") == 0,
+				       .force = field_flag(a->parameters, "force")};
+	const char *id = method_text(a, "id");
+	uint64_t missing = 0;
+
+	if (!id || !ids_unhex(id, how.id.b, sizeof(how.id.b)))
+		return method_lacks(a, "id");
+	const enum exits x = folders_recover(a->d, &how, &missing, &a->say);
+
+	a->result = json_pack("{s:I, s:b}", "missing", (json_int_t)missing, "can_warn", true);
+	return x;
+}
+
+static enum exits on_mount(struct asked *a)
+{
+	const char *dir = method_text(a, "dir");
+
+	if (!dir)
+		return method_lacks(a, "dir");
+	json_int_t n = method_integer(a, "connection");
+
+	return folders_mount(a->d, a->name, dir, method_take_fd(a),
+			     n > 0 && n < UINT32_MAX ? (unsigned)n : 0, &a->say);
+}
+
+static enum exits on_end_mount(struct asked *a)
+{
+
+	return folders_end_idle_mount(a->d, a->name, &a->say);
+}
+
+static enum exits on_poke(struct asked *a)
+{
+	char nonce[MOUNT_NONCE_TEXT];
+	enum exits x = folders_poke(a->d, a->name, method_take_fd(a), nonce, &a->say);
+
+	if (!x)
+		a->result = json_pack("{s:s}", "nonce", nonce);
+	return x;
+}
+
+const struct method folder_methods[] = {
+	{"create", WITH_NAME, on_create},
+	{"create_compatible", WITH_NAME, on_create},
+	{"compatible", WITH_NAME, on_compatible},
+	{"join", 0, on_join},
+	{"recover", WITH_NAME | WITH_FD, on_recover},
+	{"recover_read_only", WITH_NAME | WITH_FD, on_recover},
+	{"mount", WITH_NAME | WITH_FD, on_mount},
+	{"end_mount", WITH_NAME, on_end_mount},
+	{"poke", WITH_NAME | WITH_FD, on_poke},
+	{0},
+};

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * method.h - a request on the control socket, and the tables of methods that answer it
+ *
+ * A method runs on the client's thread, so it may wait for disk and network.  It checks each
+ * parameter that its row does not cover; the code that it calls trusts them.  peerfs-control(5)
+ * describes the parameters and answers.
+ */
+#ifndef METHOD_H
+#define METHOD_H
+
+#include "daemon/folders_impl.h"
+#include "os/field.h"
+
+struct asked {
+	struct daemon *d;
+	const char *method;
+	json_t *parameters;
+	int fd; /* passed along, or -1 */
+	const char *name, *path; /* those parameters, or NULL */
+	struct folder *folder; /* with BY_NAME or BY_PATH; the server releases it */
+	const char *rest; /* the part of the path after the mount point or the folder's name */
+	json_t *result; /* sent on EXIT_DONE, and always freed; NULL: {} */
+	struct folders_say say; /* the message of a failure */
+	bool changes_tree; /* set it to delay the answer until the mounts show the change */
+	char *bytes[3]; /* paths that are not UTF-8 */
+	size_t bytes_count;
+};
+
+/* What the server does for a method.  One that takes the daemon's mutex must not be BY_NAME or
+ * BY_PATH, because "leave" holds that mutex while it waits for the folder's users. */
+enum method_flags {
+	WITH_NAME = 1 << 0, /* require the parameter "name" */
+	WITH_PATH = 1 << 1, /* require "path" or "path_hex" */
+	WITH_FD = 1 << 2, /* require a descriptor */
+	BY_NAME = 1 << 3, /* require "name", and find its folder */
+	BY_PATH = 1 << 4, /* require a path, and find its folder */
+	OR_ALL = 1 << 5, /* the name or path is optional; without it, the folder is NULL */
+	NAMES_SKIPPED = 1 << 6, /* an answer about all folders names those that are not open */
+};
+
+struct method {
+	const char *name; /* NULL ends a table */
+	unsigned flags;
+	enum exits (*run)(struct asked *a);
+};
+
+/* The tables.  Each is at the end of the module that it is named after. */
+extern const struct method activity_methods[], backlog_methods[], browse_methods[],
+	bucket_methods[], change_walk_methods[], claim_methods[], contend_methods[],
+	daemon_methods[], decide_methods[], depart_methods[], file_read_methods[], folder_methods[],
+	ignore_methods[], invite_methods[], last_readable_methods[], merge_methods[],
+	purge_methods[], recall_methods[], regain_methods[], resident_methods[], seed_methods[],
+	space_methods[], status_methods[], uploads_methods[], waiting_edits_methods[];
+
+/* Return a string parameter, or NULL. */
+const char *method_text(const struct asked *a, const char *key);
+/* Return an integer parameter, or 0. */
+json_int_t method_integer(const struct asked *a, const char *key);
+/* Return the path in key or key_hex of an object, or NULL if it is missing or invalid.  The caller
+ * frees *bytes. */
+const char *method_path_of(const json_t *o, const char *key, char **bytes);
+/* Return such a parameter.  A request has at most two besides "path". */
+const char *method_path(struct asked *a, const char *key);
+/* Take over the request's descriptor.  Otherwise the server closes it. */
+int method_take_fd(struct asked *a);
+/* Fail because a parameter is missing or invalid. */
+enum exits method_lacks(struct asked *a, const char *key);
+
+#endif
