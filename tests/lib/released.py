@@ -48,6 +48,17 @@ class Released(Device):
 
 
 class Released020(Released):
-    """A device with 0.2.0.  Mark its cases as slow: the check builds it only for those."""
+    """A device with 0.2.0."""
 
     version, build = "0.2.0", find_build("PEERFS_RELEASED_020", "0.2.0")
+
+
+class Released030(Released):
+    """A device with 0.3.0."""
+
+    version, build = "0.3.0", find_build("PEERFS_RELEASED_030", "0.3.0")
+
+
+def versions_among(values):
+    """Return the versions of the classes of released devices among some values."""
+    return {v.version for v in values if isinstance(v, type) and issubclass(v, Released)}

@@ -185,6 +185,10 @@ def store(make, server, to):
     b.run("rename", "second")
     apart(a, b)
     assert len(read(b.path("large"))) == 3_000_000
+    for device, name in (a, "moved"), (b, "none"):
+        os.chmod(device.path(name), 0o444)  # or the claim would change the mode on other devices
+        device.run("claim", device.path(name))
+    same(a, b)
     b.unmount()
     b.stop()
     a.run("config", "set", "folder.docs.keep_versions", KEPT_DAYS)

@@ -24,7 +24,7 @@ STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
 each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
 assert STORES
 BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
-WITH_BUCKET = [os.path.join(HERE, name) for name in ("72a983d", "e70b272", "bd41f70")]
+WITH_BUCKET = [os.path.join(HERE, name) for name in ("72a983d", "e70b272", "bd41f70", "363a6d0")]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
@@ -183,3 +183,28 @@ def commits_in_a_wal_survive(make):
     device, _ = unpack(make, HERE + "/4ca3018")
     device.run("mount", "docs", device.dir)
     assert sql(device.path("app.db"), "select id from item") == ["1", "2", "3", "4"]
+
+
+def claims_survive(make):
+    device, _ = unpack(make, HERE + "/363a6d0")
+    device.run("mount", "docs", device.dir)
+    assert len(device.json("claims")["claims"]) == 2
+    with pytest.raises(PermissionError):
+        os.truncate(device.path("none"), 1)
+    device.run("release", device.path("moved"))
+    assert [claim["path"] for claim in device.json("claims")["claims"]] == ["none"]
+
+
+@pytest.mark.no_mount
+def a_member_without_a_mount_gets_the_files(make):
+    """Two daemons share a folder, which shows replication to work where FUSE is missing."""
+    (old, want), nas = unpack(make, HERE + "/f0329d4"), make("nas")
+    old.run("config", "unset", "folder.docs.mount")
+    old.run("daemon", "start")
+    eventually(lambda: not old.status()["files_unsealed"], what="the last writes")
+    nas.run("join", old.invite(), "--no-mount", "--keep")
+    old.run("wait", "docs", "--pushed")
+    nas.run("wait", "docs", "--pulled")
+    nas.stop()
+    nas.run("export", store(nas), nas.dir)
+    equal(entries(nas.dir), want["entries"])

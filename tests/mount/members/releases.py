@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Release 0.2.0 as a peer, and the upgrade of its running daemon.
+"""Releases since 0.2.0 as peers, and the upgrade of their running daemons.
 
-tests/stores/older.py opens a store and a bucket that it wrote.
+tests/stores/older.py opens a store and a bucket that each wrote.
 """
 
 import importlib
@@ -11,15 +11,12 @@ import pytest
 
 from buckets import MIB, Keeper, check_files, put, start_server
 from devices import eventually, same, tree, write
-from released import Released020
+from released import Released020, Released030
 from upgrade import go_on_over, works
 
 versions = importlib.import_module("two-versions")
-pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
-
-
-class OldKeeper(Released020, Keeper):
-    pass
+pytestmark = [pytest.mark.devices, pytest.mark.slow(10),
+              pytest.mark.parametrize("release", [Released020, Released030])]
 
 
 def daemon_version(device):
@@ -27,9 +24,9 @@ def daemon_version(device):
 
 
 def upgrade(device):
-    assert daemon_version(device) == "0.2.0"
+    assert daemon_version(device) == device.version
     device.upgrade()
-    assert daemon_version(device) == device.json("version")["version"] != "0.2.0"
+    assert daemon_version(device) == device.json("version")["version"] != device.version
 
 
 def truncate(admin, *others):
@@ -49,9 +46,9 @@ def truncate(admin, *others):
 
 
 @pytest.mark.parametrize("founder", ["old", "new"])
-def both_versions_share_a_folder(make, founder):
+def both_versions_share_a_folder(make, release, founder):
     """The joiner loads a checkpoint of the other version, and later verifies one."""
-    old, new = make("old", Released020), make("new")
+    old, new = make("old", release), make("new")
     admin, joiner = (old, new) if founder == "old" else (new, old)
     admin.create()
     truncate(admin)
@@ -73,8 +70,8 @@ def both_versions_share_a_folder(make, founder):
 
 
 @pytest.mark.parametrize("keeps", ["old", "new"])
-def a_keeper_of_the_other_version_allows_eviction(make, keeps):
-    old, new = make("old", Released020), make("new")
+def a_keeper_of_the_other_version_allows_eviction(make, release, keeps):
+    old, new = make("old", release), make("new")
     keeper, laptop = (old, new) if keeps == "old" else (new, old)
     keeper.create()
     keeper.run("keep", "docs", "all")
@@ -86,14 +83,17 @@ def a_keeper_of_the_other_version_allows_eviction(make, keeps):
     check_files(laptop, files)
 
 
-def programs_survive_the_upgrade(make):
-    old = make("old", Released020)
+def programs_survive_the_upgrade(make, release):
+    old = make("old", release)
     old.create()
     truncate(old)
     go_on_over(old, works(old), lambda: upgrade(old), 1)
 
 
-def a_bucket_stays_in_use_after_the_upgrade(make):
+def a_bucket_stays_in_use_after_the_upgrade(make, release):
+    class OldKeeper(release, Keeper):
+        pass
+
     server, keeper = start_server(make), make("keeper", OldKeeper)
     keeper.create()
     keeper.run("keep", "docs", "all")
