@@ -3,6 +3,7 @@
 #include "folder/hostrebuild.h"
 #include "folder/host_impl.h"
 #include "folder/hostio.h"
+#include "replica/parts/floor/node_floor.h"
 #include "replica/parts/replay/node_rebuild.h"
 #include "store/journal.h"
 
@@ -95,8 +96,9 @@ enum err hostrebuild_start(struct host *h, struct actions *a)
 		return ERR_OK;
 	for (int k = 0;
 	     k < NODE_REBUILDS_MAX && node_wants_rebuild(h->node) && hostrebuild_may_swap(h); k++) {
-		report(REPORT_INFO,
-		       "%s: rebuilding the tree because other changes are accepted now", h->store);
+		report(REPORT_INFO, "%s: rebuilding the tree %s", h->store,
+		       node_floor_is_settled(h->node) ? "because other changes are accepted now"
+						      : "from a checkpoint");
 		enum err e = node_rebuild_begin(h->node);
 
 		if (!e && !start_job(h))

@@ -130,6 +130,11 @@ def make_directories_until_refused(device):
     raise AssertionError("mkdir never failed")
 
 
+def was_rebuilt(device):
+    """Return true after any rebuild but that for a checkpoint, which "gc" asks for."""
+    return "rebuilding" in device.log_text().replace("rebuilding the tree from a checkpoint", "")
+
+
 def verdict(device):
     return device.status()["verdict"]
 
@@ -188,7 +193,20 @@ def filled_by_another_program(make, kind, greedy):
         eventually(lambda: not is_refused(write, a.path("new"), files["removed"]), what="a write")
         eventually(lambda: verdict(a) != "disk_full", what="the end of the problem")
         assert same(a, b)["new"][1] == files["removed"]
-        assert "rebuilding" not in a.log_text() and "fsck" not in a.log_text()
+        assert not was_rebuilt(a) and "fsck" not in a.log_text()
+
+
+def the_rebuild_after_gc_names_the_checkpoint(make):
+    def is_truncated():
+        a.run("gc", "--older-than", "0")
+        return a.status()["checkpoints"]["truncated"]
+
+    a = make("alpha")
+    a.create()
+    os.mkdir(a.path("d"))
+    eventually(is_truncated, what="a truncation")
+    eventually(lambda: "from a checkpoint" in a.log_text(), what="the rebuild")
+    assert not was_rebuilt(a)
 
 
 @on_each_disk
