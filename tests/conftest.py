@@ -25,12 +25,17 @@ import pytest
 
 TESTS = pathlib.Path(__file__).parent
 FIXTURES = ("make", "node", "where")
+BASIC = tuple(re.findall(r"(?m)^\w\S*", (TESTS / "mount/basic").read_text()))
 
 # Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
 if not sys.dont_write_bytecode:
     shutil.rmtree(TESTS / "__pycache__", ignore_errors=True)
-sys.dont_write_bytecode = True
 os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+# Rewriting assertions to show their values takes seconds, so cache that in the build directory.
+sys.pycache_prefix, sys.dont_write_bytecode = os.path.abspath("pycache"), False
+pytest.register_assert_rewrite(*(path.stem for path in TESTS.glob("lib/*.py")))
+# With this variable, pytest would compute the complete difference of two large files.
+os.environ.pop("CI", None)
 
 # Test files import helpers from each other.
 sys.path += [str(path) for path in sorted(TESTS.glob("mount/*")) if path.is_dir()]
@@ -38,6 +43,7 @@ sys.path += [str(path) for path in sorted(TESTS.glob("mount/*")) if path.is_dir(
 import devices  # noqa: E402
 import harness  # noqa: E402
 import isolation  # noqa: E402
+import released  # noqa: E402
 
 pytest_plugins = ["case_results"]
 
@@ -65,7 +71,27 @@ def pytest_pycollect_makeitem(collector, name, obj):
         obj.__test__ = True  # pytest's own hook runs next and collects it
 
 
+def globals_used(function):
+    """Yield the global values that a function names, directly or through others of its file."""
+    seen, todo = set(), [function]
+    while todo:
+        for name in set(todo.pop().__code__.co_names) - seen:
+            seen.add(name)
+            value = function.__globals__.get(name)
+            if inspect.isfunction(value) and value.__module__ == function.__module__:
+                todo.append(value)
+            yield value
+
+
 def pytest_itemcollected(item):
+    parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
+    releases = (released.versions_among(parameters)
+                or released.versions_among(globals_used(item.function)))
+    if releases - {released.Released030.version}:
+        item.add_marker("old_release")
+    if not releases and not item.get_closest_marker("slow") and (
+            item.nodeid.startswith(BASIC) or item.get_closest_marker("no_mount")):
+        item.add_marker("basic")
     if item.path.name.startswith("two-"):
         item.add_marker("devices")
 
@@ -94,6 +120,7 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_collection_finish():
+    sys.pycache_prefix, sys.dont_write_bytecode = None, True
     gc.freeze()  # or each forked case would scan, and so copy, all of pytest's memory
 
 

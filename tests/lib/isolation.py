@@ -120,7 +120,7 @@ def run(item):
     if missing_for_mounts():
         if item.get_closest_marker("no_mount"):
             return runtestprotocol(item, log=False)
-        return skipped(item, missing_for_mounts())
+        return skipped(item, "cannot mount: " + missing_for_mounts())
     if reason := missing_privilege(item):
         return skipped(item, reason)
     started, cpu_before = time.monotonic(), cpu_of_children()

@@ -5,7 +5,9 @@
 CASES = no_mount
 check-local:
 	$(srcdir)/tests/mount/run -q -m '$(CASES)' || test $$? = 77
-EXTRA_DIST += tests/mount/needs-root
+clean-local:
+	rm -rf pycache
+EXTRA_DIST += tests/mount/basic tests/mount/needs-root
 EXTRA_DIST += tests/mount/run tests/conftest.py tests/pytest.ini $(srcdir)/tests/lib/*.py \
 	$(srcdir)/tests/mount/*/*.py $(srcdir)/tests/chaos/*.py
 

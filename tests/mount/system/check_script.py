@@ -20,7 +20,6 @@ PROJECT = {
     "tests/a.c": MAIN,
     "tests/b.c": "int main(void) { return FLAG; }\n",
     "tests/result.h": "#define RESULT 0\n",
-    "scripts/fetch-gcc": "#!/bin/sh\necho not wanted\nexit 77\n",
     "scripts/check-stages": "default_stages=(unit) ci_stages=(unit)\npackages_of() { :; }\n"
                             "build_options() { :; }\nstage_unit() { tests gcc .; }\n",
 }
@@ -39,7 +38,7 @@ def test_kept_builds_and_reruns():
         done = subprocess.run([top / "scripts/check", *options], stdout=subprocess.PIPE, text=True,
                               timeout=2 * PATIENCE)
         assert done.returncode == bool(failed), done.stdout
-        assert done.stdout.endswith(f"{passed} passed, {done.returncode} failed, 1 skipped\n")
+        assert done.stdout.endswith(f"{passed} passed, {done.returncode} failed\n")
         assert not failed or f"\nfailed: unit: {failed}\n" in done.stdout, done.stdout
 
     if not shutil.which("autoreconf"):

@@ -35,7 +35,7 @@ def starts_afresh(make):
 def fails(make):
     with open(mounted(make).log, "a") as log:
         log.write("last" + " words\\n")
-    assert False
+    assert 6 * 7 == len("four")
 
 def sanitizer_reports(make):
     with open(mounted(make).log, "a") as log:
@@ -79,8 +79,8 @@ def start_pytest(top, text):
     os.makedirs(top + "/tests/mount/sample")
     os.mkdir(top + "/tmp")
     os.symlink(tests + "/lib", top + "/tests/lib")
-    for name in "conftest.py", "pytest.ini":
-        shutil.copy(os.path.join(tests, name), top + "/tests")
+    for name in "conftest.py", "pytest.ini", "mount/basic":
+        shutil.copy(os.path.join(tests, name), f"{top}/tests/{name}")
     write(top + "/tests/mount/sample/sample.py", text.encode())
     return subprocess.Popen(
         [sys.executable, "-m", "pytest", "--junitxml", top + "/results.xml", top + "/tests"],
@@ -108,7 +108,7 @@ def test_outcomes():
         "sanitizer_reports": "error", "hangs_in_the_mount": "failure", "exits": "failure",
         "returns_a_value": "failure", "misspelled_argument": "error", "skips": "skipped"}, outcomes
     assert run.returncode == 1
-    for text in "last words", "AddressSanitizer", "not done after 2 s", "a reason":
+    for text in "last words", "AddressSanitizer", "not done after 2 s", "a reason", "where 4 =":
         assert text in output, text
     assert not left_behind(top), left_behind(top)
 
