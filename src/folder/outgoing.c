@@ -23,7 +23,9 @@
  */
 #include "folder/outgoing.h"
 #include "folder/host_impl.h"
+#include "os/watchers.h"
 #include "replica/transfer/mapping.h"
+#include "store/aside.h"
 
 struct outgoing { /* a message that waits to be handed to the link */
 	struct outgoing *next;
@@ -138,6 +140,17 @@ static enum err from_bucket(struct host *h, uint64_t addr, enum err e)
 	return e == ERR_AGAIN && !downloads_request(h->downloads, addr, 0) ? ERR_AGAIN : ERR_NOENT;
 }
 
+/* If a read has found damage, have the block fetched again.  It is missing until then. */
+static enum err drop_damaged(struct host *h, const struct pack_piece *block, enum err e)
+{
+	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = block->name, .addr = block->addr}};
+
+	if (e != ERR_DAMAGED)
+		return e;
+	(void)!host_step(h, &ev);
+	return ERR_NOENT;
+}
+
 enum err outgoing_read_block(struct host *h, struct pack_piece block, uint8_t *to)
 {
 	for (;;) {
@@ -157,15 +170,18 @@ enum err outgoing_read_block(struct host *h, struct pack_piece block, uint8_t *t
 			mapping_piece(index_kv(h->index), &block.name, &block.addr, &kind, &len);
 
 		host_unlock(h);
-		if (row || block.addr == tried)
-			return row ? row : from_bucket(h, tried, e);
+		if (row)
+			return row;
+		if (block.addr == tried)
+			return drop_damaged(h, &block, from_bucket(h, tried, e));
 	}
 }
 
 /*
  * Make the message for *len stored bytes, and set *len to its length.  The bytes are the block with
  * this name, or a bundle if name is NULL.  A block that has been dropped meanwhile gives WIRE_NO,
- * and so does one that the bucket cannot supply.  ERR_AGAIN: its download has been started.
+ * and so does one that the disk or the bucket cannot supply.  ERR_AGAIN: its download has been
+ * started.
  */
 static enum err framed(struct host *h, uint64_t addr, const struct hash *name, uint8_t **ret,
 		       size_t *len)
@@ -214,7 +230,10 @@ static bool outgoing_send(struct host *h, struct outgoing *o)
 			      o->message, o->len);
 		o->message = NULL; /* taken, also on error */
 	}
-	if (e && e != ERR_CLOSED) {
+	if (e == ERR_DAMAGED) { /* a bundle; a new connection would fail on it too */
+		(void)aside_set_found(h->store, true);
+		watchers_signal();
+	} else if (e && e != ERR_CLOSED) {
 		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
 		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
 	}

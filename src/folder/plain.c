@@ -121,10 +121,11 @@ static enum err verify(struct plaindir *dir, struct plain_id id, uint64_t off, u
 	if (e == ERR_DAMAGED || (!e && len && hash_xxh((struct bytes){b, len}, 0) != sum))
 		e = ERR_NODATA;
 	free(b);
-	return e;
+	return e == ERR_IO ? ERR_OK : e; /* a bad sector costs only its own bytes */
 }
 
-enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, bool rebooted)
+enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, bool doubted,
+		      bool read_only)
 {
 	struct rd r = rd_of(payload);
 	struct plain_id id;
@@ -142,8 +143,10 @@ enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, b
 
 	if (body != ENTRY_BODY || !rd_done(&r) || len > DATA_SEGMENT_BYTES)
 		return fail(ERR_DAMAGED);
-	const enum err e = rebooted ? verify(dir, id, off, len, sum) : ERR_OK;
+	enum err e = read_only ? ERR_OK : plaindir_redo_writes(dir, id, off, len);
 
+	if (!e && doubted)
+		e = verify(dir, id, off, len, sum);
 	/* A killed daemon has not flushed it. */
 	return e ? e : plaindir_described(dir, id, off, len, at - JOURNAL_HEAD);
 }

@@ -5,6 +5,7 @@
  * Any thread; no state.
  */
 #include "os/fdio.h"
+#include "base/cleanup.h"
 #include "os/report.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -60,21 +61,81 @@ enum err fdio_write(int fd, const struct iovec *parts, int count, uint64_t at)
 	return ERR_OK;
 }
 
-enum err fdio_read_some(int fd, void *to, size_t len, uint64_t at, size_t *got)
+/* The block layer reports a medium error as ENODATA, and file systems have their own numbers. */
+static bool is_unreadable(int number)
+{
+	return number == EIO || number == ENODATA || number == EILSEQ || number == EBADMSG ||
+	       number == EUCLEAN || number == EBADE;
+}
+
+/* Read up to len bytes.  A partial unit is the end of the file. */
+static enum err read_units(int fd, void *to, size_t len, uint64_t at, size_t unit, size_t *got)
 {
 	size_t have = 0;
 
-	while (have < len) {
+	while (have < len && have % unit == 0) {
 		ssize_t n = pread(fd, (char *)to + have, len - have, (off_t)(at + have));
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return fail(fdio_errno(errno));
+			return fail(is_unreadable(errno) ? ERR_DAMAGED : fdio_errno(errno));
 		if (n == 0)
 			break;
 		have += (size_t)n;
 	}
 	*got = have;
+	return ERR_OK;
+}
+
+enum err fdio_read_disk(int fd, void *to, size_t len, uint64_t at, size_t *got)
+{
+	const size_t skip = at % FDIO_PAGE;
+	const size_t size = (skip + len + FDIO_PAGE - 1) / FDIO_PAGE * FDIO_PAGE;
+	auto_free uint8_t *pages = aligned_alloc(FDIO_PAGE, size);
+	char path[32];
+	size_t have;
+
+	if (!pages)
+		return fail(ERR_NOMEM);
+	/* Other threads may use fd, so its flags must not change. */
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	auto_fd direct = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+
+	if (direct < 0)
+		return is_unreadable(errno) ? fail(ERR_DAMAGED)
+					    : read_units(fd, to, len, at, 1, got);
+	const enum err e = read_units(direct, pages, size, at - skip, FDIO_PAGE, &have);
+
+	if (e)
+		return errno == EINVAL ? read_units(fd, to, len, at, 1, got) : e;
+	*got = MIN(len, have - MIN(have, skip));
+	memcpy(to, pages + skip, *got);
+	return ERR_OK;
+}
+
+/* The page cache reads up to 2 MiB as a unit, and fails all of it for one bad sector. */
+enum err fdio_read_some(int fd, void *to, size_t len, uint64_t at, size_t *got)
+{
+	const enum err e = read_units(fd, to, len, at, 1, got);
+
+	return e == ERR_DAMAGED ? fdio_read_disk(fd, to, len, at, got) : e;
+}
+
+enum err fdio_read_padded(int fd, void *to, size_t len, uint64_t at, bool *has_gaps)
+{
+	size_t got;
+
+	if (!read_units(fd, to, len, at, 1, &got) && got == len)
+		return ERR_OK;
+	memset(to, 0, len);
+	for (size_t done = 0, part; done < len; done += part) {
+		part = MIN(len - done, FDIO_PAGE - (size_t)((at + done) % FDIO_PAGE));
+		const enum err e = fdio_read_disk(fd, (uint8_t *)to + done, part, at + done, &got);
+
+		if (e && e != ERR_DAMAGED)
+			return e;
+		*has_gaps |= e || got < part;
+	}
 	return ERR_OK;
 }
 

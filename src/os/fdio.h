@@ -26,10 +26,16 @@ enum err fdio_errno(int number);
 /* All parts (at most FDIO_PARTS) at offset at, by one call of the kernel unless it takes less. */
 #define FDIO_PARTS 4
 enum err fdio_write(int fd, const struct iovec *parts, int count, uint64_t at) MUST_USE;
-/* ERR_DAMAGED: the file ends before. */
+/* ERR_DAMAGED: the file ends before, or the disk cannot read a part. */
 enum err fdio_read(int fd, void *to, size_t len, uint64_t at) MUST_USE;
-/* As much as there is, up to len: *got. */
+/* As much as there is, up to len: *got.  ERR_DAMAGED: the disk cannot read a part. */
 enum err fdio_read_some(int fd, void *to, size_t len, uint64_t at, size_t *got) MUST_USE;
+#define FDIO_PAGE ((size_t)4096) /* the unit of direct I/O, and the cost of a bad sector */
+/* The same, but from the disk.  The page cache stays as it is, and is used only where the file
+ * system has no direct I/O. */
+enum err fdio_read_disk(int fd, void *to, size_t len, uint64_t at, size_t *got) MUST_USE;
+/* Read len bytes, with zeros for pages that cannot be read.  Such a page sets *has_gaps. */
+enum err fdio_read_padded(int fd, void *to, size_t len, uint64_t at, bool *has_gaps) MUST_USE;
 enum err fdio_size(int fd, uint64_t *ret) MUST_USE;
 /* One send(2) on a Unix socket, with its answer; pass: a descriptor that goes along, or -1. */
 ssize_t fdio_send(int fd, const char *at, size_t len, int pass);

@@ -14,9 +14,11 @@
  * Any thread; datalog_sync() by one thread at a time.
  */
 #include "store/datalog.h"
+#include "base/cleanup.h"
 #include "base/map.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/writeback.h"
 #include "store/fdcache.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -42,6 +44,7 @@ struct datalog {
 	struct fdcache *readers;
 	struct segment open[OPEN_MAX];
 	size_t open_count;
+	uint32_t first; /* lowest number whose file existed at the start, or 0 */
 	uint32_t last; /* highest number whose file exists */
 	bool dir_dirty;
 	uint64_t bytes;
@@ -50,7 +53,7 @@ struct datalog {
 };
 
 /* Take over the segments that earlier runs left. */
-static enum err adopt(struct datalog *d, bool look)
+static enum err adopt(struct datalog *d)
 {
 	uint32_t *no = NULL;
 	size_t count = 0;
@@ -63,19 +66,16 @@ static enum err adopt(struct datalog *d, bool look)
 		if (e)
 			break;
 		e = fdio_size(fd, &size);
-		/* A run that was killed may have left it unsynced, and nobody else would do it. */
-		if (!e && !look)
-			e = fdio_sync(fd, "data log", d->broken);
 		fdcache_back(d->readers, fd);
 		d->bytes += size;
+		d->first = no[0];
 		d->last = no[k];
 	}
 	free(no);
 	return e;
 }
 
-enum err datalog_open(int dirfd, uint32_t segment_bytes, bool look, atomic_bool *broken,
-		      struct datalog **ret)
+enum err datalog_open(int dirfd, uint32_t segment_bytes, atomic_bool *broken, struct datalog **ret)
 {
 	struct datalog *d = calloc(1, sizeof(*d));
 
@@ -91,7 +91,7 @@ enum err datalog_open(int dirfd, uint32_t segment_bytes, bool look, atomic_bool 
 	(void)pthread_mutex_init(&d->sync_lock, NULL);
 	enum err e = fdcache_new(dirfd, &d->readers);
 	if (!e)
-		e = adopt(d, look);
+		e = adopt(d);
 	if (e) {
 		datalog_close(d);
 		return e;
@@ -114,6 +114,31 @@ void datalog_close(struct datalog *d)
 	(void)pthread_mutex_destroy(&d->sync_lock);
 	(void)pthread_mutex_destroy(&d->lock);
 	free(d);
+}
+
+enum err datalog_redo_writes(struct datalog *d)
+{
+	auto_free uint32_t *no = NULL;
+	char name[FDIO_NUMBER_LEN];
+	size_t count = 0;
+	enum err e = fdio_numbers(d->dirfd, &no, &count);
+
+	for (size_t k = 0; !e && k < count; k++) {
+		fdio_number(name, no[k]);
+		auto_fd fd = openat(d->dirfd, name, O_RDWR | O_CLOEXEC);
+
+		if (fd < 0)
+			return report_sys("open the data log segment", name);
+		e = writeback_redo(fd, 0, WRITEBACK_END, d->broken);
+		if (!e)
+			e = fdio_sync(fd, "data log", d->broken);
+	}
+	return e;
+}
+
+bool datalog_is_trimmed(const struct datalog *d, uint64_t addr)
+{
+	return addr / d->segment_bytes < d->first;
 }
 
 static struct segment *segment_of(struct datalog *d, uint32_t no)
@@ -260,6 +285,7 @@ static bool is_rotten(const struct datalog *d, uint64_t addr, size_t len)
 enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len)
 {
 	uint64_t no = addr / d->segment_bytes, off = addr % d->segment_bytes;
+	size_t got;
 	int fd;
 
 	if (no == 0 || no > UINT32_MAX || len > d->segment_bytes - off || is_rotten(d, addr, len))
@@ -267,9 +293,11 @@ enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len)
 	enum err e = fdcache_borrow(d->readers, (uint32_t)no, &fd);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
-	e = fdio_read(fd, to, len, off);
+	e = fdio_read_some(fd, to, len, off, &got);
 	fdcache_back(d->readers, fd);
-	return e;
+	if (e)
+		return e == ERR_DAMAGED ? ERR_IO : e;
+	return got < len ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
 /* Sync the first dirty segment whose number is at least *no, and count *no on; ERR_NOENT: none. */
@@ -325,20 +353,22 @@ enum err datalog_sync(struct datalog *d)
 static void remove_segment(struct datalog *d, uint32_t no)
 {
 	char name[FDIO_NUMBER_LEN];
-	uint64_t size = 0;
+	struct stat st;
 	auto_fd fd = -1;
 
 	fdio_number(name, no);
 	fd = openat(d->dirfd, name, O_RDWR | O_CLOEXEC);
-	if (fd < 0 || fdio_size(fd, &size))
+	if (fd < 0 || fstat(fd, &st) < 0)
 		return;
-	/* XFS frees the blocks of an unlinked file only later. */
-	const bool emptied = ftruncate(fd, 0) == 0;
+	/* XFS frees the blocks of an unlinked file only later.  A second link belongs to a repair,
+	 * which still needs the drafts (store/aside.h). */
+	const bool emptied = st.st_nlink == 1 && ftruncate(fd, 0) == 0;
 
-	if (no == d->last ? !emptied : unlinkat(d->dirfd, name, 0) < 0) /* I2 */
+	if (no == d->last ? !emptied && fdio_replace(d->dirfd, name, bytes_text(""), 0600) /* I2 */
+			  : unlinkat(d->dirfd, name, 0) < 0)
 		return;
 	fdcache_forget(d->readers, no);
-	d->bytes -= MIN(size, d->bytes);
+	d->bytes -= MIN((uint64_t)st.st_size, d->bytes);
 }
 
 /* I2: nothing is left to do about it. */

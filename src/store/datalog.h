@@ -13,11 +13,13 @@
 #include <stdatomic.h>
 
 struct datalog;
-/* dirfd: the folder of segments; kept open, and closed by datalog_close().  look: it is read and
- * never written. */
-enum err datalog_open(int dirfd, uint32_t segment_bytes, bool look, atomic_bool *broken,
+/* dirfd: the folder of segments; kept open, and closed by datalog_close(). */
+enum err datalog_open(int dirfd, uint32_t segment_bytes, atomic_bool *broken,
 		      struct datalog **ret) MUST_USE;
 void datalog_close(struct datalog *d); /* accepts NULL */
+/* Make the segments of earlier runs durable, also after a failed flush (os/writeback.h). */
+enum err datalog_redo_writes(struct datalog *d) MUST_USE;
+bool datalog_is_trimmed(const struct datalog *d, uint64_t addr);
 enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr) MUST_USE;
 enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len) MUST_USE;
 enum err datalog_condemn(struct datalog *d, uint64_t addr, uint64_t len) MUST_USE;

@@ -217,7 +217,7 @@ static enum err open_parts(struct files *f)
 	if (!e)
 		e = open_dir(f->dirfd, "data", &fd);
 	if (!e)
-		e = datalog_open(fd, DATA_SEGMENT_BYTES, f->look, &f->broken, &f->data);
+		e = datalog_open(fd, DATA_SEGMENT_BYTES, &f->broken, &f->data);
 	if (!e)
 		e = open_dir(f->dirfd, "packs", &fd);
 	if (!e)
@@ -304,8 +304,8 @@ enum err files_look_apart(const char *packs, const char *drafts, const char *jou
 				: fail(ERR_NOMEM);
 
 	if (!e)
-		e = datalog_open(open_or_empty(drafts, "data"), DATA_SEGMENT_BYTES, true,
-				 &f->broken, &f->data);
+		e = datalog_open(open_or_empty(drafts, "data"), DATA_SEGMENT_BYTES, &f->broken,
+				 &f->data);
 	if (!e)
 		e = packs_open(open_or_empty(packs, "packs"), PACK_SEGMENT_BYTES, true, &f->broken,
 			       &f->packs);
@@ -333,10 +333,22 @@ enum err files_check_journal(const char *store, uint64_t end)
 
 	if (e)
 		return e;
+	journal_bypass_cache(journal);
 	e = journal_end(journal) < end ? fail(ERR_DAMAGED)
 				       : journal_scan(journal, 0, end, skip_payload, NULL);
 	journal_close(journal);
 	return e;
+}
+
+enum err files_redo_writes(struct files *f, uint64_t journal, uint64_t pack)
+{
+	if (f->look)
+		return ERR_OK;
+	enum err e = journal < journal_end(f->journal) ? datalog_redo_writes(f->data) : ERR_OK;
+
+	if (!e)
+		e = packs_redo_writes(f->packs, pack);
+	return e ? e : journal_redo_writes(f->journal, journal);
 }
 
 void files_close(struct files *f)
@@ -609,6 +621,11 @@ enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)
 enum err files_data_read(struct files *f, uint64_t addr, void *to, size_t len)
 {
 	return datalog_read(f->data, addr, to, len);
+}
+
+bool files_data_is_trimmed(struct files *f, uint64_t addr)
+{
+	return datalog_is_trimmed(f->data, addr);
 }
 
 enum err files_data_condemn(struct files *f, uint64_t addr, uint64_t len)

@@ -58,8 +58,11 @@ enum err files_look_apart(const char *packs, const char *drafts, const char *jou
 /* Lock a store, and complete an interrupted repair.  The caller closes *ret unless it is -1. */
 enum err files_lock(const char *store, bool look, int *ret) MUST_USE;
 enum err files_read_local(const char *store, struct local_db *ret) MUST_USE;
-/* Read the journal's files anew, and verify them up to an offset.  Returns ERR_DAMAGED. */
+/* Read the journal from the disk, and verify it up to an offset.  Returns ERR_DAMAGED. */
 enum err files_check_journal(const char *store, uint64_t end) MUST_USE;
+/* Write again what a failed flush has left only in the page cache (os/writeback.h).  The journal
+ * and the packs are known to be durable up to the given positions.  Call it before the walks. */
+enum err files_redo_writes(struct files *f, uint64_t journal, uint64_t pack) MUST_USE;
 void files_close(struct files *f); /* accepts NULL */
 const struct local_db *files_local(const struct files *f);
 enum err files_set_local(struct files *f,
@@ -123,7 +126,10 @@ bool files_is_synced(const struct files *f, uint64_t end);
 /* Write data at a freshly reserved address; never straddles segments (data.len <= segment).  Any
  * thread.  ERR_NOSPC, ERR_IO. */
 enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr) MUST_USE;
+/* ERR_DAMAGED: the bytes are missing.  ERR_IO: they are unreadable. */
 enum err files_data_read(struct files *f, uint64_t addr, void *to, size_t len) MUST_USE;
+/* Return true if the segment of an address had been removed when the store was opened. */
+bool files_data_is_trimmed(struct files *f, uint64_t addr);
 /* These bytes are not those that were written: to read any of them is ERR_DAMAGED from now on.
  * Before other threads read; ranges do not overlap.  ERR_NOMEM. */
 enum err files_data_condemn(struct files *f, uint64_t addr, uint64_t len) MUST_USE;

@@ -938,6 +938,11 @@ void index_position(struct index *x, uint64_t *journal, uint64_t *pack)
 	(void)pthread_mutex_unlock(&x->m);
 }
 
+bool index_is_complete(const struct index *x)
+{
+	return x->committed_boot != 0;
+}
+
 bool index_rebooted(struct index *x)
 {
 	return x->committed_boot && x->committed_boot != x->boot;
@@ -1076,8 +1081,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
 	if (r)
 		e = lmdb_fail("open", r);
-	if (r == EIO && is_nearly_full(dirfd, 0))
-		e = fail(ERR_NOSPC);
+	if (r == EIO)
+		e = fail(is_nearly_full(dirfd, 0) ? ERR_NOSPC : ERR_DAMAGED);
 	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
 		e = fail(ERR_DAMAGED);
 	if (!e)

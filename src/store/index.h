@@ -34,8 +34,9 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 struct kv *index_kv(struct index *x); /* to be used under the node's lock */
 /* Position stored with the last commit (0, 0 for a new index). */
 void index_position(struct index *x, uint64_t *journal, uint64_t *pack);
-/* Whether the machine was started anew since that commit.  False for a half-built index, whose
- * position says nothing about what is durable. */
+/* Return false if the index was found half-built: its position says nothing about durability. */
+bool index_is_complete(const struct index *x);
+/* Return true if it was complete, and the machine has rebooted since its last commit. */
 bool index_rebooted(struct index *x);
 /* Record that the position has reached the end of the journal.  Call it under the node's lock.
  * Returns true if this completes a new index. */

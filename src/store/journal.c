@@ -15,8 +15,8 @@
  * only if a likely head or the end of the file follows it, or else garbage would have us hash the
  * tail a hundred thousand times.
  *
- * All this is for when nothing is known.  After a start of the machine the index tells up to where
- * the journal is durable, and what is behind is another matter (I3).
+ * All this is for when nothing is known.  Normally the index tells up to where the journal is
+ * durable, and I3 applies to the rest.  An unreadable frame is always damage, never a tail.
  *
  * Compaction moves the older part into segments (segments.c).  The file then starts with a header
  * that gives the offset and the position of its first frame.  There is always only this one file to
@@ -36,6 +36,7 @@
 #include "os/fdio.h"
 #include "os/readers.h"
 #include "os/report.h"
+#include "os/writeback.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -55,7 +56,7 @@ struct journal {
 	uint64_t shift; /* offset minus position in the file */
 	uint64_t punched; /* bytes of the file that are a hole */
 	uint64_t asked; /* the largest offset that journal_room() has promised */
-	bool walked, look;
+	bool walked, look, from_disk;
 	uint64_t doubted; /* from here on: journal_doubt() */
 	atomic_bool *broken;
 	_Atomic uint64_t end;
@@ -63,12 +64,20 @@ struct journal {
 	_Atomic uint64_t synced; /* [0, synced) is durable; under the caller's lock of syncs */
 };
 
+static enum err damaged_at(uint64_t at)
+{
+	report(REPORT_ERROR, "the journal is damaged at offset %llu. " SEGMENTS_ADVICE,
+	       (unsigned long long)at);
+	return fail(ERR_DAMAGED);
+}
+
 /* A part of the file in memory; bytes of it are borrowed until the next window_at(). */
 struct window {
 	int fd;
 	uint64_t shift;
 	uint64_t size; /* the offset at which the file ends */
 	uint64_t sought; /* if not 0, only the frame that was written at this offset is valid */
+	bool from_disk;
 	uint8_t *b;
 	size_t room, len;
 	uint64_t off;
@@ -89,9 +98,10 @@ static enum err window_at(struct window *w, uint64_t at, size_t len, const uint8
 			w->room = want;
 		}
 		w->len = 0;
-		enum err e = fdio_read_some(w->fd, w->b, want, at - w->shift, &w->len);
+		enum err e = (w->from_disk ? fdio_read_disk : fdio_read_some)(
+			w->fd, w->b, want, at - w->shift, &w->len);
 		if (e)
-			return e;
+			return e == ERR_DAMAGED ? damaged_at(at) : e;
 		w->off = at;
 		if (w->len < len)
 			return fail(ERR_IO); /* it was longer a moment ago */
@@ -248,13 +258,6 @@ static enum err sync_file(struct journal *j, uint64_t end)
 	return e;
 }
 
-static enum err damaged_at(uint64_t at)
-{
-	report(REPORT_ERROR, "the journal is damaged at offset %llu. " SEGMENTS_ADVICE,
-	       (unsigned long long)at);
-	return fail(ERR_DAMAGED);
-}
-
 static enum err cut_tail(struct journal *j, const struct window *w, uint64_t bad)
 {
 	const uint64_t horizon = segments_state(j->segments).horizon;
@@ -272,7 +275,10 @@ static enum err cut_tail(struct journal *j, const struct window *w, uint64_t bad
 
 static struct window window_of(const struct journal *j)
 {
-	return (struct window){.fd = j->fd, .shift = j->shift, .size = atomic_load(&j->end)};
+	return (struct window){.fd = j->fd,
+			       .shift = j->shift,
+			       .size = atomic_load(&j->end),
+			       .from_disk = j->from_disk};
 }
 
 static enum err walk(struct journal *j, uint64_t from, segments_visitor *show, void *arg,
@@ -410,6 +416,8 @@ static enum err open_files(struct journal *j)
 	enum err e = j->fd < 0 ? report_sys("open the journal", NULL) : fdio_size(j->fd, &size);
 	if (!e)
 		e = fdio_read_some(j->fd, header, sizeof(header), 0, &len);
+	if (!e && size) /* nothing can be appended to a bad sector */
+		e = fdio_read(j->fd, &(uint8_t){0}, 1, size - 1);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
 	e = segment_decode_tail((struct bytes){header, len}, &tail);
@@ -470,6 +478,20 @@ void journal_close(struct journal *j)
 void journal_doubt(struct journal *j, uint64_t from)
 {
 	j->doubted = from;
+}
+
+enum err journal_redo_writes(struct journal *j, uint64_t from)
+{
+	const enum err e = writeback_redo(j->fd, 0, SEGMENT_TAIL_HEADER, j->broken);
+
+	return e ? e
+		 : writeback_redo(j->fd, MAX(from, j->first) - j->shift, WRITEBACK_END, j->broken);
+}
+
+void journal_bypass_cache(struct journal *j)
+{
+	j->from_disk = true;
+	segments_drop_cache(j->segments);
 }
 
 static enum err reserve(struct journal *j, size_t len)

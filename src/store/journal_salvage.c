@@ -20,7 +20,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-#define READ_BYTES 4096 /* an unreadable sector costs this much */
 #define NAME_DIGITS 16
 
 struct walk {
@@ -33,25 +32,27 @@ struct walk {
 	uint64_t horizon; /* the latest that a segment names */
 };
 
-/* Read a whole file.  A missing file is empty, and unreadable parts are zeros. */
-static void read_file(struct walk *w, const char *dir, const char *name, struct wr *ret)
+/* Read a whole file.  A missing file is empty, and unreadable parts are zeros.  Returns true if
+ * there are such parts. */
+static bool read_file(struct walk *w, const char *dir, const char *name, struct wr *ret)
 {
 	struct aside_path path;
 	auto_fd fd = open(aside_join(&path, dir, name), O_RDONLY | O_CLOEXEC);
+	bool has_gaps = fd < 0 && errno == EIO;
 	uint64_t size = 0;
 
-	if (fd < 0 ? errno != ENOENT && errno != EIO : fdio_size(fd, &size) != ERR_OK)
+	if (fd < 0 ? errno != ENOENT && !has_gaps : fdio_size(fd, &size) != ERR_OK)
 		w->error = report_sys("read", path.text);
 	uint8_t *to = size ? wr_span(ret, (size_t)size) : NULL;
 
 	if (size && !to)
 		w->error = fail(ERR_NOMEM);
-	for (uint64_t at = 0; to && at < size; at += READ_BYTES) {
-		const size_t len = (size_t)MIN(size - at, (uint64_t)READ_BYTES);
-
-		if (fdio_read(fd, to + at, len, at))
-			memset(to + at, 0, len);
-	}
+	if (to && !w->error)
+		w->error = fdio_read_padded(fd, to, (size_t)size, 0, &has_gaps);
+	if (w->error)
+		wr_reset(ret);
+	w->found.is_corrupt |= has_gaps;
+	return has_gaps;
 }
 
 static void note_gap(struct walk *w, uint64_t from, uint64_t to)
@@ -182,7 +183,7 @@ static void walk_segments(struct walk *w, const char *store, uint64_t limit)
 		struct wr file = {0};
 
 		if (!w->error && strlen(name) == NAME_DIGITS && start < limit) {
-			read_file(w, dir.text, name, &file);
+			(void)read_file(w, dir.text, name, &file);
 			walk_segment(w, wr_view(&file), start);
 		}
 		wr_fini(&file);
@@ -253,7 +254,7 @@ enum err journal_salvage_walk(const char *dir, salvage_visitor *visit, void *arg
 	struct bytes payload;
 	struct wr file = {0};
 
-	read_file(&w, dir, "journal", &file);
+	const bool has_gaps = read_file(&w, dir, "journal", &file);
 	const bool has_start =
 		file.len &&
 		(is_frame(wr_view(&file), 0, &payload) ||
@@ -270,6 +271,8 @@ enum err journal_salvage_walk(const char *dir, salvage_visitor *visit, void *arg
 	if (tail.position < file.len)
 		walk_frames(&w, (struct bytes){file.at + tail.position, file.len - tail.position},
 			    tail.first);
+	if (has_gaps && tail.position < file.len) /* an unreadable end is not a torn tail */
+		note_gap(&w, w.found.end, tail.first + file.len - tail.position);
 	wr_fini(&file);
 	w.covered = w.found.end;
 	if (has_start)

@@ -6,11 +6,10 @@
  * a pack never has a hole below a piece that somebody was told is written, and walking it finds
  * everything.  Sealing, the dear part, happens before and outside.
  *
- * A piece's name is the BLAKE2b hash of its sealed bytes, so a piece proves itself.  In the last
- * pack, where a power cut may have left anything, the walk verifies each; packs before it were
- * synced whole when they were left.  Behind a bad piece the walk looks for the next that proves
- * itself, and goes on there: rot costs the pieces it touched.  What nothing sound follows in the
- * last pack is a torn tail, and cut off.
+ * A piece's name is the BLAKE2b hash of its sealed bytes, so a walk can verify each piece.  After a
+ * bad or unreadable piece it continues at the next valid one, so damage costs only the pieces that
+ * it touches.  Invalid bytes at the end of the last pack are a torn tail, and are cut off.  Nothing
+ * is cut after a read error, which may be temporary.
  *
  * A piece is given up in place: its header becomes that of a void, which proves itself by a hash of
  * its place and length; when that is durable, the blocks behind it go back to the file system.
@@ -29,6 +28,7 @@
 #include "base/format.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/writeback.h"
 #include "store/fdcache.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -202,6 +202,7 @@ static enum err cut_at(struct packs *p, uint64_t end)
 	return ERR_OK;
 }
 
+/* Returns ERR_DAMAGED if the pack cannot be continued because it ends in a bad sector. */
 static enum err append(struct packs *p, const uint8_t *head, struct bytes sealed, uint64_t *addr)
 {
 	uint64_t at = p->used, size = PACK_HEAD + (uint64_t)sealed.len;
@@ -215,6 +216,8 @@ static enum err append(struct packs *p, const uint8_t *head, struct bytes sealed
 		enum err undo = cut_at(p, at);
 		return undo ? undo : e;
 	}
+	if (e && at % BLOCK && fdio_read(p->fd, &(uint8_t){0}, 1, at - 1) == ERR_DAMAGED)
+		return ERR_DAMAGED;
 	if (e) {
 		atomic_store(p->broken, true);
 		report(REPORT_ERROR,
@@ -256,6 +259,8 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 		e = roll(p, 0);
 	if (!e)
 		e = append(p, head, sealed, addr);
+	if (e == ERR_DAMAGED && !(e = roll(p, 0)))
+		e = append(p, head, sealed, addr);
 	/* Or all would wait in roll() for a whole pack to be written. */
 	const uint64_t end = p->used / WRITE_BACK_BYTES * WRITE_BACK_BYTES;
 	auto_fd fd = !e && p->used - PACK_HEAD - sealed.len < end ? fcntl(p->fd, F_DUPFD_CLOEXEC, 0)
@@ -266,29 +271,47 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 	return e;
 }
 
-static enum err read_local(struct packs *p, uint64_t addr, void *to, size_t len)
+static enum err read_local(struct packs *p, uint64_t addr, void *to, size_t len, bool from_disk)
 {
+	size_t got;
 	int fd;
 	enum err e = fdcache_borrow(p->readers, (uint32_t)(addr >> 32), &fd);
 
 	if (e)
-		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
-	e = fdio_read(fd, to, len, addr & UINT32_MAX);
+		return e == ERR_NOENT || errno == EIO ? fail(ERR_DAMAGED) : e;
+	e = (from_disk ? fdio_read_disk : fdio_read_some)(fd, to, len, addr & UINT32_MAX, &got);
 	fdcache_back(p->readers, fd);
-	return e;
+	return !e && got < len ? fail(ERR_DAMAGED) : e;
 }
 
-enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len)
+static enum err read_block(struct packs *p, uint64_t addr, void *to, size_t len, bool from_disk)
 {
 	const uint32_t no = (uint32_t)(addr >> 32);
 
 	if (!offload_is_remote(p->offload, no)) {
-		const enum err e = read_local(p, addr, to, len);
+		const enum err e = read_local(p, addr, to, len, from_disk);
 
 		if (!offload_is_remote(p->offload, no)) /* or it may have read a sparse copy */
 			return e;
 	}
 	return offload_read(p->offload, addr, to, len);
+}
+
+enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len)
+{
+	return read_block(p, addr, to, len, false);
+}
+
+enum err packs_read_disk(struct packs *p, uint64_t addr, void *to, size_t len)
+{
+	return read_block(p, addr, to, len, true);
+}
+
+enum err packs_redo_writes(struct packs *p, uint64_t from)
+{
+	const uint64_t offset = from >> 32 == p->no ? from & UINT32_MAX : 0; /* I1 */
+
+	return p->fd < 0 ? ERR_OK : writeback_redo(p->fd, offset, WRITEBACK_END, p->broken);
 }
 
 enum err packs_sync(struct packs *p)
@@ -600,6 +623,7 @@ struct walk {
 	uint64_t damaged; /* bytes */
 	bool last; /* pack: it may be torn */
 	bool verify;
+	bool has_gaps; /* a part was unreadable */
 	uint8_t *b; /* of a piece */
 	size_t room;
 };
@@ -613,7 +637,7 @@ static enum err piece_at(struct walk *w, uint64_t at, bool verify, struct pack_h
 
 	if (w->size - at < PACK_HEAD)
 		return ERR_MALFORMED;
-	enum err e = fdio_read(w->fd, head, PACK_HEAD, at);
+	enum err e = fdio_read_padded(w->fd, head, PACK_HEAD, at, &w->has_gaps);
 	if (!e)
 		e = pack_head_decode(head, &h);
 	if (e)
@@ -632,7 +656,7 @@ static enum err piece_at(struct walk *w, uint64_t at, bool verify, struct pack_h
 			if (!w->b)
 				return fail(ERR_NOMEM);
 		}
-		e = fdio_read(w->fd, w->b, h.len, at + PACK_HEAD);
+		e = fdio_read_padded(w->fd, w->b, h.len, at + PACK_HEAD, &w->has_gaps);
 		if (e)
 			return e;
 		hash_blake((struct bytes){w->b, h.len}, &name);
@@ -651,9 +675,10 @@ static enum err search(struct walk *w, uint64_t from, uint64_t *at)
 
 	*at = w->size;
 	for (uint64_t off = from; !e && *at == w->size && w->size - off >= PACK_HEAD;) {
-		size_t got;
-		e = fdio_read_some(w->fd, b, SEARCH_BYTES, off, &got);
-		if (e || got < PACK_HEAD)
+		const size_t got = (size_t)MIN(w->size - off, (uint64_t)SEARCH_BYTES);
+
+		e = fdio_read_padded(w->fd, b, got, off, &w->has_gaps);
+		if (e)
 			break;
 		size_t last = got - PACK_HEAD;
 		for (size_t k = 0; k <= last; k++) {
@@ -681,7 +706,7 @@ static enum err skip_bad(struct packs *p, struct walk *w, uint32_t no, uint64_t 
 
 	if (e)
 		return e;
-	if (*next < w->size || !w->last) {
+	if (*next < w->size || !w->last || w->has_gaps) {
 		w->damaged += *next - bad;
 		report(REPORT_ERROR,
 		       "pack file %08x is damaged from offset %llu to %llu. To repair it from "
@@ -794,9 +819,7 @@ enum err packs_walk(struct packs *p, uint64_t from,
 		    enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 		    void *arg, uint64_t *end)
 {
-	/* Who begins at 0 has forgotten which pieces were found damaged, and may promise the rest.
-	 */
-	struct visit v = {.show = show, .arg = arg, .verify = from == 0};
+	struct visit v = {.show = show, .arg = arg, .verify = true};
 
 	return walk_all(p, from, &v, end);
 }

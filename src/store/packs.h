@@ -22,6 +22,11 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 		     uint64_t *addr) MUST_USE;
 /* A block of a remote pack is read whole, with the errors of offload_read(). */
 enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len) MUST_USE;
+/* The same, but read a local block from the disk and not from the page cache.  Both return
+ * ERR_DAMAGED for bytes that are missing or unreadable. */
+enum err packs_read_disk(struct packs *p, uint64_t addr, void *to, size_t len) MUST_USE;
+/* Call writeback_redo() for the bytes from an address on, before the first write. */
+enum err packs_redo_writes(struct packs *p, uint64_t from) MUST_USE;
 enum err packs_sync(struct packs *p) MUST_USE;
 enum err packs_walk(struct packs *p, uint64_t from,
 		    enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),

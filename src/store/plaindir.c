@@ -22,6 +22,7 @@
 #include "base/map.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/writeback.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -469,10 +470,22 @@ enum err plaindir_create(struct plaindir *d, struct plain_id id, uint64_t size)
 enum err plaindir_read(struct plaindir *d, struct plain_id id, uint64_t off, void *to, size_t len)
 {
 	auto_fd fd = open_file(d, id, O_RDONLY);
+	size_t got;
 
 	if (fd < 0)
 		return file_error(errno);
-	return len ? fdio_read(fd, to, len, off) : ERR_OK;
+	if (fdio_read_some(fd, to, len, off, &got))
+		return ERR_IO; /* a recovery takes ERR_DAMAGED for a lost write */
+	return got < len ? fail(ERR_DAMAGED) : ERR_OK;
+}
+
+enum err plaindir_redo_writes(struct plaindir *d, struct plain_id id, uint64_t off, uint32_t len)
+{
+	auto_fd fd = open_file(d, id, O_RDWR);
+
+	if (fd < 0)
+		return errno == ENOENT ? ERR_OK : file_error(errno);
+	return writeback_redo(fd, off, off + len, d->broken);
 }
 
 enum err plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t off,

@@ -137,7 +137,7 @@ static enum err load_next(struct segments *s)
 	if (!e)
 		e = read_table(fd, &s->list[s->count]);
 	if (e)
-		return e == ERR_MALFORMED ? damaged(s->end) : e;
+		return e == ERR_MALFORMED || e == ERR_DAMAGED ? damaged(s->end) : e;
 	const struct segment *segment = &s->list[s->count++];
 
 	if (segment->start != s->end)
@@ -261,6 +261,16 @@ struct segments_state segments_state(struct segments *s)
 
 /* ---- reading ---- */
 
+void segments_drop_cache(const struct segments *s)
+{
+	for (uint32_t k = 0; k < s->count; k++) {
+		auto_fd fd = -1;
+
+		if (!open_file(s, s->list[k].start, &fd))
+			(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	}
+}
+
 struct walk {
 	uint64_t from, to; /* entries that overlap this range are visited */
 	segments_visitor *visit;
@@ -341,7 +351,7 @@ enum err segments_read(struct segments *s, uint64_t at, void *to, size_t len)
 		return ERR_NOENT;
 	const enum err e = segments_walk(s, &from, at + 1, copy_part, &r);
 
-	return e || r.found ? e : fail(ERR_DAMAGED);
+	return e || r.found ? e : ERR_NOENT;
 }
 
 /* ---- writing ---- */

@@ -42,7 +42,9 @@ struct segments_state segments_state(struct segments *s);
 /* Return the segment that covers an offset, or NULL.  Only the writing thread may call this. */
 const struct segment *segments_find(const struct segments *s, uint64_t at);
 
-/* Read a part of one entry.  Returns ERR_NOENT if at is after the segments, and ERR_DAMAGED. */
+/* Drop the segments from the page cache.  Only the writing thread may call this. */
+void segments_drop_cache(const struct segments *s);
+/* Read a part of one entry.  Returns ERR_NOENT if no entry is there, and ERR_DAMAGED. */
 enum err segments_read(struct segments *s, uint64_t at, void *to, size_t len) MUST_USE;
 /*
  * Visit the entries that start in [*from, to), until the visitor fails.  If *from was within the

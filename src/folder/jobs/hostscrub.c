@@ -165,20 +165,20 @@ static enum err next_blocks(struct host *h, struct host_scrub *s, uint64_t bytes
 /* ---- verifying ---- */
 
 /* ERR_DAMAGED, and the node is told; ERR_NOENT: it has been evicted meanwhile.  I1 */
-static enum err verify(struct host *h, const struct pack_piece *p)
+static enum err verify(struct host *h, const struct pack_piece *p, bool from_disk)
 {
 	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = p->name, .addr = p->addr}};
 	uint8_t *b = malloc(p->len);
 	struct hash is = {{0}};
 
-	errno = 0;
-	enum err e = b ? files_pack_read(h->files, p->addr, b, p->len) : fail(ERR_NOMEM);
-	const bool bad = e == ERR_DAMAGED || (e == ERR_IO && errno == EIO);
+	enum err e = b ? (from_disk ? packs_read_disk : packs_read)(files_packs(h->files), p->addr,
+								    b, p->len)
+		       : fail(ERR_NOMEM);
 
 	if (!e)
 		hash_blake((struct bytes){b, p->len}, &is);
 	free(b);
-	if ((e && !bad) || memcmp(&is, &p->name, sizeof(is)) == 0)
+	if ((e && e != ERR_DAMAGED) || memcmp(&is, &p->name, sizeof(is)) == 0)
 		return e;
 	e = host_step(h, &ev);
 	return e ? e : ERR_DAMAGED;
@@ -190,7 +190,8 @@ bool hostscrub_unreadable(void *host, const struct piece *p)
 	const enum err e =
 		h->looking
 			? ERR_OK
-			: verify(h, &(struct pack_piece){p->addr, p->entry.stored, p->entry.name});
+			: verify(h, &(struct pack_piece){p->addr, p->entry.stored, p->entry.name},
+				 false);
 
 	return e == ERR_DAMAGED || e == ERR_NOENT;
 }
@@ -231,7 +232,7 @@ enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 	for (size_t k = 0; k < count && !e; k++) {
 		if (offload_is_remote(offload, (uint32_t)(at[k].addr >> 32)))
 			continue;
-		e = verify(h, &at[k]);
+		e = verify(h, &at[k], true);
 		s->pieces += e != ERR_NOENT;
 		s->bytes += e != ERR_NOENT ? at[k].len : 0;
 		s->damaged += e == ERR_DAMAGED;

@@ -13,8 +13,11 @@
  *     on to look: it is committed behind a sync.  Nothing that was published or acknowledged is
  *     lost so, as that leaves behind a sync, too
  * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
+ * I4  nothing is replayed that is only in the page cache.  A failed flush or an unplugged disk
+ * loses pages without a reboot, so I2 applies to every start
  */
 #include "folder/open/hoststart.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
@@ -39,6 +42,7 @@
 #include <unistd.h>
 
 #define POOL_THREADS 2
+#define SECTOR 512
 #define SETTLE_MS 10000
 
 /* Hash of the machine's id and the store's inode: a store that was copied is another's. */
@@ -148,17 +152,31 @@ static void count_replayed(struct walking *w, uint64_t bytes)
 		w->h->c.on_replay(w->h->c.on_replay_arg, MIN(w->bytes, w->total), w->total);
 }
 
-/* ERR_NODATA: the bytes are not those that were written. */
-static enum err look_at_data(void *arg, const struct written *w)
+/* Return true if the bytes, which start at addr, have only zeros within some sector. */
+static bool has_empty_sector(struct bytes data, uint64_t addr)
 {
-	struct host *h = arg;
-	uint8_t *b = w->len <= DATA_SEGMENT_BYTES ? malloc((size_t)w->len + 1) : NULL;
-	enum err e = b ? files_data_read(h->files, w->addr, b, (size_t)w->len) : fail(ERR_NOMEM);
+	static const uint8_t zeros[SECTOR];
 
-	if (e == ERR_DAMAGED || (!e && hash_xxh((struct bytes){b, (size_t)w->len}, 0) != w->sum))
-		e = ERR_NODATA;
-	free(b);
-	return e;
+	for (size_t at = 0, len; at < data.len; at += len) {
+		len = MIN(data.len - at, SECTOR - (size_t)((addr + at) % SECTOR));
+		if (memcmp(data.at + at, zeros, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Verify a write.  Returns ERR_NODATA if it may never have reached the disk, and ERR_IO if its
+ * bytes are corrupt or unreadable.  A lost write leaves zeros, but a power cut may leave anything.
+ */
+static enum err look_at_data(struct host *h, const struct written *w)
+{
+	auto_free uint8_t *b = w->len <= DATA_SEGMENT_BYTES ? malloc((size_t)w->len + 1) : NULL;
+	const struct bytes data = {b, (size_t)w->len};
+	const enum err e = b ? files_data_read(h->files, w->addr, b, data.len) : fail(ERR_NOMEM);
+
+	if (e || hash_xxh(data, 0) == w->sum)
+		return e == ERR_DAMAGED ? ERR_NODATA : e;
+	return index_rebooted(h->index) || has_empty_sector(data, w->addr) ? ERR_NODATA : ERR_IO;
 }
 
 static enum err review_data(void *arg, const struct written *w)
@@ -191,12 +209,23 @@ static enum err review(struct host *h)
 	return ERR_OK;
 }
 
+/* Return ERR_NODATA if a write was lost.  Damage does not show that.  Nor does a trimmed
+ * segment, which only means that the index is an older copy.  review() handles both. */
+static enum err check_written(void *host, const struct written *w)
+{
+	struct host *h = host;
+	const enum err e = files_data_is_trimmed(h->files, w->addr) ? ERR_OK : look_at_data(h, w);
+
+	return e == ERR_IO ? ERR_OK : e;
+}
+
 /* I2 */
 static enum err check_frame(const struct walking *w, uint64_t at, struct bytes payload)
 {
-	const enum err e = w->doubted ? content_written(payload, look_at_data, w->h) : ERR_OK;
+	const enum err e = w->doubted ? content_written(payload, check_written, w->h) : ERR_OK;
 
-	return e ? e : plain_replay(files_plain(w->h->files), at, payload, w->doubted);
+	return e ? e
+		 : plain_replay(files_plain(w->h->files), at, payload, w->doubted, w->h->looking);
 }
 
 static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
@@ -421,11 +450,13 @@ static enum err replay(struct host *h)
 		return fail(ERR_DAMAGED); /* entries that the index needs are gone */
 	node_compact_set_horizon(h->node, horizon ? horizon + JOURNAL_HEAD : 0);
 	h->rebuild.may_serve = h->c.files.len && w.journal == files_journal_end(h->files);
-	w.doubted = index_rebooted(h->index);
+	w.doubted = index_is_complete(h->index);
 	if (w.doubted)
 		files_journal_doubt(h->files, w.journal);
-	enum err e = w.journal > 0 ? node_load(h->node) : ERR_OK;
+	enum err e = files_redo_writes(h->files, w.journal, pack); /* I4 */
 
+	if (!e && w.journal > 0)
+		e = node_load(h->node);
 	if (!e)
 		e = index_start(h->index);
 	marks_init(&h->marks, pack);
@@ -719,6 +750,8 @@ enum err hoststart_copy_index(const char *store_dir, const char *to_dir)
 		return report_sys("create", "data.mdb");
 	for (;;) {
 		ssize_t n = read(from, buf, sizeof(buf));
+		if (n < 0 && errno == EIO)
+			return fail(ERR_DAMAGED);
 		if (n <= 0)
 			return n < 0 ? report_sys("read", "index") : ERR_OK;
 		errno = ENOSPC; /* for a short write */
