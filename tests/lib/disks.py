@@ -38,7 +38,7 @@ class Drive(ctypes.Structure):
     """The faults and counters of a disk, in memory that the test shares with the server."""
 
     _fields_ = [("bad_sectors", ctypes.c_int64 * 16),  # byte offsets; 0 is an unused entry
-                ("writable_end", ctypes.c_int64),
+                ("writable_end", ctypes.c_int64), ("writable_size", ctypes.c_int64),
                 ("reads", ctypes.c_int64), ("failed_reads", ctypes.c_int64),
                 ("writes", ctypes.c_int64), ("failed_writes", ctypes.c_int64)]
 
@@ -55,7 +55,7 @@ class Drive(ctypes.Structure):
 
     def write(self, image, offset, data):
         self.writes += 1
-        if offset + len(data) > self.writable_end:
+        if offset + len(data) > self.writable_end and len(data) > self.writable_size:
             self.failed_writes += 1
             raise OSError(errno.EIO, "write error")
         for k in self.bad_entries(offset, len(data)):
@@ -201,14 +201,15 @@ class Disk:
                 with contextlib.suppress(OSError):
                     drop_pages(path)
 
-    def fail_writes(self):
+    def fail_writes(self, larger_than=0):
         """Fail writes of file data until accept_writes().  The file system stays mounted.
 
         write() still succeeds.  The next flush fails once, and the kernel then keeps the pages
         cached and marks them clean.  Wait for drive.failed_writes to see that this has happened.
+        Sparing small requests lets a store's journal work while its packs fail.
         """
         self.flush()
-        self.drive.writable_end = self.data_start
+        self.drive.writable_end, self.drive.writable_size = self.data_start, larger_than
 
     def accept_writes(self):
         self.drive.writable_end = self.size

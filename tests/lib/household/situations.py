@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: MIT
+"""What happens on an ordinary day.  Each situation gets the computer that the user sits at."""
+
+import shlex
+import signal
+
+from .clock import MINUTE
+from .computer import FOLDERS
+
+SITUATIONS = []  # each as often as its weight
+NIGHTLY = []
+SAVES = {"in place": 'cat >"$1"', "with fsync": 'dd of="$1" bs=1M conv=fsync status=none',
+         "by rename": 'cat >"$1.new" && mv "$1.new" "$1"'}
+
+
+def situation(weight):
+    def register(function):
+        SITUATIONS.extend([function] * weight)
+        return function
+    return register
+
+
+def nightly(function):
+    """Register function(house) to run every evening."""
+    NIGHTLY.append(function)
+    return function
+
+
+def new_path(house):
+    directory = house.rng.choice(list(FOLDERS.values())) + house.rng.choice(["", "/photos"])
+    return f"{directory}/file{next(house.numbers)}"
+
+
+def save(house, computer, path, replaces=None):
+    """Save new contents.  Only a computer in trouble may refuse them."""
+    how = house.rng.choice(list(SAVES))
+    data = house.judge.new_contents(path)
+    # The user notices a folder that is not mounted.
+    computer.shell('mountpoint -q "${1%%/*}" && mkdir -p "${1%/*}" && ' + SAVES[how], path,
+                   typed=data, check=not computer.trouble)
+    house.say(f"{computer.name} saves {path} ({len(data)}) {how} {computer.error.strip()}")
+    if not computer.code:
+        house.judge.saved(computer, data, is_flushed=how == "with fsync")
+    if not computer.code or how != "by rename":
+        house.judge.released(replaces)
+
+
+@situation(2)
+def read_a_file(house, computer):
+    """Return the path and token of the file, or None if it cannot be read at present."""
+    judge = house.judge
+    files = [(path, token) for path, token in computer.files().items()
+             if token in judge.work and token not in judge.excused]
+    if not files:
+        return None
+    path, token = house.rng.choice(files)
+    output = computer.type(f"sha1sum {shlex.quote(path)}")
+    if computer.code:
+        return None
+    for token, work in judge.work.items():  # another version may have arrived meanwhile
+        if work.digest in output:
+            return path, token
+    return judge.fail(2, f"{computer.name} read contents of {path} that nobody saved")
+
+
+@situation(4)
+def add_files(house, computer, count=3):
+    for _ in range(count):
+        save(house, computer, new_path(house))
+
+
+@situation(4)
+def edit_a_file(house, computer):
+    if seen := read_a_file(house, computer):
+        save(house, computer, *seen)
+
+
+@situation(1)
+def edit_on_both_computers(house, computer):
+    """While the laptop is away, this makes a conflict."""
+    if not (seen := read_a_file(house, computer)):
+        return
+    path, token = seen
+    for seat in house.seats(also_away=True):
+        if house.judge.work[token].digest in seat.shell('sha1sum "$1"', path):
+            save(house, seat, path, token)
+            house.clock.run(1)
+
+
+@situation(1)
+def delete_a_file(house, computer):
+    if seen := read_a_file(house, computer):
+        computer.type(f"rm {shlex.quote(seen[0])}", check=not computer.trouble)
+        house.judge.released(seen[1])
+
+
+@situation(1)
+def rename_a_file(house, computer):
+    if paths := list(computer.files()):
+        path = house.rng.choice(paths)
+        computer.type(f"mv {shlex.quote(path)} {path.split('/')[0]}/file{next(house.numbers)}",
+                      check=not computer.trouble)
+
+
+@situation(3)
+def travel(house, computer):
+    if computer.kind != "laptop":
+        return
+    house.say(f"{computer.name} {'leaves' if computer.is_home else 'comes'} home")
+    (computer.leave_home if computer.is_home else computer.come_home)()
+    house.clock.run(MINUTE)
+
+
+@situation(1)
+def close_the_lid(house, computer):
+    add_files(house, computer, 1)
+    house.say(f"{computer.name} sleeps for three hours")
+    computer.signal(signal.SIGSTOP)
+    house.clock.jump(180 * MINUTE)
+    house.clock.run(MINUTE)
+    computer.signal(signal.SIGCONT)
+    house.clock.run(MINUTE // 2)
+
+
+@situation(1)
+def log_out(house, computer):
+    add_files(house, computer, 1)
+    computer.type("peerfs daemon stop; peerfs daemon start", check=not computer.trouble)
+
+
+@nightly
+def write_back(house):
+    """The kernel flushes its dirty pages, and sometimes needs the memory of the clean ones."""
+    for computer in house.computers:
+        if computer.is_on:
+            disk = computer.store_disk
+            is_only_copy = computer.trouble and house.judge.unflushed[computer]
+            (disk.drop_cache if house.rng.random() < 0.3 and not is_only_copy else disk.flush)()
+            house.judge.flushed(computer)

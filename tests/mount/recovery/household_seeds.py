@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: MIT
+"""A desktop, a laptop and a NAS live through accidents.  See tests/lib/household.
+
+HOUSEHOLDS selects the seeds, such as 7 or 1-100 or 3,20-25.  Add -s to watch the story.
+"""
+
+import os
+
+import pytest
+
+from household import accidents, story
+
+RANGES = [part.split("-") for part in os.environ.get("HOUSEHOLDS", "1-40").split(",")]
+SEEDS = [seed for ends in RANGES for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
+@pytest.mark.full
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("seed", SEEDS)
+def any_accidents(make, seed):
+    story.live(make, seed)
+
+
+@pytest.mark.full
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("accident, seed", [(accidents.disk_dies, 7), (accidents.flush_fails, 3),
+                                            (accidents.disk_fills, 1)])
+def an_accident_on_the_nas(make, accident, seed):
+    """Release 0.3.0 breaks rule 1 in the first two, and rule 3 in the third."""
+    story.live(make, seed, [(accident, "nas")])
