@@ -374,8 +374,6 @@ static json_t *clocks_json(struct host *h, const struct picture *p)
 		(void)json_array_append_new(list, o);
 	}
 	host_unlock(h);
-	if (json_array_size(list))
-		host_check_clocks(h);
 	return list;
 }
 

@@ -18,7 +18,6 @@
 #include "folder/residency.h"
 #include "os/clock.h"
 #include "replica/parts/agree/node_checkpoint.h"
-#include "replica/parts/keeping/node_copies.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
@@ -29,8 +28,6 @@
 #define REST_MS 5 /* between two tests of a wait */
 #define SCRUB_BYTES (64u << 20) /* in one request */
 #define ASIDE_MAX 16
-#define SMALL_FOLDER_FILES                                                                         \
-	10000 /* status adds up so many files even if they are known to be safe */
 
 struct resident_wait {
 	const char *what; /* "pushed", "pulled", "copies", "helper", "fetched", "evicted" */
@@ -43,7 +40,6 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	struct node_keeping keeping;
 	struct node_counts counts;
 	struct node_member members[MEMBERS_MAX];
-	struct survey_sum only_on[MEMBERS_MAX];
 	uint32_t count;
 	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
 	bool idle, paused, settled;
@@ -792,83 +788,6 @@ static enum exits on_scrub(struct asked *a)
 	return EXIT_DONE;
 }
 
-/* Return true if every file is known to be in two places, without a look at the files. */
-static bool has_two_full_copies(const struct spot_of *p)
-{
-	host_lock(p->f->host);
-	const bool is_here = node_copies_has_everything(host_node(p->f->host));
-
-	host_unlock(p->f->host);
-	return p->keeping.complete + is_here >= 2;
-}
-
-static void add_copies(struct spot_of *p, json_t *o, bool quick)
-{
-	const struct node_keeping *k = &p->keeping;
-	json_t *lost = json_array();
-	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000),
-			   .no_holder_paths = lost,
-			   .members = p->members,
-			   .only_on = p->only_on,
-			   .member_count = p->count};
-	const bool has_two = has_two_full_copies(p);
-	uint32_t admins = 0;
-
-	if (!quick && (!has_two || p->counts.files <= SMALL_FOLDER_FILES) &&
-	    !health_index_is_damaged(p->f))
-		(void)!survey(p->f->host, &p->s, &s);
-	json_decref(s.damaged_paths);
-	if (s.whole) {
-		field_set_number(o, "size", s.all.bytes);
-		field_set_number(o, "local", survey_local(&s));
-	}
-	const bool counted = s.whole,
-		   safe = !s.single.files && (has_two || (counted && s.copies && k->current));
-	json_t *only_on = survey_only_on_json(&s);
-
-	if (k->complete && k->complete == k->keepers)
-		s = (struct survey){.whole = true, .copies = k->complete, .keepers = k->complete};
-	const bool unassigned = s.all.files && !s.keepers;
-
-	s.copies = s.whole ? MAX(MIN(s.copies, k->current), k->complete) : k->complete;
-	for (uint32_t i = 0; i < p->count; i++)
-		admins += p->members[i].role == ROLE_ADMIN; /* a recovery key is one too */
-	field_set(o, "safety",
-		  json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b, s:o, s:b, s:b, s:o, s:i}",
-			    "copies", (int)s.copies, "copies_wanted", (int)k->wanted, "keepers",
-			    (int)k->keepers, "whole", s.whole, "only_here_files",
-			    (json_int_t)s.only_here.files, "only_here_bytes",
-			    (json_int_t)s.only_here.bytes, "unkept", survey_unkept_json(&s),
-			    "needs_keeper", unassigned, "no_holder_paths", lost, "safe", safe,
-			    "counted", counted, "only_on", only_on, "admins", (int)admins));
-}
-
-static void add_safety(struct spot_of *p, json_t *o, bool quick)
-{
-	const struct node_keeping *k = &p->keeping;
-
-	add_copies(p, o, quick);
-	field_set(o, "databases", databases_json(p->f->host));
-	field_set_flag(o, "keeps", k->keeps);
-	field_set_flag(o, "has_promise", k->has_promise);
-	field_set_flag(o, "was_keeping_helper", k->was_keeping_helper);
-	field_set_flag(o, "no_room", k->no_room);
-	tell_put(o, "streaming",
-		 k->streaming == CACHE_STREAMS_SIZE   ? "cache_size"
-		 : k->streaming == CACHE_STREAMS_DISK ? "keep_free"
-						      : "");
-	field_set_flag(o, "fetching", k->fetching || k->errands);
-	field_set_flag(o, "pins", k->pins);
-	field_set_number(o, "pieces_awaited", k->wants);
-	field_set_number(o, "files_lacking", k->lacking);
-	field_set(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
-	field_set_number(o, "working_set_unavailable", k->used_unavailable);
-	field_set_number(o, "working_set_no_space", k->used_no_space);
-	field_set_number(o, "pieces_damaged", k->damaged);
-	field_set_number(o, "evicted_bytes", k->evicted);
-	field_set_number(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
-}
-
 static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer)
 {
 	const struct host_residency r = {
@@ -904,31 +823,6 @@ enum exits resident_status(struct asked *a)
 		field_set(a->result, "health", health_json(a->d, p->f));
 	}
 	return x;
-}
-
-void resident_add_safety(struct daemon *d, json_t *status, bool quick)
-{
-	struct folders_say *say = malloc(sizeof(*say));
-	json_t *o;
-	size_t k;
-
-	json_array_foreach(json_object_get(status, "folders"), k, o)
-	{
-		struct folder *f = loop_get(d->loop, field_text(o, "name"));
-		auto_free struct spot_of *p = NULL;
-
-		if (!f)
-			continue;
-		if (say && !spot_in(d, f, "", &p, say) && p) {
-			add_safety(p, o, quick);
-			health_add(d, p->f, o);
-			guard_add_status(p->f, o);
-			field_set(o, "space",
-				  quick ? space_last_json(d, p->f) : space_json(d, p->f));
-		}
-		loop_put(d->loop, f);
-	}
-	free(say);
 }
 
 static enum exits on_hold(struct asked *a)

@@ -13,12 +13,8 @@
 #include <jansson.h>
 
 #define RESIDENT_WAIT_MS 500 /* of one request */
-#define RESIDENT_STATUS_MS 200 /* that status spends on finding what is not safe */
 
 /* Answer "status" for a path: tell_path() with a directory's residency, copies and health. */
 enum exits resident_status(struct asked *a);
-/* To the answer of "status": how safe each folder is.  With quick, no file is examined and the
- * space is not measured again. */
-void resident_add_safety(struct daemon *d, json_t *status, bool quick);
 
 #endif

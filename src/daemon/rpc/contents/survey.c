@@ -12,6 +12,7 @@ struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
+	int64_t changed_ms; /* the ctime of the current file; 0: unknown */
 	bool keeper_has_stopped, has_bucket, is_alone, stop;
 };
 
@@ -115,6 +116,9 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 		add_unkept(s, classify(others, local >= size, h.kept), size, path);
 	if (h.copies == 1 && local < size && !is_late(s))
 		add_single(v, file, size);
+	if ((h.copies + h.kept < v->folder.wanted || others == NODE_COPIES_NONE) &&
+	    (!s->lacking_since_ms || v->changed_ms < s->lacking_since_ms))
+		s->lacking_since_ms = v->changed_ms;
 	add(&s->all, size);
 	add_in_bucket(v, shown, local);
 	s->copies = MIN(s->copies, h.copies);
@@ -139,8 +143,11 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 
 static void on_entry(void *arg, const struct tour_item *e)
 {
+	struct surveying *v = arg;
+
+	v->changed_ms = e->a.ctime_ns / 1000000;
 	if (e->a.type == TYPE_FILE)
-		look(arg, e->inode, e->file, e->path);
+		look(v, e->inode, e->file, e->path);
 }
 
 static void on_skipped(void *arg, const char *path)

@@ -45,6 +45,7 @@ struct survey { /* zeroed, but for what is asked */
 		open; /* likewise, for these reasons; each file counts once */
 	struct survey_sum unkept[UNKEPT_CLASSES]; /* with their full sizes */
 	struct survey_sum single; /* not all here, and on exactly one keeper; their full sizes */
+	int64_t lacking_since_ms; /* the oldest ctime of a file with too few copies; 0: none */
 	uint64_t damaged; /* files */
 	json_t *damaged_paths; /* owned; NULL: none */
 };

@@ -33,6 +33,7 @@ struct subscriber {
 	struct conditions known;
 	uint64_t next_warning;
 	json_t *folders; /* as last sent; NULL before the first round */
+	bool all_rounds; /* the client also wants to hear of rounds without messages */
 	bool stalled;
 };
 
@@ -75,7 +76,7 @@ static enum err run_round(struct subscriber *s)
 	watchers_arm(&s->watcher);
 	append_warnings(s, &out);
 	conditions_update(&s->known, s->daemon, &out, folders);
-	if (out.len || !json_equal(folders, s->folders))
+	if (out.len || s->all_rounds || !json_equal(folders, s->folders))
 		ctl_append(&out, json_pack("{s:O}", "folders", folders));
 	json_decref(s->folders);
 	s->folders = folders;
@@ -125,7 +126,8 @@ static void refuse(struct ctl *c, enum err e)
 
 bool events_stream(void *daemon, const char *method, const json_t *parameters, struct ctl *c)
 {
-	struct subscriber s = {.daemon = daemon, .client = c};
+	struct subscriber s = {
+		.daemon = daemon, .client = c, .all_rounds = field_flag(parameters, "all_rounds")};
 
 	if (strcmp(method, "events") != 0)
 		return false;

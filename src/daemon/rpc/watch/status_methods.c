@@ -1,51 +1,28 @@
 // SPDX-License-Identifier: MIT
 /* status_methods.c - the control methods that report the state of the folders */
-#include "daemon/rpc/claims/claim_list.h"
-#include "daemon/rpc/contents/ignore_methods.h"
 #include "daemon/rpc/contents/resident.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/tell.h"
-#include "daemon/rpc/watch/metrics.h"
-#include "daemon/unopened.h"
-
-/* Add the state of purges to a result of tell_folder(). */
-static void add_purge(struct daemon *d, json_t *folder)
-{
-	const char *name = json_string_value(json_object_get(folder, "name"));
-	struct folder *f = name ? loop_get(d->loop, name) : NULL;
-
-	if (!f)
-		return;
-	field_set(folder, "purge", purge_status_json(f->host));
-	loop_put(d->loop, f);
-}
+#include "daemon/rpc/watch/folder_facts.h"
+#include "os/warnings.h"
 
 static enum exits on_status(struct asked *a)
 {
-	json_t *folder;
-	size_t i;
+	const enum facts_depth depth = field_flag(a->parameters, "cached")  ? FACTS_CACHED
+				       : field_flag(a->parameters, "quick") ? FACTS_QUICK
+									    : FACTS_FRESH;
 
 	if (a->folder)
 		return resident_status(a);
-	a->result = tell_status(a->d);
-	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
-		add_purge(a->d, folder);
-	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
-		ignore_methods_add_status(a->d, folder, field_flag(a->parameters, "quick"));
-	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
-		field_set(folder, "claims", claim_list_all(a->d, field_text(folder, "name")));
-	resident_add_safety(a->d, a->result, field_flag(a->parameters, "quick"));
-	field_set(a->result, "unopened", unopened_json(a->d->unopened));
-	field_set_flag(a->result, "systemd", manager_is_there());
+	a->result = folder_facts_gather(a->d, depth);
 	return EXIT_DONE;
 }
 
 static enum exits on_folder(struct asked *a)
 {
-
 	a->result = tell_folder(a->d, a->name);
-	add_purge(a->d, a->result);
+	field_set(a->result, "purge", purge_status_json(a->folder->host));
 	return a->result ? EXIT_DONE : folders_none(a->d, a->name, &a->say);
 }
 
@@ -55,15 +32,58 @@ static enum exits on_peers(struct asked *a)
 	return EXIT_DONE;
 }
 
+/* Give a folder its other current members, with their traffic over all sessions. */
+static void add_members(struct daemon *d, struct folder *f, const json_t *peers, json_t *folder)
+{
+	json_t *members = json_array(), *member;
+	size_t i;
+
+	json_array_foreach(peers, i, member)
+	{
+		const char *name, *id, *role;
+		struct device_id device;
+		int self, sheet;
+
+		if (json_unpack(member, "{s:s, s:s, s:s, s:b, s:b}", "folder", &name, "device", &id,
+				"role", &role, "self", &self, "sheet", &sheet) ||
+		    strcmp(name, f->name) != 0 || self || sheet ||
+		    strcmp(role, role_text(ROLE_NONE)) == 0 ||
+		    !ids_unhex(id, device.b, sizeof(device.b)))
+			continue;
+		const struct loop_traffic traffic = loop_traffic_of(d->loop, f, &device);
+
+		field_set_number(member, "sent_bytes", traffic.sent);
+		field_set_number(member, "received_bytes", traffic.received);
+		(void)json_array_append(members, member);
+	}
+	field_set(folder, "other_members", members);
+}
+
 static enum exits on_metrics(struct asked *a)
 {
-	a->result = metrics_json(a->d);
+	const struct warnings_count logged = warnings_count();
+	json_auto_t *peers = tell_peers(a->d);
+	json_t *folder;
+	size_t i;
+
+	a->result = folder_facts_gather(a->d, FACTS_CACHED);
+	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
+	{
+		struct folder *f = loop_get(a->d->loop, field_text(folder, "name"));
+
+		if (!f)
+			continue;
+		add_members(a->d, f, json_object_get(peers, "peers"), folder);
+		loop_put(a->d->loop, f);
+	}
+	field_set_number(a->result, "errors_logged", logged.errors);
+	field_set_number(a->result, "warnings_logged", logged.all - logged.errors);
 	return EXIT_DONE;
 }
 
 const struct method status_methods[] = {
 	{"status", BY_PATH | OR_ALL, on_status},
-	{"folder", WITH_NAME, on_folder},
+	{"folder", BY_NAME, on_folder},
 	{"peers", NAMES_SKIPPED, on_peers},
 	{"metrics", 0, on_metrics},
 	{0},
