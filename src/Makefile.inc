@@ -89,6 +89,7 @@ include src/cli/adopt/Makefile.inc
 include src/cli/health/Makefile.inc
 include src/cli/mounts/Makefile.inc
 include src/cli/members/Makefile.inc
+include src/cli/copy/Makefile.inc
 include src/cli/contents/Makefile.inc
 include src/cli/conflicts/Makefile.inc
 include src/cli/history/Makefile.inc

@@ -84,6 +84,25 @@ bool acl_to_mode(struct bytes list, uint32_t *mode)
 	return !is_rich(list);
 }
 
+uint32_t acl_mode_without(struct bytes list, uint32_t mode)
+{
+	uint32_t listed = acl_sound(list) ? mode : 0;
+	struct item i;
+
+	(void)acl_to_mode(list, &listed);
+	const uint32_t mask = (mode & listed) >> 3 & 7;
+	uint32_t group = mask, other = mode & listed & 7;
+
+	/* A named user then counts as the group or as others, and a named group as others. */
+	for (size_t off = HEAD; next(list, &off, true, &i);) {
+		if (i.tag == ACL_USER || i.tag == ACL_GROUP_OBJ)
+			group &= i.perm;
+		if (i.tag == ACL_USER || i.tag == ACL_GROUP)
+			other &= i.perm & mask;
+	}
+	return (mode & ~077u) | group << 3 | other;
+}
+
 void acl_chmod(uint8_t *list, size_t len, uint32_t mode)
 {
 	const struct bytes all = {list, len};

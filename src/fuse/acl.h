@@ -18,6 +18,8 @@
 bool acl_sound(struct bytes list);
 /* The permission bits of *mode as the list has them; true: it says no more than they do. */
 bool acl_to_mode(struct bytes list, uint32_t *mode);
+/* Return the widest part of a file's mode that gives nobody more access once its list is gone. */
+uint32_t acl_mode_without(struct bytes list, uint32_t mode);
 /* Change the list as chmod(mode) does. */
 void acl_chmod(uint8_t *list, size_t len, uint32_t mode);
 /* list: a copy of a directory's default, which becomes that of a new file in it, with no more than

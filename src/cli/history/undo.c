@@ -7,12 +7,14 @@
  * path of the user's.
  */
 #include "cli/history/undo.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "base/ids.h"
 #include "base/treewalk.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
+#include "cli/copy/copy_out.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -26,6 +28,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -79,7 +82,6 @@ struct level { /* a directory that is written: lengths of its paths, and how far
 	size_t from_len, to_len;
 	json_t *page;
 	size_t next;
-	json_int_t mode;
 };
 struct out {
 	struct ctl *ctl;
@@ -90,6 +92,9 @@ struct out {
 	uint64_t files, bytes; /* regular files that were written completely */
 	struct progress bar;
 	struct treewalk walk;
+	struct copy_out copy;
+	const json_t *entry; /* the answer of "past" that is being written */
+	enum exits fetch_failure; /* of that entry; it has been reported */
 	enum exits first_failure; /* below the top directory */
 };
 
@@ -99,129 +104,117 @@ static json_int_t number(const json_t *o, const char *key)
 }
 
 /* Copy the daemon's stream into a file.  Returns 0 or an errno. */
-static int drain(int from, int to, struct progress *bar)
+static int drain(int from, struct copy_out_file *to, struct progress *bar)
 {
-	static char buf[1 << 16];
+	static uint8_t buf[1 << 16];
 
 	for (;;) {
-		ssize_t n = read(from, buf, sizeof(buf));
+		/* Full buffers keep the holes aligned. */
+		const ssize_t n = TEMP_FAILURE_RETRY(recv(from, buf, sizeof(buf), MSG_WAITALL));
+		const int error =
+			n < 0 ? errno : copy_out_write(to, (off_t)to->size, buf, (size_t)n);
 
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n < 0 ? errno : 0;
-		for (ssize_t done = 0; done < n;) {
-			ssize_t w = write(to, buf + done, (size_t)(n - done));
-
-			if (w < 0 && errno != EINTR)
-				return errno;
-			done += w > 0 ? w : 0;
-		}
+		if (error || n <= 0)
+			return error;
 		bar->bytes += (uint64_t)n;
 		progress_draw(bar);
 	}
 }
 
-/* Ask for the bytes of a version, and write them into file fd. */
-static enum exits fetch_bytes(struct out *o, const json_t *entry, int fd)
+/* Ask for the bytes of a version, and write them into the file. */
+static int fetch_bytes(void *arg, struct copy_out_file *file)
 {
-	const char *inode = json_string_value(json_object_get(entry, "inode"));
-	const char *version = json_string_value(json_object_get(entry, "version"));
-	json_t *what = json_pack("{s:s, s:s}", "inode", inode, "version", version);
+	struct out *o = arg;
 	int stream;
-	const enum exits x =
-		stream_start(o->ctl, "past_read", client_path(what, "path", o->from), &stream);
 
-	if (x)
-		return x;
-	int error = drain(stream, fd, &o->bar);
+	if (field_is(o->entry, "version", "0.0"))
+		return 0;
+	json_t *what = json_pack("{s:s, s:s}", "inode", field_text(o->entry, "inode"), "version",
+				 field_text(o->entry, "version"));
+
+	o->fetch_failure =
+		stream_start(o->ctl, "past_read", client_path(what, "path", o->from), &stream);
+	if (o->fetch_failure)
+		return ECANCELED;
+	const int error = drain(stream, file, &o->bar);
 
 	(void)close(stream);
-	/* NFS reports a failed write when a descriptor of the file is closed. */
-	if (!error && close(fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
-		error = errno;
-	if (!error)
-		return stream_finish(o->ctl, NULL);
-	stream_abandon(o->ctl);
-	return client_fail(EXIT_FAILED, "cannot write %s: %s", o->to, strerror(error));
+	if (error)
+		stream_abandon(o->ctl);
+	else
+		o->fetch_failure = stream_finish(o->ctl, NULL);
+	return o->fetch_failure ? ECANCELED : error;
 }
 
-static enum exits cannot_create(const char *path)
+/* Return 0 for a special file. */
+static enum inode_type type_of(const json_t *entry)
 {
-	return client_fail(EXIT_FAILED, "cannot create %s: %s%s", path, strerror(errno),
-			   errno == EEXIST ? ". Choose another directory with --to DIR." : "");
+	return field_is(entry, "type", "file")      ? TYPE_FILE
+	       : field_is(entry, "type", "dir")     ? TYPE_DIR
+	       : field_is(entry, "type", "symlink") ? TYPE_SYMLINK
+						    : 0;
 }
 
-static enum exits cannot_set_attributes(const char *path)
+/* Pass the current entry to a function of copy_out.h, and report a failure. */
+static enum exits copy_entry(struct out *o, const json_t *entry,
+			     int (*step)(struct copy_out *c, const struct copy_out_entry *e))
 {
-	return client_fail(EXIT_FAILED, "cannot set the mode and time of %s: %s", path,
-			   strerror(errno));
+	char target[PATH_MAX], id[80];
+	struct copy_out_entry e = {.path = o->to,
+				   .attr = {.type = type_of(entry),
+					    .mode = (uint32_t)number(entry, "mode"),
+					    .has_owner = json_object_get(entry, "uid"),
+					    .uid = (uint32_t)number(entry, "uid"),
+					    .gid = (uint32_t)number(entry, "gid"),
+					    .mtime_ns = number(entry, "mtime_ns")}};
+	const json_t *encoded = json_object_get(entry, "xattrs");
+	auto_wr xattrs = {0};
+
+	(void)snprintf(id, sizeof(id), "%s %s", field_text(entry, "id"),
+		       field_text(entry, "version"));
+	/* The history has no link counts, so any entry may have another name. */
+	if (json_object_get(entry, "id"))
+		e.link_id = bytes_text(id);
+	e.target = client_read_path(entry, "target", target, sizeof(target)) ? target : "";
+	e.lacks_xattrs = encoded && !ctl_get_bytes(encoded, &xattrs);
+	if (!e.lacks_xattrs)
+		e.xattrs = wr_view(&xattrs);
+	o->entry = entry;
+	o->fetch_failure = EXIT_DONE;
+	const int error = step(&o->copy, &e);
+
+	if (!error || o->fetch_failure)
+		return o->fetch_failure;
+	return client_fail(EXIT_FAILED, "cannot %s %s: %s%s", o->copy.failed_to, o->to,
+			   strerror(error),
+			   error == EEXIST ? ". Choose another directory with --to DIR." : "");
 }
 
-/* An entry's time of change, as futimens() takes it. */
-static void times_of(const json_t *entry, struct timespec ret[2])
+/* Make the entry in hand here. */
+static enum exits write_entry(struct out *o, const json_t *entry)
 {
-	const int64_t ns = number(entry, "mtime_ns");
-
-	ret[0] = (struct timespec){.tv_nsec = UTIME_OMIT};
-	ret[1] = ret[0];
-	if (ns >= 0)
-		ret[1] = (struct timespec){.tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000};
-}
-
-static enum exits write_file(struct out *o, const json_t *entry)
-{
-	struct timespec times[2];
-	auto_fd fd = open(o->to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return cannot_create(o->to);
 	const uint64_t bytes_before = o->bar.bytes;
-	enum exits x = EXIT_DONE;
+	struct stat st;
 
-	times_of(entry, times);
-	if (strcmp(json_string_value(json_object_get(entry, "version")), "0.0") != 0)
-		x = fetch_bytes(o, entry, fd);
-	o->bar.files++;
-	progress_draw(&o->bar);
-	if (x) {
-		(void)unlink(o->to); /* a part of a file is worse than none */
-		return x;
-	}
-	if (fchmod(fd, (mode_t)number(entry, "mode") & 0777) < 0 || futimens(fd, times) < 0)
-		return cannot_set_attributes(o->to);
-	o->files++;
-	o->bytes += o->bar.bytes - bytes_before;
-	return EXIT_DONE;
-}
-
-/* Make the entry in hand here.  *dir: it is a directory, to be filled. */
-static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
-{
-	char target[PATH_MAX];
-	struct timespec times[2];
-	const char *type = json_string_value(json_object_get(entry, "type"));
-
-	*dir = type && strcmp(type, "dir") == 0;
-	if (*dir && mkdir(o->to, 0700) < 0)
-		return cannot_create(o->to);
-	if (*dir)
-		return EXIT_DONE;
-	if (type && strcmp(type, "symlink") == 0) {
-		times_of(entry, times);
-		if (!client_read_path(entry, "target", target, sizeof(target)) ||
-		    symlink(target, o->to) < 0 ||
-		    utimensat(AT_FDCWD, o->to, times, AT_SYMLINK_NOFOLLOW) < 0)
-			return cannot_create(o->to);
-	} else if (type && strcmp(type, "file") == 0) {
-		return write_file(o, entry);
-	} else {
+	if (!type_of(entry)) {
 		o->skipped++;
 		output_warn(
 			"skipped %s: a special file (%s) can be restored only inside the folder",
-			o->from, type);
+			o->from, field_text(entry, "type"));
+		return EXIT_DONE;
 	}
-	return EXIT_DONE;
+	const enum exits x = copy_entry(o, entry, copy_out_create);
+
+	if (type_of(entry) != TYPE_FILE)
+		return x;
+	if (!x && lstat(o->to, &st) == 0) { /* a hard link has a size, but is not fetched */
+		o->files++;
+		o->bytes += (uint64_t)st.st_size;
+		o->bar.bytes = bytes_before + (uint64_t)st.st_size;
+	}
+	o->bar.files++;
+	progress_draw(&o->bar);
+	return x;
 }
 
 /* before: the page before, if the entry is a directory of which there is one. */
@@ -248,23 +241,23 @@ static bool add_part(char path[PATHS_ENTRY_MAX], size_t len, const char *name)
 static enum exits take_entry(struct out *o)
 {
 	json_t *entry;
-	bool dir;
 	enum exits x = ask_entry(o, NULL, NULL, &entry);
 
 	if (x)
 		return x;
 	if (!o->at) /* of a directory that was removed: all of it as of one moment */
 		o->at = number(entry, "at");
-	x = write_entry(o, entry, &dir);
+	if (!o->restored && !json_object_get(entry, "xattrs"))
+		output_warn("the running daemon is too old to restore hard links, owners, ACLs and "
+			    "extended attributes. Run: peerfs daemon restart");
+	x = write_entry(o, entry);
 	o->restored += !x;
-	if (x || !dir) {
+	if (x || type_of(entry) != TYPE_DIR) {
 		json_decref(entry);
 		return x;
 	}
-	const struct level level = {.from_len = strlen(o->from),
-				    .to_len = strlen(o->to),
-				    .page = entry,
-				    .mode = number(entry, "mode")};
+	const struct level level = {
+		.from_len = strlen(o->from), .to_len = strlen(o->to), .page = entry};
 
 	if (treewalk_enter(&o->walk, &level))
 		return EXIT_DONE;
@@ -330,12 +323,9 @@ static enum err leave_level(void *arg, void *dir)
 {
 	struct out *o = arg;
 	const struct level *l = dir;
-	struct timespec times[2];
 
-	times_of(l->page, times);
+	count_result(o, copy_entry(o, l->page, copy_out_finish_dir));
 	json_decref(l->page);
-	if (chmod(o->to, (mode_t)l->mode & 0777) < 0 || utimensat(AT_FDCWD, o->to, times, 0) < 0)
-		count_result(o, cannot_set_attributes(o->to));
 	return ERR_OK;
 }
 
@@ -369,6 +359,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	o->ctl = ctl;
 	o->at = at;
 	o->bar = *bar;
+	o->copy = (struct copy_out){.dir = AT_FDCWD, .fill = fetch_bytes, .arg = o};
 	if (snprintf(o->from, PATHS_ENTRY_MAX, "%s", path) >= PATHS_ENTRY_MAX ||
 	    snprintf(o->to, PATHS_ENTRY_MAX, "%s/%s", to, name) >= PATHS_ENTRY_MAX)
 		x = client_fail(EXIT_USAGE, "cannot restore into %s: the path is too long", to);
@@ -377,6 +368,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	(void)!treewalk_run(&o->walk, &(struct treewalk_visitor){o, walk_step, leave_level});
 	o->failed += x != EXIT_DONE;
 	progress_end(&o->bar);
+	copy_out_end(&o->copy);
 	report_outside(o, path, to);
 	if (!x)
 		x = o->first_failure && o->restored > 1 ? EXIT_PARTLY : o->first_failure;

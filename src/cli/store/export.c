@@ -4,202 +4,69 @@
 #include "base/format.h"
 #include "base/map.h"
 #include "cli/client/client.h"
+#include "cli/copy/copy_out.h"
 #include "cli/store/file_bar.h"
 #include "cli/store/offline.h"
 #include "cli/term/output.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
 #include "os/fdio.h"
+#include "replica/tree/write/recreate.h"
 #include "store/aside.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
-
-#define HOLE_BYTES 4096 /* zeros of that length are not written */
 
 struct export
 {
 	struct store *store;
 	struct host *host;
-	int dir;
+	struct copy_out copy;
+	const struct tour_item *item; /* the entry that is being written */
+	enum err read_error; /* of that entry */
 	uint8_t *buf;
-	struct map *links; /* inode -> path of the first name, where there are several */
 	struct map *unreadable; /* the paths of skipped files, if older versions may exist */
 	uint64_t done, absent, failed;
 	uint64_t files, bytes; /* regular files among the entries that are done */
 	json_t *skipped_paths;
 };
 
-static bool all_zero(const uint8_t *p, size_t len)
+static int fill_file(void *arg, struct copy_out_file *file)
 {
-	return p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
+	struct export *x = arg;
+
+	x->read_error = offline_read_file(x->store, x->item, x->buf, copy_out_write, file);
+	file->size = x->item->size;
+	return x->read_error ? ECANCELED : 0;
 }
 
-static int put(void *arg, off_t off, const uint8_t *at, size_t len)
+/* Add an entry's extended attributes, which it then borrows from *r. */
+static void read_xattrs(struct host *h, struct copy_out_entry *entry, struct recreation *r)
 {
-	const int *fd = arg;
+	host_lock(h);
+	const enum err e = recreate_describe(node_view(host_node(h)), entry->attr.id, SIZE_MAX, r);
 
-	for (size_t k = 0; k < len;) {
-		size_t n = MIN(len - k, (size_t)HOLE_BYTES);
-		while (!all_zero(at + k, n) && k + n < len && n < READ_BYTES) {
-			size_t more = MIN(len - k - n, (size_t)HOLE_BYTES);
-			if (all_zero(at + k + n, more))
-				break;
-			n += more;
-		}
-		if (!all_zero(at + k, n)) {
-			ssize_t w = pwrite(*fd, at + k, n, off + (off_t)k);
-			if (w < 0)
-				return errno;
-			n = (size_t)w;
-		}
-		k += n;
-	}
-	return 0;
-}
-
-static void fill_times(int64_t mtime_ns, struct timespec ret[2])
-{
-	int64_t sec = mtime_ns / 1000000000, ns = mtime_ns % 1000000000;
-
-	ret[0] = (struct timespec){.tv_nsec = UTIME_OMIT};
-	ret[1] = (struct timespec){.tv_sec = ns < 0 ? sec - 1 : sec,
-				   .tv_nsec = ns < 0 ? ns + 1000000000 : ns};
-}
-
-/*
- * Owner (only root may give it), times, and of what is no symlink the mode.  But no powers: what
- * another member marked as set-user-id, say, must not act for root here.
- */
-static int set_attrs(const struct export *x, const char *path, const struct view_attr *a)
-{
-	struct timespec times[2];
-	const bool link = a->type == TYPE_SYMLINK;
-
-	fill_times(a->mtime_ns, times);
-	if (a->has_owner && geteuid() == 0 &&
-	    fchownat(x->dir, path, a->uid, a->gid, AT_SYMLINK_NOFOLLOW) < 0)
-		return errno;
-	if (!link && fchmodat(x->dir, path, a->mode & 01777, 0) < 0)
-		return errno;
-	return utimensat(x->dir, path, times, AT_SYMLINK_NOFOLLOW) < 0 ? errno : 0;
-}
-
-/* Only user.*: the others give powers.  Where the files go there may be none: then they are left
- * out without a word. */
-static void set_xattrs(const struct export *x, const struct tour_item *e, int fd)
-{
-	char last[XATTR_NAME_MAX_BYTES + 1];
-	size_t len = 0;
-
-	for (;;) {
-		struct bytes key, value = {0}, after = {(const uint8_t *)last, len};
-		struct wr copy = {0};
-
-		host_lock(x->host);
-		struct view *v = node_view(host_node(x->host));
-		enum err r = view_xattr_next(v, e->inode, after, &key);
-		if (!r) {
-			len = key.len;
-			memcpy(last, key.at, len);
-			last[len] = 0;
-			r = view_xattr(v, e->inode, (struct bytes){(const uint8_t *)last, len},
-				       &value);
-		}
-		if (!r)
-			wr_bytes(&copy, value);
-		host_unlock(x->host);
-		if (!r && !copy.bad && strncmp(last, "user.", 5) == 0)
-			(void)fsetxattr(fd, last, copy.at ? copy.at : (const uint8_t *)"", copy.len,
-					0);
-		wr_fini(&copy);
-		if (r)
-			return;
-	}
-}
-
-static enum err write_file(struct export *x, const struct tour_item *e)
-{
-	int fd = openat(x->dir, e->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return fail(fdio_errno(errno));
-	enum err r = offline_read_file(x->store, e, x->buf, put, &fd);
-	if (!r && ftruncate(fd, (off_t)e->size) < 0)
-		r = fail(fdio_errno(errno));
-	if (!r)
-		set_xattrs(x, e, fd);
-	if (close(fd) < 0 && !r)
-		r = fail(fdio_errno(errno));
-	if (r)
-		(void)unlinkat(x->dir, e->path, 0); /* a part of a file is worse than none */
-	return r;
-}
-
-/* Mode, owner and times come when it is full. */
-static enum err write_dir(const struct export *x, const struct tour_item *e)
-{
-	if (mkdirat(x->dir, e->path, 0700) < 0)
-		return fail(fdio_errno(errno));
-	auto_fd fd = openat(x->dir, e->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0)
-		return fail(fdio_errno(errno));
-	set_xattrs(x, e, fd);
-	return ERR_OK;
-}
-
-/* Whether another name of it is there already, and is linked now. */
-static bool link_known(struct export *x, const struct tour_item *e, enum err *r)
-{
-	uint8_t id[16];
-	struct bytes first;
-
-	memcpy(id, &e->inode.inc, 8);
-	memcpy(id + 8, &e->inode.op, 8);
-	if (e->a.nlink < 2)
-		return false;
-	if (!map_get(x->links, BYTES_OF(id), &first)) {
-		*r = map_put(x->links, BYTES_OF(id),
-			     (struct bytes){(const uint8_t *)e->path, strlen(e->path) + 1});
-		return *r != ERR_OK;
-	}
-	if (linkat(x->dir, (const char *)first.at, x->dir, e->path, 0) < 0)
-		return false; /* the first could not be written, say: this is a file of its own */
-	*r = ERR_OK;
-	return true;
+	host_unlock(h);
+	entry->xattrs = wr_view(&r->xattrs);
+	entry->lacks_xattrs = e && e != ERR_NOENT; /* a SQLite journal is not in the tree */
 }
 
 static enum err write_entry(struct export *x, const struct tour_item *e)
 {
-	int made = 0;
-	enum err r;
+	struct copy_out_entry entry = {.path = e->path, .target = e->target, .attr = e->a};
+	auto_recreation r = {0};
 
-	if (e->a.type != TYPE_DIR && link_known(x, e, &r))
-		return r;
-	switch ((int)e->a.type) {
-	case TYPE_FILE:
-		r = write_file(x, e);
-		if (r)
-			return r;
-		break;
-	case TYPE_DIR:
-		return write_dir(x, e);
-	case TYPE_SYMLINK:
-		made = symlinkat(e->target, x->dir, e->path);
-		break;
-	case TYPE_FIFO:
-		made = mkfifoat(x->dir, e->path, 0600);
-		break;
-	case TYPE_SOCKET:
-		made = mknodat(x->dir, e->path, S_IFSOCK | 0600, 0);
-		break;
-	default: /* a device node is a power, too */
-		return fail(ERR_PERM);
-	}
-	int number = made < 0 ? errno : set_attrs(x, e->path, &e->a);
-	return number ? fail(fdio_errno(number)) : ERR_OK;
+	if (e->a.nlink > 1)
+		entry.link_id = (struct bytes){(const uint8_t *)&e->inode, sizeof(e->inode)};
+	x->item = e;
+	x->read_error = ERR_OK;
+	read_xattrs(x->host, &entry, &r);
+	const int error = copy_out_create(&x->copy, &entry);
+
+	if (!error || x->read_error)
+		return x->read_error;
+	return fail(error == EPERM ? ERR_PERM : fdio_errno(error));
 }
 
 static void export_entry(void *arg, const struct tour_item *e)
@@ -229,12 +96,18 @@ static void export_entry(void *arg, const struct tour_item *e)
 static void export_left(void *arg, const char *path, const struct view_attr *a)
 {
 	struct export *x = arg;
-	int number = *path ? set_attrs(x, path, a) : 0;
+	struct copy_out_entry entry = {.path = path, .attr = *a};
+	auto_recreation r = {0};
+
+	if (!*path)
+		return;
+	read_xattrs(x->host, &entry, &r);
+	const int number = copy_out_finish_dir(&x->copy, &entry);
 
 	if (!number)
 		return;
 	x->failed++;
-	(void)client_fail(EXIT_PARTLY, "cannot set the owner, mode or time of /%s: %s", path,
+	(void)client_fail(EXIT_PARTLY, "cannot %s /%s: %s", x->copy.failed_to, path,
 			  strerror(number));
 }
 
@@ -265,8 +138,8 @@ static enum exits export_tree(struct export *x, const char *dir)
 				       .entry = export_entry,
 				       .left = export_left,
 				       .with_journals = true};
-	enum err e = x->buf && x->links ? file_bar_start(x->host, "Exporting", &x->store->bar)
-					: fail(ERR_NOMEM);
+	enum err e =
+		x->buf ? file_bar_start(x->host, "Exporting", &x->store->bar) : fail(ERR_NOMEM);
 
 	x->skipped_paths = offline_start_paths("skipped_paths");
 	if (!e)
@@ -303,7 +176,7 @@ static void export_older(void *arg, const struct tour_item *e)
 
 static enum exits export_host(struct export *x, const char *dir)
 {
-	const enum exits done = empty_dir(dir, &x->dir);
+	const enum exits done = empty_dir(dir, &x->copy.dir);
 
 	x->host = x->store->host;
 	return done ? done : export_tree(x, dir);
@@ -353,7 +226,7 @@ static NOINLINE enum exits export_salvaged(struct export *x, const char *dir)
 
 static NOINLINE enum exits export_store(struct store *s, const char *dir)
 {
-	struct export x = {.store = s, .dir = -1};
+	struct export x = {.store = s, .copy = {.dir = -1, .fill = fill_file, .arg = &x}};
 	struct aside_path aside;
 	struct local_db local;
 	enum exits done = offline_make_scratch(s);
@@ -368,7 +241,6 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 	if (!e)
 		e = offline_look_at_store(s);
 	x.buf = malloc(READ_BYTES);
-	x.links = map_new();
 	if (e == ERR_DAMAGED || e == ERR_IO || e == ERR_REFUSED)
 		done = export_salvaged(&x, dir);
 	else
@@ -387,9 +259,9 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 				   "a repair still waits for missing changes. For the files as "
 				   "they were before it, run: peerfs export %s DIR",
 				   output_quote(aside.text));
-	fdio_cleanup(&x.dir);
+	fdio_cleanup(&x.copy.dir);
 	map_free(x.unreadable);
-	map_free(x.links);
+	copy_out_end(&x.copy);
 	free(x.buf);
 	offline_close_store(s);
 	return done;

@@ -20,6 +20,8 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
+#include "os/ctl.h"
+#include "replica/tree/write/recreate.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -741,6 +743,26 @@ static void add_target(json_t *o, struct bytes target)
 	free(hex);
 }
 
+static enum err add_attributes(struct view *v, struct inode_id id, const struct view_attr *a,
+			       json_t *o)
+{
+	auto_recreation r = {0};
+
+	field_set(o, "id", recall_id(id.inc, id.op));
+	field_set_text(o, "type", tell_type(a->type));
+	field_set_signed(o, "mode", a->mode);
+	if (a->type == TYPE_SYMLINK)
+		add_target(o, a->target);
+	if (a->has_owner) {
+		field_set_number(o, "uid", a->uid);
+		field_set_number(o, "gid", a->gid);
+	}
+	const enum err e = recreate_describe(v, id, CTL_BYTES_MAX / 2, &r);
+
+	field_set(o, "xattrs", r.excess.len ? json_null() : ctl_bytes(wr_view(&r.xattrs)));
+	return e;
+}
+
 /* A page of names, and when the directory was changed, as far as that is known by now. */
 static enum err add_children(struct view *v, const struct recall_choice *c,
 			     const struct recall_page *p, json_t *o)
@@ -790,12 +812,8 @@ static enum exits on_past(struct asked *a)
 	struct view *v = node_view(host_node(h));
 	enum err e = past_stat(v, c.entry.inode, &attr);
 
-	if (!e) {
-		field_set_text(o, "type", tell_type(attr.type));
-		field_set_signed(o, "mode", attr.mode);
-		if (attr.type == TYPE_SYMLINK)
-			add_target(o, attr.target);
-	}
+	if (!e)
+		e = add_attributes(v, c.entry.inode, &attr, o);
 	if (!e && c.entry.type == TYPE_DIR)
 		e = add_children(v, &c, &p, o);
 	host_unlock(h);
