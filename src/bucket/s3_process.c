@@ -6,9 +6,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #define PROGRAM "peerfs-s3"
 #define STOP_WAIT_MS 10000
@@ -32,74 +30,31 @@ enum err s3_process_check_installed(char why[S3_PROCESS_WHY])
 }
 
 /* Select the variables that the program needs.  The others may hold the user's secrets. */
-static void select_environment(char *ret[ENVIRONMENT_MAX])
+static void select_environment(void)
 {
 	static const char *const wanted[] = {"http_proxy=",      "https_proxy=",
 					     "all_proxy=",       "no_proxy=",
 					     "LD_LIBRARY_PATH=", "ASAN_OPTIONS=",
 					     "UBSAN_OPTIONS=",   "LSAN_OPTIONS=",
 					     "TSAN_OPTIONS=",    "TZ="};
+	static char *kept[ENVIRONMENT_MAX];
 	size_t count = 0;
 
 	for (char **variable = environ; *variable; variable++)
 		for (size_t i = 0; i < ARRAY_LEN(wanted) && count + 1 < ENVIRONMENT_MAX; i++)
 			if (strncasecmp(*variable, wanted[i], strlen(wanted[i])) == 0)
-				ret[count++] = *variable;
-	ret[count] = NULL;
-}
-
-/* Run the program with its standard error on error_fd.  Returns an errno value. */
-static int spawn(char *path, const char *dir, int error_fd, pid_t *ret)
-{
-	char end_of_options[] = "--", *argument = strdup(dir), *environment[ENVIRONMENT_MAX];
-	posix_spawn_file_actions_t files;
-	int error = ENOMEM;
-
-	select_environment(environment);
-	(void)posix_spawn_file_actions_init(&files);
-	if (argument && !posix_spawn_file_actions_adddup2(&files, error_fd, STDERR_FILENO))
-		error = posix_spawn(ret, path, &files, NULL,
-				    (char *[]){path, end_of_options, argument, NULL}, environment);
-	(void)posix_spawn_file_actions_destroy(&files);
-	free(argument);
-	return error;
-}
-
-/* Read to the end, and keep the first line. */
-static void read_message(int fd, char ret[S3_WHY_MAX])
-{
-	char rest[256];
-	size_t len = 0;
-	ssize_t n;
-
-	while (len + 1 < S3_WHY_MAX &&
-	       (n = TEMP_FAILURE_RETRY(read(fd, ret + len, S3_WHY_MAX - 1 - len))) > 0)
-		len += (size_t)n;
-	while (TEMP_FAILURE_RETRY(read(fd, rest, sizeof(rest))) > 0)
-		continue;
-	ret[len] = 0;
-	ret[strcspn(ret, "\n")] = 0;
+				kept[count++] = *variable;
+	environ = kept;
 }
 
 enum err s3_process_start(const char *dir, char why[S3_PROCESS_WHY])
 {
 	char path[PATHS_MAX], message[S3_WHY_MAX];
-	int ends[2], status = 0;
-	pid_t pid = 0;
+	const char *argv[] = {path, "--", dir, NULL};
 
 	if (find_program(path, why))
 		return ERR_NOENT;
-	if (pipe2(ends, O_CLOEXEC) < 0)
-		return s3_why_fail(why, ERR_IO, "cannot run %s: %s", path, strerror(errno));
-	auto_fd errors = ends[0];
-	const int error = spawn(path, dir, ends[1], &pid);
-
-	(void)close(ends[1]);
-	if (error)
-		return s3_why_fail(why, ERR_IO, "cannot run %s: %s", path, strerror(error));
-	read_message(errors, message);
-	/* There is no status if the caller ignores SIGCHLD. */
-	if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) == pid ? status == 0 : !message[0])
+	if (program_run(argv, select_environment, NULL, message, sizeof(message)) == 0)
 		return ERR_OK;
 	return s3_why_fail(why, ERR_IO, "%s",
 			   message[0] ? message : PROGRAM " crashed at its start");

@@ -16,9 +16,9 @@
  *	85	48	the seed, sealed
  */
 #include "config/device.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/rand.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/keyctl.h>
 #include <stdlib.h>
@@ -268,17 +268,16 @@ void device_places(const struct paths *p, const struct conf *c,
 		   void (*show)(void *arg, const char *place), void *arg)
 {
 	char path[PATHS_MAX];
-	DIR *dir = paths_store(p, "", path, sizeof(path)) ? NULL : opendir(path);
+	auto_dirlist list =
+		dirlist_open(AT_FDCWD, paths_store(p, "", path, sizeof(path)) ? "" : path);
 
 	show(arg, p->data);
 	show(arg, p->run);
-	if (dir)
+	if (!list.error)
 		show(arg, path);
-	for (const struct dirent *e; dir && (e = readdir(dir));)
-		if (e->d_name[0] != '.' && !paths_store(p, e->d_name, path, sizeof(path)))
+	while (dirlist_next(&list))
+		if (list.name[0] != '.' && !paths_store(p, list.name, path, sizeof(path)))
 			show(arg, path);
-	if (dir)
-		(void)closedir(dir);
 	for (size_t k = 0; k < c->folder_count; k++)
 		if (c->folders[k].store[0])
 			show(arg, c->folders[k].store);

@@ -18,10 +18,10 @@
 #include "folder/open/recovery_build.h"
 #include "net/circuit.h"
 #include "os/clock.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "store/aside.h"
 #include "store/storefs.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -279,19 +279,16 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 void folders_open_all(struct daemon *d, struct handover *from)
 {
 	char path[PATHS_MAX + 16];
-	struct dirent *e;
 
 	(void)snprintf(path, sizeof(path), "%s/folders", d->paths.data);
-	DIR *dir = opendir(path);
+	auto_dirlist list = dirlist_open(AT_FDCWD, path);
 
-	while (dir && (e = readdir(dir))) {
-		const struct conf_folder *c = conf_folder(&d->conf, e->d_name);
+	while (dirlist_next(&list)) {
+		const struct conf_folder *c = conf_folder(&d->conf, list.name);
 
-		if (conf_folder_name_ok(e->d_name) && !(c && c->store[0]))
-			open_one(d, e->d_name, from);
+		if (conf_folder_name_ok(list.name) && !(c && c->store[0]))
+			open_one(d, list.name, from);
 	}
-	if (dir)
-		(void)closedir(dir);
 	for (size_t i = 0; i < d->conf.folder_count; i++)
 		if (d->conf.folders[i].store[0])
 			open_one(d, d->conf.folders[i].name, from);

@@ -6,8 +6,8 @@
  * last, with its number negated.
  */
 #include "daemon/transfer.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/socket.h>
 
@@ -28,19 +28,18 @@ static enum err send_one(int end, int fd, int32_t number)
 
 enum err transfer_send(int end, int handover)
 {
-	DIR *open_fds = opendir("/proc/self/fd");
+	auto_dirlist list = dirlist_open(AT_FDCWD, "/proc/self/fd");
 	enum err e = ERR_OK;
 
-	if (!open_fds)
+	if (list.error)
 		return fail(ERR_IO);
 	(void)fcntl(end, F_SETFL, O_NONBLOCK); /* the receiver may not exist yet */
-	for (const struct dirent *entry; !e && (entry = readdir(open_fds));) {
-		const int fd = (int)strtol(entry->d_name, NULL, 10);
+	while (!e && dirlist_next(&list)) {
+		const int fd = (int)strtol(list.name, NULL, 10);
 
 		if (fd >= FIRST_FD && fd != handover && fcntl(fd, F_GETFD) == 0)
 			e = send_one(end, fd, fd);
 	}
-	(void)closedir(open_fds);
 	return e ? e : send_one(end, handover, -handover);
 }
 

@@ -10,10 +10,10 @@
 #include "daemon/unopened.h"
 #include "base/escape.h"
 #include "base/wr.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
 #include "store/files.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <sys/stat.h>
@@ -311,14 +311,11 @@ void unopened_find_missing(struct map *list, const struct paths *p, const struct
 	for (size_t i = 0; i < conf->folder_count; i++)
 		check_folder(list, p, conf->folders[i].name, conf->folders[i].store);
 	record_path(p, "", path);
-	DIR *records = opendir(path);
+	auto_dirlist records = dirlist_open(AT_FDCWD, path);
 
-	if (!records)
-		return;
-	for (const struct dirent *e; (e = readdir(records));)
-		if (conf_folder_name_ok(e->d_name) && !conf_folder(conf, e->d_name))
-			check_folder(list, p, e->d_name, "");
-	(void)closedir(records);
+	while (dirlist_next(&records))
+		if (conf_folder_name_ok(records.name) && !conf_folder(conf, records.name))
+			check_folder(list, p, records.name, "");
 }
 
 bool unopened_get(const struct map *list, const char *name, struct unopened *ret)

@@ -12,12 +12,12 @@
  */
 #include "mount/abandon.h"
 #include "os/mountinfo.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <sched.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/mount.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CONTROL "/sys/fs/fuse/connections"
@@ -79,21 +79,11 @@ static bool end_connection(unsigned number)
 }
 
 /* As root, where nobody has mounted the control files: in a mount namespace that ends with it. */
-static bool end_connection_apart(unsigned number)
+static int end_connection_apart(void *number)
 {
-	int status = -1;
-	pid_t child = fork();
-
-	if (child == 0) {
-		bool done = unshare(CLONE_NEWNS) == 0 &&
-			    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
-			    mount("fusectl", CONTROL, "fusectl", 0, NULL) == 0 &&
-			    end_connection(number);
-		_exit(done ? 0 : 1);
-	}
-	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-		;
-	return child > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	return unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	       mount("fusectl", CONTROL, "fusectl", 0, NULL) < 0 ||
+	       !end_connection(*(unsigned *)number);
 }
 
 enum err mount_abandon(unsigned connection, char *text, size_t text_len)
@@ -103,7 +93,7 @@ enum err mount_abandon(unsigned connection, char *text, size_t text_len)
 	if (end_connection(connection))
 		return ERR_OK;
 	int why = errno;
-	if (geteuid() == 0 && end_connection_apart(connection))
+	if (geteuid() == 0 && program_call(end_connection_apart, &connection, 0) == 0)
 		return ERR_OK;
 	return say(text, text_len, ERR_PERM,
 		   "the daemon was killed but cannot exit, because programs are waiting for it "

@@ -8,20 +8,19 @@
  */
 #include "mount/attach.h"
 #include "mount/refusal.h"
+#include "os/dirlist.h"
 #include "os/mountinfo.h"
+#include "os/program.h"
 #define FUSE_USE_VERSION 314
 #include "os/fdio.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
 #include <linux/magic.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define BUSY_TRIES 50
@@ -67,7 +66,6 @@ static bool is_in_mount_table(const char *dir)
 static enum err check_dir(const char *dir, const struct text *t)
 {
 	struct stat st, up;
-	struct dirent *d;
 	char parent[4200];
 
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -83,15 +81,10 @@ static enum err check_dir(const char *dir, const struct text *t)
 		return say(t, ERR_REFUSED, "cannot mount on %s: %s", dir, strerror(errno));
 	(void)snprintf(parent, sizeof(parent), "%s/..", dir);
 	bool known = fstat(fd, &st) == 0 && stat(parent, &up) == 0;
-	DIR *list = fdopendir(fd);
-	if (!list) {
-		close(fd);
+	auto_dirlist list = dirlist_take(fd);
+
+	if (list.error)
 		return say(t, ERR_NOMEM, "cannot read %s: %s", dir, strerror(errno));
-	}
-	bool empty = true;
-	while (empty && (d = readdir(list)))
-		empty = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0;
-	closedir(list);
 	if (known && st.st_dev != up.st_dev && is_in_mount_table(dir))
 		return say(t, ERR_BUSY,
 			   "cannot mount on %s: something is already mounted there. Choose another "
@@ -102,7 +95,7 @@ static enum err check_dir(const char *dir, const struct text *t)
 			   "cannot mount on %s: it belongs to somebody else. Choose a directory "
 			   "that you own.",
 			   dir);
-	if (!empty)
+	if (dirlist_next(&list))
 		return say(t, ERR_NOTEMPTY,
 			   "cannot mount on %s: it is not empty. Choose an empty directory, or add "
 			   "--adopt to share the files in it.",
@@ -325,44 +318,13 @@ static enum err busy(const char *dir, const struct text *t)
 /* Run fusermount3 and keep what it says. */
 static enum err run_fusermount(const char *dir, bool lazy, const struct text *t)
 {
-	char program[] = "fusermount3", unmount[] = "-u", later[] = "-z", end[] = "--";
-	char *whole = strdup(dir), *argv[6], said[256];
-	posix_spawn_file_actions_t actions;
-	int k = 0, out[2], status = -1;
-	size_t have = 0;
-	pid_t pid;
+	const char *argv[] = {"fusermount3", lazy ? "-uz" : "-u", "--", dir, NULL};
+	char said[256];
+	const int code = program_run(argv, NULL, NULL, said, sizeof(said));
 
-	argv[k++] = program;
-	argv[k++] = unmount;
-	if (lazy)
-		argv[k++] = later;
-	argv[k++] = end;
-	argv[k++] = whole;
-	argv[k] = NULL;
-	if (!whole || pipe2(out, O_CLOEXEC) < 0) {
-		free(whole);
-		return say(t, ERR_NOMEM, "cannot run fusermount3: %s", strerror(errno));
-	}
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, out[1], 2);
-	int failed = posix_spawnp(&pid, program, &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
-	close(out[1]);
-	for (ssize_t n = 1; !failed && n > 0 && have + 1 < sizeof(said);) {
-		n = read(out[0], said + have, sizeof(said) - 1 - have);
-		have += n > 0 ? (size_t)n : 0;
-	}
-	close(out[0]);
-	said[have] = 0;
-	said[strcspn(said, "\n")] = 0;
-	free(whole);
-	if (failed)
-		return say(t, ERR_NOENT,
-			   "cannot run fusermount3: %s. Run as root: apt-get install fuse3",
-			   strerror(failed));
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	if (code < 0)
+		return say(t, ERR_NOENT, "%s. Run as root: apt-get install fuse3", said);
+	if (code == 0)
 		return ERR_OK;
 	if (strstr(said, "busy"))
 		return busy(dir, t);

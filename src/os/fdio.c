@@ -6,8 +6,8 @@
  */
 #include "os/fdio.h"
 #include "base/cleanup.h"
+#include "os/dirlist.h"
 #include "os/report.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
@@ -338,39 +338,26 @@ enum err fdio_numbers(int dirfd, uint32_t **ret, size_t *count)
 {
 	uint32_t *all = NULL;
 	size_t n = 0, room = 0;
-	int fd = openat(dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *d = fd < 0 ? NULL : fdopendir(fd);
+	auto_dirlist list = dirlist_open(dirfd, ".");
 
-	if (!d) {
-		enum err e = fdio_errno(errno);
-		if (fd >= 0)
-			(void)close(fd);
-		return fail(e);
-	}
-	for (;;) {
+	while (dirlist_next(&list)) {
 		uint32_t no;
-		errno = 0;
-		const struct dirent *de = readdir(d);
-		if (!de)
-			break;
-		if (!parse_number(de->d_name, &no))
+		if (!parse_number(list.name, &no))
 			continue;
 		if (n == room) {
 			room = room ? room * 2 : 16;
 			uint32_t *more = realloc(all, room * sizeof(*all));
 			if (!more) {
-				errno = ENOMEM;
+				list.error = ENOMEM;
 				break;
 			}
 			all = more;
 		}
 		all[n++] = no;
 	}
-	int failed = errno;
-	(void)closedir(d);
-	if (failed) {
+	if (list.error) {
 		free(all);
-		return fail(fdio_errno(failed));
+		return fail(fdio_errno(list.error));
 	}
 	if (n)
 		qsort(all, n, sizeof(*all), compare_numbers);

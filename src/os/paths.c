@@ -5,9 +5,9 @@
  * The CLI and the daemon must agree on these to the letter, or they do not find each other.
  */
 #include "os/paths.h"
+#include "os/dirlist.h"
 #include "os/old_socket.h"
 #include "os/report.h"
-#include <dirent.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -171,16 +171,12 @@ bool paths_is_within(const char *path, const char *dir)
 
 bool paths_is_vacant(const char *path)
 {
-	DIR *dir = opendir(path);
-	bool is = true;
+	auto_dirlist list = dirlist_open(AT_FDCWD, path);
 
-	if (!dir)
-		return errno == ENOENT;
-	for (const struct dirent *e; is && (e = readdir(dir));)
-		is = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-		     strcmp(e->d_name, "lost+found") == 0;
-	(void)closedir(dir);
-	return is;
+	while (dirlist_next(&list))
+		if (strcmp(list.name, "lost+found") != 0)
+			return false;
+	return !list.error || list.error == ENOENT;
 }
 
 void paths_remove(const char *path)

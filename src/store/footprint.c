@@ -2,10 +2,10 @@
 /* footprint.c - the disk space of a store's files.  A store has one level of subdirectories, apart
  * from the store of ignored files inside it. */
 #include "store/footprint.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "store/files.h"
 #include "store/reserve.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -24,18 +24,12 @@ static uint64_t file_bytes(int parent, const char *name)
 
 static uint64_t sum_entries(int parent, const char *name, measure_fn *measure)
 {
-	const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	auto_dirlist list = dirlist_open(parent, name);
 	uint64_t sum = 0;
 
-	if (!dir) {
-		fdio_cleanup(&fd);
-		return 0;
-	}
-	for (const struct dirent *entry = readdir(dir); entry; entry = readdir(dir))
-		if (entry->d_name[0] != '.')
-			sum += measure(fd, entry->d_name);
-	(void)closedir(dir);
+	while (dirlist_next(&list))
+		if (list.name[0] != '.')
+			sum += measure(list.fd, list.name);
 	return sum;
 }
 

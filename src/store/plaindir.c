@@ -20,10 +20,10 @@
 #include "store/plaindir.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/report.h"
 #include "os/writeback.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -240,34 +240,20 @@ static bool parse_name(const char *name, struct plain_id *ret)
 
 static enum err list_files(struct plaindir *d)
 {
-	const int fd = openat(d->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	auto_dirlist list = dirlist_open(d->fd, ".");
 	enum err e = ERR_OK;
 
-	if (!dir) {
-		e = report_sys("open the directory", PLAINDIR_NAME);
-		fdio_cleanup(&fd);
-		return e;
-	}
-	while (!e) {
+	while (!e && dirlist_next(&list)) {
 		struct plain_id id;
 		struct stat st;
 
-		errno = 0;
-		const struct dirent *file = readdir(dir);
-
-		if (!file) {
-			e = errno ? report_sys("read the directory", PLAINDIR_NAME) : ERR_OK;
-			break;
-		}
-		if (!parse_name(file->d_name, &id))
+		if (!parse_name(list.name, &id))
 			continue;
-		const bool known = fstatat(fd, file->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+		const bool known = fstatat(d->fd, list.name, &st, AT_SYMLINK_NOFOLLOW) == 0;
 
 		e = add(d, id, known ? (uint64_t)st.st_blocks * STAT_BLOCK : 0);
 	}
-	(void)closedir(dir);
-	return e;
+	return list.error ? report_sys("read the directory", PLAINDIR_NAME) : e;
 }
 
 /* Without a valid file, nothing is doubted: a needless cut of the journal would lose changes. */

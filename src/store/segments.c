@@ -17,10 +17,10 @@
 #include "base/bisect.h"
 #include "base/hash.h"
 #include "base/room.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/readers.h"
 #include "os/report.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -173,17 +173,15 @@ static bool is_obsolete(const struct segments *s, const char *name)
 static enum err remove_obsolete(const struct segments *s)
 {
 	const enum err e = fdio_sync_dir(s->dir_fd, "journal", s->broken);
-	const int fd = e ? -1 : openat(s->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
 
-	if (!dir) { /* they only waste space, and the next commit tries again */
-		fdio_cleanup(&fd);
+	if (e)
 		return e;
-	}
-	for (const struct dirent *entry; (entry = readdir(dir));)
-		if (is_obsolete(s, entry->d_name))
-			(void)unlinkat(s->dir_fd, entry->d_name, 0);
-	(void)closedir(dir);
+	auto_dirlist list = dirlist_open(s->dir_fd, ".");
+
+	/* After a failure they only waste space, and the next commit tries again. */
+	while (dirlist_next(&list))
+		if (is_obsolete(s, list.name))
+			(void)unlinkat(s->dir_fd, list.name, 0);
 	return ERR_OK;
 }
 

@@ -6,8 +6,8 @@
  */
 #include "store/tablefile.h"
 #include "base/ids.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -51,23 +51,12 @@ typedef void collect_fn(int dirfd, const char *name, struct wr *to);
 
 static enum err collect(int dirfd, collect_fn *add, struct wr *to)
 {
-	const int fd = openat(dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *entry;
+	auto_dirlist list = dirlist_open(dirfd, ".");
 
-	if (!dir) {
-		const enum err e = fdio_errno(errno);
-
-		fdio_cleanup(&fd);
-		return fail(e);
-	}
-	for (errno = 0; (entry = readdir(dir)); errno = 0)
-		add(dirfd, entry->d_name, to);
-	const int number = errno;
-
-	(void)closedir(dir);
-	if (number)
-		return fail(fdio_errno(number));
+	while (dirlist_next(&list))
+		add(dirfd, list.name, to);
+	if (list.error)
+		return fail(fdio_errno(list.error));
 	return to->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 

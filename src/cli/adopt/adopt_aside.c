@@ -4,9 +4,9 @@
 #include "cli/client/client.h"
 #include "cli/term/output.h"
 #include "config/device.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/stat.h>
@@ -32,15 +32,9 @@ enum adopt_occupant adopt_aside_inspect(const char *dir)
 	mountinfo_each(inspect_mount, &i);
 	if (i.kind != ADOPT_DIR_VACANT || lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
 		return i.kind;
-	DIR *list = opendir(dir);
+	auto_dirlist list = dirlist_open(AT_FDCWD, dir);
 
-	if (!list)
-		return i.kind;
-	for (const struct dirent *e; i.kind == ADOPT_DIR_VACANT && (e = readdir(list));)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			i.kind = ADOPT_DIR_HAS_FILES;
-	(void)closedir(list);
-	return i.kind;
+	return dirlist_next(&list) ? ADOPT_DIR_HAS_FILES : ADOPT_DIR_VACANT;
 }
 
 struct search {

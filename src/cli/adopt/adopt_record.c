@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* adopt_record.c - the directories whose files are to be adopted into a folder */
 #include "cli/adopt/adopt_record.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -50,22 +50,16 @@ static const char *file_name(unsigned number, const char *extension, char ret[NA
 /* Return the lowest number of a record that is greater than after, or 0. */
 static unsigned next_number(int dir, unsigned after)
 {
-	const int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *list = fd < 0 ? NULL : fdopendir(fd);
+	auto_dirlist list = dirlist_open(dir, ".");
 	unsigned next = 0;
 
-	if (!list) {
-		fdio_cleanup(&fd);
-		return 0;
-	}
-	for (const struct dirent *e; (e = readdir(list));) {
+	while (dirlist_next(&list)) {
 		char *end;
-		const unsigned long n = strtoul(e->d_name, &end, 10);
+		const unsigned long n = strtoul(list.name, &end, 10);
 
 		if (strcmp(end, ".json") == 0 && n > after && n < INT_MAX && (!next || n < next))
 			next = (unsigned)n;
 	}
-	(void)closedir(list);
 	return next;
 }
 

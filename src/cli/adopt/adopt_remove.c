@@ -27,8 +27,8 @@
 #include "cli/adopt/adopt_remove.h"
 #include "cli/adopt/adopt_seed.h"
 #include "os/clock.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 
@@ -95,17 +95,11 @@ static int open_holding_dir(int dir)
 
 static void empty_holding_dir(int dir)
 {
-	const int fd = adopt_walk_open(dir, ADOPT_HOLDING_DIR, O_DIRECTORY);
-	DIR *list = fd < 0 ? NULL : fdopendir(fd);
+	auto_fd fd = adopt_walk_open(dir, ADOPT_HOLDING_DIR, O_DIRECTORY);
+	auto_dirlist list = dirlist_open(fd, ".");
 
-	if (!list) {
-		fdio_cleanup(&fd);
-		return;
-	}
-	for (const struct dirent *e; (e = readdir(list));)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			(void)rename_if_free(fd, e->d_name, dir, e->d_name);
-	(void)closedir(list);
+	while (dirlist_next(&list))
+		(void)rename_if_free(fd, list.name, dir, list.name);
 }
 
 void adopt_remove_restore_dir(int dir, mode_t mode)

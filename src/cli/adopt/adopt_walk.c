@@ -4,9 +4,9 @@
 #include "base/hash.h"
 #include "base/map.h"
 #include "fuse/ignore/rules.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 
@@ -63,37 +63,22 @@ static bool is_mount_root(int fd)
  * and a NUL.  Returns 0 or an errno value. */
 static int list_names(int dir, bool is_root, struct map *names)
 {
-	const int fd = fcntl(dir, F_DUPFD_CLOEXEC, 0);
-	DIR *list = fd < 0 ? NULL : fdopendir(fd);
-	int error = list ? 0 : errno;
+	auto_dirlist list = dirlist_take(fcntl(dir, F_DUPFD_CLOEXEC, 0));
 
-	if (!list) {
-		fdio_cleanup(&fd);
-		return error;
-	}
-	while (!error) {
+	while (dirlist_next(&list)) {
 		char key[NAME_MAX + 2];
 
-		errno = 0;
-		const struct dirent *e = readdir(list);
-
-		if (!e) {
-			error = errno;
-			break;
-		}
-		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-		    strcmp(e->d_name, ADOPT_HOLDING_DIR) == 0)
+		if (strcmp(list.name, ADOPT_HOLDING_DIR) == 0)
 			continue;
-		const char rank = is_root && adopt_walk_is_rules(e->d_name) ? '0' : '1';
+		const char rank = is_root && adopt_walk_is_rules(list.name) ? '0' : '1';
 
-		if (snprintf(key, sizeof(key), "%c%s", rank, e->d_name) >= (int)sizeof(key))
-			error = ENAMETOOLONG;
-		else if (map_put(names, (struct bytes){(uint8_t *)key, strlen(key) + 1},
-				 (struct bytes){0}))
-			error = ENOMEM;
+		if (snprintf(key, sizeof(key), "%c%s", rank, list.name) >= (int)sizeof(key))
+			return ENAMETOOLONG;
+		if (map_put(names, (struct bytes){(uint8_t *)key, strlen(key) + 1},
+			    (struct bytes){0}))
+			return ENOMEM;
 	}
-	(void)closedir(list);
-	return error;
+	return list.error;
 }
 
 static void skip(const struct walk *w, const char *path, int error)

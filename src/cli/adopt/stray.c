@@ -13,9 +13,9 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -59,16 +59,14 @@ static bool prune_records(const char *folder, const char *dir, struct adopt_reco
 /* Returns 0, or the errno value of an entry that is left. */
 static int rename_entries(const char *from, int to)
 {
-	DIR *list = opendir(from);
+	auto_dirlist list = dirlist_open(AT_FDCWD, from);
 	int error = 0;
 
-	if (!list)
-		return errno;
-	for (const struct dirent *e; (e = readdir(list));)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
-		    renameat(dirfd(list), e->d_name, to, e->d_name) < 0)
+	if (list.error)
+		return list.error;
+	while (dirlist_next(&list))
+		if (renameat(list.fd, list.name, to, list.name) < 0)
 			error = errno;
-	(void)closedir(list);
 	return fsync(to) < 0 ? errno : error;
 }
 

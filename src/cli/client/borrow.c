@@ -6,9 +6,9 @@
  * place are asked, because a store is normally moved in order to put it on another disk.
  */
 #include "cli/client/borrow.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "store/reserve.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 
@@ -18,17 +18,12 @@ bool borrow_space(const struct paths *p)
 	bool freed = false;
 
 	(void)snprintf(path, sizeof(path), "%s/folders", p->data);
-	DIR *stores = opendir(path);
+	auto_dirlist list = dirlist_open(AT_FDCWD, path);
 
-	if (!stores)
-		return false;
-	for (const struct dirent *entry; !freed && (entry = readdir(stores));) {
-		auto_fd store =
-			openat(dirfd(stores), entry->d_name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	while (!freed && dirlist_next(&list)) {
+		auto_fd store = openat(list.fd, list.name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-		freed = store >= 0 && strcmp(entry->d_name, ".") != 0 &&
-			strcmp(entry->d_name, "..") != 0 && reserve_lend(store);
+		freed = store >= 0 && reserve_lend(store);
 	}
-	(void)closedir(stores);
 	return freed;
 }

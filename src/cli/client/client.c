@@ -23,7 +23,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 
 #define LOG_BYTES_MAX (4 << 20)
@@ -106,8 +105,7 @@ static void detach(char *const argv[], int log, int ready)
 {
 	const pid_t child = fork();
 
-	if (child > 0)
-		(void)waitpid(child, NULL, 0);
+	(void)program_wait(child);
 	if (child != 0)
 		return;
 	(void)setsid();
@@ -358,25 +356,13 @@ enum exits client_result(enum err e, json_t *answer, json_t **ret)
 /* ---- stopping ---- */
 
 /* Whether a program starts, and takes what a daemon of that format leaves. */
-static bool takes(char *program, json_int_t format)
+static bool takes(const char *program, json_int_t format)
 {
-	char option[] = "--takes", number[24], *argv[] = {program, option, number, NULL};
-	int status = -1;
+	char number[24];
+	const char *argv[] = {program, "--takes", number, NULL};
 
 	(void)snprintf(number, sizeof(number), "%lld", (long long)format);
-	pid_t child = fork();
-
-	if (child == 0) {
-		int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-		(void)dup2(null, 1);
-		(void)dup2(null, 2);
-		(void)execv(program, argv);
-		_exit(EXIT_FAILED);
-	}
-	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-		;
-	return child > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	return program_wait(program_start(argv, (int[]){-1, -1, -1}, NULL)) == 0;
 }
 
 static enum exits become(struct ctl *c, const struct paths *p, const char *program)

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "mount/attach.h"
 #include "os/ctl.h"
-#include <dirent.h>
+#include "os/dirlist.h"
 #include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
@@ -37,18 +37,16 @@ static bool each_unconfigured(const struct paths *p, const struct conf *conf, vi
 			      void *arg)
 {
 	char path[PATHS_MAX];
-	DIR *stores = paths_store(p, "", path, sizeof(path)) ? NULL : opendir(path);
+	auto_dirlist list =
+		dirlist_open(AT_FDCWD, paths_store(p, "", path, sizeof(path)) ? "" : path);
 	bool found = false;
 
-	if (!stores)
-		return false;
-	for (const struct dirent *e; !found && (e = readdir(stores));) {
-		const struct conf_folder *f = conf_folder(conf, e->d_name);
+	while (!found && dirlist_next(&list)) {
+		const struct conf_folder *f = conf_folder(conf, list.name);
 
-		if (conf_folder_name_ok(e->d_name) && !(f && (f->store[0] || f->mount[0])))
-			found = visit_folder(e->d_name, "", visit, arg);
+		if (conf_folder_name_ok(list.name) && !(f && (f->store[0] || f->mount[0])))
+			found = visit_folder(list.name, "", visit, arg);
 	}
-	(void)closedir(stores);
 	return found;
 }
 

@@ -10,6 +10,7 @@
  * without a file system monitor and without transports.
  */
 #include "cli/conflicts/git_resolve.h"
+#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "codec/gitref.h"
 #include "os/field.h"
@@ -18,9 +19,8 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdarg.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
+#include <unistd.h>
 
 #define LIST_REFS                                                                                  \
 	"for-each-ref", "--format=%(if)%(symref)%(then)%(else)%(objectname) %(refname)%(end)"
@@ -31,7 +31,7 @@ struct repo {
 	char error[256]; /* the first line of its standard error */
 };
 
-static _Noreturn void run_child(const char *const *argv, int output, int errors)
+static void set_environment(void)
 {
 	static const char *const unset[] = {"GIT_COMMON_DIR", "GIT_INDEX_FILE",
 					    "GIT_OBJECT_DIRECTORY"};
@@ -40,10 +40,6 @@ static _Noreturn void run_child(const char *const *argv, int output, int errors)
 		(void)unsetenv(unset[k]);
 	(void)setenv("LC_ALL", "C", 1);
 	(void)setenv("GIT_ALLOW_PROTOCOL", "", 1);
-	if (dup2(output, STDOUT_FILENO) >= 0 && dup2(errors, STDERR_FILENO) >= 0)
-		(void)execvp(argv[0], (char *const *)(uintptr_t)argv);
-	(void)dprintf(errors, "cannot run git: %s", strerror(errno));
-	_exit(1);
 }
 
 /* Run git with arguments that end in NULL.  Return true if it succeeds. */
@@ -58,33 +54,20 @@ __attribute__((sentinel)) static bool git(struct repo *r, ...)
 				"hook.reference-transaction.enabled=false",
 				"--git-dir",
 				r->dir};
-	const int output = memfd_create("git", MFD_CLOEXEC),
-		  errors = memfd_create("git", MFD_CLOEXEC);
-	int status = -1;
+	auto_wr output = {0};
 	va_list args;
 
 	va_start(args, r);
 	for (size_t k = 9; k + 1 < ARRAY_LEN(argv) && argv[k - 1]; k++)
 		argv[k] = va_arg(args, const char *);
 	va_end(args);
-	const pid_t child = fork();
-
-	if (child == 0)
-		run_child(argv, output, errors);
-	const off_t size =
-		child > 0 && waitpid(child, &status, 0) > 0 ? lseek(output, 0, SEEK_END) : 0;
-	const size_t len = size > 0 ? (size_t)size - 1 : 0;
+	const int code = program_run(argv, set_environment, &output, r->error, sizeof(r->error));
 
 	free(r->output);
-	r->output = calloc(len + 1, 1);
-	const bool ok = !status && r->output && pread(output, r->output, len, 0) == (ssize_t)len;
-
-	memset(r->error, 0, sizeof(r->error));
-	(void)!pread(errors, r->error, sizeof(r->error) - 1, 0);
-	r->error[strcspn(r->error, "\n")] = 0;
-	(void)close(output);
-	(void)close(errors);
-	return ok;
+	r->output = calloc(output.len + 1, 1);
+	if (r->output && output.len)
+		memcpy(r->output, output.at, output.len - 1);
+	return code == 0 && r->output;
 }
 
 /* git takes reftables that it cannot read for an empty repository, but then finds no HEAD. */

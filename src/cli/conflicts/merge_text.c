@@ -10,12 +10,11 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
 static const char *const line_ends[] = {"\n", "\r\n", "\r"};
 
@@ -76,18 +75,12 @@ static int write_lines(struct bytes text, uint8_t end)
 
 static bool run_diff3(const struct input in[3], struct wr *ret)
 {
-	char paths[3][32];
+	char paths[3][32], message[256];
 	const char *argv[] = {"diff3",  "-amA",   "-Lfirst", "-Lbase", "-Lsecond",
 			      paths[1], paths[0], paths[2],  NULL};
-	auto_fd output = memfd_create("merge", MFD_CLOEXEC);
-	posix_spawn_file_actions_t actions;
-	int fds[3], status = -1;
+	int fds[3];
 	uint8_t end = '0'; /* for a text that has no line end at all */
-	uint64_t size;
-	pid_t child;
 
-	if (posix_spawn_file_actions_init(&actions))
-		return false;
 	for (size_t i = 0; i < 3; i++) {
 		struct bytes rest = wr_view(&in[i].text), line;
 
@@ -97,16 +90,11 @@ static bool run_diff3(const struct input in[3], struct wr *ret)
 		fds[i] = write_lines(wr_view(&in[i].text), end);
 		(void)snprintf(paths[i], sizeof(paths[i]), "/proc/self/fd/%d", fds[i]);
 	}
-	if (!posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) &&
-	    !posix_spawnp(&child, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ))
-		(void)waitpid(child, &status, 0);
-	(void)posix_spawn_file_actions_destroy(&actions);
+	const int code = program_run(argv, NULL, ret, message, sizeof(message));
+
 	for (size_t i = 0; i < 3; i++)
 		fdio_cleanup(&fds[i]);
-	if (!WIFEXITED(status) || WEXITSTATUS(status) > 1 || fdio_size(output, &size))
-		return false;
-	return size ? wr_span(ret, (size_t)size) && !fdio_read(output, ret->at, ret->len, 0)
-		    : WEXITSTATUS(status) == 0;
+	return code == 0 || (code == 1 && ret->len);
 }
 
 /* Move the lines before the next marker from *output to *ret. */

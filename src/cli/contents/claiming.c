@@ -12,13 +12,13 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/program.h"
 #include "os/rand.h"
 #include "os/range_lock.h"
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -235,10 +235,9 @@ static enum exits run_command(char **command)
 	}
 	const pid_t guard = guard_locks(child);
 
-	(void)waitpid(child, &status, 0);
-	if (guard > 0)
-		(void)waitpid(guard, NULL, 0);
-	return (enum exits)(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+	status = program_wait(child);
+	(void)program_wait(guard);
+	return (enum exits)status;
 }
 
 /* End a pending claim, or a command's after its files have been saved and uploaded. */

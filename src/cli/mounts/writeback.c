@@ -6,9 +6,9 @@
  * file is looked up in /proc and synced.
  */
 #include "cli/mounts/writeback.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include <ctype.h>
-#include <dirent.h>
 #include <fcntl.h>
 
 /* Sync the file in a line of /proc/PID/maps, if it is a shared mapping on the given device. */
@@ -44,14 +44,11 @@ static void sync_process(const char *process, const char *device)
 
 void writeback_mappings(unsigned connection)
 {
-	DIR *processes = opendir("/proc");
+	auto_dirlist list = dirlist_open(AT_FDCWD, "/proc");
 	char device[32];
 
-	if (!processes)
-		return;
 	(void)snprintf(device, sizeof(device), " 00:%02x ", connection);
-	for (const struct dirent *e; (e = readdir(processes));)
-		if (isdigit((unsigned char)e->d_name[0]))
-			sync_process(e->d_name, device);
-	(void)closedir(processes);
+	while (dirlist_next(&list))
+		if (isdigit((unsigned char)list.name[0]))
+			sync_process(list.name, device);
 }

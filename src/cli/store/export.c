@@ -10,10 +10,10 @@
 #include "cli/term/output.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "replica/tree/write/recreate.h"
 #include "store/aside.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -116,14 +116,11 @@ static enum exits empty_dir(const char *path, int *ret)
 	if (mkdir(path, 0755) < 0 && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", path, strerror(errno));
 	*ret = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *d = *ret < 0 ? NULL : opendir(path);
-	if (!d)
+	auto_dirlist list = dirlist_open(AT_FDCWD, path);
+
+	if (*ret < 0 || list.error)
 		return client_fail(EXIT_FAILED, "cannot open %s: %s", path, strerror(errno));
-	unsigned count = 0;
-	while (readdir(d))
-		count++;
-	(void)closedir(d);
-	if (count > 2)
+	if (dirlist_next(&list))
 		return client_fail(
 			EXIT_FAILED,
 			"cannot export into %s: it is not empty. Choose an empty or new directory.",

@@ -12,13 +12,13 @@
 #include "config/device.h"
 #include "folder/open/hoststart.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include "store/journal.h"
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 struct checking {
 	struct store *store;
@@ -68,15 +68,21 @@ static enum err digest(struct host *h, struct summary *ret)
 	return e ? e : host_space(h, &ret->space);
 }
 
-/* Of the tree that the daemon's index shows.  Never returns. */
-static void tell_digest(struct store *s, int to)
+struct digest_job {
+	struct store *store;
+	struct summary result;
+};
+
+/* Of the tree that the daemon's index shows. */
+static int tell_digest(void *arg)
 {
+	struct digest_job *job = arg;
+	struct store *s = job->store;
 	const struct host_config c = offline_config_of(s);
-	struct summary h;
 
 	if (host_look(&c, s->scratch, true, &s->host))
-		_exit(EXIT_NO_SUCH);
-	_exit(digest(s->host, &h) || write(to, &h, sizeof(h)) < 0 ? EXIT_FAILED : EXIT_DONE);
+		return EXIT_NO_SUCH;
+	return digest(s->host, &job->result) ? EXIT_FAILED : EXIT_DONE;
 }
 
 /* In a process of its own, which a damaged index may end (store/suspect.h); before there are
@@ -85,24 +91,19 @@ static void tell_digest(struct store *s, int to)
 static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
 {
 	enum exits x = offline_make_scratch(s);
-	int ends[2] = {-1, -1}, status = 0;
+	struct digest_job job = {s, *ret};
 
 	if (x)
 		return x;
 	if (terminal_is_smart(stderr))
 		terminal_show_line("Reading the index");
-	(void)fflush(NULL);
-	const pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
-	if (pid == 0)
-		tell_digest(s, ends[1]);
-	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+	const int code = program_call(tell_digest, &job, sizeof(job));
+
+	if (code < 0)
 		x = client_fail(EXIT_FAILED, "cannot start a process to check the index: %s",
 				strerror(errno));
-	else
-		(void)!read(ends[0], ret, sizeof(*ret));
-	*usable = !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_SUCH;
-	fdio_cleanup(&ends[0]);
-	fdio_cleanup(&ends[1]);
+	*ret = job.result;
+	*usable = code != EXIT_NO_SUCH;
 	paths_remove(s->scratch);
 	return x;
 }

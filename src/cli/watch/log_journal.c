@@ -4,12 +4,12 @@
 #include "cli/mounts/unit_file.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 struct words {
@@ -50,14 +50,20 @@ static void add_matches(struct words *w)
 	add(w, "UNIT=peerfs@%s.service", user->pw_name);
 }
 
-static void run_child(const struct log_journal *j, const uint64_t *lines, int output)
+static void end_with_parent(void)
 {
-	const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	struct words w = {.count = 0};
-
 	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-	(void)dup2(output, STDOUT_FILENO);
-	(void)dup2(null, STDERR_FILENO);
+}
+
+/* Run journalctl for the last *lines entries, or to follow if lines is NULL. */
+static void start(struct log_journal *j, const uint64_t *lines)
+{
+	struct words w = {.count = 0};
+	int ends[2];
+
+	j->output = (struct log_reader){.fd = -1};
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return;
 	add(&w, "journalctl");
 	add(&w, "--quiet");
 	add(&w, "--all");
@@ -78,23 +84,12 @@ static void run_child(const struct log_journal *j, const uint64_t *lines, int ou
 		add(&w, "--unit=%s", j->unit);
 	else
 		add_matches(&w);
-	(void)execvp(w.at[0], w.at);
-	_exit(EXIT_FAILED);
-}
-
-/* Run journalctl for the last *lines entries, or to follow if lines is NULL. */
-static void start(struct log_journal *j, const uint64_t *lines)
-{
-	int ends[2];
-
-	j->output = (struct log_reader){.fd = -1};
-	if (pipe2(ends, O_CLOEXEC) < 0)
-		return;
-	j->child = fork();
-	if (j->child == 0)
-		run_child(j, lines, ends[1]);
+	j->child =
+		program_start((const char *const *)w.at, (int[]){-1, ends[1], -1}, end_with_parent);
 	(void)close(ends[1]);
 	j->output.fd = ends[0];
+	while (w.count)
+		free(w.at[--w.count]);
 }
 
 struct parser {
@@ -148,6 +143,6 @@ void log_journal_close(struct log_journal *j)
 {
 	log_lines_close(&j->output);
 	if (j->child > 0 && kill(j->child, SIGTERM) == 0)
-		(void)waitpid(j->child, NULL, 0);
+		(void)program_wait(j->child);
 	j->child = 0;
 }

@@ -127,16 +127,19 @@ static void summarize(const struct notifier *n, struct wr *summary)
 	wr_u8(summary, 0);
 }
 
-static void run_child(struct notifier *n, char *summary)
+static void set_locale(void)
 {
-	char name[] = "--app-name=peerfs", end[] = "--";
-	char *argv[] = {n->program, name, end, summary, (char *)n->body.at, NULL};
-	char *plain[] = {n->program, summary, (char *)n->body.at, NULL};
-
-	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
-	(void)execv(n->program, n->is_desktop ? argv : plain);
-	_exit(EXIT_FAILED);
+}
+
+static pid_t start_program(const struct notifier *n, const char *summary)
+{
+	const char *body = (const char *)n->body.at;
+	const char *argv[] = {n->program, "--app-name=peerfs", "--", summary, body, NULL};
+	const char *plain[] = {n->program, summary, body, NULL};
+
+	return program_start(n->is_desktop ? argv : plain,
+			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, set_locale);
 }
 
 static void send_burst(struct notifier *n)
@@ -150,9 +153,7 @@ static void send_burst(struct notifier *n)
 		wr_bytes(&n->body, bytes_text(" more"));
 	}
 	wr_u8(&n->body, 0);
-	n->child = summary.bad || n->body.bad ? -1 : fork();
-	if (n->child == 0)
-		run_child(n, (char *)summary.at);
+	n->child = summary.bad || n->body.bad ? -1 : start_program(n, (char *)summary.at);
 	n->has_failed |= n->child < 0;
 	if (n->child < 0)
 		output_warn("cannot run %s: %s", n->program, strerror(errno));

@@ -10,14 +10,13 @@
 #include "cli/client/client.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #define STREAM_BUFFER (1 << 20) /* the daemon decrypts the next part meanwhile */
 #define PRINTED_MAX (16U << 20)
@@ -176,29 +175,17 @@ json_t *web_backend_read(const struct web_backend *backend, json_t *take_paramet
 
 /* ---- commands ---- */
 
-int web_backend_spawn(char *const argv[], const int fds[3], pid_t *ret)
+static void leave_session(void)
 {
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
-	sigset_t none;
+	(void)setsid();
+}
 
-	(void)sigemptyset(&none);
-	(void)posix_spawnattr_init(&attributes);
-	(void)posix_spawnattr_setsigmask(&attributes, &none);
-	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSID);
-	(void)posix_spawn_file_actions_init(&files);
-	const bool ready =
-		!posix_spawn_file_actions_adddup2(&files, fds[1], STDOUT_FILENO) &&
-		!posix_spawn_file_actions_adddup2(&files, fds[2], STDERR_FILENO) &&
-		!(fds[0] < 0 ? posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null",
-								O_RDONLY, 0)
-			     : posix_spawn_file_actions_adddup2(&files, fds[0], STDIN_FILENO));
-	const int error =
-		ready ? posix_spawnp(ret, argv[0], &files, &attributes, argv, environ) : ENOMEM;
+int web_backend_spawn(const char *const argv[], const int fds[3], pid_t *ret)
+{
+	const pid_t child = program_start(argv, fds, leave_session);
 
-	(void)posix_spawn_file_actions_destroy(&files);
-	(void)posix_spawnattr_destroy(&attributes);
-	return error;
+	*ret = MAX(child, 0);
+	return child < 0 ? errno : 0;
 }
 
 /* Return the lines that a command has written to a file, without the program's name. */
@@ -243,30 +230,26 @@ json_t *web_backend_printed(int fd)
 static int await_child(const struct web_backend *backend, pid_t child)
 {
 	auto_fd pidfd = (int)syscall(SYS_pidfd_open, child, 0);
-	int status = -1;
 
 	if (pidfd >= 0 && !await(backend, pidfd))
 		(void)kill(child, SIGTERM);
-	while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-		;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILED;
+	const int code = program_wait(child);
+
+	return code >= 0 && code < 128 ? code : EXIT_FAILED;
 }
 
 int web_backend_spawn_self(const json_t *arguments, const int fds[3], pid_t *ret)
 {
-	const size_t count = json_array_size(arguments) + 1;
-	char **argv = calloc(count + 1, sizeof(*argv));
-	int error = argv ? 0 : ENOMEM;
+	const size_t count = json_array_size(arguments);
+	const char **argv = calloc(count + 2, sizeof(*argv));
 
-	for (size_t i = 0; !error && i < count; i++) {
-		argv[i] = strdup(i ? json_string_value(json_array_get(arguments, i - 1))
-				   : "/proc/self/exe");
-		error = argv[i] ? 0 : ENOMEM;
-	}
-	if (!error && argv[0])
-		error = web_backend_spawn(argv, fds, ret);
-	for (size_t i = 0; argv && i < count; i++)
-		free(argv[i]);
+	if (!argv)
+		return ENOMEM;
+	argv[0] = "/proc/self/exe";
+	for (size_t i = 0; i < count; i++)
+		argv[i + 1] = json_string_value(json_array_get(arguments, i));
+	const int error = web_backend_spawn(argv, fds, ret);
+
 	free(argv);
 	return error;
 }

@@ -49,9 +49,8 @@ json_t *web_backend_run(const struct web_backend *backend, const json_t *argumen
 /* Return the JSON objects that a command has written to a file, merged into one. */
 json_t *web_backend_printed(int fd);
 
-/* Start a program from the PATH with no blocked signals, and with these descriptors as its input,
- * output and errors.  An input of -1 is empty.  Returns 0 or an errno. */
-int web_backend_spawn(char *const argv[], const int fds[3], pid_t *ret);
+/* Call program_start() for a program that gets a session of its own.  Returns 0 or an errno. */
+int web_backend_spawn(const char *const argv[], const int fds[3], pid_t *ret);
 
 /* Do the same for this program, with the arguments in a JSON array. */
 int web_backend_spawn_self(const json_t *arguments, const int fds[3], pid_t *ret);

@@ -45,18 +45,15 @@ static bool is_set(const char *variable)
 	return value && value[0];
 }
 
-bool web_browser_open(char *target)
+bool web_browser_open(const char *target)
 {
-	char fallback[] = "xdg-open";
-	char *argv[] = {is_set("BROWSER") ? getenv("BROWSER") : fallback, target, NULL};
+	const char *argv[] = {is_set("BROWSER") ? getenv("BROWSER") : "xdg-open", target, NULL};
 	pid_t child;
 
 	if (!is_set("BROWSER") && !is_set("DISPLAY") && !is_set("WAYLAND_DISPLAY"))
 		return false;
 	/* A browser's own messages could contain the link. */
-	auto_fd null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	const int error =
-		null < 0 ? errno : web_backend_spawn(argv, (int[]){-1, null, null}, &child);
+	const int error = web_backend_spawn(argv, (int[]){-1, -1, -1}, &child);
 
 	if (error)
 		output_warn("cannot start the browser %s: %s. Set BROWSER to another program.",

@@ -10,7 +10,7 @@
 char *web_browser_write_redirect(const char *link, unsigned port);
 
 /* Start $BROWSER or xdg-open on a file or link.  Returns false if there is no browser. */
-bool web_browser_open(char *target);
+bool web_browser_open(const char *target);
 
 /* Return true if this user owns the connection from a client to a port of the loopback address. */
 bool web_browser_is_own(struct http_client client, unsigned port);
