@@ -180,6 +180,14 @@ static void on_gap(struct stream *s, uint64_t missed)
 	emit(s, event);
 }
 
+static void on_logged(struct stream *s, const json_t *logged)
+{
+	/* Find the problem that an error has caused before its notification is sent. */
+	if (field_flag(logged, "error"))
+		s->rested_ms = MIN(s->rested_ms, clock_usec() / 1000 + REST_MIN_MS);
+	emit(s, event_text_logged(logged));
+}
+
 static void on_message(struct stream *s, const json_t *message)
 {
 	const char *ended = field_text(message, "ended");
@@ -189,7 +197,7 @@ static void on_message(struct stream *s, const json_t *message)
 	else if (ended[0])
 		(void)json_object_set(s->ended, ended, json_object_get(s->known, ended));
 	else if (json_object_get(message, "logged"))
-		emit(s, event_text_logged(json_object_get(message, "logged")));
+		on_logged(s, json_object_get(message, "logged"));
 	else if (json_object_get(message, "gap"))
 		on_gap(s, field_number(message, "gap"));
 	else if (json_object_get(message, "folders"))

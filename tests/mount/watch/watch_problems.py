@@ -14,7 +14,7 @@ import pytest
 import clocks
 from devices import PEERFS, SOURCE, eventually, helper, pair, read, skip, write
 from findings import ROWS, backdate, expect_problem, reminder_files
-from released import Released020
+from released import Released030
 from watching import HOSTILE, Follower, make_conflicts
 
 pytestmark = pytest.mark.devices
@@ -160,7 +160,7 @@ def muted_kinds(make):
 
 @pytest.mark.slow(2)
 def with_an_older_daemon(make):
-    a, old = make("alpha"), make("old", Released020)
+    a, old = make("alpha"), make("old", Released030)
     a.create()
     old.join(a.invite())
     old.program = PEERFS

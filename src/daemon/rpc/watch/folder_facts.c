@@ -6,7 +6,8 @@
  * survey, are cached.  Add such a fact in take_survey(), and any other in add_folder().  With
  * FACTS_CACHED:
  *
- * I1  An unchanged folder is not surveyed again, so that its disk can sleep.
+ * I1  An unchanged folder is not surveyed again, so that its disk can sleep.  Only a survey that
+ *     ran out of time, as on a cold disk, gets up to TRIES tries.
  * I2  After a survey, the next one waits REST_FACTOR times as long as that one took.
  * I3  Gathering does not step the replica each time: a step wakes "events", which asks again.
  */
@@ -30,8 +31,10 @@
 #include "replica/parts/load/node_backfill.h"
 
 #define SURVEY_USEC 200000 /* spent on finding the files of a folder that are not safe */
-#define SMALL_FOLDER_FILES 10000 /* so many files are added up even if they are known to be safe   \
-				  */
+#define SMALL_FOLDER_FILES                                                                         \
+	10000 /* so many files are added up even if they are known to be safe                      \
+	       */
+#define TRIES 3
 #define REST_FACTOR 100
 #define MINUTE_USEC UINT64_C(60000000)
 #define REQUEST_USEC 1000000 /* after this time, a request repeats no more cached surveys */
@@ -57,7 +60,7 @@ struct facts {
 /* A request works on a copy, and then replaces all surveys, which drops those of closed folders. */
 static struct {
 	pthread_mutex_t lock;
-	json_t *surveys; /* folder ID -> "facts", "stamp" and "rested_usec" */
+	json_t *surveys; /* folder ID -> "facts", "stamp", "tries" and "rested_usec" */
 	uint64_t clocks_due_usec;
 } cache = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -158,7 +161,10 @@ static void add_survey(struct gathering *g, struct facts *p)
 	const char *id = field_text(p->json, "id");
 	const uint64_t stamp = stamp_of(p), began = clock_usec();
 	json_t *entry = json_object_get(g->old_surveys, id);
-	const bool is_current = field_number(entry, "stamp") == stamp; /* I1 */
+	const json_t *safety = json_object_get(json_object_get(entry, "facts"), "safety");
+	const uint64_t tries =
+		field_number(entry, "stamp") == stamp ? field_number(entry, "tries") : 0;
+	const bool is_current = tries >= (field_flag(safety, "whole") ? 1 : TRIES); /* I1 */
 	const bool must_wait = began < field_number(entry, "rested_usec") || /* I2 */
 			       began > g->began_usec + REQUEST_USEC;
 
@@ -168,6 +174,7 @@ static void add_survey(struct gathering *g, struct facts *p)
 	} else {
 		entry = json_pack("{s:o}", "facts", take_survey(g, p));
 		field_set_number(entry, "stamp", stamp);
+		field_set_number(entry, "tries", tries + 1);
 		field_set_number(entry, "rested_usec",
 				 began + MIN((clock_usec() - began) * REST_FACTOR, MINUTE_USEC));
 	}
