@@ -6,8 +6,10 @@
  *
  * I1  the rename of ASIDE_NEW to ASIDE_DONE commits a repair; the store is unchanged until then
  * I2  ASIDE_DONE stays complete until all of it is in place, so aside_finish() can be repeated
+ * I3  a file is not taken to be absent because the disk fails to look it up
  */
 #include "store/aside.h"
+#include "base/cleanup.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/report.h"
@@ -17,13 +19,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 
 #define FOUND ASIDE_DIR "/found"
 #define FOREIGN "foreign"
 #define PRIVATE "private"
-#define COPY_BYTES (64u << 20)
+#define COPY_BYTES (UINT64_C(256) << 10)
 
 const char *aside_join(struct aside_path *ret, const char *dir, const char *name)
 {
@@ -46,6 +47,12 @@ int aside_open_dir(const char *dir, const char *name)
 	return open(aside_join(&path, dir, name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
+/* I3 */
+static bool is_absent(const char *dir, const char *name)
+{
+	return !aside_has(dir, name) && errno == ENOENT;
+}
+
 static void remove_in(const char *dir, const char *name)
 {
 	struct aside_path path;
@@ -53,16 +60,24 @@ static void remove_in(const char *dir, const char *name)
 	paths_remove(aside_join(&path, dir, name));
 }
 
+/* Copy a file.  Its bad sectors become zeros. */
 static enum err copy_file(int from_dir, const char *from, int to_dir, const char *to)
 {
 	auto_fd in = openat(from_dir, from, O_RDONLY | O_CLOEXEC);
 	auto_fd out =
 		in < 0 ? -1 : openat(to_dir, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	ssize_t len = out < 0 ? -1 : 1;
+	auto_free void *buffer = out < 0 ? NULL : malloc(COPY_BYTES);
+	uint64_t size = 0;
+	enum err e = buffer ? fdio_size(in, &size) : ERR_IO;
 
-	while (len > 0)
-		len = sendfile(out, in, NULL, COPY_BYTES);
-	return len < 0 || fsync(out) < 0 ? report_sys("copy", from) : ERR_OK;
+	for (uint64_t at = 0; !e && at < size; at += COPY_BYTES) {
+		const struct iovec part = {buffer, (size_t)MIN(size - at, COPY_BYTES)};
+
+		e = fdio_read_padded(in, buffer, part.iov_len, at, &(bool){false});
+		if (!e)
+			e = fdio_write(out, &part, 1, at);
+	}
+	return e || fsync(out) < 0 ? report_sys("copy", from) : ERR_OK;
 }
 
 /* Give a file or a tree a second name.  It may be missing. */
@@ -85,9 +100,11 @@ static enum err duplicate(int from_dir, const char *from, int to_dir, const char
 		fdio_cleanup(&in);
 		return report_sys("copy", from);
 	}
-	for (const struct dirent *entry; !e && (entry = readdir(dir));)
+	for (const struct dirent *entry; !e && (errno = 0, entry = readdir(dir));)
 		if (entry->d_name[0] != '.')
 			e = duplicate(in, entry->d_name, out, entry->d_name);
+	if (!e && errno) /* I3 */
+		e = report_sys("read", from);
 	(void)closedir(dir);
 	return !e && fsync(out) < 0 ? report_sys("flush", to) : e;
 }
@@ -131,7 +148,10 @@ static enum err fill(int store, int to, unsigned flags)
 
 enum err aside_make(const char *store, unsigned flags, struct aside_path *ret)
 {
-	enum err e = paths_make(numbered(store, last_number(store) + 1, ret));
+	/* If the earlier repairs could not be listed, the name may be taken (I3). */
+	enum err e = is_absent(numbered(store, last_number(store) + 1, ret), ".")
+			     ? paths_make(ret->text)
+			     : fail(ERR_IO);
 
 	if (e)
 		return e;
@@ -150,7 +170,7 @@ enum err aside_make(const char *store, unsigned flags, struct aside_path *ret)
 static enum err install(int done, int store, const char *name, const char *temporary)
 {
 	if (faccessat(done, name, F_OK, 0) < 0)
-		return ERR_OK;
+		return errno == ENOENT ? ERR_OK : report_sys("read", name); /* I3 */
 	(void)unlinkat(store, temporary, 0);
 	const enum err e = duplicate(done, name, store, temporary);
 
@@ -213,7 +233,7 @@ enum err aside_commit(const char *store, unsigned flags)
 bool aside_next(const char *store, uint32_t *number, struct aside_path *ret)
 {
 	for (const uint32_t last = last_number(store); *number < last;)
-		if (aside_has(numbered(store, ++*number, ret), ASIDE_WANTED))
+		if (!is_absent(numbered(store, ++*number, ret), ASIDE_WANTED))
 			return true;
 	return false;
 }
@@ -232,7 +252,7 @@ void aside_expire(const char *store, int64_t age_ms)
 
 	for (uint32_t number = last_number(store); number; number--)
 		if (stat(numbered(store, number, &path), &st) == 0 &&
-		    !aside_has(path.text, ASIDE_WANTED) && !aside_has(path.text, FOREIGN) &&
+		    is_absent(path.text, ASIDE_WANTED) && is_absent(path.text, FOREIGN) &&
 		    (!age_ms || clock_wall_ms() - (int64_t)st.st_mtime * 1000 >= age_ms))
 			paths_remove(path.text);
 }

@@ -11,7 +11,10 @@
  *     of space: a long rewrite must not hold up writes that fit
  */
 #include "store/reserve.h"
+#include "base/cleanup.h"
+#include "base/rng.h"
 #include "os/fdio.h"
+#include "os/rand.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -53,10 +56,14 @@ void reserve_close(struct reserve *r)
 	free(r);
 }
 
-/* Return the bytes that the file holds.  A copy of a store may have a sparse one. */
-static uint64_t held_bytes(const struct stat *st)
+/* Return the bytes that the file holds.  A copy of a store may have a sparse one.  ZFS counts new
+ * blocks seconds late, and other file systems report allocated but unwritten blocks as a hole. */
+static uint64_t held_bytes(int fd, const struct stat *st)
 {
-	return st->st_blocks * 512 >= st->st_size ? (uint64_t)st->st_size / UNIT * UNIT : 0;
+	const off_t end =
+		st->st_blocks * 512 >= st->st_size ? st->st_size : lseek(fd, 0, SEEK_HOLE);
+
+	return end < 0 ? 0 : (uint64_t)end / UNIT * UNIT;
 }
 
 static bool has_free(const struct reserve *r, uint64_t bytes)
@@ -67,19 +74,30 @@ static bool has_free(const struct reserve *r, uint64_t bytes)
 	       (uint64_t)disk.f_bavail * disk.f_frsize >= bytes;
 }
 
-/* Allocate one unit.  Where fallocate() is not supported, as on exFAT, write zeros. */
+/* Random bytes can be neither compressed nor deduplicated. */
+static enum err write_unit(int fd, uint64_t at)
+{
+	auto_free void *bytes = malloc(UNIT);
+	uint8_t seed[32];
+	struct rng rng;
+
+	if (!bytes)
+		return fail(ERR_NOMEM);
+	rand_seed(seed);
+	rng_init(&rng, seed);
+	rng_bytes(&rng, bytes, UNIT);
+	return fdio_write(fd, &(struct iovec){bytes, UNIT}, 1, at);
+}
+
+/* Allocate one unit.  exFAT has no fallocate(), and on ZFS it succeeds without allocating. */
 static enum err allocate_unit(int fd, uint64_t at)
 {
-	if (fallocate(fd, 0, (off_t)at, UNIT) == 0)
-		return ERR_OK;
-	if (errno != EOPNOTSUPP)
-		return fdio_errno(errno);
-	void *zeros = calloc(1, UNIT);
-	const enum err e =
-		zeros ? fdio_write(fd, &(struct iovec){zeros, UNIT}, 1, at) : fail(ERR_NOMEM);
+	struct stat before, after;
 
-	free(zeros);
-	return e;
+	if (fstat(fd, &before) < 0 ||
+	    (fallocate(fd, 0, (off_t)at, UNIT) < 0 && errno != EOPNOTSUPP) || fstat(fd, &after) < 0)
+		return fdio_errno(errno);
+	return after.st_blocks > before.st_blocks ? ERR_OK : write_unit(fd, at);
 }
 
 /* Bring the file to its goal.  Returns false if the disk lacks the space.  After any other error
@@ -91,9 +109,11 @@ static bool adjust(struct reserve *r)
 
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return fdio_errno(errno) != ERR_NOSPC;
-	if (held_bytes(&st) > r->goal)
+	uint64_t have = held_bytes(fd, &st);
+
+	if ((uint64_t)st.st_size > r->goal)
 		(void)!ftruncate(fd, (off_t)r->goal);
-	for (uint64_t have = held_bytes(&st); have < r->goal; have += UNIT) {
+	for (; have < r->goal; have += UNIT) {
 		if (!has_free(r, UNIT)) /* btrfs is slow to refuse */
 			return false;
 		const enum err e = allocate_unit(fd, have);
@@ -159,7 +179,7 @@ static bool shrink(int dirfd, uint64_t bytes)
 	/* Older versions allocated their reserve beyond the end of an empty file. */
 	if (fd < 0 || fstat(fd, &st) < 0 || (!st.st_size && st.st_blocks * 512 < (off_t)UNIT))
 		return false;
-	const uint64_t have = held_bytes(&st);
+	const uint64_t have = held_bytes(fd, &st);
 
 	return ftruncate(fd, (off_t)(have - MIN(have, bytes))) == 0;
 }

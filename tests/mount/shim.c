@@ -11,6 +11,7 @@
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
  * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
+ * SHIM_ZFS           fallocate() allocates nothing, and fstat() does not count new blocks yet
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        setmntent() reads this file
@@ -133,11 +134,23 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 int fallocate64(int fd, int mode, off64_t offset, off64_t len)
 {
 	int (*real)(int, int, off64_t, off64_t) = dlsym(RTLD_NEXT, __func__);
+	struct stat st;
 
+	if (getenv("SHIM_ZFS") && !(mode & ~FALLOC_FL_KEEP_SIZE) && fstat(fd, &st) == 0)
+		return !mode && offset + len > st.st_size ? ftruncate(fd, offset + len) : 0;
 	if (!getenv("SHIM_NO_FALLOCATE"))
 		return real(fd, mode, offset, len);
 	errno = EOPNOTSUPP;
 	return -1;
+}
+
+int fstat64(int fd, struct stat64 *ret)
+{
+	const int result = fstatat64(fd, "", ret, AT_EMPTY_PATH);
+
+	if (result == 0 && getenv("SHIM_ZFS") && (fcntl(fd, F_GETFL) & O_ACCMODE) == O_WRONLY)
+		ret->st_blocks = 1;
+	return result;
 }
 
 static bool is_bad_file(int fd)

@@ -142,6 +142,8 @@ static enum err import_block(void *import, uint64_t addr, const struct pack_head
 	uint8_t *to = wr_span(&i->block, head->len);
 	const enum err e = to ? files_pack_read(i->from, addr, to, head->len) : fail(ERR_NOMEM);
 
+	if (e == ERR_DAMAGED) /* its sector has failed since the walk read it */
+		return ERR_OK;
 	i->blocks++;
 	i->bytes += head->len;
 	return e ? e : files_pack_write(i->to, head->kind, &head->name, wr_view(&i->block), &addr);
@@ -166,15 +168,14 @@ static enum err import_packs(const struct host_config *c, struct import *i)
 enum err store_repair_import(const struct host_config *c, const char *from)
 {
 	struct import i = {0};
-	struct local_db local;
-	enum err e = files_read_local(from, &local);
+	enum err e = files_open(c->store, &i.to);
 
 	if (!e)
-		e = files_open(c->store, &i.to);
-	if (!e && memcmp(&local.folder, &files_local(i.to)->folder, sizeof(local.folder)) != 0)
-		e = fail(ERR_INVAL);
+		e = hostrepair_check_folder(from, &files_local(i.to)->folder);
+	if (!e)
+		e = packs_redo_writes(files_packs(i.to), 0);
 	if (!e) /* its own journal is not needed, and may be damaged */
-		e = files_look_apart(from, from, c->store, &local, &i.from);
+		e = files_look_apart(from, from, c->store, files_local(i.to), &i.from);
 	if (!e)
 		e = import_packs(c, &i);
 	files_close(i.from);

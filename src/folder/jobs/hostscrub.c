@@ -7,9 +7,11 @@
  *
  * I1  a piece is called damaged only when its bytes are not those of its name
  */
+#include "base/cleanup.h"
 #include "codec/seen.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
+#include "folder/hostio.h"
 #include "folder/jobs/hosterase.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -22,6 +24,7 @@
 #define HOSTSCRUB_BLOCKS 256
 #define BATCH_BLOCKS ((size_t)128 << 10)
 #define ROWS_AT_ONCE 1024 /* under the lock */
+#define RETRY_PACKS 1024 /* that one scrub searches for blocks that are readable again */
 #define ADDRESS_AT (HASH_LEN - sizeof(uint64_t))
 
 struct scrub_batch {
@@ -196,6 +199,58 @@ bool hostscrub_unreadable(void *host, const struct piece *p)
 	return e == ERR_DAMAGED || e == ERR_NOENT;
 }
 
+/* Store a new copy of a damaged block, if it can be read now. */
+static enum err retry_block(void *host, uint64_t addr, const struct pack_head *head)
+{
+	struct event ev = {.kind = EV_PIECE,
+			   .piece = {.name = head->name, .kind = head->kind, .stored = head->len}};
+	auto_free uint8_t *plain = NULL;
+	struct host *h = host;
+	struct hash name;
+
+	host_lock(h);
+	const bool is_damaged = node_damaged_at(h->node, &head->name) == addr;
+
+	host_unlock(h);
+	auto_free uint8_t *sealed = is_damaged ? malloc(head->len) : NULL;
+
+	if (!sealed || files_pack_read(h->files, addr, sealed, head->len))
+		return h->stopping ? ERR_CLOSED : ERR_OK;
+	hash_blake((struct bytes){sealed, head->len}, &name);
+	if (memcmp(&name, &head->name, sizeof(name)) != 0)
+		return ERR_OK;
+	host_lock(h);
+	const enum err e = head->kind == SEAL_NODE
+				   ? hostio_of(h, false).open_node(h, &name, addr, head->len,
+								   &plain, &ev.piece.plain.len)
+				   : ERR_OK;
+
+	host_unlock(h);
+	ev.piece.plain.at = plain;
+	if (e && e != ERR_NOENT) /* a helper has no key */
+		return e;
+	return host_store_block(h, &ev, (struct bytes){sealed, head->len});
+}
+
+/* A read error may have been temporary, and no member may have the block. */
+static void retry_damaged(struct host *h)
+{
+	struct packs *packs = files_packs(h->files);
+	uint32_t numbers[RETRY_PACKS];
+
+	host_lock(h);
+	const size_t count = node_damaged_packs(h->node, numbers, ARRAY_LEN(numbers));
+
+	host_unlock(h);
+	for (size_t k = 0; k < count; k++) {
+		if (numbers[k] == packs_last(packs))
+			(void)!packs_roll(packs);
+		if (numbers[k] < packs_last(packs) &&
+		    !offload_is_remote(packs_offload(packs), numbers[k]))
+			(void)!packs_list_one(packs, numbers[k], retry_block, h, &(uint64_t){0});
+	}
+}
+
 /* After the blocks on the disk, the position is the greatest hash, ending in a pack's number. */
 static enum err scrub_bucket(struct host *h, struct host_scrub *s)
 {
@@ -241,6 +296,7 @@ enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 	free(at);
 	if (!s->done)
 		return e;
+	retry_damaged(h);
 	host_lock(h);
 	e = notes_set_scrub(index_kv(h->index), &(struct notes_scrub){.ended_ms = clock_wall_ms()});
 	host_unlock(h);

@@ -336,25 +336,42 @@ enum err hostrepair_store(const struct host_config *c, unsigned flags)
 	return e;
 }
 
+static enum err skip_entry(void *arg, uint64_t at, uint8_t kind, struct bytes body)
+{
+	(void)arg, (void)at, (void)kind, (void)body;
+	return ERR_OK;
+}
+
+enum err hostrepair_check_folder(const char *store, const struct folder_id *folder)
+{
+	struct salvage found;
+	struct local_db local;
+	const enum err e = files_read_local(store, &local);
+
+	if (e == ERR_DAMAGED && !journal_salvage_walk(store, skip_entry, NULL, &found) &&
+	    found.has_folder)
+		local.folder = found.folder;
+	else if (e)
+		return e;
+	return memcmp(&local.folder, folder, sizeof(*folder)) == 0 ? ERR_OK : fail(ERR_INVAL);
+}
+
 bool hostrepair_can_inherit(const char *store, const struct folder_id *folder)
 {
-	struct local_db local;
 	auto_fd lock = -1;
 
-	return !files_read_local(store, &local) &&
-	       memcmp(&local.folder, folder, sizeof(*folder)) == 0 &&
-	       !files_lock(store, false, &lock);
+	return !hostrepair_check_folder(store, folder) && !files_lock(store, false, &lock);
 }
 
 void hostrepair_inherit_duty(struct host *h, const char *store)
 {
 	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
 	struct local_db local;
+	const bool is_unknown = files_read_local(store, &local) != ERR_OK;
 
-	if (files_read_local(store, &local))
-		return;
 	host_lock(h);
-	const bool was_keeper = node_holds(h->node, INODE_ROOT, &local.device) != HOLDS_NOT;
+	const bool was_keeper =
+		is_unknown || node_holds(h->node, INODE_ROOT, &local.device) != HOLDS_NOT;
 
 	host_unlock(h);
 	if (was_keeper && host_step(h, &keep))

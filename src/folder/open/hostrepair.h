@@ -21,6 +21,8 @@ enum err hostrepair_continue(struct host *h, bool gives_up, struct repair_tally 
 /* Call host_open().  Repair a copy of a running store, and continue repairs in the background. */
 enum err hostrepair_open(const struct host_config *c, struct host **ret) MUST_USE;
 
+/* Return ERR_INVAL if a store belongs to another folder.  Its local.db may be damaged. */
+enum err hostrepair_check_folder(const char *store, const struct folder_id *folder) MUST_USE;
 /* Return true if a directory has a store of this folder that no daemon is using. */
 bool hostrepair_can_inherit(const char *store, const struct folder_id *folder);
 /* Make h a keeper if the store's owner was one, because members may have evicted its files. */

@@ -14,18 +14,21 @@ import pytest
 
 from buckets import lone_keeper, start_server
 from devices import FULL, eventually, helper, pair, read, same, tree, write
+from disks import Disk
 from stepped import Stepped
 
 SEED = int(os.environ.get("SEED", "1"))
 FILES = ["journal", "segments/0*", "local.db", "index/data.mdb", "packs/0*", "data/0*", "cards",
          "rules", "seen", "private/journal", "private/local.db", "private/index/data.mdb",
          "private/packs/0*"]
-WAYS = ["flip", "zero", "truncate", "remove", "older"]
+WAYS = ["flip", "zero", "truncate", "remove", "older", "unreadable"]
 MATRIX = [case for case in itertools.product(FILES, WAYS, ["alone", "keeper"])
           if (case[0], case[2]) != ("seen", "alone")]
+MATRIX += [("journal", "unwritten", company) for company in ("alone", "keeper")]
 SAMPLE = [("segments/0*", "zero", "keeper"), ("journal", "truncate", "alone"),
           ("local.db", "flip", "alone"), ("private/journal", "flip", "alone"),
-          ("packs/0*", "flip", "keeper")]
+          ("packs/0*", "flip", "keeper"), ("packs/0*", "unreadable", "alone"),
+          ("journal", "unreadable", "keeper"), ("journal", "unwritten", "alone")]
 
 
 def store(device):
@@ -125,6 +128,26 @@ def compacted(make):
     return a, shown
 
 
+def write_to_a_failing_disk(device, disk, rng):
+    """Fail a flush, restart as advised, and return the files whose writes were accepted."""
+    files = {name: rng.randbytes(rng.randrange(1, 400_000))
+             for name in ("new/unflushed", "ignored-new/unflushed")}
+    fds = [os.open(device.path(name), os.O_WRONLY | os.O_CREAT) for name in files]
+    disk.fail_writes()
+    for fd, name in zip(fds, list(files)):
+        try:
+            files[name] = files[name][:os.write(fd, files[name])]
+        except OSError:  # a background flush has failed already
+            files[name] = b""
+    for fd, call in itertools.product(fds, (os.fsync, os.close)):
+        with contextlib.suppress(OSError):
+            call(fd)
+    assert disk.drive.failed_writes
+    disk.accept_writes()
+    device.run("daemon", "restart")
+    return files
+
+
 @pytest.mark.parametrize("pattern,way,company", MATRIX if FULL else SAMPLE)
 def every_file_returns_or_is_named(make, pattern, way, company):
     a, keeper = begin(make, company)
@@ -134,6 +157,8 @@ def every_file_returns_or_is_named(make, pattern, way, company):
     a.run("gc")
     stop(a)
     shutil.copytree(store(a), a.home + "/older")
+    disk = Disk(store(a)) if way in ("unreadable", "unwritten") else None
+    rng = random.Random(f"{SEED} {pattern} {way} {company}")
     a.start()
     save(a, "middle", 40)
     a.run("gc")
@@ -143,11 +168,19 @@ def every_file_returns_or_is_named(make, pattern, way, company):
     if keeper:
         a.run("wait", "docs", "--copies", "1")
     files = readable(a.dir)
+    if way == "unwritten":
+        files |= write_to_a_failing_disk(a, disk, rng)
     stop(a)
     path = max(glob.glob(f"{store(a)}/{pattern}"), key=os.path.getsize)
     older = path.replace(store(a), a.home + "/older")
-    if way != "older":
-        damage(path, way, random.Random(f"{SEED} {pattern} {way} {company}").random())
+    if disk:
+        if way == "unreadable" and os.path.getsize(path):
+            with open(path, "rb") as file:
+                offset = file.seek(rng.randrange(os.path.getsize(path)), os.SEEK_DATA)
+            disk.break_sector(path, offset)
+        disk.remount()
+    elif way != "older":
+        damage(path, way, rng.random())
     elif os.path.exists(older):
         shutil.copy(older, path)
     else:
@@ -430,6 +463,27 @@ def a_new_device_inherits_a_store(make):
     assert readable(new.dir) == files and new.status()["keeps"]
     assert readable(disk + "/damaged/00000001/private") == ignored
     same(a, new)
+
+
+@pytest.mark.parametrize("name", ["packs/00000001", "local.db", "journal",
+                                  pytest.param("index/data.mdb", marks=pytest.mark.full)])
+@pytest.mark.slow(3)
+def a_bad_sector_ends_no_import_or_join(make, name):
+    a, path, files = orphan(make)
+    disk = Disk(path)
+    is_pack = name.startswith("packs")
+    disk.break_sector(f"{path}/{name}", 1_000_000 if is_pack else 0)
+    disk.remount()
+    assert a.json("fsck", "docs", "--import", path)["imported_bytes"] > 1_500_000
+    a.start()
+    new = make("new")
+    new.run("config", "set", "folder.docs.store", path)
+    new.join(a.invite())
+    del files["large"]
+    eventually(lambda: all(read(new.path(n)) == data for n, data in files.items()),
+               what="the unpublished files")
+    assert is_pack or len(read(new.path("large"))) == 3_000_000
+    assert new.status()["keeps"]
 
 
 def members_and_the_recovery_key_read_an_orphaned_store(make):

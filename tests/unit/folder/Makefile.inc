@@ -16,6 +16,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_pack_crashes \
 	tests/unit/folder/test_plain \
 	tests/unit/folder/test_presence \
+	tests/unit/folder/test_repair \
 	tests/unit/folder/test_troubles
 
 # In the crash tests, a store's system calls go through tests/lib/witness.c.
@@ -42,6 +43,8 @@ tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_plain_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_repair_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_repair_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_background_rebuild_LDADD = $(TEST_SYS_LIBS)

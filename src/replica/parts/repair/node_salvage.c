@@ -85,6 +85,8 @@ enum err node_salvage_force(struct node *n, struct compact_entry entry)
 	struct bundle *b;
 	enum err e = entry.kind == J_OWN ? node_compact_publish(&entry) : ERR_OK;
 
+	if (!roster_records(n->roster)) /* nothing can be applied without one */
+		return entry.kind == J_ROSTER ? ERR_NOENT : ERR_OK;
 	core_begin_step(n, NULL, true);
 	if (!e && !log_current(n->log))
 		e = log_begin(n->log, &n->config.device.pub, 0, (struct where){0, 0});
