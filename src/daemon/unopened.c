@@ -171,6 +171,15 @@ bool unopened_store_owner(const char *store, struct device_id *ret)
 	return !e;
 }
 
+/* ext4 refuses writes after an error without changing the flags of its mount. */
+static bool is_read_only(const char *store)
+{
+	auto_fd dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd lock = openat(dir, "lock", O_WRONLY | O_CLOEXEC);
+
+	return lock < 0 && errno == EROFS;
+}
+
 void unopened_add_error(struct map *list, const char *name, const char *store,
 			const struct device_id *device, enum err e)
 {
@@ -181,6 +190,11 @@ void unopened_add_error(struct map *list, const char *name, const char *store,
 		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
 		    "cannot open \"%s\": its store %s was created with another device key. To see "
 		    "how to restore that key, run: peerfs doctor",
+		    name, store);
+	else if (e == ERR_IO && is_read_only(store))
+		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
+		    "cannot open \"%s\": the file system of its store %s is read-only, as after a "
+		    "disk error. Check the disk, mount it again, and run: peerfs daemon restart",
 		    name, store);
 	else if (e == ERR_DAMAGED || e == ERR_NOENT)
 		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},

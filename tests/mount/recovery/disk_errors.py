@@ -96,6 +96,14 @@ def accepted_writes_survive_a_restart_that_comes_too_early(make):
     assert read(a.path("file")) == data
 
 
+def a_read_only_disk_is_named(make):
+    a, disk = alone(make)
+    stop(a)
+    eventually(lambda: not subprocess.call(["mount", "-o", "remount,ro", disk.dir]))
+    a.run("mount", "docs", code=1)
+    assert "is read-only" in a.error and "mount it again" in a.error
+
+
 def an_unplugged_disk_leaves_the_old_file_or_the_new(make):
     a, disk = alone(make)
     old, new = save(a, "file"), os.urandom(100_000)
