@@ -11,7 +11,6 @@
  * With "count", the daemon visits every file concerned and adds "files", "total_files", "bytes",
  * "total_bytes" and "usec", the time that this took.  Both totals are 0 if they cannot be known.
  */
-#include "base/cleanup.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
@@ -187,7 +186,7 @@ static enum exits on_progress(struct asked *a)
 	if (goal == GOAL_COUNT)
 		return folders_failed(&a->say, EXIT_USAGE,
 				      "\"what\" must be fetched, pulled, pushed or copies");
-	auto_free struct backlog *b = calloc(1, sizeof(*b));
+	struct backlog *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
@@ -199,6 +198,7 @@ static enum exits on_progress(struct asked *a)
 
 	if (!x)
 		a->result = answer_of(b, clock_usec() - start_usec);
+	free(b);
 	return x;
 }
 

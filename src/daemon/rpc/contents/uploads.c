@@ -6,7 +6,6 @@
  * is part of its change, so any member will do.  The command repeats the request while an upload is
  * "active", and decides when to give up (cli/client/uploading.c).
  */
-#include "base/cleanup.h"
 #include "base/room.h"
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/method.h"
@@ -252,7 +251,7 @@ static void add_folder(const struct asked *a, struct folder *f, struct scan *s, 
  * folders. With wait, ask the helpers, and pause if an upload is in progress. */
 static enum exits on_uploads(struct asked *a)
 {
-	auto_free struct scan *s = malloc(sizeof(*s));
+	struct scan *s = malloc(sizeof(*s));
 	struct folder *f;
 
 	if (!s)
@@ -265,6 +264,7 @@ static enum exits on_uploads(struct asked *a)
 		add_folder(a, f, s, folders);
 		loop_put(a->d->loop, f);
 	}
+	free(s);
 	a->result = json_pack("{s:o}", "folders", folders);
 	return EXIT_DONE;
 }

@@ -8,7 +8,6 @@
  * Most renames stay in their directory.  To find the other half of those that concern the path
  * itself, the names next to it are read too.
  */
-#include "base/cleanup.h"
 #include "base/treewalk.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/history/change_list.h"
@@ -328,10 +327,11 @@ static enum exits on_changes(struct asked *a)
 	const json_t *since = json_object_get(a->parameters, "since_ms");
 	const struct change_walk_request request = {method_text(a, "device"),
 						    json_integer_value(since)};
-	auto_free struct search *s = calloc(1, sizeof(*s));
 
 	if (!json_is_integer(since))
 		return method_lacks(a, "since_ms");
+	struct search *s = calloc(1, sizeof(*s));
+
 	if (!s)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	s->request = &request;
@@ -343,6 +343,7 @@ static enum exits on_changes(struct asked *a)
 	if (!x)
 		a->result = answer_json(s);
 	change_list_free(&s->list);
+	free(s);
 	return x;
 }
 
