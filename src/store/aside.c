@@ -11,11 +11,11 @@
 #include "store/aside.h"
 #include "base/cleanup.h"
 #include "os/clock.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/report.h"
 #include "store/journal.h"
 #include "store/plaindir.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,20 +92,17 @@ static enum err duplicate(int from_dir, const char *from, int to_dir, const char
 		return linkat(from_dir, from, to_dir, to, 0) ? copy_file(from_dir, from, to_dir, to)
 							     : ERR_OK;
 	auto_fd out = mkdirat(to_dir, to, 0700) ? -1 : openat(to_dir, to, O_RDONLY | O_CLOEXEC);
-	const int in = out < 0 ? -1 : openat(from_dir, from, O_RDONLY | O_CLOEXEC);
-	DIR *dir = in < 0 ? NULL : fdopendir(in);
+
+	if (out < 0)
+		return report_sys("copy", from);
+	auto_dirlist list = dirlist_open(from_dir, from);
 	enum err e = ERR_OK;
 
-	if (!dir) {
-		fdio_cleanup(&in);
-		return report_sys("copy", from);
-	}
-	for (const struct dirent *entry; !e && (errno = 0, entry = readdir(dir));)
-		if (entry->d_name[0] != '.')
-			e = duplicate(in, entry->d_name, out, entry->d_name);
-	if (!e && errno) /* I3 */
-		e = report_sys("read", from);
-	(void)closedir(dir);
+	while (!e && dirlist_next(&list))
+		if (list.name[0] != '.')
+			e = duplicate(list.fd, list.name, out, list.name);
+	if (list.error) /* I3 */
+		return report_sys("read", from);
 	return !e && fsync(out) < 0 ? report_sys("flush", to) : e;
 }
 

@@ -7,33 +7,34 @@
 #include "folder/open/hostrepair.h"
 #include "folder/open/hostsalvage.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include <fcntl.h>
-#include <sys/wait.h>
 
 #define AWAITED_NAMES_MAX 20
 
+struct index_probe {
+	const char *store, *scratch;
+	uint64_t end;
+};
+
+static int probe_index(void *arg)
+{
+	struct index_probe *p = arg;
+	const enum err e = hostsalvage_check_index(p->store, p->scratch, &p->end);
+
+	p->end = e == ERR_NOSPC ? 1 : e ? 0 : p->end; /* a full disk says nothing against it */
+	return 0;
+}
+
 uint64_t store_repair_index_end(const char *store, const char *scratch)
 {
-	int ends[2] = {-1, -1};
-	uint64_t end = 0;
+	struct index_probe probe = {store, scratch, 0};
 
-	(void)fflush(NULL);
-	const pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
-
-	if (pid == 0) {
-		const enum err e = hostsalvage_check_index(store, scratch, &end);
-
-		end = e == ERR_NOSPC ? 1 : e ? 0 : end; /* a full disk says nothing against it */
-		_exit(write(ends[1], &end, sizeof(end)) < 0);
-	}
-	if (pid > 0 && waitpid(pid, NULL, 0) == pid)
-		(void)!read(ends[0], &end, sizeof(end));
-	fdio_cleanup(&ends[0]);
-	fdio_cleanup(&ends[1]);
+	(void)program_call(probe_index, &probe, sizeof(probe));
 	paths_remove(scratch);
-	return end;
+	return probe.end;
 }
 
 struct outcome {
