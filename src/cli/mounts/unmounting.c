@@ -3,8 +3,8 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
+#include "cli/mounts/mappings.h"
 #include "cli/mounts/volume.h"
-#include "cli/mounts/writeback.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/field.h"
@@ -169,7 +169,7 @@ static enum exits unmount_for_stop(const json_t *mount, bool lazy)
 				   "cannot unmount \"%s\": %s is busy. Close the programs that use "
 				   "it, and try again.",
 				   name, dir);
-	writeback_mappings((unsigned)json_integer_value(json_object_get(mount, "connection")));
+	mappings_flush((unsigned)json_integer_value(json_object_get(mount, "connection")));
 	const enum exits x = detach(dir, true);
 
 	if (!x)

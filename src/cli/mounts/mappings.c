@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /*
- * writeback.c - save what programs have written to memory-mapped files in a mount
+ * mappings.c - save what programs have written to memory-mapped files in a mount
  *
  * syncfs(2) starts the writeback on FUSE but does not wait for it.  fsync(2) waits, so each mapped
  * file is looked up in /proc and synced.
  */
-#include "cli/mounts/writeback.h"
+#include "cli/mounts/mappings.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include <ctype.h>
@@ -42,7 +42,7 @@ static void sync_process(const char *process, const char *device)
 	(void)fclose(maps);
 }
 
-void writeback_mappings(unsigned connection)
+void mappings_flush(unsigned connection)
 {
 	auto_dirlist list = dirlist_open(AT_FDCWD, "/proc");
 	char device[32];
