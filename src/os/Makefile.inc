@@ -22,5 +22,5 @@ libsys_a_SOURCES += \
 	src/os/warnings.c src/os/warnings.h \
 	src/os/watchers.c src/os/watchers.h \
 	src/os/when.c src/os/when.h \
-	src/os/writeback.c src/os/writeback.h \
+	src/os/pagecache.c src/os/pagecache.h \
 	src/os/field.h

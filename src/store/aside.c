@@ -9,7 +9,6 @@
  * I3  a file is not taken to be absent because the disk fails to look it up
  */
 #include "store/aside.h"
-#include "base/cleanup.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
@@ -66,7 +65,7 @@ static enum err copy_file(int from_dir, const char *from, int to_dir, const char
 	auto_fd in = openat(from_dir, from, O_RDONLY | O_CLOEXEC);
 	auto_fd out =
 		in < 0 ? -1 : openat(to_dir, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	auto_free void *buffer = out < 0 ? NULL : malloc(COPY_BYTES);
+	void *buffer = out < 0 ? NULL : malloc(COPY_BYTES);
 	uint64_t size = 0;
 	enum err e = buffer ? fdio_size(in, &size) : ERR_IO;
 
@@ -77,6 +76,7 @@ static enum err copy_file(int from_dir, const char *from, int to_dir, const char
 		if (!e)
 			e = fdio_write(out, &part, 1, at);
 	}
+	free(buffer);
 	return e || fsync(out) < 0 ? report_sys("copy", from) : ERR_OK;
 }
 

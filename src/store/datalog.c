@@ -17,8 +17,8 @@
 #include "base/cleanup.h"
 #include "base/map.h"
 #include "os/fdio.h"
+#include "os/pagecache.h"
 #include "os/report.h"
-#include "os/writeback.h"
 #include "store/fdcache.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -129,7 +129,7 @@ enum err datalog_redo_writes(struct datalog *d)
 
 		if (fd < 0)
 			return report_sys("open the data log segment", name);
-		e = writeback_redo(fd, 0, WRITEBACK_END, d->broken);
+		e = pagecache_redo(fd, 0, PAGECACHE_END, d->broken);
 		if (!e)
 			e = fdio_sync(fd, "data log", d->broken);
 	}

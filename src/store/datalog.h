@@ -17,7 +17,7 @@ struct datalog;
 enum err datalog_open(int dirfd, uint32_t segment_bytes, atomic_bool *broken,
 		      struct datalog **ret) MUST_USE;
 void datalog_close(struct datalog *d); /* accepts NULL */
-/* Make the segments of earlier runs durable, also after a failed flush (os/writeback.h). */
+/* Make the segments of earlier runs durable, also after a failed flush (os/pagecache.h). */
 enum err datalog_redo_writes(struct datalog *d) MUST_USE;
 bool datalog_is_trimmed(const struct datalog *d, uint64_t addr);
 enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr) MUST_USE;

@@ -60,7 +60,7 @@ enum err files_lock(const char *store, bool look, int *ret) MUST_USE;
 enum err files_read_local(const char *store, struct local_db *ret) MUST_USE;
 /* Read the journal from the disk, and verify it up to an offset.  Returns ERR_DAMAGED. */
 enum err files_check_journal(const char *store, uint64_t end) MUST_USE;
-/* Write again what a failed flush has left only in the page cache (os/writeback.h).  The journal
+/* Write again what a failed flush has left only in the page cache (os/pagecache.h).  The journal
  * and the packs are known to be durable up to the given positions.  Call it before the walks. */
 enum err files_redo_writes(struct files *f, uint64_t journal, uint64_t pack) MUST_USE;
 void files_close(struct files *f); /* accepts NULL */

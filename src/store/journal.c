@@ -34,9 +34,9 @@
 #include "store/journal.h"
 #include "base/format.h"
 #include "os/fdio.h"
+#include "os/pagecache.h"
 #include "os/readers.h"
 #include "os/report.h"
-#include "os/writeback.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -482,10 +482,10 @@ void journal_doubt(struct journal *j, uint64_t from)
 
 enum err journal_redo_writes(struct journal *j, uint64_t from)
 {
-	const enum err e = writeback_redo(j->fd, 0, SEGMENT_TAIL_HEADER, j->broken);
+	const enum err e = pagecache_redo(j->fd, 0, SEGMENT_TAIL_HEADER, j->broken);
 
 	return e ? e
-		 : writeback_redo(j->fd, MAX(from, j->first) - j->shift, WRITEBACK_END, j->broken);
+		 : pagecache_redo(j->fd, MAX(from, j->first) - j->shift, PAGECACHE_END, j->broken);
 }
 
 void journal_bypass_cache(struct journal *j)

@@ -27,8 +27,8 @@
 #include "store/packs.h"
 #include "base/format.h"
 #include "os/fdio.h"
+#include "os/pagecache.h"
 #include "os/report.h"
-#include "os/writeback.h"
 #include "store/fdcache.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -311,7 +311,7 @@ enum err packs_redo_writes(struct packs *p, uint64_t from)
 {
 	const uint64_t offset = from >> 32 == p->no ? from & UINT32_MAX : 0; /* I1 */
 
-	return p->fd < 0 ? ERR_OK : writeback_redo(p->fd, offset, WRITEBACK_END, p->broken);
+	return p->fd < 0 ? ERR_OK : pagecache_redo(p->fd, offset, PAGECACHE_END, p->broken);
 }
 
 enum err packs_sync(struct packs *p)

@@ -25,7 +25,7 @@ enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len) MUST_U
 /* The same, but read a local block from the disk and not from the page cache.  Both return
  * ERR_DAMAGED for bytes that are missing or unreadable. */
 enum err packs_read_disk(struct packs *p, uint64_t addr, void *to, size_t len) MUST_USE;
-/* Call writeback_redo() for the bytes from an address on, before the first write. */
+/* Call pagecache_redo() for the bytes from an address on, before the first write. */
 enum err packs_redo_writes(struct packs *p, uint64_t from) MUST_USE;
 enum err packs_sync(struct packs *p) MUST_USE;
 enum err packs_walk(struct packs *p, uint64_t from,

@@ -22,8 +22,8 @@
 #include "base/map.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "os/pagecache.h"
 #include "os/report.h"
-#include "os/writeback.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -471,7 +471,7 @@ enum err plaindir_redo_writes(struct plaindir *d, struct plain_id id, uint64_t o
 
 	if (fd < 0)
 		return errno == ENOENT ? ERR_OK : file_error(errno);
-	return writeback_redo(fd, off, off + len, d->broken);
+	return pagecache_redo(fd, off, off + len, d->broken);
 }
 
 enum err plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t off,

@@ -75,7 +75,7 @@ bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at);
  * thread at a time. */
 enum err plaindir_flush(struct plaindir *d, uint64_t journal_end) MUST_USE;
 enum err plaindir_commit(struct plaindir *d, uint64_t journal_end) MUST_USE;
-/* Call writeback_redo() for a range of a file.  A missing file is no error. */
+/* Call pagecache_redo() for a range of a file.  A missing file is no error. */
 enum err plaindir_redo_writes(struct plaindir *d, struct plain_id id, uint64_t off,
 			      uint32_t len) MUST_USE;
 

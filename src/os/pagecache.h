@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* writeback.h - write cached pages again that a failed flush has left unwritten */
-#ifndef WRITEBACK_H
-#define WRITEBACK_H
+/* pagecache.h - write cached pages again that a failed flush has left unwritten */
+#ifndef PAGECACHE_H
+#define PAGECACHE_H
 
 #include "base/err.h"
 #include <stdatomic.h>
 #include <stdint.h>
 
-#define WRITEBACK_END UINT64_MAX
+#define PAGECACHE_END UINT64_MAX
 
 /*
  * Make the page cache and the disk agree on the bytes [from, to) of a file, so that the next flush
  * makes them durable.  The file is open for reading and writing, and nobody else writes to it.  A
  * bad sector is no error.  If a flush fails, *broken is set, and the cache keeps its contents.
  */
-enum err writeback_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken) MUST_USE;
+enum err pagecache_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken) MUST_USE;
 
 #endif

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 /*
- * writeback.c - see writeback.h
+ * pagecache.c - see pagecache.h
  *
  * When a write to the disk fails, Linux reports that once, keeps the pages cached, and marks them
  * clean.  The next process reads them, and its flush succeeds without writing.  Dropping the pages
  * would lose accepted writes.  Writing all of them again would fill holes, and need space on a full
  * disk.  So the cache is compared with the disk, and only the pages that differ are written.
  */
-#include "os/writeback.h"
-#include "base/cleanup.h"
+#include "os/pagecache.h"
 #include "os/fdio.h"
 #include <fcntl.h>
+#include <stdlib.h>
 
 #define WINDOW ((size_t)2 << 20) /* a large folio, which can only be dropped as a whole */
 
@@ -67,8 +67,8 @@ static enum err write_and_drop(struct window *w, atomic_bool *broken)
 	return e;
 }
 
-/* The first write shows that the disk works, before the cache is dropped.  ext4 needs the second:
- * through the old pages, it writes the blocks but leaves their extent marked as unwritten. */
+/* The first write shows that the disk works, before the cache is dropped.  The second uses new
+ * pages: with the old ones, a file system may leave the blocks marked as unwritten. */
 static enum err repair(struct window *w, atomic_bool *broken)
 {
 	enum err e = find_stale(w);
@@ -78,14 +78,14 @@ static enum err repair(struct window *w, atomic_bool *broken)
 	return e;
 }
 
-enum err writeback_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken)
+enum err pagecache_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken)
 {
-	auto_free struct window *w = malloc(sizeof(*w));
 	uint64_t size;
-	enum err e = w ? fdio_size(fd, &size) : fail(ERR_NOMEM);
+	enum err e = fdio_size(fd, &size);
+	struct window *w = e ? NULL : malloc(sizeof(*w));
 
-	if (e)
-		return e;
+	if (!w)
+		return e ? e : fail(ERR_NOMEM);
 	/* This also consumes an old error, which would otherwise fail the next flush. */
 	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
 	w->fd = fd;
@@ -96,5 +96,6 @@ enum err writeback_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken)
 		if (e == ERR_NODATA || e == ERR_DAMAGED)
 			e = repair(w, broken);
 	}
+	free(w);
 	return e;
 }
