@@ -58,6 +58,9 @@
 /* The device sends and understands WIRE_HEADER_ASK and WIRE_HEADERS. */
 #define FEATURE_HEADERS 0x08000000u
 
+/* The device sends and understands WIRE_STORE_CHECK, WIRE_STORE_STATE and WIRE_HEARD. */
+#define FEATURE_STORE_STATES 0x10000000u
+
 /* The device honours claims on files.  They need no message of their own. */
 #define FEATURE_CLAIMS 0x40000000u
 
@@ -65,6 +68,6 @@
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
 	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
 	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS | FEATURE_HEADERS |         \
-	 FEATURE_CLAIMS)
+	 FEATURE_STORE_STATES | FEATURE_CLAIMS)
 
 #endif

@@ -26,6 +26,9 @@
  *	KEEP_CHECK	generation u64, number u64 (not 0), then as WANT
  *	KEEP_STATE	generation u64, number u64, promise u64, full u8, missing 32
  *	KEEP_PROMISE	generation u64, signature 64, vector
+ *	STORE_CHECK	device 32, answer u8
+ *	STORE_STATE	device 32, time u64, state u8
+ *	HEARD	device 32, time u64
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -246,6 +249,20 @@ static enum err keep_decode(struct rd *r, uint8_t type, struct wire_keep *m)
 	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
 }
 
+static enum err about_decode(struct rd *r, uint8_t type, struct wire_about *m)
+{
+	rd_copy(r, m->device.b, sizeof(m->device.b));
+	const uint64_t ms = type == WIRE_STORE_CHECK ? 0 : rd_u64(r);
+	const uint8_t state = type == WIRE_STORE_STATE ? rd_u8(r) : 0;
+
+	m->is_answer = type == WIRE_STORE_CHECK && flag_decode(r);
+	if (r->bad || ms > WIRE_CLOCK_MAX_MS || state >= STORE_STATES)
+		return fail(ERR_MALFORMED);
+	m->ms = (int64_t)ms;
+	m->state = (enum store_state)state;
+	return ERR_OK;
+}
+
 static enum err body_decode(struct rd *r, struct wire_message *m)
 {
 	switch (m->type) {
@@ -295,6 +312,10 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_KEEP_STATE:
 	case WIRE_KEEP_PROMISE:
 		return keep_decode(r, m->type, &m->keep);
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
+		return about_decode(r, m->type, &m->about);
 	case WIRE_DELTA:
 		return gossip_decode_delta(r, &m->gossip);
 	case WIRE_PULL:
@@ -372,6 +393,17 @@ static void keep_encode(struct wr *w, uint8_t type, const struct wire_keep *m)
 	}
 }
 
+static void about_encode(struct wr *w, uint8_t type, const struct wire_about *m)
+{
+	wr_raw(w, m->device.b, sizeof(m->device.b));
+	if (type == WIRE_STORE_CHECK)
+		wr_u8(w, m->is_answer);
+	else
+		wr_u64(w, (uint64_t)MIN(MAX(m->ms, 0), WIRE_CLOCK_MAX_MS));
+	if (type == WIRE_STORE_STATE)
+		wr_u8(w, (uint8_t)m->state);
+}
+
 static void names_encode(struct wr *w, const struct wire_message *m)
 {
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
@@ -440,6 +472,29 @@ static void clock_encode(struct wr *w, const struct wire_message *m)
 	wr_u8(w, m->clock.ask);
 }
 
+static void retention_encode(struct wr *w, const struct wire_message *m)
+{
+	switch (m->type) {
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		lists_encode(w, m);
+		break;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		keep_encode(w, m->type, &m->keep);
+		break;
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
+		about_encode(w, m->type, &m->about);
+		break;
+	default:
+		assert(false); /* a message has a type */
+	}
+}
+
 void wire_encode(struct wr *w, const struct wire_message *m)
 {
 	wr_u8(w, m->type);
@@ -486,16 +541,6 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_CLOCK:
 		clock_encode(w, m);
 		break;
-	case WIRE_LIST_ASK:
-	case WIRE_LIST:
-	case WIRE_COLLECT:
-		lists_encode(w, m);
-		break;
-	case WIRE_KEEP_CHECK:
-	case WIRE_KEEP_STATE:
-	case WIRE_KEEP_PROMISE:
-		keep_encode(w, m->type, &m->keep);
-		break;
 	case WIRE_DELTA:
 	case WIRE_PULL: /* it has no flags and no entries */
 	case WIRE_CONTACTS:
@@ -507,7 +552,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		wr_u64(w, m->number);
 		break;
 	default:
-		assert(false); /* a message has a type */
+		retention_encode(w, m);
 	}
 }
 

@@ -70,6 +70,10 @@ enum wire_type {
 	/* Only with FEATURE_HEADERS; both use names: */
 	WIRE_HEADER_ASK = 42, /* asks for the headers of blocks */
 	WIRE_HEADERS = 43, /* the answer: the last 32 bytes of each header, or zeros */
+	/* Only with FEATURE_STORE_STATES; all use about: */
+	WIRE_STORE_CHECK = 44, /* asks a keeper to read from its disk, or answers that it has */
+	WIRE_STORE_STATE = 45, /* the state of a keeper's store */
+	WIRE_HEARD = 46, /* when some member last had a session with a device */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
@@ -90,6 +94,24 @@ enum refuse_code {
 			  */
 };
 
+enum store_state {
+	STORE_WORKS,
+	STORE_DAMAGED, /* some blocks are damaged, and have not been fetched again */
+	STORE_FULL,
+	STORE_BUCKET_FAILS,
+	/* From here on, the folder has stopped until its daemon is restarted. */
+	STORE_STOPPED, /* for a cause other than the next two */
+	STORE_DISK_FAILED,
+	STORE_GONE,
+	STORE_STATES
+};
+
+struct wire_about {
+	struct device_id device;
+	int64_t ms; /* STORE_STATE: when the state began; HEARD */
+	enum store_state state; /* STORE_STATE */
+	bool is_answer; /* STORE_CHECK */
+};
 struct wire_join {
 	struct device_id device;
 	struct bytes name; /* the device's */
@@ -158,6 +180,7 @@ struct wire_message {
 		struct wire_list_ask list_ask;
 		struct wire_list list;
 		struct wire_keep keep;
+		struct wire_about about;
 		struct gossip gossip; /* DELTA, CONTACTS, ACK_INDEX */
 		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;

@@ -256,6 +256,8 @@ enum host_stop {
 	HOST_STOP_DISK, /* a write to the store or a flush failed */
 	HOST_STOP_INDEX, /* the index could not be read or rebuilt */
 	HOST_STOP_MEMORY,
+	HOST_STOP_UNREADABLE, /* nothing can be read from the disk */
+	HOST_STOP_GONE, /* the store, or a pack of it, has disappeared */
 };
 
 struct host_health {
@@ -270,6 +272,10 @@ struct host_health {
 
 /* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */
 struct host_health host_health(struct host *h);
+
+/* Return STORE_WORKS, or what to tell the members about a stop.  After a failed flush, the replica
+ * may still serve what is stored, and *serves says so.  It takes no lock. */
+enum store_state host_store_state(struct host *h, bool *serves);
 
 /* Describe why a folder has stopped, for the log and for status. */
 const char *host_stop_text(enum host_stop stop);

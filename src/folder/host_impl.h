@@ -51,7 +51,7 @@ struct host_seed { /* hostseed.c; under the lock, except for the atomic field */
 	_Atomic uint32_t last_peer; /* an index into the list of sessions */
 };
 struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */
-	enum host_stop stop;
+	_Atomic enum host_stop stop;
 	enum err stop_error;
 	uint64_t seal_work; /* the last one that failed */
 	enum err seal_error;
@@ -150,7 +150,7 @@ struct host {
 
 extern const struct job_kind hosthands_dial_job, hostspace_job, hosttime_tick_job,
 	hosttime_chores_job, hostcare_job, hostgit_job, hostcards_job, hosterase_job, hostscrub_job,
-	hostplain_encrypt_job, hostplain_discard_job, hostjournal_job;
+	hostplain_encrypt_job, hostplain_discard_job, hostjournal_job, hostprobe_job;
 
 /* host.c.  Call the first three under the lock. */
 void host_want_chores(struct host *h, uint64_t now);
@@ -180,6 +180,9 @@ void hoststep_note_edit(struct host *h); /* for host_edit_mark(); any thread */
 /* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
 void hosthealth_stepped(struct host *h, const struct event *ev);
+/* Stop the host and return ERR_IO if its store has been deleted or unmounted.  Open files would go
+ * on accepting writes.  Call it without the lock. */
+enum err hosthealth_check_present(struct host *h) MUST_USE;
 /* Note the result of a write to the store.  Any thread. */
 void hosthealth_wrote(struct host *h, enum err e);
 void hosthealth_set_full(struct host *h, bool is_full); /* for host_lacks_space() */

@@ -3,7 +3,10 @@
 #include "folder/admission.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
+#include "os/fdio.h"
+#include "os/watchers.h"
 #include "replica/parts/query/node_open_files.h"
+#include "store/aside.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
@@ -16,6 +19,8 @@ const char *host_stop_text(enum host_stop stop)
 		[HOST_STOP_DISK] = "a write to the store's disk failed",
 		[HOST_STOP_INDEX] = "the store's index cannot be used",
 		[HOST_STOP_MEMORY] = "the daemon cannot allocate memory",
+		[HOST_STOP_UNREADABLE] = "the store's disk cannot be read",
+		[HOST_STOP_GONE] = "files of the store have disappeared",
 	};
 
 	return texts[stop];
@@ -23,6 +28,8 @@ const char *host_stop_text(enum host_stop stop)
 
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 {
+	if (h->dead)
+		return;
 	h->dead = true;
 	jobs_stop(h->jobs);
 	index_abandon(h->index);
@@ -33,6 +40,33 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 		h->parent->health.private_error = e;
 	report(REPORT_ERROR, "%s: stopped because %s (%s). Run: peerfs daemon restart", h->store,
 	       host_stop_text(h->health.stop), err_text(e));
+	watchers_signal();
+	if (h->c.sooner) /* the loop tells the members */
+		h->c.sooner(h->c.sooner_arg);
+}
+
+enum err hosthealth_check_present(struct host *h)
+{
+	auto_fd dir = aside_open_dir(h->store, ".");
+
+	if ((dir >= 0 && !faccessat(dir, "journal", F_OK, 0)) || errno != ENOENT)
+		return ERR_OK;
+	host_lock(h);
+	hosthealth_stop(h, HOST_STOP_GONE, ERR_NOENT);
+	host_unlock(h);
+	return fail(ERR_IO);
+}
+
+enum store_state host_store_state(struct host *h, bool *serves)
+{
+	const enum host_stop stop = h->health.stop;
+
+	*serves = !stop;
+	if (stop == HOST_STOP_GONE)
+		return STORE_GONE;
+	if (stop == HOST_STOP_DISK || stop == HOST_STOP_UNREADABLE || files_broken(h->files))
+		return STORE_DISK_FAILED;
+	return stop ? STORE_STOPPED : STORE_WORKS;
 }
 
 void hosthealth_stepped(struct host *h, const struct event *ev)

@@ -371,8 +371,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:
 	case WIRE_COLLECT:
-		ev.kind = EV_BLOCK_LIST;
-		ev.block_list = m;
+		ev = (struct event){.kind = EV_BLOCK_LIST, .peer = session, .block_list = m};
 		break;
 	case WIRE_CHECKPOINT:
 	case WIRE_HISTORY:
@@ -382,8 +381,10 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_KEEP_CHECK:
 	case WIRE_KEEP_STATE:
 	case WIRE_KEEP_PROMISE:
-		ev.kind = EV_KEEP_MESSAGE;
-		ev.keep_message = m;
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
+		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = session, .keep_message = m};
 		break;
 	case WIRE_BUNDLE:
 	case WIRE_WANT:
@@ -441,7 +442,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += WIRE_ROSTER_MAX;
 	else if (m->type == WIRE_CARDS) /* a new card makes this device visit every member */
 		b.requests += MEMBERS_MAX + m->roster.count * CONDUCT_SIGNATURE;
-	else if (m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY)
+	else if (m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY ||
+		 m->type == WIRE_STORE_STATE)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_LIST)
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);

@@ -23,6 +23,7 @@ enum job_id { /* in the order in which they start */
 	      JOB_TICK,
 	      JOB_CHORES,
 	      JOB_CARE,
+	      JOB_PROBE,
 	      JOB_GIT,
 	      JOB_CARDS,
 	      JOB_ERASE,

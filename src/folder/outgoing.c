@@ -304,6 +304,8 @@ static enum err sync_for(struct host *h, const struct outgoing *list)
 {
 	enum err e = has_promise(list) ? files_pack_sync(h->files) : ERR_OK;
 
+	if (!e && has_promise(list))
+		e = hosthealth_check_present(h);
 	if (!e)
 		e = commit_for(h, list);
 	return e ? e : files_sync(h->files);

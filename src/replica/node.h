@@ -233,7 +233,9 @@ struct node_member {
 	bool is_silent; /* another keeper whose copies do not count; see KEEPERS_SILENT */
 	bool is_replaced; /* silent because another device has answered at its address */
 	int64_t contact_ms; /* the last contact with another keeper, also through a member; or 0 */
-	bool is_full; /* a connected helper that is a keeper has no space for some files */
+	bool is_full; /* another keeper that is online has no space for some files */
+	enum store_state store; /* of a keeper, as last reported */
+	int64_t heard_ms; /* of another member: node_heard_ms() */
 	bool is_first_release;
 	struct device_id through;
 };

@@ -25,6 +25,7 @@
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_helpers.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
@@ -107,6 +108,12 @@ static enum err on_history(struct node *n, struct event *ev)
 	const enum err e = node_import_history(n, ev->body, &start_ms);
 
 	return e ? e : node_backfill_imported(n, start_ms);
+}
+
+static enum err on_keep_message(struct node *n, struct event *ev)
+{
+	return ev->keep_message->type >= WIRE_STORE_CHECK ? node_contact_on_message(n, ev)
+							  : node_helpers_on_message(n, ev);
 }
 
 static enum err on_display_name(struct node *n, struct event *ev)
@@ -325,7 +332,7 @@ static const struct event_type types[] = {
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
-	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
+	[EV_KEEP_MESSAGE] = {on_keep_message, .room = NEVER_WRITES},
 	[EV_CHECKPOINT] = {on_checkpoint, .room = ROOM_STEP, .extra_room = body_room,
 			   .skips_journal = is_no_checkpoint_data},
 	[EV_HISTORY] = {on_history, .room = ROOM_STEP, .extra_room = body_room},
@@ -361,6 +368,7 @@ static const struct event_type types[] = {
 	[EV_LOAD] = {on_load, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
+	[EV_STORE_CHECKED] = {node_stores_on_checked, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},
 	[EV_COMPATIBLE] = {node_rules_on_compatible, .room = ROOM_ROSTER},
 	[EV_GIT] = {node_git_on_event, .room = ROOM_WRITE},

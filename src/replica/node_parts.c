@@ -10,9 +10,11 @@
 #include "replica/parts/fs/node_changes.h"
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_heard.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/keeping/node_helpers.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
@@ -34,8 +36,9 @@ const struct part *const node_parts[] = {
 	&node_net_roster_part, &node_cards_part, &node_net_part, &node_start_part,
 	&node_publish_part,
 	/* Blocks are requested once the space for them is known, and then served. */
-	&node_contact_part, &node_cache_part, &node_thin_part, &node_pieces_part, &node_dial_part,
-	&node_helpers_part, &node_pieces_supply_part, &node_lists_part,
+	&node_heard_part, &node_stores_part, &node_contact_part, &node_cache_part, &node_thin_part,
+	&node_pieces_part, &node_dial_part, &node_helpers_part, &node_pieces_supply_part,
+	&node_lists_part,
 	/* Each of these reacts to the state of the ones before it. */
 	&node_guard_part, &node_checkpoint_part, &node_floor_raise_part, &node_rescue_part,
 	&node_backfill_part, &node_purge_run_part,

@@ -683,8 +683,10 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 	case WIRE_KEEP_CHECK:
 	case WIRE_KEEP_STATE:
 	case WIRE_KEEP_PROMISE:
-		ev.kind = EV_KEEP_MESSAGE;
-		ev.keep_message = &m;
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
+		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = ev.peer, .keep_message = &m};
 		break;
 	case WIRE_DELTA:
 	case WIRE_PULL:

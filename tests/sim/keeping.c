@@ -6,6 +6,7 @@
 #include "helping.h"
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "world.h"
 
 #define KEEP_FREE (UINT64_C(64) << 20)
@@ -92,11 +93,15 @@ void keeping_set_policy(struct simnode *n)
 		(struct working_set_policy){INT64_C(14) * 86400000, space, 4 * space, 64 << 10};
 	if (n->node && !n->dying && simnode_step(n, &ev))
 		world_fail(n->w, "node %u: the policy is refused", n->no);
+	if (n->node && !n->dying && node_stores_wants_check(n->node))
+		(void)simnode_step(n, &(struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 }
 
 void keeping_step(struct simnode *n)
 {
-	if (!cache_limit(n) || n->measures || !node_cache_wants_usage(n->node))
+	const bool wants_usage = cache_limit(n) && node_cache_wants_usage(n->node);
+
+	if (n->measures || (!wants_usage && !node_stores_wants_check(n->node)))
 		return;
 	n->measures = true;
 	(void)world_timer_of(n, TIMER_MEASURE, world_about(n->w, SIM_SECOND / 20));

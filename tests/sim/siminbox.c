@@ -131,6 +131,9 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 	case WIRE_KEEP_CHECK:
 	case WIRE_KEEP_STATE:
 	case WIRE_KEEP_PROMISE:
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
 		ev->kind = EV_KEEP_MESSAGE;
 		ev->keep_message = m;
 		return true;

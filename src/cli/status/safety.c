@@ -7,9 +7,11 @@
  * older daemon sends only the total, so nothing is said then about where they are.
  */
 #include "cli/status/safety.h"
+#include "base/duration.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "codec/manifest.h"
+#include "os/clock.h"
 #include "os/field.h"
 
 static const struct {
@@ -102,7 +104,8 @@ static uint64_t count_living_keepers(const json_t *folder, const json_t *members
 	uint64_t count = field_number(json_object_get(folder, "safety"), "keepers");
 
 	for (size_t i = 0; count && i < json_array_size(members); i++)
-		count -= field_flag(json_array_get(members, i), "silent");
+		count -= field_flag(json_array_get(members, i), "silent") ||
+			 field_flag(json_array_get(members, i), "full");
 	return count;
 }
 
@@ -297,31 +300,89 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
 }
 
-static void check_silent_keepers(json_t *problems, const json_t *folder, const json_t *members)
+/* Returns true if the keeper has stopped. */
+static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member)
 {
-	const json_t *member;
-	size_t i;
+	static const struct {
+		const char *state;
+		enum problem_kind kind;
+		const char *text, *label, *command;
+	} states[] = {
+		{"gone", PROBLEM_KEEPER_STOPPED, "has lost files of its store",
+		 "Check that its disks are mounted, then run", "status"},
+		{"disk_failed", PROBLEM_KEEPER_STOPPED, "has stopped because its disk failed",
+		 "Check or replace the disk, then run", "status"},
+		{"stopped", PROBLEM_KEEPER_STOPPED, "has stopped on an error", "Run", "status"},
+		{"bucket_failing", PROBLEM_KEEPER_BUCKET, "cannot use its bucket", "Run", "status"},
+		{"full", PROBLEM_KEEPER_FULL, "is full, and has stopped copying",
+		 "Free some space there. To see its limits, run", "status"},
+		{"damaged", PROBLEM_KEEPER_DAMAGED, "has damaged data",
+		 "Check its disk. To repair or list the files, run", "scrub"}};
+	char label[256];
 
-	json_array_foreach(members, i, member)
-	{
-		if (!field_flag(member, "silent"))
+	for (size_t i = 0; i < ARRAY_LEN(states); i++) {
+		if (!field_is(member, "store_problem", states[i].state))
 			continue;
-		json_t *p = problem_add(problems, PROBLEM_SILENT_KEEPER,
-					"the keeper %s %s, so its copies do not count",
-					wording_member(member),
-					field_flag(member, "replaced")
-						? "has lost its address to another device"
-						: "has not been reachable for a week or more");
+		const bool has_stopped = states[i].kind == PROBLEM_KEEPER_STOPPED;
+		json_t *p = problem_add(problems, states[i].kind, "the keeper %s %s%s",
+					wording_member(member), states[i].text,
+					has_stopped ? ", so its copies do not count" : "");
 
-		problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
-		problem_fix(p,
-			    field_is(folder, "role", "admin")
-				    ? "If it is gone for good"
-				    : "If it is gone for good, run on an admin",
-			    "peerfs retire %s %s",
-			    output_quote(wording_member_word(member, members).text),
+		(void)snprintf(label, sizeof(label), "%s on %s", states[i].label,
+			       wording_member(member));
+		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
+		return has_stopped;
 	}
+	return false;
+}
+
+static void check_member(json_t *problems, const json_t *folder, const json_t *member,
+			 const json_t *members)
+{
+	const uint64_t heard_ms = field_number(member, "heard_ms");
+	json_t *p;
+
+	if (check_keeper_store(problems, folder, member))
+		return;
+	if (field_flag(member, "silent")) {
+		p = problem_add(problems, PROBLEM_SILENT_KEEPER,
+				"the keeper %s %s, so its copies do not count",
+				wording_member(member),
+				field_flag(member, "replaced")
+					? "has lost its address to another device"
+					: "has not been reachable for a week or more");
+	} else if (heard_ms && !wording_is_reachable(member) &&
+		   clock_wall_ms() - (int64_t)heard_ms > 90 * DAY_MS) {
+		p = problem_add(problems, PROBLEM_LONG_ABSENT,
+				"%s has not been heard from for 90 days or more",
+				wording_member(member));
+		problem_explain(p, "Old versions are kept for it. Retiring it frees them, but can "
+				   "cost the edits that it has not sent.");
+	} else {
+		return;
+	}
+	problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
+	problem_fix(p,
+		    field_is(folder, "role", "admin") ? "If it is gone for good"
+						      : "If it is gone for good, run on an admin",
+		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
+		    output_quote(field_text(folder, "name")));
+}
+
+/* Another problem names the limit. */
+static void check_own_space(json_t *problems, const json_t *folder)
+{
+	const bool is_full = field_flag(folder, "no_room") || (field_is(folder, "role", "helper") &&
+							       field_text(folder, "streaming")[0]);
+
+	if (!is_full || !field_flag(folder, "keeps") || field_flag(folder, "disk_full"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
+				"this keeper has stopped copying for lack of space");
+
+	problem_fix(p, "Free some space. To see what the store holds, run",
+		    "peerfs status --verbose %s", output_quote(field_text(folder, "name")));
 }
 
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
@@ -349,9 +410,11 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	const uint64_t wanted = field_number(safety, "copies_wanted");
 	json_t *p;
 
+	check_own_space(problems, folder);
 	if (field_is(folder, "role", "helper"))
 		return;
-	check_silent_keepers(problems, folder, members);
+	for (size_t i = 0; i < json_array_size(members); i++)
+		check_member(problems, folder, json_array_get(members, i), members);
 	if (!safety)
 		return;
 	check_admins(problems, folder, members);

@@ -532,6 +532,8 @@ static void add_dial_error(void *member, const char *addr, const char *text)
 static json_t *member_json(struct daemon *d, const struct folder *f, const struct picture *p,
 			   const struct node_member *m)
 {
+	static const char *const states[STORE_STATES] = {
+		"", "damaged", "full", "bucket_failing", "stopped", "disk_failed", "gone"};
 	struct loop_session s;
 	json_t *o = json_object();
 
@@ -547,6 +549,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_flag(o, "replaced", m->is_replaced);
 	field_set_signed(o, "contact_ms", m->contact_ms);
 	field_set_flag(o, "full", m->is_full);
+	field_set_text(o, "store_problem", states[m->store]);
+	field_set_signed(o, "heard_ms", m->heard_ms);
 	field_set_flag(o, "connected", m->connected);
 	field_set(o, "addresses", tell_text(m->addr));
 	field_set_number(o, "lacks_bundles", m->lacks);

@@ -907,8 +907,10 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 		m->wishes |= m->status.policy.is_lost ? BUCKET_AUDIT : 0;
 		if (has_failed || !m->is_claim_checked)
 			m->old_backlog = totals(m).allocated;
+		m->status.answered_usec = clock_usec();
 		unlock(m);
 		m->is_claim_checked = true;
+		m->c.changed(m->r->folder.arg);
 	}
 	if (mode == BUCKET_READ_ONLY)
 		return read_only(m);
@@ -1079,6 +1081,7 @@ struct bucket_mover_status bucket_mover_status(struct bucket_mover *m)
 	s.backlog = s.mode == BUCKET_OFF ? 0 : s.mode == BUCKET_ON ? backlog : UINT64_MAX;
 	if (may_find_packs && !s.error)
 		s.backlog = 1; /* pause the downloads, because the bucket may have those blocks */
+	s.policy.is_failing = s.error && s.mode != BUCKET_OFF;
 	s.policy.is_used = s.mode != BUCKET_OFF && (s.mode != BUCKET_LEAVING || s.policy.is_lost);
 	return s;
 }

@@ -88,6 +88,7 @@ struct bucket_mover_status {
 	bool is_local; /* that was a failure of this device */
 	char problem[OBJECTS_PROBLEM_MAX];
 	int64_t failing_since_ms;
+	uint64_t answered_usec; /* when a check of the claim last succeeded */
 	bool is_leaving; /* also during a take-over that has interrupted it */
 	bool is_auditing;
 	bool is_listed; /* the packs have been compared with the store; only the thread sets it */

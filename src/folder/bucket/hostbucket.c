@@ -15,6 +15,7 @@
 #include "bucket/s3_client.h"
 #include "folder/bucket/bucket_mover.h"
 #include "folder/host_impl.h"
+#include "os/clock.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "replica/transfer/mapping.h"
@@ -593,6 +594,21 @@ void hostbucket_apply_policy(struct host *h, struct event *ev)
 	cache->size = 0;
 	cache->backlog = status.backlog;
 	ev->policy.bucket = status.policy;
+}
+
+enum err hostbucket_probe(struct host *h, uint64_t *asked_usec)
+{
+	if (!mover_of(h))
+		return ERR_OK;
+	const struct bucket_mover_status s = bucket_mover_status(mover_of(h));
+
+	if (s.error || s.mode != BUCKET_ON)
+		return s.policy.is_failing ? ERR_UNREACHABLE : ERR_OK;
+	if (!*asked_usec) {
+		*asked_usec = clock_usec();
+		bucket_mover_wish(mover_of(h), BUCKET_PROBE);
+	}
+	return s.answered_usec >= *asked_usec ? ERR_OK : ERR_AGAIN;
 }
 
 static bool has_audited(void *host)

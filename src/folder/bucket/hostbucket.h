@@ -97,6 +97,10 @@ void hostbucket_free(struct host *h);
 
 /* Under the lock: a step has ended. */
 void hostbucket_stepped(struct host *h, const struct event *ev, const struct actions *a);
+/* Find out whether the bucket answers.  Start with *asked_usec 0, and repeat the call while it
+ * returns ERR_AGAIN.  Without a bucket, it returns ERR_OK.  It may be called under the lock. */
+enum err hostbucket_probe(struct host *h, uint64_t *asked_usec) MUST_USE;
+
 /* Apply the limits of an EV_POLICY to the local copies, and change it to suit the bucket. */
 void hostbucket_apply_policy(struct host *h, struct event *ev);
 /* Blocks have been dropped. */

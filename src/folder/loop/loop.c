@@ -289,6 +289,8 @@ static enum err unserve_job(void *arg)
 {
 	struct serving *s = arg;
 
+	if (host_store_state(s->f->host, &(bool){false}) == STORE_WORKS)
+		presence_save_last_seen(s->f->presence);
 	link_folder_gone(s->l->link, s->f->no);
 	return ERR_OK;
 }

@@ -40,6 +40,11 @@ struct folder {
 	void *mount; /* for the mounts' owner; under loop_lock() */
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
 	struct presence *presence; /* loop_members.c */
+	struct { /* loop_members.c */
+		uint64_t journal_end;
+		uint64_t awake_usec; /* the journal has grown, so the disk is awake until then */
+		uint64_t due_usec; /* when the times of connected members are next saved */
+	} seen;
 	struct map *traffic; /* device -> struct loop_traffic of its ended sessions */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */

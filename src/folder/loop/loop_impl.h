@@ -17,7 +17,6 @@ struct session {
 	bool is_unnamed; /* at its start, because one of the two devices was joining */
 	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
-	uint64_t journal_end; /* of the folder, at the last loop_refresh_seen() */
 	struct loop_session shown;
 	struct loop_traffic traffic; /* when it was last asked for; under the lock */
 	struct wr refused; /* the first bundle that the full disk did not take */
@@ -25,6 +24,9 @@ struct session {
 	uint64_t burst_count,
 		burst_bytes; /* refused without a pause or a repetition of the first */
 	bool missed; /* another message was refused, which the peer does not repeat */
+	uint32_t features;
+	bool knows_features, knows_stop; /* the latter: it was told that the folder has stopped */
+	struct link_up withheld; /* from the replica of a stopped folder; otherwise zeros */
 };
 struct loop {
 	struct loop_config c;
@@ -39,7 +41,6 @@ struct loop {
 	char listen_more[WIRE_ADDR_MAX]; /* the further listeners, each followed by a comma */
 	char addrs[LOOP_ADDRS_MAX];
 	char device_name[MEMBER_NAME_MAX + 1];
-	uint64_t seen_due_usec; /* when the last-seen times of connected members are next saved */
 	bool running, ending;
 	struct session sessions[SESSIONS_MAX];
 	uint32_t session_count;
@@ -57,6 +58,8 @@ void loop_run_jobs(struct loop *l); /* those of loop_call() */
 void loop_look_around(struct loop *l, bool routes_changed); /* announce new addresses */
 struct link_ops loop_link_ops(struct loop *l);
 enum err loop_link_enable_circuits(struct loop *l) MUST_USE;
+/* If a folder has stopped, tell its peers why, and end the sessions that would mislead them. */
+void loop_link_tell_stop(struct loop *l, const struct folder *f);
 /* Catch up with the peers of a folder whose disk was full, if it has space again. */
 void loop_link_catch_up(struct loop *l, const struct folder *f);
 
@@ -67,6 +70,8 @@ void loop_traffic_end(struct loop *l, struct session *s);
 
 /* The rest is for the loop's thread. */
 
+/* Queue the message in w, which is left empty.  A failure means that the session is ending. */
+void loop_send(struct loop *l, uint64_t session, struct wr *w);
 /* If a new session is with a former member, send it a removal notice, close it and return true. */
 bool loop_dismiss(struct loop *l, struct folder *f, const struct link_up *up);
 /* Act on a member's message if it is a removal notice or a duplicate-key warning. */
@@ -76,6 +81,6 @@ void loop_note_instance(struct loop *l, const struct session *s, uint32_t instan
 /* Record that a member was connected until so many ms ago. */
 void loop_note_seen(struct loop *l, const struct session *s, int64_t ago_ms);
 /* Save the last-seen times of connected members, if that is due.  It sets no timer. */
-void loop_refresh_seen(struct loop *l);
+void loop_refresh_seen(struct loop *l, struct folder *f);
 
 #endif

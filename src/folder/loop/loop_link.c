@@ -224,7 +224,43 @@ static void on_up(void *arg, const struct link_up *up)
 	report(s->log_level, "%s: connected %s %s (%s)", f->name, how, s->shown.addr,
 	       name_of(f, &up->who).text);
 	set_other_version(l, f, &up->who, 0);
-	inbox_up(f->host, up);
+	if (host_store_state(f->host, &(bool){false}) == STORE_WORKS)
+		inbox_up(f->host, up);
+	else
+		s->withheld = *up;
+}
+
+/*
+ * If the folder has stopped, tell a peer why.  An older release would take a session for a working
+ * keeper, so it gets none, not even a greeting.  Returns false if the session is being closed.
+ */
+static bool tell_stop(struct loop *l, struct session *s)
+{
+	bool serves;
+	const enum store_state state = host_store_state(s->folder->host, &serves);
+	const bool understands = (s->features & FEATURE_STORE_STATES) && (!s->joining || s->member);
+	struct wr w = {0};
+
+	if (state == STORE_WORKS)
+		return true;
+	if (understands && !s->knows_stop) {
+		wire_encode(&w, &(struct wire_message){.type = WIRE_STORE_STATE,
+						       .about = {l->c.device->pub, clock_wall_ms(),
+								 state, false}});
+		s->knows_stop = !w.bad;
+		loop_send(l, s->id, &w);
+	}
+	if (s->knows_stop && serves)
+		return true;
+	link_close(l->link, s->id, ERR_IO);
+	return false;
+}
+
+void loop_link_tell_stop(struct loop *l, const struct folder *f)
+{
+	for (uint32_t i = 0; i < l->session_count; i++)
+		if (l->sessions[i].folder == f && l->sessions[i].knows_features)
+			(void)tell_stop(l, &l->sessions[i]);
 }
 
 static void note_unreadable(struct loop *l, struct folder *f, const struct device_id *author)
@@ -297,6 +333,9 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 
 	if (!s)
 		return;
+	s->knows_features = true;
+	if (!tell_stop(l, s))
+		return;
 	const struct inbox_told t = inbox_message(s->folder->host, id, message);
 
 	if (t.no_space)
@@ -366,10 +405,18 @@ static void on_instance(void *arg, uint64_t id, uint32_t instance)
 
 static void on_features(void *arg, uint64_t id, uint32_t features)
 {
-	const struct session *s = session_of(arg, id);
+	struct session *s = session_of(arg, id);
 
-	if (s)
-		inbox_features(s->folder->host, id, features);
+	if (!s)
+		return;
+	s->features = features;
+	s->knows_features = true;
+	if (!tell_stop(arg, s))
+		return;
+	s->withheld.addr = s->shown.addr;
+	if (s->withheld.session)
+		inbox_up(s->folder->host, &s->withheld);
+	inbox_features(s->folder->host, id, features);
 }
 
 static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)

@@ -15,8 +15,7 @@ static_assert(DUPLICATES_HOLD_USEC / 1000 > LINK_RETRY_MAX_MS + LINK_HALF_OPEN_M
 	      "the alarm lasts until the other machine dials again");
 static_assert(DUPLICATES_TEXT <= WIRE_TEXT_MAX, "the addresses fit in a warning");
 
-/* Queue the message in w, which is left empty.  A failure means that the session is ending. */
-static void send_message(struct loop *l, uint64_t session, struct wr *w)
+void loop_send(struct loop *l, uint64_t session, struct wr *w)
 {
 	if (w->bad)
 		wr_fini(w);
@@ -56,7 +55,7 @@ bool loop_dismiss(struct loop *l, struct folder *f, const struct link_up *up)
 		return false;
 	report(REPORT_DEBUG, "%s: told %s that it is no longer a member", f->name, up->addr);
 	if (!e)
-		send_message(l, up->session, &notice);
+		loop_send(l, up->session, &notice);
 	wr_fini(&notice);
 	link_close(l->link, up->session, ERR_REFUSED);
 	return true;
@@ -140,7 +139,7 @@ void loop_note_instance(struct loop *l, const struct session *s, uint32_t instan
 	wire_encode(&warning, &(struct wire_message){
 				      .type = WIRE_REFUSE,
 				      .refuse = {REFUSE_DUPLICATE, bytes_text(state.addresses)}});
-	send_message(l, s->id, &warning);
+	loop_send(l, s->id, &warning);
 }
 
 static void take_duplicate_warning(struct loop *l, struct folder *f, struct bytes text)
@@ -196,30 +195,38 @@ static void set_seen(struct loop *l, const struct session *s, int64_t ago_ms)
 	loop_unlock(l);
 }
 
+static void save_seen(struct folder *f)
+{
+	if (host_store_state(f->host, &(bool){false}) == STORE_WORKS)
+		presence_save_last_seen(f->presence);
+}
+
 void loop_note_seen(struct loop *l, const struct session *s, int64_t ago_ms)
 {
 	set_seen(l, s, ago_ms);
-	presence_save_last_seen(s->folder->presence);
+	loop_lock(l);
+	const bool is_closing = s->folder->leaving;
+
+	loop_unlock(l);
+	if (is_closing || clock_usec() < s->folder->seen.awake_usec)
+		save_seen(s->folder);
 }
 
-void loop_refresh_seen(struct loop *l)
+void loop_refresh_seen(struct loop *l, struct folder *f)
 {
-	const uint64_t now = clock_usec();
+	const uint64_t now = clock_usec(), journal_end = files_journal_end(host_files(f->host));
 
-	if (now < l->seen_due_usec)
+	if (journal_end == f->seen.journal_end)
 		return;
-	l->seen_due_usec = now + SEEN_EVERY_USEC;
+	f->seen.journal_end = journal_end;
+	f->seen.awake_usec = now + SEEN_EVERY_USEC;
+	if (now < f->seen.due_usec)
+		return;
+	f->seen.due_usec = now + SEEN_EVERY_USEC;
 	for (uint32_t i = 0; i < l->session_count; i++)
-		if (l->sessions[i].member)
+		if (l->sessions[i].folder == f && l->sessions[i].member)
 			set_seen(l, &l->sessions[i], 0);
-	for (uint32_t i = 0; i < l->session_count; i++) {
-		struct session *s = &l->sessions[i];
-		const uint64_t journal_end = files_journal_end(host_files(s->folder->host));
-
-		if (journal_end != s->journal_end) /* otherwise the disk may be asleep */
-			presence_save_last_seen(s->folder->presence);
-		s->journal_end = journal_end;
-	}
+	save_seen(f);
 }
 
 int64_t loop_last_seen(struct loop *l, const struct folder *f, const struct device_id *d)

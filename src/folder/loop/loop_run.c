@@ -29,9 +29,10 @@ static void on_beat(uv_timer_t *t)
 
 	if (l->ending)
 		return;
-	loop_refresh_seen(l);
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
 		host_tick(f->host);
+		loop_refresh_seen(l, f);
+		loop_link_tell_stop(l, f);
 		loop_link_catch_up(l, f);
 		int due = host_timeout(f->host);
 

@@ -641,6 +641,7 @@ static struct jobs *make_jobs(struct host *h, const struct host_config *c)
 							[JOB_TICK] = &hosttime_tick_job,
 							[JOB_CHORES] = &hosttime_chores_job,
 							[JOB_CARE] = &hostcare_job,
+							[JOB_PROBE] = &hostprobe_job,
 							[JOB_GIT] = &hostgit_job,
 							[JOB_CARDS] = &hostcards_job,
 							[JOB_ERASE] = &hosterase_job,

@@ -95,7 +95,7 @@
 	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
 	X(STATE_CONFIRMED,  'v') /* custody: ended versions that keepers had confirmed */ \
 	X(STATE_CUSTODY,    'o') /* custody: the bundles held when custody last changed */ \
-	X(STATE_CONTACT,    'l') /* node_contact: the last contact with each keeper */ \
+	X(STATE_CONTACT,    'l') /* node_contact, node_heard, node_stores: per device */ \
 	X(STATE_SPARED,     'L') /* spared: the last readable versions of files */ \
 	X(STATE_HELD,       'h') /* helper_cache: blocks that this helper has acknowledged */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \

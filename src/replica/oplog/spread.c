@@ -440,6 +440,11 @@ static void choose_pushers(const struct spread *p, bool chosen[NODE_PEERS_MAX])
 	}
 }
 
+void spread_set_stopped(struct spread *p, struct peer *peer)
+{
+	peer->store.has_stopped = p->contacts_changed = true;
+}
+
 void spread_set_forwards(struct spread *p, bool forwards)
 {
 	p->contacts_changed |= p->refuses_forwarding == forwards;
@@ -462,7 +467,7 @@ static enum err update_contacts(struct spread *p, struct step *s)
 	enum err e = ERR_OK;
 
 	for (uint32_t k = 0; k < p->count && !e; k++)
-		if (listens(p->lines[k]))
+		if (listens(p->lines[k]) && !p->lines[k]->peer.store.has_stopped)
 			e = contacts_add(&now, gossip_id(&p->lines[k]->peer.device));
 	choose_pushers(p, pushers);
 	for (uint32_t k = 0; k < p->count && !e; k++) {

@@ -77,6 +77,11 @@ struct peer_keep { /* node_helpers.c */
 	bool full;
 	uint64_t told; /* on a helper: the serial of the last state that the peer was sent */
 };
+struct peer_store { /* node_stores.c */
+	bool is_greeted; /* it was sent the states of the keepers */
+	bool has_stopped; /* set by spread_set_stopped() */
+	uint64_t waits_usec; /* it gets the answers to checks until then */
+};
 struct peer_checkpoint { /* checkpoint/reports.c */
 	bool is_greeted, has_index, has_answered;
 	uint64_t sent; /* it has, or was sent, the reports up to this change */
@@ -105,6 +110,8 @@ struct peer {
 	struct peer_roster roster;
 	struct peer_cards cards;
 	struct peer_keep keep;
+	struct peer_store store;
+	bool knows_heard; /* it was sent the times of node_heard.c */
 	struct peer_checkpoint checkpoint;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
@@ -127,6 +134,11 @@ struct peer {
 static inline bool spread_gossips(const struct peer *p)
 {
 	return p->features & FEATURE_GOSSIP;
+}
+
+static inline bool spread_takes_states(const struct peer *p)
+{
+	return (p->features & FEATURE_STORE_STATES) && p->greeted && !p->joining && !p->we_join;
 }
 
 struct spread *spread_new(struct log *l, struct roster *r);
@@ -157,6 +169,8 @@ enum err spread_on_contacts(struct spread *p, const struct step *s, struct peer 
 			    const struct gossip *message) MUST_USE;
 /* Tell the peers whether this device forwards blocks.  At first it does. */
 void spread_set_forwards(struct spread *p, bool forwards);
+/* Note that a peer's store has stopped.  It is no longer reported as a contact. */
+void spread_set_stopped(struct spread *p, struct peer *peer);
 /* The log was made again: arrivals, and bundles of logs that forked, have other numbers. */
 enum err spread_renumbered(struct spread *p) MUST_USE;
 /* What we have applied has changed: everybody is told, at the end of the step or in a delta. */

@@ -25,6 +25,7 @@
  * `waiting` I2  known is what an acknowledgement that counted said last
  */
 #include "replica/oplog/stable.h"
+#include "base/duration.h"
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
@@ -529,6 +530,13 @@ const struct vector *stable_known(const struct stable *st, const struct device_i
 	return s ? log_ended_bind(st->c.log, s->known) : NULL;
 }
 
+int64_t stable_signed_ms(const struct stable *st, const struct device_id *by)
+{
+	const struct said *s = find(st, by);
+
+	return s ? hlc_ms(s->t) : 0;
+}
+
 bool stable_latest(const struct stable *st, const struct device_id *by, struct ack *ret)
 {
 	const struct bytes raw = ack_gossip_latest(st->gossip, by);
@@ -645,9 +653,11 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	const bool same = mine ? promise_equal(&mine->promise, &st->promise) : !st->promise.through;
 
 	/* A fork or a load can take away bundles that the last acknowledgement names.  It would
-	 * then never count. */
+	 * then never count.  One that is held back is renewed daily while bundles arrive, so that
+	 * nobody takes this device for absent. */
 	if (mine && same && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
 	    vector_covers(held, mine->latest.held) &&
+	    (s->wall_ms - hlc_ms(mine->t) < DAY_MS || vector_covers(mine->latest.held, held)) &&
 	    short_logs(mine->latest.held, acked) == short_logs(held, acked) &&
 	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
 		return ERR_OK;

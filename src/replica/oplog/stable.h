@@ -52,6 +52,8 @@ void stable_hurry(struct stable *st, const struct step *s);
 /* Say whether this device relies on blocks that it has fetched.  They are then flushed before an
  * acknowledgement lets the other members collect their copies. */
 void stable_flush_blocks(struct stable *st, bool yes);
+/* Return the time of a member's latest acknowledgement, or 0. */
+int64_t stable_signed_ms(const struct stable *st, const struct device_id *by);
 /* Decode the latest acknowledgement of a member, if there is one.  Free it with ack_fini(). */
 bool stable_latest(const struct stable *st, const struct device_id *by, struct ack *ret);
 /* When it is due: say what has changed (acked: what this device acknowledges now), pass on, and see

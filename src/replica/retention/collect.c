@@ -597,14 +597,6 @@ static bool has_blocks(const struct inode_row *file)
 	return false;
 }
 
-static bool has_stable_removal(const struct collect *c, const struct inode_row *file)
-{
-	struct history_version removal = {0};
-
-	history_removal(c->view, file, &removal);
-	return !lifetime_may_be_edited(&c->config.lifetime, &removal);
-}
-
 static enum err mark_file(struct collect *c, struct inode_id id)
 {
 	auto_inode file = {0};
@@ -616,7 +608,8 @@ static enum err mark_file(struct collect *c, struct inode_id id)
 		return c->view->bad;
 	const bool named =
 		reg_live_name(c->view, file.id, NULL) || reg_kept(c->view, &file, &place);
-	const bool waits = c->phase == FILES && !named && has_stable_removal(c, &file); /* I2 */
+	const bool waits = c->phase == FILES && !named &&
+			   !lifetime_may_be_revived(&c->config.lifetime, &file); /* I2 */
 
 	if (c->view->bad)
 		return c->view->bad;

@@ -688,9 +688,14 @@ enum err evict_work(struct evict *x, struct step *s)
 	return e;
 }
 
+bool evict_waits_to_drop(const struct evict *x)
+{
+	return x->part == DROP && map_count(x->doomed) && x->c.may_drop && !x->c.may_drop(x->c.arg);
+}
+
 bool evict_has_work(const struct evict *x)
 {
-	return x->part && !waits_for_sealers(x);
+	return x->part && !waits_for_sealers(x) && !evict_waits_to_drop(x);
 }
 
 bool evict_is_busy(const struct evict *x)

@@ -28,6 +28,7 @@ struct evict_config {
 	bool (*may_go)(void *arg, struct inode_id id);
 	/* Optional: called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
+	bool (*may_drop)(void *arg); /* optional: while it is false, the chosen blocks stay */
 };
 struct evict *evict_new(const struct evict_config *c); /* NULL: no memory */
 void evict_free(struct evict *x); /* accepts NULL */
@@ -43,6 +44,7 @@ void evict_reused(struct evict *x, const struct hash *name, uint64_t now);
 void evict_watch(struct evict *x, struct inode_id id);
 void evict_touched(struct evict *x, struct inode_id id); /* by a record */
 bool evict_has_work(const struct evict *x); /* false also while it waits for a version's sealing */
+bool evict_waits_to_drop(const struct evict *x); /* for may_drop(); it has no work then */
 /* ACT_FREE for each piece that goes. */
 enum err evict_work(struct evict *x, struct step *s) MUST_USE;
 bool evict_is_busy(const struct evict *x);

@@ -48,8 +48,7 @@ bool keepers_own_next(struct keepers *k, bool yes, struct inode_id *id);
 /* ---- contact ---- */
 
 enum keepers_state {
-	KEEPERS_SILENT, /* replaced, or no contact for seven days; counts only for "evict --force"
-			 */
+	KEEPERS_SILENT, /* stopped; or replaced or away for seven days: see "evict --force" */
 	KEEPERS_LIVING, /* its promise counts, but nothing is deleted automatically because of it */
 	KEEPERS_REACHABLE /* now, directly or through a member */
 };
@@ -58,6 +57,9 @@ struct keepers_contact { /* node_contact.c fills it in after each keepers_read()
 	bool is_online; /* this device or one of its peers has a session with the keeper */
 	bool is_replaced; /* another device has answered at its address since the last contact */
 	int64_t last_ms; /* of the last contact; 0: unknown */
+	enum store_state store;
+	enum { CHECK_NONE, CHECK_ASKED, CHECK_OVERDUE, CHECK_PASSED } check; /* of its store */
+	uint64_t answer_usec; /* while it is asked or overdue: when it is asked again */
 };
 /* Return the next other keeper, or NULL after the last.  *position is 0 at first. */
 const struct device_id *keepers_next(const struct keepers *k, uint32_t *position);

@@ -6,6 +6,10 @@
  * edit a part of it, and the new version then refers to chunks that this member never held.  A
  * version therefore stays until it has expired and the record that ended it is stable.  Contents
  * that are inline in their record cannot be referred to, so they only have to expire.
+ *
+ * A version does not wait for an absent member that cannot have seen it.  The last version of a
+ * removed file is different: a rename by any member that knows the file brings that version back.
+ * It therefore waits unless the absent member cannot have seen the creation of the file.
  */
 #include "replica/retention/lifetime.h"
 #include "codec/features.h"
@@ -34,6 +38,16 @@ static bool has_earlier_log(const struct lifetime *l)
 			return true;
 	}
 	return false;
+}
+
+void lifetime_fini(struct lifetime *l)
+{
+	for (uint32_t k = 0; k < l->members_count; k++) {
+		vector_unref(l->members[k].acked);
+		vector_unref(l->members[k].held);
+	}
+	free(l->members);
+	vector_unref(l->stable);
 }
 
 void lifetime_read_roster(struct lifetime *l)
@@ -96,11 +110,44 @@ bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
 	       !holding_stayed_outside(l->view, file, &rule, version->t);
 }
 
-static bool is_stable(const struct lifetime *l, struct where in)
+static bool may_have_seen(const struct lifetime *l, const struct lifetime_member *m,
+			  const struct origin *record)
+{
+	struct where in = record->in;
+	struct device_id author;
+
+	if (!m->unseen_ms || record->time_ms <= m->unseen_ms ||
+	    !log_device(l->log, record->dot.inc, &author) || device_equal(&author, &m->device))
+		return true;
+	(void)log_dots_find(l->log, record->dot, &in);
+	return vector_get(m->held, in.inc) >= in.seq;
+}
+
+/* Return true if every member that may have seen the record "of" has acknowledged a bundle. */
+static bool is_stable(const struct lifetime *l, struct where in, const struct origin *of)
 {
 	if (l->alone && (!l->withholds || !in.seq))
 		return true;
-	return in.seq && vector_get(l->stable, in.inc) >= in.seq;
+	if (!in.seq)
+		return false;
+	if (vector_get(l->stable, in.inc) >= in.seq)
+		return true;
+	for (uint32_t k = 0; k < l->members_count; k++)
+		if (vector_get(l->members[k].acked, in.inc) < in.seq &&
+		    may_have_seen(l, &l->members[k], of))
+			return false;
+	return l->members_count > 0;
+}
+
+/* A file that began as a conflict copy was visible earlier, so it gets no date. */
+static struct origin creation_of(const struct inode_row *file)
+{
+	struct origin creation = {.dot = {file->id.inc, file->id.op},
+				  .time_ms = file->quoted.inc ? 0 : file->made_ms};
+
+	for (uint32_t k = 0; k < file->heads_count; k++)
+		creation.time_ms = MIN(creation.time_ms, file->heads[k].o.time_ms);
+	return creation;
 }
 
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version)
@@ -124,7 +171,17 @@ static bool has_lost_ender(const struct lifetime *l, const struct history_versio
 
 bool lifetime_may_be_edited(const struct lifetime *l, const struct history_version *version)
 {
-	return !is_stable(l, lifetime_ended_in(l, version)) && !has_lost_ender(l, version);
+	return !is_stable(l, lifetime_ended_in(l, version), &version->h.o) &&
+	       !has_lost_ender(l, version);
+}
+
+bool lifetime_may_be_revived(const struct lifetime *l, const struct inode_row *file)
+{
+	struct history_version removal = {0};
+
+	history_removal(l->view, file, &removal);
+	removal.h.o = creation_of(file);
+	return lifetime_may_be_edited(l, &removal);
 }
 
 bool lifetime_has_unstable_changes(const struct lifetime *l)
@@ -181,10 +238,12 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 }
 
 /* Return true if a record about a removed file is not stable, and make it the one of *removal. */
-static bool take_unstable(const struct lifetime *l, const struct origin *record,
-			  struct history_version *removal)
+static bool take_unstable(const struct lifetime *l, const struct inode_row *file,
+			  const struct origin *record, struct history_version *removal)
 {
-	if (is_stable(l, bundle_of(l, record->dot, record->in)))
+	const struct origin creation = creation_of(file);
+
+	if (is_stable(l, bundle_of(l, record->dot, record->in), &creation))
 		return false;
 	removal->ender = record->dot;
 	removal->ender_in = record->in;
@@ -230,10 +289,10 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 		return COLLECT_UNSTABLE;
 	while (cells_links_next(l->view, &links, &link))
 		for (uint32_t k = 0; k < link.count; k++)
-			if (take_unstable(l, &link.heads[k].o, ret_removal))
+			if (take_unstable(l, file, &link.heads[k].o, ret_removal))
 				return COLLECT_UNSTABLE;
 	for (uint32_t k = 0; k < file->heads_count; k++)
-		if (take_unstable(l, &file->heads[k].o, ret_removal))
+		if (take_unstable(l, file, &file->heads[k].o, ret_removal))
 			return COLLECT_UNSTABLE;
 	return COLLECT_GARBAGE;
 }

@@ -35,6 +35,14 @@ enum collect_class {
 	COLLECT_CLASSES
 };
 
+struct lifetime_member { /* it owns its vectors */
+	struct device_id device;
+	const struct vector *acked;
+	/* Only of an absent member; otherwise zeros: */
+	const struct vector *held; /* by its latest acknowledgement */
+	int64_t unseen_ms; /* it has received nothing that was written after this time */
+};
+
 struct lifetime {
 	struct kv *kv;
 	struct view *view;
@@ -48,6 +56,8 @@ struct lifetime {
 	int64_t cutoff_ms; /* versions that ended before this time have expired */
 	int64_t wall_cutoff_ms; /* the same by the local clock */
 	const struct vector *stable; /* every member has acknowledged this */
+	struct lifetime_member *members; /* all, including this device; NULL if none is absent */
+	uint32_t members_count;
 	bool alone; /* there is no other member, so every change is stable */
 	bool withholds; /* except what an open file of this device has not seen */
 	bool patient; /* keep what may still become part of a mass change */
@@ -60,6 +70,9 @@ struct lifetime {
 	bool has_kept; /* this device is or was a keeper */
 };
 
+/* Release stable and members. */
+void lifetime_fini(struct lifetime *l);
+
 /* Fill in the fields that follow from the roster and from this device's logs. */
 void lifetime_read_roster(struct lifetime *l);
 
@@ -68,6 +81,8 @@ struct where lifetime_ended_in(const struct lifetime *l, const struct history_ve
 
 /* Return true if a member may not know yet that a version has ended, and may therefore edit it. */
 bool lifetime_may_be_edited(const struct lifetime *l, const struct history_version *version);
+/* Return the same for the last versions of a file that has no name. */
+bool lifetime_may_be_revived(const struct lifetime *l, const struct inode_row *file);
 /* Return false if that is true of no version. */
 bool lifetime_has_unstable_changes(const struct lifetime *l);
 

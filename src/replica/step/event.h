@@ -52,6 +52,7 @@ struct cache_policy {
 struct bucket_policy {
 	bool is_used; /* a promise must wait until its blocks and bundles are in the bucket */
 	bool is_lost; /* another device has the prefix, so nothing is promised */
+	bool is_failing; /* the last request has failed */
 	uint64_t ticket; /* from node_bucket_ticket(); all that was stored then is in the bucket */
 };
 struct working_set_policy {
@@ -118,7 +119,7 @@ enum event_kind {
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
-	EV_KEEP_MESSAGE, /* keep_message: a WIRE_KEEP_CHECK, WIRE_KEEP_STATE or WIRE_KEEP_PROMISE */
+	EV_KEEP_MESSAGE, /* keep_message: one of FEATURE_HELPER_KEEPS or FEATURE_STORE_STATES */
 	EV_CHECKPOINT, /* body: that of a WIRE_CHECKPOINT */
 	EV_HISTORY, /* body: that of a WIRE_HISTORY */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */
@@ -156,6 +157,7 @@ enum event_kind {
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
+	EV_STORE_CHECKED, /* hold.yes: the check for node_stores_wants_check() has passed */
 	EV_POLICY, /* policy */
 	EV_COMPATIBLE, /* compatible; ERR_REFUSED: no admin; ERR_VERSION: newer rules are needed */
 	EV_GIT, /* git: repair a repository, or deliver a file for a repair (node_git.h) */

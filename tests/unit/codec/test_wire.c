@@ -571,6 +571,26 @@ static void test_block_headers(void **state)
 	check_longest_list(&m, 9, HASH_LEN);
 }
 
+static void test_store_messages(void **state)
+{
+	struct wire_message m = {.type = WIRE_STORE_STATE,
+				 .about = {.ms = 1700000000000, .state = STORE_GONE}};
+
+	(void)state;
+	memset(m.about.device.b, 0xaa, sizeof(m.about.device.b));
+	hex_same("wire-store-state", &m);
+	for (m.type = WIRE_STORE_CHECK; m.type <= WIRE_HEARD; m.type++) {
+		struct wr w = {0};
+
+		round_trip(&m, &w);
+		refuses_other_lengths(&w, 0, false);
+		round_trip(&m, &w);
+		w.at[w.len - 1] = STORE_STATES; /* also too large for a flag, and in a time */
+		assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+		wr_fini(&w);
+	}
+}
+
 static void test_heads_and_cards(void **state)
 {
 	static const uint8_t zeros[WIRE_CARDS_MAX * WIRE_CARD_ENTRY];
@@ -850,6 +870,7 @@ int main(void)
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward),
 		cmocka_unit_test(test_block_headers),
+		cmocka_unit_test(test_store_messages),
 		cmocka_unit_test(test_full),
 		cmocka_unit_test(test_keep_check),
 		cmocka_unit_test(test_keep_state_and_promise),

@@ -22,6 +22,8 @@ static void put_error(json_t *object, const char *key, enum err e)
 static json_t *stop_json(const struct host_health *health)
 {
 	static const char *const causes[] = {[HOST_STOP_DISK] = "disk",
+					     [HOST_STOP_UNREADABLE] = "disk",
+					     [HOST_STOP_GONE] = "disk",
 					     [HOST_STOP_INDEX] = "index",
 					     [HOST_STOP_MEMORY] = "memory"};
 

@@ -24,11 +24,11 @@
 #include "base/duration.h"
 #include "base/map.h"
 #include "base/room.h"
-#include "codec/hlc.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_heard.h"
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
@@ -111,7 +111,7 @@ static bool init(struct node *n)
 static void free_job(struct job *job)
 {
 	collect_free(job->round);
-	vector_unref(job->config.lifetime.stable);
+	lifetime_fini(&job->config.lifetime);
 	vector_unref(job->config.horizon);
 	vector_unref(job->awaited);
 	vector_unref(job->later_stable);
@@ -316,13 +316,14 @@ static void schedule_expiry(struct node *n)
 	const struct outcome *state = &n->collect->state;
 
 	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE] &&
-	    !state->result.bytes[COLLECT_UNREAD] && !state->result.has_predecessors)
+	    !state->result.bytes[COLLECT_UNREAD] && !state->result.bytes[COLLECT_UNSTABLE] &&
+	    !state->result.has_predecessors)
 		return;
 	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
 				   n->config.keep_ms + 1 - node_clock_expiry_ms(n);
-	/* A round each day thins the history, finds bases that no conflict leads to, and asks again
-	 * for missing manifest nodes. */
+	/* A round each day thins the history, finds bases that no conflict leads to, asks again
+	 * for missing manifest nodes, and notices absent members. */
 	const int64_t wait_ms = MIN(expires_ms, DAY_MS - since_round_ms);
 	const int64_t rest_ms = (int64_t)(delay_usec(n) / 1000) - since_round_ms;
 
@@ -585,6 +586,7 @@ static enum err begin_job(struct node *n)
 		.block = job->kind == JOB_LISTING ? on_block : NULL};
 	job->config.lifetime.stable = acked ? stable_vector(n->stable, acked) : NULL;
 	job->config.lifetime.withholds = n->up->withholds(n);
+	node_heard_list_members(n, acked, &job->config.lifetime);
 	vector_unref(acked);
 	roster_digest(n->roster, &job->roster);
 	expire_refusals(n->collect, &job->roster);
@@ -761,7 +763,7 @@ static void review_job(struct node *n)
 		end_job(n, false);
 		return;
 	}
-	vector_unref(job->config.lifetime.stable);
+	lifetime_fini(&job->config.lifetime);
 	vector_unref(job->config.horizon);
 	job->config = (struct collect_config){.kv = NULL};
 	job->wants_count = 0;
@@ -952,24 +954,6 @@ enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id
 	return is_hidden ? COLLECT_OBSTACLE_DUPLICATE : COLLECT_OBSTACLE_LOST;
 }
 
-static int64_t last_heard_ms(struct node *n, const struct device_id *device)
-{
-	const struct member_record *record;
-	struct hash hash;
-	struct ack ack;
-	int64_t ms = 0;
-
-	if (stable_latest(n->stable, device, &ack)) {
-		ms = hlc_ms(ack.t);
-		ack_fini(&ack);
-		return ms;
-	}
-	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
-		if (record->kind <= MEMBER_ADD && device_equal(&record->subject, device))
-			ms = record->wall_ms;
-	return ms;
-}
-
 static bool is_connected(const struct node *n, const struct device_id *device)
 {
 	for (uint32_t k = 0; k < spread_count(n->spread); k++)
@@ -993,7 +977,7 @@ uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_bl
 			continue;
 		ret[count++] =
 			(struct collect_blocker){.device = member->device,
-						 .since_ms = last_heard_ms(n, &member->device),
+						 .since_ms = node_heard_ms(n, &member->device),
 						 .connected = is_connected(n, &member->device)};
 	}
 	return count;

@@ -26,7 +26,7 @@ struct node_keep { /* written by node_keep.c */
 
 struct node_cache { /* written by node_cache.c */
 	struct cache limits;
-	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
+	enum { ROUND_IDLE, ROUND_CHECKS, ROUND_COLLECTS, ROUND_EVICTS } round;
 	uint64_t goal; /* the bytes that the round is to free */
 	uint64_t freed_before; /* the total of freed bytes when the round began */
 	uint64_t unused_bytes; /* that the working set asks for, from files outside the set */
@@ -34,6 +34,7 @@ struct node_cache { /* written by node_cache.c */
 	bool is_collected; /* no version was superseded since the collector was last asked */
 	bool evict_collects; /* the collector works for "peerfs evict" */
 	uint64_t collects_usec; /* when the round asked it */
+	uint64_t waits_usec; /* of the last step, if it ended waiting for the keepers; or 0 */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;

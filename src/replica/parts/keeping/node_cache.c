@@ -8,7 +8,11 @@
  *room for new blocks only.  Members list all their blocks in every session, so making room for
  *those would fetch the same blocks again and again.
  *
- *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ *	IDLE --> CHECKS --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ *
+ * In each round, the reachable keepers check their stores before anything is dropped.  If the
+ * collector has nothing to do, they are asked only once the eviction has chosen blocks, so that a
+ * round that finds nothing wakes no disk.
  *
  * I1  a helper evicts only within a round
  */
@@ -21,6 +25,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/retention/evict.h"
 #include "replica/retention/working_set.h"
 #include "replica/tree/notes.h"
@@ -323,6 +328,20 @@ static void begin_round(struct node *n)
 	else
 		cache_round_began(&c->limits, n->now);
 	node_contact_dial(n);
+	node_contact_forget_checks(n);
+	c->round = ROUND_CHECKS;
+}
+
+static bool awaits_checks(const struct node *n)
+{
+	return n->cache->round == ROUND_CHECKS && !node_contact_is_checked(n) &&
+	       (mirror_is_helper(&n->mirror) || may_have_superseded(n));
+}
+
+static void begin_freeing(struct node *n)
+{
+	struct node_cache *c = n->cache;
+
 	if (mirror_is_helper(&n->mirror)) {
 		/* A helper serves devices that are never online together, so it does not wait for a
 		 * session. */
@@ -372,6 +391,10 @@ enum err node_cache_tick(struct node *n)
 	streambuf_tick(fetch_stream(n->fetch), n->now);
 	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
 		begin_round(n);
+	if (awaits_checks(n))
+		node_contact_request_checks(n);
+	if (c->round == ROUND_CHECKS && !awaits_checks(n))
+		begin_freeing(n);
 	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
 		e = begin_eviction(n);
 	if (!e)
@@ -389,8 +412,8 @@ uint64_t node_cache_deadline(const struct node *n)
 
 	if (evict_is_busy(n->evict))
 		return evict_has_work(n->evict) ? 0 : stream_due;
-	if (n->cache->round == ROUND_EVICTS)
-		return 0;
+	if (n->cache->round == ROUND_CHECKS || n->cache->round == ROUND_EVICTS)
+		return awaits_checks(n) ? stream_due : 0;
 	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
 }
 
@@ -438,6 +461,8 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 	struct node_cache *c = n->cache;
 
 	begin_helper_step(n, ev);
+	if (c->waits_usec) /* the rest after a round is in proportion to its work */
+		c->limits.began_usec += n->now - c->waits_usec;
 	c->limits.changed |= may_release(ev->kind);
 	c->is_collected &= !may_supersede(ev);
 	if (ev->kind == EV_PIECE)
@@ -491,10 +516,26 @@ static void fini(struct node *n)
 	helper_cache_fini(&n->cache->helper);
 }
 
+/* Return true if kept files do not fit, and no round is going to change that. */
+static bool is_full(const struct node *n)
+{
+	const struct cache *limits = &n->cache->limits;
+
+	if (mirror_is_helper(&n->mirror))
+		return node_cache_streaming(n) != CACHE_STORES;
+	return cache_disk_is_low(limits) && (limits->fell_short || limits->policy.backlog);
+}
+
 static void note_step(struct node *n, const struct event *ev)
 {
+	node_stores_end_step(n, ev, n->keep->keeps && is_full(n));
 	if (node_contact_end_step(n, ev))
 		node_cache_keepers_changed(n);
+	const bool waits = awaits_checks(n) || evict_waits_to_drop(n->evict);
+
+	n->cache->waits_usec = waits ? n->now : 0;
+	if (waits)
+		node_contact_request_checks(n);
 	node_cache_end_step(n);
 }
 

@@ -13,6 +13,9 @@
  * If another device answers at a keeper's address, the keeper may have been reinstalled.  It is
  * then silent at once, until the next contact.
  *
+ * A session does not show that a disk works.  A keeper whose store has stopped is silent.  One
+ * whose bucket fails, or that has not answered a request to check its store, is not reachable.
+ *
  * Rows, each with a time as u64, big-endian.  They are not journaled.
  *   STATE_CONTACT device      the last contact; if it is lost, the keeper becomes silent earlier
  *   STATE_CONTACT device 'r'  when it was found replaced; if it is lost, the next dial restores it
@@ -21,9 +24,11 @@
  */
 #include "replica/parts/keeping/node_contact.h"
 #include "base/duration.h"
-#include "codec/hlc.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/gc/node_heard.h"
 #include "replica/parts/keeping/node_dial.h"
+#include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/time/node_clock.h"
 #include "replica/retention/evict.h"
 
 #define SILENT_AFTER_MS (7 * DAY_MS)
@@ -34,6 +39,7 @@ struct node_contact { /* a zeroed struct is valid */
 	uint64_t step_usec, slept_usec; /* of the previous step */
 	uint64_t doubt_usec; /* until then, sessions from before a suspend may be dead; or 0 */
 	uint64_t dial_usec; /* when to look for keepers that are due to be dialled */
+	uint64_t answer_usec; /* when a request for a check may be overdue; or 0 */
 	int64_t dated_ms; /* when the times of contact were last updated */
 	bool has_changed; /* the state of a keeper, in this step */
 };
@@ -43,14 +49,10 @@ static int64_t signed_ms(struct node *n, const struct device_id *keeper)
 {
 	const struct member_record *record;
 	struct hash hash;
-	struct ack ack;
-	int64_t ms = 0;
+	int64_t ms = stable_signed_ms(n->stable, keeper);
 
-	if (stable_latest(n->stable, keeper, &ack)) {
-		ms = hlc_ms(ack.t);
-		ack_fini(&ack);
+	if (ms)
 		return ms;
-	}
 	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
 		if ((record->kind == MEMBER_KEEP || record->kind == MEMBER_HELPER_KEEP) &&
 		    device_equal(&record->subject, keeper))
@@ -58,56 +60,23 @@ static int64_t signed_ms(struct node *n, const struct device_id *keeper)
 	return ms;
 }
 
-static struct step_key row_key(const struct device_id *keeper, bool of_replacement)
-{
-	struct step_key key;
-
-	step_key_init(&key, TABLE_STATE);
-	step_key_u8(&key, STATE_CONTACT);
-	step_key_raw(&key, keeper->b, sizeof(keeper->b));
-	if (of_replacement)
-		step_key_u8(&key, 'r');
-	return key;
-}
-
-/* Returns 0 if there is no row. */
-static int64_t load_time(struct node *n, const struct step_key *key)
-{
-	struct bytes row;
-
-	if (kv_get(n->kv, step_key_view(key), &row) || row.len != sizeof(uint64_t))
-		return 0;
-	return (int64_t)bytes_get_be64(row.at);
-}
-
-static void store_time(struct node *n, const struct step_key *key, int64_t ms)
-{
-	uint8_t value[8];
-
-	bytes_put_be64(value, (uint64_t)ms);
-	if (kv_put(n->kv, step_key_view(key), BYTES_OF(value)))
-		n->step.acts->bad = true;
-}
-
 static void review_replacement(struct node *n, const struct device_id *keeper,
 			       struct keepers_contact *c)
 {
-	const struct step_key key = row_key(keeper, true);
-	const int64_t found_ms = load_time(n, &key);
+	const int64_t found_ms = node_heard_get_row(n, keeper, CONTACT_REPLACED);
 
 	c->is_replaced = found_ms && !c->is_online && signed_ms(n, keeper) <= found_ms;
-	if (found_ms && !c->is_replaced && kv_del(n->kv, step_key_view(&key)))
-		n->step.acts->bad = true;
+	if (found_ms && !c->is_replaced)
+		node_heard_set_row(n, keeper, CONTACT_REPLACED, 0);
 }
 
-/* Update the time of the last contact.  While the keeper is online, it is stored only daily and
+/* Update the time of the last contact.  It is stored only daily and
  * before a stop, so that an idle disk can sleep. */
 static void date_contact(struct node *n, const struct device_id *keeper, struct keepers_contact *c,
 			 bool stops)
 {
 	const int64_t now_ms = n->step.wall_ms;
-	const struct step_key key = row_key(keeper, false);
-	const int64_t stored_ms = load_time(n, &key);
+	const int64_t stored_ms = node_heard_get_row(n, keeper, CONTACT_KEEPER);
 	const int64_t times[] = {c->last_ms, stored_ms,
 				 c->is_online ? now_ms : signed_ms(n, keeper)};
 
@@ -115,10 +84,9 @@ static void date_contact(struct node *n, const struct device_id *keeper, struct 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
 		if (times[k] < now_ms + DAY_MS) /* a later time is from a wrong clock */
 			c->last_ms = MAX(c->last_ms, MIN(times[k], now_ms));
-	if (c->is_online ? llabs(c->last_ms - stored_ms) < (stops ? HOUR_MS : DAY_MS)
-			 : c->last_ms < stored_ms + HOUR_MS)
-		return;
-	store_time(n, &key, c->last_ms);
+	if (c->last_ms && llabs(c->last_ms - stored_ms) >=
+				  (stops || node_clock_is_new_day(n) ? HOUR_MS : 2 * DAY_MS))
+		node_heard_set_row(n, keeper, CONTACT_KEEPER, c->last_ms);
 }
 
 /* Return what the sessions show of a keeper.  A peer that does not forward blocks only shows that
@@ -142,6 +110,18 @@ static enum keepers_state state_by_sessions(struct node *n, const struct device_
 	return state;
 }
 
+/* Lower the state that the sessions show by what is known about the keeper's store. */
+static enum keepers_state with_store(struct keepers_contact *c, enum keepers_state state)
+{
+	if (c->store >= STORE_STOPPED)
+		state = KEEPERS_SILENT;
+	if (c->store == STORE_BUCKET_FAILS)
+		state = MIN(state, KEEPERS_LIVING);
+	if (state != KEEPERS_REACHABLE)
+		c->check = CHECK_NONE;
+	return c->check == CHECK_OVERDUE ? KEEPERS_LIVING : state;
+}
+
 /* Update the state of all keepers.  Unless dates_all, only a change of sessions sets a time. */
 static void update(struct node *n, bool dates_all, bool stops)
 {
@@ -149,7 +129,12 @@ static void update(struct node *n, bool dates_all, bool stops)
 
 	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
 		struct keepers_contact *c = keepers_contact(n->keepers, keeper);
-		enum keepers_state state = state_by_sessions(n, keeper);
+
+		if (dates_all || c->store)
+			c->store = node_stores_state(n, keeper);
+		if (!stable_promise_of(n->stable, keeper))
+			c->check = CHECK_NONE;
+		enum keepers_state state = with_store(c, state_by_sessions(n, keeper));
 		const bool is_online = state != KEEPERS_SILENT;
 		const bool was_online = c->is_online;
 
@@ -158,7 +143,7 @@ static void update(struct node *n, bool dates_all, bool stops)
 			date_contact(n, keeper, c, stops);
 			review_replacement(n, keeper, c);
 		}
-		if (!is_online && !c->is_replaced && c->last_ms &&
+		if (!is_online && !c->is_replaced && c->store < STORE_STOPPED && c->last_ms &&
 		    n->step.wall_ms - c->last_ms < SILENT_AFTER_MS)
 			state = KEEPERS_LIVING;
 		n->contact->has_changed |= state != c->state;
@@ -177,15 +162,92 @@ enum err node_contact_on_replaced(struct node *n, struct event *ev)
 {
 	const struct device_id *keeper = &ev->member.subject;
 	const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
-	const struct step_key key = row_key(keeper, true);
 
 	if (!c || c->is_online || c->is_replaced)
 		return ERR_OK;
 	const int64_t last_signed_ms = signed_ms(n, keeper); /* its clock may have been ahead */
 
-	store_time(n, &key, MAX(n->step.wall_ms, last_signed_ms));
+	node_heard_set_row(n, keeper, CONTACT_REPLACED, MAX(n->step.wall_ms, last_signed_ms));
 	update(n, true, false);
 	return ERR_OK;
+}
+
+enum err node_contact_on_message(struct node *n, struct event *ev)
+{
+	struct peer *from = spread_find(n->spread, ev->peer);
+	const struct wire_message *m = ev->keep_message;
+	struct keepers_contact *c = keepers_contact(n->keepers, &m->about.device);
+
+	if (!from || from->joining)
+		return fail(ERR_MALFORMED);
+	if (m->type == WIRE_HEARD) {
+		node_heard_on_message(n, &m->about);
+		return ERR_OK;
+	}
+	if (m->type == WIRE_STORE_STATE)
+		node_stores_on_state(n, from, &m->about);
+	else if (node_stores_on_check(n, from, &m->about) && c && c->check != CHECK_NONE)
+		c->check = CHECK_PASSED;
+	if (c)
+		c->store = node_stores_state(n, &m->about.device);
+	update(n, false, false);
+	return ERR_OK;
+}
+
+void node_contact_forget_checks(struct node *n)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));)
+		if (keepers_contact(n->keepers, keeper)->check == CHECK_PASSED)
+			keepers_contact(n->keepers, keeper)->check = CHECK_NONE;
+}
+
+static bool is_relied_on(const struct node *n, const struct device_id *keeper)
+{
+	return keepers_contact(n->keepers, keeper)->state == KEEPERS_REACHABLE &&
+	       stable_promise_of(n->stable, keeper);
+}
+
+/* Repeat the requests that are overdue.  With asks_all, also make the first ones. */
+static void request_checks(struct node *n, bool asks_all)
+{
+	const struct device_id *keeper;
+	uint64_t due = UINT64_MAX;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
+		struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+		const bool is_first = c->check == CHECK_NONE;
+
+		if (is_first ? !asks_all || !is_relied_on(n, keeper) : c->check == CHECK_PASSED)
+			continue;
+		if (is_first || c->answer_usec <= n->now) {
+			c->check = is_first ? CHECK_ASKED : CHECK_OVERDUE;
+			c->answer_usec = n->now + NODE_STORES_ANSWER_USEC;
+			if (!node_stores_ask(n, keeper))
+				c->check = CHECK_PASSED;
+		}
+		due = MIN(due, c->answer_usec);
+	}
+	n->contact->answer_usec = due == UINT64_MAX ? 0 : due;
+}
+
+void node_contact_request_checks(struct node *n)
+{
+	request_checks(n, true);
+}
+
+bool node_contact_is_checked(const struct node *n)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
+		const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+
+		if (c->check != CHECK_PASSED && is_relied_on(n, keeper))
+			return false;
+	}
+	return true;
 }
 
 static void dial(struct node *n, int64_t unless_after_ms)
@@ -211,6 +273,7 @@ static void node_contact_begin_step(struct node *n, const struct event *ev)
 	const bool has_resumed =
 		ev->slept_usec > c->slept_usec + DOUBT_USEC || n->now > c->step_usec + FROZEN_USEC;
 	const bool doubt_ends = c->doubt_usec && c->doubt_usec <= n->now;
+	const bool is_overdue = c->answer_usec && c->answer_usec <= n->now;
 
 	c->step_usec = n->now;
 	c->slept_usec = ev->slept_usec;
@@ -220,7 +283,10 @@ static void node_contact_begin_step(struct node *n, const struct event *ev)
 		spread_at(n->spread, k)->may_be_dead = true;
 		c->doubt_usec = n->now + DOUBT_USEC;
 	}
-	if (has_resumed || doubt_ends || llabs(n->step.wall_ms - c->dated_ms) >= MINUTE_MS)
+	if (is_overdue)
+		request_checks(n, false);
+	if (has_resumed || doubt_ends || is_overdue || node_clock_is_new_day(n) ||
+	    llabs(n->step.wall_ms - c->dated_ms) >= MINUTE_MS)
 		node_contact_load(n);
 	if (c->has_changed)
 		evict_doubt(n->evict);
@@ -251,8 +317,10 @@ bool node_contact_end_step(struct node *n, const struct event *ev)
 
 static uint64_t node_contact_deadline(const struct node *n)
 {
-	return n->contact->doubt_usec && keepers_others(n->keepers) ? n->contact->doubt_usec
-								    : UINT64_MAX;
+	const struct node_contact *c = n->contact;
+	const uint64_t due = c->answer_usec ? c->answer_usec : UINT64_MAX;
+
+	return c->doubt_usec && keepers_others(n->keepers) ? MIN(c->doubt_usec, due) : due;
 }
 
 static void check(struct node *n)

@@ -14,6 +14,16 @@ bool node_contact_end_step(struct node *n, const struct event *ev);
 
 enum err node_contact_on_replaced(struct node *n, struct event *ev) MUST_USE; /* EV_REPLACED */
 
+/* Handle an EV_KEEP_MESSAGE of FEATURE_STORE_STATES. */
+enum err node_contact_on_message(struct node *n, struct event *ev) MUST_USE;
+
+/* Forget which keepers have checked their stores.  Call it when an eviction begins. */
+void node_contact_forget_checks(struct node *n);
+/* Ask the reachable keepers that have not been asked since then. */
+void node_contact_request_checks(struct node *n);
+/* Return true if all reachable keepers have answered.  One that is late becomes unreachable. */
+bool node_contact_is_checked(const struct node *n);
+
 /* Ask for sessions with the keepers that cannot be reached. */
 void node_contact_dial(struct node *n);
 

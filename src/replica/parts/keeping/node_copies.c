@@ -19,6 +19,13 @@ bool node_copies_keeper_has_stopped(struct node *n)
 	return stable_withdrawals(n->stable) > 0;
 }
 
+static bool has_stopped(struct node *n, const struct device_id *device)
+{
+	const struct keepers_contact *c = keepers_contact(n->keepers, device);
+
+	return c && c->store >= STORE_STOPPED;
+}
+
 /* Return true if another current member has acknowledged the file as it is here. */
 static bool is_acknowledged(struct node *n, struct inode_id file)
 {
@@ -28,7 +35,7 @@ static bool is_acknowledged(struct node *n, struct inode_id file)
 		const struct roster_member *m = roster_at(n->roster, i);
 		const struct vector *known = stable_known(n->stable, &m->device);
 
-		if (known && m->role != ROLE_NONE &&
+		if (known && m->role != ROLE_NONE && !has_stopped(n, &m->device) &&
 		    !device_equal(&m->device, &n->config.device.pub) &&
 		    holding_was_under(n->view, file, &everything, known))
 			return true;
@@ -74,6 +81,8 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 	if (node_role(n, &author) == ROLE_NONE)
 		return manifest.is_inline && is_delivered(n, file) ? NODE_COPIES_ELSEWHERE
 								   : NODE_COPIES_AUTHOR_LEFT;
+	if (has_stopped(n, &author))
+		return NODE_COPIES_UNKNOWN;
 	if (manifest.is_inline)
 		return NODE_COPIES_ELSEWHERE;
 	if (roster_has_rejoined(n->roster, &author))

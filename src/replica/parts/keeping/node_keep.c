@@ -319,6 +319,15 @@ static bool may_go(void *node, struct inode_id file)
 	       copies_on(n, file, min) >= keepers_wanted(n->keepers);
 }
 
+/* Only "evict --force" does not wait for the keepers to check their stores. */
+static bool may_drop(void *node)
+{
+	const struct node *n = node;
+
+	return (n->cache->round != ROUND_EVICTS && n->keep->evict_state == KEEPERS_SILENT) ||
+	       node_contact_is_checked(n);
+}
+
 enum collect_class node_keep_class(void *node, struct inode_id file)
 {
 	struct node *n = node;
@@ -379,8 +388,8 @@ static bool node_keep_build(struct node *n)
 
 	n->keepers = keepers_new(&(struct keepers_config){n->view, n->log, n->roster, n->stable,
 							  &n->config.device.pub});
-	n->evict = evict_new(
-		&(struct evict_config){n->kv, n->view, n->content, n, may_go, on_evict_asked});
+	n->evict = evict_new(&(struct evict_config){n->kv, n->view, n->content, n, may_go,
+						    on_evict_asked, may_drop});
 	for (; c.number < DUTY_HISTORY; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS || c.number == DUTY_DAEMON;
@@ -891,6 +900,7 @@ enum err node_keep_on_evict(struct node *n, struct event *ev)
 		return e;
 	if (n->keep->evict_state == KEEPERS_SILENT && !ev->hold.yes)
 		evict_doubt(n->evict); /* the last survey may have counted silent keepers */
+	node_contact_forget_checks(n);
 	n->keep->evict_state = ev->hold.yes ? KEEPERS_SILENT : KEEPERS_LIVING;
 	if (ev->hold.bytes == UINT64_MAX)
 		node_cache_drop_superseded(n);
@@ -1086,6 +1096,10 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .damaged = k->damaged};
 	ret->unreachable = ret->keepers - keepers_in_state(n->keepers, KEEPERS_REACHABLE);
 	ret->silent = ret->keepers - keepers_in_state(n->keepers, KEEPERS_LIVING);
+	const struct device_id *keeper;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) /* not even with --force */
+		ret->silent -= keepers_contact(n->keepers, keeper)->store >= STORE_STOPPED;
 }
 
 /* ---- hooks ---- */

@@ -7,7 +7,9 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_heard.h"
 #include "replica/parts/keeping/node_pieces.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/admit.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/retention/evict.h"
@@ -239,11 +241,14 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	ret->keeps = keepers_rule(n->keepers, &m->device, &(struct holding_rule){NULL, NULL});
 	ret->is_first_release = !m->rules;
 	ret->self = device_equal(&m->device, &n->config.device.pub);
+	ret->store = ret->keeps ? node_stores_state(n, &m->device) : STORE_WORKS;
+	ret->heard_ms = core_is_other_member(n, m) ? node_heard_ms(n, &m->device) : 0;
 	if (ret->keeps && !ret->self) {
 		const struct keepers_contact *c = keepers_contact(n->keepers, &m->device);
 
 		ret->is_silent = c->state == KEEPERS_SILENT;
 		ret->is_replaced = c->is_replaced;
+		ret->is_full = c->is_online && c->store == STORE_FULL && m->role != ROLE_HELPER;
 		ret->contact_ms = c->is_online ? node_clock_wall_ms(n) : c->last_ms;
 	}
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
@@ -258,7 +263,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->served = p->served;
 		ret->wrong = p->wrong;
 		ret->far = p->class == RATELIMIT_WAN;
-		ret->is_full =
+		ret->is_full |=
 			p->keep.full && keepers_is_helper(n->keepers, &m->device) &&
 			keepers_progress(n->keepers, &m->device, p->theirs) == KEEPERS_PARTIAL;
 	}

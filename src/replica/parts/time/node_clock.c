@@ -32,7 +32,6 @@
 #define DATE_REMOTE_MS 1000 /* between two J_DATE entries */
 #define DATE_LOCAL_MS MINUTE_MS
 #define SAVE_USEC (UINT64_C(600) * 1000000) /* between two J_CLOCKS entries, while it trails */
-#define SAVE_STEADY_USEC (UINT64_C(86400) * 1000000)
 
 struct node_clock { /* a zeroed struct is valid */
 	struct clocks clocks;
@@ -42,6 +41,8 @@ struct node_clock { /* a zeroed struct is valid */
 	bool has_expiry; /* the journal has a J_CLOCKS entry */
 	uint64_t now_usec, slept_usec; /* of the last step */
 	uint64_t saved_usec; /* when J_CLOCKS was written, or the start */
+	uint64_t day_usec; /* when the present day began, counting the time slept */
+	bool is_new_day, is_save_due;
 	int64_t held_ms, hold_until_ms; /* offset that timestamps stay at, up to that uptime */
 	/* What peers are told.  The version grows when they must be told again. */
 	uint32_t version;
@@ -82,6 +83,11 @@ bool node_clock_has_jumped(const struct node *n, uint64_t up_usec, int64_t wall_
 int64_t node_clock_expiry_ms(const struct node *n)
 {
 	return expiry_trusted_ms(&n->clock->expiry);
+}
+
+bool node_clock_is_new_day(const struct node *n)
+{
+	return n->clock->is_new_day;
 }
 
 int64_t node_clock_paused_ms(const struct node *n)
@@ -139,6 +145,17 @@ static int64_t start(struct node *n, int64_t wall_ms)
 	return wall_ms - c->expiry.wall_ms;
 }
 
+static void count_days(struct node_clock *c, uint64_t up_usec)
+{
+	c->is_new_day = c->running && up_usec >= c->day_usec + DAY_USEC;
+	if (c->is_new_day || !c->running)
+		c->day_usec = up_usec;
+	if (!c->is_new_day)
+		return;
+	c->is_save_due = true;
+	c->sweep.due_usec = MIN(c->sweep.due_usec, c->now_usec); /* its tick saves the clock */
+}
+
 /* Set the time of the step that begins. */
 static void node_clock_begin_step(struct node *n, const struct event *ev)
 {
@@ -147,6 +164,7 @@ static void node_clock_begin_step(struct node *n, const struct event *ev)
 	const int64_t was_ms = c->clocks.best_ms;
 	int64_t paused_ms = (int64_t)(ev->slept_usec / 1000) - (int64_t)(c->slept_usec / 1000);
 
+	count_days(c, ev->now_usec + ev->slept_usec);
 	if (clocks_look(&c->clocks, up_ms, ev->wall_ms))
 		hold_timestamps(n, was_ms);
 	if (!c->running)
@@ -429,14 +447,14 @@ static enum err save_expiry(struct node *n)
 	size_t mark;
 
 	if (!n->config.keep_ms ||
-	    (c->has_expiry &&
-	     n->step.now < c->saved_usec + (steady ? SAVE_STEADY_USEC : SAVE_USEC)))
+	    (c->has_expiry && (steady ? !c->is_save_due : n->step.now < c->saved_usec + SAVE_USEC)))
 		return ERR_OK;
 	struct wr *w = step_entry(&n->step, J_CLOCKS, &mark);
 	const size_t at = w->len;
 	expiry_encode(w, &c->expiry);
 	step_entry_end(&n->step, mark);
 	c->saved_usec = n->step.now;
+	c->is_save_due = false;
 	return w->bad ? fail(ERR_NOMEM) : store_expiry(n, (struct bytes){w->at + at, w->len - at});
 }
 
@@ -456,8 +474,12 @@ static enum err node_clock_end_step(struct node *n, const struct event *ev)
 
 static uint64_t deadline(const struct node *n)
 {
-	return write_state_is_started(&n->write) && n->config.keep_ms ? n->clock->sweep.due_usec
-								      : UINT64_MAX;
+	const struct node_clock *c = n->clock;
+	const uint64_t next_day = c->day_usec + DAY_USEC - c->slept_usec;
+
+	return write_state_is_started(&n->write) && n->config.keep_ms
+		       ? MIN(c->sweep.due_usec, next_day)
+		       : UINT64_MAX;
 }
 
 static void check(struct node *n)

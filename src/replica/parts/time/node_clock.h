@@ -61,6 +61,9 @@ bool node_clock_preceded(void *tree, struct where in); /* struct view_hooks: pre
 const struct vector *node_clock_admission(struct tree_state *tree);
 enum err node_clock_replay_date(struct tree_state *tree, struct bytes body) MUST_USE; /* J_DATE */
 
+/* Return true in the first step of each day since the start.  All daily writes and checks happen
+ * then, so that an idle disk wakes only once. */
+bool node_clock_is_new_day(const struct node *n);
 /* Return the length of the pauses that do not count for expiry yet. */
 int64_t node_clock_paused_ms(const struct node *n);
 /* Return the readings of the members' clocks. */

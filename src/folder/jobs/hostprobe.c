@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostprobe.c - check that a keeper's disk and bucket work
+ *
+ * The replica asks for this daily, and before a member evicts (node_stores.h).  The check passes if
+ * the bucket answers, no pack has disappeared, and a random block can be read past the page cache.
+ * A bad block is only damage if other files can be read.  The check is then repeated, after the
+ * members have had time to learn that the promise was withdrawn.
+ */
+#include "base/cleanup.h"
+#include "folder/bucket/hostbucket.h"
+#include "folder/host_impl.h"
+#include "os/fdio.h"
+#include "os/rand.h"
+#include "replica/parts/keeping/node_stores.h"
+#include "replica/transfer/mapping.h"
+#include "store/aside.h"
+#include <fcntl.h>
+
+#define ROWS_AT_ONCE 1024 /* under the lock */
+
+struct probe {
+	uint64_t asked_usec; /* when the bucket was asked; 0: not yet */
+	bool waits; /* for its answer */
+};
+
+/* Call it under the lock. */
+static enum err next_block(struct host *h, struct pack_piece *p)
+{
+	uint8_t kind;
+
+	return mapping_next_piece(index_kv(h->index), &p->name, &p->addr, &kind, &p->len);
+}
+
+static bool is_missing(struct host *h, uint32_t pack)
+{
+	struct offload *offload = packs_offload(files_packs(h->files));
+	char name[FDIO_NUMBER_LEN];
+
+	fdio_number(name, pack);
+	return !offload_is_remote(offload, pack) &&
+	       faccessat(offload_dirfd(offload), name, F_OK, 0) < 0 && errno == ENOENT &&
+	       !offload_is_remote(offload, pack); /* it may just have been uploaded */
+}
+
+/* Return true if a pack is missing and has blocks.  One without any may be being removed. */
+static bool is_lost(struct host *h, uint32_t pack)
+{
+	struct pack_piece p = {0};
+
+	if (!is_missing(h, pack))
+		return false;
+	host_lock(h);
+	for (uint64_t rows = 1; p.addr >> 32 != pack && !h->stopping && !next_block(h, &p); rows++)
+		if (rows % ROWS_AT_ONCE == 0)
+			host_yield(h);
+	host_unlock(h);
+	return p.addr >> 32 == pack;
+}
+
+static bool has_lost_pack(struct host *h, const struct pack_piece *sample)
+{
+	for (struct usage_pack p = {0}; usage_next(packs_usage(files_packs(h->files)), p.no, &p);)
+		if (is_lost(h, p.no))
+			return true;
+	return sample->len && is_lost(h, (uint32_t)(sample->addr >> 32)); /* before the start */
+}
+
+static bool is_unreadable(struct host *h, const char *name)
+{
+	auto_fd dir = aside_open_dir(h->store, ".");
+	auto_fd fd = dir < 0 ? -1 : openat(dir, name, O_RDONLY | O_CLOEXEC);
+	uint8_t byte;
+	size_t got;
+
+	if (fd < 0)
+		return errno != EMFILE && errno != ENFILE && errno != ENOMEM;
+	const enum err e = fdio_read_disk(fd, &byte, 1, 0, &got);
+
+	return e == ERR_DAMAGED || e == ERR_IO;
+}
+
+/* Returns ERR_NOENT if the block is not on the disk, and ERR_DAMAGED. */
+static enum err read_block(struct host *h, const struct pack_piece *p)
+{
+	struct packs *packs = files_packs(h->files);
+	struct hash name;
+
+	if (!p->len || offload_is_remote(packs_offload(packs), (uint32_t)(p->addr >> 32)))
+		return ERR_NOENT;
+	auto_free uint8_t *bytes = malloc(p->len);
+	const enum err e = bytes ? packs_read_disk(packs, p->addr, bytes, p->len) : fail(ERR_NOMEM);
+
+	if (e)
+		return e;
+	hash_blake((struct bytes){bytes, p->len}, &name);
+	return memcmp(&name, &p->name, sizeof(name)) == 0 ? ERR_OK : fail(ERR_DAMAGED);
+}
+
+static enum err stop(struct host *h, enum host_stop why, enum err e)
+{
+	host_lock(h);
+	hosthealth_stop(h, why, e);
+	host_unlock(h);
+	if (why == HOST_STOP_GONE) /* the next start must find out which blocks are left */
+		(void)!index_mark_outdated(h->index);
+	return e;
+}
+
+static enum err check_disk(struct host *h, const struct pack_piece *sample)
+{
+	struct event damaged = {.kind = EV_DAMAGED,
+				.piece = {.name = sample->name, .addr = sample->addr}};
+	enum err e = hosthealth_check_present(h);
+
+	if (e)
+		return e;
+	if (has_lost_pack(h, sample))
+		return stop(h, HOST_STOP_GONE, ERR_NOENT);
+	e = read_block(h, sample);
+	if (e && is_unreadable(h, "journal") && is_unreadable(h, "local.db"))
+		return stop(h, HOST_STOP_UNREADABLE, ERR_IO);
+	if (e == ERR_DAMAGED)
+		(void)!host_step(h, &damaged);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err probe(struct host *h)
+{
+	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+	struct pack_piece sample = {0};
+
+	rand_seed(sample.name.b);
+	if (next_block(h, &sample)) {
+		sample = (struct pack_piece){0};
+		(void)!next_block(h, &sample);
+	}
+	const enum err answer = hostbucket_probe(h, &state->asked_usec);
+
+	state->waits = answer == ERR_AGAIN;
+	if (state->waits)
+		return ERR_OK;
+	state->asked_usec = 0;
+	host_unlock(h);
+	enum err e = check_disk(h, &sample);
+
+	if (!e)
+		e = host_step(h, &(struct event){.kind = EV_STORE_CHECKED,
+						 .hold.yes = !answer && !files_broken(h->files)});
+	host_lock(h);
+	return e;
+}
+
+/* Every change of the bucket's status leads to an EV_POLICY. */
+static void stepped(struct host *h, const struct event *ev, const struct actions *a)
+{
+	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+
+	(void)a;
+	state->waits &= ev->kind != EV_POLICY;
+}
+
+static uint64_t deadline(struct host *h)
+{
+	const struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+
+	return node_stores_wants_check(h->node) && !state->waits ? 0 : JOB_NEVER;
+}
+
+const struct job_kind hostprobe_job = {.run = probe,
+				       .deadline = deadline,
+				       .stepped = stepped,
+				       .state_size = sizeof(struct probe),
+				       .retry_usec = 2 * SECOND_USEC,
+				       .doublings = 8};

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_stores.c - the states of the keepers' stores, and requests to check them
+ *
+ * A keeper tells its peers the state of its store, and since when it has had it.  Members store
+ * that and pass it on, so a keeper whose disk has died does not count again when it is switched
+ * off. The keeper's own word always wins.  Among second-hand reports the latest wins, and a keeper
+ * that hears a wrong one about itself dates its state after it.
+ *
+ * Reports and answers are not signed.  A member that forwards blocks is trusted for them, as it is
+ * for its list of contacts.  They cannot make up a promise.
+ *
+ * A request for a check travels through at most one member, as blocks do.  One check answers all
+ * requests that are waiting.
+ *
+ * Row: STATE_CONTACT device 's' -> time * 256 + enum store_state
+ */
+#include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/gc/node_heard.h"
+#include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/time/node_clock.h"
+
+struct node_stores { /* of this device */
+	enum store_state state;
+	int64_t since_ms; /* 0 unless it is a keeper */
+	bool bucket_fails, wants_check;
+};
+
+static bool is_self(const struct node *n, const struct device_id *device)
+{
+	return device_equal(device, &n->config.device.pub);
+}
+
+static const struct peer *session_with(struct node *n, const struct device_id *device)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (p->greeted && !p->joining && device_equal(&p->device, device))
+			return p;
+	}
+	return NULL;
+}
+
+/* Returns false if the peer does not understand the message. */
+static bool send_to(struct node *n, const struct peer *to, uint8_t type, struct wire_about about)
+{
+	if (!spread_takes_states(to))
+		return false;
+	if (step_send(&n->step, to->session, &(struct wire_message){.type = type, .about = about}))
+		n->step.acts->bad = true;
+	return true;
+}
+
+/* ---- states ---- */
+
+static struct wire_about report_of(struct node *n, const struct device_id *keeper)
+{
+	if (is_self(n, keeper))
+		return (struct wire_about){*keeper, n->stores->since_ms, n->stores->state, false};
+	const int64_t row = node_heard_get_row(n, keeper, CONTACT_STORE);
+
+	return (struct wire_about){*keeper, row / 256, MIN(row & 255, STORE_STATES - 1), false};
+}
+
+/* A relay of an older release does not report a restart, but a stopped keeper signs nothing. */
+enum store_state node_stores_state(struct node *n, const struct device_id *keeper)
+{
+	const struct wire_about known = report_of(n, keeper);
+
+	if (known.state >= STORE_STOPPED && stable_signed_ms(n->stable, keeper) > known.ms)
+		return STORE_WORKS;
+	return known.state;
+}
+
+static void publish(struct node *n, struct wire_about report)
+{
+	report.ms = MIN(MAX(report.ms, 1), WIRE_CLOCK_MAX_MS);
+	if (is_self(n, &report.device)) {
+		n->stores->state = report.state;
+		n->stores->since_ms = report.ms;
+	} else {
+		node_heard_set_row(n, &report.device, CONTACT_STORE,
+				   report.ms * 256 + report.state);
+	}
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (!device_equal(&spread_at(n->spread, k)->device, &report.device))
+			(void)send_to(n, spread_at(n->spread, k), WIRE_STORE_STATE, report);
+}
+
+/* Publish a state with a time after both ms and the last report. */
+static void supersede(struct node *n, const struct device_id *keeper, enum store_state state,
+		      int64_t ms)
+{
+	const int64_t known_ms = report_of(n, keeper).ms;
+
+	publish(n, (struct wire_about){*keeper, MAX(ms, known_ms) + 1, state, false});
+}
+
+void node_stores_on_state(struct node *n, struct peer *from, const struct wire_about *m)
+{
+	const struct wire_about known = report_of(n, &m->device);
+	const int64_t signed_ms = stable_signed_ms(n->stable, &m->device);
+
+	if (from->store.has_stopped || roster_role(n->roster, &m->device) == ROLE_NONE)
+		return;
+	if (is_self(n, &m->device)) {
+		if (m->ms >= known.ms && m->state != known.state)
+			supersede(n, &m->device, known.state, m->ms);
+	} else if (!device_equal(&m->device, &from->device)) {
+		if (m->ms > known.ms && m->ms < n->step.wall_ms + DAY_MS &&
+		    !session_with(n, &m->device))
+			publish(n, *m);
+	} else if (m->state >= STORE_STOPPED) {
+		spread_set_stopped(n->spread, from);
+		if (m->state != node_stores_state(n, &m->device))
+			supersede(n, &m->device, m->state,
+				  MAX(MAX(m->ms, signed_ms), n->step.wall_ms));
+	} else if (m->state != known.state || m->ms != known.ms) {
+		publish(n, *m);
+	}
+}
+
+static void greet(struct node *n, struct peer *p)
+{
+	const struct device_id *keeper = &n->config.device.pub;
+
+	p->store.is_greeted = true;
+	if (!spread_takes_states(p) && report_of(n, &p->device).state) /* it was downgraded */
+		supersede(n, &p->device, STORE_WORKS, n->step.wall_ms);
+	for (uint32_t k = 0; keeper; keeper = keepers_next(n->keepers, &k))
+		if (report_of(n, keeper).ms)
+			(void)send_to(n, p, WIRE_STORE_STATE, report_of(n, keeper));
+}
+
+static enum store_state own_state(const struct node *n, bool is_full)
+{
+	if (n->stores->bucket_fails)
+		return STORE_BUCKET_FAILS;
+	if (is_full)
+		return STORE_FULL;
+	return n->keep->damaged ? STORE_DAMAGED : STORE_WORKS;
+}
+
+void node_stores_end_step(struct node *n, const struct event *ev, bool is_full)
+{
+	struct peer *from = ev->kind == EV_VECTOR ? spread_find(n->spread, ev->peer) : NULL;
+	struct node_stores *own = n->stores;
+
+	if (ev->kind == EV_POLICY)
+		own->bucket_fails = ev->policy.bucket.is_failing;
+	if (from && from->greeted && !from->store.is_greeted)
+		greet(n, from);
+	if (!n->keep->keeps)
+		return;
+	own->wants_check |= node_clock_is_new_day(n);
+	if (!own->since_ms || own->state != own_state(n, is_full))
+		supersede(n, &n->config.device.pub, own_state(n, is_full), n->step.wall_ms);
+}
+
+/* ---- checks ---- */
+
+static bool leads_to(const struct peer *p, const struct device_id *keeper)
+{
+	return p->offers_forwarding && contacts_has(&p->contacts, gossip_id(keeper));
+}
+
+bool node_stores_ask(struct node *n, const struct device_id *keeper)
+{
+	const struct wire_about request = {.device = *keeper};
+	const struct peer *direct = session_with(n, keeper);
+	bool has_asked = false;
+
+	if (direct)
+		return send_to(n, direct, WIRE_STORE_CHECK, request);
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (leads_to(spread_at(n->spread, k), keeper))
+			has_asked |= send_to(n, spread_at(n->spread, k), WIRE_STORE_CHECK, request);
+	return has_asked;
+}
+
+static void answer(struct node *n, const struct device_id *keeper)
+{
+	const struct wire_about passed = {.device = *keeper, .is_answer = true};
+
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (spread_at(n->spread, k)->store.waits_usec > n->now)
+			(void)send_to(n, spread_at(n->spread, k), WIRE_STORE_CHECK, passed);
+}
+
+bool node_stores_on_check(struct node *n, struct peer *from, const struct wire_about *m)
+{
+	const struct peer *keeper = session_with(n, &m->device);
+
+	if (m->is_answer) {
+		if (keeper == from)
+			answer(n, &m->device);
+		return keeper ? keeper == from : leads_to(from, &m->device);
+	}
+	from->store.waits_usec = n->now + 2 * NODE_STORES_ANSWER_USEC;
+	if (is_self(n, &m->device))
+		n->stores->wants_check = true;
+	else if (keeper && !send_to(n, keeper, WIRE_STORE_CHECK, *m))
+		answer(n, &m->device); /* for a keeper of an older release, a session is enough */
+	return false;
+}
+
+bool node_stores_wants_check(const struct node *n)
+{
+	return n->stores->wants_check;
+}
+
+/* After a loss, the answer must not overtake the withdrawal of the promise. */
+enum err node_stores_on_checked(struct node *n, struct event *ev)
+{
+	n->stores->wants_check = false;
+	if (ev->hold.yes && stable_own_promise(n->stable)->through)
+		answer(n, &n->config.device.pub);
+	return ERR_OK;
+}
+
+const struct part node_stores_part = {PART_STATE(stores)};

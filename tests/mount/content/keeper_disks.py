@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: MIT
+"""A keeper counts only while its disk works, and the other devices name its trouble."""
+
+import glob
+import os
+import shutil
+
+import pytest
+
+from buckets import keeper_and_laptop, start_server
+from devices import eventually, helper, read, write
+from disks import Disk
+from findings import await_problem
+from released import Released030
+
+MIB = 1 << 20
+PHOTO = os.urandom(3 * MIB)
+
+
+def share(laptop, contents=PHOTO):
+    write(laptop.path("photo"), contents)
+    laptop.await_keeper()
+    laptop.run("wait", "docs", "--copies", "1")
+
+
+@helper
+def household(make, role="writer", contents=PHOTO):
+    laptop, nas = make("laptop"), make("nas")
+    disk = Disk(nas.home + "-disk")
+    nas.run("config", "set", "folder.docs.store", disk.dir + "/store")
+    laptop.create()
+    if role == "helper":
+        nas.run("join", laptop.invite("--role", role))
+        laptop.run("keep", "docs", "all", "--helper", "nas")
+    else:
+        nas.join(laptop.invite())
+        nas.run("keep", "docs", "all")
+    share(laptop, contents)
+    return laptop, nas, disk
+
+
+def local(laptop):
+    return laptop.json("du", laptop.path("photo"))["local"]
+
+
+def problems(device):
+    return {p["id"] for p in device.status()["problems"]}
+
+
+def pack(disk):
+    return max(glob.glob(disk.dir + "/store/packs/*"), key=os.path.getsize)
+
+
+def check_keeps_last_copy(laptop, key, severity, cause):
+    laptop.run("config", "set", "folder.docs.cache_size", "1M")
+    assert cause in await_problem(laptop, key, severity)["text"]
+    assert local(laptop) == len(PHOTO)
+
+
+@pytest.mark.parametrize("role", ["writer", "helper"])
+def a_dead_disk_stops_evictions(make, role):
+    laptop, nas, disk = household(make, role)
+    disk.die()
+    check_keeps_last_copy(laptop, "keeper_stopped", "error", "nas has stopped")
+    nas.kill()
+    laptop.run("daemon", "restart")
+    assert "keeper_stopped" in problems(laptop) and not laptop.status()["safety"]["safe"]
+    nas.unmount()
+    disk.replug()
+    nas.run("daemon", "start")
+    eventually(lambda: local(laptop) <= MIB, what="the eviction")
+    assert read(laptop.path("photo")) == PHOTO and "keeper_stopped" not in problems(laptop)
+
+
+def a_missing_pack_is_fetched_after_a_restart(make):
+    laptop, nas, disk = household(make)
+    os.unlink(pack(disk))
+    laptop.run("evict", "docs", code=None)
+    assert laptop.code and local(laptop) == len(PHOTO)
+    assert "lost files" in await_problem(laptop, "keeper_stopped", "error")["text"]
+    nas.run("daemon", "restart")
+    eventually(lambda: os.path.getsize(pack(disk)) > len(PHOTO), what="the new copy")
+    eventually(lambda: laptop.status()["safety"]["safe"], what="the confirmation")
+
+
+def a_deleted_store_confirms_nothing(make):
+    laptop, _, disk = household(make)
+    shutil.rmtree(disk.dir + "/store")
+    write(laptop.path("new"), os.urandom(5000))
+    await_problem(laptop, "keeper_stopped", "error")
+    assert not laptop.status()["safety"]["copies"]
+
+
+def a_bad_block_is_only_damage(make):
+    laptop, nas, disk = household(make, contents=PHOTO[:14000])
+    disk.break_sector(pack(disk), 8192)
+    laptop.run("evict", "docs", code=None)
+    assert "stored data is damaged" in nas.log_text()
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", "docs")
+    disk.drop_cache()
+    assert read(laptop.path("photo")) == PHOTO[:14000]
+    laptop.run("evict", "docs")
+    write(pack(disk), bytes(os.path.getsize(pack(disk))))
+    nas.run("scrub", code=None)
+    assert "nas" in await_problem(laptop, "keeper_damaged", "warning")["text"]
+
+
+def a_stopped_keeper_hangs_up_on_older_members(make):
+    laptop, nas, disk = household(make)
+    old = make("old", Released030)
+    old.join(laptop.invite())
+    eventually(lambda: old.connected() == 2, what="both sessions")
+    assert read(old.path("photo")) == PHOTO
+    disk.fail_writes()
+    write(laptop.path("new"), os.urandom(5000))
+    await_problem(laptop, "keeper_stopped", "error")
+    eventually(lambda: old.connected() == 1, what="the end of the session")
+    old.run("config", "set", "folder.docs.cache_size", "1M")
+    eventually(lambda: "while it cannot be reached" in " ".join(old.run("status").split()),
+               what="the refusal to evict")
+    assert local(old) == len(PHOTO)
+
+
+def a_full_keeper_is_named(make):
+    laptop, nas, disk = household(make)
+    nas.run("config", "set", "folder.docs.keep_free", "1G")
+    write(laptop.path("new"), os.urandom(5000))
+    assert "nas is full" in await_problem(laptop, "keeper_full", "warning")["text"]
+    nas.run("serve", "--check", code=None)
+    assert nas.code and "not_copying" in problems(nas)
+    nas.run("config", "set", "folder.docs.keep_free", "1M")
+    eventually(lambda: "keeper_full" not in problems(laptop), what="the end of the warning")
+    laptop.run("wait", "docs", "--copies", "1")
+    nas.run("serve", "--check")
+
+
+@pytest.mark.slow(3)
+def a_bucket_must_answer(make):
+    server = start_server(make)
+    _, laptop = keeper_and_laptop(make, server)
+    share(laptop)
+    server.kill()
+    check_keeps_last_copy(laptop, "keeper_bucket", "warning", "cannot use its bucket")
+    server.restart()
+    eventually(lambda: local(laptop) <= MIB, what="the eviction")

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: MIT
+/* test_store_states.c - keepers whose disks fail, and members that are absent for long */
+#include "brakefix.h"
+#include "pair_steps.h"
+#include "replica/node_impl.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_heard.h"
+#include "replica/parts/keeping/node_stores.h"
+
+#define OLDER (FEATURE_GOSSIP | FEATURE_RELAY)
+#define NEWER (OLDER | FEATURE_STORE_STATES)
+#define FILE_BYTES ((size_t)2 * PAIR_CHUNK)
+
+static struct pair p;
+static struct side *const desk = &p.a, *const nas = &p.b;
+static struct side *laptop;
+static struct inode_id file;
+
+static void step(struct side *s, struct event ev)
+{
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+static void seconds(unsigned count)
+{
+	for (pair_run(&p); count--; pair_run(&p))
+		pair_wait(&p, SECOND_USEC);
+}
+
+static void days(unsigned count)
+{
+	seconds(20);
+	pair_wait(&p, count * DAY_USEC);
+	seconds(20);
+}
+
+static void meet(struct side *x, struct side *y)
+{
+	pair_meet(x, y);
+	seconds(20);
+}
+
+/* Return two chunks that no other number has. */
+static struct bytes contents(uint8_t number)
+{
+	static uint8_t data[FILE_BYTES];
+
+	memset(data, number, sizeof(data));
+	data[0] = 0;
+	return BYTES_OF(data);
+}
+
+/* The NAS keeps a file that the laptop has written.  The desktop and the NAS stay linked. */
+static void start(uint32_t desk_features, uint32_t nas_features)
+{
+	pair_init(&p, ROLE_WRITER);
+	laptop = pair_add(&p, "laptop");
+	pair_let_in(desk, laptop, ROLE_WRITER);
+	desk->features = desk_features;
+	nas->features = nas_features;
+	laptop->features = NEWER;
+	meet(desk, nas);
+	step(nas, (struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}});
+	file = pair_put(laptop, "f", contents(1));
+	meet(laptop, nas);
+	meet(desk, nas);
+}
+
+static bool has_file(struct side *s)
+{
+	struct node_stat st;
+	uint64_t local;
+
+	assert_int_equal(node_stat(s->node, file, 0, &st), ERR_OK);
+	assert_int_equal(node_local_bytes(s->node, st.a.content, &local), ERR_OK);
+	return local == FILE_BYTES;
+}
+
+static uint32_t copies(struct side *s)
+{
+	struct node_holding holding;
+
+	node_holding(s->node, file, &holding);
+	return holding.copies;
+}
+
+static void overfill_laptop(struct side *connected_to)
+{
+	(void)pair_connect(laptop, connected_to);
+	seconds(3);
+	step(laptop, (struct event){.kind = EV_POLICY,
+				    .policy.cache = {.size = 1, .usage.stored = 2 * FILE_BYTES}});
+	seconds(3);
+}
+
+static void check_waits_for_the_disk(struct side *connected_to)
+{
+	start(NEWER, NEWER);
+	assert_false(node_stores_wants_check(nas->node));
+	overfill_laptop(connected_to);
+	seconds(90);
+	assert_true(has_file(laptop));
+	assert_false(node_cache_is_busy(laptop->node));
+	assert_true(node_stores_wants_check(nas->node));
+	for (int k = 0; k < 5 && has_file(laptop); k++) {
+		step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+		seconds(1);
+	}
+	assert_false(has_file(laptop));
+}
+
+static void eviction_waits_for_the_disk(void **state)
+{
+	(void)state;
+	check_waits_for_the_disk(nas);
+}
+
+static void a_relay_passes_the_check_on(void **state)
+{
+	(void)state;
+	check_waits_for_the_disk(desk);
+}
+
+static void an_answer_does_not_overtake_a_withdrawal(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	overfill_laptop(nas);
+	step(nas,
+	     (struct event){.kind = EV_DAMAGED,
+			    .piece = {.name = nas->pieces[0].name, .addr = nas->pieces[0].addr}});
+	const uint32_t queued = p.queue_count;
+
+	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+	assert_int_equal(p.queue_count, queued);
+}
+
+static void older_releases_are_not_asked(void **state)
+{
+	(void)state;
+	for (int k = 0; k < 3; k++) {
+		start(k ? NEWER : OLDER, k ? OLDER : NEWER);
+		overfill_laptop(k < 2 ? desk : nas);
+		assert_false(has_file(laptop));
+		pair_fini(&p);
+	}
+}
+
+static void report_to(struct side *to, enum store_state state, int64_t ms)
+{
+	auto_wr w = {0};
+
+	wire_encode(&w,
+		    &(struct wire_message){.type = WIRE_STORE_STATE,
+					   .about = {nas->config.device.pub, ms, state, false}});
+	pair_send(to, wr_view(&w));
+	seconds(1);
+}
+
+static void a_stop_and_its_end_are_passed_on(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	report_to(desk, STORE_DISK_FAILED, 0);
+	report_to(desk, STORE_WORKS, 1); /* from the replica, which may still be running */
+	assert_int_equal(copies(desk), 0);
+	assert_int_equal(copies(laptop), 1);
+	meet(desk, laptop);
+	assert_int_equal(copies(desk) + copies(laptop), 0);
+	meet(desk, nas);
+	meet(desk, laptop);
+	assert_int_equal(copies(desk) + copies(laptop), 2);
+}
+
+/* ---- absent members ---- */
+
+/* Return how many versions of two chunks the NAS has after all history has expired. */
+static uint64_t versions_left(void)
+{
+	auto_wr names = {0};
+
+	seconds(40);
+	step(nas, (struct event){.kind = EV_COLLECT, .collect.request.trust_clock = true});
+	seconds(2);
+	assert_false(node_collect_is_busy(nas->node));
+	assert_int_equal(node_pieces(nas->node, &(struct hash){{0}}, 100, &names), ERR_OK);
+	return names.len / HASH_LEN / 2;
+}
+
+static void save(uint8_t number)
+{
+	pair_edit(desk, "f", contents(number));
+	seconds(20);
+}
+
+static void only_versions_that_it_may_have_seen_wait(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	days(6);
+	save(2);
+	days(6);
+	save(3);
+	save(4);
+	days(17);
+	assert_int_equal(versions_left(), 4);
+	days(4);
+	assert_int_equal(versions_left(), 3);
+}
+
+static void a_session_with_another_member_counts(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	days(50);
+	save(2);
+	pair_meet(desk, laptop);
+	const int64_t signed_ms = stable_signed_ms(desk->node->stable, &laptop->config.device.pub);
+
+	while (node_heard_ms(desk->node, &laptop->config.device.pub) == signed_ms)
+		assert_true(pair_run_one(&p));
+	meet(desk, nas);
+	assert_int_equal(stable_signed_ms(nas->node->stable, &laptop->config.device.pub),
+			 signed_ms);
+	days(50);
+	save(3);
+	save(4);
+	assert_int_equal(versions_left(), 3);
+}
+
+static void a_removed_file_waits_if_it_is_known(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	days(50);
+	save(2);
+	(void)pair_put(desk, "unknown", contents(3));
+	seconds(20);
+	assert_int_equal(pair_unlink_name(desk, "f"), ERR_OK);
+	assert_int_equal(pair_unlink_name(desk, "unknown"), ERR_OK);
+	assert_int_equal(versions_left(), 2);
+	assert_int_equal(pair_rename(laptop, "f", "g"), ERR_OK);
+	meet(laptop, nas);
+	assert_true(has_file(nas));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		PAIR_STEPS_TEST(eviction_waits_for_the_disk, &p),
+		PAIR_STEPS_TEST(a_relay_passes_the_check_on, &p),
+		PAIR_STEPS_TEST(an_answer_does_not_overtake_a_withdrawal, &p),
+		cmocka_unit_test(older_releases_are_not_asked),
+		PAIR_STEPS_TEST(a_stop_and_its_end_are_passed_on, &p),
+		PAIR_STEPS_TEST(only_versions_that_it_may_have_seen_wait, &p),
+		PAIR_STEPS_TEST(a_session_with_another_member_counts, &p),
+		PAIR_STEPS_TEST(a_removed_file_waits_if_it_is_known, &p),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
