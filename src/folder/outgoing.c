@@ -147,7 +147,7 @@ static enum err drop_damaged(struct host *h, const struct pack_piece *block, enu
 
 	if (e != ERR_DAMAGED)
 		return e;
-	(void)!host_step(h, &ev);
+	(void)!h->parts.step(h, &ev);
 	return ERR_NOENT;
 }
 

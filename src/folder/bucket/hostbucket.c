@@ -101,7 +101,7 @@ enum err hostbucket_load(struct host *h)
 	const enum err e = store < 0 ? fail(fdio_errno(errno))
 				     : fdio_slurp(store, FILES_BUCKET, NAME_MAX, &line, &len);
 
-	if (e && e != ERR_NOENT && e != ERR_TOOBIG)
+	if (e && e != ERR_NOENT && e != ERR_TOOBIG && e != ERR_DAMAGED)
 		return e;
 	if (e != ERR_NOENT || usage_totals(packs_usage(files_packs(h->files))).remote_packs)
 		h->bucket_mode = BUCKET_ON;
