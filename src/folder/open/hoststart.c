@@ -28,6 +28,7 @@
 #include "folder/jobs/hostrebuild_job.h"
 #include "folder/outgoing.h"
 #include "os/clock.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "replica/content/content.h"
@@ -35,7 +36,6 @@
 #include "replica/parts/replay/node_floor_start.h"
 #include "store/aside.h"
 #include "store/journal.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -360,16 +360,14 @@ static enum err keys_cb(void *arg, uint32_t epoch, struct seal_keys *ret)
 /* The index is derived: one that cannot be read is thrown away. */
 static enum err index_remove(const char *dir)
 {
-	DIR *d = opendir(dir);
-	struct dirent *e;
+	auto_dirlist list = dirlist_open(AT_FDCWD, dir);
 
-	if (!d)
+	if (list.error)
 		return errno == ENOENT ? ERR_OK : report_sys("open directory", dir);
-	while ((e = readdir(d)))
-		if (e->d_name[0] != '.' && unlinkat(dirfd(d), e->d_name, 0) < 0)
-			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, e->d_name,
+	while (dirlist_next(&list))
+		if (list.name[0] != '.' && unlinkat(list.fd, list.name, 0) < 0)
+			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, list.name,
 			       strerror(errno));
-	(void)closedir(d);
 	return ERR_OK;
 }
 
