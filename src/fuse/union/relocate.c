@@ -6,7 +6,9 @@
  * shared entry at a twin's place changes, the next request first moves the twins to their partners.
  * They all step aside before any is placed, because directories may have swapped their names.
  *
- * I1  nothing is replaced, and only empty directories are removed
+ * The same sweep removes a .trashinfo whose name another device has reused (trashinfo.h).
+ *
+ * I1  nothing is replaced, and only empty directories and such files are removed
  * I2  the stored ids alone say what is left to do, so the next start completes an interrupted move
  */
 #include "fuse/union/relocate.h"
@@ -22,6 +24,7 @@ struct sweep {
 	struct unionfs *u;
 	struct pathwalk walk;
 	struct wr misplaced; /* an array of struct shown */
+	bool has_removed;
 };
 
 static struct bytes name_of(const struct shown *s)
@@ -48,6 +51,15 @@ static bool is_in_trash(struct trees *t, struct inode_id dir)
 	return is;
 }
 
+static enum err check_file(struct sweep *w, const struct shown *s)
+{
+	if (!route_check_trashinfo(w->u, s->at, name_of(s)))
+		return ERR_OK;
+	w->has_removed = true;
+	return host_step(trees_private(w->u->trees),
+			 &(struct event){.kind = EV_UNLINK, .name = {s->at, name_of(s)}});
+}
+
 static enum err check_twin(void *arg, const struct shown *twin)
 {
 	struct sweep *w = arg;
@@ -56,7 +68,7 @@ static enum err check_twin(void *arg, const struct shown *twin)
 	struct shown parent, s;
 
 	if (twin->type != TYPE_DIR)
-		return ERR_OK;
+		return check_file(w, twin);
 	trees_lock(t);
 	if (find_partner(t, twin->at, &parent)) {
 		route_watch(w->u, parent.id, name_of(twin));
@@ -190,7 +202,7 @@ static enum err sweep(struct unionfs *u)
 		e = e ? e : failed;
 	}
 	wr_fini(&w.misplaced);
-	if (!count)
+	if (!count && !w.has_removed)
 		return e;
 	nodes_all_due(u->nodes);
 	lists_changed(u->lists, 0);

@@ -11,7 +11,10 @@
  * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
  */
 #include "fuse/union/route.h"
+#include "fuse/union/trashinfo.h"
 #include "os/clock.h"
+
+#define ANY_DIR ((struct inode_id){0, 0})
 
 struct entry_at { /* what a name shows */
 	bool is, private, dir;
@@ -90,13 +93,30 @@ void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name)
 	*word |= bit;
 }
 
+bool route_check_trashinfo(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	if (!trashinfo_subject(name).len)
+		return false;
+	route_watch(u, ANY_DIR, trashinfo_subject(name));
+	return trashinfo_is_foreign(u->trees, dir, name);
+}
+
+static bool is_watched(struct unionfs *u, struct inode_id dir, const struct change *c)
+{
+	if (c->kind != CHANGE_ENTRY)
+		return c->kind == CHANGE_ALL;
+	uint64_t bit;
+	const uint64_t word = *watch_of(u, dir, (struct bytes){c->name, c->name_len}, &bit);
+
+	return word & bit;
+}
+
 void route_changed(struct unionfs *u, const struct change *c)
 {
-	const struct bytes name = {c->name, c->name_len};
-	uint64_t bit = 0;
-	const uint64_t word = c->kind == CHANGE_ENTRY ? *watch_of(u, c->inode, name, &bit) : 0;
+	const enum event_kind by = c->cause ? c->cause->kind : EV_BUNDLE;
+	const bool is_local = by == EV_MAKE || by == EV_RENAME || by == EV_UNLINK || by == EV_RMDIR;
 
-	if (word & bit || c->kind == CHANGE_ALL)
+	if (is_watched(u, c->inode, c) || (!is_local && is_watched(u, ANY_DIR, c)))
 		u->may_be_misplaced = true;
 }
 
@@ -300,6 +320,8 @@ static enum err make(struct unionfs *u, struct event *ev)
 	const enum err e =
 		rules_judge(u->rules, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
 
+	if (route_check_trashinfo(u, ev->make.dir, name))
+		return fail(ERR_EXIST);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
 		as_it_was(u, ev->make.dir, name, &v.ignored);
 	return e ? e : put(u, ev, &ev->make.dir, ev->make.name, v.ignored);
@@ -397,6 +419,8 @@ static enum err check_rename(const struct event *ev, const struct renaming *r)
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
 		return fail(r->to.is ? ERR_EXIST : ERR_NOENT);
+	if (trashes && !r->here.trash && r->to.is && !r->to.private)
+		return fail(ERR_EXIST); /* it may have arrived after the name was reserved */
 	if (!(flags & LOCAL_EXCHANGE) && r->to.is && r->from.dir != r->to.dir)
 		return fail(r->to.dir ? ERR_ISDIR : ERR_NOTDIR);
 	if ((private != r->from.private && !trashes) ||

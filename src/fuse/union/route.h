@@ -17,6 +17,9 @@ bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 
 /* Note that the private tree has a directory at this place of the shared tree. */
 void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name);
+/* Return true if a name is a .trashinfo for another device's entry.  Also watch for such an entry.
+ */
+bool route_check_trashinfo(struct unionfs *u, struct inode_id dir, struct bytes name);
 /* Set u->may_be_misplaced if a change of the shared tree concerns such a place. */
 void route_changed(struct unionfs *u, const struct change *c);
 

@@ -19,6 +19,7 @@ from network import Host, switch
 from .clock import STEP, Clock
 
 FOLDERS = {"docs": "Documents"}  # names and mount points
+NO_TRASH = "-name '.Trash-*' -prune -o"  # for find: work in the trash is not visible
 TIMESHIFT = os.path.abspath("bench/space/timeshift.so")
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 PATIENT_STEPS = 40  # of the clock, while a command waits
@@ -112,7 +113,8 @@ class Computer(Host, Device):
 
     def files(self):
         """Return the sizes of all files by path.  This reads no contents."""
-        output = self.shell('exec find "$@" -type f -printf "%s %p\n"', *FOLDERS.values())
+        output = self.shell(f'exec find "$@" {NO_TRASH} -type f -printf "%s %p\n"',
+                            *FOLDERS.values())
         pairs = (line.split(" ", 1) for line in output.splitlines())
         return dict(sorted((path, int(size)) for size, path in pairs))
 

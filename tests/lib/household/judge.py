@@ -19,7 +19,7 @@ import hashlib
 import re
 
 from .clock import DAY, MINUTE
-from .computer import FOLDERS
+from .computer import FOLDERS, NO_TRASH
 
 SCRUBBED_AFTER = 32 * DAY
 FILES_IN_A_SECTOR = 2  # each file is larger than a sector
@@ -149,7 +149,8 @@ class Judge:
     def check_files(self, promised):
         """Read every file on every computer, for rules 1 and 2."""
         for computer in self.house.running():
-            output = computer.shell('find "$@" -type f -exec sha1sum {} +', *FOLDERS.values())
+            output = computer.shell(f'find "$@" {NO_TRASH} -type f -exec sha1sum {{}} +',
+                                    *FOLDERS.values())
             missing = {token for token in self.wanted if self.work[token].digest not in output}
             print(computer.error, end="")
             if missing & promised:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What happens on an ordinary day.  Each situation gets the computer that the user sits at."""
 
+import re
 import shlex
 import signal
 
@@ -92,6 +93,53 @@ def delete_a_file(house, computer):
     if seen := read_a_file(house, computer):
         computer.type(f"rm {shlex.quote(seen[0])}", check=not computer.trouble)
         house.judge.released(seen[1])
+
+
+def trash(house, computer, path):
+    """Return the tokens that the user has knowingly trashed, by path."""
+    seen = {name: token for name, token in computer.files().items()
+            if f"{name}/".startswith(f"{path}/")}
+    computer.type(f"gio trash {shlex.quote(path)}", check=not computer.trouble)
+    return {} if computer.code else seen
+
+
+@situation(1)
+def empty_the_trash(house, computer):
+    for directory in FOLDERS.values():
+        computer.type(f"rm -rf {directory}/.Trash-{computer.uid}/*/*", check=not computer.trouble)
+
+
+@situation(2)
+def trash_what_another_edits(house, computer):
+    """The laptop is away meanwhile."""
+    others = [seat for seat in house.seats(also_away=True) if seat is not computer]
+    if not others or not (seen := read_a_file(house, others[0])):
+        return
+    for seat in house.seats():
+        travel(house, seat)
+    path, token = seen
+    if path not in computer.files() or others[0].files().get(path) != token:
+        return
+    for trashed in trash(house, computer, re.sub("(?<=/photos)/.*", "", path)).values():
+        house.judge.released(trashed)
+    save(house, others[0], path, token)
+    if house.rng.random() < 0.5:
+        empty_the_trash(house, computer)
+
+
+@situation(1)
+def trash_and_put_back(house, computer):
+    """The file stays wanted.  "gio trash --restore" would need a desktop session."""
+    if computer.trouble or not (seen := read_a_file(house, computer)):
+        return
+    path = seen[0]
+    top = f"{path.split('/')[0]}/.Trash-{computer.uid}"
+    before = set(computer.shell('ls "$1/info"', top).splitlines())
+    trash(house, computer, path)
+    [info] = set(computer.shell('ls "$1/info"', top).splitlines()) - before
+    house.clock.run(1)
+    house.say(f"{computer.name} puts {path} back")
+    computer.shell('mv -n "$1/files/${2%.trashinfo}" "$3" && rm "$1/info/$2"', top, info, path)
 
 
 @situation(1)

@@ -8,10 +8,26 @@ import os
 
 import pytest
 
-from household import accidents, story
+from household import accidents, situations, story
 
 RANGES = [part.split("-") for part in os.environ.get("HOUSEHOLDS", "1-40").split(",")]
 SEEDS = [seed for ends in RANGES for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
+@pytest.mark.slow(10)
+def a_day_with_the_trash(make):
+    """Release 0.3.0 breaks rule 2."""
+    house = story.Household(make, 1)
+    next(house.days([]))
+    for seat in house.seats(also_away=True) * 2:
+        house.gather()
+        situations.trash_and_put_back(house, seat)
+        situations.trash_what_another_edits(house, seat)
+    house.gather()
+    for seat in house.seats():
+        situations.empty_the_trash(house, seat)
+    house.sleep(1)
+    house.judge.check_files(set())
 
 
 @pytest.mark.full

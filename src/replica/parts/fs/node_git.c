@@ -6,7 +6,8 @@
  * it merges a concurrent change into it.  It repairs it in the step in which it has caught up with
  * its connected peers.  Repairing earlier would preserve conflicts that the next bundles end.
  *
- * Any directory that gets a conflict copy enters the same queue, for tree/unchanged.
+ * Any directory that gets a conflict copy enters the same queue, for tree/unchanged.  So does an
+ * entry of the trash that changes, for tree/untrash.
  *
  * A request (EV_GIT) and a rebuild of the tree also fill the queue, and so does git gc in a
  * repository whose reftables are in conflict.  An upgrade leaves old conflicts as they are.
@@ -29,7 +30,7 @@
 #include "replica/tree/git/gitstack.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
-#include "replica/tree/undo/unchanged.h"
+#include "replica/tree/undo/untrash.h"
 
 #define STALL_USEC (UINT64_C(5) * 1000 * 1000) /* stop waiting for bundles that do not come */
 #define BUSY_USEC (UINT64_C(2) * 1000 * 1000) /* retry for a file that is being written */
@@ -39,6 +40,7 @@
 struct repo {
 	struct gitmerge merge;
 	struct unchanged saves;
+	struct untrash trash;
 	uint64_t not_before_usec;
 	bool recorded; /* it has a row */
 };
@@ -242,6 +244,8 @@ static enum err enqueue_all(struct node *n)
 
 	if (!e && g->has_unseen)
 		e = unchanged_list(n->view, &repos);
+	if (!e && g->has_unseen)
+		e = untrash_list(n->view, &repos);
 	g->rescan = g->has_unseen = false;
 	for (uint32_t k = 0; k < repos.count && !e; k++)
 		e = enqueue(n->git, repos.at[k], false);
@@ -265,6 +269,25 @@ static enum err note_collected(struct node *n, struct inode_id dir, struct bytes
 	queued = find_repo(n->git, place.repo);
 	if (queued && !is_due)
 		queued->not_before_usec = n->step.now + GC_USEC;
+	return e;
+}
+
+/* A program that has a file open can also write to it after the trashing has arrived. */
+static enum err note_trash(struct node *n, bool concurrent)
+{
+	auto_ids entries = {0};
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < n->tree->changes.count && !e; k++) {
+		const struct change *c = &n->tree->changes.at[k];
+
+		if (c->kind == CHANGE_DATA ||
+		    (c->kind == CHANGE_ENTRY &&
+		     (concurrent || names_is_dated((struct bytes){c->name, c->name_len}))))
+			e = untrash_note(n->view, c, &entries);
+	}
+	for (uint32_t k = 0; k < entries.count && !e && node_may_write(n); k++)
+		e = enqueue(n->git, entries.at[k], false);
 	return e;
 }
 
@@ -304,7 +327,7 @@ enum err node_git_note(struct node *n)
 			e = enqueue(g, place.repo, false);
 		last = c->inode;
 	}
-	return e;
+	return e || n->config.is_private ? e : note_trash(n, concurrent);
 }
 
 /* ---- versions that a repair reads ---- */
@@ -393,7 +416,8 @@ static struct repo *schedule(struct node *n)
 	if (!g->repos_count || node_trust_waits(n, &node_git_part) || !node_may_write(n))
 		return NULL;
 	for (struct repo *r = g->repos; r < g->repos + g->repos_count; r++) {
-		if (r->merge.result != GITMERGE_MORE && r->saves.done)
+		if (r->merge.result != GITMERGE_MORE && r->saves.done &&
+		    r->trash.phase == UNTRASH_DONE)
 			continue;
 		if (!first || r->not_before_usec < first->not_before_usec)
 			first = r;
@@ -432,10 +456,10 @@ static enum err run_pass(struct node *n, struct repo *r)
 	n->git->repairing = r->merge.repo;
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em = outbox_emitter(n->outbox);
-	enum err failed = r->saves.done
-				  ? ERR_OK
-				  : unchanged_pass(n->view, &em, &hooks, r->merge.repo, &r->saves);
+	enum err failed = untrash_pass(n->view, &em, &hooks, r->merge.repo, &r->trash);
 
+	if (!failed && !r->saves.done)
+		failed = unchanged_pass(n->view, &em, &hooks, r->merge.repo, &r->saves);
 	if (!failed && r->merge.result == GITMERGE_MORE)
 		failed = gitmerge_pass(n->view, &em, &hooks.reader, &r->merge);
 	if (r->saves.done && r->saves.busy && r->merge.result != GITMERGE_MORE) {
@@ -448,8 +472,8 @@ static enum err run_pass(struct node *n, struct repo *r)
 			    "cannot merge concurrent changes: %s. To see what is left, run: peerfs "
 			    "conflicts",
 			    err_text(failed));
-	if (e ||
-	    (!failed && (r->merge.result != GITMERGE_DONE || !r->saves.done || r->saves.waits)))
+	if (e || (!failed && (r->merge.result != GITMERGE_DONE || !r->saves.done ||
+			      r->saves.waits || r->trash.phase != UNTRASH_DONE)))
 		return e;
 	if (r->recorded)
 		e = record(n, r->merge.repo, false);

@@ -13,6 +13,7 @@
 #include "replica/tree/query/conflicts.h"
 #include "base/map.h"
 #include "replica/tree/merge/place.h"
+#include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
 #include <stdlib.h>
 
@@ -131,6 +132,8 @@ static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 	auto_link l = {0};
 	struct origin moved;
 	struct shown other;
+	uint8_t original[NAME_BYTES_MAX];
+	size_t len;
 
 	if (s->kind == SHOWN_COPY)
 		return CONFLICT_CONTENT;
@@ -147,8 +150,9 @@ static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 	if (reg_asked_twice(&l))
 		return CONFLICT_RENAMED_TWICE;
 	const int32_t k = reg_placed(&l);
-	if (k >= 0 && l.heads[k].pinned)
-		return CONFLICT_COPY;
+	if (k >= 0 && l.heads[k].pinned) /* only tree/untrash pins an ordinary name */
+		return names_original(stands_shown_name(e), original, &len) ? CONFLICT_COPY
+									    : CONFLICT_KEPT;
 	return place_renamed(v, s, &other, &moved) ? CONFLICT_RENAMED : CONFLICT_NONE;
 }
 

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * trashinfo.h - match the trash's local .trashinfo files with its shared entries
+ *
+ * A file manager reserves the name files/X by creating info/X.trashinfo, which says where X came
+ * from.  That file stays on its device, because X may be ignored.  The mount must therefore enforce
+ * the reservations between devices.
+ */
+#ifndef TRASHINFO_H
+#define TRASHINFO_H
+
+#include "fuse/ignore/trees.h"
+
+/* Return X for the name X.trashinfo, and otherwise an empty name. */
+struct bytes trashinfo_subject(struct bytes name);
+/* Return true if a name in dir would describe an entry that another device has trashed.  Call it
+ * without the lock of the trees. */
+bool trashinfo_is_foreign(struct trees *t, struct inode_id dir, struct bytes name);
+
+#endif

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: MIT
+"""The trash hides no work that the trashing device had not seen, and mixes up no entries."""
+
+import contextlib
+import os
+import shutil
+
+import pytest
+
+from devices import eventually, pair, read, write
+from freedesktop import BIN, TRASH, empty, files, meet, put, trash
+from released import Released030
+
+
+def conflicts(device):
+    return sorted((c["path"].strip("/"), c["kind"]) for c in device.json("conflicts")["conflicts"])
+
+
+@contextlib.contextmanager
+def apart(a, b):
+    meet(a, b)
+    b.run("pause")
+    eventually(lambda: not a.connected())
+    yield
+    eventually(lambda: not b.status()["files_unsealed"])
+    b.run("resume")
+    meet(a, b)
+
+
+@pytest.mark.parametrize("then", ["nothing", "empty", "remove", "old trasher", "old worker"])
+def unseen_work_comes_back(make, then):
+    a = make("alpha", *[Released030] * (then == "old trasher"))
+    b = make("beta", *[Released030] * (then == "old worker"))
+    a.create()
+    b.join(a.invite())
+    put(a, "born/deep/f", "born/other", "d/added/f", "d/file", "d/target/f", "loose", "d/idle/f")
+    os.rename(a.path("born"), a.path("d/edited"))
+    with apart(a, b):
+        trash(a, "d/edited", "d/added", "d/file", "d/target", "d/idle")
+        if then == "empty":
+            empty(a)
+        if then == "remove":
+            shutil.rmtree(a.path(TRASH))
+        work = put(b, "d/edited/deep/f", "d/added/new", "d/file", data=b"work")
+        os.rename(b.path("loose"), b.path("d/target/loose"))
+    work["d/target/loose"] = b"old"
+    if then not in ("empty", "remove"):
+        work |= dict.fromkeys(["d/edited/other", "d/added/f", "d/target/f"], b"old")
+    eventually(lambda: files(a) == files(b) == work)
+    new = b if then == "old trasher" else a
+    assert {("d/edited", "survivors"), ("d/added", "survivors"),
+            ("d/file", "kept")} <= set(conflicts(new))
+    new.run("resolve", new.path("d/file"), "--keep", "both")
+    assert ("d/file", "kept") not in conflicts(new)
+    trash(a, "d/edited", "d/added", "d/file", "d/target")  # now it has seen the work
+    meet(a, b)
+    assert not files(b)
+
+
+def unchanged_saves_and_own_work_stay(make):
+    a, b = pair(make)
+    put(a, "d/in-place", "d/renamed", "d/own", "file", "both/f")
+    with apart(a, b):
+        trash(a, "d", "file", "both")
+        put(a, BIN + "/d/own", data=b"own")
+        put(b, "d/in-place", "d/new", "file")
+        os.rename(b.path("d/new"), b.path("d/renamed"))
+        put(b, "both/f", data=b"unwanted")
+        trash(b, "both")
+    assert not files(a) and not files(b)
+
+
+def nothing_is_replaced_or_shared(make):
+    a, b = pair(make)
+    put(a, ".peerfsignore", data=b"/d/secret\n")
+    put(a, "d/f", "d/secret", "file")
+    with apart(a, b):
+        put(a, "file", data=b"discarded")
+        trash(a, "d", "file")
+        new = put(a, "d/f", "file", data=b"new")
+        put(b, "d/f", "file", data=b"work")
+    eventually(lambda: list(files(b).values()).count(b"work") == 2)
+    assert new.items() <= files(b).items()
+    [secret] = set(files(a)) - set(files(b))
+    assert secret.startswith("d (conflict alpha ") and secret.endswith("/secret")
+
+
+def a_write_to_an_open_file_comes_back(make):
+    a, b = pair(make)
+    put(a, "d/f")
+    meet(a, b)
+    with open(b.path("d/f"), "ab") as file:
+        trash(a, "d")
+        eventually(lambda: not os.path.exists(b.path("d")))
+        file.write(b" and new")
+    eventually(lambda: files(a) == {"d/f": b"old and new"})
+
+
+def equal_names_keep_their_contents(make):
+    a, b = pair(make)
+    for name in "x/report", "y/report", "z/report", "x/d/one", "y/d/two":
+        put(a, name, data=name.encode())
+    trash(a, "x/report")
+    meet(a, b)
+    with pytest.raises(FileExistsError):
+        os.rename(b.path("y/report"), b.path(BIN, "report"))
+    trash(b, "y/report")
+    assert files(b, BIN) == {"report": b"x/report", "report.2": b"y/report"}
+    meet(a, b)
+    assert b"x/report" in read(a.path(TRASH, "info/report.trashinfo"))
+    empty(b)
+    trash(b, "z/report")
+    eventually(lambda: not os.listdir(a.path(TRASH, "info")), what="no stale .trashinfo")
+    with apart(a, b):
+        trash(a, "x/d")
+        write(b.path("y/d/two"), b"edited")
+        trash(b, "y/d")
+    assert set(files(a, BIN)) == {"report", "d/one", "d/two"} and not files(a)
