@@ -194,7 +194,7 @@ bool node_stores_on_check(struct node *n, struct peer *from, const struct wire_a
 	const struct peer *keeper = session_with(n, &m->device);
 
 	if (m->is_answer) {
-		if (keeper == from)
+		if (keeper && keeper == from)
 			answer(n, &m->device);
 		return keeper ? keeper == from : leads_to(from, &m->device);
 	}
