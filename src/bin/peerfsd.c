@@ -556,6 +556,7 @@ static enum exits start(struct serving *s)
 	s->d.restart = restart;
 	s->d.yield = yield;
 	s->d.stop_arg = s;
+	s->d.review_claims = claim_store_wake;
 	folders_open_all(&s->d, s->had);
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);

@@ -50,6 +50,7 @@ struct conf_folder {
 	uint32_t working_set_days;
 	uint32_t mass_read; /* absent files a minute, of one process; 0: any number */
 	uint32_t desktop_remote; /* enum conf_yes */
+	uint32_t protect_locked; /* enum conf_yes */
 };
 struct conf {
 	uint64_t given;

@@ -245,6 +245,14 @@ const struct conf_key conf_keys[] = {
 	 .max = 3650,
 	 .live = true,
 	 .doc = "How long a file is kept up to date after it was opened"},
+	{.section = "folder",
+	 .name = "protect_locked",
+	 .kind = CHOICE,
+	 .offset = offsetof(struct conf_folder, protect_locked),
+	 .fallback = "no",
+	 .choices = no_yes,
+	 .live = true,
+	 .doc = "Whether other devices refuse to change files that are locked here"},
 };
 const size_t conf_keys_count = ARRAY_LEN(conf_keys);
 static_assert(ARRAY_LEN(conf_keys) <= 64, "a bit of given for each");

@@ -46,6 +46,7 @@ struct daemon {
 	 * (transfer.h), or -1 if the service manager is to start that process. */
 	enum exits (*yield)(void *arg, int take_end, struct folders_say *say);
 	void *stop_arg;
+	void (*review_claims)(void); /* call it when a file was opened for writing; may be NULL */
 };
 
 /* Open every folder there is; one that cannot be opened is reported and left.  from: the daemon
@@ -83,6 +84,8 @@ enum exits folders_invite(struct daemon *d, const char *name, const struct loop_
 /* host_step() of an admin's event; *id: the folder's. */
 enum exits folders_step(struct daemon *d, const char *name, struct event *ev, struct folder_id *id,
 			struct folders_say *say);
+/* Return the minor device number of the folder's mount, or 0 if it is unknown. */
+unsigned folders_connection(struct daemon *d, struct folder *f);
 /* fd: /dev/fuse, mounted on dir; taken.  connection: mount_connection(), or 0. */
 enum exits folders_mount(struct daemon *d, const char *name, const char *dir, int take_fd,
 			 unsigned connection, struct folders_say *say);

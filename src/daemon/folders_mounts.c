@@ -184,6 +184,7 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 				  .events = !c || c->inotify == CONF_YES,
 				  .polite = c ? c->polite : NULL,
 				  .mass_read = c ? c->mass_read : CONF_MASS_READ,
+				  .on_writer = d->review_claims,
 				  .state = how->state};
 	struct mounted *m = calloc(1, sizeof(*m));
 
@@ -403,6 +404,16 @@ struct unionfs *folders_hold_files(struct daemon *d, struct folder *take_f)
 	loop_unlock(d->loop);
 	loop_put(d->loop, take_f); /* a folder outlives its mount */
 	return files;
+}
+
+unsigned folders_connection(struct daemon *d, struct folder *f)
+{
+	loop_lock(d->loop);
+	const struct mounted *m = f->mount;
+	const unsigned connection = m ? m->connection : 0;
+
+	loop_unlock(d->loop);
+	return connection;
 }
 
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)

@@ -2,6 +2,7 @@
 /* hosthands.c - carry out the actions of a step */
 #include "base/escape.h"
 #include "folder/host_impl.h"
+#include "folder/hosthistory.h"
 #include "folder/outgoing.h"
 #include "os/rand.h"
 #include "replica/parts/fs/node_absent.h"
@@ -305,11 +306,14 @@ bool host_older_command(struct host *h, struct inode_id file, const char *path, 
 	char word[PATH_MAX], date[32];
 	int64_t ms = 0;
 	struct tm tm;
+	struct view_attr attr;
 
 	host_lock(h);
-	const bool found = node_absent_older_version(h->node, file, &ms);
+	const bool is_dir = !view_stat(node_view(h->node), file, &attr) && attr.type == TYPE_DIR;
+	const bool has_older = !is_dir && node_absent_older_version(h->node, file, &ms);
 
 	host_unlock(h);
+	const bool found = is_dir ? hosthistory_find_stored(h, file, &ms) : has_older;
 	const time_t seconds = (time_t)(ms / 1000);
 
 	if (!found || escape_shell(path, word, sizeof(word)) >= sizeof(word) ||

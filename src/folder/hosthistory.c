@@ -12,9 +12,11 @@
 #include "codec/hlc.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
+#include "replica/parts/fs/node_absent.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/retention/history_gap.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/query/holding.h"
 #include "replica/tree/view/thin.h"
 
 /* ---- expiry ---- */
@@ -127,4 +129,74 @@ enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64
 	host_unlock(h);
 	treewalk_free(&walk);
 	return e;
+}
+
+/* ---- the newest state that is stored here ---- */
+
+#define STORED_NAMES_MAX 500000 /* in all walks of a search */
+
+struct stored_search {
+	struct host *host;
+	uint64_t moment; /* PAST_LATEST until an unreadable file is found */
+	uint64_t names, files;
+};
+
+/* Look at the next name of a directory.  If its version is missing, move to an earlier moment. */
+static enum err stored_next(void *arg, struct treewalk *walk, void *dir)
+{
+	struct stored_search *s = arg;
+	struct past_version version = {0};
+	struct past_entry entry;
+
+	host_yield(s->host);
+	struct node *n = host_node(s->host);
+	const enum err e =
+		past_step(node_view(n), dir, treewalk_position(walk), s->moment, &entry, NULL);
+
+	if (e || ++s->names > STORED_NAMES_MAX)
+		return e ? e : ERR_TOOBIG;
+	treewalk_advance(walk, past_name(&entry));
+	if (entry.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &entry.dir);
+	if (entry.type != TYPE_FILE ||
+	    (s->moment == PAST_LATEST && !node_absent_is_unreadable(n, entry.inode)))
+		return ERR_OK;
+	if (past_is_thinned(node_view(n), entry.inode, s->moment)) {
+		s->moment = hlc_last_of_ms(thin_round_down(hlc_ms(s->moment) - 1, HOUR_MS));
+		return ERR_OK;
+	}
+	if (past_version(node_view(n), entry.inode, s->moment, &version))
+		return node_view(n)->bad; /* otherwise it had no version yet */
+	s->files++;
+	if (!node_absent_is_stored(n, past_bytes(&version)))
+		s->moment = hlc_last_of_ms(
+			node_absent_state_before(n, version.dot, version.written_ms));
+	past_version_fini(&version);
+	return ERR_OK;
+}
+
+bool hosthistory_find_stored(struct host *h, struct inode_id dir, int64_t *ret_ms)
+{
+	const int64_t start_ms = hosthistory_start_ms(h);
+	struct stored_search s = {.host = h, .moment = PAST_LATEST};
+	struct past_dir top = {0};
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(top), HOSTHISTORY_DEPTH_MAX);
+
+	if (e)
+		return false;
+	host_lock(h);
+	while (top.count < PAST_PARTS_MAX &&
+	       holding_part(node_view(host_node(h)), dir, top.count, &top.at[top.count]))
+		top.count++;
+	for (uint64_t walked = 0; !e && walked != s.moment;) {
+		walked = s.moment;
+		s.files = 0;
+		(void)treewalk_enter(&walk, &top);
+		e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = stored_next});
+	}
+	host_unlock(h);
+	treewalk_free(&walk);
+	*ret_ms = hlc_ms(s.moment);
+	return !e && s.files && s.moment != PAST_LATEST && *ret_ms >= start_ms;
 }

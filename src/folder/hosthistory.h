@@ -33,4 +33,8 @@ bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret);
  * This walks the whole tree below it, unless thinning cannot have affected the moment. */
 enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment) MUST_USE;
 
+/* If a file below a directory is unreadable, find the newest time at which all of its files are on
+ * this device.  Returns false if there is no such file or time, or the search takes too long. */
+bool hosthistory_find_stored(struct host *h, struct inode_id dir, int64_t *ret_ms);
+
 #endif

@@ -8,7 +8,10 @@
  * host's report.
  */
 #include "fuse/answer.h"
+#include "fuse/callers.h"
+#include "os/clock.h"
 #include "replica/content/sidecars.h"
+#include <linux/fuse.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -150,6 +153,13 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	if (n.retired)
 		ret->st_nlink = 0;
 	return ERR_OK;
+}
+
+uint64_t answer_program(struct mount *m)
+{
+	const struct fuse_in_header *request = context_request();
+
+	return callers_program(m->callers, (pid_t)request->pid, request->uid, clock_usec());
 }
 
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)

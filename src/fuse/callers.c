@@ -7,6 +7,7 @@
  */
 #include "fuse/callers.h"
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -27,10 +28,16 @@ static const char built_in[] =
 	"heif-thumbnailer,mate-thumbnail-font,totem-video-thumbnailer,"
 	"clamscan,clamd,clamdscan,clamonacc";
 
+#define NAME_CACHE_USEC UINT64_C(1000000)
+
 struct counted {
 	struct caller who;
 	uint64_t until; /* the row is free from then on */
 	uint64_t turn; /* of its next open */
+};
+struct named { /* a cached result of callers_program() */
+	pid_t thread;
+	uint64_t name_hash, since, until;
 };
 struct callers {
 	char *polite;
@@ -38,6 +45,7 @@ struct callers {
 	_Atomic uint64_t slowed_until; /* nobody is after that */
 	pthread_mutex_t lock;
 	struct counted rows[CALLERS_MAX];
+	struct named names[CALLERS_MAX];
 };
 
 struct callers *callers_new(const char *polite, uint32_t files_max)
@@ -107,6 +115,26 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret)
 	/* Workers have names of their own: GLib's are "pool-...", GStreamer's "typefind:sink". */
 	if (look_up(c, thread, ret) && ret->pid != thread)
 		(void)look_up(c, ret->pid, ret);
+}
+
+uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now)
+{
+	struct named *slot = &c->names[(unsigned)thread % CALLERS_MAX];
+	struct caller who;
+
+	pthread_mutex_lock(&c->lock);
+	if (slot->thread != thread)
+		*slot = (struct named){.thread = thread, .since = now};
+	if (now >= slot->until) {
+		callers_find(c, thread, &who);
+		slot->name_hash = hash_xxh(bytes_text(who.name), 0);
+		/* A new process may be about to execute another program. */
+		slot->until = now + MIN((now - slot->since) / 4, NAME_CACHE_USEC);
+	}
+	const uint64_t program = slot->name_hash + user;
+
+	pthread_mutex_unlock(&c->lock);
+	return program ? program : UINT64_MAX;
 }
 
 static uint64_t files_of(const struct counted *row, uint64_t now)

@@ -296,6 +296,7 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 		return ERR_OK;
 	if (unionfs_check_names(m->fs, &operands))
 		return ERR_REFUSED;
+	ev->program = answer_program(m);
 	lists_touched(m->lists, dir->nodeid);
 	memcpy(operands.inodes, named, sizeof(operands.inodes));
 	context_set_operands(&operands);

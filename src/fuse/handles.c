@@ -132,6 +132,8 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	fi->keep_cache = keep;
 	if (!take_file)
 		parked_opened(m, h, &ev, fi);
+	if (write && m->on_writer && unionfs_is_shared(m->fs, k->inode))
+		m->on_writer();
 	*ret = h;
 	return ERR_OK;
 }
@@ -173,7 +175,7 @@ static enum err touch(struct mount *m, const struct known *k, uint64_t file)
 enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct event ev = {.kind = EV_TRUNCATE};
+	struct event ev = {.kind = EV_TRUNCATE, .program = answer_program(m)};
 	uint64_t was = 0;
 
 	ev.truncate.inode = k->inode;
@@ -362,7 +364,8 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 	struct unionfs_write w = {.to = file_of(h),
 				  .off = (uint64_t)off,
 				  .data = {(const uint8_t *)buf, size},
-				  .is_page = fi->writepage};
+				  .is_page = fi->writepage,
+				  .program = fi->writepage ? 0 : answer_program(m)};
 	(void)nodeid;
 
 	if (size == 0) {
@@ -409,7 +412,7 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	struct mount *m = fuse_req_userdata(req);
 	(void)nodeid;
 	(void)datasync;
-	answer_error(req, unionfs_sync(m->fs, handles_of(m, fi)->is.inode));
+	answer_error(req, unionfs_sync(m->fs, file_of(handles_of(m, fi)), answer_program(m)));
 }
 
 /* What fallocate(2) does to size and contents. */
@@ -417,7 +420,8 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 {
 	struct mount *m = fuse_req_userdata(req);
 	const bool zeros = mode & ZEROING, grows = !(mode & FALLOC_FL_KEEP_SIZE);
-	struct event ev = {.kind = EV_ZERO, .zero = {h->file, off, len, !grows}};
+	struct event ev = {
+		.kind = EV_ZERO, .program = answer_program(m), .zero = {h->file, off, len, !grows}};
 	uint64_t size = 0;
 
 	enum err e = size_of(m, &h->is, h->file, &size);
@@ -532,7 +536,7 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, to_fi);
-	struct event ev = {.kind = EV_COPY};
+	struct event ev = {.kind = EV_COPY, .program = answer_program(m)};
 	(void)from;
 	(void)to;
 

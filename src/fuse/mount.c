@@ -682,6 +682,7 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	numbers_init(&m->open);
 	m->preserve_owner = o->preserve_owner;
 	m->others = o->others;
+	m->on_writer = o->on_writer;
 	m->privileged = o->privileged;
 	m->uid = o->uid;
 	m->gid = o->gid;

@@ -44,6 +44,7 @@ struct mount {
 	bool acl; /* access control lists are kept, and the kernel checks by them */
 	bool expires; /* the kernel can be told to look up an absent name again */
 	bool direct_writes_are_coherent; /* a write with direct_io drops the cached pages */
+	void (*on_writer)(void); /* see struct mount_options */
 	uint32_t uid, gid;
 	char *dir;
 	struct { /* under the host's lock */

@@ -19,7 +19,7 @@
  *	  counted among them.  It is for one page, or direct: by that the two are told apart.
  *
  * A process that waits for a page cannot be frozen, which would abort a suspend.  So no read waits
- * while SLEEP_FLAG exists.  Our thread looks for it only as long as the table has rows.
+ * before a suspend.  Our thread looks for it only as long as the table has rows.
  *
  * I1  a row leaves the table under the lock, by the one who then answers its request
  * I2  only a PARKED or READY row is taken by an interrupt; a BUSY one is marked, its thread answers
@@ -31,6 +31,7 @@
 #include "fuse/answer.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/machine.h"
 #include "os/report.h"
 #include "replica/parts/fs/node_absent.h"
 #include "store/suspect.h"
@@ -42,7 +43,6 @@
 #define BUCKETS 1024
 #define BUFFERS_KEPT 16
 #define ECHO_USEC 1000000
-#define SLEEP_FLAG "/run/peerfs-sleep" /* made by peerfs-sleep.service */
 #define SLEEP_CHECK_USEC 200000
 #define USER_BACKGROUND "/sys/module/fuse/parameters/max_user_bgreq"
 
@@ -73,7 +73,7 @@ struct parked {
 	uint64_t crowd; /* with so many rows, read-ahead is refused */
 	size_t page;
 	bool stop;
-	uint64_t sleep_check_usec; /* when to look for SLEEP_FLAG; 0: the thread has no timeout */
+	uint64_t sleep_check_usec; /* when to look for a suspend; 0: the thread has no timeout */
 	void *spare[BUFFERS_KEPT]; /* MOUNT_WRITE_MAX bytes each: fresh memory is slow */
 	unsigned spares;
 };
@@ -155,7 +155,7 @@ static enum err refusal(struct parked *p, const struct handle *h, const struct p
 	const uint64_t opened = __atomic_load_n(&h->opened_usec, __ATOMIC_RELAXED);
 	enum err e = ERR_OK;
 
-	if (access(SLEEP_FLAG, F_OK) == 0)
+	if (machine_is_suspending())
 		return fail(ERR_UNREACHABLE);
 	if (r->direct)
 		return ERR_OK;
@@ -395,7 +395,7 @@ static void wait_for_work(struct parked *p)
 		pthread_cond_wait(&p->cond, &p->lock);
 		return;
 	}
-	if (access(SLEEP_FLAG, F_OK) < 0)
+	if (!machine_is_suspending())
 		return;
 	report(REPORT_INFO, "%s: waiting reads fail, because the system is suspending", p->m->dir);
 	for (struct row *w; (w = hashtable_next(&p->rows, &cursor));) {

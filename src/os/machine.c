@@ -71,3 +71,8 @@ bool machine_heard(enum machine_news what, int fd)
 				len != sizeof(news) || is_default_route(&news.header, &news.route);
 	}
 }
+
+bool machine_is_suspending(void)
+{
+	return access("/run/peerfs-sleep", F_OK) == 0;
+}

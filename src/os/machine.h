@@ -17,4 +17,7 @@ enum err machine_watch(enum machine_news what, int *ret) MUST_USE;
 /* Read all pending news from fd.  Returns true if a default route may have changed. */
 bool machine_heard(enum machine_news what, int fd);
 
+/* Return true while peerfs-sleep.service announces a suspend. */
+bool machine_is_suspending(void);
+
 #endif

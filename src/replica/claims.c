@@ -3,6 +3,7 @@
 #include "replica/claims.h"
 #include "base/room.h"
 #include "replica/content/barrier.h"
+#include "replica/content/open_files.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -14,7 +15,7 @@
 #define FORCED_PREFIX "peerfs.claim-forced."
 #define QUARANTINES_MAX 64
 
-enum { FLAG_HELD = 1, FLAG_COMMAND = 2 };
+enum { FLAG_HELD = 1, FLAG_COMMAND = 2, FLAG_LOCK = 4 };
 
 void claims_key(const struct claim *c, const struct device_id *forced_by, char ret[CLAIMS_KEY_MAX])
 {
@@ -33,7 +34,8 @@ void claims_encode(const struct claim *c, const struct device_id *forced_by, str
 	if (forced_by)
 		return;
 	wr_u16(to, c->slot);
-	wr_u8(to, (c->is_held ? FLAG_HELD : 0) | (c->is_command ? FLAG_COMMAND : 0));
+	wr_u8(to, (c->is_held ? FLAG_HELD : 0) | (c->is_command ? FLAG_COMMAND : 0) |
+			  (c->is_lock ? FLAG_LOCK : 0));
 	ids_key_inode(to, c->dir);
 	wr_bytes(to, bytes_text(c->path));
 }
@@ -56,6 +58,7 @@ bool claims_decode(struct bytes value, struct claim *ret)
 
 	ret->is_held = flags & FLAG_HELD;
 	ret->is_command = flags & FLAG_COMMAND;
+	ret->is_lock = flags & FLAG_LOCK;
 	ret->dir = ids_rd_key_inode(&r);
 	const struct bytes path = rd_bytes(&r, rd_left(&r));
 
@@ -66,7 +69,7 @@ bool claims_decode(struct bytes value, struct claim *ret)
 		if (!name_ok(name_at(ret, i)))
 			return false;
 	return strlen(ret->path) == path.len && ret->slot < CLAIMS_SLOTS && ret->since_ms >= 0 &&
-	       flags <= (FLAG_HELD | FLAG_COMMAND);
+	       (flags <= (FLAG_HELD | FLAG_COMMAND) || flags == (FLAG_HELD | FLAG_LOCK));
 }
 
 /* Append the claim under a key, unless it is invalid or its device was never a member. */
@@ -123,9 +126,23 @@ void claims_fini(struct claims *list)
 	free(list->at);
 }
 
+/* Return true if a device has a session with this one, or with one of its peers. */
+static bool is_reachable(struct node *n, const struct device_id *device)
+{
+	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
+		const struct peer *p = spread_at(n->spread, i);
+
+		if (device_equal(&p->device, device) ||
+		    contacts_has(&p->contacts, gossip_id(device)))
+			return true;
+	}
+	return false;
+}
+
 bool claims_counts(struct node *n, const struct claim *c)
 {
-	return !c->is_forced && node_role(n, &c->device) >= ROLE_WRITER;
+	return !c->is_forced && node_role(n, &c->device) >= ROLE_WRITER &&
+	       (!c->is_lock || c->is_mine || is_reachable(n, &c->device));
 }
 
 struct place claims_place(const struct claim *c)
@@ -160,6 +177,14 @@ bool claims_overlap(struct node *n, const struct claim *a, const struct claim *b
 	       is_at(n, b, claims_place(a));
 }
 
+/* Order the claims on one name.  A pending claim of this device has no effect. */
+static int rank(const struct claim *c)
+{
+	if (!c || !c->is_held)
+		return c && !c->is_mine;
+	return (c->is_lock ? 2 : 4) + c->is_mine;
+}
+
 const struct claim *claims_find(struct node *n, const struct claims *list, struct place at)
 {
 	const struct claim *found = NULL;
@@ -167,11 +192,7 @@ const struct claim *claims_find(struct node *n, const struct claims *list, struc
 	for (uint32_t i = 0; i < list->count; i++) {
 		const struct claim *c = &list->at[i];
 
-		if (!is_at(n, c, at) || !claims_counts(n, c))
-			continue;
-		if (c->is_mine && c->is_held)
-			return c;
-		if (!c->is_mine && (!found || c->is_held))
+		if (rank(c) > rank(found) && is_at(n, c, at) && claims_counts(n, c))
 			found = c;
 	}
 	return found;
@@ -194,7 +215,8 @@ const struct claim *claims_rival(struct node *n, const struct claims *list, cons
 
 		if (!claims_overlap(n, other, c) || !claims_counts(n, other) ||
 		    (device_equal(&other->device, &c->device) &&
-		     (other->id == c->id || other->is_command != c->is_command)))
+		     (other->id == c->id || other->is_command != c->is_command || other->is_lock ||
+		      c->is_lock)))
 			continue;
 		if (other->is_held)
 			return other;
@@ -242,6 +264,17 @@ bool claims_has_witness(struct node *n, const struct node_member *m, struct wher
 		return m->self;
 	/* If the current log is still empty, the claim is in an earlier one. */
 	return published->seq ? vector_get(p->theirs, published->inc) >= published->seq : !m->lacks;
+}
+
+static void add_written(void *inodes, const struct open_file *file)
+{
+	if (file->has_writer)
+		wr_raw(inodes, &file->inode, sizeof(file->inode));
+}
+
+void claims_list_written(struct node *n, struct wr *inodes)
+{
+	open_files_each(n->content, add_written, inodes);
 }
 
 bool claims_is_ingesting(struct node *n, int64_t until_ms)

@@ -5,6 +5,9 @@
  * A claim is a hidden extended attribute of the root directory (peerfs-merge(7), CLAIMS).  It holds
  * for the path that the user named, whatever is there, and follows a renamed directory as well.
  *
+ * The daemon also claims a file that a program keeps locked.  Such a claim needs no witness, and
+ * counts only while its device can be reached.  Releases before 0.4.0 skip it as invalid.
+ *
  * I1  A key has a device and a slot, and only that device writes it.  A forced release goes under a
  *     second key and names the claim that it ends, so it cannot end a later one.
  * I2  A device uses its lowest free slot, because a removed attribute keeps its row for ever.
@@ -28,6 +31,7 @@ struct claim {
 	int64_t since_ms;
 	bool is_held; /* otherwise it is pending */
 	bool is_command;
+	bool is_lock; /* the id is then the file's inode number */
 	struct inode_id dir; /* the parent when it was claimed, or zeros if there was none */
 	char path[CLAIMS_PATH_MAX]; /* relative to the root */
 	/* claims_load() derives the rest. */
@@ -54,7 +58,8 @@ void claims_fini(struct claims *list);
 struct place claims_place(const struct claim *c);
 struct place claims_named_place(struct node *n, const struct claim *c);
 
-/* Return true unless a claim was released by force, or its device may no longer write. */
+/* Return true unless a claim was released by force, its device may no longer write, or it is
+ * the lock of a device that cannot be reached. */
 bool claims_counts(struct node *n, const struct claim *c);
 bool claims_overlap(struct node *n, const struct claim *a, const struct claim *b);
 
@@ -78,6 +83,9 @@ bool claims_may_be_hidden(struct node *n);
 /* Return true if a member, which may be this device, is a witness of its claims (I3).  Zero
  * *published after writing a claim.  It keeps later changes from delaying the answer. */
 bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published);
+
+/* Append the struct inode_id of each file that is open for writing. */
+void claims_list_written(struct node *n, struct wr *inodes);
 
 /* Return barrier_is_ingesting(). */
 bool claims_is_ingesting(struct node *n, int64_t until_ms);

@@ -13,6 +13,7 @@
  * event on to one or more modules.
  */
 #include "replica/node_events.h"
+#include "replica/content/flushed.h"
 #include "replica/content/follow.h"
 #include "replica/content/waiting_drafts.h"
 #include "replica/node_impl.h"
@@ -75,6 +76,19 @@ static enum err on_read(struct node *n, struct event *ev)
 static enum err on_read_cancel(struct node *n, struct event *ev)
 {
 	reads_cancel(n->reads, ev->read.tag);
+	return ERR_OK;
+}
+
+static enum err on_flush(struct node *n, struct event *ev)
+{
+	flushed_mark(n->content, ev->file.file);
+	return ERR_OK;
+}
+
+static enum err on_remind(struct node *n, struct event *ev)
+{
+	(void)ev;
+	node_clock_tell_again(n);
 	return ERR_OK;
 }
 
@@ -302,6 +316,7 @@ static const struct event_type types[] = {
 	[EV_RELEASE] = {node_local_on_release, .room = ROOM_STEP,
 			.skips_journal = release_on_full_disk},
 	[EV_WRITE] = {node_local_on_write, .room = ROOM_WRITE},
+	[EV_FLUSH] = {on_flush, .room = NEVER_WRITES},
 	[EV_TRUNCATE] = {node_local_on_truncate, .room = ROOM_WRITE},
 	[EV_ZERO] = {node_local_on_zero, .room = ROOM_WRITE},
 	[EV_COPY] = {node_local_on_copy, .room = ROOM_WRITE},
@@ -350,6 +365,7 @@ static const struct event_type types[] = {
 	/* requests of the daemon */
 	[EV_START] = {on_start, .room = ROOM_COMMIT},
 	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},
+	[EV_REMIND] = {on_remind, .room = NEVER_WRITES},
 	[EV_INVITE] = {on_invite, .room = ROOM_STEP},
 	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},
 	[EV_ADDR] = {node_cards_on_addr, .room = ROOM_ROSTER},

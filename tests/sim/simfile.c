@@ -332,6 +332,7 @@ static void write_once(struct simnode *n, uint64_t file)
 
 	any_bytes(w, &data, any_size(n));
 	ev.write.file = file;
+	ev.program = 100 + (file % 4 == 0);
 	ev.write.append = world_chance(w, 3);
 	ev.write.off = world_below(w, size + (world_chance(w, 4) ? 30000 : 1));
 	ev.write.len = (uint32_t)data.len;
@@ -349,6 +350,10 @@ static void write_once(struct simnode *n, uint64_t file)
 		world_fail(w, "node %u: write says %s", n->no, err_text(e));
 	else if (!e)
 		shadow_write(n, shadow_of(n, file), off, wr_view(&data));
+	if (!e && n->node && !n->dying && data.len % 2) /* only the mark, which costs no dice */
+		(void)!simnode_step(n, &(struct event){.kind = EV_FLUSH,
+						       .program = ev.program,
+						       .file.file = file});
 	world_say(w, "node %u: write file %llu: %u bytes at %llu: %s", n->no,
 		  (unsigned long long)file, ev.write.len, (unsigned long long)off, err_text(e));
 	wr_fini(&data);

@@ -20,26 +20,33 @@ enum exits settings_set(const struct paths *p, const char *key, const char *valu
 	return client_fail(e == ERR_NOENT || e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
 }
 
-void settings_new_folder(const struct paths *p, const char *name, const json_t *answer)
+static void set_unless_given(const struct paths *p, const char *name, const char *last,
+			     const char *value, const char *otherwise)
 {
 	char key[2 * CONF_TEXT], why[CONF_WHY];
 	struct conf_setting setting;
 	struct conf conf = {0};
 
-	/* An older daemon would refuse a file with that value. */
-	if (!field_flag(answer, "can_warn"))
-		return;
-	(void)snprintf(key, sizeof(key), "folder.%s.brake", name);
+	(void)snprintf(key, sizeof(key), "folder.%s.%s", name, last);
 	const bool is_given = !conf_load(p->config, &conf, why, sizeof(why)) &&
 			      conf_lookup(&conf, key, &setting, why, sizeof(why)) &&
 			      setting.is_given;
 
 	conf_free(&conf);
-	if (!is_given && conf_set(p->config, key, "warn", why, sizeof(why)))
-		output_warn(
-			"cannot save a setting of \"%s\", so it will hold back mass changes after "
-			"the next start: %s. Run: peerfs config set %s warn",
-			name, why, output_quote(key));
+	if (!is_given && conf_set(p->config, key, value, why, sizeof(why)))
+		output_warn("cannot save a setting of \"%s\", so it will %s: %s. Run: peerfs "
+			    "config set %s %s",
+			    name, otherwise, why, output_quote(key), value);
+}
+
+void settings_new_folder(const struct paths *p, const char *name, const json_t *answer)
+{
+	/* An older daemon would refuse a file with these settings. */
+	if (field_flag(answer, "can_warn"))
+		set_unless_given(p, name, "brake", "warn",
+				 "hold back mass changes after the next start");
+	if (field_flag(answer, "can_lock"))
+		set_unless_given(p, name, "protect_locked", "yes", "not protect locked files");
 }
 
 /* ---- of folders that are open ---- */

@@ -98,6 +98,13 @@ static const char *names(const json_t *answer, const char *key)
 	return text.bad ? "?" : (const char *)text.at;
 }
 
+static const char *holder_prefix(const json_t *claim)
+{
+	if (field_flag(claim, "lock"))
+		return "a program's lock on ";
+	return field_flag(claim, "command") ? "a command on " : "";
+}
+
 /* Name the holder.  EXIT_DONE means that the wait goes on. */
 static enum exits report_taken(const struct job *j, enum exits code, const json_t *rival)
 {
@@ -105,8 +112,7 @@ static enum exits report_taken(const struct job *j, enum exits code, const json_
 		code,
 		"%s%s was claimed by %s%s %s. If that claim is abandoned, run: peerfs "
 		"release --force %s",
-		code ? "" : "waiting: ", j->path,
-		field_flag(rival, "command") ? "a command on " : "", field_text(rival, "name"),
+		code ? "" : "waiting: ", j->path, holder_prefix(rival), field_text(rival, "name"),
 		wording_age(field_number(rival, "since_ms")).text, output_quote(j->path));
 }
 
@@ -388,8 +394,8 @@ static void print_claims(const json_t *answer)
 		count++;
 		output_say("%s/%s: claimed by %s%s%s %s",
 			   field_text(c, field_text(c, "mount")[0] ? "mount" : "folder"),
-			   field_text(c, "path"), field_flag(c, "command") ? "a command on " : "",
-			   field_text(c, "name"), field_flag(c, "mine") ? " (this device)" : "",
+			   field_text(c, "path"), holder_prefix(c), field_text(c, "name"),
+			   field_flag(c, "mine") ? " (this device)" : "",
 			   wording_age(field_number(c, "since_ms")).text);
 	}
 	if (!count)

@@ -123,13 +123,21 @@ static void add_claim(json_t *problems, const json_t *claim, const char *path)
 	if (!claim)
 		return;
 	const bool is_mine = field_flag(claim, "mine");
-	json_t *p = problem_add(
-		problems, PROBLEM_CLAIMED, "claimed by %s %s, so it is read-only %s",
-		field_text(claim, "name"), wording_age(field_number(claim, "since_ms")).text,
-		is_mine ? "on other devices" : "here");
+	const bool is_lock = field_flag(claim, "lock");
+	json_t *p = problem_add(problems, is_lock ? PROBLEM_LOCKED : PROBLEM_CLAIMED,
+				"%s %s %s, so it is read-only %s",
+				is_lock ? "locked by a program on" : "claimed by",
+				field_text(claim, "name"),
+				wording_age(field_number(claim, "since_ms")).text,
+				is_mine ? "on other devices" : "here");
 
-	problem_fix(p, is_mine ? "When you are done, run" : "If that claim is abandoned, run",
-		    "peerfs release %s%s", is_mine ? "" : "--force ", output_quote(path));
+	if (is_lock)
+		problem_fix(p, "Close that program, or run", "peerfs release --force %s",
+			    output_quote(path));
+	else
+		problem_fix(p,
+			    is_mine ? "When you are done, run" : "If that claim is abandoned, run",
+			    "peerfs release %s%s", is_mine ? "" : "--force ", output_quote(path));
 }
 
 /* Print the problems that affect a path.  Returns true if there are any. */
@@ -289,7 +297,8 @@ static void print_why(const json_t *answer)
 	const bool names_keeper = refer_to_keeper(answer);
 
 	if (field_text(answer, "older_version_command")[0])
-		output_say("  an older version is on this device. To open it, run: %s",
+		output_say("  an older %s is on this device. To open it, run: %s",
+			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
 	if (!print_obstacles(answer) && !names_keeper)
 		output_say("  nothing blocks it");

@@ -34,6 +34,7 @@ static const struct {
 	{"alert", "alert", "alerts"},
 	{"conflict", "conflict", "conflicts"},
 	{"claim", "broken claim", "broken claims"},
+	{"locked", "locked file", "locked files"},
 	{"joined", "new device", "new devices"},
 	{"watching", NULL, NULL},
 };

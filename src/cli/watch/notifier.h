@@ -9,7 +9,7 @@
 #include "os/paths.h"
 #include <jansson.h>
 
-#define NOTIFIER_TYPES 7
+#define NOTIFIER_TYPES 8
 
 struct notifier {
 	char program[PATHS_MAX];

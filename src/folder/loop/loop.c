@@ -165,6 +165,7 @@ static void folder_free(struct folder *f)
 	map_free(f->traffic);
 	presence_free(f->presence);
 	free(f->store);
+	free(f->locks);
 	free(f);
 }
 

@@ -49,6 +49,7 @@ struct folder {
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */
 	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/contents/space.c */
+	struct long_locks *locks; /* daemon/rpc/claims/claim_store.c; malloc()ed, or NULL */
 	unsigned users;
 	bool leaving;
 };

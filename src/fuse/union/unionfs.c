@@ -9,6 +9,7 @@
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
+#include "replica/content/sidecars.h"
 #include "replica/parts/fs/node_absent.h"
 
 /* ---- life cycle ---- */
@@ -262,6 +263,7 @@ enum err unionfs_write(struct unionfs *u, const struct unionfs_write *w)
 {
 	struct host *host = trees_host(u->trees, w->to.inode);
 	struct event ev = {.kind = EV_WRITE,
+			   .program = w->program,
 			   .write = {.file = w->to.file, .off = w->off, .append = w->append}};
 	const enum err e = host_write(host, w->to.inode, w->data, &ev);
 
@@ -286,12 +288,15 @@ enum err unionfs_seek(struct unionfs *u, struct nodes_file f, bool hole, uint64_
 	return host_seek(trees_host(u->trees, f.inode), f.file, hole, at);
 }
 
-enum err unionfs_sync(struct unionfs *u, struct inode_id inode)
+enum err unionfs_sync(struct unionfs *u, struct nodes_file f, uint64_t program)
 {
-	struct host *host = trees_host(u->trees, inode);
+	struct host *host = trees_host(u->trees, f.inode);
+	struct event ev = {.kind = EV_FLUSH, .program = program, .file.file = f.file};
 
 	if (host != u->host)
-		cross_synced(u, inode);
+		cross_synced(u, f.inode);
+	else if (!sidecars_is_id(f.inode))
+		(void)!host_step(host, &ev); /* a folder that has stopped publishes nothing */
 	return host_fsync(host);
 }
 

@@ -152,6 +152,7 @@ struct unionfs_write {
 	struct bytes data;
 	bool append;
 	bool is_page; /* the kernel writes back a page of a mapping */
+	uint64_t program; /* as in struct event */
 };
 
 /* Wait if the store is behind, and check the free space.  Call it before each unionfs_write(). */
@@ -166,14 +167,14 @@ enum err unionfs_copy(struct unionfs *u, struct inode_id from, struct inode_id t
 enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off,
 			 uint64_t len) MUST_USE;
 enum err unionfs_seek(struct unionfs *u, struct nodes_file f, bool hole, uint64_t *at) MUST_USE;
-enum err unionfs_sync(struct unionfs *u, struct inode_id inode) MUST_USE;
+enum err unionfs_sync(struct unionfs *u, struct nodes_file f, uint64_t program) MUST_USE;
 
 /* Return the time in ns that a write to the inode would set now.  It has whole milliseconds. */
 int64_t unionfs_now_ns(struct unionfs *u, struct inode_id inode);
 
 /* ---- claims (replica/claims.h) ---- */
 
-/* Return the claim on a file or NULL, and whether it is another device's.  These need the lock. */
+/* Return the claim on a file or NULL, and whether it is shown read-only.  These need the lock. */
 const struct claim *unionfs_claim(struct unionfs *u, struct inode_id inode);
 bool unionfs_is_protected(struct unionfs *u, struct inode_id inode);
 
@@ -181,6 +182,9 @@ bool unionfs_is_protected(struct unionfs *u, struct inode_id inode);
 struct policy_operands;
 enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode) MUST_USE;
 enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *operands) MUST_USE;
+
+/* Return true if a claim has made one of those checks fail.  This needs the folder lock. */
+bool unionfs_has_refused(const struct unionfs *u, const struct claim *c);
 
 /* Queue the attributes of claimed files for invalidation, if the claims have changed. */
 void unionfs_invalidate_claimed(struct unionfs *u);

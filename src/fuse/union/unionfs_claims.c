@@ -8,6 +8,7 @@
  */
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_impl.h"
+#include "os/watchers.h"
 
 #define LINKS_MAX 8 /* names of one file that are checked */
 
@@ -48,7 +49,32 @@ bool unionfs_is_protected(struct unionfs *u, struct inode_id inode)
 {
 	const struct claim *c = unionfs_claim(u, inode);
 
-	return c && !c->is_mine;
+	return c && !c->is_mine && !c->is_lock;
+}
+
+static uint64_t serial_of(const struct claim *c)
+{
+	return c->id + (uint64_t)c->since_ms;
+}
+
+bool unionfs_has_refused(const struct unionfs *u, const struct claim *c)
+{
+	for (size_t i = 0; i < ARRAY_LEN(u->refused); i++)
+		if (u->refused[i] == serial_of(c))
+			return true;
+	return false;
+}
+
+/* Return true if c forbids a change.  The mode does not show a lock, so the user is told. */
+static bool refuses(struct unionfs *u, const struct claim *c)
+{
+	if (!c || c->is_mine)
+		return false;
+	if (c->is_lock && !unionfs_has_refused(u, c)) {
+		u->refused[u->refusals++ % ARRAY_LEN(u->refused)] = serial_of(c);
+		watchers_signal();
+	}
+	return true;
 }
 
 enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode)
@@ -56,7 +82,7 @@ enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode)
 	if (!may_have_claims(u))
 		return ERR_OK;
 	host_lock(u->host);
-	const bool is_protected = unionfs_is_protected(u, inode);
+	const bool is_protected = refuses(u, unionfs_claim(u, inode));
 
 	host_unlock(u->host);
 	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
@@ -73,7 +99,7 @@ enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *op
 		const struct place at = {operands->names[i].dir, operands->names[i].name};
 		const struct claim *c = claims_find(host_node(u->host), current(u), at);
 
-		is_protected |= c && !c->is_mine;
+		is_protected |= refuses(u, c);
 	}
 	host_unlock(u->host);
 	return is_protected ? fail(ERR_REFUSED) : ERR_OK;

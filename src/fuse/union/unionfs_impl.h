@@ -43,6 +43,7 @@ struct unionfs {
 
 	/* unionfs_claims.c */
 	struct claims claims; /* under the folder lock */
+	uint64_t refused[32], refusals; /* a ring of the locks that have refused a change */
 	_Atomic bool claims_are_current, has_claims, modes_are_stale;
 
 	/* unionfs_rules.c */

@@ -39,11 +39,7 @@ static enum err load(struct content *c)
 	return e;
 }
 
-/*
- * Return the draft of the inode that is being ingested, or NULL.  There is at most one.  A draft
- * that was staged for an image counts only when its database needs no journal any more.
- */
-static const struct work *ingesting(struct content *c, struct inode_id inode)
+const struct work *barrier_ingesting(struct content *c, struct inode_id inode)
 {
 	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
 		if (f->sealing && (f->sealing->at.t || !f->held) && inode_equal(f->inode, inode))
@@ -65,26 +61,32 @@ static enum err set_closed(struct content *c, struct step *s, struct work *w, ui
 	return work_store(c->k.kv, w);
 }
 
+enum err barrier_place(struct content *c, struct step *s, struct work *w)
+{
+	enum err e = load(c);
+	uint64_t op, t;
+
+	if (!e && !w->is_barrier && !w->cut) {
+		outbox_clock(c->k.outbox, &op, &t);
+		outbox_set_clock(c->k.outbox, op, t + 1);
+		e = set_closed(c, s, w, t + 1);
+	}
+	return e ? e : add(&c->barriers, w);
+}
+
 enum err barrier_closing(struct content *c, struct step *s, const struct event *ev)
 {
 	struct file *f = ev->file.write ? content_file(c, ev->file.file) : NULL;
-	uint64_t op, t;
 
 	if (!f || f->writers > 1 || f->held)
 		return ERR_OK;
-	const struct work *earlier = ingesting(c, f->inode);
+	const struct work *earlier = barrier_ingesting(c, f->inode);
 	/* An image keeps the close from committing the draft, as an earlier version does. */
 	if (earlier ? work_is_stalled(earlier) : !f->imaging && !content_is_delayed(f))
 		return ERR_OK;
-	enum err e = load(c);
-	if (!e && f->sealing)
-		e = add(&c->barriers, f->sealing);
-	if (e || !f->active || f->active->is_barrier || ev->file.full)
-		return e;
-	outbox_clock(c->k.outbox, &op, &t);
-	outbox_set_clock(c->k.outbox, op, t + 1);
-	e = set_closed(c, s, f->active, t + 1);
-	return e ? e : add(&c->barriers, f->active);
+	const enum err e = f->sealing ? barrier_place(c, s, f->sealing) : ERR_OK;
+
+	return e || !f->active || ev->file.full ? e : barrier_place(c, s, f->active);
 }
 
 enum err barrier_committed(struct content *c, struct step *s, struct file *f)
@@ -160,14 +162,14 @@ void barrier_disk_full(struct content *c)
 /* Return whether w still holds later changes back.  If so, ask for a tick to check again. */
 static bool holds(struct content *c, struct work *w, uint64_t now)
 {
-	const struct work *current = ingesting(c, w->inode);
+	const struct work *current = barrier_ingesting(c, w->inode);
 
 	if (current) {
 		/* Only a tick reports that the result of ingestion found no room in the journal. */
 		content_note_due(c, now + CONTENT_QUIET_USEC);
 		return !work_is_stalled(current);
 	}
-	if (w->delayed)
+	if (w->delayed || w->is_due)
 		return true;
 	if (!w->grace_end)
 		w->grace_end = now + BARRIER_GRACE_USEC;

@@ -9,7 +9,7 @@
  * A close normally commits the draft, and the version's own clock is the barrier.  If an earlier
  * version of the inode is still being ingested, the draft gets its clock later.  The close then
  * takes a clock of its own and journals it (J_CLOSED), and the outbox places the version there.
- * The same holds for a draft whose commit is delayed (appends.h).
+ * The same holds for a draft whose commit is delayed (appends.h), or that is due (flushed.h).
  *
  * A draft stops being a barrier when it cannot be published soon: its ingestion has failed, the
  * disk is full, or it is still uncommitted BARRIER_GRACE_USEC after it could have been committed.
@@ -27,6 +27,15 @@
 #define BARRIER_GRACE_USEC (500u * 1000)
 
 struct file;
+
+/*
+ * Return the draft of the inode that is being ingested, or NULL.  There is at most one.  A draft
+ * that was staged for an image counts only when its database needs no journal any more.
+ */
+const struct work *barrier_ingesting(struct content *c, struct inode_id inode);
+
+/* Make a draft a barrier, unless it is one.  An uncommitted draft takes a clock for that. */
+enum err barrier_place(struct content *c, struct step *s, struct work *w) MUST_USE;
 
 /* Note an EV_RELEASE, before content_release() handles it. */
 enum err barrier_closing(struct content *c, struct step *s, const struct event *ev) MUST_USE;

@@ -81,6 +81,7 @@ static void file_free(struct content *c, struct file *f)
 	while (*at != f)
 		at = &(*at)->next_by_inode;
 	*at = f->next_by_inode;
+	content_unlist_flushed(f);
 	work_free(f->active);
 	work_free(f->sealing);
 	wr_fini(&f->manifest);
@@ -266,6 +267,8 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	uint64_t op, t;
 	size_t mark;
 
+	if (c->flushed.program)
+		f->program = c->flushed.program;
 	if (f->active) {
 		touched(c, s, f->active);
 		return ERR_OK;

@@ -426,7 +426,7 @@ enum err content_uncut(struct content *c, struct file *f)
 
 	vector_unref(w->at.vec);
 	w->at = (struct reserved){0};
-	w->cut = false;
+	w->cut = w->is_due = false;
 	f->active = w;
 	f->sealing = NULL;
 	if (!over)
@@ -802,33 +802,10 @@ static bool vector_at_close(struct content *c, const struct file *f, const struc
 	       outbox_has(c->k.outbox, f->version);
 }
 
-/* Turn what was written since the last version into one; nothing to do without. */
-enum err content_cut(struct content *c, struct step *s, struct file *f)
+/* Give the active draft its dot, clock and vector, and start its ingestion. */
+static enum err commit(struct content *c, struct step *s, struct file *f, bool gone)
 {
 	struct work *w = f->active;
-
-	if (w)
-		w->delayed = false;
-	if (f->held || f->imaging || (f->sidecar && !sidecars_is_removed(f->sidecar)))
-		return ERR_OK;
-	/* One version of an inode is sealed at a time, so that they are applied in the order of
-	 * their dots: what is written over another version too waits until content_tick(). */
-	if (!w || is_sealing(c, f->inode)) {
-		f->owed |= w && !f->writers && !content_is_unnamed(c, f->inode);
-		content_settle(c, f);
-		return ERR_OK;
-	}
-	bool gone = content_is_gone(c, f->inode);
-	const enum err marked = gone && !f->old_place && was_taken_by_others(c, f)
-					? note_last_name(c, s, f)
-					: content_mark_old_place(c, s, f);
-	if (marked)
-		return marked;
-	if (gone && !w->beside) {
-		enum err e = f->opens ? ERR_OK : content_discard(c, s, f);
-		content_settle(c, f);
-		return e;
-	}
 	const struct vector *earlier = NULL;
 	bool is_earlier = vector_at_close(c, f, &earlier);
 	struct emitter em = outbox_emitter(c->k.outbox);
@@ -868,6 +845,41 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	if (!e)
 		e = barrier_committed(c, s, f);
 	return e ? e : content_ask_to_seal(c, s, w);
+}
+
+/* Turn what was written since the last version into one; nothing to do without. */
+enum err content_cut(struct content *c, struct step *s, struct file *f)
+{
+	struct work *w = f->active;
+
+	if (w)
+		w->delayed = false;
+	if (f->held || f->imaging || (f->sidecar && !sidecars_is_removed(f->sidecar)))
+		return ERR_OK;
+	/* One version of an inode is sealed at a time, so that they are applied in the order of
+	 * their dots: what is written over another version too waits until content_tick(). */
+	if (!w || is_sealing(c, f->inode)) {
+		f->owed |= w && !f->writers && !content_is_unnamed(c, f->inode);
+		content_settle(c, f);
+		return ERR_OK;
+	}
+	bool gone = content_is_gone(c, f->inode);
+	const enum err marked = gone && !f->old_place && was_taken_by_others(c, f)
+					? note_last_name(c, s, f)
+					: content_mark_old_place(c, s, f);
+	if (marked)
+		return marked;
+	if (gone && !w->beside) {
+		enum err e = f->opens ? ERR_OK : content_discard(c, s, f);
+		content_settle(c, f);
+		return e;
+	}
+	bool is_later = false;
+	const enum err e =
+		c->flushed.before_commit ? c->flushed.before_commit(c, s, f, &is_later) : ERR_OK;
+
+	f->owed |= is_later && !f->writers;
+	return e || is_later ? e : commit(c, s, f, gone);
 }
 
 enum err content_cut_delayed(struct content *c, struct step *s, struct file *f)

@@ -49,10 +49,20 @@ struct file {
 	struct dot differs; /* the last version that was found not to extend it */
 	struct streams streams;
 	uint64_t seal_usec; /* how long the last sealing took */
+	uint64_t program; /* that last wrote or flushed it, or 0 */
+	struct file *next_flushed, **flushed_link; /* the link to it; NULL: it is not in the list */
 	struct file *next_by_inode;
 };
 struct barriers { /* barrier.c */
 	struct map *by_clock; /* clock, draft number -> nothing; NULL: not loaded yet */
+};
+struct flushed { /* flushed.c */
+	struct file *files;
+	uint64_t program; /* of the current step */
+	bool any_due;
+	/* Optional.  If it sets *ret_later, flushed_commit() will commit the file. */
+	enum err (*before_commit)(struct content *c, struct step *s, struct file *f,
+				  bool *ret_later);
 };
 struct content {
 	struct content_config k;
@@ -60,6 +70,7 @@ struct content {
 	void *spares_base_arg;
 	struct extents *extents;
 	struct barriers barriers;
+	struct flushed flushed;
 	struct file *by_inode[CONTENT_BUCKETS];
 	struct sidecars *sidecars;
 	bool sidecars_in_doubt; /* some of them are */
@@ -74,6 +85,17 @@ struct content {
 	bool relinked; /* see content_take_relinked() */
 	bool removing; /* some files have lost a name since content_cut_before() */
 };
+
+/* Take a file out of the list of struct flushed, if it is there. */
+static inline void content_unlist_flushed(struct file *f)
+{
+	if (!f->flushed_link)
+		return;
+	*f->flushed_link = f->next_flushed;
+	if (f->next_flushed)
+		f->next_flushed->flushed_link = f->flushed_link;
+	f->flushed_link = NULL;
+}
 
 static inline bool content_is_delayed(const struct file *f)
 {

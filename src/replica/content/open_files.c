@@ -13,6 +13,7 @@ void open_files_each(struct content *c, void (*show)(void *arg, const struct ope
 		 * file would not help.  waiting_drafts.c reports that draft. */
 		const struct open_file file = {
 			.inode = f->inode,
+			.has_writer = f->writers && !content_is_gone(c, f->inode),
 			.misses_removal = f->writers && content_misses_removal(f),
 			.borrows = f->writers && content_edits_replaced(c, f) &&
 				   content_lacks_blocks(c, wr_view(&f->manifest)),

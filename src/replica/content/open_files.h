@@ -7,6 +7,7 @@
 
 struct open_file {
 	struct inode_id inode;
+	bool has_writer; /* and it has not been removed for good */
 	/* Either of these two holds back this device's acknowledgement. */
 	bool misses_removal; /* see content_unaware() */
 	bool borrows; /* see content_borrows() */

@@ -44,6 +44,7 @@ struct work {
 	uint8_t beside_len, beside_name[NAME_BYTES_MAX];
 	/* not in rows */
 	bool is_barrier;
+	bool is_flushed, is_due; /* flushed.h */
 	bool delayed; /* it was closed, and appends.h commits it later */
 	uint64_t grace_end; /* if it is still uncommitted then, it is a barrier no longer; or 0 */
 	struct extents_sum sum; /* of its extents */

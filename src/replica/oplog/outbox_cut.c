@@ -20,6 +20,7 @@
 
 /* Between two passes, for each item that waits: what some looks at it take. */
 #define PAUSE_USEC 4
+#define CHAIN_MAX 8 /* see last_position() */
 
 /* A set of inodes.  The value is not empty if the record that creates the inode waits. */
 static struct bytes inode_key(const struct inode_id *i, uint64_t key[2])
@@ -108,22 +109,38 @@ static enum err held_back(struct outbox *o, struct map *set, uint32_t k, uint32_
 	return ERR_OK;
 }
 
+/* Lower a limit until it excludes the early versions that were committed after it. */
+static uint64_t before_early(const struct outbox *o, uint64_t limit)
+{
+	for (uint32_t k = o->passed; o->early && k < o->count; k++) {
+		const struct item *i = &o->items[k];
+		if (item_position(i) > limit)
+			break;
+		if (i->t > limit)
+			return item_position(i) - 1;
+	}
+	return limit;
+}
+
 /*
  * Return the last position that may be published.  A version that goes early can contain writes
- * from after its position.  The files that were closed before those writes must be ready too.
+ * from after its position.  The files that were closed before those writes must be ready too, and
+ * the same holds for them.  Busy files can extend that chain for ever, so a long one is broken.
  */
 static uint64_t last_position(const struct outbox *o)
 {
-	if (!o->barrier)
+	uint64_t limit = o->barrier;
+
+	if (!limit)
 		return UINT64_MAX;
-	for (uint32_t k = o->passed; o->early && k < o->count; k++) {
-		const struct item *i = &o->items[k];
-		if (item_position(i) > o->barrier)
-			break;
-		if (i->t > o->barrier)
-			return item_position(i) - 1;
+	for (unsigned links = 0; links < CHAIN_MAX; links++) {
+		const uint64_t lower = before_early(o, limit);
+
+		if (lower == limit)
+			return limit;
+		limit = lower;
 	}
-	return o->barrier;
+	return before_early(o, o->barrier);
 }
 
 /* Mark the items of the next bundle: groups in order that may go and had seen the same.  *more: the

@@ -91,6 +91,7 @@ enum event_kind {
 	EV_USE, /* open.inode: the open counts for the working set (see open.needs_use) */
 	EV_RELEASE, /* file.file: one EV_OPEN undone; the last writer's release cuts a version */
 	EV_WRITE, /* write: bytes already in the data log */
+	EV_FLUSH, /* file.file, program: it has called fsync(); see content/flushed.h */
 	EV_TRUNCATE, /* truncate */
 	EV_ZERO, /* zero: a range becomes a hole */
 	EV_COPY, /* copy -> copy.len: contents that are stored are named once more; ERR_NOTSUP: the
@@ -135,6 +136,7 @@ enum event_kind {
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
+	EV_REMIND, /* send each peer a message, so that it soon notices the loss of this device */
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
 	EV_ADDR, /* addr: announce this device's addresses if they changed */
@@ -188,6 +190,7 @@ struct event {
 	int64_t wall_ms; /* since 1970 */
 	uint64_t journal_at; /* file offset at which this step's journal payload will stand */
 	uint64_t peer; /* network events: the session */
+	uint64_t program; /* a number for the program that changes contents or names, or 0 */
 	bool by_daemon; /* an operation that no program on the mount asked for */
 	union {
 		uint64_t draft; /* its number */

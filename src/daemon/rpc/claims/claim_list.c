@@ -33,6 +33,8 @@ json_t *claim_list_describe(struct node *n, const struct claims *list, const str
 			      "pending", !c->is_held, "contested", rival && rival->is_held);
 
 	tell_put(o, "path", is_moved ? moved + 1 : c->path);
+	if (c->is_lock)
+		field_set_flag(o, "lock", true);
 	put_name(o, "name", n, &c->device);
 	if (rival && rival->is_held)
 		put_name(o, "contested_by", n, &rival->device);

@@ -115,7 +115,7 @@ static bool find_own(struct request *r)
 		const struct claim *c = &r->list.at[i];
 		const bool is_users = !r->claim.is_command && !c->is_command && c->is_held;
 
-		if (!c->is_mine || (c->id != r->claim.id && !is_users) ||
+		if (!c->is_mine || c->is_lock || (c->id != r->claim.id && !is_users) ||
 		    !claims_overlap(r->node, c, &r->claim))
 			continue;
 		r->claim.slot = c->slot;
@@ -242,7 +242,7 @@ static uint32_t select_released(struct request *r, bool force)
 		if (!claims_overlap(r->node, c, &r->claim) ||
 		    (!c->is_mine && !claims_counts(r->node, c)))
 			continue;
-		if (force || (c->is_mine && !c->is_command))
+		if (force || (c->is_mine && !c->is_command && (!c->is_lock || c->is_forced)))
 			r->list.at[count++] = *c;
 		else
 			field_set(r->answer, "rival", claim_list_describe(r->node, &r->list, c));

@@ -1,19 +1,26 @@
 // SPDX-License-Identifier: MIT
 /* claim_store.c - see claim_store.h */
 #include "daemon/rpc/claims/claim_store.h"
+#include "daemon/rpc/claims/long_locks.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/machine.h"
 #include "os/range_lock.h"
 #include "store/suspect.h"
 
 #define CHECK_MS 500
+#define SAMPLE_USEC 900000 /* reading /proc/locks briefly stops all locking on the machine */
+#define REMIND_USEC                                                                                \
+	30000000 /* less than LINK_DEAD_MS, after which an unused session gets few pings */
+#define LOCK_SLOTS (CLAIMS_SLOTS / 2) /* the rest is left for the user */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 /* These are under the mutex. */
 static struct daemon *watched; /* NULL after claim_store_stop() */
-static bool has_thread, is_due;
+static bool has_thread;
+static _Atomic bool is_due; /* may be read without it */
 
 static enum err set(struct host *h, const struct claim *c, const struct device_id *forced_by,
 		    struct bytes value)
@@ -128,6 +135,106 @@ bool claim_store_end(struct daemon *d, struct host *h, uint64_t id, int64_t unti
 	return is_done;
 }
 
+/* ---- long locks ---- */
+
+static bool protects_locks(const struct daemon *d, const struct folder *f)
+{
+	char key[LOCAL_TEXT_MAX + 32], value[CONF_TEXT], why[CONF_WHY];
+
+	(void)snprintf(key, sizeof(key), "folder.%s.protect_locked", f->name);
+	return !conf_get(d->paths.config, key, value, sizeof(value), why, sizeof(why)) &&
+	       strcmp(value, "yes") == 0;
+}
+
+/* Claim a locked file.  Return false if that should be tried again. */
+static bool claim_locked(struct daemon *d, struct host *h, const struct long_lock *lock)
+{
+	struct claim c = {.device = d->device.pub,
+			  .id = lock->ino,
+			  .since_ms = host_wall_ms(h),
+			  .is_held = true,
+			  .is_lock = true,
+			  .is_mine = true};
+	struct node *n = host_node(h);
+	auto_claims list = {0};
+
+	host_lock(h);
+	const bool has_path = !view_path(node_view(n), lock->inode, c.path, sizeof(c.path)) &&
+			      !claims_load(n, &list);
+
+	if (has_path) {
+		memmove(c.path, c.path + 1, strlen(c.path));
+		c.dir = claims_named_place(n, &c).parent;
+	}
+	host_unlock(h);
+	c.slot = claims_free_slot(&list);
+	return has_path && (c.slot >= LOCK_SLOTS || !claim_store_put(h, &c, NULL));
+}
+
+static bool names_file(struct host *h, const struct claim *c)
+{
+	struct shown s;
+
+	host_lock(h);
+	const enum err e = tell_walk(node_view(host_node(h)), c->path, &s);
+
+	host_unlock(h);
+	return !e && ids_ino(s.id) == c->id;
+}
+
+/* Remove the claims of files that are unlocked or renamed.  Return true if others remain. */
+static bool release_unlocked(struct host *h, struct long_locks *locks)
+{
+	auto_claims list = {0};
+	bool any = false;
+
+	host_lock(h);
+	(void)!claims_load(host_node(h), &list); /* status reports an index that cannot be read */
+	host_unlock(h);
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct claim *c = &list.at[i];
+
+		if (!c->is_mine || !c->is_lock)
+			continue;
+		struct long_lock *lock = long_locks_find(locks, c->id);
+		const bool stays =
+			(lock && lock->since_usec && names_file(h, c)) || claim_store_remove(h, c);
+
+		if (lock && lock->since_usec)
+			lock->is_handled = stays;
+		any |= stays;
+	}
+	return any;
+}
+
+/* Update the claims for long locks.  Return true if there is nothing left to watch. */
+static bool review_locks(struct daemon *d, struct folder *f)
+{
+	if (f->locks && clock_usec() < f->locks->sampled_usec + SAMPLE_USEC)
+		return false;
+	struct long_locks *locks = long_locks_sample(d, f, f->locks);
+
+	if (!locks)
+		return false;
+	free(f->locks);
+	f->locks = locks;
+	(void)pthread_mutex_lock(&mutex);
+	const bool has_claims = release_unlocked(f->host, locks);
+
+	/* A lock is claimed only once, so that "release --force" lasts. */
+	for (struct long_lock *l = locks->at; l < locks->at + locks->count; l++)
+		if (l->is_long && !l->is_handled)
+			l->is_handled = !protects_locks(d, f) || claim_locked(d, f->host, l);
+	(void)pthread_mutex_unlock(&mutex);
+	if (has_claims && locks->sampled_usec >= locks->reminded_usec + REMIND_USEC) {
+		locks->reminded_usec = locks->sampled_usec;
+		(void)!host_step(f->host, &(struct event){.kind = EV_REMIND});
+	}
+	return !has_claims && !locks->count;
+}
+
+/* ---- the thread ---- */
+
 static bool end_all(struct daemon *d)
 {
 	bool is_done = true;
@@ -135,6 +242,9 @@ static bool end_all(struct daemon *d)
 
 	for (uint32_t k = 0; (f = loop_at(d->loop, k)); k++) {
 		is_done &= claim_store_end(d, f->host, 0, 0, &(bool){false});
+		is_done &= review_locks(d, f);
+		if (machine_is_suspending())
+			(void)host_settle(f->host, 0);
 		loop_put(d->loop, f);
 	}
 	return is_done;
@@ -152,7 +262,7 @@ static void *watch(void *daemon)
 		const bool is_done = end_all(daemon);
 
 		(void)pthread_mutex_lock(&mutex);
-		is_due |= !is_done;
+		is_due = is_due || !is_done;
 	}
 	has_thread = false;
 	(void)pthread_cond_broadcast(&changed);
@@ -177,13 +287,20 @@ void claim_store_unlock(void)
 	(void)pthread_mutex_unlock(&mutex);
 }
 
+void claim_store_wake(void)
+{
+	if (is_due)
+		return;
+	claim_store_lock();
+	claim_store_unlock();
+}
+
 void claim_store_start(struct daemon *d)
 {
 	clock_cond_init(&changed);
-	watched = d;
-	if (end_all(d))
-		return;
+	(void)end_all(d);
 	claim_store_lock();
+	watched = d;
 	claim_store_unlock();
 }
 

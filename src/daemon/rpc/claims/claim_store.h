@@ -4,6 +4,8 @@
  *
  * A pending claim, and that of a command, lasts as long as its lock (os/range_lock.h).  The kernel
  * does not announce the end of a lock, so a thread looks regularly while there are such claims.
+ * It also runs while files are open for writing.  It then claims those with long locks, and
+ * publishes all of them before a suspend.
  */
 #ifndef PEERFS_CLAIM_STORE_H
 #define PEERFS_CLAIM_STORE_H
@@ -15,6 +17,9 @@
  * Unlocking starts the thread. */
 void claim_store_lock(void);
 void claim_store_unlock(void);
+
+/* Make the thread look at all folders soon.  Call it without the folder lock. */
+void claim_store_wake(void);
 
 /* Write a claim of this device or, with forced_by, the forced release of another device's. */
 enum err claim_store_put(struct host *h, const struct claim *c,

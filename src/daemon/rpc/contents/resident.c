@@ -456,7 +456,7 @@ static void add_older_version(const struct spot_of *p, const char *path, json_t 
 {
 	char command[PATH_MAX];
 
-	if (p->s.type == TYPE_FILE &&
+	if ((p->s.type == TYPE_FILE || number_in(json_object_get(o, "absent"), "files")) &&
 	    host_older_command(p->f->host, p->s.id, path, command, sizeof(command)))
 		tell_put(o, "older_version_command", command);
 }

@@ -5,7 +5,7 @@
 /* "create_compatible" is a method of its own, because an older daemon would ignore a parameter. */
 static enum exits on_create(struct asked *a)
 {
-	a->result = json_pack("{s:b}", "can_warn", true);
+	a->result = json_pack("{s:b, s:b}", "can_warn", true, "can_lock", true);
 	return folders_create(a->d, a->name, strcmp(a->method, "create_compatible") == 0, &a->say);
 }
 
@@ -40,8 +40,9 @@ static enum exits on_join(struct asked *a)
 	enum exits x = folders_join(a->d, &how, name, &a->say);
 
 	if (!x)
-		a->result = json_pack("{s:s, s:b, s:b}", "name", name, "can_warn",
-				      !how.has_returned, "returned", how.has_returned);
+		a->result = json_pack("{s:s, s:b, s:b, s:b}", "name", name, "can_lock",
+				      !how.has_returned, "can_warn", !how.has_returned, "returned",
+				      how.has_returned);
 	return x;
 }
 
@@ -59,7 +60,8 @@ static enum exits on_recover(struct asked *a)
 		return method_lacks(a, "id");
 	const enum exits x = folders_recover(a->d, &how, &missing, &a->say);
 
-	a->result = json_pack("{s:I, s:b}", "missing", (json_int_t)missing, "can_warn", true);
+	a->result = json_pack("{s:I, s:b, s:b}", "missing", (json_int_t)missing, "can_lock", true,
+			      "can_warn", true);
 	return x;
 }
 

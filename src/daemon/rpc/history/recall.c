@@ -359,6 +359,11 @@ enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct 
 {
 	struct recall_choice c = {.folder = a->folder, .rest = a->rest};
 	enum err e = may_go_back ? choose_complete(at, &c) : choose_settled(c.folder->host, at, &c);
+
+	/* Nothing of that time is lost, so the file was still open for its first version. */
+	if (e == ERR_NODATA && !may_go_back && past_is_time(at) && !is_thinned_file(&c) &&
+	    hlc_ms(at) >= hosthistory_start_ms(c.folder->host))
+		e = ERR_OK;
 	bool dir = !e && c.entry.type == TYPE_DIR;
 	enum exits x = e ? say_absent(a->path, at, &c, e, &a->say) : EXIT_DONE;
 

@@ -11,6 +11,8 @@
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/contend.h"
 #include "daemon/rpc/tell.h"
+#include "fuse/union/unionfs.h"
+#include "fuse/union/unionfs_rules.h"
 #include "os/ctl.h"
 #include "os/field.h"
 #include "replica/tree/query/gitdir.h"
@@ -190,6 +192,33 @@ static void note_claims(struct scan *s)
 	}
 }
 
+/* Note the locks of other devices that have made a call fail here. */
+static void note_locks(struct scan *s)
+{
+	struct unionfs *files =
+		folders_hold_files(s->daemon, loop_get(s->daemon->loop, s->folder->name));
+	struct node *n = host_node(s->folder->host);
+	auto_claims list = {0};
+
+	if (!files)
+		return;
+	host_lock(s->folder->host);
+	(void)!claims_load(n, &list); /* status reports an index that cannot be read */
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct claim *c = &list.at[i];
+
+		if (!unionfs_has_refused(files, c) || !claims_counts(n, c))
+			continue;
+		json_t *details = note(s, "locked", bytes_text(c->path), (uint64_t)c->since_ms);
+
+		(void)json_object_update_new(details, claim_list_describe(n, &list, c));
+		(void)json_object_set(details, "what", json_object_get(details, "name"));
+		announce(s, details);
+	}
+	host_unlock(s->folder->host);
+	unionfs_rules_end(files);
+}
+
 static void note_flag(struct scan *s, const char *type, bool is_set)
 {
 	if (is_set)
@@ -218,6 +247,7 @@ static void scan_others(struct scan *s)
 	if (counts.set_aside)
 		note_quarantine(s);
 	note_claims(s);
+	note_locks(s);
 	const bool disk_full = host_health(host).disk_full;
 
 	s->any_disk_full |= disk_full;

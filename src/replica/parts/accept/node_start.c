@@ -28,6 +28,7 @@
  */
 #include "replica/parts/accept/node_start.h"
 #include "replica/content/content_database.h"
+#include "replica/content/flushed.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -232,6 +233,7 @@ enum err node_start_over(struct node *n)
 	if (e || !n->write.cuts_due || must_wait(n))
 		return e;
 	write_state_set_cuts_due(&n->write, false);
+	flushed_start(n->content);
 	content_database_hurry(n->databases);
 	if (content_works(n->content))
 		e = node_begin_write(n);

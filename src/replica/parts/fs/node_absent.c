@@ -15,6 +15,8 @@
  * The decision depends on what this device stores and who is connected.  Only its records travel.
  */
 #include "replica/parts/fs/node_absent.h"
+#include "base/cleanup.h"
+#include "codec/hlc.h"
 #include "replica/content/reads.h"
 #include "replica/parts/core/core.h"
 #include "replica/retention/working_set.h"
@@ -24,6 +26,7 @@
 #include "replica/tree/write/recreate.h"
 
 #define CHECKED_CHUNKS 65536 /* of all versions, in one query */
+#define CHECKED_BUNDLES 256
 
 static enum err require_block(void *kv, const struct missing *block)
 {
@@ -44,13 +47,17 @@ static bool is_stored(struct node *n, struct bytes manifest, uint32_t *budget)
 	return !e && !walk.blind;
 }
 
+bool node_absent_is_stored(struct node *n, struct bytes manifest)
+{
+	return is_stored(n, manifest, &(uint32_t){CHECKED_CHUNKS});
+}
+
 static bool is_absent(struct node *n, struct inode_id file)
 {
-	uint32_t budget = CHECKED_CHUNKS;
 	struct view_attr attr;
 
 	return !view_stat(n->view, file, &attr) && attr.content.len &&
-	       !is_stored(n, attr.content, &budget);
+	       !node_absent_is_stored(n, attr.content);
 }
 
 /* Return true if a connected device can be expected to supply the visible version. */
@@ -146,6 +153,45 @@ bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *re
 		return false;
 	*ret_ms = older.shown_ms;
 	return true;
+}
+
+/* Read a bundle from the journal, or return NULL. */
+static struct bundle *read_bundle(struct node *n, struct where in)
+{
+	const struct node_io *io = &n->config.io;
+	struct bundle *b = NULL;
+	struct arrival a;
+	uint64_t number;
+
+	if (!io->read || log_arrivals_find(n->log, in, &number) || !number ||
+	    log_arrival(n->log, number, &a))
+		return NULL;
+	auto_free uint8_t *raw = malloc(a.len);
+
+	if (!raw || io->read(io->arg, a.at, raw, a.len))
+		return NULL;
+	return io->open_bundle(io->arg, (struct bytes){raw, a.len}, &b) ? NULL : b;
+}
+
+int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms)
+{
+	struct where in = {0, 0};
+	struct bundle *b, *next = NULL;
+	int64_t found = 0;
+
+	(void)log_dots_find(n->log, version, &in);
+	for (int k = 0; !found && k < CHECKED_BUNDLES && (b = read_bundle(n, in)); k++, in.seq--) {
+		for (uint32_t i = 0; next && i < b->count; i++)
+			found = MAX(found, hlc_ms(b->records[i].t));
+		/* A time cannot separate two bundles that share a millisecond. */
+		for (uint32_t i = 0; next && i < next->count; i++)
+			if (found >= ms || found == hlc_ms(next->records[i].t))
+				found = 0;
+		bundle_free(next);
+		next = b;
+	}
+	bundle_free(next);
+	return found ? MIN(found, ms - 1) : ms - 1;
 }
 
 /* ---- unread versions ---- */

@@ -21,6 +21,16 @@ bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *re
  */
 bool node_absent_is_unreadable(struct node *n, struct inode_id file);
 
+/* Return true if no block of a version is missing on this device. */
+bool node_absent_is_stored(struct node *n, struct bytes manifest);
+
+/*
+ * Return the last time before ms at which the author of a version had ended a bundle.  The states
+ * within a bundle were never shown here, and may lack flushed writes (content/flushed.h).  If the
+ * bundles are gone, return ms - 1.
+ */
+int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms);
+
 /* Return true if the file was prefetched, and has had no EV_USE since. */
 bool node_absent_was_prefetched(struct node *n, struct inode_id file);
 

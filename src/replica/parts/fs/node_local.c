@@ -9,6 +9,7 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
+#include "replica/content/flushed.h"
 #include "replica/parts/accept/node_notes.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/core/core.h"
@@ -224,6 +225,8 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 	e = protect_databases(n, ev);
 	if (!e)
 		e = node_begin_write(n);
+	if (!e && ev->program && ev->kind != EV_MAKE)
+		e = flushed_before_names(n->content, &n->step);
 	if (!e)
 		e = before_loss(n, ev);
 	if (e)
@@ -338,15 +341,18 @@ enum err node_local_on_sidecar(struct node *n, struct event *ev)
 
 enum err node_local_finish(struct node *n, const struct event *ev)
 {
+	const bool may_publish = !n->write.cuts_due && log_life(n->log);
+	const enum err e =
+		n->may_journal && may_publish ? flushed_commit(n->content, &n->step) : ERR_OK;
 	const bool names = ev->kind == EV_MAKE || ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
 			   ev->kind == EV_LINK;
 	const struct database_step step = {.may_journal = n->may_journal,
-					   .may_publish = !n->write.cuts_due && log_life(n->log),
+					   .may_publish = may_publish,
 					   .by_program = names,
 					   .changes = n->tree->changes.at,
 					   .changes_count = n->tree->changes.count};
 
-	return content_database_finish(n->databases, &n->step, &step);
+	return e ? e : content_database_finish(n->databases, &n->step, &step);
 }
 
 /* ---- hooks ---- */
@@ -354,6 +360,11 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 static enum err start(struct node *n)
 {
 	return content_database_start(n->databases, &n->step);
+}
+
+static void begin_step(struct node *n, const struct event *ev)
+{
+	flushed_begin_step(n->content, ev->program);
 }
 
 static enum err rebuilt(struct node *n)
@@ -395,5 +406,5 @@ static void check(struct node *n)
 
 const struct part node_local_part = {
 	PART_STATE(appends), .start = start,         .rebuilt = rebuilt, .deadline = deadline,
-	.tick = tick,        .full_tick = full_tick, .check = check,
+	.tick = tick,        .full_tick = full_tick, .check = check,     .begin_step = begin_step,
 };

@@ -205,6 +205,11 @@ static bool listens(const struct peer *p)
 	return (p->features & FEATURE_CLOCKS) && !p->joining && !p->we_join;
 }
 
+void node_clock_tell_again(struct node *n)
+{
+	n->clock->version++;
+}
+
 static enum err tell_changes(struct node *n)
 {
 	struct node_clock *c = n->clock;

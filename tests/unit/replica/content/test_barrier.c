@@ -420,6 +420,126 @@ static void a_file_with_an_absent_base_holds_nothing_up(void **state)
 	pair_fini(&p);
 }
 
+/* ---- flushed files ---- */
+
+enum { DATABASE = 100, EDITOR };
+
+static void save(struct side *s, uint64_t file, uint64_t size)
+{
+	struct event flush = {.kind = EV_FLUSH, .program = DATABASE, .file.file = file};
+
+	assert_int_equal(pair_write(s, file, size - 1, bytes_text("x")), ERR_OK);
+	assert_int_equal(pair_step(s, &flush), ERR_OK);
+}
+
+static void remove_as(struct side *s, uint64_t program, const char *name)
+{
+	struct event ev = {
+		.kind = EV_UNLINK, .program = program, .name = {INODE_ROOT, bytes_text(name)}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+/* Publish two files of one byte and two logs.  Then flush a second byte in both files. */
+static void begin_database(struct pair *p, uint64_t files[2])
+{
+	pair_init(p, ROLE_WRITER);
+	files[0] = pair_open(&p->a, pair_put(&p->a, "data", bytes_text("1")), true);
+	files[1] = pair_open(&p->a, pair_put(&p->a, "index", bytes_text("1")), true);
+	(void)pair_put(&p->a, "log1", bytes_text("1"));
+	(void)pair_put(&p->a, "log2", bytes_text("1"));
+	pair_run(p);
+	p->a.hold_seals = true;
+	save(&p->a, files[0], 2);
+	save(&p->a, files[1], 2);
+}
+
+static void run_consistently(struct pair *p)
+{
+	do {
+		const int64_t size = size_on(&p->b, "data");
+
+		assert_int_equal(size_on(&p->b, "index"), size);
+		assert_true(size > 1 || size_on(&p->b, "log1") != ABSENT);
+		assert_true(size > 2 || size_on(&p->b, "log2") != ABSENT);
+		pair_wait(p, 1000);
+	} while (pair_run_one(p));
+}
+
+/* The second removal comes during the ingestion for the first.  Try each order of ingestions. */
+static void flushed_files_arrive_together_and_before_a_removal(void **state)
+{
+	uint64_t files[2];
+	struct pair p;
+	(void)state;
+
+	for (uint32_t variant = 0; variant < 4 * 5; variant++) {
+		begin_database(&p, files);
+		remove_as(&p.a, DATABASE, "log1");
+		for (uint64_t size = 3; size <= 4; size++) {
+			save(&p.a, files[0], size);
+			save(&p.a, files[1], size);
+			if (size == 3)
+				remove_as(&p.a, DATABASE, "log2");
+		}
+		for (uint32_t k = 0; k < 4; k++) {
+			if (k == variant / 4)
+				restart(&p);
+			pair_wait(&p, 2 * CONTENT_QUIET_USEC);
+			run_consistently(&p);
+			ingest(&p.a, k % 2 ? 0 : variant >> k / 2 & 1);
+		}
+		run_consistently(&p);
+		assert_int_equal(size_on(&p.b, "data"), 4);
+		assert_int_equal(size_on(&p.b, "log2"), ABSENT);
+		pair_fini(&p);
+	}
+}
+
+static void only_a_programs_own_changes_publish_its_flushed_files(void **state)
+{
+	uint64_t files[2];
+	struct pair p;
+	(void)state;
+
+	begin_database(&p, files);
+	p.a.hold_seals = false;
+	remove_as(&p.a, EDITOR, "log1");
+	(void)pair_put(&p.a, "letter", bytes_text("1"));
+	pair_run(&p);
+	assert_int_equal(size_on(&p.b, "letter"), 1);
+	assert_int_equal(size_on(&p.b, "data"), 1);
+	close_file(&p.a, files[1]);
+	pair_run(&p);
+	assert_int_equal(size_on(&p.b, "data"), 2);
+	assert_int_equal(pair_write(&p.a, files[0], 2, bytes_text("unflushed")), ERR_OK);
+	remove_as(&p.a, DATABASE, "log2");
+	pair_run(&p);
+	assert_int_equal(size_on(&p.b, "log2"), ABSENT);
+	assert_int_equal(size_on(&p.b, "data"), 2);
+	pair_fini(&p);
+}
+
+static void a_stalled_flushed_file_holds_nothing_up(void **state)
+{
+	uint64_t files[2];
+	struct pair p;
+	(void)state;
+
+	begin_database(&p, files);
+	remove_as(&p.a, DATABASE, "log1");
+	save(&p.a, files[0], 3);
+	save(&p.a, files[1], 3);
+	remove_as(&p.a, DATABASE, "log2");
+	ingest(&p.a, 0);
+	p.a.hold_seals = false;
+	pair_seal_fails(&p.a, ERR_NOSPC);
+	pair_run(&p);
+	assert_int_equal(size_on(&p.b, "log2"), ABSENT);
+	assert_int_equal(size_on(&p.b, "data") + size_on(&p.b, "index"), 1 + 3);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -435,6 +555,9 @@ int main(void)
 		cmocka_unit_test(reopened_files_share_their_grace_period),
 		cmocka_unit_test(a_file_with_an_absent_base_holds_nothing_up),
 		cmocka_unit_test(order_holds_among_thousands_of_waiting_records),
+		cmocka_unit_test(flushed_files_arrive_together_and_before_a_removal),
+		cmocka_unit_test(only_a_programs_own_changes_publish_its_flushed_files),
+		cmocka_unit_test(a_stalled_flushed_file_holds_nothing_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

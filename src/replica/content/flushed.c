@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MIT
+/*
+ * flushed.c - publish the files that a program has flushed together: see flushed.h
+ *
+ * I1  a file with a marked draft is in the list, unless that draft is committed and a barrier
+ * I2  a due draft is marked, and any_due is set while one exists
+ */
+#include "replica/content/flushed.h"
+#include "replica/content/barrier.h"
+#include "replica/content/content_impl.h"
+
+enum { RECOVERED_CLOSED = 1, RECOVERED_OPEN }; /* the programs of the drafts that a start finds */
+
+void flushed_begin_step(struct content *c, uint64_t program)
+{
+	c->flushed.program = program;
+}
+
+static bool is_sqlite(const struct file *f)
+{
+	return f->sidecar || f->held || f->imaging || f->image;
+}
+
+static bool is_marked(const struct work *w)
+{
+	return w && w->is_flushed;
+}
+
+/* Return true if a file has an uncommitted, marked draft that can become a version soon. */
+static bool takes_part(struct content *c, const struct file *f)
+{
+	if (!is_marked(f->active) || is_sqlite(f))
+		return false;
+	const struct work *earlier = barrier_ingesting(c, f->inode);
+
+	return !(earlier && work_is_stalled(earlier)) && !content_is_unnamed(c, f->inode);
+}
+
+static enum err make_due(struct content *c, struct step *s, struct file *f)
+{
+	f->active->is_due = c->flushed.any_due = true;
+	return barrier_place(c, s, f->active);
+}
+
+/* Make a program's marked drafts due, except that of one file.  Set *ret_any if there are any. */
+static enum err demand(struct content *c, struct step *s, uint64_t program,
+		       const struct file *except, bool *ret_any)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = c->flushed.files, *next; f && !e; f = next) {
+		next = f->next_flushed;
+		if (f->program != program || f == except)
+			continue;
+		if (is_marked(f->sealing) && f->sealing->at.t)
+			e = barrier_place(c, s, f->sealing);
+		if (!is_marked(f->active))
+			content_unlist_flushed(f); /* I1 */
+		if (e || !takes_part(c, f))
+			continue;
+		*ret_any = true;
+		e = make_due(c, s, f);
+	}
+	return e;
+}
+
+enum err flushed_before_names(struct content *c, struct step *s)
+{
+	const enum err e = demand(c, s, c->flushed.program, NULL, &(bool){false});
+
+	return e ? e : flushed_commit(c, s);
+}
+
+static enum err before_commit(struct content *c, struct step *s, struct file *f, bool *ret_later)
+{
+	bool has_others = f->active->is_due;
+	const enum err e = has_others ? ERR_OK : demand(c, s, f->program, f, &has_others);
+
+	if (e || !has_others || !takes_part(c, f))
+		return e;
+	*ret_later = true;
+	return make_due(c, s, f);
+}
+
+static bool must_wait(struct content *c, uint64_t program)
+{
+	for (struct file *f = c->flushed.files; f; f = f->next_flushed)
+		if (f->program == program && barrier_ingesting(c, f->inode) && takes_part(c, f))
+			return true;
+	return false;
+}
+
+static bool is_due(const struct file *f)
+{
+	return f->active && f->active->is_due;
+}
+
+static enum err commit_program(struct content *c, struct step *s, uint64_t program)
+{
+	enum err e = demand(c, s, program, NULL, &(bool){false});
+
+	c->flushed.before_commit = NULL;
+	for (struct file *f = c->flushed.files, *next; f && !e; f = next) {
+		next = f->next_flushed;
+		if (f->program != program || !is_due(f))
+			continue;
+		assert(is_marked(f->active)); /* I2 */
+		f->active->is_due = false;
+		e = content_cut(c, s, f);
+	}
+	c->flushed.before_commit = before_commit;
+	return e;
+}
+
+enum err flushed_commit(struct content *c, struct step *s)
+{
+	uint64_t waiting = 0; /* the last program that was found to wait */
+
+	for (struct file *f = c->flushed.any_due ? c->flushed.files : NULL; f;) {
+		if (!is_due(f) || f->program == waiting || must_wait(c, f->program)) {
+			waiting = is_due(f) ? f->program : waiting;
+			f = f->next_flushed;
+			continue;
+		}
+		const enum err e = commit_program(c, s, f->program);
+
+		if (e)
+			return e;
+		f = c->flushed.files;
+	}
+	c->flushed.any_due = waiting != 0;
+	return ERR_OK;
+}
+
+static void mark(struct content *c, struct file *f, uint64_t program)
+{
+	if (is_sqlite(f) || (!f->active && !f->sealing))
+		return;
+	c->flushed.before_commit = before_commit;
+	f->program = program;
+	if (f->active)
+		f->active->is_flushed = true;
+	if (f->sealing)
+		f->sealing->is_flushed = true;
+	content_unlist_flushed(f);
+	f->next_flushed = c->flushed.files;
+	if (f->next_flushed)
+		f->next_flushed->flushed_link = &f->next_flushed;
+	f->flushed_link = &c->flushed.files;
+	c->flushed.files = f;
+}
+
+void flushed_mark(struct content *c, uint64_t file)
+{
+	struct file *f = content_file(c, file);
+
+	if (f)
+		mark(c, f, c->flushed.program);
+}
+
+void flushed_start(struct content *c)
+{
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (!f->program)
+			mark(c, f, f->writers ? RECOVERED_OPEN : RECOVERED_CLOSED);
+}

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: MIT
+"""A file that a program keeps locked cannot be changed on connected devices."""
+
+import contextlib
+import fcntl
+import os
+import signal
+import sqlite3
+
+import pytest
+
+from devices import eventually, freeze, pair, read, same, write
+from released import Released030
+from watching import Follower
+
+
+def locked(device):
+    return sorted(c["path"] for c in device.json("claims")["claims"]
+                  if c["lock"] and "forced_by" not in c)
+
+
+@contextlib.contextmanager
+def locking(path, lock=fcntl.flock, mode="ab"):
+    with open(path, mode) as file:
+        lock(file, fcntl.LOCK_EX)
+        yield file
+
+
+def is_refused(path):
+    try:
+        os.close(os.open(path, os.O_WRONLY))
+    except PermissionError:
+        return True
+    return False
+
+
+@pytest.mark.slow(10)
+def a_long_lock_protects_its_file(make):
+    a, b = pair(make)
+    for name in ("f", "g", "read", "unlocked"):
+        write(a.path(name), b"1")
+    db = sqlite3.connect(a.path("sqlite"), isolation_level=None)
+    db.execute("CREATE TABLE t (n)")
+    same(a, b)
+    db.execute("BEGIN EXCLUSIVE")
+    with Follower(b, "events", "--json") as events, open(a.path("unlocked"), "ab"), \
+            locking(a.path("read"), mode="rb"), locking(a.path("f")) as f, \
+            locking(a.path("g"), fcntl.lockf):
+        events.expect("watching")
+        eventually(lambda: locked(b) == ["f", "g"])
+        assert not events.events("locked")
+        assert is_refused(b.path("f")) and not is_refused(a.path("f"))
+        for change in (os.unlink, lambda p: os.truncate(p, 0),
+                       lambda p: os.rename(b.path("read"), p)):
+            with pytest.raises(PermissionError):
+                change(b.path("f"))
+        assert os.stat(b.path("f")).st_mode == os.stat(a.path("f")).st_mode
+        assert read(b.path("f")) == b"1"
+        events.expect("f cannot be changed here until its program is closed on alpha")
+        assert "locked by a program on alpha" in b.run("why", b.path("f"))
+        b.run("release", "--force", b.path("g"))
+        assert not is_refused(b.path("g"))
+        a.run("daemon", "restart")
+        os.rename(a.path("f"), a.path("moved"))
+        eventually(lambda: locked(b) == ["moved"])
+        fcntl.flock(f, fcntl.LOCK_UN)
+        eventually(lambda: not is_refused(b.path("moved")))
+    eventually(lambda: not a.json("claims")["claims"])
+    db.close()
+
+
+@pytest.mark.slow(5)
+def a_lock_ends_with_its_holder(make):
+    a, b = pair(make)
+    write(a.path("f"), b"")
+    fd = os.open(a.path("f"), os.O_WRONLY)
+    fcntl.flock(fd, fcntl.LOCK_SH)
+    eventually(lambda: is_refused(b.path("f")))
+    a.kill()
+    eventually(lambda: not is_refused(b.path("f")))
+    with contextlib.suppress(OSError):
+        os.close(fd)
+    a.unmount()
+    a.start()
+    eventually(lambda: b.connected() and not locked(a) and not is_refused(b.path("f")))
+
+
+@pytest.mark.full
+def a_closed_lid_locks_nobody_out(make):
+    a, b = pair(make)
+    with locking(a.path("f")):
+        eventually(lambda: is_refused(b.path("f")))
+        pid = a.pid()
+        freeze(pid)
+        try:
+            eventually(lambda: not is_refused(b.path("f")))
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        eventually(lambda: is_refused(b.path("f")))
+
+
+@pytest.mark.slow(5)
+def the_setting_and_older_releases(make):
+    a, b = pair(make, protect_locked="no")
+    old = make("old", Released030)
+    old.join(a.invite())
+    with locking(b.path("off")):
+        eventually(lambda: os.path.exists(a.path("off")))
+        with locking(a.path("on")):
+            eventually(lambda: locked(b) == ["on"])
+            write(a.path("later"), b"")
+            same(a, b, old)
+            assert not is_refused(a.path("off")) and not is_refused(old.path("on"))
+            assert not old.json("claims")["claims"]
