@@ -20,6 +20,8 @@
  * I6  LMDB does no locking (MDB_NOLOCK), so it protects only the last commit from a writer.  The
  *     read transaction is therefore on the last commit when a write transaction begins, and is not
  *     renewed until that has ended: it could read a meta page that is being written.
+ * I7  an unreadable page does not end the daemon, which has to tell the members about its disk.
+ *     The interrupted call leaves LMDB's state unknown, so no further read or round begins.
  *
  * In LMDB rows stand in blocks with sums (store/shelf): the index is derived, and rot is a reason
  *to make it again, not to show a wrong file.
@@ -98,6 +100,8 @@ struct index {
 	_Atomic bool behind; /* active is full; read by any thread */
 	atomic_bool abandoned; /* the active map is not that of a whole step (I1) */
 	atomic_bool unreadable; /* a read has failed since index_start() */
+	atomic_bool has_faulted; /* I7 */
+	bool holds_lock; /* the index thread has the node's lock; only that thread uses this */
 	/* under m */
 	pthread_mutex_t m;
 	pthread_cond_t wake, done;
@@ -263,8 +267,10 @@ static bool is_in_place(const struct index *x)
 }
 
 /* Close the environment and open it again.  Call with the node's lock held. */
-static void reopen(struct index *x)
+static void reopen(void *index)
 {
+	struct index *x = index;
+
 	if (!is_in_place(x))
 		return;
 	read_close(x);
@@ -274,24 +280,50 @@ static void reopen(struct index *x)
 	(void)ensure_open(x); /* after a failure the next read or drain tries again */
 }
 
+/* Call a function that uses LMDB's mapping, where a read error of the disk is a signal (I7). */
+static enum err use_mapping(struct index *x, void (*use)(void *arg), void *arg)
+{
+	if (x->has_faulted)
+		return fail(x->running ? ERR_IO : ERR_DAMAGED);
+	if (suspect_try(x->path, use, arg))
+		return ERR_OK;
+	x->has_faulted = true;
+	return damaged(x, "the disk cannot read it");
+}
+
+struct lookup {
+	struct index *x;
+	const struct kv_from *from;
+	struct bytes *ret_value; /* of exactly that key, or else */
+	struct block_row *ret_next;
+	enum err e;
+};
+
+static void look_up(void *arg)
+{
+	struct lookup *l = arg;
+	struct index *x = l->x;
+
+	l->e = read_begin(x);
+	if (!l->e)
+		l->e = shelf_err(x, l->ret_value ? shelf_get(&x->shelf, l->from->key, l->ret_value)
+						 : shelf_next(&x->shelf, l->from, l->ret_next));
+}
+
 static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
 {
-	suspect_file(x->path);
-	enum err e = read_begin(x);
-	if (!e)
-		e = shelf_err(x, shelf_get(&x->shelf, key, ret));
-	suspect_file(NULL);
-	return e;
+	struct lookup l = {.x = x, .from = &(struct kv_from){.key = key}, .ret_value = ret};
+	const enum err e = use_mapping(x, look_up, &l);
+
+	return e ? e : l.e;
 }
 
 static enum err stored_next(struct index *x, const struct kv_from *from, struct block_row *ret)
 {
-	suspect_file(x->path);
-	enum err e = read_begin(x);
-	if (!e)
-		e = shelf_err(x, shelf_next(&x->shelf, from, ret));
-	suspect_file(NULL);
-	return e;
+	struct lookup l = {.x = x, .from = from, .ret_next = ret};
+	const enum err e = use_mapping(x, look_up, &l);
+
+	return e ? e : l.e;
 }
 
 static enum err index_get(void *self, struct bytes key, struct bytes *ret)
@@ -480,6 +512,18 @@ uint64_t index_commit_due(const struct index *x)
 
 /* ---- draining: the index thread ---- */
 
+static void lock_node(struct index *x)
+{
+	x->lock(x->lock_arg);
+	x->holds_lock = true;
+}
+
+static void unlock_node(struct index *x)
+{
+	x->holds_lock = false;
+	x->unlock(x->lock_arg);
+}
+
 /* Make active the frozen map, unless there is nothing new. */
 static enum err freeze(struct index *x)
 {
@@ -487,7 +531,7 @@ static enum err freeze(struct index *x)
 
 	if (!fresh)
 		return fail(ERR_NOMEM);
-	x->lock(x->lock_arg);
+	lock_node(x);
 	assert(!x->frozen);
 	const enum err e = x->abandoned ? ERR_IO : x->changed ? ensure_open(x) : ERR_OK; /* I5 */
 	if (x->changed && !e) {
@@ -499,7 +543,7 @@ static enum err freeze(struct index *x)
 		x->active = fresh;
 		fresh = NULL;
 	}
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	map_free(fresh);
 	return e;
 }
@@ -524,7 +568,7 @@ static enum err grow(struct index *x)
 {
 	MDB_envinfo info;
 
-	x->lock(x->lock_arg);
+	lock_node(x);
 	read_close(x);
 	x->closed_txn = last_txn(&x->db);
 	int r = mdb_env_info(x->db.env, &info);
@@ -532,7 +576,7 @@ static enum err grow(struct index *x)
 		r = mdb_env_set_mapsize(x->db.env, info.me_mapsize * 2);
 	if (r) /* LMDB has already dropped the old map; ensure_open() tries again */
 		shelf_close(&x->db);
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	return r ? lmdb_fail("grow", r) : ERR_OK;
 }
 
@@ -573,10 +617,10 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 	MDB_txn *txn;
 
 	*map_full = false;
-	x->lock(x->lock_arg);
+	lock_node(x);
 	enum err e = read_begin(x); /* I6 */
 
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	if (e)
 		return e;
 	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
@@ -597,9 +641,9 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 		return e;
 	e = drain_err(x, r);
 	if (e == ERR_NOSPC) { /* if that was the meta page, LMDB refuses all further transactions */
-		x->lock(x->lock_arg);
+		lock_node(x);
 		reopen(x);
-		x->unlock(x->lock_arg);
+		unlock_node(x);
 	}
 	return e;
 }
@@ -622,14 +666,14 @@ static enum err drain(struct index *x)
 	x->committed = x->frozen_at;
 	x->commits++;
 	(void)pthread_mutex_unlock(&x->m);
-	x->lock(x->lock_arg);
+	lock_node(x);
 	struct map *old = x->frozen;
 	x->frozen = NULL;
 	x->live_bytes = live;
 	x->rows_max = INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(blocks, (size_t)1), (size_t)1);
 	x->blocks_most = MAX(x->blocks_most, blocks);
 	read_end(x); /* I3: the next call reads what was just committed */
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	map_free(old);
 	return ERR_OK;
 }
@@ -741,14 +785,14 @@ static enum err begin_compaction(struct index *x, enum compaction when)
 {
 	int fd;
 
-	x->lock(x->lock_arg);
+	lock_node(x);
 	enum err e = is_worth_compacting(x, when) ? ensure_open(x) : ERR_NOENT;
 
 	if (!e && (mdb_env_get_fd(x->db.env, &fd) ||
 		   is_nearly_full(fd, 2 * x->live_bytes + MIN(x->live_bytes, MARGIN_MAX))))
 		e = ERR_NOSPC;
 	x->is_copying = !e;
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	return e;
 }
 
@@ -762,12 +806,12 @@ static enum err compact(struct index *x, enum compaction when)
 		return e;
 	(void)unlink(x->copy_path);
 	e = write_copy(x, &copy, &live);
-	x->lock(x->lock_arg);
+	lock_node(x);
 	if (!e)
 		e = swap_in(x, &copy, live);
 	x->failed_copy_bytes = e ? file_bytes(&x->db) : 0;
 	x->is_copying = false;
-	x->unlock(x->lock_arg);
+	unlock_node(x);
 	shelf_close(&copy); /* this frees the old file, which takes a while */
 	if (e)
 		(void)unlink(x->copy_path);
@@ -819,25 +863,40 @@ static bool hopeless(enum err e)
 	return e == ERR_IO || e == ERR_DAMAGED;
 }
 
+struct round {
+	struct index *x;
+	enum compaction when;
+	enum err e, compacting;
+};
+
+static void drain_and_compact(void *arg)
+{
+	struct round *r = arg;
+
+	r->e = round_of(r->x);
+	if (!r->e)
+		r->compacting = compact(r->x, r->when);
+	if (!r->compacting)
+		r->e = sync_directory(r->x);
+}
+
 static void *run(void *arg)
 {
 	struct index *x = arg;
 
-	suspect_file(x->path);
 	(void)pthread_mutex_lock(&x->m);
 	for (;;) {
 		wait_for_work(x);
 		bool stop = x->stop;
 		uint64_t this = ++x->begun;
-		enum err e = x->last;
-		const enum compaction when = x->compaction;
+		struct round r = {x, x->compaction, x->last, ERR_NOENT};
 		x->compaction = COMPACT_IF_SPARSE;
 		(void)pthread_mutex_unlock(&x->m);
-		if (!hopeless(e))
-			e = round_of(x);
-		const enum err compacting = e ? ERR_NOENT : compact(x, when);
-		if (!compacting)
-			e = sync_directory(x);
+		if (!hopeless(r.e) && use_mapping(x, drain_and_compact, &r))
+			r.e = ERR_IO;
+		if (x->holds_lock)
+			unlock_node(x);
+		const enum err e = r.e, compacting = r.compacting;
 		(void)pthread_mutex_lock(&x->m);
 		if (compacting != ERR_NOENT)
 			x->compact_error = compacting;
@@ -985,9 +1044,7 @@ bool index_rest(struct index *x)
 	read_close(x);
 	if (x->blocks_most <= BLOCKS_KEPT)
 		return true;
-	suspect_file(x->path);
-	reopen(x);
-	suspect_file(NULL);
+	(void)use_mapping(x, reopen, x);
 	return true;
 }
 
@@ -1047,6 +1104,27 @@ static uint64_t boot_now(void)
 	return hash_xxh((struct bytes){text, len}, 0) | 1;
 }
 
+struct opening {
+	struct index *x;
+	int dirfd;
+	enum err e;
+};
+
+static void open_file(void *arg)
+{
+	struct opening *o = arg;
+	const int r = shelf_open(o->x->dir, &o->x->db);
+
+	if (r)
+		o->e = lmdb_fail("open", r);
+	if (r == EIO)
+		o->e = fail(is_nearly_full(o->dirfd, 0) ? ERR_NOSPC : ERR_DAMAGED);
+	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
+		o->e = fail(ERR_DAMAGED);
+	if (!r)
+		o->e = is_marked_outdated(o->x) ? fail(ERR_DAMAGED) : find_position(o->x);
+}
+
 enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
 		    void *arg, struct index **ret)
 {
@@ -1076,18 +1154,10 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	(void)pthread_cond_init(&x->done, NULL);
 	x->active = map_new();
 	suspect_init();
-	suspect_file(x->path);
-	int r = shelf_open(dir, &x->db);
-	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
-	if (r)
-		e = lmdb_fail("open", r);
-	if (r == EIO)
-		e = fail(is_nearly_full(dirfd, 0) ? ERR_NOSPC : ERR_DAMAGED);
-	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
-		e = fail(ERR_DAMAGED);
-	if (!e)
-		e = is_marked_outdated(x) ? fail(ERR_DAMAGED) : find_position(x);
-	suspect_file(NULL);
+	struct opening opening = {x, dirfd, ERR_OK};
+	enum err e = x->active ? use_mapping(x, open_file, &opening) : fail(ERR_NOMEM);
+
+	e = e ? e : opening.e;
 	if (e) {
 		index_close(x);
 		return e;

@@ -3,12 +3,14 @@
 #include "store/suspect.h"
 #include "base/bytes.h"
 #include <pthread.h>
+#include <setjmp.h>
 #include <unistd.h>
 
 static const int numbers[] = {SIGSEGV, SIGBUS, SIGFPE, SIGABRT};
 static struct sigaction before[NSIG];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static _Thread_local const char *volatile suspect;
+static _Thread_local sigjmp_buf *volatile escape;
 
 static void say(const char *text)
 {
@@ -18,6 +20,8 @@ static void say(const char *text)
 static void on_fault(int number, siginfo_t *info, void *context)
 {
 	(void)context;
+	if (number == SIGBUS && info->si_code > 0 && escape)
+		siglongjmp(*escape, 1);
 	if (suspect && unlink(suspect) == 0) {
 		say(suspect);
 		say(" is damaged. No data is lost: the next start rebuilds it.\n");
@@ -29,8 +33,9 @@ static void on_fault(int number, siginfo_t *info, void *context)
 
 void suspect_init(void)
 {
+	/* With SA_NODEFER, a jump need not restore the mask, which takes a system call to save. */
 	const struct sigaction ours = {.sa_sigaction = on_fault,
-				       .sa_flags = SA_SIGINFO | SA_ONSTACK};
+				       .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER};
 	struct sigaction had;
 
 	(void)pthread_mutex_lock(&lock);
@@ -59,7 +64,19 @@ bool suspect_thread(pthread_t *ret, void *(*run)(void *arg), void *arg)
 	return started;
 }
 
-void suspect_file(const char *path)
+bool suspect_try(const char *path, void (*run)(void *arg), void *arg)
 {
-	suspect = path;
+	sigjmp_buf here, *const outer = escape;
+	const char *const outer_path = suspect;
+	volatile bool has_returned = false;
+
+	if (!sigsetjmp(here, 0)) {
+		suspect = path;
+		escape = &here;
+		run(arg);
+		has_returned = true;
+	}
+	escape = outer;
+	suspect = outer_path;
+	return has_returned;
 }

@@ -18,7 +18,10 @@ void suspect_init(void);
 void suspect_others(sigset_t *ret); /* all other signals: those that a thread may block */
 /* A thread that blocks those: signals are the program's.  False: there is no room for one. */
 bool suspect_thread(pthread_t *ret, void *(*run)(void *arg), void *arg);
-/* From now on this thread relies on that file, whose path is borrowed; NULL: on none. */
-void suspect_file(const char *path);
+/*
+ * Call run(arg), which relies on a file.  If the disk cannot deliver a mapped page, abandon the
+ * call and return false.  The caller must then release its locks; its memory is leaked.
+ */
+bool suspect_try(const char *path, void (*run)(void *arg), void *arg);
 
 #endif

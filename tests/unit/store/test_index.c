@@ -438,6 +438,39 @@ static void test_damaged(void **state)
 	free(dir);
 }
 
+/* A mapped page beyond the end of its file raises SIGBUS, as one on a dead disk does. */
+static void test_an_unreadable_page_is_an_error(void **state)
+{
+	char *dir = fresh("unreadable"), name[300];
+	const struct bytes key = bytes_text("key");
+	struct bytes value;
+
+	(void)state;
+	(void)snprintf(name, sizeof(name), "%s/data.mdb", dir);
+	for (int k = 0; k < 4; k++) {
+		const bool keeps_meta_pages = k & 1, reads_first = k & 2;
+		struct index *x = open_index(dir, false);
+
+		OK(kv_put(index_kv(x), key, key));
+		OK(index_start(x));
+		OK(index_flush(x));
+		lock(&node_lock);
+		assert_int_equal(truncate(name, keeps_meta_pages ? 2 * getpagesize() : 0), 0);
+		if (reads_first)
+			assert_int_equal(kv_get(index_kv(x), key, &value), ERR_IO);
+		index_at(x, 1, 1);
+		unlock(&node_lock);
+		assert_int_equal(index_flush(x), ERR_IO);
+		assert_int_equal(pthread_mutex_trylock(&node_lock), 0);
+		assert_int_equal(kv_get(index_kv(x), key, &value), ERR_IO);
+		unlock(&node_lock);
+		assert_int_equal(index_error(x), ERR_DAMAGED);
+		index_close(x);
+		assert_int_equal(access(name, F_OK), -1);
+	}
+	free(dir);
+}
+
 /* Nor are rows taken for what they are not: a program that lays them out otherwise is told. */
 static void test_another_layout(void **state)
 {
@@ -929,6 +962,7 @@ int main(void)
 		cmocka_unit_test(test_nothing_before_the_journal),
 		cmocka_unit_test(test_kill),
 		cmocka_unit_test(test_damaged),
+		cmocka_unit_test(test_an_unreadable_page_is_an_error),
 		cmocka_unit_test(test_many_rows),
 		cmocka_unit_test(test_scattered_rows),
 		cmocka_unit_test(test_rest),
