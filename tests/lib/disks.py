@@ -25,6 +25,7 @@ from harness import Image
 SECTOR = 4096  # also the block size of the file system
 MAX_WRITE = 1 << 20
 FIBMAP, FS_IOC_SHUTDOWN, SHUTDOWN_NOLOGFLUSH, MNT_DETACH = 1, 0x8004587D, 2, 2
+SYS_PROCESS_MADVISE, MADV_PAGEOUT = 440, 21
 # From <linux/fuse.h>.
 GETATTR, OPEN, READ, WRITE, INIT = 3, 14, 15, 16, 26
 FOPEN_DIRECT_IO, FUSE_BIG_WRITES, FUSE_MAX_PAGES = 1, 1 << 5, 1 << 22
@@ -103,6 +104,17 @@ def drop_pages(path):
     """Remove a file's clean pages from the page cache."""
     with open(path, "rb", buffering=0) as file:
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def page_out(pid, directory):
+    """Reclaim the pages that a process has mapped from the files below a directory."""
+    handle = os.pidfd_open(pid)
+    with open(f"/proc/{pid}/maps", encoding="utf-8") as maps:
+        for line in [line for line in maps if f" {directory}/" in line]:
+            start, end = (int(address, 16) for address in line.split()[0].split("-"))
+            sandbox.LIBC.syscall(SYS_PROCESS_MADVISE, handle, struct.pack("PN", start, end - start),
+                                 ctypes.c_size_t(1), MADV_PAGEOUT, 0)
+    os.close(handle)
 
 
 class Disk:

@@ -58,6 +58,8 @@ def disk_dies(house, computer):
     disk = computer.store_disk
     fault = house.plot.choice([disk.die, disk.shut_down, disk.unplug])
     house.say(f"the fault is {fault.__name__}")
+    if house.plot.random() < 0.5:
+        computer.reclaim_memory()
     fault()
 
 
@@ -94,7 +96,7 @@ def disk_fills(house, computer):
 def sector_goes_bad(house, computer):
     disk = computer.store_disk
     stores = disk.dir if computer.kind == "nas" else disk.dir + "/.local/share/peerfs/folders"
-    pattern = house.plot.choice(["packs/*", "packs/*", "journal"])
+    pattern = house.plot.choice(["packs/*", "packs/*", "journal", "index/data.mdb"])
     path = max(glob.glob(f"{stores}/*/{pattern}"), key=os.path.getsize)
     house.judge.before_bad_sector(computer)
     with open(path, "rb") as file:
@@ -103,7 +105,7 @@ def sector_goes_bad(house, computer):
     house.say(f"the sector is at {offset} in {path}")
     computer.trouble = Trouble("has a bad sector", BROKEN + "|damage")
     disk.break_sector(path, offset)
-    disk.drop_cache()
+    computer.reclaim_memory()
 
 
 @accident("nas")

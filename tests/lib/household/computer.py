@@ -12,7 +12,7 @@ import uuid
 
 import machine
 from devices import PATIENCE, PEERFS, Device, read, skip, write
-from disks import Disk
+from disks import Disk, page_out
 from harness import open_device
 from network import Host, switch
 
@@ -128,6 +128,13 @@ class Computer(Host, Device):
         for pid in self.processes():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, number)
+
+    def reclaim_memory(self):
+        """Drop the store's cached pages.  Most of a large store is never cached."""
+        for pid in self.processes():
+            with contextlib.suppress(OSError):
+                page_out(pid, self.store_disk.dir)
+        self.store_disk.drop_cache()
 
     def leave_home(self):
         self.is_home = False

@@ -187,6 +187,8 @@ class Judge:
 
     def check_morning(self):
         """Check rule 3, and expect that old bad sectors have been repaired."""
+        for computer in self.house.computers:
+            assert not computer.is_on or any(computer.processes()), f"{computer.name} has crashed"
         self.insist(3, self.unreported_stop)
         for sector in self.bad_sectors:
             if self.clock.now > sector.time + SCRUBBED_AFTER and not sector.computer.trouble:

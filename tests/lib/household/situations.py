@@ -11,7 +11,7 @@ from .computer import FOLDERS
 SITUATIONS = []  # each as often as its weight
 NIGHTLY = []
 SAVES = {"in place": 'cat >"$1"', "with fsync": 'dd of="$1" bs=1M conv=fsync status=none',
-         "by rename": 'cat >"$1.new" && mv "$1.new" "$1"'}
+         "by rename": 'cat >"$1.new" && { mv "$1.new" "$1" || exit 9; }'}
 
 
 def situation(weight):
@@ -40,7 +40,7 @@ def save(house, computer, path, replaces=None):
     computer.shell('mountpoint -q "${1%%/*}" && mkdir -p "${1%/*}" && ' + SAVES[how], path,
                    typed=data, check=not computer.trouble)
     house.say(f"{computer.name} saves {path} ({len(data)}) {how} {computer.error.strip()}")
-    if not computer.code:
+    if computer.code in (0, 9):
         house.judge.saved(computer, data, is_flushed=how == "with fsync")
     if not computer.code or how != "by rename":
         house.judge.released(replaces)
@@ -181,7 +181,9 @@ def write_back(house):
     """The kernel flushes its dirty pages, and sometimes needs the memory of the clean ones."""
     for computer in house.computers:
         if computer.is_on:
-            disk = computer.store_disk
-            is_only_copy = computer.trouble and house.judge.unflushed[computer]
-            (disk.drop_cache if house.rng.random() < 0.3 and not is_only_copy else disk.flush)()
+            computer.store_disk.flush()
+            if house.rng.random() < 0.3:
+                if computer.trouble and computer.trouble.on_disk is not None:
+                    house.judge.before_power_cut(computer)  # the pages of a failed flush go too
+                computer.reclaim_memory()
             house.judge.flushed(computer)

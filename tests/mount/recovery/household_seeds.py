@@ -37,7 +37,6 @@ def any_accidents(make, seed):
     story.live(make, seed)
 
 
-@pytest.mark.full
 @pytest.mark.slow(20)
 @pytest.mark.parametrize("accident, seed", [(accidents.disk_dies, 7), (accidents.flush_fails, 3),
                                             (accidents.disk_fills, 1)])
