@@ -1,21 +1,28 @@
 // SPDX-License-Identifier: MIT
 /* adopt_dirs.c - a source directory and its copy, while entries are adopted into it */
 #include "cli/adopt/adopt_dirs.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_remove.h"
+#include "codec/gitref.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 
 #define EXTENSION_MAX 16 /* bytes of ".txt" that stay at the end of a name */
 
-void adopt_dirs_name(const struct adopt_job *job, const char *name, unsigned variant,
-		     char ret[NAME_MAX + 1])
+void adopt_dirs_name(const struct adopt_job *job, const struct adopt_dir *dir, const char *name,
+		     unsigned variant, char ret[NAME_MAX + 1])
 {
 	const char *dot = strrchr(name, '.');
 	const char *extension = dot && dot != name && strlen(dot) <= EXTENSION_MAX ? dot : "";
-	char mark[128] = "";
+	char mark[128] = "", label[GITREF_LABEL_MAX + 1];
 
-	if (variant == 1)
+	gitref_label(job->target.device, label);
+	if (variant && dir->has_refs)
+		(void)snprintf(mark, sizeof(mark), ".from-%s-%u", label, variant);
+	else if (variant == 1)
 		(void)snprintf(mark, sizeof(mark), " (from %.64s)", job->target.device);
 	else if (variant > 1)
 		(void)snprintf(mark, sizeof(mark), " (from %.64s %u)", job->target.device, variant);
@@ -32,7 +39,7 @@ static void copy_name(const struct adopt_job *job, const struct adopt_dir *dir,
 {
 	const char *slash = strrchr(dir->path, '/');
 
-	adopt_dirs_name(job, slash ? slash + 1 : dir->path, dir->item.variant, ret);
+	adopt_dirs_name(job, dir->parent, slash ? slash + 1 : dir->path, dir->item.variant, ret);
 }
 
 static int save(struct adopt_job *job, struct adopt_dir *dir, enum adopt_stage stage)
@@ -60,20 +67,50 @@ int adopt_dirs_find_copy(struct adopt_job *job, struct adopt_dir *dir)
 	return dir->copy;
 }
 
+int adopt_dirs_keep_ignored(struct adopt_job *job, const struct adopt_dir *dir, const char *path,
+			    const char *new_name, bool is_dir)
+{
+	auto_free char *new_path = adopt_dirs_copy_path(job, dir, new_name);
+	const int root = job->target.root;
+
+	if (!new_path)
+		return ENOMEM;
+	if (!job->target.folder || strcmp(path, new_path) == 0)
+		return 0;
+	if (is_dir && strcmp(basename(path), new_name) != 0 &&
+	    !adopt_rules_repeat(&job->rules, root, path, new_path))
+		return ADOPT_EXPOSED;
+	return adopt_rules_protect(&job->rules, root, path, new_path, is_dir) ? 0 : ADOPT_EXPOSED;
+}
+
+/* Use the directory that has the name already.  Returns EEXIST if the two are different states of a
+ * repository.  A copy that an interrupted run has begun is not compared. */
+static int merge(struct adopt_job *job, struct adopt_dir *dir)
+{
+	if (dir->item.created || !adopt_git_differs(dir->source, dir->copy))
+		return save(job, dir, ADOPT_PLACED);
+	fdio_cleanup(&dir->copy);
+	dir->copy = -1;
+	return EEXIST;
+}
+
 /* Try the current variant of the name.  Returns EEXIST if something else has it. */
 static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int parent)
 {
 	char name[NAME_MAX + 1];
 
 	if (!dir->parent->fresh && adopt_dirs_find_copy(job, dir) >= 0)
-		return save(job, dir, ADOPT_PLACED);
-	dir->item.created = true;
-	dir->item.created_ms = clock_wall_ms();
-	const int error = save(job, dir, ADOPT_INTENDED);
+		return merge(job, dir);
+	copy_name(job, dir, name);
+	int error = adopt_dirs_keep_ignored(job, dir->parent, dir->path, name, true);
 
 	if (error)
 		return error;
-	copy_name(job, dir, name);
+	dir->item.created = true;
+	dir->item.created_ms = clock_wall_ms();
+	error = save(job, dir, ADOPT_INTENDED);
+	if (error)
+		return error;
 	if (mkdirat(parent, name, (dir->item.mode & 0777) | S_IRWXU) == 0) {
 		dir->fresh = true;
 		if (dir->item.variant > 0)
@@ -86,7 +123,7 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 	}
 	if (adopt_dirs_find_copy(job, dir) < 0)
 		return errno == ENOENT ? EEXIST : errno;
-	return save(job, dir, ADOPT_PLACED);
+	return merge(job, dir);
 }
 
 /* Create the copy, or merge into a directory that the folder has under that name. */
@@ -165,6 +202,14 @@ static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adop
 	return save(job, dir, ADOPT_PLACED);
 }
 
+/* With --move, HEAD may have left the source already. */
+static bool has_refs(struct adopt_job *job, struct adopt_dir *parent, const char *name)
+{
+	return parent->has_refs || (text_is_one_of(bytes_text(name), "refs logs") &&
+				    (adopt_git_has_head(parent->source) ||
+				     adopt_git_has_head(adopt_dirs_find_copy(job, parent))));
+}
+
 static void free_dir(struct adopt_dir *dir)
 {
 	fdio_cleanup(&dir->source);
@@ -184,6 +229,7 @@ struct adopt_dir *adopt_dirs_enter(struct adopt_job *job, struct adopt_dir *pare
 	}
 	*dir = (struct adopt_dir){
 		.parent = parent, .path = strdup(e->path), .references = 1, .copy = -1};
+	dir->has_refs = parent && has_refs(job, parent, e->name);
 	dir->source = fcntl(e->fd, F_DUPFD_CLOEXEC, 0);
 	const int error = !dir->path ? ENOMEM : dir->source < 0 ? errno : start(job, dir, e);
 

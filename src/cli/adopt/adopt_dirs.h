@@ -23,15 +23,17 @@ struct adopt_dir {
 
 	unsigned references; /* the remaining fields are private */
 	struct adopt_item item;
+	bool has_refs; /* git takes the names in it for those of refs */
 	int copy; /* -1 until it is needed */
 	bool reopened; /* entries are being added to a copy that an earlier run made */
 	mode_t copy_mode; /* if so, the copy gets this mode and time back */
 	struct timespec copy_mtime;
 };
 
-/* Write a variant of a name: "a.txt", "a (from laptop).txt", "a (from laptop 2).txt". */
-void adopt_dirs_name(const struct adopt_job *job, const char *name, unsigned variant,
-		     char ret[NAME_MAX + 1]);
+/* Write a variant of a name: "a.txt", "a (from laptop).txt", "a (from laptop 2).txt".  If dir has
+ * git's refs, it is "main.from-laptop-1". */
+void adopt_dirs_name(const struct adopt_job *job, const struct adopt_dir *dir, const char *name,
+		     unsigned variant, char ret[NAME_MAX + 1]);
 
 /* Start on a directory, and create its copy unless an earlier run has.  parent is NULL for the
  * root.  Returns one reference, or NULL after reporting the error. */
@@ -50,6 +52,11 @@ int adopt_dirs_need_copy(struct adopt_job *job, struct adopt_dir *dir);
 /* Return the path of an entry of the copy, relative to the target.  The caller frees it. */
 char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *dir,
 			   const char *name);
+
+/* Make sure that the copy of an ignored entry of dir is ignored too.  path is that of the original.
+ * Returns 0, ENOMEM or ADOPT_EXPOSED. */
+int adopt_dirs_keep_ignored(struct adopt_job *job, const struct adopt_dir *dir, const char *path,
+			    const char *new_name, bool is_dir);
 
 /* List an entry of dir whose copy had to get another name.  mtime is that of the original. */
 void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,

@@ -88,6 +88,7 @@ void adopt_job_free(struct adopt_job *job)
 {
 	restore_process();
 	adopt_log_close(job->log);
+	adopt_rules_fini(&job->rules);
 	adopt_report_free(&job->report);
 	free(job);
 }
@@ -120,9 +121,13 @@ void adopt_job_fail(struct adopt_job *job, const char *path, int error)
 {
 	if (adopt_job_stop_if_fatal(job, error))
 		return;
-	const char *reason = error == ADOPT_CHANGED     ? "it changed while it was being copied"
-			     : error == ADOPT_DIFFERENT ? "its copy failed verification"
-							: strerror(error);
+	const char *reason =
+		error == ADOPT_CHANGED     ? "it changed while it was being copied"
+		: error == ADOPT_DIFFERENT ? "its copy failed verification"
+		: error == ADOPT_EXPOSED
+			? "it needs another name, and no ignore rule can be added for that"
+		: error == ADOPT_NO_DATABASE ? "its database has changed or is left out"
+					     : strerror(error);
 
 	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, path, "%s", reason);
 	if (adopt_walk_is_rules(path)) /* or the files that they match would be shared */

@@ -5,6 +5,7 @@
 
 #include "cli/adopt/adopt_file.h"
 #include "cli/adopt/adopt_report.h"
+#include "cli/adopt/adopt_rules.h"
 #include "cli/adopt/adopt_target.h"
 #include "cli/term/progress.h"
 
@@ -12,6 +13,8 @@
 #define ADOPT_OTHER_RULES EPROTO /* the ignore rules could not be put in place */
 #define ADOPT_BAD_RULES EBADMSG /* the folder cannot apply them */
 #define ADOPT_CHANGED ETXTBSY /* an original changed while it was read; it stops nothing */
+#define ADOPT_EXPOSED ENOKEY /* an ignored entry would be shared; it stops nothing */
+#define ADOPT_NO_DATABASE ENOLINK /* a journal's database was not copied; it stops nothing */
 
 enum adopt_root {
 	ADOPT_ROOT_NEW, /* the target's root gets the attributes of the source directory */
@@ -23,9 +26,11 @@ struct adopt_job {
 	const char *source;
 	bool move;
 	bool keep_source; /* with move: the source directory itself stays */
+	bool is_live; /* the source is a folder, which other devices may change meanwhile */
 	enum adopt_root root;
 	struct adopt_target target;
 	struct adopt_log *log;
+	struct adopt_rules rules;
 	struct adopt_report report;
 	struct progress bar;
 	int stopped; /* an errno value; EINTR after a signal */

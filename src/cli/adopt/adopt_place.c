@@ -7,13 +7,18 @@
  *     without a name; there a file has INCOMPLETE_MODE until then, and a later run replaces it.
  * I3  The log durably has the inode of a file's copy before the copy has a name.  So a later run
  *     can tell whether it got the name: it is there, or the folder's history has it.
+ * I4  SQLite applies a journal to whichever database has its name.  So a database takes a name only
+ *     if that suits its journals too, and the journals, which come later, follow it.
  */
 #include "cli/adopt/adopt_place.h"
+#include "base/cleanup.h"
 #include "cli/adopt/adopt_seed.h"
+#include "codec/sqlite.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 
 #define INCOMPLETE_MODE (S_IFREG | S_ISVTX)
+#define DATABASE_PAGE_MIN 512
 
 static int save(struct adopt_job *job, struct adopt_placement *p, enum adopt_stage stage)
 {
@@ -82,17 +87,17 @@ static bool is_as_seen(int original, const struct stat *seen)
 
 static int fill(struct adopt_job *job, struct adopt_placement *p, int original, int copy)
 {
-	const struct stat *st = &p->original.st;
-	struct stat is;
+	struct stat *st = &p->original.st, is;
 
-	if (fstat(copy, &is) < 0)
+	/* An open file of a folder stays on its version, which may be newer than the listed one. */
+	if (fstat(copy, &is) < 0 || (job->is_live && fstat(original, st) < 0))
 		return errno;
 	p->item.copy_inode = is.st_ino;
 	const int error = S_ISREG(st->st_mode)
 				  ? adopt_file_copy(&job->io, original, st, copy, &p->item.checksum)
 				  : 0;
 
-	if (!is_as_seen(original, st))
+	if (!job->is_live && !is_as_seen(original, st))
 		return ADOPT_CHANGED;
 	return error ? error
 		     : adopt_file_set_attributes(&job->io, original, st, copy, &is, &p->lost);
@@ -165,9 +170,12 @@ static int make_named(struct adopt_job *job, struct adopt_placement *p, int dir)
 /* Create the entry under p->name.  Returns EEXIST if that is taken. */
 static int make_entry(struct adopt_job *job, struct adopt_placement *p, int dir)
 {
-	if (p->unnamed < 0) {
-		int error = make_link(job, p, dir);
+	int error = adopt_dirs_keep_ignored(job, p->dir, p->original.path, p->name, false);
 
+	if (error)
+		return error;
+	if (p->unnamed < 0) {
+		error = make_link(job, p, dir);
 		if (error != ENOENT)
 			return error;
 		error = S_ISREG(p->original.st.st_mode) ? make_unnamed(job, p, dir) : EOPNOTSUPP;
@@ -217,12 +225,147 @@ static int compare_existing(struct adopt_job *job, struct adopt_placement *p, in
 
 static int accept_existing(struct adopt_job *job, struct adopt_placement *p, const struct stat *is)
 {
-	p->item.created = false;
+	p->item.created = is->st_ino == p->earlier_copy;
 	p->item.copy_inode = is->st_ino;
 	job->report.present++;
 	const int error = offer_for_links(job, p);
 
 	return error ? error : save(job, p, ADOPT_PLACED);
+}
+
+/* An encrypted or new database has no magic string, so only the size is tested. */
+static bool may_be_database(mode_t mode, uint64_t size)
+{
+	return S_ISREG(mode) && size % DATABASE_PAGE_MIN == 0;
+}
+
+/* Return true if a name is that of a journal, and dir may have its database. */
+static bool find_database(int dir, const char *journal, struct stat *ret)
+{
+	char name[NAME_MAX + 1];
+	struct bytes database;
+
+	if (!sqlite_kind_of(bytes_text(journal), &database))
+		return false;
+	(void)snprintf(name, sizeof(name), "%.*s", (int)database.len, journal);
+	return fstatat(dir, name, ret, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       may_be_database(ret->st_mode, (uint64_t)ret->st_size);
+}
+
+struct journal_file {
+	char name[NAME_MAX + sizeof("-journal")];
+	struct stat st;
+	bool exists, has_changes;
+};
+
+static struct journal_file find_journal(int dir, const char *database, enum sqlite_kind kind)
+{
+	const struct bytes suffix = sqlite_suffix(kind);
+	struct journal_file j = {0};
+
+	(void)snprintf(j.name, sizeof(j.name), "%s%.*s", database, (int)suffix.len,
+		       (const char *)suffix.at);
+	j.exists = fstatat(dir, j.name, &j.st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(j.st.st_mode);
+	j.has_changes = j.exists && j.st.st_size > 0 && kind != SQLITE_SHM;
+	return j;
+}
+
+/* I4: return true if p->name would join a database and a journal that do not belong together.
+ * is_foreign says that another file than a copy of this one has the name. */
+static bool would_mix(struct adopt_job *job, const struct adopt_placement *p, int dir,
+		      bool is_foreign)
+{
+	const struct adopt_entry *e = &p->original;
+	struct stat st;
+	uint64_t unused;
+
+	if (p->suffix_len)
+		return false;
+	if (find_database(dir, p->name, &st))
+		return true;
+	if (!may_be_database(e->st.st_mode, (uint64_t)e->st.st_size))
+		return false;
+	for (enum sqlite_kind kind = SQLITE_JOURNAL; kind < SQLITE_KINDS; kind++) {
+		const struct journal_file ours = find_journal(e->dir, e->name, kind);
+		const struct journal_file theirs = find_journal(dir, p->name, kind);
+
+		if (ours.exists && theirs.exists) {
+			auto_fd original = adopt_walk_open(e->dir, ours.name, 0);
+			auto_fd existing = adopt_walk_open(dir, theirs.name, 0);
+
+			if (adopt_file_compare(&job->io, original, existing, &unused))
+				return true;
+		} else if (theirs.has_changes || (ours.has_changes && is_foreign)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* I4: return true if a database has a journal that has not been copied in its present state. */
+static bool has_new_journal(struct adopt_job *job, const struct adopt_placement *p)
+{
+	const struct adopt_entry *e = &p->original;
+
+	if (!may_be_database(e->st.st_mode, (uint64_t)e->st.st_size))
+		return false;
+	for (enum sqlite_kind kind = SQLITE_JOURNAL; kind < SQLITE_KINDS; kind++) {
+		const struct journal_file j = find_journal(e->dir, e->name, kind);
+		auto_free char *path = j.exists ? adopt_walk_join(p->dir->path, j.name) : NULL;
+
+		if (!path)
+			continue;
+		const struct adopt_item item =
+			adopt_log_get(job->log, adopt_log_path_key(path), NULL);
+
+		if (item.stage == ADOPT_UNSEEN ||
+		    !adopt_file_is_unchanged(&job->io, e->dir, j.name, &j.st, &item))
+			return true;
+	}
+	return false;
+}
+
+/* I4: if the entry is the journal of a database, set p->suffix_len and give the variant of the
+ * database's name.  Returns ADOPT_NO_DATABASE if the database has not been copied. */
+static int follow_database(struct adopt_job *job, struct adopt_placement *p, uint8_t *ret_variant)
+{
+	const struct adopt_entry *e = &p->original;
+	struct bytes name;
+	struct stat st;
+
+	if (job->is_live || !S_ISREG(e->st.st_mode) || !sqlite_kind_of(bytes_text(e->name), &name))
+		return 0;
+	const size_t suffix_len = strlen(e->name) - name.len;
+	auto_wr text = {0};
+
+	wr_raw(&text, e->path, strlen(e->path) - suffix_len);
+	wr_u8(&text, 0);
+	if (text.bad)
+		return ENOMEM;
+	const char *path = (const char *)text.at;
+	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(path), NULL);
+
+	if (find_database(e->dir, e->name, &st) &&
+	    (item.stage != ADOPT_PLACED ||
+	     !adopt_file_is_unchanged(&job->io, e->dir, basename(path), &st, &item)))
+		return ADOPT_NO_DATABASE;
+	if (item.stage == ADOPT_PLACED && may_be_database(item.mode, item.size)) {
+		p->suffix_len = suffix_len;
+		*ret_variant = item.variant;
+	}
+	return 0;
+}
+
+static void set_name(const struct adopt_job *job, struct adopt_placement *p)
+{
+	const size_t stem_len = strlen(p->original.name) - p->suffix_len;
+	char stem[NAME_MAX + 1];
+
+	(void)snprintf(stem, sizeof(stem), "%.*s", (int)stem_len, p->original.name);
+	adopt_dirs_name(job, p->dir, stem, p->item.variant, p->name);
+	const size_t len = strlen(p->name);
+
+	(void)snprintf(p->name + len, sizeof(p->name) - len, "%s", p->original.name + stem_len);
 }
 
 /* I1: starting at the current variant, find a name that is free or has an equal entry. */
@@ -231,15 +374,23 @@ static int choose_name(struct adopt_job *job, struct adopt_placement *p, int dir
 	struct stat is;
 
 	for (; p->item.variant < ADOPT_VARIANTS; p->item.variant++) {
-		adopt_dirs_name(job, p->original.name, p->item.variant, p->name);
-		if (fstatat(dir, p->name, &is, AT_SYMLINK_NOFOLLOW) < 0)
-			return errno == ENOENT ? 0 : errno;
+		set_name(job, p);
+		const bool exists = fstatat(dir, p->name, &is, AT_SYMLINK_NOFOLLOW) == 0;
+
+		if (!exists && errno != ENOENT)
+			return errno;
+		if (!job->is_live && would_mix(job, p, dir, exists && is.st_ino != p->earlier_copy))
+			continue;
+		if (!exists)
+			return 0;
 		const int error = compare_existing(job, p, dir, &is);
 
 		if (error != ADOPT_DIFFERENT)
 			return error ? error : accept_existing(job, p, &is);
 		if (adopt_walk_is_rules(p->original.path))
 			return ADOPT_OTHER_RULES;
+		if (p->suffix_len) /* I4 */
+			break;
 	}
 	return EEXIST;
 }
@@ -288,22 +439,38 @@ static int recover(struct adopt_job *job, struct adopt_placement *p)
 	return was_there ? save(job, p, ADOPT_PLACED) : 0;
 }
 
+/* Return true if the copy that the log describes needs no successor. */
+static bool is_up_to_date(struct adopt_job *job, const struct adopt_placement *p)
+{
+	const struct adopt_entry *e = &p->original;
+
+	if (job->is_live) /* any version will do, because the other devices keep theirs */
+		return true;
+	return adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &p->item) &&
+	       !has_new_journal(job, p);
+}
+
 int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
 		      struct adopt_placement *ret)
 {
 	struct adopt_placement *p = ret;
+	uint8_t variant = 0;
 
 	*p = (struct adopt_placement){
 		.dir = dir, .original = *e, .key = adopt_log_path_key(e->path), .unnamed = -1};
 	p->original.dir = dir->source;
 	p->item = adopt_log_get(job->log, p->key, NULL);
-	adopt_dirs_name(job, e->name, p->item.variant, p->name);
-	const int error = p->item.stage == ADOPT_INTENDED ? recover(job, p) : 0;
+	int error = follow_database(job, p, &variant);
 
-	if (error || (p->item.stage == ADOPT_PLACED &&
-		      adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &p->item)))
+	set_name(job, p);
+	if (!error && p->item.stage == ADOPT_INTENDED)
+		error = recover(job, p);
+	if (error || (p->item.stage == ADOPT_PLACED && is_up_to_date(job, p) &&
+		      (!p->suffix_len || p->item.variant == variant)))
 		return error;
+	p->earlier_copy = p->item.created ? p->item.copy_inode : 0;
 	p->item = adopt_log_describe(&e->st);
+	p->item.variant = variant;
 	return 0;
 }
 
@@ -320,7 +487,7 @@ int adopt_place_prepare(struct adopt_job *job, struct adopt_placement *p)
 
 	if (dir < 0)
 		return errno;
-	adopt_dirs_name(job, p->original.name, p->item.variant, p->name);
+	set_name(job, p);
 	int error = p->dir->fresh ? 0 : choose_name(job, p, dir);
 
 	if (error || p->item.stage == ADOPT_PLACED)

@@ -16,6 +16,8 @@ struct adopt_placement {
 	struct adopt_key key;
 	struct adopt_item item;
 	char name[NAME_MAX + 1]; /* of the copy */
+	size_t suffix_len; /* of the name of a database's journal, or 0 */
+	uint64_t earlier_copy; /* the inode that an earlier run made of it, or 0 */
 	int unnamed; /* the copy until it has its name, or -1 */
 	const char *lost; /* an attribute that the copy lacks, or NULL */
 };

@@ -5,7 +5,7 @@
  * This is the only code that deletes the user's files.  An original is unlinked only if:
  *
  * I1  Its copy is sealed, and all its contents are on this device.  The copy stays open from then
- *     on, so it is not evicted.
+ *     on, so it is not evicted.  A database's journal is never sealed, and stays in the data log.
  * I2  The folder was synced after that.  This makes the blocks, the version's record and the copy's
  *     name durable, in the store of shared files and in the store of ignored files.
  * I3  After I1 and I2, the copy was read from the store, not from the page cache, and has the type
@@ -190,6 +190,12 @@ static int compare(struct adopt_job *job, int original, int leased, int copy)
 	return has_lease(leased) ? error : EAGAIN;
 }
 
+/* I1 */
+static bool is_pending_journal(const struct adopt_removal *r)
+{
+	return r->is_journal && adopt_target_is_pending(r->copy);
+}
+
 /* Check an original in the holding directory, and unlink it. */
 static int remove_held(struct adopt_job *job, const struct adopt_removal *r, int holding,
 		       int original)
@@ -208,9 +214,13 @@ static int remove_held(struct adopt_job *job, const struct adopt_removal *r, int
 		return error;
 	if (fstat(r->copy, &copy) < 0)
 		return errno;
-	if (copy.st_nlink == 0)
+	/* When the folder recognizes a journal, it moves the contents to another inode. */
+	if (copy.st_nlink == 0 &&
+	    (!r->is_journal || fstatat(r->copy_dir, r->copy_name, &copy, AT_SYMLINK_NOFOLLOW) < 0 ||
+	     copy.st_size != before.st_size))
 		return ADOPT_DIFFERENT;
-	if (leased >= 0 && copy.st_size > 0 && !adopt_target_has_contents(&job->target, r->copy))
+	if (leased >= 0 && copy.st_size > 0 && !is_pending_journal(r) &&
+	    !adopt_target_has_contents(&job->target, r->copy))
 		return EREMOTE; /* I1, once more */
 	if (adopt_file_lost_attribute(&job->io, original, r->copy)) /* I4, once more */
 		return ADOPT_CHANGED;
@@ -316,7 +326,7 @@ static void open_copy(struct adopt_job *job, struct adopt_removal *r, uint64_t d
 					  adopt_target_uncached(&job->target));
 		error = r->copy < 0 ? errno : 0;
 	}
-	if (!error && type == S_IFREG && st.st_size > 0) {
+	if (!error && type == S_IFREG && st.st_size > 0 && !is_pending_journal(r)) {
 		error = adopt_target_wait_sealed(&job->target, r->copy, deadline);
 		if (!error)
 			error = store_contents(job, r);

@@ -10,6 +10,7 @@ struct adopt_removal {
 	struct adopt_entry original; /* as it was when it was copied */
 	int copy_dir;
 	const char *copy_name;
+	bool is_journal; /* of a SQLite database */
 	bool created; /* false if the folder had the copy already */
 	int copy; /* private */
 };

@@ -124,6 +124,11 @@ static bool is_full(const struct adopt_target *t)
 	return fstatvfs(t->root, &disk) == 0 && disk.f_blocks && disk.f_bavail == 0;
 }
 
+bool adopt_target_is_pending(int fd)
+{
+	return check_sealed(fd) == EAGAIN;
+}
+
 int adopt_target_wait_sealed(const struct adopt_target *t, int fd, uint64_t deadline)
 {
 	const uint64_t started = clock_usec();

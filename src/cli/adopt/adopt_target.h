@@ -42,6 +42,9 @@ int adopt_target_sync_blocks(const struct adopt_target *t);
 /* Return true if all contents of a regular file are stored on this device. */
 bool adopt_target_has_contents(const struct adopt_target *t, int fd);
 
+/* Return true if a file's contents are in the data log, and not sealed. */
+bool adopt_target_is_pending(int fd);
+
 /* Wait until a file's contents are sealed.  Returns ETIMEDOUT if they are not at the deadline,
  * which is a time of clock_usec(), or if the folder does not tell; ENOSPC if the disk is full. */
 int adopt_target_wait_sealed(const struct adopt_target *t, int fd, uint64_t deadline);

@@ -5,10 +5,14 @@
  * The first pass works in batches: it prepares the copies, syncs the log, gives the copies their
  * names and, with --move, removes the originals.  The second pass lists the originals that have
  * changed or appeared meanwhile and, with --move, removes the empty directories.
+ *
+ * A live source may never stop changing, so it gets no second pass.  Instead the first pass is
+ * repeated, to add the entries that a rename took to a place that the walk had passed.
  */
 #include "cli/adopt/adopt_tree.h"
 #include "cli/adopt/adopt_place.h"
 #include "cli/adopt/adopt_remove.h"
+#include "codec/sqlite.h"
 #include "os/clock.h"
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -36,11 +40,17 @@ static void commit(struct adopt_job *job)
 		(void)adopt_job_require(job, adopt_log_commit(job->log));
 }
 
+/* Return true if another device has renamed or removed an entry since it was listed. */
+static bool has_gone(const struct adopt_job *job, int error)
+{
+	return job->is_live && (error == ENOENT || error == ESTALE);
+}
+
 static void fail_entry(struct adopt_job *job, const struct adopt_placement *p, int error)
 {
 	if (error == ADOPT_OTHER_RULES)
 		(void)adopt_job_require(job, error);
-	else
+	else if (!has_gone(job, error))
 		adopt_job_fail(job, p->original.path, error);
 }
 
@@ -58,6 +68,7 @@ static void remove_originals(struct pass *s)
 		s->removals[count++] = (struct adopt_removal){.original = p->original,
 							      .copy_dir = copy_dir,
 							      .copy_name = p->name,
+							      .is_journal = p->suffix_len > 0,
 							      .created = p->item.created};
 	}
 	adopt_remove_batch(s->job, s->removals, count);
@@ -125,11 +136,13 @@ static int make_room(struct pass *s, struct adopt_placement *p, uint64_t bytes)
 	if (error)
 		return error;
 	const mode_t type = e->st.st_mode & S_IFMT;
+	const uint8_t variant = p->item.variant;
 
 	/* Time has passed, and removing another hard link changes the ctime. */
 	if (fstatat(e->dir, e->name, &e->st, AT_SYMLINK_NOFOLLOW) < 0)
 		return errno;
 	p->item = adopt_log_describe(&e->st);
+	p->item.variant = variant;
 	return (e->st.st_mode & S_IFMT) == type ? 0 : ADOPT_CHANGED;
 }
 
@@ -166,6 +179,8 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 
 	if (!may_copy(s, e))
 		return;
+	if (sqlite_kind_of(bytes_text(e->name), NULL)) /* its database must have its name first */
+		flush(s);
 	int error = adopt_place_start(job, s->dir, e, &p);
 	const bool is_new = p.item.stage != ADOPT_PLACED;
 	const uint64_t bytes = is_new ? adopt_place_bytes(job, &p)
@@ -210,6 +225,8 @@ static void skip(void *arg, const char *path, int error)
 {
 	struct pass *s = arg;
 
+	if (path[0] && has_gone(s->job, error))
+		return;
 	if (error == EXDEV)
 		adopt_report_problem(&s->job->report, ADOPT_MOUNT_POINT, path,
 				     "another file system is mounted on it");
@@ -292,8 +309,13 @@ void adopt_tree(struct adopt_job *job)
 	s->committed_usec = clock_usec();
 	adopt_walk(job->source, &first);
 	flush(s);
+	if (job->is_live && !adopt_job_is_stopped(job) && adopt_report_is_complete(&job->report)) {
+		job->bar.files = job->bar.bytes = 0;
+		adopt_walk(job->source, &first);
+		flush(s);
+	}
 	commit(job);
-	if (!adopt_job_is_stopped(job))
+	if (!job->is_live && !adopt_job_is_stopped(job))
 		adopt_walk(job->source, &second);
 	progress_end(&job->bar);
 	free(s);

@@ -13,11 +13,15 @@
  */
 #include "cli/adopt/adoption.h"
 #include "cli/adopt/adopt_aside.h"
+#include "cli/adopt/adopt_foreign.h"
+#include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/mount_state.h"
 #include "fuse/ignore/rules.h"
+#include "mount/attach.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -125,6 +129,22 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	return EXIT_DONE;
 }
 
+/* Make the checks before the first entry is copied.  Prints nothing for EXIT_CONFLICT. */
+static enum exits check_start(const struct setting *s, int root, const struct adopt_size *measured)
+{
+	const struct adopt_record *r = s->record;
+	auto_fd source = open(r->source, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (adopt_git_differs(source, root))
+		return EXIT_CONFLICT;
+	if (s->size) /* the caller has done the rest */
+		return EXIT_DONE;
+	const enum exits x = adopt_space_check(r, r->source, measured);
+
+	adopt_foreign_warn(r->source);
+	return x ? x : adopt_foreign_offer_rules(r->source);
+}
+
 static enum exits run_job(const struct setting *s, struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -137,11 +157,11 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	if (error)
 		return explain_stop(r, error);
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
-	const bool check_space = !s->size && adopt_log_is_empty(job->log);
+	const bool is_first = adopt_log_is_empty(job->log);
 
-	if (check_space || (!s->size && job->bar.visible))
+	if (!s->size && (is_first || job->bar.visible))
 		adopt_space_measure(r->source, &measured);
-	const enum exits x = check_space ? adopt_space_check(r, r->source, &measured) : EXIT_DONE;
+	const enum exits x = is_first ? check_start(s, job->target.root, &measured) : EXIT_DONE;
 
 	if (x)
 		return x;
@@ -215,6 +235,32 @@ static enum exits run_connected(struct setting *s)
 	return x;
 }
 
+/* The root cannot get another name.  Only a mounted folder could be compared with it, so put the
+ * directory back in its place. */
+static enum exits refuse_repository(const struct adopt_record *r, const char *dir,
+				    const struct paths *p)
+{
+	char key[CONF_TEXT], why[CONF_WHY];
+	const bool is_back = !adopt_record_is_stray(r) && strcmp(dir, r->dir) == 0 &&
+			     !mount_detach(dir, true, why, sizeof(why)) &&
+			     rename(r->source, dir) == 0;
+
+	if (is_back) {
+		(void)snprintf(key, sizeof(key), "folder.%s.mount", r->folder);
+		(void)!conf_set(p->config, key, NULL, why, sizeof(why));
+		(void)mount_state_save(p, r->folder,
+				       &(struct mount_state){.origin = MOUNT_UNWANTED});
+		adopt_record_delete(r);
+	}
+	return client_fail(
+		EXIT_CONFLICT,
+		"nothing was adopted: the directory and the folder are git repositories with "
+		"different "
+		"refs or HEAD. Your files are unchanged in %s. Mount the folder elsewhere, and "
+		"fetch your commits into it with git: peerfs mount %s DIR",
+		is_back ? dir : r->source, r->folder);
+}
+
 enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size)
 {
 	auto_fd log = adopt_record_open_log(r);
@@ -236,7 +282,7 @@ enum exits adoption_run(struct adopt_record *r, const char *dir, const struct ad
 	x = run_connected(
 		&(struct setting){.record = r, .dir = dir, .size = size, .daemon = &c, .log = log});
 	ctl_close(&c);
-	return x;
+	return x == EXIT_CONFLICT ? refuse_repository(r, dir, &p) : x;
 }
 
 /* Return the command that continues an adoption.  The caller frees it. */

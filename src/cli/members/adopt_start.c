@@ -3,6 +3,7 @@
 #include "cli/members/adopt_start.h"
 #include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
+#include "cli/adopt/adopt_foreign.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
@@ -172,6 +173,7 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 	if (x)
 		return x;
 	ret->has_files = true;
+	adopt_foreign_warn(r->dir);
 	adopt_space_measure(r->dir, &ret->size);
 	return EXIT_DONE;
 }
@@ -207,8 +209,10 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 		return EXIT_DONE;
 	}
 	(void)snprintf(r->folder, sizeof(r->folder), "%s", folder);
-	const enum exits x = adopt_space_check(r, r->dir, &s->size);
+	enum exits x = adopt_space_check(r, r->dir, &s->size);
 
+	if (!x)
+		x = adopt_foreign_offer_rules(r->dir);
 	return x ? x : save(r);
 }
 

@@ -5,6 +5,7 @@
     computer    an account, its disks, its network cable and its daemon
     judge       the saved work, and the three rules
     user        set-up, and following the advice of "peerfs status"
+    project     a repository that two computers adopt in different states
     situations  what happens on an ordinary day
     accidents   what goes wrong
     story       the order of all this for one seed

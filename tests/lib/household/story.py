@@ -4,7 +4,7 @@
 import itertools
 import random
 
-from . import user
+from . import project, user
 from .accidents import ACCIDENTS
 from .clock import DAY, MINUTE
 from .computer import Computer, Site
@@ -45,6 +45,7 @@ class Household(Site):
 
     def buy(self, name, keeps, **options):
         self.computers.append(self.make(name, Computer, site=self, **options))
+        project.prepare(self, self.computers[-1])
         user.set_up(self, self.computers[-1], keeps)
 
     def replace(self, computer, **options):
@@ -88,6 +89,7 @@ class Household(Site):
         self.buy("desktop", keeps=rng.random() < 0.7)
         self.buy("laptop", keeps=False)
         self.buy("nas", keeps=True)
+        project.check(self)
         for seat in self.seats():
             add_files(self, seat, 7)
         self.work(3)

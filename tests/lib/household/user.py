@@ -27,7 +27,7 @@ def set_up(house, computer, keeps):
         if admin:
             command = "join " + admin.type(f"peerfs invite {folder} --print", check=True)
         mode = "--keep" if keeps else "--on-demand"
-        computer.type(f"peerfs {command.strip()} {directory} {mode}", check=True)
+        computer.type(f"peerfs {command.strip()} {directory} {mode} --adopt", check=True)
         if admin and computer.kind != "nas":  # as after pairing with one's own computer
             admin.type(f"peerfs role {computer.name} admin {folder}", check=True)
     for disk in computer.disks:

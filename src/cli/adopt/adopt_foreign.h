@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* adopt_foreign.h - a directory that another sync program uses */
+#ifndef ADOPT_FOREIGN_H
+#define ADOPT_FOREIGN_H
+
+#include "config/exits.h"
+
+/* Warn if a directory has the marker or the ignore rules of another sync program. */
+void adopt_foreign_warn(const char *dir);
+
+/* On a terminal, offer to add the directory's .stignore to its rules for this device. */
+enum exits adopt_foreign_offer_rules(const char *dir);
+
+#endif

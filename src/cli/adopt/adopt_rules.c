@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+/* adopt_rules.c - keep entries ignored when adoption gives them another path */
+#include "cli/adopt/adopt_rules.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "cli/client/client.h"
+#include "fuse/ignore/ignore.h"
+#include "fuse/ignore/rules.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+
+static const char *const names[] = {RULES_SHARED, RULES_LOCAL};
+
+void adopt_rules_fini(struct adopt_rules *r)
+{
+	ignore_free(r->lists[0]);
+	ignore_free(r->lists[1]);
+	*r = (struct adopt_rules){0};
+}
+
+bool adopt_rules_read(int root, const char *name, struct wr *ret)
+{
+	auto_free char *text = NULL;
+	size_t len = 0;
+	const enum err e = fdio_slurp(root, name, IGNORE_BYTES_MAX, &text, &len);
+
+	if (e || text_decode((struct bytes){(const uint8_t *)text, len}, ret))
+		return e == ERR_NOENT;
+	if (ret->len && ret->at[ret->len - 1] != '\n')
+		wr_u8(ret, '\n');
+	return !ret->bad;
+}
+
+bool adopt_rules_append(int root, const struct wr *lines)
+{
+	auto_fd fd = openat(root, RULES_LOCAL, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+	auto_free char *old = NULL;
+	auto_wr added = {0};
+	size_t len;
+
+	if (fd < 0 || lines->bad || fdio_slurp(root, RULES_LOCAL, IGNORE_BYTES_MAX, &old, &len))
+		return false;
+	struct text_encoding encoding = text_detect((struct bytes){(const uint8_t *)old, len});
+
+	encoding.has_mark = false;
+	if (len && old[len - 1] != '\n')
+		(void)text_encode(bytes_text("\n"), encoding, &added);
+	return text_encode(wr_view(lines), encoding, &added) && !added.bad &&
+	       len + added.len <= IGNORE_BYTES_MAX &&
+	       !fdio_write(fd, &(struct iovec){added.at, added.len}, 1, len) && fsync(fd) == 0;
+}
+
+/* Write a pattern for one path.  "?" stands for a byte that a line cannot have. */
+static void put_pattern(struct wr *to, const char *path)
+{
+	const bool is_utf8 = client_is_utf8(path);
+
+	wr_u8(to, '/');
+	for (const uint8_t *c = (const uint8_t *)path; *c; c++) {
+		if (strchr("\\*?[{", *c) || (*c == ' ' && !c[1]))
+			wr_u8(to, '\\');
+		wr_u8(to, *c < ' ' || (*c >= 0x80 && !is_utf8) ? '?' : *c);
+	}
+}
+
+static bool take_prefix(struct bytes *text, const char *prefix)
+{
+	const bool found = bytes_prefix(*text, bytes_text(prefix));
+
+	*text = text_after(*text, found ? strlen(prefix) : 0);
+	return found;
+}
+
+bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const char *new_path)
+{
+	auto_wr text = {0}, added = {0};
+
+	if (!adopt_rules_read(root, RULES_SHARED, &text) ||
+	    !adopt_rules_read(root, RULES_LOCAL, &text))
+		return false;
+	for (struct bytes rest = wr_view(&text), line; text_next_line(&rest, &line);) {
+		const bool is_negated = take_prefix(&line, "!");
+
+		(void)take_prefix(&line, "/");
+		if (!take_prefix(&line, path) || !bytes_prefix(line, bytes_text("/")))
+			continue;
+		wr_raw(&added, "!", is_negated);
+		put_pattern(&added, new_path);
+		wr_bytes(&added, line);
+		wr_u8(&added, '\n');
+	}
+	adopt_rules_fini(r);
+	return !added.len || adopt_rules_append(root, &added);
+}
+
+static bool load(struct adopt_rules *r, int root)
+{
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		auto_wr text = {0};
+
+		if (!r->lists[i] && adopt_rules_read(root, names[i], &text))
+			r->lists[i] = ignore_parse(wr_view(&text));
+	}
+	return r->lists[0] && r->lists[1];
+}
+
+/* Returns 1 if a path is ignored, 0 if it is not, and -1 on error. */
+static int match(struct adopt_rules *r, int root, const char *path, bool is_dir)
+{
+	struct ignore_match unused;
+	auto_wr parts = {0};
+
+	for (const char *c = path; *c; c++)
+		wr_u8(&parts, *c == '/' ? 0 : (uint8_t)*c);
+	wr_u8(&parts, 0);
+	if (parts.bad || !load(r, root))
+		return -1;
+	return ignore_match(r->lists, ARRAY_LEN(names), wr_view(&parts), is_dir, &unused);
+}
+
+bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, const char *new_path,
+			 bool is_dir)
+{
+	const int was_ignored = match(r, root, path, is_dir);
+	auto_wr line = {0};
+
+	if (was_ignored <= 0 || match(r, root, new_path, is_dir) > 0)
+		return was_ignored >= 0;
+	put_pattern(&line, new_path);
+	wr_u8(&line, '\n');
+	adopt_rules_fini(r);
+	return adopt_rules_append(root, &line) && match(r, root, new_path, is_dir) > 0;
+}

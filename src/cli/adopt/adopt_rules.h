@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * adopt_rules.h - keep entries ignored when adoption gives them another path
+ *
+ * New lines go into the rules for this device only.  Functions return false if the rules cannot be
+ * read, written or applied.  root is the directory that has the files of rules.
+ */
+#ifndef ADOPT_RULES_H
+#define ADOPT_RULES_H
+
+#include "base/wr.h"
+
+struct adopt_rules { /* zeroed: not read yet */
+	struct ignore *lists[2];
+};
+void adopt_rules_fini(struct adopt_rules *r);
+
+/* Append the lines of a file of rules to *ret, as UTF-8.  A file that does not exist has none. */
+bool adopt_rules_read(int root, const char *name, struct wr *ret);
+
+/* Add lines to the rules for this device, durably. */
+bool adopt_rules_append(int root, const struct wr *lines);
+
+/* Repeat the rules that begin with the path of a directory for its new path. */
+bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const char *new_path);
+
+/* Add a rule for new_path if path is ignored and new_path is not. */
+bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, const char *new_path,
+			 bool is_dir);
+
+#endif
