@@ -20,13 +20,18 @@ const KINDS_WITH_SIDES = ["content", "name", "copy", "kept", "renamed"];
 let opened; // the path of the expanded conflict; undefined for the first, and null for none
 let chosenPair = 0;
 
-function decision(folder, { device, name: author, problem: alert, fingerprints }) {
+function decision(folder, { device, name: author, problem: alert, fingerprints, saved }) {
   const target = (verb) =>
     ({ device: hex(device), folder: hex(folder.name), fingerprint: fingerprints[verb] });
-  const accept = () => act(["Accept the changes of ", name(author)], "accept", target("accept"));
+  const accept = () => {
+    const label = ["Accept the changes of ", name(author)];
+    if (!saved) return act(label, "accept", target("accept"));
+    return confirmAct({ label, effect: alert.detail, verb: "Accept", dangerous: true }, "accept", target("accept"));
+  };
   const reject = () => confirmAct({
     label: ["Reject the changes of ", name(author)],
-    effect: "Rejecting undoes the device's latest mass change, on every member. If its changes " +
+    effect: saved ? alert.detail :
+      "Rejecting undoes the device's latest mass change, on every member. If its changes " +
       "are held back, all of them are set aside, including later work.",
     verb: "Reject",
     dangerous: true,

@@ -174,9 +174,9 @@ static enum exits run_revoke(const struct call *call)
 	return x ? x : change_member(call, NULL, command_arg(call, 1), false);
 }
 
-/* Start to fetch the files that a connected device may be the last to have.  Returns true if there
- * are any.  The retirement itself reports errors. */
-static bool fetch_last_copies(const char *device, const char *folder)
+/* Start to fetch the files or the history that a connected device may be the last to have.  Returns
+ * true if there are any.  The retirement itself reports errors. */
+static bool fetch_last_copies(const char *device, const char *folder, bool history)
 {
 	struct paths paths;
 	char why[512];
@@ -185,26 +185,35 @@ static bool fetch_last_copies(const char *device, const char *folder)
 
 	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
 		return false;
-	json_auto_t *answer = client_peek(
-		&c, "stranded",
-		json_pack("{s:s, s:s*, s:b}", "device", device, "folder", folder, "fetch", true));
+	json_auto_t *answer =
+		client_peek(&c, "stranded",
+			    json_pack("{s:s, s:s*, s:b, s:b}", "device", device, "folder", folder,
+				      "fetch", true, "history", history));
 	const json_t *folders = json_object_get(answer, "folders");
 
 	ctl_close(&c);
-	for (size_t i = 0; i < json_array_size(folders); i++)
-		any |= field_number(json_array_get(folders, i), "stranded_files") > 0;
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *f = json_array_get(folders, i);
+
+		any |= field_number(f, "stranded_files") || !field_flag(f, "complete");
+	}
 	return any;
 }
 
 static enum exits run_retire(const struct call *call)
 {
 	const char *folder = command_arg(call, 1);
-	const bool fetches =
-		!command_flag(call, "force") && fetch_last_copies(call->args[0], folder);
+
+	if (command_flag(call, "force"))
+		return change_member(call, NULL, folder, false);
+	bool fetches = fetch_last_copies(call->args[0], folder, false);
 	const enum exits x =
 		fetches ? waiting_for(WAITING_FETCHED, NULL, 0, UINT64_MAX) : EXIT_DONE;
 
-	return x ? x : change_member(call, NULL, folder, fetches);
+	if (x)
+		return x;
+	fetches |= fetch_last_copies(call->args[0], folder, true); /* into the space that is left */
+	return change_member(call, NULL, folder, fetches);
 }
 
 static enum exits decide_changes(const struct call *call, bool accept)
@@ -290,8 +299,8 @@ static enum exits run_leave(const struct call *call)
 		if (x)
 			return x;
 		(void)fputs(
-			"Leaving deletes the folder from this device. Files and changes that no\n"
-			"other device has, and ignored files, are lost for good.\n",
+			"Leaving deletes the folder from this device. Files, changes and history\n"
+			"that no other device has, and ignored files, are lost for good.\n",
 			stderr);
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
@@ -387,7 +396,8 @@ static const struct command_option revoke_options[] = {
 };
 
 static const struct command_option retire_options[] = {
-	{"force", NULL, "Fetch nothing, even if the device may have the only copy of files"},
+	{"force", NULL,
+	 "Fetch nothing, even if the device may have the only copy of files or of their history"},
 	{0},
 };
 

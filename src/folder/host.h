@@ -238,6 +238,8 @@ bool host_older_command(struct host *h, struct inode_id file, const char *path, 
 			size_t size);
 /* Measure the space that the cache takes and has.  Returns false if that fails. */
 bool host_cache_usage(struct host *h, struct cache_usage *ret);
+/* Return how many bytes can be downloaded without evicting anything. */
+uint64_t host_cache_room(struct host *h);
 bool host_is_evicting(struct host *h); /* after EV_EVICT: until the disk has its room back */
 struct reclaim *host_reclaimer(struct host *h); /* store/reclaim.h; NULL after host_look() */
 struct host_scrub { /* zeroed at first */

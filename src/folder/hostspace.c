@@ -74,6 +74,18 @@ bool host_cache_usage(struct host *h, struct cache_usage *ret)
 	return true;
 }
 
+uint64_t host_cache_room(struct host *h)
+{
+	const uint64_t limit = host_policy(h).cache_size, keep_free = h->keep_free;
+	struct cache_usage usage;
+
+	if (!host_cache_usage(h, &usage))
+		return 0;
+	const uint64_t on_disk = usage.available - MIN(usage.available, keep_free);
+
+	return limit ? MIN(on_disk, limit - MIN(limit, usage.stored)) : on_disk;
+}
+
 /* ---- giving up bytes ---- */
 
 static void stepped(struct host *h, const struct event *ev, const struct actions *a)

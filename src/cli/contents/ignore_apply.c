@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* ignore_apply.c - list the entries that disagree with the ignore rules, ask, and move them */
 #include "cli/contents/ignore_apply.h"
+#include "base/format.h"
 #include "base/ids.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
@@ -58,7 +59,7 @@ static enum exits move_entry(const json_t *plan, const json_t *entry)
 	return x;
 }
 
-static enum exits move_all(const json_t *plan)
+static enum exits move_all(const json_t *plan, bool shares, bool unshares)
 {
 	const json_t *entries = json_object_get(plan, "entries"), *entry;
 	size_t i, shared = 0, unshared = 0;
@@ -66,6 +67,8 @@ static enum exits move_all(const json_t *plan)
 
 	json_array_foreach(entries, i, entry)
 	{
+		if (!(field_is(entry, "action", "share") ? shares : unshares))
+			continue;
 		const enum exits x = move_entry(plan, entry);
 
 		*(field_is(entry, "action", "share") ? &shared : &unshared) += !x;
@@ -80,44 +83,67 @@ static enum exits move_all(const json_t *plan)
 			   "another device:");
 		output_say("  peerfs restore PATH && peerfs ignore apply PATH");
 	}
-	if (!first &&
-	    shared + unshared < field_number(plan, "share") + field_number(plan, "unshare"))
+	if (!first && ((shares && shared < field_number(plan, "share")) ||
+		       (unshares && unshared < field_number(plan, "unshare"))))
 		return client_fail(
 			EXIT_PARTLY,
 			"there are more entries than were listed. Run the command again.");
 	return first && shared + unshared ? EXIT_PARTLY : first;
 }
 
+static void list_action(const json_t *plan, const char *action, const char *heading)
+{
+	const json_t *entry;
+	size_t i;
+
+	if (field_number(plan, action))
+		output_say("%s", heading);
+	json_array_foreach(output_is_json() ? NULL : json_object_get(plan, "entries"), i, entry)
+	{
+		if (field_is(entry, "action", action))
+			output_say("%-8s %s", action, field_text(entry, "path"));
+	}
+}
+
+static bool confirm_action(const json_t *plan, const char *action, const char *verb,
+			   const char *where)
+{
+	const uint64_t count = field_number(plan, action);
+
+	return count &&
+	       confirm("%s %s %s?", verb, format_count(count, "entry", "entries").text, where);
+}
+
 static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 {
-	const json_t *entries = json_object_get(plan, "entries"), *entry;
+	const json_t *entries = json_object_get(plan, "entries");
 	const size_t total = field_number(plan, "share") + field_number(plan, "unshare");
-	size_t i;
 
 	if (output_is_json())
 		output_document(plan);
-	json_array_foreach(output_is_json() ? NULL : entries, i, entry)
-	{
-		output_say("%-8s %s", field_text(entry, "action"), field_text(entry, "path"));
-	}
+	list_action(plan, "share", "Sharing lets every member read an entry:");
+	list_action(plan, "unshare",
+		    "Unsharing keeps an entry on this device, and removes it from all others:");
 	if (total > json_array_size(entries))
 		output_say("and %zu more, which need another run",
 			   total - json_array_size(entries));
 	if (!total)
 		output_say("everything agrees with the ignore rules");
-	if (field_number(plan, "share"))
-		output_say("Sharing lets every member read an entry.");
-	if (field_number(plan, "unshare"))
+	if (field_number(plan, "local"))
 		output_say(
-			"Unsharing keeps an entry on this device, and removes it from all others.");
+			"Other devices also lose the entries that only .peerfsignore.local names.");
 	if (!total || command_flag(call, "dry-run"))
 		return EXIT_DONE;
 	if (command_flag(call, "yes"))
-		return move_all(plan);
+		return move_all(plan, true, true);
 	if (output_is_json() || !confirm_is_possible())
 		return client_fail(EXIT_USAGE,
 				   "nothing was changed, because there is no terminal. Add --yes.");
-	return confirm("Apply?") ? move_all(plan) : client_fail(EXIT_FAILED, "nothing was changed");
+	const bool shares = confirm_action(plan, "share", "Share", "with all members");
+	const bool unshares = confirm_action(plan, "unshare", "Delete", "from all other devices");
+
+	return shares || unshares ? move_all(plan, shares, unshares)
+				  : client_fail(EXIT_FAILED, "nothing was changed");
 }
 
 /* Keep the first folder, and return true at a second one. */

@@ -516,6 +516,13 @@ enum exits undo_restore_unreadable(const char *path)
 	else
 		output_say("returned %s to the last readable version",
 			   format_count(restored, "file", "files").text);
+	if (field_number(answer, "conflicts"))
+		output_say(
+			"%s, because a member may still have the contents. Run: peerfs conflicts",
+			format_count(field_number(answer, "conflicts"),
+				     "newer version stays as a conflict copy",
+				     "newer versions stay as conflict copies")
+				.text);
 	if (failed)
 		x = client_fail(
 			EXIT_PARTLY,

@@ -128,8 +128,10 @@ static void report_taken(json_t *problems, const json_t *bucket, const char *fol
 	problem_fix(p, "To take it back, stop any other device that uses it, then run",
 		    "peerfs bucket set %s %s --take-over", output_quote(folder),
 		    output_quote(field_text(bucket, "url")));
-	problem_fix(p, "If another device has replaced this one, run", "peerfs leave --force %s",
-		    output_quote(folder));
+	problem_fix(p,
+		    "If another device has replaced this one, delete the files, unsent changes and "
+		    "history here",
+		    "peerfs leave --force %s", output_quote(folder));
 }
 
 static void report_full(json_t *problems, const json_t *facts, const char *folder)
@@ -145,7 +147,7 @@ static void report_full(json_t *problems, const json_t *facts, const char *folde
 		return;
 	}
 	p = add_failure(problems, PROBLEM_BUCKET_FULL, bucket, "is full", NO_UPLOADS);
-	problem_fix(p, "Raise the bucket's quota, or free old versions with", "peerfs gc %s",
+	problem_fix(p, "Raise the bucket's quota, or free expired versions with", "peerfs gc %s",
 		    output_quote(folder));
 }
 

@@ -119,8 +119,10 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 	if (field_flag(facts, "was_keeping_helper")) {
 		problem_explain(p, "It was a keeper, so it may have the only copy of some files. "
 				   "They are encrypted, and it has no key.");
-		problem_fix(p, "If the members can read all their files, run",
-			    "peerfs leave --force %s", output_quote(folder));
+		problem_fix(
+			p,
+			"If the members can read all their files, delete this copy and its history",
+			"peerfs leave --force %s", output_quote(folder));
 		return;
 	}
 	problem_explain(p,
@@ -132,9 +134,10 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		problem_fix(p, "To come back, ask an admin for an invitation, then run",
 			    "peerfs join");
 	problem_fix(p,
-		    field_flag(facts, "retired")
-			    ? "To leave instead, copy out the files that you need, then run"
-			    : "Copy out the files that you need, then run",
+		    field_flag(facts, "retired") ? "To leave instead, first copy out the files"
+						 : "Copy out the files first",
+		    "peerfs daemon stop && peerfs export %s DIR", output_quote(folder));
+	problem_fix(p, "Then, to delete the files and their history from this device",
 		    "peerfs leave --force %s", output_quote(folder));
 }
 
@@ -300,8 +303,8 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		p = problem_add(
 			problems, PROBLEM_PAUSED,
 			"this is a read-only recovery from a bucket: it contacts no member");
-		problem_fix(p, "To remove it from this device, run", "peerfs leave %s",
-			    output_quote(folder));
+		problem_fix(p, "To delete its files and history from this device, run",
+			    "peerfs leave %s", output_quote(folder));
 	} else if (field_flag(facts, "paused")) {
 		p = problem_add(problems, PROBLEM_PAUSED,
 				"syncing is paused: nothing is sent or fetched");
@@ -447,7 +450,7 @@ void diagnose_claims(json_t *problems, const json_t *claims)
 				    field_text(c, "path"));
 
 		if (!field_flag(c, "command"))
-			problem_fix(p, "To give up the file, run", "peerfs release %s/%s",
+			problem_fix(p, "To give up the claim, run", "peerfs release %s/%s",
 				    output_quote(field_text(
 					    c, field_text(c, "mount")[0] ? "mount" : "folder")),
 				    output_quote(field_text(c, "path")));
@@ -552,11 +555,10 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 	}
 	if (field_flag(entry, "decided")) {
 		p = problem_add(problems, PROBLEM_REJECTED, "changes from %s were rejected", name);
-		problem_fix(p,
-			    field_flag(entry, "saved")
-				    ? "To apply them on top of their saved copies"
-				    : "To apply them after all",
-			    "peerfs accept %s %s", output_quote(word.text), output_quote(folder));
+		if (!field_flag(entry, "saved"))
+			problem_fix(p, "To apply them after all, including their deletions",
+				    "peerfs accept %s %s", output_quote(word.text),
+				    output_quote(folder));
 		return;
 	}
 	p = problem_add(problems, PROBLEM_QUARANTINE, "changes from %s are quarantined", name);
@@ -566,8 +568,6 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 					? " To list the conflict copies, run: peerfs conflicts"
 					: "");
 		problem_fix(p, "To keep the files as they are", "peerfs reject %s %s",
-			    output_quote(word.text), output_quote(folder));
-		problem_fix(p, "To apply the changes again", "peerfs accept %s %s",
 			    output_quote(word.text), output_quote(folder));
 		return;
 	}
@@ -659,7 +659,7 @@ static void check_conduct(json_t *problems, const json_t *member, const json_t *
 					   : "is banned for a while because it sent invalid data");
 
 	problem_explain(p, "Check that it runs the same version of peerfs as this device.");
-	problem_fix(p, "If it does, run", "peerfs revoke %s %s",
+	problem_fix(p, "If it does, remove it, and give up what only it has", "peerfs revoke %s %s",
 		    output_quote(wording_member_word(member, members).text),
 		    output_quote(field_text(member, "folder")));
 }

@@ -95,7 +95,8 @@ static void offer_keeper(json_t *problem, const json_t *folder, const json_t *me
 void safety_offer_restore(json_t *problem, const char *path)
 {
 	problem_fix(problem,
-		    "Only if their device is gone for good, go back to the last readable versions",
+		    "Only if their device is gone for good, replace all unreadable files by older "
+		    "versions",
 		    "peerfs restore --unreadable %s", output_quote(path));
 }
 
@@ -364,8 +365,9 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	}
 	problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
 	problem_fix(p,
-		    field_is(folder, "role", "admin") ? "If it is gone for good"
-						      : "If it is gone for good, run on an admin",
+		    field_is(folder, "role", "admin")
+			    ? "If it is gone for good, give up what only it has"
+			    : "If it is gone for good, an admin can give up what only it has",
 		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
 		    output_quote(field_text(folder, "name")));
 }

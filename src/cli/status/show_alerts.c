@@ -94,8 +94,9 @@ static void print_set_aside(const json_t *files, const char *device, const char 
 	output_say("Earlier changes from %s that were already applied are not undone. To get "
 		   "earlier versions back, see: peerfs help restore",
 		   device);
-	output_say("To apply the rejected changes after all, run: peerfs accept %s %s",
-		   output_quote(device), output_quote(folder));
+	output_say(
+		"To see whether the rejected changes can still be applied, run: peerfs status %s",
+		output_quote(folder));
 }
 
 static void print_undone(const json_t *result, const char *device, const char *folder)

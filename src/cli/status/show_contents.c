@@ -97,6 +97,21 @@ static void add_cache_limit(json_t *problems, const json_t *answer, bool too_lar
 		    folder);
 }
 
+/* Return true if a keeper that may have the file is only away. */
+static bool awaits_keeper(const json_t *answer)
+{
+	const json_t *holder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "holders"), i, holder)
+	{
+		if (field_is(holder, "as", "keeper to be") && !field_flag(holder, "connected") &&
+		    !field_flag(holder, "silent"))
+			return true;
+	}
+	return field_number(answer, "copies") > 0;
+}
+
 static void add_obstacle(json_t *problems, const json_t *block, const json_t *answer)
 {
 	if (field_is(block, "what", "too large") || field_is(block, "what", "cache full"))
@@ -113,7 +128,7 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 		else
 			problem_fix(p, "Run", "peerfs %s %s", obstacles[i].command,
 				    output_quote(field_text(answer, key)));
-		if (obstacles[i].kind == PROBLEM_UNAVAILABLE && !field_number(answer, "copies"))
+		if (obstacles[i].kind == PROBLEM_UNAVAILABLE && !awaits_keeper(answer))
 			safety_offer_restore(p, field_text(answer, "folder"));
 	}
 }
@@ -216,7 +231,7 @@ static void print_rule(const char *before, const json_t *ignored, const char *af
 			   after);
 }
 
-static void print_ignored(const json_t *ignored)
+static void print_ignored(const json_t *ignored, const char *path)
 {
 	const bool matches = field_flag(ignored, "matches");
 	const bool stays_here = field_flag(ignored, "stays_here");
@@ -229,7 +244,8 @@ static void print_ignored(const json_t *ignored)
 	else if (matches)
 		print_rule("it would be ignored by", ignored, "");
 	else if (stays_here)
-		output_say("  no rule matches it now. To share it, run: peerfs ignore apply");
+		output_say("  no rule matches it now. To share it, run: peerfs ignore apply %s",
+			   output_quote(path));
 	else if (field_text(ignored, "file")[0])
 		print_rule("not ignored, because of", ignored, "");
 	if (field_flag(ignored, "hides"))
@@ -291,7 +307,7 @@ static void print_why(const json_t *answer)
 		output_say("  pinned");
 	else if (field_is(answer, "pin", "inherited"))
 		output_say("  pinned through a parent directory");
-	print_ignored(json_object_get(answer, "ignored"));
+	print_ignored(json_object_get(answer, "ignored"), field_text(answer, "path"));
 	print_holders(answer);
 	print_last_failure(answer);
 	const bool names_keeper = refer_to_keeper(answer);
@@ -374,7 +390,7 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 		output_say("%s: %s", field_text(answer, "path"),
 			   field_flag(ignored, "exists") ? "on this device only"
 							 : "does not exist");
-		print_ignored(ignored);
+		print_ignored(ignored, field_text(answer, "path"));
 		(void)print_obstacles(answer);
 		return;
 	}

@@ -324,15 +324,17 @@ void show_restored(const char *path, const json_t *answer)
 	const uint64_t restored = field_number(answer, "restored");
 	const uint64_t unchanged = field_number(answer, "unchanged");
 
-	if (!restored) {
-		output_say("%s is already as it was at %s: nothing to restore", path, time.text);
-		return;
-	}
-	output_say("restored %s as of %s", path, time.text);
-	if (restored + unchanged > 1)
+	if (restored)
+		output_say("restored %s as of %s", path, time.text);
+	else
+		output_say("%s still has the contents that it had at %s: nothing to restore", path,
+			   time.text);
+	if (json_object_get(answer, "at_ms"))
+		output_say("  modes and owners have no history, so changes to them are not undone");
+	if (restored && restored + unchanged > 1)
 		output_say("  %s restored, %s unchanged",
 			   format_count(restored, "entry", "entries").text,
 			   format_number(unchanged).text);
-	if (field_number(answer, "elsewhere"))
+	if (restored && field_number(answer, "elsewhere"))
 		output_say("  its contents are elsewhere, and are fetched when they are read");
 }

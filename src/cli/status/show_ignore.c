@@ -7,11 +7,55 @@
 #include "os/field.h"
 #include "os/paths.h"
 
-static void check_action(json_t *problems, const json_t *folder, const char *action,
-			 const char *one, const char *many)
+static const struct group {
+	const char *key, *state, *label;
+} groups[] = {
+	{"share", "on this device only, although no rule ignores",
+	 "Change the rules, or share with all members"},
+	{"unshare", "shared, although a rule ignores",
+	 "Change the rules, or delete from all other devices"},
+	{"local", "shared, although a rule for this device ignores", NULL},
+};
+
+static bool is_in_group(const json_t *entry, const struct group *g)
+{
+	return strcmp(field_flag(entry, "local") ? "local" : field_text(entry, "action"), g->key) ==
+	       0;
+}
+
+static void offer_apply(json_t *problem, const char *label, const json_t *folder, const char *entry)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s%s%s", field_text(folder, "mount"),
+		       entry[0] ? "/" : "", entry);
+	problem_fix(problem, label, "peerfs ignore apply %s", output_quote(path));
+}
+
+/* Name the whole folder only if the command would do nothing else than the label says. */
+static void offer_group(json_t *problem, const json_t *folder, const struct group *g,
+			uint64_t count)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
-	const uint64_t count = field_number(found, action);
+	size_t i;
+
+	if (field_flag(found, "complete") &&
+	    count == field_number(found, "share") + field_number(found, "unshare")) {
+		offer_apply(problem, g->label, folder, "");
+		return;
+	}
+	json_array_foreach(json_object_get(found, "entries"), i, entry)
+	{
+		if (is_in_group(entry, g))
+			offer_apply(problem, g->label, folder, field_text(entry, "path"));
+	}
+}
+
+static void check_group(json_t *problems, const json_t *folder, const struct group *g)
+{
+	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
+	const uint64_t count = field_number(found, g->key) -
+			       (strcmp(g->key, "unshare") == 0 ? field_number(found, "local") : 0);
 	struct wr names = {0};
 	size_t i, named = 0;
 
@@ -19,30 +63,35 @@ static void check_action(json_t *problems, const json_t *folder, const char *act
 		return;
 	json_array_foreach(json_object_get(found, "entries"), i, entry)
 	{
-		if (!field_is(entry, "action", action))
+		if (!is_in_group(entry, g))
 			continue;
 		wr_bytes(&names, bytes_text(named++ ? ", " : ": "));
 		wr_bytes(&names, bytes_text(field_text(entry, "path")));
 	}
 	json_t *p =
-		problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s %s%.*s%s",
-			    format_count(count, "entry is", "entries are").text,
-			    count == 1 ? one : many, (int)names.len,
+		problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s %s %s%.*s%s",
+			    format_count(count, "entry is", "entries are").text, g->state,
+			    count == 1 ? "it" : "them", (int)names.len,
 			    names.at ? (const char *)names.at : "", named < count ? ", ..." : "");
 
 	wr_fini(&names);
-	if (field_is(folder, "role", "reader"))
+	if (!g->label) {
+		problem_explain(
+			p,
+			"Such a rule only keeps new files on this device, without a second copy.");
+		problem_fix(p, "To save space instead, remove the rule and run",
+			    "peerfs evict PATH");
+	}
+	if (!g->label || field_is(folder, "role", "reader"))
 		problem_make_note(p);
 	else
-		problem_fix(p, "Change the rules, or run", "peerfs ignore apply %s",
-			    output_quote(field_text(folder, "mount")));
+		offer_group(p, folder, g, count);
 }
 
 void show_ignore_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
 	const char *mount = field_text(folder, "mount"), *last = "";
-	char path[PATHS_ENTRY_MAX];
 	json_t *p;
 	size_t i;
 
@@ -55,13 +104,18 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 				"the repository %s is partly ignored", last);
 		problem_explain(p, "Other devices lack some of its files. Do not use it there "
 				   "until it is repaired.");
-		(void)snprintf(path, sizeof(path), "%s/%s", mount, last);
-		problem_fix(p, "Run", "peerfs ignore apply %s", output_quote(path));
+		if (field_flag(entry, "local"))
+			problem_explain(p, "%s Remove its rule from .peerfsignore.local.",
+					field_text(p, "detail"));
+		else if (field_is(entry, "action", "unshare"))
+			offer_apply(p, "To delete it from all other devices", folder, last);
+		else
+			offer_apply(p, "Run", folder,
+				    field_number(found, "local") ? field_text(entry, "path")
+								 : last);
 	}
-	check_action(problems, folder, "share", "on this device only, although no rule ignores it",
-		     "on this device only, although no rule ignores them");
-	check_action(problems, folder, "unshare", "shared, although a rule ignores it",
-		     "shared, although a rule ignores them");
+	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
+		check_group(problems, folder, &groups[k]);
 	if (!found || field_flag(found, "complete"))
 		return;
 	p = problem_add(problems, PROBLEM_IGNORE_UNCHECKED,

@@ -111,7 +111,8 @@ static json_t *commands_for(const json_t *condition, enum fix fix, json_t *known
 
 	if (fix == FIX_CONFLICTS)
 		return json_pack("[s]", "peerfs conflicts");
-	if (fix == FIX_STATUS)
+	/* A retired device may save its changes as files, and then they must not be accepted. */
+	if (fix == FIX_STATUS || field_flag(condition, "retired") || field_flag(condition, "saved"))
 		return json_pack("[o]", json_sprintf("peerfs status %s", folder));
 	if (fix == FIX_NONE)
 		return NULL;

@@ -188,10 +188,12 @@ static void add_decision(json_t *decisions, const json_t *folder, const json_t *
 	json_t *fingerprints =
 		web_stale_decision_fingerprints(folder, device, state.quick_asked_ms);
 
-	(void)json_array_append_new(decisions, json_pack("{s:s, s:s, s:O, s:o}", "device", device,
-							 "name", wording_member(about), "problem",
-							 json_array_get(take_problems, 0),
-							 "fingerprints", fingerprints));
+	(void)json_array_append_new(
+		decisions,
+		json_pack("{s:s, s:b, s:s, s:O, s:o}", "device", device, "saved",
+			  field_flag(about, "saved") || field_flag(about, "retired"), "name",
+			  wording_member(about), "problem", json_array_get(take_problems, 0),
+			  "fingerprints", fingerprints));
 	json_decref(take_problems);
 }
 

@@ -28,6 +28,7 @@ struct pass {
 	struct pathwalk walk;
 	struct mismatches found;
 	uint64_t visited, pause_at;
+	bool is_local_rule; /* a rule for this device only gave the last verdict */
 };
 
 struct rules_survey {
@@ -98,6 +99,7 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	rules_judge_path(p->u->rules, path, is_dir, false, &r);
 	if (p->u->is_stopping || r.edition != p->found.edition)
 		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
+	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
 	if (r.fixed || builtin_trash_depth(path) || sidecars_is_id(s->id))
 		*ret = AGREES;
 	else if (r.ignored)
@@ -189,8 +191,11 @@ static enum err list_entry(void *arg, const struct shown *s)
 		e = pathwalk_enter(&p->walk, s->id);
 	p->found.to_share += verdict == SHARE;
 	p->found.to_unshare += verdict == UNSHARE;
+	p->found.by_local_rule += verdict == UNSHARE && p->is_local_rule;
 	if ((verdict == SHARE || verdict == UNSHARE) && to->len < LIST_BYTES_MAX) {
-		wr_bytes(to, bytes_text(verdict == SHARE ? "share" : "unshare"));
+		wr_bytes(to, bytes_text(verdict == SHARE   ? "share"
+					: p->is_local_rule ? "local"
+							   : "unshare"));
 		wr_u8(to, 0);
 		put_path(to, &p->walk.path, p->walk.path.len);
 		put_path(to, &p->walk.path, split_repository(p, verdict));

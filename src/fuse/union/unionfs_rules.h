@@ -21,10 +21,12 @@ void unionfs_rules_stop(struct unionfs *u);
 
 struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t to_share, to_unshare;
+	uint64_t by_local_rule; /* those of to_unshare that a rule for this device only ignores */
 	uint64_t edition; /* of the rules */
 	bool is_complete; /* all entries have been compared */
-	/* For each of the first entries, three strings with their NULs: "share" or "unshare", the
-	 * path, and the repository that it splits or "".  The caller frees it, also on error. */
+	/* For each of the first entries, three strings with their NULs: "share", "unshare" or, for
+	 * a local rule, "local", the path, and the repository that it splits or "".  The caller
+	 * frees it, also on error. */
 	struct wr entries;
 };
 

@@ -395,6 +395,19 @@ enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, st
 	return is_living(one) && holds(k, one, id, KEEPERS_HAS) ? KEEPERS_HAS : KEEPERS_SHALL;
 }
 
+bool keepers_probably_has(struct keepers *k, const struct device_id *d, struct inode_id file)
+{
+	struct keeper *one = find(k, d);
+	const struct ack_promise *p = stable_promise_of(k->c.stable, d);
+
+	if (!one || !p || !is_living(one) || !holds(k, one, file, KEEPERS_SHALL) ||
+	    !check_promise(k, one, p))
+		return false;
+	const struct holding_rule rule = rule_of(one);
+
+	return !ack_excludes(p, file) && holding_was_under(k->c.view, file, &rule, one->through);
+}
+
 uint32_t keepers_count(struct keepers *k, struct inode_id id)
 {
 	uint32_t count = 0;

@@ -419,6 +419,7 @@ def rejection_says_what_stays(make):
     eventually(lambda: os.path.exists(a.path("new")), what="the saved file")
     eventually(lambda: "keep the files as they are: peerfs reject" in a.run("status", code=None),
                what="the advice")
+    assert "peerfs accept" not in a.run("status", code=None)
     for command in "accept", "reject":
         terminal = Terminal(a, command, "beta")
         terminal.expect("already saved its edits")
@@ -427,6 +428,7 @@ def rejection_says_what_stays(make):
         terminal.finish(1)
     text = a.run("reject", "beta", "--yes")
     assert "  new\n" in text and "the copies stay" in text, text
+    assert "peerfs accept" not in text + a.run("status", code=None)
     assert read(a.path("new")) == read(b.path("new"))
     os.unlink(a.path("new"))
     same(a, b)

@@ -24,27 +24,31 @@ static json_t *mismatches_json(struct mismatches *m, size_t max)
 {
 	const char *start = (const char *)m->entries.at, *last_repository = "";
 	json_t *entries = json_array();
-	size_t actions[2] = {0}, repositories = 0;
+	size_t actions[3] = {0}, repositories = 0;
 
 	for (const char *at = start; at && at < start + m->entries.len;) {
 		const char *action = take_text(&at), *path = take_text(&at),
 			   *repository = take_text(&at);
 		const bool is_new = repository[0] && strcmp(repository, last_repository) != 0;
+		const bool is_local = strcmp(action, "local") == 0;
 
 		last_repository = repository;
-		if (++actions[strcmp(action, "share") == 0] > max &&
+		if (++actions[is_local ? 2 : strcmp(action, "share") == 0] > max &&
 		    (!is_new || ++repositories > max))
 			continue;
-		json_t *entry = json_pack("{s:s}", "action", action);
+		json_t *entry = json_pack("{s:s}", "action", is_local ? "unshare" : action);
 
+		if (is_local)
+			field_set_flag(entry, "local", true);
 		tell_put(entry, "path", path);
 		if (repository[0])
 			tell_put(entry, "repository", repository);
 		(void)json_array_append_new(entries, entry);
 	}
 	wr_fini(&m->entries);
-	return json_pack("{s:I, s:I, s:b, s:o}", "share", (json_int_t)m->to_share, "unshare",
-			 (json_int_t)m->to_unshare, "complete", m->is_complete, "entries", entries);
+	return json_pack("{s:I, s:I, s:I, s:b, s:o}", "share", (json_int_t)m->to_share, "unshare",
+			 (json_int_t)m->to_unshare, "local", (json_int_t)m->by_local_rule,
+			 "complete", m->is_complete, "entries", entries);
 }
 
 void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick)

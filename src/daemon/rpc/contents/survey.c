@@ -111,8 +111,12 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 	const enum node_copies others = h.copies ? NODE_COPIES_ELSEWHERE
 						 : node_copies_of(host_node(v->h), shown, file,
 								  h.kept || v->keeper_has_stopped);
+	const bool has_keeper =
+		h.copies ||
+		(local < size && node_copies_probable_keeper(host_node(v->h), file, NULL));
+
 	host_unlock(v->h);
-	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
+	if (!has_keeper && !is_late(s)) /* a late count of its local bytes may be incomplete */
 		add_unkept(s, classify(others, local >= size, h.kept), size, path);
 	if (h.copies == 1 && local < size && !is_late(s))
 		add_single(v, file, size);

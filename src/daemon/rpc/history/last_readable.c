@@ -5,20 +5,24 @@
  * A file is unreadable if no reachable keeper has it, and an attempt to fetch it fails.  If a
  * keeper that is only away has it, it is reported and left alone.  Otherwise its earlier versions
  * are then tried, newest first, because a connected device may have a later one than this device.
- * The unreadable version goes into the history, as with any restore.
+ *
+ * While a remaining member may have the unreadable version, it stays as a conflict copy. Otherwise,
+ * and in a git directory, where git would misread a copy, it goes into the history.
  */
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
+#include "replica/parts/keeping/node_copies.h"
 #include "replica/retention/fallback.h"
+#include "replica/tree/query/gitdir.h"
 
 struct job {
 	struct host *host;
 	struct node_member *members;
 	uint32_t members_count;
-	uint64_t restored, failed, waiting;
+	uint64_t restored, kept, failed, waiting;
 	json_t *answer;
 	enum err error;
 	bool stop;
@@ -62,7 +66,8 @@ static enum err classify(struct host *h, enum err e)
 }
 
 static enum err put_newest(struct host *h, const struct shown *file,
-			   const struct past_versions *list, const struct past_version *fallback)
+			   const struct past_versions *list, const struct past_version *fallback,
+			   bool keeps)
 {
 	enum err e = ERR_UNREACHABLE;
 
@@ -71,14 +76,15 @@ static enum err put_newest(struct host *h, const struct shown *file,
 
 		if ((version->state == PAST_REPLACED || version->state == PAST_REMOVED) &&
 		    version->t > fallback->t && manifest_size(past_bytes(version)))
-			e = classify(h, regain_put(h, file, version));
+			e = classify(h, regain_put(h, file, version, keeps));
 	}
-	return e == ERR_UNREACHABLE && fallback->content ? regain_put(h, file, fallback) : e;
+	return e == ERR_UNREACHABLE && fallback->content ? regain_put(h, file, fallback, keeps) : e;
 }
 
 struct sources {
 	bool has_keeper, has_author; /* another device that can be reached */
-	const char *absent_keeper; /* the name of one whose copy counts, or NULL */
+	bool may_exist; /* on a member that cannot be asked, or that should have had it */
+	const char *absent_keeper; /* the name of one that has confirmed it, or NULL */
 };
 
 /* This and the next function need the lock. */
@@ -86,16 +92,20 @@ static struct sources find_sources(const struct job *job, struct inode_id file, 
 {
 	struct node *n = host_node(job->host);
 	const struct device_id author = node_author_device(n, version.inc);
+	const struct device_id *probable = node_copies_probable_keeper(n, file, NULL);
 	struct sources found = {0};
 
 	for (const struct node_member *m = job->members; m < job->members + job->members_count;
 	     m++) {
 		const bool has_copy = m->keeps && node_holds(n, file, &m->device) == HOLDS_COMPLETE;
 
+		if (!m->self && !m->sheet && m->role != ROLE_NONE)
+			found.may_exist |=
+				probable || !m->connected || device_equal(&author, &m->device);
 		if (m->connected || m->relayed) {
 			found.has_keeper |= has_copy;
 			found.has_author |= device_equal(&author, &m->device);
-		} else if (has_copy) {
+		} else if (has_copy || (probable && device_equal(probable, &m->device))) {
 			found.absent_keeper = m->name;
 		}
 	}
@@ -147,10 +157,13 @@ static void restore_file(struct job *job, struct inode_id id)
 	const struct sources sources =
 		is_absent ? find_sources(job, file.file, version) : (struct sources){0};
 
-	if (!is_absent || sources.has_keeper) {
+	if (!is_absent || sources.has_keeper || (sources.may_exist && file.kind == SHOWN_COPY)) {
 		host_unlock(h);
 		return;
 	}
+	struct inode_id repository;
+	const bool keeps =
+		sources.may_exist && !gitdir_enclosing(node_view(n), file.at, &repository);
 	enum err read_error;
 	int64_t read_ms;
 	const bool has_no_source =
@@ -166,8 +179,9 @@ static void restore_file(struct job *job, struct inode_id id)
 	if (!e && (has_no_source || list.count > 1 || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
 	if (e == ERR_UNREACHABLE && !sources.absent_keeper) {
-		e = put_newest(h, &file, &list, &fallback);
+		e = put_newest(h, &file, &list, &fallback, keeps);
 		job->restored += !e;
+		job->kept += !e && keeps;
 	}
 	if (e == ERR_UNREACHABLE)
 		count_unreadable(job, id, sources.absent_keeper);
@@ -227,6 +241,7 @@ static enum exits on_restore_unreadable(struct asked *a)
 		return folders_failed(&a->say, job.restored ? EXIT_PARTLY : exits_of(e),
 				      "cannot restore all unreadable files in %s: %s", a->path,
 				      err_text(e));
+	field_set_number(a->result, "conflicts", job.kept);
 	(void)json_object_update_new(a->result, json_pack("{s:I, s:I, s:I}", "restored",
 							  (json_int_t)job.restored, "failed",
 							  (json_int_t)job.failed, "waiting",

@@ -218,7 +218,8 @@ enum err regain_fetch(struct host *h, struct inode_id file, struct dot version)
 	return e ? e : released;
 }
 
-enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version)
+enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version,
+		    bool keep_current)
 {
 	const struct place at = {file->at, {file->name, file->name_len}};
 	struct thing t = {0};
@@ -230,6 +231,7 @@ enum err regain_put(struct host *h, const struct shown *file, const struct past_
 			      PAST_NOW, version, &t);
 
 	host_unlock(h);
+	t.old.what.keeps_current = keep_current;
 	if (!e)
 		e = put(h, &at, &t, &made, &same);
 	recreate_fini(&t.old);

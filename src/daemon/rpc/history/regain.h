@@ -8,9 +8,10 @@
 /* Fetch the missing blocks of a version.  Returns ERR_UNREACHABLE if no connected device has them.
  */
 enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;
-/* Do that, and make the version the current one of an existing file. */
-enum err regain_put(struct host *h, const struct shown *file,
-		    const struct past_version *version) MUST_USE;
+/* Do that, and make the version the current one of an existing file.  With keep_current, the
+ * version that it has becomes a conflict copy. */
+enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version,
+		    bool keep_current) MUST_USE;
 /* Create a file, and wait until data is its version.  *ret is set as soon as the file exists. */
 enum err regain_save(struct host *h, const struct place *at, uint32_t mode, struct bytes data,
 		     struct inode_id *ret) MUST_USE;

@@ -10,6 +10,7 @@
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/members/held_files.h"
 #include "daemon/rpc/members/stranded.h"
+#include "daemon/rpc/members/stranded_history.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
@@ -459,6 +460,26 @@ static enum exits check_last_copies(struct folder *f, const struct device_id *de
 		   f->name, format_count(files, "file", "files").text, f->name, f->name);
 }
 
+static enum exits check_history(struct folder *f, const struct device_id *device,
+				struct folders_say *s)
+{
+	uint64_t versions;
+	const enum err e = stranded_history(f->host, device, false, &versions);
+
+	if (e)
+		return say(s, EXIT_LAST_COPY,
+			   "cannot check which earlier versions in \"%s\" only that device has: "
+			   "%s. Try again, or add --force to give them up.",
+			   f->name, err_text(e));
+	if (!versions)
+		return EXIT_DONE;
+	return say(s, EXIT_LAST_COPY,
+		   "cannot retire the device from \"%s\": it may have the only copy of %s that "
+		   "could not be stored here. Free some space or raise cache_size, or add --force "
+		   "to give up that history.",
+		   f->name, format_count(versions, "earlier version", "earlier versions").text);
+}
+
 /* Tell what a removed member was.  The files are counted last, so that a revocation never waits. */
 static void add_former(struct folder *f, const struct device_id *device, enum role role,
 		       bool has_store, json_t *result)
@@ -505,13 +526,14 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 			   "cannot change the role of a helper in \"%s\": it has only encrypted "
 			   "data. Run peerfs leave on it, then invite it with the new role",
 			   f->name);
-	const bool is_checked =
-		helper_kept ||
-		(a->what == MEMBER_RETIRE && (a->fetched || is_reachable(f, &ev->member.subject)));
-	const enum exits x = is_checked && !a->force
-				     ? check_last_copies(f, &ev->member.subject, helper_kept, s)
-				     : EXIT_DONE;
+	const bool has_fetched =
+		a->what == MEMBER_RETIRE && (a->fetched || is_reachable(f, &ev->member.subject));
+	enum exits x = (helper_kept || has_fetched) && !a->force
+			       ? check_last_copies(f, &ev->member.subject, helper_kept, s)
+			       : EXIT_DONE;
 
+	if (!x && has_fetched && !a->force)
+		x = check_history(f, &ev->member.subject, s);
 	if (x)
 		return x;
 	const bool has_store = may_have_files(f, &ev->member.subject);
@@ -584,11 +606,12 @@ static bool may_fetch_from(struct daemon *d, struct folder *f, const struct devi
 }
 
 static json_t *preview_stranded(struct folder *f, const struct device_id *device, bool fetch,
-				uint64_t deadline)
+				bool history, uint64_t deadline)
 {
 	uint64_t files;
-	const enum err e = fetch ? stranded_fetch(f->host, device, &files)
-				 : stranded_count_until(f->host, device, deadline, &files);
+	const enum err e = history ? stranded_history(f->host, device, fetch, &files)
+			   : fetch ? stranded_fetch(f->host, device, &files)
+				   : stranded_count_until(f->host, device, deadline, &files);
 
 	return json_pack("{s:o, s:I, s:b}", "name", tell_text(f->name), "stranded_files",
 			 (json_int_t)files, "complete", e == ERR_OK);
@@ -600,12 +623,14 @@ static json_t *preview_stranded(struct folder *f, const struct device_id *device
  * "complete"}]}.  The errors are EXIT_NO_SUCH and EXIT_USAGE, as in decide_seat().
  *
  * With fetch, prepare a retirement instead: start to fetch all those files, in the folders where
- * this device is an admin and the other one is connected.
+ * this device is an admin and the other one is connected.  With history, count and fetch earlier
+ * versions instead, and wait for them.
  */
 static enum exits on_stranded(struct asked *a)
 {
 	const char *device = method_text(a, "device"), *folder = method_text(a, "folder");
 	const bool fetch = field_flag(a->parameters, "fetch");
+	const bool history = field_flag(a->parameters, "history");
 
 	if (!device)
 		return method_lacks(a, "device");
@@ -623,8 +648,8 @@ static enum exits on_stranded(struct asked *a)
 		if ((!folder || strcmp(f->name, folder) == 0) &&
 		    may_have_files(f, &member.device) &&
 		    (!fetch || may_fetch_from(a->d, f, &member.device)))
-			(void)json_array_append_new(
-				list, preview_stranded(f, &member.device, fetch, deadline));
+			(void)json_array_append_new(list, preview_stranded(f, &member.device, fetch,
+									   history, deadline));
 		loop_put(a->d->loop, f);
 	}
 	a->result = json_pack("{s:o}", "folders", list);

@@ -394,12 +394,13 @@ static enum exits check_request(struct daemon *d, struct departing *p, const str
 
 	if (!x || removal == REMOVAL_NONE)
 		return x;
-	return folders_failed(s, EXIT_LAST_COPY,
-			      "cannot leave \"%s\": this device was %s, so it cannot pass on its "
-			      "files and changes. %s: peerfs leave %s --force%s",
-			      a->folder, removal == REMOVAL_REVOKED ? "revoked" : "retired",
-			      a->keep_files ? "Run" : "Copy out those that you need, then run",
-			      a->folder, a->keep_files ? " --keep-files" : "");
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"cannot leave \"%s\": this device was %s, so it cannot pass on its "
+		"files and changes. Leaving deletes its history. %s: peerfs leave %s --force%s",
+		a->folder, removal == REMOVAL_REVOKED ? "revoked" : "retired",
+		a->keep_files ? "Run" : "Copy out the files with \"peerfs export\" first, then run",
+		a->folder, a->keep_files ? " --keep-files" : "");
 }
 
 /* Members hang up on one that has left. */

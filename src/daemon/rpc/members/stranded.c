@@ -15,6 +15,7 @@ struct count {
 	size_t without_author; /* entries at the start of paths */
 	uint64_t deadline;
 	bool is_late, fetches;
+	bool is_report; /* no decision depends on it, so void promises count too */
 };
 
 static bool has_other_keeper(const struct count *c, struct inode_id file)
@@ -24,9 +25,11 @@ static bool has_other_keeper(const struct count *c, struct inode_id file)
 	host_lock(c->host);
 	node_holding(host_node(c->host), file, &holding);
 	const bool is_one = node_holds(host_node(c->host), file, c->leaving) == HOLDS_COMPLETE;
+	const bool is_probable =
+		c->is_report && node_copies_probable_keeper(host_node(c->host), file, c->leaving);
 
 	host_unlock(c->host);
-	return holding.copies > (is_one ? 1 : 0);
+	return is_probable || holding.copies > (is_one ? 1 : 0);
 }
 
 static void add_path(struct count *c, const struct tour_item *item)
@@ -84,7 +87,7 @@ static enum err count_files(struct count *c, uint64_t *ret)
 enum err stranded_count_until(struct host *h, const struct device_id *leaving, uint64_t deadline,
 			      uint64_t *ret)
 {
-	struct count c = {.host = h, .leaving = leaving, .deadline = deadline};
+	struct count c = {.host = h, .leaving = leaving, .deadline = deadline, .is_report = true};
 
 	return count_files(&c, ret);
 }
@@ -92,7 +95,11 @@ enum err stranded_count_until(struct host *h, const struct device_id *leaving, u
 enum err stranded_count(struct host *h, const struct device_id *leaving, json_t *paths,
 			uint64_t *ret)
 {
-	struct count c = {.host = h, .leaving = leaving, .paths = paths, .deadline = UINT64_MAX};
+	struct count c = {.host = h,
+			  .leaving = leaving,
+			  .paths = paths,
+			  .deadline = UINT64_MAX,
+			  .is_report = paths != NULL};
 
 	return count_files(&c, ret);
 }

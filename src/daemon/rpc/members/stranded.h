@@ -13,7 +13,7 @@
  *
  * Unless `paths` is NULL, up to SURVEY_LOST_MAX of the files are put into that empty array.  Those
  * whose author has left come first, because any other file is probably still on its author's
- * device.
+ * device.  Such a report, like that of the next function, omits files that a keeper probably has.
  */
 enum err stranded_count(struct host *h, const struct device_id *leaving, json_t *paths,
 			uint64_t *ret) MUST_USE;

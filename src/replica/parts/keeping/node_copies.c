@@ -92,6 +92,18 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 								  : NODE_COPIES_UNKNOWN;
 }
 
+const struct device_id *node_copies_probable_keeper(struct node *n, struct inode_id file,
+						    const struct device_id *except)
+{
+	const struct device_id *d;
+
+	for (uint32_t at = 0; !node_is_written(n, file) && (d = keepers_next(n->keepers, &at));)
+		if (!(except && device_equal(d, except)) &&
+		    keepers_probably_has(n->keepers, d, file))
+			return d;
+	return NULL;
+}
+
 bool node_copies_has_everything(struct node *n)
 {
 	struct holding_rule rule;

@@ -33,6 +33,11 @@ bool node_copies_keeper_has_stopped(struct node *n);
 enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct inode_id file,
 				bool may_be_evicted);
 
+/* Return a keeper that probably has a file (keepers_probably_has()), or NULL.  except may be NULL.
+ */
+const struct device_id *node_copies_probable_keeper(struct node *n, struct inode_id file,
+						    const struct device_id *except);
+
 /* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
 bool node_copies_has_everything(struct node *n);
 

@@ -444,7 +444,7 @@ static void emit_version(struct op *op, const struct showing *s, const struct ma
 	r.content.mtime_ns = what->mtime_ns;
 	r.content.bases = bases;
 	op->bad = local_edit(op->v, op->e, s->s.id);
-	if (pin_ok(op))
+	if (pin_ok(op) && !what->keeps_current)
 		op->bad = facts_bases(op->v, s->s.id, bases, RECORD_BASES_MAX,
 				      &r.content.bases_count);
 	pin_emit(op, &r);

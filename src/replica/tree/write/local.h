@@ -23,6 +23,7 @@ struct make {
 	uint32_t attrs_count;
 	bool unnamed; /* its name is removed from the start: it can be opened, and linked */
 	bool keeps_mtime; /* a symlink or a special file gets mtime_ns too */
+	bool keeps_current; /* local_restore(): the visible version becomes a conflict copy */
 	struct bytes xattrs; /* see codec/xattr_list.h */
 };
 /* dir is a shown directory everywhere.  Errors are those of POSIX: ERR_EXIST, ERR_NOENT,
