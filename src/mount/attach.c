@@ -7,6 +7,7 @@
  * refusal says what was found and what to do about it.
  */
 #include "mount/attach.h"
+#include "mount/bare.h"
 #include "mount/refusal.h"
 #include "os/dirlist.h"
 #include "os/mountinfo.h"
@@ -68,7 +69,7 @@ static enum err check_dir(const char *dir, const struct text *t)
 	struct stat st, up;
 	char parent[4200];
 
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	int fd = bare_open(dir);
 	if (fd < 0 && errno == ENOENT)
 		return say(t, ERR_NOENT,
 			   "cannot mount on %s: it does not exist. Run: mkdir -p '%s'", dir, dir);

@@ -22,7 +22,7 @@ VAULT = "vault"  # the keeper with a bucket; tests/mount/bucket/bucket_guide.py 
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
 {TEAM["vps"]} vps.example.org
 {ADDRESSES["nas"]} nas"""
-# /mnt is on a real disk, because "store move" refuses tmpfs.
+# /mnt is on a real disk, because "store move" refuses tmpfs.  A script stands in for logind.
 SETUP = f"""
 hostname $1
 ip link set eth0 addrgenmode none
@@ -39,6 +39,11 @@ chmod 755 /mnt
 install -d -o alice -g alice {HOME} /mnt/big /mnt/usb /mnt/backup
 mount -t tmpfs tmpfs /mnt/backup
 mount -t tmpfs tmpfs /var/tmp
+mount -t tmpfs tmpfs /var/lib/systemd
+install -d -o alice /var/lib/systemd/linger
+echo '#!/bin/sh
+[ "$2" = enable-linger ] && touch /var/lib/systemd/linger/$3' >/usr/local/bin/loginctl
+chmod 755 /usr/local/bin/loginctl
 """
 
 

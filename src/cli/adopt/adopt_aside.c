@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/term/output.h"
 #include "config/device.h"
+#include "mount/bare.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
@@ -32,7 +33,7 @@ enum adopt_occupant adopt_aside_inspect(const char *dir)
 	mountinfo_each(inspect_mount, &i);
 	if (i.kind != ADOPT_DIR_VACANT || lstat(dir, &st) < 0 || !S_ISDIR(st.st_mode))
 		return i.kind;
-	auto_dirlist list = dirlist_open(AT_FDCWD, dir);
+	auto_dirlist list = dirlist_take(bare_open(dir));
 
 	return dirlist_next(&list) ? ADOPT_DIR_HAS_FILES : ADOPT_DIR_VACANT;
 }
@@ -99,6 +100,7 @@ int adopt_aside_rename(const struct adopt_record *r)
 {
 	struct stat st;
 
+	bare_release(r->dir); /* root can save files into a protected mount point */
 	if (lstat(r->dir, &st) < 0)
 		return errno;
 	if (renameat2(AT_FDCWD, r->dir, AT_FDCWD, r->source, RENAME_NOREPLACE) < 0) {

@@ -164,6 +164,21 @@ static enum exits hear(const struct paths *p, int ready, const char *which)
 	return code ? client_fail((enum exits)code, "%s did not start:%s", which, text) : EXIT_DONE;
 }
 
+/* Explain a PEERFS_HOME that another user owns, as root does a container's new volume. */
+static enum exits check_owner(const struct paths *p)
+{
+	const char *home = getenv("PEERFS_HOME");
+	struct stat st;
+
+	if (!home || access(p->data, W_OK) == 0 || access(home, W_OK) == 0 || errno != EACCES ||
+	    stat(home, &st) < 0 || st.st_uid == geteuid())
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED,
+			   "cannot write to %s: it belongs to user %u, and peerfs runs as user %u. "
+			   "Run as root (for a container, on its volume): chown -R %u:%u %s",
+			   home, st.st_uid, geteuid(), geteuid(), getegid(), output_quote(home));
+}
+
 enum exits client_start(const struct paths *p, bool replace)
 {
 	char name[] = "peerfsd", option[] = "--ready-fd", number[16], take_over[] = "--replace";
@@ -171,6 +186,8 @@ enum exits client_start(const struct paths *p, bool replace)
 	auto_fd log = open_log(p);
 	int ready[2];
 
+	if (check_owner(p))
+		return EXIT_FAILED;
 	if (pipe2(ready, O_CLOEXEC) < 0)
 		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
 	(void)snprintf(number, sizeof(number), "%d", ready[1]);
@@ -517,7 +534,8 @@ static char *nearest(char *text, size_t *done)
 			*slash = 0;
 		char *real = realpath(dir, NULL);
 
-		if (real || !slash || slash == text || (errno != ENOENT && errno != ENOTDIR))
+		if (real || !slash || slash == text ||
+		    (errno != ENOENT && errno != ENOTDIR && errno != EACCES))
 			return real;
 	}
 }

@@ -10,6 +10,7 @@
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
+#include "mount/bare.h"
 #include "mount/virtual.h"
 #include "os/mountinfo.h"
 #include <errno.h>
@@ -77,16 +78,39 @@ static bool is_set(const struct paths *p, const char *name, const char *key, con
 	       strcmp(value, want) == 0;
 }
 
+static bool protect_if_wanted(void *arg, const struct located *folder)
+{
+	(void)arg;
+	if (folder->dir[0] && !mount_state_is_unwanted(folder->name))
+		(void)bare_protect(folder->dir);
+	return false;
+}
+
+void point_protect_all(void)
+{
+	(void)locate_each(protect_if_wanted, NULL);
+}
+
+void point_release(const char *dir)
+{
+	bare_release(dir);
+	point_protect_all();
+}
+
 /* Not the daemon's work: it may not write what says where it may write. */
 static void remember(const struct paths *p, const char *name, const char *dir)
 {
 	char key[CONF_TEXT], why[CONF_WHY];
+	struct located old;
+	const bool is_known = locate_by_name(name, &old);
 
 	(void)snprintf(key, sizeof(key), "folder.%s.mount", name);
 	if (conf_set(p->config, key, dir, why, sizeof(why)))
 		output_warn("cannot save the mount point of \"%s\", so it will not be mounted "
 			    "there at the next start: %s",
 			    name, why);
+	else if (is_known)
+		point_release(old.dir);
 }
 
 struct claim {
@@ -129,8 +153,8 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 	return point_attach_as(c, p, name, dir, &(struct mount_state){.origin = MOUNT_REQUESTED});
 }
 
-enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *name, const char *dir,
-			   const struct mount_state *state)
+static enum exits attach(struct ctl *c, const struct paths *p, const char *name, const char *dir,
+			 const struct mount_state *state)
 {
 	const struct attach_options o = {.flags = state->options,
 					 .as_sshfs = is_set(p, name, "desktop_remote", "yes"),
@@ -138,8 +162,15 @@ enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *nam
 	char text[POINT_TEXT];
 	int fd = -1;
 
+	const int bare = bare_begin_mount(dir);
+	const bool is_exposed = bare < 0 && !bare_is_exempt(dir);
 	enum err e = mount_attach(dir, name, &o, &fd, text, sizeof(text));
 
+	bare_end_mount(bare);
+	if (!e && is_exposed)
+		output_warn("cannot protect %s: its permissions cannot be changed. While peerfs is "
+			    "stopped, backups will see an empty directory there.",
+			    dir);
 	if (e)
 		return client_fail(exits_of(e) == EXIT_USAGE ? EXIT_FAILED : exits_of(e), "%s",
 				   text);
@@ -158,6 +189,21 @@ enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *nam
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))
 		(void)client_fail(x, "%s", text);
+	return x;
+}
+
+enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *name, const char *dir,
+			   const struct mount_state *state)
+{
+	char text[POINT_TEXT];
+
+	if (mount_is_dead(dir) && mount_detach(dir, true, text, sizeof(text)))
+		return client_fail(EXIT_FAILED, "%s", text);
+	const bool was_ordinary = bare_protect(dir);
+	const enum exits x = attach(c, p, name, dir, state);
+
+	if (x && was_ordinary)
+		point_release(dir);
 	return x;
 }
 

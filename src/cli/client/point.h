@@ -22,6 +22,11 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 /* Mount like point_attach(), with the options in state, and save state. */
 enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *name, const char *dir,
 			   const struct mount_state *state);
+/* Protect the empty mount points of the folders that should be mounted and are not.  An earlier
+ * version, or a mount that failed early, may have left them readable. */
+void point_protect_all(void);
+/* Make a former mount point an ordinary directory, unless a folder should be mounted there. */
+void point_release(const char *dir);
 /* Say what was done ("created"), and by x of point_attach() whether it is mounted, too. */
 enum exits point_tell(enum exits x, const char *did, const char *name, const char *dir);
 

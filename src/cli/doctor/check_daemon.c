@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
 /* check_daemon.c - check the configuration, the daemon and autostart */
 #include "cli/doctor/check_daemon.h"
+#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
 #include "mount/letgo.h"
 #include "os/field.h"
+#include <glob.h>
+#include <libgen.h>
 #include <unistd.h>
 
 void check_daemon_setup(struct check *c)
@@ -105,11 +108,33 @@ static json_t *report_outside(struct check *c, const char *unit)
 	return p;
 }
 
+static void report_conflict(struct check *c, const char *unit)
+{
+	json_t *p = problem_add(c->problems, PROBLEM_UNIT_BROKEN,
+				"autostart conflicts with the system unit %s", unit);
+
+	problem_explain(p,
+			"The one that starts second fails, so peerfs may stop when you log out.");
+	problem_fix(p, "Run", "peerfs autostart off");
+	problem_fix(p, "Then run as root", "systemctl start %s", output_quote(unit));
+}
+
+static void report_failure(struct check *c, const char *unit)
+{
+	json_t *p = problem_add(c->problems, PROBLEM_UNIT_BROKEN, "the system unit %s has failed",
+				unit);
+
+	problem_fix(p, "To see why, run as root", "journalctl -u %s", output_quote(unit));
+	problem_fix(p, "Then run as root", "systemctl restart %s", output_quote(unit));
+}
+
 static void check_system_unit(struct check *c, const char *unit)
 {
 	const json_t *status = c->inputs->status;
 
 	check_ok(c, "the system unit %s starts peerfs at boot", unit);
+	if (system_unit_has_failed(unit))
+		report_failure(c, unit);
 	if (!status || field_flag(status, "systemd"))
 		return;
 	json_t *p = report_outside(c, unit);
@@ -119,20 +144,6 @@ static void check_system_unit(struct check *c, const char *unit)
 		problem_fix(p, "Run", "peerfs daemon stop");
 	problem_fix(p, takes_over ? "Run as root" : "Then run as root", "systemctl start %s",
 		    output_quote(unit));
-}
-
-/* Return true if other devices rely on this one to be running. */
-static bool serves_others(const struct inputs *in)
-{
-	const json_t *folder;
-	size_t i;
-
-	json_array_foreach(in->folders, i, folder)
-	{
-		if (field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
-			return true;
-	}
-	return false;
 }
 
 static void check_user_unit(struct check *c, const struct autostart_state *state)
@@ -147,30 +158,71 @@ static void check_user_unit(struct check *c, const struct autostart_state *state
 				"autostart cannot work: its unit runs %s, which is missing",
 				state->program);
 		problem_fix(p, "Run", "peerfs autostart on");
+	} else if (state->failed) {
+		p = problem_add(c->problems, PROBLEM_UNIT_BROKEN,
+				"autostart is on, but its unit has failed");
+		problem_fix(p, "To see why", "journalctl --user -u peerfs");
+		problem_fix(p, "Then run", "peerfs autostart on");
 	} else if (status && !field_flag(status, "systemd")) {
 		problem_fix(report_outside(c, "peerfs"), "Run", "peerfs autostart on");
 	}
-	if (state->lingering || !serves_others(c->inputs))
+	if (state->lingering || !autostart_serves_others(c->inputs->folders))
 		return;
 	p = problem_add(c->problems, PROBLEM_NO_LINGERING,
 			"other devices rely on this one, but peerfs stops when you log out");
 	problem_fix(p, "To keep it running", "loginctl enable-linger %s", account_name());
 }
 
+#define SLEEP_UNIT "peerfs-sleep.service"
+#define SLEEP_WANTS "/systemd/system/sleep.target.wants"
+
+/* An installation in a home directory has the unit in a place where systemd does not look. */
+static void check_sleep_unit(struct check *c)
+{
+	auto_free char *self = realpath("/proc/self/exe", NULL);
+	char unit[PATHS_MAX];
+	glob_t links = {0};
+	const bool is_enabled =
+		glob("{/etc,/lib,/usr/lib,/usr/local/lib}" SLEEP_WANTS "/" SLEEP_UNIT, GLOB_BRACE,
+		     NULL, &links) == 0;
+
+	globfree(&links);
+	if (is_enabled || !self)
+		return;
+	(void)snprintf(unit, sizeof(unit), "%s/lib/systemd/system/" SLEEP_UNIT,
+		       dirname(dirname(self)));
+	if (access(unit, F_OK) < 0)
+		return;
+	json_t *p = problem_add(c->problems, PROBLEM_NO_SLEEP_UNIT,
+				"the system unit " SLEEP_UNIT " is not installed");
+
+	problem_explain(p, "A program that waits for a download can prevent a suspend.");
+	problem_fix(p, "Run as root",
+		    "cp %s /etc/systemd/system && systemctl add-wants sleep.target " SLEEP_UNIT,
+		    output_quote(unit));
+}
+
 void check_daemon_autostart(struct check *c)
 {
 	static struct autostart_state state; /* too large for the stack */
 	char unit[SYSTEM_UNIT_MAX];
+	const bool has_systemd = access("/run/systemd/system", F_OK) == 0;
 
+	if (has_systemd) {
+		autostart_query(&c->inputs->paths, &state);
+		check_sleep_unit(c);
+	}
 	if (system_unit_enabled(unit)) {
-		check_system_unit(c, unit);
+		if (state.on)
+			report_conflict(c, unit);
+		else
+			check_system_unit(c, unit);
 		return;
 	}
-	if (access("/run/systemd/system", F_OK) < 0) {
+	if (!has_systemd) {
 		check_skip(c, "autostart needs systemd. After a boot, run: peerfs daemon start");
 		return;
 	}
-	autostart_query(&c->inputs->paths, &state);
 	if (state.on) {
 		check_user_unit(c, &state);
 		return;

@@ -8,7 +8,9 @@
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
+#include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
+#include "cli/client/point.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
@@ -44,6 +46,8 @@ static enum exits unmount(const char *folder, bool lazy)
 static enum exits forget_mount_point(const char *folder)
 {
 	char key[CONF_TEXT], why[CONF_WHY];
+	struct located old;
+	const bool is_known = locate_by_name(folder, &old);
 	struct paths p;
 
 	if (client_paths(&p))
@@ -51,6 +55,8 @@ static enum exits forget_mount_point(const char *folder)
 	(void)snprintf(key, sizeof(key), "folder.%s.mount", folder);
 	if (conf_set(p.config, key, NULL, why, sizeof(why)))
 		return client_fail(EXIT_PARTLY, "%s", why);
+	if (is_known)
+		point_release(old.dir);
 	return EXIT_DONE;
 }
 

@@ -7,8 +7,10 @@
 #include "cli/mounts/system_unit.h"
 #include "cli/mounts/systemctl.h"
 #include "cli/mounts/unit_file.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "config/device.h"
+#include "os/field.h"
 #include "os/program.h"
 #include <unistd.h>
 
@@ -86,11 +88,13 @@ static bool is_taken(const struct unit *unit)
 
 void autostart_query(const struct paths *p, struct autostart_state *ret)
 {
+	struct systemctl_output output;
 	struct unit unit;
 
 	ret->has_manager = query_unit(p, &unit);
 	ret->on = unit.enabled && unit.ours;
 	ret->taken = is_taken(&unit);
+	ret->failed = ret->on && systemctl(&output, "is-failed", UNIT_NAME, (char *)NULL);
 	ret->lingering = is_lingering();
 	unit_file_program(ret->on ? unit.file.text : "", ret->program);
 }
@@ -216,6 +220,37 @@ static void disable_notifications(const struct paths *p, const struct unit *unit
 	(void)unlink(path);
 }
 
+bool autostart_serves_others(const json_t *folders)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(folders, i, folder)
+	{
+		if (field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
+			return true;
+	}
+	return false;
+}
+
+static void offer_lingering(const struct paths *p)
+{
+	const char *argv[] = {"loginctl", "--no-ask-password", "enable-linger", account_name(),
+			      NULL};
+	char said[256];
+
+	if (is_lingering() || !confirm_is_possible() || output_is_json())
+		return;
+	json_auto_t *status = client_status(p);
+
+	if (autostart_serves_others(json_object_get(status, "folders")) &&
+	    confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?") &&
+	    program_run(argv, NULL, NULL, said, sizeof(said)) != 0)
+		output_warn(
+			"cannot run without a login: %s. Run as root: loginctl enable-linger %s",
+			said, account_name());
+}
+
 enum exits autostart_enable(const struct paths *p)
 {
 	struct unit unit;
@@ -243,6 +278,7 @@ enum exits autostart_enable(const struct paths *p)
 			EXIT_PARTLY,
 			"autostart is on, but " UNIT_NAME
 			" did not start this device's daemon. Run: journalctl --user -u peerfs");
+	offer_lingering(p);
 	explain_on(p);
 	output_set("notifications", json_boolean(enable_notifications(p)));
 	return EXIT_DONE;

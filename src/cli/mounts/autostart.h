@@ -5,8 +5,10 @@
 
 #include "config/exits.h"
 #include "os/paths.h"
+#include <jansson.h>
 
-/* Enable the unit for this device and start it.  It takes over from a running daemon. */
+/* Enable the unit for this device and start it.  It takes over from a running daemon.  On a
+ * terminal, a keeper or helper is offered to run without a login. */
 enum exits autostart_enable(const struct paths *p);
 
 /* Disable the unit.  A running daemon moves out of it and keeps its mounts. */
@@ -16,12 +18,16 @@ struct autostart_state {
 	bool has_manager; /* the user's service manager answers */
 	bool on;
 	bool taken; /* the unit starts another device of this user */
+	bool failed; /* it is on, and systemd has given up on it */
 	bool lingering;
 	char program[PATHS_MAX]; /* the daemon that the unit runs, or "" */
 };
 
 /* Ask systemd about the unit.  Prints nothing. */
 void autostart_query(const struct paths *p, struct autostart_state *ret);
+
+/* Return true if other devices rely on this one to be running.  folders is from "status". */
+bool autostart_serves_others(const json_t *folders);
 
 /* Print whether autostart is on. */
 void autostart_show(const struct paths *p);

@@ -31,6 +31,7 @@ bool service_is_running(const struct paths *p)
 
 static enum exits start_daemon(const struct paths *p)
 {
+	point_protect_all(); /* in case the start fails */
 	/* If the unit fails, a direct start either works or prints the cause. */
 	if (autostart_start_unit(p))
 		return EXIT_DONE;

@@ -3,6 +3,7 @@
 #include "cli/mounts/system_unit.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/unit_file.h"
+#include "os/program.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -34,6 +35,15 @@ bool system_unit_name(char ret[SYSTEM_UNIT_MAX])
 bool system_unit_enabled(char ret[SYSTEM_UNIT_MAX])
 {
 	return system_unit_name(ret) && is_enabled(ret);
+}
+
+bool system_unit_has_failed(const char *unit)
+{
+	const char *argv[] = {"systemctl", "is-failed", unit, NULL};
+	char said[64];
+
+	return program_run(argv, NULL, NULL, said, sizeof(said)) == 0 &&
+	       strcmp(said, "failed") == 0;
 }
 
 /* Copy the unit's name from a line such as "0::/system.slice/peerfs-helper.service". */

@@ -2,7 +2,7 @@
 /*
  * system_unit.h - the system units peerfs@USER and peerfs-helper, which only root can control
  *
- * These functions read files, so they work without D-Bus.  They print nothing.
+ * These functions print nothing.  All except system_unit_has_failed() work without D-Bus.
  */
 #ifndef SYSTEM_UNIT_H
 #define SYSTEM_UNIT_H
@@ -18,6 +18,9 @@ bool system_unit_name(char ret[SYSTEM_UNIT_MAX]);
 
 /* Find a system unit that starts this device's daemon at boot. */
 bool system_unit_enabled(char ret[SYSTEM_UNIT_MAX]);
+
+/* Return true if systemd reports that the unit has failed. */
+bool system_unit_has_failed(const char *unit);
 
 /* Find the system unit in which a process runs. */
 bool system_unit_of(long process, char ret[SYSTEM_UNIT_MAX]);

@@ -5,6 +5,7 @@
 #include "cli/client/point.h"
 #include "cli/mounts/mappings.h"
 #include "cli/mounts/volume.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/field.h"
@@ -70,7 +71,14 @@ static enum exits unmount_folder(const struct paths *p, const struct located *fo
 	output_set_text("folder", folder->name);
 	output_set_text("mount", dir);
 	state.origin = MOUNT_UNWANTED;
-	return mount_state_save(p, folder->name, &state) ? EXIT_DONE : EXIT_PARTLY;
+	if (!mount_state_save(p, folder->name, &state))
+		return EXIT_PARTLY;
+	point_release(dir);
+	if (confirm_is_possible())
+		output_say("backups now see %s as an empty directory, and a mirror would delete "
+			   "its copies. To mount it again, run: peerfs mount %s",
+			   dir, folder->name);
+	return EXIT_DONE;
 }
 
 enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy)
@@ -194,6 +202,7 @@ enum exits unmounting_all(const json_t *status, bool lazy)
 			break;
 	}
 	json_decref(mounts);
+	point_protect_all();
 	return result;
 }
 
@@ -211,4 +220,5 @@ static bool remove_if_dead(void *arg, const struct located *folder)
 void unmounting_dead(void)
 {
 	(void)locate_each(remove_if_dead, NULL);
+	point_protect_all();
 }

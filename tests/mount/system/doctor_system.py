@@ -7,7 +7,7 @@ import stat
 
 import machine
 import pytest
-from devices import write
+from devices import eventually, write
 from findings import await_problem, cure, examine
 from machine import UNITS, User, sh
 from units import Login
@@ -146,3 +146,54 @@ def the_system_unit(make):
     sh("systemctl", "stop", "peerfs@" + user.name)
     user.run("daemon", "start")
     cure(user, "outside_unit", "note")
+
+
+@pytest.mark.slow(2)
+@pytest.mark.machine(systemd=True)
+def units_that_conflict_or_fail(make):
+    user = with_folder(make, Login)
+    unit = "peerfs@" + user.name
+    shutil.copy(UNITS + "/default.target", UNITS + "/multi-user.target")
+    user.run("autostart", "on")
+    user.stop()
+    os.chmod("/usr/local/sbin/peerfsd", 0o644)
+    user.shell("! systemctl --user start peerfs")
+    eventually(lambda: user.unit("ActiveState") == "failed", what="the start limit")
+    os.chmod("/usr/local/sbin/peerfsd", 0o755)
+    assert "has failed" in cure(user, "unit_broken", "warning", slice(1, 2))["text"]
+
+    sh("sh", "-c", f"systemctl enable {unit} && ! systemctl start {unit}")
+    assert "conflicts" in cure(user, "unit_broken", "warning", slice(0, 2))["text"]
+    user.log_out()
+    assert user.json("status")["systemd"]
+
+    # The machine has no system bus, through which a user could ask systemd.
+    write("/usr/local/bin/systemctl",
+          f'#!/bin/sh\n[ "$*" = "is-failed {unit}" ] && echo failed\n'.encode())
+    os.chmod("/usr/local/bin/systemctl", 0o755)
+    assert unit + " has failed" in examine(user)["unit_broken"]["text"]
+    os.unlink("/usr/local/bin/systemctl")
+
+
+@pytest.mark.machine(systemd=True)
+def the_sleep_unit_of_a_private_installation(make):
+    user = make("user", User)
+    machine.install("/run/mine", machine.PATH)
+    user.program = "/run/mine/bin/peerfs"
+    os.makedirs("/run/mine/lib/systemd/system")
+    write("/run/mine/lib/systemd/system/peerfs-sleep.service", b"[Service]\nExecStart=/bin/true\n")
+    machine.tmpfs("/lib/systemd/system")
+    shutil.copy(UNITS + "/default.target", "/lib/systemd/system/sleep.target")
+    os.environ["SYSTEMD_OFFLINE"] = "1"  # the machine's systemd does not read /etc
+    cure(user, "no_sleep_unit", "note")
+
+
+@pytest.mark.machine
+def a_volume_that_belongs_to_root(make):
+    user = make("user", User)
+    user.environ["PEERFS_HOME"] = "/run/volume"
+    os.mkdir("/run/volume")
+    user.run("serve", code=1)
+    assert f"runs as user {user.uid}" in user.error, user.error
+    sh(*user.error.rpartition(": ")[2].split())
+    user.run("daemon", "start")
