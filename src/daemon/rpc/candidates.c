@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* candidates.c - see candidates.h */
 #include "daemon/rpc/candidates.h"
+#include "base/format.h"
+#include "os/clock.h"
 
 #define ID_PREFIX "id/"
 #define ID_DIGITS_MIN 8
@@ -59,6 +61,21 @@ void candidates_add(struct candidates *c, struct folder *f, const struct node_me
 	candidate->by_rename |= !fixed;
 }
 
+static struct phrase last_seen(const struct node_member *m)
+{
+	const int64_t ms = MAX(m->heard_ms, m->contact_ms), now = clock_wall_ms();
+	struct phrase ret = {"not connected"};
+
+	if (m->self)
+		return (struct phrase){"this device"};
+	if (m->connected)
+		return (struct phrase){"connected"};
+	if (ms > 0 && ms <= now)
+		(void)snprintf(ret.text, sizeof(ret.text), "last seen about %.40s ago",
+			       format_duration((uint64_t)(now - ms) / 1000).text);
+	return ret;
+}
+
 static enum exits refuse(const struct candidates *c, struct folders_say *say)
 {
 	const size_t size = sizeof(say->text);
@@ -74,8 +91,8 @@ static enum exits refuse(const struct candidates *c, struct folders_say *say)
 
 		ids_hex((struct bytes){m->device.b, ID_BYTES_SHOWN}, id);
 		len += (size_t)snprintf(say->text + len, size - len,
-					"%s " ID_PREFIX "%s (\"%s\", joined as \"%s\")",
-					k ? "," : "", id, m->name, m->joined_as);
+					"%s " ID_PREFIX "%s (\"%s\", joined as \"%s\", %s)",
+					k ? "," : "", id, m->name, m->joined_as, last_seen(m).text);
 	}
 	if (c->overflow && len < size)
 		(void)snprintf(say->text + len, size - len,

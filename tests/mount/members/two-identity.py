@@ -89,6 +89,7 @@ def taken_name(make):
         sees(a, "beta", "third")
         a.run("revoke", name, code=2)
         assert all("id/" + ids[d][:16] in a.error for d in ("beta", "gamma")), a.error
+        assert a.error.count(", connected)") + a.error.count(", last seen about ") == 2, a.error
     assert {p["role"] for p in members(a).values()} == {"admin", "writer"}
     a.run("revoke", "id/" + ids["beta"][:16])
     assert [members(a)[d]["role"] for d in ("beta", "gamma")] == ["none", "writer"]
