@@ -75,7 +75,7 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 		return;
 	}
 	const char *admin = field_text(member, "admin");
-	char label[160] = "Connect it. If it is gone for good, give up what only it has";
+	char label[160] = "Connect it. If it and the files that only it has are gone for good, run";
 
 	problem_explain(
 		p,
@@ -87,8 +87,8 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 		return;
 	if (!field_flag(member, "admin_is_self"))
 		(void)snprintf(label, sizeof(label),
-			       "Connect it. If it is gone for good, give up what only it has, and "
-			       "run on %s",
+			       "Connect it. If it and the files that only it has are gone for "
+			       "good, run on %s",
 			       admin);
 	problem_fix(p, label, "peerfs retire %s %s",
 		    output_quote(field_flag(member, "ambiguous")
