@@ -3,23 +3,24 @@
 #include "cli/commands.h"
 #include "cli/families.h"
 
+/* "peerfs help" prints the families in this order, so the rarely needed ones come last. */
 const struct command_family commands_families[] = {
 	{"Start sharing", cmd_share_commands},
-	{"Mount", cmd_mount_commands},
 	{"See the state", cmd_status_commands},
-	{"Watch", cmd_watch_commands},
 	{"Choose what is on this device", cmd_contents_commands},
-	{"Take turns on a file", cmd_claims_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
-	{"Members", cmd_members_commands},
 	{"In a browser", cmd_web_commands},
-	{"Settings", cmd_config_commands},
-	{"This device", cmd_device_commands},
-	{"The daemon", cmd_daemon_commands},
-	{"Maintain a store", cmd_store_commands},
-	{"Object storage", cmd_bucket_commands},
+	{"Take turns on a file", cmd_claims_commands},
 	{"Troubleshoot", cmd_doctor_commands},
 	{"Help", cmd_help_commands},
+	{"Members", cmd_members_commands},
+	{"Mount", cmd_mount_commands},
+	{"Settings", cmd_config_commands},
+	{"Watch", cmd_watch_commands},
+	{"The daemon", cmd_daemon_commands},
+	{"This device", cmd_device_commands},
+	{"Maintain a store", cmd_store_commands},
+	{"Object storage", cmd_bucket_commands},
 	{NULL, NULL},
 };
 

@@ -103,9 +103,9 @@ static void print_introduction(void)
 
 void help_everyday(void)
 {
-	static const char *const names[] = {"create",    "invite",  "join",     "status",
-					    "pin",       "evict",   "versions", "restore",
-					    "conflicts", "resolve", "web",      "doctor"};
+	static const char *const names[] = {"create",  "invite", "join",     "status",  "keep",
+					    "pin",     "evict",  "versions", "restore", "conflicts",
+					    "resolve", "web",    "doctor"};
 
 	print_introduction();
 	print_heading("Everyday commands");

@@ -117,7 +117,9 @@ def help_covers_every_command(make):
     overview = a.run("help")
     assert overview == a.run("--help")
     everyday = a.run(code=2)
-    assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 12 and '"peerfs help"' in everyday
+    assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 13 and '"peerfs help"' in everyday
+    assert "\n  keep " in everyday
+    assert overview.index("\n  doctor ") < overview.index("\n  daemon hook ")
     assert all(line in overview for line in everyday.splitlines() if line.startswith(" "))
     assert max(map(len, overview.splitlines())) < 80
     for command in commands(a):
