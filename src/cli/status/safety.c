@@ -301,8 +301,20 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
 }
 
+static void offer_retirement(json_t *p, const json_t *folder, const json_t *member,
+			     const json_t *members)
+{
+	problem_fix(p,
+		    field_is(folder, "role", "admin")
+			    ? "If it is gone for good, give up what only it has"
+			    : "If it is gone for good, an admin can give up what only it has",
+		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
+		    output_quote(field_text(folder, "name")));
+}
+
 /* Returns true if the keeper has stopped. */
-static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member)
+static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member,
+			       const json_t *members)
 {
 	static const struct {
 		const char *state;
@@ -333,6 +345,8 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
+		if (has_stopped)
+			offer_retirement(p, folder, member, members);
 		return has_stopped;
 	}
 	return false;
@@ -344,7 +358,7 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	const uint64_t heard_ms = field_number(member, "heard_ms");
 	json_t *p;
 
-	if (check_keeper_store(problems, folder, member))
+	if (check_keeper_store(problems, folder, member, members))
 		return;
 	if (field_flag(member, "silent")) {
 		p = problem_add(problems, PROBLEM_SILENT_KEEPER,
@@ -364,12 +378,7 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 		return;
 	}
 	problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
-	problem_fix(p,
-		    field_is(folder, "role", "admin")
-			    ? "If it is gone for good, give up what only it has"
-			    : "If it is gone for good, an admin can give up what only it has",
-		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
-		    output_quote(field_text(folder, "name")));
+	offer_retirement(p, folder, member, members);
 }
 
 /* Another problem names the limit. */

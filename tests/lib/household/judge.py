@@ -30,6 +30,8 @@ BadSector = collections.namedtuple("BadSector", "computer time tokens")
 def local_tokens(computer, directory):
     """Yield the tokens that a computer claims to store.  Raise KeyError if it cannot say."""
     for entry in computer.query("ls", directory)["entries"]:
+        if entry["name"] == ".git":  # it has no tokens, and many directories
+            continue
         if entry["type"] == "dir":
             yield from local_tokens(computer, f"{directory}/{entry['name']}")
         elif entry["state"] == "local":
@@ -145,6 +147,9 @@ class Judge:
         if sum(c.keeps for c in self.house.computers) < 2 or in_doubt & self.wanted:
             return
         self.insist(1, lambda: not self.promised() and "the folder does not become safe again")
+        for seat in self.house.seats():
+            status = seat.shell("peerfs status")
+            assert "error:" not in status, f"no advice ends an error on {seat.name}:\n{status}"
 
     def check_files(self, promised):
         """Read every file on every computer, for rules 1 and 2."""

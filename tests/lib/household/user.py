@@ -2,13 +2,15 @@
 """A user who sets up computers and then runs whatever "peerfs status" advises."""
 
 import re
+import shlex
 
 from .clock import MINUTE
 from .computer import FOLDERS
 
 LAPTOP_CACHE = "1M"
+DAMAGED_FILE = r"(\S+): (/.*?): .*delete the file"  # in the log
 # These commands only show something, or have a placeholder that the user cannot fill in.
-USELESS = re.compile(r"^(?!peerfs)|^peerfs (status|doctor|peers|du|wait|conflicts|invite|log)\b"
+USELESS = re.compile(r"^(?!peerfs|rm)|^peerfs (status|doctor|peers|du|wait|conflicts|invite|log)\b"
                      r"|\b(HOST|SIZE|PATH|DIR|DEVICE)\b")
 
 
@@ -45,6 +47,8 @@ def applies(house, computer, fix):
         return False
     if re.match(r"peerfs (retire|revoke) ", command):
         return bool(named(house.discarded, command))
+    if command.startswith("peerfs leave"):
+        return computer.is_lost
     if re.search("gone for good|If no member has", text):
         return bool(house.discarded)
     if re.match(r"peerfs (keep \S+ all|pin) ?", command):
@@ -61,8 +65,12 @@ def problems(computer, with_notes):
         computer.shell("peerfs status")
         found = [{"text": computer.error.strip(), "fixes": []}]
     for problem in found:
-        for command in re.findall(r"[Rr]un: (peerfs .*)", problem["text"]):
-            problem["fixes"].insert(0, {"text": "Run", "command": command})
+        for text, command in re.findall(r"([^.]*[Rr]un): (peerfs .*)", problem["text"]):
+            problem["fixes"].insert(0, {"text": text, "command": command})
+        if "log names the file" in problem.get("detail", ""):
+            for folder, path in re.findall(DAMAGED_FILE, computer.log_text()):
+                command = "rm -f " + shlex.quote(FOLDERS[folder] + path)
+                problem["fixes"].append({"text": "Run", "command": command})
     return found
 
 
