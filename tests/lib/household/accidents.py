@@ -13,7 +13,7 @@ from disks import SECTOR
 from . import user
 from .clock import DAY, MINUTE
 from .computer import FOLDERS
-from .situations import add_files
+from .situations import add_files, save
 
 ACCIDENTS = []  # pairs of a function and the kind of computer that it happens to
 BROKEN = "disk|store|stopped"
@@ -146,6 +146,8 @@ def system_is_reinstalled(house, computer):
 def directory_is_deleted_by_mistake(house, computer):
     user.attend(house)
     directory = house.plot.choice(list(FOLDERS.values())) + "/photos"
+    save(house, computer, f"{directory}/file{next(house.numbers)}")
+    house.clock.run(MINUTE // 2)
     before = house.clock.date()
     house.clock.run(MINUTE // 2)
     computer.type(f"rm -r {directory}", check=True)

@@ -18,7 +18,7 @@ from network import Host, switch
 
 from .clock import STEP, Clock
 
-FOLDERS = {"docs": "Documents"}  # names and mount points
+FOLDERS = {"docs": "Documents", "pictures": "Pictures", "music": "Music"}  # and mount points
 NO_TRASH = "-name '.Trash-*' -prune -o"  # for find: work in the trash is not visible
 TIMESHIFT = os.path.abspath("bench/space/timeshift.so")
 BOOT_ID = "/proc/sys/kernel/random/boot_id"

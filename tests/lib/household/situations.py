@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What happens on an ordinary day.  Each situation gets the computer that the user sits at."""
 
+import pathlib
 import re
 import shlex
 import signal
@@ -174,6 +175,37 @@ def close_the_lid(house, computer):
 def log_out(house, computer):
     add_files(house, computer, 1)
     computer.type("peerfs daemon stop; peerfs daemon start", check=not computer.trouble)
+
+
+def mirror(house, computer):
+    """Run a backup job that takes no precautions.  Return true if it has succeeded."""
+    backup = pathlib.Path(computer.home + "-run", "backup")  # on none of the disks that fail
+
+    def tokens():
+        return {path.stat().st_size for path in backup.rglob("*") if path.is_file()}
+
+    before = tokens()
+    computer.type(f"rsync -rt --chmod=u+rwx --delete {' '.join(FOLDERS.values())} {backup}")
+    has_failed = computer.code != 0
+    lost = (before - tokens()) & (house.judge.wanted - house.judge.excused)
+    if lost and has_failed:  # rsync drops a renamed file even if it cannot read the new name
+        lost -= set(computer.files().values())
+    assert not lost, f"the backup has lost {house.judge.names(lost)}"
+    return not has_failed
+
+
+@nightly
+def back_up(house):
+    """Use a keeper.  On another computer, the reads would make copies that hide faults."""
+    keepers = [c for c in house.running() if c.keeps]
+    if not keepers:
+        return
+    computer = min(keepers, key=lambda c: c.kind == "nas")
+    mirror(house, computer)  # it may fail, for example if the laptop has left with a new file
+    if not house.victims:  # after an accident, a restart could hide a fault too
+        computer.type("peerfs daemon stop", check=True)
+        assert not mirror(house, computer), "the backup has succeeded after a logout"
+        computer.type("peerfs daemon start", check=True)
 
 
 @nightly
