@@ -39,6 +39,7 @@ struct setting {
 	const json_t *folder; /* the daemon's description of it */
 	const char *device;
 	int log;
+	bool is_repeat; /* an earlier run has finished */
 };
 
 /* Without a boot ID, every run must assume that there was a reboot. */
@@ -121,7 +122,11 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "the originals listed above stay in %s. Remove them yourself if "
 				   "their copies are good enough.",
 				   r->source);
-	if (!r->move)
+	if (!r->move && s->is_repeat)
+		output_say("all originals have been adopted. When \"peerfs status\" calls the "
+			   "folder safe, you can remove %s",
+			   r->source);
+	else if (!r->move)
 		output_say("the originals are untouched in %s. A program that was working in the "
 			   "directory may still save files there, so before you remove it, run: "
 			   "peerfs mount %s --adopt",
@@ -279,8 +284,12 @@ enum exits adoption_run(struct adopt_record *r, const char *dir, const struct ad
 		x = client_connect(&p, false, &c);
 	if (x)
 		return x;
-	x = run_connected(
-		&(struct setting){.record = r, .dir = dir, .size = size, .daemon = &c, .log = log});
+	x = run_connected(&(struct setting){.record = r,
+					    .dir = dir,
+					    .size = size,
+					    .daemon = &c,
+					    .log = log,
+					    .is_repeat = r->state == ADOPT_DONE});
 	ctl_close(&c);
 	return x == EXIT_CONFLICT ? refuse_repository(r, dir, &p) : x;
 }

@@ -142,6 +142,22 @@ static bool is_inside_folder(const char *dir)
 	return mountinfo_find(outer, &mount) && mount.ours;
 }
 
+static void say_where(const struct adopt_record *r)
+{
+	output_warn("%s had files that are not in the folder. They are in %s until \"peerfs "
+		    "mount %s --adopt\" has added them.",
+		    r->dir, r->source, r->folder);
+}
+
+void stray_remind(const char *folder)
+{
+	struct adopt_record r = {0};
+
+	while (adopt_record_next(folder, r.number, &r))
+		if (r.state == ADOPT_STRAY && adopt_record_has_source(&r))
+			say_where(&r);
+}
+
 enum exits stray_move_aside(const char *folder, const char *dir, bool adopting)
 {
 	struct adopt_record r = {0};
@@ -181,10 +197,7 @@ enum exits stray_move_aside(const char *folder, const char *dir, bool adopting)
 			    "are added from there.",
 			    r.dir, r.source);
 	else
-		output_warn(
-			"%s had files that are not in the folder. They are in %s until \"peerfs "
-			"mount %s --adopt\" has added them.",
-			r.dir, r.source, folder);
+		say_where(&r);
 	output_set_text("moved_to", r.source);
 	adopt_aside_warn_cwd(&r);
 	return EXIT_DONE;

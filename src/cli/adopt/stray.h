@@ -16,6 +16,9 @@
  */
 enum exits stray_move_aside(const char *folder, const char *dir, bool adopting);
 
+/* Say where an earlier mount, such as that of the systemd unit, has moved stray files. */
+void stray_remind(const char *folder);
+
 /* Merge the stray files into the folder, which is mounted on dir, and continue its unfinished
  * adoptions.  It succeeds if there is nothing to do. */
 enum exits stray_adopt(const char *folder, const char *dir);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* service.c - start and stop the daemon together with its mounts */
 #include "cli/mounts/service.h"
+#include "cli/adopt/stray.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
@@ -8,6 +9,7 @@
 #include "cli/client/uploading.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/unmounting.h"
+#include "config/conf.h"
 #include "mount/letgo.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -78,6 +80,8 @@ enum exits service_mount(const struct paths *p, const struct mount_request *requ
 	point_reserve(dir);
 	if (!service_is_running(p))
 		x = service_start_with(p, &others);
+	if (!request->adopt && conf_folder_name_ok(request->name))
+		stray_remind(request->name);
 	return x && x != EXIT_PARTLY ? x : mounting_mount(p, request);
 }
 

@@ -325,9 +325,13 @@ static void check_mount(json_t *problems, const json_t *folder)
 	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper") ||
 	    field_flag(folder, "joining"))
 		return;
-	const bool is_chosen = !field_text(folder, "last_mount")[0] &&
-			       mount_state_is_unwanted(field_text(folder, "name"));
-	json_t *p = problem_add(problems, is_chosen ? PROBLEM_NO_MOUNT_POINT : PROBLEM_NOT_MOUNTED,
+	if (!field_text(folder, "last_mount")[0] &&
+	    mount_state_is_unwanted(field_text(folder, "name"))) {
+		(void)problem_add(problems, PROBLEM_NO_MOUNT_POINT,
+				  "this device was set up without a mount point");
+		return;
+	}
+	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
 				"the folder is not mounted, so programs cannot see its files");
 
 	problem_fix(p, "Run", "peerfs mount %s%s", output_quote(field_text(folder, "name")),

@@ -32,6 +32,7 @@ def commands_work_by_name(make):
     nas.run("daemon", "start")
     assert nas.status()["mount"] == "" and problem_ids(nas)["no_mount_point"] == "note"
     assert "not_mounted" not in problem_ids(nas)
+    assert "peerfs mount" not in nas.run("status") + nas.run("doctor", code=None)
 
     assert [entry["name"] for entry in nas.json("ls", "docs/dir/")["entries"]] == ["file"]
     for command in "status", "du", "fetch", "pin", "unpin", "why", "holders":

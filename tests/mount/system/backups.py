@@ -114,6 +114,7 @@ def a_logout_and_files_that_root_saves(make):
     user.log_in()
     eventually(user.in_unit, what="the unit")
     user.run("mount", "docs")
+    assert user.dir + ".unmounted-files" in user.error, user.error
     user.run("mount", "docs", "--adopt")
     assert user.shell("cat docs/stray") == "saved"
     user.log_out()
