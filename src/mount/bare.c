@@ -22,7 +22,6 @@
 #define MODE_CLOSED 0
 #define MODE_LISTING 0400
 #define MODE_MOUNTING 0311 /* on NFS, fusermount3 enters it as nobody */
-#define OPEN_FLAGS (O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
 struct bare {
 	char link[32]; /* in /proc; it names the directory even after something is mounted on it */
@@ -53,7 +52,8 @@ bool bare_is_exempt(const char *dir)
 /* Return the descriptor that keeps ret->link valid, or -1 if dir is missing or exempt. */
 static int hold(const char *dir, struct bare *ret)
 {
-	const int fd = bare_is_exempt(dir) ? -1 : open(dir, O_PATH | OPEN_FLAGS);
+	const int fd =
+		bare_is_exempt(dir) ? -1 : open(dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	char real[PATHS_MAX] = "";
 	struct stat st;
 
@@ -92,7 +92,7 @@ static int open_protected(const char *dir)
 
 int bare_open(const char *dir)
 {
-	int fd = open(dir, O_RDONLY | OPEN_FLAGS);
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd >= 0 || errno != EACCES)
 		return fd;
