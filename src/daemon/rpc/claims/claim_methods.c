@@ -335,13 +335,14 @@ static const char *reason_of(enum err e)
 
 static enum exits on_claim(struct asked *a)
 {
-	auto_free struct request *r = calloc(1, sizeof(*r));
 	const bool is_claim = strcmp(a->method, "claim") == 0;
+
+	if (strcmp(a->method, "release") != 0 && !field_number(a->parameters, "id"))
+		return method_lacks(a, "id");
+	struct request *r = calloc(1, sizeof(*r));
 
 	if (!r)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	if (strcmp(a->method, "release") != 0 && !field_number(a->parameters, "id"))
-		return method_lacks(a, "id");
 	r->folder = a->folder;
 	r->daemon = a->d;
 	r->host = r->folder->host;
@@ -361,6 +362,7 @@ static enum exits on_claim(struct asked *a)
 				   is_claim ? "claim" : "release", a->path, reason_of(r->error));
 	a->result = r->answer;
 	claims_fini(&r->list);
+	free(r);
 	a->changes_tree = true;
 	return x;
 }

@@ -11,8 +11,7 @@
 
 #define CHECK_MS 500
 #define SAMPLE_USEC 900000 /* reading /proc/locks briefly stops all locking on the machine */
-#define REMIND_USEC                                                                                \
-	30000000 /* less than LINK_DEAD_MS, after which an unused session gets few pings */
+#define REMIND_USEC 30000000 /* under LINK_DEAD_MS, after which an idle session gets few pings */
 #define LOCK_SLOTS (CLAIMS_SLOTS / 2) /* the rest is left for the user */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;

@@ -16,9 +16,7 @@
 
 #define LOAD_MS 20000 /* without a block that arrives */
 #define LOAD_FAILURES_MAX 3 /* each may take that long */
-#define SLICES_MAX                                                                                 \
-	(1u << 19) /* of one version: a member can make one of more chunks than exist              \
-		    */
+#define SLICES_MAX (1u << 19) /* of one version, whose manifest may claim any size */
 
 struct search {
 	struct host *host;
