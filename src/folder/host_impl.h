@@ -59,6 +59,7 @@ struct host_faults { /* hosthealth.c; under the lock, except for the atomic fiel
 	_Atomic enum err private_error;
 	atomic_bool no_space; /* a write was refused, and hostspace.c has not seen space since */
 	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */
+	_Atomic uint64_t hung_usec; /* when the running check of hostprobe.c is overdue, or 0 */
 };
 struct host_repair { /* hostrepair.c */
 	pthread_t thread;

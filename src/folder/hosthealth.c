@@ -60,11 +60,13 @@ enum err hosthealth_check_present(struct host *h)
 enum store_state host_store_state(struct host *h, bool *serves)
 {
 	const enum host_stop stop = h->health.stop;
+	const uint64_t hung_usec = h->health.hung_usec;
 
 	*serves = !stop;
 	if (stop == HOST_STOP_GONE)
 		return STORE_GONE;
-	if (stop == HOST_STOP_DISK || stop == HOST_STOP_UNREADABLE || files_broken(h->files))
+	if (stop == HOST_STOP_DISK || stop == HOST_STOP_UNREADABLE || files_broken(h->files) ||
+	    (hung_usec && hung_usec <= clock_usec()))
 		return STORE_DISK_FAILED;
 	return stop ? STORE_STOPPED : STORE_WORKS;
 }

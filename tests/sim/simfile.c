@@ -13,6 +13,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
+#include "replica/parts/fs/node_absent.h"
 #include "simnode.h"
 #include "simpool.h"
 #include <stdlib.h>
@@ -221,6 +222,8 @@ static struct shadow *open_file(struct simnode *n, struct inode_id inode, enum o
 	ev.open.inode = inode;
 	ev.open.write = write;
 	enum err e = simnode_step(n, &ev);
+	if (e == ERR_UNREACHABLE && write && node_absent_may_be_freed(n->node, inode))
+		return NULL;
 	if (e) {
 		if (e != ERR_NOENT && !may_fail(n, e))
 			world_fail(n->w, "node %u: open says %s", n->no, err_text(e));

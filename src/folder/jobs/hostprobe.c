@@ -5,7 +5,8 @@
  * The replica asks for this daily, and before a member evicts (node_stores.h).  The check passes if
  * the bucket answers, no pack has disappeared, and a random block can be read past the page cache.
  * A bad block is only damage if other files can be read.  The check is then repeated, after the
- * members have had time to learn that the promise was withdrawn.
+ * members have had time to learn that the promise was withdrawn.  While a check is overdue, the
+ * members are told that the disk has failed.
  */
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
@@ -18,10 +19,12 @@
 #include <fcntl.h>
 
 #define ROWS_AT_ONCE 1024 /* under the lock */
+#define HUNG_USEC (600 * SECOND_USEC)
 
 struct probe {
 	uint64_t asked_usec; /* when the bucket was asked; 0: not yet */
 	bool waits; /* for its answer */
+	bool has_scanned; /* for packs that were lost before the start */
 };
 
 /* Call it under the lock. */
@@ -43,27 +46,36 @@ static bool is_missing(struct host *h, uint32_t pack)
 	       !offload_is_remote(offload, pack); /* it may just have been uploaded */
 }
 
-/* Return true if a pack is missing and has blocks.  One without any may be being removed. */
-static bool is_lost(struct host *h, uint32_t pack)
+/* Return true if the index has a block in this pack, or in one that the start has not found. */
+static bool has_blocks_in(struct host *h, uint32_t missing)
 {
+	struct usage *usage = packs_usage(files_packs(h->files));
 	struct pack_piece p = {0};
+	struct usage_pack pack;
+	bool found = false;
 
-	if (!is_missing(h, pack))
-		return false;
 	host_lock(h);
-	for (uint64_t rows = 1; p.addr >> 32 != pack && !h->stopping && !next_block(h, &p); rows++)
+	for (uint64_t rows = 1; !found && !h->stopping && !next_block(h, &p); rows++) {
+		found = !usage_get(usage, (uint32_t)(p.addr >> 32), &pack) || pack.no == missing;
 		if (rows % ROWS_AT_ONCE == 0)
 			host_yield(h);
+	}
 	host_unlock(h);
-	return p.addr >> 32 == pack;
+	return found;
 }
 
-static bool has_lost_pack(struct host *h, const struct pack_piece *sample)
+/* A missing pack without blocks may be being removed. */
+static bool has_lost_pack(struct host *h)
 {
+	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+
 	for (struct usage_pack p = {0}; usage_next(packs_usage(files_packs(h->files)), p.no, &p);)
-		if (is_lost(h, p.no))
+		if (is_missing(h, p.no) && has_blocks_in(h, p.no))
 			return true;
-	return sample->len && is_lost(h, (uint32_t)(sample->addr >> 32)); /* before the start */
+	if (state->has_scanned)
+		return false;
+	state->has_scanned = true;
+	return has_blocks_in(h, 0);
 }
 
 static bool is_unreadable(struct host *h, const char *name)
@@ -115,7 +127,7 @@ static enum err check_disk(struct host *h, const struct pack_piece *sample)
 
 	if (e)
 		return e;
-	if (has_lost_pack(h, sample))
+	if (has_lost_pack(h))
 		return stop(h, HOST_STOP_GONE, ERR_NOENT);
 	e = read_block(h, sample);
 	if (e && is_unreadable(h, "journal") && is_unreadable(h, "local.db"))
@@ -125,7 +137,7 @@ static enum err check_disk(struct host *h, const struct pack_piece *sample)
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-static enum err probe(struct host *h)
+static enum err check_store(struct host *h)
 {
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
 	struct pack_piece sample = {0};
@@ -151,6 +163,23 @@ static enum err probe(struct host *h)
 	return e;
 }
 
+/* The wait for a thread counts too, because all threads may be waiting for the disk. */
+static uint64_t set_time_limit(struct host *h, uint64_t now)
+{
+	h->health.hung_usec = now + HUNG_USEC;
+	return now;
+}
+
+static enum err probe(struct host *h)
+{
+	const enum err e = check_store(h);
+
+	h->health.hung_usec = 0;
+	if (h->c.sooner) /* the loop tells the members of a recovery */
+		h->c.sooner(h->c.sooner_arg);
+	return e;
+}
+
 /* Every change of the bucket's status leads to an EV_POLICY. */
 static void stepped(struct host *h, const struct event *ev, const struct actions *a)
 {
@@ -168,6 +197,7 @@ static uint64_t deadline(struct host *h)
 }
 
 const struct job_kind hostprobe_job = {.run = probe,
+				       .when = set_time_limit,
 				       .deadline = deadline,
 				       .stepped = stepped,
 				       .state_size = sizeof(struct probe),

@@ -241,7 +241,7 @@ static bool tell_stop(struct loop *l, struct session *s)
 	const bool understands = (s->features & FEATURE_STORE_STATES) && (!s->joining || s->member);
 	struct wr w = {0};
 
-	if (state == STORE_WORKS)
+	if (state == STORE_WORKS && !s->knows_stop)
 		return true;
 	if (understands && !s->knows_stop) {
 		wire_encode(&w, &(struct wire_message){.type = WIRE_STORE_STATE,
@@ -250,7 +250,7 @@ static bool tell_stop(struct loop *l, struct session *s)
 		s->knows_stop = !w.bad;
 		loop_send(l, s->id, &w);
 	}
-	if (s->knows_stop && serves)
+	if (s->knows_stop && serves && state != STORE_WORKS) /* a recovery needs a new session */
 		return true;
 	link_close(l->link, s->id, ERR_IO);
 	return false;

@@ -44,6 +44,9 @@ class Clock:
 
     def jump(self, seconds):
         await_idle()
+        self.jump_while_busy(seconds)
+
+    def jump_while_busy(self, seconds):
         self.now += seconds
         with open(self.path, "r+b", buffering=0) as file:
             file.write(struct.pack("q", self.now))

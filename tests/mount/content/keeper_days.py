@@ -2,6 +2,7 @@
 """What a keeper does with its disk while days and years pass."""
 
 import os
+import signal
 
 import pytest
 
@@ -66,6 +67,25 @@ def an_idle_disk_wakes_once_a_day(make):
     clock.jump(DAY)
     clock.run(80)
     await_problem(laptop, "keeper_stopped", "error")
+
+
+@pytest.mark.slow(3)
+def a_hanging_disk_does_not_count(make):
+    clock, disk, desk, _, _ = start(make)
+    assert desk.status()["safety"]["safe"]
+
+    def is_unsafe():
+        clock.jump_while_busy(16)
+        return not desk.status()["safety"]["safe"]
+
+    os.kill(disk.server, signal.SIGSTOP)
+    try:
+        clock.jump_while_busy(DAY)
+        eventually(is_unsafe, what="the keeper's report")
+        assert "nas" in await_problem(desk, "keeper_stopped", "error")["text"]
+    finally:
+        os.kill(disk.server, signal.SIGCONT)
+    eventually(lambda: desk.status()["safety"]["safe"], what="the keeper's return")
 
 
 @pytest.mark.slow(5)

@@ -83,6 +83,24 @@ def a_missing_pack_is_fetched_after_a_restart(make):
     eventually(lambda: laptop.status()["safety"]["safe"], what="the confirmation")
 
 
+def a_pack_is_lost_while_the_daemon_is_off(make):
+    """It has only one block, so a sample is unlikely to find the loss."""
+    laptop, nas, disk = household(make, contents=PHOTO[:5000])
+    nas.stop()
+    first = pack(disk)
+    write(first[:-1] + str(int(first[-1]) + 1), b"")
+    nas.start()
+    write(laptop.path("film"), PHOTO)
+    laptop.run("wait", "docs", "--copies", "1")
+    nas.stop()
+    os.unlink(first)
+    nas.start()
+    eventually(lambda: laptop.connected() == 1, what="the session")
+    laptop.run("evict", "docs", code=None)
+    assert laptop.code and local(laptop) == 5000
+    assert "lost files" in await_problem(laptop, "keeper_stopped", "error")["text"]
+
+
 def a_deleted_store_confirms_nothing(make):
     laptop, _, disk = household(make)
     shutil.rmtree(disk.dir + "/store")

@@ -261,6 +261,15 @@ static enum err open_version(struct node *n, struct event *ev)
 	return e;
 }
 
+static enum err refuse_base(struct node *n)
+{
+	step_report(
+		&n->step, true,
+		"cannot edit a file that was changed while this device was away, because it has "
+		"not caught up yet. Connect it to a member, and run: peerfs wait");
+	return ERR_UNREACHABLE;
+}
+
 enum err node_local_on_open(struct node *n, struct event *ev)
 {
 	if (sidecars_is_id(ev->open.inode)) {
@@ -271,6 +280,8 @@ enum err node_local_on_open(struct node *n, struct event *ev)
 		return fail(ERR_ROFS);
 	if (ev->open.version.inc)
 		return open_version(n, ev);
+	if (ev->open.write && node_absent_may_be_freed(n, ev->open.inode))
+		return refuse_base(n);
 	enum err e = node_keep_opened(n, ev);
 	return e ? e : content_open(n->content, ev);
 }
@@ -300,6 +311,9 @@ enum err node_local_on_write(struct node *n, struct event *ev)
 
 enum err node_local_on_truncate(struct node *n, struct event *ev)
 {
+	if (!ev->truncate.file && ev->truncate.size &&
+	    node_absent_may_be_freed(n, ev->truncate.inode))
+		return refuse_base(n);
 	return change_content(n, ev, content_truncate);
 }
 
@@ -310,8 +324,9 @@ enum err node_local_on_zero(struct node *n, struct event *ev)
 
 enum err node_local_on_copy(struct node *n, struct event *ev)
 {
-	if (content_is_outdated(n->content, ev->copy.from)) /* its blocks may be gone elsewhere */
-		return ERR_NOTSUP;
+	if (content_is_outdated(n->content, ev->copy.from) ||
+	    node_absent_may_be_freed(n, content_shown_inode(n->content, ev->copy.from)))
+		return ERR_NOTSUP; /* its blocks may be gone elsewhere */
 	return change_content(n, ev, content_copy);
 }
 

@@ -8,9 +8,15 @@
  * sessions, and members pass on the times that are later than the acknowledgement.
  *
  * A time only advances, so a wrong clock or a lie can only keep versions for longer.
+ *
+ * A returning device shows the freed versions for a moment, or until its next session if this one
+ * breaks.  It therefore notes up to which time it has caught up with each member, and distrusts the
+ * versions which that member wrote over seven days later.  If a crash undoes an update of that row,
+ * it only distrusts more.
  */
 #include "replica/parts/gc/node_heard.h"
 #include "base/duration.h"
+#include "codec/hlc.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/time/node_clock.h"
 
@@ -105,6 +111,74 @@ void node_heard_list_members(struct node *n, const struct vector *acked, struct 
 	}
 }
 
+/* Return the time of a member's latest acknowledgement if all that it names is applied, or 0. */
+static int64_t applied_ack_ms(struct node *n, const struct device_id *device)
+{
+	struct ack ack;
+
+	if (!stable_latest(n->stable, device, &ack))
+		return 0;
+	const int64_t ms = vector_covers(log_applied(n->log), ack.acked) ? hlc_ms(ack.t) : 0;
+
+	ack_fini(&ack);
+	return ms;
+}
+
+/* Call this before and after the event's handler, which may replace an acknowledgement or add a
+ * member.  A missing row is created before bundles arrive, from what the tree has then. */
+static void note_caught_up(struct node *n, const struct event *ev)
+{
+	if (ev->kind != EV_ACK && ev->kind != EV_UP && ev->kind != EV_ROSTER)
+		return;
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct device_id *device = &roster_at(n->roster, k)->device;
+		const int64_t was_ms = node_heard_get_row(n, device, CONTACT_CAUGHT_UP);
+
+		if (!core_is_other_member(n, roster_at(n->roster, k)) ||
+		    (was_ms && stable_signed_ms(n->stable, device) < was_ms + DAY_MS))
+			continue;
+		int64_t ms = applied_ack_ms(n, device);
+
+		if (!ms && !was_ms)
+			ms = hlc_ms(core_timestamp(n));
+		if (ms)
+			node_heard_set_row(n, device, CONTACT_CAUGHT_UP, ms);
+	}
+}
+
+/* Return the time up to which this device has caught up with a member, or 0 if it is unknown. */
+static int64_t caught_up_ms(struct node *n, const struct device_id *device)
+{
+	const int64_t ms = applied_ack_ms(n, device);
+
+	for (uint32_t k = 0; ms && k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (p->greeted && device_equal(&p->device, device) &&
+		    vector_covers(log_applied(n->log), p->theirs))
+			return INT64_MAX;
+	}
+	return ms ? ms : node_heard_get_row(n, device, CONTACT_CAUGHT_UP);
+}
+
+bool node_heard_may_be_freed(struct node *n, const struct origin *version)
+{
+	struct device_id author;
+	int64_t ms = 0;
+
+	if (!log_device(n->log, version->dot.inc, &author))
+		return false;
+	const bool has_left = roster_role(n->roster, &author) == ROLE_NONE; /* any member will do */
+
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+
+		if (core_is_other_member(n, m) && (has_left || device_equal(&m->device, &author)))
+			ms = MAX(ms, caught_up_ms(n, &m->device));
+	}
+	return ms && version->time_ms - UNSEEN_AFTER_MS > ms;
+}
+
 static void tell(struct node *n, const struct peer *to, const struct device_id *device)
 {
 	const struct wire_message m = {
@@ -152,6 +226,7 @@ static void note_step(struct node *n, const struct event *ev)
 			     (ev->kind == EV_GOSSIP && ev->gossip->type == WIRE_CONTACTS);
 	struct peer *from = is_news ? spread_find(n->spread, ev->peer) : NULL;
 
+	note_caught_up(n, ev);
 	for (uint32_t k = 0; node_clock_is_new_day(n) && k < spread_count(n->spread); k++)
 		note_session(n, spread_at(n->spread, k));
 	if (!from)
@@ -162,4 +237,4 @@ static void note_step(struct node *n, const struct event *ev)
 	from->knows_heard = true;
 }
 
-const struct part node_heard_part = {.note_step = note_step};
+const struct part node_heard_part = {.begin_step = note_caught_up, .note_step = note_step};

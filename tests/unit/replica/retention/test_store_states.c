@@ -244,6 +244,79 @@ static void a_removed_file_waits_if_it_is_known(void **state)
 	assert_true(has_file(nas));
 }
 
+static struct dot version_on(struct side *s)
+{
+	struct node_stat st;
+
+	assert_int_equal(node_stat(s->node, file, 0, &st), ERR_OK);
+	return st.a.version;
+}
+
+/* Overwrite the first chunk on the laptop.  That needs no block of the base. */
+static enum err edit_a_part(void)
+{
+	struct event ev = {.kind = EV_OPEN, .open = {.inode = file, .write = true}};
+	const struct bytes chunk = {contents(9).at, PAIR_CHUNK};
+	const enum err e = pair_step(laptop, &ev);
+
+	if (e)
+		return e;
+	assert_int_equal(pair_write(laptop, ev.open.file, 0, chunk), ERR_OK);
+	return pair_close(laptop, ev.open.file, true);
+}
+
+/* The laptop's session breaks while it shows a version that the others have freed. */
+static void return_halfway(void)
+{
+	days(50);
+	save(2);
+	const struct dot freed = version_on(desk);
+
+	save(3);
+	step(desk, (struct event){.kind = EV_COLLECT, .collect.request.trust_clock = true});
+	assert_int_equal(versions_left(), 2);
+	pair_meet(laptop, nas);
+	while (dot_compare(version_on(laptop), freed))
+		assert_true(pair_run_one(&p));
+	pair_unlink(&p);
+}
+
+static void a_freed_version_is_no_base(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	return_halfway();
+	const enum err e = edit_a_part();
+
+	meet(laptop, nas);
+	assert_true(has_file(nas));
+	assert_int_equal(e, ERR_UNREACHABLE);
+	pair_unlink(&p);
+	assert_false(has_file(laptop));
+	assert_int_equal(edit_a_part(), ERR_OK);
+	meet(laptop, nas);
+	assert_true(has_file(nas));
+}
+
+static void a_freed_version_is_not_shortened_or_cloned(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	const struct inode_id target = pair_put(laptop, "copy", bytes_text("x"));
+
+	pair_stop(laptop); /* it loses its index */
+	pair_start(laptop);
+	return_halfway();
+	struct event shorten = {.kind = EV_TRUNCATE, .truncate = {file, 0, PAIR_CHUNK}};
+	struct event clone = {.kind = EV_COPY, .copy.len = FILE_BYTES};
+
+	assert_int_equal(pair_step(laptop, &shorten), ERR_UNREACHABLE);
+	clone.copy.from = pair_open(laptop, file, false);
+	clone.copy.file = pair_open(laptop, target, true);
+	assert_int_equal(pair_truncate(laptop, clone.copy.file, 0), ERR_OK);
+	assert_int_equal(pair_step(laptop, &clone), ERR_NOTSUP);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -255,6 +328,8 @@ int main(void)
 		PAIR_STEPS_TEST(only_versions_that_it_may_have_seen_wait, &p),
 		PAIR_STEPS_TEST(a_session_with_another_member_counts, &p),
 		PAIR_STEPS_TEST(a_removed_file_waits_if_it_is_known, &p),
+		PAIR_STEPS_TEST(a_freed_version_is_no_base, &p),
+		PAIR_STEPS_TEST(a_freed_version_is_not_shortened_or_cloned, &p),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
