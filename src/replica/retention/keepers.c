@@ -381,7 +381,8 @@ static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enu
 	const struct ack_promise *p = how == KEEPERS_HAS ? promised(k, one) : NULL;
 
 	if (how == KEEPERS_HAS)
-		return p && one->contact.store < STORE_STOPPED && !ack_excludes(p, id) &&
+		return p && one->contact.store < STORE_STOPPED &&
+		       one->contact.check != CHECK_OVERDUE && !ack_excludes(p, id) &&
 		       holding_was_under(k->c.view, id, &rule, one->through);
 	return !device_equal(&one->device, k->c.self) && holding_is_under(k->c.view, id, &rule);
 }

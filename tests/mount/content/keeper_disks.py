@@ -79,6 +79,7 @@ def a_missing_pack_is_fetched_after_a_restart(make):
     assert laptop.code and local(laptop) == len(PHOTO)
     assert "lost files" in await_problem(laptop, "keeper_stopped", "error")["text"]
     nas.run("daemon", "restart")
+    eventually(lambda: os.listdir(disk.dir + "/store/packs"), what="a new pack")
     eventually(lambda: os.path.getsize(pack(disk)) > len(PHOTO), what="the new copy")
     eventually(lambda: laptop.status()["safety"]["safe"], what="the confirmation")
 

@@ -101,6 +101,7 @@ static void check_waits_for_the_disk(struct side *connected_to)
 	seconds(90);
 	assert_true(has_file(laptop));
 	assert_false(node_cache_is_busy(laptop->node));
+	assert_int_equal(copies(laptop), 0); /* so a manual eviction keeps it too */
 	assert_true(node_stores_wants_check(nas->node));
 	for (int k = 0; k < 5 && has_file(laptop); k++) {
 		step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
