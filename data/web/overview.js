@@ -11,7 +11,13 @@ import { spacePanel } from "./space.js";
 import { button, empty, fixes, icon, muted, name, problem } from "./widgets.js";
 
 // The problems that can be fixed in this page.
-const DECIDED_HERE = { conflicts: "Show the conflicts", mass_change: "Decide", quarantine: "Decide" };
+const DECIDED_HERE = {
+  conflicts: "Show the conflicts",
+  mass_change: "Decide",
+  large_change: "Decide",
+  many_deleted: "Decide",
+  quarantine: "Decide",
+};
 
 function verdict(folder) {
   const worst = folder.problems[0]?.severity ?? "note";

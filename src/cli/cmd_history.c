@@ -102,6 +102,10 @@ static enum exits run_restore(const struct call *call)
 
 static enum exits run_purge(const struct call *call)
 {
+	if (command_flag(call, "allow") && command_flag(call, "dry-run"))
+		return client_fail(EXIT_USAGE, "--allow cannot be combined with --dry-run");
+	if (command_flag(call, "allow"))
+		return purge_allow(call->args[0]);
 	return purge_run(&(struct purge_options){.path = call->args[0],
 						 .timeout = command_value(call, "timeout"),
 						 .yes = command_flag(call, "yes"),
@@ -110,6 +114,8 @@ static enum exits run_purge(const struct call *call)
 
 static const struct command_option purge_options[] = {
 	{"dry-run", NULL, "Only show what would be erased"},
+	{"allow", NULL,
+	 "On a keeper, stop delaying another device's large purge. PATH is the folder's name"},
 	{"yes", NULL, "Do not ask"},
 	{"timeout", "DURATION", "Stop waiting for the devices after this time (default: 10m)"},
 	{0},

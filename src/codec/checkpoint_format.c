@@ -264,7 +264,7 @@ enum err checkpoint_format_get_report(struct bytes from, struct checkpoint_repor
 void checkpoint_format_put_message(struct wr *w, const struct checkpoint_message *m)
 {
 	wr_u8(w, (uint8_t)m->kind);
-	if (m->kind == CHECKPOINT_ASK || m->kind == CHECKPOINT_LACK)
+	if (m->kind == CHECKPOINT_ASK || m->kind >= CHECKPOINT_LACK)
 		checkpoint_format_put_id(w, &m->id);
 	else
 		wr_bytes(w, m->bytes);
@@ -284,11 +284,11 @@ enum err checkpoint_format_get_message(struct bytes from, struct checkpoint_mess
 	struct rd r = rd_of(from);
 	const uint8_t kind = rd_u8(&r);
 
-	if (kind < CHECKPOINT_INDEX || kind > CHECKPOINT_LACK)
+	if (kind < CHECKPOINT_INDEX || kind > CHECKPOINT_DELAY)
 		return r.bad ? fail(ERR_MALFORMED) : ERR_VERSION;
 	struct checkpoint_message m = {.kind = kind};
 
-	if (kind == CHECKPOINT_ASK || kind == CHECKPOINT_LACK)
+	if (kind == CHECKPOINT_ASK || kind >= CHECKPOINT_LACK)
 		m.id = checkpoint_format_get_id(&r);
 	else
 		m.bytes = rd_bytes(&r, rd_left(&r));

@@ -104,7 +104,8 @@ enum checkpoint_message_kind {
 	CHECKPOINT_ASK, /* id, first, count; count 0 asks for the head */
 	CHECKPOINT_HEAD, /* bytes */
 	CHECKPOINT_PART, /* bytes */
-	CHECKPOINT_LACK /* id */
+	CHECKPOINT_LACK, /* id */
+	CHECKPOINT_DELAY /* id: the sender waits before it approves this purge */
 };
 #define CHECKPOINT_INDEX_ENTRY 16 /* the start of a device id, and a serial */
 #define CHECKPOINT_REPORT_BYTES 347

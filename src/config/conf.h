@@ -36,6 +36,7 @@ struct conf_folder {
 	uint32_t read_timeout_s;
 	uint32_t keep_versions_days;
 	uint32_t brake; /* enum conf_brake */
+	uint32_t purge_wait; /* enum conf_yes */
 	uint32_t owner; /* enum conf_owner */
 	uint32_t others; /* enum conf_yes: other users may come into the mount */
 	uint32_t inotify; /* enum conf_yes: programs hear of changes from elsewhere */

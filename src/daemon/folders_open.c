@@ -115,6 +115,7 @@ static struct host_policy policy_of(const struct conf_folder *c)
 	p.scrub_days = c->scrub_days;
 	p.working_set_days = c->working_set_days;
 	p.paused = c->paused;
+	p.no_purge_wait = !c->purge_wait;
 	return p;
 }
 

@@ -51,6 +51,7 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	bool no_relay; /* this device forwards nothing between other members */
 	uint64_t relay_rate; /* of forwarded data, in bytes a second, at all hours; 0: no limit */
 	int64_t keep_ms; /* replaces that of struct host_config, unless it is 0 */
+	bool no_purge_wait; /* approve other devices' large purges at once */
 	uint32_t scrub_days;
 	uint32_t working_set_days; /* 0: off */
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */

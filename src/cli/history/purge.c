@@ -336,6 +336,21 @@ static enum exits run_plan(const struct purge_options *options, json_t *plan, co
 	return x ? x : finish(plan, options->path, timeout_ms);
 }
 
+enum exits purge_allow(const char *folder)
+{
+	json_auto_t *state = NULL;
+	const enum exits x =
+		client_once(false, "purge_allow", json_pack("{s:s}", "name", folder), &state);
+
+	if (x)
+		return x;
+	if (output_is_json())
+		output_document(state);
+	else
+		output_say("this device no longer delays the purge in \"%s\"", folder);
+	return EXIT_DONE;
+}
+
 enum exits purge_run(const struct purge_options *options)
 {
 	uint64_t ms = TIMEOUT_MS;

@@ -12,5 +12,7 @@ struct purge_options {
 	bool yes, dry_run;
 };
 enum exits purge_run(const struct purge_options *options);
+/* End this keeper's wait before another device's purge. */
+enum exits purge_allow(const char *folder);
 
 #endif

@@ -12,8 +12,32 @@
 #define PATHS_SHOWN 100
 #define JUST_NOW_S 120
 
-void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *folder,
+static void add_accident(json_t *problems, const json_t *alert, const json_t *folder,
 			 const char *word)
+{
+	const char *name = field_text(folder, "name");
+	const bool is_share = field_is(alert, "why", "large change");
+	const bool has_several = field_number(alert, "changes") > 1;
+	json_t *p = problem_add(problems, is_share ? PROBLEM_LARGE_CHANGE : PROBLEM_MANY_DELETED,
+				"%s %s %s files%s", wording_member(alert),
+				is_share ? "deleted, trashed or rewrote" : "deleted or trashed",
+				format_number(field_number(alert, "total_files")).text,
+				is_share ? ", a large part of the folder" : "");
+
+	problem_explain(
+		p, "It began at %s. %s can undo it until the history expires. Later edits stay.",
+		wording_time(field_number(alert, "since_ms")).text,
+		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
+	problem_fix(p,
+		    has_several ? "To bring the files of the latest change back"
+				: "To bring the files back",
+		    "peerfs reject %s %s", output_quote(word), output_quote(name));
+	problem_fix(p, "If it was intended", "peerfs accept %s %s", output_quote(word),
+		    output_quote(name));
+}
+
+static void add_mass_change(json_t *problems, const json_t *alert, const json_t *folder,
+			    const char *word)
 {
 	const char *name = field_text(folder, "name");
 	const uint64_t earlier = field_number(alert, "changes") - 1;
@@ -39,6 +63,15 @@ void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *fo
 		    output_quote(word), output_quote(name));
 	problem_fix(p, earlier ? "To undo the latest" : "To undo it", "peerfs reject %s %s",
 		    output_quote(word), output_quote(name));
+}
+
+void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *folder,
+			 const char *word)
+{
+	if (field_is(alert, "why", "mass change"))
+		add_mass_change(problems, alert, folder, word);
+	else
+		add_accident(problems, alert, folder, word);
 }
 
 static void print_list(const char *label, const json_t *list, size_t limit)

@@ -123,6 +123,8 @@ static const char *delay_of(const json_t *member)
 		return "runs an older version of peerfs";
 	if (field_is(member, "why", "mismatch"))
 		return "has computed other files for the checkpoint";
+	if (field_flag(member, "delays_purge"))
+		return "delays a large purge";
 	if (is_absent(member))
 		return "is not connected";
 	if (field_is(member, "why", "no_acknowledgement"))
@@ -202,6 +204,8 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 		output_say(
 			"  no checkpoint is made during a mass change. To see it: peerfs status %s",
 			output_quote(folder));
+	else if (field_is(checkpoints, "activity", "delays_purge"))
+		output_say("  no checkpoint is made while this device delays a purge");
 	else if (!is_admin && field_number(checkpoints, "log_bytes"))
 		output_say("  only an admin makes the checkpoints that shorten the log of changes");
 	else if (!field_is(checkpoints, "activity", "idle"))

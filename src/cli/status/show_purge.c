@@ -398,6 +398,13 @@ static void add_blocker(json_t *problems, const json_t *member, const char *fold
 					"a purge waits for %s, which has rejected the checkpoint",
 					wording_member(member)),
 			    "Run", "peerfs status %s", output_quote(folder));
+	else if (field_flag(member, "delays_purge"))
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits for %s, a keeper that delays large purges "
+					"for seven days",
+					wording_member(member)),
+			    "To erase the history for good now, run on that device",
+			    "peerfs purge %s --allow", output_quote(folder));
 	else if (is_absent)
 		add_absent(problems, member, folder);
 }
@@ -413,10 +420,34 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 		problem_fix(problem_add(problems, PROBLEM_PURGE,
 					"a purge waits while the folder is in compatible mode"),
 			    "Run", "peerfs compatible %s no", output_quote(folder));
+	if (field_is(checkpoints, "activity", "delays_purge"))
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits behind a large one that this device delays"),
+			    "Run", "peerfs status %s", output_quote(folder));
 	if (field_is(checkpoints, "activity", "awaits_decision"))
 		problem_fix(problem_add(problems, PROBLEM_PURGE,
 					"a purge waits for a decision about a mass change"),
 			    "Run", "peerfs status %s", output_quote(folder));
+}
+
+static void add_delayed(json_t *problems, const json_t *delayed, const json_t *folder)
+{
+	const char *name = field_text(folder, "name");
+	const struct phrase word =
+		wording_member_word(delayed, json_object_get(folder, "other_members"));
+	json_t *p = problem_add(problems, PROBLEM_PURGE_DELAYED,
+				"%s wants to purge the history of %s on every device",
+				wording_member(delayed),
+				format_count(field_number(delayed, "files"), "file", "files").text);
+
+	problem_explain(p,
+			"This keeper delays the purge until %s. Until then, peerfs restore can "
+			"bring the files back.",
+			wording_time(field_number(delayed, "until_ms")).text);
+	problem_fix(p, "To cancel the purge and remove that device, an admin can run",
+		    "peerfs revoke %s %s", output_quote(word.text), output_quote(name));
+	problem_fix(p, "To erase that history for good now, run", "peerfs purge %s --allow",
+		    output_quote(name));
 }
 
 static void add_leftover(json_t *problems, const char *object, const char *folder)
@@ -617,7 +648,7 @@ void show_purge_add_slow_members(json_t *problems, const json_t *state)
 			   member)
 	{
 		if (!field_flag(member, "connected") || field_is(member, "why", "too_old") ||
-		    field_is(member, "why", "mismatch"))
+		    field_is(member, "why", "mismatch") || field_flag(member, "delays_purge"))
 			continue;
 		problem_fix(problem_add(problems, PROBLEM_PURGE,
 					"a purge waits for %s, which is connected but has not "
@@ -650,8 +681,12 @@ static void add_revived(json_t *problems, const json_t *file, const char *mount)
 void show_purge_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *purge = json_object_get(folder, "purge"), *file;
+	const json_t *delayed =
+		json_object_get(json_object_get(folder, "checkpoints"), "delayed_purge");
 	size_t i;
 
+	if (delayed)
+		add_delayed(problems, delayed, folder);
 	json_array_foreach(json_object_get(purge, "revived"), i, file)
 		add_revived(problems, file,
 			    field_text(folder, field_text(folder, "mount")[0] ? "mount" : "name"));

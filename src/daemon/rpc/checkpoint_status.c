@@ -5,6 +5,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/agree/purge_wait.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_rescue.h"
@@ -44,10 +45,11 @@ static json_t *blockers_json(struct node *n, const struct checkpoint_status *s)
 		if (!m.blocker)
 			continue;
 		ids_hex(BYTES_OF(m.device.b), id);
-		(void)json_array_append_new(list,
-					    json_pack("{s:s, s:s, s:b, s:b, s:s}", "name", m.name,
-						      "device", id, "self", m.is_self, "connected",
-						      m.is_connected, "why", reasons[m.blocker]));
+		(void)json_array_append_new(
+			list, json_pack("{s:s, s:s, s:b, s:b, s:s, s:o*}", "name", m.name, "device",
+					id, "self", m.is_self, "connected", m.is_connected, "why",
+					reasons[m.blocker], "delays_purge",
+					m.delays_purge ? json_true() : NULL));
 	}
 	return list;
 }
@@ -88,6 +90,19 @@ static json_t *aftermath_json(struct node *n)
 			 rescue.unwritten && rescue.needs_write_access);
 }
 
+static json_t *delayed_purge_json(struct node *n)
+{
+	struct purge_wait wait;
+	char id[2 * sizeof(wait.author.b) + 1], name[MEMBER_NAME_MAX + 1];
+
+	if (!purge_wait_status(n, &wait))
+		return NULL;
+	ids_hex(BYTES_OF(wait.author.b), id);
+	node_display_name(n, &wait.author, name);
+	return json_pack("{s:o*, s:s, s:I, s:I}", "name", json_string(name), "device", id, "files",
+			 (json_int_t)wait.files, "until_ms", (json_int_t)wait.until_ms);
+}
+
 json_t *checkpoint_status_json(struct host *h)
 {
 	static const char *const activities[] = {
@@ -98,6 +113,7 @@ json_t *checkpoint_status_json(struct host *h)
 		[CHECKPOINT_FETCHING] = "fetching",
 		[CHECKPOINT_VERIFYING] = "verifying",
 		[CHECKPOINT_AWAITS_DECISION] = "awaits_decision",
+		[CHECKPOINT_DELAYS_PURGE] = "delays_purge",
 		[CHECKPOINT_LOADING] = "loading"};
 	struct node *n = host_node(h);
 	struct node_rules_report rules;
@@ -108,6 +124,7 @@ json_t *checkpoint_status_json(struct host *h)
 	node_rules_report(n, clock_usec(), &rules);
 	const uint64_t floor = node_floor_number(n);
 	json_t *blockers = blockers_json(n, &s), *aftermath = aftermath_json(n);
+	json_t *delayed = delayed_purge_json(n);
 
 	host_unlock(h);
 	json_t *object =
@@ -120,6 +137,7 @@ json_t *checkpoint_status_json(struct host *h)
 			  "total_bytes", (json_int_t)s.total, "blockers", blockers);
 
 	(void)json_object_update_new(object, aftermath);
+	field_set(object, "delayed_purge", delayed);
 	field_set_flag(object, "needs_space", s.is_behind && host_health(h).disk_full);
 	return object;
 }
@@ -135,7 +153,7 @@ static struct delays count_delays(struct node *n, const struct checkpoint_status
 
 	for (uint32_t cursor = 0; next_member(n, s, &cursor, &m);) {
 		if (m.blocker == BLOCKER_OLD_VERSION || m.blocker == BLOCKER_MISMATCH ||
-		    (m.blocker && !m.is_self && !m.is_connected))
+		    m.delays_purge || (m.blocker && !m.is_self && !m.is_connected))
 			count.blocking++;
 		else if (m.blocker)
 			count.waiting++;
@@ -160,7 +178,8 @@ enum checkpoint_progress checkpoint_status_progress(struct host *h, uint32_t *re
 	*ret_mark = (uint32_t)hash_xxh((struct bytes){(const uint8_t *)state, sizeof(state)}, 0);
 	if (is_truncating || s.activity == CHECKPOINT_MAKING || s.activity == CHECKPOINT_VERIFYING)
 		return CHECKPOINT_PROGRESS_WORKING;
-	if (!s.is_enabled || delays.blocking || s.activity == CHECKPOINT_AWAITS_DECISION)
+	if (!s.is_enabled || delays.blocking || s.activity == CHECKPOINT_AWAITS_DECISION ||
+	    s.activity == CHECKPOINT_DELAYS_PURGE)
 		return CHECKPOINT_PROGRESS_BLOCKED;
 	return s.has_request || (delays.waiting && floor < s.base) ? CHECKPOINT_PROGRESS_WAITING
 								   : CHECKPOINT_PROGRESS_DONE;

@@ -131,6 +131,7 @@ static enum err look(struct host *h)
 	measure(h, &p, write_bytes, &policy);
 	hosthistory_note_retention(h, p.keep_ms);
 	policy.policy.keep_ms = p.keep_ms;
+	policy.policy.no_purge_wait = p.no_purge_wait;
 	policy.policy.no_relay = p.no_relay;
 	policy.policy.relay_rate = p.relay_rate;
 	policy.policy.working_set.window_ms = p.working_set_days * DAY_MS;

@@ -432,6 +432,7 @@ struct event {
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
 			bool dial; /* ACT_KEEP once more, for all */
 			bool no_relay;
+			bool no_purge_wait; /* approve other devices' large purges at once */
 			uint64_t relay_rate; /* bytes a second; 0: no limit */
 			int64_t keep_ms; /* replaces that of struct node_config, unless it is 0 */
 			struct cache_policy cache;

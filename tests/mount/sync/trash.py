@@ -96,6 +96,19 @@ def a_write_to_an_open_file_comes_back(make):
     eventually(lambda: files(a) == {"d/f": b"old and new"})
 
 
+def a_write_after_the_emptying_comes_back(make):
+    a, b = pair(make)
+    put(a, "d/f", "file")
+    meet(a, b)
+    with open(b.path("d/f"), "ab") as one, open(b.path("file"), "ab") as other:
+        trash(a, "d", "file")
+        empty(a)
+        meet(a, b)
+        one.write(b" and new")
+        other.write(b" and new")
+    eventually(lambda: files(a) == {"d/f": b"old and new", "file": b"old and new"})
+
+
 def equal_names_keep_their_contents(make):
     a, b = pair(make)
     for name in "x/report", "y/report", "z/report", "x/d/one", "y/d/two":

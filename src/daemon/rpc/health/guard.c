@@ -24,11 +24,14 @@ static const char *name_of(const struct node_member *members, uint32_t count,
 
 static json_t *alert_json(const struct alert *a, const char *name, int64_t now_ms)
 {
+	static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass change",
+					    [ALERT_LARGE_SHARE] = "large change",
+					    [ALERT_MANY_DELETED] = "many deleted"};
 	char id[2 * sizeof(a->device.b) + 1];
 
 	ids_hex(BYTES_OF(a->device.b), id);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "name", tell_text(name),
-			 "device", id, "why", "mass change", "files", (json_int_t)a->latest.files,
+			 "device", id, "why", kinds[a->kind], "files", (json_int_t)a->latest.files,
 			 "time_ms", (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
 			 (json_int_t)a->changes, "total_files", (json_int_t)a->files, "since_ms",
 			 (json_int_t)MIN(a->since_ms, now_ms));
@@ -63,13 +66,9 @@ void guard_add_status(struct folder *f, json_t *status)
 	host_lock(f->host);
 	const uint32_t count = node_members(n, members, MEMBERS_MAX);
 
-	for (enum err e = alerts_next(node_view(n), NULL, &alert); !e;) {
-		const struct device_id d = alert.device;
-
+	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);)
 		(void)json_array_append_new(
-			list, alert_json(&alert, name_of(members, count, &d), now_ms));
-		e = alerts_next(node_view(n), &d, &alert);
-	}
+			list, alert_json(&alert, name_of(members, count, &alert.device), now_ms));
 	for (size_t k = 0; k < json_array_size(holders); k++)
 		name_cause(n, members, count, json_array_get(holders, k));
 	host_unlock(f->host);
@@ -82,7 +81,7 @@ void guard_add_status(struct folder *f, json_t *status)
 static enum err find_alert(struct folder *f, const struct device_id *author, struct alert *ret)
 {
 	host_lock(f->host);
-	const enum err e = alerts_find(node_view(host_node(f->host)), author, ret);
+	const enum err e = node_guard_alert(host_node(f->host), author, ret);
 
 	host_unlock(f->host);
 	return e;

@@ -389,9 +389,19 @@ static bool is_saved(void *host)
 	return status.is_saved;
 }
 
-static enum err start(const struct job *job, struct bytes list)
+/* Run a request, and wait until it is on disk. */
+static enum err submit(struct host *h, struct purge_request *request)
 {
 	const struct eventcount_limits limits = {.timeout_ms = SAVE_MS, .rest_ms = 1};
+	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = request});
+
+	if (e)
+		return e;
+	return host_wait(h, limits, is_saved, h) ? files_sync(host_files(h)) : ERR_NOSPC;
+}
+
+static enum err start(const struct job *job, struct bytes list)
+{
 	struct host *h = job->folder->host;
 	uint8_t room[PURGE_ENTRY_BYTES];
 	struct wr nothing = {.at = room, .room = sizeof(room)};
@@ -401,13 +411,8 @@ static enum err start(const struct job *job, struct bytes list)
 	struct purge_request ask = {.what = PURGE_ASK,
 				    .list = list.len ? list : wr_view(&nothing),
 				    .tag = request_tag(job, job->is_for_remains)};
-	const enum err e = hostbucket_is_read_only(h)
-				   ? ERR_ROFS
-				   : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
 
-	if (e)
-		return e;
-	return host_wait(h, limits, is_saved, h) ? files_sync(host_files(h)) : ERR_NOSPC;
+	return hostbucket_is_read_only(h) ? ERR_ROFS : submit(h, &ask);
 }
 
 static enum exits check_folder(struct daemon *d, struct folder *f, const char *path,
@@ -561,8 +566,22 @@ static enum exits on_purge_wait(struct asked *a)
 	return x;
 }
 
+static enum exits on_purge_allow(struct asked *a)
+{
+	const enum err e = submit(a->folder->host, &(struct purge_request){.what = PURGE_ALLOW});
+
+	if (e)
+		return folders_failed(&a->say, e == ERR_NOENT ? EXIT_FALSE : exits_of(e),
+				      "cannot allow a purge in \"%s\": %s", a->folder->name,
+				      e == ERR_NOENT ? "this device delays none" : err_text(e));
+	a->result = json_object();
+	add_state(a->folder, a->result);
+	return EXIT_DONE;
+}
+
 const struct method purge_methods[] = {
 	{"purge", BY_PATH, on_purge},
+	{"purge_allow", BY_NAME, on_purge_allow},
 	{"purge_wait", BY_NAME, on_purge_wait},
 	{0},
 };

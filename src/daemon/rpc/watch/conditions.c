@@ -15,8 +15,8 @@
 #include "fuse/union/unionfs_rules.h"
 #include "os/ctl.h"
 #include "os/field.h"
+#include "replica/parts/accept/node_guard.h"
 #include "replica/tree/query/gitdir.h"
-#include "replica/tree/view/alerts.h"
 #include "store/aside.h"
 
 struct scan {
@@ -135,14 +135,17 @@ static void note_member(struct scan *s, const struct node_member *m)
 	}
 }
 
-static void note_alerts(struct scan *s, struct view *v)
+static void note_alerts(struct scan *s, struct node *n)
 {
+	static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass_change",
+					    [ALERT_LARGE_SHARE] = "large_change",
+					    [ALERT_MANY_DELETED] = "many_deleted"};
 	struct alert alert;
 
-	for (enum err e = alerts_next(v, NULL, &alert); !e;) {
+	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);) {
 		const struct device_id d = alert.device;
 		json_t *details =
-			note(s, "mass_change", BYTES_OF(d.b), (uint64_t)alert.latest.first_ms);
+			note(s, kinds[alert.kind], BYTES_OF(d.b), (uint64_t)alert.latest.first_ms);
 
 		if (details) {
 			put_device(s, details, &d);
@@ -152,7 +155,6 @@ static void note_alerts(struct scan *s, struct view *v)
 						   (json_int_t)alert.latest.files));
 			announce(s, details);
 		}
-		e = alerts_next(v, &d, &alert);
 	}
 }
 
@@ -240,7 +242,7 @@ static void scan_others(struct scan *s)
 
 	for (uint32_t i = 0; i < count; i++)
 		note_member(s, &s->members[i]);
-	note_alerts(s, node_view(host_node(host)));
+	note_alerts(s, host_node(host));
 	host_unlock(host);
 	if (has_joined)
 		(void)json_array_append_new(s->folders, tell_text(s->folder->name));

@@ -14,6 +14,9 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/core/tree_state.h"
+#include "replica/parts/time/node_clock.h"
+#include "replica/tree/notes.h"
+#include "replica/tree/view/accidents.h"
 
 #define SWEEP_DELAY_USEC (UINT64_C(30) * 1000 * 1000)
 #define SWEEP_STEP_USEC (UINT64_C(50) * 1000)
@@ -144,6 +147,40 @@ static void node_guard_fini(struct node *n)
 {
 	map_free(n->guard->reported);
 	map_free(n->guard->holders);
+}
+
+/* ---- accidents ---- */
+
+/* Return the time before which the history has expired or was dropped. */
+static int64_t history_start_ms(struct node *n)
+{
+	struct notes_history note = {0};
+
+	(void)!notes_history(n->kv, &note); /* the index reports its own failures */
+	return MAX(note.start_ms <= node_clock_wall_ms(n) ? note.start_ms : 0,
+		   n->config.keep_ms ? node_clock_expiry_ms(n) - n->config.keep_ms : 0);
+}
+
+enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret)
+{
+	return alerts_find_any(n->view, d, history_start_ms(n), ret);
+}
+
+bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret)
+{
+	while (*cursor < roster_count(n->roster)) {
+		const struct device_id *d = &roster_at(n->roster, (*cursor)++)->device;
+
+		if (!node_guard_alert(n, d, ret) &&
+		    (ret->kind == ALERT_MASS_CHANGE || !is_same(d, self(n))))
+			return true;
+	}
+	return false;
+}
+
+enum err node_guard_carry(struct node *n, struct tree_state *rebuilt)
+{
+	return accidents_carry(n->view, rebuilt->view, history_start_ms(n));
 }
 
 /* ---- acceptances in the roster ---- */
@@ -369,7 +406,8 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 
 	if (e || ended)
 		return e ? e : ended;
-	if ((revert && !revert_is_done(revert)) || !may_be_held(n, alert))
+	if ((revert && !revert_is_done(revert)) || alert->kind != ALERT_MASS_CHANGE ||
+	    !may_be_held(n, alert))
 		return ERR_OK;
 	return release(n, &alert->device);
 }
@@ -483,7 +521,7 @@ static enum err node_guard_tick(struct node *n)
 
 	if (e || !g->sweep_usec || g->sweep_usec > n->step.now)
 		return e;
-	e = alerts_sweep(n->view, &more);
+	e = alerts_sweep(n->view, history_start_ms(n), &more);
 	g->sweep_usec = more ? n->step.now + SWEEP_STEP_USEC : 0;
 	return e;
 }

@@ -33,6 +33,11 @@ struct node_guard_peer {
 };
 void node_guard_peer(struct node *n, const struct device_id *member, struct node_guard_peer *ret);
 
+/* Find the mass change or the accident of a device that awaits a decision.  Or ERR_NOENT. */
+enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret) MUST_USE;
+/* Step through the alerts that the user is to see, with *cursor 0 at first. */
+bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret);
+
 /* Find where the k-th bundle that is stored but not applied is in the journal.  Or ERR_NOENT. */
 enum err node_guard_unapplied(struct node *n, uint32_t k, struct arrival *ret) MUST_USE;
 
@@ -44,6 +49,8 @@ enum err node_guard_on_decide(struct node *n, struct event *ev) MUST_USE; /* EV_
 
 /* Let a new tree find mass changes. */
 void node_guard_watch(struct tree_state *tree);
+/* Copy the accidents within the base into a rebuilt tree, before it replaces the live one. */
+enum err node_guard_carry(struct node *n, struct tree_state *rebuilt) MUST_USE;
 /* Take over the state of a rebuilt tree's alerts. */
 void node_guard_take_over(struct tree_state *live, const struct tree_state *rebuilt);
 

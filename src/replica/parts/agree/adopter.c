@@ -6,6 +6,7 @@
 #include "replica/parts/agree/checkpoint_job.h"
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/agree/purge_wait.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_tidy.h"
@@ -126,6 +127,10 @@ static enum err verify(struct node *n, const struct checkpoint *x)
 	if (!vector_covers(x->head.seen, cut) ||
 	    !ended_extends(x->head.cut->ended, cut ? cut->ended : NULL))
 		return checkpoint_job_object(n, x);
+	const enum err e = purge_wait_check(n, x);
+
+	if (e)
+		return e == ERR_AGAIN ? ERR_OK : e;
 	if (node_roster_has_keys(n))
 		return checkpoint_job_check(n, x, MAKER_VERIFY);
 	if (!is_same(&n->checkpoint->tried, &x->id))
@@ -137,8 +142,11 @@ static enum err verify(struct node *n, const struct checkpoint *x)
 enum err adopter_offer_load(struct node *n, const struct checkpoint *x)
 {
 	struct node_checkpoint *c = n->checkpoint;
+	const enum err e = purge_wait_check(n, x);
 
 	agenda_set_behind(c, true);
+	if (e)
+		return e == ERR_AGAIN ? ERR_OK : e;
 	if (!is_same(&c->tried, &x->id) && (log_held(n->log) || x->head.inodes < UNTRIED_INODES))
 		return checkpoint_job_check(n, x, MAKER_TRY);
 	agenda_set_activity(c, CHECKPOINT_LOADING);

@@ -3,6 +3,7 @@
 #ifndef AGREE_IMPL_H
 #define AGREE_IMPL_H
 
+#include "base/map.h"
 #include "replica/checkpoint/agreement.h"
 #include "replica/checkpoint/maker.h"
 #include "replica/checkpoint/part_sync.h"
@@ -43,11 +44,16 @@ struct node_checkpoint {
 	struct checkpoint_id tried; /* it can be loaded */
 	uint64_t rest_usec; /* no job is begun before this time */
 
+	/* written by purge_wait.c */
+	struct checkpoint_id weighed; /* the ledger has its files */
+
 	/* written by proposer.c */
 	uint32_t withdrawals; /* of own proposals, since the base has changed */
 	struct checkpoint_id told_mismatch;
 
 	/* written by planner.c */
+	bool no_purge_wait; /* from EV_POLICY */
+	struct map *delays; /* device -> the hash of the checkpoint that it delays; or NULL */
 	struct checkpoint_id imported; /* from a bucket, which holds only adopted ones */
 	struct checkpoint_id base; /* that plan() has seen */
 	bool is_drop_due; /* a job or a rebuild has delayed node_base_drop_unused() */

@@ -57,6 +57,7 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 {
 	const struct node_checkpoint *c = n->checkpoint;
 	const struct roster_member *m = agreement_next(&c->agreement, cursor);
+	struct bytes delayed;
 
 	if (!m)
 		return false;
@@ -72,6 +73,10 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 					  .erased = r->erased,
 					  .history = r->history,
 					  .stored = r->stored};
+	ret->delays_purge =
+		ret->blocker == BLOCKER_NO_APPROVAL && c->delays &&
+		map_get(c->delays, BYTES_OF(m->device.b), &delayed) &&
+		bytes_equal(delayed, BYTES_OF(reports_own(c->reports)->candidate.hash.b));
 	memcpy(ret->name, m->name, sizeof(ret->name));
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);

@@ -21,6 +21,7 @@ enum checkpoint_activity {
 	CHECKPOINT_FETCHING,
 	CHECKPOINT_VERIFYING,
 	CHECKPOINT_AWAITS_DECISION, /* about a mass change or held changes */
+	CHECKPOINT_DELAYS_PURGE, /* purge_wait.h */
 	CHECKPOINT_LOADING
 };
 struct checkpoint_status {
@@ -52,6 +53,7 @@ struct checkpoint_member {
 	char name[MEMBER_NAME_MAX + 1];
 	bool is_self, is_connected;
 	bool has_tree;
+	bool delays_purge; /* the reason for BLOCKER_NO_APPROVAL */
 	bool has_report; /* false after a recovery from a bucket, which has no reports */
 	enum checkpoint_blocker blocker;
 	uint64_t base, floor, erased; /* as in its last report */

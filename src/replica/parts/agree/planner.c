@@ -31,6 +31,7 @@
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/agree/node_trigger.h"
 #include "replica/parts/agree/proposer.h"
+#include "replica/parts/agree/purge_wait.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_floor.h"
@@ -46,6 +47,7 @@ static void node_checkpoint_fini(struct node *n)
 	struct node_checkpoint *c = n->checkpoint;
 
 	maker_free(c->job);
+	map_free(c->delays);
 	part_sync_fini(&c->sync);
 	reports_free(c->reports);
 	node_trigger_cancel(&c->trigger);
@@ -358,6 +360,15 @@ static bool has_admin_in_hurry(const struct node_checkpoint *c)
 	return false;
 }
 
+static enum err note_delay(struct node_checkpoint *c, const struct device_id *by,
+			   const struct checkpoint_id *id)
+{
+	if (!c->delays)
+		c->delays = map_new();
+	return c->delays ? map_put(c->delays, BYTES_OF(by->b), BYTES_OF(id->hash.b))
+			 : fail(ERR_NOMEM);
+}
+
 enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -373,6 +384,8 @@ enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 		return e == ERR_VERSION ? ERR_OK : fail(ERR_MALFORMED);
 	if (!n->config.io.read || from->joining || from->we_join)
 		return ERR_OK;
+	if (m.kind == CHECKPOINT_DELAY)
+		return note_delay(c, &from->device, &m.id);
 	if (m.kind == CHECKPOINT_REPORTS)
 		part_sync_note_reporter(&c->sync, &from->device);
 	if (m.kind == CHECKPOINT_REPORTS && c->is_behind && !c->job)
@@ -446,12 +459,23 @@ static enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 	}
 	if (ev->kind == EV_TICK && !c->job && has_new_range(n))
 		node_checkpoint_wake(n);
+	const bool has_new_roster = !c->job && c->roster_records != roster_records(n->roster);
+	const enum err e = has_new_roster ? purge_wait_cancel_revoked(n) : ERR_OK;
+
 	if (!c->job) {
 		agenda_schedule(c, replan_time(n, ev));
 		c->roster_records = roster_records(n->roster);
 	}
 	c->report_changes = reports_changes(c->reports);
-	return reports_pump(c->reports, &n->step);
+	return e ? e : reports_pump(c->reports, &n->step);
+}
+
+static void note_policy(struct node *n, const struct event *ev)
+{
+	if (ev->kind != EV_POLICY || ev->policy.no_purge_wait == n->checkpoint->no_purge_wait)
+		return;
+	n->checkpoint->no_purge_wait = ev->policy.no_purge_wait;
+	node_checkpoint_wake(n);
 }
 
 bool node_checkpoint_is_requested(const struct node *n)
@@ -483,6 +507,7 @@ const struct part node_checkpoint_part = {
 	.entries = {J_CHECKPOINT, J_PART, J_REPORT, J_BASE},
 	.replay = node_checkpoint_replay,
 	.needs = node_checkpoint_needs,
+	.note_step = note_policy,
 	.end_step = node_checkpoint_end_step,
 	.deadline = node_checkpoint_deadline,
 	.room = node_checkpoint_room,

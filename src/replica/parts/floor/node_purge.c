@@ -2,12 +2,13 @@
 /*
  * node_purge.c - the purges that this device has requested, or has yet to complete
  *
- * node_purge_run.c does the work, and has the design.  The state is in three rows:
+ * node_purge_run.c does the work, and has the design.  The state is in four rows:
  *
  *	'S' 'P' 'a'	struct purge_state
  *	'S' 'P' 'd'	a list of the inodes that were deleted when this device requested their
  *			purge; versions_t is the timestamp of the request
  *	'S' 'P' 'r'	length u8 of the tags, tags (u16, and a time i64), the requested list
+ *	'S' 'P' 'w'	the ledger of purge_wait.c
  *
  * A J_PURGE entry is the last byte of such a key, and the row.  A tag is too short to confirm a
  * guess of a purged name, and therefore too short to identify a file.
@@ -41,12 +42,14 @@ struct node_purge {
 	struct wr deleted; /* see node_purge_was_deleted() */
 	bool is_deleted_changed; /* implies is_request_changed */
 	bool is_carried; /* the checkpoint whose list was taken before a load has become the base */
+	struct wr ledger;
+	bool is_ledger_changed;
 
 	enum purge_phase phase;
 	uint64_t attempt; /* how often PURGE_TRUNCATING has been entered */
 };
 
-enum row { ROW_ADOPTED = 'a', ROW_DELETED = 'd', ROW_REQUEST = 'r' };
+enum row { ROW_ADOPTED = 'a', ROW_DELETED = 'd', ROW_REQUEST = 'r', ROW_LEDGER = 'w' };
 
 static void node_purge_fini(struct node *n)
 {
@@ -56,6 +59,7 @@ static void node_purge_fini(struct node *n)
 	wr_fini(&state->request);
 	wr_fini(&state->tags);
 	wr_fini(&state->deleted);
+	wr_fini(&state->ledger);
 }
 
 void node_purge_enter(struct node_purge *p, enum purge_phase phase)
@@ -132,6 +136,8 @@ static enum err read_row(struct node_purge *p, uint8_t row, struct bytes value)
 {
 	if (row == ROW_ADOPTED)
 		return read_state(p, value);
+	if (row == ROW_LEDGER)
+		return purge_list_check(value) ? fail(ERR_DAMAGED) : assign(&p->ledger, value);
 	if (row == ROW_DELETED)
 		return purge_list_check(value) ? fail(ERR_DAMAGED) : assign(&p->deleted, value);
 	return row == ROW_REQUEST ? read_request(p, value) : fail(ERR_DAMAGED);
@@ -139,7 +145,7 @@ static enum err read_row(struct node_purge *p, uint8_t row, struct bytes value)
 
 static enum err node_purge_load(struct node *n)
 {
-	static const uint8_t rows[] = {ROW_ADOPTED, ROW_DELETED, ROW_REQUEST};
+	static const uint8_t rows[] = {ROW_ADOPTED, ROW_DELETED, ROW_REQUEST, ROW_LEDGER};
 
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		struct bytes value;
@@ -224,6 +230,10 @@ enum err node_purge_save(struct node *n)
 
 	if (!e && n->purge->is_request_changed)
 		e = save_request(n);
+	if (!e && n->purge->is_ledger_changed) {
+		n->purge->is_ledger_changed = false;
+		e = save_row(n, ROW_LEDGER, &n->purge->ledger);
+	}
 	return e || !n->purge->is_deleted_changed ? e : save_deleted(n);
 }
 
@@ -233,7 +243,19 @@ static size_t node_purge_room(const struct node *n)
 
 	return (p->is_state_changed ? ENTRY_ROOM + p->list.len : 0) +
 	       (p->is_request_changed ? ENTRY_ROOM + p->tags.len + p->request.len : 0) +
+	       (p->is_ledger_changed ? ENTRY_ROOM + p->ledger.len : 0) +
 	       (p->is_deleted_changed ? ENTRY_ROOM + p->deleted.len : 0);
+}
+
+struct bytes node_purge_ledger(const struct node *n)
+{
+	return wr_view(&n->purge->ledger);
+}
+
+enum err node_purge_set_ledger(struct node_purge *p, struct wr *take)
+{
+	p->is_ledger_changed |= !bytes_equal(wr_view(&p->ledger), wr_view(take));
+	return replace(&p->ledger, take);
 }
 
 /* ---- the request ---- */
@@ -333,6 +355,26 @@ uint64_t node_purge_now(const struct node *n)
 
 /* ---- adoption ---- */
 
+enum err node_purge_read_list(struct node *n, const struct checkpoint *c, struct wr *to)
+{
+	for (uint32_t index = 0; index < c->stored; index++) {
+		enum checkpoint_part_kind kind = PART_LOGS;
+
+		wr_reset(to);
+		const enum err e = checkpoints_open(n->checkpoints, c, index, &kind, to);
+
+		if (e == ERR_NOMEM || e == ERR_IO)
+			return e;
+		if (e || kind > PART_PURGE)
+			break;
+		if (kind == PART_PURGE)
+			return to->len > PURGE_LIST_BYTES_MAX || purge_list_check(wr_view(to))
+				       ? ERR_NOENT
+				       : ERR_OK;
+	}
+	return ERR_NOENT;
+}
+
 bool node_purge_is_ready(const struct node *n) /* I1 */
 {
 	return n->purge->announced <= n->purge->saved_seen;
@@ -395,7 +437,7 @@ void node_purge_status(const struct node *n, struct purge_status *ret)
 
 	*ret = (struct purge_status){.phase = has_news ? PURGE_TRUNCATING : p->phase,
 				     .is_requested = p->request.len > 0,
-				     .is_saved = !p->is_request_changed,
+				     .is_saved = !p->is_request_changed && !p->is_ledger_changed,
 				     .number = MAX(p->announced, p->seen)};
 }
 
@@ -412,7 +454,8 @@ struct purge_progress node_purge_progress(const struct node *n)
 				       .has_missed = p->has_missed,
 				       .has_request = p->request.len > 0,
 				       .is_carried = p->is_carried,
-				       .is_unsaved = p->is_state_changed || p->is_request_changed};
+				       .is_unsaved = p->is_state_changed || p->is_request_changed ||
+						     p->is_ledger_changed};
 }
 
 void node_purge_announce(struct node_purge *p, uint64_t number)

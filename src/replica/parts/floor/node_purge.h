@@ -19,9 +19,11 @@ struct purge_plan;
  *
  * PURGE_REPEAT begins the last purge again, if there is one.  Send it after adding blocks that may
  * have been purged.  If the purge was complete, the step writes the change to the journal.
+ *
+ * PURGE_ALLOW calls purge_wait_allow().
  */
 struct purge_request {
-	enum { PURGE_ASK, PURGE_REPEAT, PURGE_FILES_ERASED } what;
+	enum { PURGE_ASK, PURGE_REPEAT, PURGE_ALLOW, PURGE_FILES_ERASED } what;
 	struct bytes list; /* ASK: borrowed */
 	uint16_t tag; /* ASK: a checksum of the path, for node_purge_was_asked() */
 	uint64_t number; /* FILES_ERASED: from node_purge_files_due() */
@@ -41,7 +43,7 @@ enum purge_phase {
 struct purge_status {
 	enum purge_phase phase;
 	bool is_requested; /* this admin has a list for its next checkpoint */
-	bool is_saved; /* the journal has the request */
+	bool is_saved; /* the journal has the request and the ledger */
 	uint64_t number; /* of the last checkpoint with a purge, or 0 */
 };
 void node_purge_status(const struct node *n, struct purge_status *ret);
@@ -82,6 +84,11 @@ bool node_purge_drops_history(const struct node *n);
 bool node_purge_is_collecting(const struct node *n);
 /* Return the checkpoint up to which a purge needs the logs truncated, or 0. */
 uint64_t node_purge_floor_wanted(const struct node *n);
+/* Read the list of a checkpoint.  Returns ERR_NOENT if it has none that can be used. */
+enum err node_purge_read_list(struct node *n, const struct checkpoint *c, struct wr *to) MUST_USE;
+/* Return or replace the list that purge_wait.c stores here.  The next tick saves a change. */
+struct bytes node_purge_ledger(const struct node *n);
+enum err node_purge_set_ledger(struct node_purge *p, struct wr *take) MUST_USE;
 
 /* ---- for node_purge_run.c ---- */
 

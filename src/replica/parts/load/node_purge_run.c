@@ -32,6 +32,7 @@
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/agree/purge_wait.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/floor/node_purge.h"
@@ -123,27 +124,6 @@ static const struct checkpoint *find_news(const struct node *n)
 	return c && c->head.purged > node_purge_progress(n).seen ? c : NULL;
 }
 
-/* Read the list of a checkpoint.  Returns ERR_NOENT if it has none that can be used. */
-static enum err read_list(struct node *n, const struct checkpoint *c, struct wr *to)
-{
-	for (uint32_t index = 0; index < c->stored; index++) {
-		enum checkpoint_part_kind kind = PART_LOGS;
-
-		wr_reset(to);
-		const enum err e = checkpoints_open(n->checkpoints, c, index, &kind, to);
-
-		if (e == ERR_NOMEM || e == ERR_IO)
-			return e;
-		if (e || kind > PART_PURGE)
-			break;
-		if (kind == PART_PURGE)
-			return to->len > PURGE_LIST_BYTES_MAX || purge_list_check(wr_view(to))
-				       ? ERR_NOENT
-				       : ERR_OK;
-	}
-	return ERR_NOENT;
-}
-
 static enum err take_news(struct node *n, const struct checkpoint *c)
 {
 	const bool is_new_here = has_nothing(n);
@@ -151,7 +131,7 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 			      node_purge_progress(n).list.len <= PURGE_LIST_BYTES_MAX;
 	auto_wr list = {0};
 	enum err e = is_known && !is_new_here && core_own_role(n) != ROLE_HELPER
-			     ? read_list(n, c, &list)
+			     ? node_purge_read_list(n, c, &list)
 			     : ERR_NOENT;
 
 	if (!e)
@@ -177,7 +157,7 @@ static enum err end_request(struct node *n)
 	node_purge_end_carried(n->purge);
 	if (!base || !p.has_request || p.erased >= p.seen)
 		return ERR_OK;
-	const enum err e = read_list(n, base, &list);
+	const enum err e = node_purge_read_list(n, base, &list);
 
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
@@ -380,6 +360,8 @@ enum err node_purge_run_on_event(struct node *n, struct event *ev)
 {
 	if (ev->purge->what == PURGE_ASK)
 		return on_request(n, ev->purge);
+	if (ev->purge->what == PURGE_ALLOW)
+		return purge_wait_allow(n);
 	if (ev->purge->what == PURGE_REPEAT)
 		return repeat(n);
 	if (!ev->purge->number || ev->purge->number != node_purge_files_due(n)) /* I1 */

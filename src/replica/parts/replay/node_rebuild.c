@@ -323,6 +323,8 @@ static enum err swap_trees(struct node *n, struct tree_state *shadow)
 	enum err e = content_before(n->content);
 
 	if (!e)
+		e = node_guard_carry(n, shadow);
+	if (!e)
 		e = log_rebuild_end(shadow->log, n->log);
 	if (!e)
 		e = generations_swap(n->generations);

@@ -2,7 +2,14 @@
 /* alert_rows.c - encode and find the rows of the mass-change guard: see alert_rows.h */
 #include "replica/tree/history/alert_rows.h"
 
-enum alert_row { ROW_AUTHOR = 'a', ROW_CHANGE = 'c', ROW_ENTRY = 'e', ROW_LATEST = 'i' };
+enum alert_row {
+	ROW_AUTHOR = 'a',
+	ROW_CHANGE = 'c',
+	ROW_ENTRY = 'e',
+	ROW_LATEST = 'i',
+	ROW_ACCIDENT = 'n',
+	ROW_WINDOW = 'w'
+};
 
 /* ---- encoding ---- */
 
@@ -90,6 +97,17 @@ static void entry_fields(struct fields *f, struct alert_entry *e)
 	e->after_pause = byte(f, e->after_pause);
 	e->place.name_len = byte(f, (uint8_t)e->place.name_len);
 	raw(f, e->place.name, e->place.name_len);
+	if (f->w ? !e->weight : !rd_left(&f->r))
+		return;
+	e->weight = number(f, e->weight);
+	e->deletes = byte(f, e->deletes);
+}
+
+static void window_fields(struct fields *f, struct alert_window *w)
+{
+	uint64_t *const n[] = {&w->first, &w->last, &w->files, &w->deleted, &w->total};
+
+	numbers(f, n, ARRAY_LEN(n));
 }
 
 static void change_fields(struct fields *f, struct alert_change *c)
@@ -263,19 +281,25 @@ bool alert_rows_latest(struct view *v, const struct device_id *d, struct inode_i
 	return is_read(v, &f);
 }
 
-bool alert_rows_change(struct view *v, const struct device_id *d, uint64_t position,
-		       struct alert_change *ret)
+static bool read_change(struct view *v, enum alert_row row, const struct device_id *d,
+			uint64_t position, struct alert_change *ret)
 {
 	auto_wr value = {0};
 	uint64_t n = ~position;
 
-	if (!seek(v, ROW_CHANGE, d, &n, &value))
+	if (!seek(v, row, d, &n, &value))
 		return false;
 	struct fields f = {.r = rd_of(wr_view(&value))};
 
 	*ret = (struct alert_change){.first = ~n};
 	change_fields(&f, ret);
 	return is_read(v, &f);
+}
+
+bool alert_rows_change(struct view *v, const struct device_id *d, uint64_t position,
+		       struct alert_change *ret)
+{
+	return read_change(v, ROW_CHANGE, d, position, ret);
 }
 
 void alert_rows_put_change(struct view *v, const struct device_id *d, const struct alert_change *c)
@@ -293,6 +317,49 @@ void alert_rows_delete_change(struct view *v, const struct device_id *d,
 	const struct rkey k = numbered_key(ROW_CHANGE, d, ~c->first);
 
 	rows_del(v, &k);
+}
+
+bool alert_rows_accident(struct view *v, const struct device_id *d, uint64_t position,
+			 struct alert_change *ret)
+{
+	return read_change(v, ROW_ACCIDENT, d, position, ret);
+}
+
+void alert_rows_put_accident(struct view *v, const struct device_id *d,
+			     const struct alert_change *c)
+{
+	const struct rkey k = numbered_key(ROW_ACCIDENT, d, ~c->first);
+	struct alert_change copy = *c;
+
+	if (!c->files) {
+		rows_del(v, &k);
+		return;
+	}
+	change_fields(&(struct fields){.w = rows_begin(v, &k)}, &copy);
+	rows_end(v);
+}
+
+struct alert_window alert_rows_window(struct view *v, const struct device_id *d)
+{
+	const struct rkey k = key_of(ROW_WINDOW, d);
+	struct alert_window w = {0};
+	struct bytes value;
+
+	if (rows_peek(v, &k, &value))
+		window_fields(&(struct fields){.r = rd_of(value)}, &w);
+	return w;
+}
+
+void alert_rows_put_window(struct view *v, const struct device_id *d, struct alert_window w)
+{
+	const struct rkey k = key_of(ROW_WINDOW, d);
+
+	if (!w.files) {
+		rows_del(v, &k);
+		return;
+	}
+	window_fields(&(struct fields){.w = rows_begin(v, &k)}, &w);
+	rows_end(v);
 }
 
 /* ---- protection ---- */

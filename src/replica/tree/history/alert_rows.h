@@ -8,6 +8,8 @@
  *	'e' device position	struct alert_entry
  *	'i' inode device	struct alert_latest
  *	'c' device ~first	struct alert_change; the newest sorts first
+ *	'n' device ~first	struct alert_change of an accident (accidents.h)
+ *	'w' device		struct alert_window
  *
  * A position orders the entries of one device.  It is the timestamp of the entry's record, raised
  * where necessary to keep positions increasing.  It is never read as a time.
@@ -33,6 +35,8 @@ struct alert_entry {
 	struct dot dot;
 	struct where in; /* seq 0: a local record that was in no bundle yet */
 	struct inode_id inode;
+	uint64_t weight; /* the files that it adds to an accident */
+	bool deletes; /* it removes or trashes them, and no other file takes their name */
 	/* The state before the record: */
 	enum inode_type type;
 	bool had_links; /* the inode had several names */
@@ -56,6 +60,13 @@ struct alert_change {
 	struct dot last_dot, bulk_dot; /* its last record, and the last one when it grew by much */
 	struct where last_in, bulk_in; /* their bundles */
 	bool raised; /* it is shown as an alert, unless accepted_through covers it */
+};
+
+/* The recent entries of a device that have a weight. */
+struct alert_window {
+	uint64_t first, last;
+	uint64_t files, deleted;
+	uint64_t total; /* the folder had at least so many files that count */
 };
 
 struct alert_author {
@@ -122,6 +133,14 @@ bool alert_rows_change(struct view *v, const struct device_id *d, uint64_t posit
 void alert_rows_put_change(struct view *v, const struct device_id *d, const struct alert_change *c);
 void alert_rows_delete_change(struct view *v, const struct device_id *d,
 			      const struct alert_change *c);
+
+/* The same for accidents.  Writing one without files deletes it. */
+bool alert_rows_accident(struct view *v, const struct device_id *d, uint64_t position,
+			 struct alert_change *ret);
+void alert_rows_put_accident(struct view *v, const struct device_id *d,
+			     const struct alert_change *c);
+struct alert_window alert_rows_window(struct view *v, const struct device_id *d);
+void alert_rows_put_window(struct view *v, const struct device_id *d, struct alert_window w);
 
 static inline bool alert_rows_is_undecided(const struct alert_author *a,
 					   const struct alert_change *c)

@@ -11,11 +11,14 @@
 #include "replica/tree/undo/revert.h"
 #include "base/map.h"
 #include "codec/manifest.h"
+#include "replica/tree/history/history_purge.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
 #include "replica/tree/undo/revert_scope.h"
+#include "replica/tree/view/accidents.h"
+#include "replica/tree/view/trash.h"
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
@@ -40,6 +43,11 @@ struct revert {
 	struct map *listed; /* the paths in result.left */
 	struct map *copies; /* removed inode -> the inode that stands for it now */
 	struct revert_result result;
+	struct { /* the trashed directory that RESTORE is filling again */
+		struct ids dirs; /* that are left to do; the first is the current one */
+		struct walk names; /* its history */
+		uint64_t trashed_t;
+	} refill;
 
 	/* Valid during one step: */
 	struct view *v;
@@ -59,6 +67,7 @@ struct revert *revert_new(const struct alert *alert)
 		return NULL;
 	r->author = alert->device;
 	r->change = alert->latest;
+	r->scope.is_accident = alert->kind != ALERT_MASS_CHANGE;
 	r->copies = map_new();
 	r->listed = map_new();
 	r->restored = map_new();
@@ -76,6 +85,7 @@ void revert_free(struct revert *r)
 	map_free(r->listed);
 	map_free(r->restored);
 	free(r->reasons);
+	rows_ids_fini(&r->refill.dirs);
 	scope_fini(&r->scope);
 	free(r);
 }
@@ -571,6 +581,87 @@ static void undo_removal(struct revert *r, const struct alert_entry *e, struct i
 		leave(r, REVERT_TAKEN);
 }
 
+static bool is_trashing(const struct alert_entry *e)
+{
+	return e->kind == ALERT_MOVED && e->weight;
+}
+
+static void undo_trashing(struct revert *r, const struct alert_entry *e, struct inode_id dir)
+{
+	auto_dir d = {0};
+	struct shown s;
+
+	if (!find_shown(r, e->inode, &s)) {
+		undo_removal(r, e, dir);
+	} else if (!trash_locate(r->v, s.at, NULL)) {
+		r->result.unchanged++;
+		if (!cells_dir(r->v, s.id, &d) || d.own)
+			return; /* a user has put it back, so later removals were meant */
+	} else if (succeeds(r, local_rename(r->v, begin_write(r),
+					    &(struct place){s.at, {s.name, s.name_len}},
+					    &(struct place){dir, name_of(&e->place)},
+					    LOCAL_NOREPLACE))) {
+		report_restored(r, e, false);
+	} else {
+		leave(r, REVERT_TAKEN);
+	}
+	if (e->type != TYPE_DIR)
+		return;
+	rows_ids_push(r->v, &r->refill.dirs, e->inode);
+	r->refill.names = history_purge_names(&e->inode);
+	r->refill.trashed_t = e->position;
+}
+
+/* Bring back one name that emptying the trash has removed from dir, unless it is taken. */
+static void refill_name(struct revert *r, const struct history_name *was, struct inode_id dir)
+{
+	struct alert_entry e = {.inode = was->inode, .place = {dir, was->name_len, {0}}};
+	struct past_version last = {0};
+	auto_recreation o = {0};
+	struct view_attr attr;
+	struct shown s;
+
+	memcpy(e.place.name, was->name, was->name_len);
+	if (was->type == TYPE_DIR)
+		rows_ids_push(r->v, &r->refill.dirs, was->inode);
+	if (succeeds(r, view_lookup(r->v, dir, name_of(&e.place), &s))) {
+		if (was->type == TYPE_DIR && s.type == TYPE_DIR)
+			set_copy(r, was->inode, s.id);
+		return;
+	}
+	const bool is_known = (was->type != TYPE_FILE ||
+			       succeeds(r, past_version(r->v, e.inode, PAST_LATEST, &last))) &&
+			      succeeds(r, past_stat(r->v, e.inode, &attr));
+
+	e.version = last.dot;
+	e.mtime_ns = is_known ? past_file_mtime(&attr, &last) : 0;
+	past_version_fini(&last);
+	if (is_known && get_original(r, &e, &o) && create(r, &e, &o, dir))
+		report_restored(r, &e, false);
+	else
+		append(r, &r->result.left, &e, REVERT_EXPIRED);
+}
+
+static void refill_next(struct revert *r)
+{
+	struct ids *dirs = &r->refill.dirs;
+	struct walk children = {.prefix = rows_key_of_inode(TABLE_CHILD, dirs->at[0])};
+	struct history_name was;
+	struct stamp born;
+	struct shown s;
+
+	if (history_names_next(r->v, &r->refill.names, &was)) {
+		if (!was.moved && was.until.t > r->refill.trashed_t &&
+		    find_shown(r, was.parent, &s) && !dirs_live(r->v, was.inode))
+			refill_name(r, &was, s.id);
+		return;
+	}
+	for (struct inode_id child; dirs_children_next(r->v, &children, &child, &born);)
+		rows_ids_push(r->v, dirs, child);
+	dirs->at[0] = dirs->at[--dirs->count];
+	r->refill.names = history_purge_names(&dirs->at[0]);
+}
+
 /* Undo an entry.  Returns false if only one of its directories was made, so that it is still due.
  */
 static bool undo_entry(struct revert *r, const struct alert_entry *e)
@@ -583,7 +674,7 @@ static bool undo_entry(struct revert *r, const struct alert_entry *e)
 		undo_rewrite(r, e);
 		return true;
 	}
-	if (e->kind == ALERT_MOVED && !scope_are_many(&r->scope, r->renamed))
+	if (e->kind == ALERT_MOVED && !is_trashing(e) && !scope_are_many(&r->scope, r->renamed))
 		return true;
 	const enum dir_state state = resolve_dir(r, e->place.parent, &dir, &missing);
 
@@ -593,6 +684,8 @@ static bool undo_entry(struct revert *r, const struct alert_entry *e)
 	}
 	if (state != DIR_FOUND)
 		leave(r, REVERT_TAKEN);
+	else if (is_trashing(e))
+		undo_trashing(r, e, dir);
 	else if (e->kind == ALERT_MOVED)
 		undo_move(r, e, dir);
 	else
@@ -615,6 +708,8 @@ static enum scope_effect effect_of(struct revert *r, const struct alert_entry *e
 {
 	struct shown s;
 
+	if (is_trashing(e))
+		return SCOPE_REMOVES;
 	if (e->kind != ALERT_REMOVED)
 		return e->kind == ALERT_MOVED ? SCOPE_MOVES : SCOPE_OVERWRITES;
 	if (find_occupant(r, e, &s) && took_name_at_once(e, s.id, s.n))
@@ -679,7 +774,8 @@ static void scan_next(struct revert *r)
 	item.repo = git.repo;
 	item.effect = effect_of(r, &e);
 	item.is_git_state = is_git_state(r, &e);
-	item.is_counted = is_counted(r, &e);
+	item.weight = e.weight;
+	item.is_counted = e.weight || (!r->scope.is_accident && is_counted(r, &e));
 	(void)succeeds(r, scope_add(&r->scope, &item));
 }
 
@@ -722,7 +818,7 @@ static void restore_next(struct revert *r)
 		r->next--;
 		return;
 	}
-	if (separate && e.kind != ALERT_MOVED)
+	if (separate && item->effect != SCOPE_MOVES)
 		leave(r, REVERT_SEPARATE);
 	if (separate || undo_entry(r, &e))
 		r->next--;
@@ -774,7 +870,7 @@ enum err revert_step(struct revert *r, struct view *v, const struct emitter *emi
 		     const struct revert_hooks *hooks)
 {
 	r->v = v;
-	r->scope.limit = v->alert_rules->files;
+	r->scope.limit = r->scope.is_accident ? ACCIDENTS_MIN_FILES - 1 : v->alert_rules->files;
 	r->target = emitter;
 	r->emitter = (struct emitter){r, on_next, on_emit};
 	r->hooks = hooks;
@@ -787,6 +883,8 @@ enum err revert_step(struct revert *r, struct view *v, const struct emitter *emi
 			scan_next(r);
 		else if (r->pass == PASS_SURVEY)
 			survey_next(r);
+		else if (r->refill.dirs.count)
+			refill_next(r);
 		else if (r->pass == PASS_RESTORE)
 			restore_next(r);
 		else

@@ -7,6 +7,8 @@
  * matter whether other devices have collected the tombstone.  A rewritten file gets a version with
  * its old manifest.  Whatever has changed since is left alone and reported.
  *
+ * A trashed entry is moved back.  If the trash was emptied, its files come from the history.
+ *
  * A file that is being written is left alone too, with its names.  The records of a step are
  * published together, so all of them would wait until that file is closed (oplog/outbox.h).
  *

@@ -301,6 +301,23 @@ static void narrow_to_removal(struct scope *s)
 		leave_git_work(s);
 }
 
+/* Apply rules 6 and 7. */
+static void choose_by_weight(struct scope *s)
+{
+	uint64_t all = 0, overwritten = 0;
+
+	for (uint32_t k = 0; k < s->count; k++) {
+		all += s->items[k].weight;
+		overwritten += s->items[k].effect == SCOPE_OVERWRITES ? s->items[k].weight : 0;
+	}
+	const bool only_removes = s->is_accident && overwritten * 4 < all;
+
+	for (struct scope_item *item = s->items; item < s->items + s->count; item++) {
+		item->is_chosen |= scope_are_many(s, item->weight);
+		item->is_chosen &= !only_removes || item->effect == SCOPE_REMOVES;
+	}
+}
+
 enum err scope_choose(struct scope *s)
 {
 	find_runs(s);
@@ -318,5 +335,6 @@ enum err scope_choose(struct scope *s)
 		choose_runs(s, SCOPE_REMOVES | SCOPE_OVERWRITES,
 			    count_all_files(s, SCOPE_REMOVES | SCOPE_OVERWRITES));
 	narrow_to_removal(s);
+	choose_by_weight(s);
 	return s->bad;
 }

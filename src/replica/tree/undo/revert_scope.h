@@ -17,6 +17,8 @@
  * 5. If the removed files are a mass change and the overwritten ones are not, only removals are
  *    undone, whatever the runs are.  A git directory in which git has worked then stays as it is,
  *    unless it takes the files removed there to make a mass change.
+ * 6. Trashing is a removal.  A trashed directory with more than a few files always comes back.
+ * 7. The limit of an accident is low, so its overwritten files stay if they are a small part of it.
  *
  * Removals that go on at once, or in the same directory, count as one run.
  */
@@ -38,6 +40,7 @@ struct scope_item {
 	struct inode_id inode, dir;
 	struct inode_id repo; /* if is_in_git */
 	enum scope_effect effect;
+	uint64_t weight; /* as in struct alert_entry */
 	bool is_dir;
 	bool is_counted; /* its inode counts towards the limit */
 	bool is_in_git; /* it is in a git directory that still exists */
@@ -50,6 +53,7 @@ struct scope_item {
 
 struct scope { /* zeroed at first; scope_fini() */
 	uint64_t limit; /* alert_rules.files, which the caller sets */
+	bool is_accident; /* the caller sets this too, and then the limit is that of accidents.h */
 	struct scope_item *items;
 	uint32_t count;
 	/* Private: */

@@ -5,6 +5,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/view/history_left.c \
 	src/replica/tree/view/facts.c src/replica/tree/view/facts.h \
 	src/replica/tree/view/trash.c src/replica/tree/view/trash.h \
+	src/replica/tree/view/accidents.c src/replica/tree/view/accidents.h \
 	src/replica/tree/view/alerts.c src/replica/tree/view/alerts.h \
 	src/replica/tree/view/forget.c src/replica/tree/view/forget.h \
 	src/replica/tree/view/tombstones.c src/replica/tree/view/tombstones.h \

@@ -12,6 +12,7 @@
 #include "replica/tree/view/alerts.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
+#include "replica/tree/view/accidents.h"
 #include "replica/tree/view/facts.h"
 
 #define POSITION_MAX (UINT64_MAX - (UINT64_C(1) << 48)) /* leaves room to count on */
@@ -306,6 +307,8 @@ static void advance(struct view *v, struct alert_author *a, const struct record 
 		empty_window(a);
 	else if (!a->growing && idle_ms)
 		shrink_window(v, a, 0);
+	if (idle_ms)
+		accidents_shrink_window(v, a, ALERTS_WINDOW_MS);
 }
 
 /* Start a change at the first entry of the window.  Returns false if the rows cannot be read. */
@@ -371,9 +374,10 @@ static bool describe_dir(struct view *v, const struct record *r, struct alert_en
 {
 	auto_dir d = {0};
 
-	if (r->link.has_place || !cells_dir(v, r->inode, &d) || !d.own)
+	if (!cells_dir(v, r->inode, &d) ||
+	    !(r->link.has_place ? accidents_is_trashing(v, r, d.cands[d.level].parent) : d.own))
 		return false;
-	e->kind = ALERT_REMOVED;
+	e->kind = r->link.has_place ? ALERT_MOVED : ALERT_REMOVED;
 	set_place(e, d.cands[d.level].parent, d.cands[d.level].name);
 	return true;
 }
@@ -504,15 +508,21 @@ static void note_change(struct view *v, const struct record *r)
 	const uint64_t names = needed ? rows_counted(v, ROW_NAMES) : 0;
 
 	v->old = false;
+	if (!needed && r->kind == REC_LINK && r->link.has_place && r->link.name.t < i.born.t &&
+	    device_of(v, r->dot.inc, &a.device))
+		accidents_note_replaced(v, &a.device, r->link.name);
 	if (!needed)
 		return;
 	advance(v, &a, r, &i);
 	a.names = MAX(a.names, names);
+	if (!decision_marks(a.restore_mark, r))
+		accidents_weigh(v, &a, r, &e);
 	add_entry(v, &a, &e, r, e.kind != ALERT_MOVED && !is_young(v, &a, r, &i));
 	const bool raised = follow_change(v, &a, &e, r);
+	const bool is_accident = e.weight && accidents_add(v, &a, r, &e);
 
 	alert_rows_put_author(v, &a);
-	v->alert_rules->changed(v->alert_rules->arg, raised);
+	v->alert_rules->changed(v->alert_rules->arg, raised || is_accident);
 }
 
 /* ---- decisions ---- */
@@ -574,6 +584,8 @@ static void decide(struct view *v, const struct decision *d)
 	}
 	if (!a.growing)
 		shrink_window(v, &a, through);
+	accidents_end(v, &a, d->first, through);
+	accidents_shrink_window(v, &a, ALERTS_WINDOW_MS);
 	a.prune = true;
 	alert_rows_put_author(v, &a);
 	v->alert_rules->changed(v->alert_rules->arg, true);
@@ -639,6 +651,8 @@ enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_a
 	     at = c.first - 1)
 		if (c.raised)
 			decision.last = accepted_part(v, d, &c, accepted, arg);
+	if (!decision.last && alert_rows_accident(v, d, UINT64_MAX, &c))
+		decision.last = accepted_part(v, d, &c, accepted, arg);
 	if (decision.last)
 		decide(v, &decision);
 	rows_flush(v);
@@ -647,6 +661,14 @@ enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_a
 
 /* ---- queries ---- */
 
+static void add_change(struct alert *alert, const struct alert_change *c)
+{
+	if (!alert->changes++)
+		alert->latest = *c;
+	alert->files += c->files;
+	alert->since_ms = c->first_ms;
+}
+
 static bool sum_up(struct view *v, const struct alert_author *a, struct alert *ret)
 {
 	struct alert_change c;
@@ -654,14 +676,9 @@ static bool sum_up(struct view *v, const struct alert_author *a, struct alert *r
 	*ret = (struct alert){.device = a->device};
 	for (uint64_t at = UINT64_MAX;
 	     alert_rows_change(v, &a->device, at, &c) && c.first > a->accepted_through;
-	     at = c.first - 1) {
-		if (!c.raised)
-			continue;
-		if (!ret->changes++)
-			ret->latest = c;
-		ret->files += c.files;
-		ret->since_ms = c.first_ms;
-	}
+	     at = c.first - 1)
+		if (c.raised)
+			add_change(ret, &c);
 	return ret->changes > 0;
 }
 
@@ -678,6 +695,24 @@ enum err alerts_find(struct view *v, const struct device_id *d, struct alert *re
 
 	v->bad = ERR_OK;
 	return found(v, v->alert_rules && alert_rows_author(v, d, &a) && sum_up(v, &a, ret));
+}
+
+enum err alerts_find_any(struct view *v, const struct device_id *d, int64_t cutoff_ms,
+			 struct alert *ret)
+{
+	const enum err e = alerts_find(v, d, ret);
+	struct alert_change c;
+
+	if (e != ERR_NOENT || !v->alert_rules)
+		return e;
+	*ret = (struct alert){.kind = ALERT_MANY_DELETED, .device = *d};
+	for (uint64_t at = UINT64_MAX; alert_rows_accident(v, d, at, &c) && c.last_ms >= cutoff_ms;
+	     at = c.first - 1) {
+		add_change(ret, &c);
+		if (c.raised)
+			ret->kind = ALERT_LARGE_SHARE;
+	}
+	return found(v, ret->changes > 0);
 }
 
 enum err alerts_next(struct view *v, const struct device_id *after, struct alert *ret)
@@ -732,8 +767,9 @@ static uint32_t sweep_entries(struct view *v, struct alert_author *a, uint32_t b
 	for (; budget; budget--) {
 		if (!alert_rows_entry(v, &a->device, a->swept, &e) || e.position >= a->first)
 			break;
-		if (alert_rows_change(v, &a->device, e.position, &c) && e.position <= c.last &&
-		    alert_rows_is_undecided(a, &c)) {
+		if ((alert_rows_change(v, &a->device, e.position, &c) && e.position <= c.last &&
+		     alert_rows_is_undecided(a, &c)) ||
+		    (alert_rows_accident(v, &a->device, e.position, &c) && e.position <= c.last)) {
 			a->swept = c.last + 1;
 			continue;
 		}
@@ -761,7 +797,16 @@ static uint32_t sweep_changes(struct view *v, struct alert_author *a, uint32_t b
 	return budget;
 }
 
-enum err alerts_sweep(struct view *v, bool *more)
+static void expire_accidents(struct view *v, struct alert_author *a, int64_t cutoff_ms)
+{
+	struct alert_change c;
+
+	for (uint64_t at = UINT64_MAX; alert_rows_accident(v, &a->device, at, &c); at = c.first - 1)
+		if (c.last_ms < cutoff_ms)
+			accidents_end(v, a, c.first, c.last);
+}
+
+enum err alerts_sweep(struct view *v, int64_t cutoff_ms, bool *more)
 {
 	uint32_t budget = SWEEP_ROWS;
 	struct alert_author a;
@@ -770,6 +815,7 @@ enum err alerts_sweep(struct view *v, bool *more)
 	for (bool any = alert_rows_next_author(v, NULL, &a); any && budget;) {
 		const struct alert_author before = a;
 
+		expire_accidents(v, &a, cutoff_ms);
 		budget = sweep_changes(v, &a, sweep_entries(v, &a, budget));
 		if (a.swept != before.swept || a.prune != before.prune)
 			alert_rows_put_author(v, &a);

@@ -33,7 +33,14 @@
 /* The longest time over which oplog/brake counts, so that what it holds is an alert elsewhere. */
 #define ALERTS_WINDOW_MS (2 * ALERTS_YOUNG_MS)
 
+enum alert_kind {
+	ALERT_MASS_CHANGE,
+	ALERT_LARGE_SHARE, /* this and the next are accidents (accidents.h) */
+	ALERT_MANY_DELETED
+};
+
 struct alert {
+	enum alert_kind kind;
 	struct device_id device;
 	struct alert_change latest; /* the newest undecided change */
 	uint64_t changes, files; /* of all undecided changes */
@@ -64,6 +71,9 @@ bool alerts_is_made_in(struct view *v, const struct device_id *author, const str
 
 /* Find the alert about a device.  Returns ERR_NOENT if there is none. */
 enum err alerts_find(struct view *v, const struct device_id *d, struct alert *ret) MUST_USE;
+/* The same, but if there is no mass change, report the accidents dated cutoff_ms or later. */
+enum err alerts_find_any(struct view *v, const struct device_id *d, int64_t cutoff_ms,
+			 struct alert *ret) MUST_USE;
 /* Find the alert about the next device after *after, which is NULL at first.  Or ERR_NOENT. */
 enum err alerts_next(struct view *v, const struct device_id *after, struct alert *ret) MUST_USE;
 /* Find the newest change of a device, decided or not.  Returns ERR_NOENT if there is none. */
@@ -81,7 +91,8 @@ typedef bool alerts_accepted(void *arg, const struct device_id *d, struct dot do
 enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_accepted *accepted,
 			     void *arg) MUST_USE;
 
-/* Delete a bounded number of rows that are no longer needed.  Sets *more if some are left. */
-enum err alerts_sweep(struct view *v, bool *more) MUST_USE;
+/* Delete a bounded number of rows that are no longer needed, including the accidents dated before
+ * cutoff_ms.  Sets *more if some are left. */
+enum err alerts_sweep(struct view *v, int64_t cutoff_ms, bool *more) MUST_USE;
 
 #endif
