@@ -10,6 +10,7 @@
 #include "cli/history/purge.h"
 #include "cli/history/undo.h"
 #include "cli/status/show.h"
+#include "cli/term/confirm.h"
 #include "os/field.h"
 
 static enum exits run_conflicts(const struct call *call)
@@ -25,6 +26,30 @@ static enum exits run_conflicts(const struct call *call)
 	return EXIT_DONE;
 }
 
+/* Send the request, and repeat it if the user agrees to undo changes made after the sides met. */
+static enum exits request_resolve(const struct call *call, json_t *take_parameters, json_t **answer)
+{
+	json_auto_t *parameters = take_parameters;
+
+	if (!command_flag(call, "whole"))
+		return client_once(false, "resolve", json_incref(parameters), answer);
+	if (command_flag(call, "dry-run")) /* an older daemon would ignore a mere parameter */
+		return client_once(false, "resolve_plan", json_incref(parameters), answer);
+	field_set_flag(parameters, "yes", command_flag(call, "yes"));
+	field_set_flag(parameters, "asks",
+		       call->count == 1 && confirm_is_possible() && !output_is_json());
+	const enum exits x = client_once(false, "resolve_whole", json_incref(parameters), answer);
+
+	if (x || !json_object_get(*answer, "plans"))
+		return x;
+	show_resolved(*answer);
+	json_decref(*answer);
+	if (!confirm("Undo the later changes too? They stay in the history."))
+		return client_fail(EXIT_CONFLICT, "nothing was changed");
+	field_set_flag(parameters, "yes", true);
+	return client_once(false, "resolve_whole", json_incref(parameters), answer);
+}
+
 static enum exits run_resolve(const struct call *call)
 {
 	const char *keep = command_value(call, "keep");
@@ -35,8 +60,8 @@ static enum exits run_resolve(const struct call *call)
 			       ? command_misuse(call->command, "--merge cannot be combined with "
 							       "--keep, --whole or --again")
 			       : merge_conflicts_run(call);
-	if (command_flag(call, "dry-run"))
-		return command_misuse(call->command, "--dry-run needs --merge");
+	if (command_flag(call, "dry-run") && !command_flag(call, "whole"))
+		return command_misuse(call->command, "--dry-run needs --merge or --whole");
 	if (!keep)
 		return command_misuse(call->command, "missing option --keep or --merge");
 	if (command_flag(call, "again") && !command_flag(call, "whole"))
@@ -58,8 +83,7 @@ static enum exits run_resolve(const struct call *call)
 
 	if (command_flag(call, "again"))
 		field_set_flag(parameters, "again", true);
-	x = client_once(false, command_flag(call, "whole") ? "resolve_whole" : "resolve",
-			client_path(parameters, "keep", keep), &answer);
+	x = request_resolve(call, client_path(parameters, "keep", keep), &answer);
 	if (x)
 		return x;
 	x = git_resolve_finish(answer, keep);
@@ -127,9 +151,10 @@ static const struct command_option resolve_options[] = {
 	 "that both sides started from, the version of DEVICE, or the conflict "
 	 "copy NAME"},
 	{"merge", NULL, "Combine the edits of a text file, unless they overlap"},
-	{"dry-run", NULL, "Only show the result of --merge"},
+	{"dry-run", NULL, "Only show the result of --merge or --whole"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
 	{"whole", NULL, "Undo all of the other side's concurrent changes below the directory PATH"},
+	{"yes", NULL, "With --whole, do not ask before undoing changes made after the sides met"},
 	{"again", NULL, "Switch sides after an earlier --whole, and undo all changes since then"},
 	{0},
 };

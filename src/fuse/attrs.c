@@ -64,9 +64,11 @@ static enum err set_owner(fuse_req_t req, const struct stat *is, const struct st
 		unionfs_lock(m->fs);
 		const bool is_shown = answer_shows_owner(m, ev->setattr.inode);
 		unionfs_unlock(m->fs);
-		if (!is_shown)
+		/* After a failure, rsync and tar would skip the mode and the times.  But with other
+		 * users, a change that has no effect would mislead about who has access. */
+		if (!is_shown && m->others)
 			return fail(ERR_PERM);
-		ev->setattr.set_owner = true;
+		ev->setattr.set_owner = is_shown;
 		ev->setattr.uid = uid;
 		ev->setattr.gid = gid;
 	}

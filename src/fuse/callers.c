@@ -23,9 +23,7 @@
 static const char built_in[] =
 	"updatedb,updatedb.plocate,updatedb.mlocate,baloo_file,baloo_file_extractor,recollindex,"
 	"tracker-extract-3,tracker-miner-fs-3,localsearch-3,localsearch-extractor-3,"
-	"tumblerd,atril-thumbnailer,evince-thumbnailer,ffmpegthumbnailer,gdk-pixbuf-thumbnailer,"
-	"gnome-epub-thumbnailer,gnome-mobi-thumbnailer,gnome-thumbnail-font,gsf-office-thumbnailer,"
-	"heif-thumbnailer,mate-thumbnail-font,totem-video-thumbnailer,"
+	"tumblerd,ffmpegthumbnailer,"
 	"clamscan,clamd,clamdscan,clamonacc";
 
 #define NAME_CACHE_USEC UINT64_C(1000000)
@@ -85,6 +83,16 @@ static bool is_listed(const char *list, const char *name)
 	return false;
 }
 
+/* Return true for a name such as X-thumbnailer or X-thumbnail-font, which the kernel may have cut.
+ */
+static bool is_thumbnailer(const char *name)
+{
+	const char *at = strstr(name, "-thu");
+
+	return strstr(name, "-thumbnail") || (at && strlen(name) == CALLERS_NAME - 1 &&
+					      strncmp(at, "-thumbnail", strlen(at)) == 0);
+}
+
 /* The name of a thread, and the number of its process; false: it is not there. */
 static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 {
@@ -105,7 +113,8 @@ static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 	ret->parent = number ? (pid_t)strtol(number + strlen(parent), NULL, 10) : 0;
 	text[strcspn(text, "\n")] = 0;
 	(void)snprintf(ret->name, sizeof(ret->name), "%.*s", CALLERS_NAME - 1, text + strlen(name));
-	ret->polite |= is_listed(built_in, ret->name) || is_listed(c->polite, ret->name);
+	ret->polite |= is_thumbnailer(ret->name) || is_listed(built_in, ret->name) ||
+		       is_listed(c->polite, ret->name);
 	return true;
 }
 

@@ -284,11 +284,15 @@ int adopt_file_set_attributes(struct adopt_io *io, int original, const struct st
 	*lost = NULL;
 	if (!names_end || utimensat(AT_FDCWD, path.text, times, 0) < 0)
 		return errno;
-	if ((want->st_uid != is->st_uid || want->st_gid != is->st_gid) &&
-	    fchownat(copy, "", want->st_uid, want->st_gid, AT_EMPTY_PATH) < 0) {
-		if (!is_refusal(errno))
+	if (want->st_uid != is->st_uid || want->st_gid != is->st_gid) {
+		struct stat now; /* a mount that shows no owners ignores the change */
+
+		if ((fchownat(copy, "", want->st_uid, want->st_gid, AT_EMPTY_PATH) < 0 &&
+		     !is_refusal(errno)) ||
+		    fstat(copy, &now) < 0)
 			return errno;
-		*lost = LOST_OWNER;
+		if (want->st_uid != now.st_uid || want->st_gid != now.st_gid)
+			*lost = LOST_OWNER;
 	}
 	const bool has_xattrs = names_end != (char *)io->original;
 	const bool has_mode = !S_ISLNK(want->st_mode);

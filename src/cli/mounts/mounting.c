@@ -172,7 +172,7 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 	if (!mounted || old.origin == MOUNT_RESTORED) {
 		const enum exits x = attach(job, now);
 
-		if (!x)
+		if (!x && !job->by_mount)
 			output_say("mounted \"%s\" on %s", job->name, job->dir);
 		return x;
 	}

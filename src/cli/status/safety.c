@@ -10,6 +10,7 @@
 #include "base/duration.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "cli/term/output.h"
 #include "codec/manifest.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -414,6 +415,28 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 		    "peerfs recovery --print %s", output_quote(field_text(folder, "name")));
 }
 
+static void check_outdated_databases(json_t *problems, const json_t *facts)
+{
+	const char *mount = field_text(facts, "mount");
+	const json_t *database;
+	size_t i;
+
+	json_array_foreach(json_object_get(facts, "outdated_databases"), i, database)
+	{
+		const char *path = field_text(database, "path");
+		json_t *p = problem_add(
+			problems, PROBLEM_OUTDATED_DATABASE,
+			"%s is open on an outdated version: restart the program that uses it",
+			path[0] ? output_quote(path) : "a deleted database");
+
+		problem_explain(p, "The program does not see the newer data, and what it saves "
+				   "causes a conflict.");
+		if (mount[0])
+			problem_fix(p, "To list the programs that use the folder", "fuser -vm %s",
+				    output_quote(mount));
+	}
+}
+
 void safety_check_folder(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
@@ -422,6 +445,7 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	json_t *p;
 
 	check_own_space(problems, folder);
+	check_outdated_databases(problems, folder);
 	if (field_is(folder, "role", "helper"))
 		return;
 	for (size_t i = 0; i < json_array_size(members); i++)

@@ -217,6 +217,27 @@ static void print_directory(const json_t *dir)
 		output_say("The history lacks part of the other side, so you cannot switch to it.");
 }
 
+static void print_plan(const json_t *plan)
+{
+	const uint64_t changed = field_number(plan, "changed"), later = field_number(plan, "later");
+	const json_t *entry;
+	size_t listed;
+
+	output_say("%s: would change %s", output_quote(field_text(plan, "path")),
+		   format_count(changed, "entry", "entries").text);
+	json_array_foreach(json_object_get(plan, "entries"), listed, entry)
+	{
+		output_say("  %-7s %s%s", field_text(entry, "action"),
+			   output_quote(field_text(entry, "path")),
+			   field_flag(entry, "later") ? " (changed after the sides met)" : "");
+	}
+	if (changed > listed)
+		output_say("  and %s more", format_number(changed - listed).text);
+	if (later)
+		output_say("This undoes later changes to %s.",
+			   format_count(later, "entry", "entries").text);
+}
+
 void show_resolved(const json_t *answer)
 {
 	const uint64_t resolved = field_number(answer, "resolved");
@@ -224,9 +245,13 @@ void show_resolved(const json_t *answer)
 	const json_t *failure, *dir, *path, *dropped = json_object_get(answer, "dropped");
 	size_t listed;
 
+	json_array_foreach(json_object_get(answer, "plans"), listed, dir)
+	{
+		print_plan(dir);
+	}
 	if (resolved == 1)
 		output_say("resolved %s", field_text(answer, "file"));
-	else
+	else if (!listed)
 		output_say("resolved %s", format_count(resolved, "conflict", "conflicts").text);
 	json_array_foreach(json_object_get(answer, "directories"), listed, dir)
 	{

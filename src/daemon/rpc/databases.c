@@ -8,8 +8,10 @@
  */
 #include "daemon/rpc/databases.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/last_path.h"
 #include "daemon/rpc/tell.h"
 #include "replica/content/sidecars.h"
+#include "replica/parts/query/node_open_files.h"
 #include <limits.h>
 
 #define LISTED_MAX 100
@@ -47,6 +49,41 @@ json_t *databases_json(struct host *h)
 		}
 	}
 	host_unlock(h);
+	return list;
+}
+
+static bool has_magic(struct host *h, uint64_t file)
+{
+	uint8_t start[sizeof(SQLITE_MAGIC)];
+	uint32_t len = 0;
+
+	return !host_read(h, file, 0, sizeof(start), 0, true, start, &len) &&
+	       len == sizeof(start) && memcmp(start, SQLITE_MAGIC, len) == 0;
+}
+
+json_t *databases_outdated_json(struct host *h)
+{
+	struct outdated_file files[LISTED_MAX];
+	struct inode_id last = {0, 0};
+	char path[PATHS_ENTRY_MAX];
+	json_t *list = json_array();
+
+	host_lock(h);
+	const uint32_t count = node_open_files_outdated(host_node(h), files, LISTED_MAX);
+
+	host_unlock(h);
+	for (const struct outdated_file *f = files; f < files + count; f++) {
+		if (inode_equal(f->inode, last) || (!f->is_database && !has_magic(h, f->file)))
+			continue;
+		json_t *entry = json_object();
+
+		last = f->inode;
+		host_lock(h);
+		tell_put(entry, "path",
+			 last_path_find(h, f->inode, path) ? path + (path[0] == '/') : "");
+		host_unlock(h);
+		(void)json_array_append_new(list, entry);
+	}
 	return list;
 }
 

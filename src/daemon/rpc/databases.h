@@ -14,6 +14,9 @@
 /* Return the value of "databases" in a folder's status: a list of "path" and "state". */
 json_t *databases_json(struct host *h);
 
+/* Return the value of "outdated_databases": the "path" of each that is open on an old version. */
+json_t *databases_outdated_json(struct host *h);
+
 /* Return the entry of "blocks" for a file in the answer to "why", or NULL if there is none. */
 const char *databases_block(struct host *h, const struct shown *file);
 

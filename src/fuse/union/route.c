@@ -7,6 +7,9 @@
  * away what others need.  A file that is saved stays in its tree, too, whether that is done by
  * renaming another over it, or by giving up the name and making it again at once.
  *
+ * A new socket is always private, because only programs on this device can connect to it.  It has
+ * no influence on the tree of the next file with its name.
+ *
  * I1  a directory and its twin are renamed while no other request is carried
  * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
  */
@@ -18,6 +21,7 @@
 
 struct entry_at { /* what a name shows */
 	bool is, private, dir;
+	bool socket; /* a private one */
 	struct twins in; /* its directory */
 	bool white; /* nothing, for a moment: trees_white_out() */
 	bool twinned; /* it is a shared directory, and has a twin */
@@ -43,6 +47,7 @@ static enum err look_locked(struct unionfs *u, struct inode_id dir, struct bytes
 	ret->white = e == ERR_NOENT && trees_is_white(u->trees, dir, name);
 	ret->private = ret->is && trees_is_private(u->trees, s.id);
 	ret->dir = ret->is && s.type == TYPE_DIR;
+	ret->socket = ret->private && s.type == TYPE_SOCKET;
 	if (ret->dir && !ret->private && !inode_none(ret->in.private))
 		e = trees_twins(u->trees, s.id, &own);
 	ret->twinned = !inode_none(own.private);
@@ -251,6 +256,8 @@ static void vacate(struct unionfs *u, struct inode_id dir, struct bytes name,
 	uint64_t place;
 	struct vacated *v = vacated_by_asker(u, dir, name, &place);
 
+	if (at->socket)
+		return;
 	if (!at->dir)
 		*v = (struct vacated){place, clock_usec() + TREES_WHITEOUT_MS * UINT64_C(1000),
 				      at->private};
@@ -324,7 +331,19 @@ static enum err make(struct unionfs *u, struct event *ev)
 		return fail(ERR_EXIST);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
 		as_it_was(u, ev->make.dir, name, &v.ignored);
+	v.ignored = !e && (v.ignored || ev->make.what.type == TYPE_SOCKET);
 	return e ? e : put(u, ev, &ev->make.dir, ev->make.name, v.ignored);
+}
+
+static bool is_socket(struct unionfs *u, struct inode_id inode)
+{
+	struct node_stat st;
+
+	trees_lock(u->trees);
+	const bool is = !trees_stat(u->trees, inode, 0, &st) && st.a.type == TYPE_SOCKET;
+
+	trees_unlock(u->trees);
+	return is;
 }
 
 static enum err link_name(struct unionfs *u, struct event *ev)
@@ -333,7 +352,7 @@ static enum err link_name(struct unionfs *u, struct event *ev)
 	const enum err e = rules_judge(u->rules, ev->link.dir, ev->link.name, false, &v);
 	const bool private = trees_host(u->trees, ev->link.inode) != u->host;
 
-	if (e || (v.ignored != private && !v.trash))
+	if (e || (v.ignored != private && !v.trash && !(private && is_socket(u, ev->link.inode))))
 		return e ? e : fail(ERR_XDEV);
 	return put(u, ev, &ev->link.dir, ev->link.name, private);
 }
@@ -413,17 +432,18 @@ static enum err check_rename(const struct event *ev, const struct renaming *r)
 		r->from.private && !r->from.dir && is_backup(ev->rename.to, ev->rename.from);
 	const bool stays = !r->from.private && r->here.ignored && !r->there.fixed &&
 			   !inode_none(r->to.in.shared);
-	const bool private =
-		r->to.is ? r->to.private : follows || r->to.white || (r->there.ignored && !stays);
-	const bool trashes = r->there.trash && !(flags & LOCAL_EXCHANGE);
+	const bool private = r->to.is && (!r->to.socket || flags & LOCAL_EXCHANGE)
+				     ? r->to.private
+				     : follows || r->to.white || (r->there.ignored && !stays);
+	const bool keeps_tree = (r->there.trash || r->from.socket) && !(flags & LOCAL_EXCHANGE);
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
 		return fail(r->to.is ? ERR_EXIST : ERR_NOENT);
-	if (trashes && !r->here.trash && r->to.is && !r->to.private)
+	if (keeps_tree && r->there.trash && !r->here.trash && r->to.is && !r->to.private)
 		return fail(ERR_EXIST); /* it may have arrived after the name was reserved */
 	if (!(flags & LOCAL_EXCHANGE) && r->to.is && r->from.dir != r->to.dir)
 		return fail(r->to.dir ? ERR_ISDIR : ERR_NOTDIR);
-	if ((private != r->from.private && !trashes) ||
+	if ((private != r->from.private && !keeps_tree) ||
 	    (flags & LOCAL_EXCHANGE && (r->from.twinned || r->to.twinned)))
 		return fail(ERR_XDEV);
 	return ERR_OK;
@@ -443,7 +463,10 @@ static enum err move(struct unionfs *u, const struct event *asked, const struct 
 		e = route_dir(u, asked->rename.to_dir, true, &twin.rename.to_dir);
 	if (!e)
 		e = remove_twin(u, &r->to, ev.rename.to);
-	if (!e && r->to.private && !r->from.private) /* only in the trash */
+	if (!e && r->from.socket && r->to.is && !r->to.private)
+		e = host_step(u->host, &(struct event){.kind = EV_UNLINK,
+						       .name = {r->to.in.shared, ev.rename.to}});
+	if (!e && r->to.private && !r->from.private) /* a socket, or in the trash */
 		e = host_step(trees_private(u->trees),
 			      &(struct event){.kind = r->to.dir ? EV_RMDIR : EV_UNLINK,
 					      .name = {r->to.in.private, ev.rename.to}});

@@ -85,7 +85,8 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 				 &original);
 		path->at[path->len - 2] = '~';
 	}
-	return original.ignored || builtin_rule(p->u->trees, s->at, name_of(s)) ||
+	return original.ignored || s->type == TYPE_SOCKET ||
+	       builtin_rule(p->u->trees, s->at, name_of(s)) ||
 	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
 }
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/content/outdated.c src/replica/content/outdated.h \
 	src/replica/content/ahead.c src/replica/content/ahead.h \
 	src/replica/content/appends.c src/replica/content/appends.h \
 	src/replica/content/barrier.c src/replica/content/barrier.h \

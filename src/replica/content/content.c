@@ -371,6 +371,25 @@ enum err content_made(struct content *c, struct step *s, struct event *ev)
 	return e;
 }
 
+bool content_is_version(struct content *c, const struct file *f, struct bytes manifest)
+{
+	struct past_version v;
+
+	if (!f->version.inc || past_content(c->k.view, f->inode, f->version, &v))
+		return false;
+	const bool same = manifest_equal(past_bytes(&v), manifest);
+	past_version_fini(&v);
+	return same;
+}
+
+bool content_is_unnamed(struct content *c, struct inode_id i)
+{
+	struct view_attr a;
+
+	return (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0) &&
+	       !view_is_shown(c->k.view, i);
+}
+
 bool content_is_past_copy(struct content *c, struct inode_id i)
 {
 	struct view_attr a;

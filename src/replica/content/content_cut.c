@@ -9,6 +9,7 @@
 #include "base/escape.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
+#include "replica/content/outdated.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/write/recreate.h"
 
@@ -506,17 +507,6 @@ void content_wake(struct content *c, const struct step *s, struct inode_id inode
 			content_note_due(c, s->now);
 }
 
-bool content_is_version(struct content *c, const struct file *f, struct bytes manifest)
-{
-	struct past_version v;
-
-	if (!f->version.inc || past_content(c->k.view, f->inode, f->version, &v))
-		return false;
-	const bool same = manifest_equal(past_bytes(&v), manifest);
-	past_version_fini(&v);
-	return same;
-}
-
 /* Return true if the tree has no inode with this id.  view_stat() cannot tell: a file that was made
  * from a conflict copy is shown as that copy again if a load or a rebuild drops its creation. */
 static bool lacks_inode(struct content *c, struct inode_id inode)
@@ -565,8 +555,10 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 	const struct work *w = f->sealing;
 	/* A checkpoint or a rollback often ends in the image that was published.  Another version
 	 * of that would conflict with what other devices have written since. */
-	const bool staged = !w->at.t || (w->held && !content_is_unnamed(c, f->inode) &&
-					 content_is_version(c, f, manifest));
+	const bool is_no_version = !w->at.t || (w->held && !content_is_unnamed(c, f->inode) &&
+						content_is_version(c, f, manifest));
+	const bool is_outdated = !is_no_version && outdated_would_displace(c, f, manifest);
+	const bool staged = is_no_version || is_outdated;
 	const bool was_robbed = f->robbed;
 	const bool beside = !staged && (is_dropped(c, f->inode) || cannot_revive(c, f) ||
 					(w->beside && content_is_gone(c, f->inode)));
@@ -585,6 +577,8 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		e = content_file_base(f, manifest, f->version);
 	else if (!e)
 		e = emit_version(c, s, f, manifest);
+	if (!e && is_outdated)
+		e = outdated_save_copy(c, s, f, wr_view(&f->manifest), w->mtime_ns);
 	if (!e)
 		e = content_finish(c, f);
 	barrier_ingested(s, f);
@@ -658,14 +652,6 @@ static enum err find_bases(struct content *c, struct file *f)
 		return ERR_OK;
 	}
 	return view_bases(c->k.view, f->inode, w->bases, WORK_BASES_MAX, &w->bases_count);
-}
-
-bool content_is_unnamed(struct content *c, struct inode_id i)
-{
-	struct view_attr a;
-
-	return (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0) &&
-	       !view_is_shown(c->k.view, i);
 }
 
 bool content_is_owed(const struct content *c, const struct file *f)
@@ -752,7 +738,7 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 	size_t mark;
 
 	outbox_begin(c->k.outbox, s);
-	enum err e = local_edit(c->k.view, &em, f->inode);
+	enum err e = outdated_edit(c, &em, f);
 	const enum err ended = outbox_end(c->k.outbox);
 	if (!e && !ended)
 		e = find_bases(c, f);
@@ -810,7 +796,7 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 	bool is_earlier = vector_at_close(c, f, &earlier);
 	struct emitter em = outbox_emitter(c->k.outbox);
 	outbox_begin(c->k.outbox, s);
-	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
+	enum err e = gone ? ERR_OK : outdated_edit(c, &em, f);
 	/* The version has seen an earlier removal, which is all that counts if the last is
 	 * rejected.  A conflict copy became a file only with its removal, so its version must not
 	 * claim to precede that. */

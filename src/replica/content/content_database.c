@@ -31,6 +31,7 @@
 #include "base/map.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/content_sidecar.h"
+#include "replica/content/outdated.h"
 
 #define PAUSE_FACTOR 20 /* images take at most about a twentieth of the time */
 #define DAMAGED_PAUSE_USEC (UINT64_C(60) * 1000 * 1000)
@@ -380,6 +381,8 @@ static enum err publish_image(struct content *c, struct step *s, struct database
 	d->stuck = view_stat(c->k.view, d->inode, &a) != ERR_OK;
 	if (d->stuck || content_is_version(c, d->file, manifest))
 		return ERR_OK;
+	if (outdated_would_displace(c, d->file, manifest))
+		return outdated_save_copy(c, s, d->file, manifest, mtime_ns);
 	return content_emit_image(c, s, d->file, manifest, mtime_ns);
 }
 
@@ -786,13 +789,24 @@ static enum err clear(struct content *c, struct step *s, struct file *f)
 	return content_zero(c, s, &zero);
 }
 
+/* Return true if an event looks like the write of a database's first page.  With journal_mode OFF
+ * or MEMORY, there is no other sign.  A mistake only decides which side of a conflict has the name.
+ */
+static bool writes_header(const struct event *ev)
+{
+	return ev->kind == EV_WRITE && ev->write.off == 0 &&
+	       ev->write.first_byte == SQLITE_MAGIC[0] && ev->write.len >= 512 &&
+	       ev->write.len <= 65536 && !(ev->write.len & (ev->write.len - 1));
+}
+
 enum err content_database_after(struct databases *all, struct step *s, const struct event *ev)
 {
 	struct content *c = all->c;
-	struct file *f = sidecars_count(c->sidecars) ? file_of(c, ev) : NULL;
+	struct file *f = sidecars_count(c->sidecars) || writes_header(ev) ? file_of(c, ev) : NULL;
 
 	if (!f)
 		return ERR_OK;
+	f->wrote_header |= writes_header(ev);
 	if (ev->kind == EV_RELEASE)
 		return f->sidecar && !ev->file.full ? clear(c, s, f) : ERR_OK;
 	struct database *d = find(all, f->sidecar ? f->sidecar->is.database : f->inode);
@@ -870,12 +884,23 @@ bool content_database_any(const struct databases *all)
 	return map_count(all->by_inode) > 0;
 }
 
+static bool is_copy_in_use(const struct databases *all, struct inode_id inode)
+{
+	struct view_attr a;
+
+	for (const struct database *d = next(all, none); d; d = next(all, d->inode))
+		if (d->file && d->file->copy_version.inc && !view_stat(all->c->k.view, inode, &a) &&
+		    dot_compare(a.version, d->file->copy_version) == 0)
+			return true;
+	return false;
+}
+
 bool content_database_misleads(const struct databases *all, const struct shown *entry)
 {
 	const struct database *d = find(all, entry->kind == SHOWN_COPY ? entry->file : entry->id);
 
 	if (!d || !d->file)
-		return false;
+		return is_copy_in_use(all, entry->id);
 	if (entry->kind == SHOWN_COPY)
 		return dot_compare(d->file->version, entry->version) == 0;
 	return is_behind(all->c, d->file);

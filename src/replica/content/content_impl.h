@@ -44,6 +44,8 @@ struct file {
 	bool held; /* it has a hot journal, so its draft is not committed */
 	bool imaging; /* nor is it while an image is being made */
 	bool published, stuck; /* held, and the last snapshot is a version, or cannot be one */
+	bool wrote_header; /* a write looked like SQLite's first page */
+	struct dot copy_version; /* the last one that outdated.c saved as a conflict copy */
 	struct work *active, *sealing;
 	struct follow *follow; /* the version that it is about to grow to; malloc()ed; or NULL */
 	struct dot differs; /* the last version that was found not to extend it */
@@ -143,6 +145,10 @@ enum err content_put_sidecar(struct content *c, struct file *f,
 bool content_lacks_blocks(struct content *c, struct bytes manifest);
 /* Return true if a file may still get a version that is based on one which is no longer current. */
 bool content_edits_replaced(struct content *c, const struct file *f);
+/* Return whether f->version has these contents. */
+bool content_is_version(struct content *c, const struct file *f, struct bytes manifest);
+/* Return true if no name leads to a file. */
+bool content_is_unnamed(struct content *c, struct inode_id i);
 /* content_cut.c */
 /* Store the active work of a held database or a sidecar in chunks, without making it a version. */
 enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_USE;
@@ -162,8 +168,6 @@ enum err content_protect_new_draft(struct content *c, struct step *s,
 enum err content_place_before_rebuild(struct content *c, struct file *f) MUST_USE;
 enum err content_place_after_rebuild(struct content *c, struct file *f) MUST_USE;
 enum err content_journal_pieces(struct content *c, struct step *s, const struct event *ev) MUST_USE;
-/* Return whether f->version has these contents. */
-bool content_is_version(struct content *c, const struct file *f, struct bytes manifest);
 /* Publish a version in place of f->version.  The bytes of f stay as they are. */
 enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, int64_t mtime_ns) MUST_USE;
@@ -186,9 +190,8 @@ enum err content_finish(struct content *c, struct file *f) MUST_USE;
 enum err content_uncut(struct content *c, struct file *f) MUST_USE;
 /* A new piece of a version: what it holds. */
 enum err content_note_piece(struct content *c, const struct entry *e, struct bytes plain) MUST_USE;
-/* Nobody can come to the file by a name.  is_gone(): for good; not because what gave it the name is
+/* Nobody can come to the file by a name, for good; not because what gave it the name is
  * not accepted, as long as that is on its way. */
-bool content_is_unnamed(struct content *c, struct inode_id i);
 bool content_is_gone(struct content *c, struct inode_id i);
 void content_note_name(struct content *c, struct file *f); /* named, kept: it may lose it now */
 

@@ -6,7 +6,8 @@
  * equal manifests.
  *
  * Rows TABLE_NOTE, 'a', inode -> access time i64, change time i64
- *      TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
+ *                                [, no access time u8, arrival i64, late arrival i64, timestamp
+ * u64] TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
  *      TABLE_NOTE, 'u', inode -> last opened i64
  *      TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
  *      TABLE_NOTE, 'h', the root -> start of the history i64, retention time i64
@@ -45,16 +46,28 @@ enum err notes_times(struct kv *kv, struct inode_id i, struct notes_times *ret)
 	struct rd r = rd_of(value);
 	ret->atime_ns = (int64_t)rd_u64(&r);
 	ret->ctime_ns = (int64_t)rd_u64(&r);
+	ret->lacks_atime = rd_u8(&r); /* a short row gives zeros */
+	ret->arrival_ns = (int64_t)rd_u64(&r);
+	ret->late_ns = (int64_t)rd_u64(&r);
+	ret->late_t = rd_u64(&r);
 	return ERR_OK;
 }
 
 enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_times *t)
 {
-	uint8_t key[NOTE_KEY], value[16];
+	uint8_t key[NOTE_KEY], value[41];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	wr_u64(&w, (uint64_t)t->atime_ns);
 	wr_u64(&w, (uint64_t)t->ctime_ns);
+	if (t->arrival_ns) {
+		wr_u8(&w, t->lacks_atime);
+		wr_u64(&w, (uint64_t)t->arrival_ns);
+	}
+	if (t->late_ns) {
+		wr_u64(&w, (uint64_t)t->late_ns);
+		wr_u64(&w, t->late_t);
+	}
 	return kv_put(kv, key_of(key, TIMES, i), wr_view(&w));
 }
 

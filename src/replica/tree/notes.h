@@ -20,12 +20,23 @@
 struct notes {
 	struct kv *kv; /* set by the owner, and outlives it */
 	uint32_t reserved; /* files that have room */
+	struct notes_work_tree { /* cached by node_ctimes.c until the tree changes */
+		struct inode_id inode, dir;
+		uint64_t changes;
+		bool is_inside;
+	} work_tree;
 };
 enum err notes_load(struct notes *n) MUST_USE; /* if the kv is not new */
 
 struct notes_times { /* nanoseconds since 1970 */
 	int64_t atime_ns;
 	int64_t ctime_ns; /* when a program set the first; 0: never */
+	bool lacks_atime;
+	int64_t arrival_ns; /* of the last change from another device, or 0 */
+	/* The last arrival that changed a directory's entries but not its mtime, or 0.  late_t is
+	 * the timestamp of the change that gave the directory that mtime. */
+	int64_t late_ns;
+	uint64_t late_t;
 };
 enum err notes_times(struct kv *kv, struct inode_id i,
 		     struct notes_times *ret) MUST_USE; /* NOENT */

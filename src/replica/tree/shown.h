@@ -58,6 +58,8 @@ struct view_hooks {
 	bool (*has_record)(void *arg, struct dot dot);
 	/* A copy of this inode will lack some extended attributes.  May be NULL. */
 	void (*omits_xattrs)(void *arg, struct inode_id id, struct bytes name);
+	/* A record from a bundle has been applied.  The hook may query the tree.  May be NULL. */
+	void (*applied)(void *arg, const struct record *r);
 };
 
 enum shown_kind { SHOWN_ROOT = 1, SHOWN_DIR, SHOWN_LINK, SHOWN_COPY };

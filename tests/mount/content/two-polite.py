@@ -48,6 +48,7 @@ def listed_programs(make):
     paths = hang.far(a, b, 3, 1 << 20)
     b.run("config", "set", "folder.docs.polite", "/usr/bin/backup", code=2)
     for name in ("gdk-pixbuf-thumbnailer", "totem-video-thumbnailer", "evince-thumbnailer", "tumblerd",
+                 "glycin-thumbnailer", "gst-video-thumbnailer", "gnome-thumbnail-font",
                  "tracker-extract-3", "baloo_file_extractor", "updatedb.plocate", "backup",
                  "a-scanner-with-a-long-name"):
         assert b"No route to host" in cat_as(b, name, paths[0]).stderr, name

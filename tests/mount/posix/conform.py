@@ -448,7 +448,8 @@ def attributes(where):
     eventually(write_later, what="a later time of modification")
     os.chown("f", os.getuid(), os.getgid())
     os.chown("f", -1, -1)
-    fails(errno.EPERM, os.chown, "f", 4711, -1)
+    os.chown("f", 4711, 4712)  # if this failed, tar and rsync would skip the mode and the times
+    assert (os.stat("f").st_uid, os.stat("f").st_gid) == (os.getuid(), os.getgid())
     fd = os.open("f", os.O_RDONLY)
     os.fchmod(fd, 0o600)
     os.utime(fd, ns=(1, 2))

@@ -141,8 +141,8 @@ def whole_directory_refuses_and_is_restorable(make):
     os.unlink(a.path("removed", "old"))
     same(a, b)
     for d in a, b:
-        refuses(d, "edited", "mine", "it has changed since")
-        refuses(d, "removed", "mine", "it has changed since")
+        refuses(d, "edited", "alpha", "it has changed since")
+        refuses(d, "removed", "beta", "it has changed since")
     refuses(a, "open", "both", "--keep does not name")
     with open(a.path("open", "beta"), "ab"):
         refuses(a, "open", "mine", "a file in it is being written")

@@ -19,6 +19,7 @@
 #include "os/ctl.h"
 #include "replica/claims.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/past.h"
 #include <stdarg.h>
 #include <stdlib.h>
@@ -41,6 +42,9 @@ struct contend_ask {
 	bool all;
 	bool whole_directories; /* each path is a directory of which one side stays */
 	bool again; /* choose among the sides that it had at the previous choice */
+	bool dry_run; /* only tell what would change in those directories */
+	bool undoes_later; /* changes made there after the sides met may be undone */
+	bool asks; /* if they may not, the caller wants the plan instead of an error */
 	bool runs_git; /* the caller finishes the "repositories" of the answer */
 	bool has_run_git; /* it has merged reftables, so a path may have no conflict left */
 };
@@ -109,11 +113,24 @@ static json_t *removal_json(struct node *n, const struct past_conflict *c)
 			 "time_ms", (json_int_t)c->removed_ms);
 }
 
+/* Call past_conflict(), and also find a removal that an open file has outlasted. */
+static enum err find_sides(struct node *n, const struct shown *s, struct past_conflict *ret)
+{
+	const enum err e = past_conflict(node_view(n), s, ret);
+	struct origin removal;
+
+	if (!e && ancestor_pinned_removal(node_view(n), s, &removal)) {
+		ret->removed = (struct stamp){removal.t, removal.dot.inc};
+		ret->removed_ms = removal.time_ms;
+	}
+	return e;
+}
+
 /* Under the lock: who wrote what, and what both had seen. */
 static enum err add_versions(json_t *o, struct node *n, const struct shown *s, char *path)
 {
 	struct past_conflict c;
-	enum err e = past_conflict(node_view(n), s, &c);
+	enum err e = find_sides(n, s, &c);
 
 	if (e)
 		return e;
@@ -174,13 +191,16 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 		l->left_out += !repo;
 		return !l->bad;
 	}
+	const enum conflict_kind kind =
+		ancestor_pinned_removal(node_view(n), &c->s, &(struct origin){0}) ? CONFLICT_KEPT
+										  : c->kind;
 	json_t *o = json_object();
 
 	tell_path_of(node_view(n), &c->s, l->path, PATH_BYTES);
 	field_set(o, "folder", tell_text(l->folder));
 	tell_put(o, "path", l->path);
-	field_set_text(o, "kind", kinds[c->kind].kind);
-	field_set_text(o, "what", kinds[c->kind].text);
+	field_set_text(o, "kind", kinds[kind].kind);
+	field_set_text(o, "what", kinds[kind].text);
 	const struct inode_id unit = find_unit(node_view(n), c->s, INODE_ROOT);
 
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
@@ -441,7 +461,7 @@ static void find_removal(struct node *n, struct group *g)
 {
 	struct past_conflict c;
 
-	if (g->count != 1 || !g->at[0].kept || past_conflict(node_view(n), &g->at[0], &c))
+	if (g->count != 1 || find_sides(n, &g->at[0], &c))
 		return;
 	g->removed = c.removed.t > 0;
 	g->removed_here = node_author(n, c.removed.inc, g->remover);
@@ -766,6 +786,7 @@ struct ending { /* of conflicts, as asked */
 	json_t *hidden; /* results that an ignored entry hides on this device */
 	json_t *dropped; /* tips of git refs */
 	json_t *directories; /* of which one side was kept */
+	json_t *plans; /* for the directories that were left unchanged */
 	json_t *repositories; /* that the caller finishes */
 	enum exits exit; /* of the first that failed */
 	struct folders_say *say; /* why */
@@ -1036,11 +1057,35 @@ static enum err accept_below(struct host *h, struct inode_id dir, struct group *
 	return e;
 }
 
+static void note_plan(struct ending *x, const struct regain_choice *c)
+{
+	json_t *o = json_pack("{s:I, s:I, s:O}", "changed", (json_int_t)c->changed, "later",
+			      (json_int_t)c->later, "entries", c->plan);
+
+	put_path_of(x, o, "path", c->dir);
+	if (c->dry_run || x->ask->asks)
+		(void)json_array_append(x->plans, o);
+	else
+		note_failure(
+			x, x->path,
+			folders_failed(&x->why->released, EXIT_CONFLICT,
+				       "nothing was changed: it has changed since the sides met. "
+				       "To see which changes would be undone, use --whole with "
+				       "--dry-run. To undo them, use --whole with --yes."));
+	json_decref(o);
+}
+
 /* Keep one side of a directory, and accept the entries that are left where they are. */
 static void end_unit(struct ending *x, struct inode_id dir)
 {
 	struct host *h = x->folder->host;
-	struct regain_choice c = {.dir = dir, .keep = x->ask->keep, .again = x->ask->again};
+	json_auto_t *plan = json_array();
+	struct regain_choice c = {.dir = dir,
+				  .keep = x->ask->keep,
+				  .again = x->ask->again,
+				  .dry_run = x->ask->dry_run,
+				  .undoes_later = x->ask->undoes_later,
+				  .plan = plan};
 
 	host_lock(h);
 	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++)
@@ -1051,6 +1096,10 @@ static void end_unit(struct ending *x, struct inode_id dir)
 
 	for (struct listed *l = x->all.at; l < x->all.at + x->all.count; l++)
 		l->asked &= !inode_equal(l->unit, dir);
+	if (!e && (c.dry_run || (c.later && !c.undoes_later))) {
+		note_plan(x, &c);
+		return;
+	}
 	if (!e)
 		e = accept_below(h, dir, x->g);
 	put_path_of(x, NULL, NULL, dir);
@@ -1316,6 +1365,7 @@ static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a,
 	x.why = calloc(1, sizeof(*x.why));
 	x.failed = json_array();
 	x.directories = json_array();
+	x.plans = json_array();
 	x.dropped = json_array();
 	x.hidden = json_array();
 	x.repositories = json_array();
@@ -1324,7 +1374,7 @@ static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a,
 	for (uint32_t k = 0; k < a->count && x.path && x.g && x.why && done; k++)
 		if (!done[k])
 			end_in_folder(&x, k, done);
-	if (x.ended || json_array_size(x.dropped))
+	if (x.ended || json_array_size(x.dropped) || json_array_size(x.plans))
 		x.exit = EXIT_DONE;
 	if (!x.exit) {
 		*ret = json_pack("{s:I, s:I, s:I, s:O, s:O}", "resolved", (json_int_t)x.ended,
@@ -1333,6 +1383,8 @@ static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a,
 		tell_put(*ret, "file", x.file);
 		if (json_array_size(x.directories))
 			(void)json_object_set(*ret, "directories", x.directories);
+		if (json_array_size(x.plans))
+			(void)json_object_set(*ret, "plans", x.plans);
 		if (json_array_size(x.hidden))
 			(void)json_object_set(*ret, "hidden", x.hidden);
 		if (a->runs_git)
@@ -1340,6 +1392,7 @@ static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a,
 	}
 	json_decref(x.repositories);
 	json_decref(x.directories);
+	json_decref(x.plans);
 	json_decref(x.failed);
 	json_decref(x.dropped);
 	json_decref(x.hidden);
@@ -1352,7 +1405,7 @@ static enum exits contend_resolve(struct daemon *d, const struct contend_ask *a,
 
 static enum exits on_resolve(struct asked *a)
 {
-	const bool whole_directories = strcmp(a->method, "resolve_whole") == 0;
+	const bool whole_directories = strcmp(a->method, "resolve") != 0;
 	const json_t *list = json_object_get(a->parameters, "paths");
 	const size_t count = json_array_size(list);
 	auto_free const char **paths = calloc(count + 1, sizeof(*paths));
@@ -1361,6 +1414,9 @@ static enum exits on_resolve(struct asked *a)
 				  .keep = method_path(a, "keep"),
 				  .whole_directories = whole_directories,
 				  .again = whole_directories && field_flag(a->parameters, "again"),
+				  .dry_run = strcmp(a->method, "resolve_plan") == 0,
+				  .undoes_later = field_flag(a->parameters, "yes"),
+				  .asks = field_flag(a->parameters, "asks"),
 				  .runs_git = field_flag(a->parameters, "runs_git"),
 				  .has_run_git = field_flag(a->parameters, "has_run_git"),
 				  .all = field_flag(a->parameters, "all")};
@@ -1386,6 +1442,7 @@ static enum exits on_resolve(struct asked *a)
 const struct method contend_methods[] = {
 	{"conflicts", NAMES_SKIPPED, on_conflicts},
 	{"resolve", 0, on_resolve},
+	{"resolve_plan", 0, on_resolve},
 	{"resolve_whole", 0, on_resolve},
 	{0},
 };

@@ -24,6 +24,7 @@
 #define READ_BYTES (1u << 20)
 #define XATTR_BYTES_MAX (128u << 10) /* in the step that creates an entry */
 #define LISTING_BYTES_MAX (1u << 30)
+#define PLAN_BYTES_MAX (64u << 10) /* of the paths in an answer */
 #define READ_MS 20000 /* without a byte that comes */
 #define READ_REST_MS 20 /* between two attempts to read */
 
@@ -565,10 +566,25 @@ static enum err find_place(struct view *v, struct inode_id dir, struct bytes pat
 	return e;
 }
 
-/* Replace *plan with a new one, and fetch the contents that it needs. */
-static enum err prepare_side(struct host *h, const struct regain_choice *c, struct bytes listing,
-			     struct map **plan)
+/*
+ * Return true if an entry is to be written as a new file, even if it has the wanted contents.
+ * Another device may be choosing the other side.  The later choice then wins all contested names,
+ * while a mere new version would count as a save without a change, and lose.  Call it under the
+ * lock.
+ */
+static bool needs_renewal(struct node *n, const struct sides_item *item)
 {
+	struct view_attr a;
+
+	return item->is_contested && !view_stat(node_view(n), item->present.inode, &a) &&
+	       a.nlink == 1;
+}
+
+/* Replace *plan with a new one.  Without c->again, also list the sides unless listing is NULL. */
+static enum err plan_side(struct host *h, const struct regain_choice *c, struct wr *listing,
+			  struct map **plan)
+{
+	struct node *n = host_node(h);
 	struct sides_item item;
 	struct place at;
 
@@ -577,19 +593,89 @@ static enum err prepare_side(struct host *h, const struct regain_choice *c, stru
 	if (!*plan)
 		return fail(ERR_NOMEM);
 	host_lock(h);
-	enum err e = node_may_write(host_node(h))
-			     ? node_sides_plan(host_node(h), c->dir, c->keep, listing, *plan)
+	enum err e = node_may_write(n)
+			     ? node_sides_plan(n, c->dir, c->keep,
+					       listing ? wr_view(listing) : bytes_text(""), *plan)
 			     : fail(ERR_ROFS);
 
+	if (!e && listing && !c->again)
+		e = node_sides_list(n, c->dir, listing);
+	if (!e && listing)
+		e = node_sides_compare(n, wr_view(listing), c->keep, *plan);
 	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
-		if (!item.is_same && !find_place(node_view(host_node(h)), c->dir, path, &at) &&
-		    claims_protect(host_node(h), at))
+		if ((!item.is_same || item.is_contested) &&
+		    !find_place(node_view(n), c->dir, path, &at) && claims_protect(n, at))
 			e = fail(ERR_REFUSED);
 	host_unlock(h);
-	for (struct bytes path = bytes_text(""); !e && next_item(*plan, &path, &item);)
-		if (item.is_needed)
+	if (!c->again)
+		(void)map_del(*plan, bytes_text("/" SIDES_FILE));
+	return e;
+}
+
+static enum err fetch_side(struct host *h, const struct map *plan)
+{
+	struct sides_item item;
+	enum err e = ERR_OK;
+
+	for (struct bytes path = bytes_text(""); !e && next_item(plan, &path, &item);)
+		if (item.is_needed || (item.is_contested && item.wanted.type == TYPE_FILE))
 			e = regain_fetch(h, item.wanted.inode, item.wanted.version);
 	return e;
+}
+
+/* Describe a plan in c, and return the number of entries that it changes. */
+static uint64_t describe_plan(const struct map *plan, struct regain_choice *c)
+{
+	uint64_t changed = 0, bytes = 0;
+	struct sides_item item;
+
+	c->later = 0;
+	(void)json_array_clear(c->plan);
+	for (struct bytes path = bytes_text(""); next_item(plan, &path, &item);) {
+		if (item.is_same)
+			continue;
+		changed++;
+		c->later += item.is_later;
+		bytes += path.len + 64;
+		char *text = bytes < PLAN_BYTES_MAX
+				     ? strndup((const char *)path.at + 1, path.len - 1)
+				     : NULL;
+
+		if (!text)
+			continue;
+		json_t *o =
+			json_pack("{s:s, s:b}", "action", item.wanted.type ? "restore" : "remove",
+				  "later", item.is_later);
+
+		tell_put(o, "path", text);
+		(void)json_array_append_new(c->plan, o);
+		free(text);
+	}
+	return changed;
+}
+
+/* Write the name of an entry again, so that it wins if another device removes it meanwhile. */
+static enum err confirm_name(struct host *h, struct inode_id dir, struct bytes path)
+{
+	struct record r = {.kind = REC_LINK, .link.has_place = true};
+	struct place *at = &r.link.place;
+	struct stamp born;
+	struct shown s;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	const bool is_found = !find_place(v, dir, path, at) &&
+			      !view_lookup(v, at->parent, at->name, &s) && !s.suffixed &&
+			      !view_born(v, s.id, &born);
+
+	host_unlock(h);
+	if (!is_found)
+		return ERR_OK;
+	r.inode = s.id;
+	r.link.name = s.type == TYPE_DIR ? (struct name_id){born.t, born.inc, 0} : s.n;
+	r.link.has_prev = s.type == TYPE_DIR;
+	r.link.prev = *at;
+	return host_step(h, &(struct event){.kind = EV_REDO, .by_daemon = true, .record = &r});
 }
 
 /* Remove the present entry at a path below dir, or restore the wanted one. */
@@ -630,32 +716,48 @@ static bool needs_removal(const struct sides_item *item)
 	       !(item->wanted.type && inode_equal(item->present.inode, item->wanted.inode));
 }
 
+/* Return true if an entry is removed only just before it is written again. */
+static bool is_replaced(const struct sides_item *item)
+{
+	return item->is_same || !needs_removal(item);
+}
+
 static enum err apply_plan(struct host *h, struct inode_id dir, const struct map *plan,
 			   uint64_t *changed)
 {
 	struct {
 		struct bytes path;
 		struct sides_item item;
+		bool removes;
 	} *all = calloc(map_count(plan) + 1, sizeof(*all));
 	enum err e = all ? ERR_OK : fail(ERR_NOMEM);
 	size_t count = 0;
 
-	for (struct bytes path = bytes_text(""); all && next_item(plan, &path, &all[count].item);)
-		if (!all[count].item.is_same)
-			all[count++].path = path;
-	for (size_t k = count; !e && k-- > 0;) {
-		const struct sides_item *item = &all[k].item;
+	host_lock(h);
+	for (struct bytes path = bytes_text(""); all && next_item(plan, &path, &all[count].item);) {
+		const struct sides_item *item = &all[count].item;
 
-		if (!needs_removal(item))
+		all[count].removes = (!item->is_same && needs_removal(item)) ||
+				     needs_renewal(host_node(h), item);
+		all[count++].path = path;
+	}
+	host_unlock(h);
+	for (size_t k = count; !e && k-- > 0;) {
+		if (!all[k].removes || is_replaced(&all[k].item))
 			continue;
-		e = apply_item(h, dir, all[k].path, item, true);
+		e = apply_item(h, dir, all[k].path, &all[k].item, true);
 		*changed += !e;
 	}
 	for (size_t k = 0; !e && k < count; k++) {
-		if (!all[k].item.wanted.type)
-			continue;
-		e = apply_item(h, dir, all[k].path, &all[k].item, false);
-		*changed += !e && !needs_removal(&all[k].item);
+		const struct sides_item *item = &all[k].item;
+
+		if (all[k].removes && is_replaced(item))
+			e = apply_item(h, dir, all[k].path, item, true);
+		if (!e && item->wanted.type && (all[k].removes || !item->is_same))
+			e = apply_item(h, dir, all[k].path, item, false);
+		else if (!e && item->is_exclusive)
+			e = confirm_name(h, dir, all[k].path);
+		*changed += !item->is_same && (!all[k].removes || is_replaced(item));
 	}
 	free(all);
 	return e;
@@ -704,20 +806,14 @@ enum err regain_save(struct host *h, const struct place *at, uint32_t mode, stru
 
 /* List the sides in a file, and remove it.  The history then has it on every device, for as long as
  * the versions that it names. */
-static enum err save_listing(struct host *h, struct inode_id dir, struct wr *ret)
+static enum err save_listing(struct host *h, struct inode_id dir, struct bytes listing)
 {
 	const struct bytes name = bytes_text(SIDES_FILE);
 	struct event removal = {.kind = EV_UNLINK, .by_daemon = true, .name = {dir, name}};
 	struct inode_id saved;
 
-	host_lock(h);
-	enum err e = node_sides_list(host_node(h), dir, ret);
-
-	host_unlock(h);
-	if (e)
-		return e;
 	(void)!host_step(h, &removal); /* a crash may have left one */
-	e = regain_save(h, &(struct place){dir, name}, 0644, wr_view(ret), &saved);
+	const enum err e = regain_save(h, &(struct place){dir, name}, 0644, listing, &saved);
 	const enum err removed = host_step(h, &removal);
 
 	return e ? e : removed;
@@ -751,15 +847,22 @@ enum err regain_side(struct host *h, struct regain_choice *c)
 	struct map *plan = NULL;
 	struct wr listing = {0};
 	enum err e = load_listing(h, c, &listing);
+	bool goes_on = true;
 
 	/* Plan twice, because the directory may change during the downloads. */
-	for (int pass = 0; pass < 2 && !e; pass++)
-		e = prepare_side(h, c, wr_view(&listing), &plan);
-	if (!e && !listing.len) {
-		(void)map_del(plan, bytes_text("/" SIDES_FILE));
-		e = save_listing(h, c->dir, &listing);
+	for (int pass = 0; pass < 2 && !e && goes_on; pass++) {
+		e = plan_side(h, c, pass || c->again ? &listing : NULL, &plan);
+		const uint64_t changed = e ? 0 : describe_plan(plan, c);
+
+		goes_on = !e && !c->dry_run && (!c->later || c->undoes_later);
+		if (goes_on)
+			e = fetch_side(h, plan);
+		else
+			c->changed = changed;
 	}
-	if (!e) {
+	if (!e && goes_on && !c->again)
+		e = save_listing(h, c->dir, wr_view(&listing));
+	if (!e && goes_on) {
 		host_lock(h);
 		const uint64_t other = node_sides_other(host_node(h), wr_view(&listing), c->keep);
 

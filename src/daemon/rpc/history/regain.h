@@ -19,6 +19,11 @@ struct regain_choice {
 	struct inode_id dir;
 	const char *keep;
 	bool again; /* choose among the sides of the previous choice; ERR_STALE if there is none */
+	bool dry_run; /* only fill in the results */
+	bool undoes_later; /* the user agrees to undo changes made after the sides met */
+	json_t *plan; /* an array for the first entries that change: "path", "action" and "later" */
+	uint64_t later; /* result: the entries with such changes.  Without consent, nothing is done.
+			 */
 	bool has_previous; /* result: the history has such a choice */
 	uint64_t changed; /* result: the number of entries */
 	char other[MEMBER_NAME_MAX + 1]; /* result: a side that can be chosen instead, or "" */

@@ -232,6 +232,7 @@ static void add_folder(struct gathering *g, struct folder *f, json_t *o)
 	field_set(o, "purge", purge_status_json(f->host));
 	field_set(o, "claims", claim_list_folder(d, f));
 	field_set(o, "databases", databases_json(f->host));
+	field_set(o, "outdated_databases", databases_outdated_json(f->host));
 	health_add(d, f, o);
 	guard_add_status(f, o);
 	field_set(o, "space", g->depth == FACTS_FRESH ? space_json(d, f) : space_last_json(d, f));

@@ -7,6 +7,7 @@
  * I1  the count of reservations equals their rows, which are not read while it is 0
  */
 #include "replica/parts/accept/node_notes.h"
+#include "replica/parts/accept/node_ctimes.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/notes.h"
@@ -37,7 +38,8 @@ enum err node_stat(struct node *n, struct inode_id inode, uint64_t file, struct 
 	enum err e = notes_times(n->kv, inode, &t);
 	if (e && e != ERR_NOENT)
 		return e;
-	const bool was_read = !e,
+	node_ctimes_select(n, inode, &t);
+	const bool was_read = !e && !t.lacks_atime,
 		   has_room = n->notes->reserved && !room_of(n, inode, file, &f, &room);
 	e = content_stat(n->content, inode, file, ret); /* last: what it hands out is borrowed */
 	if (e)
@@ -46,6 +48,10 @@ enum err node_stat(struct node *n, struct inode_id inode, uint64_t file, struct 
 	if (t.ctime_ns &&
 	    t.ctime_ns / 1000000 <= node_clock_wall_ms(n)) /* else the clock was ahead */
 		ret->ctime_ns = MAX(ret->ctime_ns, t.ctime_ns);
+	if (t.arrival_ns)
+		ret->ctime_ns = MAX(ret->ctime_ns, t.arrival_ns);
+	if (t.late_ns)
+		ret->mtime_ns = t.late_ns;
 	ret->reserved = has_room ? notes_unused(&room, &f) : 0;
 	if (ret->reserved)
 		ret->blocks = (f.allocated + NOTES_BLOCK - 1) / NOTES_BLOCK * (NOTES_BLOCK / 512) +
@@ -63,6 +69,7 @@ enum err node_notes_access(struct node *n, struct event *ev)
 	enum err e = notes_times(n->kv, ev->access.inode, &t);
 	if (e && e != ERR_NOENT)
 		return e;
+	t.lacks_atime = false;
 	t.atime_ns = ev->access.is_set ? ev->access.atime_ns : now_ns;
 	t.ctime_ns = ev->access.is_set ? now_ns : t.ctime_ns;
 	return notes_set_times(n->kv, ev->access.inode, &t);

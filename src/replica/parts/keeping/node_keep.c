@@ -37,6 +37,8 @@
 #include <stdio.h>
 
 #define PIN_NAMES_MAX 8 /* of one file */
+#define SWAP_MS 120000 /* a directory that was moved away this recently is being replaced */
+#define RENEWED_RULES_MAX 256 /* each one stays in the roster for ever */
 #define DAMAGED_ROWS_MAX 16384 /* that node_damaged_packs() reads */
 #define HEAL_WANTS_MAX (FETCH_WANTS_MAX - 4096) /* the rest is for readers */
 #define REVIEW_USEC UINT64_C(2000000) /* from a change of the tree to review_wants() */
@@ -187,6 +189,24 @@ static enum err add_pinned(void *node, struct bytes key, struct bytes value)
 			   : duty_add(n->keep->duties[DUTY_PINS], id);
 }
 
+static bool replaces(struct node *n, struct inode_id dir, const struct holding_rule *rule,
+		     struct inode_id *former)
+{
+	return holding_replaces(n->view, dir, rule, n->step.wall_ms - SWAP_MS, former);
+}
+
+/* Return true if an inode is under a rule.  If it has only replaced such a directory, queue it. */
+static bool covers(struct node *n, struct inode_id id, const struct holding_rule *rule)
+{
+	struct inode_id former;
+
+	if (holding_is_under(n->view, id, rule))
+		return true;
+	if (replaces(n, id, rule, &former))
+		ids_key_inode(&n->keep->recreated, id);
+	return false;
+}
+
 /* For the duty, which hears of each directory that is made or moved. */
 static bool covers_pinned(void *node, struct inode_id id)
 {
@@ -194,7 +214,7 @@ static bool covers_pinned(void *node, struct inode_id id)
 	struct inode_id other;
 
 	n->keep->united |= holding_part(n->view, id, 1, &other);
-	return is_pinned(n, id);
+	return n->keep->pins && covers(n, id, &(struct holding_rule){pin_of, n});
 }
 
 struct uniting {
@@ -243,9 +263,10 @@ static bool covers_kept(void *node, struct inode_id id)
 {
 	struct node *n = node;
 	struct inode_id other;
+	struct holding_rule rule;
 
 	n->keep->kept_united |= holding_part(n->view, id, 1, &other);
-	return is_kept(n, id);
+	return keepers_rule(n->keepers, &n->config.device.pub, &rule) && covers(n, id, &rule);
 }
 
 /* Find a directory that is merged with one that this device keeps (or does not keep), and differs
@@ -283,6 +304,51 @@ static enum err keep_united(struct node *n)
 			    "cannot keep a directory that was merged with a kept one: the "
 			    "membership list is full. To fetch its files, run peerfs pin on it");
 	return e == ERR_FULL || e == ERR_REFUSED ? ERR_OK : e;
+}
+
+/* Keep a recreated directory.  If the roster cannot take another rule, pin it instead. */
+static enum err keep_again(struct node *n, struct inode_id dir)
+{
+	struct member_record m = {.kind = MEMBER_KEEP, .inode = dir, .keeps = true};
+	uint32_t rules = 0;
+
+	for (struct inode_id id = {0, 0}; keepers_own_next(n->keepers, true, &id);)
+		rules++;
+	const enum err e = rules < RENEWED_RULES_MAX ? node_roster_say(n, &m) : ERR_FULL;
+
+	if (e != ERR_FULL && e != ERR_REFUSED)
+		return e;
+	step_report(&n->step, true,
+		    "a kept directory was created again, and is only pinned now. To keep it, run: "
+		    "peerfs keep DIR all");
+	return pin(n, dir);
+}
+
+/* Give a recreated directory the pin and the rule of the former one.  A step handles one. */
+static enum err hold_recreated(struct node *n)
+{
+	struct wr *queue = &n->keep->recreated;
+	struct holding_rule rule = {pin_of, n};
+	struct inode_id former;
+	enum err e = ERR_OK;
+
+	if (queue->bad || !queue->len) {
+		e = queue->bad ? fail(ERR_NOMEM) : ERR_OK;
+		wr_reset(queue);
+		return e;
+	}
+	queue->len -= INODE_ID_LEN;
+	struct rd r = rd_of((struct bytes){queue->at + queue->len, INODE_ID_LEN});
+	const struct inode_id dir = ids_rd_key_inode(&r);
+
+	if (replaces(n, dir, &rule, &former)) {
+		e = pin(n, dir);
+		if (!e && !view_is_shown(n->view, former))
+			e = change_pins(n, former, false);
+	}
+	if (e || is_kept(n, dir) || !keepers_rule(n->keepers, &n->config.device.pub, &rule))
+		return e;
+	return replaces(n, dir, &rule, &former) ? keep_again(n, dir) : ERR_OK;
 }
 
 static bool is_held(void *node, struct inode_id id)
@@ -416,6 +482,7 @@ static void node_keep_fini(struct node *n)
 	working_set_free(n->working_set);
 	evict_free(n->evict);
 	keepers_free(n->keepers);
+	wr_fini(&n->keep->recreated);
 	vector_unref(n->keep->promised);
 }
 
@@ -606,13 +673,17 @@ static enum err node_keep_tick(struct node *n)
 		e = pin_united(n);
 	if (!e)
 		e = keep_united(n);
+	if (!e)
+		e = hold_recreated(n);
 	return e || !promise_is_due(n) ? e : promise(n);
 }
 
 static uint64_t node_keep_deadline(const struct node *n)
 {
 	const struct node_keep *k = n->keep;
-	uint64_t due = k->united || k->kept_united || promise_is_due(n) ? 0 : review_deadline(n);
+	uint64_t due = k->united || k->kept_united || k->recreated.len || promise_is_due(n)
+			       ? 0
+			       : review_deadline(n);
 
 	for (size_t d = 0; d < DUTY_HISTORY; d++)
 		if (!n->cache->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
@@ -1073,27 +1144,27 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 	const bool calm = node_idle(n) && !node_trust_waits(n, &node_keep_part) &&
 			  !node_stuck_database(n, &stuck);
 
-	*ret = (struct node_keeping){.wanted = keepers_wanted(n->keepers),
-				     .keepers = keepers_others(n->keepers),
-				     .complete = calm ? keepers_current(n->keepers, true) : 0,
-				     .current = calm ? keepers_current(n->keepers, false) : 0,
-				     .keeps = k->keeps,
-				     .has_promise = node_helpers_has_promise(n),
-				     .was_keeping_helper = keepers_was_helper(n->keepers),
-				     .no_room = n->cache->no_room,
-				     .streaming = node_cache_streaming(n),
-				     .fetching = pins.busy || keeps.busy || used.fetching ||
-						 awaits_space || node_keep_history_is_busy(n),
-				     .used_unavailable = used.unavailable,
-				     .used_no_space = used.no_space,
-				     .errands = duty_state(k->duties[DUTY_ERRANDS]).busy,
-				     .evicting =
-					     evict_is_busy(n->evict) || n->cache->evict_collects,
-				     .pins = k->pins,
-				     .wants = fetch_count(n->fetch),
-				     .lacking = pins.failed + keeps.failed,
-				     .evicted = evict_freed(n->evict) + n->cache->helper.freed,
-				     .damaged = k->damaged};
+	*ret = (struct node_keeping){
+		.wanted = keepers_wanted(n->keepers),
+		.keepers = keepers_others(n->keepers),
+		.complete = calm ? keepers_current(n->keepers, true) : 0,
+		.current = calm ? keepers_current(n->keepers, false) : 0,
+		.keeps = k->keeps,
+		.has_promise = node_helpers_has_promise(n),
+		.was_keeping_helper = keepers_was_helper(n->keepers),
+		.no_room = n->cache->no_room,
+		.streaming = node_cache_streaming(n),
+		.fetching = pins.busy || keeps.busy || k->recreated.len || used.fetching ||
+			    awaits_space || node_keep_history_is_busy(n),
+		.used_unavailable = used.unavailable,
+		.used_no_space = used.no_space,
+		.errands = duty_state(k->duties[DUTY_ERRANDS]).busy,
+		.evicting = evict_is_busy(n->evict) || n->cache->evict_collects,
+		.pins = k->pins,
+		.wants = fetch_count(n->fetch),
+		.lacking = pins.failed + keeps.failed,
+		.evicted = evict_freed(n->evict) + n->cache->helper.freed,
+		.damaged = k->damaged};
 	ret->unreachable = ret->keepers - keepers_in_state(n->keepers, KEEPERS_REACHABLE);
 	ret->silent = ret->keepers - keepers_in_state(n->keepers, KEEPERS_LIVING);
 	const struct device_id *keeper;

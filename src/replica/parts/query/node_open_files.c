@@ -71,3 +71,8 @@ bool node_open_files_are_awaited(struct node *n)
 	node_purge_status(n, &purge);
 	return purge.is_requested || purge.phase != PURGE_IDLE || node_checkpoint_is_requested(n);
 }
+
+uint32_t node_open_files_outdated(struct node *n, struct outdated_file *ret, uint32_t max)
+{
+	return outdated_list(n->content, ret, max);
+}

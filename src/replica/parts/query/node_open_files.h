@@ -3,6 +3,7 @@
 #ifndef NODE_OPEN_FILES_H
 #define NODE_OPEN_FILES_H
 
+#include "replica/content/outdated.h"
 #include "replica/node.h"
 
 #define BLOCKERS_MAX 20 /* files that are listed */
@@ -35,5 +36,8 @@ bool node_open_files_withhold(const struct node *n);
 
 /* Return true if a purge or a requested checkpoint is known to be under way. */
 bool node_open_files_are_awaited(struct node *n);
+
+/* See outdated_list(). */
+uint32_t node_open_files_outdated(struct node *n, struct outdated_file *ret, uint32_t max);
 
 #endif

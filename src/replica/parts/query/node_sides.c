@@ -3,12 +3,16 @@
  * node_sides.c - a directory as one side had it before concurrent changes were merged
  *
  * The sides are the records below the directory that no other one there has seen.  A change after
- * the merge has seen them all, and so leaves only one.  Repairs (tree/unchanged.c) do not count.
+ * the merge has seen them all, and so leaves only one.  The sides are then those of the last fork
+ * in the timeline.  Repairs (tree/unchanged.c) do not count.
  *
  * A record is kept if the chosen side had seen it, or if the same device wrote it before the merge.
  * That side had the names whose link is kept, and those whose end in the history is not.  The
  * history has only the timestamp of such a name's beginning, which counts as kept if it precedes
  * every record that is undone.
+ *
+ * That device's later changes stay too, until the first one that builds on another side's work.
+ * From there on its programs have used the mixture, so their changes do not fit the chosen side.
  *
  * Even "hg log" writes Mercurial's caches and its dirstate, so they do not count as changes either.
  * The caches are removed, and the dirstate gets its last version that is kept.
@@ -24,6 +28,7 @@
 #include "codec/manifest.h"
 #include "replica/content/content_database.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/query/timeline.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/undo/unchanged.h"
@@ -43,6 +48,8 @@ struct sides { /* failures are in v->bad */
 	uint32_t count;
 	const struct origin *chosen; /* NULL while the sides are being found */
 	uint64_t first_undone_t;
+	struct timeline timeline;
+	uint64_t mixed_t; /* the chosen device's later changes stay if they precede this */
 	struct map *links; /* parent, inode, name -> "", or "?" for the place of a removal */
 	struct map *moved; /* the inodes whose move is undone */
 	struct map *dirs; /* inode -> path: the directories that the chosen side had */
@@ -95,7 +102,7 @@ static bool is_volatile(const struct sides *s)
 
 static bool knows(struct sides *s, const struct origin *side, const struct origin *o)
 {
-	return !dot_compare(side->dot, o->dot) || reg_saw(s->v, side, o);
+	return !dot_compare(side->dot, o->dot) || timeline_saw(&s->timeline, side, o);
 }
 
 static uint32_t count_knowing(struct sides *s, const struct origin *o)
@@ -117,6 +124,8 @@ static bool is_after_merge(struct sides *s, const struct origin *o)
 	char name[MEMBER_NAME_MAX + 1];
 	uint32_t seen = 0;
 
+	if (count_knowing(s, o))
+		return false;
 	for (const struct origin *side = s->sides; side < s->sides + s->count; side++) {
 		const struct where at = reg_bundle_of(s->v, side);
 		uint64_t number = UINT64_MAX;
@@ -138,13 +147,32 @@ static bool is_kept(struct sides *s, const struct origin *o)
 {
 	if (knows(s, s->chosen, o))
 		return true;
-	const struct device_id a = node_author_device(s->n, o->dot.inc);
-	const struct device_id b = node_author_device(s->n, s->chosen->dot.inc);
-
-	if (bytes_equal(RAW(a), RAW(b)) && !is_after_merge(s, o))
+	if (o->t < s->mixed_t && timeline_same_device(&s->timeline, o, s->chosen) &&
+	    !is_after_merge(s, o))
 		return true;
 	s->first_undone_t = MIN(s->first_undone_t, o->t);
 	return false;
+}
+
+/* Return true for a record that is kept, or is a later change of the chosen device that stays. */
+static bool stays(struct sides *s, const struct origin *o)
+{
+	return is_kept(s, o) ||
+	       (o->t < s->mixed_t && timeline_same_device(&s->timeline, o, s->chosen));
+}
+
+static bool version_stays(struct sides *s, struct inode_id file, const struct head *h)
+{
+	return is_kept(s, &h->o) ||
+	       (!is_volatile(s) && stays(s, &h->o) && unchanged_origin(s->v, file, h).t == h->o.t);
+}
+
+static void mark_later(struct sides *s)
+{
+	struct sides_item item = get_item(s);
+
+	item.is_later = true;
+	put_item(s, &item);
 }
 
 /* Describe a record of which the vector is not known. */
@@ -161,12 +189,54 @@ static void note_side(struct sides *s, const struct origin *o)
 	if (count_knowing(s, o))
 		return;
 	for (uint32_t k = s->count; k-- > 0;)
-		if (reg_saw(s->v, o, &s->sides[k]))
+		if (knows(s, o, &s->sides[k]))
 			s->sides[k] = s->sides[--s->count];
 	if (s->count == SIDES_MAX)
 		rows_fail(s->v, ERR_STALE);
 	else
 		s->sides[s->count++] = *o;
+}
+
+/* Take the sides from the last fork, unless a side has been chosen since. */
+static void find_earlier_sides(struct sides *s, struct inode_id dir)
+{
+	const struct timeline *l = &s->timeline;
+	const struct timeline_change *fork = l->has_git ? NULL : timeline_last_fork(l);
+	struct walk w = history_names(dir, bytes_text(SIDES_FILE));
+	struct history_name choice;
+
+	if (!fork || (history_names_next(s->v, &w, &choice) && choice.until.t > fork->o.t))
+		return;
+	s->count = 0;
+	for (const struct timeline_change *c = l->at; c < l->at + l->count; c++)
+		if (c >= fork || !timeline_saw(l, &c->o, &fork[0].o) ||
+		    !timeline_saw(l, &c->o, &fork[1].o))
+			note_side(s, &c->o);
+}
+
+/* Return true if the chosen device had seen the other sides when it wrote a record without a
+ * vector.  The record belongs to the same operation as that device's next change. */
+static bool has_met_by(struct sides *s, const struct origin *o)
+{
+	const struct timeline *l = &s->timeline;
+
+	for (const struct timeline_change *c = l->at; c < l->at + l->count && c->o.t >= o->t; c++)
+		if (timeline_same_device(l, &c->o, o) && is_after_merge(s, &c->o))
+			return true;
+	return false;
+}
+
+/* A repository's commit is many changes, so no part of its later work stays if one is mixed. */
+static void find_mixture(struct sides *s)
+{
+	const struct timeline *l = &s->timeline;
+
+	s->mixed_t = UINT64_MAX;
+	for (const struct timeline_change *c = l->at; c < l->at + l->count; c++)
+		if (c->next.t > MAX(c->o.t, s->chosen->t) && !knows(s, s->chosen, &c->o) &&
+		    timeline_same_device(l, &c->next, s->chosen) &&
+		    !timeline_same_device(l, &c->o, s->chosen) && has_met_by(s, &c->next))
+			s->mixed_t = MIN(s->mixed_t, c->is_in_unit ? s->chosen->t : c->next.t);
 }
 
 static bool is_named(struct node *n, uint64_t author, const char *keep)
@@ -201,12 +271,12 @@ static bool find_version(struct sides *s, const struct inode_row *file, struct s
 	auto_past old = {0};
 
 	for (const struct head *h = file->heads; h < file->heads + file->heads_count; h++)
-		if (is_kept(s, &h->o) && h->o.t > ret->t)
+		if (version_stays(s, file->id, h) && h->o.t > ret->t)
 			*ret = (struct sides_entry){TYPE_FILE, file->id, h->o.dot, h->o.t};
 	while (history_versions_next(s->v, &w, &old) && old.h.o.t > ret->t) {
 		const struct origin end = {.dot = old.ender, .t = old.until_t, .in = old.ender_in};
 
-		if (history_is_lost(s->v, old.h.o.dot) || !is_kept(s, &old.h.o))
+		if (history_is_lost(s->v, old.h.o.dot) || !version_stays(s, file->id, &old.h))
 			continue;
 		*ret = (struct sides_entry){TYPE_FILE, file->id, old.h.o.dot, old.h.o.t};
 		/* The version that replaced it may have been thinned. */
@@ -314,10 +384,13 @@ static void want_ended(struct sides *s, struct inode_id dir, struct bytes name, 
 		const struct origin birth =
 			origin_of(s, (struct dot){h.inode.inc, h.inode.op}, i.born.t);
 
-		if (!is_copy && is_after_merge(s, &end) &&
-		    (!is_created || count_knowing(s, &birth)))
-			rows_fail(s->v, ERR_STALE);
-		if ((is_created && !is_kept(s, &birth)) || has_kept_removal(s, &h) ||
+		const bool is_later = !is_copy && (end.t >= s->mixed_t || is_after_merge(s, &end));
+
+		if (is_later && stays(s, &end))
+			continue;
+		if (is_later)
+			mark_later(s);
+		if ((is_created && !stays(s, &birth)) || has_kept_removal(s, &h) ||
 		    (!is_copy && has_kept_end(s, &h)))
 			continue;
 		/* If the chosen side had a file here, it has removed the directory too. */
@@ -385,20 +458,45 @@ static void keep_link(struct sides *s, struct inode_id id, const struct place *a
 	rows_fail(s->v, map_put(s->links, wr_view(&key), bytes_text(is_guess ? "?" : "")));
 }
 
-static void scan_link(struct sides *s, const struct link_row *l, bool is_dir)
+/* Handle a link record from after the merge.  A pin is no change: it stands for the original name
+ * if the file has the chosen device's work.  Return true if the link stays. */
+static bool keep_later_link(struct sides *s, const struct inode_row *i, const struct link_row *l,
+			    const struct link_head *h)
+{
+	const struct origin birth = origin_of(s, (struct dot){i->id.inc, i->id.op}, i->born.t);
+	uint8_t name[NAME_BYTES_MAX];
+	struct sides_entry version = {0};
+	struct place at = h->place;
+	size_t len;
+
+	if (!h->pinned && !stays(s, &h->o)) {
+		mark_later(s);
+		return false;
+	}
+	if (i->type == TYPE_FILE ? !find_version(s, i, &version) : !stays(s, &birth))
+		return false;
+	const struct origin work = version.t ? origin_of(s, version.version, version.t) : birth;
+
+	if (h->pinned && (count_knowing(s, &work) == s->count ||
+			  has_kept_removal(s, &(struct history_name){.inode = i->id, .n = l->n})))
+		return false;
+	if (h->pinned && names_original(at.name, name, &len))
+		at.name = (struct bytes){name, len};
+	keep_link(s, i->id, &at, false);
+	return true;
+}
+
+static void scan_link(struct sides *s, const struct inode_row *i, const struct link_row *l)
 {
 	const struct place *removed = NULL;
 	bool any_kept = false;
 
 	for (const struct link_head *h = l->heads; h < l->heads + l->count; h++) {
-		uint8_t buf[NAME_BYTES_MAX];
-		struct bytes original = {buf, 0};
-		const bool is_repair = h->has_prev &&
-				       names_original(h->prev.name, buf, &original.len) &&
-				       (!h->has_place || bytes_equal(original, h->place.name));
+		const bool is_repair = timeline_is_repair(h);
 
 		if (!s->chosen) {
-			if (!is_repair)
+			/* The pins of a git repair have merged the branches. */
+			if (!is_repair && (!h->pinned || s->timeline.has_git))
 				note_side(s, &h->o);
 		} else if (is_kept(s, &h->o)) {
 			any_kept = true;
@@ -408,10 +506,12 @@ static void scan_link(struct sides *s, const struct link_row *l, bool is_dir)
 				rows_fail(s->v, ERR_STALE);
 		} else if (!h->has_place && h->has_prev) {
 			removed = &h->prev;
+		} else if (h->has_place && !is_repair && is_after_merge(s, &h->o)) {
+			any_kept |= keep_later_link(s, i, l, h);
 		}
 	}
 	/* A directory that its contents have kept alive is not in the history. */
-	if (is_dir && removed && !any_kept)
+	if (i->type == TYPE_DIR && removed && !any_kept)
 		keep_link(s, l->id, removed, true);
 }
 
@@ -429,7 +529,7 @@ static void scan_inode(struct sides *s, struct inode_id id)
 		note_side(s, &o);
 	}
 	while (cells_links_next(s->v, &w, &l))
-		scan_link(s, &l, i.type == TYPE_DIR);
+		scan_link(s, &i, &l);
 }
 
 static void want_dirstate(struct sides *s, struct bytes dir, const struct shown *e)
@@ -526,18 +626,24 @@ static bool read_side(struct rd *r, uint64_t *author, struct bytes *entries)
 	return !r->bad;
 }
 
+static struct bytes read_entry(struct rd *r, struct sides_entry *ret)
+{
+	const struct bytes path = rd_bytes(r, rd_u32(r));
+
+	ret->inode.inc = rd_u64(r);
+	ret->inode.op = rd_u64(r);
+	ret->version.inc = rd_u64(r);
+	ret->version.op = rd_u64(r);
+	return path;
+}
+
 /* Want the next entry of a side.  Return false if it is invalid or has left the history. */
 static bool want_listed_entry(struct sides *s, struct rd *r)
 {
-	const struct bytes path = rd_bytes(r, rd_u32(r));
 	struct sides_entry entry = {0};
+	const struct bytes path = read_entry(r, &entry);
 	auto_past version = {0};
 	auto_inode i = {0};
-
-	entry.inode.inc = rd_u64(r);
-	entry.inode.op = rd_u64(r);
-	entry.version.inc = rd_u64(r);
-	entry.version.op = rd_u64(r);
 	const uint8_t *slash = r->bad ? NULL : memrchr(path.at, '/', path.len);
 
 	if (!slash || !load_inode(s, entry.inode, &i))
@@ -587,6 +693,44 @@ uint64_t node_sides_other(struct node *n, struct bytes listing, const char *keep
 	return 0;
 }
 
+static enum err compare_side(struct bytes entries, struct map *plan)
+{
+	struct bytes path, value, listed = bytes_text("");
+	struct sides_entry other = {0};
+	struct rd r = rd_of(entries);
+	struct sides_item item;
+	auto_wr key = {0};
+	enum err e = ERR_OK;
+
+	while (!e && map_next(plan, wr_view(&key), true, &path, &value)) {
+		memcpy(&item, value.at, sizeof(item));
+		while (!r.bad && rd_left(&r) && bytes_compare(listed, path) < 0)
+			listed = read_entry(&r, &other);
+		if (!bytes_equal(listed, path))
+			item.is_exclusive = item.wanted.type != 0;
+		else if (item.wanted.type && item.wanted.type != TYPE_DIR)
+			item.is_contested |= !inode_equal(other.inode, item.wanted.inode) ||
+					     dot_compare(other.version, item.wanted.version) != 0;
+		wr_reset(&key);
+		wr_bytes(&key, path);
+		e = key.bad ? fail(ERR_NOMEM) : map_put(plan, wr_view(&key), RAW(item));
+	}
+	return e;
+}
+
+enum err node_sides_compare(struct node *n, struct bytes listing, const char *keep,
+			    struct map *plan)
+{
+	struct bytes entries;
+	enum err e = ERR_OK;
+	uint64_t author;
+
+	for (struct rd all = rd_of(listing); !e && read_side(&all, &author, &entries);)
+		if (!is_named(n, author, keep))
+			e = compare_side(entries, plan);
+	return e;
+}
+
 /* ---- the comparison ---- */
 
 static void compare(struct sides *s, struct sides_item *item)
@@ -603,8 +747,15 @@ static void compare(struct sides *s, struct sides_item *item)
 		item->is_same = manifest_equal(present.h.content, wanted.h.content);
 		item->is_needed = !item->is_same || count_knowing(s, &wanted.h.o) < s->count;
 	}
-	if (item->is_same || s->listing.len || !present.h.content.len || is_volatile(s) ||
-	    count_knowing(s, &present.h.o) < s->count || place_find(s->v, a->inode, &e))
+	if (item->is_same || s->listing.len || !present.h.content.len || is_volatile(s))
+		return;
+	const struct origin work = unchanged_origin(s->v, present.inode, &present.h);
+	const uint8_t *name = (const uint8_t *)memrchr(s->path.at, '/', s->path.len) + 1;
+	const bool is_copy =
+		names_is_dated((struct bytes){name, (size_t)(s->path.at + s->path.len - name)});
+
+	item->is_later |= is_after_merge(s, &work) && !(is_copy && stays(s, &work));
+	if (count_knowing(s, &present.h.o) < s->count || place_find(s->v, a->inode, &e))
 		return;
 	/* Both sides had this version.  Unless one has moved it, it is from an earlier conflict. */
 	while (e.s.kind != SHOWN_ROOT) {
@@ -626,9 +777,12 @@ static void want_side(struct sides *s, const struct parts *top)
 {
 	const int64_t keep_ms = s->n->config.keep_ms;
 
+	if (s->count < 2 && !s->v->bad)
+		find_earlier_sides(s, top->at[0]);
 	choose(s);
 	if (s->v->bad)
 		return;
+	find_mixture(s);
 	scan_tree(s, top->at[0]);
 	want_tree(s, top, true);
 	want_tree(s, top, false);
@@ -640,6 +794,9 @@ static void make_plan(struct sides *s, const struct parts *top)
 {
 	struct bytes path, value;
 
+	s->timeline = (struct timeline){.n = s->n, .ignored = SIDES_FILE};
+	if (!s->listing.len)
+		timeline_read(&s->timeline, top->at[0]);
 	scan_tree(s, top->at[0]);
 	if (s->listing.len)
 		want_listed(s);
@@ -671,6 +828,7 @@ static enum err plan_directory(struct sides *s, struct inode_id dir)
 		make_plan(s, &top);
 	else
 		rows_fail(s->v, fail(ERR_NOMEM));
+	free(s->timeline.at);
 	map_free(s->links);
 	map_free(s->dirs);
 	map_free(s->moved);

@@ -13,14 +13,15 @@
  *
  * I1  a tree is swapped in only if a rebuild that began at that moment would accept the same
  *     bundles, from the same base and with the same forks
- * I2  before the swap, a rebuild changes live rows only by holding a bundle that is too slow, and
- *     by remembering acceptances.  Neither concerns an applied bundle
+ * I2  before the swap, a rebuild changes live rows only by holding a bundle that is too slow, by
+ *     remembering acceptances, and by noting ctimes.  None of these concerns an applied bundle
  */
 #include "replica/parts/replay/node_rebuild.h"
 #include "replica/checkpoint/loader.h"
 #include "replica/db/generations.h"
 #include "replica/oplog/log_rebuild.h"
 #include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_ctimes.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/core/core.h"
@@ -54,6 +55,7 @@ struct node_rebuild {
 	struct premises premises;
 	struct loader loader;
 	struct snapshot_cursor history;
+	struct inode_id compared; /* the cursor of node_ctimes_compare() */
 	uint64_t fed; /* the journal offset after the last entry that was replayed */
 	bool was_settled; /* the live node was, after some step, and may have published */
 	bool needs_check; /* a step has run since the last slice */
@@ -311,9 +313,12 @@ enum err node_rebuild_frame(struct node *n, uint64_t at, struct bytes payload,
 
 enum err node_rebuild_catch_up(struct node *n)
 {
-	const enum err e = prepare(n);
+	struct node_rebuild *r = n->rebuild;
+	enum err e = prepare(n);
 
-	return end_slice(n, e ? e : outbox_apply_staged(n->rebuild->shadow->outbox));
+	if (!e)
+		e = outbox_apply_staged(r->shadow->outbox);
+	return end_slice(n, e ? e : node_ctimes_compare(n, r->shadow->view, &r->compared));
 }
 
 /* ---- the swap ---- */

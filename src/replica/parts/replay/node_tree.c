@@ -5,6 +5,7 @@
 #include "codec/hlc.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_ctimes.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_identity.h"
 #include "replica/parts/accept/node_start.h"
@@ -105,7 +106,8 @@ static bool build(struct tree_state *tree, struct kv *kv)
 					.wall = on_wall,
 					.preceded = node_clock_preceded,
 					.has_record = on_has_record,
-					.omits_xattrs = on_omits_xattrs};
+					.omits_xattrs = on_omits_xattrs,
+					.applied = node_ctimes_applied};
 	const struct outbox_hooks outbox = {tree, on_unsealed, on_ending};
 
 	tree->view = view_new(kv, &view);

@@ -29,8 +29,7 @@
 
 #define HOLD_MS 10000 /* the wait for a peer's clock after a start or a jump */
 #define HOLD_ABOVE_MS HOUR_MS /* the shortest pause or jump that timestamps wait for */
-#define DATE_REMOTE_MS 1000 /* between two J_DATE entries */
-#define DATE_LOCAL_MS MINUTE_MS
+#define DATE_LOCAL_MS MINUTE_MS /* between two J_DATE entries */
 #define SAVE_USEC (UINT64_C(600) * 1000000) /* between two J_CLOCKS entries, while it trails */
 
 struct node_clock { /* a zeroed struct is valid */
@@ -330,9 +329,9 @@ void node_clock_note_date(struct node *n, bool remote)
 {
 	struct node_clock *c = n->clock;
 	struct step *s = &n->step;
-	const uint8_t flags = (is_confirmed(c) ? NODE_DATE_CONFIRMED : 0) |
+	const uint8_t flags = NODE_DATE_CTIMES | (is_confirmed(c) ? NODE_DATE_CONFIRMED : 0) |
 			      (expiry_is_behind(&c->expiry) ? NODE_DATE_BEHIND : 0);
-	const int64_t most_ms = remote ? DATE_REMOTE_MS : DATE_LOCAL_MS;
+	const int64_t most_ms = remote ? NODE_DATE_REMOTE_MS : DATE_LOCAL_MS;
 	size_t mark;
 
 	if (flags == n->tree->dates.flags && n->tree->dates.ms > s->wall_ms - most_ms &&
@@ -342,8 +341,7 @@ void node_clock_note_date(struct node *n, bool remote)
 	if (!w)
 		return;
 	wr_u64(w, (uint64_t)s->wall_ms);
-	if (flags)
-		wr_u8(w, flags);
+	wr_u8(w, flags);
 	step_entry_end(s, mark);
 	n->tree->dates.ms = s->wall_ms;
 	n->tree->dates.flags = flags;

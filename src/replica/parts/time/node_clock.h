@@ -14,8 +14,10 @@
 
 enum node_date_flags { /* of a J_DATE entry */
 		       NODE_DATE_CONFIRMED = 1, /* another device's clock agreed */
-		       NODE_DATE_BEHIND = 2 /* expiry_is_behind() */
+		       NODE_DATE_BEHIND = 2, /* expiry_is_behind() */
+		       NODE_DATE_CTIMES = 4 /* the daemon noted arrivals: node_ctimes.h */
 };
+#define NODE_DATE_REMOTE_MS 1000 /* between two J_DATE entries, while bundles arrive */
 
 /* ---- queries ---- */
 

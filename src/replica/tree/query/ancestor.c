@@ -13,6 +13,8 @@
  */
 #include "replica/tree/query/ancestor.h"
 #include "codec/manifest.h"
+#include "replica/tree/history/history_rows.h"
+#include "replica/tree/names.h"
 #include "replica/tree/view/facts.h"
 
 /* The version of inode with that dot, head or past. */
@@ -32,6 +34,15 @@ bool ancestor_version(struct view *v, struct inode_id inode, struct dot dot,
 		if (dot_compare(ret->h.o.dot, dot) == 0)
 			return true;
 	return false;
+}
+
+bool ancestor_version_at(struct view *v, struct inode_id inode, struct dot dot, uint64_t t,
+			 struct history_version *ret)
+{
+	struct walk w = history_versions(inode, t);
+
+	return (history_versions_next(v, &w, ret) && dot_compare(ret->h.o.dot, dot) == 0) ||
+	       ancestor_version(v, inode, dot, ret);
 }
 
 /* Return true if a dot is that of the first version of a promoted copy.  *file is its source. */
@@ -248,6 +259,24 @@ bool ancestor_removal(struct view *v, const struct shown *s, const struct origin
 	return any;
 }
 
+bool ancestor_pinned_removal(struct view *v, const struct shown *s, struct origin *ret)
+{
+	struct walk w = history_formers(s->n);
+	auto_wr value = {0};
+	auto_link l = {0};
+	const int32_t k = cells_link(v, s->id, s->n, &l) ? reg_placed(&l) : -1;
+
+	rows_key_inode(&w.prefix, s->id);
+	if (k < 0 || !l.heads[k].pinned || names_is_dated((struct bytes){s->name, s->name_len}) ||
+	    !rows_each(v, &w, &value))
+		return false;
+	struct rd row = rd_of(wr_view(&value));
+
+	*ret = (struct origin){.t = l.heads[k].o.t}; /* the history lacks the removal's own */
+	ret->dot = history_rows_get_head(&row, &ret->time_ms);
+	return true;
+}
+
 /* When a file came to its name: the record that put it there; if it was only pinned since, its
  * first version tells as much. */
 static bool came(struct view *v, const struct shown *s, struct origin *ret)
@@ -304,6 +333,20 @@ static void base_of_name(struct view *v, const struct shown *x, const struct sho
 	}
 }
 
+/* Find the base of a conflict copy.  If no version of its file is concurrent with it, one side was
+ * written through an old descriptor, and that may be the side which has the name. */
+static void base_of_copy(struct view *v, struct inode_id file, const struct origin *copy,
+			 const struct ancestor_side *holder, struct history_version *ret)
+{
+	const bool is_same_file = holder->s && inode_equal(holder->s->id, file);
+	struct origin apart = {.t = UINT64_MAX};
+
+	first_apart(v, file, copy, &apart);
+	if (apart.t == UINT64_MAX)
+		apart = is_same_file ? *holder->o : *copy;
+	(void)last_seen(v, file, copy, &apart, ret);
+}
+
 void ancestor_find(struct view *v, const struct ancestor_side *a, const struct ancestor_side *b,
 		   struct history_version *ret)
 {
@@ -314,7 +357,7 @@ void ancestor_find(struct view *v, const struct ancestor_side *a, const struct a
 	struct dot dot;
 
 	if (a->s->kind == SHOWN_COPY) {
-		(void)ancestor_common(v, a->s->file, a->o, ret);
+		base_of_copy(v, a->s->file, a->o, b, ret);
 	} else if (kept) {
 		if (ancestor_removal(v, kept->s, kept->o, &gone))
 			(void)last_seen(v, kept->s->id, &gone, kept->o, ret);
@@ -324,6 +367,6 @@ void ancestor_find(struct view *v, const struct ancestor_side *a, const struct a
 		   ancestor_version(v, a->s->id, dot, &first)) {
 		const struct origin o = original_origin(v, a->s->id, first.h.o);
 
-		(void)ancestor_common(v, file, &o, ret);
+		base_of_copy(v, file, &o, b, ret);
 	}
 }

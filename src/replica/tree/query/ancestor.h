@@ -28,5 +28,10 @@ bool ancestor_descends(struct view *v, struct inode_id id, const struct origin *
 /* The version of inode with that dot, head or past; false: none is remembered. */
 bool ancestor_version(struct view *v, struct inode_id inode, struct dot dot,
 		      struct history_version *ret);
+/* Do the same without reading all later versions.  t is the timestamp of the version. */
+bool ancestor_version_at(struct view *v, struct inode_id inode, struct dot dot, uint64_t t,
+			 struct history_version *ret);
+/* Find the removal of a file that was kept, and whose name a later write has only pinned. */
+bool ancestor_pinned_removal(struct view *v, const struct shown *s, struct origin *ret);
 
 #endif

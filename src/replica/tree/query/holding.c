@@ -8,8 +8,11 @@
  */
 #include "replica/tree/query/holding.h"
 #include "codec/manifest.h"
+#include "replica/tree/history/history.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
+
+#define FORMERS_MAX 16 /* earlier directories at one path */
 
 static bool has_name(struct view *v, const struct inode_row *i)
 {
@@ -184,6 +187,57 @@ bool holding_is_under(struct view *v, struct inode_id id, const struct holding_r
 
 	v->bad = ERR_OK;
 	return (cells_inode(v, id, &i) && is_under(&c, &i)) || v->bad;
+}
+
+struct formers {
+	uint32_t count;
+	struct inode_id at[FORMERS_MAX];
+};
+
+/* Given the former directories at the path of dir's parent, find those at the path of dir. */
+static struct formers formers_of(struct view *v, struct inode_id dir, const struct formers *above,
+				 int64_t moved_since_ms)
+{
+	struct formers found = {0};
+	struct history_name h;
+	auto_dir d = {0};
+
+	if (!cells_dir(v, dir, &d))
+		return found;
+	const struct place *at = dirs_effective(&d);
+
+	for (uint32_t k = 0; k <= above->count; k++) {
+		struct walk w = history_names(k ? above->at[k - 1] : at->parent, at->name);
+
+		while (found.count < FORMERS_MAX && history_names_next(v, &w, &h))
+			if (h.type == TYPE_DIR &&
+			    (h.since_ms > moved_since_ms || !dirs_live(v, h.inode)))
+				found.at[found.count++] = h.inode;
+	}
+	return found;
+}
+
+bool holding_replaces(struct view *v, struct inode_id dir, const struct holding_rule *r,
+		      int64_t moved_since_ms, struct inode_id *former)
+{
+	enum holding_word word = HOLDING_SILENT;
+	struct formers all = {0};
+	struct ids path = {0};
+
+	v->bad = ERR_OK;
+	if (!r->of || !dirs_live(v, dir) || r->of(r->arg, dir))
+		return false;
+	for (struct inode_id up; path.count < HOLDING_DEPTH_MAX && dirs_parent(v, dir, &up);
+	     dir = up)
+		rows_ids_push(v, &path, dir);
+	for (uint32_t k = path.count; k-- > 0;)
+		all = formers_of(v, path.at[k], &all, moved_since_ms);
+	rows_ids_fini(&path);
+	for (uint32_t k = 0; k < all.count && !word; k++) {
+		*former = all.at[k];
+		word = r->of(r->arg, *former);
+	}
+	return word == HOLDING_YES;
 }
 
 bool holding_was_under(struct view *v, struct inode_id id, const struct holding_rule *r,

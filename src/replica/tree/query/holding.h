@@ -41,6 +41,10 @@ struct holding_rule { /* what is said of files and directories: the nearest word
 };
 /* Whether the rule says yes of a directory, or of a file by any of its names; in doubt it does. */
 bool holding_is_under(struct view *v, struct inode_id id, const struct holding_rule *r);
+/* Return true if the rule says nothing of a directory, but yes of a directory *former that had its
+ * path.  That one has been removed, or was moved away after moved_since_ms. */
+bool holding_replaces(struct view *v, struct inode_id dir, const struct holding_rule *r,
+		      int64_t moved_since_ms, struct inode_id *former);
 /*
  * Whether whoever had applied just vec, which is applied here, had this file with the same
  * versions, and under that rule; in doubt not.

@@ -11,6 +11,9 @@
  * 2. No later conflict copy has replaced the file.
  * 3. Earlier conflicts did not end after the fork, when each side could have merged them.
  * 4. No side is a version that remains although its author has saved over it.
+ *
+ * A version that was written directly on the base through an old descriptor has seen nothing of the
+ * other devices' versions, even if they had arrived.
  */
 #include "replica/tree/query/lineage.h"
 #include "codec/manifest.h"
@@ -28,14 +31,15 @@ struct branches {
 
 /* Add a version to each branch whose start it has seen, or start a branch.  Returns these branches
  * as bits, or 0 if one of them forks. */
-static uint32_t extend(struct view *v, struct branches *b, const struct origin *o)
+static uint32_t extend(struct view *v, struct branches *b, const struct origin *o, bool is_on_base)
 {
 	uint32_t found = 0;
 
 	for (uint32_t i = 0; i < b->count; i++) {
 		const bool is_last = dot_compare(o->dot, b->last[i].dot) == 0;
 
-		if (!is_last && !reg_saw(v, o, &b->first[i]))
+		if (!is_last && (!reg_saw(v, o, &b->first[i]) ||
+				 (is_on_base && o->dot.inc != b->first[i].dot.inc)))
 			continue;
 		if (!is_last && !reg_saw(v, o, &b->last[i]))
 			return 0;
@@ -51,7 +55,10 @@ static uint32_t extend(struct view *v, struct branches *b, const struct origin *
 /* Add a version after the base.  Returns false if it breaks rule 1 or 4. */
 static bool add(struct view *v, const struct lineage *c, struct branches *b, const struct origin *o)
 {
-	const uint32_t seen = extend(v, b, o);
+	struct origin before[HISTORY_FOLLOWS_MAX];
+	const bool is_on_base = history_follows(v, c->base_file, o, before) == 1 &&
+				dot_compare(before[0].dot, c->base) == 0;
+	const uint32_t seen = extend(v, b, o, is_on_base);
 
 	for (size_t i = 0; i < 2; i++) {
 		if (dot_compare(o->dot, c->sides[i]) == 0)
@@ -62,13 +69,9 @@ static bool add(struct view *v, const struct lineage *c, struct branches *b, con
 	return seen != 0;
 }
 
-/* Find a version by its timestamp, because ancestor_version() reads all later ones. */
 static bool load(struct view *v, const struct past_version *p, struct history_version *ret)
 {
-	struct walk w = history_versions(p->inode, p->t);
-
-	return (history_versions_next(v, &w, ret) && dot_compare(ret->h.o.dot, p->dot) == 0) ||
-	       ancestor_version(v, p->inode, p->dot, ret);
+	return ancestor_version_at(v, p->inode, p->dot, p->t, ret);
 }
 
 static bool obeys_rules(struct view *v, const struct lineage *c, const struct past_versions *l)

@@ -255,8 +255,9 @@ struct origin unchanged_origin(struct view *v, struct inode_id file, const struc
 	auto_past earlier = {0};
 
 	while (history_follows(v, file, &o, before) &&
-	       ancestor_version(v, file, before[0].dot, &earlier) && earlier.h.o.t < o.t &&
-	       earlier.h.mtime_ns == h->mtime_ns && manifest_equal(earlier.h.content, h->content))
+	       ancestor_version_at(v, file, before[0].dot, before[0].t, &earlier) &&
+	       earlier.h.o.t < o.t && earlier.h.mtime_ns == h->mtime_ns &&
+	       manifest_equal(earlier.h.content, h->content))
 		o = earlier.h.o;
 	return o;
 }

@@ -384,6 +384,19 @@ static void flush_change(struct view *v, const struct record *r)
 	recent_note(v, r);
 }
 
+/* The hook's work differs between devices, so it must not count towards the limit of a bundle. */
+static void call_applied(struct view *v, const struct record *r)
+{
+	const uint64_t work = v->work, work_max = v->work_max;
+
+	if (!v->hooks.applied || !r->in.seq || v->bad)
+		return;
+	v->work_max = UINT64_MAX;
+	v->hooks.applied(v->hooks.arg, r);
+	v->work = work;
+	v->work_max = work_max;
+}
+
 enum err view_apply(struct view *v, const struct record *r)
 {
 	struct record redirected;
@@ -411,6 +424,7 @@ enum err view_apply(struct view *v, const struct record *r)
 		return v->bad ? v->bad : e;
 	}
 	flush_change(v, r);
+	call_applied(v, r);
 	v->applied += v->bad ? 0 : 1;
 	return v->bad;
 }

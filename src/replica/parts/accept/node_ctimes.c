@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_ctimes.c - a change from another device gets the ctime of its arrival
+ *
+ * The tree has the authors' times.  An incremental backup would skip a change that was made before
+ * its last run and arrived after it, so arrivals are noted locally.  A replay restores the notes
+ * from J_DATE entries, except from those of earlier releases: an upgrade must move no ctime.
+ *
+ * git shares its index between devices, and reads each file whose ctime differs from the one there.
+ * A work tree therefore shows the authors' times, except where a late entry would go unnoticed.
+ */
+#include "replica/parts/accept/node_ctimes.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/tree_state.h"
+#include "replica/parts/time/node_clock.h"
+#include "replica/tree/view/facts.h"
+
+#define COMPARED_MAX 64 /* inodes in one call */
+
+/* late is the inode's row if it is a directory whose mtime has not followed its entries. */
+static enum err note(struct node *n, struct inode_id inode, int64_t ms, const struct dir_row *late)
+{
+	struct notes_times t = {.lacks_atime = true};
+	const enum err e = notes_times(n->kv, inode, &t);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	t.arrival_ns = t.arrival_ns / 1000000 == ms ? t.arrival_ns + 1 : facts_ns(ms);
+	if (late) {
+		t.late_ns = t.arrival_ns;
+		t.late_t = late->touched_t;
+	}
+	return notes_set_times(n->kv, inode, &t);
+}
+
+/* Note that the record with timestamp t has changed an entry of a directory. */
+static enum err note_entry(struct node *n, struct view *v, struct inode_id dir, int64_t ms,
+			   uint64_t t)
+{
+	auto_parts parts = {0};
+	auto_dir row = {0};
+
+	if (!dirs_parts(v, dir, &parts) || !cells_dir(v, parts.at[0], &row))
+		return ERR_OK;
+	return note(n, row.id, ms, row.touched_t == t ? NULL : &row);
+}
+
+static int64_t arrival_ms(const struct tree_state *tree)
+{
+	if (!tree->step->replaying)
+		return tree->step->wall_ms;
+	return tree->dates.flags & NODE_DATE_CTIMES ? tree->dates.ms + NODE_DATE_REMOTE_MS : 0;
+}
+
+void node_ctimes_applied(void *tree_state, const struct record *r)
+{
+	struct tree_state *tree = tree_state;
+	const int64_t ms = arrival_ms(tree);
+	struct node *n = tree->node;
+	struct view *v = tree->view;
+
+	if (tree != n->tree || ms <= 0 ||
+	    (r->kind != REC_LINK && r->kind != REC_CONTENT && r->kind != REC_ATTR) ||
+	    node_clock_preceded(tree, r->in) ||
+	    log_is_own(n->log, r->in.inc, &n->config.device.pub))
+		return;
+	rows_fail(v, note(n, r->inode, ms, NULL));
+	for (uint32_t k = 0; k < v->touched.count; k++) {
+		const struct spot *s = &v->touched.at[k];
+
+		if (r->kind == REC_LINK ||
+		    stands_contested(v, s->parent, (struct bytes){s->name, s->name_len}))
+			rows_fail(v, note_entry(n, v, s->parent, ms, r->t));
+	}
+}
+
+static enum err compare(struct node *n, struct view *rebuilt, struct inode_id inode)
+{
+	const int64_t ms = node_clock_wall_ms(n);
+	struct view_attr was, is;
+	struct shown entry;
+
+	if (view_stat(rebuilt, inode, &is))
+		return ERR_OK;
+	const bool is_new = view_stat(n->view, inode, &was) != ERR_OK;
+
+	if ((!is_new && was.ctime_ns == is.ctime_ns && !dot_compare(was.version, is.version)) ||
+	    view_find(rebuilt, inode, &entry))
+		return ERR_OK;
+	const enum err e = note(n, inode, ms, NULL);
+
+	if (e || !is_new || view_stat(n->view, entry.at, &was) || view_stat(rebuilt, entry.at, &is))
+		return e;
+	return was.mtime_ns == is.mtime_ns ? note_entry(n, rebuilt, entry.at, ms, 0) : ERR_OK;
+}
+
+enum err node_ctimes_compare(struct node *n, struct view *rebuilt, struct inode_id *cursor)
+{
+	if (!n->now || node_clock_wall_ms(n) <= 0 || view_inodes(n->view) == 1)
+		return ERR_OK; /* no program has seen a file of the live tree */
+	for (int k = 0; k < COMPARED_MAX; k++) {
+		enum err e = holding_next(rebuilt, cursor);
+
+		if (!e)
+			e = compare(n, rebuilt, *cursor);
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+	}
+	return ERR_AGAIN;
+}
+
+static bool is_work_directory(struct view *v, struct inode_id dir)
+{
+	struct inode_id below = {0, 0};
+	struct shown git;
+
+	while (view_lookup(v, dir, bytes_text(".git"), &git)) {
+		below = dir;
+		if (inode_equal(dir, INODE_ROOT) || !view_parent(v, below, &dir))
+			return false;
+	}
+	return !inode_equal(git.id, below);
+}
+
+static bool is_in_work_tree(struct node *n, struct inode_id inode)
+{
+	struct notes_work_tree *last = &n->notes->work_tree;
+	const bool is_valid = last->changes == n->view->changes;
+	struct shown s;
+
+	if (is_valid && inode_equal(last->inode, inode))
+		return last->is_inside;
+	if (view_find(n->view, inode, &s))
+		return false;
+	const struct inode_id dir = s.type == TYPE_DIR ? s.id : s.at;
+	const bool is_inside = is_valid && inode_equal(last->dir, dir)
+				       ? last->is_inside
+				       : is_work_directory(n->view, dir);
+
+	*last = (struct notes_work_tree){inode, dir, n->view->changes, is_inside};
+	return is_inside;
+}
+
+/* Return true if a directory still has its mtime from the change with timestamp t. */
+static bool has_mtime_of(struct view *v, struct inode_id dir, uint64_t t)
+{
+	auto_inode inode = {0};
+	auto_dir row = {0};
+
+	return cells_dir(v, dir, &row) && row.touched_t == t && cells_inode(v, dir, &inode) &&
+	       inode.times_at.t <= t;
+}
+
+void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_times *t)
+{
+	struct notes_times original;
+	struct inode_id file;
+	struct dot version;
+
+	if (reg_copy(n->view, inode, &file, &version) && !notes_times(n->kv, file, &original))
+		t->arrival_ns = original.arrival_ns;
+	/* An arrival in the future was noted while the clock was ahead. */
+	if (t->arrival_ns / 1000000 > node_clock_wall_ms(n) + NODE_DATE_REMOTE_MS)
+		t->arrival_ns = t->late_ns = 0;
+	if (t->arrival_ns && is_in_work_tree(n, inode))
+		t->arrival_ns = t->late_ns;
+	if (t->late_ns && !has_mtime_of(n->view, inode, t->late_t))
+		t->late_ns = 0;
+}

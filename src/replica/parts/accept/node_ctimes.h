@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* node_ctimes.h - a change from another device gets the ctime of its arrival */
+#ifndef NODE_CTIMES_H
+#define NODE_CTIMES_H
+
+#include "replica/node.h"
+#include "replica/tree/notes.h"
+
+/* Note the arrival of a record.  This is the view's hook "applied". */
+void node_ctimes_applied(void *tree_state, const struct record *r);
+
+/* Note the inodes that a rebuilt tree will change.  *cursor starts zeroed.  Returns ERR_AGAIN until
+ * all of them have been compared. */
+enum err node_ctimes_compare(struct node *n, struct view *rebuilt,
+			     struct inode_id *cursor) MUST_USE;
+
+/* Reduce the notes of an inode to the arrivals that stat(2) shows.  The others become 0. */
+void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_times *t);
+
+#endif

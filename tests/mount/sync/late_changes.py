@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: MIT
+"""Backups and scanners notice changes that arrive late, and git does no extra work."""
+
+import os
+
+import pytest
+
+from devices import eventually, pair, read, same, write
+from git_workload import apart, git
+from released import Released030
+
+
+def times(device, *names):
+    return [(st.st_mtime_ns, st.st_ctime_ns) for st in map(os.stat, map(device.path, names))]
+
+
+@pytest.mark.slow(3)
+def a_change_has_the_ctime_of_its_arrival(make):
+    a, b = pair(make)
+    changed = "edited", "mode", "d/new", "d", "set"
+    for name in "d", "set":
+        os.mkdir(a.path(name))
+    for name in "edited", "mode", "same":
+        write(a.path(name), b"old")
+    with apart(a, b):
+        for name in "edited", "d/new", "set/new":
+            write(b.path(name), b"new")
+        os.chmod(b.path("mode"), 0o600)
+        os.utime(b.path("set"), (5, 5))
+        eventually(lambda: not b.status()["files_unsealed"])
+        os.mkdir(a.path("d/backup"))
+        (mtime, backup), unchanged = times(a, "d", "same")
+    for end in None, a.kill, a.stop:
+        if end:
+            end()
+            a.unmount()
+            a.start()
+        assert all(ctime > backup for _, ctime in times(a, *changed))
+        assert times(a, "d")[0][0] > mtime and times(a, "same") == [unchanged]
+        for name in "edited", "d/new", "set":
+            assert times(a, name)[0][0] == times(b, name)[0][0]
+    os.utime(a.path("d"), ns=(mtime, mtime))
+    assert times(a, "d")[0][0] == mtime
+
+
+@pytest.mark.slow(3)
+def git_status_downloads_and_rewrites_nothing(make):
+    a, b = pair(make)
+    os.makedirs(a.path("r/sub"))
+    with apart(a, b):
+        write(a.path("r/sub/large"), os.urandom(300000))
+        os.utime(a.path("r/sub/large"), (5, 5))
+        git(a.path("r"), "init", "-q")
+        git(a.path("r"), "add", ".")
+        git(a.path("r"), "commit", "-qm", "first")
+    a.run("keep", a.dir, "all")
+    b.run("wait", "--copies", "1")
+    b.run("evict", b.path("r/sub/large"))
+    index = read(b.path("r/.git/index"))
+    assert times(b, "r/sub/large", "r/sub") == times(a, "r/sub/large", "r/sub")
+    assert times(b, "r/.git/index") > times(a, "r/.git/index")
+    assert not git(b.path("r"), "status", "--porcelain")
+    assert read(b.path("r/.git/index")) == index
+    assert os.getxattr(b.path("r/sub/large"), "user.peerfs.state") == b"remote"
+
+
+@pytest.mark.slow(3)
+def an_upgrade_moves_no_ctime(make):
+    a, b = make("alpha"), make("beta", Released030)
+    a.create()
+    b.join(a.invite())
+    with apart(a, b):
+        write(a.path("file"), b"text")
+    before = times(b, "file", ".")
+    b.upgrade()
+    same(a, b)
+    assert times(b, "file", ".") == before
