@@ -343,13 +343,15 @@ static enum exits run_bucket_recovery(const struct call *call)
 		.file = command_value(call, "file"),
 		.dir = command_arg(call, 0),
 		.name = command_value(call, "name"),
+		.store = command_value(call, "store"),
 		.take_over = command_flag(call, "take-over"),
 		.read_only = command_flag(call, "read-only"),
 		.force = command_flag(call, "force")};
 
-	if (command_flag(call, "print") || command_value(call, "at"))
+	if (command_flag(call, "print") || command_value(call, "at") ||
+	    command_flag(call, "on-demand"))
 		return command_misuse(call->command,
-				      "--bucket cannot be used with --print or --at");
+				      "--bucket cannot be used with --print, --at or --on-demand");
 	return bucket_recovery_run(&given);
 }
 
@@ -364,14 +366,23 @@ static bool has_bucket_options(const struct call *call)
 
 static enum exits run_recovery(const struct call *call)
 {
+	const bool all = command_flag(call, "all"), keep = command_flag(call, "keep");
+	const enum setup_choice otherwise =
+		command_flag(call, "on-demand") ? SETUP_ON_DEMAND : SETUP_UNDECIDED;
 	const struct invite_join j = {.file = command_value(call, "file"),
 				      .dir = command_arg(call, 0),
 				      .name = command_value(call, "name"),
+				      .store = command_value(call, "store"),
+				      .choice = keep ? SETUP_KEEP : otherwise,
 				      .at = command_value(call, "at")};
 	struct located folder;
 
 	if (command_flag(call, "print") == command_flag(call, "restore"))
 		return command_misuse(call->command, "give either --print or --restore");
+	if (all && (call->count || command_flag(call, "restore")))
+		return command_misuse(call->command, "--all needs --print, and takes no folder");
+	if (keep && otherwise == SETUP_ON_DEMAND)
+		return command_misuse(call->command, "--keep and --on-demand cannot be combined");
 	if (command_value(call, "bucket"))
 		return run_bucket_recovery(call);
 	if (has_bucket_options(call))
@@ -379,8 +390,10 @@ static enum exits run_recovery(const struct call *call)
 	if (command_flag(call, "restore"))
 		return j.at ? sheet_restore(&j)
 			    : command_misuse(call->command, "--restore needs --at or --bucket");
+	if (all)
+		return sheet_print_all();
 	if (call->count == 0)
-		return command_misuse(call->command, "--print needs a folder");
+		return command_misuse(call->command, "--print needs a folder or --all");
 	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
 }
 
@@ -411,10 +424,15 @@ static const struct command_option leave_options[] = {
 
 static const struct command_option recovery_options[] = {
 	{"print", NULL, "Create a recovery key for FOLDER and print it"},
+	{"all", NULL,
+	 "With --print: one page with a key for each folder of which this device is an admin"},
 	{"restore", NULL, "Join with a recovery key, and mount the folder on DIR"},
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
 	{"file", "FILE", "With --restore: read the key from FILE instead of standard input"},
 	{"name", "NAME", "With --restore: give the folder another name on this device"},
+	{"store", "DIR", "With --restore: put the folder's data into DIR"},
+	{"keep", NULL, "With --restore: keep a full copy on this device"},
+	{"on-demand", NULL, "With --restore: store only the files that are used"},
 	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost keeper or helper"},
 	{"take-over", NULL, "With --bucket: confirm that its previous device must stop using it"},
 	{"read-only", NULL, "With --bucket: only read it, and contact no member"},

@@ -8,6 +8,8 @@
 #include "cli/members/invite.h"
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
+#include "cli/members/join_table.h"
+#include "cli/members/store_place.h"
 #include "cli/term/output.h"
 
 #define MOVE_HELP                                                                                  \
@@ -15,6 +17,7 @@
 	"needs little free space."
 #define KEEP_HELP "Keep a full copy of the folder on this device"
 #define ON_DEMAND_HELP "Store only the files that are used on this device"
+#define STORE_HELP "Put the folder's data into DIR, for example on a larger disk"
 #define BOTH_CHOICES "--keep and --on-demand cannot be combined"
 
 static enum setup_choice choice_of(const struct call *call)
@@ -62,6 +65,7 @@ static enum exits run_create(const struct call *call)
 {
 	const char *name = call->args[0], *arg = call->args[1];
 	const bool adopt = command_flag(call, "adopt"), move = command_flag(call, "move");
+	static struct store_place store; /* too large for the stack */
 	struct adopt_start adoption = {0};
 	char dir[PATHS_MAX] = "";
 	bool made = false, created = false;
@@ -86,7 +90,12 @@ static enum exits run_create(const struct call *call)
 	if (x)
 		return x;
 	adoption.record.new_folder = true;
-	x = create_folder(call, dir, &adoption, &created);
+	x = store_place_choose(&store, name, adoption.has_files ? adoption.record.dir : dir,
+			       command_value(call, "store"));
+	if (!x)
+		x = create_folder(call, dir, &adoption, &created);
+	if (!created)
+		store_place_undo(&store);
 	point_unmake(dir, made && !created);
 	if (x || adoption.has_files)
 		return x;
@@ -120,9 +129,10 @@ static enum exits run_compatible(const struct call *call)
 	return EXIT_DONE;
 }
 
-static enum exits run_invite(const struct call *call)
+static enum exits invite(const struct call *call, const json_t *folders)
 {
-	const struct inviting i = {.folder = call->args[0],
+	const struct inviting i = {.folders = folders,
+				   .is_list = call->count != 1,
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
 				   .uses = command_value(call, "uses"),
@@ -131,7 +141,7 @@ static enum exits run_invite(const struct call *call)
 	const bool print = command_flag(call, "print");
 
 	if (command_flag(call, "revoke"))
-		return inviting_cancel(i.folder);
+		return inviting_cancel(folders);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
@@ -142,11 +152,23 @@ static enum exits run_invite(const struct call *call)
 	return inviting_pair(&i);
 }
 
+static enum exits run_invite(const struct call *call)
+{
+	json_auto_t *folders = NULL;
+
+	if (command_flag(call, "all") == (call->count > 0))
+		return command_misuse(call->command, "give either FOLDER or --all");
+	const enum exits x = inviting_select(call->args, call->count, &folders);
+
+	return x ? x : invite(call, folders);
+}
+
 static enum exits join(const struct call *call, const struct join_input *input)
 {
 	const struct invite_join j = {.key = input->key,
 				      .dir = input->dir,
 				      .name = command_value(call, "name"),
+				      .store = command_value(call, "store"),
 				      .at = command_value(call, "at"),
 				      .choice = choice_of(call),
 				      .no_mount = command_flag(call, "no-mount"),
@@ -160,12 +182,12 @@ static enum exits join(const struct call *call, const struct join_input *input)
 		return command_misuse(call->command, "--no-mount takes no directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
-	return invite_join(&j);
+	return input->list.count > 1 ? join_table_run(&j, &input->list) : invite_join(&j);
 }
 
 static enum exits run_join(const struct call *call)
 {
-	struct join_input input;
+	static struct join_input input; /* too large for the stack */
 
 	if (command_flag(call, "adopt") && !call->count)
 		return command_misuse(call->command, "--adopt needs a directory");
@@ -185,6 +207,7 @@ static const struct command_option create_options[] = {
 	{"move", NULL, MOVE_HELP},
 	{"keep", NULL, KEEP_HELP},
 	{"on-demand", NULL, ON_DEMAND_HELP},
+	{"store", "DIR", STORE_HELP},
 	{"compatible", NULL,
 	 "Keep the merge rules of the first release, so that a device that runs it can always "
 	 "join"},
@@ -192,6 +215,7 @@ static const struct command_option create_options[] = {
 };
 
 static const struct command_option invite_options[] = {
+	{"all", NULL, "Invite to every folder of which this device is an admin"},
 	{"role", "reader|writer|admin|helper",
 	 "What the new device may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},
@@ -220,6 +244,7 @@ static const struct command_option join_options[] = {
 	{"move", NULL, MOVE_HELP},
 	{"keep", NULL, KEEP_HELP},
 	{"on-demand", NULL, ON_DEMAND_HELP},
+	{"store", "DIR", STORE_HELP},
 	{0},
 };
 
@@ -237,16 +262,18 @@ const struct command cmd_share_commands[] = {
 	},
 	{
 		.name = "invite",
-		.arguments = "FOLDER",
+		.arguments = "[FOLDER...]",
 		.summary = "Let another device join a folder",
 		.details =
-			"Shows a short code, waits for a device on the same network to enter it, "
-			"and asks before admitting that device. A device on another network needs "
-			"a "
-			"printed invitation. If both are behind routers, first add a server with a "
+			"Shows a short code, waits for a device to enter it, and asks before "
+			"admitting that device. One code can cover several folders. On another "
+			"network or a VPN, add --at HOST to join, or use a printed invitation. "
+			"If both devices are behind routers, print one, but first add a server "
+			"with a "
 			"public address: run \"peerfs peers add SERVER\" here, and let the server "
 			"join as a helper.",
 		.example = "peerfs invite docs\n"
+			   "peerfs invite --all\n"
 			   "peerfs invite docs --print --role reader --expires 1w",
 		.options = invite_options,
 		.run = run_invite,
@@ -257,7 +284,8 @@ const struct command cmd_share_commands[] = {
 		.summary = "Join a folder and mount it",
 		.details =
 			"Without arguments, join asks for the code. DIR defaults to the folder's "
-			"name in the current directory.",
+			"name in the current directory. With several folders, each gets a "
+			"directory in DIR, and one in that of --store.",
 		.example = "peerfs join 7-apple-zebra ~/Documents\n"
 			   "peerfs join --file invitation.txt ~/Documents",
 		.options = join_options,

@@ -7,14 +7,33 @@
  *	5	1	type	enum type
  *	6	1	number	of the code
  *	7	16	sid	the joiner's choice
- *	23		ASK, SHARE: CPace's share; WRONG: nothing; all others: sealed
+ *	23		ASK, SHARE: CPace's share; WRONG, QUERY, LIST: nothing; others: sealed
  *
  * What is sealed confirms the key.  Its nonce is its head, which is safe because under one key a
  * type has one content.
  */
 #include "codec/pairing.h"
 
-enum type { ASK = 1, SHARE, WHO, WRONG, WAIT, YES, NO, THANKS };
+enum type {
+	ASK = 1,
+	SHARE,
+	WHO,
+	WRONG,
+	WAIT,
+	YES,
+	NO,
+	THANKS,
+	QUERY,
+	LIST,
+	GET = OFFERS_MAX,
+	OFFER = 2 * OFFERS_MAX
+};
+
+/* Each position in a list has its own types, GET + n and OFFER + n, and so its own nonces. */
+#define COUNT_AT (INVITATION_TEXT_MAX - 2) /* in YES, where older versions see padding */
+#define SIZE_AT 1 /* in OFFER, after has_size */
+#define PLACE_AT (SIZE_AT + 8)
+#define INVITATION_AT (PLACE_AT + sizeof(((struct offer *)0)->place))
 
 static_assert(PAIRING_HEAD <= SEAL_NONCE, "the head is the nonce");
 
@@ -84,12 +103,32 @@ static size_t length_of(unsigned type)
 {
 	if (type == ASK || type == SHARE)
 		return PAIRING_HEAD + CPACE_POINT;
-	if (type == WHO || type == YES)
+	if (type == WHO || type == YES || type >= GET)
 		return PAIRING_BYTES_MAX;
-	return type == WRONG ? PAIRING_HEAD : PAIRING_HEAD + SEAL_TAG;
+	return type == WRONG || type == QUERY || type == LIST ? PAIRING_HEAD
+							      : PAIRING_HEAD + SEAL_TAG;
 }
 
-static size_t put(const struct pairing *p, enum type type, uint8_t to[PAIRING_BYTES_MAX])
+static void encode_offer(const struct offer *o, uint8_t text[INVITATION_TEXT_MAX])
+{
+	assert(INVITATION_AT + strlen(o->invitation) < INVITATION_TEXT_MAX);
+	text[0] = o->has_size;
+	for (size_t k = 0; k < sizeof(o->size); k++)
+		text[SIZE_AT + k] = (uint8_t)(o->size >> 8 * k);
+	memcpy(text + PLACE_AT, o->place, strlen(o->place) + 1);
+	memcpy(text + INVITATION_AT, o->invitation, strlen(o->invitation) + 1);
+}
+
+static void decode_offer(const char text[INVITATION_TEXT_MAX], struct offer *ret)
+{
+	*ret = (struct offer){.has_size = text[0] != 0};
+	for (size_t k = 0; k < sizeof(ret->size); k++)
+		ret->size |= (uint64_t)(uint8_t)text[SIZE_AT + k] << 8 * k;
+	memcpy(ret->place, text + PLACE_AT, sizeof(ret->place) - 1);
+	memcpy(ret->invitation, text + INVITATION_AT, INVITATION_TEXT_MAX - INVITATION_AT);
+}
+
+static size_t put(const struct pairing *p, unsigned type, uint8_t to[PAIRING_BYTES_MAX])
 {
 	uint8_t nonce[SEAL_NONCE] = {0}, text[INVITATION_TEXT_MAX] = {0};
 	const char *says = type == WHO ? p->name : type == YES ? p->invitation : "";
@@ -101,9 +140,13 @@ static size_t put(const struct pairing *p, enum type type, uint8_t to[PAIRING_BY
 	memcpy(to + 7, p->sid, PAIRING_SID);
 	memcpy(nonce, to, PAIRING_HEAD);
 	memcpy(text, says, strlen(says) + 1);
+	if (type == YES && p->offers)
+		text[COUNT_AT] = (uint8_t)p->offers->count;
+	if (type >= OFFER && p->offers)
+		encode_offer(&p->offers->at[type - OFFER], text);
 	if (type == ASK || type == SHARE)
 		memcpy(to + PAIRING_HEAD, p->cpace.share, CPACE_POINT);
-	else if (type != WRONG)
+	else if (len > PAIRING_HEAD)
 		seal_plain(p->key.b, nonce, (struct bytes){text, len - PAIRING_HEAD - SEAL_TAG},
 			   to + PAIRING_HEAD);
 	explicit_bzero(text, sizeof(text));
@@ -127,6 +170,9 @@ size_t pairing_say(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX])
 	assert(!p->inviter);
 	if (p->state == PAIRING_WRONG)
 		return 0;
+	if (p->announced &&
+	    p->state != PAIRING_OVER) /* the last GET is repeated as a sign of life */
+		return put(p, GET + MIN((unsigned)p->offers->count, p->announced - 1U), ret);
 	return put(p,
 		   p->state == PAIRING_ALONE ? ASK
 		   : p->state >= PAIRING_YES ? THANKS
@@ -134,10 +180,34 @@ size_t pairing_say(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX])
 		   ret);
 }
 
-static bool joiner_hears(struct pairing *p, enum type type, struct bytes came)
+size_t pairing_query(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX])
+{
+	return put(p, QUERY, ret);
+}
+
+static bool offer_came(struct pairing *p, unsigned type, struct bytes came)
 {
 	char text[INVITATION_TEXT_MAX];
 
+	if (p->state != PAIRING_ASKED || type != OFFER + p->offers->count || !opens(p, came, text))
+		return false;
+	decode_offer(text, &p->offers->at[p->offers->count++]);
+	explicit_bzero(text, sizeof(text));
+	if (p->offers->count == p->announced)
+		p->state = PAIRING_YES;
+	return true;
+}
+
+static bool joiner_hears(struct pairing *p, unsigned type, struct bytes came)
+{
+	char text[INVITATION_TEXT_MAX];
+
+	if (p->announced)
+		return offer_came(p, type, came);
+	if (p->state == PAIRING_ALONE && type == LIST) {
+		p->has_list = true;
+		return true;
+	}
 	if (p->state == PAIRING_ALONE)
 		return type == SHARE && !meet(p, came.at + PAIRING_HEAD);
 	if (p->state == PAIRING_MET && type == WRONG) {
@@ -148,6 +218,10 @@ static bool joiner_hears(struct pairing *p, enum type type, struct bytes came)
 	    (type != WAIT && type != YES && type != NO) || !opens(p, came, text))
 		return false;
 	p->state = type == WAIT ? PAIRING_ASKED : type == YES ? PAIRING_YES : PAIRING_NO;
+	if (p->offers && text[COUNT_AT] && (uint8_t)text[COUNT_AT] <= OFFERS_MAX) {
+		p->announced = (uint8_t)text[COUNT_AT];
+		p->state = PAIRING_ASKED;
+	}
 	memcpy(p->invitation, text, sizeof(text));
 	explicit_bzero(text, sizeof(text));
 	return true;
@@ -191,7 +265,13 @@ bool pairing_hear(struct pairing *p, struct bytes came, uint8_t ret[PAIRING_BYTE
 	if (came.len < PAIRING_HEAD || memcmp(came.at, magic, sizeof(magic)) != 0 ||
 	    came.at[6] != p->code.number || came.len != length_of(came.at[5]))
 		return false;
-	const enum type type = came.at[5];
+	const unsigned type = came.at[5];
+	if (p->inviter && p->state == PAIRING_ALONE && type == QUERY && p->offers) {
+		memcpy(ret, came.at, PAIRING_HEAD);
+		ret[5] = LIST;
+		*len = PAIRING_HEAD;
+		return true;
+	}
 	if (p->inviter && p->state == PAIRING_ALONE && (type != ASK || !first_came(p, came)))
 		return false;
 	if (memcmp(came.at + 7, p->sid, PAIRING_SID) != 0)
@@ -200,6 +280,12 @@ bool pairing_hear(struct pairing *p, struct bytes came, uint8_t ret[PAIRING_BYTE
 		return joiner_hears(p, type, came);
 	if (type == THANKS && p->state >= PAIRING_YES && opens(p, came, text)) {
 		p->state = PAIRING_OVER;
+		return true;
+	}
+	if (p->offers && p->state == PAIRING_YES && type >= GET && type - GET < p->offers->count &&
+	    opens(p, came, text)) {
+		p->has_list = true;
+		*len = put(p, OFFER + type - GET, ret);
 		return true;
 	}
 	const enum type answer = type == ASK ? SHARE : type == WHO ? who_came(p, came) : 0;

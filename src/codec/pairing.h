@@ -19,6 +19,19 @@
 #define PAIRING_BYTES_MAX (PAIRING_HEAD + INVITATION_TEXT_MAX + SEAL_TAG)
 #define PAIRING_WORDS 4 /* of the fingerprint */
 
+#define OFFERS_MAX 64
+
+/* The invitations to several folders.  Erase them after use. */
+struct offers {
+	size_t count;
+	struct offer {
+		char invitation[INVITATION_TEXT_MAX];
+		char place[64]; /* the last component of the inviter's mount point, or "" */
+		uint64_t size; /* of all files */
+		bool has_size;
+	} at[OFFERS_MAX];
+};
+
 enum pairing_state {
 	PAIRING_ALONE,
 	PAIRING_MET, /* somebody takes part */
@@ -26,14 +39,20 @@ enum pairing_state {
 	PAIRING_ASKED, /* it knows this one; the inviter's person is to decide */
 	PAIRING_YES,
 	PAIRING_NO,
-	PAIRING_OVER /* the inviter's: the joiner has heard that */
+	PAIRING_OVER /* the inviter's: the joiner has heard that; the joiner's: it has used the
+			offers */
 };
 struct pairing { /* wipe it when done */
 	enum pairing_state state;
 	uint8_t fingerprint[PAIRING_WORDS]; /* from ASKED on: the same on both sides */
 	char name[MEMBER_NAME_MAX + 1]; /* the joiner's; the inviter has it from ASKED on */
 	char invitation[INVITATION_TEXT_MAX]; /* with YES */
+	/* Set by an inviter of a list of folders, and by a joiner that accepts one.  The joiner's
+	 * is empty at first, and complete with YES. */
+	struct offers *offers;
+	bool has_list; /* the other side has said that it offers a list, or has fetched from it */
 	/* its own */
+	uint8_t announced; /* the length of the list */
 	bool inviter;
 	struct words_code code;
 	uint8_t random[32], sid[PAIRING_SID];
@@ -46,6 +65,9 @@ enum err pairing_init(struct pairing *p, const struct words_code *code, const ch
 		      const uint8_t random[32]) MUST_USE;
 /* The joiner's next datagram; its length, 0: none. */
 size_t pairing_say(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX]);
+/* Write a datagram that asks whether a list is offered, without using up the code.  Returns its
+ * length. */
+size_t pairing_query(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX]);
 /* Any datagram; false: it is not of this pairing, and nothing has changed.  *len: of the inviter's
  * answer in ret; 0: none. */
 bool pairing_hear(struct pairing *p, struct bytes came, uint8_t ret[PAIRING_BYTES_MAX],

@@ -84,15 +84,22 @@ static enum pasted_result read_invitation(struct bytes text, size_t start,
 	return PASTED_DAMAGED;
 }
 
+enum pasted_result pasted_next_invitation(struct bytes text, size_t *offset,
+					  struct pasted_invitation *ret)
+{
+	for (; *offset < text.len; ++*offset)
+		if (starts_with_prefix(text_after(text, *offset)))
+			return read_invitation(text, (*offset)++, ret);
+	return PASTED_NONE;
+}
+
 enum pasted_result pasted_find_invitation(struct bytes text, struct pasted_invitation *ret)
 {
 	enum pasted_result best = PASTED_NONE;
 	struct pasted_invitation next;
 
-	for (size_t start = 0; start < text.len && best != PASTED_SEVERAL; start++) {
-		if (!starts_with_prefix(text_after(text, start)))
-			continue;
-		const enum pasted_result result = read_invitation(text, start, &next);
+	for (size_t start = 0; start < text.len && best != PASTED_SEVERAL;) {
+		const enum pasted_result result = pasted_next_invitation(text, &start, &next);
 
 		if (result == PASTED_FOUND && best == PASTED_FOUND &&
 		    strcmp(next.text, ret->text) != 0)

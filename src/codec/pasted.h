@@ -21,4 +21,9 @@ struct pasted_invitation {
 /* Search text.  *ret is valid if the result is PASTED_FOUND, and may hold a secret in any case. */
 enum pasted_result pasted_find_invitation(struct bytes text, struct pasted_invitation *ret);
 
+/* Read the first invitation at or after *offset, and advance *offset.  Returns PASTED_NONE at the
+ * end. */
+enum pasted_result pasted_next_invitation(struct bytes text, size_t *offset,
+					  struct pasted_invitation *ret);
+
 #endif

@@ -14,6 +14,7 @@
 #include "os/fdio.h"
 #include "os/mountinfo.h"
 #include "store/files.h"
+#include "store/storefs.h"
 #include <fcntl.h>
 #include <stdarg.h>
 #include <sys/stat.h>
@@ -183,10 +184,17 @@ static bool is_read_only(const char *store)
 void unopened_add_error(struct map *list, const char *name, const char *store,
 			const struct device_id *device, enum err e)
 {
+	auto_fd dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct device_id owner;
 
-	if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
-	    !device_equal(&owner, device))
+	if (!storefs_has_all_disks(dir))
+		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
+		    "cannot open \"%s\": a disk of the pool that holds %s is missing. If it is "
+		    "gone for good, run \"chmod -t .\" in that directory. Otherwise mount it. Then "
+		    "run: peerfs daemon restart",
+		    name, store);
+	else if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
+		 !device_equal(&owner, device))
 		add(list, name, (struct unopened){.why = UNOPENED_ERROR, .store = store},
 		    "cannot open \"%s\": its store %s was created with another device key. To see "
 		    "how to restore that key, run: peerfs doctor",

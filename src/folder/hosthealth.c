@@ -7,6 +7,7 @@
 #include "os/watchers.h"
 #include "replica/parts/query/node_open_files.h"
 #include "store/aside.h"
+#include "store/storefs.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
@@ -49,7 +50,10 @@ enum err hosthealth_check_present(struct host *h)
 {
 	auto_fd dir = aside_open_dir(h->store, ".");
 
-	if ((dir >= 0 && !faccessat(dir, "journal", F_OK, 0)) || errno != ENOENT)
+	const bool has_journal =
+		(dir >= 0 && !faccessat(dir, "journal", F_OK, 0)) || errno != ENOENT;
+
+	if (has_journal && storefs_has_all_disks(dir))
 		return ERR_OK;
 	host_lock(h);
 	hosthealth_stop(h, HOST_STOP_GONE, ERR_NOENT);

@@ -5,6 +5,7 @@ libsys_a_SOURCES += \
 	src/os/confine.c src/os/confine.h \
 	src/os/ctl.c src/os/ctl.h \
 	src/os/dirlist.c src/os/dirlist.h \
+	src/os/disk.c src/os/disk.h \
 	src/os/eventcount.c src/os/eventcount.h \
 	src/os/fdio.c src/os/fdio.h \
 	src/os/machine.c src/os/machine.h \

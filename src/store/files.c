@@ -19,6 +19,7 @@
 #include "store/journal.h"
 #include "store/packs.h"
 #include "store/plaindir.h"
+#include "store/storefs.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <pthread.h>
@@ -33,6 +34,7 @@ struct files {
 	int dirfd, lock_fd;
 	int drafts_fd; /* files_look_apart() */
 	bool look; /* nothing is written */
+	bool in_pool;
 	bool on_btrfs; /* whose free space changes only at write-back and at a commit */
 	atomic_bool broken;
 	pthread_mutex_t sync_lock;
@@ -147,7 +149,7 @@ static const char *const entries[] = {
 	FILES_PRIVATE, FILES_PRIVATE_NEW,   "seen",      "removal",    "removal.new",
 	"cards",       "cards.new",         JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
 	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3,    ASIDE_DIR,    ASIDE_NEW,
-	ASIDE_DONE,    FILES_INDEX_NEW};
+	ASIDE_DONE,    FILES_INDEX_NEW,     STOREFS_POOL};
 
 bool files_is_entry(const char *name)
 {
@@ -172,8 +174,10 @@ bool files_are_in(const char *store)
 /* It may be a link, a disk's root, or a place that a confined daemon cannot make again. */
 void files_remove(const char *store)
 {
+	auto_fd dir = aside_open_dir(store, ".");
 	char path[PATHS_MAX + 16];
 
+	storefs_forget_disks(dir);
 	for (size_t k = 0; k < ARRAY_LEN(entries); k++) {
 		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
 		paths_remove(path);
@@ -187,6 +191,11 @@ enum err files_lock(const char *store, bool look, int *ret)
 	struct flock all = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
 	auto_fd dir = aside_open_dir(store, ".");
 
+	*ret = -1;
+	if (!storefs_has_all_disks(dir)) {
+		report(REPORT_ERROR, "cannot use %s: a disk of its pool is missing", store);
+		return fail(ERR_IO);
+	}
 	*ret = openat(dir, "lock", (is_shared ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC, 0600);
 	if (*ret < 0) /* backup programs may leave lock files out */
 		return is_shared && errno == ENOENT
@@ -268,6 +277,7 @@ static enum err open_store(const char *store, bool look, struct files **ret)
 		files_close(f);
 		return e;
 	}
+	f->in_pool = storefs_is_pool(f->dirfd);
 	f->on_btrfs = is_btrfs(f->dirfd);
 	files_reserve_resize(f);
 	*ret = f;
@@ -595,6 +605,8 @@ enum err files_sync(struct files *f)
 	const bool deferred = files_journal_is_deferred(f);
 
 	(void)pthread_mutex_lock(&f->sync_lock);
+	if (f->in_pool && !storefs_has_all_disks(f->dirfd) && !atomic_exchange(&f->broken, true))
+		report(REPORT_ERROR, "a disk of the store's pool is missing");
 	/* What comes from here on may get into the journal's sync without its data. */
 	const uint64_t end = journal_end(f->journal);
 	enum err e = datalog_sync(f->data);

@@ -5,17 +5,32 @@
  * A store needs file locks that exclude a second daemon, memory maps that agree with write() for
  * LMDB, an fsync() that reaches the disk, and files larger than 4 GiB.  No quick experiment proves
  * these, so the file systems that are known to lack one are listed by their type in statfs(2).
+ *
+ * mergerfs spreads a store over several disks, and keeps running without one.  The store would then
+ * look damaged, and a repair would discard data.  So the length of the file "pool" records on how
+ * many disks the store is.  That file may be on the missing disk, so the sticky bit of the
+ * directory, which mergerfs sets on every disk, says that it exists.
  */
 #include "store/storefs.h"
 #include "base/bytes.h"
+#include "base/cleanup.h"
+#include "os/disk.h"
+#include "os/fdio.h"
 #include "os/paths.h"
-#include <mntent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
 
 #define TYPE_9P 0x01021997
+#define POOL_PATHS "user.mergerfs.allpaths" /* a path on each disk, separated by NULs */
 
 #define REMOTE "a network file system, where locks and memory-mapped files are not reliable"
 #define SHARED                                                                                     \
@@ -54,39 +69,94 @@ static const struct known_fs {
 	{0x858458f6, STOREFS_VOLATILE, "ramfs", IN_MEMORY},
 };
 
-/* Ask the mount table, because 9p passes on the type of the server's file system to statfs(). */
-static bool is_on_9p(const char *path)
+bool storefs_is_pool(int dirfd)
 {
-	char *real = realpath(path, NULL), line[1024];
-	FILE *table = real ? setmntent("/proc/self/mounts", "re") : NULL;
-	struct mntent mount;
-	size_t longest = 0;
-	bool found = false;
+	return fgetxattr(dirfd, POOL_PATHS, NULL, 0) > 0;
+}
 
-	while (table && getmntent_r(table, &mount, line, sizeof(line))) {
-		const size_t len = strcmp(mount.mnt_dir, "/") == 0 ? 0 : strlen(mount.mnt_dir);
+static off_t count_disks(int dirfd)
+{
+	auto_free char *paths = malloc(XATTR_SIZE_MAX);
+	const ssize_t len = paths ? fgetxattr(dirfd, POOL_PATHS, paths, XATTR_SIZE_MAX) : 0;
+	off_t count = len > 0;
 
-		if (len < longest || strncmp(real, mount.mnt_dir, len) != 0 ||
-		    (real[len] && real[len] != '/'))
-			continue;
-		longest = len;
-		found = strcmp(mount.mnt_type, "9p") == 0;
+	for (ssize_t k = 0; k < len - 1; k++)
+		count += !paths[k];
+	return count;
+}
+
+bool storefs_has_all_disks(int dirfd)
+{
+	struct stat dir, record;
+
+	if (!storefs_is_pool(dirfd) || fstat(dirfd, &dir) < 0)
+		return true;
+	if (dir.st_mode & S_ISVTX) {
+		if (fstatat(dirfd, STOREFS_POOL, &record, 0) < 0)
+			return false;
+		const off_t present = count_disks(dirfd);
+
+		if (present <= record.st_size)
+			return present == record.st_size;
 	}
-	if (table)
-		(void)endmntent(table);
-	free(real);
-	return found;
+	auto_fd fd = openat(dirfd, STOREFS_POOL, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd >= 0 && ftruncate(fd, count_disks(dirfd)) == 0 && fsync(fd) == 0)
+		(void)fchmod(dirfd, dir.st_mode | S_ISVTX);
+	return true;
+}
+
+void storefs_forget_disks(int dirfd)
+{
+	struct stat dir;
+
+	if (storefs_is_pool(dirfd) && fstat(dirfd, &dir) == 0)
+		(void)fchmod(dirfd, dir.st_mode & ~(mode_t)S_ISVTX);
+}
+
+/* Return the mount option that a mergerfs lacks, or NULL. */
+static const char *missing_pool_option(const char *dir)
+{
+	char path[PATHS_MAX + 32];
+
+	(void)snprintf(path, sizeof(path), "%s/.peerfs-probe-XXXXXX", dir);
+	const int fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd < 0) /* creating the store will fail too, and say why */
+		return NULL;
+	void *map = mmap(NULL, 1, PROT_READ, MAP_SHARED, fd, 0);
+	const bool has_xattrs = storefs_is_pool(fd);
+
+	if (map != MAP_FAILED)
+		(void)munmap(map, 1);
+	(void)close(fd);
+	(void)unlink(path);
+	if (map == MAP_FAILED)
+		return "cache.files=auto-full";
+	return has_xattrs ? NULL : "xattr=passthrough";
 }
 
 enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX])
 {
 	char existing[PATHS_MAX];
 	struct statfs fs;
+	struct disk disk;
 
 	paths_nearest(dir, existing);
 	if (statfs(existing, &fs) < 0)
 		return STOREFS_SAFE;
-	const uint32_t type = is_on_9p(existing) ? TYPE_9P : (uint32_t)fs.f_type;
+	disk_find(existing, &disk);
+	if (strcmp(disk.type, "fuse.mergerfs") == 0) {
+		const char *option = missing_pool_option(existing);
+
+		if (!option)
+			return STOREFS_SAFE;
+		(void)snprintf(cause, STOREFS_CAUSE_MAX,
+			       "it is on mergerfs, which needs the mount option %s", option);
+		return STOREFS_UNSAFE;
+	}
+	/* 9p passes on the type of the server's file system to statfs(). */
+	const uint32_t type = strcmp(disk.type, "9p") == 0 ? TYPE_9P : (uint32_t)fs.f_type;
 
 	for (size_t k = 0; k < ARRAY_LEN(known); k++) {
 		if (known[k].type != type)

@@ -2,12 +2,15 @@
 /*
  * storefs.h - decide whether a file system can hold a store safely
  *
- * Ask only when choosing the place of a new store.  A store that exists is opened wherever it is.
+ * The verdict is for the place of a new store.  A store that exists is opened wherever it is.
  */
 #ifndef STOREFS_H
 #define STOREFS_H
 
+#include <stdbool.h>
+
 #define STOREFS_CAUSE_MAX 200
+#define STOREFS_POOL "pool" /* a file in a store on mergerfs */
 
 enum storefs_verdict {
 	STOREFS_SAFE,
@@ -23,5 +26,15 @@ enum storefs_verdict {
  * on NFS, a network file system, where ...".  The caller adds the directory and the fix.
  */
 enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX]);
+
+/* Return true if a directory is in a mergerfs pool. */
+bool storefs_is_pool(int dirfd);
+
+/* Return false if a store is in a pool that lacks one of the store's disks.  Otherwise record the
+ * disks to which the store has spread. */
+bool storefs_has_all_disks(int dirfd);
+
+/* Drop that record, before the store's files are removed. */
+void storefs_forget_disks(int dirfd);
 
 #endif

@@ -2,9 +2,10 @@
 /*
  * fuzz_pairing.c - two who pair, and a network that drops, changes and makes up datagrams
  *
- * The first byte says whether they have one code (bit 0) and what the person answers (bit 1). Then,
- * each turn: what befalls the joiner's datagram, and what the answer.  No answer is longer than its
- * question, and the invitation arrives whole or not at all, and only with the code and a yes.
+ * The first byte says whether they have one code (bit 0) and what the person answers (bit 1), and
+ * whether a list is offered (bit 2) and accepted (bit 3). Then, each turn: what befalls the
+ * joiner's datagram, and what the answer.  No answer is longer than its question, and the
+ * invitation arrives whole or not at all, and only with the code and a yes.
  */
 #include "codec/pairing.h"
 
@@ -39,6 +40,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct pairing inviter, joiner;
 	static struct datagram asked, answer, none;
+	static struct offers sent = {2, {{INVITATION, "a", 1, true}, {"second", "b", 300, true}}},
+			     got;
 	struct rd in = rd_of((struct bytes){data, size});
 	const uint8_t flags = rd_u8(&in);
 	const struct words_code code = {7, {1, 2}}, typed = {7, {1, flags & 1 ? 2 : 3}};
@@ -47,6 +50,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(!e);
 	e = pairing_init(&joiner, &typed, "joiner", (const uint8_t[32]){2});
 	assert(!e);
+	got.count = 0;
+	inviter.offers = flags & 4 ? &sent : NULL;
+	joiner.offers = flags & 8 ? &got : NULL;
 	for (int turn = 0; turn < 12; turn++) {
 		asked = answer = (struct datagram){.len = 0};
 		asked.len = pairing_say(&joiner, asked.at);
@@ -64,6 +70,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (joiner.state == PAIRING_YES)
 		assert((flags & 3) == 3 && strcmp(joiner.invitation, INVITATION) == 0);
-	assert(size > 1 || flags != 3 || joiner.state == PAIRING_YES);
+	assert(joiner.state != PAIRING_YES || got.count == ((flags & 12) == 12 ? sent.count : 0));
+	for (size_t k = 0; k < got.count; k++)
+		assert((flags & 3) == 3 && got.at[k].size == sent.at[k].size &&
+		       strcmp(got.at[k].invitation, sent.at[k].invitation) == 0);
+	assert(size > 1 || (flags & 3) != 3 || joiner.state == PAIRING_YES);
 	return 0;
 }

@@ -169,5 +169,6 @@ enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 		"cannot adopt %s: it needs %s of free space, and the disk of %s has %s. %s", dir,
 		format_bytes(needed).text, store, format_bytes(available).text,
 		to_move <= available ? "Add --move to remove each original once its copy is safe."
-				     : "Free some space, then run the command again.");
+				     : "Free some space, or choose a larger disk with --store DIR "
+				       "or \"peerfs store move\".");
 }

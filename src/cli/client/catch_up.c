@@ -89,7 +89,8 @@ enum exits catch_up_after_join(struct ctl *c, const char *folder)
 	if (x == EXIT_NO_SPACE)
 		return client_fail(x,
 				   "cannot load the files of \"%s\": the disk of its store is "
-				   "full. Free some space, then run: peerfs wait --pulled %s",
+				   "full. Free some space or use \"peerfs store move\", then run: "
+				   "peerfs wait --pulled %s",
 				   folder, output_quote(folder));
 	if (x)
 		output_warn("the files of \"%s\" have not arrived yet, so it looks empty. To wait "

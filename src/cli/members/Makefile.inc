@@ -6,6 +6,8 @@ libcli_a_SOURCES += \
 	src/cli/members/invite.c src/cli/members/invite.h \
 	src/cli/members/inviting.c src/cli/members/inviting.h \
 	src/cli/members/join_input.c src/cli/members/join_input.h \
+	src/cli/members/join_request.c src/cli/members/join_request.h \
+	src/cli/members/join_table.c src/cli/members/join_table.h \
 	src/cli/members/leaving.c src/cli/members/leaving.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/qr.h \
@@ -13,6 +15,7 @@ libcli_a_SOURCES += \
 	src/cli/members/setup.c src/cli/members/setup.h \
 	src/cli/members/sheet.c src/cli/members/sheet.h \
 	src/cli/members/sheet_words.c src/cli/members/sheet_words.h \
+	src/cli/members/store_place.c src/cli/members/store_place.h \
 	src/cli/members/unattended.c src/cli/members/unattended.h
 if QRENCODE
 libcli_a_SOURCES += src/cli/members/qr.c

@@ -202,7 +202,7 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 
 	if (!conf_folder_name_ok(folder)) /* the daemon will refuse it, and say why */
 		return EXIT_DONE;
-	json_t *existing = client_peek(c, "folder", json_pack("{s:s}", "name", folder));
+	json_t *existing = c ? client_peek(c, "folder", json_pack("{s:s}", "name", folder)) : NULL;
 
 	if (existing) { /* the daemon will refuse; a record would send the files into this one */
 		json_decref(existing);

@@ -36,7 +36,8 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
  * adopt them. */
 enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_start *ret);
 
-/* Check the free space, and record the adoption. */
+/* Check the free space, and record the adoption.  c is NULL if the folder has been joined already.
+ */
 enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *folder);
 
 void adopt_start_cancel(const struct adopt_start *s);

@@ -22,6 +22,7 @@
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/members/sheet.h"
+#include "cli/members/store_place.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
@@ -52,6 +53,7 @@ struct recovering {
 	struct recovery_found found;
 	char name[MEMBER_NAME_MAX + 1]; /* on this device */
 	char dir[PATHS_MAX]; /* the mount point; empty until it is prepared */
+	struct store_place store;
 	bool made_dir, is_mounted;
 };
 
@@ -365,7 +367,13 @@ static enum exits create_folder(struct recovering *r)
 		x = prepare_dir(r);
 	if (!x)
 		x = keep_retention(r);
-	return x ? x : build_store(r, spool_fd);
+	if (!x)
+		x = store_place_choose(&r->store, r->name, r->dir, r->given->store);
+	if (!x)
+		x = build_store(r, spool_fd);
+	if (x)
+		store_place_undo(&r->store);
+	return x;
 }
 
 /* An earlier run has made this device an admin and a keeper. */
@@ -478,7 +486,8 @@ static enum exits recover(struct recovering *r)
 				   "recovered the names in \"%s\", but not their contents yet. Run "
 				   "this command again.",
 				   r->name);
-	return mount_folder(r);
+	x = mount_folder(r);
+	return x || r->given->read_only ? x : setup_offer_autostart();
 }
 
 enum exits bucket_recovery_run(const struct bucket_recovery *given)

@@ -10,6 +10,7 @@ struct bucket_recovery {
 	struct s3_options bucket;
 	const char *file; /* with the recovery key; NULL or "-": standard input */
 	const char *dir, *name; /* NULL: those of the folder */
+	const char *store; /* or NULL */
 	bool take_over, read_only;
 	bool force; /* recover what is left of an incomplete log */
 };

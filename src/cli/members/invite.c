@@ -5,24 +5,24 @@
  * There is one way into a folder, the invitation.  A pairing is a way for it to travel.
  */
 #include "cli/members/invite.h"
+#include "base/cleanup.h"
+#include "cli/adopt/adopt_aside.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/prompt.h"
-#include "cli/client/settings.h"
 #include "cli/members/address.h"
 #include "cli/members/adopt_start.h"
+#include "cli/members/join_table.h"
 #include "cli/members/pair.h"
+#include "cli/members/store_place.h"
 #include "cli/mounts/service.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
 #include "config/conf.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "store/aside.h"
 #include <fcntl.h>
-
-#define QUIET_MS 1500 /* before a join shows that it is waiting */
 
 struct joining {
 	const struct invite_join *given;
@@ -35,6 +35,8 @@ struct joining {
 	bool made;
 	bool has_returned, no_mount;
 	struct adopt_start adoption;
+	struct store_place store;
+	struct offers list; /* if a pairing has brought one */
 };
 
 static enum exits parse(struct joining *j, const char *text)
@@ -72,7 +74,7 @@ static enum exits pair(struct joining *j)
 		return x;
 	(void)json_unpack(status, "{s:s}", "name", &name);
 	x = member_name_ok(bytes_text(name))
-		    ? pair_join(&j->code, name, j->given->at ? j->at.host : NULL, j->text)
+		    ? pair_join(&j->code, name, j->given->at ? j->at.host : NULL, j->text, &j->list)
 		    : client_fail(
 			      EXIT_USAGE,
 			      "cannot join: this device has no name. Run: peerfs init --name NAME");
@@ -212,58 +214,25 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	return x ? x : finish(j, c, name, j->dir);
 }
 
-/* Send the request.  If the answer takes a while, say so on a terminal. */
-static enum err ask_to_join(const struct joining *j, struct ctl *c, json_t **answer)
+static enum exits choose_store(struct joining *j, const struct paths *p, bool has_place)
 {
-	enum err e = ctl_request(c, "join",
-				 json_pack("{s:s, s:s*, s:b}", "invitation", j->text, "name",
-					   j->given->name, "wait", j->given->wait),
-				 -1);
+	json_auto_t *status = client_status(p);
+	const json_t *known = join_request_find(status, &j->i.folder);
+	const char *dir = j->adoption.has_files ? j->adoption.record.dir : j->dir;
 
-	if (e)
-		return e;
-	e = ctl_receive(c, terminal_is_smart(stderr) ? QUIET_MS : -1, answer);
-	if (e != ERR_TIMEDOUT)
-		return e;
-	terminal_show_line("Waiting for the inviting device...");
-	e = ctl_receive(c, -1, answer);
-	terminal_erase_line();
-	return e;
-}
-
-/* Ask the daemon to join.  With --wait, a request that times out is repeated. */
-static enum exits request(const struct joining *j, struct ctl *c, json_t **ret)
-{
-	for (bool warned = false;; warned = true) {
-		json_t *answer = NULL;
-		const enum err e = ask_to_join(j, c, &answer);
-		const json_t *failure = json_object_get(answer, "parameters");
-
-		if (e || !j->given->wait || field_number(failure, "exit") != EXIT_TIME)
-			return client_result(e, answer, ret);
-		if (!warned) {
-			output_warn("%s", field_text(failure, "text"));
-			output_warn("waiting for the inviting device until the invitation expires");
-		}
-		json_decref(answer);
-	}
+	return store_place_choose(&j->store, known ? field_text(known, "name") : local_name(j),
+				  has_place && dir[0] ? dir : NULL, j->given->store);
 }
 
 static enum exits enter(struct joining *j, enum exits no_place)
 {
-	struct paths p;
+	static struct paths p; /* too large for the stack */
+	struct joined joined = {0};
 	struct ctl c;
-	json_t *joined = NULL;
 	enum exits x = client_paths(&p);
 
-	if (j->given->at) {
-		const char *port = strrchr(j->i.addr, ':');
-
-		address_format(&j->at, port ? (unsigned)strtoul(port + 1, NULL, 10) : CONF_PORT,
-			       j->i.addr);
-	}
-	if (!x && invitation_print(&j->i, j->text))
-		x = client_fail(EXIT_USAGE, "\"%s\" is not a valid address", j->i.addr);
+	if (!x)
+		x = choose_store(j, &p, !no_place);
 	if (!x)
 		x = client_connect(&p, true, &c);
 	if (x)
@@ -271,20 +240,15 @@ static enum exits enter(struct joining *j, enum exits no_place)
 	if (j->adoption.has_files)
 		x = adopt_start_plan(&j->adoption, &c, local_name(j));
 	if (!x)
-		x = request(j, &c, &joined);
-	if (!x) {
-		settings_new_folder(&p, field_text(joined, "name"), joined);
-		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
-		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
-
-		address_remember_names(&p, j->i.addr);
-		j->has_returned = field_flag(joined, "returned");
+		x = join_request(j->given, &j->i, j->given->name, &joined);
+	if (joined.name[0]) {
+		j->store.is_set &= strcmp(joined.name, j->store.folder) != 0; /* it is in use */
+		j->has_returned = joined.has_returned;
 		if (j->has_returned)
 			output_set("returned", json_true());
-		x = mount_joined(j, &c, &p, field_text(joined, "name"), no_place);
-		json_decref(joined);
-		if (forgotten)
-			x = EXIT_PARTLY;
+		const enum exits mounted = mount_joined(j, &c, &p, joined.name, no_place);
+
+		x = x ? x : mounted;
 	} else if (x != EXIT_NO_DAEMON) { /* it may have joined before it ended */
 		adopt_start_cancel(&j->adoption);
 	}
@@ -316,13 +280,11 @@ static enum exits start_daemon(const struct paths *p)
 	return x == EXIT_PARTLY ? EXIT_DONE : x;
 }
 
-static enum exits join(struct joining *j)
+static enum exits check_dir(struct joining *j)
 {
 	const struct invite_join *given = j->given;
-	enum exits x = understand(j), no_place = EXIT_DONE;
+	enum exits x = EXIT_DONE;
 
-	if (x || (given->adopt && resume(j, &x)))
-		return x;
 	if (given->adopt)
 		x = adopt_start_check(given->dir, given->move, &j->adoption);
 	else if (given->dir && given->choice != SETUP_NONE &&
@@ -332,8 +294,37 @@ static enum exits join(struct joining *j)
 		x = prepare_dir(j, given->dir);
 	if (x && given->dir && !mount_is_possible())
 		output_warn("to join without a mount, replace the directory by --no-mount");
+	return x;
+}
+
+/* A directory with files is no mount point, but it can be the parent of a list of folders. */
+static bool is_parent_dir(const struct joining *j)
+{
+	const struct invite_join *given = j->given;
+	auto_free char *dir =
+		j->by_code && given->dir && !given->adopt ? realpath(given->dir, NULL) : NULL;
+
+	return dir && adopt_aside_inspect(dir) != ADOPT_DIR_VACANT &&
+	       pair_offers_list(&j->code, given->at ? j->at.host : NULL);
+}
+
+static enum exits join(struct joining *j)
+{
+	const struct invite_join *given = j->given;
+	enum exits x = understand(j), no_place = EXIT_DONE;
+
+	if (x || (given->adopt && resume(j, &x)))
+		return x;
+	const bool expects_list = is_parent_dir(j);
+
+	if (!expects_list)
+		x = check_dir(j);
 	if (!x && j->by_code)
 		x = pair(j);
+	if (!x && j->list.count)
+		return join_table_run(given, &j->list);
+	if (!x && expects_list)
+		x = check_dir(j);
 	if (!x && j->adoption.has_files && j->i.role < ROLE_WRITER)
 		x = client_fail(
 			EXIT_REFUSED,
@@ -345,6 +336,7 @@ static enum exits join(struct joining *j)
 		no_place = default_dir(j);
 	if (!x) /* a code cannot be used again */
 		x = no_place && !j->by_code ? no_place : enter(j, no_place);
+	store_place_undo(&j->store);
 	point_unmake(j->dir, j->made && !no_place);
 	return x;
 }

@@ -5,6 +5,7 @@
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
+#include "cli/client/locate.h"
 #include "cli/members/pair.h"
 #include "cli/members/qr.h"
 #include "cli/members/setup.h"
@@ -23,11 +24,61 @@
 #define JOIN_POLL_MS 50
 
 struct terms {
-	const char *folder;
+	const json_t *folders;
 	enum role role;
 	uint64_t seconds, uses;
-	const json_t *before; /* for a pairing: the folder's status when it began */
+	const json_t *before; /* for a pairing: the first folder's status when it began */
 };
+
+static struct offers issued; /* in the order of the folders */
+
+static const char *name_at(const json_t *folders, size_t index)
+{
+	return json_string_value(json_array_get(folders, index));
+}
+
+static enum exits add_administered(json_t *names)
+{
+	json_auto_t *status = NULL;
+	const enum exits x =
+		client_once(true, "status", json_pack("{s:b}", "quick", true), &status);
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "unopened"), i, folder)
+	{
+		output_warn("skipped a folder: %s", field_text(folder, "text"));
+	}
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		if (field_is(folder, "role", "admin") &&
+		    !field_flag(json_object_get(folder, "bucket"), "read_only"))
+			(void)json_array_append(names, json_object_get(folder, "name"));
+		else
+			output_warn("skipped \"%s\": this device is not its admin",
+				    field_text(folder, "name"));
+	}
+	return x || json_array_size(names)
+		       ? x
+		       : client_fail(EXIT_REFUSED, "this device is not an admin of any folder");
+}
+
+enum exits inviting_select(char *const *names, int count, json_t **ret)
+{
+	*ret = json_array();
+	const enum exits x = count ? EXIT_DONE : add_administered(*ret);
+
+	for (int i = 0; i < count && i <= OFFERS_MAX; i++) {
+		for (int k = 0; k < i; k++)
+			if (strcmp(names[i], names[k]) == 0)
+				return client_fail(EXIT_USAGE, "\"%s\" is given twice", names[i]);
+		(void)json_array_append_new(*ret, json_string(names[i]));
+	}
+	if (json_array_size(*ret) > OFFERS_MAX)
+		return client_fail(EXIT_USAGE, "too many folders: the limit is %d at a time",
+				   OFFERS_MAX);
+	return x;
+}
 
 static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
 {
@@ -43,7 +94,7 @@ static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
 
 static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 {
-	*ret = (struct terms){options->folder, ROLE_WRITER, DEFAULT_SECONDS, 1, NULL};
+	*ret = (struct terms){options->folders, ROLE_WRITER, DEFAULT_SECONDS, 1, NULL};
 	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
@@ -55,29 +106,62 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;
 }
 
-static enum exits request_invitation(const void *terms, bool as_admin,
-				     char ret[INVITATION_TEXT_MAX])
+/* Issue the invitation for the next folder. */
+static enum exits issue(const struct terms *t, enum role role)
 {
-	const struct terms *t = terms;
-	const char *text = "";
-	json_t *answer;
-	const enum exits x =
-		client_once(true, "invite",
-			    json_pack("{s:s, s:s, s:I, s:I}", "name", t->folder, "role",
-				      role_text(as_admin ? ROLE_ADMIN : t->role), "seconds",
-				      (json_int_t)t->seconds, "uses", (json_int_t)t->uses),
-			    &answer);
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(
+		true, "invite",
+		json_pack("{s:s, s:s, s:I, s:I}", "name", name_at(t->folders, issued.count), "role",
+			  role_text(role), "seconds", (json_int_t)t->seconds, "uses",
+			  (json_int_t)t->uses),
+		&answer);
 
 	if (x)
 		return x;
-	(void)json_unpack(answer, "{s:s}", "invitation", &text);
-	(void)snprintf(ret, INVITATION_TEXT_MAX, "%s", text);
-	json_decref(answer);
+	(void)snprintf(issued.at[issued.count++].invitation, INVITATION_TEXT_MAX, "%s",
+		       field_text(answer, "invitation"));
 	return EXIT_DONE;
 }
 
-static enum exits issue_to_file(const struct terms *terms, const char *path,
-				char text[INVITATION_TEXT_MAX])
+/* Cancel the unused invitations from position first on, and forget all.  Returns how many of them
+ * are known to have been used. */
+static size_t cancel_unused(const struct terms *t, size_t first)
+{
+	size_t used = 0;
+
+	for (size_t k = first; k < issued.count; k++) {
+		const char *folder = name_at(t->folders, k);
+		json_auto_t *answer = setup_peek("uninvite_one",
+						 json_pack("{s:s, s:s}", "name", folder,
+							   "invitation", issued.at[k].invitation));
+
+		if (!answer)
+			output_warn("the running daemon cannot cancel a single invitation. If it "
+				    "was not used, run: peerfs invite %s --revoke",
+				    folder);
+		else if (field_number(answer, "revoked"))
+			output_warn("cancelled the unused invitation to \"%s\"", folder);
+		else
+			used++;
+	}
+	explicit_bzero(&issued, sizeof(issued));
+	return used;
+}
+
+/* Issue the invitations as one line, so that they can be pasted into a command. */
+static enum exits issue_line(const struct terms *terms, char *line)
+{
+	enum exits x = EXIT_DONE;
+
+	for (size_t k = 0; !x && k < json_array_size(terms->folders); k++) {
+		x = issue(terms, terms->role);
+		line = stpcpy(stpcpy(line, k ? " " : ""), issued.at[k].invitation);
+	}
+	return x;
+}
+
+static enum exits issue_to_file(const struct terms *terms, const char *path, char *text)
 {
 	/* An existing file may be readable by others. */
 	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -85,7 +169,7 @@ static enum exits issue_to_file(const struct terms *terms, const char *path,
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s. Name a new file.", path,
 				   strerror(errno));
-	enum exits x = request_invitation(terms, false, text);
+	enum exits x = issue_line(terms, text);
 
 	if (!x && (dprintf(fd, "%s\n", text) < 0 || fsync(fd) < 0))
 		x = client_fail(EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
@@ -96,9 +180,9 @@ static enum exits issue_to_file(const struct terms *terms, const char *path,
 	return x;
 }
 
-static enum exits issue_to_output(const struct terms *terms, char text[INVITATION_TEXT_MAX])
+static enum exits issue_to_output(const struct terms *terms, char *text)
 {
-	const enum exits x = request_invitation(terms, false, text);
+	const enum exits x = issue_line(terms, text);
 
 	if (x)
 		return x;
@@ -132,7 +216,7 @@ static void warn_if_local(const char *text)
 
 enum exits inviting_issue(const struct inviting *options)
 {
-	char text[INVITATION_TEXT_MAX];
+	static char text[OFFERS_MAX * INVITATION_TEXT_MAX];
 	const bool draws = options->qr && !output_is_json();
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
@@ -148,10 +232,13 @@ enum exits inviting_issue(const struct inviting *options)
 				   "writer and then run: peerfs role DEVICE admin");
 	x = options->out ? issue_to_file(&terms, options->out, text)
 			 : issue_to_output(&terms, text);
-	if (!x && draws)
-		x = qr_draw(text);
+	if (x)
+		(void)cancel_unused(&terms, 0);
+	for (size_t k = 0; !x && draws && k < issued.count; k++)
+		x = qr_draw(issued.at[k].invitation);
 	if (!x)
-		warn_if_local(text);
+		warn_if_local(issued.at[0].invitation);
+	explicit_bzero(&issued, sizeof(issued));
 	explicit_bzero(text, sizeof(text));
 	if (x)
 		return x;
@@ -170,7 +257,8 @@ static bool await_refusal(const struct terms *t, const char *device)
 	json_t *now;
 
 	while (!refused && !joined && clock_usec() < until) {
-		if (client_once(false, "folder", json_pack("{s:s}", "name", t->folder), &now))
+		if (client_once(false, "folder", json_pack("{s:s}", "name", name_at(t->folders, 0)),
+				&now))
 			return false;
 		refused = field_number(now, "refusals") > field_number(t->before, "refusals") &&
 			  field_is(now, "refused_device", device);
@@ -182,10 +270,21 @@ static bool await_refusal(const struct terms *t, const char *device)
 }
 
 /* Only the join itself shows the device's version, so wait for it if the version matters. */
-static enum exits report_joining(const void *terms, const char *device)
+static enum exits report_joining(const void *terms, const char *device, bool took_list)
 {
 	const struct terms *t = terms;
+	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1);
 
+	if (took_list) {
+		output_say("\"%s\" has used %zu of %s. To see the members, run: peerfs devices",
+			   device, used, format_count(offered, "invitation", "invitations").text);
+		return EXIT_DONE;
+	}
+	if (offered > 1)
+		return client_fail(EXIT_PARTLY,
+				   "\"%s\" has received only \"%s\": its version of peerfs pairs "
+				   "one folder at a time. Upgrade it, and run this command again.",
+				   device, name_at(t->folders, 0));
 	if (t->role != ROLE_HELPER && json_array_size(json_object_get(t->before, "rules_needed")) &&
 	    await_refusal(t, device))
 		return client_fail(
@@ -193,50 +292,99 @@ static enum exits report_joining(const void *terms, const char *device)
 			"\"%s\" cannot join: the folder's history depends on merge rules "
 			"that its version of peerfs lacks. Upgrade peerfs on that device, "
 			"then run: peerfs invite %s",
-			device, output_quote(t->folder));
+			device, output_quote(name_at(t->folders, 0)));
 	output_say("\"%s\" is joining. To see the members, run: peerfs devices", device);
 	return EXIT_DONE;
 }
 
-enum exits inviting_pair(const struct inviting *options)
+static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[INVITATION_TEXT_MAX])
 {
-	struct terms terms;
-	json_t *folder;
-	enum exits x = parse_terms(options, &terms);
+	const struct terms *t = terms;
+	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role);
 
-	if (!x)
-		x = client_once(true, "folder", json_pack("{s:s}", "name", terms.folder), &folder);
-	if (x)
-		return x;
-	terms.before = folder;
-	if (field_flag(bucket_progress_add(folder, terms.folder), "read_only"))
-		x = client_fail(EXIT_REFUSED,
-				"cannot invite to \"%s\": it was recovered with --read-only",
-				terms.folder);
-	else if (field_is(folder, "role", role_text(ROLE_ADMIN)))
-		x = pair_invite(&(struct pair_offer){terms.folder, role_text(terms.role),
-						     !options->role && setup_is_interactive(),
-						     request_invitation, report_joining, &terms});
-	else
-		x = client_fail(EXIT_REFUSED,
-				"cannot invite to \"%s\": only an admin may do that. To see who "
-				"is one, run: peerfs devices",
-				terms.folder);
-	json_decref(folder);
+	memcpy(ret, issued.at[0].invitation, INVITATION_TEXT_MAX);
 	return x;
 }
 
-enum exits inviting_cancel(const char *folder)
+/* Check that this device may invite to a folder.  The caller releases its status, *ret. */
+static enum exits check_folder(const char *name, json_t **ret)
 {
-	json_t *answer;
-	const enum exits x =
-		client_once(true, "uninvite", json_pack("{s:s}", "name", folder), &answer);
+	const enum exits x = client_once(true, "folder", json_pack("{s:s}", "name", name), ret);
 
 	if (x)
 		return x;
-	const json_int_t count = json_integer_value(json_object_get(answer, "revoked"));
+	if (field_flag(bucket_progress_add(*ret, name), "read_only"))
+		return client_fail(EXIT_REFUSED,
+				   "cannot invite to \"%s\": it was recovered with --read-only",
+				   name);
+	if (!field_is(*ret, "role", role_text(ROLE_ADMIN)))
+		return client_fail(EXIT_REFUSED,
+				   "cannot invite to \"%s\": only an admin may do that. To see who "
+				   "is one, run: peerfs devices",
+				   name);
+	return EXIT_DONE;
+}
 
-	json_decref(answer);
+static void describe(const char *name, struct offer *ret)
+{
+	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
+	struct located folder;
+	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
+
+	ret->size = field_number(survey, "size");
+	ret->has_size = field_flag(survey, "whole");
+	if (slash && strlen(slash) <= sizeof(ret->place))
+		memcpy(ret->place, slash + 1, strlen(slash));
+}
+
+enum exits inviting_pair(const struct inviting *options)
+{
+	static char words[OFFERS_MAX * (CONF_FOLDER_NAME_MAX + 4)], quoted[sizeof(words)];
+	json_auto_t *first = NULL;
+	struct terms terms;
+	enum exits x = parse_terms(options, &terms);
+
+	for (size_t k = 0; !x && k < json_array_size(terms.folders); k++) {
+		const char *name = name_at(terms.folders, k);
+		json_auto_t *other = NULL;
+
+		x = check_folder(name, k ? &other : &first);
+		if (!x && options->is_list && terms.role != ROLE_HELPER)
+			describe(name, &issued.at[k]);
+		(void)snprintf(words + strlen(words), sizeof(words) - strlen(words), "%s%s",
+			       k ? " " : "", name);
+		(void)snprintf(quoted + strlen(quoted), sizeof(quoted) - strlen(quoted), "%s\"%s\"",
+			       k ? ", " : "", name);
+	}
+	if (x)
+		return x;
+	terms.before = first;
+	x = pair_invite(&(struct pair_offer){.folder = words,
+					     .role = role_text(terms.role),
+					     .quoted = quoted,
+					     .count = json_array_size(terms.folders),
+					     .offers = options->is_list ? &issued : NULL,
+					     .asks_owner = !options->role && setup_is_interactive(),
+					     .make = issue_for_pairing,
+					     .joining = report_joining,
+					     .arg = &terms});
+	(void)cancel_unused(&terms, 0); /* none are left after report_joining() */
+	return x;
+}
+
+enum exits inviting_cancel(const json_t *folders)
+{
+	json_int_t count = 0;
+
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		json_auto_t *answer = NULL;
+		const enum exits x = client_once(
+			true, "uninvite", json_pack("{s:s}", "name", name_at(folders, k)), &answer);
+
+		if (x)
+			return x;
+		count += json_integer_value(json_object_get(answer, "revoked"));
+	}
 	output_say("revoked %s that this device had issued",
 		   format_count((uint64_t)count, "invitation", "invitations").text);
 	output_set("revoked", json_integer(count));

@@ -9,13 +9,20 @@
 #define INVITING_H
 
 #include "config/exits.h"
+#include <jansson.h>
 #include <stdbool.h>
 
 struct inviting { /* options as typed; NULL if not given */
-	const char *folder, *role, *expires, *uses;
+	const json_t *folders; /* from inviting_select() */
+	bool is_list; /* several folders, or --all */
+	const char *role, *expires, *uses;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
 };
+
+/* Make an array of the given folder names or, if count is 0, of the folders that this device
+ * administers.  The caller releases *ret, also after an error. */
+enum exits inviting_select(char *const *names, int count, json_t **ret);
 
 /* Issue an invitation that works for anybody who has its text. */
 enum exits inviting_issue(const struct inviting *options);
@@ -23,7 +30,7 @@ enum exits inviting_issue(const struct inviting *options);
 /* Show a code, wait for a device to enter it, and ask whether to admit that device. */
 enum exits inviting_pair(const struct inviting *options);
 
-/* Cancel all invitations that this device has issued for a folder. */
-enum exits inviting_cancel(const char *folder);
+/* Cancel all invitations that this device has issued for the folders. */
+enum exits inviting_cancel(const json_t *folders);
 
 #endif

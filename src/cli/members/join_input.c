@@ -31,17 +31,48 @@ static enum exits take_code(const char *text, struct join_input *ret)
 	return x;
 }
 
-/* Copy the invitation in text to ret, and set *end to the offset after it. */
+/* Add a valid invitation, unless it is a repetition.  Returns false if the list is full, or has
+ * another invitation to that folder. */
+static bool add_invitation(struct offers *list, const char text[INVITATION_TEXT_MAX])
+{
+	struct invitation both[2];
+	size_t k = 0;
+
+	while (k < list->count && !invitation_parse(text, &both[0]) &&
+	       !invitation_parse(list->at[k].invitation, &both[1]) &&
+	       memcmp(&both[0].folder, &both[1].folder, sizeof(both[0].folder)) != 0)
+		k++;
+	explicit_bzero(both, sizeof(both));
+	if (k == list->count && k < OFFERS_MAX)
+		memcpy(list->at[list->count++].invitation, text, INVITATION_TEXT_MAX);
+	return k < OFFERS_MAX && strcmp(list->at[k].invitation, text) == 0;
+}
+
+/* Copy the invitations in text to ret, and set *end to the offset after the last. */
 static enum pasted_result find_invitation(struct bytes text, struct join_input *ret, size_t *end)
 {
-	struct pasted_invitation found = {.end = 0};
-	const enum pasted_result result = pasted_find_invitation(text, &found);
+	struct pasted_invitation found;
+	enum pasted_result best = PASTED_NONE;
+	bool unreadable = false;
 
-	if (result == PASTED_FOUND)
-		memcpy(ret->key, found.text, sizeof(ret->key));
-	*end = found.end;
+	for (size_t offset = 0; offset < text.len && best != PASTED_SEVERAL;) {
+		const enum pasted_result result = pasted_next_invitation(text, &offset, &found);
+
+		best = MAX(best, result);
+		unreadable |= result == PASTED_DAMAGED || result == PASTED_NEWER;
+		if (result != PASTED_FOUND)
+			continue;
+		*end = found.end;
+		if (!add_invitation(&ret->list, found.text))
+			best = PASTED_SEVERAL;
+	}
+	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
 	explicit_bzero(&found, sizeof(found));
-	return result;
+	if (unreadable && best == PASTED_FOUND && ret->list.count > 1)
+		return PASTED_DAMAGED;
+	if (unreadable && best == PASTED_FOUND)
+		output_warn("the text also contains a damaged invitation, which is skipped");
+	return best;
 }
 
 static enum exits report_invitation(enum pasted_result result)
@@ -53,9 +84,10 @@ static enum exits report_invitation(enum pasted_result result)
 		return client_fail(EXIT_VERSION, "cannot join: the invitation is from a newer "
 						 "version of peerfs. Upgrade this device");
 	case PASTED_SEVERAL:
-		return client_fail(
-			EXIT_USAGE,
-			"cannot join: the text contains several invitations. Give only one");
+		return client_fail(EXIT_USAGE,
+				   "cannot join: the text contains several invitations to one "
+				   "folder, or more than %d in all",
+				   OFFERS_MAX);
 	case PASTED_DAMAGED:
 		return client_fail(EXIT_REFUSED,
 				   "cannot join: the invitation is incomplete or damaged. Copy all "
@@ -83,9 +115,8 @@ static bool is_code(struct bytes text)
 
 static bool is_complete(struct bytes text)
 {
-	struct join_input found;
-	size_t end = 0;
-	const bool complete = is_code(text) || find_invitation(text, &found, &end) == PASTED_FOUND;
+	struct pasted_invitation found;
+	const bool complete = is_code(text) || pasted_find_invitation(text, &found) >= PASTED_FOUND;
 
 	explicit_bzero(&found, sizeof(found));
 	return complete;
@@ -137,6 +168,8 @@ static enum exits take_dir(const struct call *call, int index, struct join_input
 			"cannot tell which argument is the directory. Put quotes around the code "
 			"or the pasted text, and around a directory with spaces");
 	ret->dir = command_arg(call, index);
+	if (ret->dir && strstr(ret->dir, "peerfs1:"))
+		return report_invitation(PASTED_DAMAGED);
 	return EXIT_DONE;
 }
 
@@ -188,7 +221,8 @@ enum exits join_input_read(const struct call *call, struct join_input *ret)
 	const char *file = command_value(call, "file");
 	struct wr text = {0};
 
-	*ret = (struct join_input){.dir = file ? command_arg(call, 0) : NULL};
+	memset(ret, 0, sizeof(*ret));
+	ret->dir = file ? command_arg(call, 0) : NULL;
 	if (file && call->count > 1)
 		return command_misuse(call->command,
 				      "give either an invitation or --file, not both");

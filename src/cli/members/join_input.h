@@ -5,17 +5,18 @@
 #define JOIN_INPUT_H
 
 #include "cli/client/command.h"
-#include "codec/wire.h"
+#include "codec/pairing.h"
 
 struct join_input {
 	char key[INVITATION_TEXT_MAX]; /* a valid code or invitation, in the form that peerfs prints
 					*/
+	struct offers list; /* all invitations; empty for a code */
 	const char *dir; /* one of the arguments, or NULL */
 };
 
 /*
  * Find the code or invitation in the arguments or in the file of --file.  Without either, it is
- * read from standard input.  Errors are reported.  The caller erases ret->key.
+ * read from standard input.  Errors are reported.  The caller erases *ret.
  */
 enum exits join_input_read(const struct call *call, struct join_input *ret);
 

@@ -12,13 +12,16 @@
 #include "os/nets.h"
 #include "os/rand.h"
 #include <ctype.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
+#include <signal.h>
 #include <termios.h>
 
 #define AGAIN_MS 200 /* the joiner says it again */
 #define SILENCE_MS 15000 /* after which the other side is taken to be gone */
 #define LINGER_MS 2000 /* the inviter's last answer may have to be given again */
+#define LIST_MS (60 * 60 * 1000) /* for the joiner to use a list of invitations */
 #define HOSTS_MAX 8 /* addresses of a name */
 
 struct end { /* of a pairing */
@@ -28,6 +31,15 @@ struct end { /* of a pairing */
 	union nets_addr other; /* who was heard last */
 	uint64_t heard_ms;
 };
+
+static volatile sig_atomic_t interrupted;
+static int hold_fd = -1; /* see hold() */
+
+static void on_signal(int number)
+{
+	(void)number;
+	interrupted = true;
+}
 
 static uint64_t now_ms(void)
 {
@@ -106,7 +118,7 @@ static bool hear_until(struct end *e, uint64_t until_ms, bool typed)
 {
 	const enum pairing_state was = e->p.state;
 
-	while (e->p.state == was) {
+	while (e->p.state == was && !interrupted) {
 		struct pollfd fds[] = {{e->fd, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
 		const uint64_t now = now_ms();
 		const uint64_t end =
@@ -157,19 +169,47 @@ static int read_answer(struct end *e, uint64_t until_ms)
 	return read(STDIN_FILENO, line, sizeof(line)) > 0 ? tolower(line[0]) : 0;
 }
 
-/* The question has no default.  Return 'y', 'n', 0 or NO_ANSWER. */
-static int ask_owner(struct end *e, uint64_t until_ms)
+/* Ask a question that has no default.  Return 'y', 'n', 0 or NO_ANSWER. */
+static int insist(struct end *e, const char *question, uint64_t until_ms)
 {
 	int answer;
 
-	(void)fputs("If the device is yours, it becomes an admin, so it can take over if this one "
-		    "is lost.\n",
-		    screen());
 	do {
-		(void)fputs("Is it your own computer? [y/n] ", screen());
+		(void)fprintf(screen(), "%s [y/n] ", question);
 		answer = read_answer(e, until_ms);
 	} while (answer > 0 && answer != 'y' && answer != 'n');
 	return answer;
+}
+
+static int ask_owner(struct end *e, uint64_t until_ms)
+{
+	(void)fputs("If the device is yours, it becomes an admin, so it can take over if this one "
+		    "is lost.\n",
+		    screen());
+	return insist(e, "Is it your own computer?", until_ms);
+}
+
+/* On a terminal, Enter neither admits the device nor wastes the code. */
+static int ask_to_admit(struct end *e, const char *folders, const char *role, uint64_t until_ms)
+{
+	static char question[OFFERS_MAX * 80];
+
+	(void)snprintf(question, sizeof(question), "Let it join %s as %s?", folders, role);
+	if (isatty(STDIN_FILENO))
+		return insist(e, question, until_ms);
+	(void)fprintf(screen(), "%s [y/N] ", question);
+	return read_answer(e, until_ms);
+}
+
+/* A signal only ends the wait, so that the caller can cancel the invitations. */
+static void await_list_used(struct end *e)
+{
+	(void)signal(SIGINT, on_signal);
+	(void)signal(SIGTERM, on_signal);
+	(void)signal(SIGHUP, on_signal);
+	(void)fputs("Continue on the other device.\n", screen());
+	(void)fflush(screen());
+	(void)hear_until(e, now_ms() + (uint64_t)LIST_MS, false);
 }
 
 static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
@@ -190,28 +230,32 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 	int answer = o->asks_owner ? ask_owner(e, until_ms) : 'n';
 	const bool as_admin = answer == 'y';
 
-	if (answer > 0) {
-		(void)fprintf(screen(), "Let it join \"%s\" as %s? [y/N] ", o->folder,
-			      as_admin ? "admin" : o->role);
-		answer = read_answer(e, until_ms);
-	}
+	if (answer > 0)
+		answer = ask_to_admit(e, o->quoted, as_admin ? "admin" : o->role, until_ms);
 	output_set_text("device", e->p.name);
 	if (answer == NO_ANSWER)
 		return client_fail(EXIT_TIME,
 				   "pairing failed: \"%s\" stopped waiting for an answer. Run: "
 				   "peerfs invite %s",
 				   e->p.name, o->folder);
-	enum exits x = answer == 'y' ? o->make(o->arg, as_admin, invitation)
+	enum exits x = answer == 'y' ? EXIT_DONE
 				     : client_fail(EXIT_REFUSED,
 						   "pairing cancelled: you did not let \"%s\" join",
 						   e->p.name);
 
+	for (size_t k = 0; !x && k < o->count; k++) {
+		x = o->make(o->arg, as_admin, invitation);
+		hear(e); /* each may take seconds, and the joiner gives up on silence */
+	}
 	pairing_decide(&e->p, x ? NULL : invitation);
 	explicit_bzero(invitation, sizeof(invitation));
 	e->heard_ms = now_ms();
-	(void)hear_until(e, now_ms() + (x ? LINGER_MS : SILENCE_MS), false);
+	if (!x && o->offers)
+		await_list_used(e);
+	else
+		(void)hear_until(e, now_ms() + (x ? LINGER_MS : SILENCE_MS), false);
 	if (!x && e->p.state == PAIRING_OVER)
-		x = o->joining(o->arg, e->p.name);
+		x = o->joining(o->arg, e->p.name, e->p.has_list);
 	else if (!x)
 		x = client_fail(EXIT_TIME,
 				"\"%s\" did not confirm the invitation. To see whether it has "
@@ -263,6 +307,7 @@ enum exits pair_invite(const struct pair_offer *o)
 	words_code_init(&code, random);
 	enum exits x = end_open(&e, &code, NULL);
 
+	e.p.offers = o->offers;
 	if (!x)
 		x = invite(&e, o);
 	end_close(&e);
@@ -322,6 +367,56 @@ static void say(struct end *e, struct places *to, bool near)
 		send_to(e, &to->at[k], what);
 }
 
+bool pair_offers_list(const struct words_code *code, const char *host)
+{
+	uint8_t query[PAIRING_BYTES_MAX];
+	struct places to = {0};
+	struct end e = {.fd = -1};
+	const bool can_ask = !end_open(&e, code, "query") && (!host || !places_of(host, &to));
+
+	if (!host)
+		places_near(&to);
+	for (int tries = 0; can_ask && tries < 5 && !e.p.has_list; tries++) {
+		for (size_t k = 0; k < to.count; k++)
+			send_to(&e, &to.at[k], (struct bytes){query, pairing_query(&e.p, query)});
+		(void)hear_until(&e, now_ms() + AGAIN_MS, false);
+	}
+	const bool has_list = e.p.has_list;
+
+	end_close(&e);
+	return has_list;
+}
+
+/* Keep the inviter waiting until hold_fd is closed.  A child does that, so that the inviter also
+ * learns when this process is killed. */
+static enum exits hold(struct end *e)
+{
+	int ends[2];
+	const pid_t child = pipe2(ends, O_CLOEXEC) < 0 ? -1 : fork();
+
+	if (child < 0)
+		return client_fail(EXIT_FAILED, "cannot start a process: %s", strerror(errno));
+	(void)close(ends[child ? 0 : 1]);
+	if (child) {
+		hold_fd = ends[1];
+		return EXIT_DONE;
+	}
+	(void)setsid();
+	while (poll(&(struct pollfd){ends[0], POLLIN, 0}, 1, AGAIN_MS) == 0)
+		say(e, &(struct places){0}, false);
+	e->p.state = PAIRING_OVER;
+	for (int k = 0; k < 3; k++)
+		say(e, &(struct places){0}, false);
+	_exit(0);
+}
+
+void pair_release(void)
+{
+	if (hold_fd >= 0)
+		(void)close(hold_fd);
+	hold_fd = -1;
+}
+
 static enum exits join(struct end *e, const char *host)
 {
 	const uint64_t until_ms = now_ms() + PAIR_MS;
@@ -368,13 +463,16 @@ static enum exits join(struct end *e, const char *host)
 }
 
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,
-		     char ret[INVITATION_TEXT_MAX])
+		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list)
 {
 	struct end e = {.fd = -1};
 	enum exits x = end_open(&e, code, name);
 
+	e.p.offers = ret_list;
 	if (!x)
 		x = join(&e, host);
+	if (!x && ret_list->count)
+		x = hold(&e);
 	if (!x)
 		memcpy(ret, e.p.invitation, INVITATION_TEXT_MAX);
 	end_close(&e);

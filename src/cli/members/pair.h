@@ -15,18 +15,30 @@
 #define PAIR_MS (10 * 60 * 1000) /* that a code is good for */
 
 struct pair_offer {
-	const char *folder, *role; /* to be shown */
+	const char *folder, *role; /* to be shown; folder is the arguments of "invite" */
+	const char *quoted; /* the names of the folders, for the question */
+	size_t count; /* of the folders */
+	struct offers *offers; /* for a list of folders, which make() fills; otherwise NULL */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
-	/* Called when a person has said yes; it says what goes wrong. */
+	/* Called for each folder when a person has said yes; it says what goes wrong. */
 	enum exits (*make)(const void *arg, bool as_admin, char ret[INVITATION_TEXT_MAX]);
-	/* Called when the device has the invitation.  It prints the result of the command. */
-	enum exits (*joining)(const void *arg, const char *device);
+	/* Called when the device has the invitation.  It prints the result of the command.  If
+	 * took_list, the device has finished with all invitations. */
+	enum exits (*joining)(const void *arg, const char *device, bool took_list);
 	const void *arg;
 };
 /* Show a code, wait for who has it, and ask on standard input whether to let it in. */
 enum exits pair_invite(const struct pair_offer *o);
-/* Ask for the invitation as the device of that name.  host: where; NULL: on all links. */
+/*
+ * Ask for the invitation as the device of that name.  host: where; NULL: on all links.  If a list
+ * of folders is offered, it is added to the empty ret_list.  Its invitations are valid until
+ * pair_release() or the end of this process.
+ */
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,
-		     char ret[INVITATION_TEXT_MAX]);
+		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list);
+void pair_release(void);
+/* Return true if the inviter says that it offers a list.  This does not use up the code, and the
+ * answer is not authenticated. */
+bool pair_offers_list(const struct words_code *code, const char *host);
 
 #endif

@@ -15,6 +15,7 @@
 #define STALL_USEC 20000000
 
 static struct paths paths; /* too large for the stack */
+static bool is_list;
 
 bool setup_is_interactive(void)
 {
@@ -24,6 +25,24 @@ bool setup_is_interactive(void)
 static bool connect_daemon(struct ctl *ret)
 {
 	return !client_paths(&paths) && !client_connect(&paths, false, ret);
+}
+
+json_t *setup_peek(const char *method, json_t *take_parameters)
+{
+	json_auto_t *parameters = take_parameters;
+	struct ctl c;
+
+	if (!connect_daemon(&c))
+		return NULL;
+	json_t *answer = client_peek(&c, method, json_incref(parameters));
+
+	ctl_close(&c);
+	return answer;
+}
+
+void setup_begin_list(void)
+{
+	is_list = true;
 }
 
 static uint64_t folder_number(struct ctl *c, const struct setup *s, const char *key)
@@ -94,6 +113,8 @@ static enum exits apply_choice(const struct setup *s)
 		return client_fail(EXIT_PARTLY,
 				   "this device does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
+	if (is_list && s->choice == SETUP_KEEP) /* the table has said so */
+		return EXIT_DONE;
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
 	if (s->choice == SETUP_KEEP && s->is_new)
 		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
@@ -115,21 +136,42 @@ static enum exits apply_choice(const struct setup *s)
 	return EXIT_DONE;
 }
 
-static enum exits offer_autostart(void)
+static bool starts_by_itself(struct autostart_state *ret)
 {
 	char unit[SYSTEM_UNIT_MAX];
+
+	*ret = (struct autostart_state){0};
+	if (!client_paths(&paths))
+		autostart_query(&paths, ret);
+	return ret->on || system_unit_enabled(unit);
+}
+
+bool setup_can_autostart(void)
+{
 	struct autostart_state state;
 
-	if (client_paths(&paths))
-		return EXIT_PARTLY;
-	autostart_query(&paths, &state);
-	if (state.on || system_unit_enabled(unit))
+	return !starts_by_itself(&state) && state.has_manager && !state.taken;
+}
+
+enum exits setup_autostart(bool wanted)
+{
+	struct autostart_state state;
+
+	if (starts_by_itself(&state))
 		return EXIT_DONE;
-	if (state.has_manager && !state.taken &&
-	    confirm_or(true, "Turn on autostart, to mount the folder at every login?"))
+	if (wanted)
 		return autostart_enable(&paths) ? EXIT_PARTLY : EXIT_DONE;
 	output_say("autostart is off. After each boot, run: peerfs daemon start");
 	return EXIT_DONE;
+}
+
+enum exits setup_offer_autostart(void)
+{
+	if (!setup_is_interactive())
+		return EXIT_DONE;
+	return setup_autostart(
+		setup_can_autostart() &&
+		confirm_or(true, "Turn on autostart, to mount the folder at every login?"));
 }
 
 /* Wait while the download makes progress.  Return true if it has finished. */
@@ -161,24 +203,30 @@ static bool await_download(struct ctl *c, const struct setup *s)
 	return is_done;
 }
 
-enum exits setup_finish(const struct setup *s)
+void setup_download(const struct setup *s)
 {
 	struct ctl c;
 
+	if (s->is_new || s->choice != SETUP_KEEP || !setup_is_interactive() || !connect_daemon(&c))
+		return;
+	output_say("downloading %s; after Ctrl-C this continues in the background",
+		   is_list ? s->folder : "the files");
+	if (!await_download(&c, s))
+		output_warn("some files have not arrived yet. Run: peerfs status %s", s->folder);
+	else if (!is_list)
+		output_say("all files are on this device");
+	ctl_close(&c);
+}
+
+enum exits setup_finish(const struct setup *s)
+{
 	if (s->choice == SETUP_NONE)
 		return EXIT_DONE;
 	enum exits x = apply_choice(s);
 
-	if (x || !setup_is_interactive())
+	if (x || is_list)
 		return x;
-	x = offer_autostart();
-	if (s->is_new || s->choice != SETUP_KEEP || !connect_daemon(&c))
-		return x;
-	output_say("downloading the files; after Ctrl-C this continues in the background");
-	if (await_download(&c, s))
-		output_say("all files are on this device");
-	else
-		output_warn("some files have not arrived yet. Run: peerfs status %s", s->folder);
-	ctl_close(&c);
+	x = setup_offer_autostart();
+	setup_download(s);
 	return x;
 }

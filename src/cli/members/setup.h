@@ -4,6 +4,7 @@
 #define PEERFS_SETUP_H
 
 #include "config/exits.h"
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -30,5 +31,24 @@ void setup_ask(struct setup *s);
 
 /* Carry out the choice.  On a terminal, also offer autostart and wait for the full copy. */
 enum exits setup_finish(const struct setup *s);
+
+/* Make setup_finish() only carry out the choice, because the caller sets up several folders and
+ * takes the following steps itself. */
+void setup_begin_list(void);
+
+/* Return true if autostart is off and can be turned on. */
+bool setup_can_autostart(void);
+
+/* Turn autostart on if wanted.  Otherwise say how to start the daemon, unless a unit does. */
+enum exits setup_autostart(bool wanted);
+
+/* On a terminal, offer autostart. */
+enum exits setup_offer_autostart(void);
+
+/* On a terminal, wait for the full copy. */
+void setup_download(const struct setup *s);
+
+/* Call a control method.  Returns the answer, to be released, or NULL. */
+json_t *setup_peek(const char *method, json_t *take_parameters);
 
 #endif

@@ -6,10 +6,15 @@
  * device that the sheet stands for: it gets the roster from whoever has survived, and invites the
  * daemon, on loopback.  It writes nothing into the folder but that admission, and its store is
  * removed.  The daemon never sees the sheet's key.
+ *
+ * It does so twice: first to learn the folder's name, and again after the questions of "join".
  */
 #include "cli/members/sheet.h"
+#include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/members/address.h"
+#include "cli/members/inviting.h"
+#include "cli/members/join_table.h"
 #include "cli/members/sheet_words.h"
 #include "cli/term/output.h"
 #include "codec/words.h"
@@ -21,9 +26,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#define SHEET_BYTES (HASH_LEN + 32 + 4) /* the folder's id, the key's seed, a sum: a word each */
 #define SUMMED (HASH_LEN + 32)
-#define IN_A_LINE SHEET_WORDS_PER_LINE
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
 
@@ -37,15 +40,35 @@ static void sum_of(const uint8_t sheet[SHEET_BYTES], uint8_t ret[SHEET_BYTES - S
 
 /* ---- printing ---- */
 
+typedef void printer(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name);
+
 static void print_json(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
 {
 	json_t *words = json_array();
 
 	for (size_t k = 0; k < SHEET_BYTES; k++)
 		(void)json_array_append_new(words, json_string(words_at(sheet[k])));
-	output_set_text("folder", folder);
-	output_set_text("name", name);
-	output_set("words", words);
+	json_auto_t *key =
+		json_pack("{s:s, s:s, s:o}", "folder", folder, "name", name, "words", words);
+
+	output_document(key);
+}
+
+static void print_words(const uint8_t sheet[SHEET_BYTES], size_t per_line)
+{
+	for (size_t k = 0; k < SHEET_BYTES; k++) {
+		if (k % per_line == 0)
+			(void)printf("%2zu ", k / per_line + 1);
+		(void)printf((k + 1) % per_line && k + 1 < SHEET_BYTES ? " %-8s" : " %s\n",
+			     words_at(sheet[k]));
+	}
+}
+
+/* Five keys fit on a page of 60 lines. */
+static void print_compact(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+{
+	(void)printf("# Recovery key %s of the peerfs folder \"%s\"\n", name, folder);
+	print_words(sheet, 8);
 }
 
 static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
@@ -58,14 +81,10 @@ static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const ch
 		"# If only a bucket is left, replace --at HOST with --bucket URL --take-over\n"
 		"# If they are lost or seen by others, run: peerfs revoke %s\n",
 		name, folder, name);
-	for (size_t k = 0; k < SHEET_BYTES; k++) {
-		if (k % IN_A_LINE == 0)
-			(void)printf("%2zu ", k / IN_A_LINE + 1);
-		(void)printf((k + 1) % IN_A_LINE ? " %-8s" : " %s\n", words_at(sheet[k]));
-	}
+	print_words(sheet, 4);
 }
 
-enum exits sheet_print(const char *folder)
+static enum exits create_key(const char *folder, printer *print_text)
 {
 	uint8_t sheet[SHEET_BYTES];
 	char pub[2 * HASH_LEN + 1];
@@ -85,7 +104,7 @@ enum exits sheet_print(const char *folder)
 	(void)json_unpack(answer, "{s:s, s:s}", "id", &id, "name", &name);
 	if (ids_unhex(id, sheet, HASH_LEN)) {
 		sum_of(sheet, sheet + SUMMED);
-		(output_is_json() ? print_json : print)(sheet, folder, name);
+		(output_is_json() ? print_json : print_text)(sheet, folder, name);
 	}
 	if (!id[0] || fflush(stdout) != 0)
 		x = client_fail(EXIT_FAILED, "cannot print the recovery key. Run: peerfs revoke %s",
@@ -95,39 +114,83 @@ enum exits sheet_print(const char *folder)
 	return x;
 }
 
-/* ---- reading ---- */
-
-static enum exits read_words(const char *path, uint8_t sheet[SHEET_BYTES])
+enum exits sheet_print(const char *folder)
 {
-	uint8_t sum[SHEET_BYTES - SUMMED];
-	const enum exits x = sheet_words_read(path, sheet, SHEET_BYTES);
+	return create_key(folder, print);
+}
+
+enum exits sheet_print_all(void)
+{
+	json_auto_t *folders = NULL;
+	enum exits x = inviting_select(NULL, 0, &folders);
 
 	if (x)
 		return x;
-	sum_of(sheet, sum);
-	return memcmp(sum, sheet + SUMMED, sizeof(sum)) == 0
-		       ? EXIT_DONE
-		       : client_fail(EXIT_USAGE, "invalid recovery key: checksum mismatch. Check "
-						 "the spelling and order of the words.");
+	if (!output_is_json())
+		(void)puts("# Anybody who has these words can become an admin. Keep them on paper, "
+			   "in a\n"
+			   "# safe place. They hold no files, so a member or helper must still be "
+			   "at HOST:\n"
+			   "#     peerfs recovery --restore --at HOST\n"
+			   "# If only a bucket is left, use its key with --bucket URL --take-over\n"
+			   "# If they are lost or seen by others, run for each: peerfs revoke "
+			   "sheet-XXXX");
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		if (create_key(json_string_value(json_array_get(folders, k)), print_compact))
+			x = EXIT_PARTLY;
+	return x;
+}
+
+/* ---- reading ---- */
+
+static struct sheet_page page;
+
+static enum exits read_page(const char *path, bool wants_several)
+{
+	uint8_t sum[SHEET_BYTES - SUMMED];
+	const enum exits x = sheet_words_read(path, wants_several, &page);
+
+	for (size_t k = 0; !x && k < page.count; k++) {
+		sum_of(page.keys[k], sum);
+		if (memcmp(sum, page.keys[k] + SUMMED, sizeof(sum)) != 0)
+			return client_fail(EXIT_USAGE,
+					   "invalid recovery key%s%s: checksum mismatch. Check the "
+					   "spelling and order of the words.",
+					   page.count > 1 ? " " : "",
+					   page.count > 1 ? format_number(k + 1).text : "");
+	}
+	return x;
+}
+
+static void unpack(size_t index, struct folder_id *ret_folder, struct sign_pair *ret_key)
+{
+	memcpy(ret_folder->b, page.keys[index], HASH_LEN);
+	sign_pair_init(ret_key, page.keys[index] + HASH_LEN);
 }
 
 enum exits sheet_read(const char *path, struct folder_id *ret_folder, struct sign_pair *ret_key)
 {
-	uint8_t sheet[SHEET_BYTES];
-	const enum exits x = read_words(path, sheet);
+	enum exits x = read_page(path, false);
 
-	if (!x) {
-		memcpy(ret_folder->b, sheet, HASH_LEN);
-		sign_pair_init(ret_key, sheet + HASH_LEN);
-	}
-	explicit_bzero(sheet, sizeof(sheet));
+	if (!x && page.count > 1)
+		x = client_fail(
+			EXIT_USAGE,
+			"a bucket holds one folder. Give only the recovery key of that folder.");
+	if (!x)
+		unpack(0, ret_folder, ret_key);
+	explicit_bzero(&page, sizeof(page));
 	return x;
 }
 
 /* ---- restoring ---- */
 
-struct restoring {
-	const struct invite_join *given;
+static struct restoring {
+	struct paths paths;
+	bool is_accepted[OFFERS_MAX]; /* for each key */
+	bool is_admin; /* this device has become one */
+	char invitation[INVITATION_TEXT_MAX];
+	const char *name; /* for the folder on this device, or NULL */
+	struct joined *joined; /* NULL in the first round */
 	char at[WIRE_ADDR_MAX], scratch[PATHS_MAX + 32], store[PATHS_MAX + 48];
 	struct folder_id id;
 	struct sign_pair pair;
@@ -135,7 +198,7 @@ struct restoring {
 	struct folder *f;
 	_Atomic bool interrupted;
 	enum exits exit;
-};
+} restoring;
 
 static bool is_admin(struct restoring *r)
 {
@@ -219,13 +282,6 @@ static bool await(struct restoring *r, bool (*is_so)(struct restoring *r))
 	return false;
 }
 
-static enum exits succeeded(void)
-{
-	output_say("this device is now an admin. List the members with \"peerfs devices\", and "
-		   "remove the lost ones with \"peerfs revoke\".");
-	return EXIT_DONE;
-}
-
 /* The daemon is a survivor itself. */
 static enum exits promote(struct restoring *r, const struct device_id *device, enum role role)
 {
@@ -243,18 +299,18 @@ static enum exits promote(struct restoring *r, const struct device_id *device, e
 				   err_text(e));
 	if (role == ROLE_ADMIN) /* it may not know a device that was recovered from a bucket */
 		(void)await(r, is_informed);
-	return await(r, is_promoted) ? succeeded()
-				     : client_fail(EXIT_TIME,
-						   "this device has not received its new role from "
-						   "%s yet. To check later, run: peerfs devices",
-						   r->at);
+	r->is_admin = await(r, is_promoted);
+	return r->is_admin ? EXIT_DONE
+			   : client_fail(EXIT_TIME,
+					 "this device has not received its new role from "
+					 "%s yet. To check later, run: peerfs devices",
+					 r->at);
 }
 
 static enum exits let_in(struct restoring *r)
 {
 	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1};
-	char text[INVITATION_TEXT_MAX];
-	const struct invite_join j = {.key = text, .dir = r->given->dir, .name = r->given->name};
+	struct invitation invitation;
 	enum err e = link_keep(host_link(r->f->host), r->f->no, &LINK_ANYBODY, r->at, false);
 
 	if (!e && !await(r, is_admin))
@@ -269,27 +325,29 @@ static enum exits let_in(struct restoring *r)
 	const enum role role = node_role(host_node(r->f->host), &device);
 
 	host_unlock(r->f->host);
-	if (!e && role != ROLE_NONE)
-		return promote(r, &device, role);
 	if (!e)
-		e = loop_invite(r->loop, r->f, &terms, text);
+		e = loop_invite(r->loop, r->f, &terms, r->invitation);
+	if (!e)
+		e = invitation_parse(r->invitation, &invitation);
 	if (e)
 		return client_fail(exits_of(e),
 				   "cannot admit this device with the recovery key: %s",
 				   err_text(e));
-	const enum exits x = invite_join(&j);
+	if (!r->joined)
+		return role == ROLE_NONE ? EXIT_DONE : promote(r, &device, role);
+	const enum exits x =
+		join_request(&(struct invite_join){0}, &invitation, r->name, r->joined);
 
-	explicit_bzero(text, sizeof(text));
-	if (x && x != EXIT_PARTLY)
+	if (x)
 		return x;
+	r->is_admin = true;
 	if (address_add_peer(r->at) || !await(r, is_known))
 		return client_fail(EXIT_PARTLY,
 				   "this device is an admin, but has not connected to %s. If "
 				   "\"peerfs peers\" does not show a connection soon, run \"peerfs "
 				   "leave FOLDER --force\" and try again.",
 				   r->at);
-	(void)succeeded();
-	return x;
+	return EXIT_DONE;
 }
 
 static void *work(void *arg)
@@ -333,30 +391,94 @@ static enum err be_the_sheet(struct restoring *r)
 	return ERR_OK;
 }
 
+static enum exits use_key(struct restoring *r, size_t index)
+{
+	if (r->interrupted)
+		return EXIT_FAILED;
+	(void)snprintf(r->scratch, sizeof(r->scratch), "%s/sheet-XXXXXX", r->paths.data);
+	if (!mkdtemp(r->scratch))
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", r->scratch,
+				   strerror(errno));
+	(void)snprintf(r->store, sizeof(r->store), "%s/store", r->scratch);
+	unpack(index, &r->id, &r->pair);
+	const enum err e = be_the_sheet(r);
+
+	paths_remove(r->scratch);
+	explicit_bzero(&r->pair, sizeof(r->pair));
+	return e ? client_fail(exits_of(e), "cannot use the recovery key: %s", err_text(e))
+		 : r->exit;
+}
+
+/* Return the position of the accepted key for a folder, or page.count. */
+static size_t find_accepted(const uint8_t folder[HASH_LEN])
+{
+	size_t k = 0;
+
+	while (k < page.count &&
+	       !(restoring.is_accepted[k] && memcmp(page.keys[k], folder, HASH_LEN) == 0))
+		k++;
+	return k;
+}
+
+static enum exits admit(const struct folder_id *folder, const char *name, struct joined *ret)
+{
+	restoring.name = name;
+	restoring.joined = ret;
+	return use_key(&restoring, find_accepted(folder->b));
+}
+
+static enum exits restore(struct restoring *r, struct invite_join j)
+{
+	static struct offers found; /* their invitations have ended with the first round */
+	enum exits missed = EXIT_DONE, x = EXIT_DONE;
+
+	for (size_t k = 0; k < page.count; k++) {
+		if (find_accepted(page.keys[k]) < k)
+			continue;
+		const enum exits used = use_key(r, k);
+
+		r->is_accepted[k] = !used;
+		if (used)
+			missed = used;
+		else
+			memcpy(found.at[found.count++].invitation, r->invitation,
+			       INVITATION_TEXT_MAX);
+	}
+	if (r->interrupted)
+		return missed ? missed : EXIT_FAILED;
+	j.key = found.at[0].invitation;
+	j.admit = admit;
+	if (found.count && page.count > 1)
+		x = join_table_run(&j, &found);
+	else if (found.count && !r->is_admin)
+		x = invite_join(&j);
+	if (r->is_admin)
+		output_say("this device is now an admin. List the members with \"peerfs devices\", "
+			   "and remove the lost ones with \"peerfs revoke\".");
+	for (size_t k = 0; page.count > 1 && k < page.count; k++)
+		if (find_accepted(page.keys[k]) == page.count)
+			(void)client_fail(missed,
+					  "%s (key %zu) was not restored. Run the command again "
+					  "with the address of one of its members.",
+					  page.folders[k][0] ? page.folders[k] : "a folder", k + 1);
+	if (x || !missed)
+		return x;
+	return found.count ? EXIT_PARTLY : missed;
+}
+
 enum exits sheet_restore(const struct invite_join *j)
 {
-	static struct restoring r;
-	struct paths p;
-	enum exits x = address_normalize(j->at, r.at);
+	enum exits x = address_normalize(j->at, restoring.at);
 
 	if (!x)
-		x = sheet_read(j->file, &r.id, &r.pair);
+		x = read_page(j->file, true);
 	if (!x)
-		x = client_paths(&p);
+		x = client_paths(&restoring.paths);
 	if (!x) /* before there are threads */
 		x = client_once(true, "status", NULL, NULL);
-	if (x)
-		return x;
-	r.given = j;
-	(void)snprintf(r.scratch, sizeof(r.scratch), "%s/sheet-XXXXXX", p.data);
-	if (!mkdtemp(r.scratch))
-		return client_fail(EXIT_FAILED, "cannot create %s: %s", r.scratch, strerror(errno));
-	(void)snprintf(r.store, sizeof(r.store), "%s/store", r.scratch);
 	(void)signal(SIGPIPE, SIG_IGN);
-	enum err e = be_the_sheet(&r);
-
-	paths_remove(r.scratch);
-	explicit_bzero(&r.pair, sizeof(r.pair));
-	return e ? client_fail(exits_of(e), "cannot use the recovery key: %s", err_text(e))
-		 : r.exit;
+	if (!x)
+		x = restore(&restoring, *j);
+	explicit_bzero(&page, sizeof(page));
+	return x;
 }

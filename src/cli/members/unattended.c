@@ -42,29 +42,17 @@ static bool has_folders(void)
 static json_t *find_folder(const struct invitation *invitation)
 {
 	json_auto_t *status = client_status(&paths);
-	char id[2 * sizeof(invitation->folder.b) + 1];
-	json_t *folder;
-	size_t i;
+	json_t *folder = join_request_find(status, &invitation->folder);
 
-	ids_hex(BYTES_OF(invitation->folder.b), id);
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
-	{
-		if (field_is(folder, "id", id) && !field_is(folder, "role", "none") &&
-		    !field_flag(folder, "revoked") && !field_flag(folder, "retired"))
-			return json_incref(folder);
-	}
-	return NULL;
+	return join_request_is_member(folder) ? json_incref(folder) : NULL;
 }
 
-static enum exits join_and_keep(const struct call *call)
+static enum exits join_and_keep(const struct call *call, const char *key)
 {
 	struct invitation invitation;
-	struct join_input input;
-	enum exits x = join_input_read(call, &input);
+	enum exits x = EXIT_DONE;
 
-	if (x)
-		return x;
-	if (invitation_parse(input.key, &invitation))
+	if (invitation_parse(key, &invitation))
 		return client_fail(EXIT_REFUSED,
 				   "cannot join: serve needs an invitation, not a code. On a "
 				   "member, run: peerfs invite FOLDER --print");
@@ -73,7 +61,7 @@ static enum exits join_and_keep(const struct call *call)
 	if (!folder) {
 		output_say("joining \"%s\": waiting for the inviting device",
 			   invitation.folder_name);
-		x = invite_join(&(struct invite_join){.key = input.key,
+		x = invite_join(&(struct invite_join){.key = key,
 						      .at = command_value(call, "at"),
 						      .no_mount = true,
 						      .wait = true});
@@ -84,6 +72,22 @@ static enum exits join_and_keep(const struct call *call)
 	const char *name = field_text(folder, "name");
 
 	return setup_finish(&(struct setup){.choice = SETUP_KEEP, .folder = name, .dir = name});
+}
+
+/* A folder that fails does not stop the others. */
+static enum exits join_all(const struct call *call)
+{
+	static struct join_input input; /* too large for the stack */
+	enum exits x = join_input_read(call, &input);
+
+	if (x)
+		return x;
+	x = join_and_keep(call, input.key);
+	for (size_t k = 1; k < input.list.count; k++)
+		if (join_and_keep(call, input.list.at[k].invitation) && !x)
+			x = EXIT_PARTLY;
+	explicit_bzero(&input, sizeof(input));
+	return x;
 }
 
 /* Mount each folder that has no mount point yet on parent/NAME. */
@@ -118,7 +122,7 @@ static enum exits set_up(const struct call *call)
 		(void)mkdir(parent, 0755);
 	(void)service_start_with(&paths, &(struct mount_selection){0});
 	if (file && (!has_folders() || (stat(file, &st) == 0 && st.st_size)))
-		x = join_and_keep(call);
+		x = join_all(call);
 	if (x && !has_folders())
 		return x;
 	if (parent && mount_is_possible())

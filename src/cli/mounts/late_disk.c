@@ -63,18 +63,21 @@ static enum exits renew_in_unit(const struct paths *p, const json_t *status)
 				    (long)json_integer_value(json_object_get(status, "pid")));
 }
 
+enum exits late_disk_renew(const struct paths *p, const json_t *status)
+{
+	const enum exits x =
+		field_flag(status, "systemd") ? renew_in_unit(p, status) : client_start(p, true);
+
+	client_poke_all(p);
+	bucket_programs_start(p);
+	return x;
+}
+
 enum exits late_disk_open_stores(const struct paths *p)
 {
 	json_auto_t *status = client_status(p);
-	enum exits x = EXIT_DONE;
 
-	if (has_store_appeared(status)) {
-		x = field_flag(status, "systemd") ? renew_in_unit(p, status)
-						  : client_start(p, true);
-		client_poke_all(p);
-		bucket_programs_start(p);
-	}
-	return x;
+	return has_store_appeared(status) ? late_disk_renew(p, status) : EXIT_DONE;
 }
 
 /* ---- waiting ---- */

@@ -11,6 +11,10 @@
  * folders stay mounted.  Call it with mount_state_lock() held. */
 enum exits late_disk_open_stores(const struct paths *p);
 
+/* Replace the daemon whose status is given, so that the configured stores are in its sandbox.  Call
+ * it with mount_state_lock() held. */
+enum exits late_disk_renew(const struct paths *p, const json_t *status);
+
 /* Return true if disk names a mount point on which nothing is mounted. */
 bool late_disk_is_absent(const char *disk);
 

@@ -71,6 +71,7 @@ static void check_store(json_t *problems, const json_t *facts)
 		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
+		show_space_offer_move(p, facts);
 		offer_on_demand(p, facts);
 	}
 	if (field_text(facts, "ignored_error")[0]) {
@@ -316,6 +317,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		problem_explain(p, "Pinned and kept files are not fetched until there is more.");
 		problem_fix(p, "Free some space, or run",
 			    "peerfs config set folder.%s.keep_free SIZE", folder);
+		show_space_offer_move(p, facts);
 		offer_on_demand(p, facts);
 	}
 }

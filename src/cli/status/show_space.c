@@ -5,6 +5,7 @@
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
+#include "os/paths.h"
 
 #define HISTORY_SHARE 16 /* history above this fraction of cache_size is named as a cause */
 
@@ -170,6 +171,16 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 	problem_fix(problem, "To see what must stay", "peerfs du %s", output_quote(folder));
 }
 
+void show_space_offer_move(json_t *problem, const json_t *folder)
+{
+	char label[PATHS_MAX + 64];
+
+	(void)snprintf(label, sizeof(label), "To move %s to a larger disk, run",
+		       field_text(folder, "store"));
+	problem_fix(problem, label, "peerfs store move %s DIR",
+		    output_quote(field_text(folder, "name")));
+}
+
 static void report_full_helper(json_t *problems, const json_t *folder, bool by_size)
 {
 	json_t *p = problem_add(problems, PROBLEM_CACHE_FULL,
@@ -187,6 +198,8 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 			    : "Free some space, or run",
 		    "peerfs config set folder.%s.%s SIZE", field_text(folder, "name"),
 		    by_size ? "cache_size" : "keep_free");
+	if (!by_size)
+		show_space_offer_move(p, folder);
 }
 
 void show_space_check_cache(json_t *problems, const json_t *folder)
@@ -226,6 +239,8 @@ static void check_streaming(json_t *problems, const json_t *folder)
 			by_size ? "Contents that cannot be evicted fill cache_size."
 				: "The disk has no free space beyond keep_free.");
 	problem_fix(p, "To see what takes the space", "peerfs du %s", output_quote(name));
+	if (!by_size)
+		show_space_offer_move(p, folder);
 }
 
 void show_space_diagnose(json_t *problems, const json_t *folder)

@@ -33,4 +33,7 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 /* Add a problem if a folder's store is larger than cache_size. */
 void show_space_check_cache(json_t *problems, const json_t *folder);
 
+/* Add the fix that moves the store to a larger disk. */
+void show_space_offer_move(json_t *problem, const json_t *folder);
+
 #endif

@@ -194,6 +194,9 @@ static enum exits transfer(struct move *m)
 		return client_fail(EXIT_FAILED, "cannot lock %s: %s", m->from,
 				   errno == EAGAIN ? "another peerfs is using it"
 						   : strerror(errno));
+	if (!storefs_has_all_disks(from))
+		return client_fail(EXIT_FAILED, "cannot move %s: a disk of its pool is missing",
+				   m->from);
 	enum exits x = store_copy_measure(m->from, &m->size);
 
 	if (!x)

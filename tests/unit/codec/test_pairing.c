@@ -150,6 +150,40 @@ static void test_yes_and_no(void **state)
 	}
 }
 
+/* The longest list arrives whole although each answer is lost once.  A query is no guess. */
+static void test_list(void **state)
+{
+	static struct offers sent = {.count = OFFERS_MAX}, got;
+	static struct pairing i, j;
+	uint8_t there[PAIRING_BYTES_MAX], back[PAIRING_BYTES_MAX];
+	size_t len;
+
+	(void)state;
+	for (size_t k = 0; k < OFFERS_MAX; k++)
+		sent.at[k] = (struct offer){{(char)('0' + k)}, "Documents", UINT64_C(1) << k, true};
+	i = side(&right, NULL, 1);
+	j = side(&right, "laptop", 2);
+	i.offers = &sent;
+	j.offers = &got;
+	assert_true(pairing_hear(&i, (struct bytes){there, pairing_query(&j, there)}, back, &len));
+	assert_true(pairing_hear(&j, (struct bytes){back, len}, there, &len));
+	assert_true(j.has_list && i.state == PAIRING_ALONE);
+	assert_true(round_trip(&j, &i) && round_trip(&j, &i));
+	pairing_decide(&i, "a secret");
+	for (size_t k = 0; k <= OFFERS_MAX; k++) {
+		assert_int_equal(j.state, PAIRING_ASKED);
+		assert_true(pairing_hear(&i, (struct bytes){there, pairing_say(&j, there)}, back,
+					 &len));
+		assert_true(round_trip(&j, &i));
+	}
+	assert_true(round_trip(&j, &i) && i.state == PAIRING_YES && got.count == OFFERS_MAX);
+	for (size_t k = 0; k < OFFERS_MAX; k++)
+		assert_memory_equal(&got.at[k], &sent.at[k], offsetof(struct offer, has_size) + 1);
+	j.state = PAIRING_OVER;
+	assert_false(round_trip(&j, &i));
+	assert_int_equal(i.state, PAIRING_OVER);
+}
+
 /* After a wrong guess the right one is of no use; another number is no guess. */
 static void threat_09_one_guess(void **state)
 {
@@ -252,6 +286,7 @@ int main(void)
 		cmocka_unit_test(test_codes_as_typed),
 		cmocka_unit_test(test_published_vectors),
 		cmocka_unit_test(test_yes_and_no),
+		cmocka_unit_test(test_list),
 		cmocka_unit_test(threat_09_one_guess),
 		cmocka_unit_test(threat_09_two_at_once),
 		cmocka_unit_test(test_every_byte_counts),

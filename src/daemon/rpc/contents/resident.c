@@ -639,10 +639,10 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 		     p->settled && !k->fetching && !k->lacking;
 		if (!is && k->no_room && (k->fetching || k->lacking))
 			return folders_failed(say, EXIT_FALSE,
-					      "cannot fetch pinned or kept files: the disk of "
-					      "\"%s\" has too little free space. Free some, or "
-					      "run: peerfs config set folder.%s.keep_free SIZE",
-					      p->f->name, p->f->name);
+					      "cannot fetch pinned or kept files: the disk of %s "
+					      "has too little free space. Free some, lower "
+					      "keep_free, or run: peerfs store move %s DIR",
+					      p->f->store, p->f->name);
 	}
 	if (!is && p->paused)
 		return folders_failed(say, EXIT_FALSE,

@@ -23,14 +23,32 @@ static enum exits on_invite(struct asked *a)
 	return x;
 }
 
-static enum exits on_uninvite(struct asked *a)
+/* Cancel one invitation, or all if only is NULL. */
+static enum exits cancel(struct asked *a, const struct invitation *only)
 {
 	struct event ev = {.kind = EV_INVITE, .invite.revoke = true};
 	struct folder_id id;
+
+	if (only)
+		memcpy(ev.invite.secret, only->secret, sizeof(only->secret));
 	enum exits x = folders_step(a->d, a->name, &ev, &id, &a->say);
 
 	a->result = json_pack("{s:I}", "revoked", (json_int_t)ev.invite.revoked);
 	return x;
+}
+
+static enum exits on_uninvite(struct asked *a)
+{
+	return cancel(a, NULL);
+}
+
+/* This is no parameter of "uninvite", because an older daemon would ignore it and cancel all. */
+static enum exits on_uninvite_one(struct asked *a)
+{
+	const char *text = method_text(a, "invitation");
+	struct invitation i;
+
+	return !text || invitation_parse(text, &i) ? method_lacks(a, "invitation") : cancel(a, &i);
 }
 
 static enum exits on_sheet(struct asked *a)
@@ -55,6 +73,7 @@ static enum exits on_sheet(struct asked *a)
 const struct method invite_methods[] = {
 	{"invite", WITH_NAME, on_invite},
 	{"uninvite", WITH_NAME, on_uninvite},
+	{"uninvite_one", WITH_NAME, on_uninvite_one},
 	{"sheet", WITH_NAME, on_sheet},
 	{0},
 };

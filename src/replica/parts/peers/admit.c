@@ -74,6 +74,7 @@ static enum err token_keep(struct step *s, const struct token *t)
 struct revoking {
 	struct step *s;
 	const struct roster *r;
+	const uint8_t *only; /* the secret of one invitation, or NULL for all */
 	uint32_t count;
 };
 
@@ -88,6 +89,8 @@ static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
 	hash_blake(BYTES_OF(t.secret), &token);
 	if (e || t.role == ROLE_NONE || roster_token_uses(v->r, &token, NULL) >= t.uses)
 		return e;
+	if (v->only && memcmp(v->only, t.secret, KEY_LEN) != 0)
+		return ERR_OK;
 	t.role = ROLE_NONE;
 	v->count += v->s->wall_ms <= t.expires_ms; /* the others return if the clock goes back */
 	return token_keep(v->s, &t);
@@ -103,7 +106,9 @@ enum err admit_invite(struct step *s, struct roster *r, const struct device_id *
 			  .uses = 1u + ev->invite.more};
 
 	if (ev->invite.revoke) {
-		struct revoking v = {s, r, 0};
+		const bool has_secret =
+			memcmp(ev->invite.secret, (uint8_t[KEY_LEN]){0}, KEY_LEN) != 0;
+		struct revoking v = {s, r, has_secret ? ev->invite.secret : NULL, 0};
 		enum err e = kv_each(s->kv, BYTES_OF(tokens), revoke_one, &v);
 
 		ev->invite.revoked = v.count;

@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: MIT
+/*
+ * store_place.c - choose the disk for the store of a new folder
+ *
+ * I1  The setting of a folder that has a store is never changed.  That is the job of "store move".
+ * I2  The directory exists before the setting names it.  The daemon's sandbox would otherwise
+ * include the directory above it. I3  A store is not below a mount point of a folder, where the
+ * daemon would wait for itself.
+ */
+#include "cli/members/store_place.h"
+#include "base/cleanup.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/client/mount_state.h"
+#include "cli/client/settings.h"
+#include "cli/members/setup.h"
+#include "cli/mounts/late_disk.h"
+#include "cli/mounts/service.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "daemon/unopened.h"
+#include "os/disk.h"
+#include "os/fdio.h"
+#include "store/files.h"
+#include "store/storefs.h"
+#include <poll.h>
+#include <sys/stat.h>
+
+#define PREFIX "/.peerfs-"
+#define UNIT_WAIT_MS 30000
+#define UNIT_POLL_MS 50
+
+static struct paths paths; /* too large for the stack */
+
+static bool overlaps_store(void *place, const struct located *folder)
+{
+	const struct store_place *s = place;
+	char other[PATHS_MAX];
+
+	return strcmp(folder->name, s->folder) != 0 && locate_store(folder->name, other) &&
+	       (paths_is_within(s->path, other) || paths_is_within(other, s->path));
+}
+
+/* Return why s->path cannot be used, or NULL. */
+static const char *find_obstacle(struct store_place *s, const char *dir)
+{
+	static char cause[STOREFS_CAUSE_MAX];
+	char existing[PATHS_MAX];
+	struct located folder;
+
+	if ((dir && paths_is_within(s->path, dir)) || locate_by_path(s->path, &folder)) /* I3 */
+		return "it is inside a folder";
+	if (locate_each(overlaps_store, s))
+		return "the store of another folder is there";
+	if ((dir && paths_is_within(dir, s->path)) ||
+	    (!paths_is_vacant(s->path) && !files_are_in(s->path)))
+		return "it is not an empty directory";
+	paths_nearest(s->path, existing);
+	if (access(existing, W_OK | X_OK) < 0)
+		return strerror(errno);
+	return storefs_check(s->path, cause) == STOREFS_UNSAFE ? cause : NULL;
+}
+
+static const char *find_drawback(const struct store_place *s, const char *dir)
+{
+	char cause[STOREFS_CAUSE_MAX];
+	struct disk disk;
+
+	disk_find(dir, &disk);
+	const bool in_container =
+		access("/.dockerenv", F_OK) == 0 || access("/run/.containerenv", F_OK) == 0;
+
+	if (storefs_check(s->path, cause) == STOREFS_VOLATILE || strcmp(disk.dir, "/tmp") == 0 ||
+	    strcmp(disk.dir, "/var/tmp") == 0)
+		return "is temporary";
+	if (strcmp(disk.type, "overlay") == 0 || (in_container && strcmp(disk.dir, "/") == 0))
+		return "is deleted with the container";
+	if (strstr(disk.type, "fat") || strstr(disk.type, "ntfs"))
+		return "has no Unix permissions";
+	if (disk_is_removable(s->path))
+		return "is removable";
+	return disk_is_encrypted(s->usual) && !disk_is_encrypted(s->path) ? "is not encrypted"
+									  : NULL;
+}
+
+static void propose_beside(struct store_place *s, const char *dir)
+{
+	struct disk usual, named, beside;
+	const int len = snprintf(s->path, sizeof(s->path), "%.*s" PREFIX "%s",
+				 (int)(strrchr(dir, '/') - dir), dir, s->folder);
+
+	disk_find(s->usual, &usual);
+	disk_find(dir, &named);
+	disk_find(s->path, &beside);
+	if (usual.device == named.device || strcmp(named.type, "fuse.peerfs") == 0)
+		return;
+	if (setup_is_interactive() && len < PATHS_MAX && beside.device == named.device) {
+		const char *obstacle = find_obstacle(s, dir);
+
+		if (!obstacle) {
+			s->drawback = find_drawback(s, dir);
+			s->is_chosen = !s->drawback;
+			s->is_open = true;
+			return;
+		}
+		output_warn("cannot store \"%s\" in %s: %s", s->folder, s->path, obstacle);
+	}
+	output_warn("the data of \"%s\" goes to %s, not to the disk of %s. To change that, run: "
+		    "peerfs store move %s DIR",
+		    s->folder, s->usual, dir, s->folder);
+}
+
+static enum exits check_given(struct store_place *s, const char *dir, const char *given,
+			      bool has_store)
+{
+	auto_free char *real = realpath(given, NULL);
+	char cause[STOREFS_CAUSE_MAX];
+	const enum exits x = client_absolute(real ? real : given, s->path);
+
+	if (x || (has_store && strcmp(s->path, s->usual) == 0))
+		return x;
+	if (has_store) /* I1 */
+		return client_fail(EXIT_FAILED,
+				   "this device already has a folder \"%s\", with its store in %s. "
+				   "To move that, run: peerfs store move %s %s",
+				   s->folder, s->usual, s->folder, output_quote(s->path));
+	const char *obstacle = find_obstacle(s, dir);
+
+	if (obstacle)
+		return client_fail(EXIT_FAILED, "cannot store \"%s\" in %s: %s", s->folder, s->path,
+				   obstacle);
+	if (storefs_check(s->path, cause) == STOREFS_VOLATILE)
+		output_warn("the store in %s is temporary: %s", s->path, cause);
+	s->is_chosen = true;
+	return EXIT_DONE;
+}
+
+enum exits store_place_propose(struct store_place *ret, const char *folder, const char *dir,
+			       const char *given)
+{
+	char standard[PATHS_MAX];
+	struct located known;
+	const enum exits x = client_paths(&paths);
+
+	*ret = (struct store_place){0};
+	if (x || !conf_folder_name_ok(folder) || !locate_store(folder, ret->usual) ||
+	    paths_store(&paths, folder, standard, sizeof(standard)))
+		return x; /* the daemon will refuse the name, and say why */
+	(void)snprintf(ret->folder, sizeof(ret->folder), "%s", folder);
+	ret->was_configured = strcmp(ret->usual, standard) != 0;
+	const bool has_store =
+		files_are_in(ret->usual) ||
+		(locate_by_name(folder, &known) && unopened_may_have_store(&paths, folder));
+
+	/* An interrupted run may have configured a place that the daemon does not know yet. */
+	if (!given && !has_store && ret->was_configured && strstr(ret->usual, PREFIX) &&
+	    access(ret->usual, F_OK) == 0)
+		given = ret->usual;
+	if (given)
+		return check_given(ret, dir, given, has_store);
+	if (dir && dir[0] && !has_store && !ret->was_configured)
+		propose_beside(ret, dir);
+	return EXIT_DONE;
+}
+
+void store_place_ask(struct store_place *s)
+{
+	struct disk usual, other;
+
+	if (!s->is_open)
+		return;
+	disk_find(s->usual, &usual);
+	disk_find(s->path, &other);
+	if (s->drawback)
+		output_warn("the disk on %s %s", other.dir, s->drawback);
+	s->is_chosen = confirm_or(
+		s->is_chosen, "Store the data in %s (%s free) instead of %s (%s free)?", s->path,
+		format_bytes(other.free_bytes).text, s->usual, format_bytes(usual.free_bytes).text);
+}
+
+static enum exits configure(const struct store_place *s, const char *value)
+{
+	char key[CONF_TEXT];
+
+	(void)snprintf(key, sizeof(key), "folder.%s.store", s->folder);
+	return settings_set(&paths, key, value);
+}
+
+enum exits store_place_set(struct store_place *s)
+{
+	if (!s->is_chosen)
+		return EXIT_DONE;
+	s->made = mkdir(s->path, 0700) == 0; /* I2 */
+	if (!s->made && errno != EEXIST)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", s->path, strerror(errno));
+	s->is_set = true;
+	return configure(s, s->path);
+}
+
+enum exits store_place_apply(void)
+{
+	json_auto_t *status = client_status(&paths);
+
+	if (!status)
+		return EXIT_DONE;
+	if (!json_object_get(status, "unopened")) { /* 0.1.0 cannot hand over to another process */
+		const enum exits stopped = service_stop(&paths, SERVICE_REFUSE);
+
+		return stopped ? stopped : service_start(&paths);
+	}
+	auto_lock lock = mount_state_lock(&paths);
+	const enum exits x = late_disk_renew(&paths, status);
+
+	/* systemd starts the next daemon after a pause. */
+	for (int ms = 0; !x && ms < UNIT_WAIT_MS && !service_is_running(&paths); ms += UNIT_POLL_MS)
+		(void)poll(NULL, 0, UNIT_POLL_MS);
+	return x;
+}
+
+enum exits store_place_choose(struct store_place *ret, const char *folder, const char *dir,
+			      const char *given)
+{
+	enum exits x = store_place_propose(ret, folder, dir, given);
+
+	if (x)
+		return x;
+	store_place_ask(ret);
+	x = store_place_set(ret);
+	return x || !ret->is_set ? x : store_place_apply();
+}
+
+void store_place_undo(struct store_place *s)
+{
+	/* I1: the daemon may have created the folder without being able to answer. */
+	if (!s->is_set || (files_are_in(s->path) && unopened_may_have_store(&paths, s->folder)))
+		return;
+	s->is_set = false;
+	if (configure(s, s->was_configured ? s->usual : NULL))
+		return;
+	if (s->made)
+		(void)rmdir(s->path);
+	(void)store_place_apply();
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* store_place.h - choose the disk for the store of a new folder.  Errors are reported. */
+#ifndef PEERFS_STORE_PLACE_H
+#define PEERFS_STORE_PLACE_H
+
+#include "config/conf.h"
+#include "config/exits.h"
+#include "os/paths.h"
+
+struct store_place {
+	char folder[CONF_FOLDER_NAME_MAX + 1];
+	char usual[PATHS_MAX]; /* where the store goes otherwise */
+	char path[PATHS_MAX]; /* another place, or "" */
+	const char *drawback; /* of path, or NULL */
+	bool is_open; /* the user can be asked about path */
+	bool is_chosen; /* path is to be used */
+	bool was_configured, is_set, made;
+};
+
+/* Find a place beside the absolute mount point dir, or check the one given with --store.  Both may
+ * be NULL.  Nothing is changed. */
+enum exits store_place_propose(struct store_place *ret, const char *folder, const char *dir,
+			       const char *given);
+
+/* Let the user decide, if there is a choice. */
+void store_place_ask(struct store_place *s);
+
+/* Create and configure the chosen place.  If s->is_set afterwards, call store_place_apply(). */
+enum exits store_place_set(struct store_place *s);
+
+/* Make a running daemon use the configured places.  This ends all connections to it. */
+enum exits store_place_apply(void);
+
+/* Take all of the above steps for one folder. */
+enum exits store_place_choose(struct store_place *ret, const char *folder, const char *dir,
+			      const char *given);
+
+/* Undo store_place_set(), because the folder was not created. */
+void store_place_undo(struct store_place *s);
+
+#endif

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+/* disk.c - facts about the disk that holds a path, from the mount table and sysfs */
+#include "os/disk.h"
+#include "base/cleanup.h"
+#include "os/dirlist.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+
+void disk_find(const char *path, struct disk *ret)
+{
+	char existing[PATHS_MAX], line[2 * PATHS_MAX], source[PATHS_MAX] = "";
+	struct mntent mount;
+	struct statvfs fs;
+	struct stat st;
+
+	*ret = (struct disk){0};
+	paths_nearest(path, existing);
+	auto_free char *real = realpath(existing, NULL);
+	FILE *table = real ? setmntent("/proc/self/mounts", "re") : NULL;
+
+	while (table && getmntent_r(table, &mount, line, sizeof(line))) {
+		if (strlen(mount.mnt_dir) < strlen(ret->dir) ||
+		    !paths_is_within(real, mount.mnt_dir))
+			continue;
+		(void)snprintf(ret->dir, sizeof(ret->dir), "%s", mount.mnt_dir);
+		(void)snprintf(ret->type, sizeof(ret->type), "%s", mount.mnt_type);
+		(void)snprintf(source, sizeof(source), "%s", mount.mnt_fsname);
+	}
+	if (table)
+		(void)endmntent(table);
+	if (paths_is_within(source, "/dev") && stat(source, &st) == 0 && S_ISBLK(st.st_mode))
+		ret->device = st.st_rdev;
+	else if (stat(existing, &st) == 0)
+		ret->device = st.st_dev;
+	if (statvfs(existing, &fs) == 0)
+		ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+}
+
+static bool attribute_starts_with(const char *device, const char *name, const char *prefix)
+{
+	char path[PATHS_MAX], text[16] = "";
+
+	(void)snprintf(path, sizeof(path), "%s/%s", device, name);
+	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 &&
+	       strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_removable(const char *device)
+{
+	return strstr(device, "/usb") || attribute_starts_with(device, "removable", "1") ||
+	       attribute_starts_with(device, "../removable", "1");
+}
+
+static bool is_encrypted(const char *device)
+{
+	return attribute_starts_with(device, "dm/uuid", "CRYPT-");
+}
+
+/* Test a block device and those below it, as with LVM on LUKS on RAID. */
+static bool any_layer(dev_t top, bool (*test)(const char *device))
+{
+	char pending[32][64], slaves[80];
+	size_t count = 1;
+
+	(void)snprintf(pending[0], sizeof(pending[0]), "/sys/dev/block/%u:%u", major(top),
+		       minor(top));
+	for (size_t k = 0; k < count; k++) {
+		auto_free char *device = realpath(pending[k], NULL);
+
+		if (device && test(device))
+			return true;
+		(void)snprintf(slaves, sizeof(slaves), "%.63s/slaves", pending[k]);
+		auto_dirlist list = dirlist_open(AT_FDCWD, slaves);
+
+		while (count < ARRAY_LEN(pending) && dirlist_next(&list))
+			(void)snprintf(pending[count++], sizeof(pending[0]),
+				       "/sys/class/block/%.40s", list.name);
+	}
+	return false;
+}
+
+bool disk_is_removable(const char *path)
+{
+	struct disk disk;
+
+	disk_find(path, &disk);
+	/* udisks mounts on /media/USER/LABEL.  /media/LABEL is usually from fstab. */
+	return (paths_is_within(disk.dir, "/media") &&
+		strrchr(disk.dir, '/') > disk.dir + strlen("/media")) ||
+	       paths_is_within(disk.dir, "/run/media") || any_layer(disk.device, is_removable);
+}
+
+bool disk_is_encrypted(const char *path)
+{
+	char existing[PATHS_MAX];
+	struct disk disk;
+	struct statx st;
+
+	paths_nearest(path, existing);
+	if (statx(AT_FDCWD, existing, 0, 0, &st) == 0 && st.stx_attributes & STATX_ATTR_ENCRYPTED)
+		return true;
+	disk_find(path, &disk);
+	return strcmp(disk.type, "ecryptfs") == 0 || any_layer(disk.device, is_encrypted);
+}

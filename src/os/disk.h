@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT */
+/* disk.h - facts about the disk that holds a path.  The path need not exist yet. */
+#ifndef PEERFS_DISK_H
+#define PEERFS_DISK_H
+
+#include "os/paths.h"
+#include <stdint.h>
+#include <sys/types.h>
+
+struct disk {
+	char dir[PATHS_MAX], type[32]; /* of its mount; "" if unknown */
+	dev_t device; /* the same for all subvolumes of a btrfs */
+	uint64_t free_bytes;
+};
+
+void disk_find(const char *path, struct disk *ret);
+
+/* Return true for USB disks, removable media, and disks that a desktop mounts at login. */
+bool disk_is_removable(const char *path);
+
+/* Return true for dm-crypt, fscrypt and eCryptfs. */
+bool disk_is_encrypted(const char *path);
+
+#endif

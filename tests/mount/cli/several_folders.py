@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: MIT
+"""One pairing, one invitation and one recovery page for several folders."""
+
+import contextlib
+import os
+import random
+import re
+import signal
+import subprocess
+import tempfile
+
+import pytest
+
+import machine
+from adopting import mounted, put
+from computers import Computer
+from devices import PATIENCE, eventually, read, write
+from released import Released, Released020, Released030
+from terminal import Terminal
+
+CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
+
+
+def create(device, **places):
+    os.makedirs(device.dir, exist_ok=True)
+    for name, place in places.items():
+        device.run("create", name, device.path(place), "--keep")
+        write(device.path(place, "file"), name.encode())
+
+
+def start_pairing(a, b, *folders):
+    inviting = Terminal(a, "invite", *(folders or ["--all"])).expect(CODE.search)
+    joining = Terminal(b, "join", CODE.search(inviting.text)[0], b.dir)
+    return inviting.answer("y", "y"), joining
+
+
+def folders_of(device):
+    """Return the last component of each folder's mount point, and whether it is kept."""
+    return {f["name"]: (os.path.basename(f["mount"]), f["keeps"])
+            for f in device.json("status")["folders"]}
+
+
+@pytest.mark.slow(8)
+def a_new_laptop_with_five_folders():
+    """Two commands and at most five answers.  The same commands add a sixth, on a data disk."""
+    machine.sh(*"ip link add lan up type bridge".split())
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, contextlib.ExitStack() as stack:
+        desktop, laptop = (Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
+                           for name in ("desktop", "laptop"))
+        for places, options in [("Documents Music Pictures Videos Work", ""),
+                                ("Books", "--store /mnt/big")]:
+            desktop.start(f"for p in {places}; do peerfs create ${{p,}} $p --keep </dev/null && "
+                          "head -c 99999 /dev/urandom >$p/file || exit; done").finish()
+            inviting = desktop.start("peerfs invite --all").expect(CODE.search)
+            joining = laptop.start(f"peerfs join {CODE.search(inviting.text)[0]} {options}")
+            inviting.answer("y", "y")
+            joining.accept_defaults(autostart="").finish()
+            assert f"has used {len(places.split())} of" in inviting.finish()
+            assert inviting.answered + joining.answered <= 5
+        machine.sh("ip", "link", "delete", "desktop")
+        assert laptop.start("sha1sum */file").finish() == desktop.start("sha1sum */file").finish()
+        assert os.listdir(disk + "/big") == ["books"]
+        laptop.start("systemctl --user is-active peerfs").finish()
+
+
+@pytest.mark.slow(3)
+def existing_files_need_their_own_yes(make):
+    a, b = make("alpha"), make("beta")
+    create(a, docs="Documents", keys=".ssh", music="Music")
+    put(b.dir, {"Documents/private": b"1", "Music/song": b"2"})
+    create(b, keys="Mine")
+    inviting, joining = start_pairing(a, b)
+    joining.answer("", "y").accept_defaults().finish()
+    assert '"docs", "keys", "music" as admin?' in inviting.finish()
+    assert folders_of(b) == {"docs": ("Documents-2", True), "keys": ("Mine", True),
+                             "keys-2": ("keys-2", True), "music": ("Music", True)}
+    eventually(lambda: read(a.path("Music", "song")) == b"2")
+    assert os.listdir(b.path("Documents")) == ["private"]
+
+
+@pytest.mark.slow(3)
+def interrupted_and_changed(make):
+    """Unused invitations are cancelled, others are not, and a later run leaves choices alone."""
+    a, b = make("alpha"), make("beta")
+    create(a, docs="Documents", music="Music")
+    a.invite()
+    inviting, joining = start_pairing(a, b)
+    joining.expect("like this?").type("\x03").finish(-signal.SIGINT)
+    assert inviting.finish().count("cancelled the unused") == 2
+    inviting, joining = start_pairing(a, b)
+    joining.expect("like this?")
+    assert inviting.type("\x03").finish(7).count("cancelled the unused") == 2
+    assert "revoked" in joining.answer("").finish(9)
+    assert a.json("invite", "--all", "--revoke")["revoked"] == 1
+    inviting, joining = start_pairing(a, b)
+    joining.answer("n", "y", "y", "n").expect("Directory: ").type(b.path("Other") + "\n")
+    joining.answer("n", "n").accept_defaults().finish()
+    assert "has used 1 of 2" in inviting.finish()
+    assert folders_of(b) == {"docs": ("Other", False)}
+    b.run("join", a.run("invite", "music", "--print"), "--no-mount", "--name", "songs")
+    os.unlink(b.home + "/data/mounts/songs")  # as if it had ended right after joining
+    inviting, joining = start_pairing(a, b)
+    joining.accept_defaults().finish()
+    inviting.finish()
+    assert folders_of(b) == {"docs": ("Other", False), "songs": ("Music", True)}
+
+
+@pytest.mark.slow(4)
+def sizes_are_added_up(make):
+    a = make("alpha")
+    create(a, one="one", two="two")
+    for name in "one", "two":
+        write(a.path(name, "file"), b"x" * (20 << 20))
+        eventually(lambda name=name: not a.status(name)["files_unsealed"])
+    home = os.path.dirname(a.home) + "/beta"
+    with mounted(home, "-t", "tmpfs", "-o", "size=70m,mode=700", "tmpfs"):
+        b = make("beta")
+        b.dir = b.home + "/folders"
+        inviting, joining = start_pairing(a, b)
+        text = joining.answer("n", "n").finish(1)
+        inviting.finish()
+        assert re.search(r"one +20.0 MiB +yes.*\ntwo +20.0 MiB +no", text), text
+        assert f"Disk {home}: 20.0 MiB needed" in text
+        b.stop()
+
+
+@pytest.mark.slow(2)
+def printed_invitations(make):
+    a, b, nas = make("alpha"), make("beta"), make("nas")
+    create(a, docs="docs", music="music")
+    a.run("invite", "docs", "nothing", "--print", code=10)
+    assert a.json("invite", "docs", "--revoke")["revoked"] == 0
+    line = a.run("invite", "--all", "--print", "--uses", "2")
+    b.run("join", *line[:-9].split(), code=9)
+    assert [f["exit"] for f in b.json("join", *line.split(), b.dir, "--keep")["folders"]] == [0, 0]
+    assert folders_of(b) == {"docs": ("docs", True), "music": ("music", True)}
+    write(nas.home + "/invitation", line.encode())
+    with subprocess.Popen([nas.program, "serve", "--file", nas.home + "/invitation"],
+                          env=nas.environ, stdout=subprocess.PIPE) as serving:
+        try:
+            assert any(b"serving until" in said for said in serving.stdout)
+            assert folders_of(nas) == {"docs": ("", True), "music": ("", True)}
+        finally:
+            serving.terminate()
+            serving.wait(PATIENCE)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("kind", [Released, Released020, Released030])
+def pairing_with_a_release(make, kind):
+    """A release gets the first folder of a list, and can invite this version."""
+    a, old = make("alpha"), make("old", kind)
+    for name in "docs", "music":
+        a.run("create", name, a.dir + name, "--compatible")
+    old.run("create", "theirs", old.dir + "theirs")
+    for inviter, joiner, folder, code in (a, old, "--all", 3), (old, a, "theirs", 0):
+        inviting = Terminal(inviter, "invite", folder, "--role", "writer", program=inviter.program)
+        inviting.expect(CODE.search)
+        store = ["--store", a.dir + "store"] if joiner is a else []
+        joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], joiner.dir, *store,
+                           program=joiner.program)
+        inviting.answer("y").finish(code)
+        joining.accept_defaults().finish()
+    assert old.status("docs")["members"] == a.status("theirs")["members"] == 2
+    assert a.json("invite", "music", "--revoke")["revoked"] == 0
+    Terminal(old, "create", "new", old.dir + "new",
+             "--store", old.dir + "store").accept_defaults().finish()
+    assert os.path.exists(old.dir + "store/journal")  # this command, with the old daemon
+
+
+@pytest.mark.slow(3)
+def one_recovery_page(make):
+    a, nas, new, typist = (make(name) for name in ("alpha", "nas", "new", "typist"))
+    create(a, docs="docs", lonely="lonely", music="music")
+    write(a.path("music", "song"), song := random.randbytes(100_000))
+    page = a.run("recovery", "--print", "--all")
+    write(new.home + "/page", page.encode())
+    Terminal(nas, "join", a.run("invite", "docs", "music", "--print"),
+             nas.dir).accept_defaults().finish()
+    restore = "recovery", "--restore", "--at"
+    typist.run(*restore, f"127.0.0.1:{a.port}", typed=page.rsplit(" ", 1)[0], code=2)
+    Terminal(typist, *restore, f"127.0.0.1:{a.port}",
+             typist.dir).type(page + "\n").accept_defaults().finish()
+    assert len(folders_of(typist)) == 3
+    typist.stop()
+    a.stop()
+    text = Terminal(new, *restore, f"127.0.0.1:{nas.port}", new.dir, "--file",
+                    new.home + "/page").accept_defaults().finish(3)
+    assert "lonely (key 2) was not restored" in text, text
+    nas.stop()
+    assert folders_of(new) == {"docs": ("docs", True), "music": ("music", True)}
+    assert read(new.path("music", "song")) == song and new.status()["role"] == "admin"
+    a.start()
+    new.run(*restore, f"127.0.0.1:{a.port}", new.dir, "--keep", typed=page)
+    assert folders_of(new)["lonely"] == ("lonely", True)
