@@ -209,8 +209,7 @@ static const struct command_option create_options[] = {
 	{"on-demand", NULL, ON_DEMAND_HELP},
 	{"store", "DIR", STORE_HELP},
 	{"compatible", NULL,
-	 "Keep the merge rules of the first release, so that a device that runs it can always "
-	 "join"},
+	 "Keep the merge rules of peerfs 0.1.0, so that a device that runs it can always join"},
 	{0},
 };
 
@@ -264,14 +263,13 @@ const struct command cmd_share_commands[] = {
 		.name = "invite",
 		.arguments = "[FOLDER...]",
 		.summary = "Let another device join a folder",
-		.details =
-			"Shows a short code, waits for a device to enter it, and asks before "
-			"admitting that device. One code can cover several folders. On another "
-			"network or a VPN, add --at HOST to join, or use a printed invitation. "
-			"If both devices are behind routers, print one, but first add a server "
-			"with a "
-			"public address: run \"peerfs peers add SERVER\" here, and let the server "
-			"join as a helper.",
+		.details = "Shows a short code, waits for a device to enter it, and asks before "
+			   "admitting that device. One code can cover several folders. On another "
+			   "network or a VPN, add --at HOST to join, or use a printed invitation. "
+			   "If both devices are behind routers, print one, but first add a server "
+			   "with a public address: run \"peerfs peers add SERVER\" here, and let "
+			   "the server "
+			   "join as a helper.",
 		.example = "peerfs invite docs\n"
 			   "peerfs invite --all\n"
 			   "peerfs invite docs --print --role reader --expires 1w",
@@ -292,11 +290,15 @@ const struct command cmd_share_commands[] = {
 		.checks_count = true,
 		.run = run_join,
 	},
+	{0},
+};
+
+const struct command cmd_share_compatible_commands[] = {
 	{
 		.name = "compatible",
 		.arguments = "FOLDER yes|no",
 		.summary = "Keep a folder open to older versions, or stop",
-		.details = "A compatible folder keeps the merge rules of the first release, so a "
+		.details = "A compatible folder keeps the merge rules of peerfs 0.1.0, so a "
 			   "device that runs it can join. Only an admin can change this.",
 		.example = "peerfs compatible docs no",
 		.run = run_compatible,
