@@ -268,8 +268,7 @@ const struct command cmd_share_commands[] = {
 			   "network or a VPN, add --at HOST to join, or use a printed invitation. "
 			   "If both devices are behind routers, print one, but first add a server "
 			   "with a public address: run \"peerfs peers add SERVER\" here, and let "
-			   "the server "
-			   "join as a helper.",
+			   "the server join as a helper.",
 		.example = "peerfs invite docs\n"
 			   "peerfs invite --all\n"
 			   "peerfs invite docs --print --role reader --expires 1w",
