@@ -66,8 +66,8 @@ static void add_wait_for_history(json_t *problems, const char *folder)
 	problem_explain(p, "This device keeps old contents meanwhile, because that history may "
 			   "need them.");
 	problem_fix(p, "To see who is absent, run", "peerfs peers %s", output_quote(folder));
-	problem_fix(p, "If a member is gone for good, an admin can run", "peerfs retire DEVICE %s",
-		    output_quote(folder));
+	problem_fix(p, "If a member is gone for good, an admin can give up what only it has",
+		    "peerfs retire DEVICE %s", output_quote(folder));
 }
 
 static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)

@@ -379,8 +379,9 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 			"through a helper, each must connect several times. "
 			"If you retire it instead, the purge finishes without it, and nothing is "
 			"erased on that device.");
-	problem_fix(p, "If it is gone for good, an admin can run", "peerfs retire %s %s",
-		    output_quote(wording_member_word(member, NULL).text), output_quote(folder));
+	problem_fix(p, "If it is gone for good, an admin can give up what only it has",
+		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
+		    output_quote(folder));
 }
 
 static void add_blocker(json_t *problems, const json_t *member, const char *folder)

@@ -113,8 +113,8 @@ class Computer(Host, Device):
 
     def files(self):
         """Return the sizes of all files by path.  This reads no contents."""
-        output = self.shell(f'exec find "$@" {NO_TRASH} -type f -printf "%s %p\n"',
-                            *FOLDERS.values())
+        output = self.shell(f'exec find "$@" {NO_TRASH} -name .git -prune -o '
+                            '-type f -printf "%s %p\n"', *FOLDERS.values())
         pairs = (line.split(" ", 1) for line in output.splitlines())
         return dict(sorted((path, int(size)) for size, path in pairs))
 

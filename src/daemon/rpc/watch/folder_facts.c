@@ -31,9 +31,7 @@
 #include "replica/parts/load/node_backfill.h"
 
 #define SURVEY_USEC 200000 /* spent on finding the files of a folder that are not safe */
-#define SMALL_FOLDER_FILES                                                                         \
-	10000 /* so many files are added up even if they are known to be safe                      \
-	       */
+#define SMALL_FOLDER_FILES 10000 /* up to this number, even safe files are added up */
 #define TRIES 3
 #define REST_FACTOR 100
 #define MINUTE_USEC UINT64_C(60000000)
