@@ -9,6 +9,7 @@
 #include "codec/manifest.h"
 #include "replica/step/step.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 static struct step_key key_of(enum state_key kind, uint64_t inc)
 {

@@ -4,6 +4,7 @@
 #include "codec/manifest.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 #define STEP_BLOCKS 16
 #define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */

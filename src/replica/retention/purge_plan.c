@@ -19,6 +19,7 @@
 #include "replica/transfer/mapping.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/query/holding.h"
+#include "replica/tree/rows.h"
 
 #define STEP_ROWS 256
 #define BLOCKS_MAX (1u << 20) /* that are remembered */

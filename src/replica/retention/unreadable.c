@@ -3,6 +3,7 @@
 #include "replica/retention/unreadable.h"
 #include "base/hash.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 /* Return the position of the head that shows a version, or -1. */

@@ -16,6 +16,7 @@
  *	'P' parent name 0 n inode	flags type at
  */
 #include "replica/tree/cells.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 #define ORIGIN_LEN 64

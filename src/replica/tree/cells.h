@@ -3,7 +3,7 @@
 #ifndef CELLS_H
 #define CELLS_H
 
-#include "replica/tree/rows.h"
+#include "replica/tree/row_types.h"
 
 /* A struct given in must be zeroed or used before, and be finished with _fini */
 bool cells_inode(struct view *v, struct inode_id id, struct inode_row *ret);

@@ -32,12 +32,6 @@ bool rows_next(struct view *v, const struct rkey *from, size_t within, bool beyo
 	       struct rkey *key, struct wr *value);
 /* Whether any row's key starts so. */
 bool rows_any(struct view *v, const struct rkey *prefix);
-/* A walk over the rows whose keys start with prefix: at is the key in hand. */
-struct walk {
-	struct rkey prefix, at; /* at: not set before begun */
-	bool begun;
-	uint64_t ended; /* while v->changes is this, the kv has none behind at */
-};
 bool rows_each(struct view *v, struct walk *w, struct wr *value);
 bool rows_each_peek(struct view *v, struct walk *w, struct bytes *value); /* until the next call */
 void rows_put(struct view *v, const struct rkey *k, struct bytes value);
@@ -119,10 +113,6 @@ void rows_spot_push(struct view *v, struct spots *s, struct inode_id parent, str
 bool rows_spot_in(const struct spots *s, struct inode_id parent, struct bytes name);
 void rows_spots_fini(struct spots *s);
 
-struct ids { /* some inodes; a zeroed struct is none */
-	uint32_t count, room;
-	struct inode_id *at;
-};
 #define auto_ids __attribute__((cleanup(rows_ids_fini))) struct ids
 bool rows_ids_in(const struct ids *s, struct inode_id id);
 bool rows_ids_add(struct view *v, struct ids *s, struct inode_id id); /* false: it is there */

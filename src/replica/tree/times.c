@@ -7,6 +7,7 @@
  */
 #include "replica/tree/times.h"
 #include "codec/hlc.h"
+#include "replica/tree/rows.h"
 
 /*
  * Without a wall time, the timestamp is the best guess.  A timestamp that is just after the wall

@@ -13,6 +13,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/holding.h"
+#include "replica/tree/rows.h"
 
 #define LOAD_MS 20000 /* without a block that arrives */
 #define LOAD_FAILURES_MAX 3 /* each may take that long */

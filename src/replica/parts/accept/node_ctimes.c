@@ -13,6 +13,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/facts.h"
 
 #define COMPARED_MAX 64 /* inodes in one call */

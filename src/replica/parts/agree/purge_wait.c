@@ -23,6 +23,7 @@
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/history/history_purge.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/accidents.h"
 
 #define WAIT_MS (7 * DAY_MS)

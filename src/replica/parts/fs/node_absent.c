@@ -24,6 +24,7 @@
 #include "replica/transfer/relay.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/move.h"
 #include "replica/tree/write/recreate.h"
 

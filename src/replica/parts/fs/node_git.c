@@ -30,6 +30,7 @@
 #include "replica/tree/git/gitstack.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/undo/untrash.h"
 
 #define STALL_USEC (UINT64_C(5) * 1000 * 1000) /* stop waiting for bundles that do not come */

@@ -33,6 +33,7 @@
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
 #include "replica/tree/history/history_purge.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/alerts.h"
 #include <stdlib.h>
 

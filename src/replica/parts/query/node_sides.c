@@ -31,6 +31,7 @@
 #include "replica/parts/query/timeline.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/undo/unchanged.h"
 
 #define SIDES_MAX 64

@@ -16,6 +16,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/undo/unchanged.h"
 #include "replica/tree/view/facts.h"
 

@@ -10,6 +10,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 /* The log does not list the records in and after a gap, but their author had seen them. */
 static bool was_seen(const struct redo *r, struct dot dot, const struct origin *head)

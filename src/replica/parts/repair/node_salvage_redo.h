@@ -4,7 +4,7 @@
 #define NODE_SALVAGE_REDO_H
 
 #include "replica/parts/repair/node_salvage.h"
-#include "replica/tree/rows.h"
+#include "replica/tree/row_types.h"
 
 struct redo {
 	struct node *from, *to; /* the salvaged replica and the repaired one */

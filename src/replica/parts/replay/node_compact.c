@@ -35,6 +35,7 @@
 #include "replica/retention/working_set.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/query/superseded.h"
+#include "replica/tree/rows.h"
 
 #define ID_PREFIX_LEN 4 /* finds the block's row */
 #define FINGERPRINT_LEN (ID_PREFIX_LEN + 8)

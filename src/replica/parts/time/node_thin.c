@@ -7,6 +7,7 @@
  */
 #include "replica/parts/time/node_thin.h"
 #include "replica/parts/core/core.h"
+#include "replica/tree/rows.h"
 
 static enum err save_state(struct node *n, const struct thin_state *s)
 {

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "codec/manifest.h"
 #include "replica/tree/names.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/recreate.h"
 
 bool gitscan_check(struct gitscan *g, enum err e)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* alert_rows.c - encode and find the rows of the mass-change guard: see alert_rows.h */
 #include "replica/tree/history/alert_rows.h"
+#include "replica/tree/rows.h"
 
 enum alert_row {
 	ROW_AUTHOR = 'a',

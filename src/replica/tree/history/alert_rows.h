@@ -20,7 +20,7 @@
 #define ALERT_ROWS_H
 
 #include "replica/tree/author_clock.h"
-#include "replica/tree/rows.h"
+#include "replica/tree/row_types.h"
 
 enum alert_entry_kind { ALERT_REMOVED = 1, ALERT_REWRITTEN, ALERT_MOVED };
 

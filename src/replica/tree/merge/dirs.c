@@ -21,6 +21,7 @@
 #include "codec/hlc.h"
 #include "replica/tree/generation.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 

@@ -19,6 +19,7 @@
  * I3  The row 'Z' exists if the tree rests on a checkpoint that depends on discard records.
  */
 #include "replica/tree/merge/discards.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 bool discards_apply(struct view *v, struct inode_row *file, const struct record *r)

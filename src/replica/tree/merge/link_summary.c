@@ -13,6 +13,7 @@
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/merge/stands.h"
+#include "replica/tree/rows.h"
 
 #define CACHED_NAMES_MIN 3
 

@@ -2,6 +2,7 @@
 /* orphans.c - see orphans.h */
 #include "replica/tree/merge/orphans.h"
 #include "replica/tree/cells.h"
+#include "replica/tree/rows.h"
 
 void orphans_enable(struct view *v)
 {

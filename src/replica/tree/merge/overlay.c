@@ -18,6 +18,7 @@
 #include "replica/tree/merge/overlay.h"
 #include "base/map.h"
 #include "replica/tree/names.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 #define OVERLAYS_CACHED_MAX 512

@@ -6,6 +6,7 @@
  * are what tree/overlay has of it.
  */
 #include "replica/tree/merge/place.h"
+#include "replica/tree/rows.h"
 
 static enum err absent(struct view *v, enum err e)
 {

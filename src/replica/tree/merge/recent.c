@@ -12,6 +12,7 @@
 #include "codec/hlc.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 
 void recent_stop(struct view *v)

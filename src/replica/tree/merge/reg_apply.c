@@ -20,6 +20,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 

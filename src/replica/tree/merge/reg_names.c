@@ -8,6 +8,7 @@
  * other file.  An edit that a discard record has seen keeps nothing (discards.c).
  */
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 int32_t reg_placed(const struct link_row *l)

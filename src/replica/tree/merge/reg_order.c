@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* reg_order.c - who saw whom: part of reg.h */
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 struct where reg_bundle_of(struct view *v, const struct origin *o)
 {

@@ -3,6 +3,7 @@
 #include "replica/tree/merge/revival.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 static bool revives(struct view *v, const struct inode_row *file, const struct origin *removal,
 		    bool has_old_member)

@@ -10,6 +10,7 @@
  */
 #include "replica/tree/merge/stands.h"
 #include "codec/manifest.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 /* ---- rows ---- */

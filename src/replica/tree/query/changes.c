@@ -10,6 +10,7 @@
 #include "codec/hlc.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/place.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/arrival.h"
 #include "replica/tree/view/thin.h"
 

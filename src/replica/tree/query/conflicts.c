@@ -15,6 +15,7 @@
 #include "replica/tree/merge/place.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 /* Whose rows are gone through, one kind after the other; kind: why a directory is listed there. */

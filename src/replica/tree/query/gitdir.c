@@ -7,6 +7,7 @@
  */
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/merge/place.h"
+#include "replica/tree/rows.h"
 
 static const struct {
 	const char *name;

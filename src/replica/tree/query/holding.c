@@ -11,6 +11,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 #define FORMERS_MAX 16 /* earlier directories at one path */
 

@@ -19,6 +19,7 @@
 #include "codec/manifest.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 #define SAVE_MS 60000 /* how long a save may leave the name without a file */

@@ -13,6 +13,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include "replica/tree/view/arrival.h"
 #include "replica/tree/view/facts.h"

@@ -7,6 +7,7 @@
  */
 #include "replica/tree/query/superseded.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 
 static bool is_link_head(struct view *v, const struct record *r)
 {

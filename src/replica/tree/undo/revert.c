@@ -16,6 +16,7 @@
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/undo/revert_scope.h"
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/view/trash.h"

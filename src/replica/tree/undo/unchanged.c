@@ -21,6 +21,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/local.h"
 #include "replica/tree/write/move.h"
 

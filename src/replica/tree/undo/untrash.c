@@ -18,6 +18,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/pin.h"
 #include "replica/tree/write/recreate.h"
 

@@ -7,6 +7,7 @@
  */
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/history/history_purge.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
 
 #define YOUNG_MS (UINT64_C(3600) * 1000)

@@ -12,6 +12,7 @@
 #include "replica/tree/view/alerts.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/view/facts.h"
 

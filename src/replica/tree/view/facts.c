@@ -8,6 +8,7 @@
 #include "replica/tree/view/facts.h"
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/names.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 
 #define NS_PER_MS 1000000

@@ -32,6 +32,7 @@
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/revival.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 

@@ -8,6 +8,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/names.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include "replica/tree/view/arrival.h"
 

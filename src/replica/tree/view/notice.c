@@ -9,6 +9,7 @@
  */
 #include "replica/tree/view/notice.h"
 #include "base/map.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 struct seen { /* an entry as it was shown */

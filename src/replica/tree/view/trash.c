@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* trash.c - see trash.h */
 #include "replica/tree/view/trash.h"
+#include "replica/tree/rows.h"
 
 bool trash_may_exist(struct view *v)
 {

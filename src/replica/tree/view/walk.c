@@ -3,6 +3,7 @@
 #include "replica/tree/view/walk.h"
 #include "base/hash.h"
 #include "codec/manifest.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/facts.h"
 #include "replica/tree/view/forget.h"
 #include <stdlib.h>

@@ -11,6 +11,7 @@
 #include "codec/xattr_list.h"
 #include "replica/tree/merge/discards.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/move.h"
 #include <stdlib.h>
 

@@ -7,6 +7,7 @@
  */
 #include "replica/tree/write/move.h"
 #include "codec/hlc.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 

@@ -9,6 +9,7 @@
 #include "replica/tree/write/pin.h"
 #include "base/hash.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/rows.h"
 #include <stdlib.h>
 
 struct op pin_begin(struct view *v, const struct emitter *e)

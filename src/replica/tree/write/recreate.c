@@ -7,6 +7,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/write/pin.h"
 
 #define XATTR_RECORD_BYTES 96 /* in the journal, besides the key and the value */

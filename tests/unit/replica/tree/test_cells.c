@@ -6,6 +6,7 @@
  * of a row is damage, or a row, but no crash and nothing that was never there.
  */
 #include "replica/tree/cells.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 static const struct inode_id file = {3, 30}, dir = {4, 40};

@@ -5,6 +5,7 @@
  * As POSIX has it for what one device does; where several have written, each copy has a version of
  * its own and shares the rest.
  */
+#include "replica/tree/rows.h"
 #include "replica/tree/view/facts.h"
 #include "viewfix.h"
 

@@ -5,6 +5,7 @@
  * Device 9 stands for all that others write: how much of it was applied dates a batch.
  */
 #include "replica/tree/cells.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 static struct vector *others(uint64_t seq)

@@ -4,6 +4,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/past.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 #define MS(ms) ((uint64_t)(ms) << 16)

@@ -3,6 +3,7 @@
  */
 #include "base/hash.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 /* ---- who saw whom ---- */
