@@ -176,7 +176,8 @@ bool node_heard_may_be_freed(struct node *n, const struct origin *version)
 		if (core_is_other_member(n, m) && (has_left || device_equal(&m->device, &author)))
 			ms = MAX(ms, caught_up_ms(n, &m->device));
 	}
-	return ms && version->time_ms - UNSEEN_AFTER_MS > ms;
+	return ms && version->time_ms - UNSEEN_AFTER_MS > ms &&
+	       node_clock_wall_ms(n) - ABSENT_AFTER_MS > ms;
 }
 
 static void tell(struct node *n, const struct peer *to, const struct device_id *device)
