@@ -165,8 +165,10 @@ static enum err stored_next(void *arg, struct treewalk *walk, void *dir)
 		s->moment = hlc_last_of_ms(thin_round_down(hlc_ms(s->moment) - 1, HOUR_MS));
 		return ERR_OK;
 	}
-	if (past_version(node_view(n), entry.inode, s->moment, &version))
-		return node_view(n)->bad; /* otherwise it had no version yet */
+	const enum err found = past_version(node_view(n), entry.inode, s->moment, &version);
+
+	if (found) /* those two mean that it had no version yet */
+		return found == ERR_NOENT || found == ERR_NODATA ? ERR_OK : found;
 	s->files++;
 	if (!node_absent_is_stored(n, past_bytes(&version)))
 		s->moment = hlc_last_of_ms(

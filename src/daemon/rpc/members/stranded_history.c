@@ -9,11 +9,9 @@
 #include "daemon/rpc/members/stranded_history.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/file_load.h"
+#include "replica/parts/fs/node_absent.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/history/history.h"
-#include "replica/tree/merge/reg.h"
-#include "replica/tree/query/holding.h"
-#include "replica/tree/rows.h"
 
 #define LOAD_MS 20000 /* without a block that arrives */
 #define LOAD_FAILURES_MAX 3 /* each may take that long */
@@ -81,7 +79,7 @@ static enum err examine(const struct search *s, struct bytes content, struct ver
 		wr_reset(&missing);
 		walk.looks = WIRE_NAMES_MAX / 2; /* the rest is for manifest nodes */
 		host_lock(s->host);
-		slice.kv = node_view(host_node(s->host))->kv;
+		slice.kv = node_absent_blocks(host_node(s->host));
 		e = mapping_walk(slice.kv, &m, &walk);
 		host_unlock(s->host);
 		if (!e)
@@ -132,16 +130,9 @@ static enum err visit_deleted(struct search *s)
 		auto_inode file = {0};
 
 		host_lock(s->host);
-		struct view *v = node_view(host_node(s->host));
-
-		v->bad = ERR_OK;
-		e = holding_next(v, &id);
-		const bool is_deleted =
-			!e && !reg_live_name(v, id, NULL) && cells_inode(v, id, &file);
-
-		e = e ? e : v->bad;
+		e = node_absent_next_deleted(host_node(s->host), &id, &file);
 		host_unlock(s->host);
-		for (uint32_t k = 0; is_deleted && !e && k < file.heads_count; k++)
+		for (uint32_t k = 0; !e && k < file.heads_count; k++)
 			e = visit(s, id, &file.heads[k]);
 	}
 	return e == ERR_NOENT ? ERR_OK : e;
@@ -153,14 +144,13 @@ static enum err visit_history(struct search *s)
 		auto_past version = {0};
 
 		host_lock(s->host);
-		struct view *v = node_view(host_node(s->host));
-		const enum history_found found = history_scan(v, &at, NULL, &version);
-		enum err e = v->bad;
+		enum err e = node_absent_next_replaced(host_node(s->host), &at, &version);
 
 		host_unlock(s->host);
-		if (!e && found == HISTORY_FOUND_VERSION)
-			e = visit(s, version.inode, &version.h);
-		if (e || found == HISTORY_FOUND_END)
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+		e = visit(s, version.inode, &version.h);
+		if (e)
 			return e;
 	}
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_history.c - what is remembered of versions and names that ended, and for how long */
 #include "historyfix.h"
+#include "replica/tree/rows.h"
 
 #define MS(ms) ((uint64_t)(ms) << 16)
 

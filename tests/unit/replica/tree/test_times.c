@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "codec/hlc.h"
 #include "historyfix.h"
+#include "replica/tree/rows.h"
 
 #define START_MS INT64_C(1793000000000)
 #define YEAR_MS (8760 * HOUR_MS)
