@@ -280,12 +280,13 @@ static void act(struct side *s, struct rng *r)
 	}
 }
 
-/* Pieces come from the packs; what others acknowledged is not in the journal. */
+/* Pieces come from the packs; what others acknowledged, and when, is not in the journal. */
 static bool row_matters(struct bytes key)
 {
 	/* Notes are not journaled: a replay knows an arrival only to the second. */
 	return key.at[0] != TABLE_PIECE && key.at[0] != TABLE_NOTE &&
-	       !(key.at[0] == TABLE_STATE && key.at[1] == STATE_ACK);
+	       !(key.at[0] == TABLE_STATE &&
+		 (key.at[1] == STATE_ACK || key.at[1] == STATE_CONTACT));
 }
 
 /* The next row that matters behind *key; the row in *key and *value. */
