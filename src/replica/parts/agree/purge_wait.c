@@ -113,7 +113,13 @@ struct last_name {
 
 static uint64_t hash_place(struct inode_id dir, const uint8_t *name, size_t len)
 {
-	return hash_xxh((struct bytes){name, len}, ids_ino(dir));
+	uint8_t place[INODE_ID_LEN + NAME_BYTES_MAX];
+	struct hash hash;
+
+	(void)ids_key(place, dir);
+	memcpy(place + INODE_ID_LEN, name, len);
+	hash_blake((struct bytes){place, INODE_ID_LEN + len}, &hash);
+	return bytes_get_be64(hash.b);
 }
 
 static void find_last_names(struct view *v, struct bytes list, struct last_name *ret)
