@@ -62,9 +62,15 @@ static enum exits run_restart(const struct call *call)
 	(void)call;
 	if (!x)
 		x = client_restart(&p);
-	if (!x)
-		bucket_programs_restart(&p);
-	return x;
+	if (x)
+		return x;
+	bucket_programs_restart(&p);
+	json_auto_t *status = client_status(&p);
+	const json_t *unopened = json_object_get(status, "unopened");
+
+	for (size_t i = 0; i < json_array_size(unopened); i++)
+		output_warn("%s", field_text(json_array_get(unopened, i), "text"));
+	return EXIT_DONE;
 }
 
 static void show_daemon(const json_t *status)

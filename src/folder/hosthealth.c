@@ -41,6 +41,8 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 		h->parent->health.private_error = e;
 	report(REPORT_ERROR, "%s: stopped because %s (%s). Run: peerfs daemon restart", h->store,
 	       host_stop_text(h->health.stop), err_text(e));
+	if (h->health.stop != HOST_STOP_MEMORY)
+		storefs_note_failure();
 	watchers_signal();
 	if (h->c.sooner) /* the loop tells the members */
 		h->c.sooner(h->c.sooner_arg);

@@ -167,3 +167,15 @@ enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX
 	}
 	return STOREFS_SAFE;
 }
+
+static _Atomic unsigned failures;
+
+void storefs_note_failure(void)
+{
+	failures++;
+}
+
+unsigned storefs_failures(void)
+{
+	return failures;
+}

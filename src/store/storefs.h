@@ -37,4 +37,8 @@ bool storefs_has_all_disks(int dirfd);
 /* Drop that record, before the store's files are removed. */
 void storefs_forget_disks(int dirfd);
 
+/* Count the disk failures of all stores of this process, which often share a disk. */
+void storefs_note_failure(void);
+unsigned storefs_failures(void);
+
 #endif

@@ -381,6 +381,19 @@ static enum exits wait_for_goals(const struct nearby *a, const char *path, unsig
 	return EXIT_DONE;
 }
 
+/* A wait for all folders leaves out those that are not open. */
+static enum exits check_all_open(void)
+{
+	json_auto_t *status = NULL;
+	const enum exits x =
+		client_once(false, "status", json_pack("{s:b}", "quick", true), &status);
+
+	if (x || !json_array_size(json_object_get(status, "unopened")))
+		return x;
+	return client_fail(EXIT_FALSE,
+			   "cannot wait for a folder that is not open. Run: peerfs status");
+}
+
 enum exits nearby_wait(const struct nearby *a)
 {
 	unsigned copies = 0;
@@ -397,6 +410,8 @@ enum exits nearby_wait(const struct nearby *a)
 	if (a->count && !path)
 		return x;
 	x = wait_for_goals(a, path, copies, a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX);
+	if (!x && !path)
+		x = check_all_open();
 	free(path);
 	if (output_is_json() && (!x || x == EXIT_TIME || x == EXIT_FALSE)) {
 		json_t *o = json_pack("{s:b, s:b}", "done", !x, "pointless", x == EXIT_FALSE);

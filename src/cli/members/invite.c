@@ -21,7 +21,6 @@
 #include "mount/attach.h"
 #include "os/fdio.h"
 #include "os/field.h"
-#include "store/aside.h"
 #include <fcntl.h>
 
 struct joining {
@@ -142,27 +141,6 @@ static enum exits default_dir(struct joining *j)
 	return prepare_dir(j, name);
 }
 
-/* A device that has taken over a store may be a keeper already. */
-static NOINLINE void note_old_store(struct ctl *c, struct setup *setup)
-{
-	json_t *status = client_peek(c, "status", json_pack("{s:b}", "quick", true)), *folder;
-	struct aside_path ignored;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
-	{
-		if (!field_is(folder, "name", setup->folder))
-			continue;
-		if (field_flag(folder, "keeps") && setup->choice != SETUP_NONE)
-			setup->choice = SETUP_KEEP;
-		if (aside_find_ignored(field_text(folder, "store"), &ignored))
-			output_say("the old device's ignored files stay in %s. Only its key can "
-				   "read them.",
-				   ignored.text);
-	}
-	json_decref(status);
-}
-
 static enum exits finish(const struct joining *j, struct ctl *c, const char *name, const char *dir)
 {
 	struct setup setup = {.choice = j->given->choice, .folder = name, .dir = dir};
@@ -170,7 +148,7 @@ static enum exits finish(const struct joining *j, struct ctl *c, const char *nam
 
 	if (x || (j->has_returned && setup.choice != SETUP_KEEP)) /* it has its earlier settings */
 		return x;
-	note_old_store(c, &setup);
+	setup_note_old_store(name, &setup.choice);
 	setup_ask(&setup);
 	return setup_finish(&setup);
 }

@@ -341,6 +341,8 @@ static enum exits finish(struct row *r, struct ctl *c)
 
 	if (x)
 		return x;
+	if (!r->is_finished)
+		setup_note_old_store(r->name, &r->choice);
 	if (r->choice == SETUP_UNDECIDED && setup_is_interactive() && !catch_up(c, r->name)) {
 		json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", r->name));
 

@@ -11,6 +11,7 @@
 #include "cli/term/progress.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "store/aside.h"
 
 #define STALL_USEC 20000000
 
@@ -59,6 +60,26 @@ static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
 	const uint64_t bytes = field_number(json_object_get(survey, "absent"), "bytes");
 
 	return bytes;
+}
+
+void setup_note_old_store(const char *name, enum setup_choice *choice)
+{
+	json_t *status = setup_peek("status", json_pack("{s:b}", "quick", true)), *folder;
+	struct aside_path ignored;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		if (!field_is(folder, "name", name))
+			continue;
+		if (field_flag(folder, "keeps") && *choice != SETUP_NONE)
+			*choice = SETUP_KEEP;
+		if (aside_find_ignored(field_text(folder, "store"), &ignored))
+			output_say("the old device's ignored files stay in %s. Only its key can "
+				   "read them.",
+				   ignored.text);
+	}
+	json_decref(status);
 }
 
 void setup_ask(struct setup *s)

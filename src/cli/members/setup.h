@@ -26,6 +26,10 @@ struct setup {
 /* Return true if questions can be asked: there is a terminal, and no --json. */
 bool setup_is_interactive(void);
 
+/* If the folder has taken over another device's store, say where its ignored files are.  If that
+ * has made this device a keeper, update *choice. */
+void setup_note_old_store(const char *name, enum setup_choice *choice);
+
 /* If the choice is open and questions can be asked, let the user make it. */
 void setup_ask(struct setup *s);
 

@@ -168,16 +168,18 @@ static void unpack(size_t index, struct folder_id *ret_folder, struct sign_pair 
 	sign_pair_init(ret_key, page.keys[index] + HASH_LEN);
 }
 
-enum exits sheet_read(const char *path, struct folder_id *ret_folder, struct sign_pair *ret_key)
+enum exits sheet_read(const char *path, struct folder_id *folder, struct sign_pair *ret_key)
 {
 	enum exits x = read_page(path, false);
+	size_t k = 0;
 
-	if (!x && page.count > 1)
-		x = client_fail(
-			EXIT_USAGE,
-			"a bucket holds one folder. Give only the recovery key of that folder.");
+	while (page.count > 1 && k < page.count && memcmp(page.keys[k], folder->b, HASH_LEN) != 0)
+		k++;
+	if (!x && k == page.count)
+		x = client_fail(EXIT_USAGE, "cannot tell which of the recovery keys belongs to "
+					    "this folder. Give only its key.");
 	if (!x)
-		unpack(0, ret_folder, ret_key);
+		unpack(k, folder, ret_key);
 	explicit_bzero(&page, sizeof(page));
 	return x;
 }

@@ -13,8 +13,9 @@
 enum exits sheet_print(const char *folder); /* a new one, on standard output */
 /* Print one page with a new key for each folder that this device administers. */
 enum exits sheet_print_all(void);
-/* Read the words of a recovery key from a file, or from standard input if path is NULL. */
-enum exits sheet_read(const char *path, struct folder_id *ret_folder, struct sign_pair *ret_key);
+/* Read the words of a recovery key from a file, or from standard input if path is NULL.  From a
+ * page of several keys, take that of *folder, which is zero if unknown.  Sets *folder. */
+enum exits sheet_read(const char *path, struct folder_id *folder, struct sign_pair *ret_key);
 /* Become an admin of the folder of each key, by way of the device at j->at.  j->file: with its
  * words; NULL: standard input. */
 enum exits sheet_restore(const struct invite_join *j);

@@ -346,6 +346,10 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
+		if (states[i].kind == PROBLEM_KEEPER_FULL)
+			problem_fix(p, "To use a larger disk, run there",
+				    "peerfs store move %s DIR",
+				    output_quote(field_text(folder, "name")));
 		if (has_stopped)
 			offer_retirement(p, folder, member, members);
 		return has_stopped;
@@ -395,6 +399,8 @@ static void check_own_space(json_t *problems, const json_t *folder)
 
 	problem_fix(p, "Free some space. To see what the store holds, run",
 		    "peerfs status --verbose %s", output_quote(field_text(folder, "name")));
+	problem_fix(p, "To use a larger disk, run", "peerfs store move %s DIR",
+		    output_quote(field_text(folder, "name")));
 }
 
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)

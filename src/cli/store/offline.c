@@ -44,10 +44,8 @@ static enum exits find_store(const char *name, struct store *s)
 	struct located folder;
 	char why[CONF_WHY];
 	bool made;
-	enum exits x = client_paths(&p);
+	const enum exits x = client_paths(&p);
 
-	if (!x && s->recovery_key)
-		x = sheet_read(s->recovery_key, &(struct folder_id){{0}}, &s->device);
 	if (x)
 		return x;
 	if (!s->recovery_key && access(p.key, F_OK) < 0)
@@ -200,10 +198,21 @@ void offline_stop_bucket_program(const struct store *s)
 		output_warn("%s", why);
 }
 
+static enum exits read_recovery_key(struct store *s)
+{
+	struct local_db local = {0};
+
+	if (files_read_local(s->path, &local) == ERR_NOENT && !files_are_in(s->path))
+		return offline_cannot_open(s, ERR_NOENT);
+	return sheet_read(s->recovery_key, &local.folder, &s->device);
+}
+
 enum exits offline_prepare_store(const char *name, struct store *s)
 {
-	const enum exits x = find_store(name, s);
+	enum exits x = find_store(name, s);
 
+	if (!x && s->recovery_key)
+		x = read_recovery_key(s);
 	return x ? x : start_bucket_program(s);
 }
 

@@ -7,6 +7,8 @@
  * A bad block is only damage if other files can be read.  The check is then repeated, after the
  * members have had time to learn that the promise was withdrawn.  While a check is overdue, the
  * members are told that the disk has failed.
+ *
+ * A keeper also checks when the disk of any other folder fails, because it may be the same disk.
  */
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
@@ -16,6 +18,7 @@
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/transfer/mapping.h"
 #include "store/aside.h"
+#include "store/storefs.h"
 #include <fcntl.h>
 
 #define ROWS_AT_ONCE 1024 /* under the lock */
@@ -23,7 +26,9 @@
 
 struct probe {
 	uint64_t asked_usec; /* when the bucket was asked; 0: not yet */
+	unsigned failures; /* storefs_failures() at the last check */
 	bool waits; /* for its answer */
+	bool is_broken; /* the store has become read-only, and that was counted as a failure */
 	bool has_scanned; /* for packs that were lost before the start */
 };
 
@@ -153,6 +158,7 @@ static enum err check_store(struct host *h)
 	if (state->waits)
 		return ERR_OK;
 	state->asked_usec = 0;
+	state->failures = storefs_failures();
 	host_unlock(h);
 	enum err e = check_disk(h, &sample);
 
@@ -187,16 +193,30 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 
 	(void)a;
 	state->waits &= ev->kind != EV_POLICY;
+	if (state->is_broken || !files_broken(h->files))
+		return;
+	state->is_broken = true;
+	storefs_note_failure();
+	if (h->c.sooner)
+		h->c.sooner(h->c.sooner_arg);
 }
 
 static uint64_t deadline(struct host *h)
 {
 	const struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+	const bool is_suspect =
+		state->failures != storefs_failures() && node_stores_is_keeper(h->node);
 
-	return node_stores_wants_check(h->node) && !state->waits ? 0 : JOB_NEVER;
+	return (is_suspect || node_stores_wants_check(h->node)) && !state->waits ? 0 : JOB_NEVER;
+}
+
+static void init(void *state)
+{
+	((struct probe *)state)->failures = storefs_failures();
 }
 
 const struct job_kind hostprobe_job = {.run = probe,
+				       .init = init,
 				       .when = set_time_limit,
 				       .deadline = deadline,
 				       .stepped = stepped,

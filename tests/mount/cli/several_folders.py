@@ -169,6 +169,23 @@ def pairing_with_a_release(make, kind):
 
 
 @pytest.mark.slow(3)
+def only_the_data_disk_is_left(make):
+    a, nas, new = make("alpha"), make("nas"), make("new")
+    create(a, docs="docs", music="music")
+    page, disk = new.home + "/page", nas.dir + "-disk"
+    write(page, a.run("recovery", "--print", "--all").encode())
+    nas.run("join", a.run("invite", "--all", "--print"), nas.dir, "--keep", "--store", disk)
+    a.run("wait", "--copies", "1")
+    nas.stop()
+    new.run("export", disk, new.home + "/out", "--recovery-key", page, code=10)
+    for name in "docs", "music":
+        new.run("export", f"{disk}/{name}", f"{new.home}/{name}", "--recovery-key", page)
+        assert read(f"{new.home}/{name}/file") == name.encode()
+    said = new.run("join", a.run("invite", "--all", "--print"), new.dir, "--store", disk)
+    assert "on demand" not in said + new.error
+    assert folders_of(new) == {"docs": ("docs", True), "music": ("music", True)}
+
+
 def one_recovery_page(make):
     a, nas, new, typist = (make(name) for name in ("alpha", "nas", "new", "typist"))
     create(a, docs="docs", lonely="lonely", music="music")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A keeper counts only while its disk works, and the other devices name its trouble."""
 
+import contextlib
 import glob
 import os
 import shutil
@@ -70,6 +71,32 @@ def a_dead_disk_stops_evictions(make, role):
     nas.run("daemon", "start")
     eventually(lambda: local(laptop) <= MIB, what="the eviction")
     assert read(laptop.path("photo")) == PHOTO and "keeper_stopped" not in problems(laptop)
+
+
+@pytest.mark.parametrize("writer", ["laptop", "nas"])
+def a_dead_disk_counts_in_no_folder(make, writer):
+    laptop, nas, disk = household(make)
+    laptop.run("create", "busy", laptop.dir + "-busy")
+    nas.run("join", laptop.run("invite", "busy", "--print").strip(), nas.dir + "-busy", "--keep",
+            "--store", disk.dir + "/busy")
+    nas.run("wait", "--pulled")
+    eventually(lambda: laptop.status()["safety"]["safe"], what="the confirmation")
+    path = (nas if writer == "nas" else laptop).dir + "-busy/new"
+    with contextlib.suppress(OSError), open(path, "wb") as new:
+        disk.shut_down()
+        new.write(os.urandom(5000))
+    eventually(lambda: "keeper_stopped" in problems(laptop), what="the idle folder's error")
+    assert not laptop.status()["safety"]["safe"]
+
+
+def no_wait_succeeds_without_the_disk(make):
+    _, nas, disk = household(make)
+    nas.stop()
+    disk.unplug()
+    nas.run("daemon", "start")
+    for goal in [], ["--pulled"], ["--copies", "1"]:
+        nas.run("wait", *goal, code=4)
+        assert "not open" in nas.error, nas.error
 
 
 def a_missing_pack_is_fetched_after_a_restart(make):
@@ -148,6 +175,9 @@ def a_full_keeper_is_named(make):
     assert "nas is full" in await_problem(laptop, "keeper_full", "warning")["text"]
     nas.run("serve", "--check", code=None)
     assert nas.code and "not_copying" in problems(nas)
+    for device, key in (laptop, "keeper_full"), (nas, "not_copying"):
+        [problem] = [p for p in device.status()["problems"] if p["id"] == key]
+        assert "peerfs store move docs DIR" in str(problem)
     nas.run("config", "set", "folder.docs.keep_free", "1M")
     eventually(lambda: "keeper_full" not in problems(laptop), what="the end of the warning")
     laptop.run("wait", "docs", "--copies", "1")

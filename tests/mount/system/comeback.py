@@ -283,6 +283,7 @@ def late_disk(make):
     a.run("create", "docs", a.dir, code=1)
     assert os.listdir(at) == []
     a.run("daemon", "restart")
+    assert "not mounted" in a.error and at in a.error, a.error
     comes_up(a, plug_in)
 
 

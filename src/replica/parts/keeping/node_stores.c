@@ -211,6 +211,11 @@ bool node_stores_wants_check(const struct node *n)
 	return n->stores->wants_check;
 }
 
+bool node_stores_is_keeper(const struct node *n)
+{
+	return n->keep->keeps;
+}
+
 /* After a loss, the answer must not overtake the withdrawal of the promise. */
 enum err node_stores_on_checked(struct node *n, struct event *ev)
 {

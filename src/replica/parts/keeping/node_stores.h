@@ -12,6 +12,7 @@
 /* Return true if the caller should read from the store's disk.  If that works, it steps
  * EV_STORE_CHECKED.  Otherwise it stops the folder, and sends WIRE_STORE_STATE itself. */
 bool node_stores_wants_check(const struct node *n);
+bool node_stores_is_keeper(const struct node *n);
 enum err node_stores_on_checked(struct node *n, struct event *ev) MUST_USE;
 
 /* Return the last known state of a keeper's store.  The keeper may be this device. */
