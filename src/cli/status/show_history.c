@@ -28,14 +28,14 @@ const char *show_conflict_text(const json_t *conflict)
 	/* The kind, its text, and the text if both sides name the same device. */
 	static const char *const texts[][3] = {
 		{"content", "edited twice, on different devices",
-		 "edited twice, for example before and after a restore from a backup"},
+		 "edited twice, for example during a conflict or after a restore from a backup"},
 		{"name", "two devices put different contents under the same name",
-		 "created twice, for example before and after a restore from a backup"},
+		 "two files got the same name, for example by a move or a restore from a backup"},
 		{"kept", "removed on one device and edited on another, so it was kept",
 		 "both removed and edited, so it was kept"},
 		{"renamed-twice", "renamed differently on two devices"},
 		{"move-skipped", "not moved, because the directory would contain itself"},
-		{"survivors", "removed on one device while another added files, so it was kept"},
+		{"survivors", "removed on one device while another worked in it, so it was kept"},
 		{"renamed", "edited on one device while another gave its name to a different file"},
 	};
 	const char *device = field_text(conflict, "device");

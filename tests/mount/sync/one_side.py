@@ -126,6 +126,66 @@ def refuses(device, name, keep, reason, *flags):
     assert sorted(os.listdir(device.path(name))) == before
 
 
+@pytest.mark.slow(3)
+def a_side_that_missed_a_choice_loses_nothing(make):
+    """beta leaves its work on a third device, and continues it while alpha resolves."""
+    a, b = pair(make)
+    nas = make("nas")
+    nas.join(a.invite())
+    os.mkdir(a.path("d"))
+
+    def work(device, name):
+        for file in name, "index":
+            write(device.path("d", file), name.encode())
+
+    work(a, "base")
+    same(a, b, nas)
+    a.run("pause")
+    work(a, "dropped")
+    work(b, "first")
+    same(b, nas)
+    b.run("pause")
+    a.run("resume")
+    same(a, nas)
+    a.run("resolve", a.path("d"), "--whole", "--keep", "beta")
+    work(b, "second")
+    had = tree(b.path("d"))
+    b.run("resume")
+    same(a, b)
+    for d in a, b:
+        refuses(d, "d", "beta", "its sides cannot be separated")
+    a.run("resolve", a.path("d"), "--all", "--keep", "beta")
+    assert tree(a.path("d")) == had
+    nas.run("pause")
+    with apart(a, b):  # a choice that both have seen is no obstacle
+        work(a, "dropped")
+        work(b, "third")
+        had = tree(b.path("d"))
+    a.run("resolve", a.path("d"), "--whole", "--keep", "beta")
+    assert tree(a.path("d")) == had
+
+
+@pytest.mark.slow(2)
+def an_earlier_conflict_is_not_dropped(make):
+    a, b = pair(make)
+    cases = [(f"{save.__name__}-{x.name}", save, x) for save in (write, replace) for x in (a, b)]
+    for top, *_ in cases:
+        os.mkdir(a.path(top))
+        write(a.path(top, "index"), b"base")
+    with apart(a, b):
+        for top, save, _ in cases:
+            for d in a, b:
+                save(d.path(top, "index"), d.name.encode())
+    with apart(a, b):
+        for top, save, editor in cases:
+            save(editor.path(top, "index"), b"again")
+            for d in a, b:
+                write(d.path(top, d.name), b"work")
+    for top, *_ in cases:
+        for side in a, b:
+            refuses(a, top, side.name, "its sides cannot be separated")
+
+
 def whole_directory_refuses_and_is_restorable(make):
     a, b = pair(make)
     names = "edited", "removed", "open"

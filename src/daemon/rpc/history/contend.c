@@ -1015,7 +1015,9 @@ static const char *why_no_sides(struct ending *x, const struct regain_choice *c)
 		       "Use --all instead of --whole. git status then shows what is left of the "
 		       "other side.";
 	if (any)
-		return "it has changed since the sides met. To list its conflicts, run: peerfs "
+		return "its sides cannot be separated, for example because a device worked apart "
+		       "again before an earlier conflict was resolved there. Choosing single files "
+		       "can corrupt a database, so copy the directory first. Then run: peerfs "
 		       "conflicts";
 	return c->has_previous ? "a side was already chosen. To choose again, which also undoes "
 				 "all changes since then, add --again."

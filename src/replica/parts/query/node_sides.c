@@ -758,7 +758,8 @@ static void compare(struct sides *s, struct sides_item *item)
 	item->is_later |= is_after_merge(s, &work) && !(is_copy && stays(s, &work));
 	if (count_knowing(s, &present.h.o) < s->count || place_find(s->v, a->inode, &e))
 		return;
-	/* Both sides had this version.  Unless one has moved it, it is from an earlier conflict. */
+	/* Both sides had this version.  Unless one has moved it, it is from an earlier conflict.
+	 * A pin is no move: replacing a file pins its conflict copy. */
 	while (e.s.kind != SHOWN_ROOT) {
 		const struct inode_id parent = e.s.at;
 		struct walk w = cells_links(e.s.id);
@@ -766,12 +767,31 @@ static void compare(struct sides *s, struct sides_item *item)
 
 		while (cells_links_next(s->v, &w, &l))
 			for (uint32_t k = 0; k < l.count; k++)
-				if (count_knowing(s, &l.heads[k].o) < s->count)
+				if (!l.heads[k].pinned &&
+				    count_knowing(s, &l.heads[k].o) < s->count)
 					return;
 		if (place_find(s->v, parent, &e))
 			break;
 	}
 	rows_fail(s->v, ERR_STALE);
+}
+
+/* Return true if another side has made a choice, and the chosen side has neither seen it nor made
+ * its own.  That choice wrote the kept names again, so undoing it would remove them. */
+static bool has_missed_choice(struct sides *s, struct inode_id dir)
+{
+	struct walk w = history_names(dir, bytes_text(SIDES_FILE));
+	struct history_name h;
+	struct origin choice;
+	bool has_missed = false;
+
+	while (next_ended(s, &w, &h, &choice)) {
+		if (!knows(s, s->chosen, &choice))
+			has_missed = true;
+		else if (count_knowing(s, &choice) < s->count)
+			return false;
+	}
+	return has_missed;
 }
 
 static void want_side(struct sides *s, const struct parts *top)
@@ -781,6 +801,8 @@ static void want_side(struct sides *s, const struct parts *top)
 	if (s->count < 2 && !s->v->bad)
 		find_earlier_sides(s, top->at[0]);
 	choose(s);
+	if (!s->v->bad && has_missed_choice(s, top->at[0]))
+		rows_fail(s->v, ERR_STALE);
 	if (s->v->bad)
 		return;
 	find_mixture(s);
