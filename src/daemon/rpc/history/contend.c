@@ -73,7 +73,7 @@ const char *contend_kind_text(enum conflict_kind kind)
 		return "removed on one device and edited on another, so it was kept";
 	if (kind == CONFLICT_RENAMED)
 		return "edited on one device while another gave its name to a different file";
-	return kinds[kind].text;
+	return kinds[c->kind].text;
 }
 
 /* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
@@ -113,7 +113,8 @@ static json_t *removal_json(struct node *n, const struct past_conflict *c)
 			 "time_ms", (json_int_t)c->removed_ms);
 }
 
-/* Call past_conflict(), and also find a removal that an open file has outlasted. */
+/* Call past_conflict(), and also find a removal that an open file has outlasted.  That one comes
+ * from this device's history, so it is not listed: all devices must show the same conflicts. */
 static enum err find_sides(struct node *n, const struct shown *s, struct past_conflict *ret)
 {
 	const enum err e = past_conflict(node_view(n), s, ret);
@@ -130,7 +131,7 @@ static enum err find_sides(struct node *n, const struct shown *s, struct past_co
 static enum err add_versions(json_t *o, struct node *n, const struct shown *s, char *path)
 {
 	struct past_conflict c;
-	enum err e = find_sides(n, s, &c);
+	enum err e = past_conflict(node_view(n), s, &c);
 
 	if (e)
 		return e;
@@ -191,15 +192,12 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 		l->left_out += !repo;
 		return !l->bad;
 	}
-	const enum conflict_kind kind =
-		ancestor_pinned_removal(node_view(n), &c->s, &(struct origin){0}) ? CONFLICT_KEPT
-										  : c->kind;
 	json_t *o = json_object();
 
 	tell_path_of(node_view(n), &c->s, l->path, PATH_BYTES);
 	field_set(o, "folder", tell_text(l->folder));
 	tell_put(o, "path", l->path);
-	field_set_text(o, "kind", kinds[kind].kind);
+	field_set_text(o, "kind", kinds[c->kind].kind);
 	field_set_text(o, "what", kinds[kind].text);
 	const struct inode_id unit = find_unit(node_view(n), c->s, INODE_ROOT);
 

@@ -151,7 +151,7 @@ static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 	if (reg_asked_twice(&l))
 		return CONFLICT_RENAMED_TWICE;
 	const int32_t k = reg_placed(&l);
-	if (k >= 0 && l.heads[k].pinned) /* only tree/untrash pins an ordinary name */
+	if (k >= 0 && l.heads[k].pinned) /* untrash.c and outdated.c pin ordinary names */
 		return names_original(stands_shown_name(e), original, &len) ? CONFLICT_COPY
 									    : CONFLICT_KEPT;
 	return place_renamed(v, s, &other, &moved) ? CONFLICT_RENAMED : CONFLICT_NONE;
