@@ -2,6 +2,7 @@
 """Backups and scanners notice changes that arrive late, and git does no extra work."""
 
 import os
+import subprocess
 
 import pytest
 
@@ -49,7 +50,8 @@ def git_status_downloads_and_rewrites_nothing(make):
     os.makedirs(a.path("r/sub"))
     with apart(a, b):
         write(a.path("r/sub/large"), os.urandom(300000))
-        os.utime(a.path("r/sub/large"), (5, 5))
+        # Setting the access time too would give the file a ctime of its own on this device.
+        subprocess.check_call(["touch", "-m", "-d", "@5", a.path("r/sub/large")])
         git(a.path("r"), "init", "-q")
         git(a.path("r"), "add", ".")
         git(a.path("r"), "commit", "-qm", "first")

@@ -202,7 +202,10 @@ def still_the_same_file(make):
             assert other.read() == bytes(4 * MIB) + b"x" * work.rounds
             assert error_of(fcntl.flock, other, fcntl.LOCK_EX | fcntl.LOCK_NB) == errno.EAGAIN
         server.bind(one.path("s.tmp"))
-        assert error_of(os.rename, one.path("s.tmp"), one.path("s")) == errno.EXDEV
+        server.listen()
+        os.rename(one.path("s.tmp"), one.path("s"))  # a socket stays private under any name
+        with socket.socket(socket.AF_UNIX) as client:
+            assert client.connect_ex(one.path("s")) == 0
     os.unlink(names[1])
     eventually(lambda: one.status()["nodes"] <= 2, what="the end of its node")
 
