@@ -73,6 +73,20 @@ enum err hostsalvage_check_index(const char *store, const char *scratch, uint64_
 	return copy_index(store, scratch, &(struct salvage){0}, end);
 }
 
+/* Take the store's device from a bundle that it has published. */
+static enum err find_owner(void *owner, uint64_t at, uint8_t kind, struct bytes body)
+{
+	struct compact_entry entry = {kind, body, at};
+	struct bundle_head head;
+
+	if ((kind == J_OWN && node_compact_publish(&entry)) || entry.kind != J_PUBLISHED ||
+	    bundle_decode(entry.body, &head))
+		return ERR_OK;
+	*(struct device_id *)owner = head.device;
+	bundle_head_fini(&head);
+	return ERR_OK;
+}
+
 static enum err find_local(const struct host_config *c, struct hostsalvage *s, struct local_db *ret)
 {
 	const enum err e = files_read_local(s->from, ret);
@@ -86,7 +100,9 @@ static enum err find_local(const struct host_config *c, struct hostsalvage *s, s
 	rand_seed(seed);
 	memcpy(ret->store_id, seed, sizeof(ret->store_id));
 	(void)snprintf(ret->name, sizeof(ret->name), "%s", slash ? slash + 1 : c->store);
-	return s->journal.has_folder ? ERR_OK : e;
+	if (!s->journal.has_folder)
+		return e;
+	return journal_salvage_walk(s->from, find_owner, &ret->device, &(struct salvage){0});
 }
 
 static enum err replay_entry(void *salvage, uint64_t at, struct bytes payload, uint64_t next)

@@ -486,6 +486,32 @@ def a_bad_sector_ends_no_import_or_join(make, name):
     assert new.status()["keeps"]
 
 
+@pytest.mark.parametrize("witness", ["index", "bundle"])
+@pytest.mark.slow(2)
+def a_store_is_inherited_without_its_local_db(make, witness):
+    """Only the witness tells which device made the unpublished changes."""
+    a, lost = pair(make)
+    write((lost if witness == "bundle" else a).path("removed"), b"published")
+    same(a, lost)
+    stop(a)
+    save(lost, "unpublished")
+    os.unlink(lost.path("removed"))
+    files = readable(lost.dir)
+    if witness == "index":
+        crash_after_commit(lost)
+    else:
+        crash(lost)
+        shutil.rmtree(store(lost) + "/index")
+    damage(store(lost) + "/local.db", "flip")
+    a.start()
+    new = make("new")
+    new.run("config", "set", "folder.docs.store", store(lost))
+    new.join(a.invite())
+    await_repair(new)
+    assert readable(new.dir) == files
+    same(a, new)
+
+
 def members_and_the_recovery_key_read_an_orphaned_store(make):
     a, disk, files = orphan(make)
     a.run("export", disk, a.home + "/out")

@@ -203,7 +203,9 @@ bool node_salvage_is_foreign(struct node *n, struct dot dot)
 {
 	struct device_id author;
 
+	/* If local.db is lost, the index may be the only record of the store's device. */
 	return log_device(n->log, dot.inc, &author) &&
+	       !log_is_own(n->log, log_current(n->log), &author) &&
 	       !device_equal(&author, &n->config.device.pub);
 }
 
