@@ -73,7 +73,7 @@ const char *contend_kind_text(enum conflict_kind kind)
 		return "removed on one device and edited on another, so it was kept";
 	if (kind == CONFLICT_RENAMED)
 		return "edited on one device while another gave its name to a different file";
-	return kinds[c->kind].text;
+	return kinds[kind].text;
 }
 
 /* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
@@ -198,7 +198,7 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	field_set(o, "folder", tell_text(l->folder));
 	tell_put(o, "path", l->path);
 	field_set_text(o, "kind", kinds[c->kind].kind);
-	field_set_text(o, "what", kinds[kind].text);
+	field_set_text(o, "what", kinds[c->kind].text);
 	const struct inode_id unit = find_unit(node_view(n), c->s, INODE_ROOT);
 
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
