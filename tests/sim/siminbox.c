@@ -32,8 +32,9 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	if (!other->config.rules || !n->node)
 		return;
 	ev = (struct event){.kind = EV_FEATURES, .peer = peer, .features = FEATURES_SUPPORTED};
-	if (!n->config.rules) /* the first release sends whole vectors and pushes everything */
-		ev.features &= ~FEATURE_GOSSIP;
+	/* The first release sends whole vectors, pushes everything, and requests no checks. */
+	if (!n->config.rules)
+		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES);
 	(void)simnode_step(n, &ev);
 }
 
