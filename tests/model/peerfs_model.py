@@ -508,8 +508,8 @@ class Replica:
                 h = self.place_of(s.ino, s.n)
                 if len(set(asked)) > 1:
                     out.append(("renamed twice", path))
-                elif h and h.val.pinned:
-                    out.append(("copy", path))
+                elif h and h.val.pinned:  # a kept file is pinned at its own name
+                    out.append(("copy" if "(conflict " in s.name else "kept: edited while deleted", path))
                 elif h and self.renamed_while_edited(s, h):
                     out.append(("renamed while edited", path))
             elif s.kind == "dir":
