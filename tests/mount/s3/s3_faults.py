@@ -17,6 +17,8 @@ from s3_mock import ETAG, Mock, error, listing, raw, redirect, reply, stall
 DATA = random.Random(1).randbytes(400_000)
 HTML = b"<!DOCTYPE html><html><body>Please log in</body></html>"
 
+pytestmark = pytest.mark.no_mount
+
 
 @contextlib.contextmanager
 def mocked(**options):
