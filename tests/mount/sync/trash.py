@@ -57,6 +57,19 @@ def unseen_work_comes_back(make, then):
     assert not files(b)
 
 
+def a_file_with_former_names_comes_back(make):
+    a, b = pair(make)
+    put(a, "first", "d/older", "d/replaced")
+    os.link(a.path("first"), a.path("d/linked"))
+    os.unlink(a.path("first"))
+    os.rename(a.path("d/older"), a.path("d/replaced"))
+    with apart(a, b):
+        trash(a, "d/linked", "d/replaced")
+        empty(a)
+        work = put(b, "d/linked", "d/replaced", data=b"work")
+    eventually(lambda: files(a) == files(b) == work)
+
+
 def unchanged_saves_and_own_work_stay(make):
     a, b = pair(make)
     put(a, "d/in-place", "d/renamed", "d/own", "file", "both/f")

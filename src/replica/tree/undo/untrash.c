@@ -59,9 +59,11 @@ static bool load(struct trashed *t, struct inode_id id)
 	if (!cells_inode(t->v, id, &i))
 		return false;
 	t->at.type = i.type;
+	/* For a kept file, reg_current() gives the same place for each name that it ever had. */
 	while (!found && cells_links_next(t->v, &links, &t->link))
 		found = (i.type == TYPE_DIR ? dirs_parent(t->v, id, &t->at.parent)
-					    : reg_current(t->v, &i, t->link.n, &t->at)) &&
+					    : reg_current(t->v, &i, t->link.n, &t->at) &&
+						      !name_id_compare(t->at.n, t->link.n)) &&
 			is_bin(t->v, t->at.parent);
 	for (uint32_t k = 0; found && k < t->link.count; k++) {
 		const struct link_head *h = &t->link.heads[k];
