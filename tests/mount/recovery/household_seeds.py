@@ -41,5 +41,5 @@ def any_accidents(make, seed):
 @pytest.mark.parametrize("accident, seed", [(accidents.disk_dies, 7), (accidents.flush_fails, 3),
                                             (accidents.disk_fills, 1)])
 def an_accident_on_the_nas(make, accident, seed):
-    """Release 0.3.0 breaks rule 1 in the first two, and rule 3 in the third."""
+    """The first two accidents test rule 1, and the third tests rule 3."""
     story.live(make, seed, [(accident, "nas")])
