@@ -19,9 +19,11 @@ static void say(const char *text)
 
 static void on_fault(int number, siginfo_t *info, void *context)
 {
-	(void)context;
-	if (number == SIGBUS && info->si_code > 0 && escape)
+	if (number == SIGBUS && info->si_code > 0 && escape) {
+		/* Saving the mask in sigsetjmp() would cost each lookup a system call. */
+		(void)pthread_sigmask(SIG_SETMASK, &((ucontext_t *)context)->uc_sigmask, NULL);
 		siglongjmp(*escape, 1);
+	}
 	if (suspect && unlink(suspect) == 0) {
 		say(suspect);
 		say(" is damaged. No data is lost: the next start rebuilds it.\n");
@@ -33,9 +35,8 @@ static void on_fault(int number, siginfo_t *info, void *context)
 
 void suspect_init(void)
 {
-	/* With SA_NODEFER, a jump need not restore the mask, which takes a system call to save. */
 	const struct sigaction ours = {.sa_sigaction = on_fault,
-				       .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER};
+				       .sa_flags = SA_SIGINFO | SA_ONSTACK};
 	struct sigaction had;
 
 	(void)pthread_mutex_lock(&lock);
