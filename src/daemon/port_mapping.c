@@ -51,6 +51,7 @@ static struct {
 	struct mapping mappings[FAMILIES];
 	const char *states[FAMILIES];
 	unsigned failures[FAMILIES];
+	uint64_t granted_usec[FAMILIES]; /* of the last lease, or the start */
 } mapper = {.lock = PTHREAD_MUTEX_INITIALIZER, .states = {"off", "off"}};
 
 /* Write the external address and port.  Returns true if the internet can reach such an address. */
@@ -102,7 +103,7 @@ static bool listens_on(const union nets_addr *own)
 /* Try each protocol, starting with the last that worked.  Sets *seconds only on success. */
 static const char *request(const struct router *r, struct mapping *m, uint32_t *seconds)
 {
-	static const char *const failures[] = {"no_answer", "refused", "no_address"};
+	static const char *const failures[] = {"no_answer", "refused", "refused", "no_address"};
 	const size_t count = r->own.any.sa_family == AF_INET ? ARRAY_LEN(protocols) : 1;
 	enum router_result best = ROUTER_SILENT;
 	char address[NETS_ADDR_TEXT];
@@ -128,6 +129,18 @@ static const char *request(const struct router *r, struct mapping *m, uint32_t *
 	return failures[best];
 }
 
+/* Ask to remove a mapping, and return true if it is gone.  Only UPnP has permanent leases. */
+static bool remove_mapping(enum family f, const struct router *r, struct mapping m)
+{
+	m.lease.seconds = 0;
+	const enum router_result result = protocols[m.protocol].map(r, &m.lease);
+
+	if (result == ROUTER_REFUSED && protocols[m.protocol].map == upnp_map)
+		return false;
+	return result == ROUTER_DONE || result == ROUTER_ABSENT ||
+	       clock_usec() - mapper.granted_usec[f] > LEASE_SECONDS * UINT64_C(1000000);
+}
+
 /* Bring the router in line with the setting.  Returns the state for port_mapping_status(). */
 static const char *reconcile(enum family f, bool enabled, struct mapping *m, uint32_t *seconds)
 {
@@ -135,12 +148,9 @@ static const char *reconcile(enum family f, bool enabled, struct mapping *m, uin
 	const bool has_router =
 		addresses_gateway(f == IPV4 ? AF_INET : AF_INET6, &r.gateway, &r.own);
 	const bool wanted = enabled && has_router && listens_on(&r.own);
-	struct lease old = m->lease;
 
-	old.seconds = 0;
-	if (m->exists && has_router && (!wanted || old.internal != loop_port(mapper.loop)))
-		m->exists = protocols[m->protocol].map(&r, &old) == ROUTER_SILENT &&
-			    mapper.failures[f] < FAILURES_MAX;
+	if (m->exists && has_router && (!wanted || m->lease.internal != loop_port(mapper.loop)))
+		m->exists = !remove_mapping(f, &r, *m);
 	if (wanted)
 		return request(&r, m, seconds);
 	if (enabled)
@@ -168,6 +178,8 @@ static uint32_t renew(enum family f)
 	(void)pthread_mutex_lock(&mapper.lock);
 	mapper.mappings[f] = m;
 	mapper.states[f] = state;
+	if (seconds)
+		mapper.granted_usec[f] = clock_usec();
 	mapper.failures[f] = seconds || is_off ? 0 : MIN(mapper.failures[f] + 1, FAILURES_MAX);
 	announce();
 	(void)pthread_mutex_unlock(&mapper.lock);
@@ -249,6 +261,7 @@ void port_mapping_start(struct loop *loop, const struct conf *conf, const char *
 	for (size_t f = 0; f < FAMILIES; f++) {
 		struct mapping *m = &mapper.mappings[f];
 
+		mapper.granted_usec[f] = clock_usec();
 		/* Removing the internal port 0 would remove the mappings of all programs. */
 		if (fd >= 0 && !fdio_read(fd, m, sizeof(*m), f * sizeof(*m)) && m->lease.internal &&
 		    m->protocol < ARRAY_LEN(protocols))

@@ -25,8 +25,8 @@ struct lease {
 	uint8_t nonce[12]; /* PCP needs the same one to renew or remove a mapping */
 };
 
-/* A later result tells the user more than an earlier one. */
-enum router_result { ROUTER_SILENT, ROUTER_REFUSED, ROUTER_NO_ADDRESS, ROUTER_DONE };
+/* A later result tells the user more than an earlier one.  ABSENT: there is nothing to remove. */
+enum router_result { ROUTER_SILENT, ROUTER_ABSENT, ROUTER_REFUSED, ROUTER_NO_ADDRESS, ROUTER_DONE };
 
 /* Send a request by SOCK_DGRAM or SOCK_STREAM, and wait a few seconds.  Returns the length of the
  * reply, which is cut off at size, or 0. */

@@ -117,9 +117,11 @@ static enum router_result check_owner(struct upnp *u, const struct lease *lease,
 	(void)snprintf(key, sizeof(key), MAPPING_KEY, lease->external);
 	if (call(u, "GetSpecificPortMappingEntry", key) == ROUTER_SILENT)
 		return ROUTER_SILENT;
+	if (strcmp(element(u, u->reply, "errorCode"), "606") == 0) /* not authorized */
+		return ROUTER_REFUSED;
 	if (strcmp(element(u, u->reply, "NewInternalClient"), u->own) != 0 ||
 	    strtoul(element(u, u->reply, "NewInternalPort"), NULL, 10) != lease->internal)
-		return ROUTER_REFUSED;
+		return removes ? ROUTER_ABSENT : ROUTER_REFUSED;
 	return removes ? call(u, "DeletePortMapping", key) : ROUTER_DONE;
 }
 

@@ -64,6 +64,14 @@ static void check_mapping(json_t *problems, const json_t *mapping)
 	}
 }
 
+static void check_removal(json_t *problems, const json_t *mapping)
+{
+	if (field_is(mapping, "state", "removing"))
+		(void)problem_add(problems, PROBLEM_PORT_MAPPING,
+				  "%s may still be open: close it in the router's settings",
+				  field_text(mapping, "address"));
+}
+
 static void report_local(json_t *problems, const struct best *best, bool is_cut_off)
 {
 	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
@@ -109,6 +117,8 @@ void reach_diagnose(json_t *problems, const json_t *folder, const json_t *member
 	struct best best = {0};
 
 	check_mapping(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
+	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
+	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv6"));
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 

@@ -191,6 +191,7 @@ class FakeUpnp:
     def __init__(self, home, location="192.168.1.1", control="/c", address="11.0.0.1",
                  endless=False):
         self.location, self.endless, self.requests = location, endless, []
+        self.refuses = "Duration>3600<"
         self.body = ("<service><serviceType>"
                      "urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>"
                      f"<controlURL>{control}</controlURL></service>"
@@ -212,7 +213,7 @@ class FakeUpnp:
                 continue
             with self.http.accept()[0] as client, contextlib.suppress(OSError):
                 self.requests.append(client.recv(4096).decode())
-                status = 500 if "Duration>3600<" in self.requests[-1] else 200
+                status = 500 if self.refuses in self.requests[-1] else 200
                 client.sendall(f"HTTP/1.1 {status} X\r\n\r\n{self.body}".encode())
                 while self.endless:
                     client.sendall(b" " * 65536)
@@ -242,6 +243,21 @@ def permanent_lease_of_another_device(make):
     turn(nas, "no")
     await_state(nas, "off")
     assert "#GetSpecificPortMappingEntry" in router.requests[-1]
+
+
+def refused_removal(make):
+    _, home, nas = at_home(make)
+    router = FakeUpnp(home)
+    router.body = router.body.replace("192.168.1.11", "192.168.1.10")
+    router.refuses = "#DeletePortMapping"
+    start_mapping(nas)
+    nas.create()
+    await_state(nas, "mapped")
+    turn(nas, "no")
+    await_state(nas, "removing")
+    assert note(nas, "port_mapping").startswith("11.0.0.1:27182 may still be open")
+    router.refuses = "#AddPortMapping"
+    await_state(nas, "off")
 
 
 def renewal_reported_as_conflict(make):
