@@ -42,9 +42,9 @@ static void report_mismatch(struct check *c, const json_t *folder, const struct 
 	ids_hex(BYTES_OF(owner->b), id);
 	problem_explain(p, "The store opens only with the key of device %.8s. %s", id,
 			has_key ? "Folders that were created or joined since the key changed need "
-				  "the present key, which the fix keeps as device.key~."
+				  "the present key, which the fix keeps as device.key.~N~."
 				: "The next start of the daemon would create another key.");
-	problem_fix(p, "Restore the original key", "install -b -m 600 BACKUP %s",
+	problem_fix(p, "Restore the original key", "install --backup=numbered -m 600 BACKUP %s",
 		    output_quote(key));
 	if (c->inputs->status && !inputs_is_open(folder))
 		problem_fix(p, "Then run", "peerfs daemon restart");

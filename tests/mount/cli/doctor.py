@@ -149,9 +149,12 @@ def the_key_is_lost(make):
     assert "another device key" in a.error and "permission denied" not in a.error
     assert f"{key} does not open \"docs\"" in examine(a)["store_key"]["text"]
     new_key = read(key)
+    write(backup + "-wrong", os.urandom(32))
+    advice = examine(a)["store_key"]["fixes"][0]["command"]
+    subprocess.check_call(advice.replace("BACKUP", backup + "-wrong"), shell=True)
     cure(a, "store_key", "error", slice(0, 2), BACKUP=backup)
     a.run("mount", "docs")
-    assert not failures(a) and read(a.path("file")) == b"kept" and read(key + "~") == new_key
+    assert not failures(a) and read(a.path("file")) == b"kept" and read(key + ".~1~") == new_key
 
 
 def the_store_is_lost(make):
