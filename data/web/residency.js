@@ -57,12 +57,12 @@ export function copiesOf(entry) {
 export function residencyButtons(entry, path) {
   if (!hasContents(entry) || !isMounted(path)) return undefined;
   const title = baseName(path.text);
-  const action = (verb, operation, disabled) =>
-    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex }),
+  const action = (verb, operation, disabled, options) =>
+    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex, ...options }),
       { disabled, "aria-label": `${verb}: ${title}` });
   return [
     entry.pin === "keep" ? action("Stop Keeping Here", "unpin")
       : action("Always Keep Here", "pin", entry.pin === "inherited"),
-    action("Free Space", "evict", entry.whole && entry.local === 0),
+    action("Free Space", "evict", entry.whole && entry.local === 0, { checked: true }),
   ];
 }

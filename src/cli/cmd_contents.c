@@ -28,7 +28,8 @@ static enum exits run_evict(const struct call *call)
 {
 	struct nearby request = request_of(call);
 
-	request.force = command_flag(call, "force");
+	request.checked = command_flag(call, "checked");
+	request.force = command_flag(call, "force") && !request.checked;
 	return nearby_each("evict", &request);
 }
 
@@ -65,7 +66,8 @@ static const struct command_option du_options[] = {
 };
 
 static const struct command_option evict_options[] = {
-	{"force", NULL, "Also rely on keepers that are silent or seem replaced"},
+	{"force", NULL, "Rely on keepers without a check, even silent or replaced ones"},
+	{"checked", NULL, "Fail rather than rely on a keeper that cannot be checked now"},
 	{0},
 };
 

@@ -86,10 +86,13 @@ static void marker_remove(struct daemon *d, const char *name)
 		report(REPORT_WARN, "cannot remove %s: %s", path, strerror(errno));
 }
 
-static void undo(struct daemon *d, const char *name, const char *store)
+static NOINLINE void undo(struct daemon *d, const char *name, const char *store)
 {
+	char index[PATHS_MAX];
+
 	unopened_forget(&d->paths, name);
-	index_place_remove(store);
+	if (index_place_get(store, index))
+		index_place_remove(index);
 	files_remove(store);
 	marker_remove(d, name);
 }

@@ -5,15 +5,17 @@
  * A configured store that does not exist is either on a disk that is not mounted, or belongs to a
  * folder that is yet to be created.  The file DATA/disks/NAME tells the two apart.  It is written
  * when a folder is opened, as a JSON object with the path of the store and the mount point of its
- * file system.
+ * file system, and the directory of an index on another disk.
  */
 #include "daemon/unopened.h"
 #include "base/escape.h"
 #include "base/wr.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include "store/files.h"
+#include "store/index_place.h"
 #include "store/storefs.h"
 #include <fcntl.h>
 #include <stdarg.h>
@@ -41,8 +43,11 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 {
 	json_auto_t *old = load_record(p, name);
 	json_auto_t *record = json_pack("{s:s, s:s}", "store", store, "disk", disk);
-	char *text = json_equal(old, record) ? NULL : json_dumps(record, 0);
 	char path[RECORD_PATH_MAX];
+
+	if (index_place_get(store, path))
+		(void)json_object_set_new(record, "index", json_string(path));
+	char *text = json_equal(old, record) ? NULL : json_dumps(record, 0);
 
 	record_path(p, "", path);
 	auto_fd dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -61,6 +66,13 @@ void unopened_remember(const struct paths *p, const char *name, const char *stor
 
 	mountinfo_containing(store, disk, sizeof(disk));
 	save_record(p, name, store, disk);
+}
+
+bool unopened_index_dir(const struct paths *p, const char *name, char ret[PATHS_MAX])
+{
+	json_auto_t *record = load_record(p, name);
+
+	return index_place_parse(bytes_text(field_text(record, "index")), ret);
 }
 
 void unopened_forget(const struct paths *p, const char *name)

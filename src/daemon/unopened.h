@@ -36,6 +36,9 @@ struct unopened { /* the strings belong to the list */
 /* Record where the store of an open folder is, so that its absence can be recognised later. */
 void unopened_remember(const struct paths *p, const char *name, const char *store);
 
+/* Get the directory of an index on another disk from that record, or return false. */
+bool unopened_index_dir(const struct paths *p, const char *name, char ret[PATHS_MAX]);
+
 /* Remove that record, because the folder has been removed from this device. */
 void unopened_forget(const struct paths *p, const char *name);
 

@@ -14,6 +14,7 @@
  *     older releases, which take the stub for a damaged index.
  */
 #include "store/index_place.h"
+#include "base/cleanup.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -32,17 +33,23 @@
 #define STUB_LEN 16
 
 /* The daemon can write PLACE_FILE.  The prefix keeps it from widening its sandbox that way. */
+bool index_place_parse(struct bytes text, char dir[PATHS_MAX])
+{
+	if (!text.len || text.len >= PATHS_MAX)
+		return false;
+	memcpy(dir, text.at, text.len);
+	dir[text.len] = 0;
+	return dir[0] == '/' && bytes_prefix(bytes_text(strrchr(dir, '/')), bytes_text(DIR_PREFIX));
+}
+
 bool index_place_get(const char *store, char dir[PATHS_MAX])
 {
 	auto_fd top = aside_open_dir(store, ".");
-	char *text;
+	auto_free char *text = NULL;
 	size_t len;
 
-	if (top < 0 || fdio_slurp(top, PLACE_FILE, PATHS_MAX - 1, &text, &len))
-		return false;
-	memcpy(dir, text, len + 1);
-	free(text);
-	return dir[0] == '/' && bytes_prefix(bytes_text(strrchr(dir, '/')), bytes_text(DIR_PREFIX));
+	return top >= 0 && !fdio_slurp(top, PLACE_FILE, PATHS_MAX - 1, &text, &len) &&
+	       index_place_parse(bytes_text(text), dir);
 }
 
 static bool read_stub(const char *store, uint8_t ret[STUB_LEN])
@@ -270,10 +277,9 @@ void index_place_close(struct index_place *p)
 	free(p);
 }
 
-void index_place_remove(const char *store)
+void index_place_remove(const char *dir)
 {
-	char dir[PATHS_MAX];
-	auto_fd lock = index_place_get(store, dir) ? lock_dir(dir) : -1;
+	auto_fd lock = lock_dir(dir);
 
 	if (lock < 0)
 		return;
@@ -284,7 +290,7 @@ void index_place_remove(const char *store)
 enum err index_place_set(const char *store, const char *parent)
 {
 	auto_fd top = aside_open_dir(store, ".");
-	char dir[PATHS_MAX];
+	char dir[PATHS_MAX], old[PATHS_MAX];
 
 	if (parent && snprintf(dir, sizeof(dir), "%s" DIR_PREFIX "XXXXXX", parent) >= PATHS_MAX)
 		return fail(ERR_NAMETOOLONG);
@@ -292,7 +298,8 @@ enum err index_place_set(const char *store, const char *parent)
 
 	if (e)
 		return e;
-	index_place_remove(store);
+	if (index_place_get(store, old))
+		index_place_remove(old);
 	if ((unlinkat(top, PLACE_FILE, 0) < 0 && errno != ENOENT) || fsync(top) < 0)
 		return report_sys("remove", PLACE_FILE);
 	if (!parent)

@@ -2,11 +2,12 @@
 /*
  * index_place.h - keep a store's index on another disk
  *
- * The caller holds the store's lock, except for index_place_get() and index_place_file().
+ * The caller holds the store's lock, unless it only gets a path or the store is gone.
  */
 #ifndef INDEX_PLACE_H
 #define INDEX_PLACE_H
 
+#include "base/bytes.h"
 #include "store/aside.h"
 
 #define INDEX_PLACE_SPARE                                                                          \
@@ -19,6 +20,8 @@ struct index_place { /* of an open index on another disk */
 	bool is_confirmed; /* the stub accepts no other stamp */
 };
 
+/* Copy a stored path to dir.  Returns false unless it names a directory for an index. */
+bool index_place_parse(struct bytes text, char dir[PATHS_MAX]);
 /* Get the directory that was chosen for the index.  Returns false if there is none. */
 bool index_place_get(const char *store, char dir[PATHS_MAX]);
 /* Get the path of the index's file.  Returns true if that is outside the store. */
@@ -31,7 +34,7 @@ enum err index_place_set(const char *store, const char *parent) MUST_USE;
 /* Move the index into the store until the next index_place_open(). */
 enum err index_place_recall(const char *store) MUST_USE;
 /* Delete the chosen directory, unless a copy of the store is using it. */
-void index_place_remove(const char *store);
+void index_place_remove(const char *dir);
 
 /* Move the index to the chosen directory if necessary, and delete one that does not match.  Returns
  * NULL if the index is to be opened in the store. */

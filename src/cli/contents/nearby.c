@@ -16,6 +16,8 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/show_space.h"
+#include "cli/status/wording.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "codec/manifest.h"
@@ -96,8 +98,8 @@ static enum exits evict_outcome(const char *path, const json_t *o, bool force)
 		return client_fail(
 			EXIT_LAST_COPY,
 			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
-			"days, so this may be the last copy. Connect the keeper. If you are sure "
-			"that it has the contents, run: peerfs evict --force %s",
+			"days, so this may be the last copy. Connect the keeper. Run: peerfs "
+			"holders %s",
 			count_of(o, "held", "file", "files").text, path, output_quote(path));
 	if (files(o, "held"))
 		return client_fail(EXIT_LAST_COPY,
@@ -231,16 +233,48 @@ static json_int_t evictable_bytes(const json_t *survey)
 	return local > MAX(number(survey, "files"), 1) * INLINE_BYTES_MAX ? local : 0;
 }
 
-static enum exits evictable_now(const char *path, json_int_t *ret)
+/* Decide whether to evict without a check.  Each name is asked about once, for all paths. */
+static bool may_rely_on(const char *name, const struct nearby *a)
 {
-	json_t *o;
-	const enum exits x = client_once(false, "survey", with_path(path, json_object()), &o);
+	static json_t *answers;
+
+	if (a->checked || output_is_json() || !confirm_is_possible())
+		return !a->checked;
+	answers = answers ? answers : json_object();
+	if (!json_object_get(answers, name))
+		field_set_flag(answers, name, confirm("Rely on %s anyway?", name));
+	return field_flag(answers, name);
+}
+
+static enum exits prepare_eviction(const char *path, const struct nearby *a, json_int_t *ret_bytes)
+{
+	json_auto_t *o = NULL;
+	const enum exits x = client_once(
+		false, "survey", with_path(path, json_pack("{s:b}", "check", !a->force)), &o);
 
 	if (x)
 		return x;
-	*ret = evictable_bytes(o);
-	json_decref(o);
-	return EXIT_DONE;
+	const json_t *keepers = json_object_get(o, "unchecked");
+	bool may = true;
+
+	if (!keepers && !a->force) {
+		output_warn("the daemon is too old to check keepers. Run: peerfs daemon restart");
+		may = may_rely_on("the keepers", a);
+	}
+	for (size_t k = 0; k < json_array_size(keepers); k++) {
+		const json_t *keeper = json_array_get(keepers, k);
+		const uint64_t ms = field_number(keeper, "contact_ms");
+
+		output_warn("%s: %s also on %s, but it has %s%s. If its disk has failed, evicting "
+			    "may delete the last copy.",
+			    path, wording_files(keeper, "was", "were").text,
+			    field_text(keeper, "name"),
+			    ms ? "been unreachable since " : "not passed a check just now",
+			    ms ? wording_time(ms).text : "");
+		may = may && may_rely_on(field_text(keeper, "name"), a);
+	}
+	*ret_bytes = evictable_bytes(o);
+	return may ? EXIT_DONE : client_fail(EXIT_NOT_HERE, "nothing in %s was evicted", path);
 }
 
 static enum exits one(const char *command, const char *path, const struct nearby *a)
@@ -249,7 +283,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 			 (strcmp(command, "pin") == 0 && !output_is_json());
 	json_t *o;
 	json_int_t before = 0;
-	enum exits x = strcmp(command, "evict") == 0 ? evictable_now(path, &before) : EXIT_DONE;
+	enum exits x =
+		strcmp(command, "evict") == 0 ? prepare_eviction(path, a, &before) : EXIT_DONE;
 
 	if (!x)
 		x = act(command, path, a->force);

@@ -9,7 +9,7 @@
 struct nearby { /* as typed; NULL, false: not given */
 	char **paths;
 	int count;
-	bool force, local, pushed, pulled, helper;
+	bool force, checked, local, pushed, pulled, helper;
 	const char *copies, *timeout, *device;
 };
 /* pin, unpin, fetch, evict, du, holders, why: that for each path. */

@@ -115,7 +115,7 @@ static void check_index(struct check *c, const char *store)
 			return;
 		p = problem_add(c->problems, PROBLEM_INDEX_PLACE,
 				"cannot keep the index in %s: its disk is full, or was not usable "
-				"at the start",
+				"at the start. Purges do not reach an unused disk",
 				dir);
 		problem_fix(p, "Mount that disk or free space on it, then run",
 			    "peerfs daemon stop && peerfs daemon start");

@@ -148,6 +148,12 @@ static bool is_left_in_bucket(const json_t *result)
 	return field_flag(json_object_get(result, "bucket"), "has_old_versions");
 }
 
+static bool has_leftovers(const json_t *result)
+{
+	return may_be_left(result) || is_left_in_bucket(result) ||
+	       json_object_get(result, "stale_index");
+}
+
 static enum exits fail_left(const json_t *result, const char *path)
 {
 	return client_fail(
@@ -160,9 +166,8 @@ static enum exits fail_left(const json_t *result, const char *path)
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
-	const char *state = is_done(result) && !may_be_left(result) && !is_left_in_bucket(result)
-				    ? "purged on all devices"
-				    : "not purged everywhere yet";
+	const char *state = is_done(result) && !has_leftovers(result) ? "purged on all devices"
+								      : "not purged everywhere yet";
 
 	if (field_flag(result, "remains"))
 		output_say("the remains of expired and dropped history are %s:", state);
@@ -203,8 +208,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	}
 	show_purge_add_older_history(problems, result);
 	field_set(result, "problems", problems);
-	field_set_flag(result, "done",
-		       !x && !revived && !may_be_left(result) && !is_left_in_bucket(result));
+	field_set_flag(result, "done", !x && !revived && !has_leftovers(result));
 	if (output_is_json()) {
 		output_document(result);
 	} else {
@@ -221,6 +225,11 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		return client_fail(EXIT_PARTLY,
 				   "the old versions in the bucket may still have the purged data");
 	}
+	if (!x && json_object_get(result, "stale_index"))
+		return client_fail(EXIT_PARTLY,
+				   "the old index in %s may still have the purged data. The next "
+				   "start with that disk deletes it. Run: peerfs doctor",
+				   field_text(result, "stale_index"));
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",

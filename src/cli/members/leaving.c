@@ -15,8 +15,10 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
+#include "daemon/unopened.h"
 #include "mount/attach.h"
 #include "os/field.h"
+#include "store/index_place.h"
 #include <fcntl.h>
 #include <libgen.h>
 #include <sys/file.h>
@@ -96,13 +98,24 @@ static enum exits leave_with_bucket(const struct departure *d, const char *dir, 
 	return x;
 }
 
+/* Without the store, the daemon's sandbox does not include an index on another disk. */
 static enum exits leave(const struct departure *d, json_t **ret)
 {
-	char dir[PATHS_MAX];
+	static struct paths p; /* too large for the stack */
+	char dir[PATHS_MAX], index[PATHS_MAX];
+	const bool has_index = !client_paths(&p) && unopened_index_dir(&p, d->folder, index);
+	const bool is_missing = has_index && !aside_has(index, ".");
+	const enum exits x = bucket_facts_locate(d->folder, dir) ? leave_with_bucket(d, dir, ret)
+								 : ask_to_leave(d, false, ret);
 
-	if (bucket_facts_locate(d->folder, dir))
-		return leave_with_bucket(d, dir, ret);
-	return ask_to_leave(d, false, ret);
+	if (x || !has_index)
+		return x;
+	index_place_remove(index);
+	if (is_missing || aside_has(index, "."))
+		output_warn("cannot delete %s: it is missing, read-only or in use. It may still "
+			    "have the index, with the file names in plain text.",
+			    index);
+	return EXIT_DONE;
 }
 
 /* Report the daemon's last answer, and release it. */
@@ -110,6 +123,9 @@ static enum exits conclude(const char *folder, json_t *answer)
 {
 	const bool heard = field_flag(answer, "heard");
 
+	if (field_flag(answer, "cancels_purge"))
+		output_warn("this device's waiting purge is cancelled, so the members still have "
+			    "that data. On an admin, run: peerfs purge PATH");
 	json_decref(answer);
 	if (!heard)
 		output_say("no member has heard of it. On an admin's device, run: peerfs retire "

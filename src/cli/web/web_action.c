@@ -27,7 +27,7 @@ static const struct action {
 } actions[] = {
 	{"pin", {"pin", "--", "$path"}, NULL},
 	{"unpin", {"unpin", "--", "$path"}, NULL},
-	{"evict", {"evict", "--", "$path"}, NULL},
+	{"evict", {"evict", "?--checked", "--", "$path"}, NULL},
 	{"restore", {"restore", "--at=$at", "--", "$path"}, NULL},
 	{"undelete", {"restore", "--", "$path"}, web_stale_check_undelete},
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},

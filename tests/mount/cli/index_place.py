@@ -191,3 +191,36 @@ def doctor_proposes_it(make):
     assert "plain text" in str(examine(a)["slow_index"])
     flag.write_text("0\n")
     assert "slow_index" not in examine(a)
+
+
+def a_purge_names_a_missing_disk(make):
+    a, secret = make("alpha"), random.randbytes(12).hex()
+    s = Split(a)
+    write(a.path(secret), b"x")
+    a.stop()
+    assert secret.encode() in read(s.file)
+    s.ssd.unplug()
+    a.start()
+    os.unlink(a.path(secret))
+    assert "not purged everywhere" in a.run("purge", a.path(secret), "--yes", code=3)
+    assert str(s.file.parent) in a.error
+    a.stop()
+    s.ssd.plug()
+    a.start()
+    a.run("purge", a.path(secret), "--yes")
+    assert secret.encode() not in read(s.file)
+
+
+@pytest.mark.parametrize("lost", ["store", "ssd"])
+def leaving_deletes_or_names_it(make, lost):
+    a = make("alpha")
+    s = Split(a)
+    a.stop()
+    if lost == "store":
+        shutil.rmtree(s.store)
+    else:
+        s.ssd.unplug()
+    a.run("daemon", "start", code=None)
+    a.run("leave", "docs", "--force")
+    assert not s.file.parent.exists()
+    assert (f"cannot delete {s.file.parent}" in a.error) == (lost == "ssd")

@@ -13,6 +13,8 @@ from devices import eventually, helper, read, write
 from disks import Disk
 from findings import await_problem
 from released import Released030
+from terminal import Terminal
+from webpage import Browser, Server
 
 MIB = 1 << 20
 PHOTO = os.urandom(3 * MIB)
@@ -164,6 +166,92 @@ def leaving_checks_the_keeper(make):
                what="the new copy")
     laptop.run("leave", "docs")
     assert read(nas.path("photo")) == PHOTO
+
+
+@pytest.mark.parametrize("role", ["writer", "helper"])
+def leaving_checks_a_member_that_is_no_keeper(make, role):
+    laptop, nas, away = make("laptop"), make("nas"), make("away")
+    laptop.create()
+    away.join(laptop.invite())
+    laptop.run("role", "away", "admin")
+    away.stop()
+    write(laptop.path("photo"), PHOTO)
+
+    def copy():
+        if role == "helper":
+            laptop.run("wait", "docs", "--helper")
+        else:
+            eventually(lambda: read(nas.path("photo")) == PHOTO and local(nas) == len(PHOTO))
+
+    if role == "helper":
+        nas.run("join", laptop.invite("--role", role))
+    else:
+        nas.join(laptop.invite("--role", role))
+    copy()
+    os.unlink(max(glob.glob(nas.status()["store"] + "/packs/*"), key=os.path.getsize))
+    laptop.run("leave", "docs", code=13)
+    nas.stop()
+    nas.run("daemon", "start")
+    copy()
+    laptop.run("leave", "docs")
+
+
+@helper
+def boot_without_disk(laptop, nas, disk):
+    nas.stop()
+    disk.unplug()
+    nas.run("daemon", "start")
+    eventually(lambda: not laptop.connected())
+
+
+@pytest.mark.parametrize("user", ["person", "script"])
+def evicting_names_an_unreachable_keeper(make, user):
+    laptop, nas, disk = household(make)
+    warning = "also on nas, but it has been unreachable since 20"
+    assert "nas" not in Terminal(laptop, "evict", "docs").finish() and not local(laptop)
+    laptop.run("fetch", "docs")
+    boot_without_disk(laptop, nas, disk)
+    if user == "person":
+        assert warning in Terminal(laptop, "evict", "docs", "docs").answer("").finish(6)
+        assert local(laptop) == len(PHOTO)
+        Terminal(laptop, "evict", "docs").answer("y").finish()
+    else:
+        laptop.run("evict", "docs", "--checked", code=6)
+        assert local(laptop) == len(PHOTO)
+        laptop.run("evict", "docs")
+        assert warning in laptop.error
+    assert not local(laptop)
+    laptop.run("evict", "docs", "--checked")
+
+
+def enough_checked_keepers_need_no_question(make):
+    laptop, nas, _ = household(make)
+    desktop = make("desktop")
+    desktop.join(laptop.invite())
+    desktop.run("keep", "docs", "all")
+    laptop.run("copies", "docs", "2")
+    laptop.run("wait", "docs", "--copies", "2")
+    nas.stop()
+    eventually(lambda: laptop.connected() == desktop.connected() == 1)
+    laptop.run("evict", "docs", "--checked", code=6)
+    assert "on nas" in laptop.error and "on desktop" not in laptop.error
+    laptop.run("copies", "docs", "1")
+    assert not laptop.json("evict", "docs", "--checked")["local"]
+
+
+@pytest.mark.slow(5)
+def the_page_asks_before_evicting(make):
+    laptop, nas, disk = household(make)
+    boot_without_disk(laptop, nas, disk)
+    with Server(laptop) as server, Browser() as browser:
+        browser.open(server.url)
+        for label in "Files", "Details", "Free Space":
+            browser.activate(label)
+        browser.wait_for("nas, but it has been unreachable since", "dialog[open]")
+        assert local(laptop) == len(PHOTO)
+        browser.activate("Free Anyway")
+        browser.wait_for(": done", "#notice")
+    assert not local(laptop)
 
 
 def leaving_distrusts_a_failed_check(make):

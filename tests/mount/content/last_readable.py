@@ -101,7 +101,7 @@ def a_silent_keeper_needs_force(make):
         ASAN_OPTIONS=a.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
     a.start()
     a.run("evict", a.path("photo"), code=13)
-    assert "peerfs evict --force" in a.error
+    assert "silent for seven days" in a.error and "--force" not in a.error
     assert read(a.path("photo")) == files["photo"]
     assert a.json("du", a.path("photo"))["copies"] == 0
     assert a.json("evict", "--force", a.path("photo"))["local"] == 0

@@ -44,6 +44,8 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
 	bool idle, paused, settled;
 	bool loading; /* a checkpoint is going to replace the tree */
+	bool checks_keepers; /* see struct survey */
+	struct survey_sum only_on[MEMBERS_MAX];
 };
 
 static void look(struct spot_of *p)
@@ -252,7 +254,10 @@ static enum exits keep_helper(struct asked *a, const char *device, bool yes)
 static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 			    struct folders_say *say)
 {
-	struct survey s = {.whole = false};
+	struct survey s = {.checks_keepers = p->checks_keepers,
+			   .members = p->members,
+			   .only_on = p->only_on,
+			   .member_count = p->checks_keepers ? p->count : 0};
 	const enum err e = survey(p->f->host, &p->s, &s);
 	json_t *o = survey_json(&s);
 
@@ -278,9 +283,11 @@ static enum exits on_survey(struct asked *a)
 	auto_free struct spot_of *p = NULL;
 	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 
-	if (p)
-		x = survey_of(p, a->path, &a->result, &a->say);
-	if (p && !x && field_flag(a->parameters, "space") && inode_equal(p->s.id, INODE_ROOT))
+	if (!p)
+		return x;
+	p->checks_keepers = field_flag(a->parameters, "check");
+	x = survey_of(p, a->path, &a->result, &a->say);
+	if (!x && field_flag(a->parameters, "space") && inode_equal(p->s.id, INODE_ROOT))
 		field_set(a->result, "space", space_json(a->d, p->f));
 	return x;
 }

@@ -5,7 +5,9 @@
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_copies.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/repair/node_salvage.h"
 
 struct surveying {
@@ -82,10 +84,25 @@ static void add_single(struct surveying *v, struct inode_id file, uint64_t size)
 
 	add(&s->single, size);
 	host_lock(v->h);
-	for (uint32_t i = 0; i < s->member_count; i++)
+	for (uint32_t i = 0; i < s->member_count && !s->checks_keepers; i++)
 		if (node_holds(host_node(v->h), file, &s->members[i].device) == HOLDS_COMPLETE)
 			add(&s->only_on[i], size);
 	host_unlock(v->h);
+}
+
+static void add_unchecked(struct surveying *v, struct inode_id file, uint32_t copies, uint64_t size)
+{
+	const struct node_member *m = v->s->members;
+	uint32_t unchecked[MEMBERS_MAX], count = 0;
+
+	host_lock(v->h);
+	for (uint32_t i = 0; i < v->s->member_count; i++)
+		if (!m[i].self && node_contact_is_doubtful(host_node(v->h), &m[i].device) &&
+		    node_holds(host_node(v->h), file, &m[i].device) == HOLDS_COMPLETE)
+			unchecked[count++] = i;
+	host_unlock(v->h);
+	for (uint32_t i = 0; i < count && copies < v->folder.wanted + count; i++)
+		add(&v->s->only_on[unchecked[i]], size);
 }
 
 static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
@@ -138,6 +155,8 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 								 : NULL;
 	if (stays && local && size > INLINE_BYTES_MAX)
 		add(stays, local);
+	if (s->checks_keepers && (!stays || stays == &s->open) && local && size > INLINE_BYTES_MAX)
+		add_unchecked(v, file, h.copies, local);
 	if ((v->is_alone && local < size && !is_late(s)) ||
 	    (v->folder.damaged && is_damaged(v->h, shown)))
 		note_damaged(s, path);
@@ -169,7 +188,7 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 					     .below = from->id,
 					     .stop = &v.stop};
 	uint64_t skipped = 0;
-	enum err e = ERR_OK;
+	enum err e = s->checks_keepers ? survey_check_keepers(h) : ERR_OK;
 
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
@@ -179,11 +198,30 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	s->copies = s->keepers = UINT32_MAX;
 	if (from->type == TYPE_FILE)
 		look(&v, from->id, from->file, "");
-	else if (from->type == TYPE_DIR)
+	else if (from->type == TYPE_DIR && !e)
 		e = tour(h, &visitor, &skipped);
 	s->whole = !e && !skipped && !v.stop;
 	s->copies = MIN(s->copies, v.folder.keepers);
 	s->keepers = MIN(s->keepers, v.folder.keepers);
+	return e;
+}
+
+static bool is_checked(void *host)
+{
+	host_lock(host);
+	const bool is = node_contact_is_checked(host_node(host));
+
+	host_unlock(host);
+	return is;
+}
+
+enum err survey_check_keepers(struct host *h)
+{
+	const struct eventcount_limits limits = {.timeout_ms = NODE_STORES_ANSWER_USEC / 1000};
+	const enum err e = host_step(h, &(struct event){.kind = EV_CHECK_KEEPERS});
+
+	if (!e)
+		(void)host_wait(h, limits, is_checked, h);
 	return e;
 }
 
@@ -226,6 +264,8 @@ json_t *survey_only_on_json(const struct survey *s)
 		json_t *sum = sum_json(s->only_on[i]);
 
 		tell_put(sum, "name", s->members[i].name);
+		if (s->checks_keepers && !s->members[i].connected && !s->members[i].relayed)
+			field_set_signed(sum, "contact_ms", s->members[i].contact_ms);
 		(void)json_array_append_new(list, sum);
 	}
 	return list;
@@ -245,6 +285,8 @@ json_t *survey_json(struct survey *s)
 		survey_unkept_json(s));
 
 	field_set(o, "single_copy", sum_json(s->single));
+	if (s->checks_keepers)
+		field_set(o, "unchecked", survey_only_on_json(s));
 	if (s->in_bucket.files)
 		field_set(o, "in_bucket", sum_json(s->in_bucket));
 	return o;

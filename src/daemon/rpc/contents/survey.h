@@ -33,6 +33,7 @@ struct survey { /* zeroed, but for what is asked */
 	const struct node_member *members;
 	struct survey_sum *only_on;
 	uint32_t member_count;
+	bool checks_keepers; /* asked: only_on has the evictable files that need an unchecked one */
 	bool whole; /* all files were looked at */
 	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
 	struct survey_sum all;
@@ -52,6 +53,9 @@ struct survey { /* zeroed, but for what is asked */
 /* from: an entry that is shown.  Errors of tour(). */
 enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
 json_t *survey_json(struct survey *take_s);
+
+/* Ask the reachable keepers to check their disks, and wait a while for their answers. */
+enum err survey_check_keepers(struct host *h) MUST_USE;
 
 /* Return the bytes that are on this device's own disk. */
 uint64_t survey_local(const struct survey *s);

@@ -11,14 +11,16 @@
  * If one of them is only here, it fetches the nodes and checks the files again.
  */
 #include "base/format.h"
+#include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/file_load.h"
-#include "daemon/rpc/members/stranded.h"
 #include "daemon/rpc/method.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/tour.h"
+#include "replica/parts/floor/node_purge.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_stores.h"
 #include <stdlib.h>
 
 #define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
@@ -34,6 +36,7 @@ struct depart_ask {
 };
 struct depart_result {
 	bool heard; /* a member knows that this device has left, or there is none */
+	bool cancels_purge;
 	uint64_t edit_mark;
 };
 
@@ -42,6 +45,7 @@ struct departing {
 	struct node_member members[MEMBERS_MAX];
 	uint32_t count;
 	enum role role;
+	struct purge_status purge;
 	struct wr names; /* of pieces, not yet offered */
 	uint32_t file_of[WIRE_NAMES_MAX]; /* for each of them, which of paths */
 	char paths[WIRE_NAMES_MAX][PATHS_ENTRY_MAX];
@@ -50,13 +54,14 @@ struct departing {
 	char first[PATHS_ENTRY_MAX], last[PATHS_ENTRY_MAX]; /* of those */
 	char unlisted[PATHS_ENTRY_MAX]; /* a file that lacks a node and a keeper, or empty */
 	bool fetches_nodes;
-	enum err err;
+	enum err err, disk_result;
 };
 
 static void look(struct departing *p)
 {
 	host_lock(p->f->host);
 	p->count = node_members(host_node(p->f->host), p->members, MEMBERS_MAX);
+	node_purge_status(host_node(p->f->host), &p->purge);
 	host_unlock(p->f->host);
 	for (uint32_t k = 0; k < p->count; k++)
 		if (p->members[k].self)
@@ -248,16 +253,35 @@ static enum err offer_member(struct departing *p)
 
 /* ---- whether it may ---- */
 
-/* Treat keepers with doubtful disks as not connected, because they answer from their indexes. */
-static enum err check_keepers(struct departing *p)
+static bool test_answered(void *arg)
 {
-	const enum err e = stranded_check_keepers(p->f->host);
+	struct departing *p = arg;
+
+	host_lock(p->f->host);
+	p->disk_result = node_stores_peer_result(host_node(p->f->host));
+	host_unlock(p->f->host);
+	return p->disk_result != ERR_AGAIN;
+}
+
+/* Treat members with doubtful disks as not connected, because they answer from their indexes. */
+static enum err check_disks(struct departing *p)
+{
+	const struct eventcount_limits limits = {.timeout_ms = NODE_STORES_ANSWER_USEC / 1000};
+	const enum err e = survey_check_keepers(p->f->host);
 
 	look(p);
 	host_lock(p->f->host);
 	for (struct node_member *m = p->members; m < p->members + p->count; m++)
 		m->connected &= !node_contact_is_doubtful(host_node(p->f->host), &m->device);
 	host_unlock(p->f->host);
+	for (struct node_member *m = p->members; m < p->members + p->count; m++) {
+		struct event ask = {.kind = EV_CHECK_KEEPERS, .peer = m->peer};
+
+		if (m->connected && !m->keeps && m->role != ROLE_NONE)
+			m->connected = !host_step(p->f->host, &ask) &&
+				       host_wait(p->f->host, limits, test_answered, p) &&
+				       !p->disk_result;
+	}
 	return e;
 }
 
@@ -265,7 +289,7 @@ static enum err check_keepers(struct departing *p)
 static enum err find_who_stays(struct departing *p)
 {
 	struct wr lacking = {0};
-	enum err e = check_keepers(p);
+	enum err e = check_disks(p);
 
 	for (struct node_member *m = p->members; m < p->members + p->count && !e; m++) {
 		if (!m->connected || m->role == ROLE_NONE)
@@ -383,12 +407,12 @@ static enum exits check(struct departing *p, struct folders_say *s)
 	node_counts(host_node(p->f->host), &counts);
 	host_unlock(p->f->host);
 	if (counts.bundles && !others(p, has_all))
-		return folders_failed(
-			s, EXIT_LAST_COPY,
-			"cannot leave \"%s\": no connected member that stays has all "
-			"changes. Adding --force deletes the files and changes that only "
-			"this device has. To see why, run: peerfs status",
-			name);
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": no connected member that stays has all "
+				      "changes on a working disk. Adding --force deletes the files "
+				      "and changes that only "
+				      "this device has. To see why, run: peerfs status",
+				      name);
 	return check_contents(p, s);
 }
 
@@ -453,6 +477,7 @@ static enum exits depart(struct daemon *d, const struct depart_ask *a, struct de
 		look(p);
 		ret->edit_mark = host_edit_mark(p->f->host);
 		x = check_request(d, p, a, s);
+		ret->cancels_purge = p->purge.is_requested && others(p, is_any);
 	}
 	if (p->f && !x && !a->check) {
 		ret->heard = hostbucket_is_read_only(p->f->host) || say_so(d, p);
@@ -494,8 +519,8 @@ static enum exits on_leave(struct asked *a)
 		return EXIT_DONE;
 	enum exits x = depart(a->d, &ask, &result, &a->say);
 
-	a->result = json_pack("{s:b, s:I}", "heard", result.heard, "edit_mark",
-			      (json_int_t)result.edit_mark);
+	a->result = json_pack("{s:b, s:b, s:I}", "heard", result.heard, "cancels_purge",
+			      result.cancels_purge, "edit_mark", (json_int_t)result.edit_mark);
 	return x;
 }
 

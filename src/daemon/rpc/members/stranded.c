@@ -5,9 +5,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_copies.h"
-#include "replica/parts/keeping/node_stores.h"
 
 struct count {
 	struct host *host;
@@ -19,25 +17,6 @@ struct count {
 	bool is_late, fetches;
 	bool is_report; /* no decision depends on it, so void promises count too */
 };
-
-static bool is_checked(void *host)
-{
-	host_lock(host);
-	const bool is = node_contact_is_checked(host_node(host));
-
-	host_unlock(host);
-	return is;
-}
-
-enum err stranded_check_keepers(struct host *h)
-{
-	const struct eventcount_limits limits = {.timeout_ms = NODE_STORES_ANSWER_USEC / 1000};
-	const enum err e = host_step(h, &(struct event){.kind = EV_CHECK_KEEPERS});
-
-	if (!e)
-		(void)host_wait(h, limits, is_checked, h);
-	return e;
-}
 
 static bool has_other_keeper(const struct count *c, struct inode_id file)
 {
@@ -99,7 +78,7 @@ static enum err count_files(struct count *c, uint64_t *ret)
 {
 	const struct tour_visitor visitor = {
 		.arg = c, .entry = on_entry, .skipped = on_skipped, .stop = &c->is_late};
-	enum err e = c->is_report ? ERR_OK : stranded_check_keepers(c->host);
+	enum err e = c->is_report ? ERR_OK : survey_check_keepers(c->host);
 
 	if (!e)
 		e = tour(c->host, &visitor, &c->files);

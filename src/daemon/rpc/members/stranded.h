@@ -28,7 +28,4 @@ enum err stranded_count_until(struct host *h, const struct device_id *leaving, u
 /* Count as stranded_count() does, and start to fetch those files. */
 enum err stranded_fetch(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
 
-/* Ask the reachable keepers to check their disks, and wait a while for their answers. */
-enum err stranded_check_keepers(struct host *h) MUST_USE;
-
 #endif

@@ -25,6 +25,7 @@
 #include "replica/parts/query/node_sides.h"
 #include "replica/retention/purge_plan.h"
 #include "replica/tree/view/thin.h"
+#include "store/index_place.h"
 #include <inttypes.h>
 
 #define LISTED_MAX 1000 /* files in an answer */
@@ -372,6 +373,12 @@ static json_t *plan_json(struct host *h, const struct purge_result *result)
 
 static void add_state(struct folder *f, json_t *answer)
 {
+	char dir[PATHS_MAX];
+
+	if (index_place_get(f->store, dir) &&
+	    !index_place_file(f->store, &(struct aside_path){0}) &&
+	    (!aside_has(dir, ".") || aside_has(dir, "data.mdb")))
+		tell_put(answer, "stale_index", dir);
 	tell_put(answer, "folder", f->name);
 	field_set(answer, "purge", purge_status_json(f->host));
 	field_set(answer, "checkpoints", checkpoint_status_json(f->host));

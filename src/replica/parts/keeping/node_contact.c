@@ -257,7 +257,10 @@ bool node_contact_is_checked(const struct node *n)
 
 enum err node_contact_on_check(struct node *n, struct event *ev)
 {
-	(void)ev;
+	if (ev->peer) { /* only that one, which is no keeper */
+		node_stores_ask_peer(n, ev->peer);
+		return ERR_OK;
+	}
 	node_contact_forget_checks(n);
 	request_checks(n, true);
 	return ERR_OK;
