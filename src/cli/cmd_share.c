@@ -159,8 +159,9 @@ static enum exits run_invite(const struct call *call)
 	if (command_flag(call, "all") == (call->count > 0))
 		return command_misuse(call->command, "give either FOLDER or --all");
 	const enum exits x = inviting_select(call->args, call->count, &folders);
+	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders);
 
-	return x ? x : invite(call, folders);
+	return invited ? invited : x;
 }
 
 static enum exits join(const struct call *call, const struct join_input *input)

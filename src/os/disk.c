@@ -4,12 +4,14 @@
 #include "base/cleanup.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <mntent.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 void disk_find(const char *path, struct disk *ret)
 {
@@ -108,4 +110,14 @@ bool disk_is_encrypted(const char *path)
 		return true;
 	disk_find(path, &disk);
 	return strcmp(disk.type, "ecryptfs") == 0 || any_layer(disk.device, is_encrypted);
+}
+
+/* syncfs() does not reach a FUSE server, and some file systems have no fsync() for directories. */
+int disk_flush(int fd)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+		return 0;
+	return syncfs(fd) < 0 || (fsync(fd) < 0 && errno != EINVAL) ? errno : 0;
 }

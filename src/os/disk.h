@@ -21,4 +21,8 @@ bool disk_is_removable(const char *path);
 /* Return true for dm-crypt, fscrypt and eCryptfs. */
 bool disk_is_encrypted(const char *path);
 
+/* Flush the file system of a file or directory.  Returns 0, also for a pipe or terminal, or the
+ * errno value of a write that has failed since fd was opened. */
+int disk_flush(int fd);
+
 #endif

@@ -2,9 +2,11 @@
 /* copy_out.c - see copy_out.h */
 #include "cli/copy/copy_out.h"
 #include "base/format.h"
+#include "cli/client/client.h"
 #include "cli/term/output.h"
 #include "codec/xattr_list.h"
 #include "fuse/acl.h"
+#include "os/disk.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -161,6 +163,14 @@ int copy_out_finish_dir(struct copy_out *c, const struct copy_out_entry *e)
 
 	c->failed_to = "open";
 	return fd < 0 ? errno : set_attributes(c, e, fd);
+}
+
+enum exits copy_out_flush(int dir, const char *path)
+{
+	const int error = disk_flush(dir);
+
+	return error ? client_fail(EXIT_FAILED, "cannot flush %s: %s", path, strerror(error))
+		     : EXIT_DONE;
 }
 
 void copy_out_end(struct copy_out *c)

@@ -10,6 +10,7 @@
 #define COPY_OUT_H
 
 #include "base/map.h"
+#include "config/exits.h"
 #include "replica/tree/shown.h"
 #include <sys/types.h>
 
@@ -41,6 +42,8 @@ int copy_out_create(struct copy_out *c, const struct copy_out_entry *e);
 int copy_out_finish_dir(struct copy_out *c, const struct copy_out_entry *e);
 /* Write to a struct copy_out_file, and leave holes for blocks of zeros. */
 int copy_out_write(void *file, off_t off, const uint8_t *at, size_t len);
+/* Make a copy durable, or report why not.  Open its directory before the first write. */
+enum exits copy_out_flush(int dir, const char *path);
 /* Warn about lost attributes, and free the memory. */
 void copy_out_end(struct copy_out *c);
 

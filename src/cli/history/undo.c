@@ -350,6 +350,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 {
 	struct out *o = calloc(1, sizeof(*o));
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	auto_fd dir = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	enum exits x = EXIT_DONE;
 
 	if (!o || treewalk_init(&o->walk, sizeof(struct level), DEPTH_MAX)) {
@@ -369,7 +370,12 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	o->failed += x != EXIT_DONE;
 	progress_end(&o->bar);
 	copy_out_end(&o->copy);
-	report_outside(o, path, to);
+	if (dir < 0) /* it may be writable but not readable */
+		sync();
+	if (dir >= 0 && copy_out_flush(dir, to))
+		x = EXIT_FAILED;
+	else
+		report_outside(o, path, to);
 	if (!x)
 		x = o->first_failure && o->restored > 1 ? EXIT_PARTLY : o->first_failure;
 	treewalk_free(&o->walk);

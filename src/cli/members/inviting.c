@@ -41,14 +41,13 @@ static const char *name_at(const json_t *folders, size_t index)
 static enum exits add_administered(json_t *names)
 {
 	json_auto_t *status = NULL;
-	const enum exits x =
-		client_once(true, "status", json_pack("{s:b}", "quick", true), &status);
+	enum exits x = client_once(true, "status", json_pack("{s:b}", "quick", true), &status);
 	const json_t *folder;
 	size_t i;
 
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
-		output_warn("skipped a folder: %s", field_text(folder, "text"));
+		x = client_fail(EXIT_PARTLY, "skipped a folder: %s", field_text(folder, "text"));
 	}
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
@@ -59,6 +58,8 @@ static enum exits add_administered(json_t *names)
 			output_warn("skipped \"%s\": this device is not its admin",
 				    field_text(folder, "name"));
 	}
+	if (x == EXIT_PARTLY && !json_array_size(names))
+		return EXIT_FAILED;
 	return x || json_array_size(names)
 		       ? x
 		       : client_fail(EXIT_REFUSED, "this device is not an admin of any folder");

@@ -21,7 +21,7 @@ struct inviting { /* options as typed; NULL if not given */
 };
 
 /* Make an array of the given folder names or, if count is 0, of the folders that this device
- * administers.  The caller releases *ret, also after an error. */
+ * administers.  The caller releases *ret, also after an error.  EXIT_PARTLY: some are closed. */
 enum exits inviting_select(char *const *names, int count, json_t **ret);
 
 /* Issue an invitation that works for anybody who has its text. */

@@ -20,6 +20,7 @@
 #include "codec/words.h"
 #include "folder/loop/loop.h"
 #include "os/clock.h"
+#include "os/disk.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include <pthread.h>
@@ -106,7 +107,7 @@ static enum exits create_key(const char *folder, printer *print_text)
 		sum_of(sheet, sheet + SUMMED);
 		(output_is_json() ? print_json : print_text)(sheet, folder, name);
 	}
-	if (!id[0] || fflush(stdout) != 0)
+	if (!id[0] || fflush(stdout) != 0 || disk_flush(STDOUT_FILENO))
 		x = client_fail(EXIT_FAILED, "cannot print the recovery key. Run: peerfs revoke %s",
 				name);
 	explicit_bzero(sheet, sizeof(sheet));
@@ -124,7 +125,7 @@ enum exits sheet_print_all(void)
 	json_auto_t *folders = NULL;
 	enum exits x = inviting_select(NULL, 0, &folders);
 
-	if (x)
+	if (x && x != EXIT_PARTLY)
 		return x;
 	if (!output_is_json())
 		(void)puts("# Anybody who has these words can become an admin. Keep them on paper, "

@@ -144,6 +144,8 @@ static enum exits export_tree(struct export *x, const char *dir)
 	if (e)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", x->store->path,
 				   err_text(e));
+	if (copy_out_flush(x->copy.dir, dir))
+		return EXIT_FAILED;
 	output_set_text("store", x->store->path);
 	output_set_text("to", dir);
 	offline_set_number("entries", x->done);
@@ -201,7 +203,7 @@ static NOINLINE enum exits export_salvaged(struct export *x, const char *dir)
 	/* In a copy, the index may be newer than the packs.  The journal has older versions. */
 	x->unreadable = salvage.index_end > salvage.journal.end ? map_new() : NULL;
 	s->host = salvage.host;
-	const enum exits done = export_host(x, dir);
+	enum exits done = export_host(x, dir);
 
 	if (salvage.is_forced)
 		output_warn("some changes are lost, so files may be missing or outdated. Files "
@@ -215,6 +217,7 @@ static NOINLINE enum exits export_salvaged(struct export *x, const char *dir)
 						   .entry = export_older,
 						   .skipped = offline_tell_skipped},
 			    &(uint64_t){0});
+		done = copy_out_flush(x->copy.dir, dir) ? EXIT_FAILED : done;
 		hostsalvage_close(&salvage);
 	}
 	s->host = NULL;

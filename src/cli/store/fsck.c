@@ -260,10 +260,8 @@ static enum exits check_store(struct store *s, bool rebuild)
 {
 	struct summary shown = {0};
 	bool usable = false;
-	enum exits x = offline_check_journals(s);
+	enum exits x = rebuild ? rebuild_index(s) : EXIT_DONE;
 
-	if (!x && rebuild)
-		x = rebuild_index(s);
 	if (!x)
 		x = read_index(s, &usable, &shown);
 	if (!x)
@@ -284,8 +282,6 @@ static enum exits check_store(struct store *s, bool rebuild)
 		return client_fail(EXIT_PARTLY,
 				   "an earlier repair still waits for missing changes. Run: peerfs "
 				   "daemon start && peerfs status");
-	if (!x && !s->is_repairing)
-		output_say("no problems found");
 	return x;
 }
 
@@ -307,10 +303,24 @@ static NOINLINE enum exits check_ignored(const struct store *of)
 	    !files_are_in(s.path))
 		return EXIT_DONE;
 	output_say("Checking the ignored files");
-	const enum exits x = check_store(&s, true);
+	const enum exits x = check_store(&s, of->is_repairing);
 
 	output_say("Checking the shared files");
 	return x;
+}
+
+static enum exits check_all(struct store *s, bool rebuild)
+{
+	enum exits x = offline_check_journals(s);
+
+	if (x)
+		return x;
+	const enum exits ignored = check_ignored(s);
+
+	x = check_store(s, rebuild);
+	if (!x && !ignored && !s->is_repairing)
+		output_say("no problems found");
+	return x ? x : ignored;
 }
 
 /* If the journal is intact, a new index forgets the damaged blocks, so they are fetched again. */
@@ -331,10 +341,7 @@ static NOINLINE enum exits repair(struct store *s, bool accepts_loss)
 	paths_remove(s->scratch);
 	if (e != ERR_NODATA)
 		return e ? offline_cannot_salvage(s, e) : x;
-	const enum exits ignored = check_ignored(s);
-
-	x = check_store(s, true);
-	return x ? x : ignored;
+	return check_all(s, true);
 }
 
 static enum exits import_store(const struct store *s, const char *from)
@@ -357,7 +364,7 @@ enum exits fsck_run(const char *name, const struct fsck_options *options)
 		x = import_store(&s, options->import_from);
 	if (!x)
 		x = options->repairs ? repair(&s, options->accepts_loss)
-				     : check_store(&s, options->rebuilds);
+				     : check_all(&s, options->rebuilds);
 	offline_stop_bucket_program(&s);
 	return x;
 }
