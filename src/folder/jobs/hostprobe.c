@@ -24,11 +24,13 @@
 #include <sys/stat.h>
 
 #define ROWS_AT_ONCE 256 /* under the lock; a hard disk seeks once for about 50 */
+#define SAMPLES_AFTER_DAMAGE 64 /* with one, repeated checks of a ruined disk would soon pass */
 #define HUNG_USEC (600 * SECOND_USEC)
 
 struct probe {
 	uint64_t asked_usec; /* when the bucket was asked; 0: not yet */
 	unsigned failures; /* storefs_failures() at the last check */
+	bool found_damage; /* since the last check that passed */
 	bool waits; /* for its answer */
 	bool is_broken; /* the store has become read-only, and that was counted as a failure */
 	bool has_scanned; /* for packs that were lost before the start */
@@ -138,34 +140,47 @@ static enum err stop(struct host *h, enum host_stop why, enum err e)
 	return e;
 }
 
-static enum err check_disk(struct host *h, const struct pack_piece *sample)
+/* Read count blocks from a random name on.  *ret is the last of them. */
+static enum err read_samples(struct host *h, unsigned count, struct pack_piece *ret)
 {
-	struct event damaged = {.kind = EV_DAMAGED,
-				.piece = {.name = sample->name, .addr = sample->addr}};
+	enum err e = ERR_OK;
+
+	rand_seed(ret->name.b);
+	while (count-- > 0 && (!e || e == ERR_NOENT)) {
+		host_lock(h);
+		if (next_block(h, ret)) {
+			*ret = (struct pack_piece){0};
+			(void)!next_block(h, ret);
+		}
+		host_unlock(h);
+		e = read_block(h, ret);
+	}
+	return e;
+}
+
+static enum err check_disk(struct host *h, struct probe *state)
+{
+	struct pack_piece sample = {0};
 	enum err e = hosthealth_check_present(h);
 
 	if (e)
 		return e;
 	if (has_lost_pack(h))
 		return stop(h, HOST_STOP_GONE, ERR_NOENT);
-	e = read_block(h, sample);
+	e = read_samples(h, state->found_damage ? SAMPLES_AFTER_DAMAGE : 1, &sample);
+	state->found_damage = e && e != ERR_NOENT;
 	if (e && is_unreadable(h, "journal") && is_unreadable(h, "local.db"))
 		return stop(h, HOST_STOP_UNREADABLE, ERR_IO);
 	if (e == ERR_DAMAGED)
-		(void)!host_step(h, &damaged);
+		(void)!host_step(
+			h, &(struct event){.kind = EV_DAMAGED,
+					   .piece = {.name = sample.name, .addr = sample.addr}});
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
 static enum err check_store(struct host *h)
 {
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
-	struct pack_piece sample = {0};
-
-	rand_seed(sample.name.b);
-	if (next_block(h, &sample)) {
-		sample = (struct pack_piece){0};
-		(void)!next_block(h, &sample);
-	}
 	const enum err answer = hostbucket_probe(h, &state->asked_usec);
 
 	state->waits = answer == ERR_AGAIN;
@@ -174,7 +189,7 @@ static enum err check_store(struct host *h)
 	state->asked_usec = 0;
 	state->failures = storefs_failures();
 	host_unlock(h);
-	enum err e = check_disk(h, &sample);
+	enum err e = check_disk(h, state);
 
 	if (!e)
 		e = host_step(h, &(struct event){.kind = EV_STORE_CHECKED,

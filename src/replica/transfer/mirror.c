@@ -62,7 +62,7 @@ static bool is_garbage(const struct mirror *m, const struct peer *from, const st
 	       !writes(m, from);
 }
 
-/* The sender relies on a helper for the blocks that are not listed, so those are flushed first,
+/* The sender relies on the blocks that are not listed, so those are flushed first, on a helper
  * with the rows that say that they are held. */
 static enum err answer(const struct mirror *m, struct step *s, const struct peer *to,
 		       const struct event *offer, struct bytes lacking)
@@ -76,7 +76,8 @@ static enum err answer(const struct mirror *m, struct step *s, const struct peer
 		return e;
 	struct action *sent = &s->acts->at[s->acts->count - 1];
 
-	sent->send.durable = sent->send.promise = sent->send.indexed = mirror_is_helper(m);
+	sent->send.durable = sent->send.promise = true;
+	sent->send.indexed = mirror_is_helper(m);
 	return ERR_OK;
 }
 

@@ -181,7 +181,9 @@ def leaving_checks_a_member_that_is_no_keeper(make, role):
         if role == "helper":
             laptop.run("wait", "docs", "--helper")
         else:
-            eventually(lambda: read(nas.path("photo")) == PHOTO and local(nas) == len(PHOTO))
+            eventually(lambda: read(nas.path("photo")) == PHOTO)
+            nas.run("pin", "docs")
+            nas.run("wait", "--pulled")
 
     if role == "helper":
         nas.run("join", laptop.invite("--role", role))
@@ -194,6 +196,23 @@ def leaving_checks_a_member_that_is_no_keeper(make, role):
     nas.run("daemon", "start")
     copy()
     laptop.run("leave", "docs")
+
+
+def a_member_flushes_what_a_leaver_relies_on(make):
+    laptop, desktop = make("laptop"), make("desktop")
+    disk = Disk(desktop.home + "-disk")
+    desktop.run("config", "set", "folder.docs.store", disk.dir + "/store")
+    desktop.create()
+    laptop.join(desktop.invite())
+    write(laptop.path("photo"), PHOTO)
+    eventually(lambda: read(desktop.path("photo")) == PHOTO)
+    laptop.run("leave", "docs")
+    disk.unplug()
+    desktop.kill()
+    desktop.unmount()
+    disk.plug()
+    desktop.start()
+    assert read(desktop.path("photo")) == PHOTO
 
 
 @helper
@@ -261,6 +280,16 @@ def leaving_distrusts_a_failed_check(make):
     write(pack(disk), bytes(os.path.getsize(pack(disk))))
     laptop.run("leave", "docs", code=13)
     assert read(laptop.path("photo")) == photo
+
+
+def a_repaired_sample_does_not_pass_the_check(make):
+    """Of two ruined blocks, the second check must not be content with the one that is repaired."""
+    laptop, nas, disk = household(make, contents=PHOTO[:5000])
+    write(laptop.path("other"), PHOTO[-5000:])
+    laptop.run("wait", "docs", "--copies", "1")
+    write(pack(disk), bytes(os.path.getsize(pack(disk))))
+    eventually(lambda: laptop.run("evict", "docs", "--checked", code=None) and not laptop.code)
+    assert read(nas.path("photo")) == PHOTO[:5000] and read(nas.path("other")) == PHOTO[-5000:]
 
 
 def retiring_checks_the_other_keeper(make):
