@@ -149,7 +149,8 @@ static const char *const entries[] = {
 	FILES_PRIVATE, FILES_PRIVATE_NEW,   "seen",       "removal",     "removal.new",
 	"cards",       "cards.new",         JOURNAL_NEW,  SEGMENTS_DIR,  PLAINDIR_NAME,
 	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3,     ASIDE_DIR,     ASIDE_NEW,
-	ASIDE_DONE,    FILES_INDEX_NEW,     STOREFS_POOL, "index.place", "index.place.new"};
+	ASIDE_DONE,    FILES_INDEX_NEW,     STOREFS_POOL, "index.place", "index.place.new",
+	"packs.size"};
 
 bool files_is_entry(const char *name)
 {
@@ -182,6 +183,7 @@ void files_remove(const char *store)
 		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
 		paths_remove(path);
 	}
+	(void)fsync(dir); /* or a power cut brings back a store that nothing refers to */
 	(void)rmdir(store);
 }
 

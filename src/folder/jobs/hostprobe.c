@@ -9,6 +9,8 @@
  * members are told that the disk has failed.
  *
  * A keeper also checks when the disk of any other folder fails, because it may be the same disk.
+ * It checks right after a start if its packs do not have their recorded size.  That record is only
+ * a hint, because a wrong one merely causes a check.
  */
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
@@ -34,7 +36,52 @@ struct probe {
 	bool waits; /* for its answer */
 	bool is_broken; /* the store has become read-only, and that was counted as a failure */
 	bool has_scanned; /* for packs that were lost before the start */
+	struct host *host; /* NULL while packs may have been lost before the start */
 };
+
+/* Return the total size of the packs before this one.  The index knows the end of the last. */
+static uint64_t size_before(struct host *h, uint32_t last)
+{
+	struct usage *usage = packs_usage(files_packs(h->files));
+	uint64_t size = 0;
+
+	for (struct usage_pack p = {0}; usage_next_any(usage, p.no, &p) && p.no < last;)
+		size += p.size;
+	return size;
+}
+
+static int open_record(struct host *h, int flags)
+{
+	auto_fd dir = aside_open_dir(h->store, ".");
+
+	return openat(dir, "packs.size", flags | O_CLOEXEC, 0600);
+}
+
+static void record_size(void *state)
+{
+	struct host *h = ((struct probe *)state)->host;
+	const uint32_t last = h ? packs_last(files_packs(h->files)) : 0;
+	uint8_t record[16];
+
+	if (last <= 1)
+		return;
+	auto_fd fd = open_record(h, O_WRONLY | O_CREAT);
+
+	bytes_put_be64(record, last);
+	bytes_put_be64(record + 8, size_before(h, last));
+	(void)!write(fd, record, sizeof(record));
+}
+
+static bool has_recorded_size(struct host *h)
+{
+	const uint32_t last = packs_last(files_packs(h->files));
+	auto_fd fd = open_record(h, O_RDONLY);
+	uint8_t record[16];
+
+	return last <= 1 || (read(fd, record, sizeof(record)) == sizeof(record) &&
+			     bytes_get_be64(record) == last &&
+			     bytes_get_be64(record + 8) == size_before(h, last));
+}
 
 /* Call it under the lock. */
 static enum err next_block(struct host *h, struct pack_piece *p)
@@ -207,8 +254,16 @@ static uint64_t set_time_limit(struct host *h, uint64_t now)
 
 static enum err probe(struct host *h)
 {
-	const enum err e = check_store(h);
+	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
 
+	host_unlock(h);
+	const bool is_unchanged = !state->host && has_recorded_size(h);
+
+	host_lock(h);
+	const enum err e = is_unchanged ? ERR_OK : check_store(h);
+
+	if (is_unchanged || (state->has_scanned && !h->dead && !h->stopping))
+		state->host = h;
 	h->health.hung_usec = 0;
 	if (h->c.sooner) /* the loop tells the members of a recovery */
 		h->c.sooner(h->c.sooner_arg);
@@ -233,8 +288,8 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 static uint64_t deadline(struct host *h)
 {
 	const struct probe *state = jobs_state(h->jobs, JOB_PROBE);
-	const bool is_suspect =
-		state->failures != storefs_failures() && node_stores_is_keeper(h->node);
+	const bool is_suspect = (!state->host || state->failures != storefs_failures()) &&
+				node_stores_is_keeper(h->node);
 
 	return (is_suspect || node_stores_wants_check(h->node)) && !state->waits ? 0 : JOB_NEVER;
 }
@@ -246,6 +301,7 @@ static void init(void *state)
 
 const struct job_kind hostprobe_job = {.run = probe,
 				       .init = init,
+				       .fini = record_size,
 				       .when = set_time_limit,
 				       .deadline = deadline,
 				       .stepped = stepped,

@@ -124,8 +124,8 @@ def a_pack_is_lost_while_the_daemon_is_off(make):
     laptop.run("wait", "docs", "--copies", "1")
     nas.stop()
     os.unlink(first)
-    nas.start()
-    eventually(lambda: laptop.connected() == 1, what="the session")
+    nas.run("daemon", "start")
+    await_problem(laptop, "keeper_stopped", "error")
     laptop.run("evict", "docs", code=None)
     assert laptop.code and local(laptop) == 5000
     assert "lost files" in await_problem(laptop, "keeper_stopped", "error")["text"]
@@ -145,7 +145,8 @@ def a_short_pack_is_fetched_again(make, daemon):
         nas.stop()
     os.truncate(first, os.path.getsize(first) - 1)
     nas.run("daemon", "start")
-    eventually(lambda: laptop.connected() == 1, what="the session")
+    if daemon == "stopped":
+        await_problem(laptop, "keeper_stopped", "error")
     laptop.run("evict", "docs", code=None)
     assert laptop.code and local(laptop) == len(PHOTO)
     assert "lost files" in await_problem(laptop, "keeper_stopped", "error")["text"]
