@@ -265,6 +265,11 @@ static enum exits prepare_eviction(const char *path, const struct nearby *a, jso
 		const json_t *keeper = json_array_get(keepers, k);
 		const uint64_t ms = field_number(keeper, "contact_ms");
 
+		if (field_flag(keeper, "bucket_failing"))
+			return client_fail(EXIT_LAST_COPY,
+					   "cannot evict %s: the keeper %s cannot use its bucket. "
+					   "Run: peerfs status",
+					   path, field_text(keeper, "name"));
 		output_warn("%s: %s also on %s, but it has %s%s. If its disk has failed, evicting "
 			    "may delete the last copy.",
 			    path, wording_files(keeper, "was", "were").text,

@@ -426,11 +426,12 @@ static void print_scrubbed(const json_t *folder)
 							 : "no damage found",
 		   found && !left ? ", repaired" : "");
 	if (left)
-		output_say("  %s be repaired until a device with a good copy connects; %s affected",
-			   format_count(left, "block cannot", "blocks cannot").text,
-			   format_count(field_number(folder, "damaged"), "current file is",
-					"current files are")
-				   .text);
+		output_say("  %s be repaired until a device with a good copy connects",
+			   format_count(left, "block cannot", "blocks cannot").text);
+	if (left && field_number(folder, "damaged")) /* a helper cannot tell */
+		output_say("  %s affected", format_count(field_number(folder, "damaged"),
+							 "current file is", "current files are")
+						    .text);
 	json_array_foreach(json_object_get(folder, "damaged_paths"), i, file)
 	{
 		output_say("  damaged: %s", field_text(file, "path"));

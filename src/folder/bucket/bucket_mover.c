@@ -17,8 +17,8 @@
  * I2  While packs are uploaded, only this thread moves blocks between packs.  A block therefore
  *     cannot escape a flush.
  * I3  An object is deleted only right after a flush, or when no pack is remote any more.
- * I4  After the claim was lost, nothing is promised until a listing has been compared with the
- *     store.
+ * I4  After the claim was lost, or the server refused to show it, nothing is promised until a
+ *     listing has been compared with the store.
  * I5  The claim is renewed before unknown packs are added, because a copy of the store that is
  *     still running may have written them.
  * I6  An erasure succeeds only if the store knew or deleted every pack and log object of a listing.
@@ -51,6 +51,8 @@
 #define SKIPPED_MAX_USEC (600 * SECOND_USEC) /* between two tries of the skipped objects */
 #define PROBE_USEC (86400 * SECOND_USEC) /* between two checks of an idle bucket */
 #define SILENT_MS (INT64_C(7) * 86400000) /* of failures, after which nothing is promised */
+#define LIST_PAGE 1000 /* objects in one answer to a listing */
+#define LIST_REST_USEC (600 * SECOND_USEC) /* for each full page, before a check lists again */
 #define SAMPLE_ONE_IN 64
 #define PACE_MS 1000
 #define COUNT_FAILURES_MAX 3 /* a bucket whose old versions cannot be counted is still usable */
@@ -70,6 +72,8 @@ struct bucket_mover {
 	/* the thread's own */
 	bool is_claim_checked;
 	uint64_t probe_usec; /* when to check it again */
+	bool is_checking; /* BUCKET_CHECK is not answered yet */
+	uint64_t list_usec; /* before this time, a check relies on the last listing */
 	struct wr unreadable; /* struct inventory_object, by id: the last take-over left them */
 	size_t next_unreadable; /* to be tried again */
 	uint64_t skipped_usec, skipped_delay; /* when that is due */
@@ -293,7 +297,12 @@ static enum err read_ticket(struct bucket_mover *m, uint64_t *ret)
 
 static enum err check_claim(struct bucket_mover *m)
 {
-	return m->r->check_claim(m->r->folder.arg);
+	const enum err e = m->r->check_claim(m->r->folder.arg);
+
+	lock(m);
+	m->status.policy.is_lost |= e == ERR_REFUSED && m->status.mode == BUCKET_ON; /* I4 */
+	unlock(m);
+	return e;
 }
 
 static enum err flush(struct bucket_mover *m)
@@ -415,7 +424,14 @@ static bool can_read_skipped(struct bucket_mover *m)
 	return can;
 }
 
-/* List the packs.  ERR_AGAIN: the mode has changed. */
+static enum err verify(struct bucket_mover *m, uint32_t pack)
+{
+	const enum err e = inspect_pack(m->r, pack, &(struct inspect_counts){0});
+
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* List the packs, and report the missing ones as damaged.  ERR_AGAIN: the mode has changed. */
 static enum err list_packs(struct bucket_mover *m, struct inventory *found)
 {
 	enum err e = inventory_take(m->r, found);
@@ -426,6 +442,13 @@ static enum err list_packs(struct bucket_mover *m, struct inventory *found)
 		return take_over_again(m);
 	wr_reset(&m->unreadable); /* some may have been deleted */
 	wr_bytes(&m->unreadable, wr_view(&found->unknown));
+	const uint32_t *missing = (void *)found->missing.at;
+
+	for (size_t k = 0; k < found->missing.len / sizeof(*missing) && !e; k++)
+		e = verify(m, missing[k]);
+	if (e)
+		return e;
+	m->list_usec = clock_usec() + totals(m).remote_packs / LIST_PAGE * LIST_REST_USEC;
 	lock(m);
 	note_skipped(m);
 	m->status.is_listed = true;
@@ -454,13 +477,6 @@ static void suspect(struct bucket_mover *m, uint32_t pack)
 	wr_raw(&m->suspects, &pack, sizeof(pack));
 }
 
-static enum err verify(struct bucket_mover *m, uint32_t pack)
-{
-	const enum err e = inspect_pack(m->r, pack, &(struct inspect_counts){0});
-
-	return e == ERR_NOENT ? ERR_OK : e;
-}
-
 static enum err verify_suspects(struct bucket_mover *m)
 {
 	enum err e = ERR_OK;
@@ -483,13 +499,9 @@ static enum err verify_suspects(struct bucket_mover *m)
 
 static enum err audit(struct bucket_mover *m)
 {
-	struct inventory found = {0};
 	uint64_t repaired = 0;
-	enum err e = list_packs(m, &found);
-	const uint32_t *missing = (void *)found.missing.at;
+	enum err e = look_for_packs(m);
 
-	for (size_t k = 0; k < found.missing.len / sizeof(*missing) && !e; k++)
-		e = verify(m, missing[k]);
 	if (!e)
 		e = bucket_log_verify(m->c.log, &repaired);
 	lock(m);
@@ -501,7 +513,6 @@ static enum err audit(struct bucket_mover *m)
 		m->status.policy.is_lost = false; /* I4 */
 	}
 	unlock(m);
-	inventory_fini(&found);
 	return e;
 }
 
@@ -867,12 +878,19 @@ static enum err upload(struct bucket_mover *m)
 /* Uploads go on even if an object cannot be verified. */
 static enum err work(struct bucket_mover *m)
 {
+	const bool lists = !m->status.is_listed || (m->is_checking && m->list_usec <= clock_usec());
 	const enum err auditing = take_wish(m, BUCKET_AUDIT) ? audit(m)
-				  : m->status.is_listed      ? ERR_OK
-							     : look_for_packs(m);
+				  : lists                    ? look_for_packs(m)
+							     : ERR_OK;
 
 	if (mode_of(m) != BUCKET_ON)
 		return ERR_AGAIN;
+	if (m->is_checking && !auditing) {
+		m->is_checking = false;
+		lock(m);
+		m->status.answered_usec = clock_usec();
+		announce(m);
+	}
 	enum err verifying = auditing ? auditing : verify_suspects(m);
 
 	if (!verifying && !m->has_counted_versions && !m->status.is_incomplete)
@@ -892,7 +910,8 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 	reclaim_allow_rewrites(m->c.reclaim, mode == BUCKET_LEAVING); /* I2 */
 	if (mode == BUCKET_LEAVING)
 		return leave_some(m);
-	if (take_wish(m, BUCKET_PROBE) || has_failed || !m->is_claim_checked ||
+	m->is_checking |= take_wish(m, BUCKET_CHECK);
+	if (take_wish(m, BUCKET_PROBE) || m->is_checking || has_failed || !m->is_claim_checked ||
 	    m->probe_usec <= clock_usec()) {
 		const enum err e = check_claim(m);
 
@@ -907,7 +926,6 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 		m->wishes |= m->status.policy.is_lost ? BUCKET_AUDIT : 0;
 		if (has_failed || !m->is_claim_checked)
 			m->old_backlog = totals(m).allocated;
-		m->status.answered_usec = clock_usec();
 		unlock(m);
 		m->is_claim_checked = true;
 		m->c.changed(m->r->folder.arg);
@@ -933,7 +951,7 @@ static uint64_t round_due(struct bucket_mover *m)
 	if (t.packs - t.remote_packs > 1 || m->suspects.len || m->is_sweeping ||
 	    m->collect_wanted > m->collect_done || m->erase_wanted > m->erase_done ||
 	    m->sample_after != UINT32_MAX ||
-	    (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE | BUCKET_PROBE)))
+	    (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE | BUCKET_PROBE | BUCKET_CHECK)))
 		return 0;
 	return MIN(MIN(MIN(flush_due(m), m->probe_usec), deletion_due(m)),
 		   m->wishes & BUCKET_SWEEP ? MIN(m->sweep_usec, skipped) : skipped);

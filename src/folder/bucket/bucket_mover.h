@@ -56,6 +56,7 @@ enum bucket_wish {
 	BUCKET_AUDIT = 4, /* compare a listing with the store, and verify the log */
 	BUCKET_SAMPLE = 8, /* read some of the objects */
 	BUCKET_PROBE = 16, /* check that the bucket answers, so that the cache can be evicted */
+	BUCKET_CHECK = 32, /* also look for missing packs, so that members can evict */
 };
 void bucket_mover_wish(struct bucket_mover *m, unsigned wishes);
 
@@ -88,7 +89,7 @@ struct bucket_mover_status {
 	bool is_local; /* that was a failure of this device */
 	char problem[OBJECTS_PROBLEM_MAX];
 	int64_t failing_since_ms;
-	uint64_t answered_usec; /* when a check of the claim last succeeded */
+	uint64_t answered_usec; /* when a BUCKET_CHECK last succeeded */
 	bool is_leaving; /* also during a take-over that has interrupted it */
 	bool is_auditing;
 	bool is_listed; /* the packs have been compared with the store; only the thread sets it */

@@ -606,7 +606,7 @@ enum err hostbucket_probe(struct host *h, uint64_t *asked_usec)
 		return s.policy.is_failing ? ERR_UNREACHABLE : ERR_OK;
 	if (!*asked_usec) {
 		*asked_usec = clock_usec();
-		bucket_mover_wish(mover_of(h), BUCKET_PROBE);
+		bucket_mover_wish(mover_of(h), BUCKET_CHECK);
 	}
 	return s.answered_usec >= *asked_usec ? ERR_OK : ERR_AGAIN;
 }

@@ -151,6 +151,8 @@ def crashes_lose_nothing_promised(make):
         if daemon_died:
             keeper.start()
     print(len(promised), "of", len(files), "files were evicted during the crashes")
+    keeper.upload()
+    eventually(lambda: "keeper_bucket" not in laptop.problems(), what="the bucket's recovery")
     laptop.run("wait", "docs", "--copies", "1")
     laptop.run("evict", "docs")
     keeper.drop_cache()

@@ -259,6 +259,9 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 			   .only_on = p->only_on,
 			   .member_count = p->checks_keepers ? p->count : 0};
 	const enum err e = survey(p->f->host, &p->s, &s);
+
+	if (p->checks_keepers) /* the check may have changed their states */
+		look(p);
 	json_t *o = survey_json(&s);
 
 	if (e || !o) {

@@ -266,6 +266,8 @@ json_t *survey_only_on_json(const struct survey *s)
 		tell_put(sum, "name", s->members[i].name);
 		if (s->checks_keepers && !s->members[i].connected && !s->members[i].relayed)
 			field_set_signed(sum, "contact_ms", s->members[i].contact_ms);
+		if (s->checks_keepers && s->members[i].store == STORE_BUCKET_FAILS)
+			field_set_flag(sum, "bucket_failing", true);
 		(void)json_array_append_new(list, sum);
 	}
 	return list;
