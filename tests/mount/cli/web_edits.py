@@ -4,6 +4,7 @@
 import contextlib
 import io
 import os
+import shutil
 import sqlite3
 import stat
 import struct
@@ -123,6 +124,32 @@ def a_restored_directory_has_its_last_changes(make):
     for top in (a.path("d"), a.path("t"), f"{outside}/d"):
         assert read(f"{top}/edited") == read(f"{top}/e/f") == b"new"
         assert os.listdir(f"{top}/e") == ["f"]
+
+
+def restoring_directories_that_two_devices_created(make):
+    a, b = pair(make)
+    tops = ("deleted", "parent", "trashed", "emptied")
+    files = {a: ("a", "sub/a"), b: ("b", "sub/b")}
+    os.mkdir(a.path("parent"))
+    os.makedirs(trash := a.path(".Trash-1000/files"))
+    os.mkdir(outside := os.path.join(a.home, "outside"))
+    same(a, b)
+    b.run("pause")
+    for device, names in files.items():
+        fill(device, *(f"{top}/{name}" for top in tops for name in names))
+    b.run("resume")
+    same(a, b)
+    with Server(a) as server:
+        assert not delete(server, "deleted")
+        shutil.rmtree(a.path("parent"))
+        for top in ("trashed", "emptied"):
+            os.rename(a.path(top), f"{trash}/{top}")
+        shutil.rmtree(f"{trash}/emptied")
+        for top in tops:
+            a.run("restore", a.path(top), "--to", outside)
+            assert not code(server, "put_back", top)
+            for path in (f"{top}/{name}" for name in files[a] + files[b]):
+                assert read(a.path(path)) == read(f"{outside}/{path}") == path.encode()
 
 
 def deleting_a_directory_with_conflicts(make):

@@ -79,6 +79,23 @@ enum err recall_parent(struct view *v, const char *rest, struct past_dir *dir, s
 
 /* ---- choosing ---- */
 
+/*
+ * Extend an entry that has ended in dir to all directories that were merged with it.  One rmdir or
+ * rename ends them with a record each.  Afterwards, x->until is the first of those records.
+ */
+static void include_merged(struct view *v, const struct past_dir *dir, struct past_entry *x)
+{
+	struct past_entry part;
+
+	while (x->type == TYPE_DIR && x->dir.count < PAST_PARTS_MAX &&
+	       !past_before(v, dir, past_name(x), x->until, &part) && part.type == TYPE_DIR &&
+	       part.until.t > x->from_t && part.until.inc == x->until.inc &&
+	       x->until_ms - part.until_ms <= RUN_PAUSE_MS) {
+		x->dir.at[x->dir.count++] = part.inode;
+		x->until = part.until;
+	}
+}
+
 uint64_t recall_moment(struct view *v, const struct past_dir *dir, struct bytes name, uint64_t at)
 {
 	struct past_entry last;
@@ -87,6 +104,7 @@ uint64_t recall_moment(struct view *v, const struct past_dir *dir, struct bytes 
 	    past_lookup(v, dir, name, PAST_NOW, &last) || !last.ended || last.moved ||
 	    past_reached(at, last.until.t, last.until_ms))
 		return at;
+	include_merged(v, dir, &last);
 	return past_just_before(last.until.t);
 }
 
@@ -311,6 +329,7 @@ static enum err run_step(struct run *r, struct treewalk *walk, const struct past
 	if (x.moved || x.until.t > r->top->until.t ||
 	    bytes_prefix(past_name(&x), bytes_text(NAME_UNNAMED_PREFIX)))
 		return ERR_OK;
+	include_merged(node_view(n), dir, &x);
 	/* A conflict copy gets its name when it is removed, and a clock may have been ahead. */
 	if (!inode_derived(x.inode) && x.from_ms <= x.until_ms)
 		r->worked_ms = MAX(r->worked_ms, x.from_ms);
@@ -376,8 +395,9 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 
 	if (e)
 		return e;
-	(void)treewalk_enter(&walk, &c->entry.dir);
 	host_lock(f->host);
+	include_merged(node_view(host_node(f->host)), &c->parent, &c->entry);
+	(void)treewalk_enter(&walk, &c->entry.dir);
 	(void)node_author(host_node(f->host), c->entry.until.inc, r.device);
 	if (!c->entry.moved) /* a move, as into the trash, takes everything at once */
 		e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &r, .next = run_next});
