@@ -239,9 +239,11 @@ static void run_listener(struct web *web, struct http_server *server,
 	const sigset_t signals = http_signals();
 
 	output_set("port", json_integer(web->access.port));
-	output_say("serving %s on %s, port %u, %s", options->certificate ? "HTTPS" : "the proxy",
-		   options->host, web->access.port,
-		   options->share->uploads ? "with uploads" : "read-only");
+	output_say("serving %s on %s, port %u, %s%s%s",
+		   options->certificate ? "HTTPS" : "the proxy", options->host, web->access.port,
+		   options->share->uploads ? "with uploads" : "read-only",
+		   options->share->edits ? " and edits" : "",
+		   options->share->links ? ", with links" : "");
 	output_flush();
 	for (int got; (got = sigtimedwait(&signals, NULL, &period)) != SIGINT && got != SIGTERM;) {
 		json_t *files = web_backend_ask(&web->backend, "certificate", NULL);
