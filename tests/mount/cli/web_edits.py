@@ -273,6 +273,23 @@ def an_upload_is_not_the_start_of_a_deletion(make):
     assert os.listdir(a.path("d")) == ["f"] and read(a.path("d/f")) == b"x"
 
 
+def an_upload_does_not_follow_into_the_trash(make):
+    a = alone(make, "new/f", "replaced/f")
+    os.makedirs(trash := a.path(".Trash-1000/files"))
+    with Server(a) as server:
+        for top, name in (("new", "g"), ("replaced", "f")):
+            with contextlib.closing(connect(server.port)) as upload:
+                upload.request("PUT", "/api/upload/" + hexed(f"docs/{top}/{name}"), None, {
+                    **server.authorization, "Content-Length": "1", "Expect": "100-continue",
+                    "If-Match": "*"})
+                assert upload.sock.recv(100).startswith(b"HTTP/1.1 100")
+                os.rename(a.path(top), f"{trash}/{top}")
+                upload.send(b"x")
+                assert upload.getresponse().status == 409
+            assert os.listdir(f"{trash}/{top}") == ["f"]
+            assert read(f"{trash}/{top}/f") == f"{top}/f".encode()
+
+
 def an_upload_may_repeat_slashes(make):
     a = alone(make, "d/f")
     with Server(a) as server:

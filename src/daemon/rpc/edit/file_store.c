@@ -12,6 +12,7 @@
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/regain.h"
 #include "fuse/union/unionfs.h"
+#include "replica/tree/view/trash.h"
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -177,12 +178,22 @@ static bool is_duplicate(const struct upload *u, const struct edit *other)
 	return !host_release(h, ev.open.file, false) && is_same;
 }
 
+/* Check the name again.  The user who has trashed its directory has not seen the upload. */
+static enum err check_destination(void *arg, struct node *n)
+{
+	struct edit *edit = arg;
+
+	if (trash_locate(node_view(n), edit->at.parent, NULL) == TRASH_ENTRY)
+		return edit_refuse(edit->a, ERR_STALE, "its directory was moved to the trash");
+	return edit_check_name(edit, n);
+}
+
 static enum err link_as(const struct upload *u, struct edit *edit, struct bytes name)
 {
 	struct event ev = {
 		.kind = EV_LINK, .by_daemon = true, .link = {u->inode, edit->at.parent, name}};
 
-	return host_step_if(edit->host, &ev, edit_check_name, edit);
+	return host_step_if(edit->host, &ev, check_destination, edit);
 }
 
 /* Turn "/a.jpg" into "/a (2).jpg", and shorten the name if necessary.  The caller frees it. */
