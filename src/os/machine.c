@@ -9,7 +9,10 @@
 #include "os/report.h"
 #include <fcntl.h>
 #include <glob.h>
+#include <limits.h>
 #include <linux/rtnetlink.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -90,6 +93,39 @@ bool machine_has_battery(void)
 	}
 	globfree(&files);
 	return found;
+}
+
+/* Return the memory limit of the group in a line of /proc/self/cgroup, or 0.  See cgroups(7). */
+static uint64_t memory_limit(const char *line)
+{
+	const char *legacy = strstr(line, ":memory:"), *group = strchr(line, '/');
+	char path[PATH_MAX], text[32] = "";
+
+	if (!group || (!legacy && line[0] != '0'))
+		return 0;
+	(void)snprintf(path, sizeof(path), "/sys/fs/cgroup%s%.*s/memory.%s",
+		       legacy ? "/memory" : "", (int)strcspn(group, "\n"), group,
+		       legacy ? "limit_in_bytes" : "max");
+	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strtoull(text, NULL, 10) : 0;
+}
+
+uint64_t machine_memory(void)
+{
+	uint64_t bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+	FILE *groups = fopen("/proc/self/cgroup", "re");
+
+	if (!groups)
+		return bytes;
+	for (char line[1024]; fgets(line, sizeof(line), groups);) {
+		const uint64_t limit = memory_limit(line);
+
+		if (limit && limit < bytes)
+			bytes = limit;
+	}
+	(void)fclose(groups);
+	return bytes;
 }
 
 bool machine_is_suspending(void)

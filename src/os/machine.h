@@ -5,6 +5,7 @@
 
 #include "base/err.h"
 #include <stdbool.h>
+#include <stdint.h>
 
 enum machine_news {
 	MACHINE_ADDRS, /* an address, interface or route came or went: rtnetlink(7) */
@@ -22,5 +23,9 @@ bool machine_is_suspending(void);
 
 /* Return true if a battery powers the machine.  That of a mouse or a UPS does not count. */
 bool machine_has_battery(void);
+
+/* Return the bytes of physical memory, or the limit of this process's control group if it is less.
+ */
+uint64_t machine_memory(void);
 
 #endif

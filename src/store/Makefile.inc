@@ -14,6 +14,7 @@ libsys_a_SOURCES += \
 	src/store/packs.c src/store/packs.h \
 	src/store/plaindir.c src/store/plaindir.h \
 	src/store/pool.c src/store/pool.h \
+	src/store/preload.c src/store/preload.h \
 	src/store/reader.c src/store/reader.h \
 	src/store/reserve.c src/store/reserve.h \
 	src/store/reclaim.c src/store/reclaim.h \

@@ -16,6 +16,7 @@
 #define LEVEL (-1) /* literals stay as they are: a table for them costs more than all the rest */
 #define SUM_LEN 8
 #define ROW_HEAD 6
+#define SEARCH_BYTES_MAX (64u << 10) /* block_search() skips larger blocks */
 
 void block_press_fini(struct block_press *p)
 {
@@ -120,6 +121,37 @@ struct block block_of(struct bytes high, struct bytes opened)
 	b.rows = rd_bytes(&r, rd_left(&r));
 	b.starts = r.end;
 	return b;
+}
+
+bool block_search(struct block_press *p, struct bytes *rest, struct bytes *ret_stored,
+		  struct bytes *ret_low)
+{
+	static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* RFC 8878, 3.1.1 */
+	const uint8_t *end = rest->at + rest->len;
+
+	if (!p->opening)
+		p->opening = ZSTD_createDCtx();
+	wr_reset(&p->plain);
+	uint8_t *plain = wr_span(&p->plain, SEARCH_BYTES_MAX);
+
+	for (const uint8_t *at = rest->at;
+	     plain && p->opening && (at = memmem(at, (size_t)(end - at), magic, sizeof(magic)));
+	     at++) {
+		const size_t stored = ZSTD_findFrameCompressedSize(at, (size_t)(end - at));
+		const size_t len = ZSTD_isError(stored)
+					   ? stored
+					   : ZSTD_decompressDCtx(p->opening, plain,
+								 SEARCH_BYTES_MAX, at, stored);
+		struct rd r = rd_of((struct bytes){plain, ZSTD_isError(len) ? 0 : len});
+
+		*ret_low = rd_bytes(&r, rd_u16(&r));
+		if (r.bad)
+			continue;
+		*ret_stored = (struct bytes){at, stored};
+		*rest = (struct bytes){at + stored, (size_t)(end - at) - stored};
+		return true;
+	}
+	return false;
 }
 
 /* Whether a search from key on comes to that one. */

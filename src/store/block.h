@@ -39,6 +39,10 @@ enum err block_close(struct block_press *p, const struct block *b, struct wr *to
 enum err block_open(struct block_press *p, struct bytes high, struct bytes stored,
 		    struct wr *to) MUST_USE;
 struct block block_of(struct bytes high, struct bytes opened); /* which may be a copy */
+/* Find the next stored block in raw bytes of the index file, and advance *rest past it.  Its low
+ * bound is lent until p is used again.  Nothing is verified.  Returns false at the end. */
+bool block_search(struct block_press *p, struct bytes *rest, struct bytes *ret_stored,
+		  struct bytes *ret_low);
 
 /* Whether key is in its range; beyond: whether what comes right behind key is. */
 bool block_covers(const struct block *b, struct bytes key, bool beyond);

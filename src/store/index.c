@@ -33,10 +33,6 @@
  * LMDB never shortens its file, and its free pages keep their bytes.  The index thread therefore
  * copies the rows into a new file between two drains, and renames that over the old one.
  *
- * Neighbouring rows are scattered over the file, so a scan seeks for each page that is not cached.
- * A small file is therefore read in order when it is opened.  The index thread does that for a
- *large one, once its seeks have cost as much, unless it is too large to stay in memory.
- *
  * The kv calls run under the node's lock; m guards what the index thread and flushers share.
  */
 #include "store/index.h"
@@ -47,7 +43,9 @@
 #include "base/wr.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/machine.h"
 #include "store/index_place.h"
+#include "store/preload.h"
 #include "store/shelf.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -72,9 +70,6 @@
 #define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
 #define SPARSE_FACTOR 4 /* a file that is so many times as large as its rows is compacted */
 #define SPARSE_BYTES_MIN (UINT64_C(2) << 20)
-#define PRELOAD_BYTES (UINT64_C(32) << 20) /* when opening, and then at a time */
-#define PRELOAD_REST_USEC UINT64_C(600000000)
-#define SEEK_BYTES (UINT64_C(1) << 20) /* that a hard disk reads in the time of one seek */
 
 enum compaction { COMPACT_IF_SPARSE, COMPACT_IF_HALVED, COMPACT_ALWAYS };
 
@@ -101,10 +96,7 @@ struct index {
 	uint64_t live_bytes; /* of the pages that the last commit uses */
 	uint64_t allocated; /* the file has blocks up to there, also beyond its end */
 	uint64_t failed_copy_bytes; /* the size of the file when a compaction last failed */
-	uint64_t preload_reads,
-		preload_usec; /* disk_reads at the last preload; the earliest next one */
-	atomic_bool preloads; /* the index thread is to read the file in order */
-	uint64_t preloaded; /* bytes so far; only that thread uses this */
+	struct preload *preload; /* the index thread runs its passes without the lock */
 	bool is_copying; /* the index thread reads db without the lock */
 	struct wr scratch;
 	MDB_txn *read;
@@ -231,33 +223,6 @@ static void ask_for(struct index *x, bool *round)
 
 /* ---- reading ---- */
 
-/* Read PRELOAD_BYTES of the file into the page cache.  Returns false at its end. */
-static bool preload(const struct index *x, uint64_t from)
-{
-	auto_fd fd = open(x->path, O_RDONLY | O_CLOEXEC);
-	auto_free void *buffer = malloc(SEEK_BYTES / 8);
-
-	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-	for (uint64_t at = from; at < from + PRELOAD_BYTES; at += SEEK_BYTES / 8)
-		if (!buffer || pread(fd, buffer, SEEK_BYTES / 8, (off_t)at) <= 0)
-			return false;
-	return true;
-}
-
-static void consider_preload(struct index *x)
-{
-	if (x->shelf.disk_reads - x->preload_reads <= (x->live_bytes + PRELOAD_BYTES) / SEEK_BYTES)
-		return;
-	const uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-
-	x->preload_reads = x->shelf.disk_reads;
-	if (clock_usec() < x->preload_usec || x->live_bytes > memory / 4 * 3)
-		return;
-	x->preload_usec = clock_usec() + PRELOAD_REST_USEC;
-	x->preloads = true;
-	ask_for(x, &x->wanted);
-}
-
 /* A snapshot to read from: the last one until a drain resets it (I3). */
 static enum err read_begin(struct index *x)
 {
@@ -352,12 +317,14 @@ static void look_up(void *arg)
 {
 	struct lookup *l = arg;
 	struct index *x = l->x;
+	const uint64_t reads = x->shelf.disk_reads;
 
 	l->e = read_begin(x);
 	if (!l->e)
 		l->e = shelf_err(x, l->ret_value ? shelf_get(&x->shelf, l->from->key, l->ret_value)
 						 : shelf_next(&x->shelf, l->from, l->ret_next));
-	consider_preload(x);
+	if (x->shelf.disk_reads != reads && preload_missed(x->preload, l->from->key, x->live_bytes))
+		ask_for(x, &x->wanted);
 }
 
 static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
@@ -901,10 +868,9 @@ static void wait_for_work(struct index *x)
 {
 	struct timespec until;
 
-	while (x->preloads && !x->wanted && !x->stop) {
+	while (preload_is_running(x->preload) && !x->wanted && !x->stop) {
 		(void)pthread_mutex_unlock(&x->m);
-		x->preloads = preload(x, x->preloaded);
-		x->preloaded = x->preloads ? x->preloaded + PRELOAD_BYTES : 0;
+		preload_step(x->preload);
 		(void)pthread_mutex_lock(&x->m);
 	}
 	while (!x->pending && !x->wanted && !x->stop)
@@ -1223,17 +1189,18 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	clock_cond_init(&x->wake);
 	(void)pthread_cond_init(&x->done, NULL);
 	x->active = map_new();
+	x->preload = preload_new(x->path, machine_memory());
 	suspect_init();
 	struct opening opening = {x, dirfd, ERR_OK};
-	enum err e = x->active ? use_mapping(x, open_file, &opening) : fail(ERR_NOMEM);
+	enum err e =
+		x->active && x->preload ? use_mapping(x, open_file, &opening) : fail(ERR_NOMEM);
 
 	e = e ? e : opening.e;
 	if (e) {
 		index_close(x);
 		return e;
 	}
-	if (x->live_bytes <= PRELOAD_BYTES)
-		(void)preload(x, 0);
+	preload_if_small(x->preload, x->live_bytes);
 	*ret = x;
 	return ERR_OK;
 }
@@ -1252,6 +1219,7 @@ void index_close(struct index *x)
 	read_close(x);
 	shelf_close(&x->db);
 	index_place_close(x->place);
+	preload_free(x->preload);
 	map_free(x->active);
 	map_free(x->frozen);
 	wr_fini(&x->scratch);

@@ -23,8 +23,8 @@
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
-#define SCAN_ROWS 512 /* read in order while the folder is locked once */
-#define LOOKUP_ROWS 32 /* the same for rows in random order */
+#define SCAN_ROWS 256 /* read in order while the folder is locked once */
+#define LOOKUP_ROWS 8 /* the same for rows in random order */
 
 struct block {
 	struct pack_piece piece; /* first, for packs_compare() */

@@ -5,6 +5,7 @@ UNIT_TESTS += \
 	tests/unit/store/test_files \
 	tests/unit/store/test_index \
 	tests/unit/store/test_index_reopen \
+	tests/unit/store/test_preload \
 	tests/unit/store/test_pool \
 	tests/unit/store/test_reader \
 	tests/unit/store/test_voids
@@ -17,6 +18,7 @@ tests_unit_store_test_bad_sectors_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread64
 tests_unit_store_test_files_LDADD = $(TEST_SYS_LIBS)
 # The test counts the calls of fdatasync() and makes them fail.
 tests_unit_store_test_files_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fdatasync
+tests_unit_store_test_preload_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_index_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_index_reopen_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) \
