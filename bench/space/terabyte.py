@@ -132,6 +132,7 @@ class Trial:
 
     def time_command(self, name: str, device: Member, *words: object) -> None:
         began = self.clock()
+        self.disk.set_sleeping(True)
         with subprocess.Popen(device.command(device.program, *words), env=device.env,
                               stdout=subprocess.DEVNULL) as child:
             while child.poll() is None and self.clock() - began < LIMIT_SECONDS:
@@ -143,7 +144,6 @@ class Trial:
 
     def start(self) -> None:
         show("start" + self.suffix, self.boot(), "s")
-        self.disk.set_sleeping(True)
         self.time_command("status", self.nas, "status")
 
     def receive(self) -> None:

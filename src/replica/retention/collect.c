@@ -7,6 +7,7 @@
  *	DRAFTS     mark the bases of drafts, and then the open files
  *	CONFLICTS  find the bases of conflicts
  *	FILES      mark the heads of the files that have a name, or whose removal is not stable
+ *	LEAVES     mark the chunks of the named files, in the order of the index
  *	SPARED     delete the outdated rows of tree/spared.h
  *	EDITABLE   mark the versions in the history whose end is not stable
  *	REMOVED    mark the heads of the other files
@@ -73,6 +74,7 @@ enum phase {
 	DRAFTS,
 	CONFLICTS,
 	FILES,
+	LEAVES,
 	SPARED,
 	EDITABLE,
 	REMOVED,
@@ -581,6 +583,7 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
 		const struct reach mark = {.class = class & 15,
 					   .relied_on = true,
+					   .is_batched = c->phase == FILES,
 					   .complete = needs_manifest(c, &file->heads[k].o, class),
 					   .version = file->heads[k].o.dot};
 
@@ -632,7 +635,7 @@ static enum err mark_next_file(struct collect *c)
 	if (e != ERR_NOENT)
 		return e ? e : mark_file(c, c->file);
 	if (!map_next(c->changed, BYTES_OF(buffer), false, &key, &value)) {
-		c->phase = SPARED;
+		c->phase = LEAVES;
 		return ERR_OK;
 	}
 	struct rd id = rd_of(key);
@@ -640,6 +643,16 @@ static enum err mark_next_file(struct collect *c)
 
 	(void)map_del(c->changed, ids_key(buffer, file));
 	return reg_live_name(c->view, file, NULL) ? begin_search(c, file) : c->view->bad;
+}
+
+static enum err mark_next_leaf(struct collect *c)
+{
+	const enum err e = reachable_next_batched(c->reachable);
+
+	c->marked_t = UINT64_MAX; /* a hostile manifest may call any version's node a leaf */
+	if (e == ERR_NOENT)
+		c->phase = SPARED;
+	return e == ERR_NOENT ? ERR_OK : e;
 }
 
 static enum err mark_next_removed(struct collect *c)
@@ -875,6 +888,8 @@ static enum err advance(struct collect *c, struct step *s)
 		return find_base(c);
 	case FILES:
 		return mark_next_file(c);
+	case LEAVES:
+		return mark_next_leaf(c);
 	case SPARED:
 		return review_next_spared(c);
 	case EDITABLE:

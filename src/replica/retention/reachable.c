@@ -8,7 +8,11 @@
  * A manifest node is queued whenever its mark rises, which happens a bounded number of times.  The
  * cost is therefore linear in the stored nodes, however often hostile manifests repeat them.
  *
- * I1  a node whose plaintext is here has passed its mark on to its children, or is in the queue
+ * Following the nodes file by file would read the index in random order.  The leaves, which are
+ * nearly all of them, can therefore wait in a batch, which is read in order.
+ *
+ * I1  a node whose plaintext is here has passed its mark on to its children, or is queued or
+ * batched
  */
 #include "replica/retention/reachable.h"
 #include "base/map.h"
@@ -49,6 +53,8 @@ struct reachable {
 	struct slot *slots;
 	uint32_t count, capacity;
 	uint32_t *starts; /* for each bucket_of(), its first slot; then the count */
+	uint8_t *batched; /* a bit for each slot */
+	uint32_t next_batched; /* the slots before it are not batched */
 	struct map *late; /* name -> mark, of nodes that came after the listing */
 	struct queued *queue;
 	uint32_t queued, queue_capacity;
@@ -77,6 +83,7 @@ void reachable_free(struct reachable *r)
 	map_free(r->late);
 	wr_fini(&r->plain);
 	free(r->queue);
+	free(r->batched);
 	free(r->starts);
 	free(r->slots);
 	free(r);
@@ -162,7 +169,9 @@ static enum err end_listing(struct reachable *r)
 {
 	free(r->starts);
 	r->starts = calloc((size_t)buckets(r) + 1, sizeof(*r->starts));
-	if (!r->starts)
+	free(r->batched);
+	r->batched = calloc(r->count / 8 + 1, 1);
+	if (!r->starts || !r->batched)
 		return fail(ERR_NOMEM);
 	for (uint32_t k = 0; k < r->count; k++)
 		r->starts[bucket_of(r, r->slots[k].prefix) + 1]++;
@@ -249,16 +258,23 @@ static enum err enqueue(struct reachable *r, const struct missing *node, struct 
 }
 
 static enum err mark_slot(struct reachable *r, struct slot *slot, const struct missing *block,
-			  struct reach mark)
+			  struct reach mark, bool is_leaf)
 {
 	const uint16_t joined = join(slot->mark, pack(mark));
+	const size_t position = (size_t)(slot - r->slots);
 
 	if (joined == slot->mark)
 		return ERR_OK;
 	slot->mark = joined & 0x3ffu;
+	if (slot->is_node && is_leaf && mark.is_batched) {
+		assert(!r->next_batched);
+		r->batched[position / 8] |= (uint8_t)(1u << position % 8);
+		return ERR_OK;
+	}
 	struct reach below = unpack(joined);
 
 	below.confirmed = mark.confirmed;
+	below.is_batched = mark.is_batched;
 	below.version = mark.version;
 	/* A hostile entry may call a node a chunk, so the listing decides (I1). */
 	return slot->is_node ? enqueue(r, block, below) : ERR_OK;
@@ -298,7 +314,9 @@ static bool was_sealed_here(struct reachable *r, const struct entry *entry)
 	return kv_get(r->kv, step_key_view(&key), &value) != ERR_NOENT;
 }
 
-static enum err mark_entry(struct reachable *r, const struct entry *entry, struct reach mark)
+/* Mark an entry of a root or node that has the given depth. */
+static enum err mark_entry(struct reachable *r, const struct entry *entry, uint8_t depth,
+			   struct reach mark)
 {
 	const bool is_node = entry->kind == ENTRY_NODE;
 	const struct missing block = {.name = entry->name,
@@ -313,7 +331,7 @@ static enum err mark_entry(struct reachable *r, const struct entry *entry, struc
 
 	if (slot && !mark.relied_on && !mark.confirmed && !unpack(slot->mark).relied_on)
 		mark.relied_on = was_sealed_here(r, entry);
-	const enum err e = slot ? mark_slot(r, slot, &block, mark) : ERR_OK;
+	const enum err e = slot ? mark_slot(r, slot, &block, mark, depth == 1) : ERR_OK;
 
 	if (e || !is_node || (slot && slot->is_node))
 		return e;
@@ -328,7 +346,7 @@ enum err reachable_mark(struct reachable *r, struct bytes manifest, struct reach
 		return ERR_OK;
 	mark.reached = true;
 	for (uint32_t k = 0; k < root.count; k++) {
-		const enum err e = mark_entry(r, &root.at[k], mark);
+		const enum err e = mark_entry(r, &root.at[k], root.depth, mark);
 
 		if (e)
 			return e;
@@ -343,7 +361,7 @@ enum err reachable_mark_block(struct reachable *r, const struct hash *name, stru
 	if (r->hooks.block)
 		r->hooks.block(r->hooks.arg, name);
 	mark.reached = true;
-	return slot ? mark_slot(r, slot, &(struct missing){.name = *name}, mark) : ERR_OK;
+	return slot ? mark_slot(r, slot, &(struct missing){.name = *name}, mark, false) : ERR_OK;
 }
 
 enum err reachable_follow(struct reachable *r, uint32_t *ret_children)
@@ -365,12 +383,31 @@ enum err reachable_follow(struct reachable *r, uint32_t *ret_children)
 	if (r->plain.bad)
 		return fail(ERR_NOMEM);
 	struct rd entries = rd_of(wr_view(&r->plain));
+	const uint8_t depth = rd_u8(&entries);
 
-	(void)rd_span(&entries, NODE_HEAD);
+	(void)rd_span(&entries, NODE_HEAD - 1);
 	for (; !e && rd_left(&entries); ++*ret_children)
 		e = entry_decode(&entries, &child) ? fail(ERR_DAMAGED)
-						   : mark_entry(r, &child, next.mark);
+						   : mark_entry(r, &child, depth, next.mark);
 	return e;
+}
+
+enum err reachable_next_batched(struct reachable *r)
+{
+	while (r->next_batched < r->count) {
+		const uint32_t position = r->next_batched++;
+
+		if (!(r->batched[position / 8] >> position % 8 & 1))
+			continue;
+		const struct slot *slot = &r->slots[position];
+		struct missing node = {.kind = SEAL_NODE};
+		const enum err e =
+			find_name(r->kv, SOURCE_NODES, BYTES_OF(slot->prefix), false, &node.name);
+
+		if (e != ERR_NOENT)
+			return e ? e : enqueue(r, &node, unpack(slot->mark));
+	}
+	return ERR_NOENT;
 }
 
 /* ---- results ---- */

@@ -19,6 +19,7 @@ struct reach {
 	unsigned relied_on : 1; /* this device may have the last copy */
 	unsigned complete : 1; /* manifest nodes that are not here must be reported */
 	unsigned confirmed : 1; /* keepers have the blocks, whoever sealed them; is not stored */
+	unsigned is_batched : 1; /* leaf nodes wait for reachable_next_batched(); is not stored */
 	struct dot version; /* for the hook unread(), or zeros; is not stored */
 };
 
@@ -47,6 +48,9 @@ enum err reachable_mark_block(struct reachable *r, const struct hash *name,
 /* Pass the mark of one manifest node on to its children, and set *ret_children to their number.
  * Return ERR_NOENT if no node is waiting. */
 enum err reachable_follow(struct reachable *r, uint32_t *ret_children) MUST_USE;
+/* Queue the next batched node for reachable_follow(), in the order of the index.  No mark may be
+ * batched after the first call.  Return ERR_NOENT after the last. */
+enum err reachable_next_batched(struct reachable *r) MUST_USE;
 
 /* Return true if a block was stored when it was listed, and this collection has not dropped it. */
 bool reachable_has(const struct reachable *r, const struct hash *name);

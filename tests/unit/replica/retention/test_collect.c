@@ -1469,9 +1469,45 @@ static void repeated_nodes_are_followed_once(void **state)
 	kv_free_map(kv);
 }
 
+static const struct kv_ops *plain_ops;
+static uint32_t node_reads, backward_reads;
+
+static enum err count_node_reads(void *self, struct bytes key, struct bytes *ret)
+{
+	static uint8_t last[1 + HASH_LEN];
+
+	if (key.at[0] == TABLE_NODE) {
+		node_reads++;
+		backward_reads += bytes_compare(key, BYTES_OF(last)) < 0;
+		memcpy(last, key.at, sizeof(last));
+	}
+	return plain_ops->get(self, key, ret);
+}
+
+static void test_leaves_are_read_in_the_order_of_the_index(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	for (uint32_t k = 0; k < 8; k++)
+		(void)pair_put(&p.a, (char[]){(char)('a' + k), 0}, chunks(k * LARGE, LARGE));
+	settle(&p);
+	plain_ops = p.a.kv->ops;
+	struct kv_ops counting = *plain_ops;
+
+	counting.get = count_node_reads;
+	p.a.kv->ops = &counting;
+	assert_int_equal(measure(&p.a, COLLECT_GARBAGE), 0);
+	p.a.kv->ops = plain_ops;
+	assert_int_equal(node_reads, rows(&p.a, "N"));
+	assert_int_equal(backward_reads, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_leaves_are_read_in_the_order_of_the_index),
 		cmocka_unit_test(versions_go_when_they_expire),
 		cmocka_unit_test(a_request_works_on_a_full_disk),
 		cmocka_unit_test(a_clock_that_jumps_is_trusted_only_on_request),
