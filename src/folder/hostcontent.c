@@ -6,6 +6,7 @@
 #include "replica/transfer/mapping.h"
 
 #define READ_TRIES 3
+#define FILE_CHUNKS_MAX (1u << 23) /* a member can make a file of more chunks than exist */
 #define READ_BYTES (128u << 10)
 
 static enum err stage(struct host *h, struct bytes data, uint64_t *addr)
@@ -253,14 +254,14 @@ static enum err count_on(struct host *h, struct inode_id inode, struct mapping_c
 enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
 			struct host_residency *ret)
 {
-	struct mapping_count c = {0, 0};
+	struct mapping_count c = {0};
 	uint64_t size = 0;
 
 	*ret = (struct host_residency){0, 0};
 	host_lock(h);
 	enum err e = count_on(h, inode, &c, &size, ret);
 
-	for (uint32_t k = 1; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
+	while (e == ERR_AGAIN && c.chunks < FILE_CHUNKS_MAX) {
 		if (until_usec && clock_usec() > until_usec)
 			break;
 		host_yield(h);

@@ -302,10 +302,14 @@ static enum err go_on_in_dir(struct duty *d)
 	struct inode_id id;
 	enum err e = holding_child(d->c.view, d->dir, &d->dir_at, &id);
 
-	if (e != ERR_NOENT)
-		return e ? e : look_at(d, id);
-	d->dir = (struct inode_id){0, 0};
-	return ERR_OK;
+	if (e == ERR_NOENT) {
+		d->dir = (struct inode_id){0, 0};
+		return ERR_OK;
+	}
+	e = e ? e : look_at(d, id);
+	if (!e && has_file(d) && d->c.is_complete && d->c.is_complete(d->c.arg, id))
+		d->version = d->file.versions.len;
+	return e;
 }
 
 static bool is_looking(const struct duty *d)

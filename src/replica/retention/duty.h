@@ -30,6 +30,8 @@ struct duty_config {
 	void *arg;
 	bool (*covers)(void *arg, struct inode_id id); /* it is part of it; NULL: all is */
 	void (*relies)(void *arg, const struct hash *name); /* on a piece that is here */
+	/* Optional: return true if the walk of a directory can skip this file. */
+	bool (*is_complete)(void *arg, struct inode_id file);
 	/* Optional: list the versions to fetch, in place of holding_file(). */
 	enum err (*versions)(void *arg, struct inode_id id, struct holding_file *ret);
 };

@@ -89,6 +89,7 @@ struct evict {
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
+	uint64_t reads_until; /* the step ends at this value of kv_disk_reads() */
 	struct rkey held_row; /* the last one that was read */
 	uint64_t rescued; /* the next entry of that list */
 	struct spared fallback; /* the last one that was read */
@@ -326,6 +327,8 @@ static enum err look_at_piece(void *evict, const struct missing *m)
 		evict_spare(x, &m->name);
 	if (x->part >= SPARE || m->kind != SEAL_CHUNK)
 		return ERR_OK;
+	if (kv_disk_reads(x->c.kv) >= x->reads_until)
+		return ERR_BUSY;
 	enum err e = mapping_has(x->c.kv, &m->name);
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
@@ -350,6 +353,8 @@ static enum err go_on_in_file(struct evict *x, uint32_t *looks)
 
 	if (!e)
 		e = mapping_walk(x->c.kv, &m, &w);
+	if (e == ERR_BUSY) /* the next step continues at that chunk */
+		e = ERR_OK;
 	x->file_looks += *looks - w.looks;
 	*looks = w.looks;
 	x->off = e || w.off >= m.size ? 0 : w.off;
@@ -682,8 +687,11 @@ enum err evict_work(struct evict *x, struct step *s)
 	const uint64_t until = view_work(x->c.view) + LOOKS_WORK;
 	enum err e = ERR_OK;
 
+	x->reads_until = kv_disk_reads(x->c.kv) + KV_STEP_READS;
 	for (uint32_t looks = EVICT_LOOKS;
-	     evict_has_work(x) && !e && looks && view_work(x->c.view) < until; looks -= looks > 0)
+	     evict_has_work(x) && !e && looks && view_work(x->c.view) < until &&
+	     kv_disk_reads(x->c.kv) < x->reads_until;
+	     looks -= looks > 0)
 		e = advance(x, s, &looks);
 	return e;
 }

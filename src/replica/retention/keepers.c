@@ -565,6 +565,18 @@ enum err keepers_promise(struct keepers *k, const struct map *missing, struct ac
 	return make_promise(k, find(k, k->c.self), missing, NULL, ret);
 }
 
+bool keepers_own_covers(struct keepers *k, const struct ack_promise *p, struct inode_id file)
+{
+	struct keeper *own = find(k, k->c.self);
+
+	if (!own || !p->through || !has_terms(own, p) || !check_promise(k, own, p) ||
+	    !own->applied || memcmp(&own->bundles, &p->bundles, sizeof(p->bundles)) != 0)
+		return false;
+	const struct holding_rule rule = rule_of(own);
+
+	return !ack_excludes(p, file) && holding_was_under(k->c.view, file, &rule, own->through);
+}
+
 /* ---- helpers that are keepers ---- */
 
 bool keepers_is_helper(const struct keepers *k, const struct device_id *d)

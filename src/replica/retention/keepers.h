@@ -97,6 +97,8 @@ bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t 
  */
 enum err keepers_promise(struct keepers *k, const struct map *missing,
 			 struct ack_promise *ret) MUST_USE;
+/* Return true if an earlier promise of this device still covers a file. */
+bool keepers_own_covers(struct keepers *k, const struct ack_promise *p, struct inode_id file);
 
 /* ---- helpers that are keepers ---- */
 

@@ -454,7 +454,7 @@ enum err mapping_count(struct kv *kv, const struct manifest *m, uint32_t looks,
 {
 	if (m->is_inline)
 		c->off = c->here = m->size;
-	for (; c->off < m->size && looks; looks--) {
+	for (; c->off < m->size && looks; looks--, c->chunks++) {
 		struct entry e;
 		struct missing lacks;
 		uint64_t start;
@@ -473,7 +473,7 @@ enum err mapping_count(struct kv *kv, const struct manifest *m, uint32_t looks,
  * looked at: what lies behind the first LOOKS_MAX is taken to be like them. */
 enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret)
 {
-	struct mapping_count c = {0, 0};
+	struct mapping_count c = {0};
 	const enum err e = mapping_count(kv, m, LOOKS_MAX, &c);
 
 	if (e && e != ERR_AGAIN)

@@ -60,7 +60,7 @@ enum err mapping_walk(struct kv *kv, const struct manifest *m, struct mapping_wa
 enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret) MUST_USE;
 
 struct mapping_count { /* zeroed at first */
-	uint64_t off, here;
+	uint64_t off, here, chunks;
 };
 /* The same without an estimate, so many chunks at a time.  ERR_AGAIN: there are more. */
 enum err mapping_count(struct kv *kv, const struct manifest *m, uint32_t looks,

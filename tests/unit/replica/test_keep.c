@@ -225,14 +225,13 @@ static uint64_t lookups_of_start(struct side *s)
 	return block_lookups;
 }
 
-static void test_a_keeper_walks_only_in_doubt(void **state)
+static void walks_only_in_doubt(enum event_kind kind)
 {
 	enum { CHUNKS = 12 };
 	static uint8_t photo[CHUNKS * PAIR_CHUNK];
-	struct event ev = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct event ev = {.kind = kind, .hold = {.inode = INODE_ROOT, .yes = true}};
 	struct pair p;
 
-	(void)state;
 	for (size_t k = 0; k < sizeof(photo); k++)
 		photo[k] = (uint8_t)(1 + k / PAIR_CHUNK);
 	pair_init(&p, ROLE_WRITER);
@@ -252,7 +251,7 @@ static void test_a_keeper_walks_only_in_doubt(void **state)
 	while (pair_entries(&p.b) < 2)
 		assert_true(pair_run_one(&p));
 	pair_unlink(&p);
-	assert_int_equal(lookups_of_start(&p.b), CHUNKS + 1);
+	assert_int_equal(lookups_of_start(&p.b), kind == EV_KEEP ? 1 : CHUNKS + 1);
 	pair_link(&p);
 	pair_run(&p);
 	pair_unlink(&p);
@@ -265,6 +264,18 @@ static void test_a_keeper_walks_only_in_doubt(void **state)
 	pair_fini(&p);
 }
 
+static void test_a_keeper_walks_only_in_doubt(void **state)
+{
+	(void)state;
+	walks_only_in_doubt(EV_KEEP);
+}
+
+static void test_pins_are_walked_only_in_doubt(void **state)
+{
+	(void)state;
+	walks_only_in_doubt(EV_PIN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -273,6 +284,7 @@ int main(void)
 		cmocka_unit_test(test_restore_waits),
 		cmocka_unit_test(test_past_is_read),
 		cmocka_unit_test(test_a_keeper_walks_only_in_doubt),
+		cmocka_unit_test(test_pins_are_walked_only_in_doubt),
 	};
 
 	seal_use_fake(true);

@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
 	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
 	src/replica/parts/keeping/node_stores.c src/replica/parts/keeping/node_stores.h \
+	src/replica/parts/keeping/node_complete.c src/replica/parts/keeping/node_complete.h \
 	src/replica/parts/keeping/node_contact.c src/replica/parts/keeping/node_contact.h \
 	src/replica/parts/keeping/node_cache.c src/replica/parts/keeping/node_cache.h \
 	src/replica/parts/keeping/node_keep_history.c src/replica/parts/keeping/node_keep_history.h \

@@ -22,6 +22,9 @@ struct node_keep { /* written by node_keep.c */
 	struct wr recreated; /* pairs of ids: a directory, and the pinned or kept one it replaces */
 	const struct vector *promised; /* what was applied then; owned */
 	uint64_t promised_failed; /* duty_state.failed_changes then */
+	struct ack_promise last_promise; /* node_complete_promise(); owned */
+	const struct vector
+		*pins_noted; /* what was applied at the last record of the pins; owned */
 	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */
 };
 

@@ -10,14 +10,11 @@
  *
  * Rows: STATE_PIN inode [hash of a name in it] -> (empty): pinned; as J_PIN says
  *       STATE_DAMAGED name -> address u64, kind u8, length u32: a piece that was found damaged
- *       STATE_COMPLETE -> tree_digest() at the last promise that left out no file
  *
  * I1  a file goes only if enough other keepers have promised that they have it as it is here;
  *     unless the user asks for it, they must be reachable
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
  * I3  the counts of pins and of damaged blocks are 0 only if there are no such rows
- * I4  while the tree matches STATE_COMPLETE and nothing is damaged, every kept block has its row.
- *     A start then needs no walk.  The row is not journaled, so a rebuilt index lacks it.
  */
 #include "replica/parts/keeping/node_keep.h"
 #include "replica/content/ahead.h"
@@ -28,6 +25,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_complete.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_dial.h"
 #include "replica/parts/keeping/node_helpers.h"
@@ -101,10 +99,20 @@ static bool is_pinned(void *node, struct inode_id id)
 	return n->keep->pins && holding_is_under(n->view, id, &(struct holding_rule){pin_of, n});
 }
 
+static void note_pins_anew(struct node *n)
+{
+	vector_unref(n->keep->pins_noted);
+	n->keep->pins_noted = NULL;
+}
+
 static enum err set_pin(struct node *n, const struct pin *p, bool is)
 {
 	const struct step_key k = pin_key(p);
+	const enum err e = node_complete_forget(n, DUTY_PINS);
 
+	if (e)
+		return e;
+	note_pins_anew(n);
 	n->keep->pins += (uint64_t)is - pin_is_set(n, p);
 	return is ? kv_put(n->kv, step_key_view(&k), (struct bytes){k.at, 0})
 		  : kv_del(n->kv, step_key_view(&k));
@@ -188,6 +196,8 @@ static enum err add_pinned(void *node, struct bytes key, struct bytes value)
 
 	(void)value;
 	n->keep->pins++;
+	if (n->keep->pins_noted)
+		return ERR_OK;
 	const struct inode_id id = ids_rd_key_inode(&r);
 	return rd_left(&r) ? duty_add_below(n->keep->duties[DUTY_PINS], id)
 			   : duty_add(n->keep->duties[DUTY_PINS], id);
@@ -488,6 +498,18 @@ static enum err on_evict_asked(void *node, struct inode_id file)
 	return working_set_remove(n->working_set, file, n->keep->evict_may_journal);
 }
 
+static bool trusts_records(struct node *n)
+{
+	return !n->keep->damaged && !node_trust_waits(n, &node_keep_part);
+}
+
+static bool was_promised(void *node, struct inode_id file)
+{
+	struct node *n = node;
+
+	return trusts_records(n) && keepers_own_covers(n->keepers, &n->keep->last_promise, file);
+}
+
 /* false: no memory */
 static bool node_keep_build(struct node *n)
 {
@@ -506,6 +528,7 @@ static bool node_keep_build(struct node *n)
 		c.covers = c.once                  ? node_cache_fetches
 			   : c.number == DUTY_PINS ? covers_pinned
 						   : covers_kept;
+		c.is_complete = c.number == DUTY_KEEPS ? was_promised : NULL;
 		k->duties[c.number] = duty_new(&c);
 		all = all && k->duties[c.number];
 	}
@@ -528,6 +551,8 @@ static void node_keep_fini(struct node *n)
 	keepers_free(n->keepers);
 	wr_fini(&n->keep->recreated);
 	vector_unref(n->keep->promised);
+	vector_unref(n->keep->last_promise.through);
+	vector_unref(n->keep->pins_noted);
 }
 
 static bool awaits_held_files(const struct node_keep *k)
@@ -558,48 +583,25 @@ static void promise_anew(struct node *n)
 	n->keep->promised = NULL;
 }
 
-static const uint8_t complete_key[] = {TABLE_STATE, STATE_COMPLETE};
-
-/* Hash the roster and the applied bundles.  Returns false if those do not determine what to keep.
- */
-static bool tree_digest(struct node *n, struct hash *ret)
+static bool is_complete(struct node *n, uint8_t duty)
 {
-	auto_wr state = {0};
-
-	roster_digest(n->roster, ret);
-	wr_raw(&state, ret->b, HASH_LEN);
-	vector_encode(&state, log_applied(n->log));
-	hash_blake(wr_view(&state), ret);
-	return !state.bad && !outbox_count(n->outbox) && !n->keep->recreated.len &&
-	       !node_trust_waits(n, &node_keep_part);
+	return trusts_records(n) && node_complete_is_current(n, duty);
 }
 
-/* I4 */
-static bool is_complete(struct node *n)
+static void set_last_promise(struct node *n, struct ack_promise take)
 {
-	struct hash digest;
-	struct bytes row;
-
-	return !n->keep->damaged && tree_digest(n, &digest) &&
-	       !kv_get(n->kv, BYTES_OF(complete_key), &row) && bytes_equal(row, BYTES_OF(digest.b));
-}
-
-static enum err note_complete(struct node *n)
-{
-	struct hash digest;
-
-	if (duty_state(n->keep->duties[DUTY_KEEPS]).failed || !tree_digest(n, &digest))
-		return kv_del(n->kv, BYTES_OF(complete_key));
-	return is_complete(n) ? ERR_OK : kv_put(n->kv, BYTES_OF(complete_key), BYTES_OF(digest.b));
+	vector_unref(n->keep->last_promise.through);
+	n->keep->last_promise = take;
 }
 
 static enum err look_at_kept(struct node *n)
 {
 	struct node_keep *k = n->keep;
 	struct inode_id id = {0, 0};
-	const bool walks = !mirror_is_helper(&n->mirror) && !is_complete(n);
-	enum err e = walks ? kv_del(n->kv, BYTES_OF(complete_key)) : ERR_OK;
+	const bool walks = !mirror_is_helper(&n->mirror) && !is_complete(n, DUTY_KEEPS);
+	enum err e = ERR_OK;
 
+	set_last_promise(n, node_complete_promise(n));
 	promise_anew(n);
 	node_keep_history_rescan(n);
 	k->kept_united = true;
@@ -615,6 +617,9 @@ static enum err look_at_all(struct node *n)
 	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 
 	evict_doubt(n->evict);
+	note_pins_anew(n);
+	if (is_complete(n, DUTY_PINS))
+		n->keep->pins_noted = vector_ref(log_applied(n->log));
 	n->keep->pins = 0;
 	enum err e = kv_each(n->kv, BYTES_OF(rows), add_pinned, n);
 	return e ? e : look_at_kept(n);
@@ -647,8 +652,9 @@ static enum err node_keep_begin(struct node *n)
 
 static enum err rebuilt(struct node *n)
 {
-	const enum err e = kv_del(n->kv, BYTES_OF(complete_key));
+	enum err e = node_complete_forget(n, DUTY_KEEPS);
 
+	e = e ? e : node_complete_forget(n, DUTY_PINS);
 	return e ? e : node_keep_begin(n);
 }
 
@@ -659,13 +665,14 @@ enum err node_keep_roster(struct node *n)
 
 	node_contact_load(n);
 	promise_anew(n); /* STATE_COMPLETE depends on the roster */
+	note_pins_anew(n);
 	if (e || news == KEEPERS_SAME)
 		return e;
 	evict_doubt(n->evict);
 	if (news != KEEPERS_OWN)
 		return ERR_OK;
 	fetch_drop_duties(n->fetch, &n->step);
-	e = kv_del(n->kv, BYTES_OF(complete_key)); /* it may be of this step, under the old rules */
+	e = node_complete_forget(n, DUTY_KEEPS); /* it may be of this step, under the old rules */
 	return e ? e : look_at_kept(n);
 }
 
@@ -704,12 +711,28 @@ static enum err promise(struct node *n)
 		return e;
 	if (!e) {
 		stable_promise(n->stable, &n->step, &p);
-		vector_unref(p.through);
+		set_last_promise(n, p);
 	}
 	promise_anew(n);
 	k->promised = vector_ref(log_applied(n->log));
 	k->promised_failed = duty_state(k->duties[DUTY_KEEPS]).failed_changes;
-	return note_complete(n);
+	return e ? ERR_OK : node_complete_note(n, DUTY_KEEPS, &p);
+}
+
+static bool pins_are_due(const struct node *n)
+{
+	const struct node_keep *k = n->keep;
+	const struct duty_state d = duty_state(k->duties[DUTY_PINS]);
+
+	return k->pins && k->pins_noted != log_applied(n->log) && !d.busy && !d.failed &&
+	       !k->united && !node_trust_waits(n, &node_keep_part) && !outbox_count(n->outbox);
+}
+
+static enum err note_pins(struct node *n)
+{
+	note_pins_anew(n);
+	n->keep->pins_noted = vector_ref(log_applied(n->log));
+	return node_complete_note(n, DUTY_PINS, NULL);
 }
 
 /* The working set waits for an eviction, which may take files out of it or free space for it. */
@@ -764,13 +787,16 @@ static enum err node_keep_tick(struct node *n)
 		e = keep_united(n);
 	if (!e)
 		e = hold_recreated(n);
+	if (!e && pins_are_due(n))
+		e = note_pins(n);
 	return e || !promise_is_due(n) ? e : promise(n);
 }
 
 static uint64_t node_keep_deadline(const struct node *n)
 {
 	const struct node_keep *k = n->keep;
-	uint64_t due = k->united || k->kept_united || k->recreated.len || promise_is_due(n)
+	uint64_t due = k->united || k->kept_united || k->recreated.len || promise_is_due(n) ||
+				       pins_are_due(n)
 			       ? 0
 			       : review_deadline(n);
 

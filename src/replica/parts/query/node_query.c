@@ -346,10 +346,14 @@ void node_counts(struct node *n, struct node_counts *ret)
 
 enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
 {
+	const uint64_t reads_until = kv_disk_reads(n->kv) + KV_STEP_READS;
 	struct manifest m;
+	enum err e = manifest_decode(manifest, &m) ? fail(ERR_DAMAGED) : ERR_AGAIN;
 
-	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED)
-					     : mapping_count(n->kv, &m, COUNT_LOOKS, c);
+	for (uint32_t k = 0;
+	     e == ERR_AGAIN && k < COUNT_LOOKS && kv_disk_reads(n->kv) < reads_until; k++)
+		e = mapping_count(n->kv, &m, 1, c);
+	return e;
 }
 
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
