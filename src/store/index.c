@@ -868,10 +868,12 @@ static void wait_for_work(struct index *x)
 {
 	struct timespec until;
 
-	while (preload_is_running(x->preload) && !x->wanted && !x->stop) {
+	for (const uint64_t due = clock_usec() + INDEX_DRAIN_MS * UINT64_C(1000);
+	     preload_is_running(x->preload) && !x->wanted && !x->stop;) {
 		(void)pthread_mutex_unlock(&x->m);
 		preload_step(x->preload);
 		(void)pthread_mutex_lock(&x->m);
+		x->wanted |= x->pending && clock_usec() >= due;
 	}
 	while (!x->pending && !x->wanted && !x->stop)
 		(void)pthread_cond_wait(&x->wake, &x->m);

@@ -195,9 +195,6 @@ static enum err add_pinned(void *node, struct bytes key, struct bytes value)
 	struct rd r = {.at = key.at + 2, .end = key.at + key.len};
 
 	(void)value;
-	n->keep->pins++;
-	if (n->keep->pins_noted)
-		return ERR_OK;
 	const struct inode_id id = ids_rd_key_inode(&r);
 	return rd_left(&r) ? duty_add_below(n->keep->duties[DUTY_PINS], id)
 			   : duty_add(n->keep->duties[DUTY_PINS], id);
@@ -612,24 +609,24 @@ static enum err look_at_kept(struct node *n)
 	return e;
 }
 
+static enum err count_row(void *count, struct bytes key, struct bytes value)
+{
+	(void)key, (void)value;
+	++*(uint64_t *)count;
+	return ERR_OK;
+}
+
 static enum err look_at_all(struct node *n)
 {
 	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 
 	evict_doubt(n->evict);
 	note_pins_anew(n);
-	if (is_complete(n, DUTY_PINS))
-		n->keep->pins_noted = vector_ref(log_applied(n->log));
 	n->keep->pins = 0;
-	enum err e = kv_each(n->kv, BYTES_OF(rows), add_pinned, n);
+	enum err e = kv_each(n->kv, BYTES_OF(rows), count_row, &n->keep->pins);
+	if (!e && !is_complete(n, DUTY_PINS))
+		e = kv_each(n->kv, BYTES_OF(rows), add_pinned, n);
 	return e ? e : look_at_kept(n);
-}
-
-static enum err count_damaged(void *node, struct bytes key, struct bytes value)
-{
-	(void)key, (void)value;
-	((struct node *)node)->keep->damaged++;
-	return ERR_OK;
 }
 
 /* at the start, and when the view was made again */
@@ -644,7 +641,7 @@ static enum err node_keep_begin(struct node *n)
 	enum err e = keepers_read(n->keepers, &news);
 	node_contact_load(n);
 	if (!e)
-		e = kv_each(n->kv, BYTES_OF(rows), count_damaged, n);
+		e = kv_each(n->kv, BYTES_OF(rows), count_row, &n->keep->damaged);
 	if (n->keep->damaged) /* it may have had nobody to take it back from */
 		stable_promise(n->stable, &n->step, NULL);
 	return e ? e : look_at_all(n);

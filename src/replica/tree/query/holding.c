@@ -251,6 +251,8 @@ bool holding_was_under(struct view *v, struct inode_id id, const struct holding_
 	bool all = cells_inode(v, id, &i) && links_are_within(&c, id);
 	for (uint32_t k = 0; all && k < i.heads_count; k++)
 		all = is_within(&c, &i.heads[k].o);
+	for (uint32_t k = 0; all && k < i.discards_count; k++) /* one can bring a file back */
+		all = is_within(&c, &i.discards[k]);
 	return all && is_under(&c, &i) && !v->bad;
 }
 
