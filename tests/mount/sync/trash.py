@@ -190,3 +190,18 @@ def a_program_cannot_save_into_the_trash_of_another_device(make):
         os.rename(b.path(BIN, "d"), b.path("d"))
         write(f"/proc/self/fd/{cwd}/new", b"work")
     eventually(lambda: files(a) == {"d/sub/f": b"old", "d/sub/new": b"work"})
+
+
+def a_directory_that_was_moved_twice_can_be_resolved(make):
+    a, b = pair(make)
+    put(a, "d/f", "e/f")
+    with apart(a, b):
+        trash(a, "d")
+        os.rename(a.path("e"), a.path("first"))
+        os.rename(b.path("d"), b.path("kept"))
+        os.rename(b.path("e"), b.path("second"))
+    assert [kind for _, kind in conflicts(a)] == ["renamed-twice"] * 2
+    before = files(a)
+    a.run("resolve", a.dir, "--all", "--keep", "both")
+    meet(a, b)
+    assert not conflicts(a) and not conflicts(b) and files(b) == before

@@ -522,7 +522,10 @@ static enum err settle_one(struct view *v, const struct emitter *e, struct inode
 		(void)dirs_parts(v, s.s.id, &parts);
 	for (uint32_t k = 0; k < parts.count && pin_ok(&op); k++) {
 		auto_dir d = {0};
-		if (cells_dir(v, parts.at[k], &d) && !d.own)
+		struct rkey twice = rows_key_view(ROW_TWICE);
+
+		rows_key_inode(&twice, parts.at[k]);
+		if (cells_dir(v, parts.at[k], &d) && (!d.own || rows_has(v, &twice)))
 			pin_put_dir(&op, d.id, dirs_effective(&d), dirs_effective(&d));
 	}
 	return done(&op);
