@@ -379,8 +379,10 @@ static void note_write(struct mount *m, struct handle *h, const struct unionfs_w
 	uint64_t size = 0;
 
 	if (__atomic_exchange_n(&h->drops_pages, false, __ATOMIC_RELAXED) && w->append &&
-	    !size_of(m, &h->is, h->file, &size) && size != w->off)
+	    !size_of(m, &h->is, h->file, &size) && size != w->off) {
+		__atomic_store_n(&h->has_wrong_pages, true, __ATOMIC_RELAXED);
 		nodes_data_changed(m->nodes, h->is.inode);
+	}
 }
 
 void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t size, off_t off,

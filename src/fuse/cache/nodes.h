@@ -49,6 +49,7 @@ struct handle { /* one open file */
 	bool write_only; /* atomic: known to be, so it cannot be mapped */
 	bool accessed; /* atomic: a read through it has seen to the access time */
 	bool drops_pages; /* atomic: its open drops outdated pages, and may not have finished */
+	bool has_wrong_pages; /* atomic: the kernel has cached an append at an outdated size */
 	bool absent; /* atomic: a read through it has met absent bytes */
 	uint64_t opened_usec; /* atomic; 0: by the daemon before */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */

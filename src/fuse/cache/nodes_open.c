@@ -99,6 +99,9 @@ bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_open
 	pthread_mutex_lock(&t->lock);
 	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
 	for (struct handle *h = k ? k->open : NULL; h && !writers; h = h->next) {
+		/* Drop the pages despite this writer, and have its next append checked again. */
+		if (__atomic_exchange_n(&h->has_wrong_pages, false, __ATOMIC_RELAXED))
+			__atomic_store_n(&h->drops_pages, true, __ATOMIC_RELAXED);
 		/* Only a read or write proves that the kernel has finished that open. */
 		if (__atomic_load_n(&h->drops_pages, __ATOMIC_RELAXED))
 			dropping = true;

@@ -300,6 +300,16 @@ def an_append_at_the_old_size_leaves_no_wrong_pages(make):
         assert read(b.path("f")) == new + added
 
 
+@pytest.mark.parametrize("size", [1, 27000])
+def an_append_at_the_old_size_is_readable_before_the_close(make, size):
+    new, added = os.urandom(size), os.urandom(9000)
+    with held_after_a_save(make, "hold_notify", os.stat, new) as b, contextlib.ExitStack() as stack:
+        stack.callback(os.close, fd := os.open(b.path("f"), os.O_RDWR | os.O_APPEND))
+        for count in 1, 2:
+            os.write(fd, added)
+            assert read(b.path("f")) == new + added * count
+
+
 def a_reader_overtakes_the_open_of_a_writer(make):
     with ThreadPoolExecutor(1) as pool, held_after_a_save(make, "hold_open", read, b"new") as b:
         pool.submit(lambda: os.close(os.open(b.path("f"), os.O_RDWR)))
