@@ -4,12 +4,14 @@
 import contextlib
 import fcntl
 import os
+import shutil
 import signal
 import sqlite3
 
 import pytest
 
 from devices import eventually, freeze, pair, read, same, write
+from freedesktop import files, put
 from released import Released030
 from watching import Follower
 
@@ -121,3 +123,17 @@ def a_forced_release_includes_the_log(make):
         eventually(lambda: len(locked(b)) == 3)
         b.run("release", "--force", b.path("db"))
         assert locked(b) == ["db.other"] and not is_refused(b.path("db.wal"))
+
+
+@pytest.mark.slow(5)
+def the_lock_of_a_leveldb_protects_its_directory(make):
+    a, b = pair(make)
+    put(a, "db/CURRENT", "db/000005.ldb", "job/output")
+    with locking(a.path("db/LOCK")), locking(a.path("job/LOCK")):
+        eventually(lambda: len(locked(b)) == 2)
+        for name in "db", "job":
+            shutil.rmtree(b.path(name), ignore_errors=True)
+        assert sorted(files(b)) == ["db/000005.ldb", "db/CURRENT", "db/LOCK", "job/LOCK"]
+        os.unlink(a.path("db/000005.ldb"))
+    eventually(lambda: not locked(b))
+    os.unlink(b.path("db/CURRENT"))
