@@ -205,3 +205,17 @@ def a_directory_that_was_moved_twice_can_be_resolved(make):
     a.run("resolve", a.dir, "--all", "--keep", "both")
     meet(a, b)
     assert not conflicts(a) and not conflicts(b) and files(b) == before
+
+
+def a_directory_put_back_during_an_emptying_is_listed(make):
+    a, b = pair(make)
+    work = put(a, "d/f", "d/sub/g")
+    trash(a, "d")
+    with apart(a, b):
+        os.rename(a.path(BIN, "d"), a.path("d"))
+        empty(b)
+    assert conflicts(a) == conflicts(b) == [("d", "survivors")]
+    for name in "d/f", "d/sub":
+        a.run("restore", a.path(name))
+    a.run("resolve", a.path("d"), "--keep", "both")
+    assert files(a) == work and not conflicts(a)

@@ -429,7 +429,7 @@ static void renew(struct view *v, const struct dir_row *old, const struct inode_
 	d.at = (struct stamp){0, 0};
 	d.count = 0;
 	while (cells_links_next(v, &w, &l)) {
-		twice |= reg_asked_twice(&l);
+		twice |= l.count > 1 && reg_placed(&l) >= 0; /* conflicts.c decides what to list */
 		for (uint32_t k = 0; k < l.count; k++) {
 			const struct link_head *h = &l.heads[k];
 			struct stamp at = {h->o.t, h->o.dot.inc};

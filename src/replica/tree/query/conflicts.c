@@ -16,6 +16,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/trash.h"
 #include <stdlib.h>
 
 /* Whose rows are gone through, one kind after the other; kind: why a directory is listed there. */
@@ -225,6 +226,24 @@ static bool is_git_housekeeping(struct view *v, const struct shown *dir)
 		place.area == GITDIR_LOGS);
 }
 
+/* Classify a directory whose move met another move or a removal.  If it left the trash while
+ * another device emptied the trash, it has lost its files, and the user must be told. */
+static enum conflict_kind kind_of_move(struct view *v, struct inode_id dir)
+{
+	struct walk w = cells_links(dir);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l)) {
+		if (reg_asked_twice(&l))
+			return CONFLICT_RENAMED_TWICE;
+		for (const struct link_head *h = l.heads; h < l.heads + l.count; h++)
+			if (!h->has_place && h->has_prev && trash_locate(v, h->prev.parent, NULL) &&
+			    !trash_locate(v, dir, NULL))
+				return CONFLICT_SURVIVORS;
+	}
+	return CONFLICT_NONE;
+}
+
 static bool step_row(struct view *v, struct conflicts *c, struct conflict *ret)
 {
 	const enum conflict_kind kind = stages[c->stage].kind;
@@ -234,10 +253,13 @@ static bool step_row(struct view *v, struct conflicts *c, struct conflict *ret)
 	struct bytes name;
 	struct rd r = {.at = c->rows.at.b + 2, .end = c->rows.at.b + c->rows.at.len};
 
-	if (kind)
-		return place_find(v, ids_rd_key_inode(&r), &s) == ERR_OK &&
+	if (kind) {
+		id = ids_rd_key_inode(&r);
+		return place_find(v, id, &s) == ERR_OK &&
 		       !(kind == CONFLICT_SURVIVORS && is_git_housekeeping(v, &s.s)) &&
-		       tell(v, c, kind, &s.s, ret);
+		       tell(v, c, kind == CONFLICT_RENAMED_TWICE ? kind_of_move(v, id) : kind, &s.s,
+			    ret);
+	}
 	if (!rows_key_place(&c->rows.at, 2, &dir, &name, &r))
 		return false;
 	if (stages[c->stage].row == ROW_CONTESTED) {

@@ -199,7 +199,7 @@ static void check_listed(struct view *v, const struct dir_row *d, uint64_t sums[
 	auto_link l = {0};
 
 	while (cells_links_next(v, &w, &l))
-		is[2] = is[2] || reg_asked_twice(&l);
+		is[2] = is[2] || (l.count > 1 && reg_placed(&l) >= 0);
 	for (size_t r = 0; r < ARRAY_LEN(is); r++) {
 		struct rkey k = rows_key_view(lists[r]);
 		rows_key_inode(&k, d->id);
