@@ -162,10 +162,33 @@ uint64_t answer_program(struct mount *m)
 	return callers_program(m->callers, (pid_t)request->pid, request->uid, clock_usec());
 }
 
+/* In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  Give tar
+ * the latter while it has the file's directory open.  Return true if *st depends on the caller. */
+static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *st)
+{
+	const int64_t arrival = m->tar_scans ? unionfs_hidden_ctime(m->fs, inode) : 0;
+	bool is_scanned = false;
+	struct shown s;
+
+	if (!arrival || S_ISDIR(st->st_mode) || unionfs_find(m->fs, inode, &s))
+		return false;
+	for (const struct tar_scan *scan = m->tar_scans; scan; scan = scan->next) {
+		if (!inode_equal(scan->dir, s.at))
+			continue;
+		is_scanned = true;
+		if (scan->thread == context_thread() &&
+		    arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
+			st->st_ctim = from_ns(arrival);
+	}
+	return is_scanned;
+}
+
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)
 {
+	const bool depends_on_caller = adjust_for_tar(m, inode, st);
+
 	if (!S_ISREG(st->st_mode) || !unionfs_is_protected(m->fs, inode))
-		return MOUNT_TIMEOUT;
+		return depends_on_caller ? 0 : MOUNT_TIMEOUT;
 	st->st_mode &= ~(mode_t)0222;
 	return 0;
 }

@@ -146,6 +146,11 @@ uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t n
 	return program ? program : UINT64_MAX;
 }
 
+bool callers_is_tar(uint64_t program, uid_t user)
+{
+	return program == hash_xxh(bytes_text("tar"), 0) + user;
+}
+
 static uint64_t files_of(const struct counted *row, uint64_t now)
 {
 	return row->until > now ? row->who.files : 0;

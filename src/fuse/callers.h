@@ -49,6 +49,8 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
 /* Return a number, never 0, for the program that a thread belongs to.  The sandbox hides the
  * executable, so a program is a user's processes of one name. */
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now);
+/* Return true if such a number stands for tar. */
+bool callers_is_tar(uint64_t program, uid_t user);
 /* It has met one more absent file.  With too many it is slowed, until it has met none for a minute.
  */
 void callers_count(struct callers *c, const struct caller *who, uint64_t now);

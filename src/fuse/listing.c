@@ -12,6 +12,7 @@
 #include "fuse/listing.h"
 #include "fuse/answer.h"
 #include "fuse/atime.h"
+#include "fuse/callers.h"
 
 #define RUN 128 /* names under one hold of the lock */
 
@@ -22,6 +23,7 @@ struct listing { /* an open directory */
 	uint64_t number; /* by which the kernel holds it */
 	struct list *list; /* NULL: not taken yet; set under that lock */
 	struct ledger_entry *entry; /* or NULL */
+	struct tar_scan scan; /* in the mount's list unless its thread is 0 */
 };
 
 static void listing_free(struct listing *l)
@@ -32,6 +34,15 @@ static void listing_free(struct listing *l)
 
 static void listing_close(struct listing *l)
 {
+	if (l->scan.thread) {
+		struct tar_scan **at = &l->m->tar_scans;
+
+		unionfs_lock(l->m->fs);
+		while (*at != &l->scan)
+			at = &(*at)->next;
+		*at = l->scan.next;
+		unionfs_unlock(l->m->fs);
+	}
 	ledger_strike(l->m->ledger, l->entry);
 	lists_close(l->m->lists, l->nodeid, l);
 	(void)pthread_mutex_lock(&l->m->listings_lock);
@@ -226,6 +237,27 @@ static void note(struct listing *l, bool cached, uint64_t request)
 	l->entry = ledger_add(l->m->ledger, &e);
 }
 
+/* Note that tar has opened a directory, and invalidate the ctimes that answer.c adjusts for it. */
+static void begin_tar_scan(struct mount *m, struct listing *l, struct inode_id dir)
+{
+	struct shown s = {0};
+
+	unionfs_lock(m->fs);
+	l->scan = (struct tar_scan){m->tar_scans, dir, context_thread()};
+	m->tar_scans = &l->scan;
+	for (struct shown last = s;
+	     !unionfs_next(m->fs, dir, (struct bytes){last.name, last.name_len}, &s); last = s) {
+		const bool is_hidden = unionfs_hidden_ctime(m->fs, s.id) != 0;
+		const uint64_t nodeid = nodes_nodeid(m->nodes, s.id);
+
+		unionfs_unlock(m->fs);
+		if (is_hidden)
+			notify_attr_now(m->notify, nodeid ? nodeid : ids_ino(s.id));
+		unionfs_lock(m->fs);
+	}
+	unionfs_unlock(m->fs);
+}
+
 void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -248,6 +280,8 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		answer_error(req, e);
 		return;
 	}
+	if (callers_is_tar(answer_program(m), fuse_req_ctx(req)->uid))
+		begin_tar_scan(m, l, dir.inode);
 	if (find_dir(m, &dir, &parent))
 		fi->cache_readdir = lists_open(m->lists, nodeid, l, parent, &keep);
 	fi->keep_cache = keep;

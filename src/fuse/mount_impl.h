@@ -57,6 +57,11 @@ struct mount {
 	struct numbers open; /* struct handle of files, struct listing of directories */
 	pthread_mutex_t listings_lock;
 	struct listing *listings; /* directories that are open */
+	struct tar_scan { /* a directory that tar has open */
+		struct tar_scan *next;
+		struct inode_id dir;
+		uint32_t thread;
+	} * tar_scans; /* under the folder lock */
 	struct lists *lists; /* what the kernel keeps of them */
 	struct dotpeerfs *dotpeerfs;
 	struct { /* pastops.h */

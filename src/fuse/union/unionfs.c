@@ -10,6 +10,7 @@
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "replica/content/sidecars.h"
+#include "replica/parts/accept/node_ctimes.h"
 #include "replica/parts/fs/node_absent.h"
 #include <linux/limits.h>
 
@@ -204,6 +205,11 @@ enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_i
 	for (size_t i = 0; !e && i < ARRAY_LEN(changed.names); i++)
 		cross_changed(u, &changed.names[i].dir);
 	return e;
+}
+
+int64_t unionfs_hidden_ctime(struct unionfs *u, struct inode_id inode)
+{
+	return node_ctimes_hidden(host_node(u->host), inode);
 }
 
 bool unionfs_may_uncover(struct unionfs *u, struct inode_id dir)

@@ -199,6 +199,9 @@ bool unionfs_has_writer(struct unionfs *u, struct inode_id inode);
 
 /* ---- state ---- */
 
+/* Return node_ctimes_hidden().  This needs the folder lock. */
+int64_t unionfs_hidden_ctime(struct unionfs *u, struct inode_id inode);
+
 /* Return true if the inode is replicated, so that other devices can read and change it. */
 bool unionfs_is_shared(struct unionfs *u, struct inode_id inode);
 

@@ -77,3 +77,25 @@ def an_upgrade_moves_no_ctime(make):
     b.upgrade()
     same(a, b)
     assert times(b, "file", ".") == before
+
+
+def tar_finds_late_changes_in_a_work_tree(make):
+    def back_up():
+        listed = subprocess.check_output(["tar", "-g", b.home + "/snapshot", "-cvf",
+                                          b.home + "/backup", "r"], cwd=b.dir, text=True)
+        return sorted(name for name in listed.split() if not name.endswith("/"))
+
+    a, b = pair(make)
+    os.makedirs(a.path("r/.git"))
+    changed = ["r/edited", "r/replaced"]
+    for name in *changed, "r/same":
+        write(a.path(name), b"old")
+    with apart(a, b):
+        write(a.path("r/edited"), b"new")
+        write(a.path("r/new"), b"new")
+        os.rename(a.path("r/new"), a.path("r/replaced"))
+        eventually(lambda: not a.status()["files_unsealed"])
+        back_up()
+    assert times(b, *changed) == times(a, *changed)  # the kernel now has them in its cache
+    assert back_up() == changed
+    assert times(b, *changed) == times(a, *changed)

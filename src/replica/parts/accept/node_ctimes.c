@@ -168,3 +168,10 @@ void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_time
 	if (t->late_ns && !has_mtime_of(n->view, inode, t->late_t))
 		t->late_ns = 0;
 }
+
+int64_t node_ctimes_hidden(struct node *n, struct inode_id inode)
+{
+	struct notes_times t;
+
+	return notes_times(n->kv, inode, &t) || !is_in_work_tree(n, inode) ? 0 : t.arrival_ns;
+}

@@ -17,4 +17,7 @@ enum err node_ctimes_compare(struct node *n, struct view *rebuilt,
 /* Reduce the notes of an inode to the arrivals that stat(2) shows.  The others become 0. */
 void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_times *t);
 
+/* Return the arrival that stat(2) does not show because the inode is in a git work tree, or 0. */
+int64_t node_ctimes_hidden(struct node *n, struct inode_id inode);
+
 #endif
