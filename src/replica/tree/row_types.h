@@ -37,7 +37,7 @@ enum view_row {
 	ROW_STRAY = 'y', /* what was forgotten was met: the view is to be made again */
 	ROW_SURVIVOR = 'o', /* directory: live, yet no place of its own */
 	ROW_SKIPPED = 's', /* directory: its move is skipped */
-	ROW_TWICE = 't', /* directory: moved to two places at once */
+	ROW_TWICE = 't', /* directory: its move met another move or (since 0.4.0) a removal */
 	ROW_UNION = 'u' /* parent, name: several directories there */
 };
 

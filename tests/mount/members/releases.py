@@ -11,6 +11,7 @@ import pytest
 
 from buckets import MIB, Keeper, check_files, put, start_server
 from devices import eventually, same, tree, write
+from git_workload import apart
 from released import Released020, Released030
 from upgrade import go_on_over, works
 
@@ -108,3 +109,22 @@ def a_bucket_stays_in_use_after_the_upgrade(make, release):
     keeper.drop_cache()
     check_files(keeper, files)
     assert not keeper.bucket_problems()
+
+
+def a_move_that_met_a_removal_needs_no_new_index(make, release):
+    """Only the new version notes it in its index.  Both must compute the same checkpoint."""
+    old, new = make("old", release), make("new")
+    old.create()
+    os.mkdir(old.path("d"))
+    new.join(old.invite())
+    with apart(old, new):
+        os.rename(old.path("d"), old.path("moved"))
+        os.rmdir(new.path("d"))
+    truncate(old, new)
+    upgrade(old)
+    for device in old, new:
+        assert sorted(os.listdir(device.dir)) == ["counter", "moved"]
+        assert not device.json("conflicts")["conflicts"]
+        device.unmount()
+        device.stop()
+        assert "no problems found" in device.run("fsck", "docs")

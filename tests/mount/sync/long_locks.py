@@ -135,5 +135,6 @@ def the_lock_of_a_leveldb_protects_its_directory(make):
             shutil.rmtree(b.path(name), ignore_errors=True)
         assert sorted(files(b)) == ["db/000005.ldb", "db/CURRENT", "db/LOCK", "job/LOCK"]
         os.unlink(a.path("db/000005.ldb"))
-    eventually(lambda: not locked(b))
-    os.unlink(b.path("db/CURRENT"))
+        a.run("pause")
+        eventually(lambda: not is_refused(b.path("db/LOCK")))
+        os.unlink(b.path("db/CURRENT"))

@@ -197,9 +197,13 @@ static void check_listed(struct view *v, const struct dir_row *d, uint64_t sums[
 	bool is[] = {d->level > 0, d->live && !d->own, false};
 	struct walk w = cells_links(d->id);
 	auto_link l = {0};
+	struct rkey twice = rows_key_view(ROW_TWICE);
 
+	/* An index from before 0.4.0 has that row only for two moves. */
+	rows_key_inode(&twice, d->id);
 	while (cells_links_next(v, &w, &l))
-		is[2] = is[2] || (l.count > 1 && reg_placed(&l) >= 0);
+		is[2] |= reg_asked_twice(&l) ||
+			 (l.count > 1 && reg_placed(&l) >= 0 && rows_has(v, &twice));
 	for (size_t r = 0; r < ARRAY_LEN(is); r++) {
 		struct rkey k = rows_key_view(lists[r]);
 		rows_key_inode(&k, d->id);
