@@ -122,23 +122,25 @@ static const char *request(const struct router *r, struct mapping *m, uint32_t *
 		} else if (next.lease.external && next.lease.seconds) {
 			*seconds = next.lease.seconds;
 			*m = next;
-			m->lease.seconds = 0; /* so that a renewal writes nothing to the disk */
+			if (*seconds != LEASE_PERMANENT)
+				m->lease.seconds = 0; /* so that a renewal writes nothing */
 			return name_lease(&m->lease, address) ? "mapped" : "second_nat";
 		}
 	}
 	return failures[best];
 }
 
-/* Ask to remove a mapping, and return true if it is gone.  Only UPnP has permanent leases. */
+/* Ask to remove a mapping, and return true if it is gone. */
 static bool remove_mapping(enum family f, const struct router *r, struct mapping m)
 {
+	const bool has_expired =
+		m.lease.seconds != LEASE_PERMANENT &&
+		clock_usec() - mapper.granted_usec[f] > LEASE_SECONDS * UINT64_C(1000000);
+
 	m.lease.seconds = 0;
 	const enum router_result result = protocols[m.protocol].map(r, &m.lease);
 
-	if (result == ROUTER_REFUSED && protocols[m.protocol].map == upnp_map)
-		return false;
-	return result == ROUTER_DONE || result == ROUTER_ABSENT ||
-	       clock_usec() - mapper.granted_usec[f] > LEASE_SECONDS * UINT64_C(1000000);
+	return result == ROUTER_DONE || result == ROUTER_ABSENT || has_expired;
 }
 
 /* Bring the router in line with the setting.  Returns the state for port_mapping_status(). */

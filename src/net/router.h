@@ -11,6 +11,7 @@
 #include "os/nets.h"
 
 #define SSDP_PORT 1900
+#define LEASE_PERMANENT UINT32_MAX /* as the seconds of a lease that may never end */
 
 struct router {
 	union nets_addr gateway, own; /* with port 0 */

@@ -116,13 +116,16 @@ static enum router_result check_owner(struct upnp *u, const struct lease *lease,
 
 	(void)snprintf(key, sizeof(key), MAPPING_KEY, lease->external);
 	if (call(u, "GetSpecificPortMappingEntry", key) == ROUTER_SILENT)
-		return ROUTER_SILENT;
-	if (strcmp(element(u, u->reply, "errorCode"), "606") == 0) /* not authorized */
+		return removes ? ROUTER_REFUSED : ROUTER_SILENT; /* outranks an unused service */
+	if (!*element(u, u->reply, "NewInternalClient") &&
+	    strcmp(element(u, u->reply, "errorCode"), "714") != 0) /* no such entry */
 		return ROUTER_REFUSED;
 	if (strcmp(element(u, u->reply, "NewInternalClient"), u->own) != 0 ||
 	    strtoul(element(u, u->reply, "NewInternalPort"), NULL, 10) != lease->internal)
 		return removes ? ROUTER_ABSENT : ROUTER_REFUSED;
-	return removes ? call(u, "DeletePortMapping", key) : ROUTER_DONE;
+	if (removes && call(u, "DeletePortMapping", key) != ROUTER_DONE)
+		return ROUTER_REFUSED;
+	return ROUTER_DONE;
 }
 
 static enum router_result add_mapping(struct upnp *u, struct lease *lease)
@@ -155,10 +158,13 @@ static enum router_result add_mapping(struct upnp *u, struct lease *lease)
 			break;
 		/* The port is taken.  Some routers also say so to a renewal. */
 		result = check_owner(u, lease, false);
+		seconds = result == ROUTER_DONE ? 0 : seconds; /* that lease may be permanent */
 		if (result != ROUTER_REFUSED)
 			break;
 		lease->external = (uint16_t)(1024 + lease->external % 60000);
 	}
+	if (result == ROUTER_DONE && !seconds)
+		lease->seconds = LEASE_PERMANENT;
 	return result;
 }
 

@@ -260,6 +260,19 @@ def refused_removal(make):
     await_state(nas, "off")
 
 
+def failed_lookup_is_no_removal(make):
+    _, home, nas = at_home(make)
+    router = FakeUpnp(home)
+    start_mapping(nas)
+    await_state(nas, "mapped")
+    router.body = router.body.split("<errorCode>")[0] + "<errorCode>501</errorCode>"
+    router.refuses = "#GetSpecificPortMappingEntry"
+    turn(nas, "no")
+    await_state(nas, "removing")
+    router.body = router.body.replace("501", "714")
+    await_state(nas, "off")
+
+
 def renewal_reported_as_conflict(make):
     _, home, nas = at_home(make)
     router = FakeUpnp(home)
