@@ -24,6 +24,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include <stdlib.h>
+#include <unistd.h>
 
 static json_int_t number(const json_t *o, const char *key)
 {
@@ -238,7 +239,8 @@ static bool may_rely_on(const char *name, const struct nearby *a)
 {
 	static json_t *answers;
 
-	if (a->checked || output_is_json() || !confirm_is_possible())
+	/* A typed command leads its process group.  A script must not stop at a question. */
+	if (a->checked || output_is_json() || !confirm_is_possible() || getpgrp() != getpid())
 		return !a->checked;
 	answers = answers ? answers : json_object();
 	if (!json_object_get(answers, name))

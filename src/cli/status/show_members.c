@@ -145,6 +145,8 @@ static void print_exposure(const json_t *folder)
 			   output_quote(field_text(folder, "name")));
 	}
 	json_decref(lost);
+	if (field_flag(folder, "unchecked_keeper") && !was_helper)
+		output_say("  A keeper could not be checked. Erase nothing until it works again.");
 	if (was_helper) {
 		output_say("  It had only encrypted data.");
 	} else {

@@ -51,3 +51,16 @@ def a_lost_bucket_is_no_copy(make, fault):
     eventually(lambda: not laptop.status()["safety"]["safe"], what="the withdrawal")
     server.objects, server.script = objects, []
     laptop.run("wait", "docs", "--copies", "1")
+
+
+def a_lost_bucket_leaves_the_other_keeper(make):
+    server, keeper, laptop, _ = household(make)
+    usb = make("usb")
+    usb.join(keeper.invite())
+    usb.run("keep", "docs", "all")
+    eventually(lambda: laptop.json("why", laptop.path("photo"))["copies"] == 2)
+    usb.stop()
+    eventually(lambda: laptop.connected() == keeper.connected() == 1)
+    server.script = [s3_mock.error(403, "InvalidAccessKeyId")] * 1000
+    assert not laptop.json("evict", "docs")["local"] and "also on usb" in laptop.error
+    server.script = []

@@ -9,7 +9,7 @@ import shutil
 import pytest
 
 from buckets import keeper_and_laptop, start_server
-from devices import eventually, helper, read, write
+from devices import PEERFS, eventually, helper, read, write
 from disks import Disk
 from findings import await_problem
 from released import Released030
@@ -238,8 +238,8 @@ def evicting_names_an_unreachable_keeper(make, user):
     else:
         laptop.run("evict", "docs", "--checked", code=6)
         assert local(laptop) == len(PHOTO)
-        laptop.run("evict", "docs")
-        assert warning in laptop.error
+        script = Terminal(laptop, "-c", '"$0" evict docs; exit', PEERFS, program="/bin/sh")
+        assert warning in script.type("n\n").finish()
     assert not local(laptop)
     laptop.run("evict", "docs", "--checked")
 
@@ -303,6 +303,45 @@ def retiring_checks_the_other_keeper(make):
     os.unlink(pack(disk))
     laptop.run("retire", "old")
     assert local(laptop) == len(PHOTO)
+
+
+@pytest.mark.parametrize("had", ["keeper", "helper", "cache", "nothing", "lost"])
+def retiring_distrusts_an_absent_keeper(make, had):
+    photo = PHOTO[:100_000]
+    laptop, nas, _ = household(make, contents=photo)
+    old = make("old")
+    if had == "helper":
+        old.run("join", laptop.invite("--role", "helper"))
+        laptop.run("keep", "docs", "all", "--helper", "old")
+    else:
+        old.join(laptop.invite())
+    if had in ("keeper", "lost"):
+        old.run("keep", "docs", "all")
+    if had == "cache":
+        eventually(lambda: read(old.path("photo")) == photo)
+    elif had != "nothing":
+        eventually(lambda: laptop.json("why", laptop.path("photo"))["copies"] == 2)
+    laptop.run("evict", "docs")
+    nas.stop()
+    eventually(lambda: laptop.connected() == old.connected() == 1)
+    if had == "lost":
+        old.stop()
+        eventually(lambda: not laptop.connected())
+    if had == "helper":
+        laptop.run("revoke", "old", code=13)
+    said = laptop.run("retire", "old")
+    assert local(laptop) == (0 if had in ("nothing", "lost") else len(photo))
+    assert had == "helper" or "A keeper could not be checked" in said
+
+
+def history_stays_while_the_keeper_is_absent(make):
+    laptop, nas, _ = household(make, contents=PHOTO[:100_000])
+    share(laptop, b"small")
+    nas.stop()
+    eventually(lambda: not laptop.connected())
+    laptop.run("evict", "docs", "--checked")
+    laptop.run("restore", laptop.path("photo"))
+    assert read(laptop.path("photo")) == PHOTO[:100_000]
 
 
 def a_deleted_store_confirms_nothing(make):
@@ -382,5 +421,5 @@ def an_inherited_disk_counts_once(make):
     laptop.run("wait", "docs", "--copies", "1")
     assert laptop.json("why", laptop.path("photo"))["copies"] == 1
     assert new.json("why", new.path("photo"))["copies"] == 0
-    laptop.run("retire", "nas", "docs")
+    assert "could not be checked" not in laptop.run("retire", "nas", "docs")
     assert "keeper_stopped" not in problems(laptop)

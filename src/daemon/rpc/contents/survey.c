@@ -96,10 +96,16 @@ static void add_unchecked(struct surveying *v, struct inode_id file, uint32_t co
 	uint32_t unchecked[MEMBERS_MAX], count = 0;
 
 	host_lock(v->h);
-	for (uint32_t i = 0; i < v->s->member_count; i++)
-		if (!m[i].self && node_contact_is_doubtful(host_node(v->h), &m[i].device) &&
-		    node_holds(host_node(v->h), file, &m[i].device) == HOLDS_COMPLETE)
+	for (uint32_t i = 0; i < v->s->member_count; i++) {
+		if (m[i].self || !node_contact_is_doubtful(host_node(v->h), &m[i].device) ||
+		    node_holds(host_node(v->h), file, &m[i].device) != HOLDS_COMPLETE)
+			continue;
+		if (copies > v->folder.wanted &&
+		    node_stores_state(host_node(v->h), &m[i].device) == STORE_BUCKET_FAILS)
+			copies--; /* the eviction does not count it either */
+		else
 			unchecked[count++] = i;
+	}
 	host_unlock(v->h);
 	for (uint32_t i = 0; i < count && copies < v->folder.wanted + count; i++)
 		add(&v->s->only_on[unchecked[i]], size);

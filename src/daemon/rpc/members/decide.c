@@ -7,6 +7,7 @@
  */
 #include "base/format.h"
 #include "daemon/rpc/candidates.h"
+#include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/members/held_files.h"
 #include "daemon/rpc/members/stranded.h"
@@ -15,6 +16,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
+#include "replica/parts/keeping/node_contact.h"
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -429,6 +431,17 @@ static bool is_reachable(struct folder *f, const struct device_id *device)
 	return is;
 }
 
+static bool doubts_keeper(struct folder *f, const struct device_id *leaving, bool is_checked)
+{
+	const enum err e = is_checked ? ERR_OK : survey_check_keepers(f->host);
+
+	host_lock(f->host);
+	const bool doubts = e || node_contact_doubts(host_node(f->host), leaving, NULL);
+
+	host_unlock(f->host);
+	return doubts;
+}
+
 /* Refuse to remove a device that may have the only copy of files.  It is either connected, or a
  * helper on whose promise members may have evicted the other copies. */
 static enum exits check_last_copies(struct folder *f, const struct device_id *device,
@@ -447,13 +460,14 @@ static enum exits check_last_copies(struct folder *f, const struct device_id *de
 	if (!is_helper)
 		return say(s, EXIT_LAST_COPY,
 			   "cannot retire the device from \"%s\": it may have the only copy of %s "
-			   "that could not be fetched. Adding --force retires it anyway. To see "
-			   "the cause, run: peerfs why %s",
+			   "that could not be fetched. Other keepers count only while online. "
+			   "Adding --force retires it anyway. To see the cause, run: peerfs why %s",
 			   f->name, format_count(files, "file", "files").text, f->name);
 	return say(s, EXIT_LAST_COPY,
 		   "cannot remove the helper from \"%s\": it may have the only copy of %s, and its "
 		   "store cannot be read afterwards. Adding --force gives them up. To save them "
-		   "first, run: peerfs keep %s all && peerfs wait %s --pulled",
+		   "first, connect another keeper, or run: "
+		   "peerfs keep %s all && peerfs wait %s --pulled",
 		   f->name, format_count(files, "file", "files").text, f->name, f->name);
 }
 
@@ -534,6 +548,8 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 	if (x)
 		return x;
 	const bool has_store = may_have_files(f, &ev->member.subject);
+	const bool warns = a->what == MEMBER_RETIRE && !a->force && has_store &&
+			   doubts_keeper(f, &ev->member.subject, has_fetched);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
 	enum err e = last                               ? fail(ERR_REFUSED)
 		     : hostbucket_is_read_only(f->host) ? ERR_ROFS
@@ -548,6 +564,7 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 		return say(s, exits_of(e), "cannot change the members of \"%s\": %s", f->name,
 			   err_text(e));
 	*ret = seated(f, ev);
+	field_set_flag(*ret, "unchecked_keeper", warns);
 	if (ev->member.what != MEMBER_ROLE)
 		add_former(f, &ev->member.subject, was, has_store, *ret);
 	return EXIT_DONE;

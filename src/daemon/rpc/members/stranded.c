@@ -5,6 +5,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_copies.h"
 
 struct count {
@@ -27,9 +28,14 @@ static bool has_other_keeper(const struct count *c, struct inode_id file)
 	const bool is_one = node_holds(host_node(c->host), file, c->leaving) == HOLDS_COMPLETE;
 	const bool is_probable =
 		c->is_report && node_copies_probable_keeper(host_node(c->host), file, c->leaving);
+	const uint32_t doubts =
+		c->is_report ? 0 : node_contact_doubts(host_node(c->host), c->leaving, &file);
+	/* Any member may have cached the file, but only a keeper's copy prevents its removal. */
+	const bool distrusts = doubts && (c->fetches || is_one ||
+					  node_was_keeping_helper(host_node(c->host), c->leaving));
 
 	host_unlock(c->host);
-	return is_probable || holding.copies > (is_one ? 1 : 0);
+	return is_probable || holding.copies > is_one + (distrusts ? doubts : 0);
 }
 
 static void add_path(struct count *c, const struct tour_item *item)

@@ -9,7 +9,7 @@
 /*
  * Count the files that are not completely on this device, and that no keeper except `leaving` has
  * confirmed.  A file that cannot be examined counts too.  Call it without the lock.  The errors are
- * those of tour().
+ * those of tour().  Except in a report, a keeper that replaces `leaving` must pass a check.
  *
  * Unless `paths` is NULL, up to SURVEY_LOST_MAX of the files are put into that empty array.  Those
  * whose author has left come first, because any other file is probably still on its author's
@@ -25,7 +25,7 @@ enum err stranded_count(struct host *h, const struct device_id *leaving, json_t 
 enum err stranded_count_until(struct host *h, const struct device_id *leaving, uint64_t deadline,
 			      uint64_t *ret) MUST_USE;
 
-/* Count as stranded_count() does, and start to fetch those files. */
+/* Check the keepers.  Count and start to fetch the files that no other checked keeper has. */
 enum err stranded_fetch(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
 
 #endif

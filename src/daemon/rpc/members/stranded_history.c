@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "daemon/rpc/file_load.h"
 #include "replica/parts/fs/node_absent.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/history/history.h"
 
@@ -167,10 +168,12 @@ enum err stranded_history(struct host *h, const struct device_id *leaving, bool 
 	s->failures_left = fetch ? LOAD_FAILURES_MAX : 0;
 	host_lock(h);
 	s->members_count = node_members(host_node(h), s->members, MEMBERS_MAX);
-	host_unlock(h);
-	for (const struct node_member *m = s->members; m < s->members + s->members_count; m++)
+	for (struct node_member *m = s->members; m < s->members + s->members_count; m++)
 		if (device_equal(&m->device, leaving) && (m->connected || m->keeps))
 			s->leaving = m;
+		else if (node_contact_is_doubtful(host_node(h), &m->device))
+			m->connected = false; /* it would answer from its index */
+	host_unlock(h);
 	enum err e = s->leaving ? visit_deleted(s) : ERR_OK;
 
 	if (!e && s->leaving)

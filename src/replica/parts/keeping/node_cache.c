@@ -508,7 +508,9 @@ void node_cache_refused(struct node *n)
 
 enum keepers_state node_cache_keeper_state(const struct node *n)
 {
-	return n->cache->evict_collects ? n->keep->evict_state : KEEPERS_REACHABLE;
+	return n->cache->evict_collects && n->keep->evict_state == KEEPERS_SILENT
+		       ? KEEPERS_SILENT
+		       : KEEPERS_REACHABLE;
 }
 
 static void fini(struct node *n)

@@ -42,6 +42,9 @@ struct node_contact { /* a zeroed struct is valid */
 	uint64_t answer_usec; /* when a request for a check may be overdue; or 0 */
 	int64_t dated_ms; /* when the times of contact were last updated */
 	bool has_changed; /* the state of a keeper, in this step */
+	bool is_checking; /* for EV_CHECK_KEEPERS; a keeper that connects meanwhile is asked too */
+	uint32_t passed_count;
+	struct device_id passed[MEMBERS_MAX]; /* since that event; automatic rounds remove none */
 };
 
 /* Return when the keeper last signed an acknowledgement, or else when it became a keeper. */
@@ -177,6 +180,21 @@ enum err node_contact_on_replaced(struct node *n, struct event *ev)
 	return ERR_OK;
 }
 
+static bool has_passed(const struct node_contact *c, const struct device_id *keeper)
+{
+	for (uint32_t k = 0; k < c->passed_count; k++)
+		if (device_equal(&c->passed[k], keeper))
+			return true;
+	return false;
+}
+
+static void set_passed(struct node *n, const struct device_id *keeper)
+{
+	keepers_contact(n->keepers, keeper)->check = CHECK_PASSED;
+	if (!has_passed(n->contact, keeper) && n->contact->passed_count < MEMBERS_MAX)
+		n->contact->passed[n->contact->passed_count++] = *keeper;
+}
+
 enum err node_contact_on_message(struct node *n, struct event *ev)
 {
 	struct peer *from = spread_find(n->spread, ev->peer);
@@ -192,7 +210,7 @@ enum err node_contact_on_message(struct node *n, struct event *ev)
 	if (m->type == WIRE_STORE_STATE)
 		node_stores_on_state(n, from, &m->about);
 	else if (node_stores_on_check(n, from, &m->about) && c && c->check != CHECK_NONE)
-		c->check = CHECK_PASSED;
+		set_passed(n, &m->about.device);
 	if (c)
 		c->store = node_stores_state(n, &m->about.device);
 	update(n, false, false);
@@ -230,7 +248,7 @@ static void request_checks(struct node *n, bool asks_all)
 			c->check = is_first ? CHECK_ASKED : CHECK_OVERDUE;
 			c->answer_usec = n->now + NODE_STORES_ANSWER_USEC;
 			if (!node_stores_ask(n, keeper))
-				c->check = CHECK_PASSED;
+				set_passed(n, keeper);
 		}
 		due = MIN(due, c->answer_usec);
 	}
@@ -262,7 +280,8 @@ enum err node_contact_on_check(struct node *n, struct event *ev)
 		return ERR_OK;
 	}
 	node_contact_forget_checks(n);
-	request_checks(n, true);
+	n->contact->passed_count = 0;
+	n->contact->is_checking = true;
 	return ERR_OK;
 }
 
@@ -270,9 +289,22 @@ bool node_contact_is_doubtful(const struct node *n, const struct device_id *devi
 {
 	const struct keepers_contact *c = keepers_contact(n->keepers, device);
 
-	/* A failed check withdraws the promise and ends the request, but answer_usec stays set. */
-	return c && (c->state != KEEPERS_REACHABLE || c->store == STORE_DAMAGED ||
-		     (c->answer_usec && c->check != CHECK_PASSED));
+	/* Without a promise it is not asked.  After a failed check, answer_usec stays set. */
+	return c &&
+	       (c->state != KEEPERS_REACHABLE || c->store == STORE_DAMAGED ||
+		((c->answer_usec || is_relied_on(n, device)) && !has_passed(n->contact, device)));
+}
+
+uint32_t node_contact_doubts(struct node *n, const struct device_id *except,
+			     const struct inode_id *file)
+{
+	const struct device_id *keeper;
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));)
+		count += !device_equal(keeper, except) && node_contact_is_doubtful(n, keeper) &&
+			 (!file || keepers_holds(n->keepers, keeper, *file) == KEEPERS_HAS);
+	return count;
 }
 
 static void dial(struct node *n, int64_t unless_after_ms)
@@ -332,6 +364,10 @@ bool node_contact_end_step(struct node *n, const struct event *ev)
 	if (ev->kind == EV_TICK && c->dial_usec <= n->now) {
 		dial(n, n->step.wall_ms - DAY_MS);
 		c->dial_usec = n->now + HISTORY_PASS_USEC;
+	}
+	if (c->is_checking) {
+		request_checks(n, true);
+		c->is_checking = !node_contact_is_checked(n);
 	}
 	if (!c->has_changed)
 		return false;

@@ -24,8 +24,11 @@ void node_contact_request_checks(struct node *n);
 /* Return true if all reachable keepers have answered.  One that is late becomes unreachable. */
 bool node_contact_is_checked(const struct node *n);
 enum err node_contact_on_check(struct node *n, struct event *ev) MUST_USE; /* EV_CHECK_KEEPERS */
-/* Return true for a keeper that is unreachable or damaged, or has not passed its last check. */
+/* Return true for a keeper that is unreachable or damaged, or has not passed since that event. */
 bool node_contact_is_doubtful(const struct node *n, const struct device_id *device);
+/* Count those keepers, except one.  Unless file is NULL, they must have promised it. */
+uint32_t node_contact_doubts(struct node *n, const struct device_id *except,
+			     const struct inode_id *file);
 
 /* Ask for sessions with the keepers that cannot be reached. */
 void node_contact_dial(struct node *n);

@@ -422,18 +422,19 @@ static uint32_t copies_of(struct node *n, struct inode_id file)
 static bool may_go(void *node, struct inode_id file)
 {
 	struct node *n = node;
-	enum keepers_state min =
+	uint32_t needed = keepers_wanted(n->keepers);
+	const enum keepers_state min =
 		n->cache->round == ROUND_EVICTS ? KEEPERS_REACHABLE : n->keep->evict_state;
 	const struct device_id *keeper;
 
 	/* A failing bucket may be lost, and that report overtakes the withdrawal of the promise. */
 	for (uint32_t k = 0; min == KEEPERS_LIVING && (keeper = keepers_next(n->keepers, &k));)
 		if (keepers_contact(n->keepers, keeper)->store == STORE_BUCKET_FAILS)
-			min = KEEPERS_REACHABLE;
+			needed += keepers_holds(n->keepers, keeper, file) == KEEPERS_HAS;
 	if (node_cache_spares(n, file))
 		return false;
 	return !content_busy(n->content, file) && !is_held(n, file) &&
-	       copies_on(n, file, min) >= keepers_wanted(n->keepers);
+	       copies_on(n, file, min) >= needed;
 }
 
 /* Only "evict --force" does not wait for the keepers to check their stores. */

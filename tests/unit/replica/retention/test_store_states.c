@@ -5,6 +5,7 @@
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_heard.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
 
 #define OLDER (FEATURE_GOSSIP | FEATURE_RELAY)
@@ -147,6 +148,24 @@ static void a_keeper_that_never_runs_for_a_day_checks(void **state)
 	pair_wait(&p, DAY_USEC / 2);
 	step(nas, (struct event){.kind = EV_TICK});
 	assert_false(node_stores_wants_check(nas->node));
+}
+
+static void a_command_needs_an_answer_and_keeps_it(void **state)
+{
+	(void)state;
+	start(NEWER, NEWER);
+	step(laptop, (struct event){.kind = EV_CHECK_KEEPERS});
+	meet(laptop, nas);
+	assert_true(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
+	step(laptop, (struct event){.kind = EV_CHECK_KEEPERS});
+	/* A roster record resets the state of all contacts. */
+	step(laptop, (struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}});
+	seconds(1);
+	assert_true(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
+	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+	seconds(1);
+	node_contact_forget_checks(laptop->node); /* as an automatic round does */
+	assert_false(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
 }
 
 static void older_releases_are_not_asked(void **state)
@@ -434,6 +453,7 @@ int main(void)
 		PAIR_STEPS_TEST(a_relay_passes_the_check_on, &p),
 		PAIR_STEPS_TEST(an_answer_does_not_overtake_a_withdrawal, &p),
 		PAIR_STEPS_TEST(a_keeper_that_never_runs_for_a_day_checks, &p),
+		PAIR_STEPS_TEST(a_command_needs_an_answer_and_keeps_it, &p),
 		cmocka_unit_test(older_releases_are_not_asked),
 		PAIR_STEPS_TEST(a_stop_and_its_end_are_passed_on, &p),
 		PAIR_STEPS_TEST(only_versions_that_it_may_have_seen_wait, &p),
