@@ -107,9 +107,12 @@ static enum exits create_key(const char *folder, printer *print_text)
 		sum_of(sheet, sheet + SUMMED);
 		(output_is_json() ? print_json : print_text)(sheet, folder, name);
 	}
-	if (!id[0] || fflush(stdout) != 0 || disk_flush(STDOUT_FILENO))
-		x = client_fail(EXIT_FAILED, "cannot print the recovery key. Run: peerfs revoke %s",
-				name);
+	if (!id[0] || fflush(stdout) != 0 || ferror(stdout) || disk_flush(STDOUT_FILENO)) {
+		x = client_once(false, "revoke",
+				json_pack("{s:s, s:s}", "device", pub, "folder", folder), NULL);
+		x = client_fail(EXIT_FAILED, "cannot print the recovery key. %s %s",
+				x ? "Run: peerfs revoke" : "Revoked:", name);
+	}
 	explicit_bzero(sheet, sizeof(sheet));
 	json_decref(answer);
 	return x;

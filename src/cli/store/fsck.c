@@ -29,6 +29,16 @@ struct checking {
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
 };
 
+static json_t *ignored_results; /* while the ignored files are checked */
+
+static void set_result(const char *key, json_t *take_value)
+{
+	if (ignored_results)
+		(void)json_object_set_new(ignored_results, key, take_value);
+	else
+		output_set(key, take_value);
+}
+
 static void check_entry(void *arg, const struct tour_item *e)
 {
 	struct checking *c = arg;
@@ -115,13 +125,13 @@ static enum exits check_index(const struct store *s, bool usable, const struct h
 
 	if (usable &&
 	    (digest(s->host, &right) || memcmp(&right.tree, shown, sizeof(*shown)) != 0)) {
-		output_set_text("index", "mismatch");
+		set_result("index", output_text("mismatch"));
 		return client_fail(
 			EXIT_FAILED,
 			"the index does not match the journal. Run: peerfs fsck --rebuild %s",
 			output_quote(s->path));
 	}
-	output_set_text("index", usable ? "ok" : "unusable");
+	set_result("index", output_text(usable ? "ok" : "unusable"));
 	output_say("index: %s",
 		   usable ? "matches the journal"
 			  : "missing or unusable; the daemon rebuilds it when it starts");
@@ -199,8 +209,8 @@ static enum err check_packs(struct store *s, uint64_t durable, uint64_t *ret_dam
 	if (e)
 		return e;
 	damaged += durable - MIN(durable, space.pack_bytes);
-	offline_set_number("pieces", sound);
-	offline_set_number("damaged_bytes", damaged);
+	set_result("pieces", json_integer((json_int_t)sound));
+	set_result("damaged_bytes", json_integer((json_int_t)damaged));
 	output_say("contents: %s intact%s%s", format_count(sound, "block", "blocks").text,
 		   damaged ? "; damaged: " : "", damaged ? format_bytes(damaged).text : "");
 	*ret_damaged = damaged;
@@ -209,11 +219,11 @@ static enum err check_packs(struct store *s, uint64_t durable, uint64_t *ret_dam
 
 static void report_files(const struct checking *c, uint64_t skipped)
 {
-	offline_set_number("entries", c->entries);
-	offline_set_number("files_complete", c->whole);
-	offline_set_number("files_absent", c->absent);
-	offline_set_number("files_damaged", c->damaged);
-	offline_set_number("skipped", skipped);
+	set_result("entries", json_integer((json_int_t)c->entries));
+	set_result("files_complete", json_integer((json_int_t)c->whole));
+	set_result("files_absent", json_integer((json_int_t)c->absent));
+	set_result("files_damaged", json_integer((json_int_t)c->damaged));
+	set_result("skipped", json_integer((json_int_t)skipped));
 	output_say(
 		"files: %s complete on this device, %s partly or only on other devices, %s damaged",
 		format_number(c->whole).text, format_number(c->absent).text,
@@ -222,9 +232,7 @@ static void report_files(const struct checking *c, uint64_t skipped)
 
 static enum exits check_contents(struct store *s, uint64_t durable)
 {
-	struct checking c = {.store = s,
-			     .buf = malloc(READ_BYTES),
-			     .damaged_paths = offline_start_paths("damaged_paths")};
+	struct checking c = {.store = s, .buf = malloc(READ_BYTES), .damaged_paths = json_array()};
 	const struct tour_visitor v = {
 		.skipped = offline_tell_skipped, .arg = &c, .entry = check_entry};
 	uint64_t damaged = 0, skipped = 0;
@@ -239,6 +247,7 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	if (!e)
 		e = tour(s->host, &v, &skipped);
 	free(c.buf);
+	set_result("damaged_paths", c.damaged_paths);
 	if (e)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
 				   err_text(e));
@@ -270,9 +279,9 @@ static enum exits check_store(struct store *s, bool rebuild)
 		return x;
 	const uint64_t bytes = journal_bytes(files_journal(host_files(s->host)));
 
-	output_set_text("store", s->path);
-	output_set("rebuilt", json_boolean(rebuild));
-	offline_set_number("journal_bytes", bytes);
+	set_result("store", output_text(s->path));
+	set_result("rebuilt", json_boolean(rebuild));
+	set_result("journal_bytes", json_integer((json_int_t)bytes));
 	output_say("journal: intact, %s", format_bytes(bytes).text);
 	x = check_index(s, usable, &shown.tree); /* first: reading files goes on from there */
 	enum exits contents = check_contents(s, shown.space.pack_bytes);
@@ -294,7 +303,7 @@ static bool has_passphrase(void *arg)
 }
 
 /* Nobody else has the ignored files, so their damaged contents can only be named. */
-static NOINLINE enum exits check_ignored(const struct store *of)
+static NOINLINE enum exits check_ignored(const struct store *of, bool rebuild)
 {
 	struct store s = {.device = of->device, .is_repairing = true};
 
@@ -303,8 +312,11 @@ static NOINLINE enum exits check_ignored(const struct store *of)
 	    !files_are_in(s.path))
 		return EXIT_DONE;
 	output_say("Checking the ignored files");
-	const enum exits x = check_store(&s, of->is_repairing);
+	ignored_results = json_object();
+	const enum exits x = check_store(&s, rebuild);
 
+	output_set("ignored", ignored_results);
+	ignored_results = NULL;
 	output_say("Checking the shared files");
 	return x;
 }
@@ -315,7 +327,7 @@ static enum exits check_all(struct store *s, bool rebuild)
 
 	if (x)
 		return x;
-	const enum exits ignored = check_ignored(s);
+	const enum exits ignored = check_ignored(s, rebuild);
 
 	x = check_store(s, rebuild);
 	if (!x && !ignored && !s->is_repairing)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A command that succeeds has done all its work durably, or says what it has left undone."""
 
+import json
 import os
 import subprocess
 from pathlib import Path
@@ -45,6 +46,14 @@ def a_recovery_key_is_on_its_disk(make):
     assert read(key.name) == printed and b"Recovery key" in printed
 
 
+def an_unprinted_recovery_key_is_revoked(make):
+    a = make("alpha")
+    a.create()
+    with open("/dev/full", "wb") as full:
+        assert subprocess.call([PEERFS, "recovery", "docs", "--print"], env=a.environ, stdout=full)
+    assert a.run("devices").count("admin") == 1
+
+
 def all_folders_includes_a_missing_one(make):
     a = make("alpha")
     disk = Disk(a.home + "-disk")
@@ -81,6 +90,8 @@ def fsck_reads_the_ignored_files(make):
     store = Path(a.status()["store"])
     a.stop()
     assert "no problems found" in a.run("fsck", "docs")
+    assert a.run("fsck", "docs", "--rebuild").count("index: rebuilt") == 2
     pack = max(store.glob("private/packs/*"), key=os.path.getsize)
     write(pack, read(pack)[:9000] + bytes(100) + read(pack)[9100:])
     assert "no problems found" not in a.run("fsck", "docs", code=3) and "/photo" in a.error
+    assert json.loads(a.run("fsck", "docs", "--json", code=3))["ignored"]["files_damaged"] == 1
