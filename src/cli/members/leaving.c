@@ -135,6 +135,16 @@ static enum exits conclude(const char *folder, json_t *answer)
 	return forget_mount_point(folder);
 }
 
+/* Mount the folder again, unless the user had unmounted it. */
+static void restore_mount(const char *folder)
+{
+	static struct paths p; /* too large for the stack */
+	json_auto_t *only = json_pack("{s:b}", folder, true);
+
+	if (!client_paths(&p))
+		(void)mounting_restore(&p, &(struct mount_selection){.quiet = true, .only = only});
+}
+
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
 enum exits leaving_leave(const char *folder, bool force)
@@ -152,6 +162,8 @@ enum exits leaving_leave(const char *folder, bool force)
 		x = unmount(folder, force);
 	if (!x)
 		x = leave(&d, &answer);
+	if (x == EXIT_LAST_COPY || x == EXIT_REFUSED)
+		restore_mount(folder);
 	if (x)
 		return x;
 	if (store_missing)

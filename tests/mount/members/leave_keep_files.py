@@ -85,6 +85,17 @@ def late_writes(make):
         assert mounted(a.dir) and read(a.path(name))[:3] == b"new" and not copies(a)
 
 
+def a_late_refusal_restores_the_mount(make):
+    """Without --keep-files too: the other member goes away between the two checks."""
+    a, b = pair(make)
+    write(b.path("note"), b"text")
+    b.run("wait")
+    command = Stepped(b, "leave", "docs").until(lambda: not mounted(b.dir))
+    a.stop()
+    command.finish(13)
+    assert mounted(b.dir) and read(b.path("note")) == b"text"
+
+
 def interruptions(make):
     """After an interruption at any stage, the same command completes the work."""
     a = make("alpha")
