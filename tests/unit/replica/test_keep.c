@@ -260,6 +260,11 @@ static void walks_only_in_doubt(enum event_kind kind)
 	ev = (struct event){.kind = EV_DAMAGED,
 			    .piece = {.name = p.b.pieces[0].name, .addr = p.b.pieces[0].addr}};
 	assert_int_equal(pair_step(&p.b, &ev), ERR_OK);
+	pair_run(&p);
+	struct node_keeping keeping;
+
+	node_keeping(p.b.node, &keeping);
+	assert_true(keeping.fetching || keeping.lacking);
 	assert_int_equal(lookups_of_start(&p.b), CHUNKS + 1);
 	pair_fini(&p);
 }
@@ -276,6 +281,31 @@ static void test_pins_are_walked_only_in_doubt(void **state)
 	walks_only_in_doubt(EV_PIN);
 }
 
+static enum err clear_value(void *kv, struct bytes key, struct bytes value)
+{
+	(void)value;
+	return kv_put(kv, key, bytes_text(""));
+}
+
+/* 0.3.0 writes an empty row for a pin, and leaves the record of complete pins in place. */
+static void test_a_pin_of_an_older_release_is_walked_once(void **state)
+{
+	static const uint8_t pins[] = {TABLE_STATE, STATE_PIN}, photo[PAIR_CHUNK] = {1};
+	struct event ev = {.kind = EV_PIN, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	assert_int_equal(pair_step(&p.b, &ev), ERR_OK);
+	(void)pair_put(&p.a, "photo", BYTES_OF(photo));
+	pair_run(&p);
+	pair_unlink(&p);
+	assert_int_equal(kv_each(p.b.kv, BYTES_OF(pins), clear_value, p.b.kv), ERR_OK);
+	assert_int_equal(lookups_of_start(&p.b), 1);
+	assert_int_equal(lookups_of_start(&p.b), 0);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -285,6 +315,7 @@ int main(void)
 		cmocka_unit_test(test_past_is_read),
 		cmocka_unit_test(test_a_keeper_walks_only_in_doubt),
 		cmocka_unit_test(test_pins_are_walked_only_in_doubt),
+		cmocka_unit_test(test_a_pin_of_an_older_release_is_walked_once),
 	};
 
 	seal_use_fake(true);

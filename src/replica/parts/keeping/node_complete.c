@@ -14,15 +14,13 @@
 #include "replica/parts/keeping/keeping_impl.h"
 
 /* Hash the roster and the applied bundles.  Returns false if they do not determine the files. */
-static bool tree_digest(struct node *n, uint8_t duty, struct hash *ret)
+static bool tree_digest(struct node *n, struct hash *ret)
 {
 	auto_wr state = {0};
 
 	roster_digest(n->roster, ret);
 	wr_raw(&state, ret->b, HASH_LEN);
 	vector_encode(&state, log_applied(n->log));
-	if (duty == DUTY_PINS) /* an older release adds pins without deleting the record */
-		wr_u64(&state, n->keep->pins);
 	hash_blake(wr_view(&state), ret);
 	return !state.bad && !outbox_count(n->outbox) && !n->keep->recreated.len;
 }
@@ -41,7 +39,7 @@ enum err node_complete_note(struct node *n, uint8_t duty, const struct ack_promi
 	auto_wr row = {0};
 	struct hash digest;
 
-	if (duty_state(n->keep->duties[duty]).failed || !tree_digest(n, duty, &digest))
+	if (duty_state(n->keep->duties[duty]).failed || !tree_digest(n, &digest))
 		digest = (struct hash){{0}};
 	wr_raw(&row, digest.b, HASH_LEN);
 	if (p) {
@@ -67,7 +65,7 @@ bool node_complete_is_current(struct node *n, uint8_t duty)
 {
 	struct hash digest;
 
-	return tree_digest(n, duty, &digest) && bytes_prefix(row_of(n, duty), BYTES_OF(digest.b));
+	return tree_digest(n, &digest) && bytes_prefix(row_of(n, duty), BYTES_OF(digest.b));
 }
 
 struct ack_promise node_complete_promise(struct node *n)

@@ -8,7 +8,7 @@
  * here that the vector applied at that moment means, except for the files that nobody could supply,
  * and that is promised.  A fourth download belongs to the working set.
  *
- * Rows: STATE_PIN inode [hash of a name in it] -> (empty): pinned; as J_PIN says
+ * Rows: STATE_PIN inode [hash of a name in it] -> 1, or empty before 0.4.0: pinned; as J_PIN says
  *       STATE_DAMAGED name -> address u64, kind u8, length u32: a piece that was found damaged
  *
  * I1  a file goes only if enough other keepers have promised that they have it as it is here;
@@ -114,7 +114,7 @@ static enum err set_pin(struct node *n, const struct pin *p, bool is)
 		return e;
 	note_pins_anew(n);
 	n->keep->pins += (uint64_t)is - pin_is_set(n, p);
-	return is ? kv_put(n->kv, step_key_view(&k), (struct bytes){k.at, 0})
+	return is ? kv_put(n->kv, step_key_view(&k), bytes_text("\1"))
 		  : kv_del(n->kv, step_key_view(&k));
 }
 
@@ -617,14 +617,24 @@ static enum err count_row(void *count, struct bytes key, struct bytes value)
 	return ERR_OK;
 }
 
+/* Count a pin.  Set one from an older release again, to delete the record of complete pins. */
+static enum err count_pin(void *node, struct bytes key, struct bytes value)
+{
+	struct node *n = node;
+	struct rd r = {.at = key.at + 2, .end = key.at + key.len};
+	const struct pin p = pin_read(&r, ids_rd_key_inode(&r));
+
+	n->keep->pins++;
+	return value.len ? ERR_OK : set_pin(n, &p, true);
+}
+
 static enum err look_at_all(struct node *n)
 {
 	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 
-	evict_doubt(n->evict);
 	note_pins_anew(n);
 	n->keep->pins = 0;
-	enum err e = kv_each(n->kv, BYTES_OF(rows), count_row, &n->keep->pins);
+	enum err e = kv_each(n->kv, BYTES_OF(rows), count_pin, n);
 	if (!e && !is_complete(n, DUTY_PINS))
 		e = kv_each(n->kv, BYTES_OF(rows), add_pinned, n);
 	return e ? e : look_at_kept(n);
@@ -636,6 +646,7 @@ static enum err node_keep_begin(struct node *n)
 	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
 	enum keepers_news news;
 
+	evict_doubt(n->evict);
 	working_set_rescan(n->working_set);
 	node_helpers_restart(n);
 	n->keep->damaged = 0;
@@ -982,7 +993,7 @@ enum err node_keep_on_damaged(struct node *n, struct event *ev)
 		    (unsigned)(addr >> 32));
 	node_helpers_lost_block(n);
 	stable_promise(n->stable, &n->step, NULL);
-	return look_at_kept(n);
+	return look_at_all(n);
 }
 
 enum err node_keep_stored(struct node *n, const struct hash *name, uint64_t at)
