@@ -108,3 +108,15 @@ def folders_share_the_total(make):
     other.run("wait", "team", "--helper")
     server.run("config", "set", "folder.team.cache_size", "3M")
     assert server.status("team")["cache_size"] == 3 * MIB
+
+
+def a_helper_does_not_call_a_single_copy_safe(make):
+    laptop, server = make("laptop"), make("server")
+    server.run("config", "set", "folder.docs.cache_size", "1M")
+    laptop.create()
+    put(laptop, "film", 4 * MIB)
+    laptop.run("keep", "docs", "all")
+    enlist(laptop, server)
+    eventually(lambda: server.status()["safety"]["copies"] == 1, what="the keeper's promise")
+    assert not server.status()["safety"]["safe"]
+    assert "and safe" not in server.run("status")

@@ -97,8 +97,10 @@ static void add_copies(struct facts *p, json_t *o, bool quick)
 		field_set_number(o, "size", s.all.bytes);
 		field_set_number(o, "local", survey_local(&s));
 	}
-	const bool counted = s.whole,
-		   safe = !s.single.files && (has_two || (counted && s.copies && k->current));
+	/* A helper's tree is empty, so it cannot tell where the files are. */
+	const bool counted = s.whole, safe = !field_is(p->json, "role", "helper") &&
+					     !s.single.files &&
+					     (has_two || (counted && s.copies && k->current));
 	const int64_t lacking_since_ms = s.lacking_since_ms;
 	json_t *only_on = survey_only_on_json(&s);
 
