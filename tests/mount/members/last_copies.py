@@ -129,3 +129,49 @@ def leave_keeps_the_chunks_that_a_lost_list_may_name(make):
     assert "no connected member can read file" in b.error, b.error
     os.unlink(b.path("file"))
     b.run("leave", "docs")
+
+
+@helper
+def with_quarantined_file(make, size):
+    """Beta writes a file while offline, and learns afterwards that it has become a reader."""
+    a, b = pair(make)
+    contents = random.randbytes(size)
+    b.run("pause")
+    write(b.path("late"), contents)
+    a.run("role", "beta", "reader")
+    b.run("resume")
+    eventually(lambda: a.status()["set_aside"] and b.status()["set_aside"]
+               and not os.path.exists(b.path("late")), what="the quarantine")
+    return a, b, contents
+
+
+@pytest.mark.parametrize("decision", ["accept", "reject"])
+def leave_waits_for_the_decision_about_quarantined_contents(make, decision):
+    a, b, contents = with_quarantined_file(make, MIB)
+    b.run("leave", "docs", code=13)
+    assert "quarantined changes" in b.error, b.error
+    a.run(decision, "beta")
+    if decision == "accept":
+        eventually(lambda: read(a.path("late")) == contents, what="the file")
+    eventually(lambda: "are quarantined" not in b.run("status"), what="the decision")
+    b.run("leave", "docs")
+
+
+def only_the_last_device_with_a_quarantined_change_must_stay(make):
+    a, b, contents = with_quarantined_file(make, 10)
+    b.run("leave", "docs")
+    a.run("leave", "docs", "--keep-files", code=13)
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(a.path("late")), what="the file")
+    a.run("leave", "docs", "--keep-files")
+    assert read(a.path("late")) == contents
+
+
+def retire_waits_for_the_decision_about_quarantined_contents(make):
+    a, _, contents = with_quarantined_file(make, MIB)
+    a.run("retire", "beta", code=13)
+    assert "quarantined changes" in a.error, a.error
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(a.path("late")), what="the file")
+    a.run("retire", "beta")
+    assert read(a.path("late")) == contents

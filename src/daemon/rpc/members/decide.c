@@ -491,6 +491,26 @@ static enum exits check_history(struct folder *f, const struct device_id *device
 		   f->name, format_count(versions, "earlier version", "earlier versions").text);
 }
 
+/* Refuse to retire the author of undecided changes, whose contents were not fetched. */
+static enum exits check_quarantine(struct folder *f, const struct device_id *device,
+				   struct folders_say *s)
+{
+	struct found *r = look(f);
+
+	if (!r)
+		return say(s, EXIT_FAILED, "out of memory");
+	const bool is_undecided = held(r, &(struct node_member){.device = *device}, false);
+
+	free(r);
+	if (!is_undecided)
+		return EXIT_DONE;
+	return say(s, EXIT_LAST_COPY,
+		   "cannot retire the device from \"%s\": it may have the only copy of its "
+		   "quarantined changes. Accept or reject them first, or add --force. To see "
+		   "them, run: peerfs status",
+		   f->name);
+}
+
 /* Tell what a removed member was.  The files are counted last, so that a revocation never waits. */
 static void add_former(struct folder *f, const struct device_id *device, enum role role,
 		       bool has_store, json_t *result)
@@ -545,6 +565,8 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev,
 
 	if (!x && has_fetched && !a->force)
 		x = check_history(f, &ev->member.subject, s);
+	if (!x && has_fetched && !a->force)
+		x = check_quarantine(f, &ev->member.subject, s);
 	if (x)
 		return x;
 	const bool has_store = may_have_files(f, &ev->member.subject);

@@ -9,6 +9,7 @@
  * A manifest node that is not here may refer to any stored block, such as those of an earlier
  * version.  If a file lacks one and no keeper has confirmed it, a member offers all blocks too.
  * If one of them is only here, it fetches the nodes and checks the files again.
+ * Quarantined changes are not in the tree, so they may need any stored block too.
  */
 #include "base/format.h"
 #include "daemon/rpc/contents/survey.h"
@@ -24,6 +25,7 @@
 #include <stdlib.h>
 
 #define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
+#define ASIDE_MAX 256 /* logs with unapplied changes that are examined */
 #define REST_MS 5 /* between two tests of a wait */
 #define LOOKS_MAX (1u << 26) /* at one file: a member can make one of more chunks than exist */
 
@@ -46,6 +48,7 @@ struct departing {
 	uint32_t count;
 	enum role role;
 	struct purge_status purge;
+	struct node_aside aside[ASIDE_MAX];
 	struct wr names; /* of pieces, not yet offered */
 	uint32_t file_of[WIRE_NAMES_MAX]; /* for each of them, which of paths */
 	char paths[WIRE_NAMES_MAX][PATHS_ENTRY_MAX];
@@ -329,6 +332,36 @@ static enum exits check_ignored(struct daemon *d, struct folder *f, struct folde
 		f->name);
 }
 
+static bool has_undecided_changes(struct departing *p)
+{
+	host_lock(p->f->host);
+	const uint32_t count = node_aside(host_node(p->f->host), p->aside, ASIDE_MAX);
+
+	host_unlock(p->f->host);
+	for (const struct node_aside *a = p->aside; a < p->aside + count; a++)
+		if (a->bundles && a->why != ASIDE_CAUSES &&
+		    !(a->why == ASIDE_LIMIT && a->is_rejected))
+			return true;
+	return false;
+}
+
+static enum exits check_quarantine(struct departing *p, struct folders_say *s)
+{
+	if (!has_undecided_changes(p))
+		return EXIT_DONE;
+	const enum err e = offer_store(p);
+
+	if (e)
+		return unknown(p->f->name, e, s);
+	if (!p->alone && others(p, is_any))
+		return EXIT_DONE;
+	return folders_failed(s, EXIT_LAST_COPY,
+			      "cannot leave \"%s\": this device may have the only copy of "
+			      "quarantined changes. Adding --force deletes it. Have an admin "
+			      "accept or reject them first. To see them, run: peerfs status",
+			      p->f->name);
+}
+
 static enum exits check_contents(struct departing *p, struct folders_say *s)
 {
 	const char *name = p->f->name;
@@ -342,7 +375,7 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 	if (e)
 		return unknown(name, e, s);
 	if (!p->alone)
-		return EXIT_DONE;
+		return is_helper ? EXIT_DONE : check_quarantine(p, s);
 	if (is_helper)
 		return folders_failed(s, EXIT_LAST_COPY,
 				      "cannot leave \"%s\": this helper stores contents that no "
@@ -425,8 +458,10 @@ static enum exits check_request(struct daemon *d, struct departing *p, const str
 			"cannot leave \"%s\": files were changed while they were being copied. "
 			"Close the programs that use the folder, and try again.",
 			a->folder);
-	if (a->force || (a->keep_files && !others(p, is_any)))
+	if (a->force)
 		return EXIT_DONE;
+	if (a->keep_files && !others(p, is_any))
+		return check_quarantine(p, s);
 	if (!a->keep_files && check_ignored(d, p->f, s))
 		return EXIT_LAST_COPY;
 	const enum removal removal = loop_own_removal(d->loop, p->f);
