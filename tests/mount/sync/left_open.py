@@ -184,3 +184,21 @@ def an_outdated_database_becomes_the_conflict_copy(make, mode):
     assert names[1] == "app.db" and conflicts(b) == ["copy"]
     keep(a, "d", "mine")
     assert os.listdir(a.path("d")) == ["app.db"] and rows(a.path("d/app.db")) == [0, 1, 2]
+
+
+def a_restored_database_appears_when_its_program_ends(make):
+    """The kernel still has the pages of the version that the program has used."""
+    a = make("alpha")
+    a.create()
+    for script in ("pragma journal_mode = wal; create table t(v)", "insert into t values (1)"):
+        with connect(a.path("db")) as db:
+            db.executescript(script)
+        eventually(lambda: not a.status()["files_unsealed"])
+    with connect(a.path("db")) as old:
+        old.executescript("select * from t")
+        a.run("restore", a.path("db"))
+        old.execute("insert into t values (2)")
+    eventually(lambda: not a.status()["files_unsealed"])
+    eventually(lambda: rows(a.path("db")) == [], what="the restored version")
+    copies = [rows(a.path(name)) for name in os.listdir(a.dir) if "conflict" in name]
+    assert copies == [[1, 2]]

@@ -5,6 +5,7 @@
  * I1  the step that changes the visible tree also reports it, so the kernel caches nothing stale
  */
 #include "replica/parts/fs/node_changes.h"
+#include "replica/content/content_database.h"
 #include "replica/content/follow.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
@@ -14,16 +15,26 @@
 struct node_changes {
 	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
 	bool sealing_shown; /* what is sealed was written over the version that is shown */
+	struct dot before; /* its version before the step, if any database is in use */
 };
 
 static void begin_step(struct node *n, const struct event *ev)
 {
+	struct view_attr a;
+
 	if (ev->kind == EV_SEALED) {
 		n->changes->sealing = content_work_inode(n->content, ev->sealed.work);
 		n->changes->sealing_shown = content_work_shown(n->content, ev->sealed.work);
-	}
-	if (ev->kind == EV_RELEASE)
+	} else if (ev->kind == EV_RELEASE) {
 		n->changes->sealing = content_shown_inode(n->content, ev->file.file);
+	} else {
+		return;
+	}
+	/* A database that returns to the tree's version reports a change, but commits nothing. */
+	const bool found = content_database_any(n->databases) && !inode_none(n->changes->sealing) &&
+			   !view_stat(n->view, n->changes->sealing, &a);
+
+	n->changes->before = found ? a.version : (struct dot){0, 0};
 }
 
 /* Return whether the change only turns writes that were already visible here into a version. */
@@ -39,6 +50,7 @@ static bool commits_writes(struct node *n, const struct event *ev, const struct 
 		return true; /* size and time were those of the writes */
 	return (ev->kind == EV_RELEASE || n->changes->sealing_shown) &&
 	       !view_stat(n->view, c->inode, &a) &&
+	       dot_compare(a.version, n->changes->before) != 0 &&
 	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
 }
 
