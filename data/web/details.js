@@ -43,7 +43,6 @@ function summary(entry, path) {
   ];
 }
 
-// In a mount, restoring runs the command, which also works with a daemon that lacks "put_back".
 function versionRow(version, path) {
   const when = time(version.time_ms, true);
   const restore = () => confirmAct({
@@ -51,10 +50,9 @@ function versionRow(version, path) {
     effect: `The version of ${when} becomes the current one on every device. ` +
       "The version that it replaces stays in the history.",
     verb: "Restore",
-  }, ...isMounted(path)
-    ? ["restore", { path: path.hex, at: hex(new Date(version.time_ms).toISOString()) }]
-    : ["put_back", { path_hex: path.hex, time_ms: version.time_ms }]);
-  // Restoring goes by time, and finds only the versions that had the file's name at some time.
+  }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version },
+  isMounted(path) && ["restore", { path: path.hex, at: hex(new Date(version.time_ms).toISOString()) }]);
+  // The fallback goes by time, and finds only the versions that had the file's name at some time.
   const action = allowed.edits && ["replaced", "removed", "moved"].includes(version.state)
     ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
     : badge(version.state, version.state === "current" ? "good" : "");

@@ -129,7 +129,7 @@ static const struct query queries[] = {
 	{"mkdir", forward, BY_PATH, {"path_hex", "parents"}},
 	{"rename", forward, BY_PATH, {"path_hex", "to_hex"}},
 	{"delete", forward, BY_PATH, {"path_hex", "stamp", "dry_run"}},
-	{"put_back", forward, BY_PATH, {"path_hex", "time_ms"}},
+	{"put_back", forward, BY_PATH, {"path_hex", "inode", "version"}},
 	{"logout", forward, LISTENER, {NULL}},
 	{"link_create", forward, LISTENER, {"path_hex", "seconds"}},
 	{"link_list", forward, LISTENER, {NULL}},

@@ -102,8 +102,44 @@ def rename_delete_and_restore(make):
         fill(a, "i")
         assert code(server, "put_back", "i") == CONFLICT and read(a.path("i")) == b"i"
         first = ask(server, "versions", "i")["versions"][-1]
-        assert not code(server, "put_back", "i", time_ms=first["time_ms"])
+        assert not code(server, "put_back", "i", **first)
         assert read(a.path("i")) == b"h"
+
+
+def the_chosen_version_is_restored_after_renames(make):
+    """At the time of that version, another file had the path, or none."""
+    a = alone(make, "d/f", "draft/f", "old")
+    for path in ("draft/f", "old"):
+        write(a.path(path), b"later")
+    fill(a)
+    for old, new in (("d", "archive"), ("draft", "d"), ("old", "new")):
+        os.rename(a.path(old), a.path(new))
+    with Server(a) as server:
+        for path, text in (("d/f", b"draft/f"), ("new", b"old")):
+            first = ask(server, "versions", path)["versions"][-1]
+            assert not code(server, "put_back", path, **first) and read(a.path(path)) == text
+        for version in ("1.1", "0.0", "x"):
+            assert code(server, "put_back", "new", inode=first["inode"], version=version)
+    fill(a, "new")
+    time = a.run("versions", a.path("new")).splitlines()[-1].split("  ")[0]
+    a.run("restore", a.path("new"), "--at", time)
+    assert read(a.path("new")) == b"old"
+
+
+def an_emptied_trash_is_listed_where_its_files_were(make):
+    a = alone(make, "f", "d/f", "d/e/f", "rescued")
+    os.makedirs(trash := a.path(".Trash-1000/files"))
+    for path, remove in (("f", os.unlink), ("d/f", os.unlink), ("d/e", shutil.rmtree),
+                         ("rescued", lambda entry: os.rename(entry, a.path("elsewhere")))):
+        os.rename(a.path(path), f"{trash}/x")
+        remove(f"{trash}/x")
+    with Server(a) as server:
+        answer = server.call("versions", path_hex=hexed("docs"), below=True, hide_dots=True)
+        assert [entry["name"] for entry in answer["ended"] + answer["removed_below"]
+                if entry["state"] == "removed"] == ["f", "d/e", "d/f"]
+        assert not code(server, "put_back", "f")
+        assert not any(server.act("undelete", path=a.path(path))["exit"] for path in ("d/e", "d/f"))
+    assert all(read(a.path(path)) == path.encode() for path in ("f", "d/f", "d/e/f"))
 
 
 def a_restored_directory_has_its_last_changes(make):

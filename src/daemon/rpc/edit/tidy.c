@@ -7,7 +7,6 @@
  */
 #include "base/cleanup.h"
 #include "base/room.h"
-#include "codec/hlc.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/regain.h"
@@ -204,19 +203,17 @@ static enum exits on_delete(struct asked *a)
 
 /* ---- restoring ---- */
 
-/* Run "restore" after the checks of an edit.  Only "time_ms" lets it replace a file. */
+/* Run "restore" after the checks of an edit.  Only "version" lets it replace a file. */
 static enum exits on_put_back(struct asked *a)
 {
-	const int64_t ms = (int64_t)field_number(a->parameters, "time_ms");
-	const uint64_t at = ms ? hlc_last_of_ms(ms) : 0;
 	struct recall_choice old;
 	struct edit edit;
 	enum err e = edit_begin(a, a->rest, false, &edit);
 
-	if (e || (edit.exists && (!ms || edit.entry.type != TYPE_FILE)))
+	if (e || (edit.exists && (!method_text(a, "version") || edit.entry.type != TYPE_FILE)))
 		return edit_end(a, e ? e : ERR_EXIST);
 	field_set_flag(a->parameters, "exclusive", !edit.exists);
-	enum exits x = recall_choose(a, at, false, &old);
+	enum exits x = recall_choose(a, 0, false, &old);
 
 	if (x)
 		return x;
@@ -228,7 +225,7 @@ static enum exits on_put_back(struct asked *a)
 	host_unlock(edit.host);
 	if (e || method_path(a, "to"))
 		return edit_end(a, e ? e : ERR_INVAL);
-	field_set_number(a->parameters, "at", at);
+	field_set_number(a->parameters, "at", 0);
 	x = regain_answer(a);
 	return x ? x : edit_end(a, ERR_OK);
 }

@@ -11,6 +11,7 @@
  * UTC midnight.  All versions of those instants are kept, so the result is a state that existed.
  */
 #include "daemon/rpc/history/recall.h"
+#include "base/map.h"
 #include "base/room.h"
 #include "base/treewalk.h"
 #include "codec/hlc.h"
@@ -179,6 +180,20 @@ static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
 	return e;
 }
 
+/* Find the present entry of a name, if it had another name or parent at that time. */
+static bool find_renamed(struct view *v, struct bytes name, uint64_t at, struct recall_choice *c)
+{
+	struct past_entry now;
+	struct view_attr a;
+
+	if (past_lookup(v, &c->parent, name, PAST_NOW, &now) || now.ended ||
+	    inode_derived(now.inode) || past_stat(v, now.inode, &a) ||
+	    a.made_ns / 1000000 > hlc_ms(at))
+		return false;
+	c->entry = now;
+	return true;
+}
+
 static enum err choose_way(struct node *n, struct way way, struct recall_choice *c)
 {
 	struct view *v = node_view(n);
@@ -198,6 +213,8 @@ static enum err choose_way(struct node *n, struct way way, struct recall_choice 
 		return e;
 	at = recall_moment(v, &c->parent, name, at);
 	e = past_lookup(v, &c->parent, name, at ? at : PAST_NOW, &c->entry);
+	if (e == ERR_NOENT && past_is_time(at) && !way.then && find_renamed(v, name, at, c))
+		e = ERR_OK;
 	if (e || c->entry.type != TYPE_FILE)
 		return e;
 	if (!at && !c->entry.ended && node_is_written(n, c->entry.inode))
@@ -445,8 +462,28 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 	return EXIT_NO_SUCH;
 }
 
+/* Choose the "inode" and "version" of a request.  A time cannot identify a version, because another
+ * file may have had the path then. */
+static enum exits choose_by_id(struct asked *a, struct recall_choice *c)
+{
+	struct dot dot;
+
+	*c = (struct recall_choice){.folder = a->folder, .rest = a->rest, .entry.type = TYPE_FILE};
+	if (!recall_parse_id(method_text(a, "inode"), &c->entry.inode.inc, &c->entry.inode.op) ||
+	    !recall_parse_id(method_text(a, "version"), &dot.inc, &dot.op))
+		return method_lacks(a, "version");
+	host_lock(a->folder->host);
+	const enum err e = past_content(node_view(host_node(a->folder->host)), c->entry.inode, dot,
+					&c->version);
+
+	host_unlock(a->folder->host);
+	return e ? say_absent(a->path, PAST_LATEST, c, e, &a->say) : EXIT_DONE;
+}
+
 enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct recall_choice *ret)
 {
+	if (method_text(a, "version"))
+		return choose_by_id(a, ret);
 	struct recall_choice c = {.folder = a->folder, .rest = a->rest};
 	enum err e = may_go_back ? choose_complete(at, &c) : choose_settled(c.folder->host, at, &c);
 
@@ -618,9 +655,46 @@ static void add_ended(struct node *n, const struct past_dir *dir, const struct p
 	(void)json_array_append_new(list, o);
 }
 
-/* What ended in a directory. */
+/* Add the timestamps of the moves whose entries have since left the trash in a directory. */
+static void add_emptied(struct host *h, const struct past_dir *trash, struct map *moves)
+{
+	struct past_entry bin, x = {.name_len = 0};
+
+	if (past_enter(node_view(host_node(h)), trash, bytes_text("files"), &bin))
+		return;
+	while (!past_ended(node_view(host_node(h)), &bin.dir, past_name(&x), &x)) {
+		do {
+			(void)!map_put(moves,
+				       (struct bytes){(const uint8_t *)&x.from_t, sizeof(x.from_t)},
+				       bytes_text(""));
+			host_yield(h);
+		} while (!past_before(node_view(host_node(h)), &bin.dir, past_name(&x), x.until,
+				      &x));
+	}
+}
+
+/* Return the set of those timestamps for the trashes of all users, or NULL. */
+static NOINLINE struct map *find_emptied(struct host *h)
+{
+	const struct bytes prefix = bytes_text(".Trash-");
+	struct map *moves = map_new();
+	struct past_entry trash;
+	struct past_dir root;
+
+	past_root(&root);
+	host_lock(h);
+	for (struct bytes after = prefix;
+	     moves && !past_next(node_view(host_node(h)), &root, after, PAST_NOW, &trash, NULL) &&
+	     bytes_prefix(past_name(&trash), prefix);
+	     after = past_name(&trash))
+		add_emptied(h, &trash.dir, moves);
+	host_unlock(h);
+	return moves;
+}
+
+/* What ended in a directory.  A move in emptied counts as a removal if its entry is gone. */
 static enum err list_ended(struct folder *f, const struct past_dir *dir, const char *subdirectory,
-			   json_t *list)
+			   const struct map *emptied, json_t *list)
 {
 	struct past_entry x = {.name_len = 0};
 	enum err e = ERR_OK;
@@ -633,6 +707,10 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, const c
 
 		memcpy(name, x.name, x.name_len);
 		e = past_ended(node_view(n), dir, after, &x);
+		if (!e && x.moved && emptied &&
+		    map_get(emptied, (struct bytes){(const uint8_t *)&x.until.t, sizeof(x.until.t)},
+			    &(struct bytes){0}))
+			x.moved = view_is_shown(node_view(n), x.inode);
 		/* A file made with O_TMPFILE has had a name that no user ever saw. */
 		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
 					bytes_text(NAME_UNNAMED_PREFIX)))
@@ -646,6 +724,7 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, const c
 struct removals {
 	struct folder *folder;
 	const char *top;
+	const struct map *emptied;
 	json_t *list;
 	bool hides_dots, is_incomplete;
 };
@@ -668,7 +747,7 @@ static void list_subdirectory(void *removals, const struct tour_item *item)
 
 	host_unlock(r->folder->host);
 	free(path);
-	r->is_incomplete = e || list_ended(r->folder, &dir, item->path, r->list) ||
+	r->is_incomplete = e || list_ended(r->folder, &dir, item->path, r->emptied, r->list) ||
 			   json_array_size(r->list) >= RECALL_LISTED_MAX;
 }
 
@@ -678,7 +757,8 @@ static void skip_path(void *removals, const char *path)
 }
 
 /* Add what was removed from the present subdirectories of a path. */
-static void add_removed_below(struct folder *f, const char *path, bool hides_dots, json_t *o)
+static void add_removed_below(struct folder *f, const char *path, bool hides_dots,
+			      const struct map *emptied, json_t *o)
 {
 	struct shown top;
 	uint64_t skipped = 0;
@@ -689,8 +769,11 @@ static void add_removed_below(struct folder *f, const char *path, bool hides_dot
 	host_unlock(f->host);
 	if (e || top.type != TYPE_DIR)
 		return;
-	struct removals r = {
-		.folder = f, .top = path, .list = json_array(), .hides_dots = hides_dots};
+	struct removals r = {.folder = f,
+			     .top = path,
+			     .emptied = emptied,
+			     .list = json_array(),
+			     .hides_dots = hides_dots};
 	const struct tour_visitor visitor = {.arg = &r,
 					     .entry = list_subdirectory,
 					     .skipped = skip_path,
@@ -827,12 +910,15 @@ static enum exits on_versions(struct asked *a)
 	field_set_flag(o, "awaits_history", awaits_history);
 	if (!e && dir.count) {
 		json_t *list = json_array();
+		const bool below = field_flag(a->parameters, "below");
+		struct map *emptied = below ? find_emptied(a->folder->host) : NULL;
 
-		e = list_ended(a->folder, &dir, NULL, list);
+		e = list_ended(a->folder, &dir, NULL, emptied, list);
 		field_set(o, "ended", list);
-		if (field_flag(a->parameters, "below"))
+		if (below)
 			add_removed_below(a->folder, a->rest,
-					  field_flag(a->parameters, "hide_dots"), o);
+					  field_flag(a->parameters, "hide_dots"), emptied, o);
+		map_free(emptied);
 	}
 	a->result = o;
 	if (!e)
