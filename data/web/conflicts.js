@@ -44,7 +44,8 @@ function decision(folder, { device, name: author, problem: alert, fingerprints, 
 // List the versions in a conflict. "keep" is the argument of "resolve --keep", if there is one.
 function sidesOf(conflict, ownName) {
   const { with: other, base } = conflict;
-  const hasChoice = KINDS_WITH_SIDES.includes(conflict.kind) && other?.type !== "dir";
+  // The sides of "renamed" are two separate files, and "resolve" removes neither.
+  const hasChoice = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.kind !== "renamed" && other?.type !== "dir";
   const titleOfSide = (side) => {
     if (conflict.kind === "renamed-twice") return side === other ? "Other name" : "Present name";
     if (side.type === "dir") return "A directory";
