@@ -44,19 +44,22 @@ json_t *web_link_find(const struct web_call *call, const char *text)
 static json_t *describe(const struct web_call *call, const json_t *link, const char *name_id)
 {
 	return web_backend_ask(call->backend, "file_info",
-			       json_pack("{s:s, s:s*}", "path_hex", field_text(link, "path_hex"),
-					 "succeeds", name_id));
+			       json_pack("{s:s, s:s*, s:b}", "path_hex",
+					 field_text(link, "path_hex"), "succeeds", name_id,
+					 "arrivals", true));
 }
 
-/* Return EXIT_NO_SUCH if the link's entry is gone.  The link then stays ended even if it returns.
- */
+/* Return EXIT_NO_SUCH if the link's entry is gone, or has been away.  That ends the link. */
 static enum exits check_entry(const struct web_call *call, const json_t *link)
 {
 	json_auto_t *info = describe(call, link, field_text(link, "name_id"));
 
 	if (!json_object_get(info, "succeeds")) /* the daemon or the folder is not running */
 		return EXIT_FAILED;
-	if (field_is(info, "id", field_text(link, "entry")) || field_flag(info, "succeeds"))
+	const bool is_same = field_is(info, "id", field_text(link, "entry"));
+	const uint64_t arrived = field_number(info, is_same ? "arrived" : "parents_arrived");
+
+	if ((is_same || field_flag(info, "succeeds")) && arrived <= field_number(link, "arrived"))
 		return EXIT_DONE;
 	auto_fd dir = web_state_open(&call->key, KIND, false);
 
@@ -95,6 +98,8 @@ json_t *web_link_create(const struct web_call *call)
 			  field_text(info, "type"), "entry", field_text(info, "id"), "name_id",
 			  field_text(info, "name_id"), "mark", field_text(info, "stamp"),
 			  "expires_ms", (json_int_t)seconds * 1000 + clock_wall_ms());
+
+	field_set_number(link, "arrived", field_number(info, "arrived"));
 	auto_free char *record = json_dumps(link, JSON_COMPACT);
 	const enum err e = record ? web_state_put(&call->key, KIND, id, record) : ERR_NOMEM;
 

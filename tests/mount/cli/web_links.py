@@ -99,6 +99,21 @@ def links_last_and_end(make):
         assert fetch("saved")[0] == 404
 
 
+def a_move_ends_a_link_that_nobody_opens_meanwhile(make):
+    a = make("alpha")
+    a.create()
+    os.makedirs(a.path("top/d"))
+    for name in ("top/d/f", "top/g", "top/h"):
+        write(a.path(name), b"text")
+    with Listener(a, "--links") as server:
+        links = [share(server, path) for path in ("top/d", "top/d/f", "top/g", "top/h", "top")]
+        for name in ("top/d", "top/g"):
+            os.rename(a.path(name), a.path("away"))
+            os.rename(a.path("away"), a.path(name))
+        links.append(share(server, "top/d/f"))
+        assert [server.get(link["url"][1:])[0] for link in links] == [404] * 3 + [200] * 3
+
+
 def a_link_follows_a_save_via_backup(make):
     a = make("alpha")
     a.create()

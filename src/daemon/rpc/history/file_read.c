@@ -46,7 +46,24 @@ static enum err describe_version(struct node *n, const struct file_read_request 
 	return ERR_OK;
 }
 
-static enum err describe_entry(struct node *n, const char *path, json_t **ret)
+/* Add the latest timestamp at which a part of a path got its name, with and without the last part.
+ */
+static void add_arrivals(struct view *v, const char *path, json_t *o)
+{
+	uint64_t parents = 0, all = 0;
+	struct past_entry x;
+
+	past_root(&x.dir);
+	for (struct bytes name = recall_part(&path);
+	     name.len && !past_lookup(v, &x.dir, name, PAST_NOW, &x); name = recall_part(&path)) {
+		parents = all;
+		all = MAX(all, x.from_t);
+	}
+	field_set_number(o, "arrived", all);
+	field_set_number(o, "parents_arrived", parents);
+}
+
+static enum err describe_entry(struct node *n, const char *path, bool with_arrivals, json_t **ret)
 {
 	struct node_stat st;
 	struct shown s;
@@ -62,6 +79,8 @@ static enum err describe_entry(struct node *n, const char *path, json_t **ret)
 	if (s.kind == SHOWN_LINK) /* a file that replaces this one inherits the name id */
 		field_set(*ret, "name_id",
 			  json_sprintf("%" PRIx64 ".%" PRIx64 ".%" PRIx64, s.n.t, s.n.inc, s.n.h));
+	if (with_arrivals)
+		add_arrivals(node_view(n), path, *ret);
 	return ERR_OK;
 }
 
@@ -80,7 +99,8 @@ static enum exits on_file_info(struct asked *a)
 		return method_lacks(a, "version");
 	host_lock(a->folder->host);
 	enum err e = inode_none(r.inode)
-			     ? describe_entry(host_node(a->folder->host), a->rest, &a->result)
+			     ? describe_entry(host_node(a->folder->host), a->rest,
+					      field_flag(a->parameters, "arrivals"), &a->result)
 			     : describe_version(host_node(a->folder->host), &r, &a->result);
 
 	if ((!e || e == ERR_NOENT || e == ERR_NOTDIR) && method_text(a, "succeeds")) {
