@@ -9,6 +9,7 @@
 #include "cli/client/client.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "daemon/rpc/contents/name_key.h"
 #include "fuse/ignore/ignore.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
@@ -47,16 +48,24 @@ void adopt_foreign_warn(const char *dir)
 }
 
 /* In .stignore, a path matches at any depth, "#" starts no comment, and "**" also matches slashes
- * at the start or end of a name. */
+ * at the start or end of a name.  "[^" does not negate.  Wildcards count characters, which "(?d)"
+ * selects here.  Between slashes, "**" may need a directory, so in an exception it always does. */
 static void put_rule(struct wr *to, struct bytes flags, struct bytes pattern, const char *end)
 {
 	wr_bytes(to, flags);
+	if (memchr(pattern.at, '?', pattern.len) || memchr(pattern.at, '[', pattern.len))
+		wr_bytes(to, bytes_text("(?d)"));
 	if (pattern.at[0] != '/' &&
 	    (pattern.at[0] == '#' || strchr(end, '*') || memchr(pattern.at, '/', pattern.len - 1)))
 		wr_bytes(to, bytes_text("**/"));
 	for (size_t k = 0; k < pattern.len; k++) {
 		const uint8_t *c = pattern.at + k;
 
+		if (k && c[-1] == '[' && *c == '^')
+			wr_u8(to, '\\');
+		if (memchr(flags.at, '!', flags.len) &&
+		    bytes_prefix(text_after(pattern, k), bytes_text("/**/")))
+			wr_bytes(to, bytes_text("/*"));
 		if (k && k + 2 < pattern.len && !memcmp(c, "**", 2) &&
 		    (c[-1] == '/') != (c[2] == '/'))
 			wr_bytes(to, bytes_text(c[2] == '/' ? "*/*" : "**/"));
@@ -97,23 +106,30 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 	put_rule(to, flags, pattern, "\n");
 	if (has_exceptions)
 		put_rule(to, flags, pattern, pattern.at[pattern.len - 1] == '/' ? "**\n" : "/**\n");
-	return !is_negated || pattern.at[0] == '/';
+	return !is_negated || (pattern.at[0] == '/' && !memmem(pattern.at, pattern.len, "/**/", 4));
 }
 
-/* In .stignore, the first matching line decides, so the order is reversed. */
+/* In .stignore, the first matching line decides, so the order is reversed.  Syncthing gives files
+ * names with composed accents, so a line is also added in decomposed form. */
 bool adopt_foreign_translate(struct bytes text, struct wr *to)
 {
 	const bool has_exceptions = text.len && memchr(text.at, '!', text.len);
 	bool is_exact = true;
 
-	wr_bytes(to, bytes_text("# From .stignore\n"));
+	/* An exception as the first rule would be reported as a mistake. */
+	wr_bytes(to, bytes_text("# From .stignore\n/.stignore\n"));
 	for (size_t end = text.len; end > 0;) {
 		size_t start = --end;
 
 		while (start && text.at[start - 1] != '\n' && text.at[start - 1] != '\r')
 			start--;
-		is_exact &= translate_line(text_trim((struct bytes){text.at + start, end - start}),
-					   has_exceptions, to);
+		const struct bytes line = text_trim((struct bytes){text.at + start, end - start});
+		auto_wr decomposed = {0};
+
+		is_exact &= translate_line(line, has_exceptions, to);
+		name_key_decompose(line, &decomposed);
+		if (!bytes_equal(line, wr_view(&decomposed)))
+			(void)translate_line(wr_view(&decomposed), has_exceptions, to);
 		end = start;
 	}
 	wr_bytes(to, bytes_text("/.stfolder\n/.stignore\n/.stversions\n"));
@@ -128,7 +144,8 @@ static bool take_over(int root)
 		return false;
 	if (!adopt_foreign_translate(wr_view(&text), &rules))
 		output_warn("unlike in Syncthing, a \"!\" rule without a leading \"/\" does not "
-			    "apply inside an ignored directory. Such files get no second copy.");
+			    "apply inside an ignored directory, and its \"/**/\" needs at "
+			    "least one directory. The files that it misses get no second copy.");
 	return adopt_rules_append(root, &rules);
 }
 

@@ -7,12 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define PART_MAX 256
+
 struct pattern_line {
 	struct bytes written;
 	const char *parts, *end; /* each with a NUL behind it */
 	uint32_t line;
 	bool negated, dirs_only, anchored, rooted;
-	bool any_case, any_depth; /* from Syncthing's prefixes */
+	bool any_case, any_depth, by_character; /* from Syncthing's prefixes */
 };
 struct ignore {
 	char *written, *cut; /* the text, twice */
@@ -149,6 +151,7 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	at = take_prefixes(&p, at);
 	note_problem(l, line, unsupported(&p, at));
 	l->is_syncthing |= p.any_depth;
+	p.by_character = p.any_depth && strpbrk(at, "?[");
 	p.rooted = *at == '/';
 	p.any_depth &= !p.rooted;
 	p.dirs_only = at < end && end[-1] == '/';
@@ -258,8 +261,33 @@ static const char *behind(const char *part)
 	return part + strlen(part) + 1;
 }
 
+/* Reduce each character and its combining accents to one byte, because fnmatch() counts bytes. */
+static const char *one_byte_each(const char *text, char ret[PART_MAX])
+{
+	struct bytes rest = bytes_text(text);
+	size_t count = 0;
+
+	for (size_t len = 0; rest.len && count + 1 < PART_MAX;
+	     rest = text_after(rest, len ? len : 1)) {
+		uint32_t c = rest.at[0];
+
+		len = text_next_char(rest, &c);
+		if (count && c >= 0x300 && c <= 0x36f)
+			c += (uint8_t)ret[--count];
+		ret[count++] = (char)(c < 0x80 ? c : c | 0x80);
+	}
+	ret[count] = 0;
+	return rest.len ? text : ret;
+}
+
 static bool part_matches(const struct pattern_line *p, const char *part, const char *name)
 {
+	char reduced[2][PART_MAX];
+
+	if (p->by_character) {
+		part = one_byte_each(part, reduced[0]);
+		name = one_byte_each(name, reduced[1]);
+	}
 	return fnmatch(part, name, p->any_case ? FNM_CASEFOLD : 0) == 0;
 }
 

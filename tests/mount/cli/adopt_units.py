@@ -191,14 +191,17 @@ def a_marker_is_named_without_a_terminal(make):
     ("*.tmp !/keep (?i)!/a/B/ !top *", "keep/f keep/d/f a/b/f top/f", "keep/x.tmp a/f other/f"),
     ("!/a/b/c /a", "a/b/c/f f", "a/f a/b/f a/d/f"),
     ("/p/**.raw /q**/key", "f.raw p/f key", "p/f.raw p/d/f.raw q/key qq/d/key"),
-], ids=["only", "inside", "stars"])
+    ("[^a].x t?st [!a]z \xe9t *.sw? !last", "b.x toast az et \xe8t f.swift",
+     "a.x ^.x test t\xe9st te\u0301st t\u4e2dst \xe9z \xe9t/f e\u0301t/f f.swp"),
+    ("!/d/**/x /d", "d/e/x d/e/f/x", "d/x d/y d/e/y"),
+], ids=["only", "inside", "stars", "characters", "depth"])
 def the_rules_of_syncthing_keep_their_meaning(make, rules, shared, local):
     a = make("alpha")
     names = shared.split() + local.split()
     put(a.dir, dict.fromkeys(names, b"text") | {".stignore": rules.replace(" ", "\n").encode()})
     text = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep").accept_defaults().finish()
     assert [name for name in names if is_ignored(a, name)] == local.split()
-    assert ("unlike in Syncthing" in text) == ("!top" in rules)
+    assert ("unlike in Syncthing" in text) == any(s in rules for s in ("!top", "!last", "/**/"))
 
 
 def a_journal_does_not_follow_a_database_that_has_changed(make):

@@ -60,3 +60,12 @@ void name_key_natural(const char *folded, struct wr *to)
 	}
 	wr_u8(to, 0);
 }
+
+void name_key_decompose(struct bytes name, struct wr *to)
+{
+	size_t size = 0;
+	uint8_t *decomposed = u8_normalize(UNINORM_NFD, name.at, name.len, NULL, &size);
+
+	wr_bytes(to, decomposed ? (struct bytes){decomposed, size} : name);
+	free(decomposed);
+}

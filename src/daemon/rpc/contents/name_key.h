@@ -13,4 +13,7 @@ void name_key_fold(struct bytes name, struct wr *ret);
  * then compare by value, and "a.txt" precedes "a 2.txt". */
 void name_key_natural(const char *folded, struct wr *to);
 
+/* Append a name in Unicode's decomposed form, as macOS writes it. */
+void name_key_decompose(struct bytes name, struct wr *to);
+
 #endif
