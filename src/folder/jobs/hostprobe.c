@@ -10,7 +10,8 @@
  *
  * A keeper also checks when the disk of any other folder fails, because it may be the same disk.
  * It checks right after a start if its packs do not have their recorded size.  That record is only
- * a hint, because a wrong one merely causes a check.
+ * a hint, because a wrong one merely causes a check.  Any other device only marks the lost blocks
+ * as damaged then, and keeps running.
  */
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
@@ -106,20 +107,19 @@ static uint64_t size_on_disk(struct host *h, uint32_t pack)
 	return (uint64_t)st.st_size;
 }
 
-/* Return true if the index has a block in an unknown pack, or past the end of a local one.  Pack
- * number no has the given size, and the others have their recorded sizes. */
-static bool has_lost_block(struct host *h, uint32_t no, uint64_t size)
+/* Advance *p to the next block of the index in an unknown pack, or past the end of a local one.
+ * Pack number no has the given size, and the others have their recorded sizes. */
+static bool next_lost_block(struct host *h, uint32_t no, uint64_t size, struct pack_piece *p)
 {
 	struct usage *usage = packs_usage(files_packs(h->files));
-	struct pack_piece p = {0};
 	struct usage_pack pack;
 	bool found = false;
 
 	host_lock(h);
-	for (uint64_t rows = 1; !found && !h->stopping && !next_block(h, &p); rows++) {
-		found = !usage_get(usage, (uint32_t)(p.addr >> 32), &pack) ||
+	for (uint64_t rows = 1; !found && !h->stopping && !next_block(h, p); rows++) {
+		found = !usage_get(usage, (uint32_t)(p->addr >> 32), &pack) ||
 			(!pack.remote &&
-			 (p.addr & UINT32_MAX) + p.len > (pack.no == no ? size : pack.size));
+			 (p->addr & UINT32_MAX) + p->len > (pack.no == no ? size : pack.size));
 		if (rows % ROWS_AT_ONCE == 0) {
 			h->health.hung_usec = clock_usec() + HUNG_USEC; /* the disk still answers */
 			host_yield(h);
@@ -137,13 +137,20 @@ static bool has_lost_pack(struct host *h)
 	for (struct usage_pack p = {0}; usage_next(packs_usage(files_packs(h->files)), p.no, &p);) {
 		const uint64_t size = size_on_disk(h, p.no);
 
-		if (size < p.size && has_lost_block(h, p.no, size))
+		if (size < p.size && next_lost_block(h, p.no, size, &(struct pack_piece){0}))
 			return true;
 	}
 	if (state->has_scanned)
 		return false;
 	state->has_scanned = true;
-	return has_lost_block(h, 0, 0);
+	return next_lost_block(h, 0, 0, &(struct pack_piece){0});
+}
+
+static void mark_damaged(struct host *h, const struct pack_piece *p)
+{
+	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = p->name, .addr = p->addr}};
+
+	(void)!host_step(h, &ev);
 }
 
 static bool is_unreadable(struct host *h, const char *name)
@@ -219,9 +226,7 @@ static enum err check_disk(struct host *h, struct probe *state)
 	if (e && is_unreadable(h, "journal") && is_unreadable(h, "local.db"))
 		return stop(h, HOST_STOP_UNREADABLE, ERR_IO);
 	if (e == ERR_DAMAGED)
-		(void)!host_step(
-			h, &(struct event){.kind = EV_DAMAGED,
-					   .piece = {.name = sample.name, .addr = sample.addr}});
+		mark_damaged(h, &sample);
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -255,14 +260,18 @@ static uint64_t set_time_limit(struct host *h, uint64_t now)
 static enum err probe(struct host *h)
 {
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
+	const bool is_keeper = node_stores_is_keeper(h->node);
 
 	host_unlock(h);
-	const bool is_unchanged = !state->host && has_recorded_size(h);
+	const bool has_changed = !state->host && !has_recorded_size(h);
+	const bool checks = state->host || (has_changed && is_keeper);
 
+	for (struct pack_piece p = {0}; has_changed && !is_keeper && next_lost_block(h, 0, 0, &p);)
+		mark_damaged(h, &p);
 	host_lock(h);
-	const enum err e = is_unchanged ? ERR_OK : check_store(h);
+	const enum err e = checks ? check_store(h) : ERR_OK;
 
-	if (is_unchanged || (state->has_scanned && !h->dead && !h->stopping))
+	if (!has_changed || ((state->has_scanned || !is_keeper) && !h->dead && !h->stopping))
 		state->host = h;
 	h->health.hung_usec = 0;
 	if (h->c.sooner) /* the loop tells the members of a recovery */
@@ -288,8 +297,8 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 static uint64_t deadline(struct host *h)
 {
 	const struct probe *state = jobs_state(h->jobs, JOB_PROBE);
-	const bool is_suspect = (!state->host || state->failures != storefs_failures()) &&
-				node_stores_is_keeper(h->node);
+	const bool is_suspect = !state->host || (state->failures != storefs_failures() &&
+						 node_stores_is_keeper(h->node));
 
 	return (is_suspect || node_stores_wants_check(h->node)) && !state->waits ? 0 : JOB_NEVER;
 }

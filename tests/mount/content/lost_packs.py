@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A keeper notices at its start that an older pack was lost while it was off."""
+"""A device notices at its start that an older pack was lost while it was off."""
 
 import os
 
@@ -34,3 +34,26 @@ def a_start_finds_the_loss(make, lost):
     eventually(lambda: nas.json("du", "docs")["local"] == 10000, what="the new copy")
     laptop.stop()
     assert read(nas.path("1")) == files[1]
+
+
+def a_pinned_file_is_fetched_again(make):
+    nas, laptop = make("nas"), make("laptop")
+    store, files = laptop.home + "/data/folders/docs/", {n: os.urandom(5000) for n in (1, 2)}
+    nas.create()
+    laptop.join(nas.invite())
+    laptop.run("pin", "docs")
+    for number, contents in files.items():
+        if number == 2:
+            write(store + "packs/00000002", b"")
+            laptop.start()
+        write(nas.path(str(number)), contents)
+        eventually(lambda: laptop.json("du", "docs")["local"] == number * 5000)
+        laptop.stop()
+    nas.stop()
+    os.unlink(store + "packs/00000001")
+    laptop.start()
+    eventually(lambda: laptop.json("du", "docs")["local"] == 5000, what="the loss to be noticed")
+    nas.start()
+    eventually(lambda: laptop.json("du", "docs")["local"] == 10000, what="the new copy")
+    nas.stop()
+    assert read(laptop.path("1")) == files[1]
