@@ -189,7 +189,7 @@ class Trial:
 
     def measure(self, place: str, photos: int, parts: list[str]) -> None:
         self.suffix, self.peak_kib = f"-{place}-{photos}", 0
-        if place == "ssd" or any(self.ssd.iterdir()):
+        if parts and (place == "ssd") != any(self.ssd.iterdir()):
             self.disk.remount(modelled=False)
             self.nas.cli("store", "move", "bench", "--index",
                          self.ssd if place == "ssd" else self.nas.home / STORE)
@@ -224,8 +224,10 @@ def main() -> None:
         with (scratch("peerfs-bench-") as top, memory_cgroup() as group,
               contextlib.closing(HardDisk(build, top / "disk")) as disk):
             trial = Trial(build, library, top, disk, group)
-            for place in options.index:
-                trial.measure(place, photos, options.parts)
+            for last in False, True:  # after a crash, later starts would check the packs
+                for place in options.index[::-1 if last else 1]:
+                    trial.measure(place, photos,
+                                  [part for part in options.parts if (part == "crash") == last])
 
 
 if __name__ == "__main__":
