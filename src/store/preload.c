@@ -13,7 +13,6 @@
  * I1  the searching thread owns the state while no pass runs, and the reading thread otherwise
  */
 #include "store/preload.h"
-#include "base/cleanup.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "store/block.h"
@@ -46,6 +45,7 @@ struct preload {
 	size_t page_bytes;
 	_Atomic enum pass pass; /* I1 */
 	uint64_t offset; /* of the next step */
+	uint8_t *buffer; /* for the whole pass: glibc hardly reuses freed aligned blocks */
 	uint64_t fresh_until;
 	uint64_t misses; /* since the last pass, that another one would have saved */
 	struct scan scans[SCANS]; /* the most recent first */
@@ -68,8 +68,10 @@ struct preload *preload_new(const char *path, uint64_t memory)
 
 void preload_free(struct preload *p)
 {
-	if (p)
-		free(p->labels);
+	if (!p)
+		return;
+	free(p->buffer);
+	free(p->labels);
 	free(p);
 }
 
@@ -116,7 +118,7 @@ bool preload_missed(struct preload *p, struct bytes key, uint64_t index_bytes)
 }
 
 /* Label the pages of one step, without filling the page cache. */
-static void label_pages(struct preload *p, int fd, uint8_t *buffer, uint64_t file_bytes)
+static void label_pages(struct preload *p, int fd, uint64_t file_bytes)
 {
 	__attribute__((cleanup(block_press_fini))) struct block_press press = {0};
 
@@ -126,11 +128,11 @@ static void label_pages(struct preload *p, int fd, uint8_t *buffer, uint64_t fil
 		p->pages = p->labels ? file_bytes / p->page_bytes : 0;
 	}
 	(void)fcntl(fd, F_SETFL, O_DIRECT);
-	const ssize_t len = pread(fd, buffer, STEP_BYTES, (off_t)p->offset);
-	struct bytes rest = {buffer, (size_t)MAX(len, (ssize_t)0)}, stored, key;
+	const ssize_t len = pread(fd, p->buffer, STEP_BYTES, (off_t)p->offset);
+	struct bytes rest = {p->buffer, (size_t)MAX(len, (ssize_t)0)}, stored, key;
 
 	while (block_search(&press, &rest, &stored, &key)) {
-		const uint64_t start = p->offset + (uint64_t)(stored.at - buffer);
+		const uint64_t start = p->offset + (uint64_t)(stored.at - p->buffer);
 
 		for (uint64_t page = start / p->page_bytes;
 		     key.len >= 2 && page < p->pages && page * p->page_bytes < start + stored.len;
@@ -184,6 +186,8 @@ static void load_pages(const struct preload *p, int fd, uint8_t *buffer)
 
 static void end_pass(struct preload *p)
 {
+	free(p->buffer);
+	p->buffer = NULL;
 	p->offset = 0;
 	if (p->pass == PASS_LABELS) {
 		p->pass = PASS_WINDOW;
@@ -197,22 +201,23 @@ static void end_pass(struct preload *p)
 void preload_step(struct preload *p)
 {
 	auto_fd fd = open(p->path, O_RDONLY | O_CLOEXEC);
-	auto_free uint8_t *buffer =
-		aligned_alloc(p->page_bytes, p->pass == PASS_LABELS ? STEP_BYTES : RUN_BYTES);
 	struct stat st;
 
-	if (fd < 0 || !buffer || fstat(fd, &st) < 0 || p->offset >= (uint64_t)st.st_size) {
+	if (!p->buffer)
+		p->buffer = aligned_alloc(p->page_bytes,
+					  p->pass == PASS_LABELS ? STEP_BYTES : RUN_BYTES);
+	if (fd < 0 || !p->buffer || fstat(fd, &st) < 0 || p->offset >= (uint64_t)st.st_size) {
 		end_pass(p);
 		return;
 	}
 	if (p->pass == PASS_WINDOW && !p->offset)
 		choose_width(p);
 	if (p->pass == PASS_LABELS) {
-		label_pages(p, fd, buffer, (uint64_t)st.st_size);
+		label_pages(p, fd, (uint64_t)st.st_size);
 	} else {
 		(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
 		load_pages(p, fd, NULL);
-		load_pages(p, fd, buffer);
+		load_pages(p, fd, p->buffer);
 	}
 	p->offset += STEP_BYTES;
 }
