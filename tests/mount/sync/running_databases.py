@@ -208,6 +208,22 @@ def why_names_the_newest_complete_state(make):
     assert tree(b.home + "-copy/db") == complete
 
 
+def the_complete_state_has_the_work_of_other_devices(make):
+    a, b = pair(make, working_set="0")
+    os.mkdir(a.path("db"))
+    write(a.path("db/data"), b"old")
+    eventually(lambda: read(b.path("db/data")) == b"old")
+    write(b.path("db/data"), b"weeks of work")
+    eventually(lambda: read(a.path("db/data")) == b"weeks of work")
+    a.run("wait", "--pulled")
+    write(a.path("db/data"), os.urandom(300000))
+    eventually(lambda: os.path.getsize(b.path("db/data")) == 300000)
+    a.stop()
+    eventually(lambda: not b.connected())
+    restore_as_advised(b, b.home + "-copy")
+    assert read(b.home + "-copy/db/data") == b"weeks of work"
+
+
 def open_files_are_published_before_a_suspend(make):
     """Otherwise a disk image waits for five minutes."""
     subprocess.check_call(["mount", "-t", "tmpfs", "none", "/run"])

@@ -25,6 +25,7 @@
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/times.h"
 #include "replica/tree/write/move.h"
 #include "replica/tree/write/recreate.h"
 
@@ -201,6 +202,17 @@ static struct bundle *read_bundle(struct node *n, struct where in)
 	return io->open_bundle(io->arg, (struct bytes){raw, a.len}, &b) ? NULL : b;
 }
 
+/* Return the earliest time at which the history may list a record of b, but at most ms. */
+static int64_t start_of(const struct bundle *b, int64_t ms)
+{
+	for (const struct record *r = b->records; r < b->records + b->count; r++) {
+		ms = MIN(ms, hlc_ms(r->t));
+		if (r->wall_ms >= TIMES_EARLIEST_MS)
+			ms = MIN(ms, r->wall_ms);
+	}
+	return ms;
+}
+
 int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms)
 {
 	struct where in = {0, 0};
@@ -215,6 +227,11 @@ int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms)
 		for (uint32_t i = 0; next && i < next->count; i++)
 			if (found >= ms || found == hlc_ms(next->records[i].t))
 				found = 0;
+		if (next && found) { /* other devices may have worked between the two bundles */
+			const int64_t start = start_of(next, ms);
+
+			found = MAX(found, start - 1);
+		}
 		bundle_free(next);
 		next = b;
 	}

@@ -39,7 +39,7 @@ struct kv *node_absent_blocks(struct node *n);
 bool node_absent_is_stored(struct node *n, struct bytes manifest);
 
 /*
- * Return the last time before ms at which the author of a version had ended a bundle.  The states
+ * Return the last time before ms at which the author of a version was between bundles.  The states
  * within a bundle were never shown here, and may lack flushed writes (content/flushed.h).  If the
  * bundles are gone, return ms - 1.
  */
