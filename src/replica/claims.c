@@ -185,7 +185,7 @@ static int rank(const struct claim *c)
 	return (c->is_lock ? 2 : 4) + c->is_mine;
 }
 
-const struct claim *claims_find(struct node *n, const struct claims *list, struct place at)
+static const struct claim *find_at(struct node *n, const struct claims *list, struct place at)
 {
 	const struct claim *found = NULL;
 
@@ -196,6 +196,20 @@ const struct claim *claims_find(struct node *n, const struct claims *list, struc
 			found = c;
 	}
 	return found;
+}
+
+const struct claim *claims_find(struct node *n, const struct claims *list, struct place at)
+{
+	const struct claim *c = find_at(n, list, at);
+	struct shown s;
+
+	if (c || !at.name.len)
+		return c;
+	/* The lock of a LevelDB or RocksDB database covers all files in its directory. */
+	c = find_at(n, list, (struct place){at.parent, bytes_text("LOCK")});
+	if (!c || !c->is_lock || view_lookup(n->view, at.parent, bytes_text("CURRENT"), &s))
+		return NULL;
+	return c;
 }
 
 bool claims_protect(struct node *n, struct place at)

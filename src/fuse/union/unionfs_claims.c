@@ -88,19 +88,6 @@ enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode)
 	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
 }
 
-/* Return the lock on the LevelDB or RocksDB database in dir, or NULL.  It covers all files there.
- */
-static const struct claim *database_lock(struct unionfs *u, struct inode_id dir)
-{
-	struct node *n = host_node(u->host);
-	const struct claim *c = claims_find(n, current(u), (struct place){dir, bytes_text("LOCK")});
-	struct shown s;
-
-	if (!c || !c->is_lock || view_lookup(node_view(n), dir, bytes_text("CURRENT"), &s))
-		return NULL;
-	return c;
-}
-
 enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *operands)
 {
 	bool is_protected = false;
@@ -112,8 +99,7 @@ enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *op
 		const struct place at = {operands->names[i].dir, operands->names[i].name};
 		const struct claim *c = claims_find(host_node(u->host), current(u), at);
 
-		is_protected |=
-			refuses(u, c) || (at.name.len && refuses(u, database_lock(u, at.parent)));
+		is_protected |= refuses(u, c);
 	}
 	host_unlock(u->host);
 	return is_protected ? fail(ERR_REFUSED) : ERR_OK;

@@ -129,11 +129,16 @@ def a_forced_release_includes_the_log(make):
 def the_lock_of_a_leveldb_protects_its_directory(make):
     a, b = pair(make)
     put(a, "db/CURRENT", "db/000005.ldb", "job/output")
+    same(a, b)
+    write(a.path("db/CURRENT"), b"newer")
     with locking(a.path("db/LOCK")), locking(a.path("job/LOCK")):
         eventually(lambda: len(locked(b)) == 2)
         for name in "db", "job":
             shutil.rmtree(b.path(name), ignore_errors=True)
         assert sorted(files(b)) == ["db/000005.ldb", "db/CURRENT", "db/LOCK", "job/LOCK"]
+        assert is_refused(b.path("db/000005.ldb"))
+        b.run("restore", b.path("db/CURRENT"), code=9)
+        assert read(b.path("db/CURRENT")) == b"newer"
         os.unlink(a.path("db/000005.ldb"))
         a.run("pause")
         eventually(lambda: not is_refused(b.path("db/LOCK")))
