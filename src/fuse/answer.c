@@ -173,7 +173,7 @@ static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *
 	if (!arrival || S_ISDIR(st->st_mode) || unionfs_find(m->fs, inode, &s))
 		return false;
 	for (const struct tar_scan *scan = m->tar_scans; scan; scan = scan->next) {
-		if (!inode_equal(scan->dir, s.at))
+		if (!inode_equal(scan->dir, s.at) && st->st_nlink < 2) /* s is only one name */
 			continue;
 		is_scanned = true;
 		if (scan->thread == context_thread() &&

@@ -90,7 +90,13 @@ def tar_finds_late_changes_in_a_work_tree(make):
     changed = ["r/edited", "r/replaced"]
     for name in *changed, "r/same":
         write(a.path(name), b"old")
+    os.mkdir(a.path("r/sub"))
+    os.link(a.path("r/edited"), a.path("r/sub/link"))
+    write(a.path("r/sub/other"), b"old")
+    os.link(a.path("r/sub/other"), a.path("r/second"))
+    changed += ["r/second", "r/sub/link", "r/sub/other"]
     with apart(a, b):
+        write(a.path("r/second"), b"new")
         write(a.path("r/edited"), b"new")
         write(a.path("r/new"), b"new")
         os.rename(a.path("r/new"), a.path("r/replaced"))
