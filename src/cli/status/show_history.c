@@ -185,10 +185,12 @@ void show_conflicts(const json_t *answer)
 {
 	const uint64_t left_out = field_number(answer, "left_out");
 	const json_t *conflict;
+	bool has_survivors = false;
 	size_t count;
 
 	json_array_foreach(json_object_get(answer, "conflicts"), count, conflict)
 	{
+		has_survivors |= field_is(conflict, "kind", "survivors");
 		print_conflict(conflict, json_object_get(answer, "mounts"),
 			       json_object_get(answer, "own_names"));
 	}
@@ -199,6 +201,13 @@ void show_conflicts(const json_t *answer)
 		output_say("To resolve one: peerfs resolve PATH --keep "
 			   "mine|theirs|both|base|DEVICE|NAME");
 		output_say("Add --all to resolve every conflict below PATH.");
+		output_say(
+			"If a directory's files belong together, as in a database, use instead:");
+		output_say("peerfs resolve DIR --whole --keep mine|theirs|DEVICE");
+		if (has_survivors)
+			output_say(
+				"To get back the rest of a removed directory, do that first, and "
+				"keep the side that worked in it.");
 	}
 	if (!print_quarantine(json_object_get(answer, "quarantine")) && count == 0)
 		output_say("no conflicts");

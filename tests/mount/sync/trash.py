@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from devices import eventually, pair, read, write
+from devices import eventually, pair, read, tree, write
 from freedesktop import BIN, TRASH, empty, files, meet, put, trash
 from released import Released030
 
@@ -219,3 +219,30 @@ def a_directory_put_back_during_an_emptying_is_listed(make):
         a.run("restore", a.path(name))
     a.run("resolve", a.path("d"), "--keep", "both")
     assert files(a) == work and not conflicts(a)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("action", ["add", "rename", "put back"])
+def a_removed_directory_comes_back_whole(make, action):
+    a, b = pair(make)
+    put(a, "d/f", "d/sub/g")
+    top = a.path("e" if action == "rename" else "d")
+    source = BIN + "/d" if action == "put back" else "d"
+    if action == "put back":
+        trash(a, "d")
+    with apart(a, b):
+        if action == "add":
+            put(a, "d/new")
+        else:
+            os.rename(a.path(source), top)
+        work = tree(top)
+        shutil.rmtree(b.path(source))
+    for d in a, b, a, b:  # the removals are collected once both have written after them
+        write(d.path("unrelated"), os.urandom(8))
+        meet(a, b)
+    if action != "rename":
+        assert "the rest of a removed directory" in a.run("conflicts")
+        a.run("resolve", top, "--keep", "mine", code=8)
+        assert "--whole" in a.error
+    a.run("resolve", top, "--whole", "--keep", "mine")
+    assert tree(top) == work and not conflicts(a)

@@ -427,6 +427,7 @@ struct group {
 	uint16_t file_len;
 	uint8_t file[NAME_BYTES_MAX]; /* the name that they contend for */
 	bool placed; /* what is listed is where the one entry stands, not what is in it */
+	bool has_survived; /* it is a directory that one side has removed */
 	bool beside; /* a directory has that name: it stays */
 	bool take_name; /* the entry that stays gets that name, although none has it */
 	bool removed,
@@ -482,8 +483,9 @@ static void find_group(struct host *h, const struct listed *l, uint32_t count, s
 		if (view_lookup(node_view(n), g->dir, name_of(&l[i].s), &s) ||
 		    !inode_equal(s.id, l[i].s.id))
 			continue;
+		g->has_survived |= l[i].kind == CONFLICT_SURVIVORS;
 		g->placed |= l[i].kind == CONFLICT_RENAMED_TWICE ||
-			     l[i].kind == CONFLICT_MOVE_SKIPPED || l[i].kind == CONFLICT_SURVIVORS;
+			     l[i].kind == CONFLICT_MOVE_SKIPPED || g->has_survived;
 		group_add(n, g, &s);
 	}
 	if (g->count && l->s.type != TYPE_DIR &&
@@ -535,11 +537,16 @@ static enum exits say_alone(const struct group *g, struct reason *r)
 {
 	struct folders_say *say = &r->released;
 
-	explain(r,
-		"there is no side to choose, because %s. Use --keep both to leave it where it is, "
-		"or move or remove it.",
-		g->placed ? "only its location is in conflict"
-			  : "a directory of the same name exists and cannot be replaced");
+	if (g->has_survived)
+		explain(r, "one device removed this directory, so files may be missing from it. "
+			   "To get one device's whole side, use --whole on the topmost such "
+			   "directory. To accept it as it is, use --keep both.");
+	else
+		explain(r,
+			"there is no side to choose, because %s. Use --keep both to leave it "
+			"where it is, or move or remove it.",
+			g->placed ? "only its location is in conflict"
+				  : "a directory of the same name exists and cannot be replaced");
 	(void)snprintf(say->text, sizeof(say->text),
 		       "\"%.*s\" %s: --keep both leaves it there and ends the conflict; if that is "
 		       "wrong, move it or remove it",
@@ -1018,7 +1025,8 @@ static const char *why_no_sides(struct ending *x, const struct regain_choice *c)
 	if (any)
 		return "its sides cannot be separated. Choosing single files can corrupt a "
 		       "database, so copy the directory first. Then run: peerfs conflicts";
-	return "it has no conflicts, and its latest changes are not concurrent.";
+	return "it has no conflicts inside, and no concurrent changes were found. "
+	       "To list the files that were removed from it, run: peerfs versions DIR";
 }
 
 static const char *side_failure(enum err e)
@@ -1039,7 +1047,7 @@ static const char *side_failure(enum err e)
 			     : err_text(e);
 }
 
-/* Accept the conflicts below a directory.  Keeping a side may have uncovered new ones. */
+/* Accept a kept directory and the conflicts below it.  Keeping a side may have uncovered more. */
 static enum err accept_below(struct host *h, struct inode_id dir, struct group *g)
 {
 	struct all left = {0};
@@ -1047,10 +1055,12 @@ static enum err accept_below(struct host *h, struct inode_id dir, struct group *
 
 	for (uint32_t i = 0; i < left.count && !e; i++) {
 		host_lock(h);
-		const bool below = is_below(node_view(host_node(h)), &left.at[i].s, dir);
+		const struct listed *l = &left.at[i];
+		const bool below = is_below(node_view(host_node(h)), &l->s, dir) ||
+				   (l->kind == CONFLICT_SURVIVORS && inode_equal(l->s.id, dir));
 
 		host_unlock(h);
-		find_group(h, &left.at[i], 1, g);
+		find_group(h, l, 1, g);
 		if (below && g->count)
 			e = settle(h, g, -1, NULL);
 	}

@@ -200,6 +200,20 @@ static void read_links(struct reader *r, struct inode_id inode)
 				add(r, h->o, (struct origin){0});
 }
 
+/* Read the links of the top directory if it has survived a removal.  The removals of its entries
+ * lose their vectors when they are collected, so this may be the only change of that side. */
+static void read_top(struct reader *r, struct inode_id dir)
+{
+	auto_link l = {0};
+	bool is_removed = false;
+
+	for (struct walk w = cells_links(dir); cells_links_next(r->v, &w, &l);)
+		for (uint32_t k = 0; k < l.count; k++)
+			is_removed |= !l.heads[k].has_place;
+	if (is_removed)
+		read_links(r, dir);
+}
+
 static bool is_ignored(const struct reader *r)
 {
 	const struct bytes name = r->at.name;
@@ -277,6 +291,8 @@ void timeline_read(struct timeline *l, struct inode_id dir)
 	r.at.name = stands_shown_name(&top);
 	if (!r.v->bad)
 		enqueue(&r, dir);
+	for (uint32_t k = 0; k < r.queue.count; k++)
+		read_top(&r, r.queue.at[k]);
 	for (uint32_t k = 0; k < r.queue.count && !r.v->bad; k++)
 		read_directory(&r, r.queue.at[k]);
 	map_free(r.dirs);
