@@ -129,8 +129,8 @@ def booted(suite, root, exchange):
     with contextlib.ExitStack() as stack:
         cgroup = machine.make_cgroup()
         stack.callback(machine.remove_cgroup, cgroup)
-        stack.callback(sh, "rm", "-rf", "--one-file-system", root)
-        sh("cp", "-a", f"{TREES}/{suite}", root)
+        stack.callback(subprocess.check_call, ["rm", "-rf", "--one-file-system", root])
+        subprocess.check_call(["cp", "-a", f"{TREES}/{suite}", root])
         configure(root)
         system = System(stack.enter_context(
             machine.boot_in(cgroup, [__file__, root, exchange, cache])))

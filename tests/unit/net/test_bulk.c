@@ -307,6 +307,8 @@ static void test_stats_and_limit_cover_them(void **state)
 	unsigned sent = 0;
 
 	(void)state;
+	/* Only the receiver would count a handshake that the sender gives up on a busy machine. */
+	w->a.link->times.half_open_ms = w->b.link->times.half_open_ms = NEVER_MS;
 	pour_until_all(w, &w->a);
 	pour(w, &w->a, 300);
 	assert_true(link_stats(w->a.link, w->a.session, &a));
