@@ -543,6 +543,21 @@ static enum err job_chunk(struct seal_job *j)
 
 /* ---- the tree ---- */
 
+/* Return true unless the stored block of a node is unreadable.  One in the bucket is not read. */
+static bool node_is_sound(struct seal_job *j, const struct entry *e, uint64_t addr)
+{
+	struct hash name = {{0}};
+
+	wr_reset(&j->scratch);
+	uint8_t *sealed = wr_span(&j->scratch, e->stored);
+	const enum err err =
+		sealed ? files_pack_read(j->s->c.files, addr, sealed, e->stored) : ERR_NOMEM;
+
+	if (!err)
+		hash_blake(wr_view(&j->scratch), &name);
+	return err == ERR_AGAIN || !memcmp(&name, &e->name, sizeof(name));
+}
+
 /* The node over at[0..count): known, or stored now. */
 static enum err node_store(struct seal_job *j, uint8_t depth, const struct entry *at,
 			   uint32_t count, struct entry *ret)
@@ -563,9 +578,12 @@ static enum err node_store(struct seal_job *j, uint8_t depth, const struct entry
 	uint8_t *plain = wr_take(&w, &len);
 
 	c->lock(c->arg);
-	const bool have = known(j, &e, (struct bytes){plain, len});
+	uint64_t addr = 0;
+	const bool is_known = known(j, &e, (struct bytes){plain, len}) &&
+			      node_query_address(c->node, &e.name, &addr);
 
 	c->unlock(c->arg);
+	const bool have = is_known && node_is_sound(j, &e, addr);
 	const enum err err =
 		have ? ERR_OK : store(j, SEAL_NODE, &(struct blocks){{&e}, {{plain, len}}, 1});
 

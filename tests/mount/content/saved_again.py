@@ -88,6 +88,19 @@ def a_damaged_chunk_is_not_reused(make):
     assert read(laptop.path("new")) == TAGGED
 
 
+def a_damaged_manifest_node_is_not_reused(make):
+    nas, laptop = household(make)
+    nas.stop()
+    save(laptop, "first")
+    laptop.stop()
+    with open(max(glob.glob(laptop.home + "/data/folders/docs/packs/*")), "r+b") as pack:
+        os.pwrite(pack.fileno(), bytes(50), pack.seek(0, os.SEEK_END) - 100)  # nodes come last
+    laptop.start()
+    save(laptop, "second")
+    nas.start()
+    eventually(lambda: os.path.exists(nas.path("second")) and read(nas.path("second")) == TAGGED)
+
+
 def a_revoked_key_is_not_used_again(make):
     nas, laptop = household(make)
     make("stolen").join(nas.invite())

@@ -344,6 +344,14 @@ void node_counts(struct node *n, struct node_counts *ret)
 		ret->removed = f.inodes;
 }
 
+bool node_query_address(struct node *n, const struct hash *name, uint64_t *ret)
+{
+	uint32_t stored;
+	uint8_t kind;
+
+	return !mapping_piece(n->kv, name, ret, &kind, &stored);
+}
+
 enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
 {
 	const uint64_t reads_until = kv_disk_reads(n->kv) + KV_STEP_READS;

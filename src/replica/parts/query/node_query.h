@@ -17,5 +17,7 @@ uint64_t node_query_import(struct node *n, uint64_t file);
  */
 bool node_query_candidate(struct node *n, uint64_t work, struct reuse_search *search,
 			  const struct entry *chunk, struct piece *ret);
+/* Get the address of a stored block, or return false. */
+bool node_query_address(struct node *n, const struct hash *name, uint64_t *ret);
 
 #endif
