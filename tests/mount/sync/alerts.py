@@ -207,3 +207,20 @@ def first_release_holds_and_accepts(make):
     eventually(lambda: not alerts(a), what="the end of the alert")
     a.run("wait", "--pushed")
     assert not same(a, old)
+
+
+@pytest.mark.slow
+def retire_waits_for_work_after_a_held_change(make):
+    a, b, c = make("alpha"), make("beta"), make("gamma")
+    a.run("config", "set", "folder.docs.brake", "yes")
+    share(a, b, c)
+    shutil.rmtree(b.path("d"))
+    eventually(lambda: not os.path.exists(c.path("d")), what="the removal on gamma")
+    write(c.path("report"), contents := os.urandom(100_000))
+    eventually(lambda: "gamma" in str(a.status()["set_aside"]), what="the waiting change")
+    a.run("retire", "gamma", code=13)
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(a.path("report")) and not a.status()["set_aside"]
+               and os.path.getsize(a.path("report")) == len(contents), what="the report")
+    a.run("retire", "gamma")
+    assert read(a.path("report")) == contents

@@ -499,14 +499,19 @@ static enum exits check_quarantine(struct folder *f, const struct device_id *dev
 
 	if (!r)
 		return say(s, EXIT_FAILED, "out of memory");
-	const bool is_undecided = held(r, &(struct node_member){.device = *device}, false);
+	bool is_undecided = held(r, &(struct node_member){.device = *device}, false);
 
+	/* Its changes may also wait for those of another device. */
+	for (const struct node_aside *a = r->aside; a < r->aside + r->aside_count; a++)
+		is_undecided |=
+			a->why == ASIDE_CAUSES && a->bundles && device_equal(&a->device, device);
 	free(r);
 	if (!is_undecided)
 		return EXIT_DONE;
 	return say(s, EXIT_LAST_COPY,
-		   "cannot retire the device from \"%s\": it may have the only copy of its "
-		   "quarantined changes. Accept or reject them first, or add --force. To see "
+		   "cannot retire the device from \"%s\": it may have the only copy of "
+		   "quarantined changes or later work. Accept or reject them first, or add "
+		   "--force. To see "
 		   "them, run: peerfs status",
 		   f->name);
 }
