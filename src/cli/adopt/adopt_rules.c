@@ -79,12 +79,15 @@ bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const
 	    !adopt_rules_read(root, RULES_LOCAL, &text))
 		return false;
 	for (struct bytes rest = wr_view(&text), line; text_next_line(&rest, &line);) {
-		const bool is_negated = take_prefix(&line, "!");
+		struct bytes flags = {line.at, 0};
 
+		while (take_prefix(&line, "!") || take_prefix(&line, "(?d)") ||
+		       take_prefix(&line, "(?i)"))
+			flags.len = (size_t)(line.at - flags.at);
 		(void)take_prefix(&line, "/");
 		if (!take_prefix(&line, path) || !bytes_prefix(line, bytes_text("/")))
 			continue;
-		wr_raw(&added, "!", is_negated);
+		wr_bytes(&added, flags);
 		put_pattern(&added, new_path);
 		wr_bytes(&added, line);
 		wr_u8(&added, '\n');

@@ -150,8 +150,8 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	check_pattern(l, p.written, line);
 	at = take_prefixes(&p, at);
 	note_problem(l, line, unsupported(&p, at));
-	l->is_syncthing |= p.any_depth;
 	p.by_character = p.any_depth && strpbrk(at, "?[");
+	l->is_syncthing |= p.any_depth && !p.by_character; /* adoption writes such lines */
 	p.rooted = *at == '/';
 	p.any_depth &= !p.rooted;
 	p.dirs_only = at < end && end[-1] == '/';
@@ -261,8 +261,9 @@ static const char *behind(const char *part)
 	return part + strlen(part) + 1;
 }
 
-/* Reduce each character and its combining accents to one byte, because fnmatch() counts bytes. */
-static const char *one_byte_each(const char *text, char ret[PART_MAX])
+/* Decode a name, with one number for each character and its combining accents.  Returns false if it
+ * is too long. */
+static bool characters(const char *text, uint32_t ret[PART_MAX])
 {
 	struct bytes rest = bytes_text(text);
 	size_t count = 0;
@@ -273,20 +274,40 @@ static const char *one_byte_each(const char *text, char ret[PART_MAX])
 
 		len = text_next_char(rest, &c);
 		if (count && c >= 0x300 && c <= 0x36f)
-			c += (uint8_t)ret[--count];
-		ret[count++] = (char)(c < 0x80 ? c : c | 0x80);
+			c |= ret[--count] << 16;
+		ret[count++] = c;
 	}
 	ret[count] = 0;
-	return rest.len ? text : ret;
+	return !rest.len;
+}
+
+/* Give each character one byte, because fnmatch() counts bytes.  Beyond ASCII, that is its rank
+ * among the pattern's characters, which keeps equality and ranges.  Returns false if there are too
+ * many. */
+static bool reduce(const uint32_t *text, const uint32_t *pattern, char ret[PART_MAX])
+{
+	for (; *text; text++) {
+		uint32_t byte = MIN(*text, 0x80u);
+
+		for (const uint32_t *c = pattern; *text >= 0x80 && *c; c++)
+			byte += *c < 0x80 || *c > *text ? 0u : *c == *text ? 1u : 2u;
+		if (byte > UINT8_MAX)
+			return false;
+		*ret++ = (char)byte;
+	}
+	*ret = 0;
+	return true;
 }
 
 static bool part_matches(const struct pattern_line *p, const char *part, const char *name)
 {
+	uint32_t pattern[PART_MAX], text[PART_MAX];
 	char reduced[2][PART_MAX];
 
-	if (p->by_character) {
-		part = one_byte_each(part, reduced[0]);
-		name = one_byte_each(name, reduced[1]);
+	if (p->by_character && characters(part, pattern) && characters(name, text) &&
+	    reduce(pattern, pattern, reduced[0]) && reduce(text, pattern, reduced[1])) {
+		part = reduced[0];
+		name = reduced[1];
 	}
 	return fnmatch(part, name, p->any_case ? FNM_CASEFOLD : 0) == 0;
 }

@@ -372,3 +372,9 @@ def syncthing_syntax(make):
     for line in "#include more", "#escape=|", "*.{a,b}", "a**b", "(?di)x", "(?i)ä", "a/b", "!first":
         rules(one, "// from Syncthing", line, "last")
         assert ".peerfsignore: line 2 " in one.status()["ignore_error"], line
+
+
+def syncthing_classes_match_characters(make):
+    one = alone(make("one"), "(?d)[ぁ-ん].txt", "(?d)é?", "build/out")
+    put(one, "の.txt", "ノ.txt", "éß", "ũß")
+    assert ignored(one) == {"の.txt", "éß"} and "ignore_error" not in one.status()
