@@ -114,6 +114,7 @@ def the_chosen_version_is_restored_after_renames(make):
     fill(a)
     for old, new in (("d", "archive"), ("draft", "d"), ("old", "new")):
         os.rename(a.path(old), a.path(new))
+    os.chmod(a.path("d/f"), 0o444)
     with Server(a) as server:
         for path, text in (("d/f", b"draft/f"), ("new", b"old")):
             first = ask(server, "versions", path)["versions"][-1]

@@ -221,7 +221,10 @@ static enum exits on_put_back(struct asked *a)
 	if (old.entry.type == TYPE_DIR) /* further ignore rules apply */
 		e = edit_begin(a, a->rest, true, &edit);
 	host_lock(edit.host);
-	e = e ? e : edit_check_entry(&edit, host_node(edit.host));
+	if (!e && field_flag(a->parameters, "protect_settings"))
+		e = edit_check_entry(&edit, host_node(edit.host));
+	else if (!e) /* like the command, the local page also restores a read-only file */
+		e = edit_check_name(&edit, host_node(edit.host));
 	host_unlock(edit.host);
 	if (e || method_path(a, "to"))
 		return edit_end(a, e ? e : ERR_INVAL);
