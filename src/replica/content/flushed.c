@@ -4,6 +4,8 @@
  *
  * I1  a file with a marked draft is in the list, unless that draft is committed and a barrier
  * I2  a due draft is marked, and any_due is set while one exists
+ * I3  a draft whose file has lost its name waits for no other.  Its commit may bring the name back,
+ *     which must not be the side effect of removing another file.
  */
 #include "replica/content/flushed.h"
 #include "replica/content/barrier.h"
@@ -117,12 +119,15 @@ enum err flushed_commit(struct content *c, struct step *s)
 	uint64_t waiting = 0; /* the last program that was found to wait */
 
 	for (struct file *f = c->flushed.any_due ? c->flushed.files : NULL; f;) {
-		if (!is_due(f) || f->program == waiting || must_wait(c, f->program)) {
+		const bool leaves = is_due(f) && content_is_unnamed(c, f->inode); /* I3 */
+
+		if (!leaves && (!is_due(f) || f->program == waiting || must_wait(c, f->program))) {
 			waiting = is_due(f) ? f->program : waiting;
 			f = f->next_flushed;
 			continue;
 		}
-		const enum err e = commit_program(c, s, f->program);
+		f->active->is_due = !leaves;
+		const enum err e = leaves ? content_cut(c, s, f) : commit_program(c, s, f->program);
 
 		if (e)
 			return e;
