@@ -209,7 +209,7 @@ def first_release_holds_and_accepts(make):
     assert not same(a, old)
 
 
-@pytest.mark.slow
+@pytest.mark.slow(5)
 def retire_waits_for_work_after_a_held_change(make):
     a, b, c = make("alpha"), make("beta"), make("gamma")
     a.run("config", "set", "folder.docs.brake", "yes")
