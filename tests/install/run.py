@@ -188,8 +188,15 @@ def check_upgrade(system):
                                   stdout=subprocess.PIPE) for user in ("alice", "bob")}
     assert all(writer.stdout.readline() for writer in writers.values())
     mounts = system.run("root", "grep fuse.peerfs /proc/self/mountinfo")
+    system.run("alice", "mkdir -p .config/systemd/user; cd .config/systemd/user; "
+                        "printf '[Service]\nExecStart=sleep inf\n' >peerfs-web.service; "
+                        "systemctl --user daemon-reload; systemctl --user start peerfs-web")
+    web_pid = "systemctl --user show --value --property MainPID peerfs-web"
+    old_pid = system.run("alice", web_pid)
 
     output = system.run("alice", f"cd {EXCHANGE}; " + package_command(LATER))
+    assert system.run("alice", web_pid) not in (old_pid, "0")
+    assert system.run("bob", "systemctl --user is-active peerfs-web || :") == "inactive"
     assert re.findall(r"run as (\w+): peerfs daemon restart", output) == ["alice"]
     assert daemon_version(system, "bob") == LATER
     assert daemon_version(system, "root", "cd /; " + AS_HELPER) == LATER
