@@ -69,6 +69,11 @@ static const struct known_fs {
 	{0x858458f6, STOREFS_VOLATILE, "ramfs", IN_MEMORY},
 };
 
+bool storefs_is_cleaned(const char *dir)
+{
+	return paths_is_within(dir, "/tmp") || paths_is_within(dir, "/var/tmp");
+}
+
 bool storefs_is_pool(int dirfd)
 {
 	return fgetxattr(dirfd, POOL_PATHS, NULL, 0) > 0;

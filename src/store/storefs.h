@@ -27,6 +27,10 @@ enum storefs_verdict {
  */
 enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX]);
 
+/* Return true if an absolute path is in a directory that systemd-tmpfiles cleans by default. */
+bool storefs_is_cleaned(const char *dir);
+#define STOREFS_CLEANED "the system may delete old files there"
+
 /* Return true if a directory is in a mergerfs pool. */
 bool storefs_is_pool(int dirfd);
 

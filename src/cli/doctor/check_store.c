@@ -170,6 +170,9 @@ void check_store(struct check *c)
 	}
 	json_t *p = check_file_system(c, store);
 
+	if (!p && storefs_is_cleaned(store))
+		p = problem_add(c->problems, PROBLEM_OTHER,
+				"the store in %s is temporary: " STOREFS_CLEANED, store);
 	if (p)
 		problem_fix(p, "To move the store to a local disk", "peerfs store move %s DIR",
 			    output_quote(field_text(c->folder, "name")));

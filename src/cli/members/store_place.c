@@ -74,6 +74,8 @@ static const char *find_drawback(const struct store_place *s, const char *dir)
 	if (storefs_check(s->path, cause) == STOREFS_VOLATILE || strcmp(disk.dir, "/tmp") == 0 ||
 	    strcmp(disk.dir, "/var/tmp") == 0)
 		return "is temporary";
+	if (storefs_is_cleaned(s->path) && !storefs_is_cleaned(disk.dir))
+		return "would have the store in a temporary directory";
 	if (strcmp(disk.type, "overlay") == 0 || (in_container && strcmp(disk.dir, "/") == 0))
 		return "is deleted with the container";
 	if (strstr(disk.type, "fat") || strstr(disk.type, "ntfs"))
@@ -132,6 +134,8 @@ static enum exits check_given(struct store_place *s, const char *dir, const char
 				   obstacle);
 	if (storefs_check(s->path, cause) == STOREFS_VOLATILE)
 		output_warn("the store in %s is temporary: %s", s->path, cause);
+	else if (storefs_is_cleaned(s->path))
+		output_warn("the store in %s is temporary: " STOREFS_CLEANED, s->path);
 	s->is_chosen = true;
 	return EXIT_DONE;
 }

@@ -308,6 +308,8 @@ static enum exits stop_and_transfer(struct move *m)
 			   format_bytes(m->size.disk_bytes).text, m->to);
 		output_set_text("store", m->to);
 		output_set("bytes", json_integer((json_int_t)m->size.disk_bytes));
+		if (storefs_is_cleaned(m->to))
+			output_warn("the store in %s is temporary: " STOREFS_CLEANED, m->to);
 	}
 	/* A daemon that another command has started meanwhile could not open the folder. */
 	const bool was_started = service_is_running(&m->paths);

@@ -7,6 +7,7 @@ import os
 import random
 import shutil
 import subprocess
+import tempfile
 
 import pytest
 
@@ -44,6 +45,17 @@ def a_temporary_disk_is_not_the_default(make):
         assert "is temporary" in text and a.status()["store"].startswith(a.home), text
         a.run("create", "script", a.path("script"))
         assert f"goes to {a.home}/" in a.error and sorted(os.listdir(a.dir)) == ["docs", "script"]
+        a.stop()
+
+
+def a_store_in_a_cleaned_directory_is_reported(make):
+    a = make("alpha")
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as top:
+        a.run("create", "docs", a.dir, "--store", top + "/first")
+        assert "is temporary" in a.error, a.error
+        a.run("store", "move", "docs", top + "/second")
+        assert "is temporary" in a.error, a.error
+        assert "is temporary" in a.run("doctor", code=None)
         a.stop()
 
 
