@@ -142,13 +142,26 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 				"this device is no longer a member of the folder");
 	else
 		return;
-	if (field_flag(facts, "was_keeping_helper")) {
-		problem_explain(p, "It was a keeper, so it may have the only copy of some files. "
-				   "They are encrypted, and it has no key.");
+	if (field_flag(facts, "was_keeping_helper") || field_flag(facts, "keyless")) {
+		problem_explain(p,
+				"It %smay have the only copy of some files. They are encrypted, "
+				"and it has no key.",
+				field_flag(facts, "was_keeping_helper") ? "was a keeper, so it "
+									: "");
+		problem_fix(p, "To pass them on, ask an admin for a helper's invitation, then run",
+			    "peerfs join");
 		problem_fix(
 			p,
 			"If the members can read all their files, delete this copy and its history",
 			"peerfs leave --force %s", output_quote(folder));
+		return;
+	}
+	if (field_flag(facts, "undecided")) {
+		problem_explain(
+			p, "It no longer sends or receives changes. It may have the only copy of "
+			   "quarantined changes, which are neither in the folder nor in an export. "
+			   "An admin can accept them once this device is a member again.");
+		problem_fix(p, "Ask an admin for an invitation, then run", "peerfs join");
 		return;
 	}
 	problem_explain(p,
@@ -350,7 +363,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 static void check_mount(json_t *problems, const json_t *folder)
 {
 	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper") ||
-	    field_flag(folder, "joining"))
+	    field_flag(folder, "joining") || field_flag(folder, "keyless"))
 		return;
 	if (!field_text(folder, "last_mount")[0] &&
 	    mount_state_is_unwanted(field_text(folder, "name"))) {
@@ -621,7 +634,8 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 		problem_explain(
 			p,
 			"That device made them without write access, or lost write access before "
-			"the admin had received them. They may be the only version of its work.");
+			"the admin had received them. They may be the only version of its work. "
+			"Any admin except their author can decide.");
 	offer_decision(p, word.text, folder);
 }
 

@@ -145,6 +145,9 @@ static void print_exposure(const json_t *folder)
 			   output_quote(field_text(folder, "name")));
 	}
 	json_decref(lost);
+	if (field_flag(folder, "undecided"))
+		output_say("  It may have the only copy of its quarantined changes. To get them, "
+			   "invite it again before you accept them.");
 	if (field_flag(folder, "unchecked_keeper") && !was_helper)
 		output_say("  A keeper could not be checked. Erase nothing until it works again.");
 	if (was_helper) {

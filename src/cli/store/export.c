@@ -12,6 +12,8 @@
 #include "folder/open/hoststart.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "replica/parts/accept/node_accept.h"
+#include "replica/parts/core/node_roster.h"
 #include "replica/tree/write/recreate.h"
 #include "store/aside.h"
 #include <fcntl.h>
@@ -128,6 +130,26 @@ static enum exits empty_dir(const char *path, int *ret)
 	return EXIT_DONE;
 }
 
+/* Report work that is in the store but not in its tree. */
+static enum exits check_hidden_work(const struct export *x)
+{
+	host_lock(x->host);
+	const bool has_keys = node_roster_has_keys(host_node(x->host));
+	const bool is_undecided = node_is_undecided(host_node(x->host), NULL);
+
+	host_unlock(x->host);
+	if (!has_keys)
+		return client_fail(EXIT_PARTLY,
+				   "cannot export the files: this device has no key to them. Run "
+				   "the command on a member that is not a helper.");
+	if (is_undecided)
+		return client_fail(EXIT_PARTLY,
+				   "quarantined changes were not exported, and this store may have "
+				   "their only copy. Keep it until an admin has accepted or "
+				   "rejected them. Run: peerfs daemon start && peerfs status");
+	return EXIT_DONE;
+}
+
 static enum exits export_tree(struct export *x, const char *dir)
 {
 	const struct tour_visitor v = {.skipped = offline_tell_skipped,
@@ -155,8 +177,10 @@ static enum exits export_tree(struct export *x, const char *dir)
 	offline_set_number("failed", x->failed);
 	output_say("exported %s to %s: %s, %s", format_count(x->done, "entry", "entries").text, dir,
 		   format_count(x->files, "file", "files").text, format_bytes(x->bytes).text);
+	const enum exits hidden = check_hidden_work(x);
+
 	if (!x->absent && !x->failed)
-		return EXIT_DONE;
+		return hidden;
 	return client_fail(EXIT_PARTLY, "the export is incomplete: %s skipped%s",
 			   format_count(x->absent + x->failed, "entry was", "entries were").text,
 			   x->absent ? ". To download the missing contents first, run: peerfs "

@@ -175,3 +175,62 @@ def retire_waits_for_the_decision_about_quarantined_contents(make):
     eventually(lambda: os.path.exists(a.path("late")), what="the file")
     a.run("retire", "beta")
     assert read(a.path("late")) == contents
+
+
+def wait_does_not_confirm_quarantined_contents(make):
+    a, b, contents = with_quarantined_file(make, MIB)
+    a.run("keep", "docs", "all")
+    eventually(lambda: b.status()["keepers"], what="the keeper")
+    b.run("wait", "docs", "--copies", "1", code=4)
+    assert "quarantined changes" in b.error, b.error
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(b.path("late")), what="the file")
+    b.run("wait", "docs", "--copies", "1")
+    b.stop()
+    assert read(a.path("late")) == contents
+
+
+@helper
+def advises_joining(device, hidden):
+    """Check that a removed device does not rely on an export.  Return the text of its status."""
+    eventually(lambda: "peerfs join" in device.run("status", code=None), what="the advice")
+    text = device.run("status", code=None)
+    assert hidden in text and "peerfs export" not in text and "peerfs mount" not in text, text
+    device.run("leave", "docs", code=13)
+    assert hidden in device.error and "peerfs join" in device.error, device.error
+    device.stop()
+    device.run("export", "docs", device.home + "/out", code=3)
+    device.run("daemon", "start")
+    return text
+
+
+@pytest.mark.parametrize("command", ["revoke", "retire"])
+def a_removed_device_keeps_its_quarantined_contents(make, command):
+    a, b, contents = with_quarantined_file(make, MIB)
+    b.run("pause")
+    eventually(lambda: not a.connected(), what="the end of the connection")
+    assert "quarantined changes" in a.run(command, "beta", *["--yes"] * (command == "revoke"))
+    b.run("resume")
+    assert "--force" not in advises_joining(b, "quarantined changes")
+    b.join(a.invite())
+    a.run("accept", "beta")
+    eventually(lambda: read(a.path("late")) == contents, what="the file")
+
+
+@pytest.mark.parametrize("keeps", [False, True])
+def a_removed_helper_keeps_the_last_copy(make, keeps):
+    a, b = pair(make)
+    server = make("server")
+    server.run("join", a.invite("--role", "helper"))
+    if keeps:
+        a.run("keep", "docs", "all", "--helper", "server")
+    eventually(lambda: b.connected() == 2, what="the helper")
+    contents = random.randbytes(MIB)
+    write(b.path("file"), contents)
+    b.run("wait", "docs", "--helper")
+    b.stop()
+    eventually(lambda: os.path.getsize(a.path("file")) == MIB, what="the file")
+    assert "only copy of 1 file" in a.run("revoke", "server", "--yes", "--force")
+    advises_joining(server, "encrypted")
+    server.run("join", a.invite("--role", "helper"))
+    eventually(lambda: read(a.path("file")) == contents, what="the contents")

@@ -28,6 +28,7 @@
 #define REST_MS 5 /* between two tests of a wait */
 #define SCRUB_BYTES (64u << 20) /* in one request */
 #define ASIDE_MAX 16
+#define WAIT_ASIDE_MAX 256 /* logs with unapplied changes that a wait examines */
 
 struct resident_wait {
 	const char *what; /* "pushed", "pulled", "copies", "helper", "fetched", "evicted" */
@@ -46,6 +47,8 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	bool loading; /* a checkpoint is going to replace the tree */
 	bool checks_keepers; /* see struct survey */
 	struct survey_sum only_on[MEMBERS_MAX];
+	struct node_aside aside[WAIT_ASIDE_MAX];
+	const struct device_id *self; /* set for a wait */
 };
 
 static void look(struct spot_of *p)
@@ -613,6 +616,24 @@ static bool is_for_helper(const struct resident_wait *w)
 	return strcmp(w->what, "helper") == 0;
 }
 
+/* Fail if this device's changes are quarantined.  They are not in the tree that others confirm. */
+static enum exits check_quarantine(struct spot_of *p, struct folders_say *say)
+{
+	host_lock(p->f->host);
+	const uint32_t count = node_aside(host_node(p->f->host), p->aside, WAIT_ASIDE_MAX);
+
+	host_unlock(p->f->host);
+	for (const struct node_aside *a = p->aside; a < p->aside + count; a++)
+		if (a->why == ASIDE_LIMIT && !a->is_rejected && device_equal(&a->device, p->self))
+			return folders_failed(
+				say, EXIT_FALSE,
+				"cannot wait: this device may have the only copy of its "
+				"quarantined changes in \"%s\". Have an admin accept or reject "
+				"them. To see them, run: peerfs status",
+				p->f->name);
+	return EXIT_DONE;
+}
+
 static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
 {
 	const struct node_keeping *k = &p->keeping;
@@ -637,7 +658,7 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 		const enum exits x =
 			is_for_helper(w) ? has_helper(p, say) : has_copies(p, w->copies, say);
 		if (x != EXIT_TIME)
-			return x;
+			return x ? x : check_quarantine(p, say);
 		is = false;
 	} else if (strcmp(w->what, "pushed") == 0) {
 		const enum exits x = guard_check_pushed(p->f, p->members, p->count, say);
@@ -723,6 +744,7 @@ static enum exits wait_for_folder(struct asked *a, struct folder *f, const struc
 
 	if (!p)
 		return x;
+	p->self = &a->d->device.pub;
 	x = wait_in(p, w, &a->say);
 	*awaited = p->keeping.wants;
 	if (x == EXIT_TIME && needs_members(w) &&

@@ -9,6 +9,8 @@
 #include "folder/jobs/hosterase.h"
 #include "os/field.h"
 #include "os/watchers.h"
+#include "replica/parts/accept/node_accept.h"
+#include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/query/node_open_files.h"
@@ -156,12 +158,16 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 	const bool is_new = !node_knows(n, &d->device.pub);
 	const bool missing_key = node_lacks_key(n);
 	const bool key_exposed = node_is_member(n) && node_key_exposed(n);
+	const bool keyless = !node_roster_has_keys(n);
+	const bool undecided = node_is_undecided(n, NULL);
 
 	host_unlock(f->host);
 	field_set_flag(object, "joining", is_new && host_joining(f->host, (uint8_t[32]){0}));
 	field_set_flag(object, "read_only", read_only);
 	field_set_flag(object, "missing_key", missing_key);
 	field_set_flag(object, "key_exposed", key_exposed);
+	field_set_flag(object, "keyless", keyless);
+	field_set_flag(object, "undecided", undecided);
 }
 
 json_t *health_json(struct daemon *d, struct folder *f)

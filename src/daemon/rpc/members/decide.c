@@ -517,13 +517,15 @@ static enum exits check_quarantine(struct folder *f, const struct device_id *dev
 }
 
 /* Tell what a removed member was.  The files are counted last, so that a revocation never waits. */
-static void add_former(struct folder *f, const struct device_id *device, enum role role,
-		       bool has_store, json_t *result)
+static NOINLINE void add_former(struct folder *f, const struct device_id *device, enum role role,
+				bool has_store, json_t *result)
 {
 	json_auto_t *paths = json_array();
+	struct folders_say unused;
 	uint64_t files = 0;
 
 	tell_put(result, "former_role", role_text(role));
+	field_set_flag(result, "undecided", check_quarantine(f, device, &unused) == EXIT_LAST_COPY);
 	if (has_store && !stranded_count(f->host, device, paths, &files)) {
 		field_set_number(result, "stranded_files", files);
 		(void)json_object_set(result, "stranded_paths", paths);

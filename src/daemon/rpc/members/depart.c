@@ -19,6 +19,7 @@
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/tour.h"
+#include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
@@ -469,6 +470,17 @@ static enum exits check_request(struct daemon *d, struct departing *p, const str
 
 	if (!x || removal == REMOVAL_NONE)
 		return x;
+	host_lock(p->f->host);
+	const bool has_keys = node_roster_has_keys(host_node(p->f->host));
+
+	host_unlock(p->f->host);
+	if (!has_keys || has_undecided_changes(p))
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": this device was removed, and may have the only copy "
+			"of %s, which it cannot export. Adding --force deletes them. To pass them "
+			"on, ask an admin for an invitation, then run: peerfs join",
+			a->folder, has_keys ? "quarantined changes" : "encrypted files");
 	return folders_failed(
 		s, EXIT_LAST_COPY,
 		"cannot leave \"%s\": this device was %s, so it cannot pass on its "
