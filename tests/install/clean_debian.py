@@ -83,7 +83,10 @@ def configure(root):
           b"alice ALL=(ALL) NOPASSWD: ALL\n")
     for unit in "timers.target", "systemd-journald-audit.socket":
         os.symlink("/dev/null", f"{root}/etc/systemd/system/{unit}")
+    # The users have no real login, so logind would stop their units after any short session.
+    os.makedirs(root + "/var/lib/systemd/linger", exist_ok=True)
     for name, uid in USERS.items():
+        write(f"{root}/var/lib/systemd/linger/{name}", b"")
         sh("chroot", root, "useradd", "--create-home", "--uid", str(uid), name)
 
 
