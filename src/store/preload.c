@@ -26,11 +26,11 @@
 #define SEEK_BYTES (UINT64_C(1) << 20) /* that a hard disk reads in the time of one seek */
 #define STEP_BYTES ((size_t)4 << 20) /* other requests to the disk wait for one step at most */
 #define RUN_BYTES ((size_t)128 << 10) /* the kernel may shorten longer advice */
-#define FRESH_USEC UINT64_C(600000000) /* for so long, a pass over all pages is not repeated */
+#define FRESH_USEC UINT64_C(600000000) /* minimum time between two passes over all pages */
 #define SCANS 8
 #define SCAN_MISSES_MIN 8 /* fewer in a row may be chance */
 #define WIDTH_MAX 256 /* labels of one table */
-#define EARLY 8 /* with fresh labels, a window is due after so small a part of the misses */
+#define EARLY 8 /* divides the misses that start a pass while the labels are fresh */
 
 enum pass { PASS_NONE, PASS_WHOLE, PASS_LABELS, PASS_WINDOW };
 

@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 
 struct preload;
-/* Create the state for the file at path, which is borrowed, on a machine with so many bytes of
- * memory.  Returns NULL without memory. */
+/* Create a preloader for the index file at path.  The string must outlive the preloader.
+ * "memory" is the machine's memory in bytes.  Returns NULL if the allocation fails. */
 struct preload *preload_new(const char *path, uint64_t memory);
 void preload_free(struct preload *p); /* accepts NULL */
 

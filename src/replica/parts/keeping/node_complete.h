@@ -14,7 +14,8 @@ enum err node_complete_note(struct node *n, uint8_t duty, const struct ack_promi
 enum err node_complete_forget(struct node *n, uint8_t duty) MUST_USE;
 /* Return true if no file of the duty was missing then, and nothing has changed since. */
 bool node_complete_is_current(struct node *n, uint8_t duty);
-/* Return the recorded promise.  The caller owns its vector, which is NULL if there is none. */
+/* Return this keeper's last recorded promise.  The caller must release its field "through".
+ * That field is NULL if no promise is recorded. */
 struct ack_promise node_complete_promise(struct node *n);
 
 #endif
