@@ -91,8 +91,10 @@ static bool read_version(struct fallback *f, struct view *v)
 		return f->stage != FALLBACK_CURRENT &&
 		       history_versions_next(v, &f->versions, &f->tried);
 	history_head(v, &row, f->head++, &f->tried);
-	if (f->stage == FALLBACK_CURRENT)
+	if (f->stage == FALLBACK_CURRENT) {
+		f->changed_t = MAX(f->changed_t, MAX(row.changed_t, f->tried.h.o.t));
 		return true;
+	}
 	history_removal(v, &row, &removal);
 	f->tried.since_ms = removal.since_ms;
 	return !reg_anchor(v, &row, &name); /* with a name, it is another file */
@@ -102,7 +104,8 @@ static void choose_version(struct fallback *f, struct view *v)
 {
 	f->offset = f->blocks = 0;
 	if (read_version(f, v) && f->tried.h.o.t > f->found.h.o.t)
-		f->is_trying = manifest_size(f->tried.h.content) > 0;
+		f->is_trying = manifest_size(f->tried.h.content) > 0 &&
+			       (f->stage != FALLBACK_REPLACED || f->tried.h.o.t <= f->changed_t);
 	else if (f->stage != FALLBACK_CURRENT && take_replaced_inode(f, v))
 		f->stage = FALLBACK_REPLACED;
 	else

@@ -4,8 +4,9 @@
  *
  * The fallback is the newest earlier version that is complete on this device and is not empty.  The
  * file's own versions come first.  Then come those of the files that it has replaced by a rename,
- * which had its name id, or that were removed from its path, as by git checkout.  The search runs
- * in bounded steps, and the tree may change between them.
+ * which had its name id, or that were removed from its path, as by git checkout.  Their versions
+ * count only up to the file's last change.  The search runs in bounded steps, and the tree may
+ * change between them.
  */
 #ifndef PEERFS_FALLBACK_H
 #define PEERFS_FALLBACK_H
@@ -20,6 +21,7 @@ struct fallback { /* a zeroed struct is a search that has ended */
 	struct walk names, replaced, removed, versions;
 	struct inode_id inode; /* whose versions are being tried, or zeros */
 	uint32_t head; /* the next of its heads */
+	uint64_t changed_t; /* of the file's last change */
 	struct history_version tried;
 	bool is_trying;
 	uint64_t offset, blocks; /* of that version, which are known to be here */
