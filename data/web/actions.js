@@ -8,7 +8,6 @@ import { refresh } from "./store.js";
 import { button, icon } from "./widgets.js";
 
 const EXIT_UNCHECKED = 6; // of "evict --checked"
-const EXIT_VERSION = 12;
 const notice = document.getElementById("notice");
 
 // The changes that the server accepts in the folder that the file browser shows.
@@ -35,12 +34,11 @@ export function errorsOf(result) {
 }
 
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
-// fallback is the [operation, parameters] for a daemon that is too old. Return whether it succeeded.
-export async function act(label, operation, parameters, fallback) {
+// Return whether it succeeded.
+export async function act(label, operation, parameters) {
   closeDialog();
   showNotice("note", [label, "…"]);
   const result = await call(operation, parameters);
-  if (fallback && result.exit === EXIT_VERSION) return act(label, ...fallback);
   const errors = errorsOf(result);
   if (parameters?.checked && result.exit === EXIT_UNCHECKED) {
     clearNotice();
@@ -54,12 +52,12 @@ export async function act(label, operation, parameters, fallback) {
 }
 
 // Ask before act(). effect says what follows, and verb is on the button.
-export function confirmAct({ label, effect, verb, dangerous }, ...action) {
+export function confirmAct({ label, effect, verb, dangerous }, operation, parameters) {
   openDialog([label, "?"], () => [
     el("p", {}, effect),
     el("div", { class: "buttons end" },
       button("Cancel", closeDialog),
-      button(verb, () => act(label, ...action),
+      button(verb, () => act(label, operation, parameters),
         { class: dangerous ? "primary danger" : "primary" })),
   ]);
 }

@@ -6,7 +6,7 @@ import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
-import { baseName, childOf, hex, isMounted } from "./paths.js";
+import { baseName, childOf, isMounted } from "./paths.js";
 import { openPreview } from "./preview.js";
 import { claimOf, copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
 import { shareButton, zipButton } from "./share.js";
@@ -50,9 +50,7 @@ function versionRow(version, path) {
     effect: `The version of ${when} becomes the current one on every device. ` +
       "The version that it replaces stays in the history.",
     verb: "Restore",
-  }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version },
-  isMounted(path) && ["restore", { path: path.hex, at: hex(new Date(version.time_ms).toISOString()) }]);
-  // The fallback goes by time, and finds only the versions that had the file's name at some time.
+  }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });
   const action = allowed.edits && ["replaced", "removed", "moved"].includes(version.state)
     ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
     : badge(version.state, version.state === "current" ? "good" : "");

@@ -298,7 +298,7 @@ def an_older_daemon_serves_reads(make):
         old.program = program
         assert server.get(server.link("docs/f"), {"Range": "bytes=0-"})[::2] == (206, b"f")
         assert b"docs/f" in server.get(server.call("zip", path_hex=hexed("docs"))["url"][1:])[2]
-        for operation in ("upload_check", "delete", "link_create"):
+        for operation in ("upload_check", "delete", "put_back", "link_create"):
             assert "peerfs daemon restart" in ask(server, operation, "f")["error"]
 
 
