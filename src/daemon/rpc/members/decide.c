@@ -464,10 +464,9 @@ static enum exits check_last_copies(struct folder *f, const struct device_id *de
 			   "Adding --force retires it anyway. To see the cause, run: peerfs why %s",
 			   f->name, format_count(files, "file", "files").text, f->name);
 	return say(s, EXIT_LAST_COPY,
-		   "cannot remove the helper from \"%s\": it may have the only copy of %s, and its "
-		   "store cannot be read afterwards. Adding --force gives them up. To save them "
-		   "first, connect another keeper, or run: "
-		   "peerfs keep %s all && peerfs wait %s --pulled",
+		   "cannot remove the helper from \"%s\": it may have the only copy of %s. "
+		   "Adding --force gives them up. To save them first, connect another keeper, "
+		   "or run: peerfs keep %s all && peerfs wait %s --pulled",
 		   f->name, format_count(files, "file", "files").text, f->name, f->name);
 }
 
