@@ -149,6 +149,7 @@ def purge(device, directory, code):
     shutil.rmtree(device.path(directory))
     device.run("purge", device.path(directory), "--yes", *["--timeout", "0"] * (code is None),
                code=code)
+    assert device.code in (0, 3, 7), device.error
 
 
 @pytest.mark.slow(3)
