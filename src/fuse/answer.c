@@ -127,6 +127,7 @@ static void fill_current(struct mount *m, struct inode_id inode, const struct no
 			 struct stat *ret)
 {
 	answer_fill(m, ids_ino(inode), s, ret);
+	nodes_size_told(m->nodes, inode);
 	if (s->a.has_owner && answer_shows_owner(m, inode)) {
 		ret->st_uid = s->a.uid;
 		ret->st_gid = s->a.gid;
@@ -162,25 +163,30 @@ uint64_t answer_program(struct mount *m)
 	return callers_program(m->callers, (pid_t)request->pid, request->uid, clock_usec());
 }
 
-/* In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  Give tar
- * the latter while it has the file's directory open.  Return true if *st depends on the caller. */
+/*
+ * In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  The kernel
+ * cannot cache both, and without its cache "git status" is slow.  So tar gets the arrival only
+ * while it has the file's directory open, and at the top of the work tree, for "tar -g ... *".
+ * Return true if *st depends on the caller.
+ */
 static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *st)
 {
-	const int64_t arrival = m->tar_scans ? unionfs_hidden_ctime(m->fs, inode) : 0;
-	bool is_scanned = false;
-	struct shown s;
+	const int64_t arrival = S_ISDIR(st->st_mode) ? 0 : unionfs_hidden_ctime(m->fs, inode);
+	const struct fuse_in_header *request = context_request();
+	const struct tar_scan *scan = m->tar_scans;
+	struct shown s, git;
 
-	if (!arrival || S_ISDIR(st->st_mode) || unionfs_find(m->fs, inode, &s))
+	if (!arrival || unionfs_find(m->fs, inode, &s))
 		return false;
-	for (const struct tar_scan *scan = m->tar_scans; scan; scan = scan->next) {
-		if (!inode_equal(scan->dir, s.at) && st->st_nlink < 2) /* s is only one name */
-			continue;
-		is_scanned = true;
-		if (scan->thread == context_thread() &&
-		    arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
-			st->st_ctim = from_ns(arrival);
-	}
-	return is_scanned;
+	while (scan && !inode_equal(scan->dir, s.at))
+		scan = scan->next;
+	/* With hard links, s is only one of the names. */
+	if (!scan && st->st_nlink < 2 && unionfs_lookup(m->fs, s.at, bytes_text(".git"), &git))
+		return false;
+	if (callers_is_tar(answer_program(m), request->uid) &&
+	    arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
+		st->st_ctim = from_ns(arrival);
+	return true;
 }
 
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)

@@ -144,6 +144,9 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	fi->keep_cache = keep;
 	if (!take_file)
 		parked_opened(m, h, &ev, fi);
+	/* This handle would read its own appends from the wrong pages: see note_write(). */
+	if (opened.has_old_size && (fi->flags & (O_ACCMODE | O_APPEND)) == (O_RDWR | O_APPEND))
+		fi->direct_io |= m->direct_writes_are_coherent;
 	if (write && m->on_writer && unionfs_is_shared(m->fs, k->inode))
 		m->on_writer();
 	*ret = h;

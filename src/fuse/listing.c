@@ -23,7 +23,7 @@ struct listing { /* an open directory */
 	uint64_t number; /* by which the kernel holds it */
 	struct list *list; /* NULL: not taken yet; set under that lock */
 	struct ledger_entry *entry; /* or NULL */
-	struct tar_scan scan; /* in the mount's list unless its thread is 0 */
+	struct tar_scan scan; /* in the mount's list unless its dir is zeros */
 };
 
 static void listing_free(struct listing *l)
@@ -34,7 +34,7 @@ static void listing_free(struct listing *l)
 
 static void listing_close(struct listing *l)
 {
-	if (l->scan.thread) {
+	if (!inode_none(l->scan.dir)) {
 		struct tar_scan **at = &l->m->tar_scans;
 
 		unionfs_lock(l->m->fs);
@@ -243,7 +243,7 @@ static void begin_tar_scan(struct mount *m, struct listing *l, struct inode_id d
 	struct shown s = {0};
 
 	unionfs_lock(m->fs);
-	l->scan = (struct tar_scan){m->tar_scans, dir, context_thread()};
+	l->scan = (struct tar_scan){m->tar_scans, dir};
 	m->tar_scans = &l->scan;
 	for (struct shown last = s;
 	     !unionfs_next(m->fs, dir, (struct bytes){last.name, last.name_len}, &s); last = s) {

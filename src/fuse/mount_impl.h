@@ -60,7 +60,6 @@ struct mount {
 	struct tar_scan { /* a directory that tar has open */
 		struct tar_scan *next;
 		struct inode_id dir;
-		uint32_t thread;
 	} * tar_scans; /* under the folder lock */
 	struct lists *lists; /* what the kernel keeps of them */
 	struct dotpeerfs *dotpeerfs;

@@ -337,7 +337,7 @@ void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struc
 /*
  * A page that holds both appended and absent bytes cannot be given to the kernel, which would take
  * a short reply for the end of the file.  With direct_io it asks for exactly what the program
- * reads. Such a handle cannot be mapped with MAP_SHARED, so no other handle gets it.
+ * reads. Such a handle cannot be mapped with MAP_SHARED, so it is avoided where possible.
  */
 static bool needs_exact_reads(const struct mount *m, const struct event *open, int flags)
 {

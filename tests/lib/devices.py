@@ -20,6 +20,7 @@ import time
 import unittest
 
 PATIENCE = int(os.environ.get("PEERFS_PATIENCE", "120"))  # seconds: ends what hangs; a machine that is only busy may take its time
+KERNEL = [int(n) for n in re.findall(r"\d+", os.uname().release)[:2]]
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))

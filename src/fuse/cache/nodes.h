@@ -135,9 +135,11 @@ struct nodes_opened {
 	bool write;
 	uint64_t own; /* this device's incarnation; 0: not known */
 	bool first; /* result: the kernel had no pages of k yet, and no outdated size */
+	bool has_old_size; /* result: a version has arrived since the kernel last got the size */
 };
 bool nodes_keep_pages(struct nodes *t, const struct known *k, struct nodes_opened *o);
 void nodes_data_changed(struct nodes *t, struct inode_id inode); /* not by writes of this mount */
+void nodes_size_told(struct nodes *t, struct inode_id inode); /* a reply has its current size */
 /* If inode's node has file open: it no longer stands for the inode, and all its names are due. */
 bool nodes_detach(struct nodes *t, struct inode_id inode, uint64_t file);
 

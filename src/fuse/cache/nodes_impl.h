@@ -21,6 +21,7 @@ struct memo { /* what outlives the last handle of a file, for a while */
 	bool paged; /* version is valid */
 	bool wrote; /* there were writers since */
 	bool changed; /* another version came since */
+	bool has_old_size; /* the kernel has not asked for the size of that version */
 };
 struct knode {
 	uint64_t nodeid;

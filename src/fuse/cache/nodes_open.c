@@ -115,6 +115,7 @@ bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_open
 	bool ours = m->paged && m->wrote && !m->changed && !t->detached && o->own &&
 		    o->version.inc == o->own;
 	o->first = !m->paged && !m->changed;
+	o->has_old_size = m->has_old_size;
 	m->paged = true;
 	m->version = o->version;
 	m->wrote = o->write || writers || ((same || dropping) && m->wrote);
@@ -133,7 +134,18 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode)
 	if (!m && nodes_is_marked(t, inode)) /* never opened, but the kernel may have its size */
 		m = nodes_memo(t, &plain);
 	if (m)
-		m->changed = true;
+		m->changed = m->has_old_size = true;
+	pthread_mutex_unlock(&t->lock);
+}
+
+void nodes_size_told(struct nodes *t, struct inode_id inode)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	struct memo *m = k ? &k->memo : nodes_memo_seen(t, &(struct known){ids_ino(inode), inode});
+
+	if (m)
+		m->has_old_size = false;
 	pthread_mutex_unlock(&t->lock);
 }
 

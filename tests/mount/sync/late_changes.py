@@ -79,10 +79,12 @@ def an_upgrade_moves_no_ctime(make):
     assert times(b, "file", ".") == before
 
 
-def tar_finds_late_changes_in_a_work_tree(make):
+@pytest.mark.parametrize("arguments", ["r", "r/edited r/replaced r/same r/second r/sub"])
+def tar_finds_late_changes_in_a_work_tree(make, arguments):
     def back_up():
         listed = subprocess.check_output(["tar", "-g", b.home + "/snapshot", "-cvf",
-                                          b.home + "/backup", "r"], cwd=b.dir, text=True)
+                                          b.home + "/backup", *arguments.split()],
+                                         cwd=b.dir, text=True)
         return sorted(name for name in listed.split() if not name.endswith("/"))
 
     a, b = pair(make)

@@ -5,7 +5,6 @@ import errno
 import mmap
 import os
 import random
-import re
 import shutil
 import stat
 import subprocess
@@ -13,12 +12,12 @@ import time
 
 import pytest
 
-from devices import (FULL, eventually, helper, pair, read, remount_directly, same, tree, write)
+from devices import (FULL, KERNEL, eventually, helper, pair, read, remount_directly, same, tree,
+                     write)
 from manager import Unit
 from moments import mark, past
 
 MIB = 1 << 20
-KERNEL = [int(n) for n in re.findall(r"\d+", os.uname().release)[:2]]
 
 
 def error_of(function, *args):

@@ -5,6 +5,7 @@ shim.c imitates what this machine does not have.
 """
 
 import contextlib
+import mmap
 import os
 import socket
 import subprocess
@@ -13,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, read, write
+from devices import KERNEL, PATIENCE, PEERFS, eventually, read, write
 
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
@@ -308,6 +309,18 @@ def an_append_at_the_old_size_is_readable_before_the_close(make, size):
         for count in 1, 2:
             os.write(fd, added)
             assert read(b.path("f")) == new + added * count
+
+
+@pytest.mark.skipif(KERNEL < [6, 6], reason="needs Linux 6.6")
+@pytest.mark.parametrize("size", [1, 27000])
+def an_appender_at_the_old_size_reads_its_own_data(make, size):
+    new, added = os.urandom(size), os.urandom(9000)
+    with held_after_a_save(make, "hold_notify", os.stat, new) as b, contextlib.ExitStack() as stack:
+        stack.callback(os.close, fd := os.open(b.path("f"), os.O_RDWR | os.O_APPEND))
+        os.write(fd, added)
+        assert os.pread(fd, 1 << 16, 0) == new + added
+        with open(b.path("f"), "a+b") as later, mmap.mmap(later.fileno(), 0) as mapped:
+            assert mapped[:] == new + added
 
 
 def a_reader_overtakes_the_open_of_a_writer(make):
