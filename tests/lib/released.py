@@ -33,6 +33,8 @@ class Released(Device):
         os.mkdir(self.programs)
         self.install(self.build)
         super().__init__(top, name, listen)
+        # An upgraded daemon inherits a sandbox that forbids the leak checker's ptrace().
+        self.environ["ASAN_OPTIONS"] = self.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
 
     def install(self, build):
         """Replace the device's programs by those in a directory, as "make install" does."""

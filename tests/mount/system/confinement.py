@@ -90,8 +90,6 @@ def an_upgrade_adds_the_restriction(make):
     a = make("alpha", Released)
     address = beside(a, "other") + "/socket"
     with listening(a, [address, "@other"]):
-        # The leak checker needs ptrace, which the old daemon's sandbox forbids.
-        a.environ["ASAN_OPTIONS"] = a.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
         a.create()
         assert results(a) == {address: 0, "@other": 0}
         a.upgrade()
