@@ -230,6 +230,7 @@ const struct command cmd_history_commands[] = {
 		.options = restore_options,
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,
+		.folder_option = "unreadable",
 		.run = run_restore,
 	},
 	{
@@ -245,6 +246,7 @@ const struct command cmd_history_commands[] = {
 		.options = purge_options,
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,
+		.folder_option = "allow",
 		.run = run_purge,
 	},
 	{0},

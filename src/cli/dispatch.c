@@ -214,10 +214,13 @@ enum exits dispatch_parse(int count, char **words, struct call *ret)
 }
 
 /* Return true if an argument that starts with a folder's name may also mean a removed entry. */
-static bool may_be_removed(const struct command *command, const char *arg)
+static bool may_be_removed(const struct call *call, const char *arg)
 {
+	const struct command *command = call->command;
 	struct located folder;
 
+	if (command->folder_option && command_flag(call, command->folder_option))
+		return false;
 	return command->paths_may_be_gone && locate_named_path(arg, &folder) &&
 	       locate_by_path(".", &folder);
 }
@@ -233,7 +236,7 @@ static enum exits resolve_arg(const struct call *call, int index, char **ret)
 		arg = folder.name;
 	if (!call->command->accepts_bytes && !client_is_utf8(arg))
 		return client_fail(EXIT_USAGE, "\"%s\" is not UTF-8", arg);
-	if (asprintf(ret, "%s%s", may_be_removed(call->command, arg) ? "./" : "", arg) < 0)
+	if (asprintf(ret, "%s%s", may_be_removed(call, arg) ? "./" : "", arg) < 0)
 		*ret = NULL;
 	return *ret ? EXIT_DONE : client_fail(EXIT_FAILED, "out of memory");
 }

@@ -316,7 +316,10 @@ static void print_why(const json_t *answer)
 		output_say("  an older %s is on this device. To open it, run: %s",
 			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
-	if (!print_obstacles(answer) && !names_keeper)
+	/* For a directory, the daemon does not look for the devices that have its files. */
+	if (!print_obstacles(answer) && !names_keeper &&
+	    !(field_is(answer, "type", "dir") &&
+	      field_number(answer, "local") < field_number(answer, "size")))
 		output_say("  nothing blocks it");
 }
 

@@ -39,7 +39,11 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     eventually(lambda: not a.connected(), what="the disconnection")
     a.run("retire", "beta")
     a.run("gc", "docs")
+    why = a.run("why", a.path("dir"))
+    assert "peerfs restore --unreadable docs" in why and "damaged" not in why
+    os.chdir(a.path("dir"))
     text = a.run("restore", "--unreadable", "docs", code=3) + a.error
+    os.chdir("/")
     assert "returned 4 files" in text and "1 unreadable file, such as created" in text, text
     check_files(a, old | {"fetched": new["fetched"]})
     assert set(os.listdir(a.path())) == {"dir", "replaced", *new}

@@ -60,7 +60,9 @@ def alerts(device):
 
 def follow(device, kind, word):
     [command] = [f["command"] for f in problem(device, kind)["fixes"] if word in f["command"]]
+    os.chdir(device.dir)
     device.run(*command.split()[1:])
+    os.chdir("/")
 
 
 def save_by_rename(device, name, data):

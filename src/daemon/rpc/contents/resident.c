@@ -402,6 +402,9 @@ static void add_why(struct spot_of *p, json_t *o)
 	const struct host_policy policy = host_policy(p->f->host);
 	const bool absent =
 		json_integer_value(json_object_get(json_object_get(o, "absent"), "files"));
+	/* Their authors have left.  On the last member, the survey counts them as damaged. */
+	const uint64_t orphans =
+		field_number(json_object_get(json_object_get(o, "unkept"), "no_holder"), "files");
 	json_t *holders = json_array(), *blocks = json_array();
 	struct version_of v = {.is = false};
 	struct files_space space = {0};
@@ -414,8 +417,8 @@ static void add_why(struct spot_of *p, json_t *o)
 		const char *what;
 	} all[] = {{p->paused, "paused"},
 		   {!p->paused && p->others && !p->connected, "offline"},
-		   {absent && p->s.type == TYPE_FILE && !reachable, "offline holder"},
-		   {json_integer_value(json_object_get(o, "damaged")), "damaged"},
+		   {p->s.type == TYPE_FILE ? absent && !reachable : orphans > 0, "offline holder"},
+		   {field_number(o, "damaged") > (p->keeping.damaged ? 0 : orphans), "damaged"},
 		   {v.unsealed && !database, "unsealed"},
 		   {database != NULL, database},
 		   {v.shut, "missing key"},
