@@ -3,6 +3,7 @@
 #include "replica/retention/fallback.h"
 #include "codec/manifest.h"
 #include "replica/transfer/mapping.h"
+#include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/rows.h"
 
@@ -91,21 +92,29 @@ static bool read_version(struct fallback *f, struct view *v)
 		return f->stage != FALLBACK_CURRENT &&
 		       history_versions_next(v, &f->versions, &f->tried);
 	history_head(v, &row, f->head++, &f->tried);
-	if (f->stage == FALLBACK_CURRENT) {
-		f->changed_t = MAX(f->changed_t, MAX(row.changed_t, f->tried.h.o.t));
+	if (f->stage == FALLBACK_CURRENT)
 		return true;
-	}
 	history_removal(v, &row, &removal);
 	f->tried.since_ms = removal.since_ms;
 	return !reg_anchor(v, &row, &name); /* with a name, it is another file */
+}
+
+/* Return the timestamp of a file's last change.  By a rename, it may have replaced a newer file. */
+static uint64_t changed_t(struct view *v, struct inode_id file)
+{
+	const uint64_t renamed_t = link_summary_get(v, file).t;
+	auto_inode row = {0};
+
+	return cells_inode(v, file, &row) ? MAX(row.changed_t, renamed_t) : UINT64_MAX;
 }
 
 static void choose_version(struct fallback *f, struct view *v)
 {
 	f->offset = f->blocks = 0;
 	if (read_version(f, v) && f->tried.h.o.t > f->found.h.o.t)
-		f->is_trying = manifest_size(f->tried.h.content) > 0 &&
-			       (f->stage != FALLBACK_REPLACED || f->tried.h.o.t <= f->changed_t);
+		f->is_trying =
+			manifest_size(f->tried.h.content) > 0 &&
+			(f->stage != FALLBACK_REPLACED || f->tried.h.o.t <= changed_t(v, f->file));
 	else if (f->stage != FALLBACK_CURRENT && take_replaced_inode(f, v))
 		f->stage = FALLBACK_REPLACED;
 	else

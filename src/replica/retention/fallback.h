@@ -21,7 +21,6 @@ struct fallback { /* a zeroed struct is a search that has ended */
 	struct walk names, replaced, removed, versions;
 	struct inode_id inode; /* whose versions are being tried, or zeros */
 	uint32_t head; /* the next of its heads */
-	uint64_t changed_t; /* of the file's last change */
 	struct history_version tried;
 	bool is_trying;
 	uint64_t offset, blocks; /* of that version, which are known to be here */

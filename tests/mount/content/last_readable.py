@@ -50,6 +50,24 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     a.run("restore", "--unreadable", "--at", "1h", a.path(), code=2)
 
 
+def an_older_draft_replaces_the_last_readable_version(make):
+    a, b = pair(make, working_set="0")
+    a.run("config", "set", "folder.docs.working_set", "0")
+    a.run("config", "set", "folder.docs.keep_versions", "0")
+    put(b, draft=SIZE)
+    publish(b, a)
+    old = put(a, report=SIZE)
+    publish(a, b)
+    os.rename(b.path("draft"), b.path("report"))
+    publish(b, a)
+    b.stop()
+    eventually(lambda: not a.connected(), what="the disconnection")
+    a.run("retire", "beta")
+    a.run("gc", "docs")
+    a.run("restore", "--unreadable", "docs")
+    check_files(a, old)
+
+
 def a_purge_erases_the_last_readable_version(make):
     a, b = pair(make, working_set="0")
     a.run("config", "set", "folder.docs.working_set", "0")
