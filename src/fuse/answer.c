@@ -127,7 +127,6 @@ static void fill_current(struct mount *m, struct inode_id inode, const struct no
 			 struct stat *ret)
 {
 	answer_fill(m, ids_ino(inode), s, ret);
-	nodes_size_told(m->nodes, inode);
 	if (s->a.has_owner && answer_shows_owner(m, inode)) {
 		ret->st_uid = s->a.uid;
 		ret->st_gid = s->a.gid;
@@ -193,6 +192,8 @@ double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)
 {
 	const bool depends_on_caller = adjust_for_tar(m, inode, st);
 
+	if (S_ISREG(st->st_mode))
+		nodes_size_told(m->nodes, inode);
 	if (!S_ISREG(st->st_mode) || !unionfs_is_protected(m->fs, inode))
 		return depends_on_caller ? 0 : MOUNT_TIMEOUT;
 	st->st_mode &= ~(mode_t)0222;

@@ -38,7 +38,7 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret) M
 /* Return event.program for the current request. */
 uint64_t answer_program(struct mount *m);
 /* Show a file that another device has claimed as read-only, and give tar the ctime that it needs.
- * Return the lifetime of *st. */
+ * Call it for each reply that the kernel may cache.  Return the lifetime of *st. */
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st);
 enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, struct inode_id inode,
 		     struct fuse_entry_param *ret) MUST_USE;
