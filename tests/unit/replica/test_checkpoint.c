@@ -267,6 +267,11 @@ static void test_two_admins_agree_on_one(void **state)
 	assert_int_equal(status(&p.a).activity, CHECKPOINT_AWAITS_APPROVAL);
 	assert_int_equal(status(&p.b).activity, CHECKPOINT_AWAITS_APPROVAL);
 	pair_link(&p);
+	pair_run(&p);
+	struct side *loser = status(&p.a).activity == CHECKPOINT_VERIFYING ? &p.a : &p.b;
+
+	assert_int_equal(status(loser).activity, CHECKPOINT_VERIFYING);
+	assert_int_equal(blocker(pair_other(loser), loser), BLOCKER_NO_APPROVAL);
 	go_on();
 	assert_non_null(node_base_get(p.a.node));
 	assert_non_null(node_base_get(p.b.node));

@@ -36,6 +36,9 @@ static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_me
 	const struct agreement *a = &c->agreement;
 	const struct checkpoint_report *r = reports_of(c->reports, &m->device);
 	const struct checkpoint_id base = node_base_id(n);
+	const struct checkpoint_id *candidate = &reports_own(c->reports)->candidate;
+	const bool is_proposer =
+		r->verdict == VERDICT_PROPOSED && is_same(&r->candidate, candidate);
 
 	if (!(m->rules & RULE_CHECKPOINTS))
 		return BLOCKER_OLD_VERSION;
@@ -46,8 +49,8 @@ static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_me
 	if (c->activity == CHECKPOINT_AWAITS_ACKS && c->trigger.wanted &&
 	    !vector_covers(stable_known(n->stable, &m->device), c->trigger.wanted))
 		return BLOCKER_NO_ACK;
-	if (c->activity == CHECKPOINT_AWAITS_APPROVAL && r->verdict != VERDICT_PROPOSED &&
-	    !agreement_has_approved(a, m, &reports_own(c->reports)->candidate))
+	if (c->activity == CHECKPOINT_AWAITS_APPROVAL && !is_proposer &&
+	    !agreement_has_approved(a, m, candidate))
 		return BLOCKER_NO_APPROVAL;
 	return base.number && !agreement_has_adopted(a, m, &base) ? BLOCKER_NOT_ADOPTED
 								  : BLOCKER_NONE;
