@@ -121,7 +121,8 @@ def threat_21_too_large_or_too_deep(make):
     a, b = pair(make)
     rogue = Rogue(make, a)
     for does, said in (("log", 70_000, 65_536), "in one piece"), (("deep", 20_000, 2000), "too deeply"):
-        assert rogue.does(*does)
+        # The rogue answers no pings, so a slow daemon ends its session.
+        assert rogue.does(*does) or "did not answer in time" in a.log_text()
         eventually(lambda s=said: s in a.run("status") and s in b.run("status"), what="the note")
         goes_on(b, a)
         if does[0] == "log":

@@ -334,6 +334,9 @@ def rotten_pages(make):
     assert "fsck --rebuild" in a.error or "missing or unusable" in said, (a.code, a.error)
     assert "journal: intact" in said and read(index) == data
     a.environ["ASAN_OPTIONS"] = a.environ.get("ASAN_OPTIONS", "") + ":handle_sigbus=0"
+    # After a fault, LMDB cannot be closed.  The daemon can read no rules outside its directories.
+    write(a.home + "/data/leaks", b"leak:liblmdb\nleak:fuse_session_mount\n")
+    a.environ["LSAN_OPTIONS"] += f":suppressions={a.home}/data/leaks"
     a.run("daemon", "start", code=None)
     a.start()
     assert tree(a.dir) == shown
