@@ -90,24 +90,27 @@ static void add_single(struct surveying *v, struct inode_id file, uint64_t size)
 	host_unlock(v->h);
 }
 
-static void add_unchecked(struct surveying *v, struct inode_id file, uint32_t copies, uint64_t size)
+static void add_unchecked(struct surveying *v, struct inode_id file, uint64_t size)
 {
 	const struct node_member *m = v->s->members;
 	uint32_t unchecked[MEMBERS_MAX], count = 0;
+	struct node_holding h;
 
+	/* Count under one lock, because a keeper that has failed the check is about to withdraw. */
 	host_lock(v->h);
+	node_holding(host_node(v->h), file, &h);
 	for (uint32_t i = 0; i < v->s->member_count; i++) {
 		if (m[i].self || !node_contact_is_doubtful(host_node(v->h), &m[i].device) ||
 		    node_holds(host_node(v->h), file, &m[i].device) != HOLDS_COMPLETE)
 			continue;
-		if (copies > v->folder.wanted &&
+		if (h.copies > v->folder.wanted &&
 		    node_stores_state(host_node(v->h), &m[i].device) == STORE_BUCKET_FAILS)
-			copies--; /* the eviction does not count it either */
+			h.copies--; /* the eviction does not count it either */
 		else
 			unchecked[count++] = i;
 	}
 	host_unlock(v->h);
-	for (uint32_t i = 0; i < count && copies < v->folder.wanted + count; i++)
+	for (uint32_t i = 0; i < count && h.copies < v->folder.wanted + count; i++)
 		add(&v->s->only_on[unchecked[i]], size);
 }
 
@@ -162,7 +165,7 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 	if (stays && local && size > INLINE_BYTES_MAX)
 		add(stays, local);
 	if (s->checks_keepers && (!stays || stays == &s->open) && local && size > INLINE_BYTES_MAX)
-		add_unchecked(v, file, h.copies, local);
+		add_unchecked(v, file, local);
 	if ((v->is_alone && local < size && !is_late(s)) ||
 	    (v->folder.damaged && is_damaged(v->h, shown)))
 		note_damaged(s, path);
