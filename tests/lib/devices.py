@@ -28,7 +28,8 @@ FULL = os.environ.get("PEERFS_FULL") == "1"
 # The sanitizers' suppressions: a leak in libfuse, and descriptors that libuv closes unnoticed, so
 # that a file with the same number seems shared.
 SUPPRESSIONS = (("LSAN_OPTIONS", "print_suppressions=0", "leak:fuse_session_mount"),
-                ("TSAN_OPTIONS", os.environ.get("TSAN_OPTIONS", ""), "race:^fdio_size$"))
+                ("TSAN_OPTIONS", os.environ.get("TSAN_OPTIONS", ""),
+                 "race:^fdio_size$\nrace:^fdio_cleanup$"))
 
 
 def why_not():

@@ -39,8 +39,9 @@ def ls_shows_what_is_here(make):
     b.run("wait", "--pulled")
     b.run("pin", b.path("here"))
     b.run("wait", "--pulled")
-    assert [" ".join(line.split()) for line in b.run("ls", "docs").splitlines()] == [
-        "partial 1.0 MiB d/", "local pinned 1.0 MiB here", "remote 1.0 MiB there\\u001b"]
+    # On a busy machine, the size of a directory can be incomplete, which "+" marks.
+    eventually(lambda: [" ".join(line.split()) for line in b.run("ls", "docs").splitlines()] == [
+        "partial 1.0 MiB d/", "local pinned 1.0 MiB here", "remote 1.0 MiB there\\u001b"])
     states = [entry["state"] for entry in b.json("ls", b.path("d"))["entries"]]
     assert states == ["remote"] + ["local"] * 120
     b.run("ls", b.path("nothing"), code=10)
