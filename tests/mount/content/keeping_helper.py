@@ -84,7 +84,7 @@ def removing_the_server_needs_another_copy(make):
     eventually(lambda: not laptop.connected(), what="the disconnection")
     for command in ("retire", "revoke"):
         laptop.run(command, "server", code=13)
-        assert "the only copy of 1 file," in laptop.error
+        assert "the only copy of 1 file." in laptop.error
     laptop.run("keep", "docs", "none", "--helper", "server")
     laptop.run("retire", "server", code=13)
     assert "peerfs keep docs all && peerfs wait docs --pulled" in laptop.error
