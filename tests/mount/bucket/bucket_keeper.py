@@ -58,7 +58,9 @@ def members_read_through_the_keeper(make):
     packs = keeper.store("packs")
     eventually(lambda: disk_usage(packs) <= 8 * MIB, what="the cache size")
 
-    folder = keeper.status()
+    # status leaves out the sizes if it runs out of time to add them up.
+    folder = {}
+    eventually(lambda: folder.update(keeper.status()) or "local" in folder, what="the sizes")
     assert folder["local"] <= 9 * MIB < folder["size"] and not keeper.bucket_problems()
     assert 41 * MIB <= folder["bucket"]["bucket_bytes"] <= stored(server)
     assert "nothing to upload" in keeper.run("status")
