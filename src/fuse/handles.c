@@ -78,6 +78,9 @@ static enum err join_version(struct mount *m, const struct known *k, uint64_t fi
 		e = unionfs_stat(m->fs, k->inode, file, &s);
 		if (!e && s.stale)
 			e = ERR_AGAIN;
+		else if (!e && opened->reads_appends && !m->direct_writes_are_coherent &&
+			 nodes_size_told(m->nodes, k->inode))
+			e = fail(ERR_STALE); /* the kernel repeats the lookup and the open */
 	}
 	if (!e) {
 		opened->version = s.a.version;
@@ -117,7 +120,9 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	struct event ev = {.kind = EV_OPEN};
 	struct handle *h = NULL;
 	bool keep = false;
-	struct nodes_opened opened = {.write = write};
+	const int mode = fi->flags & (O_ACCMODE | O_APPEND);
+	struct nodes_opened opened = {.write = write,
+				      .reads_appends = !take_file && mode == (O_RDWR | O_APPEND)};
 
 	ev.open.inode = k->inode;
 	ev.open.write = write;
@@ -145,7 +150,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	if (!take_file)
 		parked_opened(m, h, &ev, fi);
 	/* This handle would read its own appends from the wrong pages: see note_write(). */
-	if (opened.has_old_size && (fi->flags & (O_ACCMODE | O_APPEND)) == (O_RDWR | O_APPEND))
+	if (opened.has_old_size && opened.reads_appends)
 		fi->direct_io |= m->direct_writes_are_coherent;
 	if (write && m->on_writer && unionfs_is_shared(m->fs, k->inode))
 		m->on_writer();

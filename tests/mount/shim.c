@@ -18,8 +18,8 @@
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        setmntent() reads this file
- * SHIM_SOCKETS       when the daemon listens, it connects to these Unix sockets and logs the
- * results SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
+ * SHIM_SOCKETS       listen() connects to these Unix sockets and logs the results
+ * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
  */
 #define FUSE_USE_VERSION 314

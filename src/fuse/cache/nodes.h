@@ -135,11 +135,13 @@ struct nodes_opened {
 	bool write;
 	uint64_t own; /* this device's incarnation; 0: not known */
 	bool first; /* result: the kernel had no pages of k yet, and no outdated size */
+	bool reads_appends; /* O_RDWR and O_APPEND */
 	bool has_old_size; /* result: a version has arrived since the kernel last got the size */
 };
 bool nodes_keep_pages(struct nodes *t, const struct known *k, struct nodes_opened *o);
 void nodes_data_changed(struct nodes *t, struct inode_id inode); /* not by writes of this mount */
-void nodes_size_told(struct nodes *t, struct inode_id inode); /* a reply has its current size */
+/* Note that the kernel is about to get the current size.  Return true if it had an old one. */
+bool nodes_size_told(struct nodes *t, struct inode_id inode);
 /* If inode's node has file open: it no longer stands for the inode, and all its names are due. */
 bool nodes_detach(struct nodes *t, struct inode_id inode, uint64_t file);
 

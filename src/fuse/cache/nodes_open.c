@@ -138,15 +138,17 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode)
 	pthread_mutex_unlock(&t->lock);
 }
 
-void nodes_size_told(struct nodes *t, struct inode_id inode)
+bool nodes_size_told(struct nodes *t, struct inode_id inode)
 {
 	pthread_mutex_lock(&t->lock);
 	struct knode *k = nodes_find(t, inode);
 	struct memo *m = k ? &k->memo : nodes_memo_seen(t, &(struct known){ids_ino(inode), inode});
+	const bool was_old = m && m->has_old_size;
 
 	if (m)
 		m->has_old_size = false;
 	pthread_mutex_unlock(&t->lock);
+	return was_old;
 }
 
 bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import KERNEL, PATIENCE, PEERFS, eventually, read, write
+from devices import PATIENCE, PEERFS, eventually, read, write
 
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
@@ -265,13 +265,13 @@ def a_version_arrives_during_an_open(make, readers):
 
 
 @contextlib.contextmanager
-def held_after_a_save(make, switch, look, new):
+def held_after_a_save(make, switch, look, new, **switches):
     """Look at a file, and let another device save it while the shim holds a thread back."""
     a, b = make("alpha"), make("beta")
     hold = os.path.join(b.home, "hold")
     a.create()
     write(a.path("f"), b"old")
-    imitate(b, **{switch: hold})
+    imitate(b, **{switch: hold}, **switches)
     b.run("config", "set", "folder.docs.inotify", "no")  # peerfs-poke would refresh the file
     b.join(a.invite())
     eventually(lambda: os.path.exists(b.path("f")), what="the file")
@@ -311,11 +311,12 @@ def an_append_at_the_old_size_is_readable_before_the_close(make, size):
             assert read(b.path("f")) == new + added * count
 
 
-@pytest.mark.skipif(KERNEL < [6, 6], reason="needs Linux 6.6")
+@pytest.mark.parametrize("kernel", [{}, {"short_init": "1"}], ids=["running", "5.15"])
 @pytest.mark.parametrize("size", [1, 27000])
-def an_appender_at_the_old_size_reads_its_own_data(make, size):
+def an_appender_at_the_old_size_reads_its_own_data(make, size, kernel):
     new, added = os.urandom(size), os.urandom(9000)
-    with held_after_a_save(make, "hold_notify", os.stat, new) as b, contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack:
+        b = stack.enter_context(held_after_a_save(make, "hold_notify", os.stat, new, **kernel))
         stack.callback(os.close, fd := os.open(b.path("f"), os.O_RDWR | os.O_APPEND))
         os.write(fd, added)
         assert os.pread(fd, 1 << 16, 0) == new + added
