@@ -189,6 +189,7 @@ def a_cluster_loses_a_node(make):
 
     cluster.nodes[0].kill()  # the keeper's endpoint: it changes to another node
     cluster.nodes[2].start()
+    cluster.nodes[1].wait_for_bucket()  # it has no quorum until it reconnects to that node
     keeper.use(cluster.nodes[1])
     keeper.drop_cache()
     check_files(keeper, files)
