@@ -597,6 +597,20 @@ uint64_t files_journal_end(const struct files *f)
 	return MAX(deferred_end, end);
 }
 
+/* After a snapshot, even overwriting the state of the plain files needs space. */
+static enum err commit_plain_files(struct files *f, uint64_t end)
+{
+	enum err e = plaindir_commit(f->plain, end);
+
+	if (e != ERR_NOSPC)
+		return e;
+	reserve_begin(f->reserve);
+	while (e == ERR_NOSPC && files_reserve_release(f))
+		e = plaindir_commit(f->plain, end);
+	reserve_end(f->reserve);
+	return e;
+}
+
 /*
  * Group commit: who finds a sync under way waits for the lock, and the first to get it then syncs
  * for all who came meanwhile; these find nothing left to sync.  Data goes before the journal that
@@ -617,7 +631,7 @@ enum err files_sync(struct files *f)
 	if (!e)
 		e = journal_sync(f->journal, end);
 	if (!e)
-		e = plaindir_commit(f->plain, end);
+		e = commit_plain_files(f, end);
 	(void)pthread_mutex_unlock(&f->sync_lock);
 	return !e && deferred ? fail(ERR_NOSPC) : e;
 }

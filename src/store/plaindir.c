@@ -276,8 +276,11 @@ static enum err write_synced(struct plaindir *d, uint64_t journal_end)
 
 	if (fd < 0)
 		return fail(fdio_errno(errno));
-	if (d->synced == UINT64_MAX)
+	if (d->synced == UINT64_MAX) {
 		fdio_overwrite_in_place(fd);
+		/* btrfs keeps a small file in its metadata, and needs space to change it there. */
+		(void)!fdio_ahead(fd, 0, SYNCED_LEN);
+	}
 	wr_u64(&w, journal_end);
 	wr_u64(&w, hash_xxh(wr_view(&w), 0));
 	const enum err e = fdio_write(fd, &(struct iovec){b, sizeof(b)}, 1, 0);

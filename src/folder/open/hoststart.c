@@ -548,6 +548,14 @@ static enum err raise_version(struct host *h)
 	return e == ERR_NOSPC ? ERR_OK : e;
 }
 
+/* After a snapshot, the store of ignored files may have no space to record that it has flushed. */
+static enum err flush_at_start(struct host *h)
+{
+	const enum err e = files_sync(h->files);
+
+	return e == ERR_NOSPC && h->c.is_private ? ERR_OK : e;
+}
+
 /* I1 */
 static enum err settle_here(struct host *h)
 {
@@ -931,7 +939,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 	/* What a killed daemon left in the page cache is acted on from now on, membership above
 	 * all, and must not be lost to a power cut. */
 	if (!e)
-		e = files_sync(h->files);
+		e = flush_at_start(h);
 	if (!e)
 		e = take_over(h, c);
 	h->c.files = (struct bytes){NULL, 0};

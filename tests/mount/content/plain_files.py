@@ -192,9 +192,9 @@ def readers_during_changes_of_form(make):
         assert read(one.path("replaced.o")) == data
 
     works = [Work(act) for act in (rewrite, replace, read_rewritten, read_replaced)]
-    rounds = 3000 if FULL else 100
-    eventually(lambda: any(work.error for work in works)
-               or all(work.rounds > rounds for work in works), what="the rounds")
+    for rounds in range(100, 3001 if FULL else 101, 100):
+        eventually(lambda: any(work.error for work in works)
+                   or all(work.rounds > rounds for work in works), what=f"{rounds} rounds")
     for work in works:
         work.end()
     expect_plain(one, data, data)
@@ -378,6 +378,22 @@ def a_full_disk(make, kind):
         os.truncate(one.path("emptied.o"), 0)
         eventually(lambda: not is_refused(write, one.path("again.o"), data), what="the space")
         assert read_uncached(one.path("again.o")) == data
+
+
+@pytest.mark.parametrize("trouble", ["greedy", "snapshot"])
+def a_full_btrfs_mounts_after_a_crash(make, trouble):
+    one = make("one")
+    with small_disk(one, "btrfs") as disk:
+        data = random.randbytes(2 * MIB)
+        write(create(one).path("large.o"), data)
+        one.kill()
+        one.unmount()
+        if trouble == "snapshot":
+            subprocess.check_call(["btrfs", "-q", "subvolume", "snapshot", disk.dir,
+                                   os.path.join(disk.dir, "snapshot")])
+        disk.fill(greedy=trouble == "greedy")
+        one.start()
+        assert read(one.path("large.o")) == data
 
 
 def a_passphrase_keeps_contents_encrypted(make):

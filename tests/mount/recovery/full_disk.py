@@ -196,6 +196,25 @@ def filled_by_another_program(make, kind, greedy):
         assert not was_rebuilt(a) and "fsck" not in a.log_text()
 
 
+def a_full_btrfs_with_its_index_elsewhere(make):
+    a = make("alpha")
+    with small_disk(a, "btrfs") as disk:
+        a.create()
+        os.mkdir(ssd := os.path.join(os.path.dirname(a.home), "ssd"))
+        a.run("store", "move", "docs", ssd, "--index")
+        write(a.path("kept"), b"kept")
+        write(a.path("removed"), random.randbytes(6 * MIB))
+        eventually(lambda: disk.used("packs") > 6 * MIB, what="the contents in a pack")
+        a.kill()
+        a.unmount()
+        disk.fill()
+        a.start()
+        os.unlink(a.path("removed"))
+        disk.fill()
+        a.run("gc", "--older-than", "0")
+        assert disk.used("packs") < MIB and read(a.path("kept")) == b"kept"
+
+
 def the_rebuild_after_gc_names_the_checkpoint(make):
     def is_truncated():
         a.run("gc", "--older-than", "0")
