@@ -2,6 +2,7 @@
 """Devices that keep their contents in the bucket of a real S3 server (s3.py)."""
 
 import contextlib
+import fnmatch
 import json
 import os
 import random
@@ -182,10 +183,10 @@ def check_files(device, files):
             assert file.read() == contents, f"{name} differs on {device.name}"
 
 
-def disk_usage(directory):
+def disk_usage(directory, pattern="*"):
     total = 0
     for parent, _, names in os.walk(directory):
-        for name in names:
+        for name in fnmatch.filter(names, pattern):
             with contextlib.suppress(FileNotFoundError):
                 total += os.lstat(os.path.join(parent, name)).st_blocks * 512
     return total

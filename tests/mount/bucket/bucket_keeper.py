@@ -13,6 +13,7 @@ from buckets import (MIB, Keeper, check_files, disk_usage, keeper_and_laptop, lo
 from devices import eventually, helper, read, write
 
 pytestmark = pytest.mark.devices
+PACKS = "????????"  # cache_size does not count the tables of the uploaded packs
 MARK = b"marker-7f3a91c4-"
 
 
@@ -56,7 +57,7 @@ def members_read_through_the_keeper(make):
     keeper.upload()
     assert stored(server) >= 41 * MIB
     packs = keeper.store("packs")
-    eventually(lambda: disk_usage(packs) <= 8 * MIB, what="the cache size")
+    eventually(lambda: disk_usage(packs, PACKS) <= 8 * MIB, what="the cache size")
 
     # status leaves out the sizes if it runs out of time to add them up.
     folder = {}
@@ -75,7 +76,7 @@ def members_read_through_the_keeper(make):
     laptop.run("evict", "docs")
     check_files(laptop, files)
     check_files(keeper, files)
-    eventually(lambda: disk_usage(packs) <= 8 * MIB, what="the cache size after reads")
+    eventually(lambda: disk_usage(packs, PACKS) <= 8 * MIB, what="the cache size after reads")
     check_no_mark(server)
 
 
