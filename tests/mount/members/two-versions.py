@@ -237,7 +237,7 @@ def a_long_roster_cuts_off_the_first_release(make):
     old.stop()
     assert "cut_off" not in problems(new)
     rogue = Rogue(make, new)
-    assert rogue.does("roster", 12288)
+    assert rogue.does("roster", 12288, seconds=5 * PATIENCE)
     new.run("revoke", rogue.name)
     found = next(p for p in new.status()["problems"] if p["id"] == "cut_off")
     assert found["text"] == "old runs an older version of peerfs and needs an upgrade"

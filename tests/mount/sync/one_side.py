@@ -72,6 +72,12 @@ def change(dice, top):
         pass
 
 
+def directories(device):
+    """Return the paths of all directories by their inode numbers."""
+    return {os.stat(path).st_ino: os.path.relpath(path, device.dir)
+            for path, _, _ in os.walk(device.dir)}
+
+
 @pytest.mark.slow(3)
 def whole_directory_is_as_one_side_had_it(make):
     a, b = pair(make)
@@ -85,6 +91,7 @@ def whole_directory_is_as_one_side_had_it(make):
         for _ in range(16):
             change(die, a.path(name))
     with apart(a, b):
+        before = directories(a)
         for name, die in dice.items():
             print(name, "is apart")
             for _ in range(12):
@@ -92,6 +99,7 @@ def whole_directory_is_as_one_side_had_it(make):
             for d in a, b:
                 write(d.path(name, d.name), b"last")
                 had[name, d] = tree(d.path(name))
+        removed = {before[ino] for ino in before.keys() - (directories(a) | directories(b))}
 
     def choose(name, side, *flags):
         die = dice[name]
@@ -101,7 +109,8 @@ def whole_directory_is_as_one_side_had_it(make):
         differ = tree(user.path(name)).items() ^ had[name, side].items()
         # A directory that both sides have removed may come back empty.
         differ = [(path, entry) for path, entry in differ if entry[1] is not None
-                  or entry in (had[name, a].get(path), had[name, b].get(path))]
+                  or path in had[name, side] or f"{name}/{path}" not in removed
+                  and entry in (had[name, a].get(path), had[name, b].get(path))]
         if user.code or differ:
             wrong.append(f"{name}, {user.name} keeps {keep}: {[*dict(differ)]} {user.error}")
 
