@@ -309,7 +309,7 @@ enum exits claiming_claim(const struct call *call)
 		return command_misuse(call->command, "give one PATH, and put -- before a command");
 	j.command = call->count > 1 ? call->args + 1 : NULL;
 	j.via = command_value(call, "via");
-	j.timeout_ms = j.command ? UINT64_MAX : 0;
+	j.timeout_ms = call->count > 1 ? UINT64_MAX : 0;
 	if (timeout && !values_duration(timeout, VALUES_SECOND, &j.timeout_ms, &why))
 		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", timeout, why);
 	if (j.via && !client_is_utf8(j.via))
