@@ -556,7 +556,9 @@ def images_during_checkpoints(make):
     total = program.count()
     program.close()
     send(a, b)
-    assert names(b) == ["app.db"] and rows(b.path("app.db")) == total
+    # A reader may not remove its empty WAL if a version arrives as it closes.  The next one does.
+    assert [name for name in names(b) if os.path.getsize(b.path(name))] == ["app.db"]
+    assert rows(b.path("app.db")) == total and names(b) == ["app.db"]
 
 
 # Short connections.  Each prints its key once that is committed.
