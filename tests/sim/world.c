@@ -390,6 +390,8 @@ bool world_converged(struct world *w, char *why, size_t size)
 			snprintf(why, size, "node %u is still loading or truncating", k);
 		else if (!node_settled(n->node))
 			snprintf(why, size, "node %u has yet to make its tree again", k);
+		else if (n->tick_at <= w->now)
+			(void)snprintf(why, size, "node %u has work that is due", k);
 		else if (log_waiting(n->node->log) && !plan_lies(w->p))
 			snprintf(why, size, "node %u: %llu bundles wait", k,
 				 (unsigned long long)log_waiting(n->node->log));
