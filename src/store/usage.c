@@ -195,7 +195,7 @@ void usage_count_begin(struct usage *u, uint64_t limit)
 {
 	(void)pthread_mutex_lock(&u->lock);
 	u->limit = limit;
-	for (struct row *row = u->rows; row < u->rows + u->count; row++) {
+	for (struct row *row = u->rows; row && row < u->rows + u->count; row++) {
 		const uint64_t start = (uint64_t)row->pack.no << 32, end = start + row->pack.size;
 
 		row->counted = end - MIN(end, MAX(start, limit));
@@ -215,7 +215,7 @@ void usage_count_block(struct usage *u, uint64_t addr, uint32_t len)
 void usage_count_end(struct usage *u)
 {
 	(void)pthread_mutex_lock(&u->lock);
-	for (struct row *row = u->rows; row < u->rows + u->count; row++) {
+	for (struct row *row = u->rows; row && row < u->rows + u->count; row++) {
 		const bool complete = ((uint64_t)row->pack.no << 32) + row->pack.size <= u->limit;
 
 		set_live(u, &row->pack,
@@ -358,7 +358,7 @@ bool usage_least_recent(struct usage *u, struct usage_pack *ret)
 	const struct usage_pack *oldest = NULL;
 
 	(void)pthread_mutex_lock(&u->lock);
-	for (const struct row *row = u->rows; row < u->rows + u->count; row++)
+	for (const struct row *row = u->rows; row && row < u->rows + u->count; row++)
 		if (row->pack.cached && (!oldest || row->pack.used_ms < oldest->used_ms))
 			oldest = &row->pack;
 	if (oldest)
