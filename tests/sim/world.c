@@ -742,21 +742,23 @@ static void silence(struct world *w)
 	if (w->failed)
 		return;
 	const uint64_t leavers = unfinished_leavers(w);
-	uint32_t before, rounds = 0;
+	uint32_t rounds = 0;
 	uint64_t loads;
+	bool wrote;
 
-	/* A device saves its quarantined edits when the next checkpoint comes, which may be now. */
+	/* A device saves its quarantined edits when the next checkpoint comes, which may be now.
+	 * Convergence does not wait for liars either, and their late changes may need a repair. */
 	do {
-		before = oracle_bundles(w, leavers);
+		const uint32_t before = oracle_bundles(w, leavers);
+
 		loads = w->counts[COUNT_LOADED];
 		(void)run(w, SILENCE, NULL);
-	} while (loads != w->counts[COUNT_LOADED] && ++rounds < 3);
-	if (rounds == 3)
+		/* One that is alone with liars publishes when one of them listens. */
+		wrote = oracle_bundles(w, leavers) != before && !alone(w);
+	} while ((loads != w->counts[COUNT_LOADED] || (wrote && plan_lies(w->p))) && ++rounds < 3);
+	if (loads != w->counts[COUNT_LOADED])
 		world_fail(w, "checkpoints are loaded again and again");
-	/* One that is alone with liars publishes when one of them listens. */
-	/* A removal that a liar kept back may have to be repeated for an old member. */
-	if (!w->failed && oracle_bundles(w, leavers) != before && !alone(w) &&
-	    !(plan_lies(w->p) && w->nodes[0].node && node_has_old_member(w->nodes[0].node)))
+	if (!w->failed && wrote)
 		world_fail(w, "somebody wrote though all was quiet");
 	if (!plan_lies(w->p))
 		still_converged(w, loads);
