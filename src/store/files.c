@@ -597,7 +597,7 @@ uint64_t files_journal_end(const struct files *f)
 	return MAX(deferred_end, end);
 }
 
-/* After a snapshot, even overwriting the state of the plain files needs space. */
+/* Record the flush of the plain files.  On btrfs, that may need space from the reserve. */
 static enum err commit_plain_files(struct files *f, uint64_t end)
 {
 	enum err e = plaindir_commit(f->plain, end);

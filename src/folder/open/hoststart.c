@@ -548,7 +548,8 @@ static enum err raise_version(struct host *h)
 	return e == ERR_NOSPC ? ERR_OK : e;
 }
 
-/* After a snapshot, the store of ignored files may have no space to record that it has flushed. */
+/* Flush the store.  On a full btrfs with a snapshot, the store of ignored files cannot record the
+ * flush.  It still opens, and the next start checks the same writes again. */
 static enum err flush_at_start(struct host *h)
 {
 	const enum err e = files_sync(h->files);
