@@ -538,6 +538,35 @@ static void test_names_used_since_stay(void **state)
 	pair_fini(&p);
 }
 
+static void test_names_used_in_a_new_directory_stay(void **state)
+{
+	struct shown shown;
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	struct inode_id dir = make_in(&p.a, INODE_ROOT, "d", TYPE_DIR);
+
+	(void)make_in(&p.a, dir, "used", TYPE_FIFO);
+	(void)make_in(&p.a, dir, "other", TYPE_FIFO);
+	pair_run(&p);
+	remove_in(&p.b, dir, "used", EV_UNLINK);
+	remove_in(&p.b, dir, "other", EV_UNLINK);
+	remove_in(&p.b, INODE_ROOT, "d", EV_RMDIR);
+	damage(&p.b, REMOVE, 0, MASS);
+	pass(&p, 4 * SECOND);
+	dir = make_in(&p.a, INODE_ROOT, "d", TYPE_DIR);
+	(void)make_in(&p.a, dir, "used", TYPE_FIFO);
+	remove_in(&p.a, dir, "used", EV_UNLINK);
+	pair_run(&p);
+	assert_int_equal(reject(&p.a, &p.b)->left.count, 1);
+	struct view *v = node_view(p.a.node);
+
+	assert_int_equal(view_lookup(v, dir, bytes_text("used"), &shown), ERR_NOENT);
+	assert_int_equal(view_lookup(v, dir, bytes_text("other"), &shown), ERR_OK);
+	pair_fini(&p);
+}
+
 /* A tree that is removed and installed again returns, except for the files saved since. */
 static void test_reinstalled_files_are_undone(void **state)
 {
@@ -1032,6 +1061,7 @@ int main(void)
 		cmocka_unit_test(test_list_of_left_files),
 		cmocka_unit_test(test_slow_change),
 		cmocka_unit_test(test_names_used_since_stay),
+		cmocka_unit_test(test_names_used_in_a_new_directory_stay),
 		cmocka_unit_test(test_reinstalled_files_are_undone),
 		cmocka_unit_test(test_refs_packed_since_stay),
 		cmocka_unit_test(test_directories_return_after_their_tombstones),

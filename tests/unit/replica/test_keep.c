@@ -306,6 +306,40 @@ static void test_a_pin_of_an_older_release_is_walked_once(void **state)
 	pair_fini(&p);
 }
 
+static void test_a_keeper_asks_again_for_a_removed_file(void **state)
+{
+	static const uint8_t photo[PAIR_CHUNK] = {1};
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	assert_int_equal(pair_step(&p.b, &keep), ERR_OK);
+	pair_run(&p);
+	struct side *cache = pair_add(&p, "cache");
+
+	pair_let_in(&p.a, cache, ROLE_WRITER);
+	pair_meet(&p.a, &p.b);
+	pair_run(&p);
+	pair_unlink(&p);
+	(void)pair_put(&p.a, "photo", BYTES_OF(photo));
+	assert_int_equal(pair_unlink_name(&p.a, "photo"), ERR_OK);
+	pair_meet(&p.a, cache);
+	pair_run(&p);
+	pair_meet(&p.b, cache);
+	for (unsigned k = 0; k < 10; k++) { /* the keeper gives up */
+		pair_wait(&p, DAY_USEC / 1000);
+		pair_run(&p);
+	}
+	assert_int_equal(versions(&p.b, "photo"), 1);
+	assert_int_equal(p.b.pieces_count, 0);
+	pair_meet(&p.b, &p.a);
+	pair_run(&p);
+	assert_int_equal(p.b.pieces_count, 1);
+	assert_memory_equal(&p.b.pieces[0].name, &p.a.pieces[0].name, HASH_LEN);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -316,6 +350,7 @@ int main(void)
 		cmocka_unit_test(test_a_keeper_walks_only_in_doubt),
 		cmocka_unit_test(test_pins_are_walked_only_in_doubt),
 		cmocka_unit_test(test_a_pin_of_an_older_release_is_walked_once),
+		cmocka_unit_test(test_a_keeper_asks_again_for_a_removed_file),
 	};
 
 	seal_use_fake(true);
