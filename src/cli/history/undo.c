@@ -440,7 +440,7 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 
 	if (x)
 		return x;
-	bool outside = field_flag(answer, "outside");
+	bool outside = to && field_flag(answer, "outside");
 
 	if (json_object_get(answer, "at_ms"))
 		at = (json_int_t)hlc_last_of_ms(number(answer, "at_ms"));
