@@ -246,3 +246,35 @@ def a_removed_directory_comes_back_whole(make, action):
         assert "--whole" in a.error
     a.run("resolve", top, "--whole", "--keep", "mine")
     assert tree(top) == work and not conflicts(a)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("first", ["work", "removal"])
+@pytest.mark.parametrize("user", [0, 1])
+def a_removed_directory_comes_back_after_it_was_used(make, first, user):
+    """LevelDB rotates its log before it finds its tables missing, which ends the conflict."""
+    a, b = devices = pair(make)
+    user = devices[user]
+    put(b, "d/table", "d/journal")
+    with apart(a, b):
+        if first == "removal":
+            shutil.rmtree(b.path("d"))
+        os.unlink(a.path("d/journal"))
+        put(a, "d/LOG", "d/new table")
+        work = tree(a.path("d"))
+        if first == "work":
+            shutil.rmtree(b.path("d"))
+    meet(a, b)
+    put(user, "d/LOCK")
+    os.rename(user.path("d/LOG"), user.path("d/LOG.old"))
+    put(user, "d/LOG")
+    for d in a, b, a, b:  # the removals are collected once both have written after them
+        write(d.path("unrelated"), os.urandom(8))
+        meet(a, b)
+    eventually(lambda: not user.status()["removed_remembered"])
+    assert not conflicts(user)
+    used = tree(user.path("d"))
+    user.run("resolve", user.path("d"), "--whole", "--keep", b.name, "--yes", code=8)
+    assert tree(user.path("d")) == used
+    user.run("resolve", user.path("d"), "--whole", "--keep", a.name, "--yes")
+    assert tree(user.path("d")) == (work | used if user is a else work)

@@ -909,6 +909,8 @@ static void want_side(struct sides *s, const struct parts *top)
 		(void)choose_earlier(s);
 	while (!s->v->bad && has_common_conflict(s) && choose_earlier(s))
 		continue;
+	if (!s->v->bad && !dot_compare(s->chosen->dot, s->timeline.removal.dot))
+		rows_fail(s->v, ERR_NODATA);
 	if (s->v->bad)
 		return;
 	find_mixture(s);

@@ -28,6 +28,8 @@ struct reader {
 	struct place at; /* of the current entry */
 	bool is_in_unit;
 	uint64_t base_t, missed_t; /* the version that l->unaware continues, and the end of that */
+	uint64_t revived_t; /* when the top directory got its place back after a removal, or 0 */
+	struct timeline removals; /* of entries before that; they have no vectors */
 };
 
 bool timeline_same_device(const struct timeline *l, const struct origin *a, const struct origin *b)
@@ -64,9 +66,8 @@ bool timeline_is_repair(const struct link_head *h)
 	       (!h->has_place || bytes_equal(original, h->place.name));
 }
 
-static void add(struct reader *r, struct origin o, struct origin next)
+static void add(struct reader *r, struct timeline *l, struct origin o, struct origin next)
 {
-	struct timeline *l = r->l;
 	struct timeline_change *at = rows_grow(r->v, l->at, l->count, &l->room, sizeof(*at));
 
 	if (!at)
@@ -140,7 +141,7 @@ static void read_version(struct reader *r, struct inode_id file, const struct he
 	if (next.t && ancestor_version_at(r->v, file, next.dot, next.t, &other) &&
 	    manifest_equal(other.h.content, h->content))
 		next = (struct origin){0};
-	add(r, o, next);
+	add(r, r->l, o, next);
 	if (history_follows(r->v, file, &o, before) &&
 	    ancestor_version_at(r->v, file, before[0].dot, before[0].t, &other))
 		check_base(r, &o, &other);
@@ -197,7 +198,7 @@ static void read_links(struct reader *r, struct inode_id inode)
 	for (struct walk w = cells_links(inode); cells_links_next(r->v, &w, &l);)
 		for (const struct link_head *h = l.heads; h < l.heads + l.count; h++)
 			if (!h->pinned && !timeline_is_repair(h))
-				add(r, h->o, (struct origin){0});
+				add(r, r->l, h->o, (struct origin){0});
 }
 
 /* Read the links of the top directory if it has survived a removal.  The removals of its entries
@@ -208,8 +209,11 @@ static void read_top(struct reader *r, struct inode_id dir)
 	bool is_removed = false;
 
 	for (struct walk w = cells_links(dir); cells_links_next(r->v, &w, &l);)
-		for (uint32_t k = 0; k < l.count; k++)
-			is_removed |= !l.heads[k].has_place;
+		for (const struct link_head *h = l.heads; h < l.heads + l.count; h++) {
+			is_removed |= !h->has_place;
+			if (h->has_place && h->has_prev && reg_same_place(&h->place, &h->prev))
+				r->revived_t = h->o.t;
+		}
 	if (is_removed)
 		read_links(r, dir);
 }
@@ -241,6 +245,8 @@ static void read_ended(struct reader *r)
 		read_versions(r, h.inode, is_used ? end : (struct origin){0});
 		if (h.moved)
 			continue;
+		if (end.t < r->revived_t)
+			add(r, &r->removals, end, (struct origin){0});
 		check_removal(r, first, &end);
 		read_links(r, h.inode);
 		if (h.type == TYPE_DIR)
@@ -282,6 +288,45 @@ static int latest_first(const void *a, const void *b)
 			     reg_stamp(&((const struct timeline_change *)a)->o));
 }
 
+static void sort(struct timeline *l)
+{
+	if (l->count)
+		qsort(l->at, l->count, sizeof(*l->at), latest_first);
+}
+
+/*
+ * A rename in a directory that has survived its removal replaces the record of that removal.  The
+ * removal of one entry then stands for that side: the one that the latest work of another device
+ * has missed.  The timeline has no fork, so what a change has seen, the later ones have seen too.
+ */
+static void add_missed_removal(struct reader *r)
+{
+	struct timeline *l = r->l;
+	uint32_t best = l->count;
+
+	sort(&r->removals);
+	for (uint32_t k = 0; k < r->removals.count; k++) {
+		const struct origin *removal = &r->removals.at[k].o;
+		uint32_t first = 0, last = best;
+
+		while (first < last) { /* find the latest change that has not seen it */
+			const uint32_t middle = first + (last - first) / 2;
+
+			if (reg_saw(r->v, &l->at[middle].o, removal))
+				first = middle + 1;
+			else
+				last = middle;
+		}
+		if (first < best && !timeline_same_device(l, &l->at[first].o, removal)) {
+			best = first;
+			l->removal = *removal;
+		}
+	}
+	if (l->removal.t)
+		add(r, l, l->removal, (struct origin){0});
+	sort(l);
+}
+
 void timeline_read(struct timeline *l, struct inode_id dir)
 {
 	struct reader r = {.l = l, .v = l->n->view, .dirs = map_new()};
@@ -297,10 +342,12 @@ void timeline_read(struct timeline *l, struct inode_id dir)
 		read_directory(&r, r.queue.at[k]);
 	map_free(r.dirs);
 	rows_ids_fini(&r.queue);
-	if (l->count)
-		qsort(l->at, l->count, sizeof(*l->at), latest_first);
+	sort(l);
 	l->unaware_t = r.missed_t - 1;
 	for (uint32_t k = l->count; k-- > 0 && l->at[k].o.t < r.missed_t;)
 		if (l->at[k].o.t >= r.base_t && timeline_same_device(l, &l->at[k].o, &l->unaware))
 			l->unaware_t = l->at[k].o.t;
+	if (r.removals.count && !timeline_last_fork(l))
+		add_missed_removal(&r);
+	free(r.removals.at);
 }

@@ -24,6 +24,7 @@ struct timeline {
 	 * device's programs had not seen the changes that others made after unaware_t. */
 	struct origin unaware;
 	uint64_t unaware_t;
+	struct origin removal; /* a change whose vector is lost, so its side is unknown; or zeros */
 };
 
 /* Fill a timeline in which only n and ignored are set.  The caller frees l->at.  Failures are in
