@@ -239,8 +239,7 @@ static bool may_rely_on(const char *name, const struct nearby *a)
 {
 	static json_t *answers;
 
-	/* A typed command leads its process group.  A script must not stop at a question. */
-	if (a->checked || output_is_json() || !confirm_is_possible() || getpgrp() != getpid())
+	if (a->checked || !confirm_is_typed())
 		return !a->checked;
 	answers = answers ? answers : json_object();
 	if (!json_object_get(answers, name))

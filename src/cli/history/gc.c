@@ -8,6 +8,7 @@
 #include "cli/client/client.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
@@ -91,6 +92,8 @@ static void merge(json_t *result, json_t *answer, bool dry_run)
 	for (size_t i = 0; i < ARRAY_LEN(sums) && !dry_run; i++)
 		field_set_signed(answer, sums[i],
 				 signed_field(result, sums[i]) + signed_field(answer, sums[i]));
+	if (field_number(answer, "last_readable") < field_number(result, "last_readable"))
+		(void)json_object_del(answer, "last_readable");
 	(void)json_object_del(result, "next");
 	(void)json_object_del(result, "waits_for");
 	(void)json_object_update(result, answer);
@@ -164,6 +167,32 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 	return x;
 }
 
+/* Warn and return true if a run gives up the last readable version of a file. */
+static bool warn_of_last_readable(const json_t *result)
+{
+	const uint64_t files = field_number(result, "last_readable");
+
+	if (files)
+		output_warn("--older-than gives up the last readable version of %s in \"%s\". The "
+			    "current version is neither here nor on a connected keeper.",
+			    format_count(files, "file", "files").text, field_text(result, "name"));
+	return files;
+}
+
+static enum exits ask_before_erasing(const char *name, int64_t older_than_ms)
+{
+	json_auto_t *plan = json_pack("{s:s}", "name", name);
+	const enum exits x = collect(plan, older_than_ms, true);
+
+	if (x || !warn_of_last_readable(plan) || confirm("Erase anyway?"))
+		return x;
+	return client_fail(
+		EXIT_LAST_COPY,
+		"nothing was erased. Connect the other devices. If one is gone for good, "
+		"run: peerfs restore --unreadable %s",
+		output_quote(name));
+}
+
 /* History within its retention time is not asked for, so it is no failure that it stays. */
 static enum exits outcome(json_t *result)
 {
@@ -207,14 +236,20 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 	if (worst)
 		return worst;
 	json_auto_t *all = json_pack("{s:[]}", "folders");
+	const int64_t older_than_ms = older_than ? (int64_t)MIN(ms, INT64_MAX / 2) : -1;
+	const bool asks = older_than && !dry_run && confirm_is_typed();
 
 	json_array_foreach(names, i, name)
 	{
 		json_t *result = json_pack("{s:O}", "name", name);
-		enum exits x =
-			collect(result, older_than ? (int64_t)MIN(ms, INT64_MAX / 2) : -1, dry_run);
+		enum exits x = asks ? ask_before_erasing(json_string_value(name), older_than_ms)
+				    : EXIT_DONE;
 
+		if (!x)
+			x = collect(result, older_than_ms, dry_run);
 		if (!x) {
+			if (!asks)
+				(void)warn_of_last_readable(result);
 			(void)json_array_append(json_object_get(all, "folders"), result);
 			if (!output_is_json())
 				show_space_collected(result, older_than != NULL);

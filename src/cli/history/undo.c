@@ -544,18 +544,20 @@ enum exits undo_restore_unreadable(const char *path)
 	if (failed)
 		x = client_fail(
 			EXIT_PARTLY,
-			"cannot restore %s, such as %s: no connected device has an earlier version",
+			"cannot restore %s, such as %s: the last readable version was not found. "
+			"Other devices may remember more versions, so try again on a keeper. To "
+			"see what this device has, run: peerfs why FILE",
 			format_count(failed, "unreadable file", "unreadable files").text,
 			output_quote(field_text(answer, "first_failed")));
 	if (waiting)
-		x = client_fail(EXIT_PARTLY,
-				"did not restore %s: the keeper %s has the current version, but is "
-				"not connected. Switch it on. If it is gone for good, run this on "
-				"an admin and try again: peerfs retire %s %s",
-				format_count(waiting, "unreadable file", "unreadable files").text,
-				field_text(answer, "keeper"),
-				output_quote(field_text(answer, "keeper")),
-				output_quote(field_text(answer, "folder")));
+		x = client_fail(
+			EXIT_PARTLY,
+			"did not restore %s: the keeper %s may have a newer version, but is "
+			"not connected. Switch it on. If it is gone for good, run this on "
+			"an admin and try again: peerfs retire %s %s",
+			format_count(waiting, "unreadable file", "unreadable files").text,
+			field_text(answer, "keeper"), output_quote(field_text(answer, "keeper")),
+			output_quote(field_text(answer, "folder")));
 	json_decref(answer);
 	return x;
 }

@@ -332,6 +332,7 @@ static void print_unreadable(const json_t *retained)
 	output_say("  not freed: %s may be part of %s, which no member can read",
 		   format_bytes(bytes).text, output_quote(path));
 	output_say("    To get the file back: invite the device that wrote it again");
+	output_say("    To return to an earlier version: peerfs restore --unreadable FOLDER");
 	output_say("    To give it up and free the space: remove or replace the file");
 }
 

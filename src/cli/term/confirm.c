@@ -12,6 +12,12 @@ bool confirm_is_possible(void)
 	return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
+bool confirm_is_typed(void)
+{
+	/* An interactive shell makes each command the leader of a process group. */
+	return !output_is_json() && confirm_is_possible() && getpgrp() == getpid();
+}
+
 bool confirm_or(bool by_default, const char *format, ...)
 {
 	char *question, line[80], *rest;

@@ -8,6 +8,10 @@
 /* Return true if somebody can answer: standard input and standard error are terminals. */
 bool confirm_is_possible(void);
 
+/* Return true if the command was also typed, without --json.  Use this for a question that earlier
+ * releases did not ask, at which a script must not stop. */
+bool confirm_is_typed(void);
+
 /* Print a question on standard error and read the answer.  An empty line gives the default.
  * Anything else except yes is no. */
 bool confirm_or(bool by_default, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -370,9 +370,12 @@ static enum err search_fallback(struct collect *c)
 	uint8_t key[INODE_ID_LEN], file[INODE_ID_LEN];
 	enum err e = fallback_step(&c->search, c->view);
 
-	if (e || !fallback_has_ended(&c->search) || inode_none(found->inode) ||
-	    (c->config.erases && found->since_ms < c->config.lifetime.cutoff_ms))
+	if (e || !fallback_has_ended(&c->search) || inode_none(found->inode))
 		return e;
+	if (c->config.erases && found->since_ms < c->config.lifetime.cutoff_ms) {
+		c->result.erased_fallbacks++;
+		return ERR_OK;
+	}
 	c->result.has_fallbacks = true;
 	if (!c->config.dry_run)
 		spared_put(c->view, &(struct spared){found->inode, found->h.o.dot, c->search.file});

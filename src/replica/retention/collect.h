@@ -47,6 +47,7 @@ struct collect_result {
 	uint64_t blocks; /* that were stored when the round began */
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
+	uint64_t erased_fallbacks; /* files whose last readable version is not spared: see erases */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
 	/* When the first of the versions and names that are left ended, or INT64_MAX.  Conflict
 	 * bases and held changes do not count. */

@@ -8,6 +8,8 @@ import pytest
 
 from buckets import MIB, check_files, lone_keeper, put, start_server
 from devices import PEERFS, eventually, helper, pair, read, write
+from freedesktop import meet
+from terminal import Terminal
 
 pytestmark = pytest.mark.devices
 SIZE = 100_000
@@ -143,3 +145,92 @@ def the_cache_of_a_dead_bucket_stays(make):
     check_files(keeper, files)
     server.restart()
     eventually(lambda: keeper.json("du", keeper.path())["local"] <= MIB, what="the eviction")
+
+
+def lose_the_third_version(make, by_rename=False):
+    """The desk has a file's first version, the keeper its second, and a lost laptop its third."""
+    desk, nas, laptop = map(make, ("desk", "nas", "lost"))
+    desk.create()
+    desk.run("config", "set", "folder.docs.working_set", "0")
+    for device in nas, laptop:
+        device.join(desk.invite())
+    nas.run("keep", "docs", "all")
+    saved = []
+    for writer in desk, laptop, laptop:
+        saved.append(random.randbytes(SIZE))
+        write(writer.path("tmp" if by_rename else "book"), saved[-1])
+        if by_rename:
+            os.rename(writer.path("tmp"), writer.path("book"))
+        meet(desk, laptop)
+        if len(saved) < 3:
+            meet(writer, nas)
+            writer.run("wait", "docs", "--copies", "1")
+        if len(saved) == 2:
+            nas.stop()
+    laptop.stop()
+    eventually(lambda: not desk.connected(), what="the disconnection")
+    desk.run("retire", "lost")
+    return desk, nas, saved[1]
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("by_rename", [False, True])
+def a_restore_skips_no_version_of_an_absent_keeper(make, by_rename):
+    desk, nas, second = lose_the_third_version(make, by_rename)
+    assert "returned 0 files" in desk.run("restore", "--unreadable", "docs", code=3)
+    assert "the keeper nas" in desk.error
+    nas.start()
+    meet(desk, nas)
+    desk.run("restore", "--unreadable", "docs")
+    assert read(desk.path("book")) == second
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("by_rename", [False, True])
+def a_restore_skips_no_version_that_only_a_keeper_remembers(make, by_rename):
+    desk, nas, second = lose_the_third_version(make, by_rename)
+    nas.start()
+    meet(desk, nas)
+    desk.run("config", "set", "folder.docs.keep_versions", "0")
+
+    def has_expired():
+        desk.run("gc", "docs")
+        return len(desk.json("versions", desk.path("book"))["versions"]) == 2
+
+    eventually(has_expired)
+    assert "returned 0 files" in desk.run("restore", "--unreadable", "docs", code=3)
+    assert "on a keeper" in desk.error
+    nas.run("restore", "--unreadable", "docs")
+    assert read(nas.path("book")) == second
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("by_rename", [False, True])
+def the_only_last_readable_version_does_not_leave(make, by_rename):
+    desk, nas, second = lose_the_third_version(make, by_rename)
+    nas.start()
+    nas.run("keep", "docs", "none")
+    meet(desk, nas)
+    nas.run("leave", "docs", code=13)
+    assert "version of book" in nas.error and "peerfs restore --unreadable docs" in nas.error
+    desk.run("restore", "--unreadable", "docs")
+    nas.run("leave", "docs")
+    assert read(desk.path("book")) == second
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("answer", ["", "y", None])
+def gc_asks_before_it_erases_a_last_readable_version(make, answer):
+    desk, nas, second = lose_the_third_version(make)
+    command = "gc", "docs", "--older-than", "0"
+    nas.start()
+    meet(desk, nas)
+    assert nas.json(*command, "--dry-run")["folders"][0]["last_readable"] == 1
+    if answer is None:
+        text = nas.run(*command) + nas.error
+    else:
+        text = Terminal(nas, *command).answer(answer).finish(0 if answer else 13)
+    assert "the last readable version of 1 file" in text
+    desk.stop()
+    nas.run("restore", "--unreadable", "docs", code=0 if answer == "" else 3)
+    assert answer != "" or read(nas.path("book")) == second

@@ -606,6 +606,7 @@ static enum err put_round(struct run *run)
 	const struct collect_report report = put_retained(run);
 
 	field_set_number(run->answer, "versions", report.last.expired_versions);
+	field_set_number(run->answer, "last_readable", report.last.erased_fallbacks);
 	field_set_number(run->answer, "garbage",
 			 report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
 	return report.skipped ? ERR_AGAIN : ERR_OK;

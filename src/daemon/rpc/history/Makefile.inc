@@ -6,7 +6,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \
 	src/daemon/rpc/history/file_read.c \
 	src/daemon/rpc/history/regain.c src/daemon/rpc/history/regain.h \
-	src/daemon/rpc/history/last_readable.c \
+	src/daemon/rpc/history/last_readable.c src/daemon/rpc/history/last_readable.h \
 	src/daemon/rpc/history/gitconflict.c src/daemon/rpc/history/gitconflict.h \
 	src/daemon/rpc/history/contend.c src/daemon/rpc/history/contend.h \
 	src/daemon/rpc/history/merge_method.c

@@ -5,15 +5,20 @@
  * A file is unreadable if no reachable keeper has it, and an attempt to fetch it fails.  If a
  * keeper that is only away has it, it is reported and left alone.  Otherwise its earlier versions
  * are then tried, newest first, because a connected device may have a later one than this device.
+ * No version is skipped that a keeper may have, because the keeper would then let it expire.
  *
  * While a remaining member may have the unreadable version, it stays as a conflict copy. Otherwise,
  * and in a git directory, where git would misread a copy, it goes into the history.
  */
+#include "daemon/rpc/history/last_readable.h"
+#include "base/duration.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
+#include "os/clock.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/retention/fallback.h"
 #include "replica/tree/query/gitdir.h"
@@ -28,8 +33,7 @@ struct job {
 	bool stop;
 };
 
-/* Find the version that the collector spares.  After a rename, it may have had another path. */
-static enum err find_fallback(struct host *h, struct inode_id file, struct past_version *ret)
+enum err last_readable_find(struct host *h, struct inode_id file, struct past_version *ret)
 {
 	struct fallback search = {0};
 	enum err e = ERR_OK;
@@ -65,27 +69,46 @@ static enum err classify(struct host *h, enum err e)
 	return lacks_space ? ERR_NOSPC : ERR_UNREACHABLE;
 }
 
-static enum err put_newest(struct host *h, const struct shown *file,
-			   const struct past_versions *list, const struct past_version *fallback,
-			   bool keeps)
-{
-	enum err e = ERR_UNREACHABLE;
-
-	for (uint32_t k = 0; k < list->count && e == ERR_UNREACHABLE; k++) {
-		const struct past_version *version = &list->at[k];
-
-		if ((version->state == PAST_REPLACED || version->state == PAST_REMOVED) &&
-		    version->t > fallback->t && manifest_size(past_bytes(version)))
-			e = classify(h, regain_put(h, file, version, keeps));
-	}
-	return e == ERR_UNREACHABLE && fallback->content ? regain_put(h, file, fallback, keeps) : e;
-}
-
 struct sources {
 	bool has_keeper, has_author; /* another device that can be reached */
 	bool may_exist; /* on a member that cannot be asked, or that should have had it */
 	const char *absent_keeper; /* the name of one that has confirmed it, or NULL */
+	const char *unasked_keeper; /* the name of any that cannot be reached, or NULL */
+	bool keeper_knows_more; /* this device is no keeper, and one could restore the file */
+	int64_t complete_ms; /* versions that have ended before may be missing from the history */
 };
+
+/* Restore the newest version that can be read.  If an absent keeper may have a newer one, set
+ * from->absent_keeper and return ERR_UNREACHABLE. */
+static enum err put_newest(struct host *h, const struct shown *file,
+			   const struct past_versions *list, const struct past_version *fallback,
+			   struct sources *from, bool keeps)
+{
+	int64_t next_ms = INT64_MAX;
+	bool has_skipped = false, has_gap = false;
+
+	for (uint32_t k = 0; k < list->count + (fallback->content != NULL); k++) {
+		const struct past_version *version = k < list->count ? &list->at[k] : fallback;
+
+		if (version->t < fallback->t)
+			continue;
+		has_gap |= version->until_ms && version->until_ms < MIN(next_ms, from->complete_ms);
+		next_ms = MIN(next_ms, version->written_ms);
+		if (version != fallback &&
+		    (version->t == fallback->t || !manifest_size(past_bytes(version)) ||
+		     (version->state != PAST_REPLACED && version->state != PAST_REMOVED)))
+			continue;
+		from->absent_keeper = has_skipped || has_gap ? from->unasked_keeper : NULL;
+		if (from->absent_keeper || (has_gap && from->keeper_knows_more))
+			break;
+		const enum err e = classify(h, regain_put(h, file, version, keeps));
+
+		if (e != ERR_UNREACHABLE)
+			return e;
+		has_skipped = true;
+	}
+	return ERR_UNREACHABLE;
+}
 
 /* This and the next function need the lock. */
 static struct sources find_sources(const struct job *job, struct inode_id file, struct dot version)
@@ -93,22 +116,31 @@ static struct sources find_sources(const struct job *job, struct inode_id file, 
 	struct node *n = host_node(job->host);
 	const struct device_id author = node_author_device(n, version.inc);
 	const struct device_id *probable = node_copies_probable_keeper(n, file, NULL);
-	struct sources found = {0};
+	struct sources found = {.complete_ms =
+					MAX(node_collect_cutoff_ms(n), clock_wall_ms() - DAY_MS)};
+	bool is_keeper = false;
 
 	for (const struct node_member *m = job->members; m < job->members + job->members_count;
 	     m++) {
-		const bool has_copy = m->keeps && node_holds(n, file, &m->device) == HOLDS_COMPLETE;
+		const enum node_holds holds =
+			m->keeps ? node_holds(n, file, &m->device) : HOLDS_NOT;
+		const bool has_copy = holds == HOLDS_COMPLETE;
 
+		is_keeper |= m->self && m->keeps;
 		if (!m->self && !m->sheet && m->role != ROLE_NONE)
 			found.may_exist |=
 				probable || !m->connected || device_equal(&author, &m->device);
 		if (m->connected || m->relayed) {
 			found.has_keeper |= has_copy;
 			found.has_author |= device_equal(&author, &m->device);
+			found.keeper_knows_more |= holds != HOLDS_NOT && m->role != ROLE_HELPER;
 		} else if (has_copy || (probable && device_equal(probable, &m->device))) {
 			found.absent_keeper = m->name;
+		} else if (holds != HOLDS_NOT && !m->self && !device_equal(&author, &m->device)) {
+			found.unasked_keeper = m->name;
 		}
 	}
+	found.keeper_knows_more &= !is_keeper;
 	return found;
 }
 
@@ -154,7 +186,7 @@ static void restore_file(struct job *job, struct inode_id id)
 	struct node *n = host_node(h);
 	const bool is_absent =
 		!view_find(node_view(n), id, &file) && is_incomplete(n, &file, &version);
-	const struct sources sources =
+	struct sources sources =
 		is_absent ? find_sources(job, file.file, version) : (struct sources){0};
 
 	if (!is_absent || sources.has_keeper || (sources.may_exist && file.kind == SHOWN_COPY)) {
@@ -173,13 +205,13 @@ static void restore_file(struct job *job, struct inode_id id)
 
 	host_unlock(h);
 	if (!e || e == ERR_NOENT)
-		e = find_fallback(h, id, &fallback);
+		e = last_readable_find(h, id, &fallback);
 	/* A file without earlier versions is not downloaded only to see whether that is possible.
 	 */
 	if (!e && (has_no_source || list.count > 1 || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
 	if (e == ERR_UNREACHABLE && !sources.absent_keeper) {
-		e = put_newest(h, &file, &list, &fallback, keeps);
+		e = put_newest(h, &file, &list, &fallback, &sources, keeps);
 		job->restored += !e;
 		job->kept += !e && keeps;
 	}

@@ -9,12 +9,16 @@
  * A manifest node that is not here may refer to any stored block, such as those of an earlier
  * version.  If a file lacks one and no keeper has confirmed it, a member offers all blocks too.
  * If one of them is only here, it fetches the nodes and checks the files again.
+ * The last readable version of a file counts too, unless the current one can be fetched.
  * Quarantined changes are not in the tree, so they may need any stored block too.
  */
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/file_load.h"
+#include "daemon/rpc/history/last_readable.h"
+#include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
@@ -57,6 +61,7 @@ struct departing {
 	uint64_t alone; /* files of which something is only here */
 	char first[PATHS_ENTRY_MAX], last[PATHS_ENTRY_MAX]; /* of those */
 	char unlisted[PATHS_ENTRY_MAX]; /* a file that lacks a node and a keeper, or empty */
+	char unreadable[PATHS_ENTRY_MAX]; /* a file whose last readable version is only here */
 	bool fetches_nodes;
 	enum err err, disk_result;
 };
@@ -137,16 +142,22 @@ static void note_alone(struct departing *p, const char *path)
 	(void)snprintf(p->last, sizeof(p->last), "%s", path);
 }
 
+/* Remove the names of the blocks that a member has. */
+static void ask_members(struct departing *p, struct wr *names)
+{
+	if (names->bad || p->names.bad)
+		p->err = fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < p->count && names->len && !p->err; k++)
+		if (p->members[k].connected && p->members[k].role != ROLE_NONE)
+			p->err = host_offer(p->f->host, p->members[k].peer, names, NULL);
+}
+
 static void offer(struct departing *p)
 {
 	struct wr lacking = {0};
 
 	wr_bytes(&lacking, wr_view(&p->names));
-	if (lacking.bad || p->names.bad)
-		p->err = fail(ERR_NOMEM);
-	for (uint32_t k = 0; k < p->count && lacking.len && !p->err; k++)
-		if (p->members[k].connected && p->members[k].role != ROLE_NONE)
-			p->err = host_offer(p->f->host, p->members[k].peer, &lacking, NULL);
+	ask_members(p, &lacking);
 	for (size_t at = 0; at < p->names.len && lacking.len && !p->err; at += HASH_LEN)
 		if (memmem(lacking.at, lacking.len, p->names.at + at, HASH_LEN))
 			note_alone(p, p->paths[p->file_of[at / HASH_LEN]]);
@@ -184,6 +195,53 @@ static enum err take_names(struct departing *p, const struct tour_item *e, uint6
 	return err;
 }
 
+/* Return true if a keeper has confirmed a file, or its author is connected and stays. */
+static bool has_holder(struct departing *p, const struct tour_item *e)
+{
+	struct node_holding holding;
+
+	host_lock(p->f->host);
+	const struct device_id author = node_author_device(host_node(p->f->host), e->a.version.inc);
+
+	node_holding(host_node(p->f->host), e->file, &holding);
+	host_unlock(p->f->host);
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->connected && m->role != ROLE_NONE && device_equal(&m->device, &author))
+			return true;
+	return holding.copies;
+}
+
+/* Return true if a version has a block that no member has. */
+static bool is_only_here(struct departing *p, struct bytes manifest)
+{
+	auto_wr names = {0};
+	enum err e = ERR_OK;
+
+	for (uint64_t off = 0; !e && !names.len;) {
+		host_lock(p->f->host);
+		while (!e && !names.bad &&
+		       names.len / HASH_LEN + MANIFEST_DEPTH_MAX + 1 <= WIRE_NAMES_MAX)
+			e = node_names(host_node(p->f->host), manifest, &off, &names, NULL);
+		host_unlock(p->f->host);
+		ask_members(p, &names);
+		e = p->err ? p->err : e;
+	}
+	return names.len || e != ERR_NOENT;
+}
+
+static void offer_last_readable(struct departing *p, const struct tour_item *e)
+{
+	struct past_version last = {0};
+
+	if (p->err || p->unreadable[0] || !inode_equal(e->inode, e->file) || has_holder(p, e))
+		return;
+	p->err = last_readable_find(p->f->host, e->file, &last);
+	if (last.content && is_only_here(p, past_bytes(&last)) &&
+	    regain_fetch(p->f->host, e->file, e->a.version))
+		(void)snprintf(p->unreadable, sizeof(p->unreadable), "%s", e->path);
+	past_version_fini(&last);
+}
+
 static void offer_file(void *arg, const struct tour_item *e)
 {
 	struct departing *p = arg;
@@ -191,6 +249,8 @@ static void offer_file(void *arg, const struct tour_item *e)
 	bool may_fetch = p->fetches_nodes, is_unlisted;
 	uint64_t off = 0;
 
+	if (!err)
+		offer_last_readable(p, e);
 	for (uint32_t looks = 0; !err && !p->err && looks < LOOKS_MAX; looks++) {
 		const uint64_t before = off;
 
@@ -375,6 +435,14 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 	}
 	if (e)
 		return unknown(name, e, s);
+	if (p->unreadable[0] && !p->alone)
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"cannot leave \"%s\": only this device has the last readable version of "
+			"%s. "
+			"Adding --force deletes it. Connect or invite the device that wrote the "
+			"file. If that is gone for good, run: peerfs restore --unreadable %s",
+			name, p->unreadable, name);
 	if (!p->alone)
 		return is_helper ? EXIT_DONE : check_quarantine(p, s);
 	if (is_helper)
@@ -395,8 +463,10 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 		s, EXIT_LAST_COPY,
 		"cannot leave \"%s\": no connected member can read %s, which may reuse "
 		"contents that only this device has. Connect or invite the device that "
-		"wrote the file, or remove the file. Adding --force deletes the contents.",
-		name, p->unlisted);
+		"wrote the file, or remove the file. Adding --force deletes the contents. To "
+		"return to an "
+		"earlier version, run: peerfs restore --unreadable %s",
+		name, p->unlisted, name);
 }
 
 static enum exits check(struct departing *p, struct folders_say *s)
