@@ -164,8 +164,9 @@ uint64_t answer_program(struct mount *m)
 
 /*
  * In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  The kernel
- * cannot cache both, and without its cache "git status" is slow.  So tar gets the arrival only
- * while it has the file's directory open, and at the top of the work tree, for "tar -g ... *".
+ * cannot cache both, and without its cache "git status" is slow.  So caching stops only while
+ * tar has the file or its directory open.  tar opens a file before it compares the times, unless
+ * there is nothing to read.
  * Return true if *st depends on the caller.
  */
 static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *st)
@@ -173,19 +174,19 @@ static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *
 	const int64_t arrival = S_ISDIR(st->st_mode) ? 0 : unionfs_hidden_ctime(m->fs, inode);
 	const struct fuse_in_header *request = context_request();
 	const struct tar_scan *scan = m->tar_scans;
-	struct shown s, git;
+	struct shown s;
 
 	if (!arrival || unionfs_find(m->fs, inode, &s))
 		return false;
 	while (scan && !inode_equal(scan->dir, s.at))
 		scan = scan->next;
-	/* With hard links, s is only one of the names. */
-	if (!scan && st->st_nlink < 2 && unionfs_lookup(m->fs, s.at, bytes_text(".git"), &git))
-		return false;
-	if (callers_is_tar(answer_program(m), request->uid) &&
-	    arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
+	const bool is_tar = callers_is_tar(answer_program(m), request->uid);
+
+	if (is_tar && arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
 		st->st_ctim = from_ns(arrival);
-	return true;
+	/* With hard links, s is only one of the names. */
+	return is_tar || scan || inode_equal(m->tar_file, inode) || st->st_nlink > 1 ||
+	       !S_ISREG(st->st_mode) || !st->st_size;
 }
 
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)

@@ -229,6 +229,18 @@ void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
 	(void)context_lock(&m->turns, had);
 }
 
+/* Invalidate the ctime that answer.c adjusts for tar. */
+static void note_tar_open(struct mount *m, const struct known *k)
+{
+	unionfs_lock(m->fs);
+	const bool is_hidden = unionfs_hidden_ctime(m->fs, k->inode) != 0;
+
+	m->tar_file = k->inode;
+	unionfs_unlock(m->fs);
+	if (is_hidden)
+		notify_attr_now(m->notify, k->nodeid);
+}
+
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -259,6 +271,8 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	/* Of reads from pages that the kernel has kept nothing is heard here. */
 	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
 		notify_attr_now(m->notify, nodeid);
+	if (!e && !h->write && callers_is_tar(answer_program(m), fuse_req_ctx(req)->uid))
+		note_tar_open(m, &k);
 	const uint64_t now = clock_usec();
 	const uint64_t turn =
 		e || h->write ? now : callers_turn(m->callers, fuse_req_ctx(req)->pid, now);

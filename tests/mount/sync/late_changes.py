@@ -79,12 +79,11 @@ def an_upgrade_moves_no_ctime(make):
     assert times(b, "file", ".") == before
 
 
-@pytest.mark.parametrize("arguments", ["r", "r/edited r/replaced r/same r/second r/sub"])
+@pytest.mark.parametrize("arguments", ["r", "r/*", "$(find r ! -type d)"])
 def tar_finds_late_changes_in_a_work_tree(make, arguments):
     def back_up():
-        listed = subprocess.check_output(["tar", "-g", b.home + "/snapshot", "-cvf",
-                                          b.home + "/backup", *arguments.split()],
-                                         cwd=b.dir, text=True)
+        command = f"tar -g {b.home}/snapshot -cvf {b.home}/backup {arguments}"
+        listed = subprocess.check_output(command, shell=True, cwd=b.dir, text=True)
         return sorted(name for name in listed.split() if not name.endswith("/"))
 
     a, b = pair(make)
@@ -96,8 +95,12 @@ def tar_finds_late_changes_in_a_work_tree(make, arguments):
     os.link(a.path("r/edited"), a.path("r/sub/link"))
     write(a.path("r/sub/other"), b"old")
     os.link(a.path("r/sub/other"), a.path("r/second"))
-    changed += ["r/second", "r/sub/link", "r/sub/other"]
+    changed += ["r/second", "r/sub/link", "r/sub/other", "r/sub/plain", "r/sub/void"]
+    for name in "plain", "void":
+        write(a.path("r/sub", name), b"old")
     with apart(a, b):
+        write(a.path("r/sub/plain"), b"new")
+        write(a.path("r/sub/void"), b"")
         write(a.path("r/second"), b"new")
         write(a.path("r/edited"), b"new")
         write(a.path("r/new"), b"new")
