@@ -173,7 +173,7 @@ static bool warn_of_last_readable(const json_t *result)
 	const uint64_t files = field_number(result, "last_readable");
 
 	if (files)
-		output_warn("--older-than gives up the last readable version of %s in \"%s\". The "
+		output_warn("--older-than may erase the last readable version of %s in \"%s\". The "
 			    "current version is neither here nor on a connected keeper.",
 			    format_count(files, "file", "files").text, field_text(result, "name"));
 	return files;

@@ -544,9 +544,8 @@ enum exits undo_restore_unreadable(const char *path)
 	if (failed)
 		x = client_fail(
 			EXIT_PARTLY,
-			"cannot restore %s, such as %s: the last readable version was not found. "
-			"Other devices may remember more versions, so try again on a keeper. To "
-			"see what this device has, run: peerfs why FILE",
+			"cannot restore %s, such as %s: no connected device has an earlier version "
+			"that this one knows of. A keeper may know more, so try there too.",
 			format_count(failed, "unreadable file", "unreadable files").text,
 			output_quote(field_text(answer, "first_failed")));
 	if (waiting)

@@ -22,6 +22,8 @@
  *
  * If a file's current version is complete neither here nor on a reachable keeper, FILES also marks
  * its fallback (fallback.h).  That version stays whatever its age, and even if space is needed.
+ * If the file is stranded, the later versions stay too, although they are not here.  A keeper may
+ * have one of them: a restore needs the row, and a helper keeps only what the members list.
  *
  * A manifest node that is not here may refer to any stored block.  That matters only if this device
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
@@ -98,6 +100,7 @@ struct collect {
 	struct map *fallbacks; /* base_key() -> the id of the file, as in ids_key() */
 	struct map *changed; /* the files that were touched after FILES had passed them */
 	struct fallback search;
+	struct inode_id erased; /* the last file that result.erased_fallbacks has counted */
 	struct wr drafts; /* file numbers, for the phase DRAFTS */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
@@ -364,26 +367,37 @@ static enum err begin_search(struct collect *c, struct inode_id file)
 	return e;
 }
 
-static enum err search_fallback(struct collect *c)
+static enum err spare(struct collect *c, const struct history_version *version, bool is_here)
 {
-	const struct history_version *found = &c->search.found;
+	const struct inode_id id = c->search.file;
 	uint8_t key[INODE_ID_LEN], file[INODE_ID_LEN];
-	enum err e = fallback_step(&c->search, c->view);
 
-	if (e || !fallback_has_ended(&c->search) || inode_none(found->inode))
-		return e;
-	if (c->config.erases && found->since_ms < c->config.lifetime.cutoff_ms) {
-		c->result.erased_fallbacks++;
+	if (c->config.erases && version->since_ms < c->config.lifetime.cutoff_ms) {
+		c->result.erased_fallbacks += !inode_equal(c->erased, id);
+		c->erased = id;
 		return ERR_OK;
 	}
 	c->result.has_fallbacks = true;
 	if (!c->config.dry_run)
-		spared_put(c->view, &(struct spared){found->inode, found->h.o.dot, c->search.file});
-	e = map_put(c->fallbacks, base_key(found->h.o.dot, key), ids_key(file, c->search.file));
-	if (e || c->view->bad)
+		spared_put(c->view, &(struct spared){version->inode, version->h.o.dot, id});
+	const enum err e =
+		map_put(c->fallbacks, base_key(version->h.o.dot, key), ids_key(file, id));
+
+	if (e || c->view->bad || !is_here)
 		return e ? e : c->view->bad;
-	return reachable_mark(c->reachable, found->h.content,
+	return reachable_mark(c->reachable, version->h.content,
 			      (struct reach){.class = COLLECT_RETAINED, .relied_on = true});
+}
+
+static enum err search_fallback(struct collect *c)
+{
+	const enum err e = fallback_step(&c->search, c->view);
+
+	if (!e && c->search.has_skipped && c->config.is_stranded(c->config.arg, c->search.file))
+		return spare(c, &c->search.tried, false);
+	if (e || !fallback_has_ended(&c->search) || inode_none(c->search.found.inode))
+		return e;
+	return spare(c, &c->search.found, true);
 }
 
 /* Return the file whose fallback a version is, or zeros. */

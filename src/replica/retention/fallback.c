@@ -140,6 +140,7 @@ enum err fallback_step(struct fallback *f, struct view *v)
 {
 	assert(!fallback_has_ended(f));
 	v->bad = ERR_OK;
+	f->has_skipped = false;
 	if (!f->is_trying)
 		choose_version(f, v);
 	if (!f->is_trying || v->bad)
@@ -157,6 +158,7 @@ enum err fallback_step(struct fallback *f, struct view *v)
 	f->offset = walk.off;
 	f->blocks += STEP_BLOCKS;
 	f->is_trying = !is_incomplete && walk.off < root.size;
+	f->has_skipped = is_incomplete && f->stage != FALLBACK_CURRENT;
 	if (f->stage == FALLBACK_CURRENT && is_incomplete)
 		f->stage = FALLBACK_OWN;
 	else if (f->stage != FALLBACK_CURRENT && !is_incomplete && !f->is_trying)

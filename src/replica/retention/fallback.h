@@ -16,12 +16,13 @@
 struct fallback { /* a zeroed struct is a search that has ended */
 	struct inode_id file;
 	struct history_version found; /* the result; its inode is zeros if there is none */
+	struct history_version tried;
+	bool has_skipped; /* the last step has found that earlier version incomplete */
 	/* Private: */
 	enum { FALLBACK_ENDED, FALLBACK_CURRENT, FALLBACK_OWN, FALLBACK_REPLACED } stage;
 	struct walk names, replaced, removed, versions;
 	struct inode_id inode; /* whose versions are being tried, or zeros */
 	uint32_t head; /* the next of its heads */
-	struct history_version tried;
 	bool is_trying;
 	uint64_t offset, blocks; /* of that version, which are known to be here */
 };

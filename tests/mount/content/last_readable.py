@@ -147,14 +147,18 @@ def the_cache_of_a_dead_bucket_stays(make):
     eventually(lambda: keeper.json("du", keeper.path())["local"] <= MIB, what="the eviction")
 
 
-def lose_the_third_version(make, by_rename=False):
+def lose_the_third_version(make, by_rename=False, role="writer"):
     """The desk has a file's first version, the keeper its second, and a lost laptop its third."""
     desk, nas, laptop = map(make, ("desk", "nas", "lost"))
     desk.create()
     desk.run("config", "set", "folder.docs.working_set", "0")
-    for device in nas, laptop:
-        device.join(desk.invite())
-    nas.run("keep", "docs", "all")
+    laptop.join(desk.invite())
+    if role == "helper":
+        nas.run("join", desk.invite("--role", role))
+        desk.run("keep", "docs", "all", "--helper", "nas")
+    else:
+        nas.join(desk.invite())
+        nas.run("keep", "docs", "all")
     saved = []
     for writer in desk, laptop, laptop:
         saved.append(random.randbytes(SIZE))
@@ -163,7 +167,7 @@ def lose_the_third_version(make, by_rename=False):
             os.rename(writer.path("tmp"), writer.path("book"))
         meet(desk, laptop)
         if len(saved) < 3:
-            meet(writer, nas)
+            writer.await_keeper()
             writer.run("wait", "docs", "--copies", "1")
         if len(saved) == 2:
             nas.stop()
@@ -187,21 +191,37 @@ def a_restore_skips_no_version_of_an_absent_keeper(make, by_rename):
 
 @pytest.mark.slow(4)
 @pytest.mark.parametrize("by_rename", [False, True])
-def a_restore_skips_no_version_that_only_a_keeper_remembers(make, by_rename):
-    desk, nas, second = lose_the_third_version(make, by_rename)
-    nas.start()
-    meet(desk, nas)
-    desk.run("config", "set", "folder.docs.keep_versions", "0")
+@pytest.mark.parametrize("role", ["writer", "helper"])
+def a_version_that_only_a_keeper_has_does_not_expire(make, by_rename, role):
+    desk, nas, second = lose_the_third_version(make, by_rename, role)
+    nas.run("daemon", "start")
+    eventually(desk.connected, what="the session")
+    os.rename(desk.path("book"), desk.path("final"))
+    for device in desk, nas, desk:
+        device.run("config", "set", "folder.docs.keep_versions", "0")
+        device.run("gc", "docs")
+    desk.run("restore", "--unreadable", "docs")
+    assert read(desk.path("final")) == second
 
-    def has_expired():
-        desk.run("gc", "docs")
-        return len(desk.json("versions", desk.path("book"))["versions"]) == 2
 
-    eventually(has_expired)
-    assert "returned 0 files" in desk.run("restore", "--unreadable", "docs", code=3)
-    assert "on a keeper" in desk.error
-    nas.run("restore", "--unreadable", "docs")
-    assert read(nas.path("book")) == second
+@pytest.mark.slow(4)
+def leave_does_not_rely_on_a_lost_keeper(make):
+    a, b = pair(make, working_set="0")
+    lost = make("lost")
+    lost.join(a.invite())
+    a.run("config", "set", "folder.docs.working_set", "0")
+    lost.run("keep", "docs", "all")
+    for writer in b, lost:
+        put(writer, book=SIZE)
+        meet(a, b, lost)
+    b.run("wait", "docs", "--copies", "1")
+    lost.stop()
+    eventually(lambda: b.connected() == 1, what="the disconnection")
+    b.run("leave", "docs", code=13)
+    assert "last readable version of book" in b.error
+    lost.start()
+    eventually(lambda: b.connected() == 2, what="the session")
+    b.run("leave", "docs")
 
 
 @pytest.mark.slow(4)

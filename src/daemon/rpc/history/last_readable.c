@@ -11,17 +11,15 @@
  * and in a git directory, where git would misread a copy, it goes into the history.
  */
 #include "daemon/rpc/history/last_readable.h"
-#include "base/duration.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
-#include "os/clock.h"
-#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/retention/fallback.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/rows.h"
 
 struct job {
 	struct host *host;
@@ -33,7 +31,34 @@ struct job {
 	bool stop;
 };
 
-enum err last_readable_find(struct host *h, struct inode_id file, struct past_version *ret)
+/* Insert the version that a search has skipped.  The file's own versions stay first. */
+static enum err add_skipped(struct view *v, const struct fallback *search,
+			    struct past_versions *list)
+{
+	const struct history_version *tried = &search->tried;
+	struct past_version version = {0};
+
+	if (tried->end == HISTORY_DROPPED || tried->end == HISTORY_PROMOTED)
+		return ERR_OK;
+	struct past_version *at = rows_grow(v, list->at, list->count, &list->room, sizeof(*at));
+
+	if (!at)
+		return fail(ERR_NOMEM);
+	list->at = at;
+	const enum err e = past_content(v, tried->inode, tried->h.o.dot, &version);
+
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	uint32_t k = list->count++;
+
+	for (; k && at[k - 1].t < version.t && !inode_equal(at[k - 1].inode, search->file); k--)
+		at[k] = at[k - 1];
+	at[k] = version;
+	return ERR_OK;
+}
+
+enum err last_readable_find(struct host *h, struct inode_id file, struct past_version *ret,
+			    struct past_versions *ret_later)
 {
 	struct fallback search = {0};
 	enum err e = ERR_OK;
@@ -44,6 +69,8 @@ enum err last_readable_find(struct host *h, struct inode_id file, struct past_ve
 		host_unlock(h);
 		host_lock(h);
 		e = fallback_step(&search, node_view(host_node(h)));
+		if (!e && ret_later && search.has_skipped)
+			e = add_skipped(node_view(host_node(h)), &search, ret_later);
 	}
 	if (!e && !inode_none(search.found.inode))
 		e = past_content(node_view(host_node(h)), search.found.inode, search.found.h.o.dot,
@@ -74,8 +101,6 @@ struct sources {
 	bool may_exist; /* on a member that cannot be asked, or that should have had it */
 	const char *absent_keeper; /* the name of one that has confirmed it, or NULL */
 	const char *unasked_keeper; /* the name of any that cannot be reached, or NULL */
-	bool keeper_knows_more; /* this device is no keeper, and one could restore the file */
-	int64_t complete_ms; /* versions that have ended before may be missing from the history */
 };
 
 /* Restore the newest version that can be read.  If an absent keeper may have a newer one, set
@@ -84,30 +109,21 @@ static enum err put_newest(struct host *h, const struct shown *file,
 			   const struct past_versions *list, const struct past_version *fallback,
 			   struct sources *from, bool keeps)
 {
-	int64_t next_ms = INT64_MAX;
-	bool has_skipped = false, has_gap = false;
+	enum err e = ERR_UNREACHABLE;
 
-	for (uint32_t k = 0; k < list->count + (fallback->content != NULL); k++) {
+	for (uint32_t k = 0; k <= list->count && e == ERR_UNREACHABLE; k++) {
 		const struct past_version *version = k < list->count ? &list->at[k] : fallback;
 
-		if (version->t < fallback->t)
+		if (!version->content ||
+		    (version->t < fallback->t && !inode_equal(version->inode, file->file)))
 			continue;
-		has_gap |= version->until_ms && version->until_ms < MIN(next_ms, from->complete_ms);
-		next_ms = MIN(next_ms, version->written_ms);
-		if (version != fallback &&
-		    (version->t == fallback->t || !manifest_size(past_bytes(version)) ||
-		     (version->state != PAST_REPLACED && version->state != PAST_REMOVED)))
-			continue;
-		from->absent_keeper = has_skipped || has_gap ? from->unasked_keeper : NULL;
-		if (from->absent_keeper || (has_gap && from->keeper_knows_more))
+		e = classify(h, regain_put(h, file, version, keeps));
+		if (e == ERR_UNREACHABLE && from->unasked_keeper) {
+			from->absent_keeper = from->unasked_keeper;
 			break;
-		const enum err e = classify(h, regain_put(h, file, version, keeps));
-
-		if (e != ERR_UNREACHABLE)
-			return e;
-		has_skipped = true;
+		}
 	}
-	return ERR_UNREACHABLE;
+	return e;
 }
 
 /* This and the next function need the lock. */
@@ -116,9 +132,7 @@ static struct sources find_sources(const struct job *job, struct inode_id file, 
 	struct node *n = host_node(job->host);
 	const struct device_id author = node_author_device(n, version.inc);
 	const struct device_id *probable = node_copies_probable_keeper(n, file, NULL);
-	struct sources found = {.complete_ms =
-					MAX(node_collect_cutoff_ms(n), clock_wall_ms() - DAY_MS)};
-	bool is_keeper = false;
+	struct sources found = {0};
 
 	for (const struct node_member *m = job->members; m < job->members + job->members_count;
 	     m++) {
@@ -126,21 +140,18 @@ static struct sources find_sources(const struct job *job, struct inode_id file, 
 			m->keeps ? node_holds(n, file, &m->device) : HOLDS_NOT;
 		const bool has_copy = holds == HOLDS_COMPLETE;
 
-		is_keeper |= m->self && m->keeps;
 		if (!m->self && !m->sheet && m->role != ROLE_NONE)
 			found.may_exist |=
 				probable || !m->connected || device_equal(&author, &m->device);
 		if (m->connected || m->relayed) {
 			found.has_keeper |= has_copy;
 			found.has_author |= device_equal(&author, &m->device);
-			found.keeper_knows_more |= holds != HOLDS_NOT && m->role != ROLE_HELPER;
 		} else if (has_copy || (probable && device_equal(probable, &m->device))) {
 			found.absent_keeper = m->name;
 		} else if (holds != HOLDS_NOT && !m->self && !device_equal(&author, &m->device)) {
 			found.unasked_keeper = m->name;
 		}
 	}
-	found.keeper_knows_more &= !is_keeper;
 	return found;
 }
 
@@ -200,15 +211,13 @@ static void restore_file(struct job *job, struct inode_id id)
 	int64_t read_ms;
 	const bool has_no_source =
 		!sources.has_author || node_last_failure(n, id, &read_error, &read_ms);
-	enum err e = past_versions(node_view(n), &(struct past_dir){.count = 1, .at = {file.at}},
-				   (struct bytes){file.name, file.name_len}, &list);
 
 	host_unlock(h);
-	if (!e || e == ERR_NOENT)
-		e = last_readable_find(h, id, &fallback);
+	enum err e = last_readable_find(h, id, &fallback, &list);
+
 	/* A file without earlier versions is not downloaded only to see whether that is possible.
 	 */
-	if (!e && (has_no_source || list.count > 1 || fallback.content))
+	if (!e && (has_no_source || list.count || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
 	if (e == ERR_UNREACHABLE && !sources.absent_keeper) {
 		e = put_newest(h, &file, &list, &fallback, &sources, keeps);

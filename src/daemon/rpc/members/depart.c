@@ -195,20 +195,17 @@ static enum err take_names(struct departing *p, const struct tour_item *e, uint6
 	return err;
 }
 
-/* Return true if a keeper has confirmed a file, or its author is connected and stays. */
-static bool has_holder(struct departing *p, const struct tour_item *e)
+/* Return true if a keeper that is connected and stays has confirmed a file. */
+static bool has_keeper(struct departing *p, struct inode_id file)
 {
-	struct node_holding holding;
+	bool has = false;
 
 	host_lock(p->f->host);
-	const struct device_id author = node_author_device(host_node(p->f->host), e->a.version.inc);
-
-	node_holding(host_node(p->f->host), e->file, &holding);
+	for (const struct node_member *m = p->members; m < p->members + p->count && !has; m++)
+		has = m->keeps && m->connected && m->role != ROLE_NONE &&
+		      node_holds(host_node(p->f->host), file, &m->device) == HOLDS_COMPLETE;
 	host_unlock(p->f->host);
-	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
-		if (m->connected && m->role != ROLE_NONE && device_equal(&m->device, &author))
-			return true;
-	return holding.copies;
+	return has;
 }
 
 /* Return true if a version has a block that no member has. */
@@ -233,9 +230,9 @@ static void offer_last_readable(struct departing *p, const struct tour_item *e)
 {
 	struct past_version last = {0};
 
-	if (p->err || p->unreadable[0] || !inode_equal(e->inode, e->file) || has_holder(p, e))
+	if (p->err || p->unreadable[0] || !inode_equal(e->inode, e->file) || has_keeper(p, e->file))
 		return;
-	p->err = last_readable_find(p->f->host, e->file, &last);
+	p->err = last_readable_find(p->f->host, e->file, &last, NULL);
 	if (last.content && is_only_here(p, past_bytes(&last)) &&
 	    regain_fetch(p->f->host, e->file, e->a.version))
 		(void)snprintf(p->unreadable, sizeof(p->unreadable), "%s", e->path);
@@ -441,7 +438,8 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 			"cannot leave \"%s\": only this device has the last readable version of "
 			"%s. "
 			"Adding --force deletes it. Connect or invite the device that wrote the "
-			"file. If that is gone for good, run: peerfs restore --unreadable %s",
+			"file. If that is gone for good, run on a writer: peerfs restore "
+			"--unreadable %s",
 			name, p->unreadable, name);
 	if (!p->alone)
 		return is_helper ? EXIT_DONE : check_quarantine(p, s);

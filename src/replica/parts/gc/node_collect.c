@@ -32,6 +32,7 @@
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/transfer/relay.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/alerts.h"
@@ -563,6 +564,23 @@ static bool may_edit_purged(struct node *n)
 	return n->view->bad != ERR_OK;
 }
 
+static bool is_stranded(void *node, struct inode_id file)
+{
+	struct node *n = node;
+	struct device_id author, through;
+	struct view_attr attr;
+
+	if ((!keepers_count(n->keepers, file) && n->up->current(n, file) != COLLECT_KEPT) ||
+	    keepers_copies(n->keepers, file, KEEPERS_LIVING) || view_stat(n->view, file, &attr))
+		return false;
+	if (!log_device(n->log, attr.version.inc, &author))
+		return true;
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (device_equal(&spread_at(n->spread, k)->device, &author))
+			return false;
+	return !relay_route(n->relay, &author, &through);
+}
+
 static enum err begin_job(struct node *n)
 {
 	struct job *job = &n->collect->job;
@@ -582,6 +600,7 @@ static enum err begin_job(struct node *n)
 		.reclaim_bytes = job->request.reclaim_bytes,
 		.arg = n,
 		.current = n->up->current,
+		.is_stranded = is_stranded,
 		.unread = on_unread,
 		.drop_damaged = drop_damaged,
 		.block = job->kind == JOB_LISTING ? on_block : NULL};
