@@ -99,6 +99,8 @@ def rejected(make):
     write(b.path("after"), b"from beta")
     eventually(lambda: read(a.path("after")) == b"from beta", what="beta's next change on alpha")
     shown = same(a, b)
+    # On a slow machine the files get ten minutes old, and then restoring them is a mass change.
+    b.run("config", "set", "folder.docs.brake", "no")
     for d in (a, b):  # without a daemon the store says the same: the rejected is not in the tree
         d.run("umount", d.dir)
         d.stop()
