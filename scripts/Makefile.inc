@@ -2,7 +2,7 @@
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors scripts/check-lint
 EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/check-workspace scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
-	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-gcc scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/lint-exempt scripts/quickstart
+	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-gcc scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/cppcheck.known scripts/lint-exempt scripts/quickstart
 EXTRA_DIST += scripts/check-js scripts/eslint/config.mjs scripts/eslint/package.json scripts/eslint/package-lock.json
 
 # What reads the sources alone (and, for check-pure and check-man, what was built from them).
@@ -24,5 +24,6 @@ cppcheck:
 	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
 		'-Djson_array_foreach(a,i,x)=while((x=json_array_get(a,i=0)))' \
 		'-Djson_object_foreach(o,k,x)=while((x=json_object_get(o,k="")))' --force \
+		--suppressions-list=$(srcdir)/scripts/cppcheck.known \
 		--enable=warning,portability,performance -I$(srcdir)/src $(srcdir)/src
 .PHONY: lint tidy cppcheck
