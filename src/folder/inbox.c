@@ -434,7 +434,9 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.bytes = unasked(h, session);
 	else if (m->type == WIRE_ACK && m->ack.len == ACK_SHORT_BYTES) /* two vectors are tried */
 		b.requests += 2 * CONDUCT_SIGNATURE;
-	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK || m->type == WIRE_KEEP_PROMISE)
+	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK || m->type == WIRE_KEEP_PROMISE ||
+		 m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY ||
+		 m->type == WIRE_STORE_STATE)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
@@ -442,9 +444,6 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += WIRE_ROSTER_MAX;
 	else if (m->type == WIRE_CARDS) /* a new card makes this device visit every member */
 		b.requests += MEMBERS_MAX + m->roster.count * CONDUCT_SIGNATURE;
-	else if (m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY ||
-		 m->type == WIRE_STORE_STATE)
-		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_LIST)
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_KEEP_CHECK)

@@ -1418,8 +1418,8 @@ static enum exits on_resolve(struct asked *a)
 	const bool whole_directories = strcmp(a->method, "resolve") != 0;
 	const json_t *list = json_object_get(a->parameters, "paths");
 	const size_t count = json_array_size(list);
-	auto_free const char **paths = calloc(count + 1, sizeof(*paths));
-	auto_free char **bytes = calloc(count + 1, sizeof(*bytes));
+	const char **paths = calloc(count + 1, sizeof(*paths));
+	char **bytes = calloc(count + 1, sizeof(*bytes));
 	struct contend_ask ask = {.paths = paths,
 				  .keep = method_path(a, "keep"),
 				  .whole_directories = whole_directories,
@@ -1445,6 +1445,8 @@ static enum exits on_resolve(struct asked *a)
 
 	for (size_t k = 0; bytes && k < count; k++)
 		free(bytes[k]);
+	free(bytes);
+	free(paths);
 	a->changes_tree = true;
 	return x;
 }
