@@ -29,6 +29,7 @@
 
 #define HOLD_MS 10000 /* the wait for a peer's clock after a start or a jump */
 #define HOLD_ABOVE_MS HOUR_MS /* the shortest pause or jump that timestamps wait for */
+#define PRECISION_MS (TIMES_TOLERANCE_MS / 4) /* a reading that is off by more is repeated */
 #define DATE_LOCAL_MS MINUTE_MS /* between two J_DATE entries */
 #define SAVE_USEC (UINT64_C(600) * 1000000) /* between two J_CLOCKS entries, while it trails */
 
@@ -212,7 +213,7 @@ void node_clock_tell_again(struct node *n)
 static enum err tell_changes(struct node *n)
 {
 	struct node_clock *c = n->clock;
-	const bool moved = llabs(c->clocks.own_ms - c->told_ms) > TIMES_TOLERANCE_MS / 4;
+	const bool moved = llabs(c->clocks.own_ms - c->told_ms) > PRECISION_MS;
 
 	if (!c->version || moved || c->clocks.trust != c->told_trust ||
 	    c->clocks.up_ms - c->told_up_ms >= HOUR_MS) {
@@ -276,8 +277,8 @@ enum err node_clock_on_clock(struct node *n, struct event *ev)
 		return fail(ERR_MALFORMED);
 	const struct clocks_reading *old = clocks_find(c, &p->device);
 	const int64_t offset_ms = m.clock.wall_ms - c->up_ms;
-	const bool surprising = !clocks_agree(offset_ms, c->own_ms) &&
-				!(old && clocks_agree(offset_ms, old->offset_ms));
+	const bool surprising = llabs(offset_ms - c->own_ms) > PRECISION_MS &&
+				(!old || llabs(offset_ms - old->offset_ms) > PRECISION_MS);
 	e = hear(n, p, m.clock.wall_ms, m.clock.trust);
 	if (e || !listens(p) || !(surprising || m.clock.ask))
 		return e;
