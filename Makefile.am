@@ -22,7 +22,7 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/emulated.py tests/install/run.py
 EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packaging/install
-CLEANFILES =
+CLEANFILES = tsan-suppressions
 dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
 	docs/performance.svg docs/troubleshooting.md docs/web.png docs/web-files.png docs/nautilus.png
 
