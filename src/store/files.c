@@ -144,13 +144,12 @@ enum err files_create(const char *store, const struct local_db *l)
 }
 
 static const char *const entries[] = {
-	"local.db",    "local.db.new",      "journal",    "data",        "packs",
-	"index",       "reserve",           "lock",       FILES_RULES,   "rules.new",
-	FILES_PRIVATE, FILES_PRIVATE_NEW,   "seen",       "removal",     "removal.new",
-	"cards",       "cards.new",         JOURNAL_NEW,  SEGMENTS_DIR,  PLAINDIR_NAME,
-	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3,     ASIDE_DIR,     ASIDE_NEW,
-	ASIDE_DONE,    FILES_INDEX_NEW,     STOREFS_POOL, "index.place", "index.place.new",
-	"packs.size"};
+	"local.db", "local.db.new", "journal", "data", "packs", "index", "reserve", "lock",
+	FILES_RULES, "rules.new", FILES_PRIVATE, FILES_PRIVATE_NEW, "seen", "removal",
+	"removal.new", "cards", "cards.new", JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
+	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma) */
+	FILES_BUCKET, FILES_BUCKET ".new", FILES_S3, ASIDE_DIR, ASIDE_NEW, ASIDE_DONE,
+	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", "packs.size"};
 
 bool files_is_entry(const char *name)
 {
@@ -466,7 +465,7 @@ struct reserve *files_reserve(struct files *f)
 
 void files_reserve_resize(struct files *f)
 {
-	struct files_space s;
+	struct files_space s = {0};
 
 	if (!f->look && !files_space(f, &s))
 		reserve_resize(f->reserve, s.journal_bytes + s.pack_bytes);

@@ -409,7 +409,7 @@ static enum err open_files(struct journal *j)
 {
 	uint8_t header[SEGMENT_TAIL_HEADER];
 	struct segment_tail tail = {0};
-	uint64_t size;
+	uint64_t size = 0;
 	size_t len;
 
 	j->fd = openat(j->dirfd, "journal", (j->look ? O_RDONLY : O_RDWR) | O_CLOEXEC);

@@ -268,6 +268,7 @@ enum err journal_salvage_walk(const char *dir, salvage_visitor *visit, void *arg
 		tail = (struct segment_tail){w.covered, w.covered ? SEGMENT_TAIL_HEADER : 0};
 	note_gap(&w, w.covered, tail.first);
 	w.found.horizon = w.found.end = tail.first;
+	assert(file.at || !file.len);
 	if (tail.position < file.len)
 		walk_frames(&w, (struct bytes){file.at + tail.position, file.len - tail.position},
 			    tail.first);

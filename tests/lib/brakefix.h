@@ -17,7 +17,7 @@
 
 static inline void name_of(unsigned k, char name[16])
 {
-	snprintf(name, 16, "file%02u", k);
+	(void)snprintf(name, 16, "file%02u", k);
 }
 
 /* A folder that A keeps with a brake, and that both have; linked. */

@@ -466,7 +466,7 @@ static void fire(struct crowd *c, struct timer *t)
 		t->bytes = NULL;
 		MUST(crowd_step(c, t->member, &ev));
 	}
-	free(t->bytes);
+	free(t->bytes); /* NOLINT(clang-analyzer-unix.Malloc): a timer leaves the heap only once */
 }
 
 void crowd_run(struct crowd *c, uint64_t usec)

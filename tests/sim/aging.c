@@ -283,7 +283,7 @@ static bool has_quarantine(const struct simnode *n)
  * release sends no block lists to helpers. */
 static bool can_clean(struct world *w, const struct simnode *n)
 {
-	if (!n->node || (n->role != ROLE_HELPER && !world_counts(w, n->no)))
+	if (n->role != ROLE_HELPER && !world_counts(w, n->no))
 		return false;
 	for (const struct simnode *m = w->nodes; m < w->nodes + w->count; m++)
 		if (n->role == ROLE_HELPER && world_counts(w, m->no) &&
@@ -332,7 +332,7 @@ bool aging_is_clean(struct world *w, char *why, size_t size)
 		(void)oracle_each_conflict(n, mark_base, w);
 	}
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
-		for (uint32_t k = 0; k < all->count && can_clean(w, n); k++) {
+		for (uint32_t k = 0; k < all->count && n->node && can_clean(w, n); k++) {
 			const struct block *block = all->at[k];
 
 			if (block->live || mapping_has(n->node->kv, &block->name))

@@ -22,6 +22,7 @@ struct blob {
 	struct hash name;
 };
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): the blob owns and frees the bytes */
 static inline struct blob *blob_take(uint8_t *take, size_t len) /* malloc'd */
 {
 	struct blob *b = malloc(sizeof(*b));

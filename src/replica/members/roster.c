@@ -480,6 +480,7 @@ static enum err list_by_epoch(struct roster *r, struct record_held *h)
 		map_put(r->by_epoch, (struct bytes){(const uint8_t *)&epoch, sizeof(epoch)},
 			(struct bytes){(const uint8_t *)&place, sizeof(place)});
 
+	assert(r->epochs); /* it has room for every record */
 	if (!e)
 		r->epochs[r->epochs_count++] = (struct epoch_records){epoch, r->count, r->count};
 	return e;

@@ -289,15 +289,15 @@ static struct hash bundles_of(struct log *l, const struct vector *vec)
 	struct hash sum = {{0}};
 
 	for (uint32_t n = 0; vec && n < vec->count; n++) {
-		struct bundle_tag tag = {{0}};
+		const bool excludes = vec->at[n].seq & ACK_EXCLUDES;
+		const struct bundle_tag tag =
+			!excludes ? log_tag(l, vec->at[n]) : (struct bundle_tag){{0}};
 		uint8_t entry[INODE_ID_LEN];
 		struct bytes parts[] = {BYTES_OF(sum.b), BYTES_OF(tag.b)};
 
-		if (vec->at[n].seq & ACK_EXCLUDES)
+		if (excludes)
 			parts[1] =
 				ids_key(entry, (struct inode_id){vec->at[n].inc, vec->at[n].seq});
-		else
-			tag = log_tag(l, vec->at[n]);
 		hash_blake_all(parts, ARRAY_LEN(parts), &sum);
 	}
 	return sum;
