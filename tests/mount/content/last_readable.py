@@ -3,6 +3,7 @@
 
 import os
 import random
+import time
 
 import pytest
 
@@ -147,7 +148,7 @@ def the_cache_of_a_dead_bucket_stays(make):
     eventually(lambda: keeper.json("du", keeper.path())["local"] <= MIB, what="the eviction")
 
 
-def lose_the_third_version(make, by_rename=False, role="writer"):
+def lose_the_third_version(make, by_rename=False, role="writer", rejoins=False):
     """The desk has a file's first version, the keeper its second, and a lost laptop its third."""
     desk, nas, laptop = map(make, ("desk", "nas", "lost"))
     desk.create()
@@ -165,15 +166,21 @@ def lose_the_third_version(make, by_rename=False, role="writer"):
         write(writer.path("tmp" if by_rename else "book"), saved[-1])
         if by_rename:
             os.rename(writer.path("tmp"), writer.path("book"))
+        if rejoins:  # a connected author has an hour to deliver
+            os.utime(writer.path("book"), (time.time() - 7200,) * 2)
         meet(desk, laptop)
         if len(saved) < 3:
             writer.await_keeper()
             writer.run("wait", "docs", "--copies", "1")
         if len(saved) == 2:
             nas.stop()
-    laptop.stop()
-    eventually(lambda: not desk.connected(), what="the disconnection")
-    desk.run("retire", "lost")
+    if rejoins:
+        laptop.run("leave", "docs", "--force", "--yes")
+        laptop.join(desk.invite())
+    else:
+        laptop.stop()
+        eventually(lambda: not desk.connected(), what="the disconnection")
+        desk.run("retire", "lost")
     return desk, nas, saved[1]
 
 
@@ -190,12 +197,12 @@ def a_restore_skips_no_version_of_an_absent_keeper(make, by_rename):
 
 
 @pytest.mark.slow(4)
-@pytest.mark.parametrize("by_rename", [False, True])
+@pytest.mark.parametrize("by_rename, rejoins", [(False, False), (True, False), (False, True)])
 @pytest.mark.parametrize("role", ["writer", "helper"])
-def a_version_that_only_a_keeper_has_does_not_expire(make, by_rename, role):
-    desk, nas, second = lose_the_third_version(make, by_rename, role)
+def a_version_that_only_a_keeper_has_does_not_expire(make, by_rename, role, rejoins):
+    desk, nas, second = lose_the_third_version(make, by_rename, role, rejoins)
     nas.run("daemon", "start")
-    eventually(desk.connected, what="the session")
+    eventually(lambda: desk.connected() == 1 + rejoins, what="the session")
     os.rename(desk.path("book"), desk.path("final"))
     for device in desk, nas, desk:
         device.run("config", "set", "folder.docs.keep_versions", "0")

@@ -436,10 +436,9 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 		return folders_failed(
 			s, EXIT_LAST_COPY,
 			"cannot leave \"%s\": only this device has the last readable version of "
-			"%s. "
-			"Adding --force deletes it. Connect or invite the device that wrote the "
-			"file. If that is gone for good, run on a writer: peerfs restore "
-			"--unreadable %s",
+			"%s. Adding --force deletes it. Connect or invite the device that wrote "
+			"the file. If that is gone for good, run on a writer: "
+			"peerfs restore --unreadable %s",
 			name, p->unreadable, name);
 	if (!p->alone)
 		return is_helper ? EXIT_DONE : check_quarantine(p, s);
@@ -462,8 +461,7 @@ static enum exits check_contents(struct departing *p, struct folders_say *s)
 		"cannot leave \"%s\": no connected member can read %s, which may reuse "
 		"contents that only this device has. Connect or invite the device that "
 		"wrote the file, or remove the file. Adding --force deletes the contents. To "
-		"return to an "
-		"earlier version, run: peerfs restore --unreadable %s",
+		"return to an earlier version, run: peerfs restore --unreadable %s",
 		name, p->unlisted, name);
 }
 
