@@ -11,6 +11,7 @@
  * and in a git directory, where git would misread a copy, it goes into the history.
  */
 #include "daemon/rpc/history/last_readable.h"
+#include "base/room.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
@@ -19,7 +20,6 @@
 #include "replica/parts/keeping/node_copies.h"
 #include "replica/retention/fallback.h"
 #include "replica/tree/query/gitdir.h"
-#include "replica/tree/rows.h"
 
 struct job {
 	struct host *host;
@@ -40,7 +40,7 @@ static enum err add_skipped(struct view *v, const struct fallback *search,
 
 	if (tried->end == HISTORY_DROPPED || tried->end == HISTORY_PROMOTED)
 		return ERR_OK;
-	struct past_version *at = rows_grow(v, list->at, list->count, &list->room, sizeof(*at));
+	struct past_version *at = room_for_one(list->at, list->count, &list->room, sizeof(*at));
 
 	if (!at)
 		return fail(ERR_NOMEM);
