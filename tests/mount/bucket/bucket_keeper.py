@@ -51,6 +51,8 @@ def members_read_through_the_keeper(make):
     files = put(keeper, before=20 * MIB)
     keeper.configure(cache_size="8M")
     assert "now stores its contents in s3://" in keeper.use(server)
+    for device in keeper, laptop:  # under ThreadSanitizer, a read can take over 20 seconds
+        device.configure(read_timeout="120s")
     laptop.join(keeper.invite())
     files |= put(laptop, after=20 * MIB) | put_marked(laptop)
     laptop.run("wait", "docs", "--copies", "1")
