@@ -165,8 +165,8 @@ uint64_t answer_program(struct mount *m)
 /*
  * In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  The kernel
  * cannot cache both, and without its cache "git status" is slow.  So caching stops only while
- * tar has the file or its directory open.  tar opens a file before it compares the times, unless
- * there is nothing to read.
+ * the file is open, or tar has its directory open.  tar opens a file before it compares the times,
+ * unless there is nothing to read.
  * Return true if *st depends on the caller.
  */
 static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *st)
@@ -185,7 +185,7 @@ static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *
 	if (is_tar && arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
 		st->st_ctim = from_ns(arrival);
 	/* With hard links, s is only one of the names. */
-	return is_tar || scan || inode_equal(m->tar_file, inode) || st->st_nlink > 1 ||
+	return is_tar || scan || nodes_open_file(m->nodes, inode) || st->st_nlink > 1 ||
 	       !S_ISREG(st->st_mode) || !st->st_size;
 }
 

@@ -235,7 +235,6 @@ static void note_tar_open(struct mount *m, const struct known *k)
 	unionfs_lock(m->fs);
 	const bool is_hidden = unionfs_hidden_ctime(m->fs, k->inode) != 0;
 
-	m->tar_file = k->inode;
 	unionfs_unlock(m->fs);
 	if (is_hidden)
 		notify_attr_now(m->notify, k->nodeid);

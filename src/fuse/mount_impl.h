@@ -61,7 +61,6 @@ struct mount {
 		struct tar_scan *next;
 		struct inode_id dir;
 	} * tar_scans; /* under the folder lock */
-	struct inode_id tar_file; /* the last file that tar has opened; under the same lock */
 	struct lists *lists; /* what the kernel keeps of them */
 	struct dotpeerfs *dotpeerfs;
 	struct { /* pastops.h */

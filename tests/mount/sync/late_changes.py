@@ -110,3 +110,18 @@ def tar_finds_late_changes_in_a_work_tree(make, arguments):
     assert times(b, *changed) == times(a, *changed)  # the kernel now has them in its cache
     assert back_up() == changed
     assert times(b, *changed) == times(a, *changed)
+
+
+def tar_sees_one_ctime_while_it_reads_a_file(make):
+    a, b = pair(make)
+    os.makedirs(a.path("r/.git"))
+    with apart(a, b):
+        for name in "r/first", "r/second":
+            write(a.path(name), os.urandom(300000))
+    with subprocess.Popen(["tar", "cf", "-", "r/first"], cwd=b.dir,
+                          stdout=subprocess.PIPE) as first:
+        first.stdout.read(1)  # the full pipe stops it within the file
+        subprocess.check_output(["tar", "cf", "-", "r/second"], cwd=b.dir)
+        assert times(b, "r/first") == times(a, "r/first")
+        first.stdout.read()
+    assert first.returncode == 0
