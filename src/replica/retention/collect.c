@@ -22,8 +22,9 @@
  *
  * If a file's current version is complete neither here nor on a reachable keeper, FILES also marks
  * its fallback (fallback.h).  That version stays whatever its age, and even if space is needed.
- * If the file is stranded, the later versions stay too, although they are not here.  A keeper may
- * have one of them: a restore needs the row, and a helper keeps only what the members list.
+ * If its author may never deliver the file, the versions after the fallback stay too, although they
+ * are not here.  A keeper may have one of them: a restore needs the row, and a helper keeps only
+ * the blocks that the members list.
  *
  * A manifest node that is not here may refer to any stored block.  That matters only if this device
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks

@@ -34,8 +34,7 @@ struct collect_config {
 	void *arg;
 	/* Return COLLECT_CACHE, COLLECT_KEPT or COLLECT_UNCOPIED for a file that has a name. */
 	enum collect_class (*current)(void *arg, struct inode_id file);
-	/* Return true if a file may never reach its keepers, which cannot get it from its author.
-	 */
+	/* Return true if a file's keepers lack it, and its author may never deliver it. */
 	bool (*is_stranded)(void *arg, struct inode_id file);
 	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
 	 * it, so that nothing can be found through it any more. */

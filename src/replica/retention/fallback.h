@@ -17,7 +17,7 @@ struct fallback { /* a zeroed struct is a search that has ended */
 	struct inode_id file;
 	struct history_version found; /* the result; its inode is zeros if there is none */
 	struct history_version tried;
-	bool has_skipped; /* the last step has found that earlier version incomplete */
+	bool has_skipped; /* after a step: "tried" is an earlier version, and is incomplete */
 	/* Private: */
 	enum { FALLBACK_ENDED, FALLBACK_CURRENT, FALLBACK_OWN, FALLBACK_REPLACED } stage;
 	struct walk names, replaced, removed, versions;

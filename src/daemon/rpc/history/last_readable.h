@@ -7,8 +7,9 @@
 
 /*
  * Find the newest earlier version that is complete here.  After a rename, it may have had another
- * path.  *ret stays zeroed if there is none.  Unless ret_later is NULL, it gets the versions that
- * were skipped, the best first.  The caller does not hold the lock, and frees both in any case.
+ * path.  *ret stays zeroed if no version is found.  ret_later is optional, and receives the
+ * versions that are not complete here, in the order in which to try them.  Call this without the
+ * lock, and free both results even after an error.
  */
 enum err last_readable_find(struct host *h, struct inode_id file, struct past_version *ret,
 			    struct past_versions *ret_later) MUST_USE;

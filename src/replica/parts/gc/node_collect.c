@@ -573,8 +573,8 @@ static bool is_stranded(void *node, struct inode_id file)
 	if ((!keepers_count(n->keepers, file) && n->up->current(n, file) != COLLECT_KEPT) ||
 	    keepers_copies(n->keepers, file, KEEPERS_LIVING) || view_stat(n->view, file, &attr))
 		return false;
-	/* The promises may never catch up with a file that is saved all the time.  But an author
-	 * that has not delivered an older one may have lost its store. */
+	/* A reachable author gets an hour, because the keepers always lag behind a file that is
+	 * saved constantly.  After that, assume that the author has lost its store. */
 	if (attr.mtime_ns / 1000000 < n->step.wall_ms - HOUR_MS ||
 	    !log_device(n->log, attr.version.inc, &author))
 		return true;
