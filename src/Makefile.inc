@@ -42,6 +42,7 @@ include src/replica/parts/floor/Makefile.inc
 include src/replica/parts/accept/Makefile.inc
 include src/replica/parts/gc/Makefile.inc
 include src/replica/parts/keeping/Makefile.inc
+include src/replica/parts/copies/Makefile.inc
 include src/replica/parts/peers/Makefile.inc
 include src/replica/parts/fs/Makefile.inc
 include src/replica/parts/agree/Makefile.inc

@@ -396,13 +396,12 @@ enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, st
 	return is_living(one) && holds(k, one, id, KEEPERS_HAS) ? KEEPERS_HAS : KEEPERS_SHALL;
 }
 
-bool keepers_probably_has(struct keepers *k, const struct device_id *d, struct inode_id file)
+bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d, struct inode_id file)
 {
 	struct keeper *one = find(k, d);
 	const struct ack_promise *p = stable_promise_of(k->c.stable, d);
 
-	if (!one || !p || !is_living(one) || !holds(k, one, file, KEEPERS_SHALL) ||
-	    !check_promise(k, one, p))
+	if (!one || !p || !holds(k, one, file, KEEPERS_SHALL) || !check_promise(k, one, p))
 		return false;
 	const struct holding_rule rule = rule_of(one);
 

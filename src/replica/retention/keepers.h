@@ -75,9 +75,10 @@ enum keepers_hold { KEEPERS_NOT, KEEPERS_SHALL, KEEPERS_HAS };
 /* Whether a file is another device's to keep, and whether it has promised that it has it as it is
  * here.  Of a directory only the first means anything. */
 enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
-/* Return true if a living keeper's last promise covers a file, even if it is void, as after the
- * removal of another keeper.  This is no reason to give up a copy. */
-bool keepers_probably_has(struct keepers *k, const struct device_id *d, struct inode_id file);
+/* Return true if a keeper's last promise covers a file, even if the promise is void or the keeper
+ * is silent.  This is no reason to give up a copy. */
+bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d,
+				 struct inode_id file);
 uint32_t keepers_count(struct keepers *k, struct inode_id id); /* others that are to keep it */
 /* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);

@@ -99,7 +99,8 @@ const struct device_id *node_copies_probable_keeper(struct node *n, struct inode
 
 	for (uint32_t at = 0; !node_is_written(n, file) && (d = keepers_next(n->keepers, &at));)
 		if (!(except && device_equal(d, except)) &&
-		    keepers_probably_has(n->keepers, d, file))
+		    keepers_contact(n->keepers, d)->state >= KEEPERS_LIVING &&
+		    keepers_last_promise_covers(n->keepers, d, file))
 			return d;
 	return NULL;
 }

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/parts/copies/grade.c src/replica/parts/copies/grade.h \
+	src/replica/parts/copies/verdict.c src/replica/parts/copies/verdict.h

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MIT
+/* grade.c - see grade.h */
+#include "replica/parts/copies/grade.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_contact.h"
+#include "replica/transfer/relay.h"
+
+enum copy_grade grade_of(struct node *n, struct inode_id file, const struct device_id *device)
+{
+	const enum node_holds holds = node_holds(n, file, device);
+
+	if (holds == HOLDS_NOT)
+		return COPY_NONE;
+	if (holds == HOLDS_COMPLETE)
+		return node_contact_is_doubtful(n, device) ? COPY_PROMISED : COPY_CHECKED;
+	const struct keepers_contact *contact = keepers_contact(n->keepers, device);
+
+	assert(contact);
+	if (node_is_written(n, file)) /* No other device has these writes. */
+		return COPY_ASSIGNED;
+	if (contact->store >= STORE_STOPPED) /* The keeper has reported a failure. */
+		return COPY_ASSIGNED;
+	if (contact->is_replaced) /* It has probably been reinstalled. */
+		return COPY_ASSIGNED;
+	if (!keepers_last_promise_covers(n->keepers, device, file))
+		return COPY_ASSIGNED;
+	return contact->state == KEEPERS_SILENT ? COPY_LAPSED : COPY_PROBABLE;
+}
+
+uint32_t grade_count(struct node *n, struct inode_id file, enum copy_grade min,
+		     const struct device_id *without)
+{
+	const struct device_id *keeper;
+	uint32_t count = 0;
+
+	assert(min > COPY_NONE);
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		if (!without || !device_equal(keeper, without))
+			count += grade_of(n, file, keeper) >= min;
+	return count;
+}
+
+bool grade_is_reachable(struct node *n, const struct device_id *device)
+{
+	struct device_id through;
+
+	for (uint32_t i = 0; i < spread_count(n->spread); i++)
+		if (device_equal(&spread_at(n->spread, i)->device, device))
+			return true;
+	return relay_route(n->relay, device, &through);
+}
