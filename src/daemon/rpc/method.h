@@ -39,10 +39,20 @@ enum method_flags {
 	NAMES_SKIPPED = 1 << 6, /* an answer about all folders names those that are not open */
 };
 
+/* Every method declares whether it can destroy data.  Zero is a missing declaration. */
+enum method_effect {
+	/* It deletes no stored contents.  A version that it replaces stays in the history. */
+	KEEPS_DATA = 1,
+	/* It can delete stored contents, or end a device's duty to keep or supply them.  The method
+	 * needs a row in tests/lib/copies/actions.py. */
+	MAY_DESTROY,
+};
+
 struct method {
 	const char *name; /* NULL ends a table */
 	unsigned flags;
 	enum exits (*run)(struct asked *a);
+	enum method_effect effect;
 };
 
 /* The tables.  Each is at the end of the module that it is named after. */

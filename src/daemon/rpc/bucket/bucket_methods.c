@@ -302,10 +302,10 @@ static enum exits on_bucket_retry(struct asked *a)
 }
 
 const struct method bucket_methods[] = {
-	{"bucket_status", BY_NAME | OR_ALL | NAMES_SKIPPED, on_bucket_status},
-	{"bucket_set", BY_NAME, on_bucket_set},
-	{"bucket_unset", BY_NAME, on_bucket_unset},
-	{"bucket_wait", BY_NAME, on_bucket_wait},
-	{"bucket_retry", 0, on_bucket_retry},
+	{"bucket_status", BY_NAME | OR_ALL | NAMES_SKIPPED, on_bucket_status, KEEPS_DATA},
+	{"bucket_set", BY_NAME, on_bucket_set, MAY_DESTROY},
+	{"bucket_unset", BY_NAME, on_bucket_unset, MAY_DESTROY},
+	{"bucket_wait", BY_NAME, on_bucket_wait, KEEPS_DATA},
+	{"bucket_retry", 0, on_bucket_retry, KEEPS_DATA},
 	{0},
 };

@@ -203,6 +203,6 @@ static enum exits on_progress(struct asked *a)
 }
 
 const struct method backlog_methods[] = {
-	{"progress", BY_PATH | OR_ALL, on_progress},
+	{"progress", BY_PATH | OR_ALL, on_progress, KEEPS_DATA},
 	{0},
 };

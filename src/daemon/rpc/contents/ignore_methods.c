@@ -151,7 +151,7 @@ static enum exits on_ignore_apply(struct asked *a)
 
 /* These may take long, so they hold the mount instead of the folder. */
 const struct method ignore_methods[] = {
-	{"ignore_list", WITH_PATH, on_ignore_list},
-	{"ignore_apply", WITH_PATH, on_ignore_apply},
+	{"ignore_list", WITH_PATH, on_ignore_list, KEEPS_DATA},
+	{"ignore_apply", WITH_PATH, on_ignore_apply, MAY_DESTROY},
 	{0},
 };

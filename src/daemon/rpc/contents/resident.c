@@ -884,7 +884,10 @@ static enum exits on_hold(struct asked *a)
 }
 
 const struct method resident_methods[] = {
-	{"hold", BY_PATH, on_hold},   {"survey", BY_PATH, on_survey},
-	{"why", BY_PATH, on_why},     {"wait", BY_PATH | OR_ALL | NAMES_SKIPPED, on_wait},
-	{"scrub", BY_NAME, on_scrub}, {0},
+	{"hold", BY_PATH, on_hold, MAY_DESTROY},
+	{"survey", BY_PATH, on_survey, KEEPS_DATA},
+	{"why", BY_PATH, on_why, KEEPS_DATA},
+	{"wait", BY_PATH | OR_ALL | NAMES_SKIPPED, on_wait, KEEPS_DATA},
+	{"scrub", BY_NAME, on_scrub, MAY_DESTROY},
+	{0},
 };

@@ -59,7 +59,7 @@ static enum exits on_sync_blocks(struct asked *a)
 }
 
 const struct method seed_methods[] = {
-	{"seed", BY_PATH, on_seed},
-	{"sync_blocks", BY_NAME, on_sync_blocks},
+	{"seed", BY_PATH, on_seed, KEEPS_DATA},
+	{"sync_blocks", BY_NAME, on_sync_blocks, KEEPS_DATA},
 	{0},
 };

@@ -800,6 +800,6 @@ static enum exits on_gc(struct asked *a)
 }
 
 const struct method space_methods[] = {
-	{"gc", BY_NAME, on_gc},
+	{"gc", BY_NAME, on_gc, MAY_DESTROY},
 	{0},
 };

@@ -270,6 +270,6 @@ static enum exits on_uploads(struct asked *a)
 }
 
 const struct method uploads_methods[] = {
-	{"uploads", BY_PATH | OR_ALL, on_uploads},
+	{"uploads", BY_PATH | OR_ALL, on_uploads, KEEPS_DATA},
 	{0},
 };

@@ -54,11 +54,11 @@ static enum exits on_renew(struct asked *a)
 }
 
 const struct method daemon_methods[] = {
-	{"reload", 0, on_reload},
-	{"look", 0, on_look},
-	{"stop", 0, on_stop},
-	{"restart", WITH_FD, on_restart},
-	{"yield", WITH_FD, on_yield},
-	{"renew", 0, on_renew},
+	{"reload", 0, on_reload, MAY_DESTROY},
+	{"look", 0, on_look, KEEPS_DATA},
+	{"stop", 0, on_stop, KEEPS_DATA},
+	{"restart", WITH_FD, on_restart, KEEPS_DATA},
+	{"yield", WITH_FD, on_yield, KEEPS_DATA},
+	{"renew", 0, on_renew, KEEPS_DATA},
 	{0},
 };

@@ -234,9 +234,9 @@ static enum exits on_put_back(struct asked *a)
 }
 
 const struct method tidy_methods[] = {
-	{"mkdir", BY_PATH, on_mkdir},
-	{"rename", BY_PATH, on_rename},
-	{"delete", BY_PATH, on_delete},
-	{"put_back", BY_PATH, on_put_back},
+	{"mkdir", BY_PATH, on_mkdir, KEEPS_DATA},
+	{"rename", BY_PATH, on_rename, KEEPS_DATA},
+	{"delete", BY_PATH, on_delete, KEEPS_DATA},
+	{"put_back", BY_PATH, on_put_back, KEEPS_DATA},
 	{0},
 };

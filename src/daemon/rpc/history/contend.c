@@ -1452,9 +1452,9 @@ static enum exits on_resolve(struct asked *a)
 }
 
 const struct method contend_methods[] = {
-	{"conflicts", NAMES_SKIPPED, on_conflicts},
-	{"resolve", 0, on_resolve},
-	{"resolve_plan", 0, on_resolve},
-	{"resolve_whole", 0, on_resolve},
+	{"conflicts", NAMES_SKIPPED, on_conflicts, KEEPS_DATA},
+	{"resolve", 0, on_resolve, KEEPS_DATA},
+	{"resolve_plan", 0, on_resolve, KEEPS_DATA},
+	{"resolve_whole", 0, on_resolve, KEEPS_DATA},
 	{0},
 };

@@ -291,6 +291,6 @@ static enum exits on_restore_unreadable(struct asked *a)
 }
 
 const struct method last_readable_methods[] = {
-	{"restore_unreadable", BY_PATH, on_restore_unreadable},
+	{"restore_unreadable", BY_PATH, on_restore_unreadable, MAY_DESTROY},
 	{0},
 };

@@ -1037,7 +1037,7 @@ static enum exits on_past(struct asked *a)
 }
 
 const struct method recall_methods[] = {
-	{"versions", BY_PATH, on_versions},
-	{"past", BY_PATH, on_past},
+	{"versions", BY_PATH, on_versions, KEEPS_DATA},
+	{"past", BY_PATH, on_past, KEEPS_DATA},
 	{0},
 };

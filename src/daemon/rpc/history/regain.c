@@ -907,6 +907,6 @@ enum err regain_side(struct host *h, struct regain_choice *c)
 }
 
 const struct method regain_methods[] = {
-	{"restore", BY_PATH, regain_answer},
+	{"restore", BY_PATH, regain_answer, KEEPS_DATA},
 	{0},
 };

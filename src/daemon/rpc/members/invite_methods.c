@@ -71,9 +71,9 @@ static enum exits on_sheet(struct asked *a)
 }
 
 const struct method invite_methods[] = {
-	{"invite", WITH_NAME, on_invite},
-	{"uninvite", WITH_NAME, on_uninvite},
-	{"uninvite_one", WITH_NAME, on_uninvite_one},
-	{"sheet", WITH_NAME, on_sheet},
+	{"invite", WITH_NAME, on_invite, KEEPS_DATA},
+	{"uninvite", WITH_NAME, on_uninvite, KEEPS_DATA},
+	{"uninvite_one", WITH_NAME, on_uninvite_one, KEEPS_DATA},
+	{"sheet", WITH_NAME, on_sheet, KEEPS_DATA},
 	{0},
 };

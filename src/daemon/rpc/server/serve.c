@@ -79,6 +79,7 @@ static enum exits dispatch(struct asked *a)
 				      "the daemon (%s) is too old for the request \"%s\". Run: "
 				      "peerfs daemon restart",
 				      PEERFS_VERSION, a->method);
+	assert(m->effect == KEEPS_DATA || m->effect == MAY_DESTROY);
 	enum exits x = prepare(a, m->flags);
 
 	if (!x)

@@ -169,6 +169,6 @@ static enum exits on_activity(struct asked *a)
 }
 
 const struct method activity_methods[] = {
-	{"activity", 0, on_activity},
+	{"activity", 0, on_activity, KEEPS_DATA},
 	{0},
 };

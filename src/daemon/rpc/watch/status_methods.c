@@ -82,9 +82,9 @@ static enum exits on_metrics(struct asked *a)
 }
 
 const struct method status_methods[] = {
-	{"status", BY_PATH | OR_ALL, on_status},
-	{"folder", BY_NAME, on_folder},
-	{"peers", NAMES_SKIPPED, on_peers},
-	{"metrics", 0, on_metrics},
+	{"status", BY_PATH | OR_ALL, on_status, KEEPS_DATA},
+	{"folder", BY_NAME, on_folder, KEEPS_DATA},
+	{"peers", NAMES_SKIPPED, on_peers, KEEPS_DATA},
+	{"metrics", 0, on_metrics, KEEPS_DATA},
 	{0},
 };
