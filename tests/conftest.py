@@ -87,6 +87,7 @@ def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
     releases = (released.versions_among(parameters)
                 or released.versions_among(globals_used(item.function)))
+    # CI still builds 0.3.0, for the cases about a member that lacks a feature of 0.4.0.
     if releases - {released.Released030.version, released.Released040.version}:
         item.add_marker("old_release")
     if not releases and not item.get_closest_marker("slow") and (

@@ -14,4 +14,5 @@ EXTRA_DIST += tests/stores/older.py tests/stores/make.py \
 	tests/stores/72a983d.json tests/stores/72a983d.tar.xz \
 	tests/stores/e70b272.json tests/stores/e70b272.tar.xz \
 	tests/stores/bd41f70.json tests/stores/bd41f70.tar.xz \
-	tests/stores/363a6d0.json tests/stores/363a6d0.tar.xz
+	tests/stores/363a6d0.json tests/stores/363a6d0.tar.xz \
+	tests/stores/26d3823.json tests/stores/26d3823.tar.xz

@@ -24,7 +24,8 @@ STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
 each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
 assert STORES
 BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
-WITH_BUCKET = [os.path.join(HERE, name) for name in ("72a983d", "e70b272", "bd41f70", "363a6d0")]
+WITH_BUCKET = [os.path.join(HERE, name)
+               for name in ("72a983d", "e70b272", "bd41f70", "363a6d0", "26d3823")]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
@@ -185,8 +186,9 @@ def commits_in_a_wal_survive(make):
     assert sql(device.path("app.db"), "select id from item") == ["1", "2", "3", "4"]
 
 
-def claims_survive(make):
-    device, _ = unpack(make, HERE + "/363a6d0")
+@pytest.mark.parametrize("name", ["363a6d0", "26d3823"])
+def claims_survive(make, name):
+    device, _ = unpack(make, f"{HERE}/{name}")
     device.run("mount", "docs", device.dir)
     assert len(device.json("claims")["claims"]) == 2
     with pytest.raises(PermissionError):

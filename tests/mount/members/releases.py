@@ -12,12 +12,13 @@ import pytest
 from buckets import MIB, Keeper, check_files, put, start_server
 from devices import eventually, same, tree, write
 from git_workload import apart
-from released import Released020, Released030
+from released import Released020, Released030, Released040
 from upgrade import go_on_over, works
 
 versions = importlib.import_module("two-versions")
-pytestmark = [pytest.mark.devices, pytest.mark.slow(10),
-              pytest.mark.parametrize("release", [Released020, Released030])]
+pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
+each_release = pytest.mark.parametrize(
+    "release", [Released020, pytest.param(Released030, marks=pytest.mark.old_release), Released040])
 
 
 def daemon_version(device):
@@ -47,6 +48,7 @@ def truncate(admin, *others):
 
 
 @pytest.mark.parametrize("founder", ["old", "new"])
+@each_release
 def both_versions_share_a_folder(make, release, founder):
     """The joiner loads a checkpoint of the other version, and later verifies one."""
     old, new = make("old", release), make("new")
@@ -71,6 +73,7 @@ def both_versions_share_a_folder(make, release, founder):
 
 
 @pytest.mark.parametrize("keeps", ["old", "new"])
+@each_release
 def a_keeper_of_the_other_version_allows_eviction(make, release, keeps):
     old, new = make("old", release), make("new")
     keeper, laptop = (old, new) if keeps == "old" else (new, old)
@@ -84,6 +87,7 @@ def a_keeper_of_the_other_version_allows_eviction(make, release, keeps):
     check_files(laptop, files)
 
 
+@each_release
 def programs_survive_the_upgrade(make, release):
     old = make("old", release)
     old.create()
@@ -91,6 +95,7 @@ def programs_survive_the_upgrade(make, release):
     go_on_over(old, works(old), lambda: upgrade(old), 1)
 
 
+@each_release
 def a_bucket_stays_in_use_after_the_upgrade(make, release):
     class OldKeeper(release, Keeper):
         pass
@@ -111,6 +116,7 @@ def a_bucket_stays_in_use_after_the_upgrade(make, release):
     assert not keeper.bucket_problems()
 
 
+@pytest.mark.parametrize("release", [Released020, Released030])
 def a_move_that_met_a_removal_needs_no_new_index(make, release):
     """Only the new version notes it in its index.  Both must compute the same checkpoint."""
     old, new = make("old", release), make("new")
