@@ -2,15 +2,16 @@
 /*
  * store_keys.c - print the keys of a store that no daemon has open, for tests/lib/traces.py
  *
- *	store_keys STORE SCRATCH
+ *	store_keys STORE SCRATCH [EPOCH]
  *
  * The device is that of PEERFS_HOME.  Each line has an epoch, and its keys for chunks, manifest
- *nodes and bundles.
+ * nodes and bundles.  Epochs after the first have large numbers, and must be named.
  */
 #include "config/device.h"
 #include "folder/host.h"
 #include "os/rand.h"
 #include <stdio.h>
+#include <stdlib.h>
 
 #define EPOCHS_MAX 16
 
@@ -32,13 +33,15 @@ int main(int argc, char **argv)
 	struct host *h;
 
 	rand_init();
-	if (argc != 3 || paths_find(&paths, why, sizeof(why)) ||
+	if (argc < 3 || paths_find(&paths, why, sizeof(why)) ||
 	    device_read(&paths, &device, why, sizeof(why)))
 		return 1;
 	config.store = argv[1];
 	if (host_look(&config, argv[2], false, &h))
 		return 1;
-	for (uint32_t epoch = 0; epoch < EPOCHS_MAX; epoch++) {
+	const uint32_t first = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
+
+	for (uint32_t epoch = first; epoch - first < EPOCHS_MAX; epoch++) {
 		if (host_keys(h, epoch, &keys))
 			continue;
 		(void)printf("%u", epoch);
