@@ -42,7 +42,9 @@ REPEATABLE = re.compile(r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|ev
 COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory changes
                 "rm -r ~/Documents/mail": 2,  # reject counts the removals
                 "peerfs reject laptop --yes | head -n 3": 1}  # fsck counts the files
-WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
+WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs", "peerfs invite --all"}
+# Sections of the guide that run on computers of their own.
+MORE_FOLDERS, LEAVING_HOME = "### More folders", "## Connect over a VPN or the internet"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 
 
@@ -101,15 +103,24 @@ class Reader:
         difference = self.finish(invite, inviter) + self.finish(join, joiner)
         assert not difference, difference
 
+    def follow(self, steps):
+        remaining = iter(steps)
+        for step in remaining:
+            if step.command in WAITS_FOR_NEXT_COMMAND:
+                self.pair(step, next(remaining))
+            else:
+                self.run(step)
+
 
 def answer_questions(step, terminal):
     terminal.answer(*QUESTION.findall(step.output))
 
 
-def leaving_steps():
-    """Return the commands of the section that needs routers."""
-    first, end = map(PAGES[GUIDE].splitlines().index,
-                     ("## Connect over a VPN or the internet", "## Work offline"))
+def section_steps(heading):
+    """Return the guide's commands between this heading and the next."""
+    lines = PAGES[GUIDE].splitlines()
+    first = lines.index(heading)
+    end = next(n for n in range(first + 1, len(lines)) if lines[n].startswith("##"))
     return [step for step in transcript.read_steps(PAGES[GUIDE], GUIDE) if first < step.line < end]
 
 
@@ -129,17 +140,22 @@ def sessions():
     assert {*NOT_RUN, *EXIT_STATUS, *COPIES_AFTER} <= {step.command for step in steps}
     assert {step.computer for step in steps} <= {*computers.ADDRESSES, *computers.TEAM,
                                                  computers.VAULT}
-    leaving = leaving_steps()
-    remaining = (step for step in steps if step not in leaving
+    separate = section_steps(MORE_FOLDERS) + section_steps(LEAVING_HOME)
+    remaining = (step for step in steps if step not in separate
                  and step.command not in NOT_RUN and step.computer in computers.ADDRESSES)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         machines["desktop"].add_documents()
-        reader = Reader(machines)
-        for step in remaining:
-            if step.command == WAITS_FOR_NEXT_COMMAND:
-                reader.pair(step, next(remaining))
-            else:
-                reader.run(step)
+        Reader(machines).follow(remaining)
+
+
+@pytest.mark.slow(5)
+def more_folders():
+    """The section continues the first one.  Later sections show only the first folder."""
+    steps = section_steps("## Share between two computers") + section_steps(MORE_FOLDERS)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
+        machines["desktop"].add_documents()
+        Reader(machines).follow(steps)
+        machines["laptop"].start("ls -d Documents/.peerfs Pictures/.peerfs").finish()
 
 
 class Traveller(Machine):
@@ -161,7 +177,7 @@ def leaving_home(make):
     write(nas.path("photos/beach.jpg"), os.urandom(3 << 20))
     laptop.join(nas.invite())
     reader = Reader({"nas": nas, "laptop": laptop})
-    *at_home, away = leaving_steps()
+    *at_home, away = section_steps(LEAVING_HOME)
     for step in at_home:
         reader.run(step)
     hotspot.admit(laptop, 11)
