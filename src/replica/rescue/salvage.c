@@ -6,7 +6,6 @@
  * too few may cost the only one.
  */
 #include "replica/rescue/salvage.h"
-#include "base/hash.h"
 #include "replica/oplog/log_base.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
@@ -18,35 +17,17 @@
 
 /* ---- marks: see "Saved record" in peerfs-store(5) ---- */
 
-enum mark_kind { MARK_OF_EDIT = 1, MARK_OF_NEW_FILE };
-
-static struct saved_edits_mark make_mark(enum mark_kind kind, struct dot id, uint64_t t,
-					 struct bytes content)
-{
-	uint8_t head[1 + 3 * sizeof(uint64_t)] = {(uint8_t)kind};
-	const struct bytes parts[] = {BYTES_OF(head), content};
-	struct saved_edits_mark mark;
-	struct hash hash;
-
-	bytes_put_u64(head + 1, id.inc);
-	bytes_put_u64(head + 9, id.op);
-	bytes_put_u64(head + 17, t);
-	hash_blake_all(parts, ARRAY_LEN(parts), &hash);
-	memcpy(mark.b, hash.b, SAVED_EDITS_MARK_LEN);
-	return mark;
-}
-
 /* The dot is not enough: copies of a running store reuse dots, and any writer can guess one. */
 static struct saved_edits_mark mark_of_edit(const struct rescue_entry *entry)
 {
-	return make_mark(MARK_OF_EDIT, entry->dot, entry->t, entry->content);
+	return saved_edits_make(MARK_OF_EDIT, entry->dot, entry->t, entry->content);
 }
 
 static struct saved_edits_mark mark_of_new_file(const struct rescue_entry *entry)
 {
 	const struct dot id = {entry->self.inode.inc, entry->self.inode.op};
 
-	return make_mark(MARK_OF_NEW_FILE, id, 0, bytes_text(""));
+	return saved_edits_make(MARK_OF_NEW_FILE, id, 0, bytes_text(""));
 }
 
 bool salvage_has_saved(struct view *v, const struct record *r)
@@ -54,7 +35,7 @@ bool salvage_has_saved(struct view *v, const struct record *r)
 	if (r->kind != REC_CONTENT)
 		return false;
 	const struct saved_edits_mark mark =
-		make_mark(MARK_OF_EDIT, r->dot, r->t, r->content.content);
+		saved_edits_make(MARK_OF_EDIT, r->dot, r->t, r->content.content);
 
 	v->bad = ERR_OK;
 	return saved_edits_has(v, &mark);

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/tree/merge/unread.c src/replica/tree/merge/unread.h \
 	src/replica/tree/merge/reg_apply.c src/replica/tree/merge/reg.h \
 	src/replica/tree/merge/reg_names.c \
 	src/replica/tree/merge/discards.c src/replica/tree/merge/discards.h \

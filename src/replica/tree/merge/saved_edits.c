@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* saved_edits.c - the marks of saved edits, one empty row for each: see saved_edits.h */
 #include "replica/tree/merge/saved_edits.h"
+#include "base/hash.h"
 
 #define PREFIX_LEN 2
 
@@ -10,6 +11,22 @@ static struct rkey key_of(struct bytes mark)
 
 	rows_key_part(&k, mark);
 	return k;
+}
+
+struct saved_edits_mark saved_edits_make(enum mark_kind kind, struct dot id, uint64_t t,
+					 struct bytes content)
+{
+	uint8_t head[1 + 3 * sizeof(uint64_t)] = {(uint8_t)kind};
+	const struct bytes parts[] = {BYTES_OF(head), content};
+	struct saved_edits_mark mark;
+	struct hash hash;
+
+	bytes_put_u64(head + 1, id.inc);
+	bytes_put_u64(head + 9, id.op);
+	bytes_put_u64(head + 17, t);
+	hash_blake_all(parts, ARRAY_LEN(parts), &hash);
+	memcpy(mark.b, hash.b, SAVED_EDITS_MARK_LEN);
+	return mark;
 }
 
 enum err saved_edits_emit(const struct emitter *emitter, const struct saved_edits_mark *mark)

@@ -19,6 +19,11 @@ struct saved_edits_mark {
 	uint8_t b[SAVED_EDITS_MARK_LEN];
 };
 
+/* Compute a mark: see "Saved record" in peerfs-store(5). */
+enum mark_kind { MARK_OF_EDIT = 1, MARK_OF_NEW_FILE, MARK_OF_UNREAD, MARK_OF_SUBSTITUTE };
+struct saved_edits_mark saved_edits_make(enum mark_kind kind, struct dot id, uint64_t t,
+					 struct bytes content);
+
 /* Write the record that adds a mark. */
 enum err saved_edits_emit(const struct emitter *emitter,
 			  const struct saved_edits_mark *mark) MUST_USE;
