@@ -26,6 +26,7 @@ libcore_a_SOURCES += \
 	src/codec/pairing.c src/codec/pairing.h \
 	src/codec/pasted.c src/codec/pasted.h \
 	src/codec/purge_list.c src/codec/purge_list.h \
+	src/codec/receipt.c src/codec/receipt.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/history_wire.c src/codec/history_wire.h \
 	src/codec/xattr_list.h \

@@ -29,6 +29,7 @@
  *	STORE_CHECK	device 32, answer u8
  *	STORE_STATE	device 32, time u64, state u8
  *	HEARD	device 32, time u64
+ *	RECEIPT_ASK, RECEIPT	see receipt.h
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -263,6 +264,33 @@ static enum err about_decode(struct rd *r, uint8_t type, struct wire_about *m)
 	return ERR_OK;
 }
 
+static enum err retention_decode(struct rd *r, struct wire_message *m)
+{
+	switch (m->type) {
+	case WIRE_LIST_ASK:
+		return list_ask_decode(r, &m->list_ask);
+	case WIRE_LIST:
+		return list_decode(r, &m->list);
+	case WIRE_COLLECT:
+		m->urgent = flag_decode(r);
+		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		return keep_decode(r, m->type, &m->keep);
+	case WIRE_STORE_CHECK:
+	case WIRE_STORE_STATE:
+	case WIRE_HEARD:
+		return about_decode(r, m->type, &m->about);
+	case WIRE_RECEIPT_ASK:
+		return receipt_ask_decode(r, &m->receipt_ask);
+	case WIRE_RECEIPT:
+		return receipt_decode(r, &m->receipt);
+	default: /* no message has the type 0; any other may be of a later version */
+		return m->type ? fail(ERR_VERSION) : fail(ERR_MALFORMED);
+	}
+}
+
 static enum err body_decode(struct rd *r, struct wire_message *m)
 {
 	switch (m->type) {
@@ -301,21 +329,6 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 		return rest_decode(r, &m->ack);
 	case WIRE_CLOCK:
 		return clock_decode(r, m);
-	case WIRE_LIST_ASK:
-		return list_ask_decode(r, &m->list_ask);
-	case WIRE_LIST:
-		return list_decode(r, &m->list);
-	case WIRE_COLLECT:
-		m->urgent = flag_decode(r);
-		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
-	case WIRE_KEEP_CHECK:
-	case WIRE_KEEP_STATE:
-	case WIRE_KEEP_PROMISE:
-		return keep_decode(r, m->type, &m->keep);
-	case WIRE_STORE_CHECK:
-	case WIRE_STORE_STATE:
-	case WIRE_HEARD:
-		return about_decode(r, m->type, &m->about);
 	case WIRE_DELTA:
 		return gossip_decode_delta(r, &m->gossip);
 	case WIRE_PULL:
@@ -328,8 +341,8 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_PONG:
 		m->number = rd_u64(r);
 		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
-	default: /* no message has the type 0; any other may be of a later version */
-		return m->type ? fail(ERR_VERSION) : fail(ERR_MALFORMED);
+	default:
+		return retention_decode(r, m);
 	}
 }
 
@@ -489,6 +502,12 @@ static void retention_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_STORE_STATE:
 	case WIRE_HEARD:
 		about_encode(w, m->type, &m->about);
+		break;
+	case WIRE_RECEIPT_ASK:
+		receipt_ask_encode(w, &m->receipt_ask);
+		break;
+	case WIRE_RECEIPT:
+		receipt_encode(w, &m->receipt);
 		break;
 	default:
 		assert(false); /* a message has a type */

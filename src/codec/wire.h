@@ -11,6 +11,7 @@
 #include "base/vector.h"
 #include "codec/gossip.h"
 #include "codec/member.h"
+#include "codec/receipt.h"
 
 #define WIRE_VERSION 2
 #define WIRE_BYTES_MAX (6u << 20)
@@ -74,6 +75,9 @@ enum wire_type {
 	WIRE_STORE_CHECK = 44, /* asks a keeper to read from its disk, or answers that it has */
 	WIRE_STORE_STATE = 45, /* the state of a keeper's store */
 	WIRE_HEARD = 46, /* when some member last had a session with a device */
+	/* Only with FEATURE_RECEIPTS: */
+	WIRE_RECEIPT_ASK = 47, /* asks a device to read blocks from its disk */
+	WIRE_RECEIPT = 48, /* the answer: which of them are intact */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
@@ -181,6 +185,8 @@ struct wire_message {
 		struct wire_list list;
 		struct wire_keep keep;
 		struct wire_about about;
+		struct receipt_ask receipt_ask;
+		struct receipt receipt;
 		struct gossip gossip; /* DELTA, CONTACTS, ACK_INDEX */
 		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;

@@ -11,6 +11,7 @@ libsys_a_SOURCES += \
 	src/folder/hostload.c src/folder/hostload.h \
 	src/folder/hostio.c src/folder/hostio.h \
 	src/folder/hostrebuild.c src/folder/hostrebuild.h \
+	src/folder/hostreceipts.c src/folder/hostreceipts.h \
 	src/folder/hostseed.c src/folder/hostseed.h \
 	src/folder/hostspace.c src/folder/hostspace.h \
 	src/folder/hoststep.c \

@@ -3,6 +3,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/parts/fs/node_plain.h"
+#include "replica/parts/keeping/node_vouch.h"
 #include "store/journal.h"
 #include <stdlib.h>
 
@@ -246,6 +247,9 @@ enum err host_scan_journal(struct host *h, struct host_journal_range *range,
 void host_set_leaving(struct host *h, bool is)
 {
 	h->leaving = is;
+	host_lock(h);
+	node_vouch_set_leaving(h->node, is);
+	host_unlock(h);
 }
 
 bool host_is_leaving(struct host *h)

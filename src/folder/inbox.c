@@ -16,6 +16,7 @@
 #include "folder/hostseed.h"
 #include "os/nets.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_receipts.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <stdlib.h>
@@ -322,7 +323,8 @@ static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 	t->bill.requests += ev->names.count + (ev->names.below.len ? MAPPING_BELOW_MAX / 32 : 0);
 	if (ev->kind == EV_OFFER)
 		ev->names.leaving = host_is_leaving(h);
-	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE)
+	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE &&
+	    !(ev->names.number & NODE_RECEIPTS_NUMBER_BIT))
 		host_lacks(h, ev);
 	else
 		step(h, ev);
@@ -384,6 +386,8 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_STORE_CHECK:
 	case WIRE_STORE_STATE:
 	case WIRE_HEARD:
+	case WIRE_RECEIPT_ASK:
+	case WIRE_RECEIPT:
 		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = session, .keep_message = m};
 		break;
 	case WIRE_BUNDLE:
@@ -436,7 +440,7 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += 2 * CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK || m->type == WIRE_KEEP_PROMISE ||
 		 m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY ||
-		 m->type == WIRE_STORE_STATE)
+		 m->type == WIRE_STORE_STATE || m->type == WIRE_RECEIPT)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
@@ -448,6 +452,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_KEEP_CHECK)
 		b.requests += (uint32_t)(m->keep.names.len / HASH_LEN);
+	else if (m->type == WIRE_RECEIPT_ASK)
+		b.requests += CONDUCT_SIGNATURE + (uint32_t)(m->receipt_ask.names.len / HASH_LEN);
 	else if (m->type == WIRE_HEADER_ASK)
 		b.requests += m->names.count;
 	else if (m->type == WIRE_VECTOR)

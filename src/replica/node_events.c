@@ -25,8 +25,11 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
+#include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/keeping/node_vouch.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
@@ -126,6 +129,8 @@ static enum err on_history(struct node *n, struct event *ev)
 
 static enum err on_keep_message(struct node *n, struct event *ev)
 {
+	if (ev->keep_message->type >= WIRE_RECEIPT_ASK)
+		return node_receipts_on_message(n, ev);
 	return ev->keep_message->type >= WIRE_STORE_CHECK ? node_contact_on_message(n, ev)
 							  : node_helpers_on_message(n, ev);
 }
@@ -378,7 +383,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_KEEP_HELPER] = {node_keep_on_helper, .room = ROOM_ROSTER},
 	[EV_REPLACED] = {node_contact_on_replaced, .room = NEVER_WRITES},
-	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
+	[EV_EVICT] = {node_evict_on_event, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},
 	[EV_DISCARD_DRAFT] = {on_discard_draft, .room = ROOM_STEP},
@@ -388,6 +393,7 @@ static const struct event_type types[] = {
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
 	[EV_CHECK_KEEPERS] = {node_contact_on_check, .room = NEVER_WRITES},
 	[EV_STORE_CHECKED] = {node_stores_on_checked, .room = NEVER_WRITES},
+	[EV_BLOCKS_READ] = {node_vouch_on_read, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},
 	[EV_COMPATIBLE] = {node_rules_on_compatible, .room = ROOM_ROSTER},
 	[EV_GIT] = {node_git_on_event, .room = ROOM_WRITE},

@@ -14,8 +14,11 @@
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/gc/node_manifest.h"
+#include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
+#include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/keeping/node_vouch.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
@@ -37,9 +40,9 @@ const struct part *const node_parts[] = {
 	&node_net_roster_part, &node_cards_part, &node_net_part, &node_start_part,
 	&node_publish_part,
 	/* Blocks are requested once the space for them is known, and then served. */
-	&node_heard_part, &node_stores_part, &node_contact_part, &node_cache_part, &node_thin_part,
-	&node_pieces_part, &node_dial_part, &node_helpers_part, &node_pieces_supply_part,
-	&node_lists_part,
+	&node_heard_part, &node_stores_part, &node_contact_part, &node_vouch_part,
+	&node_receipts_part, &node_cache_part, &node_evict_part, &node_thin_part, &node_pieces_part,
+	&node_dial_part, &node_helpers_part, &node_pieces_supply_part, &node_lists_part,
 	/* Each of these reacts to the state of the ones before it. */
 	&node_late_part, &node_guard_part, &node_checkpoint_part, &node_floor_raise_part,
 	&node_rescue_part, &node_backfill_part, &node_purge_run_part,
@@ -51,8 +54,9 @@ const struct part *const node_parts_tick_order[] = {
 	&node_publish_part,
 	/* Waiting bundles are applied before anything is promised or acknowledged. */
 	&node_net_part, &node_rules_part, &node_cards_part, &node_clock_part, &node_guard_part,
-	&node_keep_part, &node_tidy_part, &node_checkpoint_part, &node_floor_raise_part,
-	&node_rescue_part, &node_backfill_part, &node_purge_run_part, &node_local_part, NULL};
+	&node_evict_part, &node_keep_part, &node_tidy_part, &node_checkpoint_part,
+	&node_floor_raise_part, &node_rescue_part, &node_backfill_part, &node_purge_run_part,
+	&node_local_part, NULL};
 
 const struct upcalls node_parts_upcalls = {
 	.add_record = node_net_add_own,

@@ -344,6 +344,8 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 	case WIRE_STORE_CHECK:
 	case WIRE_STORE_STATE:
 	case WIRE_HEARD:
+	case WIRE_RECEIPT_ASK:
+	case WIRE_RECEIPT:
 		ev->kind = EV_KEEP_MESSAGE;
 		ev->keep_message = m;
 		break;

@@ -312,7 +312,7 @@ static void make_event(const struct member *to, const struct wire_message *m, st
 	} else if (m->type == WIRE_LIST_ASK || m->type == WIRE_LIST || m->type == WIRE_COLLECT) {
 		ev->kind = EV_BLOCK_LIST;
 		ev->block_list = m;
-	} else if (m->type >= WIRE_STORE_CHECK && m->type <= WIRE_HEARD) {
+	} else if (m->type >= WIRE_STORE_CHECK && m->type <= WIRE_RECEIPT) {
 		ev->kind = EV_KEEP_MESSAGE;
 		ev->keep_message = m;
 	} else if (m->type >= WIRE_CARDS && m->type <= WIRE_CARD_INDEX) {

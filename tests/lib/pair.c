@@ -4,6 +4,7 @@
 #include "base/burst.h"
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_vouch.h"
 #include "replica/parts/replay/node_floor_start.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -686,6 +687,8 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 	case WIRE_STORE_CHECK:
 	case WIRE_STORE_STATE:
 	case WIRE_HEARD:
+	case WIRE_RECEIPT_ASK:
+	case WIRE_RECEIPT:
 		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = ev.peer, .keep_message = &m};
 		break;
 	case WIRE_DELTA:
@@ -721,6 +724,25 @@ bool pair_run_one(struct pair *p)
 	return true;
 }
 
+bool pair_read_blocks(struct side *s)
+{
+	static struct vouch_reading reading;
+	struct event ev = {.kind = EV_BLOCKS_READ, .reading = &reading};
+
+	if (!s->node || s->hold_reads || !node_vouch_next(s->node, &reading))
+		return false;
+	reading.store_works = true;
+	for (struct vouch_block *b = reading.blocks; b < reading.blocks + reading.count; b++) {
+		struct hash name;
+
+		assert_true(b->addr + b->len <= s->packs.len);
+		hash_blake((struct bytes){s->packs.at + b->addr, b->len}, &name);
+		b->is_intact = memcmp(&name, &b->name, sizeof(name)) == 0;
+	}
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	return true;
+}
+
 /* What a step left to a tick that is to come at once. */
 static bool tick_now(struct pair *p)
 {
@@ -728,6 +750,8 @@ static bool tick_now(struct pair *p)
 	struct side *s;
 
 	for (uint32_t k = 0; (s = side_at(p, k)); k++) {
+		if (pair_read_blocks(s))
+			return true;
 		if (!s->node || node_deadline(s->node) > 0)
 			continue;
 		assert_int_equal(pair_step(s, &ev), ERR_OK);

@@ -54,6 +54,7 @@ struct side {
 	bool moved; /* the next start finds its store in another place */
 	struct bytes files; /* that the next start takes over */
 	bool hold_seals, hold_bundles, deaf; /* deaf: messages to it are lost */
+	bool hold_reads; /* its disk does not answer, so it gives no receipts */
 	uint64_t works[PAIR_HELD_MAX]; /* of held ACT_SEALs */
 	uint32_t works_count;
 	uint8_t *bundle; /* of the held ACT_BUNDLE */
@@ -130,6 +131,7 @@ struct kv *pair_rows_copy(struct kv *from);
 
 enum err pair_step(struct side *s, struct event *ev);
 void pair_seal_now(struct side *s); /* the held works, in order */
+bool pair_read_blocks(struct side *s); /* answer one request for receipts; false: there is none */
 void pair_seal_fails(struct side *s, enum err e);
 void pair_bundle_now(struct side *s, enum err e);
 

@@ -40,6 +40,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/tree.c tests/sim/tree.h \
 	tests/sim/users.c tests/sim/users.h \
 	tests/sim/vary.c tests/sim/vary.h \
+	tests/sim/vouching.c tests/sim/vouching.h \
 	tests/sim/verdict.c \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_sim_LDADD = $(CORE_LIBS)

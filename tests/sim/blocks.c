@@ -69,6 +69,7 @@ void blocks_fini(struct world *w)
 	for (uint32_t k = 0; k < b->all.count; k++) {
 		blob_drop(b->all.at[k]->message);
 		blob_drop(b->all.at[k]->plain);
+		free(b->all.at[k]->found_for);
 		free(b->all.at[k]);
 	}
 	free(b->all.at);

@@ -26,6 +26,7 @@ struct block {
 	bool vanished; /* with the helper's store, so members may evict it before they hear of that
 			*/
 	bool deposited; /* the helper has acknowledged it to "peerfs wait --helper", and has it */
+	uint64_t *found_for; /* for vouching.c: by asker, the nodes that had it; may be NULL */
 	bool live; /* for aging.c */
 };
 struct block_list {

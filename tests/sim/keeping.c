@@ -7,6 +7,8 @@
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/keeping/node_vouch.h"
+#include "vouching.h"
 #include "world.h"
 
 #define KEEP_FREE (UINT64_C(64) << 20)
@@ -46,6 +48,7 @@ void keeping_item(struct simnode *n, enum item_kind kind)
 	ev.hold.yes = kind == ITEM_KEEP ? !world_chance(w, 3) : world_chance(w, 2);
 	ev.hold.bytes = UINT64_MAX;
 	n->has_kept |= kind == ITEM_KEEP && ev.hold.yes;
+	n->has_forced |= ev.kind == EV_EVICT && ev.hold.yes;
 	helping_check_promise(n);
 	const enum err e = simnode_step(n, &ev);
 	world_say(w, "node %u: %s %llx.%llu %s: %s", n->no, plan_kind_text(kind),
@@ -95,13 +98,15 @@ void keeping_set_policy(struct simnode *n)
 		world_fail(n->w, "node %u: the policy is refused", n->no);
 	if (n->node && !n->dying && node_stores_wants_check(n->node))
 		(void)simnode_step(n, &(struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+	vouching_read(n);
 }
 
 void keeping_step(struct simnode *n)
 {
 	const bool wants_usage = cache_limit(n) && node_cache_wants_usage(n->node);
+	const bool wants_disk = node_stores_wants_check(n->node) || node_vouch_is_asked(n->node);
 
-	if (n->measures || (!wants_usage && !node_stores_wants_check(n->node)))
+	if (n->measures || (!wants_usage && !wants_disk))
 		return;
 	n->measures = true;
 	(void)world_timer_of(n, TIMER_MEASURE, world_about(n->w, SIM_SECOND / 20));

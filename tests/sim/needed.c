@@ -40,6 +40,7 @@
 #include "replica/tree/view/alerts.h"
 #include "simnode.h"
 #include "tree.h"
+#include "vouching.h"
 
 #define DATE_ERROR_MS (2 * MINUTE_MS) /* of the history's dates, even if all clocks are right */
 #define SKEW_TOLERATED_MS (30 * MINUTE_MS)
@@ -1105,6 +1106,7 @@ void needed_freed(struct simnode *n, const struct action *a)
 	struct block *block = blocks_find(w, &a->stored.name);
 	const bool is_duplicate = !mapping_has(n->node->kv, &a->stored.name);
 
+	vouching_check_drop(n, a);
 	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
 	if (!block || is_duplicate || n->liar || (block->vanished && n->role != ROLE_HELPER))
 		return;

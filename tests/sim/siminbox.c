@@ -15,6 +15,7 @@
 #include "simnet.h"
 #include "simnode.h"
 #include "simpool.h"
+#include "vouching.h"
 
 void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, bool joining)
 {
@@ -22,6 +23,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	struct hash h;
 	uint64_t no = peer / 2;
 
+	n->ran_first_release |= !n->config.rules;
 	ev.up.device = other->config.device.pub;
 	ev.up.we_join = joining && (n->joining || n->returning);
 	ev.up.joining = joining && !ev.up.we_join;
@@ -35,7 +37,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	ev = (struct event){.kind = EV_FEATURES, .peer = peer, .features = FEATURES_SUPPORTED};
 	/* The first release sends whole vectors, pushes everything, and requests no checks. */
 	if (!n->config.rules)
-		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES);
+		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS);
 	(void)simnode_step(n, &ev);
 }
 
@@ -138,6 +140,8 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 	case WIRE_STORE_CHECK:
 	case WIRE_STORE_STATE:
 	case WIRE_HEARD:
+	case WIRE_RECEIPT_ASK:
+	case WIRE_RECEIPT:
 		ev->kind = EV_KEEP_MESSAGE;
 		ev->keep_message = m;
 		return true;
@@ -199,6 +203,8 @@ void siminbox_message(struct simnode *n, uint64_t peer, const struct queued *q)
 		ev.message.bytes = message;
 		step(n, &ev);
 	} else if (to_event(&m, &ev)) {
+		if (ev.kind == EV_OFFER)
+			vouching_offered(n, &ev);
 		step(n, &ev);
 	}
 }

@@ -100,6 +100,8 @@ struct simnode {
 	bool limited; /* an admin changed its role, or sent it away, at some time */
 	bool rejected; /* some of what it did was, by a member */
 	bool has_kept; /* it was made a keeper at some time */
+	bool has_forced; /* an eviction */
+	bool ran_first_release;
 	uint64_t collected; /* blocks that a helper had collected before the running step */
 	uint64_t promise; /* of a helper: the tag of the last one that needed.c has seen */
 	bool measures; /* a TIMER_MEASURE is set */

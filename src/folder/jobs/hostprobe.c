@@ -2,7 +2,7 @@
 /*
  * hostprobe.c - check that a keeper's disk and bucket work
  *
- * The replica asks for this daily, and before a member evicts (node_stores.h).  The check passes if
+ * The replica asks for this daily (node_stores.h), and before each receipt.  The check passes if
  * the bucket answers, no pack is gone or short, and a random block can be read past the page cache.
  * A bad block is only damage if other files can be read.  The check is then repeated, after the
  * members have had time to learn that the promise was withdrawn.  While a check is overdue, the
@@ -16,10 +16,12 @@
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
+#include "folder/hostreceipts.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/keeping/node_vouch.h"
 #include "replica/transfer/mapping.h"
 #include "store/aside.h"
 #include "store/storefs.h"
@@ -240,12 +242,17 @@ static enum err check_store(struct host *h)
 		return ERR_OK;
 	state->asked_usec = 0;
 	state->failures = storefs_failures();
+	const bool is_asked =
+		node_vouch_is_asked(h->node); /* a later request needs a later check */
+
 	host_unlock(h);
 	enum err e = check_disk(h, state);
+	const bool works = !answer && !files_broken(h->files);
 
 	if (!e)
-		e = host_step(h, &(struct event){.kind = EV_STORE_CHECKED,
-						 .hold.yes = !answer && !files_broken(h->files)});
+		e = host_step(h, &(struct event){.kind = EV_STORE_CHECKED, .hold.yes = works});
+	if (!e && is_asked)
+		e = hostreceipts_answer(h, works);
 	host_lock(h);
 	return e;
 }
@@ -300,7 +307,11 @@ static uint64_t deadline(struct host *h)
 	const bool is_suspect = !state->host || (state->failures != storefs_failures() &&
 						 node_stores_is_keeper(h->node));
 
-	return (is_suspect || node_stores_wants_check(h->node)) && !state->waits ? 0 : JOB_NEVER;
+	const bool is_asked = node_stores_wants_check(h->node) || node_vouch_is_asked(h->node);
+
+	if (state->waits)
+		return JOB_NEVER;
+	return is_suspect || is_asked ? 0 : JOB_NEVER;
 }
 
 static void init(void *state)

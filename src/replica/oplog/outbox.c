@@ -418,23 +418,12 @@ enum err outbox_apply_staged(struct outbox *o)
 	return o->applied < o->count ? ERR_AGAIN : ERR_OK;
 }
 
-static enum err announce(struct outbox *o, const struct record *r)
-{
-	const bool ends = r->kind == REC_CONTENT || (r->kind == REC_LINK && !r->link.has_place);
-
-	return ends && o->hooks.ending ? o->hooks.ending(o->hooks.arg, r->inode) : ERR_OK;
-}
-
 static enum err emit(void *arg, struct record *r)
 {
 	struct outbox *o = arg;
 	struct step *s = o->step;
 
 	assert(s && log_life(o->log));
-	const enum err e = announce(o, r);
-
-	if (e)
-		return e;
 	emit_next(o, &r->dot, &r->t);
 	o->next_op++;
 	o->last_t = r->t;
@@ -592,10 +581,6 @@ enum err outbox_emit_at(struct outbox *o, struct step *s, const struct reserved 
 	size_t mark;
 
 	assert(!o->step);
-	const enum err e = announce(o, r);
-
-	if (e)
-		return e;
 	if (span.closed && !may_go_early(o, r->inode, at->t, span.closed))
 		span.closed = 0;
 	/* A pass under way does not look again at the items that waited for this version. */

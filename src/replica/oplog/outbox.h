@@ -33,9 +33,6 @@ struct outbox_hooks {
 	void *arg;
 	/* Whether content of inode written before clock t is unsealed. */
 	bool (*unsealed)(void *arg, struct inode_id inode, uint64_t t);
-	/* Optional: a new record may end the versions of this file.  The tree does not have it yet.
-	 */
-	enum err (*ending)(void *arg, struct inode_id file);
 };
 struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
 			  const struct outbox_hooks *hooks);

@@ -81,6 +81,7 @@ struct peer_store { /* node_stores.c */
 	bool is_greeted; /* it was sent the states of the keepers */
 	bool has_stopped; /* set by spread_set_stopped() */
 	uint64_t waits_usec; /* it gets the answers to checks until then */
+	uint64_t silent_usec; /* node_receipts.c does not ask it until then */
 };
 struct peer_checkpoint { /* checkpoint/reports.c */
 	bool is_greeted, has_index, has_answered;

@@ -14,12 +14,14 @@
 #include "replica/retention/lifetime.h"
 #include "replica/retention/reachable.h"
 #include "replica/retention/unreadable.h"
+#include "replica/transfer/receipts.h"
 
 #define COLLECT_STEP_ROWS 512 /* read or deleted in one step */
 
 struct collect_config {
 	struct kv *kv;
 	struct content *content;
+	struct receipts *receipts;
 	struct lifetime lifetime; /* its vector must outlive the round, like the next one */
 	/* Versions outside this vector were written after all that is stable, so their manifests
 	 * need not be complete. */
@@ -61,6 +63,7 @@ struct collect_result {
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
+	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */
 };
@@ -71,7 +74,7 @@ void collect_free(struct collect *c); /* accepts NULL */
 
 /* Do a bounded part of the round.  Each dropped block gets an ACT_FREE. */
 enum err collect_work(struct collect *c, struct step *s) MUST_USE;
-/* Return false while the round waits for versions that are being sealed, or has ended. */
+/* Return false while the round waits for sealing or for receipts, or has ended. */
 bool collect_has_work(const struct collect *c);
 bool collect_has_ended(const struct collect *c);
 const struct collect_result *collect_result(const struct collect *c);

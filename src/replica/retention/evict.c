@@ -20,7 +20,7 @@
  * The eviction of a path also uses the last survey.  It lists the files below the path and watches
  * them, so that they are judged like changed files.
  *
- * I1  each survey of an eviction takes only files that come later, by use, than those that the
+ * I1  each survey of an eviction takes only files that come later in the queue than those that the
  *     eviction has taken: it ends
  * I2  while is_surveyed is set, a file that must stay is watched, or is below a watched directory
  *     that must stay
@@ -30,6 +30,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/retention/rescue_list.h"
+#include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/history/spared.h"
@@ -58,13 +59,19 @@ enum part {
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
+	bool is_second_copy; /* fewer than two keepers have promised it */
+};
+struct doom { /* why a block may go */
+	uint64_t promisers; /* keepers_promisers() of its file */
+	bool is_second_copy;
 };
 struct evict {
 	struct evict_config c;
 	int64_t now_ms; /* the wall time of the running step */
-	uint64_t freed;
+	uint64_t freed, second_copies;
 	/* The result of the last survey, which is kept up to date: */
 	bool is_surveyed;
+	bool has_stale_ranks;
 	uint64_t surveyed_usec;
 	struct map *watched; /* inodes; may be NULL */
 	struct victim *victims; /* the queue, from next on */
@@ -73,6 +80,7 @@ struct evict {
 	struct victim newest;
 	/* The running eviction: */
 	enum part part;
+	enum evict_cause cause;
 	struct inode_id under;
 	uint64_t bytes, gathered; /* bytes: still to be freed */
 	struct victim done; /* I1 */
@@ -96,7 +104,13 @@ struct evict {
 	struct map *touched; /* inodes; NULL while idle */
 	uint64_t reused_usec; /* when a version that is being sealed last took over a piece */
 	uint64_t awaited_usec; /* reused_usec at the end of GATHER */
-	struct map *doomed; /* names; NULL while idle */
+	struct map *doomed; /* name -> struct doom; NULL while idle */
+	struct doom doom; /* of the file in hand */
+	struct wr
+		order; /* the gathered names, file by file, so that a keeper's disk seeks little */
+	size_t order_done; /* bytes of them */
+	struct receipts_batch *batch; /* or NULL */
+	uint32_t batch_done;
 };
 
 struct evict *evict_new(const struct evict_config *c)
@@ -115,7 +129,7 @@ static void forget_survey(struct evict *x)
 	x->watched = NULL;
 	x->victims = NULL;
 	x->count = x->room = x->next = 0;
-	x->is_surveyed = x->more = false;
+	x->is_surveyed = x->has_stale_ranks = x->more = false;
 }
 
 /* The queue of such an eviction serves the next one, too. */
@@ -124,11 +138,28 @@ static bool is_for_space(const struct evict *x)
 	return !x->everything && inode_equal(x->under, INODE_ROOT);
 }
 
+static void end_batch(struct evict *x)
+{
+	receipts_end(x->batch);
+	x->batch = NULL;
+	x->batch_done = 0;
+}
+
+static void forget_doomed(struct evict *x)
+{
+	end_batch(x);
+	map_free(x->doomed);
+	x->doomed = NULL;
+	wr_fini(&x->order);
+	x->order = (struct wr){0};
+	x->order_done = 0;
+}
+
 static void end(struct evict *x)
 {
-	map_free(x->doomed);
+	forget_doomed(x);
 	map_free(x->touched);
-	x->doomed = x->touched = NULL;
+	x->touched = NULL;
 	wr_fini(&x->file.versions);
 	x->file.versions = (struct wr){0};
 	x->part = IDLE;
@@ -157,8 +188,7 @@ static void begin_part(struct evict *x, enum part part)
 
 static void begin_round(struct evict *x)
 {
-	map_free(x->doomed);
-	x->doomed = NULL;
+	forget_doomed(x);
 	x->gathered = 0;
 	x->dropped = x->lists = false;
 	x->walks = !x->is_surveyed;
@@ -194,19 +224,32 @@ static void begin_listing(struct evict *x)
 		evict_watch(x, x->under);
 }
 
-enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
+void evict_rank_again(struct evict *x)
 {
-	if (x->part)
-		return ERR_BUSY;
+	x->has_stale_ranks = true;
+}
+
+enum evict_cause evict_cause(const struct evict *x)
+{
+	return x->cause;
+}
+
+enum err evict_begin(struct evict *x, const struct evict_request *request)
+{
+	assert(x->part == IDLE);
+	/* The last survey may have counted keepers that cannot give receipts. */
+	if (x->cause == EVICT_FORCED && request->cause != EVICT_FORCED)
+		forget_survey(x);
 	x->touched = map_new();
 	if (!x->touched)
 		return fail(ERR_NOMEM);
-	const bool has_queue = is_for_space(x), is_path = !inode_equal(under, INODE_ROOT);
+	const bool has_queue = is_for_space(x), is_path = !inode_equal(request->under, INODE_ROOT);
 
-	x->under = under;
-	x->bytes = bytes;
-	x->everything = bytes == UINT64_MAX;
-	x->done.used_ms = INT64_MIN;
+	x->cause = request->cause;
+	x->under = request->under;
+	x->bytes = request->bytes;
+	x->everything = request->bytes == UINT64_MAX;
+	x->done = (struct victim){.used_ms = INT64_MIN};
 	x->has_surveyed = false;
 	x->is_surveyed &= is_path || (has_queue && is_for_space(x));
 	begin_round(x);
@@ -254,6 +297,8 @@ static int victim_compare(const void *a, const void *b)
 {
 	const struct victim *x = a, *y = b;
 
+	if (x->is_second_copy != y->is_second_copy)
+		return x->is_second_copy ? 1 : -1;
 	return x->used_ms != y->used_ms ? (x->used_ms < y->used_ms ? -1 : 1)
 					: inode_compare(x->id, y->id);
 }
@@ -284,7 +329,10 @@ static enum holding_word is_asked(void *evict, struct inode_id id)
 /* Read when the file in hand was last used.  ERR_NOENT: never, and *ret has its last change. */
 static enum err read_use(const struct evict *x, struct victim *ret)
 {
-	*ret = (struct victim){x->file.wall_ms, x->file.id};
+	*ret = (struct victim){.used_ms = x->file.wall_ms, .id = x->file.id};
+	/* A keeper that is away still has its copy.  Without a limit, the order does not matter. */
+	ret->is_second_copy =
+		!x->everything && keepers_copies(x->c.keepers, ret->id, KEEPERS_SILENT) < 2;
 	const enum err e = notes_used(x->c.kv, ret->id, &ret->used_ms);
 
 	/* A use that is dated in the future came before the clock went back, so before all since.
@@ -338,8 +386,14 @@ static enum err look_at_piece(void *evict, const struct missing *m)
 	}
 	if (map_count(x->doomed) == EVICT_PIECES_MAX)
 		return ERR_EXIST;
-	x->gathered += map_get(x->doomed, BYTES_OF(m->name.b), &none) ? 0 : m->stored;
-	return map_put(x->doomed, BYTES_OF(m->name.b), (struct bytes){m->name.b, 0});
+	if (map_get(x->doomed, BYTES_OF(m->name.b), &none))
+		return ERR_OK;
+	x->gathered += m->stored;
+	wr_raw(&x->order, m->name.b, HASH_LEN);
+	if (x->order.bad)
+		return fail(ERR_NOMEM);
+	return map_put(x->doomed, BYTES_OF(m->name.b),
+		       (struct bytes){(const uint8_t *)&x->doom, sizeof(x->doom)});
 }
 
 static enum err go_on_in_file(struct evict *x, uint32_t *looks)
@@ -387,7 +441,7 @@ static bool is_below_asked(struct evict *x, struct inode_id id)
 {
 	const struct holding_rule asked = {inode_equal(x->under, INODE_ROOT) ? NULL : is_asked, x};
 
-	return holding_is_under(x->c.view, id, &asked);
+	return holding_is_under(x->c.view, id, &asked) && x->c.is_wanted(x->c.arg, id);
 }
 
 enum verdict { NO_CHUNKS, MAY_GO, STAYS, UNKNOWN_BELOW };
@@ -407,8 +461,7 @@ static enum err take(struct evict *x, struct inode_id id, enum verdict *ret)
 		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
 	if (x->file.versions.len)
 		*ret = x->c.may_go(x->c.arg, id) ? MAY_GO : STAYS;
-	if (x->part == CHOOSE && (x->walks || x->lists) && x->everything && x->c.asked &&
-	    is_below_asked(x, id))
+	if (x->part == CHOOSE && (x->walks || x->lists) && x->everything && is_below_asked(x, id))
 		return x->c.asked(x->c.arg, id);
 	return ERR_OK;
 }
@@ -531,16 +584,29 @@ static enum err take_victim(struct evict *x, const struct victim *queued)
 		e = read_use(x, &v);
 	if (verdict == STAYS)
 		evict_watch(x, queued->id);
-	if (verdict != MAY_GO || v.used_ms > queued->used_ms || !is_below_asked(x, queued->id))
+	if (verdict != MAY_GO || victim_compare(&v, queued) > 0 || !is_below_asked(x, queued->id))
 		empty_hand(x);
+	x->doom.promisers = keepers_promisers(x->c.keepers, queued->id, KEEPERS_REACHABLE);
+	x->doom.is_second_copy = v.is_second_copy;
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static bool may_overlook_third_copy(const struct evict *x)
+{
+	if (x->has_surveyed) /* once is enough, or the eviction might never end */
+		return false;
+	return x->has_stale_ranks && x->victims[x->next].is_second_copy;
 }
 
 static enum err gather(struct evict *x)
 {
 	x->full = map_count(x->doomed) == EVICT_PIECES_MAX;
-	if (x->next < x->count && !x->full && x->gathered < x->bytes)
-		return take_victim(x, &x->victims[x->next++]);
+	if (x->next < x->count && !x->full && x->gathered < x->bytes) {
+		if (!may_overlook_third_copy(x))
+			return take_victim(x, &x->victims[x->next++]);
+		evict_doubt(x);
+		return ERR_OK;
+	}
 	x->awaited_usec = x->reused_usec;
 	begin_part(x, map_count(x->doomed) ? SEALERS : DROP);
 	return ERR_OK;
@@ -629,23 +695,98 @@ static void end_round(struct evict *x)
 		begin_round(x);
 }
 
-static enum err drop(struct evict *x, struct step *s)
+static bool is_doomed(const struct evict *x, const struct hash *name, struct doom *ret)
 {
-	struct hash name = {{0}};
-	struct bytes key, value;
+	struct bytes value;
+
+	if (!map_get(x->doomed, BYTES_OF(name->b), &value))
+		return false;
+	memcpy(ret, value.at, sizeof(*ret));
+	return true;
+}
+
+/* Take the next gathered block.  Returns false if it has been spared. */
+static bool take_gathered(struct evict *x, struct hash *ret, struct doom *ret_doom)
+{
+	assert(x->order_done < x->order.len);
+	memcpy(ret->b, x->order.at + x->order_done, HASH_LEN);
+	x->order_done += HASH_LEN;
+	return is_doomed(x, ret, ret_doom);
+}
+
+static enum err count_drop(struct evict *x, const struct hash *name, enum err e, uint32_t stored)
+{
+	(void)map_del(x->doomed, BYTES_OF(name->b));
+	if (e)
+		return e == ERR_NOENT || e == ERR_REFUSED ? ERR_OK : e;
+	x->dropped = true;
+	x->freed += stored;
+	x->bytes -= MIN(x->bytes, stored);
+	return ERR_OK;
+}
+
+static enum err drop_forced(struct evict *x, struct step *s)
+{
+	struct hash name;
+	struct doom doom;
 	uint32_t stored = 0;
 
-	if (!map_next(x->doomed, BYTES_OF(name.b), false, &key, &value)) {
+	if (!take_gathered(x, &name, &doom))
+		return ERR_OK;
+	const enum err e = gate_drop_forced(x->c.kv, s, &name, &stored);
+
+	return count_drop(x, &name, e, stored);
+}
+
+static enum err ask_for_receipts(struct evict *x)
+{
+	const struct receipts_terms terms = {.from = RECEIPTS_FROM_KEEPERS,
+					     .needed = keepers_wanted(x->c.keepers),
+					     .gives_up = true};
+	struct hash name;
+	struct doom doom;
+
+	x->batch = receipts_begin(x->c.receipts, &terms);
+	if (!x->batch)
+		return fail(ERR_NOMEM);
+	while (x->order_done < x->order.len && !receipts_is_full(x->batch))
+		if (take_gathered(x, &name, &doom))
+			receipts_add(x->batch, &name, doom.promisers);
+	assert(x->batch->count); /* each doomed block is in the rest of the order */
+	receipts_start(x->batch);
+	return ERR_OK;
+}
+
+static enum err drop_on_receipts(struct evict *x, struct step *s)
+{
+	const uint32_t position = x->batch_done++;
+	const struct hash *name = &x->batch->blocks[position].name;
+	struct doom doom;
+	uint32_t stored = 0;
+
+	if (!is_doomed(x, name, &doom))
+		return ERR_OK;
+	const enum err e = gate_drop_copy(x->c.kv, s, x->batch, position, &stored);
+
+	if (e == ERR_REFUSED)
+		x->c.refused(x->c.arg);
+	if (!e && doom.is_second_copy)
+		x->second_copies++;
+	return count_drop(x, name, e, stored);
+}
+
+static enum err drop(struct evict *x, struct step *s)
+{
+	if (!map_count(x->doomed)) {
 		end_round(x);
 		return ERR_OK;
 	}
-	memcpy(name.b, key.at, HASH_LEN);
-	(void)map_del(x->doomed, BYTES_OF(name.b));
-	enum err e = mapping_drop_piece(x->c.kv, s, &name, &stored);
-	x->dropped |= !e;
-	x->freed += stored;
-	x->bytes -= MIN(x->bytes, stored);
-	return e == ERR_NOENT ? ERR_OK : e;
+	assert(x->part == DROP);
+	if (x->cause == EVICT_FORCED)
+		return drop_forced(x, s);
+	if (x->batch && x->batch_done == x->batch->count)
+		end_batch(x);
+	return x->batch ? drop_on_receipts(x, s) : ask_for_receipts(x);
 }
 
 static enum err spare_touched_or_drop(struct evict *x, struct step *s)
@@ -696,14 +837,9 @@ enum err evict_work(struct evict *x, struct step *s)
 	return e;
 }
 
-bool evict_waits_to_drop(const struct evict *x)
-{
-	return x->part == DROP && map_count(x->doomed) && x->c.may_drop && !x->c.may_drop(x->c.arg);
-}
-
 bool evict_has_work(const struct evict *x)
 {
-	return x->part && !waits_for_sealers(x) && !evict_waits_to_drop(x);
+	return x->part && !waits_for_sealers(x) && !receipts_is_waiting(x->batch);
 }
 
 bool evict_is_busy(const struct evict *x)
@@ -714,4 +850,9 @@ bool evict_is_busy(const struct evict *x)
 uint64_t evict_freed(const struct evict *x)
 {
 	return x->freed;
+}
+
+uint64_t evict_second_copies(const struct evict *x)
+{
+	return x->second_copies;
 }

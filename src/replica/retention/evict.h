@@ -4,37 +4,56 @@
  *
  * Files share pieces, so a round has four parts, each in many steps: choose the oldest files that
  * may go; gather their pieces; look at all files and held changes that must stay, and spare
- * theirs; drop the rest.  Only chunks go, never a manifest node.  Errors: ERR_NOMEM, ERR_IO.
+ * theirs; drop the rest on receipts.  Only chunks go, never a manifest node.  Files that two
+ * keepers have promised go before all others.  Errors: ERR_NOMEM, ERR_IO.
  */
 #ifndef EVICT_H
 #define EVICT_H
 
 #include "replica/content/content.h"
+#include "replica/retention/keepers.h"
 #include "replica/step/step.h"
+#include "replica/transfer/receipts.h"
 #include "replica/tree/query/holding.h"
 
 #define EVICT_FILES_MAX 16384 /* in the queue */
 #define EVICT_PIECES_MAX 131072
 #define EVICT_LOOKS 1024 /* at files and pieces, in one step */
 
+enum evict_cause {
+	EVICT_FOR_SPACE,
+	EVICT_ASKED,
+	EVICT_DEFERRED, /* it was asked for while the keepers were away */
+	EVICT_FORCED /* promises replace receipts */
+};
+struct evict_request {
+	struct inode_id under; /* a file or directory */
+	uint64_t bytes; /* to be freed; UINT64_MAX: all that may go */
+	enum evict_cause cause;
+};
+
 struct evict;
 struct evict_config {
 	struct kv *kv;
 	struct view *view;
 	struct content *content;
+	struct keepers *keepers;
+	struct receipts *receipts;
 	void *arg;
 	/* Also asked about directories.  The answer may turn to false only with evict_touched(),
 	 * evict_watch() or evict_doubt(). */
 	bool (*may_go)(void *arg, struct inode_id id);
-	/* Optional: called for each file that an eviction of UINT64_MAX bytes is asked for. */
+	bool (*is_wanted)(void *arg, struct inode_id file); /* narrows the request further */
+	/* Called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
-	bool (*may_drop)(void *arg); /* optional: while it is false, the chosen blocks stay */
+	void (*refused)(void *arg); /* a chosen block stays, because it lacks receipts */
 };
 struct evict *evict_new(const struct evict_config *c); /* NULL: no memory */
 void evict_free(struct evict *x); /* accepts NULL */
-/* Free so many bytes, or as many as may go, of that file or of those below that directory.
- * ERR_BUSY: it is at work. */
-enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes) MUST_USE;
+/* Begin an eviction.  None may be running. */
+enum err evict_begin(struct evict *x, const struct evict_request *request) MUST_USE;
+enum evict_cause evict_cause(const struct evict *x); /* of the running or the last eviction */
+void evict_rank_again(struct evict *x); /* a second keeper may have promised queued files */
 void evict_doubt(struct evict *x); /* less may go than before: the round begins again */
 void evict_spare(struct evict *x,
 		 const struct hash *name); /* that piece is relied on from now on */
@@ -43,11 +62,12 @@ void evict_reused(struct evict *x, const struct hash *name, uint64_t now);
 /* Report that a file is used, so its chunks may arrive. */
 void evict_watch(struct evict *x, struct inode_id id);
 void evict_touched(struct evict *x, struct inode_id id); /* by a record */
-bool evict_has_work(const struct evict *x); /* false also while it waits for a version's sealing */
-bool evict_waits_to_drop(const struct evict *x); /* for may_drop(); it has no work then */
+bool evict_has_work(const struct evict *x); /* false while it waits for sealing or receipts */
 /* ACT_FREE for each piece that goes. */
 enum err evict_work(struct evict *x, struct step *s) MUST_USE;
 bool evict_is_busy(const struct evict *x);
 uint64_t evict_freed(const struct evict *x); /* bytes, since the start */
+/* Count the blocks of files with only one keeper that were evicted for space since the start. */
+uint64_t evict_second_copies(const struct evict *x);
 
 #endif

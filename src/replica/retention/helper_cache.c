@@ -2,10 +2,10 @@
 /*
  * helper_cache.c - which blocks a helper must hold, and the eviction of the others
  *
- * A helper has no tree, so it evicts single blocks, roughly the oldest first.  Nobody relies on its
- * copy of a block, unless it has acknowledged the block to "peerfs wait --helper" or "peerfs
- * leave". Such a block is *held*.  The member has sent its bundles before, so a keeper that
- * promises those bundles has the block, or has a version that replaced it.
+ * A helper has no tree, so it evicts single blocks, roughly the oldest first.  It serves devices
+ * that are never online together, so the receipt of any member is enough.  A block that it has
+ * acknowledged to "peerfs wait --helper" is *held*.  The member has sent its bundles before, so a
+ * keeper that promises those bundles has the block, or has a version that replaced it.
  *
  * The held blocks are listed in the index, which is committed before an acknowledgement is sent.
  * The journal does not have them.  After a rebuild of the index, all blocks are held instead, until
@@ -21,6 +21,7 @@
 #include "replica/retention/helper_cache.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
+#include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
 
 #define NAME_BYTES 8
@@ -73,8 +74,18 @@ static void reset(struct helper_cache *c, bool holds_all, const struct vector *b
 	set_through(c, bundles);
 }
 
+static void end_eviction(struct helper_cache *c)
+{
+	receipts_end(c->batch);
+	free(c->sample);
+	c->batch = NULL;
+	c->sample = NULL;
+	c->goal = 0;
+}
+
 void helper_cache_fini(struct helper_cache *c)
 {
+	end_eviction(c);
 	reset(c, false, NULL);
 }
 
@@ -243,6 +254,12 @@ bool helper_cache_release(struct helper_cache *c, struct keepers *keepers, const
 struct candidate {
 	uint64_t addr;
 	struct hash name;
+	uint32_t stored;
+};
+
+struct helper_sample {
+	size_t count, asked, dropped;
+	struct candidate blocks[SAMPLE_BLOCKS]; /* the oldest first */
 };
 
 /* Packs are numbered in the order of their creation. */
@@ -269,7 +286,7 @@ static enum err take_sample(struct helper_cache *c, struct kv *kv, struct candid
 		if (e)
 			return e;
 		if (!is_held(c, &c->cursor))
-			ret[(*count)++] = (struct candidate){addr, c->cursor};
+			ret[(*count)++] = (struct candidate){addr, c->cursor, stored};
 	}
 	return ERR_OK;
 }
@@ -277,31 +294,101 @@ static enum err take_sample(struct helper_cache *c, struct kv *kv, struct candid
 void helper_cache_begin(struct helper_cache *c, uint64_t bytes)
 {
 	c->goal = c->holds_all && !(c->names && map_count(c->names)) ? 0 : bytes;
-	c->empty_laps = 0;
+	c->empty_laps = c->refused = 0;
 }
 
-enum err helper_cache_work(struct helper_cache *c, struct step *s)
+static enum err renew_sample(struct helper_cache *c, struct kv *kv)
 {
-	size_t count = 0;
+	free(c->sample);
+	c->sample = calloc(1, sizeof(*c->sample));
+	if (!c->sample)
+		return fail(ERR_NOMEM);
+	const enum err e = take_sample(c, kv, c->sample->blocks, &c->sample->count);
 
-	if (!c->goal)
-		return ERR_OK;
-	struct candidate *sample = malloc(SAMPLE_BLOCKS * sizeof(*sample));
-	enum err e = sample ? take_sample(c, s->kv, sample, &count) : fail(ERR_NOMEM);
+	qsort(c->sample->blocks, c->sample->count, sizeof(c->sample->blocks[0]), by_age);
+	return e;
+}
 
-	if (count)
-		qsort(sample, count, sizeof(*sample), by_age);
-	for (size_t k = 0; !e && c->goal && k * SAMPLE_SHARE < count; k++) {
+static bool has_share_left(const struct helper_sample *sample, size_t more)
+{
+	return (sample->dropped + more) * SAMPLE_SHARE < sample->count;
+}
+
+static bool has_candidates(const struct helper_sample *sample)
+{
+	return sample && sample->asked < sample->count && has_share_left(sample, 0);
+}
+
+/* Ask about as many blocks as may go, and about more if many have been refused. */
+static enum err ask_for_receipts(struct helper_cache *c, struct receipts *receipts)
+{
+	const struct receipts_terms terms = {
+		.from = RECEIPTS_FROM_MEMBERS, .needed = 1, .gives_up = true};
+	struct helper_sample *sample = c->sample;
+	uint64_t bytes = 0;
+
+	c->batch = receipts_begin(receipts, &terms);
+	if (!c->batch)
+		return fail(ERR_NOMEM);
+	while (sample->asked < sample->count && !receipts_is_full(c->batch)) {
+		const bool is_enough = bytes >= c->goal || !has_share_left(sample, c->batch->count);
+
+		if (is_enough && c->batch->count >= c->refused)
+			break;
+		bytes += sample->blocks[sample->asked].stored;
+		receipts_add(c->batch, &sample->blocks[sample->asked++].name, 0);
+	}
+	receipts_start(c->batch);
+	return ERR_OK;
+}
+
+static enum err drop_on_receipts(struct helper_cache *c, struct step *s)
+{
+	for (uint32_t k = 0; k < c->batch->count && c->goal; k++) {
+		const struct hash *name = &c->batch->blocks[k].name;
 		uint32_t stored = 0;
 
-		e = mapping_drop_piece(s->kv, s, &sample[k].name, &stored);
-		remove_name(c, &sample[k].name);
+		if (is_held(c, name)) /* I1: it was acknowledged meanwhile */
+			continue;
+		const enum err e = gate_drop_copy(s->kv, s, c->batch, k, &stored);
+
+		c->refused += e == ERR_REFUSED;
+		if (e == ERR_REFUSED || e == ERR_NOENT)
+			continue;
+		if (e)
+			return e;
+		remove_name(c, name);
 		c->goal -= MIN(c->goal, (uint64_t)stored);
 		c->freed += stored;
-		c->empty_laps = 0;
+		c->sample->dropped++;
+		c->empty_laps = c->refused = 0;
 	}
-	if (e || c->empty_laps > 1) /* the first lap may have begun in the middle */
-		c->goal = 0;
-	free(sample);
+	receipts_end(c->batch);
+	c->batch = NULL;
+	return ERR_OK;
+}
+
+static enum err advance(struct helper_cache *c, struct receipts *receipts, struct step *s)
+{
+	if (c->batch)
+		return drop_on_receipts(c, s);
+	if (has_candidates(c->sample))
+		return ask_for_receipts(c, receipts);
+	/* The first lap may have begun in the middle. */
+	if (c->empty_laps > 1 || c->refused >= SAMPLE_BLOCKS) {
+		end_eviction(c);
+		return ERR_OK;
+	}
+	return renew_sample(c, s->kv);
+}
+
+enum err helper_cache_work(struct helper_cache *c, struct receipts *receipts, struct step *s)
+{
+	if (!c->goal || receipts_is_waiting(c->batch))
+		return ERR_OK;
+	const enum err e = advance(c, receipts, s);
+
+	if (e || !c->goal)
+		end_eviction(c);
 	return e;
 }

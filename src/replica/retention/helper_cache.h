@@ -4,6 +4,7 @@
 #define HELPER_CACHE_H
 
 #include "replica/retention/keepers.h"
+#include "replica/transfer/receipts.h"
 
 /* A keeper does not count for its own request during this time.  Otherwise contents that are larger
  * than the cache would be acknowledged part by part. */
@@ -23,6 +24,9 @@ struct helper_cache { /* zeroed: it holds nothing */
 	uint64_t goal; /* bytes that are still to be freed; 0: none is running */
 	struct hash cursor;
 	uint32_t empty_laps;
+	uint32_t refused; /* blocks without receipts since the last drop */
+	struct helper_sample *sample; /* or NULL */
+	struct receipts_batch *batch; /* or NULL */
 	uint64_t freed; /* bytes since the start */
 };
 void helper_cache_fini(struct helper_cache *c);
@@ -54,6 +58,7 @@ bool helper_cache_release(struct helper_cache *c, struct keepers *keepers, const
 void helper_cache_begin(struct helper_cache *c, uint64_t bytes);
 
 /* Evict some blocks.  It writes no journal entry.  Returns ERR_NOMEM or ERR_IO. */
-enum err helper_cache_work(struct helper_cache *c, struct step *s) MUST_USE;
+enum err helper_cache_work(struct helper_cache *c, struct receipts *receipts,
+			   struct step *s) MUST_USE;
 
 #endif

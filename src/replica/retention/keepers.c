@@ -426,6 +426,23 @@ uint32_t keepers_copies(struct keepers *k, struct inode_id file, enum keepers_st
 	return count;
 }
 
+uint64_t keepers_bit(const struct keepers *k, const struct device_id *d)
+{
+	const struct keeper *one = find(k, d);
+
+	return one ? UINT64_C(1) << (one - k->at) % 64 : 0;
+}
+
+uint64_t keepers_promisers(struct keepers *k, struct inode_id file, enum keepers_state min)
+{
+	uint64_t set = 0;
+
+	for (uint32_t n = 0; n < k->count; n++)
+		if (k->at[n].contact.state >= min && holds(k, &k->at[n], file, KEEPERS_HAS))
+			set |= keepers_bit(k, &k->at[n].device);
+	return set;
+}
+
 uint32_t keepers_current(struct keepers *k, bool of_all)
 {
 	const struct vector *applied = log_applied(k->c.log);

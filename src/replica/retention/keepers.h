@@ -68,6 +68,10 @@ struct keepers_contact *keepers_contact(struct keepers *k, const struct device_i
 uint32_t keepers_in_state(const struct keepers *k, enum keepers_state min);
 /* Count those of them that have promised a file as it is here. */
 uint32_t keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min);
+/* Return those keepers as a set of keepers_bit().  It is valid until the keepers change. */
+uint64_t keepers_promisers(struct keepers *k, struct inode_id file, enum keepers_state min);
+/* Return a keeper's bit, or 0 for another device.  More than 64 keepers share bits. */
+uint64_t keepers_bit(const struct keepers *k, const struct device_id *d);
 
 /* ---- promises; those of silent keepers do not count ---- */
 

@@ -34,7 +34,7 @@ enum collect_class {
 	COLLECT_KEPT, /* pinned, kept or open on this device */
 	COLLECT_UNCOPIED, /* stays only because too few keepers have it */
 	/* only in reports */
-	COLLECT_SUPERSEDED, /* retained history that this device may drop when it needs space */
+	COLLECT_SUPERSEDED, /* retained history that this device may drop on receipts */
 	COLLECT_UNREAD, /* garbage, unless a manifest that is not on this device refers to it */
 	COLLECT_CLASSES
 };
@@ -68,17 +68,10 @@ struct lifetime {
 	/* Optional: return true if a version expires early, because the history is thinned. */
 	bool (*is_thinned)(void *arg, const struct history_version *version, int64_t now_ms);
 	void *arg;
-	/* Set by lifetime_read_roster(): */
-	int64_t doubt_ms; /* this device may have the last copy of any version written before */
-	bool has_lost_writer; /* a writer has left, or this device may have been restored */
-	bool has_kept; /* this device is or was a keeper */
 };
 
 /* Release stable and members. */
 void lifetime_fini(struct lifetime *l);
-
-/* Fill in the fields that follow from the roster and from this device's logs. */
-void lifetime_read_roster(struct lifetime *l);
 
 /* Return the bundle of the record that ended a version.  Its seq is 0 if it is not published. */
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version);
@@ -102,12 +95,9 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 enum collect_class lifetime_of_removed(const struct lifetime *l, const struct inode_row *file,
 				       struct history_version *ret_removal);
 
-/*
- * Return true if other devices may rely on this one for a version that is no longer current: it
- * wrote the version and no keeper has confirmed it, may have promised it as a keeper, or has
- * outlived a device that did.
- */
-bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
-			   const struct origin *version, bool confirmed);
+/* Return true if this device is to keep a version that is no longer current, even if it needs the
+ * space.  In a folder without keepers, that is the author's job. */
+bool lifetime_is_kept_here(const struct lifetime *l, struct inode_id file,
+			   const struct origin *version);
 
 #endif

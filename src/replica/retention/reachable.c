@@ -18,6 +18,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/db/schema.h"
+#include "replica/transfer/gate.h"
 #include <stdlib.h>
 
 #define PREFIX_LEN 12 /* of a name; nobody can find a second block that starts with the same */
@@ -273,7 +274,6 @@ static enum err mark_slot(struct reachable *r, struct slot *slot, const struct m
 	}
 	struct reach below = unpack(joined);
 
-	below.confirmed = mark.confirmed;
 	below.is_batched = mark.is_batched;
 	below.version = mark.version;
 	/* A hostile entry may call a node a chunk, so the listing decides (I1). */
@@ -305,15 +305,6 @@ static enum err mark_late_node(struct reachable *r, const struct missing *node, 
 	return e ? e : enqueue(r, node, below);
 }
 
-/* Return true if this device has sealed these contents.  Then it may have the only copy. */
-static bool was_sealed_here(struct reachable *r, const struct entry *entry)
-{
-	const struct step_key key = key_of(TABLE_KNOWN, entry->id.b, HASH_LEN);
-	struct bytes value;
-
-	return kv_get(r->kv, step_key_view(&key), &value) != ERR_NOENT;
-}
-
 /* Mark an entry of a root or node that has the given depth. */
 static enum err mark_entry(struct reachable *r, const struct entry *entry, uint8_t depth,
 			   struct reach mark)
@@ -328,9 +319,6 @@ static enum err mark_entry(struct reachable *r, const struct entry *entry, uint8
 	if (r->hooks.block)
 		r->hooks.block(r->hooks.arg, &entry->name);
 	struct slot *slot = find(r, &entry->name);
-
-	if (slot && !mark.relied_on && !mark.confirmed && !unpack(slot->mark).relied_on)
-		mark.relied_on = was_sealed_here(r, entry);
 	const enum err e = slot ? mark_slot(r, slot, &block, mark, depth == 1) : ERR_OK;
 
 	if (e || !is_node || (slot && slot->is_node))
@@ -460,7 +448,7 @@ static enum err drop_from(struct reachable *r, struct step *s, enum source sourc
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
 	if (source == SOURCE_BLOCKS)
-		return mapping_drop_piece(r->kv, s, &name, ret_stored);
+		return gate_drop_dead(r->kv, s, &name, ret_stored);
 	if (source == SOURCE_DAMAGED)
 		return r->hooks.drop_damaged(r->hooks.arg, &name);
 	const struct step_key key = key_of(TABLE_NODE, name.b, HASH_LEN);
@@ -480,4 +468,14 @@ enum err reachable_drop_at(struct reachable *r, struct step *s, uint32_t positio
 	if (!e && slot->is_node)
 		e = drop_from(r, s, SOURCE_NODES, slot, ret_stored);
 	return e || !slot->is_damaged ? e : drop_from(r, s, SOURCE_DAMAGED, slot, ret_stored);
+}
+
+enum err reachable_name_at(struct reachable *r, uint32_t position, struct hash *ret)
+{
+	return find_name(r->kv, SOURCE_BLOCKS, BYTES_OF(r->slots[position].prefix), false, ret);
+}
+
+void reachable_set_dropped(struct reachable *r, uint32_t position)
+{
+	r->slots[position].stored = 0;
 }

@@ -16,9 +16,8 @@ struct reach {
 	unsigned class : 4; /* enum collect_class; the highest counts */
 	unsigned youth : 3; /* how recently the version ended; the highest counts */
 	unsigned reached : 1;
-	unsigned relied_on : 1; /* this device may have the last copy */
+	unsigned relied_on : 1; /* it stays here even if others have it */
 	unsigned complete : 1; /* manifest nodes that are not here must be reported */
-	unsigned confirmed : 1; /* keepers have the blocks, whoever sealed them; is not stored */
 	unsigned is_batched : 1; /* leaf nodes wait for reachable_next_batched(); is not stored */
 	struct dot version; /* for the hook unread(), or zeros; is not stored */
 };
@@ -61,8 +60,13 @@ uint32_t reachable_count(const struct reachable *r);
 struct reach reachable_mark_at(const struct reachable *r, uint32_t position);
 uint32_t reachable_stored_at(const struct reachable *r, uint32_t position); /* bytes, when listed */
 bool reachable_is_node_at(const struct reachable *r, uint32_t position);
-/* Delete the rows of a block, with ACT_FREE for its bytes.  *ret_stored is 0 if it has gone. */
+/* Delete the rows of a dead block, with ACT_FREE for its bytes.  *ret_stored is 0 if it has gone.
+ */
 enum err reachable_drop_at(struct reachable *r, struct step *s, uint32_t position,
 			   uint32_t *ret_stored) MUST_USE;
+/* Return the whole name of a block.  ERR_NOENT: it has gone. */
+enum err reachable_name_at(struct reachable *r, uint32_t position, struct hash *ret) MUST_USE;
+/* Record that a block has been dropped for another reason. */
+void reachable_set_dropped(struct reachable *r, uint32_t position);
 
 #endif

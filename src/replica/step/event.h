@@ -120,7 +120,7 @@ enum event_kind {
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
-	EV_KEEP_MESSAGE, /* keep_message: one of FEATURE_HELPER_KEEPS or FEATURE_STORE_STATES */
+	EV_KEEP_MESSAGE, /* keep_message: of FEATURE_HELPER_KEEPS, _STORE_STATES or _RECEIPTS */
 	EV_CHECKPOINT, /* body: that of a WIRE_CHECKPOINT */
 	EV_HISTORY, /* body: that of a WIRE_HISTORY */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */
@@ -149,7 +149,7 @@ enum event_kind {
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
 	EV_REPLACED, /* member.subject: another device has answered at its address */
-	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); hold.yes: silent keepers count too;
+	EV_EVICT, /* hold.{inode, bytes}: node_evict.h; hold.yes: promises replace receipts;
 		     ERR_NODATA: no other device keeps anything */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_EXPIRE_DRAFTS, /* the user erases the history: content_expire_drafts() */
@@ -161,6 +161,7 @@ enum event_kind {
 	EV_HEAL, /* ask once more for what is damaged */
 	EV_CHECK_KEEPERS, /* ask the reachable keepers to check their stores again */
 	EV_STORE_CHECKED, /* hold.yes: the check for node_stores_wants_check() has passed */
+	EV_BLOCKS_READ, /* reading: the blocks of node_vouch_next() have been verified */
 	EV_POLICY, /* policy */
 	EV_COMPATIBLE, /* compatible; ERR_REFUSED: no admin; ERR_VERSION: newer rules are needed */
 	EV_GIT, /* git: repair a repository, or deliver a file for a repair (node_git.h) */
@@ -428,6 +429,7 @@ struct event {
 			uint64_t bytes;
 			struct device_id helper;
 		} hold;
+		const struct vouch_reading *reading;
 		struct {
 			uint64_t up[RATELIMIT_CLASSES],
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
@@ -457,6 +459,14 @@ struct sealed_piece {
 };
 
 /* ---- actions ---- */
+
+enum free_reason { /* see transfer/gate.h */
+		   FREE_DEAD,
+		   FREE_RECEIPT,
+		   FREE_OLDER_PROMISE, /* an older release was in the way, so a promise replaced a
+					  receipt */
+		   FREE_FORCED
+};
 
 enum action_kind {
 	ACT_SEAL = 1, /* seal.work: cut, seal and store a version; read it by node_work_*();
@@ -505,6 +515,7 @@ struct action {
 			uint64_t peer, addr;
 			uint32_t len;
 			struct hash name; /* of ACT_FREE and ACT_SEND_PIECE */
+			enum free_reason reason; /* of ACT_FREE */
 			bool urgent; /* a piece: in order with the others that are, before all bulk
 				      */
 		} stored;

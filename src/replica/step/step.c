@@ -36,7 +36,8 @@ enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m)
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }
 
-enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint32_t len)
+enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint32_t len,
+		   enum free_reason reason)
 {
 	struct action *a = step_act(s, ACT_FREE);
 
@@ -45,6 +46,7 @@ enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint3
 	a->stored.name = *name;
 	a->stored.addr = addr;
 	a->stored.len = len;
+	a->stored.reason = reason;
 	return ERR_OK;
 }
 

@@ -80,8 +80,8 @@ struct step {
 struct action *step_act(struct step *s, enum action_kind kind);
 /* ACT_SEND of that message.  ERR_NOMEM. */
 enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m) MUST_USE;
-enum err step_free(struct step *s, const struct hash *name, uint64_t addr,
-		   uint32_t len) MUST_USE; /* ACT_FREE; ERR_NOMEM */
+enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint32_t len,
+		   enum free_reason reason) MUST_USE; /* ACT_FREE; ERR_NOMEM */
 /* ACT_REPORT, printf-like. */
 void step_report(struct step *s, bool warn, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
+	src/replica/transfer/gate.c src/replica/transfer/gate.h \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
 	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
 	src/replica/transfer/prune.c src/replica/transfer/prune.h \
+	src/replica/transfer/receipts.c src/replica/transfer/receipts.h \
 	src/replica/transfer/relay.c src/replica/transfer/relay.h \
 	src/replica/transfer/source.c src/replica/transfer/source.h \
 	src/replica/transfer/streambuf.c src/replica/transfer/streambuf.h \

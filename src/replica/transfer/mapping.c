@@ -112,20 +112,6 @@ enum err mapping_has(struct kv *kv, const struct hash *name)
 	return mapping_piece(kv, name, &addr, &kind, &stored);
 }
 
-enum err mapping_drop_piece(struct kv *kv, struct step *s, const struct hash *name,
-			    uint32_t *stored)
-{
-	struct step_key k;
-	uint64_t addr;
-	uint8_t kind;
-	enum err e = mapping_piece(kv, name, &addr, &kind, stored);
-
-	name_key(&k, TABLE_PIECE, name);
-	if (!e && s)
-		e = step_free(s, name, addr, *stored);
-	return e ? e : kv_del(kv, step_key_view(&k));
-}
-
 enum err mapping_move_piece(struct kv *kv, const struct hash *name, uint64_t from, uint64_t to)
 {
 	uint64_t addr;

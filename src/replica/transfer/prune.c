@@ -31,6 +31,7 @@
 #include "replica/transfer/prune.h"
 #include "base/map.h"
 #include "codec/features.h"
+#include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
 
 #define SWEEP_BLOCKS 1024 /* examined in one step */
@@ -378,7 +379,7 @@ static enum err drop(struct prune *p, struct step *s, const struct hash *block)
 				       MAX(p->live.order, (uint8_t)DROPPED_ORDER_MIN));
 	}
 	if (!e)
-		e = mapping_drop_piece(p->c.kv, s, block, &stored);
+		e = gate_drop_dead(p->c.kv, s, block, &stored);
 	if (e)
 		return e;
 	block_filter_add(&p->dropped, block);

@@ -10,6 +10,7 @@
 #include "folder/host_impl.h"
 #include "folder/outgoing.h"
 #include "os/fdio.h"
+#include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -79,7 +80,7 @@ static void drop(unsigned k, bool reported)
 
 	host_lock(host);
 	OK(mapping_piece(index_kv(host->index), &b.name, &b.addr, &kind, &b.len));
-	OK(mapping_drop_piece(index_kv(host->index), NULL, &b.name, &b.len));
+	OK(gate_forget_damaged(index_kv(host->index), &b.name));
 	if (reported)
 		reclaim_add(host->reclaim, &b);
 	host_unlock(host);

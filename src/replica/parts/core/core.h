@@ -16,6 +16,7 @@
 #include "replica/retention/collect.h"
 #include "replica/retention/keepers.h"
 #include "replica/transfer/mirror.h"
+#include "replica/transfer/receipts.h"
 
 struct part;
 
@@ -55,6 +56,7 @@ struct node {
 	/* Lower modules that several parts use, through their functions. */
 	struct write_state write;
 	struct mirror mirror;
+	struct receipts receipts;
 	struct generations *generations;
 	struct checkpoints *checkpoints;
 	struct roster *roster;
@@ -91,6 +93,9 @@ struct node {
 	struct node_keep_history *kept_history;
 	struct node_helpers *helpers;
 	struct node_keep *keep;
+	struct node_vouch *vouch;
+	struct node_evict *evictions;
+	struct node_loss *loss;
 	struct node_pieces *pieces;
 	struct node_net *net;
 	struct node_cards *cards;

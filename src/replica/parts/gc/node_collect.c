@@ -528,7 +528,6 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 
 	if (job->kind == JOB_LISTING)
 		lifetime.cutoff_ms = node_collect_cutoff_ms(n);
-	lifetime_read_roster(&lifetime);
 	return lifetime;
 }
 
@@ -592,6 +591,7 @@ static enum err begin_job(struct node *n)
 	job->config = (struct collect_config){
 		.kv = n->kv,
 		.content = n->content,
+		.receipts = &n->receipts,
 		.lifetime = lifetime_of(n, job),
 		.horizon = vector_ref(log_applied(n->log)),
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,

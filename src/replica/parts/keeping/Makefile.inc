@@ -3,6 +3,8 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/keeping_impl.h \
 	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
 	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
+	src/replica/parts/keeping/node_evict.c src/replica/parts/keeping/node_evict.h \
+	src/replica/parts/keeping/node_receipts.c src/replica/parts/keeping/node_receipts.h \
 	src/replica/parts/keeping/node_stores.c src/replica/parts/keeping/node_stores.h \
 	src/replica/parts/keeping/node_complete.c src/replica/parts/keeping/node_complete.h \
 	src/replica/parts/keeping/node_contact.c src/replica/parts/keeping/node_contact.h \
@@ -12,4 +14,5 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/node_keep.c src/replica/parts/keeping/node_keep.h \
 	src/replica/parts/keeping/node_pieces.c src/replica/parts/keeping/node_pieces.h \
 	src/replica/parts/keeping/node_copies.c src/replica/parts/keeping/node_copies.h \
+	src/replica/parts/keeping/node_vouch.c src/replica/parts/keeping/node_vouch.h \
 	src/replica/parts/keeping/node_downloads.c src/replica/parts/keeping/node_downloads.h

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* keeping_impl.h - the two states that all modules of this directory may read */
+/* keeping_impl.h - the states that all modules of this directory may read */
 #ifndef KEEPING_IMPL_H
 #define KEEPING_IMPL_H
 
 #include "replica/retention/cache.h"
 #include "replica/retention/duty.h"
+#include "replica/retention/evict.h"
 #include "replica/retention/helper_cache.h"
 #include "replica/retention/keepers.h"
 
@@ -12,8 +13,6 @@ enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTY_HISTORY, DUTIES };
 
 struct node_keep { /* written by node_keep.c */
 	struct duty *duties[DUTIES]; /* the working set's download has the number DUTIES */
-	enum keepers_state evict_state; /* the keepers on which the last EV_EVICT relies */
-	bool evict_may_journal; /* false in a tick on a full disk */
 	bool is_local_step; /* the running step is an operation of this device */
 	uint64_t pins, damaged; /* rows */
 	bool keeps; /* this device does */
@@ -30,7 +29,7 @@ struct node_keep { /* written by node_keep.c */
 
 struct node_cache { /* written by node_cache.c */
 	struct cache limits;
-	enum { ROUND_IDLE, ROUND_CHECKS, ROUND_COLLECTS, ROUND_EVICTS } round;
+	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
 	uint64_t goal; /* the bytes that the round is to free */
 	uint64_t freed_before; /* the total of freed bytes when the round began */
 	uint64_t unused_bytes; /* that the working set asks for, from files outside the set */
@@ -38,11 +37,31 @@ struct node_cache { /* written by node_cache.c */
 	bool is_collected; /* no version was superseded since the collector was last asked */
 	bool evict_collects; /* the collector works for "peerfs evict" */
 	uint64_t collects_usec; /* when the round asked it */
-	uint64_t waits_usec; /* of the last step, if it ended waiting for the keepers; or 0 */
+	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
+};
+
+struct deferred_review {
+	struct inode_id file; /* the last one that was reviewed */
+	uint64_t files; /* that stay in the list */
+	bool has_ready; /* one of them can be evicted now */
+	bool follows_attempt;
+};
+
+struct node_evict { /* written by node_evict.c */
+	struct wr waiting; /* of struct evict_request, for the end of the running eviction */
+	bool lacked_copies; /* node_evict_lacked_copies() */
+	/* Deferred evictions: */
+	enum { DEFERRED_IDLE, DEFERRED_REVIEW, DEFERRED_READY, DEFERRED_EVICTING } phase;
+	bool has_deferred; /* false only if the list is empty */
+	bool has_changed; /* since the last review began */
+	bool is_attempt_complete; /* it has evicted all that it could of the files that are ready */
+	uint32_t reachable; /* keepers */
+	uint64_t rested_usec; /* no review begins before */
+	struct deferred_review review;
 };
 
 #endif

@@ -8,11 +8,9 @@
  *room for new blocks only.  Members list all their blocks in every session, so making room for
  *those would fetch the same blocks again and again.
  *
- *	IDLE --> CHECKS --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  *
- * In each round, the reachable keepers check their stores before anything is dropped.  If the
- * collector has nothing to do, they are asked only once the eviction has chosen blocks, so that a
- * round that finds nothing wakes no disk.
+ * Receipts are requested only for chosen blocks, so a round that finds nothing wakes no disk.
  *
  * I1  a helper evicts only within a round
  */
@@ -26,6 +24,7 @@
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/retention/deferred.h"
 #include "replica/retention/evict.h"
 #include "replica/retention/working_set.h"
 #include "replica/tree/notes.h"
@@ -236,6 +235,7 @@ bool node_cache_fetches(void *node, struct inode_id id)
 	if (!keepers_others(n->keepers) || view_stat(n->view, id, &attr) || attr.type != TYPE_FILE)
 		return true;
 	(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
+	(void)!deferred_remove(n->kv, id);
 	evict_watch(n->evict, id);
 	return true;
 }
@@ -271,11 +271,21 @@ static bool may_have_superseded(const struct node *n)
 	       report.last.bytes[COLLECT_OPEN] || report.last.has_fallbacks;
 }
 
+static bool history_lacked_receipts(const struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	return report.last.lacked_receipts;
+}
+
 /* Return when the round stops waiting for the collector. */
 static uint64_t collected_at(const struct node *n)
 {
 	if (!node_collect_is_busy(n))
 		return 0;
+	if (receipts_delay_drops(&n->receipts))
+		return UINT64_MAX;
 	return node_collect_deadline(n) ? n->cache->collects_usec + COLLECTOR_WAIT_USEC
 					: UINT64_MAX;
 }
@@ -293,8 +303,8 @@ void node_cache_drop_superseded(struct node *n)
 	struct collect_report report;
 
 	node_collect_report(n, &report);
-	if (!report.last.bytes[COLLECT_UNREAD] && !may_have_superseded(n) &&
-	    !node_collect_may_reclaim(n) && !node_collect_is_busy(n))
+	if (!report.last.bytes[COLLECT_UNREAD] && !report.last.lacked_receipts &&
+	    !may_have_superseded(n) && !node_collect_may_reclaim(n) && !node_collect_is_busy(n))
 		return;
 	node_collect_reclaim(n, UINT64_MAX);
 	n->cache->evict_collects = n->cache->is_collected = true;
@@ -328,14 +338,6 @@ static void begin_round(struct node *n)
 	else
 		cache_round_began(&c->limits, n->now);
 	node_contact_dial(n);
-	node_contact_forget_checks(n);
-	c->round = ROUND_CHECKS;
-}
-
-static bool awaits_checks(const struct node *n)
-{
-	return n->cache->round == ROUND_CHECKS && !node_contact_is_checked(n) &&
-	       (mirror_is_helper(&n->mirror) || may_have_superseded(n));
 }
 
 static void begin_freeing(struct node *n)
@@ -343,9 +345,7 @@ static void begin_freeing(struct node *n)
 	struct node_cache *c = n->cache;
 
 	if (mirror_is_helper(&n->mirror)) {
-		/* A helper serves devices that are never online together, so it does not wait for a
-		 * session. */
-		if (keepers_in_state(n->keepers, KEEPERS_LIVING) || !keepers_others(n->keepers))
+		if (fetch_peers(n->fetch))
 			helper_cache_begin(&c->helper, c->goal);
 		c->round = ROUND_EVICTS;
 		return;
@@ -379,7 +379,8 @@ static enum err begin_eviction(struct node *n)
 		return ERR_OK;
 	if (c->spares_used) /* fewer files may go than in other rounds */
 		evict_doubt(n->evict);
-	return evict_begin(n->evict, INODE_ROOT, c->goal - freed);
+	return evict_begin(n->evict,
+			   &(struct evict_request){INODE_ROOT, c->goal - freed, EVICT_FOR_SPACE});
 }
 
 enum err node_cache_tick(struct node *n)
@@ -389,18 +390,16 @@ enum err node_cache_tick(struct node *n)
 	enum err e = ERR_OK;
 
 	streambuf_tick(fetch_stream(n->fetch), n->now);
-	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
+	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now) {
 		begin_round(n);
-	if (awaits_checks(n))
-		node_contact_request_checks(n);
-	if (c->round == ROUND_CHECKS && !awaits_checks(n))
 		begin_freeing(n);
+	}
 	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
 		e = begin_eviction(n);
 	if (!e)
 		e = evict_work(evict, &n->step);
 	if (!e)
-		e = helper_cache_work(&c->helper, &n->step);
+		e = helper_cache_work(&c->helper, &n->receipts, &n->step);
 	if (c->round == ROUND_EVICTS && !evict_is_busy(evict) && !c->helper.goal)
 		end_round(n);
 	return e;
@@ -412,8 +411,8 @@ uint64_t node_cache_deadline(const struct node *n)
 
 	if (evict_is_busy(n->evict))
 		return evict_has_work(n->evict) ? 0 : stream_due;
-	if (n->cache->round == ROUND_CHECKS || n->cache->round == ROUND_EVICTS)
-		return awaits_checks(n) ? stream_due : 0;
+	if (n->cache->round == ROUND_EVICTS)
+		return receipts_is_waiting(n->cache->helper.batch) ? stream_due : 0;
 	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
 }
 
@@ -444,7 +443,7 @@ static bool may_release(enum event_kind kind)
 {
 	return kind == EV_ACK || kind == EV_BUNDLE || kind == EV_ROSTER || kind == EV_RELEASE ||
 	       kind == EV_PIN || kind == EV_KEEP || kind == EV_COPIES || kind == EV_UNLINK ||
-	       kind == EV_RENAME;
+	       kind == EV_RENAME || kind == EV_VECTOR;
 }
 
 /* Return true if more blocks may belong only to superseded versions after the event. */
@@ -465,6 +464,8 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 		c->limits.began_usec += n->now - c->waits_usec;
 	c->limits.changed |= may_release(ev->kind);
 	c->is_collected &= !may_supersede(ev);
+	if (ev->kind == EV_ACK || ev->kind == EV_VECTOR) /* a member may have the history now */
+		c->is_collected &= !history_lacked_receipts(n);
 	if (ev->kind == EV_PIECE)
 		cache_stored(&c->limits, ev->piece.stored);
 	if (ev->kind == EV_OPEN)
@@ -508,7 +509,7 @@ void node_cache_refused(struct node *n)
 
 enum keepers_state node_cache_keeper_state(const struct node *n)
 {
-	return n->cache->evict_collects && n->keep->evict_state == KEEPERS_SILENT
+	return n->cache->evict_collects && evict_cause(n->evict) == EVICT_FORCED
 		       ? KEEPERS_SILENT
 		       : KEEPERS_REACHABLE;
 }
@@ -533,11 +534,7 @@ static void note_step(struct node *n, const struct event *ev)
 	node_stores_end_step(n, ev, n->keep->keeps && is_full(n));
 	if (node_contact_end_step(n, ev))
 		node_cache_keepers_changed(n);
-	const bool waits = awaits_checks(n) || evict_waits_to_drop(n->evict);
-
-	n->cache->waits_usec = waits ? n->now : 0;
-	if (waits)
-		node_contact_request_checks(n);
+	n->cache->waits_usec = receipts_delay_drops(&n->receipts) ? n->now : 0;
 	node_cache_end_step(n);
 }
 

@@ -17,10 +17,8 @@ enum err node_contact_on_replaced(struct node *n, struct event *ev) MUST_USE; /*
 /* Handle an EV_KEEP_MESSAGE of FEATURE_STORE_STATES. */
 enum err node_contact_on_message(struct node *n, struct event *ev) MUST_USE;
 
-/* Forget which keepers have checked their stores.  Call it when an eviction begins. */
-void node_contact_forget_checks(struct node *n);
-/* Ask the reachable keepers that have not been asked since then. */
-void node_contact_request_checks(struct node *n);
+/* Treat a keeper as unreachable until it passes a check of its store. */
+void node_contact_set_overdue(struct node *n, const struct device_id *keeper);
 /* Return true if all reachable keepers have answered.  One that is late becomes unreachable. */
 bool node_contact_is_checked(const struct node *n);
 enum err node_contact_on_check(struct node *n, struct event *ev) MUST_USE; /* EV_CHECK_KEEPERS */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* node_keep.h - pins, keeping, eviction and damaged blocks */
+/* node_keep.h - pins, keeping and damaged blocks */
 #ifndef NODE_KEEP_H
 #define NODE_KEEP_H
 
@@ -7,8 +7,7 @@
 #include "replica/retention/collect.h"
 
 enum collect_class node_keep_class(void *node, struct inode_id file); /* struct collect_config */
-enum err node_keep_ending(struct node *n, struct inode_id file) MUST_USE; /* struct outbox_hooks */
-enum err node_keep_roster_record(struct node *n, struct bytes record) MUST_USE; /* was added */
+bool node_keep_is_held(struct node *n, struct inode_id id); /* pinned, or kept by this device */
 void node_keep_touched(struct node *n, struct inode_id id); /* struct view_hooks */
 /* After a rebuild, find recreated directories by path.  A checkpoint may lack the history. */
 void node_keep_follow_paths(struct node *n, struct view *old);
@@ -22,7 +21,6 @@ enum err node_keep_stored(struct node *n, const struct hash *name,
 enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_policy(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_heal(struct node *n, struct event *ev) MUST_USE;
-enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_helper(struct node *n, struct event *ev) MUST_USE; /* EV_KEEP_HELPER */
 enum err node_keep_on_use(struct node *n, struct event *ev) MUST_USE;

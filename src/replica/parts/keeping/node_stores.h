@@ -18,6 +18,11 @@ enum err node_stores_on_checked(struct node *n, struct event *ev) MUST_USE;
 /* Return the last known state of a keeper's store.  The keeper may be this device. */
 enum store_state node_stores_state(struct node *n, const struct device_id *keeper);
 
+/* Return the session with a member, or NULL. */
+const struct peer *node_stores_session(struct node *n, const struct device_id *device);
+/* Return that session, or else one with a member in between, of the newest release; or NULL. */
+const struct peer *node_stores_route(struct node *n, const struct device_id *device);
+
 /* Ask a reachable keeper to check its store.  Returns false if no answer will come, because the
  * keeper or every member in between runs an older release. */
 bool node_stores_ask(struct node *n, const struct device_id *keeper);

@@ -77,8 +77,7 @@ static enum err take_record(struct node *n, struct bytes record, bool *any)
 	struct wr *w = step_entry(&n->step, J_ROSTER, &mark);
 	wr_bytes(w, record);
 	step_entry_end(&n->step, mark);
-	e = node_keep_roster_record(n, record);
-	return e ? e : step_sound(&n->step);
+	return step_sound(&n->step);
 }
 
 enum err node_net_part_with(struct node *n, struct peer *p, enum err why)
@@ -738,7 +737,7 @@ static enum err replay_roster(struct node *n, struct bytes body)
 	const enum err e = roster_add(n->roster, body, &fresh);
 
 	node_refresh_keys(n);
-	return e || !fresh ? e : node_keep_roster_record(n, body);
+	return e;
 }
 
 static enum err replay(struct node *n, const struct compact_entry *entry)

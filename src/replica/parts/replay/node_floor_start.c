@@ -339,7 +339,7 @@ enum err node_floor_start_translate(struct node *n, struct compact_entry *entry)
 	else if (entry->kind == J_RECORDS)
 		e = hold_back(state->unpublished, entry);
 	else if (entry->kind == J_ROSTER) /* it has been added */
-		e = node_keep_roster_record(n, entry->body);
+		return ERR_NOENT;
 	else
 		return pass_entry(n, entry);
 	return e ? e : ERR_NOENT;

@@ -85,13 +85,6 @@ static void on_omits_xattrs(void *arg, struct inode_id id, struct bytes name)
 		    text);
 }
 
-static enum err on_ending(void *arg, struct inode_id file)
-{
-	const struct tree_state *tree = arg;
-
-	return node_keep_ending(tree->node, file);
-}
-
 static bool build(struct tree_state *tree, struct kv *kv)
 {
 	const struct view_hooks view = {.arg = tree,
@@ -108,7 +101,7 @@ static bool build(struct tree_state *tree, struct kv *kv)
 					.has_record = on_has_record,
 					.omits_xattrs = on_omits_xattrs,
 					.applied = node_ctimes_applied};
-	const struct outbox_hooks outbox = {tree, on_unsealed, on_ending};
+	const struct outbox_hooks outbox = {tree, on_unsealed};
 
 	tree->view = view_new(kv, &view);
 	tree->log = tree->view ? log_new(kv, tree->view, &tree->node->config.folder) : NULL;

@@ -43,7 +43,7 @@ static bool on_unsealed(void *arg, struct inode_id i, uint64_t t)
 
 static void begin(struct held *h)
 {
-	const struct outbox_hooks hooks = {h, on_unsealed, NULL};
+	const struct outbox_hooks hooks = {h, on_unsealed};
 
 	logfix_new(h->kv, &h->policy.folder, &h->view, &h->log);
 	h->outbox = outbox_new(h->kv, h->view, h->log, &hooks);

@@ -3,6 +3,7 @@
 #include "brakefix.h"
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/keeping/node_evict.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/tree/history/history.h"
 
@@ -230,7 +231,7 @@ static void own_versions_go_once_a_keeper_has_confirmed_them(void **state)
 	pair_fini(&p);
 }
 
-/* The author's clock makes the version look younger than the keeper's resignation. */
+/* It stays until the new keeper confirms it, whatever the clocks say. */
 static void a_former_keeper_retains_what_it_has_promised(void **state)
 {
 	struct event resign = {.kind = EV_KEEP, .hold.inode = INODE_ROOT};
@@ -250,13 +251,20 @@ static void a_former_keeper_retains_what_it_has_promised(void **state)
 	pair_start(&p.b);
 	pair_link(&p);
 	rest(&p);
+	pair_unlink(&p);
 	hold(&p.b, EV_EVICT, INODE_ROOT);
 	rest(&p);
 	assert_true(stored_bytes(&p.b) >= FILE_BYTES);
+	pair_link(&p);
+	rest(&p);
+	hold(&p.b, EV_EVICT, INODE_ROOT);
+	rest(&p);
+	assert_int_equal(stored_bytes(&p.b), 0);
+	assert_true(stored_bytes(&p.a) >= 2 * FILE_BYTES);
 	pair_fini(&p);
 }
 
-/* The first version is replaced before the keeper hears of it, so its own chunk stays. */
+/* The first version is replaced before the keeper hears of it, so no promise covers it. */
 static void a_file_that_was_edited_here_is_evicted(void **state)
 {
 	struct pair p;
@@ -277,7 +285,7 @@ static void a_file_that_was_edited_here_is_evicted(void **state)
 	rest(&p);
 	assert_int_equal(local_bytes(&p.b, f), 0);
 	assert_int_equal(node_local_bytes(p.b.node, wr_view(&old), &local), ERR_OK);
-	assert_int_equal(local, PAIR_CHUNK);
+	assert_int_equal(local, 0);
 	assert_int_equal(node_local_bytes(p.a.node, wr_view(&old), &local), ERR_OK);
 	assert_int_equal(local, FILE_BYTES); /* the keeper has fetched the history */
 	pair_fini(&p);
@@ -347,7 +355,8 @@ static void a_keeper_counts_for_seven_days_after_the_last_contact(void **state)
 		assert_int_equal(keeping(&p.b).silent, is_silent);
 		assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
 		rest(&p);
-		assert_int_equal(local_bytes(&p.b, file), is_silent ? FILE_BYTES : 0);
+		assert_int_equal(local_bytes(&p.b, file), FILE_BYTES);
+		assert_int_equal(node_evict_is_deferred(p.b.node, file), !is_silent);
 		evict.hold.yes = true;
 		assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
 		rest(&p);
@@ -474,10 +483,11 @@ static void eviction_and_collection_spare_a_rescued_edit(void **state)
 	pair_fini(&p);
 }
 
-/* Evict one file on B, and return the work that this took. */
+/* Evict one file on B by force, and return the work that this took. */
 static uint64_t evict_one(struct pair *p)
 {
-	struct event ev = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = 1}};
+	struct event ev = {.kind = EV_EVICT,
+			   .hold = {.inode = INODE_ROOT, .yes = true, .bytes = 1}};
 	const uint64_t before = view_work(p->b.node->view);
 
 	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
@@ -571,10 +581,10 @@ static void a_queued_file_is_judged_again(void **state)
 	}
 }
 
-/* Evict a path on B, and return the work that this took, including the collector's. */
+/* Evict a path on B by force, and return the work that this took, including the collector's. */
 static uint64_t evict_path(struct pair *p, struct inode_id path)
 {
-	struct event ev = {.kind = EV_EVICT, .hold = {path, .bytes = UINT64_MAX}};
+	struct event ev = {.kind = EV_EVICT, .hold = {path, .yes = true, .bytes = UINT64_MAX}};
 	const uint64_t before = view_work(p->b.node->view);
 
 	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);

@@ -51,6 +51,7 @@ static void expire(struct pair *p)
 static void start(struct pair *p, bool alone, int64_t keep_ms)
 {
 	pair_init(p, alone ? ROLE_NONE : ROLE_WRITER);
+	p->a.features = p->b.features = FEATURE_RECEIPTS;
 	restart(&p->a, keep_ms);
 	restart(&p->b, keep_ms);
 	if (!alone)
@@ -819,7 +820,12 @@ static void a_former_keeper_holds_what_it_promised(void **state)
 	hold(&p.b, EV_KEEP, true);
 	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 6);
 	hold(&p.b, EV_KEEP, false);
+	pair_unlink(&p);
 	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 6);
+	pair_link(&p);
+	settle(&p);
+	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 2);
+	assert_int_equal(blocks(&p.a), 6);
 }
 
 static void a_former_keeper_holds_chunks_that_later_versions_share(void **state)
@@ -1015,6 +1021,7 @@ static void a_restored_author_holds_its_chunks_in_old_versions(void **state)
 	restore_author(&p, 3);
 	pair_edit(&p.b, "f", chunks(200, 3));
 	settle(&p);
+	pair_unlink(&p); /* B gives no receipts */
 	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
 }
 
@@ -1031,6 +1038,7 @@ static void a_restored_author_holds_its_chunks_in_a_file_that_no_keeper_has(void
 	restore_author(&p, LARGE);
 	pair_edit(&p.b, "f", chunks(200, 1));
 	pair_run(&p);
+	pair_unlink(&p); /* B gives no receipts */
 	assert_true(after_reclaim(&p.a, UINT64_MAX) >= LARGE - 1);
 }
 

@@ -45,9 +45,8 @@ static uint64_t chunks_here(struct side *s, struct inode_id file)
 /* Without hearing anything meanwhile. */
 static uint64_t after_eviction(struct side *s, struct inode_id file)
 {
-	struct node_keeping k = {.evicting = true};
-
-	for (hold(s, EV_EVICT, INODE_ROOT, true); k.evicting; node_keeping(s->node, &k))
+	hold(s, EV_EVICT, INODE_ROOT, true);
+	while (evict_is_busy(s->node->evict))
 		assert_int_equal(pair_step(s, &(struct event){.kind = EV_TICK}), ERR_OK);
 	return chunks_here(s, file);
 }
@@ -411,7 +410,8 @@ static void test_a_use_in_the_future(void **state)
 		p.a.skew_ms = k ? 0 : INT64_C(365) * 86400000;
 		assert_int_equal(pair_close(&p.a, pair_open(&p.a, f[k], false), false), ERR_OK);
 	}
-	struct event ev = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = PAIR_CHUNK}};
+	struct event ev = {.kind = EV_EVICT,
+			   .hold = {.inode = INODE_ROOT, .yes = true, .bytes = PAIR_CHUNK}};
 	assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
 	pair_run(&p);
 	assert_int_equal(chunks_here(&p.a, f[0]), 0);
@@ -439,7 +439,6 @@ static void test_as_much_as_is_asked(void **state)
 	struct event ev = {.kind = EV_EVICT,
 			   .hold = {.inode = INODE_ROOT, .bytes = 9 * PAIR_CHUNK}};
 	assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
-	assert_int_equal(pair_step(&p.a, &ev), ERR_BUSY);
 	pair_run(&p);
 	for (size_t k = 0; k < ARRAY_LEN(f); k++)
 		assert_int_equal(chunks_here(&p.a, f[k]), k < 15 ? 2 : 0);

@@ -164,7 +164,6 @@ static void a_command_needs_an_answer_and_keeps_it(void **state)
 	assert_true(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
 	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 	seconds(1);
-	node_contact_forget_checks(laptop->node); /* as an automatic round does */
 	assert_false(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
 }
 

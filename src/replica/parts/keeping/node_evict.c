@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_evict.c - which files may be evicted, and the evictions that the user asks for
+ *
+ * Promises only choose the files.  retention/evict.c then asks the same keepers for receipts.
+ *
+ * If the user evicts a file whose keepers are away, the eviction is deferred.  The list of such
+ * files is reviewed when keepers or pins change, and those that have become ready are evicted.
+ *
+ *	IDLE --> REVIEW --> READY --> EVICTING --> REVIEW --> IDLE
+ *
+ * I1  a file is chosen only if enough other keepers have promised it as it is here
+ * I2  a deferred file is tried again only after a change, so an idle keeper can sleep
+ */
+#include "replica/parts/keeping/node_evict.h"
+#include "replica/parts/accept/node_trust.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_keep.h"
+#include "replica/retention/deferred.h"
+#include "replica/retention/working_set.h"
+
+#define WAITING_MAX 65536 /* requests */
+#define REVIEW_FILES 256 /* in one step */
+#define REST_USEC SECOND_USEC /* between two reviews, and in addition for each file: */
+#define REST_USEC_PER_FILE 200
+
+/* ---- which files ---- */
+
+/* I1 */
+static bool has_enough_promises(struct node *n, struct inode_id file, enum keepers_state min)
+{
+	if (node_trust_waits(n, &node_evict_part))
+		return false;
+	return keepers_copies(n->keepers, file, min) >= keepers_wanted(n->keepers);
+}
+
+static enum keepers_state least_state(const struct node *n)
+{
+	return evict_cause(n->evict) == EVICT_FORCED ? KEEPERS_SILENT : KEEPERS_REACHABLE;
+}
+
+static bool may_go(void *node, struct inode_id file)
+{
+	struct node *n = node;
+
+	if (node_cache_spares(n, file))
+		return false;
+	if (content_busy(n->content, file))
+		return false;
+	if (node_keep_is_held(n, file))
+		return false;
+	return has_enough_promises(n, file, least_state(n));
+}
+
+bool node_evict_is_deferred(struct node *n, struct inode_id file)
+{
+	struct view_attr attr;
+
+	if (!n->evictions->has_deferred || view_stat(n->view, file, &attr))
+		return false;
+	return deferred_has(n->kv, file, attr.version) && !node_keep_is_held(n, file);
+}
+
+static bool is_wanted(void *node, struct inode_id file)
+{
+	struct node *n = node;
+
+	return evict_cause(n->evict) != EVICT_DEFERRED || node_evict_is_deferred(n, file);
+}
+
+/* Return true if a file may have chunks here, and set *ret_version. */
+static bool has_chunks(struct node *n, struct inode_id file, struct dot *ret_version)
+{
+	struct view_attr attr;
+	struct manifest root;
+	uint64_t local = 0;
+
+	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &root))
+		return false;
+	*ret_version = attr.version;
+	if (root.is_inline)
+		return false;
+	return !mapping_local(n->kv, &root, &local) && local > 0;
+}
+
+static enum err on_asked(void *node, struct inode_id file)
+{
+	struct node *n = node;
+	struct dot version;
+	const enum err e = working_set_remove(n->working_set, file, n->may_journal);
+
+	if (e || evict_cause(n->evict) == EVICT_DEFERRED)
+		return e;
+	if (node_keep_is_held(n, file) || content_busy(n->content, file))
+		return ERR_OK;
+	if (has_enough_promises(n, file, least_state(n)))
+		return deferred_remove(n->kv, file);
+	if (!has_chunks(n, file, &version))
+		return ERR_OK;
+	if (!has_enough_promises(n, file, KEEPERS_LIVING)) {
+		n->evictions->lacked_copies = true;
+		return ERR_OK;
+	}
+	n->evictions->has_deferred = true;
+	return deferred_add(n->kv, file, version);
+}
+
+static void on_refused(void *node)
+{
+	struct node *n = node;
+
+	if (evict_cause(n->evict) == EVICT_ASKED)
+		n->evictions->lacked_copies = true;
+	n->evictions->is_attempt_complete = false;
+}
+
+bool node_evict_lacked_copies(const struct node *n)
+{
+	return n->evictions->lacked_copies;
+}
+
+/* ---- requests ---- */
+
+static enum err begin_request(struct node *n)
+{
+	struct node_evict *x = n->evictions;
+	struct evict_request request;
+
+	assert(x->waiting.len >= sizeof(request));
+	x->waiting.len -= sizeof(request);
+	memcpy(&request, x->waiting.at + x->waiting.len, sizeof(request));
+	const enum err e = evict_begin(n->evict, &request);
+
+	if (e || request.bytes != UINT64_MAX)
+		return e;
+	node_cache_drop_superseded(n);
+	if (duty_state(working_set_duty(n->working_set)).awaited) /* perhaps for these files */
+		fetch_drop_duties(n->fetch, &n->step);
+	return ERR_OK;
+}
+
+enum err node_evict_on_event(struct node *n, struct event *ev)
+{
+	struct node_evict *x = n->evictions;
+	const struct evict_request request = {.under = ev->hold.inode,
+					      .bytes = ev->hold.bytes,
+					      .cause = ev->hold.yes ? EVICT_FORCED : EVICT_ASKED};
+
+	if (!keepers_others(n->keepers))
+		return ERR_NODATA;
+	if (x->waiting.len >= WAITING_MAX * sizeof(request))
+		return ERR_BUSY;
+	const bool is_serving = evict_is_busy(n->evict) && evict_cause(n->evict) == EVICT_ASKED;
+
+	if (!is_serving && !x->waiting.len) /* otherwise another command has yet to read it */
+		x->lacked_copies = false;
+	wr_raw(&x->waiting, &request, sizeof(request));
+	if (x->waiting.bad) {
+		wr_reset(&x->waiting);
+		return fail(ERR_NOMEM);
+	}
+	return evict_is_busy(n->evict) ? ERR_OK : begin_request(n);
+}
+
+/* ---- deferred evictions ---- */
+
+static void begin_review(struct node_evict *x, bool follows_attempt)
+{
+	x->phase = DEFERRED_REVIEW;
+	x->review = (struct deferred_review){.follows_attempt = follows_attempt};
+}
+
+static enum err review_file(struct node *n, struct inode_id file)
+{
+	struct node_evict *x = n->evictions;
+	struct dot version;
+
+	if (!node_evict_is_deferred(n, file)) /* it was pinned, changed or removed */
+		return deferred_remove(n->kv, file);
+	if (!has_chunks(n, file, &version))
+		return deferred_remove(n->kv, file);
+	const bool is_ready =
+		!content_busy(n->content, file) && has_enough_promises(n, file, KEEPERS_REACHABLE);
+
+	/* The rest consists of holes, or also belongs to files that stay. */
+	if (is_ready && x->is_attempt_complete)
+		return deferred_remove(n->kv, file);
+	x->review.has_ready |= is_ready;
+	x->review.files++;
+	return ERR_OK;
+}
+
+static void end_review(struct node *n)
+{
+	struct node_evict *x = n->evictions;
+	struct inode_id first = {0, 0};
+
+	x->has_deferred = deferred_next(n->kv, &first) != ERR_NOENT;
+	x->is_attempt_complete = false;
+	x->rested_usec = n->now + REST_USEC + x->review.files * REST_USEC_PER_FILE;
+	x->phase = DEFERRED_IDLE;
+	if (x->review.has_ready && !x->review.follows_attempt) /* I2 */
+		x->phase = DEFERRED_READY;
+}
+
+static enum err review(struct node *n)
+{
+	struct inode_id *file = &n->evictions->review.file;
+
+	for (uint32_t k = 0; k < REVIEW_FILES; k++) {
+		enum err e = deferred_next(n->kv, file);
+
+		if (e) {
+			end_review(n);
+			return e == ERR_NOENT ? ERR_OK : e;
+		}
+		e = review_file(n, *file);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static uint64_t deferred_deadline(const struct node *n)
+{
+	const struct node_evict *x = n->evictions;
+
+	if (node_trust_waits(n, &node_evict_part))
+		return UINT64_MAX;
+	if (x->phase == DEFERRED_IDLE)
+		return x->has_deferred && x->has_changed ? x->rested_usec : UINT64_MAX;
+	if (x->phase == DEFERRED_REVIEW)
+		return 0;
+	return evict_is_busy(n->evict) ? UINT64_MAX : 0;
+}
+
+static enum err advance_deferred(struct node *n)
+{
+	const struct evict_request request = {INODE_ROOT, UINT64_MAX, EVICT_DEFERRED};
+	struct node_evict *x = n->evictions;
+
+	switch (x->phase) {
+	case DEFERRED_IDLE:
+		x->has_changed = false;
+		begin_review(x, false);
+		break;
+	case DEFERRED_REVIEW:
+		break;
+	case DEFERRED_READY:
+		x->phase = DEFERRED_EVICTING;
+		x->is_attempt_complete = true;
+		return evict_begin(n->evict, &request);
+	case DEFERRED_EVICTING:
+		begin_review(x, true);
+		break;
+	}
+	return review(n);
+}
+
+/* ---- hooks ---- */
+
+static bool has_request_to_begin(const struct node *n)
+{
+	return n->evictions->waiting.len && !evict_is_busy(n->evict);
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	return has_request_to_begin(n) ? 0 : deferred_deadline(n);
+}
+
+static enum err tick(struct node *n)
+{
+	if (has_request_to_begin(n))
+		return begin_request(n);
+	return deferred_deadline(n) <= n->now ? advance_deferred(n) : ERR_OK;
+}
+
+static void note_step(struct node *n, const struct event *ev)
+{
+	struct node_evict *x = n->evictions;
+
+	if (!x->has_deferred && ev->kind != EV_ACK)
+		return;
+	const uint32_t reachable = keepers_in_state(n->keepers, KEEPERS_REACHABLE);
+	const bool may_be_ready = ev->kind == EV_ACK || ev->kind == EV_RELEASE;
+	const bool may_cancel = ev->kind == EV_PIN || ev->kind == EV_KEEP;
+
+	if (ev->kind == EV_ACK && reachable >= 2)
+		evict_rank_again(n->evict);
+	if (reachable != x->reachable || (reachable && may_be_ready)) {
+		x->has_changed = true;
+		x->is_attempt_complete = false;
+	}
+	if (may_cancel) {
+		x->has_changed = true;
+		x->rested_usec = 0;
+	}
+	x->reachable = reachable;
+}
+
+static enum err start(struct node *n)
+{
+	struct inode_id first = {0, 0};
+
+	n->evictions->has_deferred = deferred_next(n->kv, &first) != ERR_NOENT;
+	return ERR_OK;
+}
+
+static bool init(struct node *n)
+{
+	n->evict = evict_new(&(struct evict_config){.kv = n->kv,
+						    .view = n->view,
+						    .content = n->content,
+						    .keepers = n->keepers,
+						    .receipts = &n->receipts,
+						    .arg = n,
+						    .may_go = may_go,
+						    .is_wanted = is_wanted,
+						    .asked = on_asked,
+						    .refused = on_refused});
+	return n->evict;
+}
+
+static void fini(struct node *n)
+{
+	evict_free(n->evict);
+	wr_fini(&n->evictions->waiting);
+}
+
+const struct part node_evict_part = {
+	PART_STATE(evictions), .waits_for = DOUBT_UNSETTLED, .init = init,         .fini = fini,
+	.start = start,        .note_step = note_step,       .deadline = deadline, .tick = tick,
+	.full_tick = tick,
+};

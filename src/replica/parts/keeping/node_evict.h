@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* node_evict.h - which files may be evicted, and the evictions that the user asks for */
+#ifndef PEERFS_NODE_EVICT_H
+#define PEERFS_NODE_EVICT_H
+
+#include "replica/parts/core/part.h"
+
+/* Handle EV_EVICT.  Returns ERR_NODATA if no other device is a keeper, and ERR_BUSY if too many
+ * evictions wait already. */
+enum err node_evict_on_event(struct node *n, struct event *ev) MUST_USE;
+
+/* Return true if a file is going to be evicted once its keepers can be reached. */
+bool node_evict_is_deferred(struct node *n, struct inode_id file);
+
+/* Return true if the last EV_EVICT left contents here for lack of promises or receipts. */
+bool node_evict_lacked_copies(const struct node *n);
+
+extern const struct part node_evict_part;
+
+#endif

@@ -1,0 +1,434 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_receipts.c - ask other devices for the receipts of the batches in transfer/receipts.h
+ *
+ * For each batch, one device is asked at a time, and only about the blocks that still lack
+ * receipts.  A request passes through at most one member, as blocks do.  The answer is signed, so
+ * that member cannot make it up.
+ *
+ *	CHOOSING --> ASKED ----------------> CHOOSING ... --> DONE
+ *	    |          | older holder           ^
+ *	    '------> CHECKING --> OFFERED ------'
+ *
+ * Releases before 0.5.0 cannot be asked to read a block.  Such a device checks its store if it can,
+ * and then answers from its index.  Without a direct session, only its promise is left.
+ *
+ * I1  each device is asked at most once after receipts_start(), so it counts at most once
+ * I2  a receipt ends with its session, and with any change of the members or keepers
+ */
+#include "replica/parts/keeping/node_receipts.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/keeping/node_vouch.h"
+
+#define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
+
+struct names {
+	struct hash at[RECEIPTS_BLOCKS_MAX];
+};
+
+static bool is_self(const struct node *n, const struct device_id *device)
+{
+	return device_equal(device, &n->config.device.pub);
+}
+
+static bool has_one_holder(const struct receipts_terms *terms)
+{
+	return !device_equal(&terms->only, &(struct device_id){{0}});
+}
+
+struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts_terms *terms,
+					   struct bytes names)
+{
+	struct receipts_batch *batch = receipts_begin(&n->receipts, terms);
+
+	for (size_t at = 0; batch && at < names.len; at += HASH_LEN) {
+		struct hash name;
+
+		memcpy(name.b, names.at + at, HASH_LEN);
+		receipts_add(batch, &name, 0);
+	}
+	return batch;
+}
+
+/* ---- requests ---- */
+
+static struct bytes list_names(const struct receipts_batch *batch, struct names *ret)
+{
+	for (uint32_t k = 0; k < batch->request.count; k++)
+		ret->at[k] = batch->blocks[batch->request.blocks[k]].name;
+	return (struct bytes){(const uint8_t *)ret->at, (size_t)batch->request.count * HASH_LEN};
+}
+
+static void await(struct node *n, struct receipts_batch *batch, enum receipts_phase phase)
+{
+	batch->phase = phase;
+	batch->request.due_usec = n->now + NODE_STORES_ANSWER_USEC;
+}
+
+static enum err ask_to_read(struct node *n, struct receipts_batch *batch)
+{
+	const struct receipts_request *request = &batch->request;
+	struct wire_message m = {.type = WIRE_RECEIPT_ASK};
+	struct names names;
+
+	m.receipt_ask.head =
+		(struct receipt_head){n->config.device.pub, request->holder, request->number};
+	m.receipt_ask.names = list_names(batch, &names);
+	await(n, batch, RECEIPTS_ASKED);
+	if (is_self(n, &request->holder))
+		return node_vouch_on_ask(n, 0, &m.receipt_ask);
+	return step_send(&n->step, request->session, &m);
+}
+
+/* ---- older releases ---- */
+
+static void credit_promise(struct node *n, struct receipts_batch *batch)
+{
+	const bool has_own_bit = keepers_others(n->keepers) < 64; /* see keepers_bit() */
+	struct receipt receipt = {.flags = RECEIPT_KEEPS};
+
+	for (uint32_t k = 0; k < batch->request.count; k++) {
+		struct receipts_block *block = &batch->blocks[batch->request.blocks[k]];
+
+		if (!block->promisers || !has_own_bit)
+			continue;
+		block->has_promise_only = true;
+		receipt_set_intact(&receipt, k);
+	}
+	receipts_credit(batch, &receipt);
+}
+
+static enum err ask_index(struct node *n, struct receipts_batch *batch)
+{
+	const struct receipts_request *request = &batch->request;
+	const struct peer *peer = spread_find(n->spread, request->session);
+	struct wire_message m = {.type = WIRE_OFFER};
+	struct names names;
+
+	assert(peer);
+	if (!device_equal(&peer->device, &request->holder)) {
+		credit_promise(n, batch);
+		return ERR_OK;
+	}
+	m.names.at = list_names(batch, &names).at;
+	m.names.count = request->count;
+	m.names.number = request->number;
+	await(n, batch, RECEIPTS_OFFERED);
+	return step_send(&n->step, request->session, &m);
+}
+
+static enum err ask_older_release(struct node *n, struct receipts_batch *batch)
+{
+	const struct device_id *holder = &batch->request.holder;
+	struct holding_rule rule;
+	const bool is_keeper = keepers_rule(n->keepers, holder, &rule);
+	const bool keeps_everything = is_keeper && !rule.of;
+
+	/* Such a release drops the history in its cache without asking anybody. */
+	if (batch->terms.is_history && !keeps_everything) {
+		batch->phase = RECEIPTS_CHOOSING;
+		return ERR_OK;
+	}
+	/* A keeper without a promise would not answer the check. */
+	if (is_keeper && !stable_promise_of(n->stable, holder))
+		return ask_index(n, batch);
+	if (!node_stores_ask(n, holder))
+		return ask_index(n, batch);
+	await(n, batch, RECEIPTS_CHECKING);
+	return ERR_OK;
+}
+
+static bool is_answer_to_check(const struct receipts_batch *batch, const struct event *ev)
+{
+	if (batch->phase != RECEIPTS_CHECKING || ev->kind != EV_KEEP_MESSAGE)
+		return false;
+	if (ev->keep_message->type != WIRE_STORE_CHECK || !ev->keep_message->about.is_answer)
+		return false;
+	return ev->peer == batch->request.session &&
+	       device_equal(&ev->keep_message->about.device, &batch->request.holder);
+}
+
+static bool is_listed(const struct event *lack, const struct hash *name)
+{
+	for (size_t k = 0; k < lack->names.count; k++)
+		if (memcmp(lack->names.at + k * HASH_LEN, name->b, HASH_LEN) == 0)
+			return true;
+	return false;
+}
+
+static void on_lack(struct node *n, const struct event *ev)
+{
+	struct receipts_batch *batch =
+		receipts_find(&n->receipts, RECEIPTS_OFFERED, ev->names.number);
+	struct receipt receipt = {.flags = 0};
+
+	if (!batch || batch->request.session != ev->peer)
+		return;
+	if (keepers_contact(n->keepers, &batch->request.holder))
+		receipt.flags = RECEIPT_KEEPS;
+	for (uint32_t k = 0; k < batch->request.count; k++)
+		if (!is_listed(ev, &batch->blocks[batch->request.blocks[k]].name))
+			receipt_set_intact(&receipt, k);
+	receipts_credit(batch, &receipt);
+}
+
+/* ---- whom to ask ---- */
+
+/* Return this device, then the other keepers, then the other members, and then NULL.  I1 */
+static const struct device_id *next_candidate(struct node *n, struct receipts_batch *batch)
+{
+	const uint32_t members = roster_count(n->roster);
+	const uint32_t passes = batch->terms.from == RECEIPTS_FROM_MEMBERS ? 2 : 1;
+
+	if (batch->candidates == 0) {
+		batch->candidates++;
+		if (batch->terms.counts_self)
+			return &n->config.device.pub;
+	}
+	while (batch->candidates <= passes * members) {
+		const uint32_t position = batch->candidates++ - 1;
+		const bool wants_keeper = position < members;
+		const struct roster_member *m =
+			roster_at(n->roster, wants_keeper ? position : position - members);
+		const bool is_keeper = keepers_contact(n->keepers, &m->device) != NULL;
+
+		if (core_is_other_member(n, m) && is_keeper == wants_keeper)
+			return &m->device;
+	}
+	return NULL;
+}
+
+enum standing { ABSENT, SILENT, PRESENT };
+
+static enum standing standing_of(struct node *n, const struct receipts_terms *terms,
+				 const struct device_id *holder)
+{
+	if (is_self(n, holder))
+		return PRESENT;
+	const struct keepers_contact *keeper = keepers_contact(n->keepers, holder);
+	const struct peer *route = node_stores_route(n, holder);
+
+	if (!route || route->store.has_stopped)
+		return ABSENT;
+	if (keeper && keeper->check == CHECK_OVERDUE)
+		return SILENT;
+	if (keeper)
+		return keeper->state == KEEPERS_REACHABLE ? PRESENT : ABSENT;
+	/* A large folder has too many distant members to ask them all. */
+	if (!device_equal(&route->device, holder))
+		return has_one_holder(terms) ? PRESENT : ABSENT;
+	return route->store.silent_usec > n->now ? SILENT : PRESENT;
+}
+
+/* Fill in the request with the blocks for which a holder's receipt would count. */
+static void choose_blocks(struct node *n, struct receipts_batch *batch,
+			  const struct device_id *holder)
+{
+	struct receipts_request *request = &batch->request;
+	const uint64_t holder_bit = keepers_bit(n->keepers, holder);
+
+	*request = (struct receipts_request){.holder = *holder};
+	for (uint32_t k = 0; k < batch->count; k++) {
+		const struct receipts_block *block = &batch->blocks[k];
+
+		if (block->count >= batch->terms.needed)
+			continue;
+		if (block->promisers && !(block->promisers & holder_bit))
+			continue;
+		request->blocks[request->count++] = (uint16_t)k;
+	}
+}
+
+static enum err ask_next(struct node *n, struct receipts_batch *batch)
+{
+	const struct device_id *holder = next_candidate(n, batch);
+
+	if (!holder) {
+		batch->phase = RECEIPTS_DONE;
+		return ERR_OK;
+	}
+	if (device_equal(holder, &batch->terms.without))
+		return ERR_OK;
+	if (has_one_holder(&batch->terms) && !device_equal(holder, &batch->terms.only))
+		return ERR_OK;
+	choose_blocks(n, batch, holder);
+	if (!batch->request.count)
+		return ERR_OK;
+	const enum standing standing = standing_of(n, &batch->terms, holder);
+
+	batch->had_silence |= standing == SILENT;
+	if (standing != PRESENT)
+		return ERR_OK;
+	batch->request.number = rng_u64(&n->rng) | NODE_RECEIPTS_NUMBER_BIT;
+	if (is_self(n, holder))
+		return ask_to_read(n, batch);
+	const struct peer *route = node_stores_route(n, holder);
+
+	batch->request.session = route->session;
+	if (route->features & FEATURE_RECEIPTS)
+		return ask_to_read(n, batch);
+	return ask_older_release(n, batch);
+}
+
+/* ---- messages ---- */
+
+static enum err on_ask(struct node *n, const struct peer *from, const struct wire_message *m)
+{
+	const struct receipt_head *head = &m->receipt_ask.head;
+
+	if (is_self(n, &head->holder))
+		return node_vouch_on_ask(n, from->session, &m->receipt_ask);
+	if (!device_equal(&head->asker, &from->device)) /* it has been passed on already */
+		return ERR_OK;
+	const struct peer *holder = node_stores_session(n, &head->holder);
+
+	if (!holder)
+		return ERR_OK;
+	if (holder->features & FEATURE_RECEIPTS)
+		return step_send(&n->step, holder->session, m);
+	const struct wire_message unsupported = {
+		.type = WIRE_RECEIPT, .receipt = {.head = *head, .flags = RECEIPT_UNSUPPORTED}};
+
+	return step_send(&n->step, from->session, &unsupported);
+}
+
+static enum err pass_receipt_on(struct node *n, const struct peer *from,
+				const struct wire_message *m)
+{
+	const struct peer *asker = node_stores_session(n, &m->receipt.head.asker);
+
+	if (!device_equal(&m->receipt.head.holder, &from->device))
+		return ERR_OK;
+	if (!asker || !(asker->features & FEATURE_RECEIPTS))
+		return ERR_OK;
+	return step_send(&n->step, asker->session, m);
+}
+
+static enum err on_receipt(struct node *n, struct peer *from, const struct receipt *receipt)
+{
+	struct receipts_batch *batch =
+		receipts_find(&n->receipts, RECEIPTS_ASKED, receipt->head.number);
+	struct names names;
+
+	from->store.silent_usec = 0;
+	if (!batch || batch->request.session != from->session)
+		return ERR_OK;
+	if (!device_equal(&receipt->head.holder, &batch->request.holder))
+		return ERR_OK;
+	if (receipt->flags & RECEIPT_UNSUPPORTED)
+		return ask_older_release(n, batch);
+	/* A bad signature counts as silence.  The member in between may not be to blame. */
+	if (receipt_verify(receipt, list_names(batch, &names)))
+		receipts_credit(batch, receipt);
+	return ERR_OK;
+}
+
+enum err node_receipts_on_message(struct node *n, struct event *ev)
+{
+	struct peer *from = spread_find(n->spread, ev->peer);
+	const struct wire_message *m = ev->keep_message;
+
+	if (!from || from->joining)
+		return fail(ERR_MALFORMED);
+	if (roster_role(n->roster, &from->device) == ROLE_NONE)
+		return ERR_OK;
+	if (m->type == WIRE_RECEIPT_ASK)
+		return on_ask(n, from, m);
+	if (is_self(n, &m->receipt.head.asker))
+		return on_receipt(n, from, &m->receipt);
+	return pass_receipt_on(n, from, m);
+}
+
+/* ---- hooks ---- */
+
+static bool has_request(const struct receipts_batch *batch)
+{
+	return receipts_is_waiting(batch) && batch->phase != RECEIPTS_CHOOSING;
+}
+
+static void note_silence(struct node *n, struct receipts_batch *batch)
+{
+	const struct device_id *holder = &batch->request.holder;
+	struct peer *peer = spread_find(n->spread, batch->request.session);
+
+	batch->had_silence = true;
+	if (!peer)
+		return;
+	if (keepers_contact(n->keepers, holder))
+		node_contact_set_overdue(n, holder);
+	else if (device_equal(&peer->device, holder))
+		peer->store.silent_usec = n->now + SILENT_USEC;
+}
+
+/* End the wait for an answer that is not going to come. */
+static void review_request(struct node *n, struct receipts_batch *batch)
+{
+	const struct receipts_request *request = &batch->request;
+
+	if (request->session && !spread_find(n->spread, request->session)) {
+		receipts_start(batch); /* another session may lead to the holder */
+		return;
+	}
+	if (standing_of(n, &batch->terms, &request->holder) == ABSENT) {
+		batch->phase = RECEIPTS_CHOOSING;
+		return;
+	}
+	if (request->due_usec <= n->now) {
+		note_silence(n, batch);
+		batch->phase = RECEIPTS_CHOOSING;
+	}
+}
+
+static void note_step(struct node *n, const struct event *ev)
+{
+	if (ev->kind == EV_LACK)
+		on_lack(n, ev);
+	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
+		if (ev->kind == EV_DOWN && receipts_may_rely_on(batch, ev->peer)) /* I2 */
+			receipts_start(batch);
+		if (has_request(batch))
+			review_request(n, batch);
+	}
+}
+
+static enum err end_step(struct node *n, const struct event *ev)
+{
+	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
+		enum err e = is_answer_to_check(batch, ev) ? ask_index(n, batch) : ERR_OK;
+
+		while (!e && batch->phase == RECEIPTS_CHOOSING)
+			e = ask_next(n, batch);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static void roster_grew(struct node *n)
+{
+	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next)
+		if (batch->phase != RECEIPTS_FILLING) /* I2 */
+			receipts_start(batch);
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	uint64_t due = UINT64_MAX;
+
+	for (const struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
+		if (batch->phase == RECEIPTS_CHOOSING)
+			return 0;
+		if (has_request(batch))
+			due = MIN(due, batch->request.due_usec);
+	}
+	return due;
+}
+
+const struct part node_receipts_part = {
+	.roster_grew = roster_grew,
+	.note_step = note_step,
+	.end_step = end_step,
+	.deadline = deadline,
+};

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* node_receipts.h - ask other devices for the receipts of the batches in transfer/receipts.h */
+#ifndef PEERFS_NODE_RECEIPTS_H
+#define PEERFS_NODE_RECEIPTS_H
+
+#include "replica/parts/core/part.h"
+#include "replica/transfer/receipts.h"
+
+/* This bit is set in the numbers of the part's requests.  The caller must step their EV_LACK. */
+#define NODE_RECEIPTS_NUMBER_BIT (UINT64_C(1) << 62)
+
+/* Return a batch of these block ids that is not started yet, or NULL without memory. */
+struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts_terms *terms,
+					   struct bytes names);
+
+/* Handle an EV_KEEP_MESSAGE of FEATURE_RECEIPTS. */
+enum err node_receipts_on_message(struct node *n, struct event *ev) MUST_USE;
+
+extern const struct part node_receipts_part;
+
+#endif
