@@ -24,7 +24,8 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packaging/install
 CLEANFILES = tsan-suppressions
 dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
-	docs/performance.svg docs/troubleshooting.md docs/web.png docs/web-files.png docs/nautilus.png
+	docs/performance.svg docs/troubleshooting.md docs/web.png docs/web-files.png docs/nautilus.png \
+	docs/install.md
 
 include src/Makefile.inc
 include data/Makefile.inc

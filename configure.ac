@@ -36,7 +36,7 @@ AC_CHECK_LIB([unistring], [u8_casefold], [:],
 	[missing="$missing libunistring-dev" modules="$modules, libunistring"])
 AS_IF([test -n "$missing"], [AC_MSG_ERROR([
   missing or too old: ${modules@%:@, }
-  Install their development packages, or use the portable tarball (README.md). On Debian, run:
+  Install their development packages, or use the portable tarball (docs/install.md). On Debian, run:
     apt-get install$missing])])
 
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])

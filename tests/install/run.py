@@ -144,9 +144,9 @@ def tarball(system, _exchange):
 
 
 def package_command(version):
-    """Return the README's command that installs a package file, for one of the two in DIR."""
-    readme = (TOP / "README.md").read_text()
-    command = re.search(r"`(sudo apt-get install \./peerfs_)\*\.deb`", readme)
+    """Return the documented command that installs a package file, for one of the two in DIR."""
+    page = (TOP / "docs/install.md").read_text()
+    command = re.search(r"`(sudo apt-get install \./peerfs_)\*\.deb`", page)
     return f"{command[1]}{version}_*.deb"
 
 
@@ -271,7 +271,7 @@ def install_portable(system, exchange, *users):
     system.run("root", "apt-get update; apt-get install fuse3", online=True)
     for user in users:
         system.run(user, f"cp {EXCHANGE}/amd64/*.tar.gz .; "
-                   + documented("README.md", "Install")[1])
+                   + documented("docs/install.md", "Other distributions")[0])
 
 
 def portable(system, exchange):
