@@ -47,6 +47,7 @@ export function copiesOf(entry) {
     return [count(copies + isHere, "copy", "copies"), muted(` (${keepers})`)];
   }
   if (unkept.no_holder.files) return badge("no known copy", "error");
+  if (unkept.unconfirmed?.files) return badge("not confirmed lately", "warning");
   if (unkept.this_device_only.files) return badge("only here", "warning");
   if (unkept.kept_here.files === files) return muted("kept here only");
   return unkept.also_elsewhere.files === files

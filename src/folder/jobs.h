@@ -31,6 +31,7 @@ enum job_id { /* in the order in which they start */
 	      JOB_ENCRYPT,
 	      JOB_DISCARD,
 	      JOB_COMPACT,
+	      JOB_CENSUS,
 	      JOB_COUNT
 };
 

@@ -2,7 +2,7 @@
 /*
  * waiting.c - wait until the daemon has reached a goal, with a progress bar on a terminal
  *
- * A "wait" request returns after half a second at most.  Between two of them, the command asks for
+ * A "wait" request usually returns within half a second.  Between two of them, the command asks for
  * "progress" (backlog.c).  Three rules keep that cheap in a large folder:
  *
  * 1. A goal that is reached during the first request costs nothing.
@@ -110,21 +110,37 @@ static bool show_progress(struct waiting *w)
 	return answered;
 }
 
+/* Send one "wait" request.  Without checks, the keepers' promises are enough for "copies". */
+static enum exits ask(const struct waiting *w, bool checks, bool *done)
+{
+	json_t *parameters = parameters_of(w), *answer;
+
+	if (!checks)
+		field_set_flag(parameters, "check", false);
+	const enum exits x = client_once(false, "wait", parameters, &answer);
+
+	if (x)
+		return x;
+	*done = field_flag(answer, "done");
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
 static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
 {
 	bool has_bar = w->bar.visible && w->bar.label;
 
 	for (;;) {
-		json_t *answer;
-		const enum exits x = client_once(false, "wait", parameters_of(w), &answer);
+		const bool announces = has_bar && w->goal == WAITING_COPIES;
+		bool done = false;
+		enum exits x = ask(w, !announces, &done);
 
-		if (x)
+		if (done && announces) {
+			terminal_show_line("Checking the keepers' disks");
+			x = ask(w, true, &done);
+		}
+		if (x || done)
 			return x;
-		const bool done = field_flag(answer, "done");
-
-		json_decref(answer);
-		if (done)
-			return EXIT_DONE;
 		if (clock_usec() >= deadline_usec)
 			return EXIT_TIME;
 		if (has_bar && !show_progress(w)) {

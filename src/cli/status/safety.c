@@ -3,7 +3,7 @@
  * safety.c - say what the loss of one device would cost
  *
  * A folder is safe if each file is in two places.  A place is this device or a keeper that is not
- * silent.  The daemon sorts the files that no other keeper has into classes; see rpc/survey.h.  An
+ * silent.  The daemon sorts the files that no other keeper has into classes; see verdict.h.  An
  * older daemon sends only the total, so nothing is said then about where they are.
  */
 #include "cli/status/safety.h"
@@ -32,6 +32,10 @@ static const struct {
 	{"unknown", PROBLEM_NO_KEEPER,
 	 "on this device and no keeper has it; other copies are unknown",
 	 "on this device and no keeper has them; other copies are unknown", NULL},
+	{"unconfirmed", PROBLEM_NO_KEEPER,
+	 "not on this device, and its keeper has not confirmed it lately",
+	 "not on this device, and their keepers have not confirmed them lately",
+	 "The contents are probably still there."},
 	{"not_here", PROBLEM_NO_KEEPER, "not on this device, and no keeper has it",
 	 "not on this device, and no keeper has them", NULL},
 	{"kept_here", PROBLEM_ONLY_KEEPER, "kept by this device and no other keeper",
@@ -208,7 +212,8 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 				    output_quote(field_text(folder, "name")));
 		else
 			offer_fixes(p, folder, members);
-		if (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members))
+		if (strcmp(classes[i].key, "unconfirmed") == 0 ||
+		    (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members)))
 			safety_offer_restore(p, field_text(folder, "name"));
 		any = true;
 	}
@@ -296,7 +301,7 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 			offer_copy_here(p, folder);
 	}
 	if (p || field_number(safety, "copies") != 1 || field_flag(safety, "safe") ||
-	    field_flag(safety, "counted"))
+	    field_flag(safety, "counted") || json_object_get(safety, "count_progress"))
 		return;
 	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be on only one keeper");
 	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
@@ -443,6 +448,25 @@ static void check_outdated_databases(json_t *problems, const json_t *facts)
 	}
 }
 
+static void check_census(json_t *problems, const json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const uint64_t done = field_number(safety, "count_progress");
+
+	if (!json_object_get(safety, "count_progress"))
+		return;
+	json_t *p = done ? problem_add(problems, PROBLEM_COUNTING,
+				       "counting copies: %s of %s files", format_number(done).text,
+				       format_number(MAX(done, field_number(folder, "files"))).text)
+			 : problem_add(problems, PROBLEM_COUNTING,
+				       "the copies of the latest changes are not counted yet");
+
+	if (field_flag(safety, "counted"))
+		problem_explain(p, "The other figures are from the previous count.");
+	problem_fix(p, "To check every file now", "peerfs du %s",
+		    output_quote(field_text(folder, "name")));
+}
+
 void safety_check_folder(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
@@ -459,6 +483,7 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	if (!safety)
 		return;
 	check_admins(problems, folder, members);
+	check_census(problems, folder);
 	check_single_copies(problems, folder, members);
 	check_databases(problems, folder);
 	if (copies && copies + field_flag(folder, "keeps") >= wanted)

@@ -12,6 +12,8 @@
 
 static const char *holder_text(const json_t *holder)
 {
+	if (field_flag(holder, "confirmed_earlier"))
+		return "keeper, confirmed this version but not lately, so it does not count";
 	if (field_flag(holder, "silent"))
 		return "keeper, but replaced or unreachable for a week, so it does not count";
 	if (field_is(holder, "as", "keeper"))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
+	src/folder/jobs/hostcensus.c src/folder/jobs/hostcensus.h \
 	src/folder/jobs/hostgit.c \
 	src/folder/jobs/hostcards.c \
 	src/folder/jobs/hostjournal.c src/folder/jobs/hostjournal.h \

@@ -23,6 +23,7 @@
 #include "folder/host_impl.h"
 #include "folder/hostio.h"
 #include "folder/hostrebuild.h"
+#include "folder/jobs/hostcensus.h"
 #include "folder/jobs/hosterase.h"
 #include "folder/jobs/hostplain.h"
 #include "folder/jobs/hostrebuild_job.h"
@@ -659,6 +660,7 @@ static struct jobs *make_jobs(struct host *h, const struct host_config *c)
 							[JOB_CARDS] = &hostcards_job,
 							[JOB_ERASE] = &hosterase_job,
 							[JOB_SCRUB] = &hostscrub_job,
+							[JOB_CENSUS] = &hostcensus_job,
 							[JOB_ENCRYPT] = &hostplain_encrypt_job,
 							[JOB_DISCARD] = &hostplain_discard_job,
 							[JOB_COMPACT] = &hostjournal_job},

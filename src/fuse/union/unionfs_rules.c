@@ -35,6 +35,7 @@ struct rules_survey {
 	struct pass pass;
 	struct mismatches last;
 	uint64_t rest_until_usec;
+	uint64_t stamp; /* the latest with which a pass began */
 };
 
 static struct bytes name_of(const struct shown *s)
@@ -225,7 +226,7 @@ static void forget_survey(struct unionfs *u)
 }
 
 /* Continue the survey for max entries, or with 0 do a whole new one.  The caller holds its lock. */
-static enum err advance_survey(struct unionfs *u, uint64_t max)
+static enum err advance_survey(struct unionfs *u, uint64_t max, uint64_t stamp)
 {
 	const uint64_t edition = current_rules(u).edition;
 
@@ -239,6 +240,11 @@ static enum err advance_survey(struct unionfs *u, uint64_t max)
 		return s ? ERR_OK : fail(ERR_NOMEM);
 	struct pass *p = &s->pass;
 
+	if (!p->visited && stamp) {
+		if (stamp == s->stamp)
+			return ERR_OK;
+		s->stamp = stamp;
+	}
 	p->u = u;
 	p->found.edition = edition;
 	p->pause_at = p->visited + max;
@@ -257,9 +263,10 @@ static enum err advance_survey(struct unionfs *u, uint64_t max)
 }
 
 /* Advance the survey, copy its result, and release its lock. */
-static enum err finish_survey(struct unionfs *u, uint64_t max, struct mismatches *ret)
+static enum err finish_survey(struct unionfs *u, uint64_t max, uint64_t stamp,
+			      struct mismatches *ret)
 {
-	const enum err e = advance_survey(u, max);
+	const enum err e = advance_survey(u, max, stamp);
 	const struct rules_survey *s = u->survey;
 
 	if (s) {
@@ -273,13 +280,13 @@ static enum err finish_survey(struct unionfs *u, uint64_t max, struct mismatches
 	return e;
 }
 
-void unionfs_rules_survey(struct unionfs *u, uint64_t max, struct mismatches *ret)
+void unionfs_rules_survey(struct unionfs *u, uint64_t max, uint64_t stamp, struct mismatches *ret)
 {
 	const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + 2};
 
 	*ret = (struct mismatches){0};
 	if (pthread_mutex_timedlock(&u->survey_lock, &until) == 0)
-		(void)finish_survey(u, max, ret);
+		(void)finish_survey(u, max, stamp, ret);
 }
 
 enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatches *ret)
@@ -287,7 +294,7 @@ enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatch
 	*ret = (struct mismatches){0};
 	if (!path[strspn(path, "/")]) {
 		pthread_mutex_lock(&u->survey_lock);
-		return finish_survey(u, 0, ret);
+		return finish_survey(u, 0, 0, ret);
 	}
 	struct pass p = {.u = u,
 			 .found = {.edition = current_rules(u).edition, .is_complete = true}};

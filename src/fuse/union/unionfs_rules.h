@@ -33,8 +33,9 @@ struct mismatches { /* a directory counts once, whatever is below it */
 /* Compare everything at and below a path.  ERR_NOENT if nothing is there. */
 enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatches *ret) MUST_USE;
 
-/* Continue comparing the whole mount for at most max entries, and give the latest result. */
-void unionfs_rules_survey(struct unionfs *u, uint64_t max, struct mismatches *ret);
+/* Continue comparing the whole mount for at most max entries, and give the latest result.  stamp
+ * identifies the state of the files, which is then compared only once, or is 0. */
+void unionfs_rules_survey(struct unionfs *u, uint64_t max, uint64_t stamp, struct mismatches *ret);
 
 /*
  * Share, or unshare, the entries at and below a path for which the rules say so.  It continues

@@ -3,6 +3,7 @@
 #include "folder/residency.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_impl.h"
+#include "replica/parts/copies/grade.h"
 #include <inttypes.h>
 
 /* Return the inode that holds the contents shown under an id.  The caller holds the lock. */
@@ -103,7 +104,7 @@ static enum err describe(struct unionfs *u, struct inode_id inode, const char *k
 	else if (strcmp(key, "author") == 0 && s.a.version.inc)
 		(void)node_author(n, s.a.version.inc, buf);
 	else if (strcmp(key, "holders") == 0)
-		node_holders(n, file_of(n, inode), buf, size);
+		grade_holders(n, file_of(n, inode), buf, size);
 	else if (strcmp(key, "pin") == 0)
 		(void)snprintf(buf, size, "%s", pin_of(n, inode));
 	else if (c)

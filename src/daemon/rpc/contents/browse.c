@@ -129,21 +129,22 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 	if (!is_brief)
 		(void)!survey(h, entry, &sums); /* an error leaves "whole" false */
 	json_decref(sums.damaged_paths);
-	json_t *o = json_pack("{s:s, s:I, s:s, s:b, s:b, s:b, s:I, s:I, s:I, s:i, s:o}", "type",
-			      tell_type(entry->type), "modified_ms",
-			      (json_int_t)MAX(st.mtime_ns / 1000000, 0), "pin",
-			      holding.pinned_itself ? "keep"
-			      : holding.pinned      ? "inherited"
-						    : "auto",
-			      "kept_here", holding.kept, "conflict_copy", entry->kind == SHOWN_COPY,
-			      "whole", sums.whole, "files", (json_int_t)sums.all.files, "size",
-			      (json_int_t)sums.all.bytes, "local", (json_int_t)survey_local(&sums),
-			      "copies", (int)sums.copies, "unkept", survey_unkept_json(&sums));
+	json_t *o = json_pack(
+		"{s:s, s:I, s:s, s:b, s:b, s:b, s:I, s:I, s:I, s:i, s:o}", "type",
+		tell_type(entry->type), "modified_ms", (json_int_t)MAX(st.mtime_ns / 1000000, 0),
+		"pin",
+		holding.pinned_itself ? "keep"
+		: holding.pinned      ? "inherited"
+				      : "auto",
+		"kept_here", holding.kept, "conflict_copy", entry->kind == SHOWN_COPY, "whole",
+		sums.totals.is_whole, "files", (json_int_t)sums.totals.all.files, "size",
+		(json_int_t)sums.totals.all.bytes, "local", (json_int_t)survey_local(&sums),
+		"copies", (int)sums.totals.promised, "unkept", survey_unkept_json(&sums.totals));
 
 	tell_put(o, "name", name);
 	if (entry->type != TYPE_DIR)
 		entry_stamp_describe(o, entry, &st);
-	if (is_brief)
+	if (is_brief || (entry->type == TYPE_FILE && !sums.totals.is_whole))
 		field_set_number(o, "size", st.size);
 	(void)json_object_set_new(
 		o, "claim",

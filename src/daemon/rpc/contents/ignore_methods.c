@@ -51,7 +51,7 @@ static json_t *mismatches_json(struct mismatches *m, size_t max)
 			 "complete", m->is_complete, "entries", entries);
 }
 
-void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick)
+void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
 {
 	const char *name = json_string_value(json_object_get(folder, "name"));
 	struct unionfs *files = folders_hold_files(d, name ? loop_get(d->loop, name) : NULL);
@@ -59,7 +59,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick)
 
 	if (!files)
 		return;
-	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, &m);
+	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	unionfs_rules_end(files);
 	if (m.to_share || m.to_unshare || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * resident.h - the daemon's side of what is here and what is elsewhere: pin, keep, evict, du, why,
- * wait, scrub
+ * scrub
  *
  * No request takes much longer than a walk through the files that it is about: who wants to wait
  * asks again.  path: absolute, below a mount.  The fields of the answers are in peerfs-json(5).
@@ -11,8 +11,6 @@
 
 #include "daemon/rpc/method.h"
 #include <jansson.h>
-
-#define RESIDENT_WAIT_MS 500 /* of one request */
 
 /* Answer "status" for a path: tell_path() with a directory's residency, copies and health. */
 enum exits resident_status(struct asked *a);

@@ -6,7 +6,6 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/parts/keeping/node_contact.h"
-#include "replica/parts/keeping/node_copies.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/repair/node_salvage.h"
 
@@ -14,15 +13,8 @@ struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
-	int64_t changed_ms; /* the ctime of the current file; 0: unknown */
-	bool keeper_has_stopped, has_bucket, is_alone, stop;
+	bool has_bucket, is_alone;
 };
-
-static void add(struct survey_sum *sum, uint64_t bytes)
-{
-	sum->files++;
-	sum->bytes += MIN(bytes, INT64_MAX - sum->bytes);
-}
 
 static bool is_damaged(struct host *h, struct inode_id inode)
 {
@@ -39,9 +31,10 @@ static bool is_damaged(struct host *h, struct inode_id inode)
 	return e == ERR_DAMAGED;
 }
 
-static bool is_late(const struct survey *s)
+static bool is_over_limit(const struct survey *s, uint64_t files)
 {
-	return s->until_usec && clock_usec() > s->until_usec;
+	return (s->files_max && files > s->files_max) ||
+	       (s->until_usec && clock_usec() > s->until_usec);
 }
 
 static void note_damaged(struct survey *s, const char *path)
@@ -55,164 +48,89 @@ static void note_damaged(struct survey *s, const char *path)
 	(void)json_array_append_new(s->damaged_paths, o);
 }
 
-static enum survey_unkept classify(enum node_copies copies, bool is_local, bool is_kept)
+/* This and the next function run under the lock that gave the verdict. */
+static void add_unchecked(struct surveying *v, const struct tally_file *f)
 {
-	if (!is_local)
-		return copies == NODE_COPIES_AUTHOR_LEFT ? UNKEPT_NO_HOLDER : UNKEPT_NOT_HERE;
-	if (copies == NODE_COPIES_NONE)
-		return UNKEPT_THIS_DEVICE_ONLY;
-	if (is_kept)
-		return UNKEPT_KEPT_HERE;
-	return copies == NODE_COPIES_ELSEWHERE ? UNKEPT_ALSO_ELSEWHERE : UNKEPT_UNKNOWN;
-}
+	struct node *n = host_node(v->h);
 
-static void add_unkept(struct survey *s, enum survey_unkept class, uint64_t size, const char *path)
-{
-	add(&s->unkept[class], size);
-	if (class != UNKEPT_NO_HOLDER || !s->no_holder_paths ||
-	    s->unkept[class].files > SURVEY_LOST_MAX)
-		return;
-	json_t *entry = json_object();
+	assert(f->verdict.promised >= v->folder.wanted);
+	uint32_t spare = f->verdict.promised - v->folder.wanted;
 
-	tell_put(entry, "path", path);
-	(void)json_array_append_new(s->no_holder_paths, entry);
-}
-
-static void add_single(struct surveying *v, struct inode_id file, uint64_t size)
-{
-	struct survey *s = v->s;
-
-	add(&s->single, size);
-	host_lock(v->h);
-	for (uint32_t i = 0; i < s->member_count && !s->checks_keepers; i++)
-		if (node_holds(host_node(v->h), file, &s->members[i].device) == HOLDS_COMPLETE)
-			add(&s->only_on[i], size);
-	host_unlock(v->h);
-}
-
-static void add_unchecked(struct surveying *v, struct inode_id file, uint64_t size)
-{
-	const struct node_member *m = v->s->members;
-	uint32_t unchecked[MEMBERS_MAX], count = 0;
-	struct node_holding h;
-
-	/* Count under one lock, because a keeper that has failed the check is about to withdraw. */
-	host_lock(v->h);
-	node_holding(host_node(v->h), file, &h);
 	for (uint32_t i = 0; i < v->s->member_count; i++) {
-		if (m[i].self || !node_contact_is_doubtful(host_node(v->h), &m[i].device) ||
-		    node_holds(host_node(v->h), file, &m[i].device) != HOLDS_COMPLETE)
+		const struct device_id *device = &v->s->members[i].device;
+
+		if (grade_of(n, f->file, device) != COPY_PROMISED)
 			continue;
-		if (h.copies > v->folder.wanted &&
-		    node_stores_state(host_node(v->h), &m[i].device) == STORE_BUCKET_FAILS)
-			h.copies--; /* the eviction does not count it either */
+		if (spare && node_stores_state(n, device) == STORE_BUCKET_FAILS)
+			spare--; /* the eviction does not count it either */
 		else
-			unchecked[count++] = i;
+			tally_add(&v->s->unchecked[i], f->local);
 	}
-	host_unlock(v->h);
-	for (uint32_t i = 0; i < count && h.copies < v->folder.wanted + count; i++)
-		add(&v->s->only_on[unchecked[i]], size);
 }
 
-static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
-{
-	uint64_t bytes;
-
-	if (v->has_bucket && stored && !hostbucket_remote_bytes(v->h, file, &bytes) && bytes)
-		add(&v->s->in_bucket, MIN(bytes, stored));
-}
-
-static void look(struct surveying *v, struct inode_id shown, struct inode_id file, const char *path)
+static void add_reason_to_stay(struct surveying *v, const struct tally_file *f)
 {
 	struct survey *s = v->s;
-	struct node_holding h;
-	struct host_residency r;
+	struct node_holding here;
 
-	if (host_residency(v->h, shown, s->until_usec, &r)) /* it has gone meanwhile */
+	if (!f->local || f->size <= INLINE_BYTES_MAX)
 		return;
-	const uint64_t local = r.local, size = r.size;
+	node_holding(host_node(v->h), f->file, &here);
+	if (here.kept) {
+		tally_add(&s->kept, f->local);
+	} else if (here.pinned) {
+		tally_add(&s->pinned, f->local);
+	} else if (f->verdict.promised < v->folder.wanted) {
+		tally_add(&s->held, f->local);
+	} else {
+		if (here.busy)
+			tally_add(&s->open, f->local);
+		if (s->unchecked && f->verdict.checked < v->folder.wanted)
+			add_unchecked(v, f);
+	}
+}
+
+static enum err step(struct surveying *v, struct tally *t)
+{
+	struct tally_file f;
+	uint64_t remote;
 
 	host_lock(v->h);
-	node_holding(host_node(v->h), file, &h);
-	const enum node_copies others = h.copies ? NODE_COPIES_ELSEWHERE
-						 : node_copies_of(host_node(v->h), shown, file,
-								  h.kept || v->keeper_has_stopped);
-	const bool has_keeper =
-		h.copies ||
-		(local < size && node_copies_probable_keeper(host_node(v->h), file, NULL));
+	const enum err e = tally_next(t, host_node(v->h), &f);
 
+	if (!e)
+		add_reason_to_stay(v, &f);
+	host_yield(v->h);
 	host_unlock(v->h);
-	if (!has_keeper && !is_late(s)) /* a late count of its local bytes may be incomplete */
-		add_unkept(s, classify(others, local >= size, h.kept), size, path);
-	if (h.copies == 1 && local < size && !is_late(s))
-		add_single(v, file, size);
-	if ((h.copies + h.kept < v->folder.wanted || others == NODE_COPIES_NONE) &&
-	    (!s->lacking_since_ms || v->changed_ms < s->lacking_since_ms))
-		s->lacking_since_ms = v->changed_ms;
-	add(&s->all, size);
-	add_in_bucket(v, shown, local);
-	s->copies = MIN(s->copies, h.copies);
-	s->keepers = MIN(s->keepers, h.keepers);
-	if (local < size)
-		add(&s->absent, size - local);
-	if ((local || !size) && !h.copies)
-		add(&s->only_here, local);
-	struct survey_sum *stays = h.kept                        ? &s->kept
-				   : h.pinned                    ? &s->pinned
-				   : h.copies < v->folder.wanted ? &s->held
-				   : h.busy                      ? &s->open
-								 : NULL;
-	if (stays && local && size > INLINE_BYTES_MAX)
-		add(stays, local);
-	if (s->checks_keepers && (!stays || stays == &s->open) && local && size > INLINE_BYTES_MAX)
-		add_unchecked(v, file, local);
-	if ((v->is_alone && local < size && !is_late(s)) ||
-	    (v->folder.damaged && is_damaged(v->h, shown)))
-		note_damaged(s, path);
-	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s) ||
-		  (s->files_max && s->all.files > s->files_max);
-}
-
-static void on_entry(void *arg, const struct tour_item *e)
-{
-	struct surveying *v = arg;
-
-	v->changed_ms = e->a.ctime_ns / 1000000;
-	if (e->a.type == TYPE_FILE)
-		look(v, e->inode, e->file, e->path);
-}
-
-static void on_skipped(void *arg, const char *path)
-{
-	(void)arg, (void)path;
+	if (e)
+		return e == ERR_AGAIN ? ERR_OK : e;
+	if (v->has_bucket && f.local && !hostbucket_remote_bytes(v->h, f.shown, &remote) && remote)
+		tally_add(&v->s->in_bucket, MIN(remote, f.local));
+	if ((v->is_alone && f.local < f.size) || (v->folder.damaged && is_damaged(v->h, f.shown)))
+		note_damaged(v->s, f.path);
+	return ERR_OK;
 }
 
 enum err survey(struct host *h, const struct shown *from, struct survey *s)
 {
 	struct surveying v = {
 		.h = h, .s = s, .has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE};
-	const struct tour_visitor visitor = {.arg = &v,
-					     .entry = on_entry,
-					     .skipped = on_skipped,
-					     .below = from->id,
-					     .stop = &v.stop};
-	uint64_t skipped = 0;
-	enum err e = s->checks_keepers ? survey_check_keepers(h) : ERR_OK;
+	enum err e;
 
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
 	v.is_alone = node_salvage_is_alone(host_node(h));
-	v.keeper_has_stopped = node_copies_keeper_has_stopped(host_node(h));
+	struct tally *t = tally_new(host_node(h), from);
+
 	host_unlock(h);
-	s->copies = s->keepers = UINT32_MAX;
-	if (from->type == TYPE_FILE)
-		look(&v, from->id, from->file, "");
-	else if (from->type == TYPE_DIR && !e)
-		e = tour(h, &visitor, &skipped);
-	s->whole = !e && !skipped && !v.stop;
-	s->copies = MIN(s->copies, v.folder.keepers);
-	s->keepers = MIN(s->keepers, v.folder.keepers);
-	return e;
+	if (!t)
+		return fail(ERR_NOMEM);
+	do
+		e = step(&v, t);
+	while (!e && !is_over_limit(s, tally_totals(t)->all.files));
+	s->totals = *tally_totals(t);
+	tally_free(t);
+	return e == ERR_NOENT ? ERR_OK : e;
 }
 
 static bool is_checked(void *host)
@@ -236,46 +154,47 @@ enum err survey_check_keepers(struct host *h)
 
 uint64_t survey_local(const struct survey *s)
 {
-	const uint64_t stored = s->all.bytes - MIN(s->all.bytes, s->absent.bytes);
-
-	return stored - MIN(stored, s->in_bucket.bytes);
+	return tally_local(&s->totals, s->in_bucket.bytes);
 }
 
-static json_t *sum_json(struct survey_sum s)
+json_t *survey_sum_json(struct tally_sum sum)
 {
-	return json_pack("{s:I, s:I}", "files", (json_int_t)s.files, "bytes", (json_int_t)s.bytes);
+	return json_pack("{s:I, s:I}", "files", (json_int_t)sum.files, "bytes",
+			 (json_int_t)sum.bytes);
 }
 
-json_t *survey_unkept_json(const struct survey *s)
+json_t *survey_unkept_json(const struct tally_totals *totals)
 {
-	static const char *const keys[UNKEPT_CLASSES] = {
-		[UNKEPT_THIS_DEVICE_ONLY] = "this_device_only",
-		[UNKEPT_ALSO_ELSEWHERE] = "also_elsewhere",
-		[UNKEPT_UNKNOWN] = "unknown",
-		[UNKEPT_KEPT_HERE] = "kept_here",
-		[UNKEPT_NOT_HERE] = "not_here",
-		[UNKEPT_NO_HOLDER] = "no_holder",
+	static const char *const keys[VERDICT_KINDS] = {
+		[VERDICT_ONLY_HERE] = "this_device_only",
+		[VERDICT_ALSO_ELSEWHERE] = "also_elsewhere",
+		[VERDICT_MAYBE_ELSEWHERE] = "unknown",
+		[VERDICT_KEPT_HERE] = "kept_here",
+		[VERDICT_UNCONFIRMED] = "unconfirmed",
+		[VERDICT_AUTHOR_ONLY] = "not_here",
+		[VERDICT_NO_HOLDER] = "no_holder",
 	};
 	json_t *o = json_object();
 
-	for (size_t i = 0; i < UNKEPT_CLASSES; i++)
-		field_set(o, keys[i], sum_json(s->unkept[i]));
+	for (size_t i = 0; i < VERDICT_KINDS; i++)
+		if (keys[i])
+			field_set(o, keys[i], survey_sum_json(totals->by_verdict[i]));
 	return o;
 }
 
-json_t *survey_only_on_json(const struct survey *s)
+static json_t *unchecked_json(const struct survey *s)
 {
 	json_t *list = json_array();
 
 	for (uint32_t i = 0; i < s->member_count; i++) {
-		if (!s->only_on[i].files)
+		if (!s->unchecked[i].files)
 			continue;
-		json_t *sum = sum_json(s->only_on[i]);
+		json_t *sum = survey_sum_json(s->unchecked[i]);
 
 		tell_put(sum, "name", s->members[i].name);
-		if (s->checks_keepers && !s->members[i].connected && !s->members[i].relayed)
+		if (!s->members[i].connected && !s->members[i].relayed)
 			field_set_signed(sum, "contact_ms", s->members[i].contact_ms);
-		if (s->checks_keepers && s->members[i].store == STORE_BUCKET_FAILS)
+		if (s->members[i].store == STORE_BUCKET_FAILS)
 			field_set_flag(sum, "bucket_failing", true);
 		(void)json_array_append_new(list, sum);
 	}
@@ -284,21 +203,22 @@ json_t *survey_only_on_json(const struct survey *s)
 
 json_t *survey_json(struct survey *s)
 {
+	const struct tally_totals *t = &s->totals;
 	json_t *o = json_pack(
 		"{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
-		"whole", s->whole, "files", (json_int_t)s->all.files, "size",
-		(json_int_t)s->all.bytes, "local", (json_int_t)survey_local(s), "copies",
-		(int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
-		"only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
-		sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
-		"damaged", (json_int_t)s->damaged, "damaged_paths",
+		"whole", t->is_whole, "files", (json_int_t)t->all.files, "size",
+		(json_int_t)t->all.bytes, "local", (json_int_t)survey_local(s), "copies",
+		(int)t->promised, "keepers", (int)t->assigned, "absent", survey_sum_json(t->absent),
+		"only_here", survey_sum_json(t->only_here), "held", survey_sum_json(s->held),
+		"pinned", survey_sum_json(s->pinned), "kept", survey_sum_json(s->kept), "open",
+		survey_sum_json(s->open), "damaged", (json_int_t)s->damaged, "damaged_paths",
 		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
-		survey_unkept_json(s));
+		survey_unkept_json(t));
 
-	field_set(o, "single_copy", sum_json(s->single));
-	if (s->checks_keepers)
-		field_set(o, "unchecked", survey_only_on_json(s));
+	field_set(o, "single_copy", survey_sum_json(t->by_verdict[VERDICT_ONE_KEEPER]));
+	if (s->unchecked)
+		field_set(o, "unchecked", unchecked_json(s));
 	if (s->in_bucket.files)
-		field_set(o, "in_bucket", sum_json(s->in_bucket));
+		field_set(o, "in_bucket", survey_sum_json(s->in_bucket));
 	return o;
 }

@@ -12,7 +12,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
-#include "replica/parts/keeping/node_copies.h"
+#include "replica/parts/copies/verdict.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
@@ -77,14 +77,14 @@ static bool is_selected(const struct scan *s, const struct node_stat *st)
 static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 {
 	struct node *n = host_node(s->host);
-	struct node_holding holding;
 	struct host_residency here;
 	struct node_stat st;
 
 	host_lock(s->host);
-	node_holding(n, file, &holding);
-	const bool is_left = !holding.copies && node_copies_needs_upload(n, shown, file) &&
-			     !node_stat(n, shown, 0, &st) && is_selected(s, &st);
+	/* needs_upload depends neither on the scope nor on the local bytes. */
+	const struct verdict v =
+		verdict_of(n, &(struct verdict_scope){0}, (struct verdict_file){shown, file, true});
+	const bool is_left = v.needs_upload && !node_stat(n, shown, 0, &st) && is_selected(s, &st);
 	const bool is_stuck = s->is_stuck && node_is_written(n, file);
 	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
 
@@ -99,7 +99,7 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	}
 	s->files = files;
 	s->files[s->count++] = (struct deposit_file){shown, file, st.size, st.mtime_ns, 1};
-	s->is_awaited |= !is_stuck && (is_unsent || (s->has_keeper && holding.keepers));
+	s->is_awaited |= !is_stuck && (is_unsent || (s->has_keeper && v.assigned));
 }
 
 static void on_entry(void *scan, const struct tour_item *item)

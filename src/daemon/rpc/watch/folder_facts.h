@@ -8,9 +8,9 @@
 
 /* The effort for the facts that need a walk of the tree.  All other facts are always current. */
 enum facts_depth {
-	FACTS_QUICK, /* do not examine the copies of files */
-	FACTS_CACHED, /* use the last survey; "outdated" says that a folder has changed since */
-	FACTS_FRESH, /* survey the files, and measure the space */
+	FACTS_QUICK, /* use the last census of copies */
+	FACTS_CACHED, /* repeat it after a change, at a limited rate */
+	FACTS_FRESH, /* count a small folder afresh, and measure the space */
 };
 
 /* Return a new answer of "status". */

@@ -4,6 +4,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/transfer/relay.h"
+#include <stdio.h>
 
 enum copy_grade grade_of(struct node *n, struct inode_id file, const struct device_id *device)
 {
@@ -37,6 +38,57 @@ uint32_t grade_count(struct node *n, struct inode_id file, enum copy_grade min,
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
 		if (!without || !device_equal(keeper, without))
 			count += grade_of(n, file, keeper) >= min;
+	return count;
+}
+
+void grade_holders(struct node *n, struct inode_id file, char *buf, size_t size)
+{
+	size_t len = 0;
+
+	assert(size > 0);
+	buf[0] = 0;
+	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
+		const struct roster_member *m = roster_at(n->roster, i);
+
+		if (len + strlen(m->name) + 2 <= size &&
+		    grade_of(n, file, &m->device) >= COPY_PROMISED)
+			len += (size_t)snprintf(buf + len, size - len, "%s%s", len ? "\n" : "",
+						m->name);
+	}
+}
+
+static bool meets(struct node *n, const struct device_id *keeper, enum grade_demand demand)
+{
+	const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
+
+	if (contact->check == CHECK_OVERDUE)
+		return false;
+	if (contact->is_online && contact->store == STORE_BUCKET_FAILS)
+		return false;
+	if (demand == GRADE_NOT_FAILING || contact->state != KEEPERS_REACHABLE)
+		return true;
+	/* A damaged store stays doubtful after it has passed, but does not promise damaged files.
+	 */
+	return contact->check == CHECK_PASSED || !node_contact_is_doubtful(n, keeper);
+}
+
+uint32_t grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand)
+{
+	const struct device_id *keeper;
+	uint32_t count = 0;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		count += meets(n, keeper, demand) && grade_of(n, file, keeper) >= COPY_PROMISED;
+	return count;
+}
+
+uint32_t grade_count_failing(struct node *n, enum grade_demand demand)
+{
+	const struct device_id *keeper;
+	uint32_t count = 0;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		count += !meets(n, keeper, demand);
 	return count;
 }
 

@@ -29,6 +29,21 @@ enum copy_grade grade_of(struct node *n, struct inode_id file, const struct devi
 uint32_t grade_count(struct node *n, struct inode_id file, enum copy_grade min,
 		     const struct device_id *without);
 
+/* Write the names of the keepers whose copy counts, one on each line, as far as they fit. */
+void grade_holders(struct node *n, struct inode_id file, char *buf, size_t size);
+
+/* Which promises satisfy "wait --copies".  An absent keeper cannot be asked, so it meets both. */
+enum grade_demand {
+	GRADE_NOT_FAILING, /* a connected keeper has no overdue check and no failing bucket */
+	GRADE_PASSED, /* its store has also passed since EV_CHECK_KEEPERS */
+};
+
+/* Count the keepers that have promised a file, and meet a demand. */
+uint32_t grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand);
+
+/* Count the keepers that do not meet a demand, whatever they have promised. */
+uint32_t grade_count_failing(struct node *n, enum grade_demand demand);
+
 /* Return true if blocks can be requested from a device now, directly or through a member. */
 bool grade_is_reachable(struct node *n, const struct device_id *device);
 

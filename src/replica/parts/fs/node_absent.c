@@ -18,9 +18,9 @@
 #include "base/cleanup.h"
 #include "codec/hlc.h"
 #include "replica/content/reads.h"
+#include "replica/parts/copies/verdict.h"
 #include "replica/parts/core/core.h"
 #include "replica/retention/working_set.h"
-#include "replica/transfer/relay.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/holding.h"
@@ -92,25 +92,13 @@ static bool is_absent(struct node *n, struct inode_id file)
 /* Return true if a connected device can be expected to supply the visible version. */
 static bool has_source(struct node *n, struct inode_id file, const struct view_attr *attr)
 {
-	const struct device_id author = node_author_device(n, attr->version.inc);
-	const bool was_refused = duty_has_failed(working_set_duty(n->working_set), file);
-
 	if (reads_failed_since(n->reads, file, attr->ctime_ns / 1000000))
 		return false;
-	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
-		const struct device_id *device = &spread_at(n->spread, i)->device;
+	const struct verdict_sources sources = verdict_sources(n, file, attr->version);
 
-		if (device_equal(device, &author))
-			return true;
-		if (was_refused)
-			continue;
-		if (roster_role(n->roster, device) == ROLE_HELPER ||
-		    keepers_holds(n->keepers, device, file) != KEEPERS_NOT)
-			return true;
-	}
-	struct device_id through;
-
-	return !was_refused && relay_route(n->relay, &author, &through);
+	if (duty_has_failed(working_set_duty(n->working_set), file)) /* The others were asked. */
+		return sources.has_direct_author;
+	return sources.has_author || sources.has_candidate;
 }
 
 bool node_absent_is_unreadable(struct node *n, struct inode_id file)

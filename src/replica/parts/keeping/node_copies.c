@@ -104,28 +104,3 @@ const struct device_id *node_copies_probable_keeper(struct node *n, struct inode
 			return d;
 	return NULL;
 }
-
-bool node_copies_has_everything(struct node *n)
-{
-	struct holding_rule rule;
-	struct node_holding root;
-
-	node_holding(n, INODE_ROOT, &root);
-	const bool keeps_all = keepers_rule(n->keepers, &n->config.device.pub, &rule) && !rule.of;
-	const struct duty_state duty =
-		duty_state(n->keep->duties[keeps_all ? DUTY_KEEPS : DUTY_PINS]);
-
-	return (keeps_all || root.pinned) && !duty.busy && !duty.failed &&
-	       !node_trust_waits(n, &node_keep_part) && !n->keep->damaged;
-}
-
-bool node_copies_needs_upload(struct node *n, struct inode_id shown, struct inode_id file)
-{
-	const enum node_copies copies = node_copies_of(n, shown, file, true);
-	struct node_stat st;
-
-	if (copies != NODE_COPIES_UNKNOWN)
-		return copies == NODE_COPIES_NONE;
-	return !node_stat(n, shown, 0, &st) &&
-	       log_is_own(n->log, st.a.version.inc, &n->config.device.pub);
-}

@@ -38,11 +38,4 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 const struct device_id *node_copies_probable_keeper(struct node *n, struct inode_id file,
 						    const struct device_id *except);
 
-/* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
-bool node_copies_has_everything(struct node *n);
-
-/* Return true if this device wrote a file, and none of the rules above puts it on another member.
- */
-bool node_copies_needs_upload(struct node *n, struct inode_id shown, struct inode_id file);
-
 #endif

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* node_downloads.c - see node_downloads.h */
 #include "replica/parts/keeping/node_downloads.h"
+#include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/keeping/node_keep.h"
 #include "replica/retention/working_set.h"
 #include "replica/transfer/mapping.h"
 
@@ -54,4 +56,18 @@ bool node_downloads_progress(struct node *n, struct inode_id file, uint64_t *ret
 	*ret_local = local;
 	*ret_size = m.size;
 	return true;
+}
+
+bool node_downloads_has_everything(struct node *n)
+{
+	struct holding_rule rule;
+	struct node_holding root;
+
+	node_holding(n, INODE_ROOT, &root);
+	const bool keeps_all = keepers_rule(n->keepers, &n->config.device.pub, &rule) && !rule.of;
+	const struct duty_state duty =
+		duty_state(n->keep->duties[keeps_all ? DUTY_KEEPS : DUTY_PINS]);
+
+	return (keeps_all || root.pinned) && !duty.busy && !duty.failed &&
+	       !node_trust_waits(n, &node_keep_part) && !n->keep->damaged;
 }

@@ -34,4 +34,7 @@ uint64_t node_downloads_list(struct node *n, struct node_download *ret, uint32_t
 bool node_downloads_progress(struct node *n, struct inode_id file, uint64_t *ret_local,
 			     uint64_t *ret_size);
 
+/* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
+bool node_downloads_has_everything(struct node *n);
+
 #endif

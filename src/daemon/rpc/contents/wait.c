@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: MIT
+/*
+ * wait.c - the control method "wait"
+ *
+ * A request waits for REQUEST_MS, and the client then asks again.  Each goal has a test that
+ * returns EXIT_DONE, EXIT_TIME for "not yet", or another code if waiting is pointless.
+ *
+ * A promise can be a day older than the loss of the keeper's disk.  Once the promises suffice,
+ * "copies" therefore has the reachable keepers check their stores, and counts again.  The cost of
+ * that check does not depend on the files.  It finds a dead disk and missing packs, but not every
+ * bad sector: only the commands that delete data have each block read.
+ */
+#include "base/cleanup.h"
+#include "base/format.h"
+#include "daemon/rpc/contents/deposit.h"
+#include "daemon/rpc/contents/spot.h"
+#include "daemon/rpc/databases.h"
+#include "daemon/rpc/health/guard.h"
+#include "daemon/rpc/health/health.h"
+#include "folder/tour.h"
+#include "replica/parts/copies/grade.h"
+#include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_stores.h"
+#include "store/reclaim.h"
+
+#define REQUEST_MS 500
+#define REST_MS 5 /* between two tests */
+#define ASIDE_MAX 256 /* logs with unapplied changes that are examined */
+#define HOLE_EDGES_BYTES (64U << 10) /* only a rewrite of the pack can free these */
+
+struct wait {
+	struct asked *asked;
+	const struct goal *goal;
+	struct spot_of *spot;
+	uint32_t copies;
+	enum grade_demand demand;
+	enum exits result; /* of the last test */
+};
+
+struct goal {
+	const char *name;
+	enum exits (*test)(struct wait *w, struct folders_say *say);
+	enum exits (*confirm)(struct wait *w,
+			      struct folders_say *say); /* after the test; or NULL */
+	bool needs_members;
+	bool sends; /* it is about the changes of this device */
+};
+
+/* ---- waiting ---- */
+
+static enum exits test_goal(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	const struct inode_id file = p->s.type == TYPE_FILE ? p->s.id : (struct inode_id){0, 0};
+
+	if (!w->goal->needs_members)
+		return w->goal->test(w, say);
+	if (!p->others)
+		return folders_failed(
+			say, EXIT_FALSE,
+			"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
+			p->f->name, p->f->name);
+	if (w->goal->sends && databases_are_stuck(p->f->host, file, "wait", say))
+		return EXIT_FALSE;
+	const enum exits x = p->loading ? EXIT_TIME : w->goal->test(w, say);
+
+	if (x == EXIT_TIME && p->paused)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot wait: \"%s\" is paused. Run: peerfs resume %s",
+				      p->f->name, p->f->name);
+	return x;
+}
+
+static bool is_over(void *wait)
+{
+	struct wait *w = wait;
+
+	spot_refresh(w->spot);
+	w->result = test_goal(w, &w->asked->say);
+	return w->result != EXIT_TIME;
+}
+
+static bool wait_until(struct wait *w, bool (*test)(void *wait), uint64_t timeout_ms)
+{
+	const struct eventcount_limits limits = {
+		.timeout_ms = timeout_ms, .rest_ms = REST_MS, .expensive = true};
+
+	return host_wait(w->spot->f->host, limits, test, w);
+}
+
+/* Fail if this device's changes are quarantined.  They are not in the tree that others confirm. */
+static enum exits check_quarantine(const struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	auto_free struct node_aside *aside = calloc(ASIDE_MAX, sizeof(*aside));
+
+	if (!aside)
+		return folders_failed(say, EXIT_FAILED, "out of memory");
+	host_lock(p->f->host);
+	const uint32_t count = node_aside(host_node(p->f->host), aside, ASIDE_MAX);
+
+	host_unlock(p->f->host);
+	for (const struct node_aside *a = aside; a < aside + count; a++)
+		if (a->why == ASIDE_LIMIT && !a->is_rejected &&
+		    device_equal(&a->device, &w->asked->d->device.pub))
+			return folders_failed(
+				say, EXIT_FALSE,
+				"cannot wait: this device may have the only copy of its "
+				"quarantined changes in \"%s\". Have an admin accept or reject "
+				"them. To see them, run: peerfs status",
+				p->f->name);
+	return EXIT_DONE;
+}
+
+/* ---- copies ---- */
+
+struct shortage { /* the first file with too few copies */
+	const struct wait *wait;
+	bool is_found;
+	uint32_t assigned; /* its keepers */
+};
+
+static void examine(struct shortage *s, struct inode_id file)
+{
+	struct host *h = s->wait->spot->f->host;
+
+	host_lock(h);
+	s->is_found = grade_count_meeting(host_node(h), file, s->wait->demand) < s->wait->copies;
+	if (s->is_found)
+		s->assigned = grade_count(host_node(h), file, COPY_ASSIGNED, NULL);
+	host_unlock(h);
+}
+
+static void on_entry(void *shortage, const struct tour_item *item)
+{
+	if (item->a.type == TYPE_FILE)
+		examine(shortage, item->file);
+}
+
+static void on_skipped(void *shortage, const char *path)
+{
+	(void)shortage, (void)path;
+}
+
+static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	const uint32_t copies = w->copies;
+
+	if (keepers < copies)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot wait for %s: \"%s\" has too few other keepers. On "
+				      "another device, run: peerfs keep %s all",
+				      format_count(copies, "copy", "copies").text, p->f->name,
+				      p->f->name);
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_full && --keepers < copies)
+			return folders_failed(
+				say, EXIT_FALSE,
+				"cannot wait for %s: the keeper %s is full. To see its "
+				"limits, run on %s: peerfs status",
+				format_count(copies, "copy", "copies").text, m->name, m->name);
+	return EXIT_TIME;
+}
+
+static enum exits test_copies(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	struct shortage s = {.wait = w};
+	const struct tour_visitor visitor = {.arg = &s,
+					     .entry = on_entry,
+					     .skipped = on_skipped,
+					     .below = p->s.id,
+					     .stop = &s.is_found};
+	struct node_keeping k;
+	uint64_t skipped = 0;
+
+	/* Read both under one lock: a keeper that fails its check drops out of both counts. */
+	host_lock(p->f->host);
+	node_keeping(host_node(p->f->host), &k);
+	const uint32_t failing = grade_count_failing(host_node(p->f->host), w->demand);
+
+	host_unlock(p->f->host);
+	if (k.complete >= w->copies + failing)
+		return check_quarantine(w, say);
+	if (k.keepers < w->copies)
+		return explain_shortage(w, k.keepers, say);
+	if (p->s.type == TYPE_FILE)
+		examine(&s, p->s.file);
+	const enum err e = p->s.type == TYPE_DIR ? tour(p->f->host, &visitor, &skipped) : ERR_OK;
+
+	if (e)
+		return folders_failed(say, EXIT_FAILED, "cannot count the copies of \"%s\": %s",
+				      p->f->name, err_text(e));
+	if (s.is_found)
+		return explain_shortage(w, s.assigned, say);
+	if (p->s.type != TYPE_FILE && k.current < w->copies) /* The names count too. */
+		return EXIT_TIME;
+	return check_quarantine(w, say);
+}
+
+static bool is_check_over(void *wait)
+{
+	struct wait *w = wait;
+	struct host *h = w->spot->f->host;
+
+	host_lock(h);
+	const bool have_all_answered = node_contact_is_checked(host_node(h));
+
+	host_unlock(h);
+	return is_over(w) || have_all_answered;
+}
+
+/* The request lasts as long as the check, so a short timeout does not fail on a sleeping disk. */
+static enum exits confirm_copies(struct wait *w, struct folders_say *say)
+{
+	struct folder *f = w->spot->f;
+
+	if (json_is_false(json_object_get(w->asked->parameters, "check")))
+		return EXIT_DONE;
+	const enum err e = host_step(f->host, &(struct event){.kind = EV_CHECK_KEEPERS});
+
+	if (e && health_require(f, say))
+		return EXIT_FALSE;
+	if (e)
+		return folders_failed(say, exits_of(e), "cannot check the keepers of \"%s\": %s",
+				      f->name, err_text(e));
+	w->demand = GRADE_PASSED;
+	(void)wait_until(w, is_check_over, NODE_STORES_ANSWER_USEC / 1000);
+	if (w->result == EXIT_TIME) /* A program may have written during the check. */
+		(void)wait_until(w, is_over, REQUEST_MS);
+	return w->result;
+}
+
+/* ---- the other goals ---- */
+
+/* Return EXIT_DONE once a helper has this device's changes, and can be asked about the contents. */
+static enum exits test_helper(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	bool any = false;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (m->role != ROLE_HELPER || m->self)
+			continue;
+		if (m->connected && !m->lacks && (p->idle || p->s.type == TYPE_FILE))
+			return check_quarantine(w, say);
+		any = true;
+	}
+	return any ? EXIT_TIME
+		   : folders_failed(say, EXIT_FALSE,
+				    "cannot wait for a helper: \"%s\" has none. Run: peerfs invite "
+				    "%s --role helper --print",
+				    p->f->name, p->f->name);
+}
+
+static bool is_never_over(void *arg)
+{
+	(void)arg;
+	return false;
+}
+
+/* A pass is expensive for both devices, so a pause follows one that finds blocks missing. */
+static enum exits confirm_helper(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	const struct eventcount_limits pause = {.timeout_ms = REQUEST_MS / 2,
+						.rest_ms = REQUEST_MS / 2};
+	const enum exits x = deposit_check(p->f, &p->s, p->members, p->count, say);
+
+	if (x == EXIT_TIME)
+		(void)host_wait(p->f->host, pause, is_never_over, NULL);
+	return x;
+}
+
+static enum exits test_evicted(struct wait *w, struct folders_say *say)
+{
+	struct folder *f = w->spot->f;
+
+	if (host_is_evicting(f->host))
+		return EXIT_TIME;
+	struct reclaim *reclaim = host_reclaimer(f->host);
+	/* An earlier failure may be over, and a retry is not due yet. */
+	const enum err e = reclaim_error(reclaim) ? reclaim_now(reclaim) : ERR_OK;
+
+	if (!e || reclaim_usage(reclaim).dead <= HOLE_EDGES_BYTES)
+		return EXIT_DONE;
+	return folders_failed(say, exits_of(e),
+			      "cannot free all the space of the evicted contents: %s. The daemon "
+			      "keeps trying. To see the result, run: peerfs status %s",
+			      err_text(e), f->name);
+}
+
+static enum exits test_fetched(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+
+	(void)say;
+	return p->keeping.errands && (p->connected || !p->keeping.wants) ? EXIT_TIME : EXIT_DONE;
+}
+
+static bool is_pushed(struct spot_of *p)
+{
+	if (p->s.type != TYPE_FILE)
+		return p->idle && p->served;
+	host_lock(p->f->host);
+	const bool is = node_is_pushed(host_node(p->f->host), spot_inode(p));
+
+	host_unlock(p->f->host);
+	return is;
+}
+
+static enum exits test_pushed(struct wait *w, struct folders_say *say)
+{
+	struct spot_of *p = w->spot;
+	const enum exits x = guard_check_pushed(p->f, p->members, p->count, say);
+
+	if (x == EXIT_FALSE)
+		return x;
+	return !x && is_pushed(p) ? EXIT_DONE : EXIT_TIME;
+}
+
+static enum exits test_pulled(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	const bool lacks_contents = p->keeping.fetching || p->keeping.lacking;
+
+	if (lacks_contents && p->keeping.no_room)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot fetch pinned or kept files: the disk of %s "
+				      "has too little free space. Free some, lower "
+				      "keep_free, or run: peerfs store move %s DIR",
+				      p->f->store, p->f->name);
+	if (lacks_contents || p->counts.waiting_bundles || !p->settled)
+		return EXIT_TIME;
+	return p->connected && p->heard == p->connected ? EXIT_DONE : EXIT_TIME;
+}
+
+/* ---- the method ---- */
+
+/* Any other name means "pulled". */
+static const struct goal *find_goal(const char *name)
+{
+	static const struct goal goals[] = {
+		{"pulled", test_pulled, .needs_members = true},
+		{"pushed", test_pushed, .needs_members = true, .sends = true},
+		{"copies", test_copies, confirm_copies, .needs_members = true, .sends = true},
+		{"helper", test_helper, confirm_helper, .needs_members = true, .sends = true},
+		{"fetched", test_fetched, .needs_members = false},
+		{"evicted", test_evicted, .needs_members = false},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(goals); i++)
+		if (strcmp(name, goals[i].name) == 0)
+			return &goals[i];
+	return &goals[0];
+}
+
+static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
+{
+	struct folder *f = w->spot->f;
+
+	if (w->goal->sends && !w->spot->idle)
+		(void)host_settle(f->host, 0);
+	if (!wait_until(w, is_over, REQUEST_MS)) /* A folder that has stopped makes no progress. */
+		return health_require(f, say) ? EXIT_FALSE : EXIT_TIME;
+	return !w->result && w->goal->confirm ? w->goal->confirm(w, say) : w->result;
+}
+
+static enum exits wait_for_folder(struct asked *a, struct folder *f, const struct goal *goal,
+				  uint64_t *awaited)
+{
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, f, a->rest, &p, &a->say);
+
+	if (!p)
+		return x;
+	struct wait w = {.asked = a,
+			 .goal = goal,
+			 .spot = p,
+			 .copies = (uint8_t)method_integer(a, "copies"),
+			 .demand = GRADE_NOT_FAILING};
+
+	x = wait_for_goal(&w, &a->say);
+	*awaited = p->keeping.wants;
+	if (x == EXIT_TIME && goal->needs_members &&
+	    loop_own_removal(a->d->loop, f) == REMOVAL_REVOKED)
+		return folders_failed(
+			&a->say, EXIT_FALSE,
+			"cannot wait: this device was revoked from \"%s\". Run: peerfs status %s",
+			f->name, f->name);
+	return x;
+}
+
+static enum exits on_wait(struct asked *a)
+{
+	const char *what = method_text(a, "what");
+	enum exits x = EXIT_DONE;
+	uint64_t awaited = 0;
+	struct folder *f;
+
+	if (!what)
+		return method_lacks(a, "what");
+	if (a->folder)
+		x = wait_for_folder(a, a->folder, find_goal(what), &awaited);
+	for (uint32_t k = 0; !x && !a->folder && (f = loop_at(a->d->loop, k)); k++) {
+		x = wait_for_folder(a, f, find_goal(what), &awaited);
+		loop_put(a->d->loop, f);
+	}
+	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)awaited);
+	return x == EXIT_TIME ? EXIT_DONE : x;
+}
+
+const struct method wait_methods[] = {
+	{"wait", BY_PATH | OR_ALL | NAMES_SKIPPED, on_wait, KEEPS_DATA},
+	{0},
+};

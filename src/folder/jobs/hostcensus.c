@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostcensus.c - see hostcensus.h
+ *
+ * A request counts on its own thread, because the pool may be busy or the folder may have stopped.
+ */
+#include "folder/jobs/hostcensus.h"
+#include "folder/bucket/hostbucket.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "os/watchers.h"
+
+#define SLICE_USEC 20000 /* of the job, and of its pause after each slice */
+#define REQUEST_USEC 200000
+#define SMALL_FOLDER_USEC (2 * SECOND_USEC) /* that a user waits for an exact answer */
+
+struct hostcensus {
+	pthread_mutex_t turn; /* held to start, step or end a pass; taken before the folder lock */
+	struct census census; /* under the folder lock */
+};
+
+static struct hostcensus *state_of(struct host *h)
+{
+	return jobs_state(h->jobs, JOB_CENSUS);
+}
+
+/* Take one step, let other threads run, and return the time afterwards. */
+static uint64_t step(struct host *h, struct census *c, bool has_bucket, uint64_t began)
+{
+	struct tally_file file = {0};
+	uint64_t in_bucket = 0;
+
+	if (census_step(c, h->node, began, &file) && has_bucket && file.local) {
+		host_unlock(h);
+		if (hostbucket_remote_bytes(h, file.shown, &in_bucket))
+			in_bucket = 0;
+		host_lock(h);
+	}
+	census_charge(c, clock_usec() - began, MIN(in_bucket, file.local));
+	host_yield(h);
+	return clock_usec();
+}
+
+static uint64_t budget_usec(struct host *h, enum census_reason reason, bool has_started)
+{
+	if (reason == CENSUS_TIMER)
+		return SLICE_USEC;
+	if (reason == CENSUS_MONITOR)
+		return has_started ? REQUEST_USEC : 0;
+	return census_is_large(&state_of(h)->census) ? REQUEST_USEC : SMALL_FOLDER_USEC;
+}
+
+/* Start or continue a pass.  Returns true if this call has run one from its start to its end. */
+static bool count(struct host *h, enum census_reason reason, uint64_t until_usec)
+{
+	struct hostcensus *s = state_of(h);
+
+	host_unlock(h);
+	const bool has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE;
+
+	(void)pthread_mutex_lock(&s->turn);
+	host_lock(h);
+	const uint64_t began = clock_usec();
+	const bool has_started = census_request(&s->census, h->node, reason, began);
+
+	for (uint64_t now = began; census_is_running(&s->census) && now < until_usec &&
+				   now - began < budget_usec(h, reason, has_started);)
+		now = step(h, &s->census, has_bucket, now);
+	(void)pthread_mutex_unlock(&s->turn);
+	return has_started && !census_is_running(&s->census);
+}
+
+struct census_report hostcensus_report(struct host *h, enum census_reason reason,
+				       uint64_t until_usec)
+{
+	struct census *c = &state_of(h)->census;
+	const bool is_fresh = reason != CENSUS_GLANCE && count(h, reason, until_usec);
+
+	(void)census_request(c, h->node, CENSUS_GLANCE, clock_usec());
+	jobs_update_timer(h->jobs);
+	return census_report(c, h->node, is_fresh);
+}
+
+static enum err run(struct host *h)
+{
+	(void)count(h, CENSUS_TIMER, UINT64_MAX);
+	jobs_back_off(h->jobs, JOB_CENSUS, SLICE_USEC);
+	if (!census_is_running(&state_of(h)->census))
+		watchers_signal();
+	return ERR_OK;
+}
+
+static uint64_t deadline(struct host *h)
+{
+	if (h->c.is_private || h->dead)
+		return JOB_NEVER;
+	return census_deadline(&state_of(h)->census);
+}
+
+static void stepped(struct host *h, const struct event *ev, const struct actions *a)
+{
+	census_note_step(&state_of(h)->census, h->node, ev, a);
+}
+
+static void init(void *state)
+{
+	(void)pthread_mutex_init(&((struct hostcensus *)state)->turn, NULL);
+}
+
+static void fini(void *state)
+{
+	struct hostcensus *s = state;
+
+	census_fini(&s->census);
+	(void)pthread_mutex_destroy(&s->turn);
+}
+
+const struct job_kind hostcensus_job = {.run = run,
+					.deadline = deadline,
+					.stepped = stepped,
+					.state_size = sizeof(struct hostcensus),
+					.init = init,
+					.fini = fini};

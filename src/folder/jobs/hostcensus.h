@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* hostcensus.h - run a folder's census of copies, for a request and in the background */
+#ifndef HOSTCENSUS_H
+#define HOSTCENSUS_H
+
+#include "folder/host.h"
+#include "replica/parts/copies/census.h"
+
+/*
+ * Count for a short while if that is due, but not past until_usec, and return the report.  The rest
+ * of the pass runs in the background.  Call it under the lock, which it releases while it works.
+ * The report is valid until the caller unlocks.
+ */
+struct census_report hostcensus_report(struct host *h, enum census_reason reason,
+				       uint64_t until_usec);
+
+extern const struct job_kind hostcensus_job;
+
+#endif

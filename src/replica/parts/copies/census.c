@@ -1,0 +1,360 @@
+// SPDX-License-Identifier: MIT
+/*
+ * census.c - see census.h
+ *
+ * A small folder is counted only on request, and afresh for every user.  A large one is also
+ * counted a minute after a start or a change, so that its first reader finds a result.  A large
+ * folder with two full copies is not counted at all.
+ *
+ * I1  A result stays until a later pass has ended, or until promises disprove it.
+ * I2  An outdated or partial result never makes the folder safe.
+ * I3  An unchanged folder is not counted again, except a small one for a user.
+ * I4  A pass is followed by a rest in proportion to its cost.  A change of members or keepers ends
+ *     the rest for readers, because it is rare and can mean a loss.
+ * I5  The timer starts no pass long after the last change, when the disk may be asleep.
+ */
+#include "replica/parts/copies/census.h"
+#include "base/duration.h"
+#include "base/hash.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_downloads.h"
+
+#define SMALL_EXTRA_STEPS 2000
+#define REST_FACTOR 100
+#define USER_REST_FACTOR 10
+#define REST_MAX_USEC (3600 * SECOND_USEC)
+#define SETTLE_USEC (60 * SECOND_USEC)
+#define AWAKE_USEC (300 * SECOND_USEC)
+
+static void clear_result(struct census_result *r)
+{
+	wr_fini(&r->only_on);
+	wr_fini(&r->lost);
+	*r = (struct census_result){0};
+}
+
+void census_fini(struct census *c)
+{
+	tally_free(c->pass);
+	clear_result(&c->partial);
+	clear_result(&c->last);
+	*c = (struct census){0};
+}
+
+bool census_is_running(const struct census *c)
+{
+	return c->pass != NULL;
+}
+
+bool census_is_large(const struct census *c)
+{
+	return c->has_many_files ||
+	       MAX(c->last.totals.extra_steps, c->partial.totals.extra_steps) > SMALL_EXTRA_STEPS;
+}
+
+/* ---- changes ---- */
+
+static void note_change(struct census *c, uint64_t now)
+{
+	c->edition++;
+	c->last_change_usec = now;
+	if (!c->first_change_usec)
+		c->first_change_usec = now;
+}
+
+static uint64_t mix(uint64_t mark, uint64_t value)
+{
+	return hash_xxh((struct bytes){(const uint8_t *)&value, sizeof(value)}, mark);
+}
+
+static uint64_t mix_vector(uint64_t mark, const struct vector *v)
+{
+	for (uint32_t i = 0; v && i < v->count; i++)
+		mark = mix(mix(mark, v->at[i].inc), v->at[i].seq);
+	return mark;
+}
+
+/* Hash who is a member, and whose promises can count.  A keeper that merely connects or disconnects
+ * changes no verdict. */
+static uint64_t members_mark(struct node *n)
+{
+	uint64_t mark = mix(roster_records(n->roster), node_settled(n));
+	const struct device_id *keeper;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
+		const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
+		const struct ack_promise *p = stable_promise_of(n->stable, keeper);
+		const uint8_t flags[] = {c->state == KEEPERS_SILENT, c->is_replaced,
+					 c->store >= STORE_STOPPED, c->check == CHECK_OVERDUE};
+
+		mark = hash_xxh(BYTES_OF(flags), mark);
+		if (p)
+			mark = hash_xxh(BYTES_OF(p->terms.b), mark);
+	}
+	return mark;
+}
+
+/* Hash the promises, and how far the changes have reached the best-informed other member. */
+static uint64_t promises_mark(struct node *n)
+{
+	uint64_t mark = mix_vector(keepers_current(n->keepers, false), log_applied(n->log));
+	uint64_t unsent = log_lacks(n->log, NULL);
+
+	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
+		const struct roster_member *m = roster_at(n->roster, i);
+
+		if (!core_is_other_member(n, m))
+			continue;
+		const struct ack_promise *p = stable_promise_of(n->stable, &m->device);
+
+		mark = mix_vector(mark, p ? p->through : NULL);
+		unsent = MIN(unsent, log_lacks(n->log, stable_known(n->stable, &m->device)));
+	}
+	for (uint32_t i = 0; i < spread_count(n->spread); i++)
+		unsent = MIN(unsent, log_lacks(n->log, spread_at(n->spread, i)->theirs));
+	return mix(mark, unsent);
+}
+
+static void compare_marks(struct census *c, struct node *n, uint64_t now)
+{
+	const uint64_t members = members_mark(n), promises = promises_mark(n);
+
+	if (members != c->members_mark || promises != c->promises_mark)
+		note_change(c, now);
+	c->have_members_changed |= members != c->members_mark;
+	c->members_mark = members;
+	c->promises_mark = promises;
+}
+
+static bool changes_files(const struct event *ev, const struct actions *a)
+{
+	static const bool changes_contents[EVENT_KINDS] = {
+		[EV_START] = true, [EV_WRITE] = true,   [EV_TRUNCATE] = true,
+		[EV_ZERO] = true,  [EV_COPY] = true,    [EV_SEALED] = true,
+		[EV_PIECE] = true, [EV_DAMAGED] = true, [EV_DISCARD_DRAFT] = true};
+
+	if (changes_contents[ev->kind])
+		return true;
+	for (uint32_t i = 0; i < a->count; i++)
+		if (a->at[i].kind == ACT_NOTIFY || a->at[i].kind == ACT_FREE)
+			return true;
+	return false;
+}
+
+static void note_size(struct census *c, struct node *n)
+{
+	c->has_many_files =
+		view_names(n->view) > (c->small_files ? c->small_files : CENSUS_SMALL_FILES);
+}
+
+void census_note_step(struct census *c, struct node *n, const struct event *ev,
+		      const struct actions *a)
+{
+	const bool may_change_marks = ev->kind == EV_ACK || ev->kind == EV_ROSTER ||
+				      ev->kind == EV_ADMIT || ev->kind == EV_KEEP_MESSAGE;
+
+	/* The operations of programs read no row here: their results may borrow one. */
+	if (ev->kind == EV_START || ev->kind == EV_BUNDLE || ev->kind == EV_BUNDLE_SEALED)
+		note_size(c, n);
+	if (changes_files(ev, a))
+		note_change(c, ev->now_usec);
+	else if (may_change_marks && census_is_large(c)) /* Only the timer needs this. */
+		compare_marks(c, n, ev->now_usec);
+}
+
+/* ---- passes ---- */
+
+static bool is_current(const struct census *c)
+{
+	return c->has_last && c->last.edition == c->edition;
+}
+
+/* Return true if every file is known to be in two places, without a look at the files. */
+static bool has_two_full_copies(struct node *n, const struct node_keeping *k)
+{
+	return k->complete >= 2 || (k->complete == 1 && node_downloads_has_everything(n));
+}
+
+/* I4 */
+static uint64_t rested_usec(const struct census *c, uint64_t factor)
+{
+	return c->ended_usec + MIN(c->cost_usec * factor, REST_MAX_USEC);
+}
+
+uint64_t census_deadline(const struct census *c)
+{
+	if (c->pass)
+		return 0;
+	if (!c->first_change_usec) /* I3 */
+		return UINT64_MAX;
+	if (!census_is_large(c))
+		return UINT64_MAX;
+	const uint64_t due = MAX(c->first_change_usec + SETTLE_USEC, rested_usec(c, REST_FACTOR));
+
+	return due <= c->last_change_usec + AWAKE_USEC ? due : UINT64_MAX; /* I5 */
+}
+
+static bool is_due(const struct census *c, enum census_reason reason, uint64_t now)
+{
+	if (reason == CENSUS_USER && !census_is_large(c))
+		return !c->pass || c->partial.edition != c->edition;
+	if (c->pass)
+		return false;
+	if (reason == CENSUS_TIMER)
+		return census_deadline(c) <= now;
+	if (is_current(c)) /* I3 */
+		return false;
+	if (c->have_members_changed) /* I4 */
+		return true;
+	return rested_usec(c, reason == CENSUS_USER ? USER_REST_FACTOR : REST_FACTOR) <= now;
+}
+
+static void end_pass(struct census *c, uint64_t now)
+{
+	if (c->pass)
+		c->ended_usec = now;
+	tally_free(c->pass);
+	c->pass = NULL;
+	clear_result(&c->partial);
+}
+
+bool census_request(struct census *c, struct node *n, enum census_reason reason, uint64_t now)
+{
+	struct node_keeping k;
+
+	note_size(c, n);
+	compare_marks(c, n, now);
+	if (reason == CENSUS_GLANCE)
+		return false;
+	node_keeping(n, &k);
+	if (c->has_many_files && has_two_full_copies(n, &k)) {
+		end_pass(c, now);
+		clear_result(&c->last);
+		c->has_last = false;
+		c->first_change_usec = 0;
+		return false;
+	}
+	if (!is_due(c, reason, now))
+		return false;
+	end_pass(c, now);
+	c->pass = tally_new(n, NULL);
+	c->partial.edition = c->edition;
+	c->cost_usec = c->first_change_usec = 0;
+	c->have_members_changed = false;
+	return c->pass != NULL;
+}
+
+static void add_only_on(struct wr *list, const struct device_id *keeper, uint64_t size)
+{
+	struct census_keeper *all = (void *)list->at, added = {.device = *keeper};
+
+	for (size_t i = 0; i < list->len / sizeof(*all); i++) {
+		if (device_equal(&all[i].device, keeper)) {
+			tally_add(&all[i].sum, size);
+			return;
+		}
+	}
+	tally_add(&added.sum, size);
+	wr_raw(list, &added, sizeof(added));
+}
+
+bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_file *ret)
+{
+	struct census_result *r = &c->partial;
+
+	assert(c->pass && r->edition <= c->edition);
+	const enum err e = tally_next(c->pass, n, ret);
+
+	r->totals = *tally_totals(c->pass);
+	if (e == ERR_NOENT) { /* I1 */
+		clear_result(&c->last);
+		c->last = *r;
+		c->has_last = true;
+		*r = (struct census_result){0};
+	}
+	if (e && e != ERR_AGAIN) {
+		c->has_failed = e != ERR_NOENT;
+		end_pass(c, now);
+	}
+	if (e)
+		return false;
+	if (ret->verdict.kind == VERDICT_ONE_KEEPER)
+		add_only_on(&r->only_on, &ret->verdict.best_keeper, ret->size);
+	if (ret->verdict.kind == VERDICT_NO_HOLDER &&
+	    r->totals.by_verdict[VERDICT_NO_HOLDER].files <= CENSUS_LOST_MAX)
+		wr_raw(&r->lost, ret->path, strlen(ret->path) + 1);
+	return true;
+}
+
+void census_charge(struct census *c, uint64_t usec, uint64_t in_bucket)
+{
+	assert(c->pass || !in_bucket);
+	c->cost_usec += usec;
+	c->partial.in_bucket += in_bucket;
+}
+
+/* ---- the report ---- */
+
+/* Remove the findings that a keeper of everything disproves, so that the next write does not bring
+ * them back (I1). */
+static void drop_disproved(struct census_result *r, const struct node_keeping *k, bool has_two)
+{
+	struct tally_totals *t = &r->totals;
+
+	assert(k->complete > 0);
+	for (enum verdict_kind kind = 0; kind < VERDICT_KINDS; kind++)
+		if (kind != VERDICT_SAFE && (kind != VERDICT_ONE_KEEPER || has_two))
+			t->by_verdict[kind] = (struct tally_sum){0, 0};
+	t->only_here = (struct tally_sum){0, 0};
+	t->assigned = MAX(t->assigned, k->complete);
+	wr_reset(&r->lost);
+	if (has_two)
+		wr_reset(&r->only_on);
+	if (k->complete >= k->wanted)
+		t->lacking_since_ms = 0;
+}
+
+static enum census_safety safety_of(struct node *n, const struct census_report *r,
+				    const struct node_keeping *k)
+{
+	const struct tally_totals *t = &r->result->totals;
+
+	if (core_own_role(n) == ROLE_HELPER) /* A helper has no tree. */
+		return CENSUS_UNKNOWN;
+	for (enum verdict_kind kind = 0; kind < VERDICT_KINDS; kind++)
+		if (kind != VERDICT_SAFE && t->by_verdict[kind].files)
+			return CENSUS_UNSAFE;
+	if (has_two_full_copies(n, k))
+		return CENSUS_SAFE;
+	if (r->is_outdated || !t->is_whole) /* I2 */
+		return CENSUS_UNKNOWN;
+	if (!k->current) /* No keeper has the latest names and deletions. */
+		return CENSUS_UNKNOWN;
+	return t->by_verdict[VERDICT_SAFE].files == t->all.files ? CENSUS_SAFE : CENSUS_UNKNOWN;
+}
+
+struct census_report census_report(struct census *c, struct node *n, bool is_fresh)
+{
+	struct census_result *result = c->has_last ? &c->last : &c->partial;
+	const struct tally_totals *t = &result->totals;
+	struct census_report r = {.result = result,
+				  .is_outdated = !is_current(c) && (!is_fresh || c->has_failed),
+				  .is_large = census_is_large(c),
+				  .edition = c->edition,
+				  .progress = c->partial.totals.all.files};
+	struct node_keeping k;
+
+	node_keeping(n, &k);
+	const bool has_two = has_two_full_copies(n, &k);
+
+	if (k.complete && !is_current(c))
+		drop_disproved(result, &k, has_two && r.is_outdated);
+	r.safety = safety_of(n, &r, &k);
+	assert(r.safety != CENSUS_SAFE || has_two || !r.is_outdated); /* I2 */
+	if (has_two && r.is_large) /* No count is needed. */
+		r.is_outdated = false;
+	r.copies = t->is_whole ? MAX(MIN(t->promised, k.current), k.complete) : k.complete;
+	r.knows_unkept = t->is_whole || (k.complete && k.complete == k.keepers);
+	r.needs_keeper = t->all.files && !t->assigned;
+	return r;
+}

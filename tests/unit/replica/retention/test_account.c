@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: MIT
+/* test_account.c - grades of copies, verdicts on files, and the census */
+#include "base/duration.h"
+#include "brakefix.h"
+#include "pair_steps.h"
+#include "replica/parts/copies/census.h"
+
+#define SMALL_FILES 3
+#define NEVER UINT64_MAX
+
+static struct pair p;
+static struct side *const desk = &p.a, *const nas = &p.b;
+static struct side *laptop;
+static struct inode_id file;
+static struct census census; /* of the desktop */
+static uint8_t contents[2 * PAIR_CHUNK] = {1, [PAIR_CHUNK] = 2};
+
+static const struct device_id *id_of(const struct side *s)
+{
+	return s ? &s->config.device.pub : NULL;
+}
+
+static void step(struct side *s, struct event ev)
+{
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+static void seconds(unsigned count)
+{
+	for (pair_run(&p); count--; pair_run(&p))
+		pair_wait(&p, SECOND_USEC);
+}
+
+static void meet(struct side *x, struct side *y)
+{
+	pair_meet(x, y);
+	seconds(20);
+}
+
+static void keep(struct side *s, bool yes)
+{
+	step(s, (struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = yes}});
+}
+
+/* The laptop has written a file.  The desktop knows of it, and the NAS should keep it. */
+static int start(void **state)
+{
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	laptop = pair_add(&p, "laptop");
+	pair_let_in(desk, laptop, ROLE_WRITER);
+	desk->features = nas->features = laptop->features = FEATURE_GOSSIP | FEATURE_STORE_STATES;
+	keep(nas, true);
+	meet(desk, nas);
+	file = pair_put(laptop, "report", BYTES_OF(contents));
+	meet(desk, laptop);
+	census.small_files = SMALL_FILES;
+	return 0;
+}
+
+static int finish(void **state)
+{
+	(void)state;
+	census_fini(&census);
+	pair_fini(&p);
+	return 0;
+}
+
+static void upload(void)
+{
+	meet(laptop, nas);
+	meet(desk, nas);
+}
+
+static void a_week_alone(void)
+{
+	pair_unlink(&p);
+	pair_wait(&p, 8 * DAY_USEC);
+	step(desk, (struct event){.kind = EV_TICK});
+}
+
+static enum copy_grade grade(void)
+{
+	return grade_of(desk->node, file, id_of(nas));
+}
+
+static enum verdict_kind verdict(struct side *on, bool is_local, const struct side *without)
+{
+	const struct verdict_scope scope = verdict_scope(on->node, id_of(without));
+
+	return verdict_of(on->node, &scope, (struct verdict_file){file, file, is_local}).kind;
+}
+
+static void verdicts_without_a_promise(void **state)
+{
+	(void)state;
+	assert_int_equal(grade(), COPY_ASSIGNED);
+	assert_int_equal(grade_of(desk->node, file, id_of(laptop)), COPY_NONE);
+	assert_int_equal(verdict(laptop, true, NULL), VERDICT_ONLY_HERE);
+	assert_int_equal(verdict(laptop, true, laptop), VERDICT_NO_HOLDER);
+	assert_int_equal(verdict(desk, false, NULL), VERDICT_AUTHOR_ONLY);
+	assert_int_equal(verdict(desk, false, laptop), VERDICT_NO_HOLDER);
+	assert_int_equal(verdict(desk, true, NULL), VERDICT_ALSO_ELSEWHERE);
+	assert_int_equal(verdict(desk, true, laptop), VERDICT_MAYBE_ELSEWHERE);
+}
+
+static void verdicts_with_a_promise(void **state)
+{
+	(void)state;
+	upload();
+	assert_int_equal(grade(), COPY_PROMISED);
+	assert_int_equal(verdict(laptop, true, NULL), VERDICT_SAFE);
+	assert_int_equal(verdict(laptop, true, nas), VERDICT_ONLY_HERE);
+	assert_int_equal(verdict(laptop, true, laptop), VERDICT_ONE_KEEPER);
+	assert_int_equal(verdict(desk, false, NULL), VERDICT_ONE_KEEPER);
+	assert_int_equal(verdict(nas, true, NULL), VERDICT_KEPT_HERE);
+	pair_unlink(&p);
+	keep(desk, true);
+	keep(desk, false);
+	assert_int_equal(grade(), COPY_PROBABLE);
+	assert_int_equal(verdict(desk, false, laptop), VERDICT_RENEWING);
+}
+
+static void a_silent_keeper_is_not_a_loss(void **state)
+{
+	(void)state;
+	upload();
+	a_week_alone();
+	assert_int_equal(grade(), COPY_LAPSED);
+	assert_int_equal(verdict(desk, false, laptop), VERDICT_UNCONFIRMED);
+	step(desk, (struct event){.kind = EV_REPLACED, .member.subject = *id_of(nas)});
+	assert_int_equal(verdict(desk, false, laptop), VERDICT_NO_HOLDER);
+}
+
+static void a_lost_store_is_a_loss(void **state)
+{
+	(void)state;
+	upload();
+	pair_unlink(&p);
+	step(desk, (struct event){.kind = EV_REPLACED,
+				  .member = {.what = MEMBER_KEEP, .subject = *id_of(nas)}});
+	assert_int_equal(verdict(desk, false, laptop), VERDICT_NO_HOLDER);
+}
+
+static void only_a_connected_keeper_must_pass(void **state)
+{
+	(void)state;
+	upload();
+	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_NOT_FAILING), 1);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 0);
+	seconds(25);
+	assert_int_equal(grade_count_failing(desk->node, GRADE_NOT_FAILING), 1);
+	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+	seconds(1);
+	assert_int_equal(grade(), COPY_CHECKED);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 1);
+	pair_unlink(&p);
+	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 1);
+}
+
+/* ---- the census ---- */
+
+static bool request(enum census_reason reason)
+{
+	return census_request(&census, desk->node, reason, p.now);
+}
+
+static struct census_report describe(void)
+{
+	(void)request(CENSUS_GLANCE);
+	return census_report(&census, desk->node, false);
+}
+
+static uint64_t files_with(enum verdict_kind kind)
+{
+	return describe().result->totals.by_verdict[kind].files;
+}
+
+static void finish_pass(void)
+{
+	for (struct tally_file f; census_is_running(&census);)
+		(void)census_step(&census, desk->node, p.now, &f);
+}
+
+static void count(enum census_reason reason, uint64_t cost_seconds)
+{
+	assert_true(request(reason));
+	census_charge(&census, cost_seconds * SECOND_USEC, 0);
+	finish_pass();
+}
+
+/* Write one small file for each letter. */
+static void put(const char *letters)
+{
+	for (; *letters; letters++)
+		(void)pair_put(desk, (char[]){*letters, 0}, bytes_text("text"));
+	seconds(20);
+	census_note_step(&census, desk->node, &(struct event){.kind = EV_WRITE, .now_usec = p.now},
+			 &(struct actions){0});
+	(void)request(CENSUS_GLANCE);
+}
+
+static void a_small_folder_is_counted_on_request(void **state)
+{
+	(void)state;
+	put("a");
+	assert_int_equal(census_deadline(&census), NEVER);
+	count(CENSUS_MONITOR, 0);
+	assert_false(request(CENSUS_MONITOR));
+	count(CENSUS_USER, 1);
+	count(CENSUS_USER, 1);
+	assert_int_equal(describe().result->totals.all.files, 2);
+}
+
+static void a_loss_ends_the_rest_and_outlasts_a_pass(void **state)
+{
+	(void)state;
+	put("abcd");
+	count(CENSUS_MONITOR, 1);
+	pair_unlink(&p);
+	pair_steps_admit(desk, MEMBER_RETIRE, laptop);
+	count(CENSUS_MONITOR, 1);
+	put("e");
+	assert_false(request(CENSUS_MONITOR));
+	assert_true(request(CENSUS_USER));
+	assert_true(census_step(&census, desk->node, p.now, &(struct tally_file){0}));
+	assert_int_equal(describe().progress, 1);
+	assert_int_equal(files_with(VERDICT_NO_HOLDER), 1);
+	assert_string_equal((char *)describe().result->lost.at, "report");
+	assert_int_equal(pair_unlink_name(desk, "report"), ERR_OK);
+	finish_pass();
+	assert_int_equal(files_with(VERDICT_NO_HOLDER), 0);
+	assert_int_equal(describe().result->totals.all.files, 5);
+}
+
+static void the_timer_follows_changes_only(void **state)
+{
+	(void)state;
+	put("abcd");
+	assert_int_equal(census_deadline(&census), p.now + 60 * SECOND_USEC);
+	seconds(60);
+	count(CENSUS_TIMER, 2);
+	const uint64_t ended = p.now;
+
+	pair_unlink(&p);
+	meet(desk, laptop);
+	assert_false(request(CENSUS_USER));
+	assert_int_equal(census_deadline(&census), NEVER);
+	put("e");
+	assert_int_equal(census_deadline(&census), ended + 200 * SECOND_USEC);
+	count(CENSUS_USER, 20);
+	put("f");
+	assert_int_equal(census_deadline(&census), NEVER); /* the disk would be asleep by then */
+}
+
+static void an_outdated_result_is_not_safe(void **state)
+{
+	(void)state;
+	upload();
+	count(CENSUS_USER, 0);
+	assert_int_equal(describe().safety, CENSUS_UNSAFE);
+	assert_int_equal(pair_unlink_name(desk, "report"), ERR_OK);
+	put("a");
+	count(CENSUS_USER, 0);
+	assert_int_equal(describe().safety, CENSUS_SAFE);
+	(void)pair_put(nas, "new", BYTES_OF(contents));
+	seconds(20);
+	assert_int_equal(describe().safety, CENSUS_UNKNOWN);
+	count(CENSUS_MONITOR, 1);
+	a_week_alone();
+	count(CENSUS_MONITOR, 1);
+	assert_int_equal(files_with(VERDICT_UNCONFIRMED), 1);
+}
+
+static void promises_answer_without_a_pass(void **state)
+{
+	(void)state;
+	put("abcd");
+	count(CENSUS_USER, 30);
+	assert_int_equal(files_with(VERDICT_AUTHOR_ONLY), 1);
+	upload();
+	assert_int_equal(files_with(VERDICT_AUTHOR_ONLY), 0);
+	assert_int_equal(describe().safety, CENSUS_UNKNOWN);
+	keep(desk, true);
+	seconds(20);
+	assert_false(request(CENSUS_USER));
+	assert_int_equal(describe().safety, CENSUS_SAFE);
+	assert_int_equal(census_deadline(&census), NEVER);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, finish)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(verdicts_without_a_promise),
+		TEST(verdicts_with_a_promise),
+		TEST(a_silent_keeper_is_not_a_loss),
+		TEST(a_lost_store_is_a_loss),
+		TEST(only_a_connected_keeper_must_pass),
+		TEST(a_small_folder_is_counted_on_request),
+		TEST(a_loss_ends_the_rest_and_outlasts_a_pass),
+		TEST(the_timer_follows_changes_only),
+		TEST(an_outdated_result_is_not_safe),
+		TEST(promises_answer_without_a_pass),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
