@@ -118,9 +118,16 @@ static enum exits create_key(const char *folder, printer *print_text)
 	return x;
 }
 
+/* Add "ok" to the last key's JSON object.  output_finish() adds it to no document. */
+static enum exits finish_printing(enum exits x)
+{
+	output_set("ok", json_boolean(!x));
+	return x;
+}
+
 enum exits sheet_print(const char *folder)
 {
-	return create_key(folder, print);
+	return finish_printing(create_key(folder, print));
 }
 
 enum exits sheet_print_all(void)
@@ -142,7 +149,7 @@ enum exits sheet_print_all(void)
 	for (size_t k = 0; k < json_array_size(folders); k++)
 		if (create_key(json_string_value(json_array_get(folders, k)), print_compact))
 			x = EXIT_PARTLY;
-	return x;
+	return finish_printing(x);
 }
 
 /* ---- reading ---- */
