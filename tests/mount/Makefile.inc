@@ -10,6 +10,7 @@ clean-local:
 EXTRA_DIST += tests/mount/basic tests/mount/needs-root
 EXTRA_DIST += tests/mount/run tests/conftest.py tests/pytest.ini $(srcdir)/tests/lib/*.py \
 	$(srcdir)/tests/mount/*/*.py $(srcdir)/tests/chaos/*.py
+EXTRA_DIST += tests/contracts/record.py $(srcdir)/tests/contracts/*.txt
 
 # One device without a network.
 check_PROGRAMS += tests/mount/onenode

@@ -1,0 +1,403 @@
+# SPDX-License-Identifier: MIT
+"""One scenario that uses every command, metric, attribute and web route.
+
+tests/contracts/record.py runs it with a release, and tests/mount/cli/contracts.py compares.
+A step that an earlier release lacks goes under "if self.since(VERSION)", and must not affect the
+answers of the other steps.  After changing or adding a step that a release has, record it again.
+
+The keeper is "nas", and "laptop" fetches on demand.  Each is mounted on mnt-NAME.
+"""
+
+import errno
+import json
+import os
+import random
+import re
+
+import s3_mock
+from contract import Observer, metric_facts
+from devices import eventually, free_port, read, write
+from webpage import PASSWORD, Listener, Server, hexed, request
+
+EXEMPT_COMMANDS = {
+    "autostart": "needs systemd; system/units.py runs it",
+    "daemon hook": "only the units of the same version call it",
+    "daemon run": "becomes the daemon, which prints no JSON",
+}
+EXEMPT_OPERATIONS = {"autostart": "needs systemd"}
+ATTRIBUTES = "state pin local_bytes progress holders version author claim".split()
+TEXT = b"1\n2\n3\n4\n5\n"
+MASS_CHANGE = 1010  # files
+
+
+def numbers(version):
+    return [int(number) for number in version.split(".")]
+
+
+def hexed_all(**parameters):
+    return {key: hexed(value) for key, value in parameters.items()}
+
+
+def await_versions(device):
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+
+
+def outcome(function, *arguments):
+    """Return the result of a system call as text, or the name of its error."""
+    try:
+        return (function(*arguments) or b"").decode()
+    except OSError as error:
+        return errno.errorcode[error.errno]
+
+
+class Scenario(Observer):
+    def __init__(self, make, recorded):
+        super().__init__(recorded)
+        self.nas, self.laptop, self.vps, self.spare = map(make, ("nas", "laptop", "vps", "spare"))
+        os.chdir(os.path.dirname(self.nas.home))
+        for device in self.nas, self.laptop, self.vps, self.spare:
+            device.environ["HOME"] = os.getcwd()
+        self.version = self.nas.json("version")["version"]
+        self.page = None
+
+    def play(self):
+        for chapter in (self.fresh, self.alone, self.shared, self.contents, self.settings,
+                        self.claims, self.browsing, self.listening, self.conflicts, self.history,
+                        self.helper, self.mounts, self.keeper_away, self.members, self.leaving,
+                        self.pairing, self.bucket, self.mass_change):
+            self.chapter = chapter.__name__
+            chapter(self.nas, self.laptop)
+        self.page.stop()
+
+    def since(self, version):
+        return numbers(self.version) >= numbers(version)
+
+    def settle(self):
+        """Wait until both devices have all changes, and the laptop knows that the keeper has."""
+        for device in self.laptop, self.nas:
+            eventually(device.connected, what="a connection")
+            device.run("wait", "docs", "--pushed")
+        for device in self.laptop, self.nas:
+            device.run("wait", "docs", "--pulled")
+        self.laptop.await_keeper()
+        self.laptop.run("wait", "docs", "--copies", "1")
+
+    def metrics(self, device):
+        def observe():
+            text = device.run("metrics")
+            return text, metric_facts(text)
+
+        self.step(f"metrics of {device.name}", observe, only_reads=True)
+
+    def attributes(self, path, names=ATTRIBUTES):
+        """Read attributes.  Each decimal or hexadecimal number counts as N."""
+        def observe():
+            values = {name: outcome(os.getxattr, path, "user.peerfs." + name) for name in names}
+            return values, {(name, "=" + "_".join(re.sub(r"\b[0-9a-f]+\b", "N", value).split()))
+                            for name, value in values.items()}
+
+        self.step(f"attributes of {path}", observe, only_reads=True)
+
+    def act(self, name, **parameters):
+        return self.call(self.page, name, **hexed_all(**parameters))
+
+    def finish_job(self, name, job):
+        eventually(lambda: "exit" in self.page.call("job", **job), what="the end of " + name)
+        self.query(self.page, "job after " + name, **job)
+
+    # ---- the chapters ----
+
+    def fresh(self, nas, _):
+        self.ask(nas, "version", "init", "config check", "help status")
+        self.ask(nas, "status", "peers", "daemon status", "serve --check", "nonsense",
+                 "status --nonsense", "config get nonsense", "join peerfs1:xx dir", fails=True)
+        self.note("options", {
+            (command["name"].replace(" ", "-"), f"--{option['name']}{'=' * bool(option['value'])}")
+            for command in self.run(nas, "help")["commands"] for option in command["options"]})
+
+    def alone(self, nas, _):
+        os.makedirs("mnt-nas/dir")
+        for name in "text", "dir/1", "dir/2", "dir/3", "dir/4":
+            write(nas.path(name), TEXT)
+        write("mnt-nas/big", random.randbytes(300_000))
+        self.do(nas, "daemon start", "create docs mnt-nas --adopt --keep")
+        await_versions(nas)
+        self.ask(nas, "status", "why mnt-nas/big")
+        self.do(nas, "create docs other", "wait docs --copies 1", "evict mnt-nas/big",
+                "leave docs", "status nonsense", fails=True)
+        self.do(nas, "invite docs --print", "invite docs --revoke", "invite docs --out invitation")
+
+    def shared(self, nas, laptop):
+        self.do(laptop, "join --file invitation mnt-laptop --on-demand")
+        self.settle()
+        self.ask(laptop, "status", "status mnt-laptop/big", "status mnt-laptop/dir", "ls docs",
+                 "why mnt-laptop/big", "holders mnt-laptop/big", "peers", "devices",
+                 "du mnt-laptop/big mnt-laptop/dir", "du --local docs", "changes", "top --once",
+                 "log --lines 1", "daemon status", "serve --check", "metrics", "bucket status")
+        self.do(laptop, "wait docs --pushed", "wait docs --pulled", "wait docs --copies 1")
+        self.ask(nas, "status docs --verbose")
+        for path in "mnt-laptop/big", "mnt-laptop/dir", "mnt-nas/big":
+            self.attributes(path)
+        self.metrics(nas)
+        self.metrics(laptop)
+        port = free_port()
+        exporter = self.start(laptop, "metrics --serve --listen 127.0.0.1:{port}", port=port)
+        exporter.expect("address")
+        status, fields, _ = request(port, "GET", "/metrics")
+        self.note("GET /metrics", {("status", str(status)), ("type", fields.get_content_type())})
+        exporter.terminate()
+
+    def contents(self, nas, laptop):
+        self.do(nas, "role laptop admin")
+        eventually(lambda: laptop.status()["role"] == "admin", what="the new role")
+        self.do(laptop, "fetch mnt-laptop/big", "pin mnt-laptop/big")
+        self.attributes("mnt-laptop/big")
+        self.do(laptop, "evict mnt-laptop/big", "fetch mnt-laptop/missing", fails=True)
+        self.do(laptop, "unpin mnt-laptop/big", "evict docs", "fetch docs", "copies docs 2")
+        self.settle()
+        self.do(laptop, "evict mnt-laptop", fails=True)
+        self.do(laptop, "copies docs 1")
+        self.settle()
+        self.do(laptop, "evict docs --force")
+        self.note("set user.peerfs.pin", {
+            (value, "=" + outcome(os.setxattr, "mnt-laptop/big", "user.peerfs.pin", value.encode()))
+            for value in ("evict", "keep", "auto", "nonsense")})
+        self.do(laptop, "keep docs all", "wait docs --pulled", "keep docs none", "scrub")
+        write("mnt-laptop/build.o", TEXT)
+        write("mnt-laptop/.peerfsignore", b"*.o\n")
+        self.settle()
+        self.ask(laptop, "ignore apply docs --dry-run")
+        self.do(laptop, "ignore apply docs --yes")
+        os.unlink("mnt-laptop/build.o")
+
+    def settings(self, nas, laptop):
+        self.do(laptop, "config set folder.docs.cache_size 1G", "config get folder.docs.cache_size",
+                "config unset folder.docs.cache_size", "limit docs --up 1M", "limit",
+                "limit docs --up any", "peers add 127.0.0.1:{port}",
+                "peers remove 127.0.0.1:{port}", "rename laptop", port=nas.port)
+        self.do(nas, "compatible docs no")
+        settings = self.run(laptop, "config list")["settings"]
+        self.note("configuration keys", {("keys", setting["key"]) for setting in settings})
+
+    def claims(self, nas, laptop):
+        self.settle()
+        self.do(laptop, "claim mnt-laptop/text")
+        self.settle()
+        self.ask(nas, "claims", "why mnt-nas/text")
+        self.attributes("mnt-nas/text")
+        self.do(nas, "claim mnt-nas/text", "release mnt-nas/text", fails=True)
+        self.do(laptop, "release mnt-laptop/text", "claim mnt-laptop/text -- true")
+
+    def browsing(self, _, laptop):
+        self.settle()
+        web = self.start(laptop, "web --print")
+        web.expect("address")
+        web.terminate()
+        page = self.page = Server(laptop)
+        self.request(page, "GET", "/")
+        self.request(page, "GET", "/missing")
+        self.request(page, "POST", "/api/overview", "{}", {"Authorization": ""}, name="no token")
+        self.query(page, "overview")
+        for operation, path in [("list", laptop.dir), ("why", laptop.path("big")),
+                                ("list_sorted", "docs"), ("list_entry", "docs/big")]:
+            self.query(page, operation, path_hex=hexed(path))
+        self.query(page, "changes", path_hex=hexed("docs"), since_ms=0)
+        self.query(page, "search", path_hex=hexed("docs"), words="big")
+        version = self.query(page, "versions", path_hex=hexed("docs/text"))["versions"][0]
+        self.query(page, "contents", path_hex=hexed(laptop.dir), **version)
+        link = self.query(page, "file", path_hex=hexed("docs/big"))["url"][1:]
+        self.request(page, "GET", link, name="a file")
+        self.request(page, "GET", link, None, {"Range": "bytes=0-9"}, name="a range")
+        for action in "pin", "unpin", "evict":
+            self.act(action, path=laptop.path("big"))
+        self.act("keep", path=laptop.dir, what="none")
+        self.query(page, "upload_check", path_hex=hexed("docs/new"), size=3)
+        for name, body in ("a new file", "abc"), ("an existing file", "abcd"):
+            self.request(page, "PUT", "/api/upload/" + hexed("docs/new"), body, name=name)
+        self.act("invite", folder="docs", role="reader")
+        for action in "uninvite", "pause", "resume":
+            self.act(action, folder="docs")
+
+    def listening(self, nas, _):
+        self.settle()
+        self.do(nas, "web password", typed=PASSWORD)
+        with Listener(nas, *(["--edit", "--links"] if self.since("0.4.0") else [])) as page:
+            self.request(page, "POST", "/login", json.dumps({"password": PASSWORD}))
+            self.query(page, "overview")
+            if self.since("0.4.0"):
+                self.edit_and_share(page)
+
+    def edit_and_share(self, page):
+        self.call(page, "mkdir", path_hex=hexed("docs/made"))
+        self.call(page, "rename", path_hex=hexed("docs/made"), to_hex=hexed("docs/renamed"))
+        plan = self.query(page, "delete (dry run)", path_hex=hexed("docs/new"), dry_run=True)
+        self.call(page, "delete", path_hex=hexed("docs/new"), stamp=plan["stamp"])
+        self.call(page, "put_back", path_hex=hexed("docs/new"))
+        archive = self.query(page, "zip", path_hex=hexed("docs/dir"))
+        self.request(page, "GET", archive["url"][1:], name="an archive")
+        link = self.call(page, "link_create", path_hex=hexed("docs/text"), seconds=3600)
+        self.request(page, "GET", link["url"][1:], name="a link")
+        self.query(page, "link_list")
+        self.call(page, "link_revoke", id=link["id"])
+        self.request(page, "GET", link["url"][1:], name="a revoked link")
+        self.call(page, "logout")
+
+    def conflicts(self, nas, laptop):
+        self.settle()
+        events = self.start(laptop, "events")
+        events.expect("first")
+        self.do(laptop, "pause")
+        eventually(lambda: not nas.connected() and not laptop.connected(), what="the partition")
+        for device, text in (nas, b"0\n" + TEXT), (laptop, TEXT + b"6\n"):
+            for name in "1234":
+                write(device.path("dir", name), text)
+            await_versions(device)
+        self.do(laptop, "resume")
+        self.settle()
+        events.expect("conflict", type="conflict")
+        events.terminate()
+        self.ask(laptop, "conflicts", "why mnt-laptop/dir/1",
+                 "resolve mnt-laptop/dir/1 --merge --dry-run")
+        self.do(laptop, "resolve mnt-laptop/dir/1 --merge", "resolve mnt-laptop/dir/2 --keep mine")
+        self.settle()
+        first, second = self.query(self.page, "conflicts", folder="docs")["conflicts"]
+        for action, conflict in ("merge_preview", first), ("merge", first), ("resolve", second):
+            self.call(self.page, action, path=hexed(laptop.dir) + conflict["path_hex"],
+                      keep=hexed("mine"), fingerprint=conflict["fingerprint"])
+
+    def history(self, nas, laptop):
+        write("mnt-laptop/text", b"second version")
+        for name in "123":
+            os.unlink(laptop.path("dir", name))
+        self.settle()
+        self.ask(laptop, "versions mnt-laptop/text", "versions mnt-laptop/dir", "changes")
+        self.attributes("mnt-laptop/.peerfs/at/now", ["time"])
+        self.do(laptop, "restore mnt-laptop/text --at now --to .", "restore mnt-laptop/text",
+                "restore mnt-laptop/dir/1", "restore docs --unreadable")
+        self.act("undelete", path=laptop.path("dir/2"))
+        self.act("restore", path=laptop.path("big"), at="now")
+        self.settle()
+        self.do(nas, "gc --dry-run", "purge mnt-nas/dir/3 --dry-run", "purge mnt-nas/dir/3 --yes")
+        self.settle()
+        self.do(nas, "gc docs --older-than 0")
+
+    def helper(self, nas, _):
+        nas.run("invite", "docs", "--role", "helper", "--out", "for-helper")
+        serve = self.start(self.vps, "serve --file for-helper")
+        serve.expect("joined")
+        self.do(nas, "keep docs all --helper vps")
+        nas.await_keeper()
+        self.do(nas, "wait docs --copies 1", "wait docs --helper")
+        eventually(lambda: not self.vps.status()["problems"], what="the helper to catch up")
+        self.ask(self.vps, "status", "serve --check")
+        self.metrics(self.vps)
+        self.do(nas, "keep docs none --helper vps")
+        self.settle()
+        self.do(nas, "revoke vps")
+        serve.terminate()
+
+    def mounts(self, nas, _):
+        self.do(nas, "umount docs", "mount docs", "umount mnt-nas", "mount --all", "daemon restart")
+        self.do(nas, "fsck docs", "mount nonsense", fails=True)
+
+    def keeper_away(self, nas, laptop):
+        laptop.run("fetch", "docs")
+        write("mnt-nas/remote", random.randbytes(300_000))
+        self.settle()
+        laptop.run("evict", "mnt-laptop/remote")
+        self.do(nas, "daemon stop")
+        eventually(lambda: not laptop.connected(), what="the end of the connection")
+        self.ask(laptop, "status", "why mnt-laptop/remote")
+        self.do(laptop, "wait docs --copies 1", "evict mnt-laptop/big")
+        write("mnt-laptop/unsent", random.randbytes(300_000))
+        await_versions(laptop)
+        self.do(laptop, "evict mnt-laptop/unsent", "evict mnt-laptop/unsent --force",
+                "wait docs --copies 1 --timeout 1", "leave docs", fails=True)
+        self.ask(nas, "doctor", fails=True)
+        self.do(nas, "fsck docs", "fsck docs --rebuild", "export docs exported",
+                "store move docs moved")
+        self.do(nas, "passphrase", typed=f"{PASSWORD}\n{PASSWORD}\n")
+        self.do(nas, "unlock", typed=PASSWORD + "\n")
+
+    def members(self, nas, laptop):
+        self.settle()
+        write("key", " ".join(self.run(nas, "recovery --print docs")["words"]).encode())
+        if self.since("0.4.0"):
+            self.do(nas, "recovery --print --all")
+        self.do(self.spare, "recovery --restore mnt-spare --file key --at 127.0.0.1:{port}",
+                port=nas.port)
+        self.spare.run("wait", "docs", "--pushed")
+        self.settle()
+        self.do(nas, "role spare writer")
+        self.settle()
+        self.act("role", device="spare", role="reader", folder="docs")
+        self.settle()
+        self.spare.stop()
+        eventually(lambda: nas.connected() == 1, what="the end of the connection")
+        self.do(nas, "retire spare")
+        self.do(nas, "retire nobody", "accept laptop", "reject laptop", fails=True)
+        self.settle()
+        sheet = next(peer for peer in laptop.json("peers")["peers"] if peer["sheet"])
+        self.act("revoke", device=sheet["device"], folder="docs")
+
+    def leaving(self, nas, laptop):
+        self.settle()
+        self.do(laptop, "leave docs --keep-files")
+        assert read("mnt-laptop/big") == read("mnt-nas/big")
+        os.rename("mnt-laptop", "kept")
+        self.do(nas, "leave docs --force")
+
+    def pairing(self, nas, laptop):
+        self.finish_job("create", self.act("create", folder="web", path=os.path.abspath("web")))
+        job = self.act("pair", folder="web", role="writer")
+        eventually(lambda: "code" in self.page.call("job", **job)["printed"], what="the code")
+        self.query(self.page, "job with a code", **job)
+        self.page.call("job", cancel=True, **job)
+        self.do(nas, "create docs mnt-nas --keep")
+        job = self.call(self.page, "join", code=nas.invite(), path=hexed(laptop.dir))
+        self.finish_job("join", job)
+        invite = self.start(laptop, "invite web --role writer")
+        join = self.start(nas, "join {code} paired --on-demand --at 127.0.0.1:{port}",
+                          code=invite.expect("code")["code"], port=laptop.port)
+        join.expect("fingerprint")
+        invite.expect("fingerprint")
+        invite.answer("y")
+        for command in invite, join:
+            command.expect("result")
+            command.finish()
+        self.do(nas, "leave web")
+        laptop.run("leave", "web", "--force")
+
+    def bucket(self, nas, _):
+        write("mnt-nas/big", random.randbytes(300_000))
+        self.settle()
+        with s3_mock.Mock() as server:
+            nas.environ |= server.env
+            self.do(nas, "bucket set docs s3://{s3.bucket}/docs --endpoint {s3.endpoint}",
+                    "bucket wait", s3=server)
+            self.ask(nas, "bucket status", "status")
+            self.metrics(nas)
+            self.do(nas, "bucket unset docs")
+
+    def mass_change(self, nas, laptop):
+        def remove_all():
+            for name in names:
+                os.unlink(nas.path(name))
+            self.settle()
+            eventually(lambda: laptop.status()["alerts"], what="the alert")
+
+        names = [str(number) for number in range(MASS_CHANGE)]
+        for name in names:
+            write(laptop.path(name), b"x")
+        self.settle()
+        remove_all()
+        self.ask(laptop, "status")
+        for action in "accept", "reject":
+            self.call(self.page, action + " (outdated)", fails=True, fingerprint="0",
+                      **hexed_all(device="nas", folder="docs"))
+        self.do(laptop, "reject nas --yes")
+        self.settle()
+        eventually(lambda: len(os.listdir(nas.dir)) > MASS_CHANGE, what="the restored files")
+        remove_all()
+        self.do(laptop, "accept nas")
+        self.do(nas, "lock")

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: MIT
+"""Released exit codes, JSON keys, options, metrics, attributes and web routes keep working.
+
+tests/lib/contract_scenario.py has the steps, and tests/contracts the answers of the releases.
+"""
+
+import os
+import re
+import shutil
+
+import pytest
+
+from contract import Observer, json_facts, load_recordings
+from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, EXEMPT_OPERATIONS, Scenario
+from devices import PEERFS, SOURCE, read, skip
+from released import Released040
+
+
+def play(make, recorded):
+    if not os.path.exists(os.path.join(os.path.dirname(PEERFS), "peerfs-s3")):
+        skip("peerfs-s3 was not built")
+    scenario = Scenario(make, recorded)
+    scenario.play()
+    assert not scenario.recorded.keys() - scenario.seen.keys(), "recorded steps did not run"
+    return scenario
+
+
+def find_in_sources(pattern, *paths):
+    return {name for path in paths
+            for name in re.findall(pattern, read(f"{SOURCE}/{path}").decode())}
+
+
+def command_of(line, commands):
+    """Return the command that a line runs, or None."""
+    names = [name for name in commands if f"{line} ".startswith(name + " ")]
+    return max(names, key=len, default=None)
+
+
+@pytest.mark.slow(20)
+def answers_match_the_recordings(make):
+    """Each command and operation is either run or exempt, and each attribute is read."""
+    scenario = play(make, load_recordings())
+    commands = {command["name"] for command in scenario.nas.json("help")["commands"]}
+    used = {command_of(line, commands) for line in scenario.command_lines}
+    assert commands - used == set(EXEMPT_COMMANDS)
+    operations = find_in_sources(r'(?m)^\t{"(\w+)",', "src/cli/web/web_query.c",
+                                 "src/cli/web/web_action.c")
+    assert operations ^ scenario.operations == set(EXEMPT_OPERATIONS)
+    assert find_in_sources(r"\.It Li user\.peerfs\.(\w+)", "man/peerfs.1") == set(ATTRIBUTES)
+
+
+@pytest.mark.slow(20)
+def the_released_command_works_with_this_daemon(make):
+    """The command uses the control methods as they were released."""
+    class Mixed(Released040):
+        def install(self, build):
+            super().install(os.path.dirname(PEERFS))
+            shutil.copy(os.path.join(build, "peerfs"), self.program)
+
+    recorded = load_recordings(Released040.version)
+    # That command cannot know that the blocks go later, and rightly says that no space was freed.
+    del recorded["keeper_away: laptop$ evict mnt-laptop/big"]["exit", "0"]
+    play(lambda name: make(name, Mixed), recorded)
+
+
+@pytest.mark.no_mount
+def only_additions_are_allowed():
+    def compare(answer):
+        recorded = dict.fromkeys(json_facts({"ok": True, "list": [{"size": 1}]}), "0.3.0")
+        Observer({": step": recorded}).note("step", json_facts(answer))
+
+    compare({"ok": True, "new": 1, "list": [{"size": 2, "new": 1}]})
+    for answer, lost in [({"list": [{"size": 1}]}, "ok:boolean"),
+                         ({"ok": 1, "list": [{"size": 1}]}, "ok:boolean"),
+                         ({"ok": True, "list": [{"size": 1.0}]}, "size:integer"),
+                         ({"ok": True, "list": [], "size": 1}, "size:integer")]:
+        with pytest.raises(AssertionError, match=rf"facts of 0.3.0:\n(.*\n)*\s*\.\S* {lost}\n"):
+            compare(answer)
