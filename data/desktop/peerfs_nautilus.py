@@ -27,7 +27,6 @@ EMBLEMS = {
     "conflict": "dialog-warning-symbolic",
     "damaged": "dialog-error-symbolic",
 }
-EXIT_UNCHECKED = 6  # of "evict --checked"
 Status = dict[str, str]
 
 
@@ -69,26 +68,11 @@ def show_message(text: str) -> None:
     dialog.present()
 
 
-def confirm_eviction(text: str, then: Callable[[], object]) -> None:
-    def answered(_dialog: Any, response: int) -> None:
-        dialog.destroy()
-        if response == Gtk.ResponseType.YES:
-            then()
-
-    dialog = Gtk.MessageDialog(text="Free the space anyway?", secondary_text=text.strip()[:2000],
-                               buttons=Gtk.ButtonsType.YES_NO,
-                               transient_for=Gio.Application.get_default().get_active_window())
-    dialog.connect("response", answered)
-    dialog.present()
-
-
-def run(arguments: list[str], then: Callable[[str], object], warns: bool = True) -> None:
+def run(arguments: list[str], then: Callable[[str], object]) -> None:
     """Run peerfs, and show its warnings and errors. If it succeeds, pass on its output."""
     def finished(process: Any, result: Any) -> None:
         _, output, errors = process.communicate_utf8_finish(result)
-        if arguments[1] == "--checked" and process.get_exit_status() == EXIT_UNCHECKED:
-            confirm_eviction(errors, lambda: run(["evict", *arguments[2:]], then, warns=False))
-        elif (errors and warns) or not process.get_successful():
+        if errors or not process.get_successful():
             show_message(errors or output)
         if process.get_successful():
             then(output)
@@ -221,9 +205,7 @@ class PeerfsExtension(GObject.GObject, Nautilus.InfoProvider,  # type: ignore
         if commands == ["versions"]:
             run(["versions", "--json", "--", *paths], lambda out: show_versions(paths[0], out))
         elif commands:
-            options = ["--checked"] if commands[0] == "evict" else []
-            run([commands[0], *options, "--", *paths],
-                lambda _: self.activate(item, commands[1:], files))
+            run([commands[0], "--", *paths], lambda _: self.activate(item, commands[1:], files))
         else:
             for file in files:
                 file.invalidate_extension_info()

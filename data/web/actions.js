@@ -7,7 +7,6 @@ import { el, patch } from "./dom.js";
 import { refresh } from "./store.js";
 import { button, icon } from "./widgets.js";
 
-const EXIT_UNCHECKED = 6; // of "evict --checked"
 const notice = document.getElementById("notice");
 
 // The changes that the server accepts in the folder that the file browser shows.
@@ -40,11 +39,7 @@ export async function act(label, operation, parameters) {
   showNotice("note", [label, "…"]);
   const result = await call(operation, parameters);
   const errors = errorsOf(result);
-  if (parameters?.checked && result.exit === EXIT_UNCHECKED) {
-    clearNotice();
-    confirmAct({ label, effect: errors.slice(0, -1).join(" "), verb: "Free Anyway", dangerous: true },
-      operation, { ...parameters, checked: false });
-  } else if (errors) showNotice("error", [label, ": failed"], errors);
+  if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
   else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []]);
   refresh({ afterAction: true });

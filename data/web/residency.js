@@ -58,12 +58,12 @@ export function copiesOf(entry) {
 export function residencyButtons(entry, path) {
   if (!hasContents(entry) || !isMounted(path)) return undefined;
   const title = baseName(path.text);
-  const action = (verb, operation, disabled, options) =>
-    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex, ...options }),
+  const action = (verb, operation, disabled) =>
+    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex }),
       { disabled, "aria-label": `${verb}: ${title}` });
   return [
     entry.pin === "keep" ? action("Stop Keeping Here", "unpin")
       : action("Always Keep Here", "pin", entry.pin === "inherited"),
-    action("Free Space", "evict", entry.whole && entry.local === 0, { checked: true }),
+    action("Free Space", "evict", entry.whole && entry.local === 0),
   ];
 }

@@ -67,7 +67,7 @@ static const struct command_option du_options[] = {
 
 static const struct command_option evict_options[] = {
 	{"force", NULL, "Rely on keepers without a check, even silent or replaced ones"},
-	{"checked", NULL, "Fail rather than rely on a keeper that cannot be checked now"},
+	{"checked", NULL, "Fail instead of waiting for a keeper that is away"},
 	{0},
 };
 

@@ -24,7 +24,7 @@ static const struct {
 	const char *name; /* in the control protocol */
 	const char *label; /* NULL: there is no bar */
 } goals[] = {
-	[WAITING_FETCHED] = {"fetched", "Fetching"}, [WAITING_EVICTED] = {"evicted", NULL},
+	[WAITING_FETCHED] = {"fetched", "Fetching"}, [WAITING_EVICTED] = {"evicted", "Evicting"},
 	[WAITING_PUSHED] = {"pushed", "Sending"},    [WAITING_PULLED] = {"pulled", "Receiving"},
 	[WAITING_COPIES] = {"copies", "Copying"},    [WAITING_HELPER] = {"helper", NULL},
 };

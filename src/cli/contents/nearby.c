@@ -12,6 +12,7 @@
 #include "cli/client/request.h"
 #include "cli/client/uploading.h"
 #include "cli/client/waiting.h"
+#include "cli/contents/evict_files.h"
 #include "cli/members/setup.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
@@ -20,7 +21,6 @@
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
-#include "codec/manifest.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include <stdlib.h>
@@ -66,71 +66,20 @@ static enum exits hold(const char *path, const char *what, unsigned long value)
 }
 
 /* What is to be done before the files are looked at. */
-static enum exits act(const char *command, const char *path, bool force)
+static enum exits act(const char *command, const char *path)
 {
-	const bool fetches = strcmp(command, "fetch") == 0;
-
 	if (strcmp(command, "pin") == 0 || strcmp(command, "unpin") == 0)
 		return hold(path, "pin", command[0] == 'p');
-	if (!fetches && strcmp(command, "evict") != 0)
+	if (strcmp(command, "fetch") != 0)
 		return EXIT_DONE;
-	const enum exits x = hold(path, command, force);
+	const enum exits x = hold(path, command, 0);
 
-	return x ? x
-		 : waiting_for(fetches ? WAITING_FETCHED : WAITING_EVICTED, path, 0, UINT64_MAX);
+	return x ? x : waiting_for(WAITING_FETCHED, path, 0, UINT64_MAX);
 }
 
 static struct phrase count_of(const json_t *o, const char *key, const char *one, const char *many)
 {
 	return format_count((uint64_t)files(o, key), one, many);
-}
-
-static bool has_bucket(const char *folder)
-{
-	char dir[PATHS_MAX];
-
-	return bucket_facts_locate(folder, dir);
-}
-
-/* Report the most important reason why contents stayed on this device. */
-static enum exits evict_outcome(const char *path, const json_t *o, bool force)
-{
-	if (files(o, "held") && number(o, "keepers_silent") && !force)
-		return client_fail(
-			EXIT_LAST_COPY,
-			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
-			"days, so this may be the last copy. Connect the keeper. Run: peerfs "
-			"holders %s",
-			count_of(o, "held", "file", "files").text, path, output_quote(path));
-	if (files(o, "held"))
-		return client_fail(EXIT_LAST_COPY,
-				   "cannot evict %s in %s: too few keepers have a copy. Run: "
-				   "peerfs holders %s",
-				   count_of(o, "held", "file", "files").text, path,
-				   output_quote(path));
-	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot evict %s in %s: this device is a keeper with a bucket. To "
-			"limit the copies on this disk, run: peerfs config set "
-			"folder.%s.cache_size SIZE",
-			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
-	if (files(o, "kept"))
-		return client_fail(
-			EXIT_PARTLY,
-			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
-			count_of(o, "kept", "file", "files").text, path, output_quote(path));
-	if (files(o, "pinned"))
-		return client_fail(EXIT_PARTLY,
-				   "cannot evict all of %s: %s pinned. Run: peerfs unpin %s", path,
-				   count_of(o, "pinned", "file is", "files are").text,
-				   output_quote(path));
-	if (files(o, "open"))
-		return client_fail(EXIT_PARTLY,
-				   "cannot evict all of %s: %s open. Close the programs that use "
-				   "the path and try again.",
-				   path, count_of(o, "open", "file is", "files are").text);
-	return EXIT_DONE;
 }
 
 static bool is_blocked_by(const json_t *why, const char *what)
@@ -217,70 +166,13 @@ static enum exits in_bucket_failure(const char *command, const char *path, const
 		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
 }
 
-static enum exits outcome(const char *command, const char *path, const json_t *o, bool force)
+static enum exits outcome(const char *command, const char *path, const json_t *o)
 {
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
 		return fetch_failure(path, o);
 	if ((strcmp(command, "fetch") == 0 || strcmp(command, "pin") == 0) && files(o, "in_bucket"))
 		return in_bucket_failure(command, path, o);
-	return strcmp(command, "evict") == 0 ? evict_outcome(path, o, force) : EXIT_DONE;
-}
-
-/* Return the bytes on this device, unless they may all be in files too small to be evicted. */
-static json_int_t evictable_bytes(const json_t *survey)
-{
-	const json_int_t local = number(survey, "local");
-
-	return local > MAX(number(survey, "files"), 1) * INLINE_BYTES_MAX ? local : 0;
-}
-
-/* Decide whether to evict without a check.  Each name is asked about once, for all paths. */
-static bool may_rely_on(const char *name, const struct nearby *a)
-{
-	static json_t *answers;
-
-	if (a->checked || !confirm_is_typed())
-		return !a->checked;
-	answers = answers ? answers : json_object();
-	if (!json_object_get(answers, name))
-		field_set_flag(answers, name, confirm("Rely on %s anyway?", name));
-	return field_flag(answers, name);
-}
-
-static enum exits prepare_eviction(const char *path, const struct nearby *a, json_int_t *ret_bytes)
-{
-	json_auto_t *o = NULL;
-	const enum exits x = client_once(
-		false, "survey", with_path(path, json_pack("{s:b}", "check", !a->force)), &o);
-
-	if (x)
-		return x;
-	const json_t *keepers = json_object_get(o, "unchecked");
-	bool may = true;
-
-	if (!keepers && !a->force) {
-		output_warn("the daemon is too old to check keepers. Run: peerfs daemon restart");
-		may = may_rely_on("the keepers", a);
-	}
-	for (size_t k = 0; k < json_array_size(keepers); k++) {
-		const json_t *keeper = json_array_get(keepers, k);
-		const uint64_t ms = field_number(keeper, "contact_ms");
-
-		if (field_flag(keeper, "bucket_failing"))
-			return client_fail(EXIT_LAST_COPY,
-					   "cannot evict %s: the keeper %s cannot use its bucket. "
-					   "Run: peerfs status",
-					   path, field_text(keeper, "name"));
-		output_warn("%s: %s also on %s, but it has %s%s. If its disk has failed, evicting "
-			    "may delete the last copy.",
-			    path, wording_files(keeper, "was", "were").text,
-			    field_text(keeper, "name"),
-			    ms ? "been unreachable since " : "not passed a check just now",
-			    ms ? wording_time(ms).text : "");
-		may = may && may_rely_on(field_text(keeper, "name"), a);
-	}
-	*ret_bytes = evictable_bytes(o);
-	return may ? EXIT_DONE : client_fail(EXIT_NOT_HERE, "nothing in %s was evicted", path);
+	return EXIT_DONE;
 }
 
 static enum exits one(const char *command, const char *path, const struct nearby *a)
@@ -288,12 +180,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0 ||
 			 (strcmp(command, "pin") == 0 && !output_is_json());
 	json_t *o;
-	json_int_t before = 0;
-	enum exits x =
-		strcmp(command, "evict") == 0 ? prepare_eviction(path, a, &before) : EXIT_DONE;
+	enum exits x = act(command, path);
 
-	if (!x)
-		x = act(command, path, a->force);
 	if (!x)
 		x = client_once(
 			false, why ? "why" : "survey",
@@ -305,15 +193,16 @@ static enum exits one(const char *command, const char *path, const struct nearby
 		output_document(o);
 	else
 		show_nearby(o, command, a->local);
-	x = outcome(command, path, o, a->force);
-	if (!x && before && evictable_bytes(o) == before)
-		x = client_fail(EXIT_PARTLY,
-				"cannot free any space in %s: what is left is holes, or also "
-				"belongs to files or old "
-				"versions that must stay on this device. Run: peerfs du %s",
-				path, output_quote(path));
+	x = outcome(command, path, o);
 	json_decref(o);
 	return x;
+}
+
+static enum evict_files_mode eviction_mode(const struct nearby *a)
+{
+	if (a->force)
+		return EVICT_FILES_FORCE;
+	return a->checked ? EVICT_FILES_CHECKED : EVICT_FILES_DEFER;
 }
 
 enum exits nearby_each(const char *command, const struct nearby *a)
@@ -324,7 +213,9 @@ enum exits nearby_each(const char *command, const struct nearby *a)
 		enum exits x;
 		char *path = client_entry(a->count ? a->paths[k] : ".", &x);
 
-		if (path)
+		if (path && strcmp(command, "evict") == 0)
+			x = evict_files(path, eviction_mode(a));
+		else if (path)
 			x = one(command, path, a);
 		free(path);
 		worst = worst ? worst : x;

@@ -307,6 +307,17 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
 }
 
+static void check_evicted_copies(json_t *problems, const json_t *folder, const json_t *members)
+{
+	if (!field_flag(folder, "evicted_second_copy"))
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_EVICTED_SECOND_COPY,
+			    "to make room, this device has evicted files that only one keeper has");
+
+	offer_other_keeper(p, folder, members);
+}
+
 static void offer_retirement(json_t *p, const json_t *folder, const json_t *member,
 			     const json_t *members)
 {
@@ -485,6 +496,7 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	check_admins(problems, folder, members);
 	check_census(problems, folder);
 	check_single_copies(problems, folder, members);
+	check_evicted_copies(problems, folder, members);
 	check_databases(problems, folder);
 	if (copies && copies + field_flag(folder, "keeps") >= wanted)
 		return;

@@ -63,15 +63,17 @@ struct victim {
 };
 struct doom { /* why a block may go */
 	uint64_t promisers; /* keepers_promisers() of its file */
-	bool is_second_copy;
+	struct inode_id second_copy_of; /* its file, if that has only one keeper; or zeros */
 };
 struct evict {
 	struct evict_config c;
 	int64_t now_ms; /* the wall time of the running step */
-	uint64_t freed, second_copies;
+	uint64_t freed;
+	struct inode_id ended_safety;
 	/* The result of the last survey, which is kept up to date: */
 	bool is_surveyed;
 	bool has_stale_ranks;
+	bool is_unsafe; /* a file that is not here has only one keeper */
 	uint64_t surveyed_usec;
 	struct map *watched; /* inodes; may be NULL */
 	struct victim *victims; /* the queue, from next on */
@@ -129,7 +131,7 @@ static void forget_survey(struct evict *x)
 	x->watched = NULL;
 	x->victims = NULL;
 	x->count = x->room = x->next = 0;
-	x->is_surveyed = x->has_stale_ranks = x->more = false;
+	x->is_surveyed = x->has_stale_ranks = x->is_unsafe = x->more = false;
 }
 
 /* The queue of such an eviction serves the next one, too. */
@@ -326,13 +328,19 @@ static enum holding_word is_asked(void *evict, struct inode_id id)
 	return HOLDING_YES;
 }
 
+/* Judge the file in hand.  A keeper that is away still has its copy. */
+static bool has_one_keeper(const struct evict *x)
+{
+	if (x->everything) /* the order does not matter */
+		return false;
+	return keepers_copies(x->c.keepers, x->file.id, KEEPERS_SILENT) < 2;
+}
+
 /* Read when the file in hand was last used.  ERR_NOENT: never, and *ret has its last change. */
 static enum err read_use(const struct evict *x, struct victim *ret)
 {
 	*ret = (struct victim){.used_ms = x->file.wall_ms, .id = x->file.id};
-	/* A keeper that is away still has its copy.  Without a limit, the order does not matter. */
-	ret->is_second_copy =
-		!x->everything && keepers_copies(x->c.keepers, ret->id, KEEPERS_SILENT) < 2;
+	ret->is_second_copy = has_one_keeper(x);
 	const enum err e = notes_used(x->c.kv, ret->id, &ret->used_ms);
 
 	/* A use that is dated in the future came before the clock went back, so before all since.
@@ -414,6 +422,9 @@ static enum err go_on_in_file(struct evict *x, uint32_t *looks)
 	x->off = e || w.off >= m.size ? 0 : w.off;
 	if (e || w.off >= m.size)
 		x->version += 4 + version.len;
+	/* CHOOSE stops at the first chunk that is here, so this version has none. */
+	if (x->part == CHOOSE && !e && w.off >= m.size)
+		x->is_unsafe = x->is_unsafe || has_one_keeper(x);
 	if (e == ERR_EXIST || x->file_looks > FILE_LOOKS_MAX)
 		x->version = x->file.versions.len;
 	return e == ERR_EXIST || e == ERR_DAMAGED ? ERR_OK : e;
@@ -587,7 +598,7 @@ static enum err take_victim(struct evict *x, const struct victim *queued)
 	if (verdict != MAY_GO || victim_compare(&v, queued) > 0 || !is_below_asked(x, queued->id))
 		empty_hand(x);
 	x->doom.promisers = keepers_promisers(x->c.keepers, queued->id, KEEPERS_REACHABLE);
-	x->doom.is_second_copy = v.is_second_copy;
+	x->doom.second_copy_of = v.is_second_copy ? v.id : (struct inode_id){0, 0};
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -770,8 +781,10 @@ static enum err drop_on_receipts(struct evict *x, struct step *s)
 
 	if (e == ERR_REFUSED)
 		x->c.refused(x->c.arg);
-	if (!e && doom.is_second_copy)
-		x->second_copies++;
+	if (!e && !x->is_unsafe && !inode_none(doom.second_copy_of)) {
+		x->ended_safety = doom.second_copy_of;
+		x->is_unsafe = true;
+	}
 	return count_drop(x, name, e, stored);
 }
 
@@ -852,7 +865,7 @@ uint64_t evict_freed(const struct evict *x)
 	return x->freed;
 }
 
-uint64_t evict_second_copies(const struct evict *x)
+struct inode_id evict_ended_safety(const struct evict *x)
 {
-	return x->second_copies;
+	return x->ended_safety;
 }

@@ -67,7 +67,7 @@ bool evict_has_work(const struct evict *x); /* false while it waits for sealing 
 enum err evict_work(struct evict *x, struct step *s) MUST_USE;
 bool evict_is_busy(const struct evict *x);
 uint64_t evict_freed(const struct evict *x); /* bytes, since the start */
-/* Count the blocks of files with only one keeper that were evicted for space since the start. */
-uint64_t evict_second_copies(const struct evict *x);
+/* Return the file whose eviction for space last made a safe folder unsafe, or zeros. */
+struct inode_id evict_ended_safety(const struct evict *x);
 
 #endif

@@ -11,7 +11,7 @@ import pytest
 from buckets import keeper_and_laptop, start_server
 from devices import PEERFS, eventually, helper, read, write
 from disks import Disk
-from findings import await_problem
+from findings import await_problem, expect_problem
 from released import Released030
 from terminal import Terminal
 from webpage import Browser, Server
@@ -224,23 +224,29 @@ def boot_without_disk(laptop, nas, disk):
     eventually(lambda: not laptop.connected())
 
 
-@pytest.mark.parametrize("user", ["person", "script"])
-def evicting_names_an_unreachable_keeper(make, user):
+@pytest.mark.parametrize("user", ["person", "script", "attribute"])
+def evicting_waits_for_an_unreachable_keeper(make, user):
     laptop, nas, disk = household(make)
     warning = "also on nas, but it has been unreachable since 20"
     assert "nas" not in Terminal(laptop, "evict", "docs").finish() and not local(laptop)
     laptop.run("fetch", "docs")
     boot_without_disk(laptop, nas, disk)
-    if user == "person":
-        assert warning in Terminal(laptop, "evict", "docs", "docs").answer("").finish(6)
-        assert local(laptop) == len(PHOTO)
-        Terminal(laptop, "evict", "docs").answer("y").finish()
+    laptop.run("evict", "docs", "--checked", code=6)
+    assert not laptop.json("du", "docs")["deferred"]["files"]
+    if user == "attribute":
+        os.setxattr(laptop.path("photo"), "user.peerfs.pin", b"evict")
     else:
-        laptop.run("evict", "docs", "--checked", code=6)
-        assert local(laptop) == len(PHOTO)
-        script = Terminal(laptop, "-c", '"$0" evict docs; exit', PEERFS, program="/bin/sh")
-        assert warning in script.type("n\n").finish()
-    assert not local(laptop)
+        terminal = Terminal(laptop, "evict", "docs") if user == "person" else Terminal(
+            laptop, "-c", '"$0" evict docs; exit', PEERFS, program="/bin/sh")
+        said = " ".join(terminal.finish().split())
+        assert warning in said and "until a keeper has verified" in said
+    eventually(lambda: laptop.json("du", "docs")["deferred"] == {"files": 1, "bytes": len(PHOTO)})
+    laptop.run("daemon", "restart")
+    assert local(laptop) == len(PHOTO)
+    nas.stop()
+    disk.plug()
+    nas.run("daemon", "start")
+    eventually(lambda: not local(laptop), what="the deferred eviction")
     laptop.run("evict", "docs", "--checked")
 
 
@@ -260,18 +266,44 @@ def enough_checked_keepers_need_no_question(make):
 
 
 @pytest.mark.slow(5)
-def the_page_asks_before_evicting(make):
+def the_page_says_that_an_eviction_waits(make):
     laptop, nas, disk = household(make)
     boot_without_disk(laptop, nas, disk)
     with Server(laptop) as server, Browser() as browser:
         browser.open(server.url)
         for label in "Files", "Details", "Free Space":
             browser.activate(label)
-        browser.wait_for("nas, but it has been unreachable since", "dialog[open]")
-        assert local(laptop) == len(PHOTO)
-        browser.activate("Free Anyway")
-        browser.wait_for(": done", "#notice")
-    assert not local(laptop)
+        browser.wait_for("until a keeper has verified", "#notice")
+    assert local(laptop) == len(PHOTO)
+
+
+@pytest.mark.parametrize("role", ["writer", "helper"])
+def evicting_finds_one_bad_sector(make, role):
+    laptop, nas, disk = household(make, role)
+    disk.break_sector(pack(disk), MIB)
+    laptop.run("evict", "docs", code=None)
+    assert laptop.code == (13 if local(laptop) else 0)  # the keeper may have repaired it in time
+    assert "stored data is damaged" in nas.log_text()
+    laptop.run("wait", "docs", "--copies", "1")
+    assert not laptop.json("evict", "docs")["local"]
+    disk.drop_cache()
+    laptop.stop()
+    laptop.start()
+    eventually(laptop.connected)
+    assert read(laptop.path("photo")) == PHOTO
+
+
+def the_end_of_safety_is_announced_once(make):
+    laptop, _, _ = household(make)
+    eventually(lambda: laptop.status()["safety"]["safe"], what="the confirmation")
+    laptop.run("evict", "docs")
+    assert "evicted_second_copy" not in problems(laptop)  # the user has asked for it
+    laptop.run("fetch", "docs")
+    laptop.run("config", "set", "folder.docs.cache_size", "1M")
+    expect_problem(laptop, "evicted_second_copy")
+    laptop.run("config", "set", "folder.docs.cache_size", "1G")
+    laptop.run("fetch", "docs")
+    assert "evicted_second_copy" not in problems(laptop)
 
 
 def leaving_distrusts_a_failed_check(make):

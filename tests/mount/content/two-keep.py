@@ -100,6 +100,8 @@ def the_last_copy_stays(make):
     a.run("pin", a.path("two"))
     out = a.run("evict", a.dir, code=13)
     assert "1 file (1.0 MiB) is not evicted" in out and "1 file (8.0 MiB) is pinned" in out, out
+    assert local(a) == 17 * MIB  # the keeper is away
+    a.run("evict", a.dir, "--force", code=13)
     assert local(a) == 9 * MIB and on_disk(a) < 10 * MIB
     a.stop()
     a.run("fsck", "docs", "--rebuild")

@@ -99,20 +99,17 @@ def directories_are_not_polled(make):
 
 
 @pytest.mark.no_mount
-@pytest.mark.parametrize("answer", ["YES", "NO"])
-def an_unchecked_eviction_needs_consent(make, answer):
+def a_deferred_eviction_is_shown(make):
     module = load_extension()
     gtk, spawn = module["Gtk"], module["Gio"].Subprocess.new
     module["Gio"].SubprocessFlags = mock.MagicMock()
     file = mock.Mock(**{"get_location.return_value.get_path.return_value": "/f"})
     module["PeerfsExtension"]().activate(None, ["evict"], [file])
     process = mock.Mock(**{"communicate_utf8_finish.return_value": (True, "", "nas is away"),
-                           "get_exit_status.return_value": 6, "get_successful.return_value": False})
+                           "get_successful.return_value": True})
     spawn.return_value.communicate_utf8_async.call_args.args[2](process, None)
-    assert gtk.MessageDialog.call_args.kwargs["secondary_text"] == "nas is away"
-    gtk.MessageDialog().connect.call_args.args[1](None, getattr(gtk.ResponseType, answer))
-    assert [" ".join(call.args[0]) for call in spawn.call_args_list] == (
-        ["peerfs evict --checked -- /f"] + ["peerfs evict -- /f"] * (answer == "YES"))
+    assert gtk.MessageDialog.call_args.kwargs["text"] == "nas is away"
+    assert [" ".join(call.args[0]) for call in spawn.call_args_list] == ["peerfs evict -- /f"]
 
 
 def emblems_and_menu_follow_the_file(make):

@@ -591,6 +591,32 @@ static void test_store_messages(void **state)
 	}
 }
 
+static void test_receipts(void **state)
+{
+	static uint8_t ids[RECEIPT_NAMES_MAX * HASH_LEN];
+	struct wire_message ask = {.type = WIRE_RECEIPT_ASK,
+				   .receipt_ask = {{.number = 7}, {ids, HASH_LEN}}};
+	struct wire_message answer = {.type = WIRE_RECEIPT, .receipt.flags = RECEIPT_KEEPS};
+	struct wr w = {0};
+
+	(void)state;
+	memset(ask.receipt_ask.head.asker.b, 0xaa, sizeof(struct device_id));
+	memset(ask.receipt_ask.head.holder.b, 0xbb, sizeof(struct device_id));
+	memset(ids, 0xcc, sizeof(ids));
+	answer.receipt.head = ask.receipt_ask.head;
+	receipt_set_intact(&answer.receipt, 0);
+	memset(answer.receipt.signature, 0xdd, SIG_LEN);
+	hex_same("wire-receipt-ask", &ask);
+	hex_same("wire-receipt", &answer);
+	round_trip(&ask, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&answer, &w);
+	refuses_other_lengths(&w, 0, false);
+	wr_fini(&w);
+	ask.receipt_ask.names.len = sizeof(ids);
+	check_longest_list(&ask, 73, HASH_LEN);
+}
+
 static void test_heads_and_cards(void **state)
 {
 	static const uint8_t zeros[WIRE_CARDS_MAX * WIRE_CARD_ENTRY];
@@ -871,6 +897,7 @@ int main(void)
 		cmocka_unit_test(test_forward),
 		cmocka_unit_test(test_block_headers),
 		cmocka_unit_test(test_store_messages),
+		cmocka_unit_test(test_receipts),
 		cmocka_unit_test(test_full),
 		cmocka_unit_test(test_keep_check),
 		cmocka_unit_test(test_keep_state_and_promise),

@@ -17,7 +17,7 @@
 #include "os/clock.h"
 #include <stdlib.h>
 
-enum goal { GOAL_FETCHED, GOAL_PULLED, GOAL_PUSHED, GOAL_COPIES, GOAL_COUNT };
+enum goal { GOAL_FETCHED, GOAL_PULLED, GOAL_PUSHED, GOAL_COPIES, GOAL_EVICTED, GOAL_COUNT };
 
 struct backlog {
 	enum goal goal;
@@ -58,10 +58,11 @@ static void count_file(struct backlog *b, struct inode_id shown, struct inode_id
 	bool done = b->goal == GOAL_PUSHED ? pushed : holding.copies >= b->copies;
 	uint64_t missing = done ? 0 : st.size;
 
-	if (b->goal == GOAL_FETCHED || b->goal == GOAL_PULLED) {
+	if (b->goal == GOAL_FETCHED || b->goal == GOAL_PULLED || b->goal == GOAL_EVICTED) {
 		if (host_residency(b->host, shown, 0, &residency))
 			return;
-		missing = residency.size - residency.local;
+		missing = b->goal == GOAL_EVICTED ? residency.local
+						  : residency.size - residency.local;
 		done = !missing;
 	}
 	b->total_files++;
@@ -126,7 +127,7 @@ static enum exits measure_folder(struct backlog *b, struct folder *f, const char
 		b->connected |= m->connected;
 		if (b->goal == GOAL_COPIES)
 			b->transferred += m->served / b->copies;
-		else if (b->goal != GOAL_PUSHED)
+		else if (b->goal == GOAL_FETCHED || b->goal == GOAL_PULLED)
 			b->transferred += m->fetched;
 	}
 	const enum err e = b->count ? count_files(b, path_in_folder) : ERR_OK;
@@ -177,15 +178,17 @@ static enum exits on_progress(struct asked *a)
 	static const char *const goals[GOAL_COUNT] = {[GOAL_FETCHED] = "fetched",
 						      [GOAL_PULLED] = "pulled",
 						      [GOAL_PUSHED] = "pushed",
-						      [GOAL_COPIES] = "copies"};
+						      [GOAL_COPIES] = "copies",
+						      [GOAL_EVICTED] = "evicted"};
 	const uint64_t start_usec = clock_usec();
 	size_t goal = 0;
 
 	while (goal < GOAL_COUNT && (!what || strcmp(what, goals[goal]) != 0))
 		goal++;
 	if (goal == GOAL_COUNT)
-		return folders_failed(&a->say, EXIT_USAGE,
-				      "\"what\" must be fetched, pulled, pushed or copies");
+		return folders_failed(
+			&a->say, EXIT_USAGE,
+			"\"what\" must be fetched, pulled, pushed, copies or evicted");
 	struct backlog *b = calloc(1, sizeof(*b));
 
 	if (!b)

@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/repair/node_salvage.h"
 
@@ -85,6 +86,8 @@ static void add_reason_to_stay(struct surveying *v, const struct tally_file *f)
 	} else {
 		if (here.busy)
 			tally_add(&s->open, f->local);
+		if (node_evict_is_deferred(host_node(v->h), f->file))
+			tally_add(&s->deferred, f->local);
 		if (s->unchecked && f->verdict.checked < v->folder.wanted)
 			add_unchecked(v, f);
 	}
@@ -120,6 +123,7 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
 	v.is_alone = node_salvage_is_alone(host_node(h));
+	s->is_unverified = node_evict_lacked_copies(host_node(h));
 	struct tally *t = tally_new(host_node(h), from);
 
 	host_unlock(h);
@@ -216,6 +220,8 @@ json_t *survey_json(struct survey *s)
 		survey_unkept_json(t));
 
 	field_set(o, "single_copy", survey_sum_json(t->by_verdict[VERDICT_ONE_KEEPER]));
+	field_set(o, "deferred", survey_sum_json(s->deferred));
+	field_set_flag(o, "unverified", s->is_unverified);
 	if (s->unchecked)
 		field_set(o, "unchecked", unchecked_json(s));
 	if (s->in_bucket.files)

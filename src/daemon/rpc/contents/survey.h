@@ -25,6 +25,8 @@ struct survey { /* zeroed, except for the request */
 	struct tally_sum in_bucket; /* stored by this device, but not on its disk; those bytes */
 	/* The bytes here that cannot be evicted, by their first reason.  Held files lack copies. */
 	struct tally_sum kept, pinned, held, open;
+	struct tally_sum deferred; /* the bytes here whose eviction waits for a keeper */
+	bool is_unverified; /* node_evict_lacked_copies() */
 	uint64_t damaged; /* files */
 	json_t *damaged_paths; /* owned; NULL: none */
 };

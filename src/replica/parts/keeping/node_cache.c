@@ -345,7 +345,8 @@ static void begin_freeing(struct node *n)
 	struct node_cache *c = n->cache;
 
 	if (mirror_is_helper(&n->mirror)) {
-		if (fetch_peers(n->fetch))
+		/* While all keepers are silent, its copies may be the only second ones. */
+		if (keepers_in_state(n->keepers, KEEPERS_LIVING) || !keepers_others(n->keepers))
 			helper_cache_begin(&c->helper, c->goal);
 		c->round = ROUND_EVICTS;
 		return;

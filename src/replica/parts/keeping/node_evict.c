@@ -121,6 +121,20 @@ bool node_evict_lacked_copies(const struct node *n)
 	return n->evictions->lacked_copies;
 }
 
+bool node_evict_has_ended_safety(struct node *n)
+{
+	const struct inode_id file = evict_ended_safety(n->evict);
+	struct view_attr attr;
+	struct manifest root;
+	uint64_t local = 0;
+
+	if (inode_none(file) || keepers_copies(n->keepers, file, KEEPERS_SILENT) != 1)
+		return false;
+	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &root))
+		return false;
+	return !mapping_local(n->kv, &root, &local) && local < root.size;
+}
+
 /* ---- requests ---- */
 
 static enum err begin_request(struct node *n)

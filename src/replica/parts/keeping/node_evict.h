@@ -15,6 +15,9 @@ bool node_evict_is_deferred(struct node *n, struct inode_id file);
 /* Return true if the last EV_EVICT left contents here for lack of promises or receipts. */
 bool node_evict_lacked_copies(const struct node *n);
 
+/* Return true if an eviction for space has made the folder unsafe, and its file still is. */
+bool node_evict_has_ended_safety(struct node *n);
+
 extern const struct part node_evict_part;
 
 #endif

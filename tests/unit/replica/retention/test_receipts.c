@@ -398,12 +398,25 @@ static void third_copies_go_first(void **state)
 		evict_one_file();
 		assert_int_equal(chunks_on(laptop), 0);
 		assert_true(has_block(laptop, CHUNKS));
-		assert_int_equal(evict_second_copies(laptop->node->evict), 0);
+		assert_false(node_evict_has_ended_safety(laptop->node));
 		evict_one_file();
 		assert_false(has_block(laptop, CHUNKS));
-		assert_int_equal(evict_second_copies(laptop->node->evict), CHUNKS);
+		assert_true(node_evict_has_ended_safety(laptop->node));
+		(void)link_to(desk, nas);
+		assert_false(node_evict_has_ended_safety(laptop->node));
 		pair_fini(&p);
 	}
+}
+
+static void an_unsafe_folder_needs_no_warning(void **state)
+{
+	(void)state;
+	start();
+	(void)put(nas, "absent");
+	meet(laptop, nas);
+	evict_one_file();
+	assert_int_equal(chunks_on(laptop), 0);
+	assert_false(node_evict_has_ended_safety(laptop->node));
 }
 
 int main(void)
@@ -422,6 +435,7 @@ int main(void)
 		PAIR_STEPS_TEST(force_takes_a_promise_but_not_less, &p),
 		PAIR_STEPS_TEST(requests_wait_for_each_other, &p),
 		cmocka_unit_test(third_copies_go_first),
+		PAIR_STEPS_TEST(an_unsafe_folder_needs_no_warning, &p),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

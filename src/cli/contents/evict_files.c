@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+/* evict_files.c - peerfs evict.  The replica decides what goes; this only reports it. */
+#include "cli/contents/evict_files.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/request.h"
+#include "cli/client/waiting.h"
+#include "cli/status/bucket_facts.h"
+#include "cli/status/show.h"
+#include "cli/status/wording.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "codec/manifest.h"
+#include "os/field.h"
+
+static uint64_t files(const json_t *survey, const char *key)
+{
+	return field_number(json_object_get(survey, key), "files");
+}
+
+static struct phrase count_of(const json_t *o, const char *key, const char *one, const char *many)
+{
+	return format_count(files(o, key), one, many);
+}
+
+/* Return the bytes on this device, unless they may all be in files too small to be evicted. */
+static uint64_t evictable_bytes(const json_t *survey)
+{
+	const uint64_t local = field_number(survey, "local");
+
+	return local > MAX(field_number(survey, "files"), 1u) * INLINE_BYTES_MAX ? local : 0;
+}
+
+static enum exits take_survey(const char *path, bool checks, json_t **ret)
+{
+	return client_once(false, "survey",
+			   client_path(json_pack("{s:b}", "check", checks), "path", path), ret);
+}
+
+/* Name the needed keepers that cannot give receipts now. */
+static enum exits report_unchecked(const char *path, const json_t *survey,
+				   enum evict_files_mode mode)
+{
+	const json_t *keepers = json_object_get(survey, "unchecked");
+
+	if (!json_object_get(survey, "deferred"))
+		output_warn("the daemon is too old to verify copies. Run: peerfs daemon restart");
+	for (size_t k = 0; k < json_array_size(keepers); k++) {
+		const json_t *keeper = json_array_get(keepers, k);
+		const uint64_t ms = field_number(keeper, "contact_ms");
+
+		if (field_flag(keeper, "bucket_failing"))
+			return client_fail(EXIT_LAST_COPY,
+					   "cannot evict %s: the keeper %s cannot use its bucket. "
+					   "Run: peerfs status",
+					   path, field_text(keeper, "name"));
+		output_warn("%s: %s also on %s, but it has %s%s.", path,
+			    wording_files(keeper, "was", "were").text, field_text(keeper, "name"),
+			    ms ? "been unreachable since " : "not passed a check just now",
+			    ms ? wording_time(ms).text : "");
+	}
+	if (keepers && !json_array_size(keepers))
+		return EXIT_DONE;
+	/* An older daemon would not wait for the keeper.  Only scripts rely on that. */
+	const bool is_unsafe = !json_object_get(survey, "deferred") && confirm_is_typed();
+
+	if (mode == EVICT_FILES_CHECKED || is_unsafe)
+		return client_fail(EXIT_NOT_HERE, "nothing in %s was evicted", path);
+	return EXIT_DONE;
+}
+
+static bool has_bucket(const char *folder)
+{
+	char dir[PATHS_MAX];
+
+	return bucket_facts_locate(folder, dir);
+}
+
+/* Report the most important reason why contents stayed on this device. */
+static enum exits report_reason(const char *path, const json_t *o, bool force)
+{
+	if (files(o, "held") && field_number(o, "keepers_silent") && !force)
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot evict %s in %s: a keeper was replaced or has been silent for seven "
+			"days, so this may be the last copy. Connect the keeper. Run: peerfs "
+			"holders %s",
+			count_of(o, "held", "file", "files").text, path, output_quote(path));
+	if (files(o, "held"))
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot evict %s in %s: too few keepers have a copy. Run: "
+				   "peerfs holders %s",
+				   count_of(o, "held", "file", "files").text, path,
+				   output_quote(path));
+	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper with a bucket. To "
+			"limit the copies on this disk, run: peerfs config set "
+			"folder.%s.cache_size SIZE",
+			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
+	if (files(o, "kept"))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
+			count_of(o, "kept", "file", "files").text, path, output_quote(path));
+	if (files(o, "pinned"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s pinned. Run: peerfs unpin %s", path,
+				   count_of(o, "pinned", "file is", "files are").text,
+				   output_quote(path));
+	if (files(o, "open"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s open. Close the programs that use "
+				   "the path and try again.",
+				   path, count_of(o, "open", "file is", "files are").text);
+	return EXIT_DONE;
+}
+
+static enum exits report_outcome(const char *path, const json_t *before, const json_t *after,
+				 bool force)
+{
+	if (files(after, "deferred"))
+		output_warn("%s: %s on this device until a keeper has verified its copy. To free "
+			    "the space now, at the risk of deleting the last copy, run: peerfs "
+			    "evict --force %s",
+			    path,
+			    wording_files(json_object_get(after, "deferred"), "stays", "stay").text,
+			    output_quote(path));
+	const enum exits x = report_reason(path, after, force);
+
+	if (x || !evictable_bytes(after))
+		return x;
+	if (field_flag(after, "unverified"))
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot evict all of %s: too few keepers could verify their copy. They "
+			"fetch damaged contents again. Try again after: peerfs wait %s --copies %u",
+			path, output_quote(path), (unsigned)field_number(after, "copies_wanted"));
+	if (files(after, "deferred") || evictable_bytes(after) != evictable_bytes(before))
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY,
+			   "cannot free any space in %s: what is left is holes, or also belongs to "
+			   "files or old versions that must stay on this device. Run: peerfs du %s",
+			   path, output_quote(path));
+}
+
+static enum exits evict_and_wait(const char *path, bool force)
+{
+	json_t *request = json_pack("{s:s, s:i}", "what", "evict", "value", (int)force);
+	const enum exits x = client_once(false, "hold", client_path(request, "path", path), NULL);
+
+	return x ? x : waiting_for(WAITING_EVICTED, path, 0, UINT64_MAX);
+}
+
+enum exits evict_files(const char *path, enum evict_files_mode mode)
+{
+	const bool force = mode == EVICT_FILES_FORCE;
+	json_auto_t *before = NULL;
+	json_auto_t *after = NULL;
+	enum exits x = take_survey(path, !force, &before);
+
+	if (!x && !force)
+		x = report_unchecked(path, before, mode);
+	if (x)
+		return x;
+	x = evict_and_wait(path, force);
+	if (x)
+		return x;
+	x = take_survey(path, false, &after);
+	if (x)
+		return x;
+	if (output_is_json())
+		output_document(after);
+	else
+		show_nearby(after, "evict", false);
+	return report_outcome(path, before, after, force);
+}
