@@ -22,7 +22,7 @@ struct block {
 	bool lost; /* a member has dropped the last copy, and none has published it since */
 	bool excused; /* no collector could know that it is needed */
 	bool supplied; /* a member got it from a backup, after no member had had it */
-	bool promised; /* the helper stored it while it had a promise, and still does */
+	bool promised; /* the helper has given a promise or a receipt for it, and still has it */
 	bool vanished; /* with the helper's store, so members may evict it before they hear of that
 			*/
 	bool deposited; /* the helper has acknowledged it to "peerfs wait --helper", and has it */

@@ -28,6 +28,9 @@ static void note_found(struct simnode *holder, const struct device_id *asker,
 
 	if (!block)
 		return;
+	/* From now on, needed.c holds a keeping helper to this block. */
+	if (keepers_is_helper(holder->node->keepers, &holder->config.device.pub))
+		block->promised = true;
 	if (!block->found_for)
 		block->found_for = calloc(w->count, sizeof(*block->found_for));
 	assert(block->found_for);

@@ -216,6 +216,9 @@ static enum standing standing_of(struct node *n, const struct receipts_terms *te
 		return SILENT;
 	if (keeper)
 		return keeper->state == KEEPERS_REACHABLE ? PRESENT : ABSENT;
+	/* A helper that is no keeper only passes contents on. */
+	if (terms->is_history && roster_role(n->roster, holder) == ROLE_HELPER)
+		return ABSENT;
 	/* A large folder has too many distant members to ask them all. */
 	if (!device_equal(&route->device, holder))
 		return has_one_holder(terms) ? PRESENT : ABSENT;
