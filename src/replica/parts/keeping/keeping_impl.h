@@ -32,7 +32,8 @@ struct node_cache { /* written by node_cache.c */
 	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
 	uint64_t goal; /* the bytes that the round is to free */
 	uint64_t freed_before; /* the total of freed bytes when the round began */
-	uint64_t unused_bytes; /* that the working set asks for, from files outside the set */
+	uint64_t unused_bytes; /* for the working set, from files outside it; or a helper's reserve
+				*/
 	bool spares_used; /* the round is for the working set, or its space has not come back yet */
 	bool is_collected; /* no version was superseded since the collector was last asked */
 	bool evict_collects; /* the collector works for "peerfs evict" */
@@ -42,6 +43,8 @@ struct node_cache { /* written by node_cache.c */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
+	bool needs_reserve; /* this helper could not make room, because no keeper was there to ask
+			     */
 };
 
 struct deferred_review {

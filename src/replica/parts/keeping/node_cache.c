@@ -75,6 +75,14 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
 }
 
+/* Return the room that a helper makes while a keeper is there, for members that never meet it. */
+static uint64_t reserve_of(const struct node *n)
+{
+	if (!n->cache->needs_reserve || !mirror_is_helper(&n->mirror))
+		return 0;
+	return cache_capacity(&n->cache->limits.policy) / 2;
+}
+
 /* The headroom is left to new blocks, so that the others never cause a round. */
 static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, uint32_t bytes,
 					  uint64_t in_flight)
@@ -82,8 +90,10 @@ static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, ui
 	const struct cache *limits = &n->cache->limits;
 	const uint32_t margin =
 		use > FETCH_TO_REFRESH ? 0 : (uint32_t)cache_headroom(&limits->policy);
-	const enum fetch_verdict verdict = cache_admit(limits, use, bytes + margin, in_flight);
+	enum fetch_verdict verdict = cache_admit(limits, use, bytes + margin, in_flight);
 
+	if (use <= FETCH_TO_REFRESH && cache_room(&limits->policy) < reserve_of(n))
+		verdict = FETCH_NO_SPACE;
 	n->cache->has_skipped |= verdict == FETCH_NO_SPACE;
 	return verdict;
 }
@@ -209,8 +219,8 @@ static void begin_helper_step(struct node *n, const struct event *ev)
 static void refill_helper(struct node *n)
 {
 	const struct cache *limits = &n->cache->limits;
-	const uint64_t enough =
-		4 * cache_headroom(&limits->policy) + 2 * (uint64_t)CACHE_BLOCK_BYTES;
+	const uint64_t enough = reserve_of(n) + 4 * cache_headroom(&limits->policy) +
+				2 * (uint64_t)CACHE_BLOCK_BYTES;
 
 	if (!n->cache->has_skipped || fetch_count(n->fetch) || cache_disk_is_low(limits) ||
 	    cache_room(&limits->policy) < enough)
@@ -293,6 +303,10 @@ static uint64_t collected_at(const struct node *n)
 /* Report that a keeper has become reachable, unreachable or silent. */
 static void node_cache_keepers_changed(struct node *n)
 {
+	const uint64_t room = cache_room(&n->cache->limits.policy);
+
+	if (reaches_keeper(n) && room < reserve_of(n))
+		n->cache->unused_bytes = reserve_of(n) - room;
 	n->cache->limits.changed = true;
 	n->cache->is_collected = false;
 	node_collect_review_fallbacks(n);
@@ -365,6 +379,8 @@ static void end_round(struct node *n)
 
 	if (!c->spares_used)
 		cache_round_ended(&c->limits, freed < c->goal, n->now);
+	if (c->helper.refused && keepers_others(n->keepers) && !reaches_keeper(n))
+		c->needs_reserve = true;
 	c->limits.is_stale |= freed > 0;
 	c->spares_used &= freed > 0;
 	c->round = ROUND_IDLE;

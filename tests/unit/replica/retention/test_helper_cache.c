@@ -17,7 +17,7 @@
 
 struct team { /* the pair's A writes, and its B may become a keeper */
 	struct pair pair;
-	struct side *helper;
+	struct side *helper, *writer;
 	uint32_t files;
 };
 
@@ -50,6 +50,7 @@ static void team_init(struct team *t)
 {
 	*t = (struct team){.files = 0};
 	pair_init(&t->pair, ROLE_WRITER);
+	t->writer = &t->pair.a;
 	t->pair.a.features = FEATURE_HELPER_FULL;
 	t->helper = pair_add(&t->pair, "helper");
 	pair_let_in(&t->pair.a, t->helper, ROLE_HELPER);
@@ -65,9 +66,9 @@ static struct hash put(struct team *t)
 	t->files++;
 	for (size_t at = 0; at < sizeof(data); at += 4)
 		bytes_put_u32(data + at, t->files << 20 | (uint32_t)at);
-	(void)pair_put(&t->pair.a, name, BYTES_OF(data));
+	(void)pair_put(t->writer, name, BYTES_OF(data));
 	rest(t);
-	return t->pair.a.pieces[t->pair.a.pieces_count - 1].name;
+	return t->writer->pieces[t->writer->pieces_count - 1].name;
 }
 
 static void overflow(struct team *t)
@@ -183,12 +184,60 @@ static void test_a_full_helper_says_so(void **state)
 	pair_fini(&t.pair);
 }
 
+static uint32_t blocks_of_b(const struct team *t)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < t->pair.b.pieces_count; k++)
+		count += has(t, t->pair.b.pieces[k].name);
+	return count;
+}
+
+/* The keeper fills the helper, and is never online together with A. */
+static void test_room_is_made_while_the_keeper_is_there(void **state)
+{
+	struct hash blocks[5];
+	struct team t;
+
+	(void)state;
+	team_init(&t);
+	keeper_catches_up(&t);
+	pair_meet(&t.pair.b, t.helper);
+	t.writer = &t.pair.b;
+	overflow(&t);
+	const uint32_t before = blocks_of_b(&t);
+	enum answer answer = MISSING;
+
+	pair_unlink(&t.pair);
+	t.writer = &t.pair.a;
+	for (size_t k = 0; k < ARRAY_LEN(blocks); k++)
+		blocks[k] = put(&t);
+	pair_meet(&t.pair.a, t.helper);
+	for (uint32_t k = 0; k < t.pair.a.pieces_count; k++) {
+		rest(&t);
+		answer = ask(&t, t.pair.a.pieces[k].name);
+	}
+	assert_int_equal(answer, FULL);
+	assert_int_equal(blocks_of_b(&t), before); /* it may have the last copies */
+	pair_meet(&t.pair.b, t.helper);
+	rest(&t);
+	rest(&t);
+	pair_meet(&t.pair.a, t.helper);
+	rest(&t);
+	for (uint32_t k = 0; k < t.pair.a.pieces_count; k++)
+		assert_int_not_equal(ask(&t, t.pair.a.pieces[k].name), FULL);
+	for (size_t k = 0; k < ARRAY_LEN(blocks); k++)
+		assert_int_equal(ask(&t, blocks[k]), ACKNOWLEDGED);
+	pair_fini(&t.pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_new_blocks_replace_old_ones),
 		cmocka_unit_test(test_acknowledged_blocks_stay_until_a_keeper_has_them),
 		cmocka_unit_test(test_a_full_helper_says_so),
+		cmocka_unit_test(test_room_is_made_while_the_keeper_is_there),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
