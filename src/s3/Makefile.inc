@@ -6,7 +6,7 @@ libs3_a_SOURCES += \
 	src/s3/s3_route.c src/s3/s3_route.h \
 	src/s3/sha256.c src/s3/sha256.h \
 	src/s3/sigv4.c src/s3/sigv4.h \
-	src/s3/verdict.c src/s3/verdict.h \
+	src/s3/s3_verdict.c src/s3/s3_verdict.h \
 	src/s3/xml.c src/s3/xml.h
 if CURL
 libs3_a_SOURCES += \

@@ -193,15 +193,15 @@ static struct verdict deliver_page(const struct attempts *a)
 				   : list_page_convert_versions(body, wr_view(&prefix), &page);
 
 	if (e == ERR_NOMEM)
-		return verdict_final(e, "peerfs-s3 is out of memory");
+		return s3_verdict_final(e, "peerfs-s3 is out of memory");
 	if (!e)
 		return (struct verdict){
 			.result = op->on_data(op->arg, wr_view(&page)) ? ERR_OK : ERR_CLOSED};
 	struct verdict v =
-		verdict_final(ERR_UNREACHABLE,
-			      "%.56s sent an invalid listing. Check that the endpoint is an "
-			      "S3 server that supports ListObjectsV2.",
-			      a->route.server);
+		s3_verdict_final(ERR_UNREACHABLE,
+				 "%.56s sent an invalid listing. Check that the endpoint is an "
+				 "S3 server that supports ListObjectsV2.",
+				 a->route.server);
 
 	v.is_transient = !a->retries; /* the end of a body without a length may have been lost */
 	return v;
@@ -220,7 +220,7 @@ static bool follow_redirect(struct attempts *a, struct verdict *v)
 	const char *refusal = s3_route_follow(&a->route, a->op->target->settings,
 					      object_name(a->op->call), r->location);
 
-	*v = verdict_final(
+	*v = s3_verdict_final(
 		ERR_REFUSED,
 		"%.56s redirects to %s, and peerfs does not follow. Look up the bucket's "
 		"endpoint, and run peerfs bucket set again with --endpoint.",
@@ -282,7 +282,7 @@ static struct verdict repeat(struct attempts *a)
 
 		if (end == EXCHANGE_ABANDONED)
 			return (struct verdict){.result = ERR_CLOSED};
-		struct verdict v = verdict_of(
+		struct verdict v = s3_verdict_of(
 			&(struct outcome){op->target->settings, &a->route, op->call->kind, end,
 					  exchange_detail(op->exchange), a->response});
 
@@ -319,7 +319,7 @@ struct verdict operation_run(const struct operation *op)
 			     .response = calloc(1, sizeof(*a.response))};
 
 	if (!a.response)
-		return verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
+		return s3_verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
 	sha256_hex(op->call->kind == S3_CALL_PUT ? op->body : (struct bytes){0}, a.payload_hash);
 	(void)pthread_mutex_lock(&t->mutex);
 	a.route = t->route;

@@ -3,7 +3,7 @@
 #ifndef OPERATION_H
 #define OPERATION_H
 
-#include "s3/verdict.h"
+#include "s3/s3_verdict.h"
 #include <pthread.h>
 
 /* The settings, and what the server has corrected.  All threads share it. */

@@ -125,13 +125,13 @@ static bool answer(struct responder *r, const struct s3_call *call,
 	r->timeout_usec = call->timeout_ms * UINT64_C(1000);
 	r->deadline = clock_usec() + r->timeout_usec;
 	if (len && !body) {
-		(void)send_result(r, verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory"));
+		(void)send_result(r, s3_verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory"));
 		return false;
 	}
 	op.body = (struct bytes){body, len};
 	const bool continues = receive_all(r->fd, body, len) &&
 			       send_result(r, op.target ? operation_run(&op)
-							: verdict_final(ERR_REFUSED, "%s", why));
+							: s3_verdict_final(ERR_REFUSED, "%s", why));
 
 	if (body)
 		(void)munmap(body, len);
@@ -149,7 +149,8 @@ static bool answer_next(struct responder *r, responder_find_target *find_target)
 		return false;
 	if (!s3_protocol_get_call(header, &call))
 		return answer(r, &call, find_target);
-	(void)send_result(r, verdict_final(ERR_UNREACHABLE, "peerfs-s3 received an invalid call"));
+	(void)send_result(r,
+			  s3_verdict_final(ERR_UNREACHABLE, "peerfs-s3 received an invalid call"));
 	return false;
 }
 

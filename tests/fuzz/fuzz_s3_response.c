@@ -2,7 +2,7 @@
 /* fuzz_s3_response.c - an HTTP response from an S3 server, as the answer to each kind of call */
 #include "base/text.h"
 #include "s3/list_page.h"
-#include "s3/verdict.h"
+#include "s3/s3_verdict.h"
 
 #define RANGE ((struct span){3, 5})
 #define PART 3 /* bytes of the body that arrive at once */
@@ -77,8 +77,8 @@ static void check_call(struct bytes input, enum s3_call_kind kind)
 
 	response_init(&r, kind == S3_CALL_GET ? RANGE : (struct span){0}, collect, &got);
 	const struct bytes body = feed(&r, input);
-	const struct verdict v =
-		verdict_of(&(struct outcome){&settings, &route, kind, EXCHANGE_COMPLETE, "", &r});
+	const struct verdict v = s3_verdict_of(
+		&(struct outcome){&settings, &route, kind, EXCHANGE_COMPLETE, "", &r});
 
 	assert(got.len <= RANGE.len && !strstr(v.problem, settings.secret_key));
 	assert(strlen(v.problem) < OBJECTS_PROBLEM_MAX - 1);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* verdict.h - what the outcome of a request means for its call, and how to tell the user */
-#ifndef VERDICT_H
-#define VERDICT_H
+/* s3_verdict.h - what the outcome of a request means for its call, and how to tell the user */
+#ifndef S3_VERDICT_H
+#define S3_VERDICT_H
 
 #include "bucket/s3_protocol.h"
 #include "s3/exchange.h"
@@ -23,10 +23,10 @@ struct verdict {
 	char problem[OBJECTS_PROBLEM_MAX];
 };
 
-struct verdict verdict_of(const struct outcome *o);
+struct verdict s3_verdict_of(const struct outcome *o);
 
 /* Describe a failure that is not tried again. */
-struct verdict verdict_final(enum err result, const char *format, ...)
+struct verdict s3_verdict_final(enum err result, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * verdict.c - see verdict.h
+ * s3_verdict.c - see s3_verdict.h
  *
  * Three results have consequences for data, and each needs positive evidence:
  *
@@ -11,7 +11,7 @@
  *
  * The limits on the lengths of quoted text leave room for the advice at the end of a message.
  */
-#include "s3/verdict.h"
+#include "s3/s3_verdict.h"
 #include <stdarg.h>
 
 #define SERVER "%.56s"
@@ -20,7 +20,7 @@
 #define SET_AGAIN "run peerfs bucket set again"
 #define SECRET_PART 8 /* text that has this many characters of a secret is not shown */
 
-struct verdict verdict_final(enum err result, const char *format, ...)
+struct verdict s3_verdict_final(enum err result, const char *format, ...)
 {
 	struct verdict v = {.result = result};
 	va_list args;
@@ -37,8 +37,8 @@ static struct verdict transient(struct verdict v)
 	return v;
 }
 
-#define RETRY(...) transient(verdict_final(ERR_UNREACHABLE, __VA_ARGS__))
-#define REFUSE(...) verdict_final(ERR_REFUSED, __VA_ARGS__)
+#define RETRY(...) transient(s3_verdict_final(ERR_UNREACHABLE, __VA_ARGS__))
+#define REFUSE(...) s3_verdict_final(ERR_REFUSED, __VA_ARGS__)
 
 static struct verdict of_failed_exchange(const struct outcome *o)
 {
@@ -48,7 +48,7 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 	case EXCHANGE_DEADLINE:
 	case EXCHANGE_ABANDONED:
 	case EXCHANGE_STALLED:
-		return transient(verdict_final(
+		return transient(s3_verdict_final(
 			ERR_TIMEDOUT,
 			SERVER " did not answer in time. Check the server and the network.",
 			server));
@@ -81,7 +81,7 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 			      ". Check the file, and " SET_AGAIN " with --ca-file.",
 			      o->detail);
 	case EXCHANGE_NO_MEMORY:
-		return verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
+		return s3_verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
 	case EXCHANGE_COMPLETE:
 	case EXCHANGE_DECLINED:
 		return RETRY(SERVER " sent an incomplete answer. Check the server and the network.",
@@ -135,9 +135,10 @@ static struct verdict of_success(const struct outcome *o)
 	if (o->kind == S3_CALL_GET)
 		return of_read(o);
 	if (o->end == EXCHANGE_DECLINED)
-		return verdict_final(ERR_UNREACHABLE,
-				     SERVER " sent an answer that is too long. Check the server.",
-				     o->route->server);
+		return s3_verdict_final(ERR_UNREACHABLE,
+					SERVER
+					" sent an answer that is too long. Check the server.",
+					o->route->server);
 	if (o->end != EXCHANGE_COMPLETE)
 		return of_failed_exchange(o);
 	if (o->kind == S3_CALL_PUT && !r->has_etag) /* V1 */
@@ -276,10 +277,10 @@ static struct verdict of_error(const struct outcome *o)
 		return RETRY(SERVER " limits the rate of requests (%s). Wait, or raise the limit.",
 			     o->route->server, quote(o).text);
 	if (o->kind == S3_CALL_PUT && is_full(r))
-		return verdict_final(ERR_NOSPC,
-				     "the bucket " BUCKET
-				     " is full (%s). Raise its quota or add storage.",
-				     o->settings->bucket, quote(o).text);
+		return s3_verdict_final(ERR_NOSPC,
+					"the bucket " BUCKET
+					" is full (%s). Raise its quota or add storage.",
+					o->settings->bucket, quote(o).text);
 	if (is_transient(r))
 		return RETRY(SERVER " has a problem (%s). Check the server.", o->route->server,
 			     quote(o).text);
@@ -288,7 +289,7 @@ static struct verdict of_error(const struct outcome *o)
 	return of_refusal(o);
 }
 
-struct verdict verdict_of(const struct outcome *o)
+struct verdict s3_verdict_of(const struct outcome *o)
 {
 	const struct response *r = o->response;
 
