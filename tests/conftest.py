@@ -66,6 +66,11 @@ def is_case(module, name, function):
     return hasattr(function, "pytestmark") or word_counts(module.path)[name] == 1
 
 
+def pytest_collectstart():
+    # Some imported modules are also scripts, and turn the cache off for all that follow them.
+    sys.dont_write_bytecode = False
+
+
 def pytest_pycollect_makeitem(collector, name, obj):
     if isinstance(collector, pytest.Module) and is_case(collector, name, obj):
         obj.__test__ = True  # pytest's own hook runs next and collects it
@@ -83,6 +88,18 @@ def globals_used(function):
             yield value
 
 
+def names_case(entry, case):
+    """Return true if an entry of mount/basic names a case, its function or its file."""
+    return case == entry or case.startswith((entry + "[", entry + "::"))
+
+
+def is_basic(item):
+    entries = [entry for entry in BASIC if names_case(entry, item.nodeid)]
+    if item.get_closest_marker("slow"):
+        return any("::" in entry for entry in entries)
+    return bool(entries or item.get_closest_marker("no_mount"))
+
+
 def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
     releases = (released.versions_among(parameters)
@@ -90,8 +107,7 @@ def pytest_itemcollected(item):
     # CI still builds 0.3.0, for the cases about a member that lacks a feature of 0.4.0.
     if releases - {released.Released030.version, released.Released040.version}:
         item.add_marker("old_release")
-    if not releases and not item.get_closest_marker("slow") and (
-            item.nodeid.startswith(BASIC) or item.get_closest_marker("no_mount")):
+    if not releases and is_basic(item):
         item.add_marker("basic")
     if item.path.name.startswith("two-"):
         item.add_marker("devices")

@@ -4,6 +4,7 @@
 Starting the browser is expensive, so each case does many tasks.  PEERFS_SCREENSHOTS works as in
 web_tasks.py.
 """
+# Not in the default check: each case needs Chromium, which only CI installs.
 
 import json
 import os

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: MIT
+"""scripts/check runs a case of each file in tests/mount, unless the file says why not."""
+
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+from conftest import BASIC, TESTS, names_case
+from devices import PATIENCE
+
+EXEMPTION = "# Not in the default check: "
+
+
+def default_cases():
+    output = subprocess.check_output(
+        [sys.executable, "-B", "-m", "pytest", "--collect-only", "-q", "-m", "basic", TESTS],
+        env=dict(os.environ, PEERFS_FULL=""), text=True, timeout=3 * PATIENCE)
+    return [line for line in output.splitlines() if ".py::" in line]
+
+
+@pytest.mark.no_mount
+def each_file_has_a_default_case_or_a_reason():
+    cases = default_cases()
+    errors = [f"{entry} in tests/mount/basic selects no case" for entry in BASIC
+              if not any(names_case(entry, case) for case in cases)]
+    for path in sorted(TESTS.glob("mount/*/*.py")):
+        name = str(path.relative_to(TESTS))
+        runs = any(names_case(name, case) for case in cases)
+        is_exempt = re.search(rf"(?m)^{EXEMPTION}\S", path.read_text(encoding="utf-8"))
+        if runs and is_exempt:
+            errors.append(f"{name} has a default case, but says that it has none")
+        if not runs and not is_exempt:
+            errors.append(f'{name} needs a case in tests/mount/basic, or "{EXEMPTION}REASON"')
+    assert not errors, "\n".join(errors)
