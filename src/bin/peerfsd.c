@@ -15,8 +15,8 @@
 #include "daemon/folders.h"
 #include "daemon/port.h"
 #include "daemon/port_mapping.h"
+#include "daemon/rpc/cancel.h"
 #include "daemon/rpc/claims/claim_store.h"
-#include "daemon/rpc/edit/file_store.h"
 #include "daemon/rpc/server/serve.h"
 #include "daemon/rpc/watch/events.h"
 #include "daemon/transfer.h"
@@ -111,7 +111,7 @@ static void *stop_thread(void *arg)
 		manager_tell("STOPPING=1");
 	if (s->left >= 0 && s->next[0])
 		keep_socket_if_full(s);
-	file_store_stop();
+	cancel_all();
 	ctl_stop(s->ctl);
 	claim_store_stop();
 	port_mapping_stop();

@@ -5,10 +5,10 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
-#include "cli/client/waiting.h"
 #include "cli/families.h"
 #include "cli/members/address.h"
 #include "cli/members/bucket_recovery.h"
+#include "cli/members/last_copies.h"
 #include "cli/members/leaving.h"
 #include "cli/members/sheet.h"
 #include "cli/status/diagnose.h"
@@ -92,12 +92,12 @@ static enum exits change_member(const struct call *call, const char *role, const
 {
 	json_t *answer, *result;
 	size_t i;
-	enum exits x =
-		client_once(false, call->command->name,
-			    json_pack("{s:s, s:s*, s:s*, s:b, s:b}", "device", call->args[0],
-				      "role", role, "folder", folder, "force",
-				      !role && command_flag(call, "force"), "fetched", fetched),
-			    &answer);
+	enum exits x = client_once(false, call->command->name,
+				   json_pack("{s:s, s:s*, s:s*, s:b, s:b, s:I}", "device",
+					     call->args[0], "role", role, "folder", folder, "force",
+					     !role && command_flag(call, "force"), "fetched",
+					     fetched, "ticket", last_copies_ticket()),
+				   &answer);
 
 	if (x)
 		return x;
@@ -174,46 +174,16 @@ static enum exits run_revoke(const struct call *call)
 	return x ? x : change_member(call, NULL, command_arg(call, 1), false);
 }
 
-/* Start to fetch the files or the history that a connected device may be the last to have.  Returns
- * true if there are any.  The retirement itself reports errors. */
-static bool fetch_last_copies(const char *device, const char *folder, bool history)
-{
-	struct paths paths;
-	char why[512];
-	struct ctl c;
-	bool any = false;
-
-	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
-		return false;
-	json_auto_t *answer =
-		client_peek(&c, "stranded",
-			    json_pack("{s:s, s:s*, s:b, s:b}", "device", device, "folder", folder,
-				      "fetch", true, "history", history));
-	const json_t *folders = json_object_get(answer, "folders");
-
-	ctl_close(&c);
-	for (size_t i = 0; i < json_array_size(folders); i++) {
-		const json_t *f = json_array_get(folders, i);
-
-		any |= field_number(f, "stranded_files") || !field_flag(f, "complete");
-	}
-	return any;
-}
-
 static enum exits run_retire(const struct call *call)
 {
 	const char *folder = command_arg(call, 1);
+	bool has_begun = false;
 
 	if (command_flag(call, "force"))
 		return change_member(call, NULL, folder, false);
-	bool fetches = fetch_last_copies(call->args[0], folder, false);
-	const enum exits x =
-		fetches ? waiting_for(WAITING_FETCHED, NULL, 0, UINT64_MAX) : EXIT_DONE;
+	const enum exits x = last_copies_fetch(call->args[0], folder, &has_begun);
 
-	if (x)
-		return x;
-	fetches |= fetch_last_copies(call->args[0], folder, true); /* into the space that is left */
-	return change_member(call, NULL, folder, fetches);
+	return x ? x : change_member(call, NULL, folder, has_begun);
 }
 
 static enum exits decide_changes(const struct call *call, bool accept)

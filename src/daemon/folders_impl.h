@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* folders_impl.h - what folders_open.c, folders_mounts.c and depart.c share */
+/* folders_impl.h - what folders_open.c, folders_mounts.c and leave.c share */
 #ifndef FOLDERS_IMPL_H
 #define FOLDERS_IMPL_H
 
 #include "daemon/folders.h"
+#include "replica/parts/copies/loss_policy.h"
 
 enum exits folders_failed(struct folders_say *s, enum exits code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Under the mutex: close it, and remove its store. */
-enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folders_say *s);
+/* Under the mutex: close it, and remove its store.  The permit is from node_loss_permit(). */
+enum exits folders_remove(struct daemon *d, struct folder *take_f, enum loss_permit permit,
+			  struct folders_say *s);
 
 /* ---- folders_mounts.c ---- */
 

@@ -437,15 +437,18 @@ enum exits folders_create(struct daemon *d, const char *name, bool compatible,
 	return x;
 }
 
-enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folders_say *s)
+enum exits folders_remove(struct daemon *d, struct folder *take_f, enum loss_permit permit,
+			  struct folders_say *s)
 {
 	char name[LOCAL_TEXT_MAX + 1], store[PATHS_MAX];
 
+	assert(permit != PERMIT_NONE);
 	(void)snprintf(name, sizeof(name), "%s", take_f->name);
 	(void)snprintf(store, sizeof(store), "%s", take_f->store);
 	enum exits x = marker_make(d, name, s); /* I1 */
 
 	if (x) {
+		host_set_leaving(take_f->host, false);
 		loop_put(d->loop, take_f);
 		return x;
 	}

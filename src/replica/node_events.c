@@ -21,6 +21,7 @@
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_publish.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/copies/node_loss.h"
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
@@ -388,6 +389,7 @@ static const struct event_type types[] = {
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},
 	[EV_DISCARD_DRAFT] = {on_discard_draft, .room = ROOM_STEP},
 	[EV_COLLECT_HELPERS] = {node_lists_on_collect, .room = NEVER_WRITES},
+	[EV_LOSS] = {node_loss_on_event, .room = NEVER_WRITES},
 	[EV_LOAD] = {on_load, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},

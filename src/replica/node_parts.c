@@ -6,6 +6,7 @@
 #include "replica/parts/accept/node_publish.h"
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
+#include "replica/parts/copies/node_loss.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/fs/node_changes.h"
 #include "replica/parts/fs/node_git.h"
@@ -33,7 +34,7 @@ const struct part *const node_parts[] = {
 	&node_roster_part, &node_floor_part, &node_floor_start_part, &node_purge_part,
 	&node_compact_part, &node_manifest_part, &node_accept_part, &node_notes_part,
 	&node_local_part, &node_git_part, &node_keep_history_part, &node_keep_part,
-	&node_rules_part,
+	&node_rules_part, &node_loss_part,
 	/* Changes are reported first.  The clock sets the time before other parts begin a step. */
 	&node_changes_part, &node_clock_part,
 	/* Peers get roster records before the cards and bundles that depend on them. */

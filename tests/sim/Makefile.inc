@@ -15,6 +15,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/forging.c tests/sim/forging.h \
 	tests/sim/helping.c tests/sim/helping.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
+	tests/sim/losing.c tests/sim/losing.h \
 	tests/sim/long.c tests/sim/long.h \
 	tests/sim/needed.c tests/sim/needed.h \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \

@@ -13,6 +13,7 @@
 #include "helping.h"
 #include "keeping.h"
 #include "liar.h"
+#include "losing.h"
 #include "needed.h"
 #include "oracle.h"
 #include "simfile.h"
@@ -253,6 +254,9 @@ void faults_item(struct world *w, uint32_t k)
 	case ITEM_ACCEPT:
 	case ITEM_REJECT:
 		decide(n, i->kind == ITEM_ACCEPT ? MEMBER_ACCEPT : MEMBER_REJECT);
+		break;
+	case ITEM_LOSE:
+		losing_item(n, i->len);
 		break;
 	case ITEM_KEEP:
 	case ITEM_PIN:

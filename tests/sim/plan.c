@@ -6,6 +6,7 @@
 #include "deaths.h"
 #include "deciding.h"
 #include "liar.h"
+#include "losing.h"
 #include "plan_checkpoints.h"
 #include "replica/retention/cache.h"
 #include <inttypes.h>
@@ -50,6 +51,7 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_KEEP] = "keep",
 					      [ITEM_PIN] = "pin",
 					      [ITEM_EVICT] = "evict",
+					      [ITEM_LOSE] = "lose",
 					      [ITEM_UPGRADE] = "upgrade",
 					      [ITEM_JOIN] = "join",
 					      [ITEM_AWAY] = "away",
@@ -729,6 +731,7 @@ void plan_draw(struct plan *p, const struct options *order)
 		draw_collection(&d);
 	if (o->checkpoints)
 		plan_checkpoints_draw(p, o);
+	losing_draw(p);
 	qsort(p->items, p->items_count, sizeof(*p->items), by_time);
 }
 

@@ -76,6 +76,7 @@ enum item_kind {
 	ITEM_KEEP,
 	ITEM_PIN,
 	ITEM_EVICT,
+	ITEM_LOSE, /* the check of leave or retire, about the device with the number len */
 	/* versions of peerfs */
 	ITEM_UPGRADE, /* it is killed, and supports all rules when it starts again after len */
 	ITEM_JOIN, /* a late device starts for the first time */

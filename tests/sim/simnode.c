@@ -17,6 +17,7 @@
 #include "drafts.h"
 #include "keeping.h"
 #include "liar.h"
+#include "losing.h"
 #include "needed.h"
 #include "oracle.h"
 #include "purging.h"
@@ -894,6 +895,9 @@ void simnode_timer(struct simnode *n, struct timer *t)
 		break;
 	case TIMER_SEAL:
 		simpool_seal(n, t->a);
+		break;
+	case TIMER_LOSE:
+		losing_timer(n, t);
 		break;
 	case TIMER_MEASURE:
 		keeping_set_policy(n);

@@ -264,6 +264,7 @@ static void next(struct world *w)
 	case TIMER_SEALED:
 	case TIMER_SUPPLY:
 	case TIMER_UNDO:
+	case TIMER_LOSE:
 	case TIMER_REBUILD:
 	case TIMER_ERASE:
 		simnode_timer(&w->nodes[t.node], &t);

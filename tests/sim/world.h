@@ -38,6 +38,7 @@ enum timer_kind {
 	TIMER_UNDO, /* bytes: a version that is being restored */
 	TIMER_REBUILD, /* the next slice of a rebuild */
 	TIMER_ERASE, /* the owner compacts the journal and erases unused bytes */
+	TIMER_LOSE, /* bytes: a command of losing.c */
 	TIMER_AWAITED /* a: item of the plan whose device now works on a checkpoint */
 };
 struct timer {

@@ -8,6 +8,7 @@ libcli_a_SOURCES += \
 	src/cli/members/join_input.c src/cli/members/join_input.h \
 	src/cli/members/join_request.c src/cli/members/join_request.h \
 	src/cli/members/join_table.c src/cli/members/join_table.h \
+	src/cli/members/last_copies.c src/cli/members/last_copies.h \
 	src/cli/members/leaving.c src/cli/members/leaving.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/qr.h \

@@ -11,6 +11,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
+#include "cli/members/last_copies.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
@@ -64,11 +65,27 @@ static enum exits forget_mount_point(const char *folder)
 
 static enum exits ask_to_leave(const struct departure *d, bool check, json_t **ret)
 {
-	return client_once(check, "leave",
-			   json_pack("{s:s, s:b, s:b, s:b, s:I}", "name", d->folder, "check", check,
-				     "force", d->force, "keep_files", d->keep_files, "edit_mark",
-				     (json_int_t)d->edit_mark),
-			   ret);
+	struct progress bar = progress_start(NULL);
+	json_t *answer = NULL;
+
+	do {
+		json_decref(answer);
+		const enum exits x =
+			client_once(check, "leave",
+				    json_pack("{s:s, s:b, s:b, s:b, s:I, s:I}", "name", d->folder,
+					      "check", check, "force", d->force, "keep_files",
+					      d->keep_files, "edit_mark", (json_int_t)d->edit_mark,
+					      "ticket", last_copies_ticket()),
+				    &answer);
+
+		if (x)
+			return x;
+	} while (last_copies_is_pending(answer, &bar));
+	if (ret)
+		*ret = answer;
+	else
+		json_decref(answer);
+	return EXIT_DONE;
 }
 
 /* Leave the folder.  Its peerfs-s3 is stopped first, because it is found through the store. */
@@ -122,7 +139,13 @@ static enum exits leave(const struct departure *d, json_t **ret)
 static enum exits conclude(const char *folder, json_t *answer)
 {
 	const bool heard = field_flag(answer, "heard");
+	const uint64_t lost = field_number(answer, "lost_versions");
 
+	if (lost)
+		output_warn("no connected member had %s of changed or deleted files, and no keeper "
+			    "was fetching that history. It was deleted with this device's store.",
+			    format_count(lost, "earlier version", "earlier versions").text);
+	output_set("lost_versions", json_integer((json_int_t)lost));
 	if (field_flag(answer, "cancels_purge"))
 		output_warn("this device's waiting purge is cancelled, so the members still have "
 			    "that data. On an admin, run: peerfs purge PATH");

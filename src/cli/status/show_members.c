@@ -150,6 +150,9 @@ static void print_exposure(const json_t *folder)
 			   "invite it again before you accept them.");
 	if (field_flag(folder, "unchecked_keeper") && !was_helper)
 		output_say("  A keeper could not be checked. Erase nothing until it works again.");
+	if (field_flag(folder, "unchecked_ignored"))
+		output_say("  Any ignored files on it have no other copy. Save them before you "
+			   "erase it.");
 	if (was_helper) {
 		output_say("  It had only encrypted data.");
 	} else {
@@ -175,6 +178,12 @@ static void print_new_role(const json_t *answer, const json_t *folder)
 		   wording_role(field_text(folder, "role")), field_text(folder, "name"));
 	if (removed)
 		print_exposure(folder);
+	else if (field_number(folder, "stranded_files"))
+		output_say(
+			"  It is no longer a keeper, and may have the only copy of %s. Run on a "
+			"writer: peerfs keep %s all",
+			format_count(field_number(folder, "stranded_files"), "file", "files").text,
+			output_quote(field_text(folder, "name")));
 	json_array_foreach(json_object_get(folder, "unaware"), i, name)
 	{
 		if (json_is_string(name))

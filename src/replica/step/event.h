@@ -156,6 +156,7 @@ enum event_kind {
 	EV_DISCARD_DRAFT, /* draft: the user gives it up; see waiting_drafts_discard() */
 	EV_COLLECT_HELPERS, /* make helpers collect garbage now: node_lists.h */
 	EV_LOAD, /* load: store all blocks of an open version; see content_load_version() */
+	EV_LOSS, /* loss: continue a check for last copies; see node_loss.h */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
@@ -418,6 +419,7 @@ struct event {
 			uint64_t off; /* all blocks before it are here */
 			struct hash awaited; /* the block at off, which was requested */
 		} load;
+		struct loss_call *loss;
 		struct bytes display_name;
 		struct bytes body;
 		struct collect_request truncation;

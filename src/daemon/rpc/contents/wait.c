@@ -19,13 +19,13 @@
 #include "daemon/rpc/health/health.h"
 #include "folder/tour.h"
 #include "replica/parts/copies/grade.h"
+#include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "store/reclaim.h"
 
 #define REQUEST_MS 500
 #define REST_MS 5 /* between two tests */
-#define ASIDE_MAX 256 /* logs with unapplied changes that are examined */
 #define HOLE_EDGES_BYTES (64U << 10) /* only a rewrite of the pack can free these */
 
 struct wait {
@@ -89,27 +89,22 @@ static bool wait_until(struct wait *w, bool (*test)(void *wait), uint64_t timeou
 }
 
 /* Fail if this device's changes are quarantined.  They are not in the tree that others confirm. */
-static enum exits check_quarantine(const struct wait *w, struct folders_say *say)
+static enum exits refuse_undecided(const struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
-	auto_free struct node_aside *aside = calloc(ASIDE_MAX, sizeof(*aside));
 
-	if (!aside)
-		return folders_failed(say, EXIT_FAILED, "out of memory");
 	host_lock(p->f->host);
-	const uint32_t count = node_aside(host_node(p->f->host), aside, ASIDE_MAX);
+	const bool has_undecided =
+		loss_has_undecided(host_node(p->f->host), &w->asked->d->device.pub);
 
 	host_unlock(p->f->host);
-	for (const struct node_aside *a = aside; a < aside + count; a++)
-		if (a->why == ASIDE_LIMIT && !a->is_rejected &&
-		    device_equal(&a->device, &w->asked->d->device.pub))
-			return folders_failed(
-				say, EXIT_FALSE,
-				"cannot wait: this device may have the only copy of its "
-				"quarantined changes in \"%s\". Have an admin accept or reject "
-				"them. To see them, run: peerfs status",
-				p->f->name);
-	return EXIT_DONE;
+	if (!has_undecided || loss_policy(LOSS_WAIT_COPIES, LOSS_QUARANTINED) != LOSS_REFUSE)
+		return EXIT_DONE;
+	return folders_failed(say, EXIT_FALSE,
+			      "cannot wait: this device may have the only copy of its "
+			      "quarantined changes in \"%s\". Have an admin accept or reject "
+			      "them. To see them, run: peerfs status",
+			      p->f->name);
 }
 
 /* ---- copies ---- */
@@ -182,7 +177,7 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 
 	host_unlock(p->f->host);
 	if (k.complete >= w->copies + failing)
-		return check_quarantine(w, say);
+		return refuse_undecided(w, say);
 	if (k.keepers < w->copies)
 		return explain_shortage(w, k.keepers, say);
 	if (p->s.type == TYPE_FILE)
@@ -196,7 +191,7 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 		return explain_shortage(w, s.assigned, say);
 	if (p->s.type != TYPE_FILE && k.current < w->copies) /* The names count too. */
 		return EXIT_TIME;
-	return check_quarantine(w, say);
+	return refuse_undecided(w, say);
 }
 
 static bool is_check_over(void *wait)
@@ -244,7 +239,7 @@ static enum exits test_helper(struct wait *w, struct folders_say *say)
 		if (m->role != ROLE_HELPER || m->self)
 			continue;
 		if (m->connected && !m->lacks && (p->idle || p->s.type == TYPE_FILE))
-			return check_quarantine(w, say);
+			return refuse_undecided(w, say);
 		any = true;
 	}
 	return any ? EXIT_TIME

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/edit/edit.c src/daemon/rpc/edit/edit.h \
-	src/daemon/rpc/edit/file_store.c src/daemon/rpc/edit/file_store.h \
+	src/daemon/rpc/edit/file_store.c \
 	src/daemon/rpc/edit/tidy.c

@@ -6,8 +6,8 @@
  * name, unless an earlier one has the same contents.  A repeated request thus makes no duplicate,
  * also after a restart.
  */
-#include "daemon/rpc/edit/file_store.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/regain.h"
@@ -28,13 +28,6 @@ struct upload {
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
 };
-
-static _Atomic bool is_stopping;
-
-void file_store_stop(void)
-{
-	is_stopping = true;
-}
 
 static json_t *stamp_of(const struct edit *edit)
 {
@@ -116,10 +109,8 @@ static enum exits on_upload_check(struct asked *a)
 static enum err receive_part(struct asked *a, uint8_t *to, size_t size)
 {
 	while (size) {
-		loop_lock(a->d->loop);
-		const bool closes = is_stopping || a->folder->leaving;
+		const bool closes = cancel_is_due(a->d, a->folder);
 
-		loop_unlock(a->d->loop);
 		if (!closes &&
 		    poll(&(struct pollfd){.fd = a->fd, .events = POLLIN}, 1, CHECK_MS) <= 0)
 			continue;

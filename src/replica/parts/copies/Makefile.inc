@@ -2,5 +2,12 @@
 libcore_a_SOURCES += \
 	src/replica/parts/copies/census.c src/replica/parts/copies/census.h \
 	src/replica/parts/copies/tally.c src/replica/parts/copies/tally.h \
+	src/replica/parts/copies/loss_policy.c src/replica/parts/copies/loss_policy.h \
+	src/replica/parts/copies/loss_walk.c src/replica/parts/copies/loss_walk.h \
+	src/replica/parts/copies/loss_estimate.c src/replica/parts/copies/loss_estimate.h \
+	src/replica/parts/copies/block_flags.c src/replica/parts/copies/block_flags.h \
+	src/replica/parts/copies/loss_scan.c src/replica/parts/copies/loss_scan.h \
+	src/replica/parts/copies/roll_call.c src/replica/parts/copies/roll_call.h \
+	src/replica/parts/copies/node_loss.c src/replica/parts/copies/node_loss.h \
 	src/replica/parts/copies/grade.c src/replica/parts/copies/grade.h \
 	src/replica/parts/copies/verdict.c src/replica/parts/copies/verdict.h

@@ -51,31 +51,6 @@ static bool is_stored(struct node *n, struct bytes manifest, uint32_t *budget)
 	return !e && !walk.blind;
 }
 
-enum err node_absent_next_deleted(struct node *n, struct inode_id *cursor, struct inode_row *ret)
-{
-	n->view->bad = ERR_OK;
-	const enum err e = holding_next(n->view, cursor);
-
-	if (!e && !reg_live_name(n->view, *cursor, NULL))
-		(void)cells_inode(n->view, *cursor, ret);
-	return e ? e : n->view->bad;
-}
-
-enum err node_absent_next_replaced(struct node *n, struct rkey *cursor, struct history_version *ret)
-{
-	n->view->bad = ERR_OK;
-	const enum history_found found = history_scan(n->view, cursor, NULL, ret);
-
-	if (found != HISTORY_FOUND_VERSION)
-		ret->h.content.len = 0;
-	return n->view->bad || found != HISTORY_FOUND_END ? n->view->bad : ERR_NOENT;
-}
-
-struct kv *node_absent_blocks(struct node *n)
-{
-	return n->kv;
-}
-
 bool node_absent_is_stored(struct node *n, struct bytes manifest)
 {
 	return is_stored(n, manifest, &(uint32_t){CHECKED_CHUNKS});

@@ -21,20 +21,6 @@ bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *re
  */
 bool node_absent_is_unreadable(struct node *n, struct inode_id file);
 
-struct history_version;
-struct inode_row;
-struct rkey;
-
-/* Read one inode, or one row of the history, for a search of the earlier versions.  The cursor and
- * *ret start zeroed.  *ret gets contents only for a deleted file or a replaced version.  Both
- * return ERR_NOENT at the end. */
-enum err node_absent_next_deleted(struct node *n, struct inode_id *cursor,
-				  struct inode_row *ret) MUST_USE;
-enum err node_absent_next_replaced(struct node *n, struct rkey *cursor,
-				   struct history_version *ret) MUST_USE;
-/* Return the rows in which transfer/mapping.h finds the blocks of those versions. */
-struct kv *node_absent_blocks(struct node *n);
-
 /* Return true if no block of a version is missing on this device. */
 bool node_absent_is_stored(struct node *n, struct bytes manifest);
 

@@ -27,11 +27,6 @@ const struct peer *node_stores_route(struct node *n, const struct device_id *dev
  * keeper or every member in between runs an older release. */
 bool node_stores_ask(struct node *n, const struct device_id *keeper);
 
-/* Ask one peer that is no keeper.  The result is ERR_AGAIN until it has answered, and ERR_IO if it
- * has stopped or gone.  An older release passes at once. */
-void node_stores_ask_peer(struct node *n, uint64_t session);
-enum err node_stores_peer_result(struct node *n);
-
 /* Handle WIRE_STORE_CHECK and WIRE_STORE_STATE.  The first returns true for a valid answer. */
 bool node_stores_on_check(struct node *n, struct peer *from, const struct wire_about *m);
 void node_stores_on_state(struct node *n, struct peer *from, const struct wire_about *m);

@@ -50,6 +50,17 @@ static bool is_fetching(struct node *n)
 	return duty_state(n->keep->duties[DUTY_KEEPS]).busy || node_keep_history_is_busy(n);
 }
 
+/* Return true if this device has writes that have not reached the peer of a session. */
+static bool has_unpublished(struct node *n, uint64_t session)
+{
+	const struct log_inc *own = log_find(n->log, log_current(n->log));
+	const struct peer *peer = spread_find(n->spread, session);
+
+	if (!node_idle(n) || node_stuck_database(n, &(struct inode_id){0, 0}))
+		return true;
+	return own && peer && vector_get(peer->theirs, own->inc) < own->seq;
+}
+
 static struct receipt empty_receipt(struct node *n, const struct request *request)
 {
 	struct receipt receipt = {.head = request->head};
@@ -58,7 +69,7 @@ static struct receipt empty_receipt(struct node *n, const struct request *reques
 		receipt.flags |= RECEIPT_KEEPS;
 	if (n->keep->keeps && is_fetching(n))
 		receipt.flags |= RECEIPT_FETCHING;
-	if (!node_idle(n))
+	if (has_unpublished(n, request->session))
 		receipt.flags |= RECEIPT_UNPUBLISHED;
 	return receipt;
 }

@@ -1,0 +1,355 @@
+// SPDX-License-Identifier: MIT
+/*
+ * leave.c - retire this device from a folder, and remove its store
+ *
+ * The replica decides whether that loses data (parts/copies/node_loss.h).  This module tells it
+ * about ignored files, words its refusals, and acts on its permit.  The daemon's mutex is held only
+ * to end the mount and to remove the store.
+ */
+#include "base/cleanup.h"
+#include "base/format.h"
+#include "daemon/rpc/databases.h"
+#include "daemon/rpc/members/loss_check.h"
+#include "daemon/unopened.h"
+#include "folder/bucket/hostbucket.h"
+#include "replica/parts/core/node_roster.h"
+#include "replica/parts/floor/node_purge.h"
+
+#define WAIT_MS 10000 /* for the members to hear that this device has left */
+
+struct leave {
+	struct asked *a;
+	struct folder *f;
+	bool force;
+	bool keep_files; /* the caller copies all files out, including the ignored ones */
+	struct loss_call call;
+	/* From read_members(): */
+	enum role role;
+	uint32_t others, connected;
+	struct purge_status purge;
+	struct node_member members[MEMBERS_MAX];
+};
+
+static void read_members(struct leave *l)
+{
+	struct host *h = l->f->host;
+
+	host_lock(h);
+	const uint32_t count = node_members(host_node(h), l->members, MEMBERS_MAX);
+
+	l->role = node_role(host_node(h), &l->a->d->device.pub);
+	node_purge_status(host_node(h), &l->purge);
+	host_unlock(h);
+	l->others = l->connected = 0;
+	for (const struct node_member *m = l->members; m < l->members + count; m++) {
+		if (m->self || m->sheet || m->role == ROLE_NONE)
+			continue;
+		l->others++;
+		l->connected += m->connected;
+	}
+}
+
+/* A mount that ends removes its store of ignored files if that is empty. */
+static bool deletes_ignored(const struct leave *l)
+{
+	struct folders_where where;
+
+	if (l->keep_files)
+		return false;
+	folders_where(l->a->d, l->f, &where);
+	return where.dir[0] ? where.counts.ignored_files > 0 : host_has_private(l->f->host);
+}
+
+static enum loss_command command_of(const struct leave *l)
+{
+	if (l->keep_files && !l->others)
+		return LOSS_LEAVE_LAST;
+	return hostbucket_is_read_only(l->f->host) ? LOSS_LEAVE_READ_ONLY : LOSS_LEAVE;
+}
+
+/* ---- refusals ---- */
+
+#define refuse(l, format, ...)                                                                     \
+	folders_failed(&(l)->a->say, EXIT_LAST_COPY, "cannot leave \"%s\": " format, (l)->a->name, \
+		       ##__VA_ARGS__)
+
+static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
+{
+	const struct losses *losses = &l->call.report.losses;
+	const char *name = l->a->name;
+	char path[PATHS_ENTRY_MAX];
+
+	if (l->role == ROLE_HELPER)
+		return refuse(l,
+			      "this helper stores contents that no connected member has. Connect "
+			      "the other members or another helper, or add --force to delete the "
+			      "contents.");
+	host_lock(l->f->host);
+	const enum err e = view_path(node_view(host_node(l->f->host)), losses->example[kind], path,
+				     sizeof(path));
+
+	host_unlock(l->f->host);
+	const char *file = e ? "a file" : path + 1;
+
+	if (kind == LOSS_UNLISTED)
+		return refuse(
+			l,
+			"no connected member can read %s, which may reuse contents that only "
+			"this device has. Connect or invite the device that wrote the file, or "
+			"remove the file. Adding --force deletes the contents. To return to an "
+			"earlier version, run: peerfs restore --unreadable %s",
+			file, name);
+	if (kind == LOSS_LAST_READABLE)
+		return refuse(
+			l,
+			"only this device has the last readable version of %s. Adding --force "
+			"deletes it. Connect or invite the device that wrote the file. If that "
+			"is gone for good, run on a writer: peerfs restore --unreadable %s",
+			file, name);
+	return refuse(l,
+		      "%s on no other connected member, or damaged there, for example %s. Adding "
+		      "--force deletes the only copy. To save it, run this on another member: "
+		      "peerfs pin %s && peerfs wait %s --pulled",
+		      format_count(losses->count[kind], "file is", "files are").text, file, name,
+		      name);
+}
+
+static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
+{
+	switch ((int)kind) {
+	case LOSS_IGNORED:
+		return refuse(l, "it has ignored files, which exist only on this device. Add "
+				 "--keep-files to keep all files, or --force to delete them.");
+	case LOSS_UNPUBLISHED:
+		if (databases_are_stuck(l->f->host, (struct inode_id){0, 0}, "leave", &l->a->say))
+			return EXIT_LAST_COPY;
+		return refuse(l, "recent writes are still being stored. Try again in a moment.");
+	case LOSS_UNDELIVERED:
+		return refuse(l,
+			      "no connected member that stays has all changes on a working disk. "
+			      "Adding --force deletes the files and changes that only this device "
+			      "has. To see why, run: peerfs status");
+	case LOSS_QUARANTINED:
+		return refuse(l,
+			      "this device may have the only copy of quarantined changes. Adding "
+			      "--force deletes it. Have an admin accept or reject them first. To "
+			      "see them, run: peerfs status");
+	case LOSS_HISTORY:
+		return refuse(l, "a keeper has yet to fetch earlier versions that only this device "
+				 "has. Adding --force deletes them. Run on the keeper: peerfs wait "
+				 "--pulled");
+	default:
+		return refuse_files(l, kind);
+	}
+}
+
+/* A removed device has no connections, so the usual advice cannot work. */
+static enum exits refuse_removed(const struct leave *l, enum removal removal)
+{
+	host_lock(l->f->host);
+	const bool has_keys = node_roster_has_keys(host_node(l->f->host));
+	const bool has_undecided = loss_has_undecided(host_node(l->f->host), NULL);
+
+	host_unlock(l->f->host);
+	if (!has_keys || has_undecided)
+		return refuse(l,
+			      "this device was removed, and may have the only copy of %s, which it "
+			      "cannot export. Adding --force deletes them. To pass them on, ask an "
+			      "admin for an invitation, then run: peerfs join",
+			      has_keys ? "quarantined changes" : "encrypted files");
+	return refuse(l,
+		      "this device was %s, so it cannot pass on its files and changes. Leaving "
+		      "deletes its history. %s: peerfs leave %s --force%s",
+		      removal == REMOVAL_REVOKED ? "revoked" : "retired",
+		      l->keep_files ? "Run"
+				    : "Copy out the files with \"peerfs export\" first, then run",
+		      l->a->name, l->keep_files ? " --keep-files" : "");
+}
+
+static enum exits refuse_unsettled(const struct leave *l)
+{
+	return refuse(l, "the folder changed during the check. Close the programs that use it, and "
+			 "try again.");
+}
+
+static enum exits explain_refusal(const struct leave *l)
+{
+	const struct loss_report *report = &l->call.report;
+	const enum removal removal = loop_own_removal(l->a->d->loop, l->f);
+	const char *name = l->a->name;
+
+	if (removal != REMOVAL_NONE && !l->call.has_ignored)
+		return refuse_removed(l, removal);
+	switch ((int)report->outcome) {
+	case LOSS_UNACCEPTABLE:
+		return refuse_loss(l, report->refused);
+	case LOSS_IS_KEEPER:
+		if (l->role == ROLE_HELPER)
+			return refuse(
+				l,
+				"this helper is a keeper. When another keeper has everything, "
+				"run on an admin: peerfs keep %s none --helper DEVICE",
+				name);
+		return refuse(l,
+			      "this device is a keeper. Run: peerfs keep %s none && peerfs wait %s "
+			      "--copies 1",
+			      name, name);
+	case LOSS_LAST_ADMIN:
+		(void)refuse(l,
+			     "the folder would be without an admin. Run: peerfs role DEVICE admin, "
+			     "or: peerfs invite %s --role admin",
+			     name);
+		return EXIT_REFUSED;
+	default:
+		return refuse_unsettled(l);
+	}
+}
+
+/* ---- the request ---- */
+
+static enum exits check_edit_mark(const struct leave *l)
+{
+	const uint64_t expected = (uint64_t)method_integer(l->a, "edit_mark");
+
+	if (!expected || expected == host_edit_mark(l->f->host))
+		return EXIT_DONE;
+	return refuse(l, "files were changed while they were being copied. Close the programs that "
+			 "use the folder, and try again.");
+}
+
+static enum exits check(struct leave *l, bool is_preview)
+{
+	struct asked *a = l->a;
+
+	read_members(l);
+	a->result = json_pack("{s:b, s:b, s:I}", "heard", false, "cancels_purge",
+			      l->purge.is_requested && l->others, "edit_mark",
+			      (json_int_t)host_edit_mark(l->f->host));
+	l->call = loss_check_of(a, command_of(l), &a->d->device.pub);
+	l->call.has_ignored = deletes_ignored(l);
+	const enum exits x = check_edit_mark(l);
+
+	if (x || l->force)
+		return x;
+	(void)host_settle(l->f->host, 0); /* the check waits for the result */
+	const enum err e = is_preview ? loss_check_preview(a, l->f, &l->call)
+				      : loss_check_finish(a, l->f, &l->call);
+
+	if (e)
+		return loss_check_failed(a, l->f, "leave", e);
+	if (l->call.report.outcome > LOSS_ACCEPTABLE) {
+		loss_check_forget(l->f, &l->call);
+		return explain_refusal(l);
+	}
+	loss_check_put_progress(&l->call, a->result);
+	field_set_number(a->result, "lost_versions", l->call.report.losses.count[LOSS_HISTORY]);
+	return EXIT_DONE;
+}
+
+static bool is_disconnected(void *leave)
+{
+	struct leave *l = leave;
+
+	read_members(l);
+	return !l->connected;
+}
+
+/* Retire this device.  Returns true if the members have hung up, or if nobody needs to know. */
+static bool announce(struct leave *l)
+{
+	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = 5};
+	struct daemon *d = l->a->d;
+	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, d->device.pub, ROLE_NONE}};
+
+	read_members(l);
+	if (!l->others || hostbucket_is_read_only(l->f->host))
+		return true;
+	if (l->role == ROLE_NONE || loop_own_removal(d->loop, l->f))
+		return true;
+	if (!l->connected || host_step(l->f->host, &ev))
+		return false;
+	return host_wait(l->f->host, limits, is_disconnected, l);
+}
+
+/* Take a reference to the folder.  The caller holds the daemon's mutex. */
+static bool get_folder(struct leave *l, bool ends_mount)
+{
+	l->f = loop_get(l->a->d->loop, l->a->name);
+	if (l->f && ends_mount)
+		folders_end_mount(l->a->d, l->f);
+	return l->f != NULL;
+}
+
+/* The caller holds the daemon's mutex.  The folder may have been mounted again since the check. */
+static enum exits remove_store(struct leave *l)
+{
+	struct asked *a = l->a;
+
+	if (!get_folder(l, true))
+		return folders_none(a->d, a->name, &a->say);
+	l->call.has_ignored = deletes_ignored(l);
+	const enum loss_permit permit = loss_check_permit(l->f, &l->call, l->force);
+	const enum exits x = permit == PERMIT_NONE ? refuse_unsettled(l) : check_edit_mark(l);
+
+	if (x) {
+		if (!l->force)
+			loss_check_end(l->f, &l->call);
+		loop_put(a->d->loop, l->f);
+		return x;
+	}
+	host_set_leaving(l->f->host, true);
+	field_set_flag(a->result, "heard", announce(l));
+	return folders_remove(a->d, l->f, permit, &a->say);
+}
+
+/* Give up a folder whose store is missing.  Returns false if the request is not about one. */
+static bool leave_lost(const struct leave *l, bool is_preview)
+{
+	struct asked *a = l->a;
+	struct unopened folder;
+
+	if (!l->force || l->keep_files)
+		return false;
+	if (!unopened_get(a->d->unopened, a->name, &folder) || folder.loss == UNOPENED_NOT_LOST)
+		return false;
+	if (!is_preview) {
+		unopened_forget(&a->d->paths, a->name);
+		unopened_drop(a->d->unopened, a->name);
+	}
+	a->result = json_pack("{s:b, s:b}", "heard", false, "store_missing", true);
+	return true;
+}
+
+static enum exits on_leave(struct asked *a)
+{
+	const bool is_preview = field_flag(a->parameters, "check");
+	auto_free struct leave *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	l->a = a;
+	l->force = field_flag(a->parameters, "force");
+	l->keep_files = field_flag(a->parameters, "keep_files");
+	if (leave_lost(l, is_preview))
+		return EXIT_DONE;
+	(void)pthread_mutex_lock(&a->d->mutex);
+	const bool is_open = get_folder(l, !is_preview);
+
+	(void)pthread_mutex_unlock(&a->d->mutex);
+	if (!is_open)
+		return folders_none(a->d, a->name, &a->say);
+	enum exits x = check(l, is_preview);
+
+	loop_put(a->d->loop, l->f); /* the mutex comes before a reference */
+	if (x || is_preview)
+		return x;
+	(void)pthread_mutex_lock(&a->d->mutex);
+	x = remove_store(l);
+	(void)pthread_mutex_unlock(&a->d->mutex);
+	return x;
+}
+
+const struct method leave_methods[] = {
+	{"leave", WITH_NAME, on_leave, MAY_DESTROY},
+	{0},
+};

@@ -1,0 +1,458 @@
+// SPDX-License-Identifier: MIT
+/*
+ * retire.c - retire or revoke a member, or change its role
+ *
+ * Without a folder, a removal applies to all of the member's folders.  If it succeeds in one, the
+ * failures in others are in the result, which peerfs-json(5) describes.  The table of
+ * parts/copies/loss_policy.h says what happens about data that only the member has.
+ */
+#include "base/cleanup.h"
+#include "base/format.h"
+#include "daemon/rpc/contents/survey.h"
+#include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/tell.h"
+#include "folder/bucket/hostbucket.h"
+#include "os/clock.h"
+#include "replica/parts/copies/grade.h"
+#include "replica/parts/copies/loss_estimate.h"
+#include "replica/parts/keeping/node_contact.h"
+
+#define PREVIEW_USEC 1000000 /* for the estimate before a revocation, which must not wait */
+
+struct member_change {
+	struct asked *a;
+	enum member_kind what;
+	enum role role;
+	struct candidate target;
+	uint64_t deadline_usec; /* of estimates */
+	/* In the current folder, before the change: */
+	struct folder *f;
+	struct node_member subject; /* zeros if it is unknown there */
+	bool is_admin, has_other_admin; /* a recovery key does not count */
+	bool is_reachable, is_keeping_helper;
+	uint32_t count;
+	struct node_member members[MEMBERS_MAX];
+};
+
+static void read_folder(struct member_change *c, struct folder *f)
+{
+	const struct device_id *device = &c->target.member.device;
+
+	c->f = f;
+	c->subject = (struct node_member){.role = ROLE_NONE};
+	c->has_other_admin = false;
+	host_lock(f->host);
+	struct node *n = host_node(f->host);
+
+	c->count = node_members(n, c->members, MEMBERS_MAX);
+	c->is_admin = node_role(n, &c->a->d->device.pub) == ROLE_ADMIN;
+	c->is_reachable = grade_is_reachable(n, device);
+	c->is_keeping_helper =
+		node_role(n, device) == ROLE_HELPER && node_was_keeping_helper(n, device);
+	host_unlock(f->host);
+	for (const struct node_member *m = c->members; m < c->members + c->count; m++) {
+		c->has_other_admin |= m->role == ROLE_ADMIN && !m->self && !m->sheet;
+		if (device_equal(&m->device, device))
+			c->subject = *m;
+	}
+}
+
+static bool has_store(const struct member_change *c)
+{
+	return c->subject.role != ROLE_NONE && !c->subject.sheet;
+}
+
+/* Choose the row of the policy.  "fetched" says that the command has found the device connected. */
+static enum loss_command command_of(const struct member_change *c)
+{
+	const enum loss_command unchecked =
+		c->what == MEMBER_RETIRE ? LOSS_RETIRE_UNCHECKED : LOSS_REVOKE;
+
+	if (c->what == MEMBER_ROLE)
+		return LOSS_ROLE;
+	if (field_flag(c->a->parameters, "force") || !has_store(c))
+		return unchecked;
+	if (c->what == MEMBER_RETIRE &&
+	    (c->is_reachable || field_flag(c->a->parameters, "fetched")))
+		return LOSS_RETIRE;
+	return c->is_keeping_helper ? LOSS_REMOVE_HELPER : unchecked;
+}
+
+static bool warns(const struct member_change *c, enum loss_kind kind)
+{
+	const enum loss_action action = loss_policy(command_of(c), kind);
+
+	return action == LOSS_WARN || action == LOSS_ASK;
+}
+
+/* ---- warnings ---- */
+
+/* Add "stranded_files" and "stranded_paths".  Returns false if not all files were counted. */
+static bool put_estimate(const struct member_change *c, json_t *result)
+{
+	struct loss_estimate *estimate = loss_estimate_new(&c->subject.device);
+	const struct inode_id *examples;
+	struct host *h = c->f->host;
+	char path[PATHS_ENTRY_MAX];
+	enum err e = ERR_AGAIN;
+
+	if (!estimate)
+		return false;
+	json_t *paths = json_array();
+
+	host_lock(h);
+	for (; e == ERR_AGAIN && clock_usec() < c->deadline_usec; host_yield(h))
+		e = loss_estimate_step(estimate, host_node(h));
+	const uint64_t files = loss_estimate_files(estimate, &examples);
+
+	for (uint64_t i = 0; i < MIN(files, LOSS_EXAMPLES_MAX); i++) {
+		if (view_path(node_view(host_node(h)), examples[i], path, sizeof(path)))
+			continue;
+		json_t *entry = json_object();
+
+		tell_put(entry, "path", path + 1);
+		(void)json_array_append_new(paths, entry);
+	}
+	host_unlock(h);
+	field_set_number(result, "stranded_files", files);
+	field_set(result, "stranded_paths", paths);
+	loss_estimate_free(estimate);
+	return e == ERR_OK;
+}
+
+static bool has_unchecked_keeper(const struct member_change *c)
+{
+	if (c->what != MEMBER_RETIRE || field_flag(c->a->parameters, "force") || !has_store(c))
+		return false;
+	if (survey_check_keepers(c->f->host))
+		return true;
+	host_lock(c->f->host);
+	const uint32_t doubts =
+		node_contact_doubts(host_node(c->f->host), &c->subject.device, NULL);
+
+	host_unlock(c->f->host);
+	return doubts > 0;
+}
+
+static void put_warnings(const struct member_change *c, json_t *result)
+{
+	if (c->what == MEMBER_ROLE) {
+		if (c->subject.keeps && c->role == ROLE_READER && warns(c, LOSS_CURRENT))
+			(void)put_estimate(c, result);
+		return;
+	}
+	host_lock(c->f->host);
+	const bool has_undecided = loss_has_undecided(host_node(c->f->host), &c->subject.device);
+
+	host_unlock(c->f->host);
+	tell_put(result, "former_role", role_text(c->subject.role));
+	field_set_flag(result, "undecided", has_undecided && warns(c, LOSS_QUARANTINED));
+	field_set_flag(result, "unchecked_ignored",
+		       c->subject.role != ROLE_HELPER && warns(c, LOSS_IGNORED));
+	if (!has_store(c))
+		return;
+	if (warns(c, LOSS_CURRENT)) {
+		(void)put_estimate(c, result);
+	} else { /* the check has found no loss */
+		field_set_number(result, "stranded_files", 0);
+		field_set(result, "stranded_paths", json_array());
+	}
+}
+
+static json_t *describe_result(const struct member_change *c)
+{
+	struct host *h = c->f->host;
+	json_t *unaware = json_array();
+	struct node_counts counts;
+
+	host_lock(h);
+	node_counts(host_node(h), &counts);
+	const bool is_exposed = node_key_exposed(host_node(h));
+	const enum role role = node_role(host_node(h), &c->subject.device);
+
+	for (const struct node_member *m = c->members; m < c->members + c->count; m++)
+		if (!m->self && !m->sheet && !m->connected &&
+		    node_role(host_node(h), &m->device) != ROLE_NONE)
+			(void)json_array_append_new(unaware, tell_text(m->name));
+	host_unlock(h);
+	return json_pack("{s:o, s:s, s:I, s:b, s:o}", "name", tell_text(c->f->name), "role",
+			 role_text(role), "files", (json_int_t)counts.files, "new_key",
+			 role == ROLE_NONE && !is_exposed, "unaware", unaware);
+}
+
+/* ---- refusals ---- */
+
+static const char *action_of(const struct member_change *c)
+{
+	return c->is_keeping_helper ? "remove the helper from" : "retire the device from";
+}
+
+#define refuse(c, format, ...)                                                                     \
+	folders_failed(&(c)->a->say, EXIT_LAST_COPY, "cannot %s \"%s\": " format, action_of(c),    \
+		       (c)->f->name, ##__VA_ARGS__)
+
+static enum exits explain_refusal(const struct member_change *c, const struct loss_report *report)
+{
+	const uint64_t count = report->losses.count[report->refused];
+	const char *name = c->f->name;
+
+	if (report->outcome == LOSS_ADMIN_BUSY)
+		return refuse(
+			c, "another admin is leaving or retiring a device, or its disk is failing. "
+			   "Try again in a moment.");
+	if (report->outcome != LOSS_UNACCEPTABLE)
+		return refuse(c,
+			      "the folder changed during the check. Close the programs that use it "
+			      "on that device and try again, or add --force.");
+	if (report->refused == LOSS_UNPUBLISHED)
+		return refuse(c,
+			      "it has writes that it has not sent yet. Close the programs that use "
+			      "the folder there and try again, or add --force to give them up.");
+	if (report->refused == LOSS_QUARANTINED)
+		return refuse(
+			c, "it may have the only copy of quarantined changes or later work. Accept "
+			   "or reject them first, or add --force. To see them, run: peerfs status");
+	if (report->refused == LOSS_HISTORY)
+		return refuse(
+			c,
+			"it may have the only copy of %s that could not be stored here. Free some "
+			"space or raise cache_size, or add --force to give up that history.",
+			format_count(count, "earlier version", "earlier versions").text);
+	if (c->is_keeping_helper)
+		return refuse(
+			c,
+			"it may have the only copy of %s. Adding --force gives them up. To save "
+			"them first, connect another keeper, or run: peerfs keep %s all && "
+			"peerfs wait %s --pulled",
+			format_count(count, "file", "files").text, name, name);
+	return refuse(
+		c,
+		"it may have the only copy of %s that could not be fetched. Other keepers count "
+		"only while online. Adding --force retires it anyway. To see the cause, run: "
+		"peerfs why %s",
+		format_count(count, "file", "files").text, name);
+}
+
+static enum exits refuse_last_admin(const struct member_change *c)
+{
+	return folders_failed(
+		&c->a->say, EXIT_REFUSED,
+		"\"%s\" would be left without an admin. To appoint another one first, "
+		"run: peerfs role DEVICE admin",
+		c->f->name);
+}
+
+static enum exits cannot_change(const struct member_change *c, enum err e)
+{
+	return folders_failed(&c->a->say, exits_of(e), "cannot change the members of \"%s\": %s",
+			      c->f->name, err_text(e));
+}
+
+static enum exits check_rights(const struct member_change *c)
+{
+	struct folders_say *say = &c->a->say;
+
+	if (!c->is_admin)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"only an admin of \"%s\" can change its members. To see who is "
+			"one, run: peerfs devices",
+			c->f->name);
+	if (c->subject.self && c->what != MEMBER_ROLE)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot remove this device from \"%s\" here: another admin must "
+			"create the new key. Run the command on another admin's device. "
+			"To appoint one, run: peerfs role DEVICE admin",
+			c->f->name);
+	if (c->subject.role == ROLE_HELPER && c->what == MEMBER_ROLE)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot change the role of a helper in \"%s\": it has only "
+			"encrypted data. Run peerfs leave on it, then invite it with the "
+			"new role",
+			c->f->name);
+	if (c->subject.self && c->role != ROLE_ADMIN && !c->has_other_admin)
+		return refuse_last_admin(c);
+	return hostbucket_is_read_only(c->f->host) ? cannot_change(c, ERR_ROFS) : EXIT_DONE;
+}
+
+/* ---- the change ---- */
+
+static enum exits write_record(const struct member_change *c)
+{
+	struct event ev = {.kind = EV_ADMIT, .member = {c->what, c->subject.device, c->role}};
+	const enum err e = host_step(c->f->host, &ev);
+
+	if (e == ERR_REFUSED)
+		return refuse_last_admin(c);
+	return e ? cannot_change(c, e) : EXIT_DONE;
+}
+
+static enum exits write_if_permitted(const struct member_change *c, const struct loss_call *call)
+{
+	/* Contents that were just fetched must survive a power failure. */
+	const enum err e = files_pack_sync(host_files(c->f->host));
+
+	if (e)
+		return cannot_change(c, e);
+	if (loss_check_permit(c->f, call, false) == PERMIT_NONE)
+		return explain_refusal(c, &call->report);
+	return write_record(c);
+}
+
+static enum exits check_and_write(const struct member_change *c)
+{
+	struct loss_call call = loss_check_of(c->a, command_of(c), &c->subject.device);
+	const enum err e = loss_check_finish(c->a, c->f, &call);
+
+	if (e)
+		return loss_check_failed(c->a, c->f, action_of(c), e);
+	if (call.report.outcome != LOSS_ACCEPTABLE)
+		return explain_refusal(c, &call.report);
+	const enum exits x = write_if_permitted(c, &call);
+
+	loss_check_end(c->f, &call);
+	return x;
+}
+
+static enum exits change_in_folder(const struct member_change *c, json_t **ret)
+{
+	/* A device that has left can still be revoked: a thief may have made it leave. */
+	if (c->subject.role == ROLE_NONE &&
+	    (c->what != MEMBER_REMOVE || c->subject.left == ROLE_NONE))
+		return EXIT_DONE;
+	enum exits x = check_rights(c);
+
+	if (x)
+		return x;
+	const bool is_unchecked = has_unchecked_keeper(c);
+
+	x = warns(c, LOSS_CURRENT) ? write_record(c) : check_and_write(c);
+	if (x)
+		return x;
+	*ret = describe_result(c);
+	field_set_flag(*ret, "unchecked_keeper", is_unchecked);
+	put_warnings(c, *ret); /* last, so that a revocation never waits for the count */
+	return EXIT_DONE;
+}
+
+/* Estimate what a removal would lose.  With "fetch", run the check of a retirement instead. */
+static enum exits preview_in_folder(const struct member_change *c, json_t **ret)
+{
+	const bool of_history = field_flag(c->a->parameters, "history");
+	const bool fetches = field_flag(c->a->parameters, "fetch");
+
+	if (!has_store(c) || (fetches && !(c->is_admin && c->is_reachable)))
+		return EXIT_DONE;
+	*ret = json_pack("{s:o}", "name", tell_text(c->f->name));
+	if (!fetches) {
+		field_set_flag(*ret, "complete", put_estimate(c, *ret));
+		return EXIT_DONE;
+	}
+	struct loss_call call = loss_check_of(c->a, LOSS_RETIRE, &c->subject.device);
+	const enum err e = loss_check_preview(c->a, c->f, &call);
+
+	field_set_number(*ret, "stranded_files",
+			 call.report.losses.count[of_history ? LOSS_HISTORY : LOSS_CURRENT]);
+	field_set_flag(*ret, "complete", !e && call.report.outcome >= LOSS_ACCEPTABLE);
+	if (!e)
+		loss_check_put_progress(&call, *ret);
+	return EXIT_DONE;
+}
+
+/* ---- the methods ---- */
+
+typedef enum exits folder_action(const struct member_change *c, json_t **ret);
+
+/* Act in each folder of the request.  It fails if one folder failed, and none had a result. */
+static enum exits act_in_folders(struct member_change *c, folder_action *act, json_t *results)
+{
+	const char *only = method_text(c->a, "folder");
+	enum exits failure = EXIT_DONE;
+	bool has_result = false;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(c->a->d->loop, i)); loop_put(c->a->d->loop, f), i++) {
+		json_t *result = NULL;
+
+		if (only && strcmp(f->name, only) != 0)
+			continue;
+		read_folder(c, f);
+		const enum exits x = act(c, &result);
+
+		has_result |= result != NULL;
+		if (x) {
+			failure = x;
+			result = json_pack("{s:o, s:o}", "name", tell_text(f->name), "failed",
+					   tell_text(c->a->say.text));
+		}
+		if (result)
+			(void)json_array_append_new(results, result);
+	}
+	return has_result ? EXIT_DONE : failure;
+}
+
+static enum exits answer(struct asked *a, enum member_kind what, enum role role, folder_action *act)
+{
+	auto_free struct member_change *c = calloc(1, sizeof(*c));
+	char id[2 * sizeof(struct device_id) + 1];
+
+	if (!c)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	const enum exits x = decide_find_member(a, what == MEMBER_REMOVE, &c->target);
+
+	if (x)
+		return x;
+	if (what == MEMBER_ROLE && c->target.folders > 1)
+		return folders_failed(
+			&a->say, EXIT_USAGE,
+			"\"%s\" is a member of several folders. Name one: peerfs role "
+			"DEVICE %s FOLDER",
+			method_text(a, "device"), role_text(role));
+	c->a = a;
+	c->what = what;
+	c->role = role;
+	c->deadline_usec = act == preview_in_folder ? clock_usec() + PREVIEW_USEC : UINT64_MAX;
+	ids_hex(BYTES_OF(c->target.member.device.b), id);
+	a->result = json_pack("{s:o, s:s, s:[]}", "name", tell_text(c->target.member.name),
+			      "device", id, "folders");
+	return act_in_folders(c, act, json_object_get(a->result, "folders"));
+}
+
+static enum exits on_role(struct asked *a)
+{
+	const char *text = method_text(a, "role");
+	enum role role;
+
+	if (!method_text(a, "device"))
+		return method_lacks(a, "device");
+	if (!text || !role_parse(text, &role) || role < ROLE_READER)
+		return folders_failed(&a->say, EXIT_USAGE,
+				      "the role must be reader, writer or admin");
+	return answer(a, MEMBER_ROLE, role, change_in_folder);
+}
+
+static enum exits on_revoke(struct asked *a)
+{
+	return answer(a, MEMBER_REMOVE, ROLE_NONE, change_in_folder);
+}
+
+static enum exits on_retire(struct asked *a)
+{
+	return answer(a, MEMBER_RETIRE, ROLE_NONE, change_in_folder);
+}
+
+static enum exits on_stranded(struct asked *a)
+{
+	return answer(a, MEMBER_REMOVE, ROLE_NONE, preview_in_folder);
+}
+
+const struct method retire_methods[] = {
+	{"role", NAMES_SKIPPED, on_role, MAY_DESTROY},
+	{"revoke", NAMES_SKIPPED, on_revoke, MAY_DESTROY},
+	{"retire", NAMES_SKIPPED, on_retire, MAY_DESTROY},
+	{"stranded", 0, on_stranded, KEEPS_DATA},
+	{0},
+};

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MIT
+/* loss_policy.c - what each command does about each kind of loss */
+#include "replica/parts/copies/loss_policy.h"
+#include <assert.h>
+
+#define GO LOSS_PROCEED
+#define WARN LOSS_WARN
+#define ASK LOSS_ASK
+#define WAIT LOSS_WAIT
+#define FETCH LOSS_FETCH
+#define REFUSE LOSS_REFUSE
+
+/*
+ * A revocation must never wait, and an absent device cannot be asked, so those commands only warn.
+ * So does "role", which deletes nothing.  A removed helper cannot export its store, so
+ * even its revocation needs another copy.
+ *
+ * Eviction needs no row: it drops no needed block of any kind without receipts.  Neither does
+ * "keep none", which only allows eviction, and reports the files that must stay.
+ */
+/* clang-format off */
+static const enum loss_action table[LOSS_COMMANDS][LOSS_KINDS] = {
+	/*                                 unpub-  undeli-         un-     last    quaran-
+	 *                         ignored lished  vered   current listed  read.   tined   history */
+	[LOSS_LEAVE]            = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WAIT},
+	[LOSS_LEAVE_LAST]       = {GO,     GO,     GO,     GO,     GO,     GO,     REFUSE, GO},
+	[LOSS_LEAVE_READ_ONLY]  = {REFUSE, GO,     GO,     GO,     GO,     GO,     GO,     GO},
+	[LOSS_RETIRE]           = {WARN,   REFUSE, GO,     FETCH,  REFUSE, FETCH,  REFUSE, FETCH},
+	[LOSS_REMOVE_HELPER]    = {GO,     GO,     GO,     REFUSE, REFUSE, GO,     WARN,   GO},
+	[LOSS_RETIRE_UNCHECKED] = {GO,     GO,     GO,     WARN,   GO,     GO,     WARN,   GO},
+	[LOSS_REVOKE]           = {GO,     GO,     GO,     ASK,    GO,     GO,     WARN,   GO},
+	[LOSS_ROLE]             = {GO,     GO,     GO,     WARN,   GO,     GO,     GO,     GO},
+	[LOSS_GC]               = {GO,     GO,     GO,     GO,     REFUSE, ASK,    REFUSE, GO},
+	[LOSS_WAIT_COPIES]      = {GO,     WAIT,   WAIT,   WAIT,   GO,     GO,     REFUSE, GO},
+};
+/* clang-format on */
+
+enum loss_action loss_policy(enum loss_command command, enum loss_kind kind)
+{
+	assert(command < LOSS_COMMANDS && kind < LOSS_KINDS);
+	return table[command][kind];
+}

@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_loss.c - decide whether a device can leave or be removed without a loss
+ *
+ * A run consists of rounds:
+ *
+ *	RESTING  wait until the round is due, and test what this device knows by itself
+ *	CALLING  find out who stays, and who has the changes (roll_call.h)
+ *	SCANNING get receipts for the contents (loss_scan.h)
+ *
+ * Another round follows if the scan has fetched blocks, if the subject has written meanwhile, or
+ * while a keeper is fetching history.
+ *
+ * I1  every receipt was requested after the check began
+ * I2  receipts are forgotten when the roster changes, or when a device that gave one does not stay
+ * I3  a device that leaves forgets its receipts when it has given one, because the other device may
+ *     drop its copy in return
+ * I4  a permit needs a whole round in which this device gave no receipts
+ */
+#include "replica/parts/copies/node_loss.h"
+#include "base/cleanup.h"
+#include "replica/parts/accept/node_trust.h"
+#include "replica/parts/copies/roll_call.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_vouch.h"
+#include "replica/retention/rescue_list.h"
+
+#define CHECKS_MAX 4
+#define IDLE_USEC (10 * SECOND_USEC) /* after this, another check may take the place */
+#define ABANDONED_USEC (86400 * SECOND_USEC)
+#define REST_USEC (SECOND_USEC / 10)
+#define PATIENCE_USEC (10 * SECOND_USEC) /* for changes to be published and delivered */
+#define RETRIES_MIN 3 /* even if they take longer than that */
+#define QUIET_USEC (3 * SECOND_USEC) /* older releases do not report that they are fetching */
+#define STUCK_USEC (3600 * SECOND_USEC) /* for a keeper that fetches, but none of the history */
+
+struct basis { /* the state on which a round rests; each number only rises */
+	uint64_t roster, given; /* for I2 and I3 */
+	uint64_t bundles; /* of the subject */
+	uint64_t evicted; /* by this device, if that may have happened on the subject's receipts */
+};
+
+struct check {
+	struct loss_call call;
+	struct loss_scan *scan; /* NULL: this place is free */
+	enum { ENDED, RESTING, CALLING, SCANNING } stage;
+	struct roll_call roll;
+	struct basis basis;
+	bool is_exclusive; /* I4 */
+	uint32_t retries; /* in this run */
+	uint64_t used_usec, round_usec, patience_usec;
+	uint64_t progress_usec; /* when the last receipt came */
+};
+
+struct node_loss {
+	struct check checks[CHECKS_MAX];
+};
+
+static bool is_self(const struct node *n, const struct check *c)
+{
+	return device_equal(&c->call.subject, &n->config.device.pub);
+}
+
+static bool is_keeper(struct node *n, const struct device_id *device)
+{
+	return keepers_rule(n->keepers, device, &(struct holding_rule){NULL, NULL});
+}
+
+static struct basis basis_of(struct node *n, const struct check *c)
+{
+	struct basis basis = {.roster = roster_records(n->roster)};
+	struct node_keeping keeping;
+
+	for (uint32_t i = 0; i < log_incs(n->log); i++)
+		if (device_equal(&log_inc_at(n->log, i)->device, &c->call.subject))
+			basis.bundles += log_inc_at(n->log, i)->seq;
+	if (is_self(n, c)) {
+		basis.given = node_vouch_count(n);
+	} else if (is_keeper(n, &c->call.subject)) {
+		node_keeping(n, &keeping);
+		basis.evicted = keeping.evicted;
+	}
+	return basis;
+}
+
+static bool is_outdated(struct node *n, const struct check *c)
+{
+	const struct basis now = basis_of(n, c);
+
+	return memcmp(&now, &c->basis, sizeof(now)) != 0;
+}
+
+static bool has_unpublished(struct node *n)
+{
+	struct rescue_entry entry;
+	auto_wr buffer = {0};
+
+	if (!node_idle(n) || node_stuck_database(n, &(struct inode_id){0, 0}))
+		return true;
+	return rescue_list_next(n->kv, &(uint64_t){0}, &buffer, &entry) != ERR_NOENT;
+}
+
+static bool needs_copies(const struct check *c)
+{
+	return loss_policy(c->call.command, LOSS_CURRENT) != LOSS_PROCEED;
+}
+
+/* ---- the ways in which a round ends ---- */
+
+static enum err end_run(struct check *c, enum loss_outcome outcome)
+{
+	assert(outcome >= LOSS_ACCEPTABLE);
+	c->call.report.outcome = outcome;
+	c->stage = ENDED;
+	return ERR_OK;
+}
+
+/* Return true if the policy refuses one of the losses, and note the first such kind. */
+static bool finds_refusal(struct check *c)
+{
+	struct loss_report *report = &c->call.report;
+
+	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++) {
+		const enum loss_action action = loss_policy(c->call.command, kind);
+
+		report->refused = kind;
+		if (report->losses.count[kind] && (action == LOSS_REFUSE || action == LOSS_FETCH))
+			return true;
+	}
+	return false;
+}
+
+static enum err repeat(struct node *n, struct check *c, uint64_t delay_usec)
+{
+	roll_call_fini(&c->roll);
+	loss_scan_rewind(c->scan);
+	c->round_usec = n->now + delay_usec;
+	c->stage = RESTING;
+	return ERR_BUSY;
+}
+
+/* Repeat the round because of a condition that usually passes, or else end with an outcome. */
+static enum err retry(struct node *n, struct check *c, enum loss_outcome outcome)
+{
+	if (!c->retries++)
+		c->patience_usec = n->now + PATIENCE_USEC;
+	if (c->retries > RETRIES_MIN && n->now >= c->patience_usec)
+		return end_run(c, outcome);
+	return repeat(n, c, REST_USEC * MIN(c->retries, 10));
+}
+
+static enum err forget_receipts(struct node *n, struct check *c)
+{
+	struct loss_scan *fresh = loss_scan_new(n, c->call.command, &c->call.subject);
+
+	if (!fresh)
+		return fail(ERR_NOMEM);
+	loss_scan_free(c->scan);
+	c->scan = fresh;
+	c->progress_usec = n->now;
+	return ERR_OK;
+}
+
+/* ---- a round ---- */
+
+static enum err begin_round(struct node *n, struct check *c)
+{
+	const struct basis now = basis_of(n, c);
+	struct losses *losses = &c->call.report.losses;
+
+	if (now.roster != c->basis.roster || now.given != c->basis.given) { /* I2, I3 */
+		const enum err e = forget_receipts(n, c);
+
+		if (e)
+			return e;
+	}
+	c->basis = now;
+	c->is_exclusive = node_vouch_is_leaving(n);
+	*losses = (struct losses){.count[LOSS_IGNORED] = c->call.has_ignored};
+	/* Nobody fetches quarantined contents.  Only a scan of this device can show other copies.
+	 */
+	if (!is_self(n, c))
+		losses->count[LOSS_QUARANTINED] = loss_has_undecided(n, &c->call.subject);
+	else if (core_is_alone(n))
+		losses->count[LOSS_QUARANTINED] = loss_has_undecided(n, NULL);
+	if (finds_refusal(c))
+		return end_run(c, LOSS_UNACCEPTABLE);
+	if (!needs_copies(c))
+		return end_run(c, LOSS_ACCEPTABLE);
+	if (is_self(n, c) && is_keeper(n, &c->call.subject) && !core_is_alone(n))
+		return end_run(c, LOSS_IS_KEEPER);
+	losses->count[LOSS_UNPUBLISHED] = is_self(n, c) && has_unpublished(n);
+	if (finds_refusal(c))
+		return retry(n, c, LOSS_UNACCEPTABLE);
+	c->roll =
+		(struct roll_call){.subject = c->call.subject, .givers = loss_scan_givers(c->scan)};
+	c->stage = CALLING;
+	return ERR_BUSY;
+}
+
+static enum err end_roll_call(struct node *n, struct check *c)
+{
+	const struct roll_call *roll = &c->roll;
+	struct losses *losses = &c->call.report.losses;
+
+	if (is_self(n, c) && core_own_role(n) == ROLE_ADMIN && roll->members && !roll->admins)
+		return end_run(c, LOSS_LAST_ADMIN);
+	if (!is_self(n, c) && roll->has_busy_admin)
+		return c->is_exclusive ? end_run(c, LOSS_ADMIN_BUSY) : retry(n, c, LOSS_ADMIN_BUSY);
+	losses->count[LOSS_UNPUBLISHED] = roll->subject_has_unpublished;
+	if (finds_refusal(c))
+		return retry(n, c, LOSS_UNACCEPTABLE);
+	losses->count[LOSS_UNDELIVERED] =
+		is_self(n, c) && log_arrivals(n->log) > 1 && !roll->has_witness;
+	if (finds_refusal(c))
+		return roll->has_laggard ? retry(n, c, LOSS_UNACCEPTABLE)
+					 : end_run(c, LOSS_UNACCEPTABLE);
+	if (roll->givers_staying < map_count(roll->givers) && forget_receipts(n, c)) /* I2 */
+		return ERR_NOMEM;
+	c->stage = SCANNING;
+	return ERR_BUSY;
+}
+
+/* Decide about history that no member has.  Rounds take at most a fifth of the wait. */
+static enum err await_keeper(struct node *n, struct check *c)
+{
+	const uint64_t quiet_usec = n->now - c->progress_usec;
+
+	if (!keepers_in_state(n->keepers, KEEPERS_REACHABLE))
+		return end_run(c, LOSS_ACCEPTABLE);
+	if (!loss_scan_pass(c->scan)->keeper_is_fetching && quiet_usec >= QUIET_USEC)
+		return end_run(c, LOSS_ACCEPTABLE);
+	if (quiet_usec >= STUCK_USEC) {
+		c->call.report.refused = LOSS_HISTORY;
+		return end_run(c, LOSS_UNACCEPTABLE);
+	}
+	c->call.report.outcome = LOSS_AWAITS_KEEPER;
+	return repeat(n, c, MIN(5 * REST_USEC + 4 * (n->now - c->round_usec), 60 * SECOND_USEC));
+}
+
+static enum err end_scan(struct node *n, struct check *c)
+{
+	const struct loss_pass *pass = loss_scan_pass(c->scan);
+
+	if (is_outdated(n, c))
+		return retry(n, c, LOSS_UNSETTLED);
+	c->retries = 0;
+	if (pass->must_repeat)
+		return repeat(n, c, 0);
+	c->call.report.losses = pass->losses;
+	if (finds_refusal(c))
+		return end_run(c, LOSS_UNACCEPTABLE);
+	if (pass->losses.count[LOSS_HISTORY] &&
+	    loss_policy(c->call.command, LOSS_HISTORY) == LOSS_WAIT)
+		return await_keeper(n, c);
+	return end_run(c, LOSS_ACCEPTABLE);
+}
+
+static enum err scan(struct node *n, struct check *c)
+{
+	struct loss_report *report = &c->call.report;
+
+	if (node_trust_waits(n, &node_loss_part))
+		return retry(n, c, LOSS_UNSETTLED);
+	const enum err e = loss_scan_step(c->scan, c->call.room);
+
+	if (report->verified_bytes != loss_scan_verified(c->scan))
+		c->progress_usec = n->now;
+	report->verified_bytes = loss_scan_verified(c->scan);
+	report->files = loss_scan_pass(c->scan)->files;
+	report->total_files = MAX(report->files, view_names(n->view));
+	return e ? e : end_scan(n, c);
+}
+
+static enum err advance(struct node *n, struct check *c)
+{
+	if (c->stage == ENDED) {
+		c->call.report.outcome = LOSS_CHECKING;
+		c->retries = 0;
+		return repeat(n, c, 0);
+	}
+	if (c->stage == RESTING)
+		return n->now < c->round_usec ? ERR_AGAIN : begin_round(n, c);
+	if (c->basis.roster != roster_records(n->roster))
+		return retry(n, c, LOSS_UNSETTLED);
+	if (c->stage == SCANNING)
+		return scan(n, c);
+	const enum err e = roll_call_step(&c->roll, n);
+
+	return e ? e : end_roll_call(n, c);
+}
+
+/* ---- the checks ---- */
+
+static void release(struct check *c)
+{
+	roll_call_fini(&c->roll);
+	loss_scan_free(c->scan);
+	memset(c, 0, sizeof(*c));
+}
+
+static struct check *find(struct node *n, const struct loss_call *call)
+{
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
+		if (c->scan && c->call.ticket == call->ticket && c->call.command == call->command &&
+		    device_equal(&c->call.subject, &call->subject))
+			return c;
+	return NULL;
+}
+
+static enum err begin_check(struct node *n, const struct loss_call *call, struct check **ret)
+{
+	struct check *oldest = n->loss->checks;
+
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
+		if (c->used_usec < oldest->used_usec)
+			oldest = c;
+	if (oldest->stage != ENDED && n->now - oldest->used_usec < IDLE_USEC)
+		return fail(ERR_FULL);
+	release(oldest);
+	oldest->call = (struct loss_call){
+		.ticket = call->ticket, .command = call->command, .subject = call->subject};
+	*ret = oldest;
+	return forget_receipts(n, oldest); /* I1 */
+}
+
+enum err node_loss_on_event(struct node *n, struct event *ev)
+{
+	struct check *c = find(n, ev->loss);
+	enum err e = c ? ERR_OK : begin_check(n, ev->loss, &c);
+
+	if (e)
+		return e;
+	c->used_usec = n->now;
+	c->call.has_ignored = ev->loss->has_ignored;
+	c->call.room = ev->loss->room;
+	e = advance(n, c);
+	ev->loss->report = c->call.report;
+	if (e && e != ERR_BUSY && e != ERR_AGAIN)
+		release(c);
+	return e;
+}
+
+enum loss_permit node_loss_permit(struct node *n, const struct loss_call *call, bool is_forced)
+{
+	if (is_forced)
+		return PERMIT_FORCED;
+	const struct check *c = find(n, call);
+
+	if (!c || c->call.report.outcome != LOSS_ACCEPTABLE)
+		return PERMIT_NONE;
+	assert(c->stage == ENDED);
+	if (!c->is_exclusive || !node_vouch_is_leaving(n)) /* I4 */
+		return PERMIT_NONE;
+	if (call->has_ignored != c->call.has_ignored)
+		return PERMIT_NONE;
+	if (!needs_copies(c))
+		return PERMIT_CHECKED;
+	if (is_outdated(n, c))
+		return PERMIT_NONE;
+	return is_self(n, c) && has_unpublished(n) ? PERMIT_NONE : PERMIT_CHECKED;
+}
+
+void node_loss_end(struct node *n, const struct loss_call *call)
+{
+	struct check *c = find(n, call);
+
+	if (c)
+		release(c);
+}
+
+static void release_abandoned(struct node *n, const struct event *ev)
+{
+	if (ev->kind != EV_TICK)
+		return;
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
+		if (c->scan && n->now > c->used_usec + ABANDONED_USEC)
+			release(c);
+}
+
+static void fini(struct node *n)
+{
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
+		release(c);
+}
+
+const struct part node_loss_part = {
+	PART_STATE(loss),
+	.waits_for = DOUBT_UNSETTLED,
+	.fini = fini,
+	.note_step = release_abandoned,
+};

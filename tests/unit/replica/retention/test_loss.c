@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: MIT
+/* test_loss.c - when a device may leave or be retired, while other things happen */
+#include "brakefix.h"
+#include "pair_steps.h"
+#include "replica/node_impl.h"
+#include "replica/parts/copies/node_loss.h"
+#include "replica/parts/keeping/node_vouch.h"
+
+#define FEATURES (FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS)
+#define FILE_BLOCKS 2
+
+static struct pair p;
+static struct side *const desk = &p.a, *const nas = &p.b;
+static struct side *laptop;
+static uint64_t laptop_to_nas;
+static struct inode_id file;
+
+static void step(struct side *s, struct event ev)
+{
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+static struct bytes contents(uint8_t number)
+{
+	static uint8_t data[FILE_BLOCKS * PAIR_CHUNK];
+
+	memset(data, number, sizeof(data));
+	data[0] = 0;
+	return BYTES_OF(data);
+}
+
+static void hold(struct side *s, enum event_kind how)
+{
+	step(s, (struct event){.kind = how, .hold = {.inode = INODE_ROOT, .yes = true}});
+	pair_steps_pass(&p, 20);
+}
+
+/* Connect three devices.  The NAS has fetched a file of the laptop, and is no keeper. */
+static void start(enum role nas_role)
+{
+	pair_init(&p, nas_role);
+	laptop = pair_add(&p, "laptop");
+	pair_let_in(desk, laptop, ROLE_WRITER);
+	desk->features = nas->features = laptop->features = FEATURES;
+	pair_meet(desk, nas);
+	pair_steps_pass(&p, 1);
+	(void)pair_connect(laptop, desk);
+	laptop_to_nas = pair_connect(laptop, nas);
+	file = pair_put(laptop, "f", contents(1));
+	pair_steps_pass(&p, 1);
+	hold(nas, EV_FETCH);
+}
+
+static struct loss_call command(enum loss_command which, const struct side *subject)
+{
+	return (struct loss_call){.ticket = 1,
+				  .command = which,
+				  .subject = subject->config.device.pub,
+				  .room = UINT64_MAX};
+}
+
+static enum loss_outcome run(struct side *s, struct loss_call *call)
+{
+	for (int steps = 0; steps < 10000; steps++) {
+		const enum err e = pair_step(s, &(struct event){.kind = EV_LOSS, .loss = call});
+
+		if (!e)
+			break;
+		assert_true(e == ERR_BUSY || e == ERR_AGAIN);
+		pair_run(&p);
+		pair_wait(&p, SECOND_USEC / 100);
+	}
+	return call->report.outcome;
+}
+
+static enum loss_permit finish(struct side *s, struct loss_call *call)
+{
+	node_vouch_set_leaving(s->node, true);
+	assert_true(run(s, call) >= LOSS_ACCEPTABLE);
+	return node_loss_permit(s->node, call, false);
+}
+
+static void assert_loses_file(struct side *s, struct loss_call *call)
+{
+	assert_int_equal(finish(s, call), PERMIT_NONE);
+	assert_int_equal(call->report.refused, LOSS_CURRENT);
+	assert_int_equal(call->report.losses.count[LOSS_CURRENT], 1);
+	assert_true(inode_equal(call->report.losses.example[LOSS_CURRENT], file));
+}
+
+static uint64_t local_bytes(struct side *s)
+{
+	struct node_stat st;
+	uint64_t local;
+
+	assert_int_equal(node_stat(s->node, file, 0, &st), ERR_OK);
+	assert_int_equal(node_local_bytes(s->node, st.a.content, &local), ERR_OK);
+	return local;
+}
+
+static void each_command_has_each_block_read_once(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+	assert_int_equal(run(laptop, &leave), LOSS_ACCEPTABLE);
+	node_vouch_set_leaving(laptop->node, true);
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
+	assert_int_equal(finish(laptop, &leave), PERMIT_CHECKED);
+	assert_int_equal(node_vouch_count(nas->node), FILE_BLOCKS);
+	leave.ticket++;
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
+	assert_int_equal(finish(laptop, &leave), PERMIT_CHECKED);
+	assert_int_equal(node_vouch_count(nas->node), 2 * FILE_BLOCKS);
+}
+
+static void a_write_ends_the_permit(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+	assert_int_equal(finish(laptop, &leave), PERMIT_CHECKED);
+	const uint64_t handle = pair_open(laptop, file, true);
+
+	assert_int_equal(pair_write(laptop, handle, 0, contents(2)), ERR_OK);
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
+	assert_int_equal(pair_close(laptop, handle, true), ERR_OK);
+	pair_steps_pass(&p, 5);
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
+	assert_loses_file(laptop, &leave);
+}
+
+static void receipts_end_when_their_giver_goes(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+	assert_int_equal(run(laptop, &leave), LOSS_ACCEPTABLE);
+	pair_disconnect(&p, laptop_to_nas);
+	assert_loses_file(laptop, &leave);
+}
+
+static void only_one_of_two_holders_leaves(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call first = command(LOSS_LEAVE, laptop), second = command(LOSS_LEAVE, nas);
+
+	assert_int_equal(run(laptop, &first), LOSS_ACCEPTABLE);
+	assert_int_equal(run(nas, &second), LOSS_ACCEPTABLE);
+	assert_int_equal(finish(laptop, &first), PERMIT_CHECKED);
+	/* The laptop had given a receipt, so it asked again. */
+	assert_int_equal(node_vouch_count(nas->node), 2 * FILE_BLOCKS);
+	assert_loses_file(nas, &second);
+}
+
+static void retire_fetches_what_only_a_cache_has(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	hold(nas, EV_KEEP);
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), 0);
+	step(nas, (struct event){.kind = EV_KEEP, .hold.inode = INODE_ROOT});
+	pair_steps_pass(&p, 1);
+	assert_int_equal(node_loss_permit(desk->node, &retire, false), PERMIT_NONE);
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), contents(1).len);
+}
+
+static void retire_fetches_again_after_an_eviction(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	hold(laptop, EV_KEEP);
+	hold(desk, EV_FETCH);
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	step(desk, (struct event){.kind = EV_EVICT,
+				  .hold = {.inode = INODE_ROOT, .yes = true, .bytes = UINT64_MAX}});
+	pair_steps_pass(&p, 5);
+	assert_int_equal(local_bytes(desk), 0);
+	assert_int_equal(node_loss_permit(desk->node, &retire, false), PERMIT_NONE);
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), contents(1).len);
+}
+
+static void only_one_of_two_admins_retires(void **state)
+{
+	(void)state;
+	start(ROLE_ADMIN);
+	struct loss_call first = command(LOSS_RETIRE, nas), second = command(LOSS_RETIRE, desk);
+
+	assert_int_equal(run(nas, &second), LOSS_ACCEPTABLE);
+	assert_int_equal(finish(desk, &first), PERMIT_CHECKED);
+	assert_int_equal(finish(nas, &second), PERMIT_NONE);
+	assert_int_equal(second.report.outcome, LOSS_ADMIN_BUSY);
+}
+
+static void retire_refuses_unpublished_writes(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	laptop->hold_seals = true;
+	pair_edit(laptop, "f", contents(2));
+	assert_int_equal(finish(desk, &retire), PERMIT_NONE);
+	assert_int_equal(retire.report.refused, LOSS_UNPUBLISHED);
+	pair_seal_now(laptop);
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), contents(2).len);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		PAIR_STEPS_TEST(each_command_has_each_block_read_once, &p),
+		PAIR_STEPS_TEST(a_write_ends_the_permit, &p),
+		PAIR_STEPS_TEST(receipts_end_when_their_giver_goes, &p),
+		PAIR_STEPS_TEST(only_one_of_two_holders_leaves, &p),
+		PAIR_STEPS_TEST(retire_fetches_what_only_a_cache_has, &p),
+		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
+		PAIR_STEPS_TEST(only_one_of_two_admins_retires, &p),
+		PAIR_STEPS_TEST(retire_refuses_unpublished_writes, &p),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
