@@ -145,7 +145,7 @@ static void refresh_survey(const struct web_backend *backend)
 	const uint64_t began = clock_usec();
 
 	(void)pthread_mutex_unlock(&state_lock);
-	json_t *survey = web_backend_ask(backend, "status", NULL);
+	json_t *survey = web_backend_ask(backend, "status", json_pack("{s:b}", "polls", true));
 
 	(void)pthread_mutex_lock(&state_lock);
 	const uint64_t cost = charge(&state.survey_budget, &survey_allowance, began);

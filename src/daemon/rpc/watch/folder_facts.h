@@ -10,7 +10,8 @@
 enum facts_depth {
 	FACTS_QUICK, /* use the last census of copies */
 	FACTS_CACHED, /* repeat it after a change, at a limited rate */
-	FACTS_FRESH, /* count a small folder afresh, and measure the space */
+	FACTS_POLLED, /* count a small folder afresh, and measure the space */
+	FACTS_FRESH, /* also count a large folder sooner */
 };
 
 /* Return a new answer of "status". */

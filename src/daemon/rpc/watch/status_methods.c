@@ -11,6 +11,7 @@ static enum exits on_status(struct asked *a)
 {
 	const enum facts_depth depth = field_flag(a->parameters, "cached")  ? FACTS_CACHED
 				       : field_flag(a->parameters, "quick") ? FACTS_QUICK
+				       : field_flag(a->parameters, "polls") ? FACTS_POLLED
 									    : FACTS_FRESH;
 
 	if (a->folder)

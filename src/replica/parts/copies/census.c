@@ -62,16 +62,23 @@ static void note_change(struct census *c, uint64_t now)
 		c->first_change_usec = now;
 }
 
+static uint64_t mix_bytes(uint64_t mark, const void *at, size_t len)
+{
+	const struct bytes parts[] = {{(const uint8_t *)&mark, sizeof(mark)}, {at, len}};
+	struct hash sum;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &sum);
+	return bytes_get_be64(sum.b);
+}
+
 static uint64_t mix(uint64_t mark, uint64_t value)
 {
-	return hash_xxh((struct bytes){(const uint8_t *)&value, sizeof(value)}, mark);
+	return mix_bytes(mark, &value, sizeof(value));
 }
 
 static uint64_t mix_vector(uint64_t mark, const struct vector *v)
 {
-	for (uint32_t i = 0; v && i < v->count; i++)
-		mark = mix(mix(mark, v->at[i].inc), v->at[i].seq);
-	return mark;
+	return v ? mix_bytes(mark, v->at, v->count * sizeof(*v->at)) : mark;
 }
 
 /* Hash who is a member, and whose promises can count.  A keeper that merely connects or disconnects
@@ -87,9 +94,9 @@ static uint64_t members_mark(struct node *n)
 		const uint8_t flags[] = {c->state == KEEPERS_SILENT, c->is_replaced,
 					 c->store >= STORE_STOPPED, c->check == CHECK_OVERDUE};
 
-		mark = hash_xxh(BYTES_OF(flags), mark);
+		mark = mix_bytes(mark, flags, sizeof(flags));
 		if (p)
-			mark = hash_xxh(BYTES_OF(p->terms.b), mark);
+			mark = mix_bytes(mark, &p->terms, sizeof(p->terms));
 	}
 	return mark;
 }
@@ -196,7 +203,7 @@ uint64_t census_deadline(const struct census *c)
 
 static bool is_due(const struct census *c, enum census_reason reason, uint64_t now)
 {
-	if (reason == CENSUS_USER && !census_is_large(c))
+	if (reason >= CENSUS_PAGE && !census_is_large(c))
 		return !c->pass || c->partial.edition != c->edition;
 	if (c->pass)
 		return false;

@@ -51,6 +51,7 @@ enum census_reason {
 	CENSUS_GLANCE, /* a reader that starts no pass */
 	CENSUS_TIMER, /* census_deadline() has come */
 	CENSUS_MONITOR, /* a reader that asks again and again */
+	CENSUS_PAGE, /* a monitor of a large folder, and a user of a small one */
 	CENSUS_USER,
 };
 

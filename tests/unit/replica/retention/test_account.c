@@ -210,7 +210,7 @@ static void a_small_folder_is_counted_on_request(void **state)
 	count(CENSUS_MONITOR, 0);
 	assert_false(request(CENSUS_MONITOR));
 	count(CENSUS_USER, 1);
-	count(CENSUS_USER, 1);
+	count(CENSUS_PAGE, 1);
 	assert_int_equal(describe().result->totals.all.files, 2);
 }
 
@@ -224,6 +224,7 @@ static void a_loss_ends_the_rest_and_outlasts_a_pass(void **state)
 	count(CENSUS_MONITOR, 1);
 	put("e");
 	assert_false(request(CENSUS_MONITOR));
+	assert_false(request(CENSUS_PAGE));
 	assert_true(request(CENSUS_USER));
 	assert_true(census_step(&census, desk->node, p.now, &(struct tally_file){0}));
 	assert_int_equal(describe().progress, 1);
