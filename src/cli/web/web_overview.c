@@ -163,7 +163,7 @@ static void add_survey(json_t *folder)
 	const json_t *safety = json_object_get(survey, "safety");
 	const bool is_current = is_surveyed(folder);
 
-	if (json_is_false(json_object_get(json_object_get(folder, "safety"), "outdated")))
+	if (survey && json_is_false(json_object_get(json_object_get(folder, "safety"), "outdated")))
 		return; /* The quick status has the daemon's current census. */
 	if (field_number(survey, "size")) {
 		(void)json_object_set(folder, "size", json_object_get(survey, "size"));
