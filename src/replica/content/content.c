@@ -852,7 +852,8 @@ static uint64_t due_at(const struct file *f)
 	if (!f->writers || f->active->sum.written >= CONTENT_BUSY_BYTES)
 		return 0; /* as soon as it may */
 	if (f->active->seeks >= SCATTERED_SEEKS && f->active->size >= SCATTERED_BYTES)
-		return f->active->first_usec + SCATTERED_USEC;
+		return MIN(quiet_due(f->quiet, f->active->last_usec),
+			   f->active->first_usec + SCATTERED_USEC);
 	return MIN(f->active->last_usec + CONTENT_QUIET_USEC,
 		   f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
 }
@@ -863,6 +864,7 @@ static enum err file_tick(struct content *c, struct step *s, struct file *f)
 		return content_ask_to_seal(c, s, f->sealing);
 	if (f->opens && content_is_gone(c, f->inode))
 		return ERR_OK; /* discarded by the last close */
+	quiet_count(&f->quiet, f->active->last_usec, s->now);
 	return content_cut(c, s, f);
 }
 

@@ -48,7 +48,8 @@ struct database {
 	bool scattered; /* the last snapshot of the journal kept several segments in use */
 	bool resting; /* counted in c->resting */
 	uint64_t first_usec, last_usec; /* of the writes that made it dirty */
-	uint64_t pause_usec; /* no image starts before */
+	uint64_t pause_usec; /* no image of a busy database starts before */
+	uint64_t retry_usec; /* after damage, not even one of a quiet database */
 
 	struct file *image; /* the draft that the sealer reads, or NULL */
 	uint64_t staged; /* the draft that the image waits for, or 0 */
@@ -315,6 +316,8 @@ static enum err begin_image(struct content *c, struct step *s, struct database *
 	struct file *f = d->file;
 
 	d->dirty = d->urgent = false;
+	d->retry_usec = 0;
+	quiet_count(&f->quiet, d->last_usec, s->now);
 	/* SQLite deletes a WAL that is next to an empty database.  A copy may be in progress. */
 	if (u->hot > 1 || (kind == SQLITE_WAL && !content_size(f))) {
 		set_stuck(c, d);
@@ -360,7 +363,7 @@ static enum err submit_image(struct content *c, struct step *s, struct database 
 	if (f->active->no == d->staged) { /* it is damaged, and was merged with later writes */
 		end_image(c, s, d);
 		mark_dirty(d, s->now);
-		d->pause_usec = s->now + DAMAGED_PAUSE_USEC;
+		d->retry_usec = s->now + DAMAGED_PAUSE_USEC;
 		return ERR_OK;
 	}
 	d->image_submitted = true;
@@ -422,7 +425,7 @@ static enum err on_image_sealed(struct content *c, struct step *s, struct databa
 			return e;
 		end_image(c, s, d); /* a later snapshot may not need the damaged bytes */
 		mark_dirty(d, s->now);
-		d->pause_usec = s->now + DAMAGED_PAUSE_USEC;
+		d->retry_usec = s->now + DAMAGED_PAUSE_USEC;
 		return ERR_OK;
 	}
 	if (ev->sealed.recovery)
@@ -449,9 +452,12 @@ static uint64_t image_due(const struct database *d, const struct usage *u)
 {
 	if (d->urgent || d->file->active->sum.written >= CONTENT_BUSY_BYTES)
 		return 0;
+	const uint64_t rested = MIN(d->pause_usec, quiet_due(d->file->quiet, d->last_usec));
+	const uint64_t earliest = MAX(rested, d->retry_usec);
+
 	if (!u->writers && !d->file->writers)
-		return d->pause_usec;
-	return MAX(d->pause_usec,
+		return earliest;
+	return MAX(earliest,
 		   MIN(d->last_usec + CONTENT_QUIET_USEC, d->first_usec + CONTENT_BUSY_USEC));
 }
 

@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "replica/content/content.h"
 #include "replica/content/image.h"
+#include "replica/content/quiet.h"
 
 /* Numbers of files and works are n * CONTENT_BUCKETS + bucket of their inode. */
 #define CONTENT_BUCKETS 1024
@@ -57,6 +58,7 @@ struct file {
 	struct import import;
 	uint64_t opened; /* that of struct content, at its last commit */
 	uint64_t seal_usec; /* how long the last sealing took */
+	struct quiet quiet;
 	uint64_t program; /* that last wrote or flushed it, or 0 */
 	struct file *next_flushed, **flushed_link; /* the link to it; NULL: it is not in the list */
 	struct file *next_by_inode;

@@ -224,9 +224,7 @@ def the_complete_state_has_the_work_of_other_devices(make):
     assert read(b.home + "-copy/db/data") == b"weeks of work"
 
 
-def open_files_are_published_before_a_suspend(make):
-    """Otherwise a disk image waits for five minutes."""
-    subprocess.check_call(["mount", "-t", "tmpfs", "none", "/run"])
+def another_program_does_not_publish_an_open_image(make):
     a, b = pair(make)
     write(a.path("image"), b"")
     os.truncate(a.path("image"), 16 << 20)
@@ -238,5 +236,4 @@ def open_files_are_published_before_a_suspend(make):
         output(["sh", "-c", 'echo >"$0.new" && mv "$0.new" "$0"', a.path("letter")])
         eventually(lambda: read(b.path("letter")))
         assert output(["head", "-c1", b.path("image")]) == "\0", "another program has published it"
-        os.mkdir("/run/peerfs-sleep")
-        eventually(lambda: output(["head", "-c1", b.path("image")]) == "x")
+    eventually(lambda: output(["head", "-c1", b.path("image")]) == "x")

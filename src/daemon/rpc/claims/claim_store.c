@@ -5,7 +5,6 @@
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "os/machine.h"
 #include "os/range_lock.h"
 #include "store/suspect.h"
 
@@ -242,8 +241,6 @@ static bool end_all(struct daemon *d)
 	for (uint32_t k = 0; (f = loop_at(d->loop, k)); k++) {
 		is_done &= claim_store_end(d, f->host, 0, 0, &(bool){false});
 		is_done &= review_locks(d, f);
-		if (machine_is_suspending())
-			(void)host_settle(f->host, 0);
 		loop_put(d->loop, f);
 	}
 	return is_done;

@@ -480,6 +480,59 @@ static void test_slow_to_seal(void **state)
 	pair_fini(&p);
 }
 
+#define IMAGE_BYTES (16U << 20)
+
+static void scatter(struct side *s, uint64_t file)
+{
+	for (uint64_t k = 0; k < 16; k++)
+		assert_int_equal(pair_write(s, file, 2 * k, (struct bytes){&(uint8_t){0}, 1}),
+				 ERR_OK);
+}
+
+/* Return the seconds until the next version begins, and ingest it.  The image has only zeros, and
+ * is too large for pair_seal_now(). */
+static int await_version(struct pair *p)
+{
+	const struct manifest hole = {.size = IMAGE_BYTES,
+				      .holes = IMAGE_BYTES,
+				      .count = 1,
+				      .at = {{.kind = ENTRY_HOLE, .len = IMAGE_BYTES}}};
+	struct event ev = {.kind = EV_SEALED};
+	struct wr encoded = {0};
+	int seconds = 0;
+
+	for (; !p->a.works_count && seconds < 1000; seconds++)
+		pair_wait(p, 1000000);
+	assert_int_equal(p->a.works_count, 1);
+	manifest_encode(&encoded, &hole);
+	ev.sealed.work = p->a.works[--p->a.works_count];
+	ev.sealed.manifest = wr_view(&encoded);
+	assert_int_equal(pair_step(&p->a, &ev), ERR_OK);
+	wr_fini(&encoded);
+	return seconds;
+}
+
+static void test_a_quiet_image_is_published(void **state)
+{
+	struct inode_id i;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_NONE);
+	p.a.hold_seals = true;
+	assert_int_equal(pair_make(&p.a, "f", &i), ERR_OK);
+	const uint64_t f = pair_open(&p.a, i, true);
+
+	assert_int_equal(pair_truncate(&p.a, f, IMAGE_BYTES), ERR_OK);
+	assert_int_equal(await_version(&p), 2);
+	/* The burst takes long enough to earn one more.  Then the file backs off, and recovers. */
+	for (int save = 0; save < QUIET_BURST + 3; save++) {
+		scatter(&p.a, f);
+		assert_int_equal(await_version(&p), save == QUIET_BURST + 1 ? 300 : 30);
+	}
+	pair_fini(&p);
+}
+
 /* What was done to a file before it was written to does not wait for what was written. */
 static void test_what_came_before_a_write(void **state)
 {
@@ -719,6 +772,7 @@ int main(void)
 		cmocka_unit_test(test_files_max),
 		cmocka_unit_test(test_the_largest_file),
 		cmocka_unit_test(test_slow_to_seal),
+		cmocka_unit_test(test_a_quiet_image_is_published),
 		cmocka_unit_test(test_what_came_before_a_write),
 		cmocka_unit_test(test_thrown_away),
 		cmocka_unit_test(test_over_a_sealed_version),

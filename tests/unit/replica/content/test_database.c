@@ -381,6 +381,7 @@ static void an_image_starts_every_four_minutes(void **state)
 		w.log_end = 0;
 		transact(&w, true);
 		pair_wait(&w.p, 50 * SECOND);
+		transact(&w, true); /* it is still busy */
 		pair_seal_now(&w.p.a);
 		pair_run(&w.p);
 		read_pages(&w, &w.p.b, w.inode, pages);
@@ -389,6 +390,29 @@ static void an_image_starts_every_four_minutes(void **state)
 		assert_false(node_is_pushed(w.p.a.node, w.inode));
 	}
 	assert_int_equal(pair_entries(&w.p.b), 1);
+	pair_fini(&w.p);
+}
+
+static void a_quiet_database_ends_its_pause(void **state)
+{
+	struct world w;
+	(void)state;
+
+	begin(&w, 0);
+	connect_to(&w);
+	w.p.a.hold_seals = true;
+	for (int round = 0; round < 3; round++) {
+		int seconds = 0;
+
+		transact(&w, true);
+		for (; !w.p.a.works_count && seconds < 1000; seconds++)
+			pair_wait(&w.p, SECOND);
+		assert_int_equal(seconds, round ? 30 : 2);
+		pair_wait(&w.p, 50 * SECOND); /* a slow image earns the longest pause */
+		pair_seal_now(&w.p.a);
+		pair_run(&w.p);
+		assert_true(check_b(&w));
+	}
 	pair_fini(&w.p);
 }
 
@@ -621,6 +645,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(random_use_publishes_only_commits),
 		cmocka_unit_test(an_image_starts_every_four_minutes),
+		cmocka_unit_test(a_quiet_database_ends_its_pause),
 		cmocka_unit_test(only_unpublished_commits_undo_a_removal),
 		cmocka_unit_test(an_image_waits_for_an_earlier_version),
 		cmocka_unit_test(an_open_wal_does_not_keep_many_segments),
