@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* router.c - see router.h */
 #include "net/router.h"
+#include "config/conf.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include <poll.h>
@@ -17,6 +18,23 @@ static bool await(const struct router *r, int fd, short event, uint64_t until)
 	return now < until && poll(fds, 2, (int)((until - now) / 1000)) > 0 && !fds[1].revents;
 }
 
+/*
+ * Bind the socket of a request.  Many routers answer a search from another port than SSDP_PORT, so
+ * this device's firewall does not see the answer as a reply.  A search therefore comes from the
+ * port of the beacons, which the firewall profiles open, unless another program has that port.  The
+ * socket is then connected to the gateway, so it takes no beacons from other hosts.
+ */
+static bool bind_source(const struct router *r, int fd, bool is_search)
+{
+	union nets_addr open_port = r->own;
+
+	nets_set_port(&open_port, CONF_PORT);
+	if (is_search && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+	    bind(fd, &open_port.any, sizeof(open_port)) == 0)
+		return true;
+	return bind(fd, &r->own.any, sizeof(r->own)) == 0;
+}
+
 size_t router_ask(const struct router *r, int type, uint16_t port, struct bytes request,
 		  void *reply, size_t size)
 {
@@ -27,7 +45,7 @@ size_t router_ask(const struct router *r, int type, uint16_t port, struct bytes 
 
 	nets_set_port(&to, port);
 	/* Port 0 admits datagrams from every port of the gateway, as SSDP needs. */
-	if (fd < 0 || bind(fd, &r->own.any, sizeof(r->own)) < 0 ||
+	if (fd < 0 || !bind_source(r, fd, type == SOCK_DGRAM && port == SSDP_PORT) ||
 	    (connect(fd, type == SOCK_DGRAM ? &r->gateway.any : &to.any, sizeof(to)) < 0 &&
 	     errno != EINPROGRESS))
 		return 0;

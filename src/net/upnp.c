@@ -150,11 +150,17 @@ static enum router_result add_mapping(struct upnp *u, struct lease *lease)
 			       "<NewLeaseDuration>%u</NewLeaseDuration>",
 			       lease->external, lease->internal, u->own, seconds);
 		result = call(u, "AddPortMapping", arguments);
-		if (strcmp(element(u, u->reply, "errorCode"), "725") == 0 && seconds) {
-			seconds = 0; /* the router has only permanent leases */
+		const char *code = element(u, u->reply, "errorCode");
+		const bool is_taken = strcmp(code, "718") == 0 || strcmp(code, "729") == 0;
+		const bool is_refused = result == ROUTER_REFUSED || strcmp(code, "725") == 0;
+
+		/* A router that has only permanent leases should say 725, but many have a code of
+		 * their own, or none.  Each renewal asks for a timed lease again. */
+		if (is_refused && !is_taken && seconds) {
+			seconds = 0;
 			continue;
 		}
-		if (strcmp(u->value, "718") != 0 && strcmp(u->value, "729") != 0)
+		if (!is_taken)
 			break;
 		/* The port is taken.  Some routers also say so to a renewal. */
 		result = check_owner(u, lease, false);

@@ -186,20 +186,24 @@ def silent_router(make):
 
 
 class FakeUpnp:
-    """A gateway that grants only permanent leases.  It also has the address 192.168.1.100."""
+    """A gateway that grants only permanent leases.  It also has the address 192.168.1.100.
+
+    Like routers that are built on libupnp, it answers a search from another port.
+    """
 
     def __init__(self, home, location="192.168.1.1", control="/c", address="11.0.0.1",
-                 endless=False):
+                 endless=False, error="402"):
         self.location, self.endless, self.requests = location, endless, []
         self.refuses = "Duration>3600<"
         self.body = ("<service><serviceType>"
                      "urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>"
                      f"<controlURL>{control}</controlURL></service>"
                      f"<NewExternalIPAddress>{address}</NewExternalIPAddress>"
-                     "<errorCode>725</errorCode><NewInternalPort>27182</NewInternalPort>"
+                     f"<errorCode>{error}</errorCode><NewInternalPort>27182</NewInternalPort>"
                      "<NewInternalClient>192.168.1.11</NewInternalClient>")
         home.ip("addr add 192.168.1.100/24 dev lan")
         self.ssdp, self.http = socket_on(home, socket.SOCK_DGRAM), socket_on(home)
+        self.answers = socket_on(home, socket.SOCK_DGRAM)
         self.ssdp.bind(("", 1900))
         self.http.bind(("", 80))
         self.http.listen()
@@ -209,7 +213,7 @@ class FakeUpnp:
         while True:
             if self.ssdp in select.select([self.ssdp, self.http], [], [])[0]:
                 reply = f"HTTP/1.1 200 OK\r\nLocation: http://{self.location}/d\r\n\r\n"
-                self.ssdp.sendto(reply.encode(), self.ssdp.recvfrom(2048)[1])
+                self.answers.sendto(reply.encode(), self.ssdp.recvfrom(2048)[1])
                 continue
             with self.http.accept()[0] as client, contextlib.suppress(OSError):
                 self.requests.append(client.recv(4096).decode())
@@ -232,6 +236,50 @@ def faulty_router(make, fault, state, methods):
     await_state(nas, state)
     assert {request.split()[0] for request in list(router.requests)} == methods
     assert nas.json("status")["addresses"] == NAS + ",127.0.0.1:27182"
+
+
+def durations(router):
+    return re.findall(r"<NewLeaseDuration>(\d+)", "".join(router.requests))
+
+
+@pytest.mark.parametrize("error", ["725", "402", "501", "-911", ""])
+def timed_lease_is_refused(make, error):
+    """The lease is permanent only for as long as the router refuses a timed one."""
+    _, home, nas = at_home(make)
+    router = FakeUpnp(home, error=error)
+    start_mapping(nas)
+    assert await_state(nas, "mapped")["address"] == "11.0.0.1:27182"
+    turn(nas, "yes")
+    eventually(lambda: durations(router)[:4] == ["3600", "0"] * 2, what="the renewal")
+
+
+def every_lease_is_refused(make):
+    _, home, nas = at_home(make)
+    router = FakeUpnp(home, error="606")
+    router.refuses = "#AddPortMapping"
+    start_mapping(nas)
+    await_state(nas, "refused")
+    assert durations(router)[:3] in (["3600", "0"], ["3600", "0", "3600"])
+
+
+@pytest.mark.slow(3)
+def ufw_lets_the_routers_answer_in(make):
+    _, home, nas = at_home(make)
+    FakeUpnp(home, error="725")
+    shell, settings = enable_ufw(nas)
+    shutil.copy(SOURCE + "/data/firewall/peerfs.ufw", settings / "applications.d/peerfs")
+    shell("ufw allow peerfs")
+    start_mapping(nas)
+    assert await_state(nas, "mapped")["address"] == "11.0.0.1:27182"
+
+
+def another_program_has_the_search_port(make):
+    _, home, nas = at_home(make)
+    FakeUpnp(home)
+    with socket_on(nas, socket.SOCK_DGRAM) as other:
+        other.bind(("", 27182))
+        start_mapping(nas)
+        assert await_state(nas, "mapped")["protocol"] == "UPnP"
 
 
 def permanent_lease_of_another_device(make):
@@ -276,7 +324,7 @@ def failed_lookup_is_no_removal(make):
 def renewal_reported_as_conflict(make):
     _, home, nas = at_home(make)
     router = FakeUpnp(home)
-    router.body = router.body.replace("725", "718").replace("192.168.1.11", "192.168.1.10")
+    router.body = router.body.replace("402", "718").replace("192.168.1.11", "192.168.1.10")
     nas.ip("addr add 169.254.1.1/16 scope link dev eth0")  # the kernel lists this one first
     start_mapping(nas)
     assert await_state(nas, "mapped")["address"] == "11.0.0.1:27182"
