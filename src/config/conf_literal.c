@@ -7,9 +7,9 @@
  */
 #include "config/conf_literal.h"
 #include "base/text.h"
+#include "os/mountinfo.h"
 #include "os/paths.h"
 #include "store/files.h"
-#include <mntent.h>
 #include <sys/stat.h>
 
 static bool to_path(struct bytes text, char ret[PATHS_MAX])
@@ -28,27 +28,29 @@ static bool is_directory(const char *path)
 	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
+struct search {
+	const char *path;
+	bool is_mounted, is_inside;
+};
+
+static void note_mount(void *search, const struct mountinfo *mount)
+{
+	struct search *s = search;
+
+	if (!text_is_one_of(bytes_text(mount->type), "fuse.peerfs fuse.sshfs"))
+		return;
+	s->is_mounted |= strcmp(s->path, mount->on) == 0;
+	s->is_inside |= paths_is_within(s->path, mount->on);
+}
+
 /* The daemon must not touch a path on one of its mounts, so the table of mounts is asked first.  A
  * directory inside such a mount counts as missing. */
 static bool is_mount_point_in_use(const char *path)
 {
-	FILE *table = setmntent("/proc/self/mounts", "re");
-	char buffer[4 * PATHS_MAX];
-	struct mntent entry;
-	bool is_mounted = false, is_inside = false;
+	struct search s = {.path = path};
 
-	while (table && getmntent_r(table, &entry, buffer, sizeof(buffer))) {
-		const size_t len = strlen(entry.mnt_dir);
-
-		if (!text_is_one_of(bytes_text(entry.mnt_type), "fuse.peerfs fuse.sshfs") ||
-		    strncmp(path, entry.mnt_dir, len) != 0)
-			continue;
-		is_mounted |= !path[len];
-		is_inside |= path[len] == '/';
-	}
-	if (table)
-		(void)endmntent(table);
-	return is_mounted || (!is_inside && is_directory(path));
+	mountinfo_each(note_mount, &s);
+	return s.is_mounted || (!s.is_inside && is_directory(path));
 }
 
 static bool holds_store(const char *path)

@@ -4,38 +4,46 @@
 #include "base/cleanup.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "os/mountinfo.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+struct search {
+	const char *path;
+	struct disk *disk;
+	char source[PATHS_MAX];
+};
+
+static void note_mount(void *search, const struct mountinfo *mount)
+{
+	struct search *s = search;
+
+	if (strlen(mount->on) < strlen(s->disk->dir) || !paths_is_within(s->path, mount->on))
+		return;
+	(void)snprintf(s->disk->dir, sizeof(s->disk->dir), "%s", mount->on);
+	(void)snprintf(s->disk->type, sizeof(s->disk->type), "%s", mount->type);
+	(void)snprintf(s->source, sizeof(s->source), "%s", mount->source);
+}
+
 void disk_find(const char *path, struct disk *ret)
 {
-	char existing[PATHS_MAX], line[2 * PATHS_MAX], source[PATHS_MAX] = "";
-	struct mntent mount;
+	char existing[PATHS_MAX];
 	struct statvfs fs;
 	struct stat st;
 
 	*ret = (struct disk){0};
 	paths_nearest(path, existing);
 	auto_free char *real = realpath(existing, NULL);
-	FILE *table = real ? setmntent("/proc/self/mounts", "re") : NULL;
+	struct search s = {.path = real, .disk = ret};
 
-	while (table && getmntent_r(table, &mount, line, sizeof(line))) {
-		if (strlen(mount.mnt_dir) < strlen(ret->dir) ||
-		    !paths_is_within(real, mount.mnt_dir))
-			continue;
-		(void)snprintf(ret->dir, sizeof(ret->dir), "%s", mount.mnt_dir);
-		(void)snprintf(ret->type, sizeof(ret->type), "%s", mount.mnt_type);
-		(void)snprintf(source, sizeof(source), "%s", mount.mnt_fsname);
-	}
-	if (table)
-		(void)endmntent(table);
-	if (paths_is_within(source, "/dev") && stat(source, &st) == 0 && S_ISBLK(st.st_mode))
+	if (real)
+		mountinfo_each(note_mount, &s);
+	if (paths_is_within(s.source, "/dev") && stat(s.source, &st) == 0 && S_ISBLK(st.st_mode))
 		ret->device = st.st_rdev;
 	else if (stat(existing, &st) == 0)
 		ret->device = st.st_dev;

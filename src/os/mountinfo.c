@@ -44,7 +44,7 @@ static bool parse(char *line, struct mountinfo *ret)
 	char *minor = numbers ? strchr(numbers, ':') : NULL;
 	if (!word || !minor || !ret->on)
 		return false;
-	const char *source = strtok_r(NULL, " ", &save);
+	char *source = strtok_r(NULL, " ", &save);
 	const bool named = source && strncmp(source, "peerfs:", strlen("peerfs:")) == 0;
 	const char *options = strtok_r(NULL, " ", &save);
 	const char *owner = options ? strstr(options, "user_id=") : NULL;
@@ -53,6 +53,10 @@ static bool parse(char *line, struct mountinfo *ret)
 	ret->ours = strcmp(word, "fuse.peerfs") == 0 || (named && strcmp(word, "fuse.sshfs") == 0);
 	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
 	unescape(ret->on);
+	if (source)
+		unescape(source);
+	ret->type = word;
+	ret->source = source ? source : "";
 	return true;
 }
 
@@ -92,6 +96,7 @@ static void match(void *arg, const struct mountinfo *l)
 	s->found = true;
 	s->top = *l;
 	s->top.on = s->top.options = NULL;
+	s->top.type = s->top.source = NULL;
 }
 
 bool mountinfo_find(const char *dir, struct mountinfo *ret)

@@ -11,6 +11,7 @@
 struct mountinfo {
 	unsigned number; /* the device's minor one; 0 for a real device */
 	char *on, *options; /* of this mount, not of its file system; borrowed */
+	const char *type, *source; /* of its file system; borrowed */
 	unsigned id; /* unique in all namespaces */
 	bool propagates; /* it is shared, or a slave */
 	bool ours; /* of our kind, also when it goes by the type of sshfs */

@@ -17,7 +17,7 @@
  * SHIM_ZFS           fallocate() allocates nothing, and fstat() does not count new blocks yet
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
- * SHIM_MOUNTS        setmntent() reads this file
+ * SHIM_MOUNTS        this file replaces /proc/self/mountinfo
  * SHIM_SOCKETS       listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
@@ -28,7 +28,6 @@
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
-#include <mntent.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -245,12 +244,12 @@ int listen(int fd, int backlog)
 	return (int)syscall(SYS_listen, fd, backlog);
 }
 
-FILE *setmntent(const char *path, const char *mode)
+FILE *fopen64(const char *path, const char *mode)
 {
 	FILE *(*real)(const char *, const char *) = dlsym(RTLD_NEXT, __func__);
 	const char *other = getenv("SHIM_MOUNTS");
 
-	return real(other ? other : path, mode);
+	return real(other && strcmp(path, "/proc/self/mountinfo") == 0 ? other : path, mode);
 }
 
 int statfs64(const char *path, struct statfs64 *ret)

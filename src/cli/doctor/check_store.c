@@ -5,6 +5,7 @@
 #include "cli/doctor/check_folder.h"
 #include "cli/mounts/account.h"
 #include "cli/status/diagnose.h"
+#include "os/disk.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/mountinfo.h"
@@ -13,7 +14,6 @@
 #include "store/storefs.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -72,29 +72,14 @@ static uint64_t check_space(struct check *c, const char *dir)
 	return free_bytes;
 }
 
-/* Return the block device that a directory is mounted from, or 0.  On btrfs, st_dev is not one. */
-static dev_t device_of(const char *dir)
-{
-	FILE *mounts = setmntent("/proc/self/mounts", "re");
-	char point[PATHS_MAX];
-	struct stat st;
-	dev_t device = stat(dir, &st) == 0 ? st.st_dev : 0;
-
-	mountinfo_containing(dir, point, sizeof(point));
-	for (const struct mntent *m; mounts && !major(device) && (m = getmntent(mounts));)
-		if (strcmp(m->mnt_dir, point) == 0 && stat(m->mnt_fsname, &st) == 0)
-			device = st.st_rdev;
-	if (mounts)
-		(void)endmntent(mounts);
-	return device;
-}
-
 static bool is_on_hard_disk(const char *dir)
 {
-	const dev_t device = device_of(dir);
 	char path[64], flag = 0;
+	struct disk found;
 
-	(void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
+	disk_find(dir, &found);
+	(void)snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(found.device),
+		       minor(found.device));
 	auto_fd disk = aside_open_dir(path, aside_has(path, "partition") ? ".." : ".");
 	auto_fd fd = openat(disk, "queue/rotational", O_RDONLY | O_CLOEXEC);
 

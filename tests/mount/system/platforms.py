@@ -198,7 +198,8 @@ def store_on_9p_is_refused(make):
     share = os.path.realpath(beside(a, "share"))
     table = os.path.join(a.home, "data", "mount-table")
     os.makedirs(os.path.dirname(table), exist_ok=True)
-    write(table, f"host {share} 9p rw 0 0\n/dev/sda / ext4 rw 0 0\n".encode())
+    write(table, f"2 1 0:40 / {share} rw shared:2 - 9p host rw\n"
+                 "1 0 8:0 / / rw - ext4 /dev/sda rw\n".encode())
     a.run("config", "set", "folder.inside.store", share + "/store")
     a.run("config", "set", "folder.docs.store", share + "-local")
     imitate(a, mounts=table).run("create", "inside", a.dir, code=1)
