@@ -194,6 +194,25 @@ enum err route_dir(struct unionfs *u, struct inode_id dir, bool private, struct 
 	return e;
 }
 
+/* Keep the time that a directory shows because of its twin (trees_stat()), which is about to be
+ * removed. */
+static void keep_time(struct unionfs *u, struct inode_id dir)
+{
+	struct node_stat own, shown;
+
+	trees_lock(u->trees);
+	const bool is_known = !node_stat(host_node(u->host), dir, 0, &own) &&
+			      !trees_stat(u->trees, dir, 0, &shown);
+
+	trees_unlock(u->trees);
+	if (!is_known || shown.ctime_ns <= own.ctime_ns)
+		return;
+	struct event ev = {.kind = EV_ACCESS,
+			   .access = {.inode = dir, .touched_ns = shown.ctime_ns}};
+
+	(void)!host_step(u->host, &ev); /* the entry is gone, so its removal must not fail */
+}
+
 /* I2.  Whether it went; *dir is its parent then. */
 static bool prune(struct unionfs *u, struct inode_id *dir)
 {
@@ -203,12 +222,15 @@ static bool prune(struct unionfs *u, struct inode_id *dir)
 
 	trees_lock(u->trees);
 	struct view *v = node_view(host_node(h));
-	const bool spare = !trees_twins(u->trees, *dir, &in) && !inode_none(in.shared) &&
-			   !inode_none(in.private) && !inode_equal(in.private, INODE_ROOT) &&
-			   view_next(v, in.private, (struct bytes){NULL, 0}, &s) == ERR_NOENT &&
-			   !view_find(v, in.private, &s);
+	const bool is_empty = !trees_twins(u->trees, *dir, &in) && !inode_none(in.shared) &&
+			      !inode_none(in.private) &&
+			      view_next(v, in.private, (struct bytes){NULL, 0}, &s) == ERR_NOENT;
+	const bool spare =
+		is_empty && !inode_equal(in.private, INODE_ROOT) && !view_find(v, in.private, &s);
 	const bool up = spare && view_parent(node_view(host_node(u->host)), in.shared, dir);
 	trees_unlock(u->trees);
+	if (is_empty) /* an empty root goes too, at the unmount */
+		keep_time(u, in.shared);
 	return up && !host_step(h, &(struct event){.kind = EV_RMDIR,
 						   .name = {s.at, {s.name, s.name_len}}});
 }

@@ -294,6 +294,7 @@ struct event {
 			struct inode_id inode;
 			bool is_set; /* by a program, to atime_ns; else it is read now */
 			int64_t atime_ns;
+			int64_t touched_ns; /* if not 0, only call node_ctimes_touch() */
 		} access;
 		struct {
 			uint64_t from, file; /* files; the second is written */

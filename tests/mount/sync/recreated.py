@@ -4,6 +4,8 @@
 import os
 import shutil
 import socket
+import stat
+import time
 
 import pytest
 
@@ -72,3 +74,54 @@ def sockets_stay_on_their_device(make):
         write(a.path(name), b"shared")
     os.rename(a.path("new"), a.path("s"))
     eventually(lambda: read(b.path("tmp")) == read(b.path("s")) == b"shared")
+
+
+def times_of(path):
+    """Return the mtime and ctime, once the clock has passed them."""
+    st = os.stat(path)
+    eventually(lambda: time.time_ns() > st.st_ctime_ns + 20_000_000)
+    return st.st_mtime_ns, st.st_ctime_ns
+
+
+def removing_a_private_entry_advances_the_directory(make):
+    a, b = pair(make)
+    write(a.path(".peerfsignore"), b"*.o\n")
+    places = "top/plain", "dated", "repository", "."
+    for place in "top/plain", "dated", "repository/.git", "other":
+        os.makedirs(a.path(place))
+    os.utime(a.path("dated"), (1, 1))
+
+    def move_away(path):
+        os.rename(path, a.path("other/x.o"))
+        os.unlink(a.path("other/x.o"))
+
+    for place in places:
+        for name, create, remove in (("s", lambda p: os.mknod(p, stat.S_IFSOCK), os.unlink),
+                                     ("x.o", os.mknod, os.unlink), ("x.o", os.mknod, move_away),
+                                     ("d.o", os.mkdir, os.rmdir)):
+            create(a.path(place, name))
+            before = times_of(a.path(place))
+            remove(a.path(place, name))
+            assert min(times_of(a.path(place))) > max(before), (place, name)
+    shown = [times_of(a.path(place)) for place in places]
+    a.run("wait", "--pushed")
+    assert os.stat(b.path("dated")).st_mtime == 1, "the time has left the device"
+    a.stop()
+    a.start()
+    assert [times_of(a.path(place)) for place in places] == shown
+    os.utime(a.path("dated"), (2, 2))
+    assert os.stat(a.path("dated")).st_mtime == 2
+    write(a.path(places[0], "shared"), b"")
+    assert min(times_of(a.path(places[0]))) > max(shown[0])
+
+
+def removing_a_socket_advances_the_directory_of_an_idle_folder(make):
+    """The shared tree has not read the clock for a while, but must accept the new time."""
+    a = make("alpha")
+    a.create()
+    os.mkdir(a.path("d"))
+    os.mknod(a.path("d/s"), stat.S_IFSOCK)
+    before = times_of(a.path("d"))
+    eventually(lambda: time.time_ns() > max(before) + 4 * 10**9)
+    os.unlink(a.path("d/s"))
+    assert min(times_of(a.path("d"))) > max(before)

@@ -142,14 +142,28 @@ static bool is_in_work_tree(struct node *n, struct inode_id inode)
 	return is_inside;
 }
 
-/* Return true if a directory still has its mtime from the change with timestamp t. */
-static bool has_mtime_of(struct view *v, struct inode_id dir, uint64_t t)
+/* Return the timestamp of the change that gave a directory its mtime, or UINT64_MAX. */
+static uint64_t mtime_origin(struct view *v, struct inode_id dir)
 {
 	auto_inode inode = {0};
 	auto_dir row = {0};
 
-	return cells_dir(v, dir, &row) && row.touched_t == t && cells_inode(v, dir, &inode) &&
-	       inode.times_at.t <= t;
+	if (!cells_dir(v, dir, &row) || !cells_inode(v, dir, &inode))
+		return UINT64_MAX;
+	return MAX(row.touched_t, inode.times_at.t);
+}
+
+enum err node_ctimes_touch(struct node *n, struct inode_id dir, int64_t ns)
+{
+	struct notes_times t = {.lacks_atime = true};
+	const enum err e = notes_times(n->kv, dir, &t);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	t.arrival_ns = MAX(t.arrival_ns, ns);
+	t.late_ns = ns;
+	t.late_t = mtime_origin(n->view, dir);
+	return t.late_t == UINT64_MAX ? ERR_NOENT : notes_set_times(n->kv, dir, &t);
 }
 
 void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_times *t)
@@ -165,7 +179,7 @@ void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_time
 		t->arrival_ns = t->late_ns = 0;
 	if (t->arrival_ns && is_in_work_tree(n, inode))
 		t->arrival_ns = t->late_ns;
-	if (t->late_ns && !has_mtime_of(n->view, inode, t->late_t))
+	if (t->late_ns && mtime_origin(n->view, inode) != t->late_t)
 		t->late_ns = 0;
 }
 

@@ -14,6 +14,9 @@ void node_ctimes_applied(void *tree_state, const struct record *r);
 enum err node_ctimes_compare(struct node *n, struct view *rebuilt,
 			     struct inode_id *cursor) MUST_USE;
 
+/* Give a directory an mtime and ctime on this device only, until it changes again. */
+enum err node_ctimes_touch(struct node *n, struct inode_id dir, int64_t ns) MUST_USE;
+
 /* Reduce the notes of an inode to the arrivals that stat(2) shows.  The others become 0. */
 void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_times *t);
 

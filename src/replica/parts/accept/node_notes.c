@@ -64,6 +64,8 @@ enum err node_notes_access(struct node *n, struct event *ev)
 	const int64_t now_ns = n->step.wall_ms * 1000000;
 	struct notes_times t = {0};
 
+	if (ev->access.touched_ns)
+		return node_ctimes_touch(n, ev->access.inode, ev->access.touched_ns);
 	if (sidecars_is_id(ev->access.inode))
 		return ERR_OK; /* nothing would remove the row */
 	enum err e = notes_times(n->kv, ev->access.inode, &t);
