@@ -119,6 +119,44 @@ void storefs_forget_disks(int dirfd)
 		(void)fchmod(dirfd, dir.st_mode & ~(mode_t)S_ISVTX);
 }
 
+/* Return true for a create policy that uses only the disks that already have the directory. */
+static bool preserves_paths(const char *policy)
+{
+	return strncmp(policy, "ep", 2) == 0 || strcmp(policy, "newest") == 0;
+}
+
+static bool has_several_disks(const char *control)
+{
+	auto_free char *list = malloc(XATTR_SIZE_MAX);
+	const ssize_t len =
+		list ? getxattr(control, "user.mergerfs.branches", list, XATTR_SIZE_MAX) : 0;
+
+	return len > 0 && memchr(list, ':', (size_t)len);
+}
+
+bool storefs_is_confined(const char *store, struct storefs_policy *ret)
+{
+	char packs[PATHS_MAX], existing[PATHS_MAX];
+	struct disk disk;
+
+	*ret = (struct storefs_policy){0};
+	disk_find(store, &disk);
+	if (strcmp(disk.type, "fuse.mergerfs") != 0)
+		return false;
+	(void)snprintf(ret->control, sizeof(ret->control), "%s/.mergerfs", disk.dir);
+	if (getxattr(ret->control, "user.mergerfs.func.create", ret->name, sizeof(ret->name) - 1) <
+	    0)
+		return false;
+	if (!preserves_paths(ret->name) || !has_several_disks(ret->control))
+		return false;
+	/* The policy for mkdir, or the user, may have put the directory on several disks. */
+	(void)snprintf(packs, sizeof(packs), "%s/packs", store);
+	paths_nearest(packs, existing);
+	auto_fd dir = open(existing, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return count_disks(dir) == 1;
+}
+
 /* Return the mount option that a mergerfs lacks, or NULL. */
 static const char *missing_pool_option(const char *dir)
 {

@@ -7,6 +7,7 @@
 #ifndef STOREFS_H
 #define STOREFS_H
 
+#include "os/paths.h"
 #include <stdbool.h>
 
 #define STOREFS_CAUSE_MAX 200
@@ -33,6 +34,15 @@ bool storefs_is_cleaned(const char *dir);
 
 /* Return true if a directory is in a mergerfs pool. */
 bool storefs_is_pool(int dirfd);
+
+struct storefs_policy {
+	char name[16]; /* such as "epmfs" */
+	char control[PATHS_MAX + 16]; /* the file whose attributes are the pool's settings */
+};
+
+/* Return true if a store is in a pool of several disks whose create policy keeps it on one.  The
+ * store need not exist yet.  The result is false if the pool's top directory is not mounted. */
+bool storefs_is_confined(const char *store, struct storefs_policy *ret);
 
 /* Return false if a store is in a pool that lacks one of the store's disks.  Otherwise record the
  * disks to which the store has spread. */

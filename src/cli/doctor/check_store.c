@@ -5,6 +5,7 @@
 #include "cli/doctor/check_folder.h"
 #include "cli/mounts/account.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/disk_pool.h"
 #include "os/disk.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -161,6 +162,7 @@ void check_store(struct check *c)
 	if (p)
 		problem_fix(p, "To move the store to a local disk", "peerfs store move %s DIR",
 			    output_quote(field_text(c->folder, "name")));
+	disk_pool_diagnose(c->problems, store);
 	check_index(c, store);
 	/* An open store proves the daemon's access, and this process may be in a sandbox. */
 	if (!inputs_is_open(c->folder))

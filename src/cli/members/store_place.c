@@ -17,6 +17,7 @@
 #include "cli/members/setup.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/service.h"
+#include "cli/status/disk_pool.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
@@ -193,11 +194,15 @@ static enum exits configure(const struct store_place *s, const char *value)
 
 enum exits store_place_set(struct store_place *s)
 {
-	if (!s->is_chosen)
+	if (!s->is_chosen) {
+		if (s->usual[0])
+			disk_pool_warn(s->usual);
 		return EXIT_DONE;
+	}
 	s->made = mkdir(s->path, 0700) == 0; /* I2 */
 	if (!s->made && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", s->path, strerror(errno));
+	disk_pool_warn(s->path);
 	s->is_set = true;
 	return configure(s, s->path);
 }

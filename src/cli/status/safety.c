@@ -8,6 +8,7 @@
  */
 #include "cli/status/safety.h"
 #include "base/duration.h"
+#include "cli/status/disk_pool.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -413,6 +414,7 @@ static void check_own_space(json_t *problems, const json_t *folder)
 	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
 				"this keeper has stopped copying for lack of space");
 
+	disk_pool_offer_fix(p, field_text(folder, "store"));
 	problem_fix(p, "Free some space. To see what the store holds, run",
 		    "peerfs status --verbose %s", output_quote(field_text(folder, "name")));
 	problem_fix(p, "To use a larger disk, run", "peerfs store move %s DIR",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_space.c - text about the space in a store, for status, du and gc */
 #include "cli/status/show_space.h"
+#include "cli/status/disk_pool.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/wording.h"
@@ -175,6 +176,7 @@ void show_space_offer_move(json_t *problem, const json_t *folder)
 {
 	char label[PATHS_MAX + 64];
 
+	disk_pool_offer_fix(problem, field_text(folder, "store"));
 	(void)snprintf(label, sizeof(label), "To move %s to a larger disk, run",
 		       field_text(folder, "store"));
 	problem_fix(problem, label, "peerfs store move %s DIR",

@@ -16,6 +16,7 @@
 #include "cli/client/locate.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/system_unit.h"
+#include "cli/status/disk_pool.h"
 #include "cli/store/store_copy.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
@@ -310,6 +311,7 @@ static enum exits stop_and_transfer(struct move *m)
 		output_set("bytes", json_integer((json_int_t)m->size.disk_bytes));
 		if (storefs_is_cleaned(m->to))
 			output_warn("the store in %s is temporary: " STOREFS_CLEANED, m->to);
+		disk_pool_warn(m->to);
 	}
 	/* A daemon that another command has started meanwhile could not open the folder. */
 	const bool was_started = service_is_running(&m->paths);

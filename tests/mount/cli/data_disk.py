@@ -13,6 +13,7 @@ import pytest
 
 from adopting import mounted
 from devices import eventually, read, skip, tree, write
+from findings import apply_fix, examine, problems_in
 from terminal import Terminal
 
 
@@ -60,14 +61,17 @@ def a_store_in_a_cleaned_directory_is_reported(make):
 
 
 @contextlib.contextmanager
-def pool(device, cache):
+def pool(device, cache, *options, size=None):
+    """Mount a pool with the create policy that Debian's mergerfs has by default."""
     if not shutil.which("mergerfs"):
         skip("no mergerfs")
     disks = [f"{device.dir}-disk{n}" for n in (1, 2)]
     for path in device.dir, *disks:
         os.mkdir(path)
-    options = f"cache.files={cache},category.create=ff,minfreespace=1M"
-    subprocess.check_call(["mergerfs", "-o", options, ":".join(disks), device.dir])
+    for disk in disks if size else ():
+        subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size}", "disk", disk])
+    options = f"cache.files={cache}", "category.create=epmfs", "minfreespace=1M", *options
+    subprocess.check_call(["mergerfs", "-o", ",".join(options), ":".join(disks), device.dir])
     try:
         yield disks
     finally:
@@ -80,6 +84,43 @@ def a_pool_without_memory_maps(make):
         a.run("create", "docs", a.path("docs"), "--store", a.path("store"), code=None)
         if not a.error.count("cache.files=auto-full"):  # newer kernels can map without the cache
             assert a.status()["store"] == a.path("store")
+
+
+@pytest.mark.parametrize("option, is_confined", [
+    ("category.create=epmfs", True), ("category.create=epff", True),
+    ("category.create=newest", True), ("func.mkdir=epall", False), ("func.create=mfs", False),
+    ("category.create=mspmfs", False)])
+def the_policy_of_a_pool(make, option, is_confined):
+    a = make("alpha")
+    with pool(a, "auto-full", option):
+        a.run("create", "docs", a.dir + "-docs", "--store", a.path("store"))
+        assert ("category.create=mfs" in a.error) == is_confined, a.error
+        assert ("store_file_system" in examine(a)) == is_confined
+        a.run("store", "move", "docs", a.path("moved"))
+        assert ("category.create=mfs" in a.error) == is_confined, a.error
+
+
+@pytest.mark.slow(3)
+def a_folder_outgrows_one_disk_of_a_pool(make):
+    """The fix that status prints lets the keeper go on."""
+    a, nas = make("alpha"), make("nas")
+    a.create()
+    with pool(nas, "auto-full", "minfreespace=4G", size="4250M") as disks:
+        nas.run("join", a.invite(), nas.dir + "-docs", "--keep", "--store", nas.path("store"))
+        a.await_keeper()
+        used, spare = sorted(disks, key=lambda disk: not os.listdir(disk))
+        subprocess.check_call(["mount", "-o", "remount,size=4G", used])
+        write(a.path("clip"), random.randbytes(1 << 20))
+
+        def fixes():
+            return [fix for problem in problems_in(nas.json("status")).values()
+                    for fix in problem["fixes"] if "category.create=mfs" in fix["text"]]
+
+        eventually(fixes, what="the advice")
+        apply_fix(nas, fixes()[0])
+        eventually(lambda: "keeper_full" not in problems_in(a.json("status")) and not fixes())
+        a.run("wait", "--copies", "1")
+        assert os.listdir(spare + "/store/packs") and "store_file_system" not in examine(nas)
 
 
 @pytest.mark.slow(3)
@@ -95,6 +136,7 @@ def a_pool_loses_a_disk(make, lost):
         a.await_keeper()
         a.run("wait", "docs", "--copies", "1")
         nas.stop()
+        disks.sort(key=lambda disk: not os.path.exists(disk + "/.peerfs-docs"))
         shutil.copytree(disks[0], disks[1], dirs_exist_ok=True, copy_function=lambda *_: None)
         for pack in glob.glob(disks[0] + "/.peerfs-docs/packs/*"):
             os.rename(pack, pack.replace(*disks))
