@@ -5,6 +5,9 @@
  * After the prefix, the characters of the invitation are collected and those that wrapping and
  * quoting add are skipped.  The words that follow an invitation look like more of it, so its end is
  * the first word boundary at which the checksum matches.
+ *
+ * A list for several folders must be complete.  Its invitations state how many there are.  Release
+ * 0.4.0 and --json leave that out, so the remains of another invitation also count as damage.
  */
 #include "codec/pasted.h"
 #include "base/text.h"
@@ -12,6 +15,13 @@
 #define PREFIX "peerfs1:"
 #define PREFIX_LEN (sizeof(PREFIX) - 1)
 #define VERSION_AT (PREFIX_LEN - 2)
+#define FOLDER_CHARS 8 /* after the prefix; they tell folders apart */
+#define REMAINS_MIN 32 /* characters; a shorter word may be ordinary text */
+
+struct pasted_invitation {
+	char text[INVITATION_TEXT_MAX];
+	size_t start, end; /* offsets in the pasted text */
+};
 
 /* Any version counts, and so does a capital that a phone has put at the start of a sentence. */
 static bool starts_with_prefix(struct bytes text)
@@ -84,30 +94,111 @@ static enum pasted_result read_invitation(struct bytes text, size_t start,
 	return PASTED_DAMAGED;
 }
 
-enum pasted_result pasted_next_invitation(struct bytes text, size_t *offset,
-					  struct pasted_invitation *ret)
+/* Read the first invitation at or after *offset, and advance *offset. */
+static enum pasted_result read_next(struct bytes text, size_t *offset,
+				    struct pasted_invitation *ret)
 {
-	for (; *offset < text.len; ++*offset)
-		if (starts_with_prefix(text_after(text, *offset)))
-			return read_invitation(text, (*offset)++, ret);
-	return PASTED_NONE;
+	while (*offset < text.len && !starts_with_prefix(text_after(text, *offset)))
+		++*offset;
+	if (*offset == text.len)
+		return PASTED_NONE;
+	*ret = (struct pasted_invitation){.start = (*offset)++};
+	return read_invitation(text, ret->start, ret);
 }
 
-enum pasted_result pasted_find_invitation(struct bytes text, struct pasted_invitation *ret)
+/* Return the list length that text starts with, or 0.  A mark that has lost digits gives 2. */
+static size_t stated_count(struct bytes text)
+{
+	size_t count = 0;
+
+	if (!text_take(&text, PASTED_COUNT_MARK))
+		return 0;
+	for (; text_starts_with_digit(text) && count < 10; text = text_after(text, 1))
+		count = 10 * count + (size_t)(text.at[0] - '0');
+	return MAX(count, (size_t)2);
+}
+
+/* Return the list's invitation to the same folder as another, which may be cut off, or NULL. */
+static const char *find_folder(const struct offers *list, const char *invitation)
+{
+	for (size_t k = 0; k < list->count; k++)
+		if (strncmp(list->at[k].invitation, invitation, PREFIX_LEN + FOLDER_CHARS) == 0)
+			return list->at[k].invitation;
+	return NULL;
+}
+
+/* Add an invitation, unless it is a repetition.  Returns false for PASTED_SEVERAL. */
+static bool add(struct offers *list, const char invitation[INVITATION_TEXT_MAX])
+{
+	const char *earlier = find_folder(list, invitation);
+
+	if (earlier)
+		return strcmp(earlier, invitation) == 0;
+	if (list->count == OFFERS_MAX)
+		return false;
+	memcpy(list->at[list->count++].invitation, invitation, INVITATION_TEXT_MAX);
+	return true;
+}
+
+/* Return true if the first word of text looks like a long part of an invitation. */
+static bool starts_with_remains(struct bytes text)
+{
+	bool has_digit = false, has_capital = false;
+	size_t len = 0;
+
+	for (; text.len && !text_blank(text); text = text_after(text, 1), len++) {
+		if (!starts_with_alphanumeric(text) && !strchr("-_:", text.at[0]))
+			return false;
+		has_digit |= text_starts_with_digit(text);
+		has_capital |= text_lower(text.at[0]) != text.at[0];
+	}
+	return len >= REMAINS_MIN && has_digit && has_capital;
+}
+
+/* Look for an unreadable invitation to a folder that is not in the list. */
+static enum pasted_result check_rest(struct bytes text, const struct offers *list,
+				     struct pasted_invitation *next)
+{
+	size_t offset = 0;
+	enum pasted_result result = read_next(text, &offset, next);
+	bool is_before_list = true;
+
+	assert(list->count > 0 && result != PASTED_NONE);
+	if (starts_with_remains(text_skip_blanks((struct bytes){text.at, next->start})))
+		return PASTED_DAMAGED;
+	for (; result != PASTED_NONE; result = read_next(text, &offset, next)) {
+		if (result == PASTED_NEWER)
+			return result;
+		is_before_list &= result != PASTED_FOUND;
+		if (find_folder(list, next->text))
+			continue;
+		/* A subject or an introduction may mention or abbreviate an invitation. */
+		if (!is_before_list || starts_with_remains(text_after(text, next->start)))
+			return PASTED_DAMAGED;
+	}
+	return PASTED_FOUND;
+}
+
+enum pasted_result pasted_find_invitations(struct bytes text, struct offers *list, size_t *ret_end)
 {
 	enum pasted_result best = PASTED_NONE;
-	struct pasted_invitation next;
+	struct pasted_invitation next = {0};
+	size_t expected = 0;
 
-	for (size_t start = 0; start < text.len && best != PASTED_SEVERAL;) {
-		const enum pasted_result result = pasted_next_invitation(text, &start, &next);
+	list->count = 0;
+	for (size_t offset = 0; offset < text.len && best != PASTED_SEVERAL;) {
+		const enum pasted_result result = read_next(text, &offset, &next);
 
-		if (result == PASTED_FOUND && best == PASTED_FOUND &&
-		    strcmp(next.text, ret->text) != 0)
-			best = PASTED_SEVERAL;
-		if (result == PASTED_FOUND)
-			*ret = next;
 		best = MAX(best, result);
+		if (result != PASTED_FOUND)
+			continue;
+		*ret_end = next.end;
+		expected = MAX(expected, stated_count(text_after(text, next.end)));
+		if (!add(list, next.text))
+			best = PASTED_SEVERAL;
 	}
+	if (best == PASTED_FOUND)
+		best = list->count < expected ? PASTED_PARTIAL : check_rest(text, list, &next);
 	explicit_bzero(&next, sizeof(next));
 	return best;
 }

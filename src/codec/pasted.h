@@ -3,27 +3,22 @@
 #ifndef PASTED_H
 #define PASTED_H
 
-#include "codec/wire.h"
+#include "codec/pairing.h"
+
+/* In a printed list, each invitation is followed by this mark and the length of the list. */
+#define PASTED_COUNT_MARK '/'
 
 enum pasted_result {
 	PASTED_NONE, /* nothing starts like an invitation */
 	PASTED_DAMAGED,
 	PASTED_NEWER, /* made by a newer version of peerfs */
+	PASTED_PARTIAL, /* a list lacks some of its invitations */
 	PASTED_FOUND,
-	PASTED_SEVERAL, /* different valid invitations */
+	PASTED_SEVERAL, /* different invitations to one folder, or more than OFFERS_MAX */
 };
 
-struct pasted_invitation {
-	char text[INVITATION_TEXT_MAX]; /* as "peerfs invite" printed it */
-	size_t end; /* the offset after its last character in the pasted text */
-};
-
-/* Search text.  *ret is valid if the result is PASTED_FOUND, and may hold a secret in any case. */
-enum pasted_result pasted_find_invitation(struct bytes text, struct pasted_invitation *ret);
-
-/* Read the first invitation at or after *offset, and advance *offset.  Returns PASTED_NONE at the
- * end. */
-enum pasted_result pasted_next_invitation(struct bytes text, size_t *offset,
-					  struct pasted_invitation *ret);
+/* Copy the valid invitations in text to *list, without repetitions.  Use them only if the result is
+ * PASTED_FOUND, but erase them in any case.  *ret_end is the offset after the last. */
+enum pasted_result pasted_find_invitations(struct bytes text, struct offers *list, size_t *ret_end);
 
 #endif

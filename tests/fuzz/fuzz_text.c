@@ -7,12 +7,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void try_invitation(struct bytes text)
 {
-	struct pasted_invitation found;
+	static struct offers found;
 	struct invitation parsed;
+	size_t end;
 
-	if (pasted_find_invitation(text, &found) != PASTED_FOUND)
+	if (pasted_find_invitations(text, &found, &end) != PASTED_FOUND)
 		return;
-	assert(found.end <= text.len && !invitation_parse(found.text, &parsed));
+	assert(end <= text.len && found.count > 0);
+	for (size_t k = 0; k < found.count; k++)
+		assert(!invitation_parse(found.at[k].invitation, &parsed));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

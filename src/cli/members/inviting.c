@@ -11,6 +11,7 @@
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
 #include "cli/term/output.h"
+#include "codec/pasted.h"
 #include "config/conf.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -23,6 +24,7 @@
 #define DEFAULT_SECONDS 86400
 #define JOIN_WAIT_USEC (UINT64_C(20) * 1000 * 1000)
 #define JOIN_POLL_MS 50
+#define COUNT_TEXT_MAX 24
 
 struct terms {
 	const json_t *folders;
@@ -151,14 +153,20 @@ static size_t cancel_unused(const struct terms *t, size_t first)
 	return used;
 }
 
-/* Issue the invitations as one line, so that they can be pasted into a command. */
-static enum exits issue_line(const struct terms *terms, char *line)
+/* Issue the invitations as one line, so that they can be pasted into a command.  With a count,
+ * "join" notices if some are missing.  JSON has none, because scripts split it at the spaces. */
+static enum exits issue_line(const struct terms *terms, bool with_count, char *line)
 {
+	const size_t count = json_array_size(terms->folders);
+	char suffix[COUNT_TEXT_MAX] = "";
 	enum exits x = EXIT_DONE;
 
-	for (size_t k = 0; !x && k < json_array_size(terms->folders); k++) {
+	if (with_count && count > 1)
+		(void)snprintf(suffix, sizeof(suffix), "%c%zu", PASTED_COUNT_MARK, count);
+	for (size_t k = 0; !x && k < count; k++) {
 		x = issue(terms, terms->role);
 		line = stpcpy(stpcpy(line, k ? " " : ""), issued.at[k].invitation);
+		line = stpcpy(line, suffix);
 	}
 	return x;
 }
@@ -171,7 +179,7 @@ static enum exits issue_to_file(const struct terms *terms, const char *path, cha
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s. Name a new file.", path,
 				   strerror(errno));
-	enum exits x = issue_line(terms, text);
+	enum exits x = issue_line(terms, true, text);
 
 	if (!x && (dprintf(fd, "%s\n", text) < 0 || fsync(fd) < 0))
 		x = client_fail(EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
@@ -184,7 +192,7 @@ static enum exits issue_to_file(const struct terms *terms, const char *path, cha
 
 static enum exits issue_to_output(const struct terms *terms, char *text)
 {
-	const enum exits x = issue_line(terms, text);
+	const enum exits x = issue_line(terms, !output_is_json(), text);
 
 	if (x)
 		return x;
@@ -218,7 +226,7 @@ static void warn_if_local(const char *text)
 
 enum exits inviting_issue(const struct inviting *options)
 {
-	static char text[OFFERS_MAX * INVITATION_TEXT_MAX];
+	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX)];
 	const bool draws = options->qr && !output_is_json();
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);

@@ -31,48 +31,12 @@ static enum exits take_code(const char *text, struct join_input *ret)
 	return x;
 }
 
-/* Add a valid invitation, unless it is a repetition.  Returns false if the list is full, or has
- * another invitation to that folder. */
-static bool add_invitation(struct offers *list, const char text[INVITATION_TEXT_MAX])
-{
-	struct invitation both[2];
-	size_t k = 0;
-
-	while (k < list->count && !invitation_parse(text, &both[0]) &&
-	       !invitation_parse(list->at[k].invitation, &both[1]) &&
-	       memcmp(&both[0].folder, &both[1].folder, sizeof(both[0].folder)) != 0)
-		k++;
-	explicit_bzero(both, sizeof(both));
-	if (k == list->count && k < OFFERS_MAX)
-		memcpy(list->at[list->count++].invitation, text, INVITATION_TEXT_MAX);
-	return k < OFFERS_MAX && strcmp(list->at[k].invitation, text) == 0;
-}
-
-/* Copy the invitations in text to ret, and set *end to the offset after the last. */
 static enum pasted_result find_invitation(struct bytes text, struct join_input *ret, size_t *end)
 {
-	struct pasted_invitation found;
-	enum pasted_result best = PASTED_NONE;
-	bool unreadable = false;
+	const enum pasted_result result = pasted_find_invitations(text, &ret->list, end);
 
-	for (size_t offset = 0; offset < text.len && best != PASTED_SEVERAL;) {
-		const enum pasted_result result = pasted_next_invitation(text, &offset, &found);
-
-		best = MAX(best, result);
-		unreadable |= result == PASTED_DAMAGED || result == PASTED_NEWER;
-		if (result != PASTED_FOUND)
-			continue;
-		*end = found.end;
-		if (!add_invitation(&ret->list, found.text))
-			best = PASTED_SEVERAL;
-	}
 	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
-	explicit_bzero(&found, sizeof(found));
-	if (unreadable && best == PASTED_FOUND && ret->list.count > 1)
-		return PASTED_DAMAGED;
-	if (unreadable && best == PASTED_FOUND)
-		output_warn("the text also contains a damaged invitation, which is skipped");
-	return best;
+	return result;
 }
 
 static enum exits report_invitation(enum pasted_result result)
@@ -88,6 +52,11 @@ static enum exits report_invitation(enum pasted_result result)
 				   "cannot join: the text contains several invitations to one "
 				   "folder, or more than %d in all",
 				   OFFERS_MAX);
+	case PASTED_PARTIAL:
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot join: the invitation is for several folders, and is incomplete or "
+			"damaged. Copy the whole line that \"peerfs invite\" printed");
 	case PASTED_DAMAGED:
 		return client_fail(EXIT_REFUSED,
 				   "cannot join: the invitation is incomplete or damaged. Copy all "
@@ -115,8 +84,10 @@ static bool is_code(struct bytes text)
 
 static bool is_complete(struct bytes text)
 {
-	struct pasted_invitation found;
-	const bool complete = is_code(text) || pasted_find_invitation(text, &found) >= PASTED_FOUND;
+	static struct offers found; /* too large for the stack */
+	size_t end;
+	const bool complete =
+		is_code(text) || pasted_find_invitations(text, &found, &end) >= PASTED_FOUND;
 
 	explicit_bzero(&found, sizeof(found));
 	return complete;

@@ -132,6 +132,11 @@ def printed_invitations(make):
     assert a.json("invite", "docs", "--revoke")["revoked"] == 0
     line = a.run("invite", "--all", "--print", "--uses", "2")
     b.run("join", *line[:-9].split(), code=9)
+    for part in line[1:], line[:-9], *line.split():
+        b.run("join", part, b.dir, code=9)
+        b.run("join", "--file", "-", b.dir, typed=part, code=9)
+        assert "several folders, and is incomplete" in b.error
+    assert "/" not in a.json("invite", "--all", "--print")["invitation"]
     assert [f["exit"] for f in b.json("join", *line.split(), b.dir, "--keep")["folders"]] == [0, 0]
     assert folders_of(b) == {"docs": ("docs", True), "music": ("music", True)}
     write(nas.home + "/invitation", line.encode())

@@ -97,6 +97,14 @@ static void test_large_ignore_file(void **state)
 
 /* ---- invitations and codes ---- */
 
+static struct offers found;
+static size_t found_end;
+
+static enum pasted_result find(struct bytes text)
+{
+	return pasted_find_invitations(text, &found, &found_end);
+}
+
 static void make_invitation(uint8_t secret, char ret[INVITATION_TEXT_MAX])
 {
 	struct invitation i = {
@@ -118,7 +126,6 @@ static void test_wrapped_invitations(void **state)
 		{"peerfs1:AAAA... ", "\\\n", "."},
 	};
 	char invitation[INVITATION_TEXT_MAX];
-	struct pasted_invitation found;
 
 	(void)state;
 	for (size_t width = 8; width < 200; width++) {
@@ -135,11 +142,11 @@ static void test_wrapped_invitations(void **state)
 		const size_t end = text.len;
 
 		wr_bytes(&text, bytes_text(frame[2]));
-		assert_int_equal(pasted_find_invitation(wr_view(&text), &found), PASTED_FOUND);
-		assert_string_equal(found.text, invitation);
-		assert_int_equal(found.end, end);
+		assert_int_equal(find(wr_view(&text)), PASTED_FOUND);
+		assert_string_equal(found.at[0].invitation, invitation);
+		assert_int_equal(found_end, end);
 		text.len = end - 1;
-		assert_int_equal(pasted_find_invitation(wr_view(&text), &found), PASTED_DAMAGED);
+		assert_int_equal(find(wr_view(&text)), PASTED_DAMAGED);
 		wr_fini(&text);
 	}
 }
@@ -148,17 +155,70 @@ static void test_other_invitations(void **state)
 {
 	static char one[INVITATION_TEXT_MAX], other[INVITATION_TEXT_MAX],
 		text[3 * INVITATION_TEXT_MAX];
-	struct pasted_invitation found;
 
 	(void)state;
 	make_invitation(1, one);
 	make_invitation(2, other);
-	assert_int_equal(pasted_find_invitation(LITERAL("peerfs: hello"), &found), PASTED_NONE);
-	assert_int_equal(pasted_find_invitation(LITERAL("see peerfs2:AAAA"), &found), PASTED_NEWER);
+	assert_int_equal(find(LITERAL("peerfs: hello")), PASTED_NONE);
+	assert_int_equal(find(LITERAL("see peerfs2:AAAA")), PASTED_NEWER);
 	(void)snprintf(text, sizeof(text), "%s\n> %s", one, one);
-	assert_int_equal(pasted_find_invitation(bytes_text(text), &found), PASTED_FOUND);
+	assert_int_equal(find(bytes_text(text)), PASTED_FOUND);
 	(void)snprintf(text, sizeof(text), "%s\n> %s", one, other);
-	assert_int_equal(pasted_find_invitation(bytes_text(text), &found), PASTED_SEVERAL);
+	assert_int_equal(find(bytes_text(text)), PASTED_SEVERAL);
+}
+
+/* Print a list for three folders.  Returns the length of one invitation. */
+static size_t make_list(const char *suffix, struct wr *ret)
+{
+	struct invitation i = {
+		.role = ROLE_WRITER, .addr = "192.0.2.1:27182", .folder_name = "docs"};
+	char one[INVITATION_TEXT_MAX];
+
+	for (int k = 0; k < 3; k++) {
+		memset(&i.folder, k, sizeof(i.folder));
+		assert_int_equal(invitation_print(&i, one), ERR_OK);
+		wr_bytes(ret, bytes_text(k ? " " : ""));
+		wr_bytes(ret, bytes_text(one));
+		wr_bytes(ret, bytes_text(suffix));
+	}
+	return strlen(one);
+}
+
+static void test_every_cut_of_a_list(void **state)
+{
+	struct wr list = {0};
+	const size_t one = make_list("/3", &list);
+
+	(void)state;
+	for (size_t cut = 1; cut <= list.len; cut++) {
+		const bool is_whole = cut >= list.len - strlen("/3");
+
+		assert_true(find(text_after(wr_view(&list), cut)) < PASTED_FOUND);
+		/* Without its mark, the first invitation is an ordinary one. */
+		assert_int_equal(find((struct bytes){list.at, cut}) == PASTED_FOUND,
+				 is_whole || cut == one);
+		assert_int_equal(found.count == 3, is_whole);
+	}
+	wr_fini(&list);
+}
+
+static void test_a_list_without_a_count(void **state)
+{
+	struct wr list = {0}, mail = {0};
+	const size_t one = make_list("", &list);
+
+	(void)state;
+	for (size_t cut = 1; cut <= one - 32; cut++) {
+		assert_int_equal(find(text_after(wr_view(&list), cut)), PASTED_DAMAGED);
+		assert_int_equal(find((struct bytes){list.at, 2 * one + 1 - cut}), PASTED_DAMAGED);
+	}
+	wr_bytes(&mail, wr_view(&list));
+	wr_bytes(&mail, LITERAL("\n> This one was cut off: "));
+	wr_bytes(&mail, (struct bytes){list.at, one / 2});
+	assert_int_equal(find(wr_view(&mail)), PASTED_FOUND);
+	assert_int_equal(found.count, 3);
+	wr_fini(&list);
+	wr_fini(&mail);
 }
 
 static void test_codes(void **state)
@@ -187,6 +247,8 @@ int main(void)
 		cmocka_unit_test(test_large_ignore_file),
 		cmocka_unit_test(test_wrapped_invitations),
 		cmocka_unit_test(test_other_invitations),
+		cmocka_unit_test(test_every_cut_of_a_list),
+		cmocka_unit_test(test_a_list_without_a_count),
 		cmocka_unit_test(test_codes),
 	};
 
