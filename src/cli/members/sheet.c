@@ -10,7 +10,6 @@
  * It does so twice: first to learn the folder's name, and again after the questions of "join".
  */
 #include "cli/members/sheet.h"
-#include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/members/address.h"
 #include "cli/members/inviting.h"
@@ -27,17 +26,8 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#define SUMMED (HASH_LEN + 32)
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
-
-static void sum_of(const uint8_t sheet[SHEET_BYTES], uint8_t ret[SHEET_BYTES - SUMMED])
-{
-	struct hash h;
-
-	hash_blake((struct bytes){sheet, SUMMED}, &h);
-	memcpy(ret, h.b, SHEET_BYTES - SUMMED);
-}
 
 /* ---- printing ---- */
 
@@ -104,7 +94,7 @@ static enum exits create_key(const char *folder, printer *print_text)
 		return x;
 	(void)json_unpack(answer, "{s:s, s:s}", "id", &id, "name", &name);
 	if (ids_unhex(id, sheet, HASH_LEN)) {
-		sum_of(sheet, sheet + SUMMED);
+		recovery_page_set_checksum(sheet);
 		(output_is_json() ? print_json : print_text)(sheet, folder, name);
 	}
 	if (!id[0] || fflush(stdout) != 0 || ferror(stdout) || disk_flush(STDOUT_FILENO)) {
@@ -154,37 +144,26 @@ enum exits sheet_print_all(void)
 
 /* ---- reading ---- */
 
-static struct sheet_page page;
+static struct recovery_page page;
 
-static enum exits read_page(const char *path, bool wants_several)
+static bool is_key_of(size_t index, const uint8_t folder[HASH_LEN])
 {
-	uint8_t sum[SHEET_BYTES - SUMMED];
-	const enum exits x = sheet_words_read(path, wants_several, &page);
-
-	for (size_t k = 0; !x && k < page.count; k++) {
-		sum_of(page.keys[k], sum);
-		if (memcmp(sum, page.keys[k] + SUMMED, sizeof(sum)) != 0)
-			return client_fail(EXIT_USAGE,
-					   "invalid recovery key%s%s: checksum mismatch. Check the "
-					   "spelling and order of the words.",
-					   page.count > 1 ? " " : "",
-					   page.count > 1 ? format_number(k + 1).text : "");
-	}
-	return x;
+	return page.keys[index].flaw == RECOVERY_VALID &&
+	       memcmp(page.keys[index].bytes, folder, HASH_LEN) == 0;
 }
 
 static void unpack(size_t index, struct folder_id *ret_folder, struct sign_pair *ret_key)
 {
-	memcpy(ret_folder->b, page.keys[index], HASH_LEN);
-	sign_pair_init(ret_key, page.keys[index] + HASH_LEN);
+	memcpy(ret_folder->b, page.keys[index].bytes, HASH_LEN);
+	sign_pair_init(ret_key, page.keys[index].bytes + HASH_LEN);
 }
 
 enum exits sheet_read(const char *path, struct folder_id *folder, struct sign_pair *ret_key)
 {
-	enum exits x = read_page(path, false);
+	enum exits x = sheet_words_read(path, false, &page);
 	size_t k = 0;
 
-	while (page.count > 1 && k < page.count && memcmp(page.keys[k], folder->b, HASH_LEN) != 0)
+	while (page.count > 1 && k < page.count && !is_key_of(k, folder->b))
 		k++;
 	if (!x && k == page.count)
 		x = client_fail(EXIT_USAGE, "cannot tell which of the recovery keys belongs to "
@@ -427,8 +406,7 @@ static size_t find_accepted(const uint8_t folder[HASH_LEN])
 {
 	size_t k = 0;
 
-	while (k < page.count &&
-	       !(restoring.is_accepted[k] && memcmp(page.keys[k], folder, HASH_LEN) == 0))
+	while (k < page.count && !(restoring.is_accepted[k] && is_key_of(k, folder)))
 		k++;
 	return k;
 }
@@ -440,13 +418,28 @@ static enum exits admit(const struct folder_id *folder, const char *name, struct
 	return use_key(&restoring, find_accepted(folder->b));
 }
 
+static void report_if_missed(size_t index, enum exits code)
+{
+	const struct recovery_key *key = &page.keys[index];
+
+	if (!key->flaw && find_accepted(key->bytes) < page.count)
+		return;
+	(void)client_fail(code, "%s (key %zu) was not restored. Run the command again with %s.",
+			  key->folder[0] ? key->folder : "a folder", index + 1,
+			  key->flaw ? "its words corrected" : "the address of one of its members");
+}
+
 static enum exits restore(struct restoring *r, struct invite_join j)
 {
 	static struct offers found; /* their invitations have ended with the first round */
 	enum exits missed = EXIT_DONE, x = EXIT_DONE;
 
 	for (size_t k = 0; k < page.count; k++) {
-		if (find_accepted(page.keys[k]) < k)
+		if (page.keys[k].flaw) {
+			missed = missed ? missed : EXIT_USAGE;
+			continue;
+		}
+		if (find_accepted(page.keys[k].bytes) < k)
 			continue;
 		const enum exits used = use_key(r, k);
 
@@ -469,11 +462,7 @@ static enum exits restore(struct restoring *r, struct invite_join j)
 		output_say("this device is now an admin. List the members with \"peerfs devices\", "
 			   "and remove the lost ones with \"peerfs revoke\".");
 	for (size_t k = 0; page.count > 1 && k < page.count; k++)
-		if (find_accepted(page.keys[k]) == page.count)
-			(void)client_fail(missed,
-					  "%s (key %zu) was not restored. Run the command again "
-					  "with the address of one of its members.",
-					  page.folders[k][0] ? page.folders[k] : "a folder", k + 1);
+		report_if_missed(k, missed);
 	if (x || !missed)
 		return x;
 	return found.count ? EXIT_PARTLY : missed;
@@ -484,7 +473,7 @@ enum exits sheet_restore(const struct invite_join *j)
 	enum exits x = address_normalize(j->at, restoring.at);
 
 	if (!x)
-		x = read_page(j->file, true);
+		x = sheet_words_read(j->file, true, &page);
 	if (!x)
 		x = client_paths(&restoring.paths);
 	if (!x) /* before there are threads */

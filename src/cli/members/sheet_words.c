@@ -2,125 +2,128 @@
 /* sheet_words.c - read the words of a recovery key, as typed or as saved in a file */
 #include "cli/members/sheet_words.h"
 #include "base/format.h"
-#include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
-#include "codec/words.h"
 #include <unistd.h>
 
-struct reading {
-	struct sheet_page *page;
-	size_t count; /* of the words of all keys */
-};
+#define LINE_BYTES 1024
 
-static struct bytes without_digits(struct bytes word)
+static enum exits parse(struct bytes text, struct recovery_page *ret)
 {
-	while (text_starts_with_digit(word))
-		word = text_after(word, 1);
-	while (word.len && text_starts_with_digit(text_after(word, word.len - 1)))
-		word.len--;
-	return word;
+	const enum err e = recovery_page_parse(text, ret);
+
+	if (e == ERR_FBIG)
+		return client_fail(EXIT_USAGE, "too many recovery keys: the limit is %d",
+				   OFFERS_MAX);
+	return e ? client_fail(exits_of(e), "cannot read the recovery key: %s", err_text(e))
+		 : EXIT_DONE;
 }
 
-static bool is_after_key(const struct reading *r)
+static bool is_after_key(const struct recovery_page *page)
 {
-	return r->count && r->count % SHEET_BYTES == 0;
+	return page->count && page->trailing_words % RECOVERY_KEY_WORDS == 0;
 }
 
-static void note_folder(struct reading *r, struct bytes comment)
+static enum exits read_terminal(bool wants_several, struct recovery_page *page)
 {
-	const uint8_t *first = memchr(comment.at, '"', comment.len),
-		      *last = memrchr(comment.at, '"', comment.len);
-	const size_t key = r->count / SHEET_BYTES;
+	static char text[PROMPT_FILE_MAX + LINE_BYTES];
+	enum exits x = EXIT_DONE;
+	size_t len = 0, number = 1;
 
-	if (first != last && key < OFFERS_MAX)
-		(void)snprintf(r->page->folders[key], sizeof(r->page->folders[key]), "%.*s",
-			       (int)(last - first - 1), (const char *)first + 1);
-}
+	while (!x && len < PROMPT_FILE_MAX && (wants_several || !is_after_key(page))) {
+		const size_t before = page->trailing_words;
+		char *line = text + len;
 
-/* Take all words of a line, or none if one is unknown.  Other text may follow a complete key. */
-static enum exits read_line(struct reading *r, struct bytes line)
-{
-	const uint8_t *comment = memchr(line.at, '#', line.len);
-	size_t count = r->count;
-
-	if (comment) {
-		note_folder(r, text_after(line, (size_t)(comment - line.at)));
-		line.len = (size_t)(comment - line.at);
-	}
-	while (line.len) {
-		const struct bytes word = without_digits(words_next(&line));
-		const size_t key = count / SHEET_BYTES, index = count % SHEET_BYTES;
-
-		if (!word.len)
-			continue;
-		if (key == OFFERS_MAX)
-			return client_fail(EXIT_USAGE, "too many recovery keys: the limit is %d",
-					   OFFERS_MAX);
-		if (!words_find(word, &r->page->keys[key][index]))
-			return is_after_key(r)
-				       ? client_fail(EXIT_DONE,
-						     "skipped the text with the unknown word "
-						     "\"%.*s\" after key %zu",
-						     (int)word.len, (const char *)word.at, key)
-				       : client_fail(EXIT_USAGE,
-						     "invalid recovery key: word %zu, \"%.*s\", is "
-						     "unknown. "
-						     "Check its spelling",
-						     index + 1, (int)word.len,
-						     (const char *)word.at);
-		if (++count % SHEET_BYTES == 0)
-			r->count = count;
-	}
-	r->count = count;
-	return EXIT_DONE;
-}
-
-static enum exits read_terminal(struct reading *r, bool wants_several)
-{
-	char line[1024];
-
-	for (size_t number = 1; wants_several || !is_after_key(r);) {
-		const size_t before = r->count;
-
-		if (is_after_key(r))
+		if (is_after_key(page))
 			(void)fputs("Line 1 of the next key, or Enter if there is none: ", stderr);
 		else
 			(void)fprintf(stderr, "Line %zu of the recovery key: ", number);
-		if (!fgets(line, sizeof(line), stdin) || (is_after_key(r) && line[0] == '\n'))
+		if (!fgets(line, LINE_BYTES, stdin) || (is_after_key(page) && line[0] == '\n'))
 			break;
-		(void)read_line(r, bytes_text(line));
-		number = is_after_key(r) ? 1 : number + (r->count > before);
+		const struct bytes unknown = recovery_page_unknown_word(bytes_text(line));
+
+		if (unknown.len) {
+			(void)client_fail(EXIT_DONE,
+					  "skipped the line, because \"%.*s\" is unknown. If it is "
+					  "part of a key, type it again",
+					  (int)unknown.len, (const char *)unknown.at);
+			continue;
+		}
+		if (line[0] == '\n' && before)
+			(void)fputs(
+				"This key is incomplete. If it has no more lines, press Ctrl-D.\n",
+				stderr);
+		len += strlen(line);
+		x = parse(bytes_text(text), page);
+		number = is_after_key(page) ? 1 : number + (page->trailing_words > before);
 	}
-	explicit_bzero(line, sizeof(line));
-	return EXIT_DONE;
+	explicit_bzero(text, sizeof(text));
+	return x;
 }
 
-static enum exits read_file(struct reading *r, const char *path)
+static enum exits read_file(const char *path, struct recovery_page *page)
 {
 	struct wr text = {0};
 	enum exits x = prompt_file(path, NULL, &text);
-	struct bytes rest = wr_view(&text), line;
 
-	while (!x && text_next_line(&rest, &line))
-		x = read_line(r, line);
+	if (!x)
+		x = parse(wr_view(&text), page);
 	prompt_erase(&text);
 	return x == EXIT_REFUSED ? EXIT_USAGE : x;
 }
 
-enum exits sheet_words_read(const char *path, bool wants_several, struct sheet_page *ret)
+/* Report the flaw of a key, as a warning if code is EXIT_DONE. */
+static void report_flaw(const struct recovery_page *page, size_t index, enum exits code)
 {
-	struct reading r = {.page = ret};
+	const struct recovery_key *key = &page->keys[index];
+	char which[MEMBER_NAME_MAX + 64] = "";
+
+	if (page->count > 1)
+		(void)snprintf(which, sizeof(which), " %zu (%s%sfrom line %zu)", index + 1,
+			       key->folder, key->folder[0] ? ", " : "", key->line);
+	switch (key->flaw) {
+	case RECOVERY_VALID:
+		break;
+	case RECOVERY_UNKNOWN_WORD:
+		(void)client_fail(
+			code,
+			"invalid recovery key%s: word %zu, \"%s\", is unknown. Check its spelling",
+			which, key->unknown_at, key->unknown);
+		break;
+	case RECOVERY_WRONG_LENGTH:
+		(void)client_fail(code, "invalid recovery key%s: it has %s instead of %d", which,
+				  format_count(key->words, "word", "words").text,
+				  RECOVERY_KEY_WORDS);
+		break;
+	case RECOVERY_WRONG_CHECKSUM:
+		(void)client_fail(code,
+				  "invalid recovery key%s: checksum mismatch. Check the spelling "
+				  "and order of the words.",
+				  which);
+		break;
+	}
+}
+
+enum exits sheet_words_read(const char *path, bool wants_several, struct recovery_page *ret)
+{
 	const bool is_stdin = !path || strcmp(path, "-") == 0;
 
 	memset(ret, 0, sizeof(*ret));
-	const enum exits x = is_stdin && isatty(STDIN_FILENO)
-				     ? read_terminal(&r, wants_several)
-				     : read_file(&r, is_stdin ? "-" : path);
+	enum exits x = is_stdin && isatty(STDIN_FILENO) ? read_terminal(wants_several, ret)
+							: read_file(is_stdin ? "-" : path, ret);
 
-	ret->count = r.count / SHEET_BYTES;
-	if (x || is_after_key(&r))
+	if (x)
 		return x;
-	return client_fail(EXIT_USAGE, "invalid recovery key: it has %s instead of %d",
-			   format_count(r.count % SHEET_BYTES, "word", "words").text, SHEET_BYTES);
+	if (!ret->count)
+		return client_fail(EXIT_USAGE,
+				   "invalid recovery key: expected the %d words that \"peerfs "
+				   "recovery --print\" printed",
+				   RECOVERY_KEY_WORDS);
+	x = EXIT_USAGE;
+	for (size_t k = 0; k < ret->count; k++)
+		if (ret->keys[k].flaw == RECOVERY_VALID)
+			x = EXIT_DONE;
+	for (size_t k = 0; k < ret->count; k++)
+		report_flaw(ret, k, x);
+	return x;
 }

@@ -12,6 +12,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_noise \
 	tests/unit/codec/test_pairing \
 	tests/unit/codec/test_record \
+	tests/unit/codec/test_recovery_page \
 	tests/unit/codec/test_seal \
 	tests/unit/codec/test_sqlite \
 	tests/unit/codec/test_store \
