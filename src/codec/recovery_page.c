@@ -10,10 +10,10 @@
  * The words that are left over are flawed keys.  Headings serve only to separate and name those.
  */
 #include "codec/recovery_page.h"
-#include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "codec/words.h"
+#include <stdlib.h>
 
 #define SUMMED (HASH_LEN + 32)
 #define WORDS_MAX ((size_t)2 * OFFERS_MAX * RECOVERY_KEY_WORDS)
@@ -246,7 +246,7 @@ static enum err find_keys(const struct sequence *s, struct recovery_page *page)
 
 enum err recovery_page_parse(struct bytes text, struct recovery_page *ret)
 {
-	auto_free struct sequence *s = calloc(1, sizeof(*s));
+	struct sequence *s = calloc(1, sizeof(*s));
 
 	memset(ret, 0, sizeof(*ret));
 	if (!s)
@@ -256,5 +256,6 @@ enum err recovery_page_parse(struct bytes text, struct recovery_page *ret)
 	if (!e)
 		e = find_keys(s, ret);
 	explicit_bzero(s->at, s->count * sizeof(s->at[0]));
+	free(s);
 	return e;
 }

@@ -5,8 +5,8 @@
 
 #include "codec/pairing.h"
 
-#define RECOVERY_KEY_WORDS (32 + 32 + 4) /* the folder's id, a seed, a checksum: a word per byte   \
-					  */
+/* A key has a word for each byte of the folder's id, a seed and a checksum. */
+#define RECOVERY_KEY_WORDS (32 + 32 + 4)
 
 enum recovery_flaw {
 	RECOVERY_VALID,
