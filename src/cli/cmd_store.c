@@ -19,10 +19,12 @@ static enum exits run_gc(const struct call *call)
 		return command_misuse(
 			call->command,
 			"--discard-edit cannot be used with --dry-run or --older-than");
+	if (edit && command_flag(call, "force"))
+		return command_misuse(call->command, "--discard-edit cannot be used with --force");
 	if (edit)
 		return gc_discard_edit(call->args[0], edit);
 	return gc_run(command_arg(call, 0), command_value(call, "older-than"),
-		      command_flag(call, "dry-run"));
+		      command_flag(call, "dry-run"), command_flag(call, "force"));
 }
 
 static enum exits run_scrub(const struct call *call)
@@ -84,6 +86,7 @@ static enum exits run_move(const struct call *call)
 
 static const struct command_option gc_options[] = {
 	{"older-than", "DURATION", "Keep only this much history, such as 7d; 0 keeps none"},
+	{"force", NULL, "Also erase versions whose replacement is missing"},
 	{"dry-run", NULL, "Show what would be freed, and change nothing"},
 	{"discard-edit", "PATH", "Give up a removed file's edit that cannot be stored"},
 	{0},

@@ -42,6 +42,7 @@ static void collect(struct simnode *n)
 	}
 	request->older_than_ms = older_than_ms[world_below(w, ARRAY_LEN(older_than_ms))];
 	request->trust_clock = !world_chance(w, 4);
+	request->force = request->older_than_ms >= 0 && request->trust_clock;
 	request->dry_run = world_chance(w, 8);
 	const struct collect_request asked = *request;
 	const enum err e = simnode_step(n, &ev);
@@ -301,6 +302,7 @@ static void describe_garbage(struct simnode *n, const struct block *block, char 
 		[COLLECT_UNSTABLE] = "an absent member",
 		[COLLECT_CLOCK] = "its clock",
 		[COLLECT_RETAINED] = "retention",
+		[COLLECT_UNDELIVERED] = "an undelivered file",
 		[COLLECT_BASE] = "a conflict",
 		[COLLECT_HELD] = "a held change",
 		[COLLECT_ALERT] = "an alert",

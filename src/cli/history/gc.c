@@ -85,15 +85,17 @@ static void sum_up(json_t *result, bool dry_run)
 }
 
 /* Merge the answer to one call into the result.  A real run can have two rounds. */
-static void merge(json_t *result, json_t *answer, bool dry_run)
+static void merge(json_t *result, json_t *answer, bool dry_run, bool force)
 {
 	static const char *const sums[] = {"versions", "garbage"};
+	static const char *const erased[] = {"last_readable", "held_versions"};
 
 	for (size_t i = 0; i < ARRAY_LEN(sums) && !dry_run; i++)
 		field_set_signed(answer, sums[i],
 				 signed_field(result, sums[i]) + signed_field(answer, sums[i]));
-	if (field_number(answer, "last_readable") < field_number(result, "last_readable"))
-		(void)json_object_del(answer, "last_readable");
+	for (size_t i = 0; i < ARRAY_LEN(erased) && force; i++)
+		if (field_number(answer, erased[i]) < field_number(result, erased[i]))
+			(void)json_object_del(answer, erased[i]);
 	(void)json_object_del(result, "next");
 	(void)json_object_del(result, "waits_for");
 	(void)json_object_update(result, answer);
@@ -129,7 +131,7 @@ static void announce_wait(const json_t *result)
 	}
 }
 
-static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
+static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run, bool force)
 {
 	struct progress bar = progress_start("Freeing");
 	uint64_t announce_usec = clock_usec() + SILENT_WAIT_USEC;
@@ -139,14 +141,14 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 		json_t *answer;
 
 		x = client_once(false, "gc",
-				json_pack("{s:s, s:I, s:b, s:O*}", "name",
+				json_pack("{s:s, s:I, s:b, s:b, s:O*}", "name",
 					  field_text(result, "name"), "older_than_ms",
-					  (json_int_t)older_than_ms, "dry_run", dry_run, "next",
-					  json_object_get(result, "next")),
+					  (json_int_t)older_than_ms, "dry_run", dry_run, "force",
+					  force, "next", json_object_get(result, "next")),
 				&answer);
 		if (x)
 			break;
-		merge(result, answer, dry_run);
+		merge(result, answer, dry_run, force);
 		json_decref(answer);
 		const uint64_t grace_usec =
 			field_is(result, "waits_for", "truncation") ? SILENT_WORK_USEC : 0;
@@ -167,25 +169,44 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 	return x;
 }
 
-/* Warn and return true if a run gives up the last readable version of a file. */
-static bool warn_of_last_readable(const json_t *result)
+/* Return true if a run has found expired versions whose replacements have not arrived. */
+static bool needs_force(const json_t *result)
 {
-	const uint64_t files = field_number(result, "last_readable");
-
-	if (files)
-		output_warn("--older-than may erase the last readable version of %s in \"%s\". The "
-			    "current version is neither here nor on a connected keeper.",
-			    format_count(files, "file", "files").text, field_text(result, "name"));
-	return files;
+	return field_number(result, "last_readable") || field_number(result, "held_versions");
 }
 
-static enum exits ask_before_erasing(const char *name, int64_t older_than_ms)
+/* Warn of those versions.  action says what gc does with them. */
+static void warn_of_undelivered(const json_t *result, const char *action)
+{
+	const uint64_t files = field_number(result, "last_readable");
+	const uint64_t versions = field_number(result, "held_versions");
+
+	if (files)
+		output_warn("gc %s the last readable version of %s in \"%s\". The current version "
+			    "is neither here nor on a connected keeper.",
+			    action, format_count(files, "file", "files").text,
+			    field_text(result, "name"));
+	if (versions)
+		output_warn("gc %s %s in \"%s\" whose replacement may have reached no keeper.",
+			    action,
+			    format_count(versions, "deleted or replaced version",
+					 "deleted or replaced versions")
+				    .text,
+			    field_text(result, "name"));
+}
+
+/* Set *ret_force if there are such versions, and the user gives them up. */
+static enum exits ask_before_erasing(const char *name, int64_t older_than_ms, bool *ret_force)
 {
 	json_auto_t *plan = json_pack("{s:s}", "name", name);
-	const enum exits x = collect(plan, older_than_ms, true);
+	const enum exits x = collect(plan, older_than_ms, true, false);
 
-	if (x || !warn_of_last_readable(plan) || confirm("Erase anyway?"))
+	if (x || !needs_force(plan))
 		return x;
+	warn_of_undelivered(plan, "would erase");
+	*ret_force = confirm("Erase anyway?");
+	if (*ret_force)
+		return EXIT_DONE;
 	return client_fail(
 		EXIT_LAST_COPY,
 		"nothing was erased. Connect the other devices. If one is gone for good, "
@@ -194,7 +215,7 @@ static enum exits ask_before_erasing(const char *name, int64_t older_than_ms)
 }
 
 /* History within its retention time is not asked for, so it is no failure that it stays. */
-static enum exits outcome(json_t *result)
+static enum exits outcome(json_t *result, bool has_spared)
 {
 	static const char *const reasons[] = {"unacknowledged", "unread", "unreadable",
 					      "mass_changes"};
@@ -215,6 +236,12 @@ static enum exits outcome(json_t *result)
 		blocked = true;
 	else
 		bucket_progress_warn_retained(bucket);
+	if (has_spared)
+		return client_fail(
+			EXIT_PARTLY,
+			"some old versions of \"%s\" were kept, because their replacements have "
+			"not arrived. To erase them for good, add --force",
+			name);
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
 		blocked |= field_number(retained, reasons[i]) > 0;
 	return blocked ? client_fail(EXIT_PARTLY, "some old versions of \"%s\" cannot be freed yet",
@@ -222,7 +249,33 @@ static enum exits outcome(json_t *result)
 		       : EXIT_DONE;
 }
 
-enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
+/* Collect the folder that result names, and add the result to a list. */
+static enum exits run_folder(json_t *result, json_t *list, int64_t older_than_ms, bool dry_run,
+			     bool force)
+{
+	const bool has_age = older_than_ms >= 0;
+	bool has_agreed = false;
+	enum exits x = EXIT_DONE;
+
+	if (has_age && !dry_run && !force && confirm_is_typed())
+		x = ask_before_erasing(field_text(result, "name"), older_than_ms, &has_agreed);
+	if (!x)
+		x = collect(result, older_than_ms, dry_run, force || has_agreed);
+	if (x)
+		return x;
+	const bool has_spared = has_age && !force && !has_agreed && needs_force(result);
+
+	if (force)
+		warn_of_undelivered(result, dry_run ? "would erase" : "has given up");
+	if (has_spared)
+		warn_of_undelivered(result, "keeps");
+	(void)json_array_append(list, result);
+	if (!output_is_json())
+		show_space_collected(result, has_age);
+	return outcome(result, has_spared);
+}
+
+enum exits gc_run(const char *folder, const char *older_than, bool dry_run, bool force)
 {
 	uint64_t ms = 0;
 	const char *why;
@@ -237,24 +290,13 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 		return worst;
 	json_auto_t *all = json_pack("{s:[]}", "folders");
 	const int64_t older_than_ms = older_than ? (int64_t)MIN(ms, INT64_MAX / 2) : -1;
-	const bool asks = older_than && !dry_run && confirm_is_typed();
 
 	json_array_foreach(names, i, name)
 	{
 		json_t *result = json_pack("{s:O}", "name", name);
-		enum exits x = asks ? ask_before_erasing(json_string_value(name), older_than_ms)
-				    : EXIT_DONE;
+		const enum exits x = run_folder(result, json_object_get(all, "folders"),
+						older_than_ms, dry_run, force);
 
-		if (!x)
-			x = collect(result, older_than_ms, dry_run);
-		if (!x) {
-			if (!asks)
-				(void)warn_of_last_readable(result);
-			(void)json_array_append(json_object_get(all, "folders"), result);
-			if (!output_is_json())
-				show_space_collected(result, older_than != NULL);
-			x = outcome(result);
-		}
 		json_decref(result);
 		worst = worst ? worst : x;
 	}
@@ -307,5 +349,5 @@ enum exits gc_discard_edit(const char *folder, const char *path)
 	if (x)
 		return x;
 	output_say("discarded the edit of %s", output_quote(path));
-	return gc_run(folder, NULL, false);
+	return gc_run(folder, NULL, false, false);
 }

@@ -7,6 +7,7 @@
 #include "cli/status/wording.h"
 #include "os/field.h"
 #include "os/paths.h"
+#include <time.h>
 
 #define HISTORY_SHARE 16 /* history above this fraction of cache_size is named as a cause */
 
@@ -245,13 +246,53 @@ static void check_streaming(json_t *problems, const json_t *folder)
 		show_space_offer_move(p, folder);
 }
 
+static void offer_whole_state(json_t *problem, const json_t *hold, const json_t *folder)
+{
+	const char *mount = field_text(folder, "mount"), *dir = field_text(hold, "directory");
+	const uint64_t ms = field_number(hold, "whole_ms");
+	const time_t seconds = (time_t)(ms / 1000);
+	json_auto_t *path =
+		json_sprintf("%s%s%s", mount[0] ? mount : "DIR", dir[0] ? "/" : "", dir);
+	char date[32];
+	struct tm tm;
+
+	if (!path || !gmtime_r(&seconds, &tm) || !strftime(date, sizeof(date), "%FT%T", &tm))
+		return;
+	problem_fix(
+		problem,
+		mount[0] ? "To get a copy of the last whole state, run"
+			 : "To get a copy of the last whole state, mount the folder at DIR and run",
+		"peerfs restore %s --at %s.%03dZ --to \"$(mktemp -d)\"",
+		output_quote(json_string_value(path)), date, (int)(ms % 1000));
+}
+
+static void report_hold(json_t *problems, const json_t *hold, const json_t *folder)
+{
+	const char *example = field_text(hold, "path");
+	const uint64_t deleted = field_number(hold, "deleted");
+	json_t *p = problem_add(problems, PROBLEM_UNDELIVERED,
+				"%s has %s %s, and its new files have not arrived",
+				field_text(hold, "name"), deleted ? "deleted" : "replaced",
+				deleted ? format_count(deleted, "file", "files").text : "files");
+
+	problem_explain(p, "The old versions do not expire until a keeper has the new files%s%s.",
+			example[0] ? ", such as " : "", example);
+	offer_whole_state(p, hold, folder);
+	if (field_flag(hold, "overdue"))
+		problem_fix(p, "To erase the old versions for good, run", "peerfs gc %s --force",
+			    output_quote(field_text(folder, "name")));
+}
+
 void show_space_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *space = json_object_get(folder, "space");
 	const bool is_full = field_flag(folder, "disk_full") || field_flag(folder, "cache_full") ||
 			     field_text(folder, "streaming")[0];
 	const char *key = is_full && erasure_blocker(space) ? "retained_if_erased" : "retained";
+	const json_t *holds = json_object_get(space, "undelivered");
 
+	for (size_t i = 0; i < json_array_size(holds); i++)
+		report_hold(problems, json_array_get(holds, i), folder);
 	check_streaming(problems, folder);
 	/* A connected member normally confirms within seconds. */
 	add_blockers(problems, json_object_get(space, key), field_text(folder, "name"), false);
@@ -282,6 +323,8 @@ static void print_retained(const json_t *retained, const char *folder)
 	} reasons[] = {
 		{"retention", "of history is too recent", "To free all history", "gc",
 		 " --older-than 0"},
+		{"undelivered", "stays until the files that replace it have arrived",
+		 "To erase it with all other history", "gc", " --older-than 0 --force"},
 		{"mass_changes", "can undo a mass change", "To decide about it", "status", ""},
 		{"held_changes", "stays in case held, quarantined or rejected changes are accepted",
 		 "To see them", "status", ""},

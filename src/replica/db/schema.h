@@ -98,6 +98,7 @@
 	X(STATE_DEFERRED,   'E') /* deferred: files whose eviction waits for a keeper */ \
 	X(STATE_CONTACT,    'l') /* node_contact, node_heard, node_stores: per device */ \
 	X(STATE_SPARED,     'L') /* spared: the last readable versions of files */ \
+	X(STATE_HOLDS,      'U') /* holds: history whose replacement has not arrived */ \
 	X(STATE_HELD,       'h') /* helper_cache: blocks that this helper has acknowledged */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
 	X(STATE_COMPLETE,   'C') /* node_complete: the kept and pinned files that were here */ \

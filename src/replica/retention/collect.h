@@ -11,6 +11,7 @@
 #define COLLECT_H
 
 #include "replica/content/content.h"
+#include "replica/retention/hold_survey.h"
 #include "replica/retention/lifetime.h"
 #include "replica/retention/reachable.h"
 #include "replica/retention/unreadable.h"
@@ -22,13 +23,14 @@ struct collect_config {
 	struct kv *kv;
 	struct content *content;
 	struct receipts *receipts;
+	struct stable *stable;
 	struct lifetime lifetime; /* its vector must outlive the round, like the next one */
 	/* Versions outside this vector were written after all that is stable, so their manifests
 	 * need not be complete. */
 	const struct vector *horizon;
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
-	bool erases; /* the user has given an age, so last readable versions expire too */
+	bool force; /* last readable versions and held ones expire too */
 	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
@@ -38,6 +40,7 @@ struct collect_config {
 	enum collect_class (*current)(void *arg, struct inode_id file);
 	/* Return true if a file's keepers lack it, and its author may never deliver it. */
 	bool (*is_stranded)(void *arg, struct inode_id file);
+	enum author_state (*author_state)(void *arg, const struct device_id *author);
 	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
 	 * it, so that nothing can be found through it any more. */
 	enum err (*unread)(void *arg, const struct missing *node, bool *ret_lost);
@@ -51,7 +54,11 @@ struct collect_result {
 	uint64_t blocks; /* that were stored when the round began */
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
-	uint64_t erased_fallbacks; /* files whose last readable version is not spared: see erases */
+	/* These have expired, and only "force" erases them: */
+	uint64_t expired_fallbacks; /* the last readable versions of so many files */
+	uint64_t expired_held; /* stored versions that a hold covers */
+	struct hold_report holds[HOLD_REPORTS_MAX];
+	uint32_t holds_count;
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
 	/* When the first of the versions and names that are left ended, or INT64_MAX.  Conflict
 	 * bases and held changes do not count. */
@@ -64,6 +71,7 @@ struct collect_result {
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
+	bool has_held; /* a hold keeps an expired version, stored here or not */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */
 };

@@ -66,6 +66,7 @@ struct collect_request {
 	int64_t older_than_ms; /* versions that ended so long ago have expired; -1: keep_ms */
 	bool trust_clock; /* use the folder's time instead of the time that expiry may trust */
 	bool dry_run; /* only measure */
+	bool force; /* last readable versions and held ones (holds.h) expire too */
 	uint64_t reclaim_bytes; /* as for node_collect_reclaim(); or 0 */
 };
 

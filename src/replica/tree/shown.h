@@ -56,6 +56,8 @@ struct view_hooks {
 	bool (*preceded)(void *arg, struct where in);
 	/* Return true if the tree has the record with this dot.  May be NULL. */
 	bool (*has_record)(void *arg, struct dot dot);
+	/* Find the device that has a writer id.  May be NULL. */
+	bool (*author)(void *arg, uint64_t inc, struct device_id *ret);
 	/* A copy of this inode will lack some extended attributes.  May be NULL. */
 	void (*omits_xattrs)(void *arg, struct inode_id id, struct bytes name);
 	/* A record from a bundle has been applied.  The hook may query the tree.  May be NULL. */

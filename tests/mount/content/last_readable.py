@@ -246,7 +246,7 @@ def the_only_last_readable_version_does_not_leave(make, by_rename):
 
 
 @pytest.mark.slow(4)
-@pytest.mark.parametrize("answer", ["", "y", None])
+@pytest.mark.parametrize("answer", ["", "y", None, "--force"])
 def gc_asks_before_it_erases_a_last_readable_version(make, answer):
     desk, nas, second = lose_the_third_version(make)
     command = "gc", "docs", "--older-than", "0"
@@ -254,10 +254,12 @@ def gc_asks_before_it_erases_a_last_readable_version(make, answer):
     meet(desk, nas)
     assert nas.json(*command, "--dry-run")["folders"][0]["last_readable"] == 1
     if answer is None:
-        text = nas.run(*command) + nas.error
+        text = nas.run(*command, code=3) + nas.error
+    elif answer == "--force":
+        text = nas.run(*command, answer) + nas.error
     else:
         text = Terminal(nas, *command).answer(answer).finish(0 if answer else 13)
     assert "the last readable version of 1 file" in text
     desk.stop()
-    nas.run("restore", "--unreadable", "docs", code=0 if answer == "" else 3)
-    assert answer != "" or read(nas.path("book")) == second
+    nas.run("restore", "--unreadable", "docs", code=3 if answer else 0)
+    assert answer or read(nas.path("book")) == second

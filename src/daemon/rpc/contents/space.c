@@ -25,6 +25,7 @@
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
+#include "replica/tree/query/gitdir.h"
 #include "store/aside.h"
 #include "store/footprint.h"
 #include "store/reclaim.h"
@@ -38,12 +39,13 @@
 #define MEASURE_AGE_ROW_MS 2 /* or this long for each row, so that polling stays cheap */
 #define CLAIM_USEC 3000000 /* that a client may take for its next call */
 #define ACKS_USEC 30000000 /* that gc waits for connected members to acknowledge */
+#define PROMISE_USEC 10000000 /* that gc waits if only the promise of a keeper is missing */
 #define STALL_USEC 15000000 /* that gc waits for a checkpoint that makes no progress */
 #define REST_MS 5
 
 struct space_request {
 	int64_t older_than_ms; /* -1: keep_versions */
-	bool dry_run;
+	bool dry_run, force;
 	const json_t *next; /* from the previous answer; NULL at first */
 };
 
@@ -169,6 +171,7 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	node_lists_report(n, &lists);
 	field_set_number(object, "retention", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED]);
 	field_set_number(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
+	field_set_number(object, "undelivered", bytes[COLLECT_UNDELIVERED]);
 	field_set_number(object, "clock", bytes[COLLECT_CLOCK]);
 	field_set_number(object, "conflicts", bytes[COLLECT_BASE]);
 	field_set_number(object, "held_changes", bytes[COLLECT_HELD]);
@@ -182,11 +185,49 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	return object;
 }
 
+static json_t *hold_json(struct node *n, const struct hold_report *hold, const char *name)
+{
+	struct view *v = node_view(n);
+	json_t *object = json_object();
+	struct inode_id dir = hold->dir, repository;
+	char path[PATH_MAX];
+
+	/* A part of a repository is of no use. */
+	if (gitdir_enclosing(v, dir, &repository) && !view_parent(v, repository, &dir))
+		dir = repository;
+	tell_put(object, "name", name);
+	tell_put(object, "directory",
+		 view_path(v, dir, path, sizeof(path)) || !path[0] ? "" : path + 1);
+	if (!view_path(v, hold->example, path, sizeof(path)))
+		tell_put(object, "path", path + 1);
+	field_set_signed(object, "whole_ms", hold->whole_ms);
+	field_set_number(object, "deleted", hold->deleted);
+	field_set_flag(object, "overdue", hold->is_overdue);
+	return object;
+}
+
+/* List the devices whose new files have not arrived.  Call it under the folder lock. */
+static json_t *holds_json(struct node *n)
+{
+	struct hold_report holds[HOLD_REPORTS_MAX];
+	const uint32_t count = node_collect_holds(n, holds);
+	auto_free struct node_member *members =
+		count ? calloc(MEMBERS_MAX, sizeof(*members)) : NULL;
+	const uint32_t members_count = members ? node_members(n, members, MEMBERS_MAX) : 0;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < members_count; i++)
+		for (const struct hold_report *h = holds; h < holds + count; h++)
+			if (device_equal(&h->author, &members[i].device))
+				(void)json_array_append_new(list, hold_json(n, h, members[i].name));
+	return list;
+}
+
 static uint64_t history_bytes(const uint64_t *bytes)
 {
 	return bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_UNSTABLE] +
 	       bytes[COLLECT_CLOCK] + bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
-	       bytes[COLLECT_ALERT] + bytes[COLLECT_PREDECESSOR];
+	       bytes[COLLECT_ALERT] + bytes[COLLECT_UNDELIVERED] + bytes[COLLECT_PREDECESSOR];
 }
 
 /* Divide the packs among the classes.  A class can have shrunk since it was measured, the cache
@@ -227,6 +268,7 @@ json_t *space_last_json(const struct daemon *d, struct folder *f)
 
 	node_collect_report(n, &report);
 	field_set(object, "retained", retained_json(n, &report.last, false));
+	field_set(object, "undelivered", holds_json(n));
 	host_unlock(f->host);
 	const uint64_t live = packs.allocated - packs.dead; /* with the blocks' headers */
 	const uint64_t headers = (report.last.blocks - report.last.freed_blocks) * PACK_HEAD;
@@ -390,9 +432,25 @@ static bool is_round_outdated(struct host *h)
 	return report.last.bytes[COLLECT_UNSTABLE] && !has_blocker;
 }
 
+/* Return true if the last round has spared expired versions, which a keeper's next promise may
+ * release. */
+static bool awaits_promise(struct host *h)
+{
+	struct collect_report report;
+
+	host_lock(h);
+	node_collect_answer(host_node(h), &report);
+	const bool awaits_keeper = node_collect_awaits_keeper(host_node(h));
+
+	host_unlock(h);
+	return awaits_keeper && (report.last.has_held || report.last.bytes[COLLECT_UNDELIVERED]);
+}
+
 static bool is_acknowledged(void *arg)
 {
-	return !has_connected_blocker(((struct run *)arg)->folder->host);
+	struct host *h = ((struct run *)arg)->folder->host;
+
+	return !has_connected_blocker(h) && !awaits_promise(h);
 }
 
 static bool is_collector_idle(void *arg)
@@ -496,6 +554,7 @@ static struct event collect_event(const struct space_request *request)
 	return (struct event){.kind = EV_COLLECT,
 			      .collect.request = {.older_than_ms = request->older_than_ms,
 						  .trust_clock = true,
+						  .force = request->force,
 						  .dry_run = request->dry_run}};
 }
 
@@ -606,7 +665,8 @@ static enum err put_round(struct run *run)
 	const struct collect_report report = put_retained(run);
 
 	field_set_number(run->answer, "versions", report.last.expired_versions);
-	field_set_number(run->answer, "last_readable", report.last.erased_fallbacks);
+	field_set_number(run->answer, "last_readable", report.last.expired_fallbacks);
+	field_set_number(run->answer, "held_versions", report.last.expired_held);
 	field_set_number(run->answer, "garbage",
 			 report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
 	return report.skipped ? ERR_AGAIN : ERR_OK;
@@ -627,6 +687,11 @@ static enum err finish_round(struct run *run, const struct space_request *reques
 	    (has_connected_blocker(run->folder->host) || is_round_outdated(run->folder->host))) {
 		run->phase = PHASE_ACKS;
 		run->ticket = clock_usec() + ACKS_USEC;
+		return ERR_OK;
+	}
+	if (!request->dry_run && !run->has_waited && awaits_promise(run->folder->host)) {
+		run->phase = PHASE_ACKS;
+		run->ticket = clock_usec() + PROMISE_USEC;
 		return ERR_OK;
 	}
 	begin_checkpoint(run, request);
@@ -784,6 +849,7 @@ static enum exits on_gc(struct asked *a)
 	const json_t *age = json_object_get(a->parameters, "older_than_ms");
 	const struct space_request request = {.older_than_ms = age ? json_integer_value(age) : -1,
 					      .dry_run = field_flag(a->parameters, "dry_run"),
+					      .force = field_flag(a->parameters, "force"),
 					      .next = json_object_get(a->parameters, "next")};
 
 	if ((age && !json_is_integer(age)) || request.older_than_ms < -1 ||

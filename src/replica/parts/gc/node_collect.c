@@ -51,6 +51,7 @@
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
 /* History may outlast the retention time by this much without being reported. */
 #define OVERDUE_MS INT64_C(3600000)
+#define SILENT_MS (3 * DAY_MS) /* node_heard_ms() may be two days too early */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
 enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING };
@@ -84,6 +85,7 @@ struct node_collect {
 	bool has_changed; /* a version may have ended since the last round began */
 	bool may_journal; /* in the running tick */
 	bool touched; /* a file, in the running step */
+	bool has_held; /* node_collect_has_held() */
 	/* Jobs that wait: */
 	bool has_request, has_listing;
 	struct collect_request request;
@@ -143,6 +145,35 @@ static bool can_read_tree(const struct node *n)
 static bool may_collect(struct node *n)
 {
 	return !n->config.keeps_garbage && !node_trust_waits(n, &node_collect_part);
+}
+
+static bool is_connected(const struct node *n, const struct device_id *device)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (device_equal(&spread_at(n->spread, k)->device, device))
+			return true;
+	return false;
+}
+
+static bool is_reachable(struct node *n, const struct device_id *device)
+{
+	struct device_id through;
+
+	return is_connected(n, device) || relay_route(n->relay, device, &through);
+}
+
+static enum author_state author_state(void *node, const struct device_id *author)
+{
+	struct node *n = node;
+
+	if (device_equal(author, &n->config.device.pub))
+		return AUTHOR_REACHABLE;
+	if (roster_role(n->roster, author) == ROLE_NONE)
+		return AUTHOR_REMOVED;
+	if (is_reachable(n, author))
+		return AUTHOR_REACHABLE;
+	return node_heard_ms(n, author) < n->step.wall_ms - SILENT_MS ? AUTHOR_SILENT
+								      : AUTHOR_OFFLINE;
 }
 
 /* ---- missing manifest nodes ---- */
@@ -319,7 +350,7 @@ static void schedule_expiry(struct node *n)
 
 	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE] &&
 	    !state->result.bytes[COLLECT_UNREAD] && !state->result.bytes[COLLECT_UNSTABLE] &&
-	    !state->result.has_predecessors)
+	    !state->result.has_predecessors && !state->result.has_held)
 		return;
 	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
@@ -348,7 +379,7 @@ void node_collect_review_fallbacks(struct node *n)
 {
 	const struct collect_result *last = &n->collect->state.result;
 
-	if (last->has_fallbacks && last->has_predecessors)
+	if (last->has_held || (last->has_fallbacks && last->has_predecessors))
 		schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
@@ -566,7 +597,7 @@ static bool may_edit_purged(struct node *n)
 static bool is_stranded(void *node, struct inode_id file)
 {
 	struct node *n = node;
-	struct device_id author, through;
+	struct device_id author;
 	struct view_attr attr;
 
 	if ((!keepers_count(n->keepers, file) && n->up->current(n, file) != COLLECT_KEPT) ||
@@ -577,10 +608,7 @@ static bool is_stranded(void *node, struct inode_id file)
 	if (attr.mtime_ns / 1000000 < n->step.wall_ms - HOUR_MS ||
 	    !log_device(n->log, attr.version.inc, &author))
 		return true;
-	for (uint32_t k = 0; k < spread_count(n->spread); k++)
-		if (device_equal(&spread_at(n->spread, k)->device, &author))
-			return false;
-	return !relay_route(n->relay, &author, &through);
+	return !is_reachable(n, &author);
 }
 
 static enum err begin_job(struct node *n)
@@ -592,11 +620,12 @@ static enum err begin_job(struct node *n)
 		.kv = n->kv,
 		.content = n->content,
 		.receipts = &n->receipts,
+		.stable = n->stable,
 		.lifetime = lifetime_of(n, job),
 		.horizon = vector_ref(log_applied(n->log)),
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
-		.erases = job->request.older_than_ms >= 0,
+		.force = job->request.force,
 		.keeper_state = n->up->keeper_state(n),
 		.is_purging = node_purge_is_collecting(n),
 		.may_edit_purged = may_edit_purged(n),
@@ -604,6 +633,7 @@ static enum err begin_job(struct node *n)
 		.arg = n,
 		.current = n->up->current,
 		.is_stranded = is_stranded,
+		.author_state = author_state,
 		.unread = on_unread,
 		.drop_damaged = drop_damaged,
 		.block = job->kind == JOB_LISTING ? on_block : NULL};
@@ -651,7 +681,7 @@ static void set_outcome(struct outcome *outcome, const struct job *job, int64_t 
 /* Return true if a job has judged the store as a background round would. */
 static bool measures_state(const struct job *job)
 {
-	return job->kind != JOB_LISTING && job->request.older_than_ms < 0 &&
+	return job->kind != JOB_LISTING && job->request.older_than_ms < 0 && !job->request.force &&
 	       (!job->request.trust_clock || !job->request.dry_run);
 }
 
@@ -694,6 +724,7 @@ static void end_job(struct node *n, bool complete)
 	}
 	if (complete && !job->request.dry_run) {
 		note_range(n, job);
+		c->has_held = job->result.has_held;
 		c->rounds++;
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
@@ -870,6 +901,11 @@ static void keep_what_event_uses(struct collect *round, const struct event *ev)
 	collect_end_step(round);
 }
 
+static bool awaits_contents(const struct collect_result *result)
+{
+	return result->has_fallbacks || result->has_held;
+}
+
 static void update_schedule(struct node *n, const struct event *ev)
 {
 	const uint64_t *bytes = n->collect->state.result.bytes;
@@ -886,9 +922,11 @@ static void update_schedule(struct node *n, const struct event *ev)
 	if (changed || (ev->kind == EV_RELEASE && (bytes[COLLECT_OPEN] || n->collect->job.kind)))
 		schedule(n, delay_usec(n));
 	if ((ev->kind == EV_ACK || ev->kind == EV_PIECE) &&
-	    (n->collect->state.result.has_fallbacks ||
-	     (n->collect->job.round && collect_result(n->collect->job.round)->has_fallbacks)))
+	    (awaits_contents(&n->collect->state.result) ||
+	     (n->collect->job.round && awaits_contents(collect_result(n->collect->job.round)))))
 		schedule(n, delay_usec(n)); /* the current version may be complete now */
+	if (node_clock_take_expired(n))
+		schedule(n, DELAY_MIN_USEC);
 	if (ev->kind == EV_UP && bytes[COLLECT_UNREAD])
 		schedule(n, START_USEC);
 	if ((ev->kind == EV_ADMIT || ev->kind == EV_ROSTER) && changed &&
@@ -977,12 +1015,25 @@ enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id
 	return is_hidden ? COLLECT_OBSTACLE_DUPLICATE : COLLECT_OBSTACLE_LOST;
 }
 
-static bool is_connected(const struct node *n, const struct device_id *device)
+uint32_t node_collect_holds(struct node *n, struct hold_report ret[HOLD_REPORTS_MAX])
 {
-	for (uint32_t k = 0; k < spread_count(n->spread); k++)
-		if (device_equal(&spread_at(n->spread, k)->device, device))
-			return true;
-	return false;
+	const struct collect_result *last = &n->collect->state.result;
+	uint32_t count = 0;
+
+	for (const struct hold_report *h = last->holds; h < last->holds + last->holds_count; h++)
+		if (h->is_overdue || !is_reachable(n, &h->author))
+			ret[count++] = *h;
+	return count;
+}
+
+bool node_collect_has_held(const struct node *n)
+{
+	return n->collect->has_held;
+}
+
+bool node_collect_awaits_keeper(struct node *n)
+{
+	return keepers_current(n->keepers, false) < keepers_in_state(n->keepers, KEEPERS_REACHABLE);
 }
 
 uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_blocker *ret,

@@ -49,6 +49,14 @@ enum collect_obstacle {
  * may be advised to remove that file, so this checks that the report still holds. */
 enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret);
 
+/* Get the holds that the last round has reported, except those whose upload has resumed.  Return
+ * their number. */
+uint32_t node_collect_holds(struct node *n, struct hold_report ret[HOLD_REPORTS_MAX]);
+/* Return true if a hold kept an expired version in the last round that stored the holds. */
+bool node_collect_has_held(const struct node *n);
+/* Return true if a reachable keeper has yet to confirm the latest changes. */
+bool node_collect_awaits_keeper(struct node *n);
+
 struct collect_blocker {
 	struct device_id device;
 	int64_t since_ms; /* its last acknowledgement, or else its admission */

@@ -31,14 +31,17 @@ struct node_keep_history {
 	struct map *touched; /* the files that have changed, by ids_key() */
 	const struct vector *done; /* versions that ended within it were requested; owned */
 	bool has_failed; /* no connected device had one of their blocks */
+	bool has_held; /* node_collect_has_held() after the last step */
 };
 
 static void add_version(struct node *n, const struct history_version *version, struct wr *to)
 {
 	struct manifest root;
 
-	if (version->since_ms < node_collect_cutoff_ms(n) ||
-	    manifest_decode(version->h.content, &root) || root.is_inline ||
+	if (version->since_ms < node_collect_cutoff_ms(n) &&
+	    !holds_cover_stored(n->view, version->ender, version->since_ms))
+		return;
+	if (manifest_decode(version->h.content, &root) || root.is_inline ||
 	    thin_is_due(n->view, version, node_clock_expiry_ms(n)))
 		return;
 	wr_u32(to, (uint32_t)version->h.content.len);
@@ -104,7 +107,8 @@ void node_keep_history_rescan(struct node *n)
 	struct node_keep_history *h = n->kept_history;
 
 	vector_unref(h->done);
-	*h = (struct node_keep_history){.is_scanning = true, .touched = h->touched};
+	*h = (struct node_keep_history){
+		.is_scanning = true, .touched = h->touched, .has_held = h->has_held};
 }
 
 enum err node_keep_history_touched(struct node *n, struct inode_id file)
@@ -229,15 +233,23 @@ enum err node_keep_history_tick(struct node *n)
 	return ERR_OK;
 }
 
+/* A new keeper has skipped the held versions as expired, until its collector found the hold. */
+static void note_step(struct node *n, const struct event *ev)
+{
+	const bool has_held = node_collect_has_held(n);
+
+	(void)ev;
+	if (has_held && !n->kept_history->has_held)
+		node_keep_history_rescan(n);
+	n->kept_history->has_held = has_held;
+}
+
 static void check(struct node *n)
 {
 	assert(!n->kept_history->is_scanning || !n->kept_history->done); /* I1 */
 }
 
 const struct part node_keep_history_part = {
-	PART_STATE(kept_history),
-	.waits_for = DOUBT_UNSETTLED,
-	.fini = fini,
-	.deadline = node_keep_history_deadline,
-	.check = check,
+	PART_STATE(kept_history), .waits_for = DOUBT_UNSETTLED,           .fini = fini,
+	.note_step = note_step,   .deadline = node_keep_history_deadline, .check = check,
 };

@@ -85,6 +85,11 @@ static void on_omits_xattrs(void *arg, struct inode_id id, struct bytes name)
 		    text);
 }
 
+static bool on_author(void *tree, uint64_t inc, struct device_id *ret)
+{
+	return log_device(((struct tree_state *)tree)->log, inc, ret);
+}
+
 static bool build(struct tree_state *tree, struct kv *kv)
 {
 	const struct view_hooks view = {.arg = tree,
@@ -99,6 +104,7 @@ static bool build(struct tree_state *tree, struct kv *kv)
 					.wall = on_wall,
 					.preceded = node_clock_preceded,
 					.has_record = on_has_record,
+					.author = on_author,
 					.omits_xattrs = on_omits_xattrs,
 					.applied = node_ctimes_applied};
 	const struct outbox_hooks outbox = {tree, on_unsealed};

@@ -420,6 +420,16 @@ static enum err node_clock_sweep_history(struct node *n)
 			     keep_ms ? keep_ms + today_ms - node_clock_expiry_ms(n) : 0);
 }
 
+bool node_clock_take_expired(struct node *n)
+{
+	struct history_sweep *sweep = &n->clock->sweep;
+
+	if (!sweep->has_garbage || sweep->at.len) /* one round is enough for a whole sweep */
+		return false;
+	sweep->has_garbage = false;
+	return true;
+}
+
 static void expiry_key(struct step_key *k)
 {
 	step_key_init(k, TABLE_STATE);

@@ -36,6 +36,8 @@ bool node_clock_has_jumped(const struct node *n, uint64_t up_usec, int64_t wall_
  * after a pause.  A caller that is told to trust the clock uses node_clock_wall_ms() instead.
  */
 int64_t node_clock_expiry_ms(const struct node *n);
+/* Return true if the hourly sweep has found expired history since the last call. */
+bool node_clock_take_expired(struct node *n);
 
 struct node_clock_fault {
 	int64_t offset_ms; /* positive if the clock is ahead; 0 if it is unset and nothing is known

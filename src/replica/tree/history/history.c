@@ -34,6 +34,7 @@
 #include "base/hash.h"
 #include "replica/tree/history/alert_rows.h"
 #include "replica/tree/history/history_rows.h"
+#include "replica/tree/history/holds.h"
 #include "replica/tree/history/spared.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
@@ -971,25 +972,40 @@ static bool is_spared(struct view *v, const struct rkey *k, struct bytes value)
 	return describes_removed(v, k, value, &inode) && spared_has(v, inode, NULL);
 }
 
-/* Return true if the collector's next round may find that an expired row is_spared(). */
-static bool may_be_spared(struct view *v, const struct rkey *k, struct bytes value,
-			  int64_t cutoff_ms)
+/* Return true if a hold covers a row.  The held files also need the directories that they were in,
+ * whichever device has moved or removed those since. */
+static bool is_on_hold(struct view *v, const struct rkey *k, struct bytes value)
 {
 	struct rd row = rd_of(value);
-	struct inode_id inode;
-	auto_inode i = {0};
+	const int64_t since_ms = (int64_t)rd_u64(&row);
+	struct history_name name;
+	auto_inode inode = {0};
 
-	if ((int64_t)rd_u64(&row) >= cutoff_ms || !describes_removed(v, k, value, &inode))
+	if (holds_cover_stored(v, history_writer_of(v, k, value), since_ms))
+		return true;
+	if (!holds_begin_between(v, INT64_MIN, since_ms))
 		return false;
-	const struct rkey versions = key_inode(ROW_VERSION, inode);
-
-	return cells_inode(v, inode, &i) ? i.listed && i.heads_count : rows_any(v, &versions);
+	if (k->b[1] == ROW_NAME && history_read_name(v, k, value, &name))
+		return name.type == TYPE_DIR && holds_begin_between(v, name.from_ms, since_ms);
+	if (k->b[1] == ROW_INODE &&
+	    history_inode(v, rows_key_inode_at(k, HISTORY_KEY_HEAD), &inode))
+		return inode.type == TYPE_DIR && holds_begin_between(v, inode.made_ms, since_ms);
+	return false;
 }
 
 bool history_outlasts_expiry(struct view *v, const struct rkey *k, struct bytes value)
 {
 	return is_contested(v, k) || is_protected(v, k, value) || is_spared(v, k, value) ||
+	       is_on_hold(v, k, value) ||
 	       (k->b[1] == ROW_VERSION ? may_be_base(v, k) : is_for_collector(v, k));
+}
+
+static bool may_delete(struct view *v, const struct rkey *k, struct bytes value,
+		       const struct history_expiry *expiry)
+{
+	if (is_for_collector(v, k) || is_spared(v, k, value) || is_on_hold(v, k, value))
+		return false;
+	return !expiry->defers || !expiry->defers(expiry->arg, history_writer_of(v, k, value));
 }
 
 /* The row in hand: gone, dated anew, or left. */
@@ -1004,8 +1020,7 @@ static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 		return;
 	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
 
-	if (r.bad || (!lasts && expired &&
-		      !(has_collector && (is_for_collector(v, k) || is_spared(v, k, value))))) {
+	if (r.bad || (!lasts && expired && (!has_collector || may_delete(v, k, value, expiry)))) {
 		rows_del(v, k);
 		return;
 	}
@@ -1072,10 +1087,20 @@ enum err history_delete(struct view *v, const struct history_version *h)
 	return v->bad;
 }
 
+static bool leave_to_collector(void *sweep, struct dot writer)
+{
+	(void)writer;
+	((struct history_sweep *)sweep)->has_garbage = true;
+	return true;
+}
+
 enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_usec, int64_t wall_ms,
 		       int64_t keep_ms)
 {
-	const struct history_expiry expiry = {.today_ms = wall_ms, .cutoff_ms = wall_ms - keep_ms};
+	const struct history_expiry expiry = {.today_ms = wall_ms,
+					      .cutoff_ms = wall_ms - keep_ms,
+					      .defers = leave_to_collector,
+					      .arg = s};
 	bool beyond = s->at.len > 0, more = keep_ms != 0;
 	auto_wr value = {0};
 
@@ -1086,8 +1111,7 @@ enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_use
 		s->at = rows_key(TABLE_HISTORY);
 	for (uint32_t n = 0; n < HISTORY_SWEEP_ROWS && more; n++) {
 		more = rows_next(v, &s->at, 1, beyond, &s->at, &value);
-		if (more && !(s->has_collector &&
-			      may_be_spared(v, &s->at, wr_view(&value), expiry.cutoff_ms)))
+		if (more)
 			sweep_row(v, &s->at, wr_view(&value), &expiry, s->has_collector);
 		beyond = true;
 	}

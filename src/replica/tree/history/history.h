@@ -164,13 +164,14 @@ bool history_was_accepted_copy(struct view *v, const struct history_version *h);
 
 /* ---- expiry ---- */
 
-/* Return true if an undecided mass change or an open conflict needs a row after it has expired. */
+/* Return true if a hold, an undecided mass change or an open conflict needs an expired row. */
 bool history_outlasts_expiry(struct view *v, const struct rkey *k, struct bytes value);
 
 struct history_sweep { /* zeroed: at the beginning */
 	uint64_t due_usec; /* of the next step */
 	struct rkey at; /* rows up to there are done; len 0: a sweep begins */
-	bool has_collector; /* versions are left to the collector of contents */
+	bool has_collector; /* only the collector of contents deletes rows, as it knows the holds */
+	bool has_garbage; /* set when a row is left for it; the caller clears it */
 };
 /*
  * One step of a sweep, if it is due: rows whose end is longer ago than keep_ms go.  A date that is
@@ -183,6 +184,9 @@ enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_use
 struct history_expiry {
 	int64_t today_ms; /* the new date of rows that are protected, or dated in the future */
 	int64_t cutoff_ms; /* rows with an earlier date have expired */
+	/* Optional: return true to leave an expired row for later.  writer is its record. */
+	bool (*defers)(void *arg, struct dot writer);
+	void *arg;
 };
 enum history_found {
 	HISTORY_FOUND_END,

@@ -19,6 +19,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/history/history_rows.h"
+#include "replica/tree/history/holds.h"
 #include "replica/tree/history/spared.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/pages/history_item.h"
@@ -172,6 +173,8 @@ static bool find_tombstone(const struct exporter *x, struct inode_id id, struct 
 	for (uint32_t k = 0; k < ret->heads_count; k++)
 		if (refers_to_blocks(&ret->heads[k]))
 			return true; /* I2 */
+	if (holds_cover_stored(x->v, ret_removal->ender, ret_removal->since_ms))
+		return true;
 	return ret_removal->since_ms >= x->filter->cutoff_ms || spared_has(x->v, id, NULL) ||
 	       alert_rows_protects(x->v, id, (struct stamp){0, 0});
 }

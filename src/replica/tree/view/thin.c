@@ -16,6 +16,7 @@
 #include "codec/manifest.h"
 #include "replica/tree/history/alert_rows.h"
 #include "replica/tree/history/history_rows.h"
+#include "replica/tree/history/holds.h"
 #include "replica/tree/history/spared.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
@@ -374,6 +375,8 @@ static bool is_dropped(struct view *v, const struct history_version *h, const st
 
 	if (h->h.o.t <= s->first_t || !find_ending(v, h, &end) || end.by.t > s->horizon_t ||
 	    is_scheduled(h->h.o.time_ms, &end, s->horizon_ms))
+		return false;
+	if (holds_cover_stored(v, h->ender, end.since_ms))
 		return false;
 	return !is_among_last(v, h) && !spared_has(v, h->inode, &h->h.o.dot) &&
 	       !has_conflict_mark(v, h) && !history_was_copy(v, h) &&

@@ -13,7 +13,7 @@
  * - the last version of a file that was deleted, and conflict copies;
  * - versions that were written concurrently with another change of the file, and their bases;
  * - versions that were replaced by one with an earlier modification time, as by a restore;
- * - versions that an undecided mass change replaced;
+ * - versions that an undecided mass change replaced, or that a hold covers (holds.h);
  * - versions from before the store was first opened by a program that thins.
  *
  * This module only decides.  The history sweep deletes the rows, and node_thin.h keeps the state.

@@ -112,7 +112,7 @@ static struct collect_result collect(struct side *s, struct collect_request r)
 	return report.last;
 }
 
-static const struct collect_request everything = {.trust_clock = true};
+static const struct collect_request everything = {.trust_clock = true, .force = true};
 
 /* Return the chunks of a class.  A stored chunk is a little longer than its contents. */
 static uint64_t measure(struct side *s, enum collect_class class)
@@ -125,7 +125,7 @@ static uint64_t measure(struct side *s, enum collect_class class)
 /* End the protection of the last readable versions that have expired. */
 static void erase_expired(struct side *s)
 {
-	(void)collect(s, (struct collect_request){.older_than_ms = KEEP_MS});
+	(void)collect(s, (struct collect_request){.older_than_ms = KEEP_MS, .force = true});
 }
 
 static void tick(struct side *s, bool full)

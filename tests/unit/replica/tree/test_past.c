@@ -590,15 +590,16 @@ static void test_base_of_kept(void **state)
 	fix_free(f);
 }
 
-/* Run a whole sweep after everything has expired.  It leaves the versions to the collector. */
+/* Sweep as the collector does after everything has expired, but leave the versions. */
 static void expire_all(struct fix *f)
 {
-	struct history_sweep sweep = {.has_collector = true};
+	const struct history_expiry expiry = {.today_ms = INT64_C(1) << 44,
+					      .cutoff_ms = INT64_C(1) << 44};
+	struct rkey at = {0};
+	auto_past row = {0};
 
-	do
-		assert_int_equal(history_sweep(f->v, &sweep, sweep.due_usec, INT64_C(1) << 44, 1),
-				 ERR_OK);
-	while (sweep.at.len);
+	while (history_scan(f->v, &at, &expiry, &row) != HISTORY_FOUND_END)
+		assert_int_equal(f->v->bad, ERR_OK);
 }
 
 /* Device 2 writes through an old handle, past a version that it has seen and then drops.  This

@@ -1,0 +1,682 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hold_survey.c - find the history that must not expire ahead of its replacement
+ *
+ * Records travel faster than contents.  After "git gc", "gzip" or "tar && rm", the members know
+ * that the old files are deleted long before they have the new one.  If its author is lost then,
+ * the deleted files are the only copy.  Nothing tells which file replaces which, so the rule is per
+ * device:
+ *
+ *	While a version is undelivered, nothing expires that its author has ended since writing it.
+ *
+ * need_of() defines "undelivered".  A version that nobody is going to fetch is excluded while its
+ * author is active, because the history would otherwise grow for ever.
+ *
+ *	CURRENT    begin a hold at each author's oldest undelivered version
+ *	SET_ASIDE  add the undelivered versions that another device has replaced or deleted
+ *	ENDED      list the undelivered versions that their own author has ended
+ *	CHAIN      move each hold back to those of them that it covers
+ *	NAMES      find the directory that contains the held files, for the report
+ *
+ * ENDED and CHAIN are for a replacement that was itself replaced, as by a second "git gc".
+ * One pass from the newest version to the oldest finds the whole chain: once a hold has moved back
+ * to a version, the later ones cannot move it further.
+ *
+ * I1  an author has at most one hold, and during a survey that hold only grows
+ * I2  the holds are used only when the survey is complete
+ */
+#include "replica/retention/hold_survey.h"
+#include "base/map.h"
+#include "base/room.h"
+#include "codec/manifest.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/history/history_rows.h"
+#include "replica/tree/merge/dirs.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/merge/unread.h"
+#include "replica/tree/view/thin.h"
+#include <stdlib.h>
+
+#define STEP_BLOCKS 16
+#define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
+#define WRITING_MAX_MS DAY_MS /* from the creation of a file to its first version */
+#define UPLOAD_MAX_MS DAY_MS /* a longer hold is no ordinary upload */
+#define EMPTY_VERSIONS_MAX 4 /* that may precede the first contents of a file */
+
+enum stage { CURRENT, SET_ASIDE, ENDED, CHAIN, NAMES, COMPLETE };
+
+enum need { /* why a version matters to this device */
+	    NEED_NONE,
+	    /* If it is incomplete here: */
+	    NEED_AUTHOR_GONE, /* nobody is to fetch it, and its author may never return */
+	    NEED_KEEPER, /* another keeper has yet to fetch it */
+	    NEED_HERE, /* this device keeps or pins it */
+	    /* In any case, because a helper keeps only the blocks that the members list: */
+	    NEED_HELPER
+};
+
+struct candidate { /* a version that may be undelivered */
+	struct device_id author;
+	struct inode_id file;
+	enum need need;
+	struct dot from; /* the record with which the author began to write it */
+	uint64_t from_t;
+	int64_t from_ms;
+	struct dot ender; /* zeros if it is current */
+	int64_t ended_ms; /* INT64_MAX if it is the visible version */
+};
+
+struct finding {
+	struct hold hold;
+	uint64_t from_t;
+	unsigned needs; /* a bit for the enum need of each of its versions */
+	struct hold_report report;
+	struct inode_id last_dir; /* that include_dir() has seen */
+	bool has_expired;
+};
+
+struct hold_survey {
+	struct hold_survey_config config;
+	const struct lifetime *lifetime;
+	struct view *view;
+	enum stage stage;
+	struct finding *findings;
+	uint32_t count, capacity;
+	struct map *touched; /* the files to look at again, by ids_key() */
+	struct map *chain; /* ~from_t, file -> struct candidate */
+	struct wr removed; /* the ids of the files that have no name */
+	/* Where the stage goes on: */
+	struct inode_id file;
+	size_t removed_done; /* bytes */
+	struct rkey row;
+	/* The versions whose blocks are being looked up: */
+	struct wr queue; /* each: struct candidate, length u32, manifest */
+	size_t queue_done; /* bytes */
+	uint64_t offset, blocks; /* of the first, which are known to be here */
+};
+
+struct hold_survey *hold_survey_new(const struct hold_survey_config *config)
+{
+	struct hold_survey *s = calloc(1, sizeof(*s));
+
+	if (!s)
+		return NULL;
+	s->config = *config;
+	s->lifetime = config->lifetime;
+	s->view = config->lifetime->view;
+	s->touched = map_new();
+	s->chain = map_new();
+	if (s->touched && s->chain)
+		return s;
+	hold_survey_free(s);
+	return NULL;
+}
+
+void hold_survey_free(struct hold_survey *s)
+{
+	if (!s)
+		return;
+	map_free(s->touched);
+	map_free(s->chain);
+	wr_fini(&s->removed);
+	wr_fini(&s->queue);
+	free(s->findings);
+	free(s);
+}
+
+/* ---- the rule ---- */
+
+static enum author_state state_of(const struct hold_survey *s, const struct device_id *author)
+{
+	return s->config.author_state(s->config.arg, author);
+}
+
+/* The promise of a silent keeper counts only while the author is still there. */
+static bool has_reached(const struct hold_survey *s, const struct device_id *keeper,
+			struct inode_id file, const struct device_id *author)
+{
+	if (!keepers_last_promise_covers(s->lifetime->keepers, keeper, file))
+		return false;
+	return keepers_contact(s->lifetime->keepers, keeper)->state >= KEEPERS_LIVING ||
+	       state_of(s, author) < AUTHOR_SILENT;
+}
+
+/* Judge a current version. */
+static enum need need_of(const struct hold_survey *s, struct inode_id file,
+			 const struct device_id *author)
+{
+	struct keepers *keepers = s->lifetime->keepers;
+	const struct ack_promise *promise = stable_own_promise(s->config.stable);
+	const bool is_own = device_equal(author, s->lifetime->self);
+	const struct device_id *keeper;
+	enum need need = NEED_NONE;
+
+	if (!is_own && promise && keepers_own_covers(keepers, promise, file))
+		return NEED_NONE;
+	for (uint32_t k = 0; (keeper = keepers_next(keepers, &k));) {
+		if (device_equal(keeper, author)) /* its copy is lost with it */
+			continue;
+		if (has_reached(s, keeper, file, author))
+			return NEED_NONE;
+		if (keepers_is_helper(keepers, keeper))
+			need = NEED_HELPER;
+		else if (!need && keepers_holds(keepers, keeper, file) != KEEPERS_NOT)
+			need = NEED_KEEPER;
+	}
+	if (need == NEED_HELPER)
+		return need;
+	if (is_own)
+		return NEED_NONE;
+	if (s->config.current(s->config.arg, file) == COLLECT_KEPT)
+		return NEED_HERE;
+	if (need)
+		return need;
+	return state_of(s, author) >= AUTHOR_SILENT ? NEED_AUTHOR_GONE : NEED_NONE;
+}
+
+/* Judge a version that another device than its author has ended. */
+static enum need need_of_set_aside(const struct hold_survey *s, const struct history_version *ended,
+				   const struct device_id *author)
+{
+	const struct lifetime *l = s->lifetime;
+	struct holding_rule rule;
+	const bool keeps_all = keepers_rule(l->keepers, l->self, &rule) && !rule.of;
+
+	if (unread_is_awaited(s->view, &ended->h)) /* by "restore --unreadable" */
+		return keeps_all ? NEED_HERE : NEED_KEEPER;
+	/* Removing an unreadable file must not erase weeks of history at once.  Like any other
+	 * removal, it takes effect after the retention time. */
+	if (keeps_all && ended->since_ms >= l->cutoff_ms && state_of(s, author) >= AUTHOR_SILENT)
+		return NEED_HERE;
+	return NEED_NONE;
+}
+
+static bool is_old(const struct hold_survey *s, const struct finding *f)
+{
+	return f->hold.from_ms < s->lifetime->wall_ms - UPLOAD_MAX_MS;
+}
+
+/* Judge the versions that the author of a hold has both written and ended.  Promises say nothing
+ * about them, so only a device that would have fetched them can tell whether they arrived. */
+static enum need need_of_ended(const struct hold_survey *s, const struct finding *f)
+{
+	if (f->needs & 1u << NEED_HERE)
+		return NEED_HERE;
+	if (f->needs & 1u << NEED_HELPER && is_old(s, f))
+		return NEED_HELPER;
+	return NEED_NONE;
+}
+
+/* ---- findings ---- */
+
+static struct finding *find(const struct hold_survey *s, const struct device_id *author)
+{
+	for (uint32_t k = 0; k < s->count; k++)
+		if (device_equal(&s->findings[k].hold.author, author))
+			return &s->findings[k];
+	return NULL;
+}
+
+static struct finding *find_writer(const struct hold_survey *s, struct dot record)
+{
+	struct device_id author;
+
+	return s->count && log_device(s->lifetime->log, record.inc, &author) ? find(s, &author)
+									     : NULL;
+}
+
+static struct finding *find_covering(const struct hold_survey *s, struct dot writer,
+				     int64_t since_ms)
+{
+	struct finding *f = find_writer(s, writer);
+
+	return f && holds_includes(&f->hold, writer, since_ms) ? f : NULL;
+}
+
+/* Return NULL without memory. */
+static struct finding *find_or_add(struct hold_survey *s, const struct device_id *author)
+{
+	struct finding *f = find(s, author);
+	struct hold stored;
+
+	if (f) /* I1 */
+		return f;
+	f = room_for_one(s->findings, s->count, &s->capacity, sizeof(*f));
+	if (!f)
+		return NULL;
+	s->findings = f;
+	f += s->count++;
+	*f = (struct finding){.hold = {.author = *author, .from_ms = INT64_MAX},
+			      .from_t = UINT64_MAX,
+			      .report.author = *author};
+	if (holds_get(s->view, author, &stored))
+		f->hold.given_up_ms = stored.given_up_ms;
+	return f;
+}
+
+static void move_back(struct finding *f, const struct candidate *c)
+{
+	f->hold.from_ms = MIN(f->hold.from_ms, c->from_ms);
+	if (c->from_t >= f->from_t)
+		return;
+	f->from_t = c->from_t;
+	f->hold.from = c->from;
+}
+
+static uint32_t depth_of(struct view *v, struct inode_id dir)
+{
+	uint32_t depth = 0;
+
+	while (depth < HOLDING_DEPTH_MAX && dirs_parent(v, dir, &dir))
+		depth++;
+	return depth;
+}
+
+static struct inode_id common_ancestor(struct view *v, struct inode_id a, struct inode_id b)
+{
+	struct inode_id dirs[] = {a, b};
+	uint32_t depths[] = {depth_of(v, a), depth_of(v, b)};
+
+	while (!inode_equal(dirs[0], dirs[1])) {
+		const size_t deeper = depths[1] > depths[0];
+
+		if (!depths[deeper] || !dirs_parent(v, dirs[deeper], &dirs[deeper]))
+			return INODE_ROOT;
+		depths[deeper]--;
+	}
+	return dirs[0];
+}
+
+/* Widen the directory of a report.  A removed directory is included by the row of its own name. */
+static void include_dir(struct view *v, struct finding *f, struct inode_id dir)
+{
+	if (inode_equal(dir, f->last_dir) || !dirs_live(v, dir))
+		return;
+	f->last_dir = dir;
+	f->report.dir = inode_none(f->report.dir) ? dir : common_ancestor(v, f->report.dir, dir);
+}
+
+static enum err add_to_chain(struct hold_survey *s, const struct candidate *c)
+{
+	struct rkey key = {0};
+
+	rows_key_u64(&key, ~c->from_t);
+	rows_key_inode(&key, c->file);
+	return map_put(s->chain, rows_key_bytes(&key),
+		       (struct bytes){(const uint8_t *)c, sizeof(*c)});
+}
+
+static enum err add_undelivered(struct hold_survey *s, const struct candidate *c)
+{
+	if (s->stage == ENDED)
+		return add_to_chain(s, c);
+	struct finding *f = find_or_add(s, &c->author);
+
+	if (!f)
+		return fail(ERR_NOMEM);
+	if (s->stage == CURRENT && c->from_t < f->from_t)
+		f->report.example = c->file;
+	move_back(f, c);
+	/* A version that was set aside, also as a conflict copy, may stay unreadable for ever.  If
+	 * its author goes on working, the later history must expire. */
+	f->hold.until_ms = MAX(f->hold.until_ms, c->ended_ms);
+	if (f->hold.until_ms != INT64_MAX && state_of(s, &c->author) >= AUTHOR_SILENT)
+		f->hold.until_ms = INT64_MAX;
+	f->needs |= 1u << c->need;
+	return ERR_OK;
+}
+
+static void follow_chain(struct hold_survey *s)
+{
+	struct rkey first = {0};
+	struct bytes key, value;
+	struct candidate c;
+
+	if (!map_next(s->chain, rows_key_bytes(&first), false, &key, &value)) {
+		s->stage = NAMES;
+		return;
+	}
+	assert(value.len == sizeof(c));
+	memcpy(&c, value.at, sizeof(c));
+	rows_key_part(&first, key);
+	(void)map_del(s->chain, rows_key_bytes(&first));
+	struct finding *f = find_covering(s, c.ender, c.ended_ms);
+
+	if (f)
+		move_back(f, &c);
+}
+
+/* ---- looking up blocks ---- */
+
+static bool is_first_version(struct view *v, struct inode_id file, const struct origin *version)
+{
+	struct walk earlier = history_versions(file, version->t - 1);
+	auto_past old = {0};
+
+	for (int k = 0; k < EMPTY_VERSIONS_MAX && history_versions_next(v, &earlier, &old); k++)
+		if (manifest_size(old.h.content))
+			return false;
+	return true;
+}
+
+/* A new file counts from its creation, because "tar --remove-files" deletes before it closes. */
+static void set_start(struct view *v, struct candidate *c, const struct origin *version)
+{
+	auto_inode file = {0};
+
+	c->from = version->dot;
+	c->from_t = version->t;
+	c->from_ms = version->time_ms;
+	if (c->file.inc != version->dot.inc || c->file.op > version->dot.op)
+		return;
+	if (!cells_inode(v, c->file, &file) && !history_inode(v, c->file, &file))
+		return;
+	if (file.made_ms < version->time_ms - WRITING_MAX_MS ||
+	    !is_first_version(v, c->file, version))
+		return;
+	c->from.op = c->file.op;
+	c->from_t = MIN(c->from_t, file.born.t);
+	c->from_ms = MIN(c->from_ms, file.made_ms);
+}
+
+static void enqueue(struct hold_survey *s, struct candidate *c, const struct head *version)
+{
+	if (c->need == NEED_NONE)
+		return;
+	set_start(s->view, c, &version->o);
+	wr_raw(&s->queue, c, sizeof(*c));
+	wr_u32(&s->queue, (uint32_t)version->content.len);
+	wr_bytes(&s->queue, version->content);
+}
+
+static enum err require_block(void *kv, const struct missing *block)
+{
+	return mapping_has(kv, &block->name);
+}
+
+/* Look up a few more blocks.  Returns ERR_NOENT if one is missing, and ERR_AGAIN until the end. */
+static enum err look_up(struct hold_survey *s, struct bytes manifest)
+{
+	struct mapping_walk walk = {require_block, s->view->kv, s->offset, STEP_BLOCKS, false};
+	struct manifest root;
+
+	if (manifest_decode(manifest, &root) || s->blocks > BLOCKS_MAX)
+		return ERR_NOENT;
+	const enum err e = mapping_walk(s->view->kv, &root, &walk);
+
+	if (e == ERR_NOMEM || e == ERR_IO)
+		return e;
+	if (e || walk.blind)
+		return ERR_NOENT;
+	s->offset = walk.off;
+	s->blocks += STEP_BLOCKS;
+	return walk.off < root.size ? ERR_AGAIN : ERR_OK;
+}
+
+static enum err check_queued(struct hold_survey *s)
+{
+	struct rd queue = rd_of(wr_view(&s->queue));
+	struct candidate c;
+
+	(void)rd_span(&queue, s->queue_done);
+	rd_copy(&queue, &c, sizeof(c));
+	const uint32_t len = rd_u32(&queue);
+	const struct bytes manifest = rd_bytes(&queue, len);
+
+	assert(!queue.bad);
+	const enum err e = c.need == NEED_HELPER ? ERR_NOENT : look_up(s, manifest);
+
+	if (e == ERR_AGAIN)
+		return ERR_OK;
+	s->offset = s->blocks = 0;
+	if (!rd_left(&queue))
+		wr_reset(&s->queue);
+	s->queue_done = s->queue.len - rd_left(&queue);
+	return e == ERR_NOENT ? add_undelivered(s, &c) : e;
+}
+
+/* ---- the walks ---- */
+
+/* Find the author of a version.  Returns false if the contents have arrived with their record. */
+static bool find_uploader(const struct hold_survey *s, const struct head *version,
+			  struct device_id *ret)
+{
+	struct manifest root;
+
+	return !manifest_decode(version->content, &root) && !root.is_inline &&
+	       log_device(s->lifetime->log, version->o.dot.inc, ret);
+}
+
+static void visit_file(struct hold_survey *s, struct inode_id id)
+{
+	auto_inode file = {0};
+	struct place_row name;
+
+	if (!cells_inode(s->view, id, &file) || !file.heads_count)
+		return;
+	if ((file.listed || file.is_orphan) && !reg_anchor(s->view, &file, &name)) {
+		ids_key_inode(&s->removed, id);
+		return;
+	}
+	for (uint32_t k = 0; k < file.heads_count && !s->view->bad; k++) {
+		struct candidate c = {.file = id,
+				      .ended_ms = k ? file.heads[0].o.time_ms : INT64_MAX};
+
+		if (!find_uploader(s, &file.heads[k], &c.author))
+			continue;
+		c.need = need_of(s, id, &c.author);
+		enqueue(s, &c, &file.heads[k]);
+	}
+}
+
+static enum err visit_next_file(struct hold_survey *s)
+{
+	const enum err e = holding_next(s->view, &s->file);
+	uint8_t buffer[INODE_ID_LEN] = {0};
+	struct bytes key, value;
+
+	if (!e)
+		visit_file(s, s->file);
+	if (e != ERR_NOENT)
+		return e;
+	if (!map_next(s->touched, BYTES_OF(buffer), false, &key, &value)) {
+		s->stage = SET_ASIDE;
+		return ERR_OK;
+	}
+	struct rd id = rd_of(key);
+	const struct inode_id file = ids_rd_key_inode(&id);
+
+	(void)map_del(s->touched, ids_key(buffer, file));
+	visit_file(s, file);
+	return ERR_OK;
+}
+
+static void visit_ended(struct hold_survey *s, const struct history_version *ended)
+{
+	struct candidate c = {
+		.file = ended->inode, .ender = ended->ender, .ended_ms = ended->since_ms};
+
+	if (!find_uploader(s, &ended->h, &c.author))
+		return;
+	const bool by_author = log_is_own(s->lifetime->log, ended->ender.inc, &c.author);
+	const struct finding *f = find(s, &c.author);
+
+	if (s->stage == SET_ASIDE && !by_author)
+		c.need = need_of_set_aside(s, ended, &c.author);
+	if (s->stage == ENDED && by_author && f && ended->h.o.t < f->from_t)
+		c.need = need_of_ended(s, f);
+	enqueue(s, &c, &ended->h);
+}
+
+static void visit_next_removed(struct hold_survey *s)
+{
+	struct rd ids = rd_of(wr_view(&s->removed));
+	struct history_version ended;
+	auto_inode file = {0};
+
+	(void)rd_span(&ids, s->removed_done);
+	s->removed_done += INODE_ID_LEN;
+	if (!cells_inode(s->view, ids_rd_key_inode(&ids), &file)) /* it is in the history now */
+		return;
+	history_removal(s->view, &file, &ended);
+	for (uint32_t k = 0; k < file.heads_count; k++) {
+		ended.h = file.heads[k];
+		visit_ended(s, &ended);
+	}
+}
+
+static void visit_name(struct hold_survey *s, struct bytes value)
+{
+	struct history_name name;
+
+	if (!history_read_name(s->view, &s->row, value, &name))
+		return;
+	struct finding *f =
+		find_covering(s, history_writer_of(s->view, &s->row, value), name.since_ms);
+
+	if (f)
+		include_dir(s->view, f, name.parent);
+}
+
+/* Begin a walk at the first history row of a kind. */
+static struct rkey first_row(enum history_row kind)
+{
+	return (struct rkey){HISTORY_KEY_HEAD, {TABLE_HISTORY, (uint8_t)kind}};
+}
+
+static void visit_next_row(struct hold_survey *s)
+{
+	const enum history_row kind = s->stage == NAMES ? ROW_NAME : ROW_VERSION;
+	auto_past ended = {0};
+
+	if (!s->row.len)
+		s->row = first_row(kind);
+	if (!rows_next(s->view, &s->row, HISTORY_KEY_HEAD, true, &s->row, &ended.raw)) {
+		s->stage = s->count ? s->stage + 1 : COMPLETE;
+		s->row.len = s->removed_done = 0;
+	} else if (kind == ROW_NAME) {
+		visit_name(s, wr_view(&ended.raw));
+	} else if (history_read_version(s->view, &s->row, wr_view(&ended.raw), &ended)) {
+		visit_ended(s, &ended);
+	}
+}
+
+enum err hold_survey_step(struct hold_survey *s)
+{
+	enum err e = ERR_OK;
+
+	s->view->bad = ERR_OK;
+	if (s->queue.bad || s->removed.bad)
+		return fail(ERR_NOMEM);
+	if (s->stage == COMPLETE)
+		return ERR_NOENT;
+	if (s->queue.len)
+		e = check_queued(s);
+	else if (s->stage == CURRENT)
+		e = visit_next_file(s);
+	else if (s->stage == CHAIN)
+		follow_chain(s);
+	else if (s->stage != NAMES && s->removed_done < s->removed.len)
+		visit_next_removed(s);
+	else
+		visit_next_row(s);
+	return e ? e : s->view->bad;
+}
+
+enum err hold_survey_touched(struct hold_survey *s, struct inode_id file)
+{
+	uint8_t key[INODE_ID_LEN];
+
+	if (s->stage != CURRENT || inode_compare(file, s->file) > 0)
+		return ERR_OK;
+	return map_put(s->touched, ids_key(key, file), (struct bytes){key, 0});
+}
+
+/* ---- results ---- */
+
+enum err hold_survey_store(const struct hold_survey *s, int64_t given_up_ms)
+{
+	auto_wr list = {0};
+
+	assert(s->stage == COMPLETE); /* I2 */
+	for (uint32_t k = 0; k < s->count; k++) {
+		struct hold hold = s->findings[k].hold;
+
+		hold.given_up_ms = MAX(hold.given_up_ms, given_up_ms);
+		holds_encode(&list, &hold);
+	}
+	if (list.bad)
+		return fail(ERR_NOMEM);
+	holds_store(s->view, wr_view(&list));
+	return s->view->bad;
+}
+
+bool hold_survey_covers(const struct hold_survey *s, const struct history_version *ended)
+{
+	assert(s->stage == COMPLETE); /* I2 */
+	return find_covering(s, ended->ender, ended->since_ms) != NULL;
+}
+
+bool hold_survey_has_author(const struct hold_survey *s, struct dot record)
+{
+	return find_writer(s, record) != NULL;
+}
+
+void hold_survey_count(struct hold_survey *s, const struct history_version *ended, bool is_expired)
+{
+	struct finding *f = find_covering(s, ended->ender, ended->since_ms);
+
+	assert(f);
+	f->has_expired |= is_expired;
+	if (ended->end == HISTORY_GONE && !thin_was_saved_over(s->view, ended->inode))
+		f->report.deleted++;
+}
+
+/* Return the nearest directory, at or above dir, whose path has not changed since a timestamp. */
+static struct inode_id unmoved_ancestor(struct view *v, struct inode_id dir, uint64_t t)
+{
+	struct inode_id found = dir;
+	auto_dir row = {0};
+
+	for (uint32_t depth = 0; !inode_equal(dir, INODE_ROOT); depth++) {
+		if (depth == HOLDING_DEPTH_MAX || !cells_dir(v, dir, &row))
+			return INODE_ROOT;
+		dir = dirs_effective(&row)->parent;
+		if (row.at.t >= t)
+			found = dir;
+	}
+	return found;
+}
+
+static bool is_reported(const struct hold_survey *s, const struct finding *f)
+{
+	const enum author_state state = state_of(s, &f->hold.author);
+
+	if (f->has_expired && is_old(s, f) && !inode_none(f->report.example))
+		return true;
+	if (!f->report.deleted) /* "restore --unreadable" is the advice for edited files */
+		return false;
+	if (f->has_expired && is_old(s, f))
+		return true;
+	if (f->needs == 1u << NEED_AUTHOR_GONE) /* no upload was interrupted */
+		return state == AUTHOR_REMOVED;
+	return state != AUTHOR_REACHABLE;
+}
+
+uint32_t hold_survey_report(const struct hold_survey *s, struct hold_report ret[HOLD_REPORTS_MAX])
+{
+	uint32_t count = 0;
+
+	assert(s->stage == COMPLETE); /* I2 */
+	for (uint32_t k = 0; k < s->count && count < HOLD_REPORTS_MAX; k++) {
+		const struct finding *f = &s->findings[k];
+
+		if (!is_reported(s, f))
+			continue;
+		ret[count] = f->report;
+		ret[count].whole_ms = f->hold.from_ms - 1;
+		ret[count].dir = unmoved_ancestor(s->view, f->report.dir, f->from_t);
+		ret[count++].is_overdue = f->has_expired && is_old(s, f);
+	}
+	return count;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * holds.h - history that must not expire, because its replacement has not arrived
+ *
+ * A hold covers the history rows that one device has written since its oldest undelivered version.
+ * The collector finds the holds (retention/hold_survey.h), and stores them before it deletes
+ * anything.  Expiry, thinning and the export of history read them.  They are not journaled: each
+ * round finds them again.  Failures are in v->bad, and a row then counts as covered.
+ */
+#ifndef PEERFS_HOLDS_H
+#define PEERFS_HOLDS_H
+
+#include "replica/tree/row_types.h"
+
+struct hold {
+	struct device_id author;
+	struct dot from; /* the first of its records that is covered */
+	int64_t from_ms; /* the time of that record */
+	int64_t until_ms; /* rows with a later date are not covered; usually INT64_MAX */
+	int64_t given_up_ms; /* the user has given up the rows with an earlier date */
+};
+
+/* Return true if a hold covers a row with this date, which a record of its author has written. */
+bool holds_includes(const struct hold *hold, struct dot writer, int64_t since_ms);
+
+/* Return true if a stored hold covers a row.  The writer of a version's row is its "ender". */
+bool holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms);
+/* Return true if a stored hold begins between two times. */
+bool holds_begin_between(struct view *v, int64_t first_ms, int64_t last_ms);
+/* Read the stored hold of a device.  Returns false if there is none. */
+bool holds_get(struct view *v, const struct device_id *author, struct hold *ret);
+
+/* Append a hold to a list. */
+void holds_encode(struct wr *list, const struct hold *hold);
+/* Replace the stored holds by a list.  An unchanged list causes no write. */
+void holds_store(struct view *v, struct bytes list);
+
+#endif

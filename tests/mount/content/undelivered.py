@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: MIT
+"""Deleted files do not expire while the files that replace them have reached no keeper."""
+
+import base64
+import os
+import shlex
+import subprocess
+
+import pytest
+
+from buckets import MIB, check_files, put
+from devices import eventually, helper, pair, read, write
+from terminal import Terminal
+
+pytestmark = pytest.mark.devices
+ERASE = "gc", "docs", "--older-than", "0"
+WORKLOADS = {
+    "gzip": "gzip -1 -r photos",
+    "tar": "tar -I 'gzip -1' -cf new.tgz photos && rm -r photos",
+    "remove-files": "tar -I 'gzip -1' -cf new.tgz --remove-files photos",
+}
+
+
+@helper
+def fill(laptop):
+    os.makedirs(laptop.path("work/photos"))
+    put(laptop, **{"work/archive": 5000, "older": 5000})
+    files = put(laptop, **{"work/photos/small": 10})
+    # Its compressed form shares no chunk with it, and takes over a minute at the lowest rate.
+    files["work/photos/large"] = base64.b64encode(os.urandom(4 * MIB))
+    write(laptop.path("work/photos/large"), files["work/photos/large"])
+    laptop.await_keeper()
+    laptop.run("wait", "docs", "--copies", "1")
+    return files
+
+
+@helper
+def replace(laptop, desk, workload):
+    os.unlink(laptop.path("older"))
+    subprocess.run(WORKLOADS[workload], shell=True, check=True, cwd=laptop.path("work"))
+    os.mkdir(laptop.path("done"))
+    eventually(lambda: os.path.exists(desk.path("done")), what="the deletions")
+
+
+@helper
+def begin_upload(make, workload):
+    desk, laptop = pair(make)
+    for device in desk, laptop:
+        device.run("keep", "docs", "all")
+    files = fill(laptop)
+    laptop.run("limit", "docs", "--lan-up", "64K")
+    replace(laptop, desk, workload)
+    return desk, laptop, files
+
+
+@helper
+def lose(laptop, desk):
+    laptop.run("pause")
+    laptop.stop()
+    eventually(lambda: not desk.connected(), what="the disconnection")
+
+
+@helper
+def advice(device):
+    """Return the words of the restore that status offers, without its target; or None."""
+    for problem in device.status()["problems"]:
+        if problem["id"] == "undelivered":
+            return shlex.split(problem["fixes"][0]["command"])[1:-1]
+    return None
+
+
+@helper
+def follow_advice(device):
+    """Return the restored contents of work/photos/large."""
+    eventually(lambda: advice(device), what="the advice")
+    target = os.path.join(device.home, "restored")
+    os.mkdir(target)
+    device.run(*advice(device), target)
+    (found,) = [at for at, _, names in os.walk(target) if "large" in names]
+    assert any(name.startswith("small") for name in os.listdir(found))
+    return read(os.path.join(found, "large"))
+
+
+@pytest.mark.parametrize("workload", WORKLOADS)
+def the_last_whole_state_outlives_the_laptop(make, workload):
+    desk, laptop, files = begin_upload(make, workload)
+    assert not advice(desk) and not advice(laptop)
+    lose(laptop, desk)
+    eventually(lambda: advice(desk), what="the advice")
+    assert advice(desk)[1].startswith(desk.path("work"))
+    desk.run("retire", "beta")
+    desk.run("restore", "--unreadable", "docs", code=3)
+    os.rename(desk.path("work"), desk.path("broken"))
+    desk.run(*ERASE, code=3)
+    assert "add --force" in desk.error
+    desk.stop()
+    desk.run("fsck", "docs", "--rebuild", code=None)
+    desk.start()
+    desk.run(*ERASE, code=3)
+    assert follow_advice(desk) == files["work/photos/large"]
+    desk.run("restore", desk.path("older"), code=None)
+    assert not os.path.exists(desk.path("older"))
+    assert desk.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
+    desk.run(*ERASE)
+    assert not advice(desk)
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("answer", ["", "y"])
+def a_typed_gc_asks(make, answer):
+    desk, laptop, _ = begin_upload(make, "tar")
+    lose(laptop, desk)
+    desk.run("retire", "beta")
+    text = Terminal(desk, *ERASE).answer(answer).finish(0 if answer else 13)
+    assert "2 deleted or replaced versions" in text
+    assert desk.json(*ERASE, "--dry-run")["folders"][0]["held_versions"] == (0 if answer else 2)
+
+
+@pytest.mark.slow(4)
+def a_helper_keeps_what_it_has_no_replacement_for(make):
+    laptop, nas = make("laptop"), make("nas")
+    laptop.create()
+    nas.run("join", laptop.invite("--role", "helper"))
+    laptop.run("keep", "docs", "all", "--helper", "nas")
+    files = fill(laptop)
+    laptop.run("evict", laptop.path("work/photos"))
+    laptop.run("limit", "docs", "--lan-up", "64K")
+    put(laptop, replacement=4 * MIB)
+    os.unlink(laptop.path("work/photos/large"))
+    laptop.run("config", "set", "folder.docs.keep_versions", "0")
+    for device in laptop, nas:
+        device.run("gc", "docs")
+    laptop.run("restore", laptop.path("work/photos/large"))
+    check_files(laptop, files)
+
+
+@pytest.mark.slow(4)
+def a_full_keeper_can_give_the_held_versions_up(make):
+    nas, laptop = pair(make)
+    nas.run("keep", "docs", "all")
+    fill(laptop)
+    nas.run("config", "set", "folder.docs.keep_free", "1000T")
+    eventually(lambda: nas.status()["streaming"], what="the lack of space")
+    replace(laptop, nas, "gzip")
+    assert "--older-than 0 --force" in nas.run(*ERASE, code=3)
+    assert nas.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
