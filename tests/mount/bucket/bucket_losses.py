@@ -62,7 +62,9 @@ def a_lost_bucket_leaves_the_other_keeper(make):
     usb.stop()
     eventually(lambda: laptop.connected() == keeper.connected() == 1)
     server.script = [s3_mock.error(403, "InvalidAccessKeyId")] * 1000
-    assert not laptop.json("evict", "docs")["local"] and "also on usb" in laptop.error
+    assert laptop.json("evict", "docs")["deferred"]["files"] and "also on usb" in laptop.error
+    usb.start()
+    eventually(lambda: not laptop.json("du", "docs")["local"], what="the deferred eviction")
     server.script = []
 
 

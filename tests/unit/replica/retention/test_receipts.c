@@ -8,6 +8,7 @@
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_vouch.h"
 #include "replica/retention/evict.h"
+#include "replica/transfer/gate.h"
 
 #define OLDER (FEATURE_GOSSIP | FEATURE_RELAY)
 #define NEWER (OLDER | FEATURE_RECEIPTS)
@@ -184,16 +185,72 @@ static void older_releases_answer_as_well_as_they_can(void **state)
 static void as_many_receipts_as_copies(void **state)
 {
 	(void)state;
-	for (uint8_t copies = 1; copies <= 2; copies++) {
+	for (unsigned k = 0; k < 4; k++) {
+		const uint8_t copies = k % 2 ? 2 : 1;
+
 		start();
 		hold(desk, EV_KEEP, INODE_ROOT, true);
 		step(desk, (struct event){.kind = EV_COPIES, .hold.copies = copies});
+		if (k / 2)
+			assert_int_equal(pair_unlink_name(laptop, "f"), ERR_OK);
 		(void)link_to(laptop, nas);
 		corrupt(desk);
 		evict(laptop);
 		assert_int_equal(chunks_on(laptop), copies - 1);
 		pair_fini(&p);
 	}
+}
+
+/* The keeper has read both blocks, but something happens before it answers. */
+static void a_receipt_is_judged_after_the_read(void **state)
+{
+	enum { NOTHING, STORE_FAILS, BLOCK_IS_LOST, RESIGNS, EVENTS };
+	static const unsigned left[] = {0, CHUNKS, 1, CHUNKS};
+	static struct vouch_reading reading;
+
+	(void)state;
+	for (unsigned event = 0; event < EVENTS; event++) {
+		start();
+		(void)link_to(laptop, nas);
+		nas->hold_reads = true;
+		evict(laptop);
+		assert_true(node_vouch_next(nas->node, &reading));
+		reading.blocks[0].is_intact = reading.blocks[1].is_intact = true;
+		reading.store_works = event != STORE_FAILS;
+		if (event == BLOCK_IS_LOST)
+			assert_int_equal(
+				gate_forget_damaged(nas->node->kv, &reading.blocks[0].name),
+				ERR_OK);
+		if (event == RESIGNS)
+			hold(nas, EV_KEEP, INODE_ROOT, false);
+		pair_forget(&p); /* the receipt overtakes the news */
+		step(nas, (struct event){.kind = EV_BLOCKS_READ, .reading = &reading});
+		while (receipts_delay_drops(&laptop->node->receipts))
+			assert_true(pair_run_one(&p));
+		step(laptop, (struct event){.kind = EV_TICK});
+		assert_int_equal(chunks_on(laptop), left[event]);
+		pair_fini(&p);
+	}
+}
+
+static void history_is_not_left_to_a_helper_that_is_no_keeper(void **state)
+{
+	(void)state;
+	start();
+	struct side *helper = pair_add(&p, "helper");
+
+	hold(nas, EV_KEEP, INODE_ROOT, false);
+	assert_int_equal(pair_unlink_name(nas, "f"), ERR_OK);
+	helper->features = NEWER;
+	pair_let_in(desk, helper, ROLE_HELPER);
+	meet(desk, nas);
+	meet(nas, helper);
+	assert_int_equal(chunks_on(helper), CHUNKS);
+	overfill(nas);
+	seconds(5);
+	assert_int_equal(chunks_on(nas), CHUNKS);
+	meet(nas, laptop);
+	assert_int_equal(chunks_on(nas), 0);
 }
 
 /* The desktop keeps another file, and has this one only in its cache. */
@@ -408,6 +465,29 @@ static void third_copies_go_first(void **state)
 	}
 }
 
+/* The desktop also keeps the newest file, but has no space for it until the queue is made. */
+static void a_later_promise_changes_the_order(void **state)
+{
+	(void)state;
+	start();
+	const struct inode_id newest = put(laptop, "newest");
+
+	(void)put(laptop, "oldest");
+	(void)link_to(laptop, nas);
+	step(desk, (struct event){.kind = EV_POLICY, .policy.cache.keep_free = 1});
+	hold(desk, EV_KEEP, newest, true);
+	seconds(20);
+	use(file);
+	use(newest);
+	evict_one_file();
+	assert_false(has_block(laptop, 2 * CHUNKS));
+	step(desk, (struct event){.kind = EV_POLICY});
+	seconds(20);
+	evict_one_file();
+	assert_int_equal(chunks_on(laptop), CHUNKS);
+	assert_false(has_block(laptop, CHUNKS));
+}
+
 static void an_unsafe_folder_needs_no_warning(void **state)
 {
 	(void)state;
@@ -426,6 +506,9 @@ int main(void)
 		cmocka_unit_test(history_that_the_keeper_has_erased_stays),
 		cmocka_unit_test(older_releases_answer_as_well_as_they_can),
 		cmocka_unit_test(as_many_receipts_as_copies),
+		cmocka_unit_test(a_receipt_is_judged_after_the_read),
+		PAIR_STEPS_TEST(history_is_not_left_to_a_helper_that_is_no_keeper, &p),
+		PAIR_STEPS_TEST(a_later_promise_changes_the_order, &p),
 		PAIR_STEPS_TEST(a_cached_copy_is_no_receipt, &p),
 		PAIR_STEPS_TEST(history_is_not_left_to_the_cache_of_an_older_release, &p),
 		cmocka_unit_test(two_devices_never_rely_on_each_other),
