@@ -145,6 +145,8 @@ function conflictBody(folder, conflict, ownName) {
     (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
       conflict.version && conflict.with?.version && !conflict.repository &&
         button("Merge…", merge, { class: "small" }),
+      conflict.emptied_by &&
+        button("Bring the files back", () => resolve(hex("base"), "the deleted files"), { class: "small" }),
       button(isTwoEntries ? "Keep both" : "Keep as it is",
         () => resolve(hex("both"), "everything under its present name"), { class: "small" }),
       isTwoEntries && muted("Each stays under its present name.")),

@@ -20,6 +20,7 @@
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
+#include "replica/parts/load/node_awaited.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
@@ -46,7 +47,7 @@ const struct part *const node_parts[] = {
 	&node_dial_part, &node_helpers_part, &node_pieces_supply_part, &node_lists_part,
 	/* Each of these reacts to the state of the ones before it. */
 	&node_late_part, &node_guard_part, &node_checkpoint_part, &node_floor_raise_part,
-	&node_rescue_part, &node_backfill_part, &node_purge_run_part,
+	&node_rescue_part, &node_awaited_part, &node_backfill_part, &node_purge_run_part,
 	/* These must see all that the step has done. */
 	&node_tidy_part, &node_collect_part, &node_rebuild_part, NULL};
 
@@ -56,8 +57,8 @@ const struct part *const node_parts_tick_order[] = {
 	/* Waiting bundles are applied before anything is promised or acknowledged. */
 	&node_net_part, &node_rules_part, &node_cards_part, &node_clock_part, &node_guard_part,
 	&node_evict_part, &node_keep_part, &node_tidy_part, &node_checkpoint_part,
-	&node_floor_raise_part, &node_rescue_part, &node_backfill_part, &node_purge_run_part,
-	&node_local_part, NULL};
+	&node_floor_raise_part, &node_rescue_part, &node_awaited_part, &node_backfill_part,
+	&node_purge_run_part, &node_local_part, NULL};
 
 const struct upcalls node_parts_upcalls = {
 	.add_record = node_net_add_own,

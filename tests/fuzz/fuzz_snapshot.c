@@ -85,5 +85,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		check_copy(l.v);
 	}
 	lone_fini(&l);
+	lone_init(&l);
+	const enum err marks = snapshot_import_marks(l.v, second);
+
+	assert(!marks || marks == ERR_AGAIN || (marks == ERR_MALFORMED && !is_hashed));
+	lone_fini(&l);
 	return 0;
 }

@@ -517,10 +517,17 @@ class Replica:
                     out.append(("move skipped", path))
                 elif set(s.parts) - own:
                     out.append(("kept: has survivors", path))
+                elif any(self.is_emptied(d, n) for d in s.parts for n in self.links[d]):
+                    out.append(("emptied", path))
                 elif any(len({h.val.place for h in hs if h.val.place}) > 1
                          for d in s.parts for hs in self.links[d].values()):
                     out.append(("renamed twice", path))
         return sorted(out)
+
+    def is_emptied(self, d, n):
+        """Whether directory d was moved away from a place where another device removed it."""
+        move = self.place_of(d, n)
+        return move and any(not h.val.place and h.val.prev and h.val.prev != move.val.place for h in self.links[d][n])
 
     def renamed_while_edited(self, s, h):
         """An edit of s, which h moved within its directory, was meant for a name at which another was put unseen."""

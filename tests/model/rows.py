@@ -625,6 +625,8 @@ class Merge:
             elif old and self.removed(old) and not self.placed_anew(old) \
                     and (x.type == "dir" or not self.has_beside(p, x)):
                 out.setdefault(p, "kept: has survivors" if x.type == "dir" else "kept: edited while deleted")
+            elif old and x.type == "dir" and self.removed(old):
+                out.setdefault(p, "emptied")
             elif old and x.data != old.data and self.replaced(self.base.path_of(x.token), p):
                 out.setdefault(p, "renamed while edited")
         return {(kind, p) for p, kind in out.items()}

@@ -541,6 +541,11 @@ enum exits undo_restore_unreadable(const char *path)
 				     "newer version stays as a conflict copy",
 				     "newer versions stay as conflict copies")
 				.text);
+	if (field_number(answer, "awaited"))
+		output_say("%s will come back if a device with the contents returns",
+			   format_count(field_number(answer, "awaited"), "newer version",
+					"newer versions")
+				   .text);
 	if (failed)
 		x = client_fail(
 			EXIT_PARTLY,

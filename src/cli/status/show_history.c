@@ -101,6 +101,16 @@ static void print_repository(const json_t *conflict, const char *mount)
 	output_say("    peerfs resolve %s --keep both", quote_path(mount, conflict, "path"));
 }
 
+static void print_emptied(const json_t *conflict, const char *mount)
+{
+	output_say("    moved by %s, emptied by %s", field_text(conflict, "moved_by"),
+		   field_text(conflict, "emptied_by"));
+	output_say("    To bring the files back before they expire: peerfs resolve %s --keep base",
+		   quote_path(mount, conflict, "path"));
+	output_say("    To leave it as it is: peerfs resolve %s --keep both",
+		   quote_path(mount, conflict, "path"));
+}
+
 static void print_conflict(const json_t *conflict, const json_t *mounts, const json_t *own_names)
 {
 	const char *folder = field_text(conflict, "folder");
@@ -117,6 +127,8 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 		print_side(side_label(conflict, own_name, "one"), mount, conflict);
 	print_side(side_label(with, own_name, "other"), mount, with);
 	print_side("base", mount, json_object_get(conflict, "base"));
+	if (json_object_get(conflict, "emptied_by"))
+		print_emptied(conflict, mount);
 	if (json_object_get(conflict, "mergeable"))
 		output_say("    %s: peerfs resolve %s --merge",
 			   field_flag(conflict, "mergeable") ? "It can be merged"

@@ -7,10 +7,12 @@
  */
 #include "replica/rescue/salvage.h"
 #include "replica/oplog/log_base.h"
+#include "replica/rescue/awaited.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/merge/saved_edits.h"
 #include "replica/tree/names.h"
+#include "replica/tree/view/trash.h"
 #include "replica/tree/write/recreate.h"
 
 #define SAME_TIME_MAX 16 /* past versions of one file that are compared with an edit */
@@ -209,6 +211,8 @@ static enum err write_beside(const struct salvage *s, const struct emitter *emit
 		return local_make(s->view, emitter, own->parent, own->name, &what, ret);
 	if (e ? e != ERR_NOENT : recreate_is_same(s->view, &taken, &what))
 		return e;
+	if (!e && awaited_may_replace(s->view, entry, taken.id) && !s->is_written(s->arg, taken.id))
+		return local_restore(s->view, emitter, own->parent, own->name, &what, ret);
 	return recreate_copy(s->view, emitter, &name, &what, ret);
 }
 
@@ -227,6 +231,9 @@ static enum err write_edit(const struct salvage *s, const struct emitter *emitte
 		return e;
 	if (entry->type == TYPE_DIR)
 		return enter(s->view, emitter, &entry->self, &own.parent);
+	/* The user who trashed the restored file has never seen this version. */
+	if (awaited_has_entry(s->view, entry) && trash_locate(s->view, own.parent, NULL))
+		own.parent = INODE_ROOT;
 	return write_beside(s, emitter, entry, &own, ret);
 }
 

@@ -12,6 +12,8 @@ struct salvage { /* everything is borrowed */
 	const struct device_id *self;
 	const char *device_name; /* for conflict names */
 	bool has_purged; /* the base, or a checkpoint before it, has a purge */
+	bool (*is_written)(void *arg, struct inode_id file); /* it has a draft */
+	void *arg;
 };
 
 enum salvage_fate {
@@ -28,6 +30,7 @@ enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry
  * gets its own name if that is free and no other version of it has been saved.  Any other gets a
  * conflict name.  No file is created if one of the two names has the same contents.  The edit is
  * marked as saved in either case.  *ret is the new inode, or {0, 0}.
+ * An awaited version overwrites its substitute instead (tree/merge/unread.h).
  */
 enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
 		       const struct rescue_entry *entry, struct inode_id *ret) MUST_USE;

@@ -28,6 +28,9 @@ struct unseen_config { /* everything is borrowed */
 	struct checkpoint_id base, checkpoint; /* of the live log, and the one to load */
 	const struct vector *saved; /* quarantined bundles that an earlier search has covered */
 	uint64_t clock; /* no record of this device has a later timestamp */
+	bool (*can_supply)(void *arg, struct bytes manifest,
+			   bool is_author); /* retention/supplier.h */
+	void *arg;
 };
 
 struct unseen;

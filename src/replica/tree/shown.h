@@ -103,7 +103,8 @@ enum conflict_kind {
 	CONFLICT_COPY,
 	CONFLICT_MOVE_SKIPPED,
 	CONFLICT_SURVIVORS,
-	CONFLICT_RENAMED /* edited under a name at which something else was put */
+	CONFLICT_RENAMED, /* edited under a name at which something else was put */
+	CONFLICT_EMPTIED /* a directory that one device moved while another removed it */
 };
 
 /* Whether the tree differs from that of a device that skips discard records: see tree/discards. */

@@ -39,6 +39,7 @@ WHAT = {"edited twice": "content", "two entries of one name": "name", "conflict 
         "renamed twice": "renamed twice", "removed here, edited there: kept": "kept: edited while deleted",
         "a move that would make a loop": "move skipped",
         "edited there by the name that another file got": "renamed while edited",
+        "moved on one device while another deleted it with its files": "emptied",
         "folder removed while it was filled": "kept: has survivors"}
 
 

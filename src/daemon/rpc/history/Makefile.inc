@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/rpc/history/refill.c src/daemon/rpc/history/refill.h \
 	src/daemon/rpc/history/recall.c src/daemon/rpc/history/recall.h \
 	src/daemon/rpc/history/change_list.c src/daemon/rpc/history/change_list.h \
 	src/daemon/rpc/history/change_walk.c \

@@ -13,6 +13,7 @@
 #include "base/room.h"
 #include "daemon/rpc/history/gitconflict.h"
 #include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/history/refill.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
@@ -64,7 +65,9 @@ static const struct {
 	     [CONFLICT_COPY] = {"copy", "conflict copy"},
 	     [CONFLICT_MOVE_SKIPPED] = {"move-skipped", "a move that would make a loop"},
 	     [CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
-	     [CONFLICT_RENAMED] = {"renamed", "edited there by the name that another file got"}};
+	     [CONFLICT_RENAMED] = {"renamed", "edited there by the name that another file got"},
+	     [CONFLICT_EMPTIED] = {"emptied",
+				   "moved on one device while another deleted it with its files"}};
 
 const char *contend_kind_text(enum conflict_kind kind)
 {
@@ -159,6 +162,20 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 	return ERR_OK;
 }
 
+/* Name the device that moved a directory, and the one that emptied it. */
+static void add_emptied(json_t *o, struct node *n, const struct shown *dir)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	struct emptied sides;
+
+	if (dir->type != TYPE_DIR || !emptied_find(node_view(n), dir->id, &sides))
+		return;
+	(void)node_author(n, sides.move.dot.inc, name);
+	field_set(o, "moved_by", tell_text(name));
+	(void)node_author(n, sides.removal.dot.inc, name);
+	field_set(o, "emptied_by", tell_text(name));
+}
+
 struct listing {
 	json_t *list;
 	size_t bytes;
@@ -203,6 +220,7 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
 		tell_put(o, "repository", l->path);
+	add_emptied(o, n, &c->s);
 	l->bad = add_versions(o, n, &c->s, l->path);
 	if (repo && json_array_size(repo->entries) < GROUP_MAX)
 		(void)json_array_append_new(repo->entries, o);
@@ -484,7 +502,7 @@ static void find_group(struct host *h, const struct listed *l, uint32_t count, s
 		    !inode_equal(s.id, l[i].s.id))
 			continue;
 		g->has_survived |= l[i].kind == CONFLICT_SURVIVORS;
-		g->placed |= l[i].kind == CONFLICT_RENAMED_TWICE ||
+		g->placed |= l[i].kind == CONFLICT_RENAMED_TWICE || l[i].kind == CONFLICT_EMPTIED ||
 			     l[i].kind == CONFLICT_MOVE_SKIPPED || g->has_survived;
 		group_add(n, g, &s);
 	}
@@ -853,14 +871,93 @@ static int32_t find_side(struct host *h, const struct group *g, const char *keep
 	return copy >= 0 && gitconflict_is_refreshed_index(h, &g->at[holder]) ? copy : holder;
 }
 
+static const char *side_failure(enum err e)
+{
+	if (e == ERR_INVAL)
+		return "--keep does not name exactly one side. Use --whole with --keep mine, "
+		       "theirs or DEVICE.";
+	if (e == ERR_AGAIN)
+		return "a program or another device changed it meanwhile.";
+	if (e == ERR_NODATA)
+		return "the history no longer has all of that side.";
+	if (e == ERR_REFUSED)
+		return "another device has claimed a file in it. Run: peerfs claims";
+	if (e == ERR_UNREACHABLE)
+		return "no connected device has all files of that side. To see which devices are "
+		       "connected, run: peerfs peers";
+	return e == ERR_BUSY ? "a file in it is being written. Close the file and try again."
+			     : err_text(e);
+}
+
+/* Return true if --keep can mean the device that wrote a record. */
+static bool names_author(struct host *h, const char *keep, const struct origin *record)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	host_lock(h);
+	const bool is_own = node_author(host_node(h), record->dot.inc, name);
+
+	host_unlock(h);
+	return strcmp(keep, is_side(keep) ? is_own ? "mine" : "theirs" : name) == 0;
+}
+
+/* Bring back the files of an emptied directory, if --keep asks for that. */
+static enum exits choose_emptied(struct ending *x, const struct shown *dir,
+				 const struct emptied *sides)
+{
+	struct host *h = x->folder->host;
+	struct folders_say *say = &x->why->released;
+	const char *keep = x->ask->keep;
+	const bool refills = strcmp(keep, "base") == 0 || names_author(h, keep, &sides->move);
+	const bool accepts = strcmp(keep, "both") == 0 || names_author(h, keep, &sides->removal);
+	uint64_t count = 0;
+
+	if (!refills && (accepts || bytes_equal(name_of(dir), bytes_text(keep))))
+		return EXIT_DONE;
+	if (refills == accepts)
+		return folders_failed(
+			say, EXIT_CONFLICT,
+			"--keep does not name exactly one side. Use --keep base to bring the files "
+			"back, or --keep both to leave the directory as it is.");
+	const enum err e = refill_directory(h, dir, sides, &count);
+
+	x->entries += count;
+	if (e)
+		return folders_failed(say, exits_of(e), "not all of its files were restored: %s",
+				      side_failure(e));
+	if (!count)
+		return folders_failed(
+			say, EXIT_CONFLICT,
+			"this device's history has no files that are missing from it. Try a "
+			"keeper, or use --keep both to leave the directory as it is.");
+	return EXIT_DONE;
+}
+
+static enum exits end_emptied(struct ending *x, const struct shown *dir,
+			      const struct emptied *sides)
+{
+	const enum exits bad = choose_emptied(x, dir, sides);
+
+	if (bad)
+		return bad;
+	enum err e = settle(x->folder->host, x->g, -1, NULL);
+
+	if (!e)
+		e = settle_below(x->folder->host, &x->all, x->g);
+	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
+}
+
 static enum exits end_group(struct ending *x, const struct listed *l)
 {
 	struct host *h = x->folder->host;
 	const char *keep = x->ask->keep;
 	int32_t which = may_be_device(l, keep) ? find_by_author(x->g, keep) : -1;
+	struct emptied emptied;
 	enum err e;
 
 	host_lock(h);
+	const bool is_emptied = l->s.type == TYPE_DIR && !l->whole &&
+				emptied_find(node_view(host_node(h)), l->s.id, &emptied);
 	const bool is_claimed = claims_protect(
 		host_node(h), (struct place){x->g->dir, {x->g->file, x->g->file_len}});
 
@@ -868,6 +965,8 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 	if (is_claimed)
 		return folders_failed(&x->why->released, EXIT_CONFLICT,
 				      "another device has claimed it. Run: peerfs claims");
+	if (is_emptied)
+		return end_emptied(x, &l->s, &emptied);
 	/* The side that stays may have packed or deleted its ref, so that only copies are files. */
 	const bool only_copies = l->is_ref && name_holder(x->g) < 0 && !x->g->placed;
 	const int32_t side = l->repo && is_side(keep) ? find_side(h, x->g, keep) : -1;
@@ -1029,24 +1128,6 @@ static const char *why_no_sides(struct ending *x, const struct regain_choice *c)
 	       "To list the files that were removed from it, run: peerfs versions DIR";
 }
 
-static const char *side_failure(enum err e)
-{
-	if (e == ERR_INVAL)
-		return "--keep does not name exactly one side. Use --whole with --keep mine, "
-		       "theirs or DEVICE.";
-	if (e == ERR_AGAIN)
-		return "a program or another device changed it meanwhile.";
-	if (e == ERR_NODATA)
-		return "the history no longer has all of that side.";
-	if (e == ERR_REFUSED)
-		return "another device has claimed a file in it. Run: peerfs claims";
-	if (e == ERR_UNREACHABLE)
-		return "no connected device has all files of that side. To see which devices are "
-		       "connected, run: peerfs peers";
-	return e == ERR_BUSY ? "a file in it is being written. Close the file and try again."
-			     : err_text(e);
-}
-
 /* Accept a kept directory and the conflicts below it.  Keeping a side may have uncovered more. */
 static enum err accept_below(struct host *h, struct inode_id dir, struct group *g)
 {
@@ -1056,8 +1137,10 @@ static enum err accept_below(struct host *h, struct inode_id dir, struct group *
 	for (uint32_t i = 0; i < left.count && !e; i++) {
 		host_lock(h);
 		const struct listed *l = &left.at[i];
-		const bool below = is_below(node_view(host_node(h)), &l->s, dir) ||
-				   (l->kind == CONFLICT_SURVIVORS && inode_equal(l->s.id, dir));
+		const bool below =
+			is_below(node_view(host_node(h)), &l->s, dir) ||
+			((l->kind == CONFLICT_SURVIVORS || l->kind == CONFLICT_EMPTIED) &&
+			 inode_equal(l->s.id, dir));
 
 		host_unlock(h);
 		find_group(h, l, 1, g);

@@ -7,8 +7,7 @@
  * are then tried, newest first, because a connected device may have a later one than this device.
  * No version is skipped that a keeper may have, because the keeper would then let it expire.
  *
- * While a remaining member may have the unreadable version, it stays as a conflict copy. Otherwise,
- * and in a git directory, where git would misread a copy, it goes into the history.
+ * replica/parts/fs/node_unread.c decides how the unreadable version is kept.
  */
 #include "daemon/rpc/history/last_readable.h"
 #include "base/room.h"
@@ -17,15 +16,13 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
-#include "replica/parts/keeping/node_copies.h"
+#include "replica/parts/copies/verdict.h"
+#include "replica/parts/fs/node_unread.h"
 #include "replica/retention/fallback.h"
-#include "replica/tree/query/gitdir.h"
 
 struct job {
 	struct host *host;
-	struct node_member *members;
-	uint32_t members_count;
-	uint64_t restored, kept, failed, waiting;
+	uint64_t restored, kept, awaited, failed, waiting;
 	json_t *answer;
 	enum err error;
 	bool stop;
@@ -96,18 +93,16 @@ static enum err classify(struct host *h, enum err e)
 	return lacks_space ? ERR_NOSPC : ERR_UNREACHABLE;
 }
 
-struct sources {
-	bool has_keeper, has_author; /* another device that can be reached */
-	bool may_exist; /* on a member that cannot be asked, or that should have had it */
-	const char *absent_keeper; /* the name of one that has confirmed it, or NULL */
-	const char *unasked_keeper; /* the name of any that cannot be reached, or NULL */
+struct sources { /* struct verdict_sources, with names that outlast the lock; "" is none */
+	bool has_author;
+	char absent_keeper[MEMBER_NAME_MAX + 1], unasked_keeper[MEMBER_NAME_MAX + 1];
 };
 
 /* Restore the newest version that can be read.  If an absent keeper may have a newer one, set
  * from->absent_keeper and return ERR_UNREACHABLE. */
 static enum err put_newest(struct host *h, const struct shown *file,
 			   const struct past_versions *list, const struct past_version *fallback,
-			   struct sources *from, bool keeps)
+			   struct sources *from)
 {
 	enum err e = ERR_UNREACHABLE;
 
@@ -117,9 +112,10 @@ static enum err put_newest(struct host *h, const struct shown *file,
 		if (!version->content ||
 		    (version->t < fallback->t && !inode_equal(version->inode, file->file)))
 			continue;
-		e = classify(h, regain_put(h, file, version, keeps));
-		if (e == ERR_UNREACHABLE && from->unasked_keeper) {
-			from->absent_keeper = from->unasked_keeper;
+		e = classify(h, regain_put(h, file, version));
+		if (e == ERR_UNREACHABLE && from->unasked_keeper[0]) {
+			memcpy(from->absent_keeper, from->unasked_keeper,
+			       sizeof(from->absent_keeper));
 			break;
 		}
 	}
@@ -127,31 +123,14 @@ static enum err put_newest(struct host *h, const struct shown *file,
 }
 
 /* This and the next function need the lock. */
-static struct sources find_sources(const struct job *job, struct inode_id file, struct dot version)
+static struct sources name_sources(struct node *n, struct verdict_sources sources)
 {
-	struct node *n = host_node(job->host);
-	const struct device_id author = node_author_device(n, version.inc);
-	const struct device_id *probable = node_copies_probable_keeper(n, file, NULL);
-	struct sources found = {0};
+	struct sources found = {.has_author = sources.has_author};
 
-	for (const struct node_member *m = job->members; m < job->members + job->members_count;
-	     m++) {
-		const enum node_holds holds =
-			m->keeps ? node_holds(n, file, &m->device) : HOLDS_NOT;
-		const bool has_copy = holds == HOLDS_COMPLETE;
-
-		if (!m->self && !m->sheet && m->role != ROLE_NONE)
-			found.may_exist |=
-				probable || !m->connected || device_equal(&author, &m->device);
-		if (m->connected || m->relayed) {
-			found.has_keeper |= has_copy;
-			found.has_author |= device_equal(&author, &m->device);
-		} else if (has_copy || (probable && device_equal(probable, &m->device))) {
-			found.absent_keeper = m->name;
-		} else if (holds != HOLDS_NOT && !m->self && !device_equal(&author, &m->device)) {
-			found.unasked_keeper = m->name;
-		}
-	}
+	if (sources.absent_keeper)
+		node_display_name(n, sources.absent_keeper, found.absent_keeper);
+	if (sources.unasked_keeper)
+		node_display_name(n, sources.unasked_keeper, found.unasked_keeper);
 	return found;
 }
 
@@ -174,7 +153,7 @@ static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
 {
 	char path[PATHS_ENTRY_MAX];
 
-	if (absent_keeper) {
+	if (absent_keeper[0]) {
 		job->waiting++;
 		tell_put(job->answer, "keeper", absent_keeper);
 		return;
@@ -183,6 +162,15 @@ static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
 	if (!job->failed++ && !view_path(node_view(host_node(job->host)), id, path, sizeof(path)))
 		tell_put(job->answer, "first_failed", path + 1);
 	host_unlock(job->host);
+}
+
+static enum err withdraw(struct host *h, const struct shown *copy)
+{
+	return host_step(h, &(struct event){.kind = EV_RESTORE,
+					    .by_daemon = true,
+					    .restore = {.dir = copy->at,
+							.name = {copy->name, copy->name_len},
+							.what.keeps_current = true}});
 }
 
 static void restore_file(struct job *job, struct inode_id id)
@@ -197,16 +185,13 @@ static void restore_file(struct job *job, struct inode_id id)
 	struct node *n = host_node(h);
 	const bool is_absent =
 		!view_find(node_view(n), id, &file) && is_incomplete(n, &file, &version);
-	struct sources sources =
-		is_absent ? find_sources(job, file.file, version) : (struct sources){0};
+	const enum unread_plan plan = is_absent ? node_unread_plan(n, &file) : UNREAD_SKIP;
 
-	if (!is_absent || sources.has_keeper || (sources.may_exist && file.kind == SHOWN_COPY)) {
+	if (plan == UNREAD_SKIP) {
 		host_unlock(h);
 		return;
 	}
-	struct inode_id repository;
-	const bool keeps =
-		sources.may_exist && !gitdir_enclosing(node_view(n), file.at, &repository);
+	struct sources sources = name_sources(n, verdict_sources(n, file.file, version));
 	enum err read_error;
 	int64_t read_ms;
 	const bool has_no_source =
@@ -219,10 +204,12 @@ static void restore_file(struct job *job, struct inode_id id)
 	 */
 	if (!e && (has_no_source || list.count || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
-	if (e == ERR_UNREACHABLE && !sources.absent_keeper) {
-		e = put_newest(h, &file, &list, &fallback, &sources, keeps);
-		job->restored += !e;
-		job->kept += !e && keeps;
+	if (e == ERR_UNREACHABLE && !sources.absent_keeper[0]) {
+		e = plan == UNREAD_WITHDRAW ? withdraw(h, &file)
+					    : put_newest(h, &file, &list, &fallback, &sources);
+		job->restored += !e && plan != UNREAD_WITHDRAW;
+		job->kept += !e && plan == UNREAD_COPY;
+		job->awaited += !e && plan != UNREAD_COPY;
 	}
 	if (e == ERR_UNREACHABLE)
 		count_unreadable(job, id, sources.absent_keeper);
@@ -252,7 +239,6 @@ static enum err restore_path(struct job *job, const char *rest)
 	enum err e = ERR_OK;
 
 	host_lock(job->host);
-	job->members_count = node_members(host_node(job->host), job->members, MEMBERS_MAX);
 	for (struct bytes part = recall_part(&rest); part.len && !e; part = recall_part(&rest))
 		e = view_lookup(node_view(host_node(job->host)), top.id, part, &top);
 	host_unlock(job->host);
@@ -268,14 +254,10 @@ static enum err restore_path(struct job *job, const char *rest)
  * them as "restored", as "failed" if they have none, or as "waiting" for a keeper. */
 static enum exits on_restore_unreadable(struct asked *a)
 {
-	struct job job = {.host = a->folder->host,
-			  .members = calloc(MEMBERS_MAX, sizeof(*job.members)),
-			  .answer = json_object()};
-	const enum err e =
-		job.members && job.answer ? restore_path(&job, a->rest) : fail(ERR_NOMEM);
+	struct job job = {.host = a->folder->host, .answer = json_object()};
+	const enum err e = job.answer ? restore_path(&job, a->rest) : fail(ERR_NOMEM);
 
 	tell_put(job.answer, "folder", a->folder->name);
-	free(job.members);
 	a->result = job.answer;
 	a->changes_tree = true;
 	if (e)
@@ -283,6 +265,7 @@ static enum exits on_restore_unreadable(struct asked *a)
 				      "cannot restore all unreadable files in %s: %s", a->path,
 				      err_text(e));
 	field_set_number(a->result, "conflicts", job.kept);
+	field_set_number(a->result, "awaited", job.awaited);
 	(void)json_object_update_new(a->result, json_pack("{s:I, s:I, s:I}", "restored",
 							  (json_int_t)job.restored, "failed",
 							  (json_int_t)job.failed, "waiting",

@@ -231,8 +231,7 @@ enum err regain_fetch(struct host *h, struct inode_id file, struct dot version)
 	return e ? e : released;
 }
 
-enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version,
-		    bool keep_current)
+enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version)
 {
 	const struct place at = {file->at, {file->name, file->name_len}};
 	struct thing t = {0};
@@ -244,11 +243,27 @@ enum err regain_put(struct host *h, const struct shown *file, const struct past_
 			      PAST_NOW, version, &t);
 
 	host_unlock(h);
-	t.old.what.keeps_current = keep_current;
+	t.old.what.keeps_current = true;
 	if (!e)
 		e = put(h, &at, &t, &made, &same);
 	recreate_fini(&t.old);
 	return same ? ERR_UNREACHABLE : e; /* equal contents are no more readable than before */
+}
+
+enum err regain_removed(struct host *h, struct inode_id dir, const struct past_entry *entry)
+{
+	struct thing t = {.is_exclusive = true};
+	struct inode_id made;
+	bool same;
+
+	host_lock(h);
+	enum err e = describe(node_view(host_node(h)), entry, PAST_LATEST, NULL, &t);
+
+	host_unlock(h);
+	if (!e)
+		e = put(h, &(struct place){dir, past_name(entry)}, &t, &made, &same);
+	recreate_fini(&t.old);
+	return e;
 }
 
 static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)

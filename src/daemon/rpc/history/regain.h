@@ -7,10 +7,14 @@
 
 /* Fetch a version's missing blocks.  Returns ERR_UNREACHABLE if no connected device has them. */
 enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;
-/* Do that, and make the version the current one of an existing file.  With keep_current, the
- * version that it has becomes a conflict copy. */
-enum err regain_put(struct host *h, const struct shown *file, const struct past_version *version,
-		    bool keep_current) MUST_USE;
+/* Do that, and make the version the current one of an existing file.  The version that the file has
+ * is kept as node_unread_plan() says. */
+enum err regain_put(struct host *h, const struct shown *file,
+		    const struct past_version *version) MUST_USE;
+/* Create a removed entry again in dir, as it was last.  A directory is created empty.  Returns
+ * ERR_EXIST if a different entry has its name. */
+enum err regain_removed(struct host *h, struct inode_id dir,
+			const struct past_entry *entry) MUST_USE;
 /* Create a file, and wait until data is its version.  *ret is set as soon as the file exists. */
 enum err regain_save(struct host *h, const struct place *at, uint32_t mode, struct bytes data,
 		     struct inode_id *ret) MUST_USE;

@@ -106,6 +106,7 @@ struct node {
 	struct node_changes *changes;
 	struct node_checkpoint *checkpoint;
 	struct node_rescue *rescue;
+	struct node_awaited *awaited;
 	struct node_backfill *backfill;
 	struct node_purge_run *purge_run;
 	struct node_floor_raise *floor_raise;

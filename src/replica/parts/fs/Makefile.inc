@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/parts/fs/node_unread.c src/replica/parts/fs/node_unread.h \
 	src/replica/parts/fs/node_absent.c src/replica/parts/fs/node_absent.h \
 	src/replica/parts/fs/node_local.c src/replica/parts/fs/node_local.h \
 	src/replica/parts/fs/node_git.c src/replica/parts/fs/node_git.h \

@@ -15,6 +15,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/fs/node_absent.h"
+#include "replica/parts/fs/node_unread.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/keeping/node_keep.h"
 
@@ -103,12 +104,6 @@ static enum err emit_rename(struct node *n, const struct emitter *em, struct eve
 {
 	return local_rename(n->view, em, &(struct place){ev->rename.from_dir, ev->rename.from},
 			    &(struct place){ev->rename.to_dir, ev->rename.to}, ev->rename.flags);
-}
-
-static enum err emit_restore(struct node *n, const struct emitter *em, struct event *ev)
-{
-	return local_restore(n->view, em, ev->restore.dir, ev->restore.name, &ev->restore.what,
-			     &ev->restore.inode);
 }
 
 static enum err emit_redo(struct node *n, const struct emitter *em, struct event *ev)
@@ -224,7 +219,7 @@ static enum err before_loss(struct node *n, const struct event *ev)
 static enum err (*const emitters[])(struct node *, const struct emitter *, struct event *) = {
 	[EV_MAKE] = emit_make,     [EV_UNLINK] = emit_unlink, [EV_RMDIR] = emit_rmdir,
 	[EV_RENAME] = emit_rename, [EV_LINK] = emit_link,     [EV_SETATTR] = emit_setattr,
-	[EV_XATTR] = emit_xattr,   [EV_SETTLE] = emit_settle, [EV_RESTORE] = emit_restore,
+	[EV_XATTR] = emit_xattr,   [EV_SETTLE] = emit_settle, [EV_RESTORE] = node_unread_restore,
 	[EV_REDO] = emit_redo,
 };
 

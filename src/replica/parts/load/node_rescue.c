@@ -31,18 +31,21 @@
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/fs/node_git.h"
+#include "replica/parts/load/version_fetch.h"
 #include "replica/parts/peers/node_net.h"
+#include "replica/rescue/awaited.h"
 #include "replica/rescue/salvage.h"
 #include "replica/rescue/unseen.h"
 #include "replica/retention/rescue_list.h"
+#include "replica/retention/supplier.h"
+#include "replica/tree/query/gitdir.h"
 
 #define DRAIN_USEC (15 * SECOND_USEC) /* the wait for drafts that lack blocks of their base */
 #define CATCH_UP_USEC (5 * SECOND_USEC) /* the longest wait for the members' bundles */
 #define RETRY_USEC (60 * SECOND_USEC) /* after a search has failed */
 #define STEP_ENTRIES 64
 #define STEP_BYTES (64u << 10) /* of records; then the step writes no further entry */
-#define STEP_BLOCKS 256 /* that the second pass looks at */
-#define ROOM (768u << 10) /* the records of the deepest path, and the state */
 #define PATH_SHOWN 96
 
 enum phase { IDLE, DRAINING, SEARCHING, PREPARED };
@@ -70,10 +73,7 @@ struct node_rescue {
 	uint64_t next; /* the number of the next entry that the search finds */
 	bool needs_write_access; /* the first pass has met a lost entry without it */
 	uint64_t copies; /* written since the log last told of them */
-	/* The second pass, within its entry: */
-	uint64_t offset;
-	struct hash awaited;
-	bool is_waiting;
+	struct version_fetch fetch; /* the second pass, within its entry */
 };
 
 static const uint8_t state_key[] = {TABLE_RESCUE, 's'};
@@ -271,6 +271,11 @@ static enum err begin_drain(struct node *n)
 	return node_publish_all(n);
 }
 
+static bool can_supply(void *kv, struct bytes manifest, bool is_author)
+{
+	return supplier_has(kv, manifest, is_author);
+}
+
 static enum err begin_search(struct node *n, const struct checkpoint *c)
 {
 	struct node_rescue *r = n->rescue;
@@ -287,7 +292,9 @@ static enum err begin_search(struct node *n, const struct checkpoint *c)
 				       .roster = n->roster,
 				       .self = &n->config.device.pub,
 				       .checkpoint = c->id,
-				       .saved = r->state.saved};
+				       .saved = r->state.saved,
+				       .can_supply = can_supply,
+				       .arg = n->kv};
 
 	if (base)
 		config.base = base->id;
@@ -411,30 +418,72 @@ static enum err end_load(struct node *n)
 
 /* ---- the first pass: writing what is lost ---- */
 
+static bool is_written(void *node, struct inode_id file)
+{
+	return node_is_written(node, file);
+}
+
 static struct salvage salvage_of(struct node *n)
 {
 	const struct checkpoint *base = node_base_get(n);
 
-	return (struct salvage){n->view, n->log, &n->config.device.pub, n->config.device_name,
-				base && base->head.purged};
+	return (struct salvage){n->view,
+				n->log,
+				&n->config.device.pub,
+				n->config.device_name,
+				base && base->head.purged,
+				is_written,
+				n};
 }
 
-static enum err write_entry(struct node *n, const struct rescue_entry *entry)
+/* Have a git repository repaired, because git may fail on the name of a new conflict copy. */
+static enum err repair_repository(struct node *n, struct inode_id copy)
 {
-	const struct salvage salvage = salvage_of(n);
+	struct gitdir_place git;
+	struct shown file;
+
+	if (inode_none(copy) || view_find(n->view, copy, &file) ||
+	    !gitdir_locate(n->view, file.at, &git))
+		return ERR_OK;
+	return node_git_on_event(n, &(struct event){.kind = EV_GIT, .git.repo = git.repo});
+}
+
+enum err node_rescue_write(struct node *n, const struct rescue_entry *entry, uint64_t *copies)
+{
+	struct salvage salvage = salvage_of(n);
+	char author[MEMBER_NAME_MAX + 1];
 	struct inode_id made;
 	enum err e = node_begin_write(n);
 
 	if (e)
 		return e;
+	const bool is_awaited = awaited_has_entry(n->view, entry);
+
+	if (is_awaited) { /* several devices may save it at once */
+		node_device(n->tree, entry->dot.inc, author);
+		salvage.device_name = author;
+	}
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter emitter = outbox_emitter(n->outbox);
 
 	e = salvage_write(&salvage, &emitter, entry, &made);
 	const enum err ended = outbox_end(n->outbox);
 
-	n->rescue->copies += !inode_none(made);
-	return e ? e : ended;
+	*copies += !inode_none(made);
+	if (e || ended)
+		return e ? e : ended;
+	return is_awaited ? repair_repository(n, made) : ERR_OK;
+}
+
+void node_rescue_report(struct node *n, uint64_t *copies)
+{
+	if (*copies)
+		step_report(
+			&n->step, true,
+			"saved %llu %s with changes that the other members did not have. To list "
+			"those with conflict names, run: peerfs conflicts",
+			(unsigned long long)*copies, *copies == 1 ? "file" : "files");
+	*copies = 0;
 }
 
 /* Deal with the entry state->written.  Returns ERR_AGAIN if this device may not write it now. */
@@ -454,7 +503,8 @@ static enum err write_next(struct node *n, struct state *state)
 	if (!e)
 		e = salvage_judge(&salvage, &entry, &fate);
 	if (!e && fate == SALVAGE_LOST)
-		e = node_may_write(n) ? write_entry(n, &entry) : ERR_AGAIN;
+		e = node_may_write(n) ? node_rescue_write(n, &entry, &n->rescue->copies)
+				      : ERR_AGAIN;
 	if (!e)
 		state->written = number + 1;
 	return e;
@@ -472,21 +522,14 @@ static enum err write_some(struct node *n)
 	     k++)
 		e = write_next(n, &state);
 	r->needs_write_access = e == ERR_AGAIN;
-	if (state.written == state.end && r->copies) {
-		step_report(
-			&n->step, true,
-			"saved %llu %s with changes that the other members did not have. To list "
-			"those with conflict names, run: peerfs conflicts",
-			(unsigned long long)r->copies, r->copies == 1 ? "file" : "files");
-		r->copies = 0;
-	}
+	if (state.written == state.end)
+		node_rescue_report(n, &r->copies);
 	const enum err saved = state.written == r->state.written ? ERR_OK : save_state(n, &state);
 
 	return e && e != ERR_AGAIN ? e : saved;
 }
 
-/* Return true once the changes that may end an edit, or take its name, have arrived. */
-static bool has_caught_up(const struct node *n)
+bool node_rescue_has_caught_up(const struct node *n)
 {
 	for (uint32_t k = 0; k < spread_count(n->spread); k++)
 		if (!vector_covers(log_held(n->log), spread_at(n->spread, k)->theirs))
@@ -547,61 +590,10 @@ static uint64_t write_usec(struct node *n)
 		return UINT64_MAX;
 	if (may_be_on_limited_branch(n) && !is_only_member(n))
 		return no_other_branch_usec(n);
-	return has_caught_up(n) ? 0 : r->phase_usec + CATCH_UP_USEC;
+	return node_rescue_has_caught_up(n) ? 0 : r->phase_usec + CATCH_UP_USEC;
 }
 
 /* ---- the second pass: fetching the blocks that an edit shares with its base ---- */
-
-struct first_missing {
-	struct kv *kv;
-	struct hash name;
-};
-
-static enum err stop_at_missing(void *arg, const struct missing *block)
-{
-	struct first_missing *first = arg;
-
-	first->name = block->name;
-	return mapping_has(first->kv, &block->name);
-}
-
-static enum err want_if_missing(void *node, const struct missing *block)
-{
-	struct node *n = node;
-	const struct missing alone = {
-		.name = block->name, .kind = block->kind, .stored = block->stored};
-	const enum err e = mapping_has(n->kv, &block->name);
-
-	if (e != ERR_NOENT)
-		return e;
-	return fetch_want(n->fetch, &alone, FETCH_PIN, (struct waiter){WAITER_RESTORE, 0});
-}
-
-/* Returns ERR_AGAIN until all blocks of a version are here, and ERR_UNREACHABLE. */
-static enum err fetch_blocks(struct node *n, const struct manifest *manifest)
-{
-	struct node_rescue *r = n->rescue;
-	struct first_missing first = {.kv = n->kv};
-	struct mapping_walk walk = {
-		.show = stop_at_missing, .arg = &first, .off = r->offset, .looks = STEP_BLOCKS};
-	enum err e = mapping_walk(n->kv, manifest, &walk);
-
-	r->offset = walk.off;
-	r->is_waiting = e == ERR_NOENT;
-	if (walk.blind)
-		return ERR_UNREACHABLE;
-	if (e != ERR_NOENT)
-		return e || walk.off >= manifest->size ? e : ERR_AGAIN;
-	if (!fetch_peers(n->fetch) || fetch_is_wanted(n->fetch, &r->awaited))
-		return ERR_AGAIN;
-	if (memcmp(&first.name, &r->awaited, sizeof(first.name)) == 0)
-		return ERR_UNREACHABLE;
-	r->awaited = first.name;
-	walk = (struct mapping_walk){
-		.show = want_if_missing, .arg = n, .off = walk.off, .looks = STEP_BLOCKS};
-	e = mapping_walk(n->kv, manifest, &walk);
-	return e && e != ERR_FULL && e != ERR_EXIST ? e : ERR_AGAIN;
-}
 
 /* Write the end of an entry's path, as it was before the load. */
 static void path_of(const struct rescue_entry *entry, char ret[PATH_SHOWN])
@@ -633,7 +625,7 @@ static enum err check_entry(struct node *n, const struct rescue_entry *entry)
 	enum err e = salvage_judge(&salvage, entry, &fate);
 
 	if (!e && fate != SALVAGE_ENDED)
-		e = fetch_blocks(n, &manifest);
+		e = version_fetch_step(n, &n->rescue->fetch, &manifest);
 	if (e != ERR_UNREACHABLE)
 		return e;
 	path_of(entry, path);
@@ -642,13 +634,6 @@ static enum err check_entry(struct node *n, const struct rescue_entry *entry)
 		    "parts. For details, run peerfs why on the file or its conflict copy",
 		    path);
 	return ERR_OK;
-}
-
-static void restart_check(struct node_rescue *r)
-{
-	r->offset = 0;
-	r->awaited = (struct hash){{0}};
-	r->is_waiting = false;
 }
 
 static enum err check_some(struct node *n)
@@ -669,7 +654,7 @@ static enum err check_some(struct node *n)
 			break;
 		e = ERR_OK;
 		state.checked++;
-		restart_check(r);
+		r->fetch = (struct version_fetch){0};
 	}
 	const enum err saved = state.checked == r->state.checked ? ERR_OK : save_state(n, &state);
 
@@ -682,7 +667,7 @@ static bool has_check_work(const struct node *n)
 
 	if (r->state.checked == r->state.written)
 		return false;
-	return !r->is_waiting || (fetch_peers(n->fetch) && !fetch_is_wanted(n->fetch, &r->awaited));
+	return version_fetch_is_ready(n, &r->fetch);
 }
 
 /* ---- the schedule ---- */
@@ -735,7 +720,7 @@ static enum err node_rescue_tick(struct node *n)
 
 static size_t node_rescue_room(const struct node *n)
 {
-	return n->rescue->due_usec == UINT64_MAX ? 0 : ROOM;
+	return n->rescue->due_usec == UINT64_MAX ? 0 : NODE_RESCUE_ROOM;
 }
 
 static enum err node_rescue_end_step(struct node *n, const struct event *ev)
@@ -752,7 +737,7 @@ static enum err node_rescue_end_step(struct node *n, const struct event *ev)
 	if (ev->kind == EV_UP)
 		r->session_usec = n->now;
 	if (ev->kind == EV_DOWN) /* the request may have failed only for that reason */
-		r->awaited = (struct hash){{0}};
+		r->fetch.awaited = (struct hash){{0}};
 	r->due_usec = next_due_usec(n);
 	return ERR_OK;
 }

@@ -6,6 +6,7 @@
 #include "replica/parts/core/part.h"
 
 struct checkpoint;
+struct rescue_entry;
 
 struct rescue_status {
 	bool is_read_only; /* until a checkpoint has been loaded */
@@ -21,6 +22,17 @@ void node_rescue_status(const struct node *n, struct rescue_status *ret);
 uint64_t node_rescue_deadline(const struct node *n);
 /* Return true once the journal has all that loading this checkpoint could lose. */
 bool node_rescue_is_prepared(const struct node *n, const struct checkpoint *c);
+
+/* Return true once the changes that may end an edit, or take its name, have arrived. */
+bool node_rescue_has_caught_up(const struct node *n);
+
+/* Write an entry into the tree, and add 1 to *copies if that took a file.  This device must have
+ * write access, and the step must have NODE_RESCUE_ROOM bytes of journal space. */
+#define NODE_RESCUE_ROOM (768u << 10) /* the records of the deepest path, and the state */
+enum err node_rescue_write(struct node *n, const struct rescue_entry *entry,
+			   uint64_t *copies) MUST_USE;
+/* Log that count unless it is 0, and reset it. */
+void node_rescue_report(struct node *n, uint64_t *copies);
 
 extern const struct part node_rescue_part;
 

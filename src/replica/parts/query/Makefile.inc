@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/parts/query/node_emptied.c src/replica/parts/query/node_emptied.h \
 	src/replica/parts/query/timeline.c src/replica/parts/query/timeline.h \
 	src/replica/parts/query/node_query.c src/replica/parts/query/node_query.h \
 	src/replica/parts/query/node_open_files.c src/replica/parts/query/node_open_files.h \

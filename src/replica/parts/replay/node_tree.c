@@ -13,6 +13,7 @@
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/keeping/node_keep.h"
+#include "replica/parts/load/node_awaited.h"
 #include "replica/parts/replay/node_compact.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/merge/recent.h"
@@ -90,6 +91,14 @@ static bool on_author(void *tree, uint64_t inc, struct device_id *ret)
 	return log_device(((struct tree_state *)tree)->log, inc, ret);
 }
 
+static void on_applied(void *arg, const struct record *r)
+{
+	const struct tree_state *tree = arg;
+
+	node_ctimes_applied(arg, r);
+	node_awaited_note(tree->node, r);
+}
+
 static bool build(struct tree_state *tree, struct kv *kv)
 {
 	const struct view_hooks view = {.arg = tree,
@@ -106,7 +115,7 @@ static bool build(struct tree_state *tree, struct kv *kv)
 					.has_record = on_has_record,
 					.author = on_author,
 					.omits_xattrs = on_omits_xattrs,
-					.applied = node_ctimes_applied};
+					.applied = on_applied};
 	const struct outbox_hooks outbox = {tree, on_unsealed};
 
 	tree->view = view_new(kv, &view);

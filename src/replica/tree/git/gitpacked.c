@@ -309,6 +309,18 @@ static void merge_packed(struct merge *m, struct tip *tip, const struct packed *
 		     !is_common(m, &current, &loser->origin, base));
 }
 
+/* A returning device writes its copy after the winner, so the records do not tell who knew which
+ * tip.  Keep each tip that git does not show, and move no branch. */
+static void merge_returned(struct merge *m, const struct tip *tip)
+{
+	struct gitscan_file shown;
+	const bool exists = get(m->g->loose, tip->path, &shown, sizeof(shown)) ||
+			    get(m->winner.refs, tip->path, &shown.oid, sizeof(shown.oid));
+
+	if (!exists || !gitref_equal(&shown.oid, &tip->oid))
+		save(m, tip, exists);
+}
+
 /* Find the loose ref that the author of record o had at tip->path.  Return true if it has been
  * removed concurrently, and fill in *tip. */
 static bool find_removed(struct gitscan *g, const struct origin *o, struct tip *tip)
@@ -363,11 +375,17 @@ static void merge_loser(struct merge *m, const struct shown *s, const struct git
 	past_conflict_fini(&c);
 	if (m->waits || !loser.refs)
 		return;
+	const bool has_returned =
+		!s->suffixed && reg_saw(m->g->op.v, &loser.origin, &m->winner.origin);
+
 	while (gitscan_has_room(m->g) && map_next(loser.refs, path, true, &path, &value)) {
 		struct tip tip = {.path = path, .writer = f->origin.dot.inc};
 
 		memcpy(&tip.oid, value.at, sizeof(tip.oid));
-		merge_packed(m, &tip, &loser, &base);
+		if (has_returned)
+			merge_returned(m, &tip);
+		else
+			merge_packed(m, &tip, &loser, &base);
 	}
 	merge_deleted(m, &loser);
 	gitscan_unlink(m->g, s); /* this does nothing if a loop ran out of room */

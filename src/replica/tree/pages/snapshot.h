@@ -53,6 +53,10 @@ enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t byte
  */
 enum err snapshot_hash(struct bytes page, struct hash *digest) MUST_USE;
 
+/* Add only the marks of saved edits in a page to a view.  They are at the end of a snapshot, so
+ * ERR_AGAIN says that the previous page may have more.  Returns ERR_MALFORMED. */
+enum err snapshot_import_marks(struct view *v, struct bytes page) MUST_USE;
+
 /* Import the next page into a view that was empty.  It never returns ERR_AGAIN.  The hooks
  * must already know the logs.  The page is not trusted: after a failure the view must be discarded.
  */

@@ -215,6 +215,25 @@ enum err snapshot_import(struct view *v, struct snapshot_cursor *at, struct byte
 	return e == ERR_FULL ? fail(ERR_MALFORMED) : e; /* no view can have a row of that size */
 }
 
+enum err snapshot_import_marks(struct view *v, struct bytes page)
+{
+	auto_page p = page_reader(NULL, PAGE_SNAPSHOT, page);
+	auto_item item = {0};
+	bool has_inode = false;
+
+	v->bad = ERR_OK;
+	while (page_has_more(&p) && !v->bad) {
+		snapshot_item_code(&p, &item);
+		has_inode |= item.kind == ITEM_INODE;
+		if (!page_error(&p) && item.kind == ITEM_SAVED)
+			saved_edits_add(v, &item.mark);
+		rows_flush(v);
+	}
+	const enum err e = v->bad ? v->bad : page_error(&p);
+
+	return e || has_inode ? e : ERR_AGAIN;
+}
+
 /* ---- derived rows ---- */
 
 static void find_candidates(struct view *v, const struct rkey *key, struct bytes value)

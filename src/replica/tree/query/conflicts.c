@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/emptied.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
@@ -226,21 +227,22 @@ static bool is_git_housekeeping(struct view *v, const struct shown *dir)
 		place.area == GITDIR_LOGS);
 }
 
-/* Classify a directory whose move met another move or a removal.  If it left the trash while
- * another device emptied the trash, it has lost its files, and the user must be told. */
-static enum conflict_kind kind_of_move(struct view *v, struct inode_id dir)
+/* Classify a directory whose move met another move or a removal. */
+static enum conflict_kind kind_of_move(struct view *v, const struct shown *dir)
 {
-	struct walk w = cells_links(dir);
+	auto_parts parts = {0};
 	auto_link l = {0};
+	struct emptied emptied;
 
-	while (cells_links_next(v, &w, &l)) {
-		if (reg_asked_twice(&l))
-			return CONFLICT_RENAMED_TWICE;
-		for (const struct link_head *h = l.heads; h < l.heads + l.count; h++)
-			if (!h->has_place && h->has_prev && trash_locate(v, h->prev.parent, NULL) &&
-			    !trash_locate(v, dir, NULL))
-				return CONFLICT_SURVIVORS;
-	}
+	/* Both users have deleted a directory that is in the trash. */
+	if (emptied_find(v, dir->id, &emptied) && !trash_locate(v, dir->id, NULL) &&
+	    !is_git_housekeeping(v, dir))
+		return emptied.was_in_trash ? CONFLICT_SURVIVORS : CONFLICT_EMPTIED;
+	(void)dirs_parts(v, dir->id, &parts);
+	for (uint32_t k = 0; k < parts.count; k++)
+		for (struct walk w = cells_links(parts.at[k]); cells_links_next(v, &w, &l);)
+			if (reg_asked_twice(&l))
+				return CONFLICT_RENAMED_TWICE;
 	return CONFLICT_NONE;
 }
 
@@ -257,8 +259,8 @@ static bool step_row(struct view *v, struct conflicts *c, struct conflict *ret)
 		id = ids_rd_key_inode(&r);
 		return place_find(v, id, &s) == ERR_OK &&
 		       !(kind == CONFLICT_SURVIVORS && is_git_housekeeping(v, &s.s)) &&
-		       tell(v, c, kind == CONFLICT_RENAMED_TWICE ? kind_of_move(v, id) : kind, &s.s,
-			    ret);
+		       tell(v, c, kind == CONFLICT_RENAMED_TWICE ? kind_of_move(v, &s.s) : kind,
+			    &s.s, ret);
 	}
 	if (!rows_key_place(&c->rows.at, 2, &dir, &name, &r))
 		return false;

@@ -114,6 +114,20 @@ static void test_any_page_size(void **state)
 	fix_free(f);
 }
 
+/* Import the marks from the last page backwards, for as long as there may be more. */
+static void import_marks(struct view *v, struct bytes pages)
+{
+	struct bytes all[32];
+	size_t count = 0;
+	enum err e = ERR_AGAIN;
+
+	for (struct rd r = rd_of(pages); rd_left(&r) && count < ARRAY_LEN(all);)
+		all[count++] = pages_next(&r);
+	while (e == ERR_AGAIN && count)
+		e = snapshot_import_marks(v, all[--count]);
+	assert_int_equal(e, ERR_OK);
+}
+
 /* The last file is deleted, so the import must complete it before the first mark. */
 static void test_marks_of_saved_edits(void **state)
 {
@@ -138,6 +152,11 @@ static void test_marks_of_saved_edits(void **state)
 		assert_int_equal(pages_export(f->v, bytes, &pages), ERR_OK);
 		assert_int_equal(pages_import(copy->v, wr_view(&pages)), ERR_OK);
 		assert_true(is_same(hash_of(f), hash_of(copy)));
+		for (size_t k = 0; k < ARRAY_LEN(marks); k++)
+			assert_true(saved_edits_has(copy->v, &marks[k]));
+		fix_free(copy);
+		copy = fix_new();
+		import_marks(copy->v, wr_view(&pages));
 		for (size_t k = 0; k < ARRAY_LEN(marks); k++)
 			assert_true(saved_edits_has(copy->v, &marks[k]));
 		wr_fini(&pages);

@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: MIT
+"""A version that a restore has replaced unread comes back with the device that has it."""
+
+import os
+import random
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from devices import PEERFS, eventually, helper, read, write
+from freedesktop import files, meet, put, trash
+from git_workload import git, tips
+from released import Released040
+
+pytestmark = pytest.mark.devices
+OLD, NEW, LATER = (random.Random(seed).randbytes(100_000) for seed in range(3))
+BOTH = [("dir/book", OLD), ("dir/book (lap)", NEW)]
+
+
+@helper
+def household(make, *others, laptop_class=()):
+    """Make devices that fetch only what they read.  All of them have dir/book."""
+    devices = [make("desk"), make("lap", *laptop_class), *map(make, others)]
+    for device in devices:
+        device.run("config", "set", "folder.docs.working_set", "0")
+    devices[0].create()
+    for device in devices[1:]:
+        device.join(devices[0].invite())
+    put(devices[0], "dir/book", data=OLD)
+    meet(*devices)
+    assert all(read(device.path("dir/book")) == OLD for device in devices)
+    return devices
+
+
+@helper
+def switch_off(desk, lap, *others):
+    meet(lap, desk, *others)
+    lap.run("pause")
+    eventually(lambda: desk.connected() <= len(others), what="the disconnection")
+
+
+@helper
+def lose_an_edit(desk, lap, *others):
+    write(lap.path("dir/book"), NEW)
+    switch_off(desk, lap, *others)
+    desk.run("retire", "lap")
+
+
+@helper
+def come_back(desk, lap, *options):
+    lap.run("resume")
+    eventually(lambda: lap.status()["retired"], what="the news")
+    lap.join(desk.invite(*options))
+
+
+@helper
+def expect(wanted, *devices):
+    def listing(device):
+        return sorted((re.sub(r"\(conflict (\w+) .*\)", r"(\1)", path), data)
+                      for path, data in files(device).items())
+
+    for device in devices:
+        eventually(lambda: listing(device) == wanted, what=f"the files of {device.name}")
+
+
+@helper
+def make_checkpoints(desk):
+    for number in range(2):
+        os.setxattr(desk.dir, "user.round", bytes([number]))
+        before = desk.status()["checkpoints"]["latest"]
+        desk.run("gc", "docs", "--older-than", "0", code=None)
+        eventually(lambda: desk.status()["checkpoints"]["latest"] > before, what="a checkpoint")
+
+
+@helper
+def skip_days(days, *devices):
+    for device in devices:
+        device.stop()
+        shift = os.path.join(device.home, "data", "shift")
+        os.symlink(str(days * 86400), shift)
+        device.environ.update(
+            LD_PRELOAD=os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so"),
+            SHIM_CLOCK=shift,
+            ASAN_OPTIONS=device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        device.start()
+
+
+def it_comes_back_once(make):
+    desk, lap = household(make)
+    os.chmod(lap.path("dir/book"), 0o640)
+    lose_an_edit(desk, lap)
+    assert "1 newer version will come back" in desk.run("restore", "--unreadable", "docs")
+    come_back(desk, lap)
+    expect(BOTH, lap, desk)
+    [conflict] = desk.json("conflicts")["conflicts"]
+    assert os.stat(desk.dir + conflict["path"]).st_mode & 0o777 == 0o640
+    desk.run("resolve", desk.path("dir/book"), "--keep", "desk")
+    meet(desk, lap)
+    lap.stop()
+    lap.start()
+    meet(desk, lap)
+    expect(BOTH[:1], lap, desk)
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("restores_first", [False, True])
+def it_blocks_nothing_meanwhile(make, restores_first):
+    desk, lap, nas, away = household(make, "nas", "away")
+    away.stop()
+    write(lap.path("dir/book"), NEW)
+    switch_off(desk, lap, nas)
+    if restores_first:
+        assert desk.json("restore", "--unreadable", "docs")["conflicts"] == 1
+    desk.run("retire", "lap")
+    for device in desk, nas:
+        device.run("keep", "docs", "all")
+    answer = desk.json("restore", "--unreadable", "docs")
+    assert (answer["awaited"], answer["conflicts"]) == (1, 0)
+    meet(desk, nas)
+    for device in desk, nas:
+        device.run("wait", "docs", "--copies", "1")
+        device.run("wait", "docs", "--pulled")
+        eventually(lambda: device.status()["safety"]["safe"], what="safety")
+        names = subprocess.check_output(["tar", "cvf", device.home + "/tar", "dir"], cwd=device.dir)
+        assert names.split() == [b"dir/", b"dir/book"]
+    pid = nas.pid()
+    nas.stop()
+    eventually(lambda: nas.ended(pid), what="the daemon's end")
+    nas.run("export", "docs", nas.home + "/export")
+    assert os.listdir(nas.home + "/export/dir") == ["book"]
+    nas.start()
+    come_back(desk, lap)
+    expect(BOTH, lap, desk, nas)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("checkpoint", [False, True])
+def it_comes_back_after_months_of_other_work(make, checkpoint):
+    desk, lap = household(make)
+    names = "moved", "saved", "trashed", "gone/file"
+    put(desk, *names, data=OLD)
+    meet(desk, lap)
+    put(lap, *names, data=NEW)
+    lose_an_edit(desk, lap)
+    desk.run("restore", "--unreadable", "docs")
+    os.rename(desk.path("moved"), desk.path("dir/moved"))
+    write(desk.path("tmp"), LATER)
+    os.rename(desk.path("tmp"), desk.path("saved"))
+    trash(desk, "trashed")
+    shutil.rmtree(desk.path("gone"))
+    skip_days(90, desk, lap)
+    if checkpoint:
+        make_checkpoints(desk)
+    come_back(desk, lap)
+    expect(BOTH + [("dir/moved", OLD), ("dir/moved (lap)", NEW), ("gone/file (lap)", NEW),
+                   ("saved", LATER), ("saved (lap)", NEW), ("trashed (lap)", NEW)], lap, desk)
+    assert bool(lap.status()["checkpoints"]["latest"]) == checkpoint
+
+
+@pytest.mark.slow(2)
+def two_devices_restore_at_once(make):
+    desk, lap, nas = household(make, "nas")
+    lose_an_edit(desk, lap, nas)
+    switch_off(desk, nas)
+    for device in desk, nas:
+        assert device.json("restore", "--unreadable", "docs")["awaited"] == 1
+    nas.run("resume")
+    meet(desk, nas)
+    expect(BOTH[:1], desk, nas)
+    come_back(desk, lap)
+    expect(BOTH, lap, desk, nas)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("checkpoint", [False, True])
+def the_author_fetches_the_part_that_it_never_had(make, checkpoint):
+    desk, lap = household(make)
+    start = random.Random(4).randbytes(3 << 20)
+    write(desk.path("log"), start)
+    meet(desk, lap)
+    with open(lap.path("log"), "ab") as log:
+        log.write(NEW)
+    switch_off(desk, lap)
+    assert lap.json("du", lap.path("log"))["local"] < len(start)
+    desk.run("retire", "lap")
+    desk.run("restore", desk.path("log"))
+    if checkpoint:
+        make_checkpoints(desk)
+    come_back(desk, lap)
+    expect(BOTH[:1] + [("log", start), ("log (lap)", start + NEW)], desk)
+
+
+def an_ordinary_restore_awaits_it_too(make):
+    desk, lap = household(make)
+    lose_an_edit(desk, lap)
+    desk.run("restore", desk.path("dir/book"))
+    come_back(desk, lap)
+    expect(BOTH, lap, desk)
+
+
+@pytest.mark.parametrize("role, laptop_class", [("reader", None), ("writer", Released040)])
+def the_restoring_device_acts_for_the_author(make, role, laptop_class):
+    desk, lap = household(make, laptop_class=filter(None, [laptop_class]))
+    lose_an_edit(desk, lap)
+    desk.run("restore", "--unreadable", "docs")
+    come_back(desk, lap, "--role", role)
+    expect(BOTH, lap, desk)
+
+
+def a_reader_keeps_it_until_it_may_write(make):
+    desk, lap = household(make)
+    lose_an_edit(desk, lap)
+    desk.run("restore", desk.path("dir/book"))  # after this form, the desk does not fetch it
+    come_back(desk, lap, "--role", "reader")
+    expect(BOTH[:1], lap)
+    lap.run("gc", "docs", "--older-than", "0", code=None)
+    desk.run("role", "lap", "writer")
+    expect(BOTH, lap, desk)
+
+
+def an_author_without_its_store_adds_no_unreadable_file(make):
+    desk, lap = household(make)
+    lose_an_edit(desk, lap)
+    desk.run("restore", "--unreadable", "docs")
+    lap.run("leave", "docs", "--force", "--yes")
+    lap.join(desk.invite())
+    lap.run("resume")
+    meet(desk, lap)
+    assert os.listdir(desk.path("dir")) == ["book"]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("meanwhile", ["nothing", "commit", "pack"])
+def a_repository_gets_its_branches_back(make, meanwhile):
+    desk, lap = household(make)
+    here, there = desk.path("dir"), lap.path("dir")
+    put(desk, *(f"dir/{number}" for number in range(20)))
+    git(here, "init", "-b", "main")
+    git(here, "add", ".")
+    git(here, "commit", "-m", "long reflog " * 100)
+    for number in range(5):
+        git(here, "branch", str(number) * 200)
+    git(here, "pack-refs", "--all")
+    meet(desk, lap)
+    put(lap, "dir/new")
+    git(there, "add", "new")
+    git(there, "commit", "-m", "newer")
+    git(there, "pack-refs", "--all")
+    wanted = set(tips(there).values())
+    switch_off(desk, lap)
+    desk.run("retire", "lap")
+    assert desk.json("restore", "--unreadable", "docs")["awaited"] == 4
+    git(here, "fsck")
+    assert set(tips(here).values()) != wanted
+    if meanwhile != "nothing":
+        git(here, "commit", "--allow-empty", "-m", "meanwhile")
+    if meanwhile == "pack":
+        git(here, "pack-refs", "--all")
+    wanted |= set(tips(here).values())
+    come_back(desk, lap)
+    eventually(lambda: set(tips(here).values()) == wanted, what="the branches")
+    meet(desk, lap)
+    git(here, "fsck")
+    assert [c["kind"] for c in desk.json("conflicts")["conflicts"]] == ["git"]
+    assert meanwhile != "nothing" or git(here, "ls-files", "new") == "new\n"
