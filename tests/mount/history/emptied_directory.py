@@ -81,6 +81,18 @@ def the_conflict_stays_if_the_files_are_gone(make):
     assert "history has no files" in a.error and conflicts(a) == [("/tax", "emptied")]
 
 
+def the_deletion_may_go_through_the_trash(make):
+    a, b = pair(make)
+    put(a, "inbox/tax/file")
+    with apart(a, b):
+        os.rename(b.path("inbox/tax"), b.path("tax"))
+        os.renames(a.path("inbox"), a.path(BIN, "inbox"))
+        shutil.rmtree(a.path(BIN, "inbox"))
+    assert conflicts(b) == [("/tax", "survivors")]
+    b.run("resolve", b.path("tax"), "--keep", "base")
+    assert files(b) == {"tax/file": b"old"} and not conflicts(b)
+
+
 def a_move_to_the_trash_is_no_conflict(make):
     a, b = pair(make)
     put(a, "d/file")

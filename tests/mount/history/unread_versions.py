@@ -215,7 +215,7 @@ def a_reader_keeps_it_until_it_may_write(make):
     desk.run("restore", desk.path("dir/book"))  # after this form, the desk does not fetch it
     come_back(desk, lap, "--role", "reader")
     expect(BOTH[:1], lap)
-    lap.run("gc", "docs", "--older-than", "0", code=None)
+    lap.run("gc", "docs", "--older-than", "0", "--force", code=None)
     desk.run("role", "lap", "writer")
     expect(BOTH, lap, desk)
 

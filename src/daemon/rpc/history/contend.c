@@ -947,6 +947,15 @@ static enum exits end_emptied(struct ending *x, const struct shown *dir,
 	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 }
 
+/* Return true if --keep applies to the lost files of a directory, in case it was emptied. */
+static bool may_refill(const struct listed *l, const char *keep)
+{
+	if (l->s.type != TYPE_DIR || l->whole)
+		return false;
+	/* For the other kinds of conflict, choosing a side needs --whole. */
+	return l->kind == CONFLICT_EMPTIED || strcmp(keep, "base") == 0;
+}
+
 static enum exits end_group(struct ending *x, const struct listed *l)
 {
 	struct host *h = x->folder->host;
@@ -956,8 +965,8 @@ static enum exits end_group(struct ending *x, const struct listed *l)
 	enum err e;
 
 	host_lock(h);
-	const bool is_emptied = l->s.type == TYPE_DIR && !l->whole &&
-				emptied_find(node_view(host_node(h)), l->s.id, &emptied);
+	const bool is_emptied =
+		may_refill(l, keep) && emptied_find(node_view(host_node(h)), l->s.id, &emptied);
 	const bool is_claimed = claims_protect(
 		host_node(h), (struct place){x->g->dir, {x->g->file, x->g->file_len}});
 
