@@ -330,6 +330,16 @@ static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 		step(h, ev);
 }
 
+static bool on_vector(struct host *h, uint64_t session, const struct wire_message *m)
+{
+	struct event ev = {.kind = EV_VECTOR, .peer = session};
+
+	ev.vector.take_applied = m->vector.applied;
+	ev.vector.heads = m->vector.heads;
+	ev.vector.roster = m->vector.roster;
+	return step(h, &ev);
+}
+
 /* The events that carry a message as bytes. */
 static const enum event_kind undecoded_kinds[] = {
 	[WIRE_ROSTER] = EV_ROSTER,   [WIRE_ACK] = EV_ACK,     [WIRE_CLOCK] = EV_CLOCK,
@@ -355,11 +365,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_ACK_INDEX:
 		return step(h, &(struct event){.kind = EV_GOSSIP, .peer = session, .gossip = m});
 	case WIRE_VECTOR:
-		ev.kind = EV_VECTOR;
-		ev.vector.take_applied = m->vector.applied;
-		ev.vector.heads = m->vector.heads;
-		ev.vector.roster = m->vector.roster;
-		break;
+		return on_vector(h, session, m);
 	case WIRE_ROSTER:
 	case WIRE_ACK:
 	case WIRE_CLOCK:

@@ -311,8 +311,6 @@ enum node_holds node_holds(struct node *n, struct inode_id id, const struct devi
 bool node_misses(struct node *n, struct inode_id file, const struct device_id *d);
 /* List up to max such files, and return their number. */
 uint32_t node_missed(struct node *n, const struct device_id *d, struct inode_id *ret, uint32_t max);
-/* The names of those with HOLDS_COMPLETE, a line each, as many as fit into size > 0 with a NUL. */
-void node_holders(struct node *n, struct inode_id id, char *buf, size_t size);
 /* Whether a member that is connected knows of a file as it is here. */
 bool node_is_pushed(struct node *n, struct inode_id file);
 bool node_is_pushed_to(struct node *n, struct inode_id file, uint64_t session);

@@ -633,6 +633,15 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	return e;
 }
 
+static enum err on_vector(struct side *s, struct event *ev, const struct wire_message *m)
+{
+	ev->kind = EV_VECTOR;
+	ev->vector.take_applied = m->vector.applied;
+	ev->vector.heads = m->vector.heads;
+	ev->vector.roster = m->vector.roster;
+	return pair_step(s, ev);
+}
+
 static const enum event_kind undecoded_kinds[] = {
 	[WIRE_ROSTER] = EV_ROSTER,   [WIRE_ACK] = EV_ACK,     [WIRE_CLOCK] = EV_CLOCK,
 	[WIRE_HEADS] = EV_HEADS,     [WIRE_CARDS] = EV_CARDS, [WIRE_CARD_DIGEST] = EV_CARDS,
@@ -699,11 +708,7 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.gossip = &m;
 		break;
 	case WIRE_VECTOR:
-		ev.kind = EV_VECTOR;
-		ev.vector.take_applied = m.vector.applied;
-		ev.vector.heads = m.vector.heads;
-		ev.vector.roster = m.vector.roster;
-		break;
+		return on_vector(s, &ev, &m);
 	default:
 		assert_true(event_of_names(&m, &ev));
 		break;

@@ -240,6 +240,22 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 	}
 }
 
+static void dispatch_by_range(struct simnode *n, const struct item *i)
+{
+	if (i->kind >= ITEM_SAVE)
+		deaths_item(n, i);
+	else if (i->kind == ITEM_HAND_OVER)
+		simnode_hand_over(n);
+	else if (i->kind >= ITEM_TRUNCATE)
+		checkpointing_item(n, i);
+	else if (i->kind >= ITEM_KEEP_HELPER)
+		helping_item(n, i);
+	else if (i->kind >= ITEM_SKIP)
+		aging_item(n, i);
+	else
+		stop_or_start(n, i);
+}
+
 void faults_item(struct world *w, uint32_t k)
 {
 	const struct item *i = &w->p->items[k];
@@ -298,18 +314,7 @@ void faults_item(struct world *w, uint32_t k)
 		oracle_audit(n);
 		break;
 	default:
-		if (i->kind >= ITEM_SAVE)
-			deaths_item(n, i);
-		else if (i->kind == ITEM_HAND_OVER)
-			simnode_hand_over(n);
-		else if (i->kind >= ITEM_TRUNCATE)
-			checkpointing_item(n, i);
-		else if (i->kind >= ITEM_KEEP_HELPER)
-			helping_item(n, i);
-		else if (i->kind >= ITEM_SKIP)
-			aging_item(n, i);
-		else
-			stop_or_start(n, i);
+		dispatch_by_range(n, i);
 		break;
 	}
 }
