@@ -13,6 +13,5 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/node_helpers.c src/replica/parts/keeping/node_helpers.h \
 	src/replica/parts/keeping/node_keep.c src/replica/parts/keeping/node_keep.h \
 	src/replica/parts/keeping/node_pieces.c src/replica/parts/keeping/node_pieces.h \
-	src/replica/parts/keeping/node_copies.c src/replica/parts/keeping/node_copies.h \
 	src/replica/parts/keeping/node_vouch.c src/replica/parts/keeping/node_vouch.h \
 	src/replica/parts/keeping/node_downloads.c src/replica/parts/keeping/node_downloads.h
