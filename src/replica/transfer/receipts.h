@@ -62,6 +62,7 @@ struct receipts_batch { /* the owner only reads it */
 	enum receipts_phase phase;
 	uint32_t candidates; /* so many have been considered */
 	uint64_t sessions; /* a bit for each session that has answered, modulo 64 */
+	struct hash request_names[RECEIPTS_BLOCKS_MAX]; /* as they are sent and signed */
 	struct receipts_request request;
 	struct receipts_batch *next, **link; /* *link points to this batch */
 };

@@ -24,10 +24,6 @@
 
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
 
-struct names {
-	struct hash at[RECEIPTS_BLOCKS_MAX];
-};
-
 static bool is_self(const struct node *n, const struct device_id *device)
 {
 	return device_equal(device, &n->config.device.pub);
@@ -54,11 +50,10 @@ struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts
 
 /* ---- requests ---- */
 
-static struct bytes list_names(const struct receipts_batch *batch, struct names *ret)
+static struct bytes list_names(const struct receipts_batch *batch)
 {
-	for (uint32_t k = 0; k < batch->request.count; k++)
-		ret->at[k] = batch->blocks[batch->request.blocks[k]].name;
-	return (struct bytes){(const uint8_t *)ret->at, (size_t)batch->request.count * HASH_LEN};
+	return (struct bytes){(const uint8_t *)batch->request_names,
+			      (size_t)batch->request.count * HASH_LEN};
 }
 
 static void await(struct node *n, struct receipts_batch *batch, enum receipts_phase phase)
@@ -71,11 +66,10 @@ static enum err ask_to_read(struct node *n, struct receipts_batch *batch)
 {
 	const struct receipts_request *request = &batch->request;
 	struct wire_message m = {.type = WIRE_RECEIPT_ASK};
-	struct names names;
 
 	m.receipt_ask.head =
 		(struct receipt_head){n->config.device.pub, request->holder, request->number};
-	m.receipt_ask.names = list_names(batch, &names);
+	m.receipt_ask.names = list_names(batch);
 	await(n, batch, RECEIPTS_ASKED);
 	if (is_self(n, &request->holder))
 		return node_vouch_on_ask(n, 0, &m.receipt_ask);
@@ -105,14 +99,13 @@ static enum err ask_index(struct node *n, struct receipts_batch *batch)
 	const struct receipts_request *request = &batch->request;
 	const struct peer *peer = spread_find(n->spread, request->session);
 	struct wire_message m = {.type = WIRE_OFFER};
-	struct names names;
 
 	assert(peer);
 	if (!device_equal(&peer->device, &request->holder)) {
 		credit_promise(n, batch);
 		return ERR_OK;
 	}
-	m.names.at = list_names(batch, &names).at;
+	m.names.at = list_names(batch).at;
 	m.names.count = request->count;
 	m.names.number = request->number;
 	await(n, batch, RECEIPTS_OFFERED);
@@ -169,7 +162,7 @@ static void on_lack(struct node *n, const struct event *ev)
 	if (keepers_contact(n->keepers, &batch->request.holder))
 		receipt.flags = RECEIPT_KEEPS;
 	for (uint32_t k = 0; k < batch->request.count; k++)
-		if (!is_listed(ev, &batch->blocks[batch->request.blocks[k]].name))
+		if (!is_listed(ev, &batch->request_names[k]))
 			receipt_set_intact(&receipt, k);
 	receipts_credit(batch, &receipt);
 }
@@ -240,6 +233,7 @@ static void choose_blocks(struct node *n, struct receipts_batch *batch,
 			continue;
 		if (block->promisers && !(block->promisers & holder_bit))
 			continue;
+		batch->request_names[request->count] = batch->blocks[k].name;
 		request->blocks[request->count++] = (uint16_t)k;
 	}
 }
@@ -313,7 +307,6 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 {
 	struct receipts_batch *batch =
 		receipts_find(&n->receipts, RECEIPTS_ASKED, receipt->head.number);
-	struct names names;
 
 	from->store.silent_usec = 0;
 	if (!batch || batch->request.session != from->session)
@@ -323,7 +316,7 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 	if (receipt->flags & RECEIPT_UNSUPPORTED)
 		return ask_older_release(n, batch);
 	/* A bad signature counts as silence.  The member in between may not be to blame. */
-	if (receipt_verify(receipt, list_names(batch, &names)))
+	if (receipt_verify(receipt, list_names(batch)))
 		receipts_credit(batch, receipt);
 	return ERR_OK;
 }
