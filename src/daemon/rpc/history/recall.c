@@ -162,7 +162,7 @@ static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
 	if (past_is_time(at) && !past_version(v, c->entry.inode, at, &c->version))
 		return ERR_OK;
 	struct past_versions l = {0};
-	enum err e = past_versions(v, &c->parent, name, &l);
+	enum err e = past_shown_versions(v, &c->parent, name, &l);
 	const struct past_version *p = e ? NULL : pick(&l, at);
 
 	if (p) {
@@ -879,7 +879,7 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	dir->count = 0;
 	json_t *list = json_array();
 
-	e = past_versions(node_view(n), &parent, name, &l);
+	e = past_shown_versions(node_view(n), &parent, name, &l);
 	for (uint32_t i = 0; i < l.count && !e; i++)
 		(void)json_array_append_new(list, version_json(n, &l.at[i]));
 	past_versions_fini(&l);

@@ -10,6 +10,7 @@
 #include "replica/tree/query/past.h"
 #include "base/hash.h"
 #include "codec/hlc.h"
+#include "codec/manifest.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
@@ -721,12 +722,28 @@ static bool listed(const struct past_versions *l, struct inode_id inode, struct 
 	return false;
 }
 
+enum earlier { /* which of the versions that ended before a file came to a name are listed */
+	       EARLIER_ALL,
+	       EARLIER_WITH_CONTENTS, /* a temporary file starts empty */
+	       EARLIER_NONE
+};
+
 struct stay { /* of an inode at the name whose versions are listed */
 	struct inode_id inode;
 	uint64_t from_t, until_t;
 	int64_t from_ms;
 	const struct history_name *gone; /* NULL: it is there */
+	enum earlier earlier;
 };
+
+static bool is_left_out(const struct stay *s, const struct history_version *h)
+{
+	if (h->end != HISTORY_REPLACED || h->until_t >= s->from_t)
+		return false;
+	if (s->earlier == EARLIER_WITH_CONTENTS)
+		return manifest_size(h->h.content) == 0;
+	return s->earlier == EARLIER_NONE;
+}
 
 /* A version could be seen at the name once both were there, unless it had ended before. */
 static uint64_t seen_since(const struct stay *s, const struct history_version *h)
@@ -740,6 +757,8 @@ static void list_add(struct view *v, struct past_versions *l, const struct histo
 		     const struct stay *s, enum past_state state)
 {
 	if (v->bad || thin_is_thinned(v, h) || listed(l, h->inode, h->h.o.dot))
+		return;
+	if (is_left_out(s, h))
 		return;
 	struct past_version *p = rows_grow(v, l->at, l->count, &l->room, sizeof(*l->at));
 
@@ -813,24 +832,55 @@ static int later_first(const void *a, const void *b)
 				 (struct stamp){x->t, x->dot.inc});
 }
 
-enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes name,
-		       struct past_versions *ret)
+/* Return the timestamp at which a file first left a name, or UINT64_MAX. */
+static uint64_t first_departure(struct view *v, const struct past_dir *dir, struct bytes name)
+{
+	uint64_t first_t = UINT64_MAX;
+	struct history_name h;
+
+	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
+		struct walk w = history_names(dir->at[k], name);
+
+		while (history_names_next(v, &w, &h))
+			if (h.type == TYPE_FILE)
+				first_t = MIN(first_t, h.until.t);
+	}
+	return first_t;
+}
+
+static enum earlier choose_earlier(bool only_shown, bool is_first_file)
+{
+	if (!only_shown)
+		return EARLIER_ALL;
+	return is_first_file ? EARLIER_WITH_CONTENTS : EARLIER_NONE;
+}
+
+static enum err list_versions(struct view *v, const struct past_dir *dir, struct bytes name,
+			      bool only_shown, struct past_versions *ret)
 {
 	struct past_entry now = {.type = 0};
 	struct history_name h;
 
 	begin(v);
+	const uint64_t first_t = only_shown ? first_departure(v, dir, name) : 0;
+
 	if (shown_at(v, dir, name, &now) && now.type == TYPE_FILE)
 		list_stay(v, ret,
-			  &(struct stay){now.inode, now.from_t, UINT64_MAX, now.from_ms, NULL});
+			  &(struct stay){now.inode, now.from_t, UINT64_MAX, now.from_ms, NULL,
+					 choose_earlier(only_shown, first_t == UINT64_MAX)});
 	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
 		struct walk w = history_names(dir->at[k], name);
 
-		while (ret->count < PAST_VERSIONS_MAX && history_names_next(v, &w, &h))
-			if (h.type == TYPE_FILE && !inode_equal(h.inode, now.inode))
+		while (ret->count < PAST_VERSIONS_MAX && history_names_next(v, &w, &h)) {
+			const bool is_listed = !only_shown && inode_equal(h.inode, now.inode);
+			const enum earlier earlier =
+				choose_earlier(only_shown, first_t == h.until.t);
+
+			if (h.type == TYPE_FILE && !is_listed)
 				list_stay(v, ret,
 					  &(struct stay){h.inode, h.from_t, h.until.t, h.from_ms,
-							 &h});
+							 &h, earlier});
+		}
 	}
 	if (v->bad || !ret->count)
 		return absent(v);
@@ -838,6 +888,18 @@ enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes 
 	while (ret->count > PAST_VERSIONS_MAX)
 		past_version_fini(&ret->at[--ret->count]);
 	return ERR_OK;
+}
+
+enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes name,
+		       struct past_versions *ret)
+{
+	return list_versions(v, dir, name, false, ret);
+}
+
+enum err past_shown_versions(struct view *v, const struct past_dir *dir, struct bytes name,
+			     struct past_versions *ret)
+{
+	return list_versions(v, dir, name, true, ret);
 }
 
 void past_versions_fini(struct past_versions *l)

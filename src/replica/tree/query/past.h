@@ -127,6 +127,10 @@ struct past_versions { /* shown_t falling; past_versions_fini() */
  * ERR_NOENT: none is remembered. */
 enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes name,
 		       struct past_versions *ret) MUST_USE;
+/* Like past_versions(), but list what the name has shown, as users expect.  A file keeps the
+ * versions from before its rename only if the name was unused. */
+enum err past_shown_versions(struct view *v, const struct past_dir *dir, struct bytes name,
+			     struct past_versions *ret) MUST_USE;
 void past_versions_fini(struct past_versions *l);
 /* The version that inode showed at t: of those made by then the one with the greatest stamp.
  * ERR_NOENT: it had none.  ERR_NODATA: that version is no longer kept; for a point in the order of
