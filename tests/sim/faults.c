@@ -212,7 +212,7 @@ static void rot(struct simnode *n)
 	}
 }
 
-/* Carry out an item that stops or starts a device. */
+/* Carry out an item that stops or starts a device, or checks whether one may go. */
 static void stop_or_start(struct simnode *n, const struct item *i)
 {
 	switch ((int)i->kind) {
@@ -230,6 +230,9 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 		break;
 	case ITEM_UPGRADE:
 		simnode_upgrade(n, i->len);
+		break;
+	case ITEM_LOSE:
+		losing_item(n, i->len);
 		break;
 	case ITEM_JOIN:
 		if (!n->life)
@@ -270,9 +273,6 @@ void faults_item(struct world *w, uint32_t k)
 	case ITEM_ACCEPT:
 	case ITEM_REJECT:
 		decide(n, i->kind == ITEM_ACCEPT ? MEMBER_ACCEPT : MEMBER_REJECT);
-		break;
-	case ITEM_LOSE:
-		losing_item(n, i->len);
 		break;
 	case ITEM_KEEP:
 	case ITEM_PIN:

@@ -144,3 +144,22 @@ def a_full_keeper_can_give_the_held_versions_up(make):
     replace(laptop, nas, "gzip")
     assert "--older-than 0 --force" in nas.run(*ERASE, code=3)
     assert nas.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
+
+
+@pytest.mark.slow(3)
+def the_only_held_versions_do_not_leave(make):
+    desk, laptop = pair(make)
+    desk.run("config", "set", "folder.docs.working_set", "0")
+    put(desk, photo=100_000)
+    eventually(lambda: os.path.exists(laptop.path("photo"))
+               and os.path.getsize(laptop.path("photo")), what="the file")
+    put(laptop, archive=100_000)
+    os.unlink(laptop.path("photo"))
+    eventually(lambda: os.listdir(desk.dir) == ["archive"]
+               and os.path.getsize(desk.path("archive")), what="the deletion")
+    lose(laptop, desk)
+    desk.run("retire", "beta")
+    make("other").join(desk.invite())
+    desk.run("role", "other", "admin")
+    desk.run("leave", "docs", code=13)
+    assert "replacements have not arrived" in desk.error

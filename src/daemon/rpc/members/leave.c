@@ -129,6 +129,11 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 			      "no connected member that stays has all changes on a working disk. "
 			      "Adding --force deletes the files and changes that only this device "
 			      "has. To see why, run: peerfs status");
+	case LOSS_HELD:
+		return refuse(l,
+			      "only this device has deleted or replaced files whose replacements "
+			      "have not arrived. Adding --force deletes them. Let a keeper fetch "
+			      "them, or restore them. To see how, run: peerfs status");
 	case LOSS_QUARANTINED:
 		return refuse(l,
 			      "this device may have the only copy of quarantined changes. Adding "

@@ -7,6 +7,7 @@
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
+#define STEP_CHUNKS 512
 #define CHUNKS_MAX (1u << 26) /* of one version, whose manifest may claim any size */
 
 struct loss_estimate {
@@ -67,11 +68,14 @@ enum err loss_estimate_step(struct loss_estimate *e, struct node *n)
 {
 	if (!e->version.manifest.len)
 		return next_version(e, n);
-	const enum err err = node_count_local(n, e->version.manifest, &e->local);
+	struct manifest manifest;
+	enum err err = manifest_decode(e->version.manifest, &manifest);
 
+	if (!err)
+		err = mapping_count(n->kv, &manifest, STEP_CHUNKS, &e->local);
 	if (err == ERR_AGAIN && e->local.here == e->local.off && e->local.chunks < CHUNKS_MAX)
 		return ERR_AGAIN;
-	if (err || e->local.here < manifest_size(e->version.manifest))
+	if (err || e->local.here < manifest.size)
 		count_file(e, n);
 	e->version.manifest.len = 0;
 	return ERR_AGAIN;

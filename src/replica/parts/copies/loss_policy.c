@@ -8,7 +8,7 @@
 #define ASK LOSS_ASK
 #define WAIT LOSS_WAIT
 #define FETCH LOSS_FETCH
-#define REFUSE LOSS_REFUSE
+#define STOP LOSS_REFUSE
 
 /*
  * A revocation must never wait, and an absent device cannot be asked, so those commands only warn.
@@ -20,18 +20,18 @@
  */
 /* clang-format off */
 static const enum loss_action table[LOSS_COMMANDS][LOSS_KINDS] = {
-	/*                                 unpub-  undeli-         un-     last    quaran-
-	 *                         ignored lished  vered   current listed  read.   tined   history */
-	[LOSS_LEAVE]            = {REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, WAIT},
-	[LOSS_LEAVE_LAST]       = {GO,     GO,     GO,     GO,     GO,     GO,     REFUSE, GO},
-	[LOSS_LEAVE_READ_ONLY]  = {REFUSE, GO,     GO,     GO,     GO,     GO,     GO,     GO},
-	[LOSS_RETIRE]           = {WARN,   REFUSE, GO,     FETCH,  REFUSE, FETCH,  REFUSE, FETCH},
-	[LOSS_REMOVE_HELPER]    = {GO,     GO,     GO,     REFUSE, REFUSE, GO,     WARN,   GO},
-	[LOSS_RETIRE_UNCHECKED] = {GO,     GO,     GO,     WARN,   GO,     GO,     WARN,   GO},
-	[LOSS_REVOKE]           = {GO,     GO,     GO,     ASK,    GO,     GO,     WARN,   GO},
-	[LOSS_ROLE]             = {GO,     GO,     GO,     WARN,   GO,     GO,     GO,     GO},
-	[LOSS_GC]               = {GO,     GO,     GO,     GO,     REFUSE, ASK,    REFUSE, GO},
-	[LOSS_WAIT_COPIES]      = {GO,     WAIT,   WAIT,   WAIT,   GO,     GO,     REFUSE, GO},
+	/*                         ig-    unpub- undel- cur-   un-    last          quar-  his-
+	 *                         nored  lished ivered rent   listed read.  held   antine tory */
+	[LOSS_LEAVE]            = {STOP,  STOP,  STOP,  STOP,  STOP,  STOP,  STOP,  STOP,  WAIT},
+	[LOSS_LEAVE_LAST]       = {GO,    GO,    GO,    GO,    GO,    GO,    GO,    STOP,  GO},
+	[LOSS_LEAVE_READ_ONLY]  = {STOP,  GO,    GO,    GO,    GO,    GO,    GO,    GO,    GO},
+	[LOSS_RETIRE]           = {WARN,  STOP,  GO,    FETCH, STOP,  FETCH, FETCH, STOP,  FETCH},
+	[LOSS_REMOVE_HELPER]    = {GO,    GO,    GO,    STOP,  STOP,  GO,    GO,    WARN,  GO},
+	[LOSS_RETIRE_UNCHECKED] = {GO,    GO,    GO,    WARN,  GO,    GO,    GO,    WARN,  GO},
+	[LOSS_REVOKE]           = {GO,    GO,    GO,    ASK,   GO,    GO,    GO,    WARN,  GO},
+	[LOSS_ROLE]             = {GO,    GO,    GO,    WARN,  GO,    GO,    GO,    GO,    GO},
+	[LOSS_GC]               = {GO,    GO,    GO,    GO,    STOP,  ASK,   ASK,   STOP,  GO},
+	[LOSS_WAIT_COPIES]      = {GO,    WAIT,  WAIT,  WAIT,  GO,    GO,    GO,    STOP,  GO},
 };
 /* clang-format on */
 

@@ -11,6 +11,7 @@ enum loss_kind {
 	LOSS_CURRENT, /* contents of a file or conflict copy; on a helper, any block */
 	LOSS_UNLISTED, /* blocks that a file may use, whose manifest nobody can supply */
 	LOSS_LAST_READABLE, /* the newest complete version of a file that nobody can supply */
+	LOSS_HELD, /* history whose replacement has not arrived: tree/history/holds.h */
 	LOSS_QUARANTINED, /* changes that are neither accepted nor rejected */
 	LOSS_HISTORY, /* earlier versions and deleted files */
 	LOSS_KINDS

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* loss_walk.c - list the versions whose contents can be lost: see loss_walk.h */
 #include "replica/parts/copies/loss_walk.h"
+#include "replica/tree/history/holds.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/rows.h"
@@ -10,6 +11,14 @@ static enum err found(enum loss_kind kind, struct inode_id file, const struct he
 {
 	*ret = (struct loss_version){kind, file, head->o.dot, head->content};
 	return head->content.len ? ERR_OK : ERR_AGAIN;
+}
+
+static enum loss_kind kind_of_past(const struct loss_walk *w, struct view *v,
+				   const struct history_version *past)
+{
+	if (w->with_last_readable && holds_cover_stored(v, past->ender, past->since_ms))
+		return LOSS_HELD;
+	return LOSS_HISTORY;
 }
 
 static enum err read_inode(struct loss_walk *w, struct view *v)
@@ -31,8 +40,16 @@ static enum err read_inode(struct loss_walk *w, struct view *v)
 	if (has_name != (w->stage == LOSS_WALK_NAMED))
 		return ERR_AGAIN;
 	w->heads_left = w->inode.heads_count;
-	w->files += has_name;
-	if (has_name && w->with_last_readable)
+	if (!has_name) {
+		struct history_version removal;
+
+		history_removal(v, &w->inode, &removal);
+		w->heads_kind = kind_of_past(w, v, &removal);
+		return ERR_AGAIN;
+	}
+	w->heads_kind = LOSS_CURRENT;
+	w->files++;
+	if (w->with_last_readable)
 		fallback_begin(&w->search, v, w->file);
 	return ERR_AGAIN;
 }
@@ -56,14 +73,13 @@ static enum err read_history(struct loss_walk *w, struct view *v, struct loss_ve
 		w->stage = LOSS_WALK_ENDED;
 	if (row != HISTORY_FOUND_VERSION)
 		return ERR_AGAIN;
-	return found(LOSS_HISTORY, w->past.inode, &w->past.h, ret);
+	return found(kind_of_past(w, v, &w->past), w->past.inode, &w->past.h, ret);
 }
 
 static enum err advance(struct loss_walk *w, struct view *v, struct loss_version *ret)
 {
 	if (w->heads_left)
-		return found(w->stage == LOSS_WALK_NAMED ? LOSS_CURRENT : LOSS_HISTORY, w->file,
-			     &w->inode.heads[--w->heads_left], ret);
+		return found(w->heads_kind, w->file, &w->inode.heads[--w->heads_left], ret);
 	if (!fallback_has_ended(&w->search))
 		return search_last_readable(w, v, ret);
 	if (w->stage == LOSS_WALK_HISTORY)

@@ -13,19 +13,21 @@
 #include "replica/retention/fallback.h"
 
 struct loss_version {
-	enum loss_kind kind; /* LOSS_CURRENT, LOSS_LAST_READABLE or LOSS_HISTORY */
+	enum loss_kind kind; /* LOSS_CURRENT, LOSS_LAST_READABLE, LOSS_HELD or LOSS_HISTORY */
 	struct inode_id file; /* for LOSS_LAST_READABLE, the unreadable one */
 	struct dot dot;
 	struct bytes manifest; /* valid until the next call */
 };
 
 struct loss_walk { /* it starts zeroed, except for the two options */
-	bool with_last_readable, with_history;
+	bool with_history;
+	bool with_last_readable; /* otherwise those and held versions are plain history */
 	uint64_t files; /* current files so far */
 	/* Private: */
 	enum { LOSS_WALK_NAMED, LOSS_WALK_DELETED, LOSS_WALK_HISTORY, LOSS_WALK_ENDED } stage;
 	struct inode_id file;
 	struct inode_row inode;
+	enum loss_kind heads_kind;
 	uint32_t heads_left;
 	struct fallback search;
 	struct rkey row;

@@ -22,6 +22,7 @@
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/copies/roll_call.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_vouch.h"
 #include "replica/retention/rescue_list.h"
 
@@ -47,6 +48,7 @@ struct check {
 	struct roll_call roll;
 	struct basis basis;
 	bool is_exclusive; /* I4 */
+	uint64_t collection; /* the ticket of refresh_holds(), or 0 */
 	uint32_t retries; /* in this run */
 	uint64_t used_usec, round_usec, patience_usec;
 	uint64_t progress_usec; /* when the last receipt came */
@@ -238,6 +240,18 @@ static enum err await_keeper(struct node *n, struct check *c)
 	return repeat(n, c, MIN(5 * REST_USEC + 4 * (n->now - c->round_usec), 60 * SECOND_USEC));
 }
 
+/* Run the collector, which finds out which history is held.  Its last result may be an hour old. */
+static enum err refresh_holds(struct node *n, struct check *c)
+{
+	struct event ev = {.kind = EV_COLLECT, .collect.request.older_than_ms = -1};
+	const enum err e = node_collect_on_event(n, &ev);
+
+	if (e)
+		return e == ERR_BUSY ? ERR_AGAIN : e;
+	c->collection = ev.collect.ticket;
+	return repeat(n, c, 0);
+}
+
 static enum err end_scan(struct node *n, struct check *c)
 {
 	const struct loss_pass *pass = loss_scan_pass(c->scan);
@@ -247,6 +261,10 @@ static enum err end_scan(struct node *n, struct check *c)
 	c->retries = 0;
 	if (pass->must_repeat)
 		return repeat(n, c, 0);
+	const bool loses_past = pass->losses.count[LOSS_HISTORY] || pass->losses.count[LOSS_HELD];
+
+	if (is_self(n, c) && loses_past && !c->collection)
+		return refresh_holds(n, c);
 	c->call.report.losses = pass->losses;
 	if (finds_refusal(c))
 		return end_run(c, LOSS_UNACCEPTABLE);
@@ -279,6 +297,8 @@ static enum err advance(struct node *n, struct check *c)
 		c->retries = 0;
 		return repeat(n, c, 0);
 	}
+	if (c->collection && !node_collect_done(n, c->collection))
+		return ERR_AGAIN;
 	if (c->stage == RESTING)
 		return n->now < c->round_usec ? ERR_AGAIN : begin_round(n, c);
 	if (c->basis.roster != roster_records(n->roster))
