@@ -6,7 +6,6 @@
  * about ignored files, words its refusals, and acts on its permit.  The daemon's mutex is held only
  * to end the mount and to remove the store.
  */
-#include "base/cleanup.h"
 #include "base/format.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/members/loss_check.h"
@@ -14,6 +13,7 @@
 #include "folder/bucket/hostbucket.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
+#include <stdlib.h>
 
 #define WAIT_MS 10000 /* for the members to hear that this device has left */
 
@@ -325,16 +325,10 @@ static bool leave_lost(const struct leave *l, bool is_preview)
 	return true;
 }
 
-static enum exits on_leave(struct asked *a)
+static enum exits check_and_leave(struct leave *l, bool is_preview)
 {
-	const bool is_preview = field_flag(a->parameters, "check");
-	auto_free struct leave *l = calloc(1, sizeof(*l));
+	struct asked *a = l->a;
 
-	if (!l)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	l->a = a;
-	l->force = field_flag(a->parameters, "force");
-	l->keep_files = field_flag(a->parameters, "keep_files");
 	if (leave_lost(l, is_preview))
 		return EXIT_DONE;
 	(void)pthread_mutex_lock(&a->d->mutex);
@@ -351,6 +345,21 @@ static enum exits on_leave(struct asked *a)
 	(void)pthread_mutex_lock(&a->d->mutex);
 	x = remove_store(l);
 	(void)pthread_mutex_unlock(&a->d->mutex);
+	return x;
+}
+
+static enum exits on_leave(struct asked *a)
+{
+	struct leave *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	l->a = a;
+	l->force = field_flag(a->parameters, "force");
+	l->keep_files = field_flag(a->parameters, "keep_files");
+	const enum exits x = check_and_leave(l, field_flag(a->parameters, "check"));
+
+	free(l);
 	return x;
 }
 
