@@ -72,9 +72,9 @@ def evicted_files_leave_without_holes(make):
     a.await_keeper()
     files = write_mixed(a, ["goes", "stays"], 10, 100 * KIB)
     a.run("wait", "--copies", "1", *WAIT)
-    b.stop()
     store = a.status()["store"]
     a.run("evict", a.path("goes"))
+    b.stop()
     assert 1000 * KIB < disk_bytes(store) < 1100 * KIB
     assert abs(a.status()["pack_bytes"] - disk_bytes(store)) < 16 * KIB
     assert_sound(a)

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from devices import eventually, helper, read, write
+from devices import helper, pair, read, write
 
 pytestmark = pytest.mark.devices
 FIRST, GOOD, MISTAKE = b"first", b"a good chapter", b"a mistake"
@@ -15,7 +15,7 @@ FIRST, GOOD, MISTAKE = b"first", b"a good chapter", b"a mistake"
 def publish(device, name, contents):
     """Write a file, and wait until its contents are a version of their own."""
     write(device.path(name), contents)
-    eventually(device.settled, what="the version")
+    device.run("wait", "--pushed")
 
 
 @helper
@@ -52,9 +52,7 @@ def sizes(device, name):
 
 @pytest.fixture
 def device(make):
-    device = make("laptop")
-    device.create()
-    return device
+    return pair(make)[0]
 
 
 @pytest.mark.parametrize("save", [in_place, office, with_backup, and_move_back])
