@@ -18,6 +18,7 @@ WORKLOADS = {
     "gzip": "gzip -1 -r photos",
     "tar": "tar -I 'gzip -1' -cf new.tgz photos && rm -r photos",
     "remove-files": "tar -I 'gzip -1' -cf new.tgz --remove-files photos",
+    "overwrite": "tar c photos | gzip -1 >archive && rm -r photos",
 }
 
 
@@ -89,7 +90,7 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
     eventually(lambda: advice(desk), what="the advice")
     assert advice(desk)[1].startswith(desk.path("work"))
     desk.run("retire", "beta")
-    desk.run("restore", "--unreadable", "docs", code=3)
+    desk.run("restore", "--unreadable", "docs", code=0 if workload == "overwrite" else 3)
     os.rename(desk.path("work"), desk.path("broken"))
     desk.run(*ERASE, code=3)
     assert "add --force" in desk.error
