@@ -2,7 +2,7 @@
 # The fixtures of the C tests, compiled once.  A program without an LDADD of its own links these and
 # the core.
 AM_CPPFLAGS += -I$(srcdir)/tests/lib
-EXTRA_DIST += $(srcdir)/tests/lib/household/*.py
+EXTRA_DIST += $(srcdir)/tests/lib/household/*.py $(srcdir)/tests/lib/copies/*.py
 check_LIBRARIES += libtest.a
 LDADD = libtest.a $(CORE_LIBS) $(CMOCKA_LIBS)
 TEST_SYS_LIBS = libtest.a $(SYS_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: MIT
+"""One cell of the table.
+
+The rule: what could be recovered before an action can be recovered after it.  Everything except
+ordinary history can still be recovered 35 days later.  excused() has the only exceptions.
+"""
+
+import os
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+from buckets import check_files
+from copies.actions import ACTIONS
+from copies.folder import (CURRENT, EVICTED, EXPIRING, HALF_UPLOADED, HELD, HISTORY, LAST_READABLE,
+                           ON_BOTH, ONLY_ON_LAPTOP, OPEN, PROMISED, QUARANTINED, Folder)
+from copies.keepers import Bucket, Older
+from copies.states import STATES
+from devices import read
+
+# What the user has chosen to erase, or to risk.
+CHOSEN = {
+    "evict_forced": ON_BOTH,
+    "leave_forced": ON_BOTH | ONLY_ON_LAPTOP,
+    "gc_forced": EXPIRING | {LAST_READABLE, HELD},
+    "gc_all": EXPIRING,
+    "end_retention": EXPIRING,
+    "purge": {HISTORY},
+}
+
+
+def excused(folder, actions, state):
+    """Return the kinds of data that a cell may lose."""
+    kinds = set().union(*(CHOSEN.get(name, ()) for name in actions))
+    # "leave" warns about history that no keeper will take, and proceeds.
+    if state == "history_erased" and "no keeper was fetching" in "".join(folder.told.values()):
+        kinds.add(HISTORY)
+    # A bucket answers from its listing, and an older release from its index.
+    if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
+        kinds |= ON_BOTH
+    return kinds
+
+
+def check_disks(folder, expected, when):
+    judge = folder.judge
+    lost = expected - judge.whole(*folder.devices)
+    if lost:  # a block may have moved to a new pack while the judge was reading
+        lost -= judge.whole(*folder.devices)
+    assert not lost, (f"lost {when}: {sorted(lost)}",
+                      {device.name: sorted(judge.whole(device)) for device in folder.devices})
+
+
+def on_members(folder):
+    folder.await_members()
+    return folder.judge.whole(*(device for device in folder.devices if device.is_serving))
+
+
+def is_restorable(folder, kind):
+    """Return true if some member restores the right bytes of an earlier version."""
+    for device in folder.devices:
+        if device.is_serving and device.role != "helper":
+            with tempfile.TemporaryDirectory() as to:
+                code, _ = folder.attempt(device, "restore", f"docs/{kind}", "--to", to)
+                if code == 0 and read(f"{to}/{kind}") == folder.judge.contents[kind]:
+                    return True
+    return False
+
+
+def check_reads(folder, expected):
+    """Check that users can get at the contents on the members' disks.  This makes new copies."""
+    for kind in sorted(expected & on_members(folder)):
+        contents = folder.judge.contents[kind]
+        reader = folder.desk if os.path.exists(folder.desk.path(kind)) else folder.laptop
+        is_current = os.path.exists(reader.path(kind)) and (
+            os.path.getsize(reader.path(kind)) == len(contents))
+        if is_current or kind in (CURRENT, EVICTED, HALF_UPLOADED, OPEN, QUARANTINED):
+            check_files(reader, {kind: contents})
+        elif kind in PROMISED:
+            assert is_restorable(folder, kind), f"stored, but no member restores it: {kind}"
+
+
+def run_cell(make, actions, state, keeper):
+    """Run the named actions at the same time, while a kind of keeper is in the named state."""
+    folder = Folder(make, keeper)
+    with STATES[state](folder):
+        before = folder.judge.whole(*folder.devices) | {OPEN}
+        assert before >= ON_BOTH | ONLY_ON_LAPTOP
+        folder.open()
+        with ThreadPoolExecutor() as pool:
+            effects = list(pool.map(lambda name: ACTIONS[name].run(folder), actions))
+        folder.settle()
+    folder.close()
+    folder.finish_upload()
+    folder.settle()
+    if state == "healthy" and len(actions) == 1:
+        assert not folder.failures, folder.failures
+        folder.until(effects[0], "the effect of the action")
+
+    expected = before - excused(folder, actions, state)
+    check_disks(folder, expected, "by the action")
+    check_reads(folder, expected & EXPIRING)
+    folder.pass_days(16, 16, 3)
+    if state == "healthy" and actions == ["nothing"]:
+        folder.until(lambda: HISTORY not in folder.judge.ranges(folder.laptop), "the expiry")
+    check_disks(folder, expected - EXPIRING, "after 35 days")
+    if folder.attempt(folder.desk, "accept", "laptop", "--yes")[0] == 0:
+        folder.settle()
+    check_reads(folder, expected - EXPIRING)
