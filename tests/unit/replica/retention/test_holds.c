@@ -204,6 +204,18 @@ static void retire_author(void)
 	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 }
 
+/* Add so many files that each walk of the collector takes more than one step. */
+static void lengthen_rounds(void)
+{
+	for (uint32_t k = 0; k < COLLECT_STEP_ROWS; k++) {
+		char name[16];
+
+		(void)snprintf(name, sizeof(name), "%u", k);
+		OK(pair_make(&p.a, name, &(struct inode_id){0}));
+	}
+	settle();
+}
+
 static void deliver_one_message(void)
 {
 	for (int k = 0; !pair_run_one(&p); k++) {
@@ -265,6 +277,18 @@ static void test_a_hold_outlasts_the_index_and_the_log(void **state)
 	on_root(successor, EV_KEEP);
 	expire();
 	assert_held(successor, true);
+}
+
+static void test_the_hourly_sweep_deletes_nothing_before_the_hold_is_found(void **state)
+{
+	(void)state;
+	begin(true, false);
+	lengthen_rounds();
+	replace_without_upload();
+	assert_false(holds_get(p.a.node->view, &p.b.config.device.pub, &(struct hold){0}));
+	pair_wait(&p, 2 * KEEP_MS * 1000);
+	expire();
+	assert_held(&p.a, true);
 }
 
 static void test_a_hold_ends_with_the_delivery(void **state)
@@ -436,14 +460,7 @@ static void test_a_replacement_may_arrive_at_any_step_of_a_round(void **state)
 		struct event ev = {.kind = EV_COLLECT};
 
 		begin(true, false);
-		for (uint32_t k = 0; k < COLLECT_STEP_ROWS;
-		     k++) { /* so that each walk takes a step */
-			char name[16];
-
-			(void)snprintf(name, sizeof(name), "%u", k);
-			OK(pair_make(&p.a, name, &(struct inode_id){0}));
-		}
-		settle();
+		lengthen_rounds();
 		(void)replace(GZIP);
 		withhold();
 		OK(pair_step(&p.a, &ev));
@@ -462,6 +479,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_upload_may_be_cut_after_any_message),
 		PAIR_STEPS_TEST(test_a_hold_outlasts_the_index_and_the_log, &p),
+		PAIR_STEPS_TEST(test_the_hourly_sweep_deletes_nothing_before_the_hold_is_found, &p),
 		PAIR_STEPS_TEST(test_a_hold_ends_with_the_delivery, &p),
 		PAIR_STEPS_TEST(
 			test_removing_the_unreadable_file_ends_a_hold_after_the_retention_time, &p),
