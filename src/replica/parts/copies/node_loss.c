@@ -31,6 +31,7 @@
 #define ABANDONED_USEC (86400 * SECOND_USEC)
 #define REST_USEC (SECOND_USEC / 10)
 #define PATIENCE_USEC (10 * SECOND_USEC) /* for changes to be published and delivered */
+#define OPEN_FILE_USEC (45 * SECOND_USEC) /* an open file is published after 30 quiet seconds */
 #define RETRIES_MIN 3 /* even if they take longer than that */
 #define QUIET_USEC (3 * SECOND_USEC) /* older releases do not report that they are fetching */
 #define STUCK_USEC (3600 * SECOND_USEC) /* for a keeper that fetches, but none of the history */
@@ -144,8 +145,10 @@ static enum err repeat(struct node *n, struct check *c, uint64_t delay_usec)
 /* Repeat the round because of a condition that usually passes, or else end with an outcome. */
 static enum err retry(struct node *n, struct check *c, enum loss_outcome outcome)
 {
+	const bool awaits_open_file = c->roll.subject_has_unpublished && !is_self(n, c);
+
 	if (!c->retries++)
-		c->patience_usec = n->now + PATIENCE_USEC;
+		c->patience_usec = n->now + (awaits_open_file ? OPEN_FILE_USEC : PATIENCE_USEC);
 	if (c->retries > RETRIES_MIN && n->now >= c->patience_usec)
 		return end_run(c, outcome);
 	return repeat(n, c, REST_USEC * MIN(c->retries, 10));

@@ -211,8 +211,11 @@ static void retire_refuses_unpublished_writes(void **state)
 
 	laptop->hold_seals = true;
 	pair_edit(laptop, "f", contents(2));
+	const uint64_t began_usec = desk->node->now;
+
 	assert_int_equal(finish(desk, &retire), PERMIT_NONE);
 	assert_int_equal(retire.report.refused, LOSS_UNPUBLISHED);
+	assert_in_range(desk->node->now - began_usec, 40 * SECOND_USEC, 50 * SECOND_USEC);
 	pair_seal_now(laptop);
 	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
 	assert_int_equal(local_bytes(desk), contents(2).len);
