@@ -147,7 +147,7 @@ def moving_blocks_stay_usable(make):
         readers = [pool.submit(keep_reading, device) for device in (a, peer)]
         try:
             for group in groups:
-                a.run("evict", a.path(group))
+                a.run("evict", "--force", a.path(group))
         finally:
             done = True
         for reader in readers:

@@ -131,7 +131,8 @@ def a_move_that_met_a_removal_needs_no_new_index(make, release):
     upgrade(old)
     for device in old, new:
         assert sorted(os.listdir(device.dir)) == ["counter", "moved"]
-        assert not device.json("conflicts")["conflicts"]
+        kinds = [conflict["kind"] for conflict in device.json("conflicts")["conflicts"]]
+        assert kinds == (["emptied"] if device is new else [])
         device.unmount()
         device.stop()
         assert "no problems found" in device.run("fsck", "docs")
