@@ -16,6 +16,7 @@
  * I3  a device that leaves forgets its receipts when it has given one, because the other device may
  *     drop its copy in return
  * I4  a permit needs a whole round in which this device gave no receipts
+ * I5  a keeper that stops answering during a check has not declined the history
  */
 #include "replica/parts/copies/node_loss.h"
 #include "base/cleanup.h"
@@ -33,13 +34,20 @@
 #define PATIENCE_USEC (10 * SECOND_USEC) /* for changes to be published and delivered */
 #define OPEN_FILE_USEC (45 * SECOND_USEC) /* an open file is published after 30 quiet seconds */
 #define RETRIES_MIN 3 /* even if they take longer than that */
+#define LONG_ROUND_USEC (60 * SECOND_USEC) /* so much progress makes up for earlier retries */
 #define QUIET_USEC (3 * SECOND_USEC) /* older releases do not report that they are fetching */
 #define STUCK_USEC (3600 * SECOND_USEC) /* for a keeper that fetches, but none of the history */
 
 struct basis { /* the state on which a round rests; each number only rises */
 	uint64_t roster, given; /* for I2 and I3 */
 	uint64_t bundles; /* of the subject */
+	uint64_t keeper_changes;
 	uint64_t evicted; /* by this device, if that may have happened on the subject's receipts */
+};
+
+struct attendance { /* of the keepers, for I5 */
+	uint32_t now, most; /* that answer */
+	uint64_t changes, changed_usec;
 };
 
 struct check {
@@ -48,6 +56,7 @@ struct check {
 	enum { ENDED, RESTING, CALLING, SCANNING } stage;
 	struct roll_call roll;
 	struct basis basis;
+	struct attendance keepers;
 	bool is_exclusive; /* I4 */
 	uint64_t collection; /* the ticket of refresh_holds(), or 0 */
 	uint32_t retries; /* in this run */
@@ -69,9 +78,27 @@ static bool is_keeper(struct node *n, const struct device_id *device)
 	return keepers_rule(n->keepers, device, &(struct holding_rule){NULL, NULL});
 }
 
+static void take_attendance(struct node *n, struct attendance *keepers)
+{
+	const uint32_t count = keepers_in_state(n->keepers, KEEPERS_REACHABLE);
+
+	if (count == keepers->now)
+		return;
+	keepers->now = count;
+	keepers->most = MAX(keepers->most, count);
+	keepers->changes++;
+	keepers->changed_usec = n->now;
+}
+
+static bool misses_keeper(const struct check *c)
+{
+	return c->keepers.now < c->keepers.most;
+}
+
 static struct basis basis_of(struct node *n, const struct check *c)
 {
-	struct basis basis = {.roster = roster_records(n->roster)};
+	struct basis basis = {.roster = roster_records(n->roster),
+			      .keeper_changes = c->keepers.changes};
 	struct node_keeping keeping;
 
 	for (uint32_t i = 0; i < log_incs(n->log); i++)
@@ -173,6 +200,9 @@ static enum err begin_round(struct node *n, struct check *c)
 	const struct basis now = basis_of(n, c);
 	struct losses *losses = &c->call.report.losses;
 
+	c->keepers.most = MIN(c->keepers.most, keepers_others(n->keepers));
+	if (misses_keeper(c) && n->now < c->keepers.changed_usec + PATIENCE_USEC)
+		return repeat(n, c, REST_USEC); /* It may be restarting. */
 	if (now.roster != c->basis.roster || now.given != c->basis.given) { /* I2, I3 */
 		const enum err e = forget_receipts(n, c);
 
@@ -229,16 +259,17 @@ static enum err end_roll_call(struct node *n, struct check *c)
 /* Decide about history that no member has.  Rounds take at most a fifth of the wait. */
 static enum err await_keeper(struct node *n, struct check *c)
 {
-	const uint64_t quiet_usec = n->now - c->progress_usec;
+	const uint64_t quiet_usec = n->now - MAX(c->progress_usec, c->keepers.changed_usec);
 
-	if (!keepers_in_state(n->keepers, KEEPERS_REACHABLE))
+	c->call.report.refused = LOSS_HISTORY;
+	if (misses_keeper(c)) /* I5 */
+		return end_run(c, LOSS_UNACCEPTABLE);
+	if (!c->keepers.now)
 		return end_run(c, LOSS_ACCEPTABLE);
 	if (!loss_scan_pass(c->scan)->keeper_is_fetching && quiet_usec >= QUIET_USEC)
 		return end_run(c, LOSS_ACCEPTABLE);
-	if (quiet_usec >= STUCK_USEC) {
-		c->call.report.refused = LOSS_HISTORY;
+	if (quiet_usec >= STUCK_USEC)
 		return end_run(c, LOSS_UNACCEPTABLE);
-	}
 	c->call.report.outcome = LOSS_AWAITS_KEEPER;
 	return repeat(n, c, MIN(5 * REST_USEC + 4 * (n->now - c->round_usec), 60 * SECOND_USEC));
 }
@@ -287,6 +318,8 @@ static enum err scan(struct node *n, struct check *c)
 
 	if (report->verified_bytes != loss_scan_verified(c->scan))
 		c->progress_usec = n->now;
+	if (c->progress_usec > c->round_usec + LONG_ROUND_USEC)
+		c->retries = 0;
 	report->verified_bytes = loss_scan_verified(c->scan);
 	report->files = loss_scan_pass(c->scan)->files;
 	report->total_files = MAX(report->files, view_names(n->view));
@@ -305,6 +338,8 @@ static enum err advance(struct node *n, struct check *c)
 	if (c->stage == RESTING)
 		return n->now < c->round_usec ? ERR_AGAIN : begin_round(n, c);
 	if (c->basis.roster != roster_records(n->roster))
+		return retry(n, c, LOSS_UNSETTLED);
+	if (c->basis.keeper_changes != c->keepers.changes)
 		return retry(n, c, LOSS_UNSETTLED);
 	if (c->stage == SCANNING)
 		return scan(n, c);
@@ -357,6 +392,7 @@ enum err node_loss_on_event(struct node *n, struct event *ev)
 	c->used_usec = n->now;
 	c->call.has_ignored = ev->loss->has_ignored;
 	c->call.room = ev->loss->room;
+	take_attendance(n, &c->keepers);
 	e = advance(n, c);
 	ev->loss->report = c->call.report;
 	if (e && e != ERR_BUSY && e != ERR_AGAIN)
@@ -392,13 +428,16 @@ void node_loss_end(struct node *n, const struct loss_call *call)
 		release(c);
 }
 
-static void release_abandoned(struct node *n, const struct event *ev)
+static void note_step(struct node *n, const struct event *ev)
 {
-	if (ev->kind != EV_TICK)
-		return;
-	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
-		if (c->scan && n->now > c->used_usec + ABANDONED_USEC)
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++) {
+		if (!c->scan)
+			continue;
+		if (c->stage != ENDED)
+			take_attendance(n, &c->keepers);
+		if (ev->kind == EV_TICK && n->now > c->used_usec + ABANDONED_USEC)
 			release(c);
+	}
 }
 
 static void fini(struct node *n)
@@ -411,5 +450,5 @@ const struct part node_loss_part = {
 	PART_STATE(loss),
 	.waits_for = DOUBT_UNSETTLED,
 	.fini = fini,
-	.note_step = release_abandoned,
+	.note_step = note_step,
 };

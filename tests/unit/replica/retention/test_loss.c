@@ -59,9 +59,9 @@ static struct loss_call command(enum loss_command which, const struct side *subj
 				  .room = UINT64_MAX};
 }
 
-static enum loss_outcome run(struct side *s, struct loss_call *call)
+static enum loss_outcome run_steps(struct side *s, struct loss_call *call, int steps)
 {
-	for (int steps = 0; steps < 10000; steps++) {
+	while (steps-- > 0) {
 		const enum err e = pair_step(s, &(struct event){.kind = EV_LOSS, .loss = call});
 
 		if (!e)
@@ -71,6 +71,11 @@ static enum loss_outcome run(struct side *s, struct loss_call *call)
 		pair_wait(&p, SECOND_USEC / 100);
 	}
 	return call->report.outcome;
+}
+
+static enum loss_outcome run(struct side *s, struct loss_call *call)
+{
+	return run_steps(s, call, 10000);
 }
 
 static enum loss_permit finish(struct side *s, struct loss_call *call)
@@ -141,6 +146,34 @@ static void receipts_end_when_their_giver_goes(void **state)
 	assert_int_equal(run(laptop, &leave), LOSS_ACCEPTABLE);
 	pair_disconnect(&p, laptop_to_nas);
 	assert_loses_file(laptop, &leave);
+}
+
+static void a_keeper_that_goes_away_has_declined_nothing(void **state)
+{
+	(void)state;
+	for (unsigned k = 0; k < 4; k++) {
+		const bool is_history = k & 1, comes_back = k & 2;
+
+		start(ROLE_WRITER);
+		hold(nas, EV_KEEP);
+		if (is_history)
+			assert_int_equal(pair_unlink_name(laptop, "f"), ERR_OK);
+		pair_steps_pass(&p, 5);
+		struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+		assert_int_equal(run_steps(laptop, &leave, 1), LOSS_CHECKING);
+		pair_unlink(&p);
+		pair_disconnect(&p, laptop_to_nas);
+		assert_int_equal(run_steps(laptop, &leave, 500), LOSS_CHECKING);
+		if (comes_back)
+			(void)pair_connect(laptop, nas);
+		assert_int_equal(run(laptop, &leave),
+				 comes_back ? LOSS_ACCEPTABLE : LOSS_UNACCEPTABLE);
+		assert_int_equal(
+			leave.report.losses.count[is_history ? LOSS_HISTORY : LOSS_CURRENT],
+			!comes_back);
+		pair_fini(&p);
+	}
 }
 
 static void only_one_of_two_holders_leaves(void **state)
@@ -215,7 +248,7 @@ static void retire_refuses_unpublished_writes(void **state)
 
 	assert_int_equal(finish(desk, &retire), PERMIT_NONE);
 	assert_int_equal(retire.report.refused, LOSS_UNPUBLISHED);
-	assert_in_range(desk->node->now - began_usec, 40 * SECOND_USEC, 50 * SECOND_USEC);
+	assert_in_range(desk->node->now - began_usec, 40 * SECOND_USEC, 60 * SECOND_USEC);
 	pair_seal_now(laptop);
 	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
 	assert_int_equal(local_bytes(desk), contents(2).len);
@@ -227,6 +260,7 @@ int main(void)
 		PAIR_STEPS_TEST(each_command_has_each_block_read_once, &p),
 		PAIR_STEPS_TEST(a_write_ends_the_permit, &p),
 		PAIR_STEPS_TEST(receipts_end_when_their_giver_goes, &p),
+		cmocka_unit_test(a_keeper_that_goes_away_has_declined_nothing),
 		PAIR_STEPS_TEST(only_one_of_two_holders_leaves, &p),
 		PAIR_STEPS_TEST(retire_fetches_what_only_a_cache_has, &p),
 		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
