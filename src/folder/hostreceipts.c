@@ -91,6 +91,11 @@ static void verify_run(struct host *h, struct vouch_block *blocks, uint32_t coun
 			verify_alone(h, &blocks[k], buffer);
 }
 
+void hostreceipts_report_progress(struct host *h)
+{
+	(void)!host_step(h, &(struct event){.kind = EV_BLOCKS_READ, .reading = NULL});
+}
+
 enum err hostreceipts_answer(struct host *h, bool store_works)
 {
 	auto_free struct vouch_reading *reading = malloc(sizeof(*reading));
@@ -104,12 +109,18 @@ enum err hostreceipts_answer(struct host *h, bool store_works)
 	host_unlock(h);
 	if (!is_asked)
 		return ERR_OK;
+	uint64_t reported_usec = 0;
+
 	reading->store_works = store_works;
 	for (uint32_t done = 0; store_works && done < reading->count;) {
 		const uint32_t length = run_length(reading->blocks + done, reading->count - done);
 
 		verify_run(h, reading->blocks + done, length, buffer);
 		done += length;
+		if (clock_usec() - reported_usec < SECOND_USEC)
+			continue;
+		reported_usec = clock_usec();
+		hostreceipts_report_progress(h);
 	}
 	return host_step(h, &(struct event){.kind = EV_BLOCKS_READ, .reading = reading});
 }

@@ -15,4 +15,7 @@ enum err hostreceipts_answer(struct host *h, bool store_works) MUST_USE;
 enum err hostreceipts_ask(struct host *h, const struct receipts_terms *terms,
 			  struct wr *names) MUST_USE;
 
+/* Let the devices that have asked for receipts wait longer.  Call it without the lock. */
+void hostreceipts_report_progress(struct host *h);
+
 #endif

@@ -30,10 +30,12 @@
 
 #define ROWS_AT_ONCE 256 /* under the lock; a hard disk seeks once for about 50 */
 #define SAMPLES_AFTER_DAMAGE 64 /* with one, repeated checks of a ruined disk would soon pass */
+#define PROGRESS_USEC (5 * SECOND_USEC)
 #define HUNG_USEC (600 * SECOND_USEC)
 
 struct probe {
 	uint64_t asked_usec; /* when the bucket was asked; 0: not yet */
+	uint64_t reported_usec; /* when the askers of receipts were told to wait for it */
 	unsigned failures; /* storefs_failures() at the last check */
 	bool found_damage; /* since the last check that passed */
 	bool waits; /* for its answer */
@@ -238,8 +240,13 @@ static enum err check_store(struct host *h)
 	const enum err answer = hostbucket_probe(h, &state->asked_usec);
 
 	state->waits = answer == ERR_AGAIN;
-	if (state->waits)
+	if (state->waits) { /* An upload may be in the way.  Its own time limits end this wait. */
+		state->reported_usec = clock_usec();
+		host_unlock(h);
+		hostreceipts_report_progress(h);
+		host_lock(h);
 		return ERR_OK;
+	}
 	state->asked_usec = 0;
 	state->failures = storefs_failures();
 	const bool is_asked =
@@ -310,7 +317,8 @@ static uint64_t deadline(struct host *h)
 	const bool is_asked = node_stores_wants_check(h->node) || node_vouch_is_asked(h->node);
 
 	if (state->waits)
-		return JOB_NEVER;
+		return node_vouch_is_asked(h->node) ? state->reported_usec + PROGRESS_USEC
+						    : JOB_NEVER;
 	return is_suspect || is_asked ? 0 : JOB_NEVER;
 }
 

@@ -46,7 +46,7 @@ enum receipts_phase {
 struct receipts_request { /* to one device */
 	struct device_id holder;
 	uint64_t session; /* with the holder, or with a member in between */
-	uint64_t number, due_usec;
+	uint64_t number, began_usec, due_usec;
 	uint32_t count;
 	uint16_t blocks[RECEIPTS_BLOCKS_MAX]; /* positions in the batch */
 };

@@ -22,6 +22,7 @@
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
 
+#define SLOW_USEC (600 * SECOND_USEC) /* for one request, however often progress is reported */
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
 
 static bool is_self(const struct node *n, const struct device_id *device)
@@ -225,7 +226,7 @@ static void choose_blocks(struct node *n, struct receipts_batch *batch,
 	struct receipts_request *request = &batch->request;
 	const uint64_t holder_bit = keepers_bit(n->keepers, holder);
 
-	*request = (struct receipts_request){.holder = *holder};
+	*request = (struct receipts_request){.holder = *holder, .began_usec = n->now};
 	for (uint32_t k = 0; k < batch->count; k++) {
 		const struct receipts_block *block = &batch->blocks[k];
 
@@ -303,6 +304,15 @@ static enum err pass_receipt_on(struct node *n, const struct peer *from,
 	return step_send(&n->step, asker->session, m);
 }
 
+void node_receipts_take(struct node *n, struct receipts_batch *batch, const struct receipt *receipt)
+{
+	assert(batch->phase == RECEIPTS_ASKED);
+	if (!(receipt->flags & RECEIPT_PENDING))
+		receipts_credit(batch, receipt);
+	else if (n->now < batch->request.began_usec + SLOW_USEC)
+		await(n, batch, RECEIPTS_ASKED);
+}
+
 static enum err on_receipt(struct node *n, struct peer *from, const struct receipt *receipt)
 {
 	struct receipts_batch *batch =
@@ -317,7 +327,7 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 		return ask_older_release(n, batch);
 	/* A bad signature counts as silence.  The member in between may not be to blame. */
 	if (receipt_verify(receipt, list_names(batch)))
-		receipts_credit(batch, receipt);
+		node_receipts_take(n, batch, receipt);
 	return ERR_OK;
 }
 
@@ -362,9 +372,15 @@ static void note_silence(struct node *n, struct receipts_batch *batch)
 static void review_request(struct node *n, struct receipts_batch *batch)
 {
 	const struct receipts_request *request = &batch->request;
+	const struct peer *route = spread_find(n->spread, request->session);
+	const bool is_relayed = route && !device_equal(&route->device, &request->holder);
 
-	if (request->session && !spread_find(n->spread, request->session)) {
+	if (request->session && !route) {
 		receipts_start(batch); /* another session may lead to the holder */
+		return;
+	}
+	if (is_relayed && node_stores_session(n, &request->holder)) {
+		receipts_start(batch); /* the holder may have restarted, and lost the request */
 		return;
 	}
 	if (standing_of(n, &batch->terms, &request->holder) == ABSENT) {

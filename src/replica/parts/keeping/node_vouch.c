@@ -13,17 +13,20 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_keep_history.h"
+#include "replica/parts/keeping/node_receipts.h"
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
 #define SESSION_REQUESTS_MAX 64 /* further ones get no answer; a relay asks for many members */
 #define REQUESTS_MAX 1024
+#define PENDING_USEC (4 * SECOND_USEC) /* between two reports of progress */
 #define READINGS_MAX 3 /* of one request */
 
 struct request {
 	struct request *next;
 	struct receipt_head head;
 	uint64_t session;
+	uint64_t reported_usec; /* when it came, or last got RECEIPT_PENDING */
 	uint32_t readings, count;
 	struct hash names[];
 };
@@ -85,7 +88,7 @@ static enum err answer(struct node *n, const struct request *request, const stru
 			receipts_find(&n->receipts, RECEIPTS_ASKED, request->head.number);
 
 		if (batch)
-			receipts_credit(batch, receipt);
+			node_receipts_take(n, batch, receipt);
 		return ERR_OK;
 	}
 	if (!spread_find(n->spread, request->session))
@@ -125,6 +128,7 @@ enum err node_vouch_on_ask(struct node *n, uint64_t session, const struct receip
 		return fail(ERR_NOMEM);
 	request->head = ask->head;
 	request->session = session;
+	request->reported_usec = n->now;
 	request->count = (uint32_t)(ask->names.len / HASH_LEN);
 	memcpy(request->names, ask->names.at, ask->names.len);
 	if (needs_disk(n, request)) {
@@ -228,10 +232,29 @@ static void remove_first(struct node_vouch *vouch)
 	free(first);
 }
 
+/* Tell the askers that the disk is slow, not silent. */
+static enum err report_progress(struct node *n)
+{
+	for (struct request *request = n->vouch->first; request; request = request->next) {
+		const struct receipt pending = {.head = request->head, .flags = RECEIPT_PENDING};
+
+		if (n->now < request->reported_usec + PENDING_USEC)
+			continue;
+		request->reported_usec = n->now;
+		const enum err e = answer(n, request, &pending);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
 enum err node_vouch_on_read(struct node *n, struct event *ev)
 {
 	struct request *request = n->vouch->first;
 
+	if (!ev->reading)
+		return report_progress(n);
 	assert(request && request->head.number == ev->reading->head.number);
 	if (++request->readings < READINGS_MAX && has_missed_a_move(n, ev->reading))
 		return ERR_OK;
@@ -239,7 +262,7 @@ enum err node_vouch_on_read(struct node *n, struct event *ev)
 	const enum err e = answer(n, request, &receipt);
 
 	remove_first(n->vouch);
-	return e;
+	return e ? e : report_progress(n);
 }
 
 void node_vouch_set_leaving(struct node *n, bool is_leaving)

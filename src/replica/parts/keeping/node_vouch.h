@@ -40,7 +40,8 @@ uint64_t node_vouch_count(const struct node *n);
 /* Take a request that came in a session, or from this device if that is 0.  ERR_NOMEM. */
 enum err node_vouch_on_ask(struct node *n, uint64_t session,
 			   const struct receipt_ask *ask) MUST_USE;
-enum err node_vouch_on_read(struct node *n, struct event *ev) MUST_USE; /* EV_BLOCKS_READ */
+/* Handle EV_BLOCKS_READ.  Without a reading, the event only reports progress. */
+enum err node_vouch_on_read(struct node *n, struct event *ev) MUST_USE;
 
 extern const struct part node_vouch_part;
 

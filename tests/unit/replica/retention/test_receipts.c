@@ -180,6 +180,29 @@ static void older_releases_answer_as_well_as_they_can(void **state)
 	}
 }
 
+static void a_slow_disk_is_not_silent(void **state)
+{
+	(void)state;
+	for (unsigned k = 0; k < 4; k++) {
+		const bool is_too_slow = k & 1;
+
+		start();
+		(void)link_to(laptop, k & 2 ? desk : nas);
+		nas->hold_reads = true;
+		evict(laptop);
+		for (unsigned waited = 0; waited < (is_too_slow ? 660 : 90); waited += 5) {
+			seconds(5);
+			step(nas, (struct event){.kind = EV_BLOCKS_READ, .reading = NULL});
+		}
+		assert_int_equal(chunks_on(laptop), CHUNKS);
+		assert_int_equal(node_evict_lacked_copies(laptop->node), is_too_slow);
+		nas->hold_reads = false;
+		seconds(1);
+		assert_true(is_too_slow || chunks_on(laptop) == 0);
+		pair_fini(&p);
+	}
+}
+
 /* ---- who counts ---- */
 
 static void as_many_receipts_as_copies(void **state)
@@ -505,6 +528,7 @@ int main(void)
 		cmocka_unit_test(only_verified_blocks_go),
 		cmocka_unit_test(history_that_the_keeper_has_erased_stays),
 		cmocka_unit_test(older_releases_answer_as_well_as_they_can),
+		cmocka_unit_test(a_slow_disk_is_not_silent),
 		cmocka_unit_test(as_many_receipts_as_copies),
 		cmocka_unit_test(a_receipt_is_judged_after_the_read),
 		PAIR_STEPS_TEST(history_is_not_left_to_a_helper_that_is_no_keeper, &p),
