@@ -11,8 +11,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from buckets import check_files
 from copies.actions import ACTIONS
-from copies.folder import (CURRENT, EVICTED, EXPIRING, HALF_UPLOADED, HELD, HISTORY, LAST_READABLE,
-                           ON_BOTH, ONLY_ON_LAPTOP, OPEN, PROMISED, QUARANTINED, Folder)
+from copies.folder import (CURRENT, EVICTED, EVICTED_HISTORY, EXPIRING, HALF_UPLOADED, HELD,
+                           HISTORY, LAST_READABLE, ON_BOTH, ONLY_ON_LAPTOP, OPEN, PROMISED,
+                           QUARANTINED, Folder)
 from copies.keepers import Bucket, Older
 from copies.states import STATES
 from devices import read
@@ -28,15 +29,20 @@ CHOSEN = {
 }
 
 
-def excused(folder, actions, state):
-    """Return the kinds of data that a cell may lose."""
+def excused(folder, actions, state, is_late=False):
+    """Return the kinds of data that a cell may lose, at once or only after 35 days."""
     kinds = set().union(*(CHOSEN.get(name, ()) for name in actions))
+    if state == "history_erased":
+        kinds.add(EVICTED_HISTORY)
     # "leave" warns about history that no keeper will take, and proceeds.
     if state == "history_erased" and "no keeper was fetching" in "".join(folder.told.values()):
         kinds.add(HISTORY)
     # A bucket answers from its listing, and an older release from its index.
     if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
         kinds |= ON_BOTH
+    # An older release cannot report that it will let held versions expire like other history.
+    if is_late and isinstance(folder.nas, Older) and not folder.laptop.is_serving:
+        kinds.add(HELD)
     return kinds
 
 
@@ -97,11 +103,14 @@ def run_cell(make, actions, state, keeper):
 
     expected = before - excused(folder, actions, state)
     check_disks(folder, expected, "by the action")
+    folder.pass_days(16)
+    check_disks(folder, expected, "after 16 days")
     check_reads(folder, expected & EXPIRING)
-    folder.pass_days(16, 16, 3)
+    folder.pass_days(16, 3)
+    expected -= EXPIRING | excused(folder, actions, state, is_late=True)
     if state == "healthy" and actions == ["nothing"]:
         folder.until(lambda: HISTORY not in folder.judge.ranges(folder.laptop), "the expiry")
-    check_disks(folder, expected - EXPIRING, "after 35 days")
+    check_disks(folder, expected, "after 35 days")
     if folder.attempt(folder.desk, "accept", "laptop", "--yes")[0] == 0:
         folder.settle()
-    check_reads(folder, expected - EXPIRING)
+    check_reads(folder, expected)
