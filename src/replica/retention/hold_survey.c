@@ -58,6 +58,7 @@ enum need { /* why a version matters to this device */
 struct candidate { /* a version that may be undelivered */
 	struct device_id author;
 	struct inode_id file;
+	struct dot version;
 	enum need need;
 	struct dot from; /* the record with which the author began to write it */
 	uint64_t from_t;
@@ -69,6 +70,7 @@ struct candidate { /* a version that may be undelivered */
 struct finding {
 	struct hold hold;
 	uint64_t from_t;
+	struct dot cause; /* the oldest undelivered version that is current or was set aside */
 	unsigned needs; /* a bit for the enum need of each of its versions */
 	struct hold_report report;
 	struct inode_id last_dir; /* that include_dir() has seen */
@@ -174,6 +176,17 @@ static enum need need_of(const struct hold_survey *s, struct inode_id file,
 	return state_of(s, author) >= AUTHOR_SILENT ? NEED_AUTHOR_GONE : NEED_NONE;
 }
 
+/* Return true if the last survey's hold reaches back to a version, and was not given up. */
+static bool had_hold(const struct hold_survey *s, const struct history_version *ended,
+		     const struct device_id *author)
+{
+	struct hold stored;
+
+	if (!holds_get(s->view, author, &stored))
+		return false;
+	return stored.from_ms <= ended->h.o.time_ms && stored.given_up_ms <= ended->since_ms;
+}
+
 /* Judge a version that another device than its author has ended. */
 static enum need need_of_set_aside(const struct hold_survey *s, const struct history_version *ended,
 				   const struct device_id *author)
@@ -184,11 +197,15 @@ static enum need need_of_set_aside(const struct hold_survey *s, const struct his
 
 	if (unread_is_awaited(s->view, &ended->h)) /* by "restore --unreadable" */
 		return keeps_all ? NEED_HERE : NEED_KEEPER;
-	/* Removing an unreadable file must not erase weeks of history at once.  Like any other
-	 * removal, it takes effect after the retention time. */
-	if (keeps_all && ended->since_ms >= l->cutoff_ms && state_of(s, author) >= AUTHOR_SILENT)
+	/* Removing an unreadable file does not give up the files that it has replaced. */
+	if (state_of(s, author) < AUTHOR_SILENT)
+		return NEED_NONE;
+	if (!keeps_all) /* Another device may have received it. */
+		return NEED_NONE;
+	if (ended->since_ms >= l->cutoff_ms)
 		return NEED_HERE;
-	return NEED_NONE;
+	/* An expired version may be missing because it was collected. */
+	return had_hold(s, ended, author) ? NEED_HERE : NEED_NONE;
 }
 
 static bool is_old(const struct hold_survey *s, const struct finding *f)
@@ -316,6 +333,8 @@ static enum err add_undelivered(struct hold_survey *s, const struct candidate *c
 		return fail(ERR_NOMEM);
 	if (s->stage == CURRENT && c->from_t < f->from_t)
 		f->report.example = c->file;
+	if (c->from_t < f->from_t)
+		f->cause = c->version;
 	move_back(f, c);
 	/* A version that was set aside, also as a conflict copy, may stay unreadable for ever.  If
 	 * its author goes on working, the later history must expire. */
@@ -383,6 +402,7 @@ static void enqueue(struct hold_survey *s, struct candidate *c, const struct hea
 {
 	if (c->need == NEED_NONE)
 		return;
+	c->version = version->o.dot;
 	set_start(s->view, c, &version->o);
 	wr_raw(&s->queue, c, sizeof(*c));
 	wr_u32(&s->queue, (uint32_t)version->content.len);
@@ -615,6 +635,13 @@ bool hold_survey_covers(const struct hold_survey *s, const struct history_versio
 {
 	assert(s->stage == COMPLETE); /* I2 */
 	return find_covering(s, ended->ender, ended->since_ms) != NULL;
+}
+
+bool hold_survey_is_cause(const struct hold_survey *s, struct dot version)
+{
+	const struct finding *f = find_writer(s, version);
+
+	return f && dot_compare(f->cause, version) == 0;
 }
 
 bool hold_survey_has_author(const struct hold_survey *s, struct dot record)

@@ -52,6 +52,8 @@ enum err hold_survey_touched(struct hold_survey *s, struct inode_id file) MUST_U
 enum err hold_survey_store(const struct hold_survey *s, int64_t given_up_ms) MUST_USE;
 /* Return true if a hold covers a version.  Only the fields about its end are used. */
 bool hold_survey_covers(const struct hold_survey *s, const struct history_version *ended);
+/* Return true if the next survey needs a version to find its hold again. */
+bool hold_survey_is_cause(const struct hold_survey *s, struct dot version);
 /* Return true if the author of a record has a hold. */
 bool hold_survey_has_author(const struct hold_survey *s, struct dot record);
 /* Count a covered version that is stored here, for the reports. */

@@ -307,7 +307,7 @@ static void test_a_hold_ends_with_the_delivery(void **state)
 	assert_held(&p.a, false);
 }
 
-static void test_removing_the_unreadable_file_ends_a_hold_after_the_retention_time(void **state)
+static void test_removing_the_unreadable_file_ends_no_hold(void **state)
 {
 	(void)state;
 	begin(true, false);
@@ -315,10 +315,14 @@ static void test_removing_the_unreadable_file_ends_a_hold_after_the_retention_ti
 	retire_author();
 	expire();
 	OK(pair_unlink_name(&p.a, "pack"));
-	pass(KEEP_MS - 1000);
+	(void)collect(&p.a, (struct collect_request){.trust_clock = true});
 	assert_held(&p.a, true);
 	expire();
+	expire();
+	assert_held(&p.a, true);
+	(void)collect(&p.a, (struct collect_request){.older_than_ms = -1, .force = true});
 	assert_held(&p.a, false);
+	assert_int_equal(reports(&(struct hold_report){0}), 0);
 }
 
 static void test_held_versions_are_not_thinned(void **state)
@@ -481,8 +485,7 @@ int main(void)
 		PAIR_STEPS_TEST(test_a_hold_outlasts_the_index_and_the_log, &p),
 		PAIR_STEPS_TEST(test_the_hourly_sweep_deletes_nothing_before_the_hold_is_found, &p),
 		PAIR_STEPS_TEST(test_a_hold_ends_with_the_delivery, &p),
-		PAIR_STEPS_TEST(
-			test_removing_the_unreadable_file_ends_a_hold_after_the_retention_time, &p),
+		PAIR_STEPS_TEST(test_removing_the_unreadable_file_ends_no_hold, &p),
 		cmocka_unit_test(test_held_versions_are_not_thinned),
 		PAIR_STEPS_TEST(test_the_history_of_a_busy_author_expires, &p),
 		cmocka_unit_test(test_without_another_keeper_only_a_lost_author_causes_a_hold),
