@@ -98,12 +98,12 @@ def rewrite_on_a_full_disk(make):
     a.run("pin", a.path("stays"))
     eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the keeper")
     a.run("wait", "--copies", "1", *WAIT)
-    b.stop()
     store = a.status()["store"]
     with contextlib.suppress(OSError), open(disk + "/filler", "wb", buffering=0) as filler:
         while True:
             filler.write(bytes(64 * KIB))
     a.run("evict", a.path("goes"))
+    b.stop()
     eventually(lambda: disk_bytes(store) < 3300 * KIB, what="the space")
     assert all(read_uncached(a.path(name)) == files[name] for name in files if "stays" in name)
     assert_sound(a)

@@ -265,7 +265,7 @@ def revoked(make):
 
 
 @helper
-def removed_while_writing(make, command):
+def removed_while_writing(make, command, *options):
     a, b = pair(make)
     write(b.path("old"), b"base,")
     same(a, b)
@@ -274,7 +274,7 @@ def removed_while_writing(make, command):
         for f in (old, new):
             f.write(b"unsent")
             os.fsync(f.fileno())
-        a.run(command, "beta")
+        a.run(command, "beta", *options)
         eventually(lambda: b.status()["role"] == "none", what="the removal")
     stored(b)
     wanted = {"old": b"base,unsent", "new": b"unsent"}
@@ -307,8 +307,8 @@ def revoked_while_writing(make):
 
 
 def retired_while_writing(make):
-    """A retirement has the same effect."""
-    removed_while_writing(make, "retire")
+    """A retirement that does not wait for the writes has the same effect."""
+    removed_while_writing(make, "retire", "--force")
 
 
 @helper
