@@ -202,7 +202,7 @@ static enum need need_of_set_aside(const struct hold_survey *s, const struct his
 		return NEED_NONE;
 	if (!keeps_all) /* Another device may have received it. */
 		return NEED_NONE;
-	if (ended->since_ms >= l->cutoff_ms)
+	if (ended->since_ms >= MIN(l->cutoff_ms, l->usual_cutoff_ms))
 		return NEED_HERE;
 	/* An expired version may be missing because it was collected. */
 	return had_hold(s, ended, author) ? NEED_HERE : NEED_NONE;

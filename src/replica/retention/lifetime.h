@@ -60,6 +60,7 @@ struct lifetime {
 	int64_t now_ms; /* the time that expiry may trust */
 	int64_t cutoff_ms; /* versions that ended before this time have expired */
 	int64_t wall_cutoff_ms; /* the same by the local clock */
+	int64_t usual_cutoff_ms; /* the same without the age that this request asks for */
 	const struct vector *stable; /* every member has acknowledged this */
 	struct lifetime_member *members; /* all, including this device; NULL if none is absent */
 	uint32_t members_count;

@@ -107,6 +107,20 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
 
 
 @pytest.mark.slow(4)
+def removing_the_unreadable_file_gives_up_nothing(make):
+    desk, laptop, files = begin_upload(make, "gzip")
+    lose(laptop, desk)
+    desk.run("retire", "beta")
+    os.unlink(desk.path("work/photos/large.gz"))
+    for _ in range(2):
+        desk.run(*ERASE, code=3)
+    assert follow_advice(desk) == files["work/photos/large"]
+    assert desk.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
+    desk.run(*ERASE)
+    assert not advice(desk)
+
+
+@pytest.mark.slow(4)
 @pytest.mark.parametrize("answer", ["", "y"])
 def a_typed_gc_asks(make, answer):
     desk, laptop, _ = begin_upload(make, "tar")

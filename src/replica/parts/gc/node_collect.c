@@ -551,6 +551,7 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 				    .now_ms = now_ms,
 				    .cutoff_ms = cutoff_of(now_ms, age_ms),
 				    .wall_cutoff_ms = cutoff_of(n->step.wall_ms, age_ms),
+				    .usual_cutoff_ms = node_collect_cutoff_ms(n),
 				    .alone = core_is_alone(n) &&
 					     !stable_awaits_former_members(n->stable),
 				    .is_thinned = n->config.keep_ms ? is_thinned : NULL,
