@@ -243,9 +243,12 @@ static enum err check_store(struct host *h)
 	if (state->waits) { /* An upload may be in the way.  Its own time limits end this wait. */
 		state->reported_usec = clock_usec();
 		host_unlock(h);
-		hostreceipts_report_progress(h);
+		const enum err gone = hosthealth_check_present(h);
+
+		if (!gone)
+			hostreceipts_report_progress(h);
 		host_lock(h);
-		return ERR_OK;
+		return gone;
 	}
 	state->asked_usec = 0;
 	state->failures = storefs_failures();

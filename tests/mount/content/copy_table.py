@@ -23,7 +23,7 @@ USUAL_CELLS = """
     evict_checked-history_erased-member evict_forced-healthy-bucket
     evict_by_attribute-destroyed-helper
     shrink_cache-healthy-helper shrink_cache-restored-member shrink_cache-packs_lost-bucket
-    gc-switched_off-member gc_all-healthy-member gc_forced-healthy-member
+    gc-switched_off-member gc_all-healthy-member gc_all-store_lost-bucket gc_forced-healthy-member
     end_retention-healthy-helper purge-healthy-member restore_unreadable-healthy-member
     discard_edit-healthy-member reject-healthy-member unshare-healthy-member
     leave-healthy-member leave-corrupt-helper leave-history_erased-member
