@@ -34,6 +34,9 @@ def excused(folder, actions, state, is_late=False):
     kinds = set().union(*(CHOSEN.get(name, ()) for name in actions))
     if state == "history_erased":
         kinds.add(EVICTED_HISTORY)
+    # A helper keeps what the members list, and the only one that stays has erased its history.
+    if state == "history_erased" and folder.nas.role == "helper" and not folder.laptop.is_serving:
+        kinds.add(HISTORY)
     # "leave" warns about history that no keeper will take, and proceeds.
     if state == "history_erased" and "no keeper was fetching" in "".join(folder.told.values()):
         kinds.add(HISTORY)

@@ -58,7 +58,9 @@ class Folder:
         self.set_up_members()
         self.quarantine_a_file()
         self.write_kept(*sorted(ONLY_ON_NAS), LAST_READABLE, HELD)
-        self.laptop.run("evict", *map(self.laptop.path, ONLY_ON_NAS))
+        # A helper may briefly go back to an earlier promise, which another writer has signed.
+        evict = "evict", *map(self.laptop.path, ONLY_ON_NAS)
+        self.until(lambda: self.attempt(self.laptop, *evict)[0] == 0, "the eviction")
         self.lose_a_phone()
         self.work_on_laptop()
         self.begin_upload()
