@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* hostreceipts.c - read blocks for the receipts of this device, and wait for those of others */
 #include "folder/hostreceipts.h"
-#include "base/cleanup.h"
 #include "base/multihash.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_vouch.h"
+#include <stdlib.h>
 
 /* Reads that bypass the page cache get no read-ahead, so neighbouring blocks are read together. */
 #define RUN_BYTES (2u << 20)
@@ -96,13 +96,9 @@ void hostreceipts_report_progress(struct host *h)
 	(void)!host_step(h, &(struct event){.kind = EV_BLOCKS_READ, .reading = NULL});
 }
 
-enum err hostreceipts_answer(struct host *h, bool store_works)
+static enum err answer(struct host *h, bool store_works, struct vouch_reading *reading,
+		       uint8_t *buffer)
 {
-	auto_free struct vouch_reading *reading = malloc(sizeof(*reading));
-	auto_free uint8_t *buffer = malloc(RUN_BYTES);
-
-	if (!reading || !buffer)
-		return fail(ERR_NOMEM);
 	host_lock(h);
 	const bool is_asked = node_vouch_next(h->node, reading);
 
@@ -123,6 +119,18 @@ enum err hostreceipts_answer(struct host *h, bool store_works)
 		hostreceipts_report_progress(h);
 	}
 	return host_step(h, &(struct event){.kind = EV_BLOCKS_READ, .reading = reading});
+}
+
+enum err hostreceipts_answer(struct host *h, bool store_works)
+{
+	struct vouch_reading *reading = malloc(sizeof(*reading));
+	uint8_t *buffer = malloc(RUN_BYTES);
+	const enum err e =
+		reading && buffer ? answer(h, store_works, reading, buffer) : fail(ERR_NOMEM);
+
+	free(reading);
+	free(buffer);
+	return e;
 }
 
 /* Call it under the lock. */

@@ -7,7 +7,10 @@
  * therefore asks later than the device that got it, so receipts cannot form a cycle.
  */
 #include "replica/transfer/receipts.h"
+#include "base/duration.h"
 #include <stdlib.h>
+
+#define SLOW_USEC (600 * SECOND_USEC) /* for one request, however often progress is reported */
 
 struct receipts_batch *receipts_begin(struct receipts *all, const struct receipts_terms *terms)
 {
@@ -127,6 +130,15 @@ void receipts_credit(struct receipts_batch *batch, const struct receipt *answer)
 			batch->keeper_is_fetching = true;
 		}
 	}
+}
+
+void receipts_take(struct receipts_batch *batch, const struct receipt *answer, uint64_t due_usec)
+{
+	assert(batch->phase == RECEIPTS_ASKED);
+	if (answer->flags & RECEIPT_PENDING)
+		batch->request.due_usec = MIN(due_usec, batch->request.began_usec + SLOW_USEC);
+	else
+		receipts_credit(batch, answer);
 }
 
 bool receipts_may_rely_on(const struct receipts_batch *batch, uint64_t session)

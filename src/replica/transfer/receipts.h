@@ -102,6 +102,8 @@ struct receipts_batch *receipts_find(const struct receipts *all, enum receipts_p
 				     uint64_t number);
 /* Count the answer to a batch's request, and go on to the next device. */
 void receipts_credit(struct receipts_batch *batch, const struct receipt *answer);
+/* The same, but an answer that only reports progress extends the wait until due_usec. */
+void receipts_take(struct receipts_batch *batch, const struct receipt *answer, uint64_t due_usec);
 /* Return false if no receipt of a batch came through a session. */
 bool receipts_may_rely_on(const struct receipts_batch *batch, uint64_t session);
 

@@ -22,7 +22,6 @@
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
 
-#define SLOW_USEC (600 * SECOND_USEC) /* for one request, however often progress is reported */
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
 
 static bool is_self(const struct node *n, const struct device_id *device)
@@ -304,15 +303,6 @@ static enum err pass_receipt_on(struct node *n, const struct peer *from,
 	return step_send(&n->step, asker->session, m);
 }
 
-void node_receipts_take(struct node *n, struct receipts_batch *batch, const struct receipt *receipt)
-{
-	assert(batch->phase == RECEIPTS_ASKED);
-	if (!(receipt->flags & RECEIPT_PENDING))
-		receipts_credit(batch, receipt);
-	else if (n->now < batch->request.began_usec + SLOW_USEC)
-		await(n, batch, RECEIPTS_ASKED);
-}
-
 static enum err on_receipt(struct node *n, struct peer *from, const struct receipt *receipt)
 {
 	struct receipts_batch *batch =
@@ -327,7 +317,7 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 		return ask_older_release(n, batch);
 	/* A bad signature counts as silence.  The member in between may not be to blame. */
 	if (receipt_verify(receipt, list_names(batch)))
-		node_receipts_take(n, batch, receipt);
+		receipts_take(batch, receipt, n->now + NODE_STORES_ANSWER_USEC);
 	return ERR_OK;
 }
 

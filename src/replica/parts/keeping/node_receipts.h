@@ -16,10 +16,6 @@ struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts
 /* Handle an EV_KEEP_MESSAGE of FEATURE_RECEIPTS. */
 enum err node_receipts_on_message(struct node *n, struct event *ev) MUST_USE;
 
-/* Handle the holder's authentic answer to a batch's request. */
-void node_receipts_take(struct node *n, struct receipts_batch *batch,
-			const struct receipt *receipt);
-
 extern const struct part node_receipts_part;
 
 #endif

@@ -13,7 +13,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_keep_history.h"
-#include "replica/parts/keeping/node_receipts.h"
+#include "replica/parts/keeping/node_stores.h"
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
@@ -88,7 +88,7 @@ static enum err answer(struct node *n, const struct request *request, const stru
 			receipts_find(&n->receipts, RECEIPTS_ASKED, request->head.number);
 
 		if (batch)
-			node_receipts_take(n, batch, receipt);
+			receipts_take(batch, receipt, n->now + NODE_STORES_ANSWER_USEC);
 		return ERR_OK;
 	}
 	if (!spread_find(n->spread, request->session))
