@@ -8,6 +8,7 @@
 #include "aging.h"
 #include "base/duration.h"
 #include "blocks.h"
+#include "helping.h"
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
@@ -270,6 +271,34 @@ static void mark_files(struct simnode *n)
 		}
 	}
 	wr_fini(&file.versions);
+}
+
+static bool has_unreadable_file(struct simnode *n)
+{
+	struct view *v = node_view(n->node);
+	auto_inode file = {0};
+
+	for (struct inode_id id = {0, 0}; !holding_next(v, &id);)
+		for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
+			if (view_is_shown(v, id) && is_unreadable(n, file.heads[k].content))
+				return true;
+	return false;
+}
+
+void aging_give_up_held(struct world *w)
+{
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		struct event ev = {.kind = EV_COLLECT,
+				   .collect.request = {.older_than_ms = -1, .force = true}};
+
+		if (!n->node || !world_counts(w, n->no))
+			continue;
+		if (!helping_may_never_promise(n) && !has_unreadable_file(n))
+			continue;
+		const enum err e = simnode_step(n, &ev);
+
+		world_say(w, "node %u: gc --force: %s", n->no, err_text(e));
+	}
 }
 
 /* Changes that were rejected or revoked may be accepted later, so their contents stay. */

@@ -15,4 +15,7 @@ void aging_pass_retention(struct world *w, uint32_t round);
 /* Return true if no member stores a block that no file needs, and helpers have all the others. */
 bool aging_is_clean(struct world *w, char *why, size_t size);
 
+/* Run "gc --force" on the members that have a file which can never reach a keeper. */
+void aging_give_up_held(struct world *w);
+
 #endif

@@ -148,6 +148,15 @@ static bool must_promise(struct simnode *member, const struct simnode *helper)
 	return false;
 }
 
+bool helping_may_never_promise(struct simnode *member)
+{
+	const struct simnode *helper = helper_of(member->w);
+
+	if (!helper || !keepers_is_helper(member->node->keepers, &helper->config.device.pub))
+		return false;
+	return !must_promise(member, helper);
+}
+
 /* Before the end, a member may not have heard that the helper has lost its store. */
 static void check_files(struct simnode *n, struct simnode *helper, bool at_end)
 {

@@ -14,4 +14,7 @@ void helping_check_promise(struct simnode *member);
 /* Check the same on all members, and that a keeper with enough space has promised every file. */
 void helping_check_end(struct world *w);
 
+/* Return true if the helper is a keeper that has a size limit, or no writer to sign for it. */
+bool helping_may_never_promise(struct simnode *member);
+
 #endif

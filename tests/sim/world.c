@@ -813,6 +813,10 @@ static void expire_all(struct world *w)
 		(void)run(w, EXPIRY_WORK, NULL);
 		if (aging_is_clean(w, why, sizeof(why)))
 			return;
+		if (round >= EXPIRY_ROUNDS / 2) {
+			aging_give_up_held(w);
+			meet(w);
+		}
 	}
 	world_fail(w, "%s", why);
 }
