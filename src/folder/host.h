@@ -277,6 +277,9 @@ struct host_health {
 
 /* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */
 struct host_health host_health(struct host *h);
+/* Stop the host and return ERR_IO if its store has been deleted or unmounted.  Open files would go
+ * on accepting writes.  Call it without the lock. */
+enum err hosthealth_check_present(struct host *h) MUST_USE;
 
 /* Return STORE_WORKS, or what to tell the members about a stop.  After a failed flush, the replica
  * may still serve what is stored, and *serves says so.  It takes no lock. */

@@ -181,9 +181,6 @@ void hoststep_note_edit(struct host *h); /* for host_edit_mark(); any thread */
 /* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
 void hosthealth_stepped(struct host *h, const struct event *ev);
-/* Stop the host and return ERR_IO if its store has been deleted or unmounted.  Open files would go
- * on accepting writes.  Call it without the lock. */
-enum err hosthealth_check_present(struct host *h) MUST_USE;
 /* Note the result of a write to the store.  Any thread. */
 void hosthealth_wrote(struct host *h, enum err e);
 void hosthealth_set_full(struct host *h, bool is_full); /* for host_lacks_space() */

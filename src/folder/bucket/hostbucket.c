@@ -544,11 +544,7 @@ enum err hostbucket_erase(struct host *h, uint64_t *ticket)
 
 enum err hostbucket_collect(struct host *h, uint64_t request, uint32_t timeout_ms)
 {
-	if (!mover_of(h))
-		return ERR_OK;
-	const enum err gone = hosthealth_check_present(h); /* the mover would never finish */
-
-	return gone ? gone : bucket_mover_collect(mover_of(h), request, timeout_ms);
+	return mover_of(h) ? bucket_mover_collect(mover_of(h), request, timeout_ms) : ERR_OK;
 }
 
 void hostbucket_stepped(struct host *h, const struct event *ev, const struct actions *a)

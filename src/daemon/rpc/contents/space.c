@@ -856,7 +856,9 @@ static enum exits on_gc(struct asked *a)
 	    request.older_than_ms > INT64_MAX / 2)
 		return method_lacks(a, "older_than_ms");
 	struct run run = run_of(a->folder, request.next);
-	const enum err e = host_health(a->folder->host).stop ? ERR_IO : advance(&run, &request);
+	struct host *h = a->folder->host;
+	const bool has_stopped = host_health(h).stop || hosthealth_check_present(h);
+	const enum err e = has_stopped ? ERR_IO : advance(&run, &request);
 
 	a->result = run.answer;
 	if (e)
