@@ -32,6 +32,9 @@ CHOSEN = {
 def excused(folder, actions, state, is_late=False):
     """Return the kinds of data that a cell may lose, at once or only after 35 days."""
     kinds = set().union(*(CHOSEN.get(name, ()) for name in actions))
+    # The "gc" of an older release always erases what now needs --force.
+    if "gc_all" in actions and isinstance(folder.nas, Older) and not folder.laptop.is_serving:
+        kinds |= CHOSEN["gc_forced"]
     if state == "history_erased":
         kinds.add(EVICTED_HISTORY)
     # A helper keeps what the members list, and the only one that stays has erased its history.
