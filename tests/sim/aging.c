@@ -273,14 +273,20 @@ static void mark_files(struct simnode *n)
 	wr_fini(&file.versions);
 }
 
-static bool has_unreadable_file(struct simnode *n)
+/* Removing or overwriting such a version does not end its hold. */
+static bool has_unreadable_version(struct simnode *n)
 {
 	struct view *v = node_view(n->node);
+	struct rkey at = {0};
+	auto_past version = {0};
 	auto_inode file = {0};
 
+	for (enum history_found found; (found = history_scan(v, &at, NULL, &version));)
+		if (found == HISTORY_FOUND_VERSION && is_unreadable(n, version.h.content))
+			return true;
 	for (struct inode_id id = {0, 0}; !holding_next(v, &id);)
 		for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
-			if (view_is_shown(v, id) && is_unreadable(n, file.heads[k].content))
+			if (is_unreadable(n, file.heads[k].content))
 				return true;
 	return false;
 }
@@ -293,7 +299,7 @@ void aging_give_up_held(struct world *w)
 
 		if (!n->node || !world_counts(w, n->no))
 			continue;
-		if (!helping_may_never_promise(n) && !has_unreadable_file(n))
+		if (!helping_may_never_promise(n) && !has_unreadable_version(n))
 			continue;
 		const enum err e = simnode_step(n, &ev);
 
