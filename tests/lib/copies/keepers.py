@@ -4,11 +4,12 @@
 import contextlib
 import glob
 import os
+import pathlib
 import shutil
 import subprocess
 
 from buckets import Keeper
-from devices import read
+from devices import eventually, read
 from released import Released040
 from traces import store_of
 
@@ -53,10 +54,19 @@ class Member(Keeper):
         return read_files(self.store_dir + "/private/plain/*", *(d + "/*" for d in self.outside))
 
     def copy_store(self, to):
-        """Copy the store of a running daemon, whose temporary files may vanish meanwhile."""
-        os.mkdir(to)
-        names = set(os.listdir(self.store_dir)) - {"reserve"}
-        subprocess.call(["cp", "-a", *names, to], cwd=self.store_dir)
+        """Copy the store of a running daemon, at a time when its files do not change."""
+        def listing():
+            return {path: path.stat().st_size for path in pathlib.Path(self.store_dir).rglob("*")}
+
+        def copy():
+            before = listing()
+            shutil.rmtree(to, ignore_errors=True)
+            os.mkdir(to)
+            names = set(os.listdir(self.store_dir)) - {"reserve"}
+            status = subprocess.call(["cp", "-a", *names, to], cwd=self.store_dir)
+            return status == 0 and listing() == before
+
+        eventually(copy, what="a consistent copy of the store")
 
     def overwrite(self, pack, offset, data):
         if pack in self.objects():
