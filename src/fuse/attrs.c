@@ -113,7 +113,7 @@ static enum err chmod_list(struct mount *m, struct inode_id inode, uint32_t mode
 
 static enum err set_atime(struct mount *m, const struct known *k, int64_t ns)
 {
-	struct event ev = {.kind = EV_ACCESS, .access = {k->inode, true, ns}};
+	struct event ev = {.kind = EV_ACCESS, .access = {k->inode, true, ns, 0}};
 
 	return unionfs_step(m->fs, k->inode, &ev);
 }
