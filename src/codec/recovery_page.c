@@ -17,7 +17,7 @@
 
 #define SUMMED (HASH_LEN + 32)
 #define WORDS_MAX ((size_t)2 * OFFERS_MAX * RECOVERY_KEY_WORDS)
-#define CHANCE_WORDS 2 /* a line of prose may have so many words of the list */
+#define CHANCE_WORDS 2 /* a line of prose may have this many words of the list */
 
 struct word {
 	struct bytes text;

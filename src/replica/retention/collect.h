@@ -55,7 +55,7 @@ struct collect_result {
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	/* These have expired, and only "force" erases them: */
-	uint64_t expired_fallbacks; /* the last readable versions of so many files */
+	uint64_t expired_fallbacks; /* the last readable versions of this many files */
 	uint64_t expired_held; /* stored versions that a hold covers */
 	struct hold_report holds[HOLD_REPORTS_MAX];
 	uint32_t holds_count;

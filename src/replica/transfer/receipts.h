@@ -60,7 +60,7 @@ struct receipts_batch { /* the owner only reads it */
 	bool holder_has_unpublished; /* a device that answered has writes in no bundle yet */
 	/* The progress of asking: */
 	enum receipts_phase phase;
-	uint32_t candidates; /* so many have been considered */
+	uint32_t candidates; /* the number of devices considered so far */
 	uint64_t sessions; /* a bit for each session that has answered, modulo 64 */
 	struct hash request_names[RECEIPTS_BLOCKS_MAX]; /* as they are sent and signed */
 	struct receipts_request request;

@@ -77,7 +77,7 @@ enum census_safety {
 struct census_report {
 	enum census_safety safety;
 	const struct census_result *result; /* the last one, or else a partial one; borrowed */
-	uint32_t copies; /* each file is on so many other keepers */
+	uint32_t copies; /* each file is on this many other keepers */
 	bool knows_unkept; /* the result has all files that no other keeper has */
 	bool needs_keeper; /* some file is assigned to no other keeper */
 	bool is_outdated; /* the result is missing, or older than a change */
