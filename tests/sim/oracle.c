@@ -13,6 +13,7 @@
 #include "replica/oplog/log_ended.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/view_impl.h"
+#include "returning.h"
 #include "simpool.h"
 #include "tree.h"
 #include <stdlib.h>
@@ -449,6 +450,7 @@ void oracle_cut_off(struct simnode *n)
 	for (uint32_t k = 0; k < o->bundles_count; k++)
 		if (o->bundles[k].node == n->no && o->bundles[k].at >= n->disk.journal.len)
 			o->bundles[k].may_be_lost = true;
+	returning_cut_off(n);
 }
 
 void oracle_joined(struct simnode *n)

@@ -103,19 +103,47 @@ void returning_loaded(struct simnode *n)
 	}
 }
 
+struct viewed {
+	struct hash sum;
+	uint64_t at; /* the journal position of the search that followed */
+};
+
 static void note_viewed(struct simnode *n)
 {
 	char why[256];
 	struct tree *t = n->liar || n->dying ? NULL : tree_of(n, why, sizeof(why));
-	struct hash sum;
+	struct viewed file = {.at = simdisk_payload_at(&n->disk)};
 
 	for (uint32_t k = 0; t && k < t->count; k++) {
 		const struct bytes manifest = {t->at[k].content, t->at[k].content_len};
 
-		if (manifest.len && oracle_content_sum(n->w, manifest, &sum))
-			wr_raw(&n->w->oracle->viewed[n->no], &sum, sizeof(sum));
+		if (manifest.len && oracle_content_sum(n->w, manifest, &file.sum))
+			wr_raw(&n->w->oracle->viewed[n->no], &file, sizeof(file));
 	}
 	tree_drop(t);
+}
+
+static bool is_published(struct world *w, const struct hash *sum)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (uint32_t k = 0; !s->may_be_lost && k < s->b->count; k++)
+			if (oracle_has_contents(w, &s->b->records[k], sum))
+				return true;
+	return false;
+}
+
+void returning_cut_off(struct simnode *n)
+{
+	struct wr *all = &n->w->oracle->viewed[n->no];
+	struct viewed *files = (void *)all->at;
+	size_t kept = 0;
+
+	for (size_t k = 0; k < all->len / sizeof(*files); k++)
+		if (files[k].at < n->disk.journal.len || is_published(n->w, &files[k].sum))
+			files[kept++] = files[k];
+	all->len = kept * sizeof(*files);
 }
 
 void returning_searched(struct simnode *n)
@@ -358,7 +386,7 @@ void returning_check_viewed(struct world *w) /* R3 */
 		if (plan_lies(w->p) || !world_counts(w, n->no) || !node_may_write(n->node) ||
 		    !node_idle(n->node) || (n->limited && !n->was_only_retired))
 			continue;
-		for (size_t at = 0; at < all->len; at += sizeof(struct hash))
+		for (size_t at = 0; at < all->len; at += sizeof(struct viewed))
 			if (!is_accounted_for(w, n->no, (const struct hash *)(all->at + at)))
 				world_fail(w,
 					   "node %u: lost: a file that its user saw before a load",

@@ -10,6 +10,8 @@ void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
 /* Note that a node has searched its tree for the edits that a load could lose. */
 void returning_searched(struct simnode *n);
+/* The node has stopped.  Forget the unflushed writes that a power failure has taken. */
+void returning_cut_off(struct simnode *n);
 /* Check at the end of a run that the files which users saw at that moment have survived. */
 void returning_check_viewed(struct world *w);
 /* Note that a node has made a checkpoint that has a bundle. */
