@@ -16,7 +16,8 @@
  *	SET_ASIDE  add the undelivered versions that another device has replaced or deleted
  *	ENDED      list the undelivered versions that their own author has ended
  *	CHAIN      move each hold back to those of them that it covers
- *	NAMES      find the directory that contains the held files, for the report
+ *	VERSIONS   move each hold back to the start of its millisecond, so that a time can name it
+ *	NAMES      the same for names; and find the directory of the held files, for the report
  *
  * ENDED and CHAIN are for a replacement that was itself replaced, as by a second "git gc".
  * One pass from the newest version to the oldest finds the whole chain: once a hold has moved back
@@ -43,7 +44,7 @@
 #define UPLOAD_MAX_MS DAY_MS /* a longer hold is no ordinary upload */
 #define EMPTY_VERSIONS_MAX 4 /* that may precede the first contents of a file */
 
-enum stage { CURRENT, SET_ASIDE, ENDED, CHAIN, NAMES, COMPLETE };
+enum stage { CURRENT, SET_ASIDE, ENDED, CHAIN, VERSIONS, NAMES, COMPLETE };
 
 enum need { /* why a version matters to this device */
 	    NEED_NONE,
@@ -352,7 +353,7 @@ static void follow_chain(struct hold_survey *s)
 	struct candidate c;
 
 	if (!map_next(s->chain, rows_key_bytes(&first), false, &key, &value)) {
-		s->stage = NAMES;
+		s->stage = VERSIONS;
 		return;
 	}
 	assert(value.len == sizeof(c));
@@ -545,14 +546,25 @@ static void visit_next_removed(struct hold_survey *s)
 	}
 }
 
+/* Extend a hold to an earlier record of its author, if that is from the same millisecond. */
+static void align(struct hold_survey *s, struct dot record, int64_t time_ms)
+{
+	struct finding *f = find_writer(s, record);
+
+	if (f && record.inc == f->hold.from.inc && time_ms == f->hold.from_ms)
+		f->hold.from.op = MIN(f->hold.from.op, record.op);
+}
+
 static void visit_name(struct hold_survey *s, struct bytes value)
 {
 	struct history_name name;
 
 	if (!history_read_name(s->view, &s->row, value, &name))
 		return;
-	struct finding *f =
-		find_covering(s, history_writer_of(s->view, &s->row, value), name.since_ms);
+	const struct dot writer = history_writer_of(s->view, &s->row, value);
+
+	align(s, writer, name.until_ms);
+	struct finding *f = find_covering(s, writer, name.since_ms);
 
 	if (f)
 		include_dir(s->view, f, name.parent);
@@ -577,7 +589,10 @@ static void visit_next_row(struct hold_survey *s)
 	} else if (kind == ROW_NAME) {
 		visit_name(s, wr_view(&ended.raw));
 	} else if (history_read_version(s->view, &s->row, wr_view(&ended.raw), &ended)) {
-		visit_ended(s, &ended);
+		if (s->stage != VERSIONS)
+			visit_ended(s, &ended);
+		else if (ended.end != HISTORY_GONE) /* the row of its name has the time */
+			align(s, ended.ender, ended.until_ms);
 	}
 }
 
@@ -596,7 +611,7 @@ enum err hold_survey_step(struct hold_survey *s)
 		e = visit_next_file(s);
 	else if (s->stage == CHAIN)
 		follow_chain(s);
-	else if (s->stage != NAMES && s->removed_done < s->removed.len)
+	else if (s->stage < CHAIN && s->removed_done < s->removed.len)
 		visit_next_removed(s);
 	else
 		visit_next_row(s);

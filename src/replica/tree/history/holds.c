@@ -73,15 +73,31 @@ bool holds_includes(const struct hold *hold, struct dot writer, int64_t since_ms
 	return since_ms >= hold->from_ms - ROUNDING_MS;
 }
 
-bool holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms)
+static bool get_of_writer(struct view *v, struct dot writer, struct hold *ret)
 {
 	struct device_id author;
+
+	if (!stored_list(v).len || !v->hooks.author)
+		return false;
+	return v->hooks.author(v->hooks.arg, writer.inc, &author) && holds_get(v, &author, ret);
+}
+
+bool holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms)
+{
 	struct hold hold;
 
-	if (!stored_list(v).len || !v->hooks.author ||
-	    !v->hooks.author(v->hooks.arg, writer.inc, &author) || !holds_get(v, &author, &hold))
+	if (!get_of_writer(v, writer, &hold))
 		return v->bad != ERR_OK;
 	return holds_includes(&hold, writer, since_ms);
+}
+
+bool holds_cover_time(struct view *v, struct dot writer, int64_t time_ms)
+{
+	struct hold hold;
+
+	if (!get_of_writer(v, writer, &hold))
+		return false;
+	return time_ms >= MAX(hold.from_ms, hold.given_up_ms) && time_ms <= hold.until_ms;
 }
 
 bool holds_begin_between(struct view *v, int64_t first_ms, int64_t last_ms)

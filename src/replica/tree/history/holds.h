@@ -25,6 +25,8 @@ bool holds_includes(const struct hold *hold, struct dot writer, int64_t since_ms
 
 /* Return true if a stored hold covers a row.  The writer of a version's row is its "ender". */
 bool holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms);
+/* Return true if a hold covers all that the author of a record has ended in one millisecond. */
+bool holds_cover_time(struct view *v, struct dot writer, int64_t time_ms);
 /* Return true if a stored hold begins between two times. */
 bool holds_begin_between(struct view *v, int64_t first_ms, int64_t last_ms);
 /* Read the stored hold of a device.  Returns false if there is none. */

@@ -12,6 +12,7 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/tree/history/history.h"
+#include "replica/tree/history/holds.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/rows.h"
@@ -687,6 +688,20 @@ static bool was_made(struct view *v, struct inode_id inode, uint64_t t)
 	       past_reached(t, i.born.t, i.made_ms);
 }
 
+/* Return true if a new file was still open for its first version at a time.  next is its oldest
+ * known version.  Outside a hold, an earlier one may have expired. */
+static bool was_unwritten(struct view *v, uint64_t t, const struct history_version *next)
+{
+	const int64_t writing_max_ms = 60 * 1000L;
+	const struct origin *version = &next->h.o;
+
+	if (version->dot.inc != next->inode.inc)
+		return false;
+	if (was_made(v, next->inode, hlc_last_of_ms(version->time_ms - writing_max_ms)))
+		return false;
+	return holds_cover_time(v, version->dot, hlc_ms(t) + 1);
+}
+
 enum err past_version(struct view *v, struct inode_id inode, uint64_t t, struct past_version *ret)
 {
 	auto_past h = {0};
@@ -700,6 +715,8 @@ enum err past_version(struct view *v, struct inode_id inode, uint64_t t, struct 
 	const bool later = version_after(v, inode, t, &h);
 	if (later && !past_is_time(t))
 		return give(v, &h, ret);
+	if (later && !found && was_unwritten(v, t, &h))
+		return absent(v);
 	if (v->bad)
 		return v->bad;
 	return found || later || thin_was_saved_over(v, inode) ? ERR_NODATA : ERR_NOENT;

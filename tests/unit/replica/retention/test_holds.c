@@ -457,6 +457,36 @@ static void test_an_ordinary_upload_is_not_reported(void **state)
 	assert_true(report.is_overdue);
 }
 
+static void test_the_reported_time_has_a_whole_state(void **state)
+{
+	struct past_version version = {0};
+	struct hold_report report;
+	struct inode_id unwritten;
+
+	(void)state;
+	begin(true, false);
+	pair_unlink(&p);
+	OK(pair_make(&p.b, "unwritten", &unwritten));
+	pair_wait(&p, SECOND_USEC);
+	/* All in one millisecond, and only "pack" is undelivered: */
+	pair_edit(&p.b, "unwritten", bytes_text(NOTE));
+	pair_edit(&p.b, "note", bytes_text("edited"));
+	OK(pair_unlink_name(&p.b, "older"));
+	(void)pair_put(&p.b, "pack", fresh());
+	OK(pair_unlink_name(&p.b, "loose"));
+	settle();
+	withhold();
+	pair_meet(&p.a, &p.b);
+	settle();
+	retire_author();
+	expire();
+	assert_int_equal(reports(&report), 1);
+	whole = hlc_last_of_ms(report.whole_ms);
+	assert_held(&p.a, true);
+	assert_true(can_read(&p.a, "older", whole));
+	assert_int_equal(past_version(p.a.node->view, unwritten, whole, &version), ERR_NOENT);
+}
+
 static void test_a_replacement_may_arrive_at_any_step_of_a_round(void **state)
 {
 	(void)state;
@@ -492,6 +522,7 @@ int main(void)
 		PAIR_STEPS_TEST(test_a_cache_holds_until_a_keeper_has_the_file, &p),
 		PAIR_STEPS_TEST(test_only_force_gives_up_held_versions, &p),
 		PAIR_STEPS_TEST(test_an_ordinary_upload_is_not_reported, &p),
+		PAIR_STEPS_TEST(test_the_reported_time_has_a_whole_state, &p),
 		cmocka_unit_test(test_a_replacement_may_arrive_at_any_step_of_a_round),
 	};
 
