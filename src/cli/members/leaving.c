@@ -14,6 +14,7 @@
 #include "cli/members/last_copies.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/show.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "daemon/unopened.h"
@@ -146,6 +147,7 @@ static enum exits conclude(const char *folder, json_t *answer)
 			    "was fetching that history. It was deleted with this device's store.",
 			    format_count(lost, "earlier version", "earlier versions").text);
 	output_set("lost_versions", json_integer((json_int_t)lost));
+	show_expiring_versions(answer);
 	if (field_flag(answer, "cancels_purge"))
 		output_warn("this device's waiting purge is cancelled, so the members still have "
 			    "that data. On an admin, run: peerfs purge PATH");

@@ -46,8 +46,9 @@ def excused(folder, actions, state, is_late=False):
     # A bucket answers from its listing, and an older release from its index.
     if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
         kinds |= ON_BOTH
-    # An older release cannot report that it will let held versions expire like other history.
-    if is_late and isinstance(folder.nas, Older) and not folder.laptop.is_serving:
+    # "leave" and "retire" say that an older keeper lets held versions expire.
+    if is_late and "Upgrade a keeper" in "".join(folder.told.values()):
+        assert isinstance(folder.nas, Older)
         kinds.add(HELD)
     return kinds
 

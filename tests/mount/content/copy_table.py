@@ -27,6 +27,7 @@ USUAL_CELLS = """
     end_retention-healthy-helper purge-healthy-member restore_unreadable-healthy-member
     discard_edit-healthy-member reject-healthy-member unshare-healthy-member
     leave-healthy-member leave-corrupt-helper leave-history_erased-member
+    leave-healthy-0.4.0 retire-healthy-0.4.0
     leave_forced-healthy-member leave_with_files-store_lost-0.4.0
     retire-corrupt-member revoke-healthy-member retire_keeper-healthy-member
     revoke_keeper-healthy-helper demote_keeper-healthy-member stop_keeping-healthy-helper

@@ -302,7 +302,7 @@ static enum exits write_if_permitted(const struct member_change *c, const struct
 	return write_record(c);
 }
 
-static enum exits check_and_write(const struct member_change *c)
+static enum exits check_and_write(const struct member_change *c, struct losses *ret)
 {
 	struct loss_call call = loss_check_of(c->a, command_of(c), &c->subject.device);
 	const enum err e = loss_check_finish(c->a, c->f, &call);
@@ -311,6 +311,7 @@ static enum exits check_and_write(const struct member_change *c)
 		return loss_check_failed(c->a, c->f, action_of(c), e);
 	if (call.report.outcome != LOSS_ACCEPTABLE)
 		return explain_refusal(c, &call.report);
+	*ret = call.report.losses;
 	const enum exits x = write_if_permitted(c, &call);
 
 	loss_check_end(c->f, &call);
@@ -328,12 +329,14 @@ static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 	if (x)
 		return x;
 	const bool is_unchecked = has_unchecked_keeper(c);
+	struct losses losses = {0};
 
-	x = warns(c, LOSS_CURRENT) ? write_record(c) : check_and_write(c);
+	x = warns(c, LOSS_CURRENT) ? write_record(c) : check_and_write(c, &losses);
 	if (x)
 		return x;
 	*ret = describe_result(c);
 	field_set_flag(*ret, "unchecked_keeper", is_unchecked);
+	field_set_number(*ret, "expiring_versions", losses.count[LOSS_HOLD_ENDS]);
 	put_warnings(c, *ret); /* last, so that a revocation never waits for the count */
 	return EXIT_DONE;
 }

@@ -13,10 +13,9 @@ static enum err found(enum loss_kind kind, struct inode_id file, const struct he
 	return head->content.len ? ERR_OK : ERR_AGAIN;
 }
 
-static enum loss_kind kind_of_past(const struct loss_walk *w, struct view *v,
-				   const struct history_version *past)
+static enum loss_kind kind_of_past(struct view *v, const struct history_version *past)
 {
-	if (w->with_last_readable && holds_cover_stored(v, past->ender, past->since_ms))
+	if (holds_cover_stored(v, past->ender, past->since_ms))
 		return LOSS_HELD;
 	return LOSS_HISTORY;
 }
@@ -44,7 +43,7 @@ static enum err read_inode(struct loss_walk *w, struct view *v)
 		struct history_version removal;
 
 		history_removal(v, &w->inode, &removal);
-		w->heads_kind = kind_of_past(w, v, &removal);
+		w->heads_kind = kind_of_past(v, &removal);
 		return ERR_AGAIN;
 	}
 	w->heads_kind = LOSS_CURRENT;
@@ -73,7 +72,7 @@ static enum err read_history(struct loss_walk *w, struct view *v, struct loss_ve
 		w->stage = LOSS_WALK_ENDED;
 	if (row != HISTORY_FOUND_VERSION)
 		return ERR_AGAIN;
-	return found(kind_of_past(w, v, &w->past), w->past.inode, &w->past.h, ret);
+	return found(kind_of_past(v, &w->past), w->past.inode, &w->past.h, ret);
 }
 
 static enum err advance(struct loss_walk *w, struct view *v, struct loss_version *ret)

@@ -21,7 +21,7 @@ struct loss_version {
 
 struct loss_walk { /* it starts zeroed, except for the two options */
 	bool with_history;
-	bool with_last_readable; /* otherwise those and held versions are plain history */
+	bool with_last_readable; /* otherwise those are plain history */
 	uint64_t files; /* current files so far */
 	/* Private: */
 	enum { LOSS_WALK_NAMED, LOSS_WALK_DELETED, LOSS_WALK_HISTORY, LOSS_WALK_ENDED } stage;
