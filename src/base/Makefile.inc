@@ -4,7 +4,7 @@ libcore_a_SOURCES += \
 	src/base/bisect.h \
 	src/base/duration.h \
 	src/base/banned.h \
-	src/base/burst.c src/base/burst.h \
+	src/base/batching.c src/base/batching.h \
 	src/base/bytes.h \
 	src/base/cleanup.h \
 	src/base/ended.c src/base/ended.h \

@@ -259,6 +259,8 @@ enum err host_step(struct host *h, struct event *ev)
 
 	if (e)
 		return e;
+	if (ev->kind == EV_BUNDLE && h->sealer)
+		sealer_remote_change(h->sealer);
 	e = host_begin(h, ev, &a);
 	host_end(h, &a);
 	if (!e && ev->kind == EV_ADMIT) /* a decision has taken effect when its command returns */

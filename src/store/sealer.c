@@ -14,8 +14,9 @@
  * neither memory nor a step grows with it, and a job that fails has not worked in vain.
  *
  * Submitted files are collected in a round, which one thread takes.  It ingests the small files one
- * after the other and flushes them together.  Each large file goes back to the pool, so that it
- * delays no small one.  In a burst (base/burst.h), the thread first waits for the round to fill.
+ * after the other and flushes them together.  Large files go back to the pool, so that they delay
+ *no small one.  If the budget for flushes is spent (base/batching.h), the thread first waits for
+ *the round to fill.
  *
  * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
  *     holes are one entry
@@ -25,7 +26,7 @@
  * I5  the blocks of an import are flushed before its file gets a name, or another file uses them
  */
 #include "store/sealer.h"
-#include "base/burst.h"
+#include "base/batching.h"
 #include "base/map.h"
 #include "base/multihash.h"
 #include "base/room.h"
@@ -47,7 +48,7 @@
 #define FILL_TRIES 3
 #define MAP_START (512u << 10)
 #define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
-#define ROUND_USEC 10000 /* the longest wait for more files */
+#define GROUP_BYTES (4u << 20) /* of large files that share a flush */
 
 struct level { /* entries of one depth of the tree */
 	struct entry *at;
@@ -66,7 +67,6 @@ struct desk { /* what a job needs only while it runs */
 };
 struct round {
 	struct sealer *s;
-	uint64_t begun_usec;
 	struct seal_job *unflushed, **unflushed_last; /* ingested jobs, in order */
 	uint32_t count;
 	uint64_t works[];
@@ -114,8 +114,7 @@ struct sealer {
 	struct seal_job *imports; /* that wait for their next write */
 	struct round *open; /* the round that new files join; or NULL */
 	pthread_cond_t closed; /* that round takes no more files */
-	struct burst burst;
-	uint32_t rounds; /* that are unfinished and may have small files */
+	struct batching budget;
 	bool have_cutter;
 	struct cutter cutter;
 	size_t zero_cut; /* the length at which zeros are cut */
@@ -987,17 +986,16 @@ enum err sealer_flush_imports(struct sealer *s)
 
 /* ---- rounds ---- */
 
-/* Submit a round with one file and room for that many.  run() frees it. */
-static enum err round_submit(struct sealer *s, uint64_t work, uint32_t room, void (*run)(void *arg),
-			     struct round **ret)
+/* Submit a round with count files.  If ret is given, more can join it.  run() frees the round. */
+static enum err round_submit(struct sealer *s, const uint64_t *works, uint32_t count,
+			     void (*run)(void *arg), struct round **ret)
 {
-	struct round *r = malloc(sizeof(*r) + room * sizeof(r->works[0]));
+	struct round *r = malloc(sizeof(*r) + (ret ? SEALER_ROUND : count) * sizeof(*works));
 
 	if (!r)
 		return fail(ERR_NOMEM);
-	*r = (struct round){
-		.s = s, .begun_usec = clock_usec(), .unflushed_last = &r->unflushed, .count = 1};
-	r->works[0] = work;
+	*r = (struct round){.s = s, .unflushed_last = &r->unflushed, .count = count};
+	memcpy(r->works, works, count * sizeof(*works));
 	const enum err e = pool_submit(s->pool, run, r);
 
 	if (e)
@@ -1033,7 +1031,7 @@ static void round_await_files(struct round *r)
 
 	(void)pthread_mutex_lock(&s->mutex);
 	while (s->open == r) {
-		const uint64_t until = burst_deadline(&s->burst, r->begun_usec + ROUND_USEC);
+		const uint64_t until = batching_ready_usec(&s->budget);
 		const struct timespec at = clock_at(until);
 
 		if (clock_usec() >= until)
@@ -1044,19 +1042,48 @@ static void round_await_files(struct round *r)
 	(void)pthread_mutex_unlock(&s->mutex);
 }
 
-/* Give each large file a round of its own.  If that fails, the file stays in this one. */
-static void round_pass_on_large(struct round *r)
+struct group { /* of large files */
+	uint64_t works[GROUP_BYTES / SEALER_SMALL];
+	uint64_t bytes;
+	uint32_t count;
+};
+
+/* Give a group a round of its own, and empty it.  If that fails, its files return to r. */
+static void group_pass_on(struct group *g, struct round *r)
+{
+	if (g->count && round_submit(r->s, g->works, g->count, run_large, NULL))
+		for (uint32_t k = 0; k < g->count; k++)
+			r->works[r->count++] = g->works[k];
+	g->bytes = g->count = 0;
+}
+
+/* Move the large files to other rounds.  Return true if any file, large or not, needs a flush. */
+static bool round_pass_on_large(struct round *r)
 {
 	const struct sealer_config *c = &r->s->c;
-	uint32_t kept = 0;
+	const uint32_t count = r->count;
+	struct group large = {.count = 0};
+	bool needs_flush = false;
 
+	r->count = 0;
 	c->lock(c->arg);
-	for (uint32_t k = 0; k < r->count; k++)
-		if (node_work_size(c->node, r->works[k]) <= SEALER_SMALL ||
-		    round_submit(r->s, r->works[k], 1, run_large, NULL))
-			r->works[kept++] = r->works[k];
+	for (uint32_t k = 0; k < count; k++) {
+		const uint64_t work = r->works[k], size = node_work_size(c->node, work);
+
+		needs_flush |= size > INLINE_BYTES_MAX;
+		if (size <= SEALER_SMALL) {
+			r->works[r->count++] = work;
+			continue;
+		}
+		if (large.bytes + size > GROUP_BYTES)
+			group_pass_on(&large, r);
+		assert(large.count < ARRAY_LEN(large.works));
+		large.works[large.count++] = work;
+		large.bytes += size;
+	}
 	c->unlock(c->arg);
-	r->count = kept;
+	group_pass_on(&large, r);
+	return needs_flush;
 }
 
 static void run_round(void *round)
@@ -1065,12 +1092,13 @@ static void run_round(void *round)
 	struct sealer *s = r->s;
 
 	round_await_files(r);
-	round_pass_on_large(r);
+	if (round_pass_on_large(r)) {
+		(void)pthread_mutex_lock(&s->mutex);
+		batching_spend(&s->budget, clock_usec());
+		(void)pthread_mutex_unlock(&s->mutex);
+	}
 	round_ingest(r);
 	free(r);
-	(void)pthread_mutex_lock(&s->mutex);
-	s->rounds--;
-	(void)pthread_mutex_unlock(&s->mutex);
 }
 
 enum err sealer_submit(struct sealer *s, uint64_t work)
@@ -1078,15 +1106,12 @@ enum err sealer_submit(struct sealer *s, uint64_t work)
 	enum err e = ERR_OK;
 
 	(void)pthread_mutex_lock(&s->mutex);
-	burst_arrive(&s->burst, clock_usec());
-	burst_queued(&s->burst, s->rounds > 0);
 	if (s->open) {
 		s->open->works[s->open->count++] = work;
 		if (s->open->count == SEALER_ROUND)
 			close_round(s);
 	} else {
-		e = round_submit(s, work, SEALER_ROUND, run_round, &s->open);
-		s->rounds += !e;
+		e = round_submit(s, &work, 1, run_round, &s->open);
 	}
 	s->jobs += !e;
 	(void)pthread_mutex_unlock(&s->mutex);
@@ -1096,8 +1121,15 @@ enum err sealer_submit(struct sealer *s, uint64_t work)
 void sealer_hurry(struct sealer *s)
 {
 	(void)pthread_mutex_lock(&s->mutex);
-	s->burst = (struct burst){0};
+	batching_refill(&s->budget);
 	close_round(s);
+	(void)pthread_mutex_unlock(&s->mutex);
+}
+
+void sealer_remote_change(struct sealer *s)
+{
+	(void)pthread_mutex_lock(&s->mutex);
+	batching_remote_change(&s->budget, s->open != NULL, clock_usec());
 	(void)pthread_mutex_unlock(&s->mutex);
 }
 
@@ -1110,6 +1142,8 @@ static bool is_idle(void *sealer)
 
 bool sealer_wait(struct sealer *s, unsigned timeout_ms)
 {
+	if (timeout_ms)
+		sealer_hurry(s);
 	return is_idle(s) ||
 	       (timeout_ms &&
 		eventcount_wait(&s->ended, (struct eventcount_limits){.timeout_ms = timeout_ms},

@@ -3,8 +3,8 @@
  * sealer.h - ACT_SEAL: a file's unsealed content becomes chunks in packs and a manifest
  *
  * Jobs run on threads of the sealer's own; each ends with EV_SEALED, after what it wrote is
- * durable.  Jobs that finish together share one sync.  In a burst, a job waits up to 10 ms for
- * others.
+ * durable.  Jobs that finish together share one sync.  During sustained writing, a job waits for
+ * others (base/batching.h).
  */
 #ifndef SEALER_H
 #define SEALER_H
@@ -40,6 +40,8 @@ enum err sealer_submit(struct sealer *s,
 		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
 /* Start the submitted jobs without waiting for more.  Any thread may call this. */
 void sealer_hurry(struct sealer *s);
+/* Note a change from another device, for the budget.  Any thread may call this. */
+void sealer_remote_change(struct sealer *s);
 bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thread */
 /* So many bytes more are written.  True once for each SEALER_LEAD of them, as long as it is at work
  * and the writers who said so are that much ahead of it.  Any thread. */

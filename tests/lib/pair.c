@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* pair.c - see pair.h */
 #include "pair.h"
-#include "base/burst.h"
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_vouch.h"
@@ -271,6 +270,8 @@ enum err pair_step(struct side *s, struct event *ev)
 	ev->wall_ms = WALL_MS_START + (int64_t)(s->pair->now / 1000) + s->skew_ms;
 	ev->slept_usec = s->slept_usec;
 	ev->journal_at = s->journal.len;
+	if (!s->pair->has_budget)
+		outbox_refill(s->node->outbox);
 	size_t room = node_room(s->node, ev);
 	enum err e = node_step(s->node, ev, &acts);
 	assert_true(acts.journal.len <= room);
@@ -765,25 +766,11 @@ static bool tick_now(struct pair *p)
 	return false;
 }
 
-/* Let the time pass that ends a burst.  Return false if no side holds records back for one. */
-static bool end_burst(struct pair *p)
-{
-	struct side *s;
-
-	for (uint32_t k = 0; (s = side_at(p, k)); k++) {
-		if (s->node && outbox_deadline(s->node->outbox) == p->now + BURST_QUIET_USEC) {
-			pair_wait(p, BURST_QUIET_USEC);
-			return true;
-		}
-	}
-	return false;
-}
-
 void pair_run(struct pair *p)
 {
 	uint32_t turns = 0;
 
-	while (pair_run_one(p) || tick_now(p) || end_burst(p))
+	while (pair_run_one(p) || tick_now(p))
 		assert_true(turns++ < 100000); /* else they talk for ever */
 }
 

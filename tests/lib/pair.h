@@ -84,6 +84,7 @@ struct pair {
 	struct side *more[PAIR_MORE]; /* further ones: pair_add(), pair_copy() */
 	struct side *ends[2]; /* who is linked, or was last: at first A and B */
 	uint64_t now; /* usec */
+	bool has_budget; /* for bundles; off by default, because the clock rarely advances */
 	uint64_t session; /* 0: not linked */
 	uint64_t sessions;
 	struct pair_extra extra[PAIR_EXTRA];
@@ -113,8 +114,7 @@ void pair_unlink(struct pair *p);
 uint64_t pair_connect(struct side *x, struct side *y);
 void pair_disconnect(struct pair *p, uint64_t session);
 bool pair_run_one(struct pair *p); /* deliver the oldest message; false: none is on its way */
-/* Deliver until nothing is on its way and nothing is to be done at once.  If a side holds records
- * back in a burst, the clock advances to the end of the burst. */
+/* Deliver until nothing is on its way and nothing is to be done at once. */
 void pair_run(struct pair *p);
 void pair_wait(struct pair *p, uint64_t usec); /* time passes; what is due is ticked; no delivery */
 void pair_forget(struct pair *p); /* what is on its way is lost */

@@ -25,7 +25,6 @@
 #define OUTBOX_CUT_RECORDS 512
 #define OUTBOX_CLOCK_TOP (UINT64_MAX - (UINT64_C(1) << 40)) /* others' clocks followed below */
 #define OUTBOX_RETRY_USEC (5u * 1000 * 1000)
-#define OUTBOX_HOLD_USEC 20000 /* between two bundles of a burst, unless one is full */
 #define OUTBOX_LOOK 2048 /* items looked through in one step */
 
 struct outbox;
@@ -119,6 +118,7 @@ struct outbox_policy {
 	bool listening; /* a peer is connected */
 	bool unacked; /* something of ours is on its way to one */
 	bool all; /* cut whatever can be cut */
+	bool remote_change; /* this step has received a bundle */
 	uint64_t barrier; /* nothing after this clock is published; 0: no limit */
 	struct device_id device;
 	struct folder_id folder;
@@ -127,6 +127,8 @@ struct outbox_policy {
 };
 /* Start a bundle (ACT_BUNDLE) if the policy says so and none is under way. */
 enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_policy *p) MUST_USE;
+/* Restore the budget for bundles that are not full (base/batching.h). */
+void outbox_refill(struct outbox *o);
 /* The bundle is sealed; raw is noted in journal and log.  err: sealing failed: its records stay. */
 enum err outbox_sealed(struct outbox *o, struct step *s, enum err err, struct bytes raw) MUST_USE;
 /* Replay of J_OWN; raw_at: journal offset of the raw bytes. */
@@ -135,7 +137,7 @@ enum err outbox_replay_own(struct outbox *o, struct bytes body, uint64_t body_at
 enum err outbox_went_out(struct outbox *o, struct bytes body, struct bytes *raw) MUST_USE;
 
 /* A bundle that could not be stored is tried again after OUTBOX_RETRY_USEC.  The deadline also
- * covers records that a burst holds back. */
+ * covers records that the budget holds back. */
 void outbox_tick(struct outbox *o, const struct step *s);
 uint64_t outbox_deadline(const struct outbox *o);
 

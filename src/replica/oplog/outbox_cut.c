@@ -9,8 +9,7 @@
  * limit never rises, because it does not look again at the items that it has passed.
  *
  * A bundle costs a signature and a flush of the journal, which is more than most operations cost.
- * In a burst (base/burst.h), a bundle that is not full therefore waits until OUTBOX_HOLD_USEC after
- * the previous one, or until the burst ends.
+ * Bundles that are not full therefore have a budget (base/batching.h).
  */
 #include "base/map.h"
 #include "replica/oplog/log_base.h"
@@ -162,6 +161,7 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *m
 	enum err e = o->waiting ? ERR_OK : fail(ERR_NOMEM);
 	*count = 0;
 	*bytes = 0;
+	o->is_split = false;
 	for (uint32_t end; k < o->count && k < bound && !e; k = end) {
 		bool held;
 		if (item_position(&o->items[k]) > o->limit)
@@ -172,7 +172,8 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *m
 			o->passed = end;
 		if (e || held)
 			continue;
-		if (*count && !vector_equal(vec, o->items[k].vec))
+		o->is_split = *count && !vector_equal(vec, o->items[k].vec);
+		if (o->is_split)
 			break;
 		vec = o->items[k].vec;
 		const uint32_t part = with_same_vector(o, k, first_part(end - k));
@@ -261,23 +262,25 @@ static enum err start_bundle(struct outbox *o, struct step *s, const struct outb
 	return e ? e : h->delta && a->bundle.body ? ERR_OK : fail(ERR_NOMEM);
 }
 
-/* Return whether a bundle that is not full may start now.  If only a burst forbids it, set the
+void outbox_refill(struct outbox *o)
+{
+	batching_refill(&o->budget);
+}
+
+/* Return whether a bundle that is not full may start now.  If only the budget forbids it, set the
  * time at which to ask again. */
 static bool may_send_partial(struct outbox *o, const struct step *s, const struct outbox_policy *p)
 {
-	if (o->burst_op != o->next_op)
-		burst_arrive(&o->burst, s->now);
-	o->burst_op = o->next_op;
+	if (p->remote_change)
+		batching_remote_change(&o->budget, o->next_op != o->batch_op, s->now);
 	o->hold_usec = 0;
-	if (p->all)
+	if (p->all) {
+		outbox_refill(o);
 		return true;
-	if (!p->listening || !o->count || o->busy)
-		return false;
-	if (p->unacked) {
-		o->queued = true;
-		return false;
 	}
-	const uint64_t until = burst_deadline(&o->burst, o->cut_usec + OUTBOX_HOLD_USEC);
+	if (!p->listening || p->unacked || !o->count || o->busy)
+		return false;
+	const uint64_t until = batching_ready_usec(&o->budget);
 
 	if (s->now >= until)
 		return true;
@@ -310,12 +313,12 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 	if (o->passed < OUTBOX_LOOK)
 		outbox_end_pass(o);
 	if (!e && count && (full || partial)) {
-		burst_queued(&o->burst, o->queued ? count : 0);
-		o->queued = false;
-		o->cut_usec = s->now;
+		/* Only the last bundle of a batch counts, so that each batch catches up. */
+		if (!full && !o->is_split)
+			batching_spend(&o->budget, s->now);
+		o->batch_op = o->next_op;
 		return start_bundle(o, s, p);
 	}
-	o->queued = o->queued && count; /* otherwise they wait for their contents anyway */
 	if (!e && more) {
 		o->retry_usec = s->now; /* by a tick, if no other step comes */
 		return ERR_OK;

@@ -10,7 +10,7 @@
 #ifndef OUTBOX_IMPL_H
 #define OUTBOX_IMPL_H
 
-#include "base/burst.h"
+#include "base/batching.h"
 #include "replica/oplog/outbox.h"
 
 struct item {
@@ -43,11 +43,10 @@ struct outbox {
 	uint64_t group;
 	bool stirred, busy, replaying, is_private;
 	uint64_t retry_usec; /* nothing is cut before; 0: at any time */
-	struct burst burst; /* its items are records */
-	uint64_t burst_op; /* next_op when the burst last saw a record */
-	uint64_t cut_usec; /* when the last bundle was started */
-	uint64_t hold_usec; /* a burst holds records back until then; or 0 */
-	bool queued; /* records have waited for an acknowledgement since the last bundle */
+	struct batching budget; /* for bundles that are not full */
+	uint64_t batch_op; /* next_op when the last bundle was started */
+	uint64_t hold_usec; /* the budget holds records back until then; or 0 */
+	bool is_split; /* the last look has left out ready records that have another vector */
 	uint32_t news; /* stirs and items since the last look */
 	uint32_t passed; /* I4: the next look begins there */
 	struct map *waiting; /* NULL: no pass is under way */

@@ -218,6 +218,7 @@ def replaced_under_a_reader(make):
             write(a.path("t"), digit * size)
         eventually(lambda d=digit: d in seen, what="the next version")
         seen.clear()
+        os.mkdir(b.path(f"answer {k}"))  # otherwise alpha would batch its changes
     stop.set()
     for t in threads:
         t.join()

@@ -351,6 +351,7 @@ def open_files_and_folders(make):
         write(a.path("d", f"n{k}"), b"")
         w.until([("CREATE", b.path("d"), f"n{k}")])
         assert f"n{k}" in os.listdir(folder)
+        os.mkdir(b.path(f"answer {k}"))  # otherwise alpha would batch its changes
     os.rename(a.path("d"), a.path("e"))
     write(a.path("e", "in e"), b"")
     eventually(lambda: "in e" in os.listdir(folder), what="a name in the folder that moved")

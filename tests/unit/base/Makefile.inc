@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/base/test_base \
-	tests/unit/base/test_burst \
 	tests/unit/base/test_ended \
 	tests/unit/base/test_hashtable \
 	tests/unit/base/test_map \

@@ -31,7 +31,7 @@ tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
-tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=burst_deadline \
+tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=batching_ready_usec,--wrap=batching_spend \
 	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write
 tests_unit_folder_test_jobs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec

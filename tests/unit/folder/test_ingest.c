@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_ingest.c - which files the sealer flushes together, and when it waits for more */
-#include "base/burst.h"
+#include "base/batching.h"
 #include "hostfix.h"
 #include "os/clock.h"
 #include <setjmp.h>
@@ -13,22 +13,29 @@
 #define PATIENCE_MS 120000
 #define SMALL 4096
 
-static atomic_bool endless_burst;
-static atomic_uint flushes, chunks, waits;
+static atomic_bool is_spent;
+static atomic_uint flushes, chunks, waits, batches;
 static _Thread_local bool is_sealer; /* the index thread also flushes, whenever its timer ends */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(burst_deadline) __real_burst_deadline, __wrap_burst_deadline;
+__typeof__(batching_ready_usec) __real_batching_ready_usec, __wrap_batching_ready_usec;
+__typeof__(batching_spend) __real_batching_spend, __wrap_batching_spend;
 __typeof__(files_pack_sync) __real_files_pack_sync, __wrap_files_pack_sync;
 __typeof__(files_pack_write) __real_files_pack_write, __wrap_files_pack_write;
 
-uint64_t __wrap_burst_deadline(const struct burst *b, uint64_t limit_usec)
+uint64_t __wrap_batching_ready_usec(const struct batching *b)
 {
-	const uint64_t until = endless_burst ? clock_usec() + UINT64_C(2000) * PATIENCE_MS
-					     : __real_burst_deadline(b, limit_usec);
+	const uint64_t until = is_spent ? clock_usec() + UINT64_C(2000) * PATIENCE_MS
+					: __real_batching_ready_usec(b);
 
-	waits += until != 0;
+	waits += until > clock_usec();
 	return until;
+}
+
+void __wrap_batching_spend(struct batching *b, uint64_t now_usec)
+{
+	batches++;
+	__real_batching_spend(b, now_usec);
 }
 
 enum err __wrap_files_pack_sync(struct files *f)
@@ -46,10 +53,10 @@ enum err __wrap_files_pack_write(struct files *f, uint8_t kind, const struct has
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static void begin(bool burst)
+static void begin(bool without_credit)
 {
-	endless_burst = burst;
-	flushes = chunks = waits = 0;
+	is_spent = without_credit;
+	flushes = chunks = waits = batches = 0;
 }
 
 /* Write and close a new file.  Unless it is a copy of the previous one, its bytes are unique. */
@@ -77,20 +84,36 @@ static void put_file(size_t size, bool copy)
 	assert_int_equal(host_release(host, make.make.file, true), ERR_OK);
 }
 
-static void test_a_lone_file_does_not_wait(void **state)
+/* Unlike sealer_wait(), this does not refill the budget. */
+static void await_ingestion(void)
+{
+	struct timespec until = clock_in_ms(PATIENCE_MS);
+
+	host_lock(host);
+	while (host->unsealed)
+		assert_true(host_await_unlock(host, &until));
+	host_unlock(host);
+}
+
+static void test_single_saves_and_answers_do_not_wait(void **state)
 {
 	(void)state;
 	begin(false);
-	for (unsigned k = 1; k < BURST_BACKLOG; k++) {
+	for (unsigned k = 1; k <= 3 * BATCHING_CREDIT; k++) {
+		put_file(INLINE_BYTES_MAX, false); /* it needs no flush, and does not count */
+		await_ingestion();
 		put_file(SMALL, false);
-		assert_true(sealer_wait(host->sealer, PATIENCE_MS));
+		await_ingestion();
 		assert_int_equal(flushes, k);
+		assert_int_equal(batches, k);
+		if (k % BATCHING_CREDIT == 0)
+			sealer_remote_change(host->sealer);
 	}
 	assert_int_equal(waits, 0);
 }
 
 /* host_settle() also has to end the wait. */
-static void test_a_burst_is_flushed_once(void **state)
+static void test_a_batch_is_flushed_once(void **state)
 {
 	(void)state;
 	begin(true);
@@ -108,12 +131,12 @@ static void test_a_full_round_does_not_wait(void **state)
 	begin(true);
 	for (unsigned k = 0; k < SEALER_ROUND; k++)
 		put_file(SMALL, false);
-	assert_true(sealer_wait(host->sealer, PATIENCE_MS));
+	await_ingestion();
 	assert_int_equal(chunks, SEALER_ROUND);
 	assert_int_equal(flushes, 1);
 }
 
-static void test_copies_in_a_burst_are_stored_once(void **state)
+static void test_copies_in_a_batch_are_stored_once(void **state)
 {
 	(void)state;
 	begin(true);
@@ -123,12 +146,13 @@ static void test_copies_in_a_burst_are_stored_once(void **state)
 	assert_int_equal(chunks, 2);
 }
 
-static void test_a_large_file_is_flushed_separately(void **state)
+static void test_large_files_share_a_separate_flush(void **state)
 {
 	(void)state;
 	begin(true);
 	put_file(SEALER_SMALL + 1, false);
 	put_file(SEALER_SMALL, false);
+	put_file(SEALER_SMALL + 1, false);
 	put_file(SMALL, false);
 	assert_true(host_settle(host, PATIENCE_MS));
 	assert_int_equal(flushes, 2);
@@ -137,11 +161,11 @@ static void test_a_large_file_is_flushed_separately(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_lone_file_does_not_wait),
-		cmocka_unit_test(test_a_burst_is_flushed_once),
+		cmocka_unit_test(test_single_saves_and_answers_do_not_wait),
+		cmocka_unit_test(test_a_batch_is_flushed_once),
 		cmocka_unit_test(test_a_full_round_does_not_wait),
-		cmocka_unit_test(test_copies_in_a_burst_are_stored_once),
-		cmocka_unit_test(test_a_large_file_is_flushed_separately),
+		cmocka_unit_test(test_copies_in_a_batch_are_stored_once),
+		cmocka_unit_test(test_large_files_share_a_separate_flush),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open, hostfix_close);

@@ -10,18 +10,38 @@
 
 struct node_publish {
 	bool cut_all; /* EV_CUT was given: publish without waiting for acknowledgements */
+	uint64_t hurried_op; /* the operation counter at that time */
 };
+
+static uint64_t next_op(const struct node *n)
+{
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	return op;
+}
 
 void node_publish_hurry(struct node *n)
 {
 	n->publish->cut_all = true;
+	n->publish->hurried_op = next_op(n);
 }
 
 enum err node_publish_all(struct node *n)
 {
-	node_publish_hurry(n);
 	content_database_hurry(n->databases);
-	return content_cut_all(n->content, &n->step);
+	const enum err e = content_cut_all(n->content, &n->step);
+
+	node_publish_hurry(n);
+	return e;
+}
+
+static bool is_hurry_over(struct node *n, const struct outbox_policy *p)
+{
+	if (node_idle(n)) /* all that was asked for has left */
+		return true;
+	/* A steady writer is never idle, and must not get a bundle for each change for ever. */
+	return p->listening && next_op(n) > n->publish->hurried_op + OUTBOX_CUT_RECORDS;
 }
 
 static enum err publish(struct node *n, const struct event *ev)
@@ -29,17 +49,16 @@ static enum err publish(struct node *n, const struct event *ev)
 	struct outbox_policy p = {.listening = spread_listening(n->spread),
 				  .unacked = spread_unacked(n->spread),
 				  .all = n->publish->cut_all,
+				  .remote_change = ev->kind == EV_BUNDLE,
 				  .device = n->config.device.pub,
 				  .folder = n->config.folder};
 
-	(void)ev;
 	if (!write_state_is_active(&n->write) || node_trust_waits(n, &node_publish_part))
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
 	p.all |= node_accept_is_limited(n) || roster_role(n->roster, &p.device) == ROLE_NONE;
 	node_accept_head(n, &p.roster);
 	p.epoch = node_roster_epoch(n);
-	n->publish->cut_all =
-		n->publish->cut_all && !node_idle(n); /* all that was asked for has left */
+	n->publish->cut_all = n->publish->cut_all && !is_hurry_over(n, &p);
 	const enum err e = barrier_oldest(n->content, n->now, &p.barrier);
 	return e ? e : outbox_publish(n->outbox, &n->step, &p);
 }

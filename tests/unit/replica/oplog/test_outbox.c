@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_outbox.c - own records: what goes into a bundle, in which order, and what waits */
-#include "base/burst.h"
+#include "base/batching.h"
 #include "codec/manifest.h"
 #include "fake_suite.h"
 #include "logfix.h"
@@ -10,6 +10,7 @@
 #undef fail
 
 #define INODES 6
+#define INTERVAL_USEC (BATCHING_INTERVAL_MS * UINT64_C(1000))
 
 struct held {
 	struct kv *kv;
@@ -571,73 +572,55 @@ static uint32_t change_after(struct held *h, uint64_t pause_usec)
 	return count;
 }
 
-/* Publish a bundle of that many records, which had to wait for an acknowledgement. */
-static void publish_backlog(struct held *h, uint32_t records)
+static void spend_credit(struct held *h)
 {
-	h->policy.unacked = true;
-	for (uint32_t k = 1; k < records; k++)
-		assert_int_equal(change_after(h, 1), 0);
-	h->policy.unacked = false;
-	assert_int_equal(change_after(h, 1), records);
+	for (int k = 0; k < BATCHING_CREDIT; k++)
+		assert_int_equal(change_after(h, 0), 1);
 }
 
-static void init_with_peer(struct held *h)
+static void init_without_credit(struct held *h)
 {
 	held_init(h);
 	publish_all(h);
 	h->policy.all = false;
 	h->policy.listening = true;
+	h->step.now = 100 * INTERVAL_USEC;
+	spend_credit(h);
 }
 
-/* However fast the changes come, none waits unless enough have queued in a row. */
-static void test_no_burst_without_a_backlog(void **state)
+/* It makes one bundle per interval, unless a bundle is full or is asked for. */
+static void test_sustained_writing_is_batched(void **state)
 {
-	struct held h;
-
-	(void)state;
-	init_with_peer(&h);
-	for (int k = 0; k < 100; k++) {
-		publish_backlog(&h, BURST_BACKLOG - 1);
-		assert_int_equal(change_after(&h, 1), 1);
-		assert_int_equal(outbox_deadline(h.outbox), UINT64_MAX);
-	}
-	held_fini(&h);
-}
-
-/* A burst makes one bundle per OUTBOX_HOLD_USEC, unless a bundle is full or is asked for. */
-static void test_burst_is_batched(void **state)
-{
-	const uint32_t changes = 100;
+	const uint32_t changes = 50;
 	uint32_t count;
 	struct held h;
 
 	(void)state;
-	init_with_peer(&h);
-	publish_backlog(&h, BURST_BACKLOG);
+	init_without_credit(&h);
 	for (uint32_t k = 1; k <= 3 * changes; k++)
-		assert_int_equal(change_after(&h, OUTBOX_HOLD_USEC / changes),
+		assert_int_equal(change_after(&h, INTERVAL_USEC / changes),
 				 k % changes ? 0 : changes);
-	assert_int_equal(change_after(&h, 1), 0);
-	h.policy.all = true;
-	assert_int_equal(change_after(&h, 1), 2);
-	h.policy.all = false;
 	while (!(count = change_after(&h, 0)))
 		assert_true(outbox_count(h.outbox) < 2 * OUTBOX_CUT_RECORDS);
 	assert_int_equal(count, OUTBOX_CUT_RECORDS);
+	assert_int_equal(change_after(&h, 0), 0);
+	h.policy.all = true;
+	assert_true(change_after(&h, 0) >= 2);
+	h.policy.all = false;
+	assert_int_equal(change_after(&h, 0), 1);
 	held_fini(&h);
 }
 
-/* The last change of a burst leaves after a short pause, and the next change leaves at once. */
-static void test_burst_ends(void **state)
+/* The last change leaves by a tick, and a rest restores the credit. */
+static void test_sustained_writing_ends(void **state)
 {
 	static struct cut c;
 	struct held h;
 
 	(void)state;
-	init_with_peer(&h);
-	publish_backlog(&h, BURST_BACKLOG);
-	assert_int_equal(change_after(&h, 1), 0);
-	const uint64_t due = h.step.now + BURST_QUIET_USEC;
+	init_without_credit(&h);
+	assert_int_equal(change_after(&h, 0), 0);
+	const uint64_t due = h.step.now + INTERVAL_USEC;
 
 	for (h.step.now = due - 2; h.step.now < due; h.step.now++) {
 		outbox_tick(h.outbox, &h.step);
@@ -649,8 +632,63 @@ static void test_burst_ends(void **state)
 	assert_true(publish(&h, &c));
 	assert_int_equal(c.count, 1);
 	sealed(&h, &c, ERR_OK);
-	assert_int_equal(change_after(&h, 0), 1);
+	h.step.now += 100 * INTERVAL_USEC;
+	spend_credit(&h);
+	assert_int_equal(change_after(&h, 0), 0);
 	held_fini(&h);
+}
+
+/* Make a directory, and return true if the other side gets it while the clock stands still. */
+static bool arrives_at_once(struct side *s)
+{
+	static unsigned number;
+	char name[16];
+
+	(void)snprintf(name, sizeof(name), "%u", number++);
+	assert_int_equal(pair_mkdir(s, name, &(struct inode_id){0}), ERR_OK);
+	pair_run(s->pair);
+	return pair_lookup(pair_other(s), name, &(struct shown){0}) == ERR_OK;
+}
+
+static void test_two_writers(void **state)
+{
+	static struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	p.has_budget = true;
+	for (int k = 0; k < 3 * BATCHING_CREDIT; k++) { /* they answer each other */
+		assert_true(arrives_at_once(&p.a));
+		assert_true(arrives_at_once(&p.b));
+	}
+	for (int k = 0; k < BATCHING_CREDIT; k++)
+		assert_true(arrives_at_once(&p.a));
+	for (int k = 0; k < BATCHING_CREDIT; k++) { /* A does not wait for answers */
+		assert_false(arrives_at_once(&p.a));
+		assert_true(arrives_at_once(&p.b));
+	}
+	pair_wait(&p, INTERVAL_USEC); /* one batch, although each record needs its own bundle */
+	pair_run(&p);
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+static void test_batching_resumes_after_a_wait(void **state)
+{
+	static struct pair p;
+	struct inode_id file;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	p.has_budget = p.a.hold_seals = true; /* so that A is never idle */
+	assert_int_equal(pair_make(&p.a, "open", &file), ERR_OK);
+	assert_int_equal(pair_write(&p.a, pair_open(&p.a, file, true), 0, bytes_text("x")), ERR_OK);
+	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CUT}), ERR_OK);
+	for (int k = 0; k < 2 * BATCHING_CREDIT; k++)
+		assert_true(arrives_at_once(&p.a));
+	for (int k = 0; arrives_at_once(&p.a); k++)
+		assert_true(k < OUTBOX_CUT_RECORDS);
+	pair_fini(&p);
 }
 
 /* A full bundle goes into the journal whoever listens, and one that lacks a record does not. */
@@ -788,9 +826,10 @@ int main(void)
 		cmocka_unit_test(test_bundles_are_cut_by_size),
 		cmocka_unit_test(test_a_failed_bundle),
 		cmocka_unit_test(test_policy),
-		cmocka_unit_test(test_no_burst_without_a_backlog),
-		cmocka_unit_test(test_burst_is_batched),
-		cmocka_unit_test(test_burst_ends),
+		cmocka_unit_test(test_two_writers),
+		cmocka_unit_test(test_batching_resumes_after_a_wait),
+		cmocka_unit_test(test_sustained_writing_is_batched),
+		cmocka_unit_test(test_sustained_writing_ends),
 		cmocka_unit_test(test_full_without_a_listener),
 		cmocka_unit_test(test_one_vector_a_bundle),
 		cmocka_unit_test(test_load),
