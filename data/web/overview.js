@@ -25,13 +25,13 @@ function verdict(folder) {
   return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
 }
 
-function problems(folder) {
-  const list = folder.problems;
+function problems(list) {
   const fixesOf = (i) => JSON.stringify(list[i]?.fixes);
-  const href = link("conflicts", { folder: folder.name });
   // As in "peerfs status", fixes that several problems share follow the last of them.
-  const controls = ({ id, fixes: commands }, i) => el("div", { class: "fixes" },
-    DECIDED_HERE[id] && el("a", { class: "button small", href }, DECIDED_HERE[id]),
+  const controls = ({ id, folders, fixes: commands }, i) => el("div", { class: "fixes" },
+    folders.length > 1 && muted(`Folders: ${folders.join(", ")}`),
+    DECIDED_HERE[id] &&
+      el("a", { class: "button small", href: link("conflicts", { folder: folders[0] }) }, DECIDED_HERE[id]),
     fixesOf(i) !== fixesOf(i + 1) && fixes(commands));
   return list.length > 0 &&
     el("ul", { class: "problems" }, list.map((one, i) => problem(one, controls(one, i))));
@@ -46,13 +46,14 @@ function filesFact({ role, files, size, local }) {
 }
 
 function safetyFact({ role, checking, safety, files, keeps, other_members: others, problems: list }) {
-  const has = (...ids) => list.some(({ id }) => ids.includes(id));
+  const has = (...ids) => list.some(({ id, lapsed }) => !lapsed && ids.includes(id));
   const say = (tone, text, remark) => fact("Your data", el("span", { class: tone }, text), remark);
   if (role === "helper" || role === "none" || !files) return undefined;
   if (checking || !safety) return say("note", "Checking…", "");
   if (has("this_device_only", "no_keeper", "no_holder")) {
     return say("warning", "Not safe", "some of it is not known to be on a keeper");
   }
+  if (list.some(({ lapsed }) => lapsed)) return say("warning", "Not confirmed lately", "a keeper is away");
   if (!safety.copies) return say("note", "Kept here", "no other device keeps everything");
   const names = others.filter((member) => member.keeper && !member.silent).map((member) => member.name);
   const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
@@ -87,10 +88,10 @@ function settings({ name: title, paused, keeps, mount, mount_hex: path, role }) 
       button(keeps ? "Store on demand" : "Keep everything here", keeps ? onDemand : keep, { class: "small" }));
 }
 
-const folderCard = (folder, isOpen) =>
+const folderCard = (folder, digest, isOpen) =>
   el("article", { class: "card folder", "data-key": folder.name },
     heading(folder),
-    problems(folder),
+    problems(digest.filter(({ folders }) => folders.length === 1 && folders[0] === folder.name)),
     isOpen && [
       el("dl", { class: "facts" }, safetyFact(folder), filesFact(folder), devicesFact(folder)),
       el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
@@ -101,13 +102,15 @@ const addFolder = (home) => el("div", { class: "buttons" },
   button("Create a folder", async () => (await import("./setup.js")).openCreate(home)),
   button("Join a folder", async () => (await import("./setup.js")).openJoin(home)));
 
-export function overviewView({ overview: { folders, home, unopened = [] } }) {
+export function overviewView({ overview: { folders, digest, home, unopened = [] } }) {
   if (!folders.length && !unopened.length) {
     return el("div", { class: "card" }, empty("dir", "No folders yet", addFolder(home)));
   }
+  const shared = problems(digest.filter((message) => message.folders.length > 1));
   return [
-    unopened.map((folder) => folderCard(folder, false)),
-    folders.map((folder) => folderCard(folder, true)),
+    shared && el("div", { class: "card" }, shared),
+    unopened.map((folder) => folderCard(folder, digest, false)),
+    folders.map((folder) => folderCard(folder, digest, true)),
     addFolder(home),
   ];
 }

@@ -47,8 +47,8 @@ export function copiesOf(entry) {
     return [count(copies + isHere, "copy", "copies"), muted(` (${keepers})`)];
   }
   if (unkept.no_holder.files) return badge("no known copy", "error");
-  if (unkept.unconfirmed?.files) return badge("not confirmed lately", "warning");
   if (unkept.this_device_only.files) return badge("only here", "warning");
+  if (unkept.unconfirmed?.files || unkept.renewing?.files) return badge("not confirmed lately", "warning");
   if (unkept.kept_here.files === files) return muted("kept here only");
   return unkept.also_elsewhere.files === files
     ? ["2+ copies", muted(" (no keeper)")]

@@ -15,17 +15,19 @@ static enum exits run_doctor(const struct call *call)
 	if (timeout && (!values_duration(timeout, VALUES_SECOND, &ms, &why) || ms < VALUES_SECOND ||
 			ms > VALUES_DAY))
 		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", timeout, why);
-	return doctor_run((int)ms);
+	return doctor_run(command_arg(call, 0), (int)ms, command_flag(call, "verbose"));
 }
 
 static const struct command_option doctor_options[] = {
 	{"timeout", "DURATION", "Give up on a check after this long (default: 15s)"},
+	{"verbose", NULL, "Show every check and finding of each folder"},
 	{0},
 };
 
 const struct command cmd_doctor_commands[] = {
 	{
 		.name = "doctor",
+		.arguments = "[FOLDER]",
 		.summary = "Check this device and its folders, and show the fixes",
 		.details =
 			"Checks the configuration, FUSE, AppArmor, the ports, the daemon and "

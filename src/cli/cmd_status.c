@@ -123,7 +123,7 @@ static enum exits run_ls(const struct call *call)
 }
 
 static const struct command_option status_options[] = {
-	{"verbose", NULL, "Also show the space in the store, each member and the daemon"},
+	{"verbose", NULL, "Show every problem, store and member, and the daemon"},
 	{0},
 };
 
@@ -132,7 +132,7 @@ const struct command cmd_status_commands[] = {
 		.name = "status",
 		.arguments = "[FOLDER|PATH]",
 		.summary = "Show the state of all folders, one folder or one path",
-		.details = "Each folder starts with a verdict. Its problems follow, worst first, "
+		.details = "Each folder has a verdict. The problems follow, worst first, "
 			   "each with the command that fixes it. A folder is safe when every file "
 			   "is in two places: on this device and a keeper, or on two keepers.\n"
 			   "For a file or directory, status shows how much of it is on this "

@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/health/assess.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/digest.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
@@ -18,7 +19,7 @@ static void print_label(const char *label)
 		     terminal_colour(stdout, COLOUR_NONE));
 }
 
-/* Returns true if the folder has no error or warning. */
+/* Start a line with the verdict.  Returns true if the folder has no error or warning. */
 static bool print_verdict(const json_t *folder)
 {
 	const json_t *worst = json_array_get(json_object_get(folder, "problems"), 0);
@@ -29,8 +30,7 @@ static bool print_verdict(const json_t *folder)
 	(void)printf(": %s",
 		     terminal_colour(stdout, is_fine ? COLOUR_GREEN : problem_colour(worst)));
 	output_escaped(stdout, bytes_text(field_text(folder, "verdict_text")));
-	(void)puts(terminal_colour(stdout, COLOUR_NONE));
-	problem_print_all(json_object_get(folder, "problems"));
+	(void)fputs(terminal_colour(stdout, COLOUR_NONE), stdout);
 	return is_fine;
 }
 
@@ -81,7 +81,6 @@ static void print_keepers(const json_t *folder)
 	const json_t *member;
 	size_t i;
 
-	print_label("Keepers");
 	(void)fputs(any ? "this device" : "", stdout);
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
@@ -103,6 +102,7 @@ static void print_copies(const json_t *folder, bool verbose)
 	const char *complete = json_object_get(folder, "bucket") ? "all are here or in the bucket"
 								 : "all are here";
 
+	print_label("Keepers");
 	print_keepers(folder);
 	if (verbose && copies && !field_is(folder, "role", "helper")) {
 		print_label("");
@@ -219,30 +219,126 @@ static void drop_verbose_notes(json_t *problems)
 	}
 }
 
-static void print_folders(const json_t *status, bool verbose)
+static void print_folder(const json_t *folder, const json_t *problems, bool verbose)
+{
+	const bool is_fine = print_verdict(folder);
+
+	(void)putchar('\n');
+	problem_print_all(problems);
+	if (!json_object_get(folder, "other_members")) /* It is not open. */
+		return;
+	if (!is_fine)
+		(void)putchar('\n');
+	print_facts(folder, verbose);
+	if (verbose || !is_fine)
+		print_members(folder);
+	else
+		print_member_count(folder);
+}
+
+/* ---- several folders ---- */
+
+static size_t verdict_width(const json_t *folder)
+{
+	return strlen(field_text(folder, "name")) + strlen(field_text(folder, "verdict_text"));
+}
+
+static void print_rows(const json_t *folders)
 {
 	const json_t *folder;
-	size_t i, printed = 0;
+	size_t i, width = 0;
 
-	json_array_foreach(json_object_get(status, "unopened"), i, folder)
+	json_array_foreach(folders, i, folder) width = MAX(width, verdict_width(folder));
+	json_array_foreach(folders, i, folder)
 	{
-		(void)fputs(printed++ ? "\n" : "", stdout);
+		const char *mount = field_text(folder, "mount");
+		const uint64_t size = field_number(folder, "size");
+
 		(void)print_verdict(folder);
+		if (size || mount[0])
+			(void)printf("%*s %10s", (int)(width - verdict_width(folder)), "",
+				     size ? format_bytes(size).text : "");
+		output_say("%s%s", mount[0] ? "  " : "", mount);
 	}
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
-	{
-		(void)fputs(printed++ ? "\n" : "", stdout);
-		if (!verbose)
-			drop_verbose_notes(json_object_get(folder, "problems"));
-		const bool is_fine = print_verdict(folder);
+}
 
-		if (!is_fine)
-			(void)putchar('\n');
-		print_facts(folder, verbose);
-		if (verbose || !is_fine)
-			print_members(folder);
-		else
-			print_member_count(folder);
+/* Return a new object that is equal for folders with the same keepers in the same states. */
+static json_t *keeper_states(const json_t *folder)
+{
+	json_t *states = json_pack("{s:b}", "self", field_flag(folder, "keeps"));
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "other_members"), i, member)
+	{
+		if (field_flag(member, "keeper"))
+			field_set_flag(states, field_text(member, "device"),
+				       wording_is_reachable(member));
+	}
+	return states;
+}
+
+/* Print one line for each set of keepers. */
+static void print_shared_keepers(const json_t *folders)
+{
+	json_auto_t *sets = json_array();
+	json_t *folder, *set;
+	size_t i;
+
+	json_array_foreach(folders, i, folder)
+	{
+		json_auto_t *states = keeper_states(folder);
+		size_t k = 0;
+
+		while ((set = json_array_get(sets, k)) &&
+		       !json_equal(json_object_get(set, "states"), states))
+			k++;
+		if (!set)
+			(void)json_array_append_new(sets,
+						    json_pack("{s:O, s:O, s:[]}", "states", states,
+							      "first", folder, "folders"));
+		(void)json_array_append(json_object_get(json_array_get(sets, k), "folders"),
+					json_object_get(folder, "name"));
+	}
+	json_array_foreach(sets, i, set)
+	{
+		json_auto_t *prefix = digest_prefix(set);
+
+		print_label(i ? "" : "Keepers");
+		if (prefix && json_array_size(sets) > 1)
+			output_escaped(stdout, bytes_text(json_string_value(prefix)));
+		print_keepers(json_object_get(set, "first"));
+	}
+}
+
+static void print_folders(const json_t *status, bool verbose)
+{
+	json_t *open = json_object_get(status, "folders"), *folder;
+	json_auto_t *all = json_array();
+	size_t i;
+
+	digest_sort_folders(open);
+	(void)json_array_extend(all, json_object_get(status, "unopened"));
+	digest_sort_folders(all);
+	(void)json_array_extend(all, open);
+	if (verbose) {
+		json_array_foreach(all, i, folder)
+		{
+			(void)fputs(i ? "\n" : "", stdout);
+			print_folder(folder, json_object_get(folder, "problems"), true);
+		}
+		return;
+	}
+	json_array_foreach(open, i, folder) drop_verbose_notes(json_object_get(folder, "problems"));
+	json_auto_t *messages = digest_of_status(status);
+
+	if (json_array_size(all) == 1) {
+		print_folder(json_array_get(all, 0), messages, false);
+	} else if (json_array_size(all) > 1) {
+		print_rows(all);
+		(void)putchar('\n');
+		digest_print(messages, json_array_size(all));
+		print_shared_keepers(open);
 	}
 }
 

@@ -6,8 +6,8 @@
 #include "config/exits.h"
 #include <stdbool.h>
 
-/* Ask the daemon and print the state of the named folder, or of all if name is NULL.  verbose adds
- * the store, each member and the daemon. */
+/* Ask the daemon and print the state of the named folder, or of all if name is NULL.  verbose lists
+ * every problem under its folder, and adds the store, each member and the daemon. */
 enum exits overview_show(const char *name, bool verbose);
 
 #endif

@@ -60,5 +60,4 @@ void check_print(const json_t *result)
 		problem_print_line(field_text(result, "state"),
 				   field_is(result, "state", "ok") ? COLOUR_GREEN : COLOUR_DIM,
 				   field_text(result, "text"));
-	problem_print_all(json_object_get(result, "problems"));
 }

@@ -31,7 +31,7 @@ size_t check_count_failures(const json_t *problems);
 /* Return the result as a new JSON object, as peerfs-json(5) describes it, and release its parts. */
 json_t *check_finish(struct check *c, const char *id);
 
-/* Print such an object. */
+/* Print the text of such an object, without its problems. */
 void check_print(const json_t *result);
 
 #endif

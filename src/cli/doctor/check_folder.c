@@ -8,6 +8,7 @@
  */
 #include "cli/doctor/check_folder.h"
 #include "cli/adopt/adoption.h"
+#include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
@@ -159,6 +160,9 @@ static void report_absent(struct check *c, const json_t *member)
 				"%s%s is %s", field_flag(member, "keeper") ? "the keeper " : "",
 				wording_member(member), wording_presence(member).text);
 
+	problem_group(p, "%s is not connected", wording_member(member));
+	if (absence_has_lapsed(member))
+		field_set_flag(p, "lapsed", true);
 	if (field_text(member, "addresses")[0])
 		problem_explain(p, "It was last known at %s.", field_text(member, "addresses"));
 	json_array_foreach(json_object_get(member, "dial_errors"), i, failure)

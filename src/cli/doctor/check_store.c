@@ -30,8 +30,11 @@ static json_t *check_file_system(struct check *c, const char *dir)
 
 	if (storefs_check(dir, cause) == STOREFS_SAFE)
 		return NULL;
-	return problem_add(c->problems, PROBLEM_STORE_FILE_SYSTEM, "%s is unfit for a store: %s",
-			   dir, cause);
+	json_t *p = problem_add(c->problems, PROBLEM_STORE_FILE_SYSTEM,
+				"%s is unfit for a store: %s", dir, cause);
+
+	problem_group(p, "the file system is unfit for a store: %s", cause);
+	return p;
 }
 
 static void check_access(struct check *c, const char *dir)
@@ -110,6 +113,8 @@ static void check_index(struct check *c, const char *store)
 				"the index (%s) is on a hard disk, which is slow unless it fits "
 				"into memory",
 				format_bytes(bytes).text);
+		problem_group(p, "the indexes are on a hard disk, which is slow unless they fit "
+				 "into memory");
 	} else {
 		return;
 	}
@@ -156,9 +161,11 @@ void check_store(struct check *c)
 	}
 	json_t *p = check_file_system(c, store);
 
-	if (!p && storefs_is_cleaned(store))
+	if (!p && storefs_is_cleaned(store)) {
 		p = problem_add(c->problems, PROBLEM_OTHER,
 				"the store in %s is temporary: " STOREFS_CLEANED, store);
+		problem_group(p, "the place of the stores is temporary: " STOREFS_CLEANED);
+	}
 	if (p)
 		problem_fix(p, "To move the store to a local disk", "peerfs store move %s DIR",
 			    output_quote(field_text(c->folder, "name")));

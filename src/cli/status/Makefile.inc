@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
+	src/cli/status/absence.c src/cli/status/absence.h \
 	src/cli/status/bucket_facts.c src/cli/status/bucket_facts.h \
+	src/cli/status/causes.c src/cli/status/causes.h \
 	src/cli/status/damage.c src/cli/status/damage.h \
 	src/cli/status/diagnose.c src/cli/status/diagnose.h \
+	src/cli/status/digest.c src/cli/status/digest.h \
 	src/cli/status/disk_pool.c src/cli/status/disk_pool.h \
 	src/cli/status/firewall.c src/cli/status/firewall.h \
 	src/cli/status/problem.c src/cli/status/problem.h \

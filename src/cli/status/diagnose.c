@@ -2,7 +2,9 @@
 /* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
 #include "cli/status/diagnose.h"
 #include "cli/client/mount_state.h"
+#include "cli/status/absence.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/causes.h"
 #include "cli/status/damage.h"
 #include "cli/status/problem.h"
 #include "cli/status/reach.h"
@@ -112,6 +114,7 @@ static void check_store(json_t *problems, const json_t *facts)
 				"caught up");
 		problem_fix(p, "Connect a keeper or their author, and run", "peerfs wait --pulled");
 		problem_fix(p, "If the author is gone for good", "peerfs retire DEVICE");
+		problem_mark_last_resort(p);
 	}
 	if (field_text(facts, "seal_error")[0]) {
 		p = problem_add(problems, PROBLEM_CANNOT_SEAL,
@@ -312,6 +315,9 @@ static void check_hindrances(json_t *problems, const json_t *facts)
 				format_count(field_number(process, "files"), "file", "files").text);
 		problem_fix(p, "See mass_read in", "man peerfs.conf");
 	}
+	if (field_flag(facts, "eviction_verifying"))
+		(void)problem_add(problems, PROBLEM_WAITING,
+				  "an eviction is waiting for a keeper to verify its copy");
 	if (field_flag(facts, "freshness_unknown")) {
 		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
 				"only helpers are connected, and they could withhold changes");
@@ -535,6 +541,10 @@ static void check_delays(json_t *problems, const json_t *folder)
 	if (field_number(folder, "bundles_waiting"))
 		(void)problem_add(problems, PROBLEM_WAITING,
 				  "some received changes are waiting for earlier ones");
+	if (field_flag(folder, "eviction_deferred")) {
+		p = problem_add(problems, PROBLEM_WAITING, "some files are " DIAGNOSE_DEFERRED);
+		problem_fix(p, "To see who is connected", "peerfs peers");
+	}
 	if (field_flag(folder, "rate_limited")) {
 		p = problem_add(problems, PROBLEM_RATE_LIMIT, "transfers have a rate limit");
 		problem_fix(p, "To see it", "peerfs limit %s",
@@ -722,12 +732,12 @@ static void check_replaced(json_t *problems, const json_t *member, const json_t 
 	problem_fix(p, "In that case, run on an admin", "peerfs revoke %s %s",
 		    output_quote(wording_member_word(member, members).text),
 		    output_quote(field_text(member, "folder")));
+	problem_mark_last_resort(p);
 }
 
 static void check_connections(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *member;
-	json_t *p;
 	size_t i;
 
 	json_array_foreach(members, i, member)
@@ -735,15 +745,8 @@ static void check_connections(json_t *problems, const json_t *folder, const json
 		check_conduct(problems, member, members);
 		check_replaced(problems, member, members);
 	}
-	if (field_number(folder, "connected") || field_number(folder, "members") < 2 ||
-	    field_flag(folder, "paused"))
-		return;
-	p = problem_add(problems, PROBLEM_OFFLINE, "no other member is connected");
-	problem_explain(p,
-			"Changes are exchanged when one connects. Until then, only the contents "
-			"on this device%s can be read.",
-			json_object_get(folder, "bucket") ? " and in its bucket" : "");
-	problem_fix(p, "If a member has a new address", "peerfs peers add HOST");
+	if (absence_is_total(folder) && !field_flag(folder, "paused"))
+		absence_add_offline(problems, folder, members);
 }
 
 static void check_eviction(json_t *problems, const json_t *folder, const json_t *members)
@@ -793,7 +796,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 {
 	const char *id = "up_to_date", *text = "up to date", *safety = "";
 	const json_t *problem, *worst = NULL;
-	bool unsafe = false, few_keepers = false;
+	bool unsafe = false, has_lapsed = false, few_keepers = false;
 	size_t i;
 
 	json_array_foreach(take_problems, i, problem)
@@ -802,7 +805,10 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 
 		if (!worst && problem_verdict(problem))
 			worst = problem;
-		unsafe |= kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER;
+		if (field_flag(problem, "lapsed"))
+			has_lapsed = true;
+		else
+			unsafe |= kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER;
 		few_keepers |= kind == PROBLEM_FEW_KEEPERS;
 	}
 	if (worst) {
@@ -824,6 +830,8 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 
 	if (unsafe && !field_is(worst, "severity", "error")) {
 		safety = "not safe";
+	} else if (has_lapsed && !field_is(worst, "severity", "error")) {
+		safety = "not confirmed lately";
 	} else if (!worst && few_keepers) {
 		link = ", with ";
 		safety = "too few keepers";
@@ -890,6 +898,9 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_eviction(problems, folder, members);
 		safety_check_folder(problems, folder, members);
 	}
+	causes_mark(problems);
+	if (absence_is_total(folder))
+		causes_withhold_last_resorts(problems);
 	set_verdict(folder, problems, members);
 }
 

@@ -36,6 +36,9 @@ void diagnose_unavailable(json_t *problems, const json_t *answer);
 /* Add a problem for each claim of this device that no longer protects its file. */
 void diagnose_claims(json_t *problems, const json_t *claims);
 
+/* The state of a file whose eviction is deferred, as words that follow "is" or "are". */
+#define DIAGNOSE_DEFERRED "waiting to be evicted until a keeper has verified its copy"
+
 /* The explanation for an entry of "set_aside" with "saved". */
 #define DIAGNOSE_SAVED_EDITS                                                                       \
 	"That device already saved its edits as files and conflict copies when it returned. "      \

@@ -71,7 +71,7 @@ static unsigned rank(enum problem_severity severity, enum problem_kind kind)
 	return (unsigned)severity * PROBLEM_KINDS + kind;
 }
 
-static unsigned rank_of(const json_t *problem)
+unsigned problem_rank(const json_t *problem)
 {
 	return rank(severity_of(problem), problem_kind_of(problem));
 }
@@ -86,7 +86,8 @@ json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ..
 				    severities[kinds[kind].severity].name, "text",
 				    output_vtext(format, args), "fixes");
 	va_end(args);
-	while (at > 0 && rank_of(json_array_get(list, at - 1)) > rank(kinds[kind].severity, kind))
+	while (at > 0 &&
+	       problem_rank(json_array_get(list, at - 1)) > rank(kinds[kind].severity, kind))
 		at--;
 	return json_array_insert_new(list, at, problem) == 0 ? problem : NULL;
 }
@@ -124,6 +125,22 @@ void problem_fix(json_t *problem, const char *label, const char *format, ...)
 	(void)json_array_append_new(
 		json_object_get(problem, "fixes"),
 		json_pack("{s:s, s:o}", "text", label, "command", output_vtext(format, args)));
+	va_end(args);
+}
+
+void problem_mark_last_resort(json_t *problem)
+{
+	const json_t *fixes = json_object_get(problem, "fixes");
+
+	field_set_flag(json_array_get(fixes, json_array_size(fixes) - 1), "last_resort", true);
+}
+
+void problem_group(json_t *problem, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	field_set(problem, "group", output_vtext(format, args));
 	va_end(args);
 }
 

@@ -65,6 +65,16 @@ void problem_explain(json_t *problem, const char *format, ...) OUTPUT_PRINTF(2, 
 /* Add a command.  label introduces it, as "Run" does.  The caller quotes the command's words. */
 void problem_fix(json_t *problem, const char *label, const char *format, ...) OUTPUT_PRINTF(3, 4);
 
+/* Mark the latest fix as one that gives up an absent device or its files. */
+void problem_mark_last_resort(json_t *problem);
+
+/* Name the cause in words that hold for every folder.  Problems of one kind and group become one
+ * message, which has these words if their texts differ. */
+void problem_group(json_t *problem, const char *format, ...) OUTPUT_PRINTF(2, 3);
+
+/* Return the position of a problem in the order from worst to least. */
+unsigned problem_rank(const json_t *problem);
+
 enum problem_kind problem_kind_of(const json_t *problem);
 
 /* Return what a problem makes of its folder's verdict, or NULL if it leaves that to others. */

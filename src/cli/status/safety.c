@@ -8,6 +8,7 @@
  */
 #include "cli/status/safety.h"
 #include "base/duration.h"
+#include "cli/status/absence.h"
 #include "cli/status/disk_pool.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -33,10 +34,12 @@ static const struct {
 	{"unknown", PROBLEM_NO_KEEPER,
 	 "on this device and no keeper has it; other copies are unknown",
 	 "on this device and no keeper has them; other copies are unknown", NULL},
-	{"unconfirmed", PROBLEM_NO_KEEPER,
-	 "not on this device, and its keeper has not confirmed it lately",
-	 "not on this device, and their keepers have not confirmed them lately",
+	{"unconfirmed", PROBLEM_NO_KEEPER, "on a keeper that has not confirmed it lately",
+	 "on keepers that have not confirmed them lately",
 	 "The contents are probably still there."},
+	{"renewing", PROBLEM_NO_KEEPER, "on a keeper that has yet to confirm it again",
+	 "on keepers that have yet to confirm them again",
+	 "That is necessary after a change of keepers, and happens at the next contact."},
 	{"not_here", PROBLEM_NO_KEEPER, "not on this device, and no keeper has it",
 	 "not on this device, and no keeper has them", NULL},
 	{"kept_here", PROBLEM_ONLY_KEEPER, "kept by this device and no other keeper",
@@ -92,8 +95,8 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 
 static void offer_keeper(json_t *problem, const json_t *folder, const json_t *members)
 {
-	if (field_number(folder, "members") > 1 && may_keep(folder) &&
-	    !field_flag(folder, "keeps") && fits_here(folder))
+	if (field_number(folder, "connected") && may_keep(folder) && !field_flag(folder, "keeps") &&
+	    fits_here(folder))
 		offer_copy_here(problem, folder);
 	offer_other_keeper(problem, folder, members);
 }
@@ -104,6 +107,7 @@ void safety_offer_restore(json_t *problem, const char *path)
 		    "Only if their device is gone for good, replace all unreadable files by older "
 		    "versions",
 		    "peerfs restore --unreadable %s", output_quote(path));
+	problem_mark_last_resort(problem);
 }
 
 static uint64_t count_living_keepers(const json_t *folder, const json_t *members)
@@ -186,6 +190,14 @@ static bool misses_a_member(const json_t *members)
 	return false;
 }
 
+/* Let a problem's files be added to those of other folders.  Its group must follow "are". */
+static void set_sum(json_t *problem, const json_t *sum, bool is_complete)
+{
+	field_set_number(problem, "files", field_number(sum, "files"));
+	field_set_number(problem, "bytes", field_number(sum, "bytes"));
+	field_set_flag(problem, "at_least", !is_complete);
+}
+
 /* Add one problem for each class that has files.  Returns true if there is any. */
 static bool check_classes(json_t *problems, const json_t *folder, const json_t *members)
 {
@@ -202,19 +214,24 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 					field_flag(safety, "whole") ? "" : "at least ",
 					wording_files(sum, "is", "are").text, class_text(i, sum));
 
-		/* The details are about large files that other members may have. */
-		if (classes[i].detail && field_number(folder, "members") > 1 &&
+		/* The details are about large files that connected members may have. */
+		if (classes[i].detail && field_number(folder, "connected") &&
 		    field_number(sum, "bytes") > INLINE_BYTES_MAX)
 			problem_explain(p, "%s", classes[i].detail);
-		if (classes[i].kind == PROBLEM_NO_HOLDER)
+		if (classes[i].kind == PROBLEM_NO_HOLDER) {
 			name_lost_files(p, safety, field_number(sum, "files"));
+		} else {
+			problem_group(p, "%s", classes[i].plural);
+			set_sum(p, sum, field_flag(safety, "whole"));
+		}
 		if (strcmp(classes[i].key, "not_here") == 0 && field_number(folder, "members") < 2)
 			problem_fix(p, "To list the lost files", "peerfs scrub %s",
 				    output_quote(field_text(folder, "name")));
 		else
 			offer_fixes(p, folder, members);
-		if (strcmp(classes[i].key, "unconfirmed") == 0 ||
-		    (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members)))
+		if (strcmp(classes[i].key, "unconfirmed") == 0)
+			field_set_flag(p, "lapsed", true);
+		if (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members))
 			safety_offer_restore(p, field_text(folder, "name"));
 		any = true;
 	}
@@ -293,6 +310,10 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 		p = problem_add(problems, PROBLEM_SINGLE_COPY, "%s%s only on %s",
 				field_flag(safety, "counted") ? "" : "at least ",
 				wording_files(sum, "is", "are").text, wording_member(sum));
+		problem_group(p, "only on %s", wording_member(sum));
+		set_sum(p, sum, field_flag(safety, "counted"));
+		if (absence_any_lapsed(members)) /* It probably has the files too. */
+			field_set_flag(p, "lapsed", true);
 		if (!fits_here(folder) || field_flag(folder, "no_room"))
 			offer_other_keeper(p, folder, members);
 		else if (field_flag(folder, "keeps") && field_flag(folder, "fetching"))
@@ -328,6 +349,7 @@ static void offer_retirement(json_t *p, const json_t *folder, const json_t *memb
 			    : "If it is gone for good, an admin can give up what only it has",
 		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
 		    output_quote(field_text(folder, "name")));
+	problem_mark_last_resort(p);
 }
 
 /* Returns true if the keeper has stopped. */
@@ -359,6 +381,7 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 					wording_member(member), states[i].text,
 					has_stopped ? ", so its copies do not count" : "");
 
+		problem_group(p, "%s", field_text(p, "text"));
 		(void)snprintf(label, sizeof(label), "%s on %s", states[i].label,
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
@@ -382,18 +405,19 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 
 	if (check_keeper_store(problems, folder, member, members))
 		return;
-	if (field_flag(member, "silent")) {
+	if (absence_has_lapsed(member)) {
+		p = absence_add_silent(problems, folder, member);
+	} else if (field_flag(member, "silent")) {
 		p = problem_add(problems, PROBLEM_SILENT_KEEPER,
-				"the keeper %s %s, so its copies do not count",
-				wording_member(member),
-				field_flag(member, "replaced")
-					? "has lost its address to another device"
-					: "has not been reachable for a week or more");
+				"the keeper %s has lost its address to another device, so its "
+				"copies do not count",
+				wording_member(member));
 	} else if (heard_ms && !wording_is_reachable(member) &&
 		   clock_wall_ms() - (int64_t)heard_ms > 90 * DAY_MS) {
 		p = problem_add(problems, PROBLEM_LONG_ABSENT,
 				"%s has not been heard from for 90 days or more",
 				wording_member(member));
+		problem_group(p, "%s", field_text(p, "text"));
 		problem_explain(p, "Old versions are kept for it. Retiring it frees them, but can "
 				   "cost the edits that it has not sent.");
 	} else {
@@ -474,6 +498,7 @@ static void check_census(json_t *problems, const json_t *folder)
 			 : problem_add(problems, PROBLEM_COUNTING,
 				       "the copies of the latest changes are not counted yet");
 
+	problem_group(p, "the copies are being counted");
 	if (field_flag(safety, "counted"))
 		problem_explain(p, "The other figures are from the previous count.");
 	problem_fix(p, "To check every file now", "peerfs du %s",
@@ -514,8 +539,11 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	if (check_classes(problems, folder, members))
 		return;
 	p = check_rest(problems, folder);
-	if (p)
-		offer_fixes(p, folder, members);
+	if (!p)
+		return;
+	offer_fixes(p, folder, members);
+	if (absence_any_lapsed(members) && !field_number(safety, "only_here_files"))
+		field_set_flag(p, "lapsed", true);
 }
 
 void safety_print(const json_t *answer, const char *indent)

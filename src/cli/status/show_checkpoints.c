@@ -68,6 +68,7 @@ static void add_wait_for_history(json_t *problems, const char *folder)
 	problem_fix(p, "To see who is absent, run", "peerfs peers %s", output_quote(folder));
 	problem_fix(p, "If a member is gone for good, an admin can give up what only it has",
 		    "peerfs retire DEVICE %s", output_quote(folder));
+	problem_mark_last_resort(p);
 }
 
 static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)

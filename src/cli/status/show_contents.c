@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* show_contents.c - the text about paths: status PATH, why, holders, du, pin, evict, keep, scrub */
+#include "cli/status/causes.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
@@ -157,6 +158,26 @@ static void add_claim(json_t *problems, const json_t *claim, const char *path)
 			    "peerfs release %s%s", is_mine ? "" : "--force ", output_quote(path));
 }
 
+static bool has_block(const json_t *answer, const char *what)
+{
+	const json_t *blocks = json_object_get(answer, "blocks");
+
+	for (size_t i = 0; i < json_array_size(blocks); i++)
+		if (field_is(json_array_get(blocks, i), "what", what))
+			return true;
+	return false;
+}
+
+static void add_deferred(json_t *problems, const json_t *sum)
+{
+	if (!field_number(sum, "files"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_WAITING, "%s " DIAGNOSE_DEFERRED,
+				wording_files(sum, "is", "are").text);
+
+	problem_fix(p, "Run", "peerfs peers");
+}
+
 /* Print the problems that affect a path.  Returns true if there are any. */
 static bool print_obstacles(const json_t *answer)
 {
@@ -178,6 +199,9 @@ static bool print_obstacles(const json_t *answer)
 	add_claim(problems, json_object_get(answer, "claim"), field_text(answer, "path"));
 	diagnose_unavailable(problems, answer);
 	diagnose_health(problems, health, field_text(answer, "folder"));
+	add_deferred(problems, json_object_get(answer, "deferred"));
+	if (has_block(answer, "offline") || has_block(answer, "paused"))
+		causes_withhold_last_resorts(problems);
 	problem_print_all(problems);
 	const bool any = json_array_size(problems) > 0;
 
@@ -338,16 +362,6 @@ static void print_sum(const json_t *answer, const char *key, const char *text, c
 			   text, command, output_quote(field_text(answer, "path")), suffix);
 	else
 		output_say("  %s %s", wording_files(sum, "is", "are").text, text);
-}
-
-static bool has_block(const json_t *answer, const char *what)
-{
-	const json_t *blocks = json_object_get(answer, "blocks");
-
-	for (size_t i = 0; i < json_array_size(blocks); i++)
-		if (field_is(json_array_get(blocks, i), "what", what))
-			return true;
-	return false;
 }
 
 /* Say that the absent files of a pinned path are being fetched, or why they are not. */

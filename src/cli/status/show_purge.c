@@ -382,6 +382,7 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 	problem_fix(p, "If it is gone for good, an admin can give up what only it has",
 		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
 		    output_quote(folder));
+	problem_mark_last_resort(p);
 }
 
 static void add_blocker(json_t *problems, const json_t *member, const char *folder)

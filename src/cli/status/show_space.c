@@ -80,6 +80,7 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 	const char *admin = field_text(member, "admin");
 	char label[160] = "Connect it. If it and the files that only it has are gone for good, run";
 
+	problem_group(p, "old versions cannot be freed because of %s", name);
 	problem_explain(
 		p,
 		"It has not been heard from%s%s, and edits that it makes offline may "
@@ -98,6 +99,7 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 					 ? field_text(member, "device")
 					 : wording_member_word(member, NULL).text),
 		    output_quote(folder));
+	problem_mark_last_resort(p);
 }
 
 static void add_blockers(json_t *problems, const json_t *retained, const char *folder,
@@ -278,9 +280,11 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 	problem_explain(p, "The old versions do not expire until a keeper has the new files%s%s.",
 			example[0] ? ", such as " : "", example);
 	offer_whole_state(p, hold, folder);
-	if (field_flag(hold, "overdue"))
-		problem_fix(p, "To erase the old versions for good, run", "peerfs gc %s --force",
-			    output_quote(field_text(folder, "name")));
+	if (!field_flag(hold, "overdue"))
+		return;
+	problem_fix(p, "To erase the old versions for good, run", "peerfs gc %s --force",
+		    output_quote(field_text(folder, "name")));
+	problem_mark_last_resort(p);
 }
 
 void show_space_diagnose(json_t *problems, const json_t *folder)

@@ -10,6 +10,21 @@
 
 #define SHORT_ID 16 /* hexadecimal digits */
 
+void wording_append(json_t *text, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	json_auto_t *tail = json_vsprintf(format, args);
+
+	va_end(args);
+	if (!text || !tail)
+		return;
+	json_auto_t *whole = json_sprintf("%s%s", json_string_value(text), json_string_value(tail));
+
+	(void)json_string_set(text, json_string_value(whole));
+}
+
 struct phrase wording_time(uint64_t wall_ms)
 {
 	const time_t seconds = (time_t)(wall_ms / 1000);

@@ -7,6 +7,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Append valid UTF-8 to a JSON string.  Without memory, the string stays as it is. */
+void wording_append(json_t *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* Format a time in the local zone, as "peerfs restore --at" accepts it. */
 struct phrase wording_time(uint64_t wall_ms);
 

@@ -83,8 +83,10 @@ static uint64_t count_unresolved(const struct stream *s, bool with_quiet)
 
 	json_object_foreach(s->known, key, condition)
 	{
-		count += is_wanted(s, condition) && !field_is(condition, "condition", "member") &&
-			 (with_quiet || !event_text_is_quiet(condition, s->mute));
+		if (!is_wanted(s, condition) || field_is(condition, "condition", "member"))
+			continue;
+		count += with_quiet || !(event_text_is_quiet(condition, s->mute) ||
+					 reminders_is_accident(condition));
 	}
 	return count;
 }
@@ -96,16 +98,22 @@ static bool may_notify(const struct stream *s, const json_t *event)
 	return !event_text_is_quiet(event, s->mute);
 }
 
+/* Print an event.  Returns false if there is none, or if it concerns another folder. */
+static bool print_event(const struct stream *s, const json_t *event)
+{
+	if (!event || !is_wanted(s, event))
+		return false;
+	if (output_is_json())
+		output_json_line(event);
+	else
+		print_text(event);
+	return true;
+}
+
 static void emit(struct stream *s, json_t *take_event)
 {
-	if (take_event && is_wanted(s, take_event)) {
-		if (output_is_json())
-			output_json_line(take_event);
-		else
-			print_text(take_event);
-		if (s->options->notify && may_notify(s, take_event))
-			notifier_add(&s->notifier, take_event);
-	}
+	if (print_event(s, take_event) && s->options->notify && may_notify(s, take_event))
+		notifier_add(&s->notifier, take_event);
 	json_decref(take_event);
 }
 
@@ -131,8 +139,14 @@ static void on_began(struct stream *s, json_t *condition)
 
 	(void)json_object_set(s->known, key, condition);
 	(void)json_object_del(s->ended, key);
-	if (is_news && !is_baseline)
-		emit(s, event_text_began(condition, s->known));
+	if (!is_news || is_baseline)
+		return;
+	json_auto_t *event = event_text_began(condition, s->known);
+
+	if (reminders_is_accident(condition)) /* See notify_accidents(). */
+		(void)print_event(s, event);
+	else
+		emit(s, json_incref(event));
 }
 
 static void emit_watching(struct stream *s, bool is_first)
@@ -234,11 +248,32 @@ static void assess(struct stream *s)
 	(void)fflush(stdout);
 }
 
+static void notify_accidents(struct stream *s)
+{
+	const json_t *condition;
+	const char *key;
+
+	json_object_foreach(s->known, key, condition)
+	{
+		if (!reminders_is_accident(condition) || !is_wanted(s, condition))
+			continue;
+		if (event_text_is_quiet(condition, s->mute))
+			continue;
+		if (!reminders_take_accident(&s->reminders, condition))
+			continue;
+		json_auto_t *event = event_text_began(condition, s->known);
+
+		notifier_add(&s->notifier, event);
+	}
+}
+
 /* Assess and notify, if that is due.  Returns the milliseconds until the next call, or -1. */
 static int work(struct stream *s)
 {
 	if (time_to_assess(s) == 0)
 		assess(s);
+	if (s->options->notify && s->is_synced)
+		notify_accidents(s);
 	/* A logged error and the problem that it causes share one notification. */
 	const int notify_ms = notifier_work(&s->notifier, s->reminders.expects_more);
 	const enum notifier_outcome outcome = notifier_take_outcome(&s->notifier);

@@ -6,11 +6,15 @@
  * words.  Names from other devices appear only in the body, which follows "--".  notify-send
  * interprets backslash escapes in the body and the desktop interprets markup, so both are escaped.
  * Another program gets the summary and the body as plain text, with control characters escaped.
+ *
+ * I1  Alerts come first, and are not merged, shortened or crowded out by other events.
  */
 #include "cli/watch/notifier.h"
 #include "base/escape.h"
 #include "base/format.h"
+#include "base/wr.h"
 #include "cli/client/client.h"
+#include "cli/status/digest.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -24,19 +28,36 @@
 #define SPACING_MS 10000 /* at least, between two notifications */
 #define DESKTOP_LINES 4
 #define PROGRAM_LINES 100
-#define LINE_BYTES 300
+#define LINE_BYTES 400
+#define BODY_BYTES                                                                                 \
+	60000 /* no line starts after this, because the size of an argument is limited             \
+	       */
+#define EVENTS_MAX 1000 /* of one type in a burst */
 
+enum treatment {
+	TREAT_IN_FULL, /* I1 */
+	TREAT_MERGED, /* one line for each cause */
+	TREAT_SINGLY,
+};
+
+/* The types, in the order of their lines. */
 static const struct {
 	const char *type, *singular, *plural;
+	enum treatment treatment;
 } types[NOTIFIER_TYPES] = {
-	{"problem", "problem", "problems"},
-	{"error", "error", "errors"},
-	{"alert", "alert", "alerts"},
-	{"conflict", "conflict", "conflicts"},
-	{"claim", "broken claim", "broken claims"},
-	{"locked", "locked file", "locked files"},
-	{"joined", "new device", "new devices"},
-	{"watching", NULL, NULL},
+	{"alert", "alert", "alerts", TREAT_IN_FULL},
+	{"problem", "problem", "problems", TREAT_MERGED},
+	{"error", "error", "errors", TREAT_MERGED},
+	{"conflict", "conflict", "conflicts", TREAT_SINGLY},
+	{"claim", "broken claim", "broken claims", TREAT_SINGLY},
+	{"locked", "locked file", "locked files", TREAT_SINGLY},
+	{"joined", "new device", "new devices", TREAT_MERGED},
+	{"watching", NULL, NULL, TREAT_SINGLY},
+};
+
+struct notification {
+	struct wr summary, body;
+	uint64_t lines, messages; /* in the body, and in all */
 };
 
 static enum exits find_program(struct notifier *n, const char *program)
@@ -68,15 +89,8 @@ static unsigned lines_max(const struct notifier *n)
 	return n->is_desktop ? DESKTOP_LINES : PROGRAM_LINES;
 }
 
-static void append_escaped(struct notifier *n, const char *text)
+static void append_for_desktop(struct wr *body, const char *safe)
 {
-	char safe[LINE_BYTES];
-
-	(void)escape_text(bytes_text(text), safe, sizeof(safe));
-	if (!n->is_desktop) {
-		wr_bytes(&n->body, bytes_text(safe));
-		return;
-	}
 	for (const char *at = safe; *at; at++) {
 		const char *replacement = *at == '&'    ? "&amp;"
 					  : *at == '<'  ? "&lt;"
@@ -84,7 +98,22 @@ static void append_escaped(struct notifier *n, const char *text)
 					  : *at == '\\' ? "\\\\"
 							: (char[]){*at, 0};
 
-		wr_bytes(&n->body, bytes_text(replacement));
+		wr_bytes(body, bytes_text(replacement));
+	}
+}
+
+static void append_escaped(const struct notifier *n, struct wr *body, const char *text,
+			   size_t limit)
+{
+	struct bytes rest = bytes_text(text);
+	char safe[ESCAPE_CHAR_MAX];
+
+	for (const size_t start = body->len; rest.len && body->len - start < limit;) {
+		(void)escape_next(&rest, safe);
+		if (n->is_desktop)
+			append_for_desktop(body, safe);
+		else
+			wr_bytes(body, bytes_text(safe));
 	}
 }
 
@@ -98,34 +127,73 @@ void notifier_add(struct notifier *n, const json_t *event)
 		return;
 	n->last_ms = clock_usec() / 1000;
 	n->first_ms = n->total ? n->first_ms : n->last_ms;
-	n->counts[i]++;
-	if (++n->total > lines_max(n))
-		return;
-	wr_bytes(&n->body, bytes_text(n->total > 1 ? "\n" : ""));
-	if (field_text(event, "folder")[0]) {
-		append_escaped(n, field_text(event, "folder"));
-		wr_bytes(&n->body, bytes_text(": "));
-	}
-	append_escaped(n, field_text(event, "text"));
-	if (field_is(event, "type", "problem"))
-		wr_bytes(&n->body, bytes_text(". Run: peerfs status"));
+	n->total++;
+	if (!n->events[i])
+		n->events[i] = json_array();
+	if (json_array_size(n->events[i]) >= EVENTS_MAX ||
+	    json_array_append_new(n->events[i], json_deep_copy(event)))
+		n->dropped[i]++;
 }
 
-static void summarize(const struct notifier *n, struct wr *summary)
+static void add_line(const struct notifier *n, struct notification *out, const json_t *message,
+		     size_t limit)
 {
-	const char *separator = ": ";
+	const char *folder = field_text(message, "folder");
+	json_auto_t *prefix = folder[0] ? json_sprintf("%s: ", folder) : digest_prefix(message);
 
-	wr_bytes(summary, bytes_text("peerfs"));
-	for (size_t i = 0; i < NOTIFIER_TYPES; i++) {
-		if (!n->counts[i] || !types[i].singular)
-			continue;
-		wr_bytes(summary, bytes_text(separator));
-		wr_bytes(summary,
-			 bytes_text(format_count(n->counts[i], types[i].singular, types[i].plural)
+	wr_bytes(&out->body, bytes_text(out->lines++ ? "\n" : ""));
+	if (prefix)
+		append_escaped(n, &out->body, json_string_value(prefix), LINE_BYTES);
+	append_escaped(n, &out->body, field_text(message, "text"), limit);
+	if (field_is(message, "type", "problem"))
+		wr_bytes(&out->body, bytes_text(". Run: peerfs status"));
+}
+
+/* Add the events of one type to the summary and the body. */
+static void add_type(const struct notifier *n, struct notification *out, size_t type)
+{
+	const bool is_full = types[type].treatment == TREAT_IN_FULL;
+	json_auto_t *messages = types[type].treatment == TREAT_MERGED
+					? digest_merge(n->events[type])
+					: json_incref(n->events[type]);
+	const uint64_t count = json_array_size(messages) + n->dropped[type];
+
+	for (size_t i = 0; i < json_array_size(messages) && out->body.len < BODY_BYTES; i++)
+		if (is_full || out->lines < lines_max(n))
+			add_line(n, out, json_array_get(messages, i),
+				 is_full ? BODY_BYTES : LINE_BYTES);
+	if (count && types[type].singular) {
+		wr_bytes(&out->summary, bytes_text(out->messages ? ", " : ": "));
+		wr_bytes(&out->summary,
+			 bytes_text(format_count(count, types[type].singular, types[type].plural)
 					    .text));
-		separator = ", ";
 	}
-	wr_u8(summary, 0);
+	out->messages += count;
+}
+
+static void compose(const struct notifier *n, struct notification *out)
+{
+	wr_bytes(&out->summary, bytes_text("peerfs"));
+	for (size_t type = 0; type < NOTIFIER_TYPES; type++)
+		add_type(n, out, type);
+	assert(out->lines <= out->messages);
+	if (out->messages > out->lines) {
+		wr_bytes(&out->body, bytes_text("\nand "));
+		wr_bytes(&out->body, bytes_text(format_number(out->messages - out->lines).text));
+		wr_bytes(&out->body, bytes_text(" more"));
+	}
+	wr_u8(&out->summary, 0);
+	wr_u8(&out->body, 0);
+}
+
+static void clear_burst(struct notifier *n)
+{
+	for (size_t type = 0; type < NOTIFIER_TYPES; type++) {
+		json_decref(n->events[type]);
+		n->events[type] = NULL;
+		n->dropped[type] = 0;
+	}
+	n->total = 0;
 }
 
 static void set_locale(void)
@@ -133,9 +201,9 @@ static void set_locale(void)
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
 }
 
-static pid_t start_program(const struct notifier *n, const char *summary)
+static pid_t start_program(const struct notifier *n, const struct notification *out)
 {
-	const char *body = (const char *)n->body.at;
+	const char *summary = (const char *)out->summary.at, *body = (const char *)out->body.at;
 	const char *argv[] = {n->program, "--app-name=peerfs", "--", summary, body, NULL};
 	const char *plain[] = {n->program, summary, body, NULL};
 
@@ -145,25 +213,18 @@ static pid_t start_program(const struct notifier *n, const char *summary)
 
 static void send_burst(struct notifier *n)
 {
-	struct wr summary = {0};
+	struct notification out = {0};
 
-	summarize(n, &summary);
-	if (n->total > lines_max(n)) {
-		wr_bytes(&n->body, bytes_text("\nand "));
-		wr_bytes(&n->body, bytes_text(format_number(n->total - lines_max(n)).text));
-		wr_bytes(&n->body, bytes_text(" more"));
-	}
-	wr_u8(&n->body, 0);
-	n->child = summary.bad || n->body.bad ? -1 : start_program(n, (char *)summary.at);
+	compose(n, &out);
+	n->child = out.summary.bad || out.body.bad ? -1 : start_program(n, &out);
 	n->has_failed |= n->child < 0;
 	if (n->child < 0)
 		output_warn("cannot run %s: %s", n->program, strerror(errno));
 	else
 		n->child_fd = (int)syscall(SYS_pidfd_open, n->child, 0);
-	wr_fini(&summary);
-	wr_fini(&n->body);
-	memset(n->counts, 0, sizeof(n->counts));
-	n->total = 0;
+	wr_fini(&out.summary);
+	wr_fini(&out.body);
+	clear_burst(n);
 }
 
 /* Collect the program if it has ended.  Returns false if it is still running. */
@@ -213,5 +274,5 @@ void notifier_fini(struct notifier *n)
 {
 	if (n->child_fd >= 0)
 		(void)close(n->child_fd);
-	wr_fini(&n->body);
+	clear_burst(n);
 }

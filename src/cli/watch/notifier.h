@@ -4,17 +4,18 @@
 #ifndef NOTIFIER_H
 #define NOTIFIER_H
 
-#include "base/wr.h"
 #include "config/exits.h"
 #include "os/paths.h"
 #include <jansson.h>
+#include <stdint.h>
 
 #define NOTIFIER_TYPES 8
 
 struct notifier {
 	char program[PATHS_MAX];
-	uint64_t counts[NOTIFIER_TYPES], total; /* events of the burst */
-	struct wr body; /* the lines of its first events, escaped */
+	json_t *events[NOTIFIER_TYPES]; /* lists of the burst's first events; or NULL */
+	uint64_t dropped[NOTIFIER_TYPES]; /* the events after those */
+	uint64_t total;
 	uint64_t first_ms, last_ms, sent_ms; /* monotonic */
 	int child_fd; /* readable when the program has ended; -1: it is not running */
 	pid_t child;

@@ -13,6 +13,7 @@
 #include "base/ratelimit.h"
 #include "cli/health/assess.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/digest.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"
 #include "cli/web/web_stale.h"
@@ -236,6 +237,9 @@ static json_t *make_answer(void)
 
 	json_array_foreach(json_object_get(answer, "folders"), i, folder) add_survey(folder);
 	assess_status(answer, answer);
+	digest_sort_folders(json_object_get(answer, "folders"));
+	digest_sort_folders(json_object_get(answer, "unopened"));
+	field_set(answer, "digest", digest_of_status(answer));
 	field_set(answer, "home", json_string(getenv("HOME")));
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{

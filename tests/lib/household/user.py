@@ -11,7 +11,7 @@ LAPTOP_CACHE = "1M"
 DAMAGED_FILE = r"(\S+): (/.*?): .*delete the file"  # in the log
 # These commands only show something, or have a placeholder that the user cannot fill in.
 USELESS = re.compile(r"^(?!peerfs|rm)|^peerfs (status|doctor|peers|du|wait|conflicts|invite|log)\b"
-                     r"|\b(HOST|SIZE|PATH|DIR|DEVICE)\b")
+                     r"|^peerfs help|\b(HOST|SIZE|PATH|DIR|DEVICE)\b")
 
 
 def set_up(house, computer, keeps):

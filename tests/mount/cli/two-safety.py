@@ -92,12 +92,13 @@ def a_silent_keeper_is_no_place(make):
     eventually(lambda: not a.connected(), what="the disconnection")
     assert not failures(a)
     clocks.boot(a, 8 * 24 * clocks.HOUR)
-    await_verdict(a, "offline, and not safe")
+    await_verdict(a, "offline, and not confirmed lately")
+    assert not a.status()["safety"]["safe"]
     assert failures(a) == {"silent_keeper", "no_keeper"}
     assert "beta, keeper (silent)" in a.run("devices")
     why = a.run("why", a.path("video"))
     assert "does not count" in why, why
-    assert all("peerfs restore --unreadable docs" in text for text in (why, a.run("status")))
+    assert "--unreadable" not in why + a.run("status", "--verbose")
 
 
 def a_full_cache_names_the_absent_keeper(make):

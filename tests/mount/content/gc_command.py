@@ -109,7 +109,8 @@ def names_an_absent_member(make):
     for text in a.run("gc", code=3), a.run("status", "docs"), a.run("du", a.dir):
         text = " ".join(text.split())
         assert "MiB of old versions cannot be freed because of beta" in text, text
-        assert "for good, run: peerfs retire beta docs" in text, text
+        is_status = text.startswith("docs: offline")  # it does not know who is away
+        assert ("for good, run: peerfs retire beta docs" in text) != is_status, text
     assert a.run("gc", code=3).count(" MiB ") == 1
 
     a.run("retire", "beta", "docs")

@@ -108,19 +108,25 @@ def rows_select_outputs(make):
 def once_and_again_weekly(make):
     """A silent keeper is due at once, files without a copy after a day, and offline never."""
     a = with_silent_keeper(make)
+    write(a.path("unsent"), os.urandom(100_000))
     desktop = Desktop(a)
     with desktop.login():
         desktop.await_record(SILENT)
     assert "has not been reachable" in desktop.wait(1) and "\n" not in desktop.wait(1)
-    copies, = set(desktop.records()) - {SILENT}
+    assert set(desktop.records()) == {SILENT, ALONE}
     expect_problem(a, "offline")
     desktop.pass_days(1.1)
     with desktop.login():
-        desktop.await_record(copies)
+        desktop.await_record(ALONE)
     assert "1 file" in desktop.wait(2) and "\n" not in desktop.wait(2)
     desktop.pass_days(6)
     with desktop.login():
-        assert desktop.wait(3) == desktop.wait(1)
+        eventually(lambda: len({r["notified_ms"] for r in desktop.records().values()}) == 1,
+                   what="one time for both reminders")
+    assert len(desktop.shown()) == 2
+    desktop.pass_days(1.1)
+    with desktop.login():
+        assert desktop.wait(3).split("\n") == desktop.shown()[:2]
 
 
 def old_problem_and_late_desktop(make):

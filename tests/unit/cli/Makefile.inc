@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/cli/test_digest \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_show_checkpoints \
@@ -7,6 +8,8 @@ UNIT_TESTS += \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
+tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -495,6 +495,7 @@ static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer
 		.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
 
 	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
+	(void)json_object_set(answer, "deferred", json_object_get(sums, "deferred"));
 	(void)json_object_set(answer, "single_copy", json_object_get(sums, "single_copy"));
 	(void)json_object_set(answer, "in_bucket", json_object_get(sums, "in_bucket"));
 	if (p->s.type != TYPE_DIR && !json_object_get(sums, "in_bucket"))

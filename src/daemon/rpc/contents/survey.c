@@ -174,6 +174,7 @@ json_t *survey_unkept_json(const struct tally_totals *totals)
 		[VERDICT_ALSO_ELSEWHERE] = "also_elsewhere",
 		[VERDICT_MAYBE_ELSEWHERE] = "unknown",
 		[VERDICT_KEPT_HERE] = "kept_here",
+		[VERDICT_RENEWING] = "renewing",
 		[VERDICT_UNCONFIRMED] = "unconfirmed",
 		[VERDICT_AUTHOR_ONLY] = "not_here",
 		[VERDICT_NO_HOLDER] = "no_holder",

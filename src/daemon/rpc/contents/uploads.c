@@ -84,7 +84,10 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	/* needs_upload depends neither on the scope nor on the local bytes. */
 	const struct verdict v =
 		verdict_of(n, &(struct verdict_scope){0}, (struct verdict_file){shown, file, true});
-	const bool is_left = v.needs_upload && !node_stat(n, shown, 0, &st) && is_selected(s, &st);
+	/* An earlier confirmation is enough if no device can give a new one. */
+	const bool is_confirmed = v.best >= COPY_LAPSED && !s->has_keeper && !s->has_helper;
+	const bool is_left = v.needs_upload && !is_confirmed && !node_stat(n, shown, 0, &st) &&
+			     is_selected(s, &st);
 	const bool is_stuck = s->is_stuck && node_is_written(n, file);
 	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
 

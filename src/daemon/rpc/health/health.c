@@ -13,6 +13,7 @@
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_late.h"
+#include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/query/node_open_files.h"
 #include "store/aside.h"
 
@@ -160,6 +161,7 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 	const bool key_exposed = node_is_member(n) && node_key_exposed(n);
 	const bool keyless = !node_roster_has_keys(n);
 	const bool undecided = node_is_undecided(n, NULL);
+	const bool is_verifying = node_evict_is_waiting(n);
 
 	host_unlock(f->host);
 	field_set_flag(object, "joining", is_new && host_joining(f->host, (uint8_t[32]){0}));
@@ -168,6 +170,7 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 	field_set_flag(object, "key_exposed", key_exposed);
 	field_set_flag(object, "keyless", keyless);
 	field_set_flag(object, "undecided", undecided);
+	field_set_flag(object, "eviction_verifying", is_verifying);
 }
 
 json_t *health_json(struct daemon *d, struct folder *f)

@@ -132,7 +132,7 @@ static void add_file(struct tally_totals *totals, const struct tally_file *f, ui
 	tally_add(&totals->by_verdict[v->kind], f->size);
 	if (f->local < f->size)
 		tally_add(&totals->absent, f->size - f->local);
-	if (!v->promised && (f->local || !f->size))
+	if (v->best < COPY_LAPSED && (f->local || !f->size))
 		tally_add(&totals->only_here, f->local);
 	totals->promised = MIN(totals->promised, v->promised);
 	totals->assigned = MIN(totals->assigned, v->assigned);

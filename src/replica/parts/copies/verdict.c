@@ -119,22 +119,21 @@ static enum inference infer(struct node *n, const struct verdict_scope *scope,
 
 /* ---- the verdict ---- */
 
-static enum verdict_kind kind_if_local(const struct verdict *v, enum inference others)
-{
-	if (others == INFERRED_NONE)
-		return VERDICT_ONLY_HERE;
-	if (v->is_kept_here)
-		return VERDICT_KEPT_HERE;
-	return others == INFERRED_COPY ? VERDICT_ALSO_ELSEWHERE : VERDICT_MAYBE_ELSEWHERE;
-}
-
-static enum verdict_kind kind_if_absent(const struct verdict *v, enum inference others)
+/* Judge a file of which no keeper's copy counts. */
+static enum verdict_kind kind_without_promise(const struct verdict *v, bool is_local,
+					      enum inference others)
 {
 	if (v->best == COPY_PROBABLE)
 		return VERDICT_RENEWING;
 	if (v->best == COPY_LAPSED)
 		return VERDICT_UNCONFIRMED;
-	return others == INFERRED_AUTHOR_LEFT ? VERDICT_NO_HOLDER : VERDICT_AUTHOR_ONLY;
+	if (!is_local)
+		return others == INFERRED_AUTHOR_LEFT ? VERDICT_NO_HOLDER : VERDICT_AUTHOR_ONLY;
+	if (others == INFERRED_NONE)
+		return VERDICT_ONLY_HERE;
+	if (v->is_kept_here)
+		return VERDICT_KEPT_HERE;
+	return others == INFERRED_COPY ? VERDICT_ALSO_ELSEWHERE : VERDICT_MAYBE_ELSEWHERE;
 }
 
 struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
@@ -168,7 +167,7 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 	const enum inference others = infer(n, scope, file, v.is_kept_here);
 
 	v.needs_upload = others == INFERRED_NONE || others == INFERRED_HELPER;
-	v.kind = is_local ? kind_if_local(&v, others) : kind_if_absent(&v, others);
+	v.kind = kind_without_promise(&v, is_local, others);
 	return v;
 }
 

@@ -21,7 +21,11 @@
 enum verdict_kind {
 	VERDICT_SAFE, /* in two places or more */
 
-	/* The file is here, and no other keeper's copy counts. */
+	/* A keeper has confirmed the file, but no copy counts now.  It may be here too. */
+	VERDICT_RENEWING, /* the best copy is COPY_PROBABLE */
+	VERDICT_UNCONFIRMED, /* the best copy is COPY_LAPSED: not confirmed lately, but not lost */
+
+	/* The file is here, and no other keeper has confirmed it. */
 	VERDICT_ONLY_HERE, /* it was written here, and no other copy is known */
 	VERDICT_ALSO_ELSEWHERE, /* another member has it, by inference */
 	VERDICT_MAYBE_ELSEWHERE,
@@ -29,8 +33,6 @@ enum verdict_kind {
 
 	/* At least a part of the file is not here. */
 	VERDICT_ONE_KEEPER, /* exactly one copy counts */
-	VERDICT_RENEWING, /* the best copy is COPY_PROBABLE */
-	VERDICT_UNCONFIRMED, /* the best copy is COPY_LAPSED: not confirmed lately, but not lost */
 	VERDICT_AUTHOR_ONLY, /* no keeper has it, but its author is a member */
 	VERDICT_NO_HOLDER, /* no member is known to have it */
 	VERDICT_KINDS

@@ -63,6 +63,24 @@ bool node_evict_is_deferred(struct node *n, struct inode_id file)
 	return deferred_has(n->kv, file, attr.version) && !node_keep_is_held(n, file);
 }
 
+bool node_evict_has_deferred(struct node *n)
+{
+	struct inode_id file = {0, 0};
+
+	for (uint32_t k = 0; k < REVIEW_FILES; k++) {
+		if (!n->evictions->has_deferred || deferred_next(n->kv, &file))
+			return false;
+		if (node_evict_is_deferred(n, file))
+			return true;
+	}
+	return false;
+}
+
+bool node_evict_is_waiting(const struct node *n)
+{
+	return evict_is_busy(n->evict) && !evict_has_work(n->evict);
+}
+
 static bool is_wanted(void *node, struct inode_id file)
 {
 	struct node *n = node;

@@ -12,6 +12,12 @@ enum err node_evict_on_event(struct node *n, struct event *ev) MUST_USE;
 /* Return true if a file is going to be evicted once its keepers can be reached. */
 bool node_evict_is_deferred(struct node *n, struct inode_id file);
 
+/* Return true if there is such a file.  Only the start of a long list is examined. */
+bool node_evict_has_deferred(struct node *n);
+
+/* Return true if a running eviction waits for receipts, or briefly for a version to be sealed. */
+bool node_evict_is_waiting(const struct node *n);
+
 /* Return true if the last EV_EVICT left contents here for lack of promises or receipts. */
 bool node_evict_lacked_copies(const struct node *n);
 

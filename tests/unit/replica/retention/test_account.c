@@ -119,6 +119,7 @@ static void verdicts_with_a_promise(void **state)
 	keep(desk, false);
 	assert_int_equal(grade(), COPY_PROBABLE);
 	assert_int_equal(verdict(desk, false, laptop), VERDICT_RENEWING);
+	assert_int_equal(verdict(desk, true, laptop), VERDICT_RENEWING);
 }
 
 static void a_silent_keeper_is_not_a_loss(void **state)
@@ -128,6 +129,7 @@ static void a_silent_keeper_is_not_a_loss(void **state)
 	a_week_alone();
 	assert_int_equal(grade(), COPY_LAPSED);
 	assert_int_equal(verdict(desk, false, laptop), VERDICT_UNCONFIRMED);
+	assert_int_equal(verdict(desk, true, laptop), VERDICT_UNCONFIRMED);
 	step(desk, (struct event){.kind = EV_REPLACED, .member.subject = *id_of(nas)});
 	assert_int_equal(verdict(desk, false, laptop), VERDICT_NO_HOLDER);
 }
@@ -272,7 +274,8 @@ static void an_outdated_result_is_not_safe(void **state)
 	count(CENSUS_MONITOR, 1);
 	a_week_alone();
 	count(CENSUS_MONITOR, 1);
-	assert_int_equal(files_with(VERDICT_UNCONFIRMED), 1);
+	assert_int_equal(files_with(VERDICT_UNCONFIRMED), 2);
+	assert_int_equal(describe().result->totals.only_here.files, 0);
 }
 
 static void promises_answer_without_a_pass(void **state)

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: MIT
+"""One cause gives one message in every output, and unknown is not called lost."""
+
+import os
+import re
+import shutil
+import signal
+import tempfile
+
+import pytest
+
+import clocks
+import watch_problems
+from devices import PATIENCE, eventually, freeze, helper, pair, write
+from terminal import Terminal
+from webpage import Browser, Server
+
+pytestmark = pytest.mark.devices
+DAY = 24 * clocks.HOUR
+FOLDERS = ["docs", "pics", "code", "notes", "music"]
+ALL = ", ".join(sorted(FOLDERS))
+TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d"
+CONFIRMED = rf"last confirmed by desk( at {TIME})? and nas at {TIME}"
+ALARMING = "no keeper has|no other keeper|device only|not safe|peerfs retire|revoke|--unreadable"
+DOCTOR = ("doctor", "--timeout", str(PATIENCE))
+
+
+@pytest.fixture(autouse=True)
+def on_a_disk():
+    """Use a real disk, because a store in memory is a warning of doctor."""
+    disk = tempfile.tempdir = tempfile.mkdtemp(dir="/var/tmp")
+    yield
+    shutil.rmtree(disk, ignore_errors=True)
+
+
+@helper
+def household(make, folders):
+    """Return a laptop and two keepers.  Each folder has a photo from the laptop."""
+    laptop, desk, nas = make("laptop"), make("desk"), make("nas")
+    os.mkdir(laptop.dir)
+    for name in folders:
+        laptop.run("create", name, laptop.path(name))
+        write(laptop.path(name + "/photo"), os.urandom(100_000))
+    for keeper in nas, desk:
+        for name in folders:
+            keeper.run("join", laptop.run("invite", name, "--print").strip(), "--keep",
+                       "--no-mount")
+    eventually(lambda: all(f["safety"]["copies"] == 2 for f in laptop.json("status")["folders"]),
+               what="two copies", pause=0.2)
+    return laptop, desk, nas
+
+
+@helper
+def leave_home(laptop, *keepers):
+    for keeper in keepers:
+        keeper.stop()
+    clocks.boot(laptop, 8 * DAY)
+    laptop.environ["SHIM_CLOCK_COMMAND"] = "1"
+    eventually(lambda: all(f["verdict_text"] == "offline, and not confirmed lately"
+                           for f in laptop.json("status")["folders"]), what="the silence")
+
+
+def screen(device, *words, code=0):
+    """Return the words that a command prints, which must fit on 24 lines of 80 columns."""
+    text = Terminal(device, *words, columns=80, environ={"NO_COLOR": "1"}).finish(code=code)
+    print(text)
+    text = text.replace(device.dir, "/home/alice")
+    assert sum(max(1, -(-len(line) // 80)) for line in text.splitlines()) <= 24
+    return " ".join(text.split())
+
+
+@pytest.mark.slow(5)
+def five_folders_at_home_and_away(make):
+    laptop, desk, nas = household(make, FOLDERS)
+    laptop.run("evict", laptop.path("pics/photo"))
+    for text in screen(laptop, "status"), screen(laptop, *DOCTOR):
+        assert text.count("only admin") == 1 and "peerfs recovery --print FOLDER" in text
+    assert re.findall(r"Folder (\w+)", laptop.run(*DOCTOR, "--verbose")) == sorted(FOLDERS)
+    assert re.findall(r"Folder (\w+)", laptop.run(*DOCTOR, "pics")) == ["pics"]
+    laptop.run(*DOCTOR, "films", code=10)
+
+    leave_home(laptop, desk, nas)
+    status, doctor = screen(laptop, "status"), screen(laptop, *DOCTOR, code=4)
+    assert re.findall(r"(\w+): offline", status) == sorted(FOLDERS)
+    assert re.search(f"last contact at {TIME} Keepers had every file", status)
+    assert status.count("warning:") == doctor.count("warning:") == 1
+    assert "is not connected" not in doctor and "peerfs help retire" in status
+    desktop = watch_problems.Desktop(laptop)
+    with desktop.login():
+        notification = desktop.wait(1)
+    assert notification.startswith(ALL + ": the keepers") and "\n" not in notification
+    assert set(desktop.records()) == {name + "/silent_keeper" for name in FOLDERS}
+    for text in status, doctor, notification:
+        assert re.search(CONFIRMED, text) and not re.search(ALARMING, text), text
+    verbose = laptop.run("status", "--verbose")
+    assert verbose.count("has not been reachable") == 10
+    why = laptop.run("why", laptop.path("docs/photo"), laptop.path("pics/photo"))
+    assert not re.search(ALARMING, verbose + why), verbose + why
+    assert laptop.run("metrics").count('problem="silent_keeper",severity="warning"} 2') == 5
+
+    for name in FOLDERS[:2]:
+        write(laptop.path(name + "/unsent"), os.urandom(100 << 10))
+    assert "docs, pics: 2 files (200 KiB) are on this device only" in screen(laptop, "status")
+    farewell = laptop.run("daemon", "stop") + laptop.error
+    assert "unsent" in farewell and "photo" not in farewell, farewell
+
+
+@pytest.mark.slow(8)
+def the_page_on_a_trip(make):
+    laptop, *keepers = household(make, FOLDERS[:2])
+    leave_home(laptop, *keepers)
+    with Server(laptop) as server, Browser() as browser:
+        browser.open(server.url)
+        eventually(lambda: "".join(browser.texts(".facts")).count("Not confirmed lately") == 2,
+                   what="both folders", pause=0.2)
+        warning, = browser.texts(".problem.warning")
+        assert re.search(CONFIRMED, warning) and "Folders: docs, pics" in warning, warning
+
+
+@pytest.mark.slow(2)
+def retiring_a_keeper_leaves_the_copy_of_another(make):
+    laptop, desk, nas = household(make, ["docs"])
+    nas.stop()
+    desk.stop()
+    laptop.run("retire", "desk", "--force")
+    text = laptop.run("status")
+    assert "has yet to confirm it again" in text and "device only" not in text, text
+
+
+def a_deferred_eviction_is_named(make):
+    laptop, nas = pair(make)
+    nas.run("keep", "docs", "all")
+    photo, waits = laptop.path("photo"), "waiting to be evicted until a keeper has verified"
+    write(photo, os.urandom(100_000))
+    laptop.await_keeper()
+    laptop.run("wait", "--copies", "1")
+    nas.stop()
+    eventually(lambda: not laptop.connected(), what="the disconnection")
+    assert waits not in laptop.run("status")
+    laptop.run("evict", photo)
+    for words in ["status"], ["status", photo], ["why", photo]:
+        assert waits in laptop.run(*words), words
+    nas.start()
+    eventually(lambda: waits not in laptop.run("status"), what="the eviction", pause=0.1)
+    assert laptop.about("photo")["state"] == "remote"
+
+
+def an_eviction_that_waits_for_a_receipt_is_named(make):
+    laptop, nas = pair(make)
+    nas.run("keep", "docs", "all")
+    photo, waits = laptop.path("photo"), "waiting for a keeper to verify its copy"
+    write(photo, os.urandom(2 << 20))
+    laptop.await_keeper()
+    laptop.run("wait", "--copies", "1")
+    pid = nas.pid()
+    freeze(pid)
+    try:
+        laptop.run("config", "set", "folder.docs.cache_size", "1M")
+        eventually(lambda: waits in laptop.run("status"), what="the note", pause=0.1)
+        assert waits in laptop.run("why", photo)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    eventually(lambda: waits not in laptop.run("status"), what="the receipt", pause=0.1)
