@@ -14,6 +14,7 @@ libcore_a_SOURCES += \
 	src/base/hash.c src/base/hash.h \
 	src/base/hashtable.c src/base/hashtable.h \
 	src/base/ids.c src/base/ids.h \
+	src/base/ignore.c src/base/ignore.h \
 	src/base/ini_line.c src/base/ini_line.h \
 	src/base/map.c src/base/map.h \
 	src/base/multihash.c src/base/multihash.h \

@@ -16,7 +16,9 @@
 #include "cli/status/show_alerts.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "os/clock.h"
 #include "os/field.h"
+#include "os/when.h"
 
 static bool must_ask(const struct call *call)
 {
@@ -186,11 +188,12 @@ static enum exits run_retire(const struct call *call)
 	return x ? x : change_member(call, NULL, folder, has_begun);
 }
 
-static enum exits decide_changes(const struct call *call, bool accept)
+static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)
 {
 	return request_and_print("decide",
-				 json_pack("{s:s, s:b, s:s*}", "device", call->args[0], "accept",
-					   accept, "folder", command_arg(call, 1)),
+				 json_pack("{s:s, s:b, s:s*, s:o*}", "device", call->args[0],
+					   "accept", accept, "folder", command_arg(call, 1), "at",
+					   take_at),
 				 accept ? show_alerts_accepted : show_alerts_rejected);
 }
 
@@ -235,11 +238,28 @@ static enum exits run_accept(const struct call *call)
 		(void)fprintf(stderr, "peerfs: warning: these edits were already saved as files, "
 				      "and accepting applies them a second time. To find displaced "
 				      "work, run: peerfs conflicts\n");
-	return x ? x : decide_changes(call, true);
+	return x ? x : decide_changes(call, true, NULL);
+}
+
+static enum exits reject_event(const struct call *call, const char *at)
+{
+	const int64_t now_ms = clock_wall_ms();
+	int64_t at_ms;
+
+	if (!when_parse(at, now_ms, &at_ms))
+		return client_fail(EXIT_USAGE, "--at \"%s\" is not a time: %s", at,
+				   when_refusal(at, now_ms));
+	const enum exits x = ask_about_device(
+		call, "Reject the changes of",
+		"Rejecting undoes the change that began at that time, on every member.");
+
+	return x ? x : decide_changes(call, false, json_integer(at_ms));
 }
 
 static enum exits run_reject(const struct call *call)
 {
+	if (command_value(call, "at"))
+		return reject_event(call, command_value(call, "at"));
 	bool saved = false;
 	enum exits x = must_ask(call) ? find_saved_edits(call, &saved) : EXIT_DONE;
 
@@ -250,7 +270,7 @@ static enum exits run_reject(const struct call *call)
 					     "every member. If its\n"
 					     "changes are held back, all of them are set aside, "
 					     "including later work.");
-	return x ? x : decide_changes(call, false);
+	return x ? x : decide_changes(call, false, NULL);
 }
 
 static enum exits run_leave(const struct call *call)
@@ -367,6 +387,12 @@ static enum exits run_recovery(const struct call *call)
 	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
 }
 
+static const struct command_option reject_options[] = {
+	{"at", "TIME", "Undo the change that began at this time, as status prints it"},
+	{"yes", NULL, "Do not ask for confirmation on a terminal"},
+	{0},
+};
+
 static const struct command_option confirm_options[] = {
 	{"yes", NULL, "Do not ask for confirmation on a terminal"},
 	{0},
@@ -454,7 +480,7 @@ const struct command cmd_members_commands[] = {
 		.summary = "Undo a device's mass change",
 		.details = "The change is undone on every device, including its author.",
 		.example = "peerfs reject laptop",
-		.options = confirm_options,
+		.options = reject_options,
 		.run = run_reject,
 	},
 	{

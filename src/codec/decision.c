@@ -27,7 +27,7 @@ bool decision_decode(const struct record *r, struct decision *ret)
 	d.first = rd_u64(&body);
 	d.last = rd_u64(&body);
 	d.overwritten = rd_u64(&body);
-	if (!rd_done(&body) || kind < DECISION_ACCEPTED || kind > DECISION_RESTORING ||
+	if (!rd_done(&body) || kind < DECISION_ACCEPTED || kind > DECISION_INTENDED ||
 	    d.first > d.last)
 		return false;
 	*ret = d;

@@ -19,7 +19,8 @@
 enum decision_kind {
 	DECISION_ACCEPTED = 1, /* all changes of the subject up to last */
 	DECISION_REJECTED = 2, /* the change from first to last has been undone */
-	DECISION_RESTORING = 3 /* the next records undo a change of the subject */
+	DECISION_RESTORING = 3, /* the next records undo a change of the subject */
+	DECISION_INTENDED = 4 /* the next record is an intended removal; the other fields are 0 */
 };
 
 struct decision {

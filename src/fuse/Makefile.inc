@@ -6,6 +6,7 @@ libfront_a_SOURCES += \
 	src/fuse/attrs.c src/fuse/attrs.h \
 	src/fuse/busypoll.c src/fuse/busypoll.h \
 	src/fuse/callers.c src/fuse/callers.h \
+	src/fuse/checkouts.c src/fuse/checkouts.h \
 	src/fuse/crew.c src/fuse/crew.h \
 	src/fuse/dotpeerfs.c src/fuse/dotpeerfs.h \
 	src/fuse/entries.c src/fuse/entries.h \

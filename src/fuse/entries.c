@@ -7,6 +7,7 @@
  */
 #include "fuse/entries.h"
 #include "fuse/acl.h"
+#include "fuse/checkouts.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
@@ -302,6 +303,8 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	context_set_operands(&operands);
 	enum err e = unionfs_change_name(m->fs, ev, copy);
 	context_set_operands(NULL);
+	if (!e)
+		checkouts_note(m, dir->inode, ev);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		unionfs_lock(m->fs);
 		e = answer_dir_error(m, dir, e);
@@ -479,6 +482,7 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	}
 	ev.name.dir = dir.inode;
 	ev.name.name = b;
+	ev.is_intended = checkouts_is_removing(m, b);
 	struct inode_id removed;
 	const bool has = has_there(m, &dir, b, &removed);
 	struct ledger_entry *before = note_before(m, dir.inode, b, false);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_ignore.c - ignore rules, which any writer can send: a path on the first line, then the rules
  */
+#include "base/ignore.h"
 #include "base/text.h"
-#include "fuse/ignore/ignore.h"
 #include <assert.h>
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_stignore.c - the translation of any .stignore keeps Syncthing's own files ignored */
 #include "base/cleanup.h"
+#include "base/ignore.h"
 #include "base/text.h"
 #include "cli/adopt/adopt_foreign.h"
-#include "fuse/ignore/ignore.h"
 #include <assert.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

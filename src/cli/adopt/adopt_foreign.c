@@ -2,15 +2,16 @@
 /* adopt_foreign.c - a directory that another sync program uses */
 #include "cli/adopt/adopt_foreign.h"
 #include "base/cleanup.h"
+#include "base/ignore.h"
 #include "base/text.h"
 #include "cli/adopt/adopt_file.h"
+#include "cli/adopt/adopt_gitignore.h"
 #include "cli/adopt/adopt_rules.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "daemon/rpc/contents/name_key.h"
-#include "fuse/ignore/ignore.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include <fcntl.h>
@@ -153,12 +154,13 @@ enum exits adopt_foreign_offer_rules(const char *dir)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	if (!confirm_is_possible() || output_is_json() ||
-	    faccessat(root, ".stignore", F_OK, 0) < 0 ||
+	if (!confirm_is_possible() || output_is_json())
+		return EXIT_DONE;
+	if (faccessat(root, ".stignore", F_OK, 0) < 0 ||
 	    !confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
 			      ", so that those files stay on this device?") ||
 	    take_over(root))
-		return EXIT_DONE;
+		return adopt_gitignore_offer(dir);
 	return client_fail(
 		EXIT_FAILED,
 		"cannot copy the rules of %s/.stignore, so nothing was adopted. Write them "

@@ -2,9 +2,9 @@
 /* adopt_rules.c - keep entries ignored when adoption gives them another path */
 #include "cli/adopt/adopt_rules.h"
 #include "base/cleanup.h"
+#include "base/ignore.h"
 #include "base/text.h"
 #include "cli/client/client.h"
-#include "fuse/ignore/ignore.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include <fcntl.h>
@@ -119,6 +119,17 @@ static int match(struct adopt_rules *r, int root, const char *path, bool is_dir)
 	if (parts.bad || !load(r, root))
 		return -1;
 	return ignore_match(r->lists, ARRAY_LEN(names), wr_view(&parts), is_dir, &unused);
+}
+
+void adopt_rules_put_dir(struct wr *lines, const char *path)
+{
+	put_pattern(lines, path);
+	wr_bytes(lines, bytes_text("/\n"));
+}
+
+bool adopt_rules_ignore_dir(struct adopt_rules *r, int root, const char *path)
+{
+	return match(r, root, path, true) > 0;
 }
 
 bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, const char *new_path,

@@ -21,6 +21,12 @@ bool adopt_rules_read(int root, const char *name, struct wr *ret);
 /* Add lines to the rules for this device, durably. */
 bool adopt_rules_append(int root, const struct wr *lines);
 
+/* Append a line that matches one directory to *lines. */
+void adopt_rules_put_dir(struct wr *lines, const char *path);
+
+/* Return true if the rules ignore a directory. */
+bool adopt_rules_ignore_dir(struct adopt_rules *r, int root, const char *path);
+
 /* Repeat the rules that begin with the path of a directory for its new path. */
 bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const char *new_path);
 

@@ -4,74 +4,77 @@
 #include "base/format.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
-#include "os/clock.h"
 #include "os/field.h"
 
 #define EXAMPLES 5 /* paths that are shown of a list that needs no action */
 #define LEFT_SHOWN 10 /* the daemon lists the important reasons first */
 #define PATHS_SHOWN 100
-#define JUST_NOW_S 120
 
-static void add_accident(json_t *problems, const json_t *alert, const json_t *folder,
-			 const char *word)
+struct phrase show_alerts_time_word(const json_t *event)
 {
-	const char *name = field_text(folder, "name");
-	const bool is_share = field_is(alert, "why", "large change");
-	const bool has_several = field_number(alert, "changes") > 1;
-	json_t *p = problem_add(problems, is_share ? PROBLEM_LARGE_CHANGE : PROBLEM_MANY_DELETED,
-				"%s %s %s files%s", wording_member(alert),
-				is_share ? "deleted, trashed or rewrote" : "deleted or trashed",
-				format_number(field_number(alert, "total_files")).text,
-				is_share ? ", a large part of the folder" : "");
+	struct phrase word = wording_time(field_number(event, "began_ms"));
+	char *blank = strchr(word.text, ' ');
 
-	problem_explain(
-		p, "It began at %s. %s can undo it until the history expires. Later edits stay.",
-		wording_time(field_number(alert, "since_ms")).text,
-		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
-	problem_fix(p,
-		    has_several ? "To bring the files of the latest change back"
-				: "To bring the files back",
-		    "peerfs reject %s %s", output_quote(word), output_quote(name));
-	problem_fix(p, "If it was intended", "peerfs accept %s %s", output_quote(word),
-		    output_quote(name));
+	if (blank)
+		*blank = 'T';
+	return word;
 }
 
-static void add_mass_change(json_t *problems, const json_t *alert, const json_t *folder,
-			    const char *word)
+static json_t *add_headline(json_t *problems, const json_t *alert, const json_t *event)
+{
+	const char *dir = field_text(event, "directory"), *in = dir[0] ? " in " : "";
+	const struct phrase files = format_count(field_number(event, "files"), "file", "files");
+
+	if (field_is(event, "why", "mass change"))
+		return problem_add(problems, PROBLEM_MASS_CHANGE,
+				   "mass change: %s removed or rewrote %s%s%s",
+				   wording_member(alert), files.text, in, dir);
+	if (field_is(event, "why", "large change"))
+		return problem_add(problems, PROBLEM_LARGE_CHANGE,
+				   "%s deleted, trashed or rewrote %s%s%s", wording_member(alert),
+				   files.text, in, dir);
+	return problem_add(problems, PROBLEM_MANY_DELETED, "%s deleted or trashed %s%s%s",
+			   wording_member(alert), files.text, in, dir);
+}
+
+static void add_event(json_t *problems, const json_t *alert, const json_t *event,
+		      const json_t *folder, const char *word)
 {
 	const char *name = field_text(folder, "name");
-	const uint64_t earlier = field_number(alert, "changes") - 1;
-	const uint64_t now_ms = (uint64_t)clock_wall_ms();
-	const uint64_t age_s = (now_ms - MIN(now_ms, field_number(alert, "time_ms"))) / 1000;
-	char began[sizeof(struct phrase) * 2] = "just now";
-	char more[sizeof(struct phrase) * 2] = "";
-	json_t *p = problem_add(problems, PROBLEM_MASS_CHANGE,
-				"mass change: %s removed or rewrote %s", wording_member(alert),
-				format_count(field_number(alert, "files"), "file", "files").text);
+	const bool has_several = field_number(alert, "changes") > 1;
+	const bool needs_time = has_several && event != alert;
+	const struct phrase time = show_alerts_time_word(event);
+	json_t *p = add_headline(problems, alert, event);
 
-	if (age_s >= JUST_NOW_S)
-		(void)snprintf(began, sizeof(began), "%s ago", format_duration(age_s).text);
-	if (earlier)
-		(void)snprintf(
-			more, sizeof(more), " %s undecided, too.",
-			format_count(earlier, "earlier change is", "earlier changes are").text);
 	problem_explain(
-		p, "It began %s and is applied. The old versions are kept until %s decides.%s",
-		began, field_is(folder, "role", "reader") ? "a writer or an admin" : "someone",
-		more);
-	problem_fix(p, earlier ? "To keep all of them" : "To keep it", "peerfs accept %s %s",
-		    output_quote(word), output_quote(name));
-	problem_fix(p, earlier ? "To undo the latest" : "To undo it", "peerfs reject %s %s",
-		    output_quote(word), output_quote(name));
+		p, "It began at %s. %s can undo it until the history expires.",
+		wording_time(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
+		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
+	problem_fix(p, has_several ? "To keep all changes of that device" : "To keep it",
+		    "peerfs accept %s %s", output_quote(word), output_quote(name));
+	problem_fix(p, "To undo it", "peerfs reject %s %s%s%s", output_quote(word),
+		    output_quote(name), needs_time ? " --at " : "", needs_time ? time.text : "");
+}
+
+void show_alerts_latest(json_t *problems, const json_t *alert, const json_t *folder,
+			const char *word)
+{
+	const json_t *event = json_array_get(json_object_get(alert, "events"), 0);
+
+	/* The list leaves out the smaller accidents of this device. */
+	add_event(problems, alert, field_is(event, "why", field_text(alert, "why")) ? event : alert,
+		  folder, word);
 }
 
 void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *folder,
 			 const char *word)
 {
-	if (field_is(alert, "why", "mass change"))
-		add_mass_change(problems, alert, folder, word);
-	else
-		add_accident(problems, alert, folder, word);
+	const json_t *events = json_object_get(alert, "events");
+
+	if (!events) /* from an older daemon */
+		add_event(problems, alert, alert, folder, word);
+	for (size_t k = 0; k < json_array_size(events); k++)
+		add_event(problems, alert, json_array_get(events, k), folder, word);
 }
 
 static void print_list(const char *label, const json_t *list, size_t limit)

@@ -3,11 +3,19 @@
 #ifndef SHOW_ALERTS_H
 #define SHOW_ALERTS_H
 
+#include "base/format.h"
 #include <jansson.h>
 
-/* Add a problem for one entry of a folder's "alerts".  word names its device in a command. */
+/* Add a problem for each event in one entry of a folder's "alerts".  word names its device in a
+ * command. */
 void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *folder,
 			 const char *word);
+/* The same for only the event that a plain "reject" undoes. */
+void show_alerts_latest(json_t *problems, const json_t *alert, const json_t *folder,
+			const char *word);
+
+/* Return the value of "reject --at" for an event, which needs no quotes. */
+struct phrase show_alerts_time_word(const json_t *event);
 
 /* Print the answer of the control method "decide". */
 void show_alerts_accepted(const json_t *answer);

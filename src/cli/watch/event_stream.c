@@ -53,13 +53,15 @@ struct stream {
 
 static void print_text(const json_t *event)
 {
-	const json_t *commands = json_object_get(event, "commands");
+	const bool has_command_in_text = json_object_get(event, "undo") != NULL;
+	const json_t *commands = has_command_in_text ? NULL : json_object_get(event, "commands");
 	const char *type = field_text(event, "type"), *folder = field_text(event, "folder");
 	const char *first = json_string_value(json_array_get(commands, 0));
 	const char *second = json_string_value(json_array_get(commands, 1));
-	const enum colour colour = strcmp(type, "error") == 0              ? COLOUR_RED
-				   : first || strcmp(type, "warning") == 0 ? COLOUR_YELLOW
-									   : COLOUR_DIM;
+	const enum colour colour = strcmp(type, "error") == 0 ? COLOUR_RED
+				   : first || has_command_in_text || strcmp(type, "warning") == 0
+					   ? COLOUR_YELLOW
+					   : COLOUR_DIM;
 
 	(void)printf("%s%.19s %-12s%s ", terminal_colour(stdout, colour),
 		     wording_time(field_number(event, "time_ms")).text, type,

@@ -3,6 +3,7 @@
 #include "cli/watch/event_text.h"
 #include "cli/client/locate.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
@@ -23,9 +24,9 @@ static const struct kind {
 	{"member", PROBLEM_OTHER, "joined", " has joined", "left", " is no longer a member",
 	 FIX_NONE},
 	{"mass_change", PROBLEM_MASS_CHANGE, "alert", " has removed or rewritten", "alert_ended",
-	 " has no undecided mass change any more", FIX_DECIDE},
+	 ": the note about its mass change has ended", FIX_DECIDE},
 	{"large_change", PROBLEM_LARGE_CHANGE, "alert", " has deleted, trashed or rewritten",
-	 "alert_ended", ": the warning about its large change has ended", FIX_DECIDE},
+	 "alert_ended", ": the note about its large change has ended", FIX_DECIDE},
 	{"many_deleted", PROBLEM_MANY_DELETED, "alert", " has deleted or trashed", "alert_ended",
 	 ": the note about its deletions has ended", FIX_DECIDE},
 	{"held", PROBLEM_QUARANTINE, "alert", " has made changes that are held back", "alert_ended",
@@ -81,8 +82,9 @@ json_t *event_text_plain(const char *type, const char *format, ...)
 static json_t *describe(const json_t *condition, const char *type, const char *text,
 			const char *detail)
 {
-	static const char *const keys[] = {"folder", "condition", "path", "path_hex",
-					   "name",   "device",    "role", "files"};
+	static const char *const keys[] = {"folder",    "condition",    "path", "path_hex",
+					   "name",      "device",       "role", "files",
+					   "directory", "directory_hex"};
 	const char *path = field_text(condition, "path");
 	const char *subject = path[0] ? path : wording_member(condition);
 	json_t *event = event_text_plain(type, "%s%s%s", subject, text, detail);
@@ -126,6 +128,23 @@ static json_t *commands_for(const json_t *condition, enum fix fix, json_t *known
 			 json_sprintf("peerfs reject %s %s", device, folder));
 }
 
+/* Add the directory of an accident to its text, and a command that will never undo a later one. */
+static void add_undo(json_t *event, const json_t *condition)
+{
+	const char *dir = field_text(condition, "directory");
+	const json_t *reject = json_array_get(json_object_get(event, "commands"), 1);
+
+	if (!reject)
+		return;
+	field_set(event, "undo",
+		  json_sprintf("%s --at %s", json_string_value(reject),
+			       show_alerts_time_word(condition).text));
+	field_set(event, "text",
+		  json_sprintf("%s %s%s. To undo it, run: %s", field_text(event, "text"),
+			       dir[0] ? "in " : "across the folder", dir,
+			       field_text(event, "undo")));
+}
+
 json_t *event_text_began(const json_t *condition, json_t *known)
 {
 	const struct kind *kind = kind_of(condition);
@@ -147,6 +166,8 @@ json_t *event_text_began(const json_t *condition, json_t *known)
 	json_t *event = describe(condition, kind->began_type, kind->began_text, detail);
 
 	field_set(event, "commands", commands_for(condition, kind->fix, known));
+	if (json_object_get(condition, "directory"))
+		add_undo(event, condition);
 	return event;
 }
 

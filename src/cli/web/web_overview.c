@@ -211,8 +211,8 @@ static json_t *decisions_of(const json_t *folder)
 	{
 		json_t *problems = json_array();
 
-		show_alerts_problem(problems, entry, folder,
-				    wording_member_word(entry, members).text);
+		show_alerts_latest(problems, entry, folder,
+				   wording_member_word(entry, members).text);
 		add_decision(decisions, folder, entry, problems);
 	}
 	json_auto_t *quarantine = diagnose_merge_quarantine(json_object_get(folder, "set_aside"));

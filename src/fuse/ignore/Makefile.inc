@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
-	src/fuse/ignore/ignore.c src/fuse/ignore/ignore.h \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \
 	src/fuse/ignore/repository.c src/fuse/ignore/repository.h \
 	src/fuse/ignore/rules.c src/fuse/ignore/rules.h \

@@ -3,7 +3,7 @@
 #ifndef REPOSITORY_H
 #define REPOSITORY_H
 
-#include "fuse/ignore/ignore.h"
+#include "base/ignore.h"
 #include "fuse/ignore/trees.h"
 
 struct repository {

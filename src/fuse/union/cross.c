@@ -612,7 +612,8 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 
 enum err cross_remove_at(const struct crossing *c, const struct end *end, struct bytes name)
 {
-	struct event ev = {.kind = EV_UNLINK, .name.name = name};
+	struct event ev = {
+		.kind = EV_UNLINK, .is_intended = end->host == c->u->host, .name.name = name};
 
 	route_begin(c->u);
 	enum err e = route_dir(c->u, c->at.parent, end->host != c->u->host, &ev.name.dir);

@@ -127,6 +127,7 @@ static enum err promote_twin(struct crossing *c)
 		e = host_fsync(c->to.host); /* I1 */
 	if (!e)
 		e = host_step(u->host, &(struct event){.kind = EV_RMDIR,
+						       .is_intended = true,
 						       .name = {c->old.parent, c->old.name}});
 	if (e)
 		u->may_be_misplaced = true; /* so that it gets its partner back */

@@ -359,6 +359,7 @@ static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
 
 	return e ? e
 		 : host_step(u->host, &(struct event){.kind = EV_UNLINK,
+						      .is_intended = true,
 						      .name = {hidden->at, name_of(hidden)}});
 }
 

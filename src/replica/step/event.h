@@ -196,6 +196,7 @@ struct event {
 	uint64_t peer; /* network events: the session */
 	uint64_t program; /* a number for the program that changes contents or names, or 0 */
 	bool by_daemon; /* an operation that no program on the mount asked for */
+	bool is_intended; /* EV_UNLINK, EV_RMDIR: raises no alert (tree/view/harm.h) */
 	union {
 		uint64_t draft; /* its number */
 		struct record *record;

@@ -171,6 +171,22 @@ def the_rules_of_syncthing_are_offered(make, encoding, line_end):
     assert {name for name in names if is_ignored(a, name)} == local
 
 
+@pytest.mark.parametrize("other, answer, ignores", [
+    ("target", "", True), ("raw [1]", "", False), ("raw [1]", "y", True)])
+def the_directories_that_git_ignores_are_offered(make, other, answer, ignores):
+    a = make("alpha")
+    local = {"p/node_modules/m/f", f"p/src/{other}/f"}
+    names = {*local, "p/dist/tracked", "p/logs/a.log", "p/b.log", "elsewhere/target/f"}
+    rules = b"node_modules/\r\ntarget\nraw*\ndist/\n*.log\n"
+    put(a.dir, dict.fromkeys(names, b"text") | {"p/.gitignore": rules})
+    git(a.path("p"), "init", "-qb", "main")
+    git(a.path("p"), "add", "-f", "dist/tracked")
+    terminal = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep")
+    terminal.expect(f"  p/node_modules\n  p/src/{other}\n").expect("Ignore them too?")
+    terminal.type(answer).accept_defaults().finish()
+    assert {name for name in names if is_ignored(a, name)} == (local if ignores else set())
+
+
 def rules_that_cannot_be_translated_share_nothing(make):
     a = make("alpha")
     put(a.dir, {".stignore": b"#include more\n", "more": b"secret\n", "secret": b"text"})

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* test_text.c - text as editors and mail programs leave it: encodings, ignore files, invitations
  * and codes */
+#include "base/ignore.h"
 #include "base/text.h"
 #include "codec/pasted.h"
 #include "codec/words.h"
-#include "fuse/ignore/ignore.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */

@@ -31,6 +31,19 @@ static void pass(struct pair *p, uint64_t usec)
 	}
 }
 
+static void keep_history_for(struct pair *p, uint64_t usec)
+{
+	struct side *const sides[] = {&p->a, &p->b};
+
+	pair_unlink(p);
+	for (size_t k = 0; k < ARRAY_LEN(sides); k++) {
+		pair_stop(sides[k]);
+		sides[k]->config.keep_ms = (int64_t)(usec / 1000);
+		pair_start(sides[k]);
+	}
+	pair_link(p);
+}
+
 /* A has made the files.  B warns, and A warns or holds. */
 static void begin_with(struct pair *p, bool a_warns)
 {
@@ -241,7 +254,7 @@ static void test_pending(void **state)
 	pass(&p, HOUR);
 	assert_false(is_pending(&p.a) || is_pending(&p.b));
 	damage(&p.b, REWRITE, 0, MASS);
-	pass(&p, DAY);
+	pass(&p, DAY - HOUR);
 	assert_true(is_pending(&p.a) && is_pending(&p.b));
 	accept_alert(&p.a, &p.b);
 	pair_run(&p);
@@ -628,6 +641,7 @@ static void test_directories_return_after_their_tombstones(void **state)
 
 	(void)state;
 	begin_with(&p, true);
+	keep_history_for(&p, 30 * DAY);
 	const struct inode_id top = make_in(&p.a, INODE_ROOT, "x", TYPE_DIR);
 	const struct inode_id inner = make_in(&p.a, top, "x", TYPE_DIR);
 
@@ -724,34 +738,82 @@ static uint32_t alert_rows(struct side *s)
 	return count;
 }
 
-/* The history outlasts keep_versions and the collection of tombstones, until the decision. */
-static void test_versions_are_kept_until_the_decision(void **state)
+/* An alert can be decided until its history expires.  Then it ends, and keeps nothing. */
+static void test_an_alert_ends_with_the_history(void **state)
+{
+	enum { REJECTED, ACCEPTED, UNDECIDED, ENDINGS };
+	struct pair p;
+
+	(void)state;
+	for (unsigned ending = 0; ending < ENDINGS; ending++) {
+		begin_with(&p, true);
+		damage(&p.b, REMOVE, 0, MASS / 2);
+		damage(&p.b, REWRITE, MASS / 2, MASS);
+		pass(&p, DAY - HOUR);
+		assert_true(is_pending(&p.a) && is_pending(&p.b));
+		assert_int_equal(versions_of(&p.a, "file00"), 1);
+		assert_int_equal(versions_of(&p.b, "file29"), 2);
+		if (ending == ACCEPTED)
+			accept_alert(&p.a, &p.b);
+		if (ending == REJECTED)
+			assert_int_equal(reject(&p.a, &p.b)->restored.count, MASS);
+		pass(&p, 4 * HOUR);
+		assert_false(is_pending(&p.a) || is_pending(&p.b));
+		assert_no_alerts(&p);
+		pass(&p, ending == REJECTED ? 8 * DAY : 4 * HOUR);
+		assert_int_equal(versions_of(&p.b, "file00"), ending == REJECTED);
+		assert_int_equal(versions_of(&p.b, "file29"), 1);
+		if (ending != UNDECIDED)
+			assert_in_range(alert_rows(&p.a), 1, 5);
+		if (ending == REJECTED)
+			assert_original(&p.b, 0, MASS);
+		pair_fini(&p);
+	}
+}
+
+static void remove_on_purpose(struct side *s, unsigned count)
+{
+	char name[16];
+
+	for (unsigned k = 0; k < count; k++) {
+		name_of(k, name);
+		struct event ev = {.kind = EV_UNLINK,
+				   .is_intended = true,
+				   .name = {INODE_ROOT, bytes_text(name)}};
+
+		assert_int_equal(pair_step(s, &ev), ERR_OK);
+		pair_run(s->pair);
+	}
+}
+
+/* Intended removals raise nothing, excuse nothing else, and are not undone with a mass change. */
+static void test_intended_removals(void **state)
 {
 	struct pair p;
 
 	(void)state;
-	for (unsigned accepts = 0; accepts < 2; accepts++) {
-		begin_with(&p, true);
-		pair_edit(&p.a, "file39", bytes_text("normal"));
-		damage(&p.b, REMOVE, 0, MASS / 2);
-		damage(&p.b, REWRITE, MASS / 2, MASS);
-		pass(&p, 8 * DAY);
-		assert_int_equal(versions_of(&p.a, "file39"), 1);
-		assert_int_equal(versions_of(&p.a, "file00"), 1);
-		assert_int_equal(versions_of(&p.b, "file29"), 2);
-		if (accepts)
-			accept_alert(&p.a, &p.b);
-		else
-			assert_int_equal(reject(&p.a, &p.b)->restored.count, MASS);
-		pass(&p, 8 * DAY);
-		assert_no_alerts(&p);
-		assert_int_equal(versions_of(&p.b, "file00"), !accepts);
-		assert_int_equal(versions_of(&p.b, "file29"), 1);
-		assert_in_range(alert_rows(&p.a), 1, 5);
-		if (!accepts)
-			assert_original(&p.b, 0, MASS);
-		pair_fini(&p);
-	}
+	begin_with(&p, true);
+	remove_on_purpose(&p.b, FILES / 2);
+	assert_no_alerts(&p);
+	assert_false(is_pending(&p.a) || is_pending(&p.b));
+	pass(&p, 8 * SECOND);
+	damage(&p.b, REMOVE, FILES / 2, FILES);
+	assert_int_equal(alert_about(&p.a, &p.b).files, FILES / 2);
+	assert_int_equal(reject(&p.a, &p.b)->restored.count, FILES / 2);
+	assert_original(&p.a, FILES / 2, FILES);
+	pair_fini(&p);
+}
+
+static void test_the_brake_accepts_no_excuse(void **state)
+{
+	struct node_aside at[4];
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, false);
+	remove_on_purpose(&p.b, MASS);
+	assert_int_equal(aside(&p.a, at), 1);
+	pair_fini(&p);
 }
 
 static void test_versions_are_not_thinned_until_the_decision(void **state)
@@ -1038,7 +1100,7 @@ static void test_decision_format(void **state)
 	assert_true(back.kind == d.kind && back.first == d.first && back.last == d.last);
 	r.unknown.len = DECISION_BYTES;
 	for (body[0] = 0; body[0] < 8; body[0]++)
-		assert_int_equal(decision_decode(&r, &back), body[0] >= 1 && body[0] <= 3);
+		assert_int_equal(decision_decode(&r, &back), body[0] >= 1 && body[0] <= 4);
 	body[0] = DECISION_ACCEPTED;
 	body[40] = 1; /* first is after last */
 	assert_false(decision_decode(&r, &back));
@@ -1067,7 +1129,9 @@ int main(void)
 		cmocka_unit_test(test_directories_return_after_their_tombstones),
 		cmocka_unit_test(test_concurrent_rejections_merge),
 		cmocka_unit_test(test_interrupted_rejection_continues),
-		cmocka_unit_test(test_versions_are_kept_until_the_decision),
+		cmocka_unit_test(test_an_alert_ends_with_the_history),
+		cmocka_unit_test(test_intended_removals),
+		cmocka_unit_test(test_the_brake_accepts_no_excuse),
 		cmocka_unit_test(test_versions_are_not_thinned_until_the_decision),
 		cmocka_unit_test(test_many_changes),
 		cmocka_unit_test(test_rejecting_one_change_after_another),

@@ -22,19 +22,37 @@ static const char *name_of(const struct node_member *members, uint32_t count,
 
 /* ---- status ---- */
 
-static json_t *alert_json(const struct alert *a, const char *name, int64_t now_ms)
+static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass change",
+				    [ALERT_LARGE_SHARE] = "large change",
+				    [ALERT_MANY_DELETED] = "many deleted"};
+
+static json_t *events_json(struct node *n, const struct device_id *author)
 {
-	static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass change",
-					    [ALERT_LARGE_SHARE] = "large change",
-					    [ALERT_MANY_DELETED] = "many deleted"};
+	json_t *list = json_array();
+	struct alert event;
+
+	for (uint64_t cursor = UINT64_MAX; node_guard_next_event(n, author, &cursor, &event);) {
+		json_t *o =
+			json_pack("{s:s, s:I, s:I}", "why", kinds[event.kind], "files",
+				  (json_int_t)event.files, "began_ms", (json_int_t)event.since_ms);
+
+		tell_put(o, "directory", node_guard_directory(n, &event));
+		(void)json_array_append_new(list, o);
+	}
+	return list;
+}
+
+static json_t *alert_json(struct node *n, const struct alert *a, const char *name, int64_t now_ms)
+{
 	char id[2 * sizeof(a->device.b) + 1];
 
 	ids_hex(BYTES_OF(a->device.b), id);
-	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "name", tell_text(name),
+	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o}", "name", tell_text(name),
 			 "device", id, "why", kinds[a->kind], "files", (json_int_t)a->latest.files,
 			 "time_ms", (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
 			 (json_int_t)a->changes, "total_files", (json_int_t)a->files, "since_ms",
-			 (json_int_t)MIN(a->since_ms, now_ms));
+			 (json_int_t)MIN(a->since_ms, now_ms), "events",
+			 events_json(n, &a->device));
 }
 
 /* The changes of this device may wait for those of another, which is then the one to decide on. */
@@ -68,7 +86,8 @@ void guard_add_status(struct folder *f, json_t *status)
 
 	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);)
 		(void)json_array_append_new(
-			list, alert_json(&alert, name_of(members, count, &alert.device), now_ms));
+			list,
+			alert_json(n, &alert, name_of(members, count, &alert.device), now_ms));
 	for (size_t k = 0; k < json_array_size(holders); k++)
 		name_cause(n, members, count, json_array_get(holders, k));
 	host_unlock(f->host);
@@ -92,6 +111,26 @@ bool guard_has_alert(struct folder *f, const struct device_id *author)
 	struct alert alert;
 
 	return !find_alert(f, author, &alert);
+}
+
+static bool find_event(struct folder *f, const struct device_id *author, int64_t began_ms,
+		       struct alert *ret)
+{
+	uint64_t cursor = UINT64_MAX;
+	bool found = false;
+
+	host_lock(f->host);
+	while (!found && node_guard_next_event(host_node(f->host), author, &cursor, ret))
+		found = ret->since_ms == began_ms;
+	host_unlock(f->host);
+	return found;
+}
+
+bool guard_has_event(struct folder *f, const struct device_id *author, int64_t began_ms)
+{
+	struct alert event;
+
+	return find_event(f, author, began_ms, &event);
 }
 
 static json_t *list_json(const struct revert_list *l)
@@ -138,19 +177,9 @@ static enum err undo(struct folder *f, const struct alert *alert, json_t *result
 	return e;
 }
 
-enum exits guard_decide(struct folder *f, const struct node_member *author, bool accept,
-			json_t *result, struct folders_say *say)
+static enum exits explain(const struct folder *f, const char *verb, enum err e,
+			  struct folders_say *say)
 {
-	const char *verb = accept ? "accept" : "reject";
-	struct alert alert;
-	enum err e = find_alert(f, &author->device, &alert);
-
-	if (e == ERR_NOENT)
-		return EXIT_DONE;
-	if (!e && accept)
-		e = host_step(f->host, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert});
-	else if (!e)
-		e = undo(f, &alert, result);
 	if (e == ERR_ROFS)
 		return folders_failed(say, EXIT_REFUSED,
 				      "cannot %s the mass change in \"%s\": this device may not "
@@ -161,9 +190,34 @@ enum exits guard_decide(struct folder *f, const struct node_member *author, bool
 				      "cannot %s the mass change in \"%s\": %s. Remove the cause "
 				      "and run the command again; it continues where it stopped",
 				      verb, f->name, err_text(e));
-	if (accept)
-		field_set_number(result, "dismissed", alert.changes);
 	return EXIT_DONE;
+}
+
+enum exits guard_decide(struct folder *f, const struct node_member *author, bool accept,
+			json_t *result, struct folders_say *say)
+{
+	struct alert alert;
+	enum err e = find_alert(f, &author->device, &alert);
+
+	if (e == ERR_NOENT)
+		return EXIT_DONE;
+	if (!e && accept)
+		e = host_step(f->host, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert});
+	else if (!e)
+		e = undo(f, &alert, result);
+	if (!e && accept)
+		field_set_number(result, "dismissed", alert.changes);
+	return explain(f, accept ? "accept" : "reject", e, say);
+}
+
+enum exits guard_reject_event(struct folder *f, const struct device_id *author, int64_t began_ms,
+			      json_t *result, struct folders_say *say)
+{
+	struct alert event;
+
+	if (!find_event(f, author, began_ms, &event))
+		return EXIT_DONE;
+	return explain(f, "reject", undo(f, &event, result), say);
 }
 
 /* ---- wait --pushed ---- */

@@ -24,6 +24,11 @@ bool guard_has_alert(struct folder *f, const struct device_id *author);
 enum exits guard_decide(struct folder *f, const struct node_member *author, bool accept,
 			json_t *result, struct folders_say *say);
 
+/* The same two for the event of a device that began at began_ms.  It can only be rejected. */
+bool guard_has_event(struct folder *f, const struct device_id *author, int64_t began_ms);
+enum exits guard_reject_event(struct folder *f, const struct device_id *author, int64_t began_ms,
+			      json_t *result, struct folders_say *say);
+
 /*
  * Tell whether the mass-change guard of a member stands between this device's changes and that
  * member's tree.  Returns EXIT_DONE if none does, EXIT_TIME if that is not known yet, or EXIT_FALSE

@@ -13,11 +13,14 @@
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
+#include "os/clock.h"
 #include "os/ctl.h"
 #include "os/field.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/tree/query/gitdir.h"
 #include "store/aside.h"
+
+#define KEY_BYTES (LOCAL_TEXT_MAX + 64)
 
 struct scan {
 	struct daemon *daemon;
@@ -26,20 +29,35 @@ struct scan {
 	struct map *now;
 	struct wr *out;
 	json_t *folders;
-	bool any_disk_full;
+	bool needs_polling;
 	struct node_member members[MEMBERS_MAX];
 	char path[PATHS_ENTRY_MAX];
 };
 
+static void write_key(const struct scan *s, const char *type, struct bytes id, char ret[KEY_BYTES])
+{
+	(void)snprintf(ret, KEY_BYTES, "%s/%s/%016llx", s->folder->name, type,
+		       (unsigned long long)hash_xxh(id, 0));
+}
+
+/* Return true if a condition has arisen since the previous round. */
+static bool has_arisen(const struct scan *s, const char *type, struct bytes id)
+{
+	char key[KEY_BYTES];
+	struct bytes value;
+
+	write_key(s, type, id, key);
+	return s->before && !map_get(s->before, bytes_text(key), &value);
+}
+
 /* Record a condition.  Returns an object for its details, or NULL if the client knows them. */
 static json_t *note(struct scan *s, const char *type, struct bytes id, uint64_t serial)
 {
-	char key[LOCAL_TEXT_MAX + 64];
+	char key[KEY_BYTES];
 	const struct bytes value = {(const uint8_t *)&serial, sizeof(serial)};
 	struct bytes old;
 
-	(void)snprintf(key, sizeof(key), "%s/%s/%016llx", s->folder->name, type,
-		       (unsigned long long)hash_xxh(id, 0));
+	write_key(s, type, id, key);
 	if (map_get(s->now, bytes_text(key), &old))
 		return NULL;
 	if (map_put(s->now, bytes_text(key), value))
@@ -135,27 +153,38 @@ static void note_member(struct scan *s, const struct node_member *m)
 	}
 }
 
-static void note_alerts(struct scan *s, struct node *n)
+/* An event keeps its key when it grows into another kind. */
+static void note_event(struct scan *s, struct node *n, const struct alert *event)
 {
 	static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass_change",
 					    [ALERT_LARGE_SHARE] = "large_change",
 					    [ALERT_MANY_DELETED] = "many_deleted"};
-	struct alert alert;
+	const uint64_t id[] = {hash_xxh(BYTES_OF(event->device.b), 0), (uint64_t)event->since_ms};
 
-	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);) {
-		const struct device_id d = alert.device;
-		json_t *details =
-			note(s, kinds[alert.kind], BYTES_OF(d.b), (uint64_t)alert.latest.first_ms);
-
-		if (details) {
-			put_device(s, details, &d);
-			(void)json_object_update_new(
-				details, json_pack("{s:I, s:I}", "began_ms",
-						   (json_int_t)alert.latest.first_ms, "files",
-						   (json_int_t)alert.latest.files));
-			announce(s, details);
-		}
+	if (has_arisen(s, "alert", BYTES_OF(id)) && node_guard_is_unfolding(n, clock_usec())) {
+		s->needs_polling = true;
+		return;
 	}
+	json_t *details = note(s, "alert", BYTES_OF(id), event->kind);
+
+	if (!details)
+		return;
+	put_device(s, details, &event->device);
+	field_set_text(details, "condition", kinds[event->kind]);
+	field_set_signed(details, "began_ms", event->since_ms);
+	field_set_number(details, "files", event->files);
+	tell_put(details, "directory", node_guard_directory(n, event));
+	announce(s, details);
+}
+
+static void note_alerts(struct scan *s, struct node *n)
+{
+	struct alert alert, event;
+
+	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);)
+		for (uint64_t at = UINT64_MAX;
+		     node_guard_next_event(n, &alert.device, &at, &event);)
+			note_event(s, n, &event);
 }
 
 static void note_quarantine(struct scan *s)
@@ -252,7 +281,7 @@ static void scan_others(struct scan *s)
 	note_locks(s);
 	const bool disk_full = host_health(host).disk_full;
 
-	s->any_disk_full |= disk_full;
+	s->needs_polling |= disk_full;
 	note_flag(s, "disk_full", disk_full);
 	note_flag(s, "damaged", keeping.damaged || aside_state(host_store(host)));
 	note_flag(s, "removed", loop_own_removal(s->daemon->loop, s->folder) != REMOVAL_NONE);
@@ -316,9 +345,9 @@ void conditions_update(struct conditions *known, struct daemon *d, struct wr *ou
 	s->daemon = d;
 	s->out = out;
 	s->folders = folders;
-	s->any_disk_full = false;
+	s->needs_polling = false;
 	compare(s, &known->others, scan_others);
-	known->needs_polling = s->any_disk_full;
+	known->needs_polling = s->needs_polling;
 	if (stamp != known->stamp)
 		compare(s, &known->conflicts, scan_conflicts);
 	known->stamp = stamp;

@@ -21,7 +21,7 @@
 #include <sys/resource.h>
 
 #define SETTLE_MS 100 /* after a change, so that one round covers the changes that follow it */
-#define POLL_MS 1000 /* between rounds while a disk is full */
+#define POLL_MS 1000 /* between rounds while a disk is full, or an alert is about to begin */
 #define REST_FACTOR 100
 #define REST_MAX_MS 30000
 #define STALL_USEC 1000000 /* a client that blocks a round this long may miss conditions */

@@ -17,13 +17,29 @@
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/view/accidents.h"
+#include "replica/tree/view/alert_events.h"
 
 #define SWEEP_DELAY_USEC (UINT64_C(30) * 1000 * 1000)
 #define SWEEP_STEP_USEC (UINT64_C(50) * 1000)
 #define RELEASE_MARK (DERIVED_BIT | 1) /* an entry of a roster vector that names no log */
 #define RELEASE_ROSTER_ROOM 4096 /* releases leave this much to other records */
+#define QUIET_USEC                                                                                 \
+	(UINT64_C(1000) * 1000) /* without a change, after which an event is described             \
+				 */
+#define UNFOLDING_USEC (10 * QUIET_USEC) /* it is described after this time in any case */
+#define DIRECTORIES_CACHED 16
+
+struct event_directory {
+	struct device_id device;
+	uint64_t first, last;
+	char path[ALERT_EVENTS_PATH_MAX];
+};
 
 struct node_guard {
+	int64_t oldest_ms; /* when the oldest undecided mass change arrived */
+	uint64_t news_usec, changed_usec; /* when an alert last appeared, and an entry */
+	struct event_directory directories[DIRECTORIES_CACHED];
+	uint32_t directories_found;
 	uint64_t sweep_usec; /* when to delete old rows; 0: there are none */
 	struct map *reported; /* device -> the first position of the alert that the log has */
 	struct map *holders; /* the devices that the log names as holding our changes */
@@ -149,7 +165,7 @@ static void node_guard_fini(struct node *n)
 	map_free(n->guard->holders);
 }
 
-/* ---- accidents ---- */
+/* ---- events ---- */
 
 /* Return the time before which the history has expired or was dropped. */
 static int64_t history_start_ms(struct node *n)
@@ -163,24 +179,120 @@ static int64_t history_start_ms(struct node *n)
 
 enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret)
 {
-	return alerts_find_any(n->view, d, history_start_ms(n), ret);
+	const int64_t cutoff_ms = history_start_ms(n);
+	uint64_t cursor = UINT64_MAX;
+	struct alert earlier;
+	enum err e = alert_events_next(n->view, d, cutoff_ms, &cursor, ret);
+
+	if (e)
+		return e;
+	while (!(e = alert_events_next(n->view, d, cutoff_ms, &cursor, &earlier))) {
+		ret->changes++;
+		ret->files += earlier.files;
+		ret->since_ms = earlier.since_ms;
+	}
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
+			   struct alert *ret)
+{
+	while (!alert_events_next(n->view, d, history_start_ms(n), cursor, ret))
+		if (ret->kind == ALERT_MASS_CHANGE || !is_same(d, self(n)))
+			return true;
+	return false;
 }
 
 bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret)
 {
 	while (*cursor < roster_count(n->roster)) {
 		const struct device_id *d = &roster_at(n->roster, (*cursor)++)->device;
+		uint64_t newest = UINT64_MAX;
 
-		if (!node_guard_alert(n, d, ret) &&
-		    (ret->kind == ALERT_MASS_CHANGE || !is_same(d, self(n))))
+		if (node_guard_next_event(n, d, &newest, ret) && !node_guard_alert(n, d, ret))
 			return true;
 	}
 	return false;
 }
 
+const char *node_guard_directory(struct node *n, const struct alert *event)
+{
+	struct node_guard *g = n->guard;
+	struct event_directory *d = g->directories;
+
+	for (; d < g->directories + DIRECTORIES_CACHED; d++)
+		if (is_same(&d->device, &event->device) && d->first == event->latest.first &&
+		    d->last == event->latest.last)
+			return d->path;
+	d = &g->directories[g->directories_found++ % DIRECTORIES_CACHED];
+	d->device = event->device;
+	d->first = event->latest.first;
+	d->last = event->latest.last;
+	alert_events_directory(n->view, event, d->path);
+	return d->path;
+}
+
+bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec)
+{
+	return now_usec < n->guard->changed_usec + QUIET_USEC &&
+	       now_usec < n->guard->news_usec + UNFOLDING_USEC;
+}
+
+/* End the alerts that are older than the history.  Dropping history by hand does not end them. */
+static enum err expire_alerts(struct node *n)
+{
+	if (!n->config.keep_ms)
+		return ERR_OK;
+	const int64_t cutoff_ms =
+		node_clock_expiry_ms(n) - MAX(n->config.keep_ms, (int64_t)ALERTS_WINDOW_MS);
+
+	if (!n->tree->alerts.report && n->guard->oldest_ms >= cutoff_ms)
+		return ERR_OK;
+	return alerts_expire(n->view, cutoff_ms, &n->guard->oldest_ms);
+}
+
 enum err node_guard_carry(struct node *n, struct tree_state *rebuilt)
 {
 	return accidents_carry(n->view, rebuilt->view, history_start_ms(n));
+}
+
+/* ---- intended removals ---- */
+
+static void on_next(void *node, struct dot *dot, uint64_t *t)
+{
+	const struct emitter outbox = outbox_emitter(((struct node *)node)->outbox);
+
+	outbox.next(outbox.arg, dot, t);
+}
+
+/* Return true for a removal that may count. */
+static bool needs_mark(struct node *n, const struct record *r)
+{
+	struct record dated = *r;
+
+	if (r->kind != REC_LINK || r->link.has_place)
+		return false;
+	on_next(n, &dated.dot, &dated.t);
+	dated.wall_ms = n->step.wall_ms;
+	return r->inode.inc != dated.dot.inc || !alerts_is_young(n->view, self(n), &dated);
+}
+
+static enum err on_emit_intended(void *node, struct record *r)
+{
+	struct node *n = node;
+	const struct emitter outbox = outbox_emitter(n->outbox);
+	uint8_t body[DECISION_BYTES];
+	struct record mark;
+
+	decision_encode(&(struct decision){.kind = DECISION_INTENDED}, body, &mark);
+	const enum err e = needs_mark(n, r) ? outbox.emit(outbox.arg, &mark) : ERR_OK;
+
+	return e ? e : outbox.emit(outbox.arg, r);
+}
+
+struct emitter node_guard_intending_emitter(struct node *n)
+{
+	return (struct emitter){n, on_next, on_emit_intended};
 }
 
 /* ---- acceptances in the roster ---- */
@@ -365,6 +477,20 @@ static bool may_be_held(struct node *n, const struct alert *alert)
 	return false;
 }
 
+/* Return true if a decision covers a mass change, which may consist mostly of harmless files. */
+static bool covers_mass_change(struct node *n, const struct alert *alert, bool accepts)
+{
+	struct alert_change last;
+	struct alert earlier;
+
+	if (alert->kind == ALERT_MASS_CHANGE)
+		return true;
+	if (!alerts_find(n->view, &alert->device, &earlier))
+		return accepts;
+	return n->config.brake.warn && !alerts_last_change(n->view, &alert->device, &last) &&
+	       last.first <= alert->latest.last && last.last >= alert->latest.first;
+}
+
 static bool on_written(void *node, struct inode_id inode)
 {
 	const struct node *n = node;
@@ -396,6 +522,7 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 		return fail(ERR_ROFS);
 	if (revert && view_inodes(n->view) >= node_inodes_max(n))
 		return fail(ERR_NOSPC);
+	const bool is_mass = covers_mass_change(n, alert, !revert);
 	enum err e = node_begin_write(n);
 
 	if (e)
@@ -406,8 +533,7 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 
 	if (e || ended)
 		return e ? e : ended;
-	if ((revert && !revert_is_done(revert)) || alert->kind != ALERT_MASS_CHANGE ||
-	    !may_be_held(n, alert))
+	if ((revert && !revert_is_done(revert)) || !is_mass || !may_be_held(n, alert))
 		return ERR_OK;
 	return release(n, &alert->device);
 }
@@ -500,6 +626,12 @@ static enum err node_guard_finish(struct node *n, const struct event *ev)
 	struct node_guard *g = n->guard;
 	enum err e = node_guard_review(n->tree);
 
+	if (!e)
+		e = expire_alerts(n);
+	if (n->tree->alerts.report && !node_guard_is_unfolding(n, n->step.now))
+		g->news_usec = n->step.now;
+	if (n->tree->alerts.dirty)
+		g->changed_usec = n->step.now;
 	if (n->tree->alerts.dirty && !g->sweep_usec)
 		g->sweep_usec = n->step.now + SWEEP_DELAY_USEC;
 	/* The author waits to hear whether its mass change is applied or held. */

@@ -33,10 +33,18 @@ struct node_guard_peer {
 };
 void node_guard_peer(struct node *n, const struct device_id *member, struct node_guard_peer *ret);
 
-/* Find the mass change or the accident of a device that awaits a decision.  Or ERR_NOENT. */
+/* Sum up the events of a device (alert_events.h).  Returns ERR_NOENT if it has none. */
 enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret) MUST_USE;
 /* Step through the alerts that the user is to see, with *cursor 0 at first. */
 bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret);
+/* Step through those events of a device that the user is to see, with *cursor UINT64_MAX at first.
+ */
+bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
+			   struct alert *ret);
+/* Return the directory of an event, relative to the root.  It is valid until the next call. */
+const char *node_guard_directory(struct node *n, const struct alert *event);
+/* Return true while a new event may still be growing, so that it is too early to describe it. */
+bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec);
 
 /* Find where the k-th bundle that is stored but not applied is in the journal.  Or ERR_NOENT. */
 enum err node_guard_unapplied(struct node *n, uint32_t k, struct arrival *ret) MUST_USE;
@@ -46,6 +54,9 @@ enum err node_guard_unapplied(struct node *n, uint32_t k, struct arrival *ret) M
 /* Apply the roster's acceptances to the alerts.  Call this after each frame of a replay. */
 enum err node_guard_review(struct tree_state *tree) MUST_USE;
 enum err node_guard_on_decide(struct node *n, struct event *ev) MUST_USE; /* EV_DECIDE */
+
+/* Return an emitter that marks each removal as intended, and passes all records to the outbox. */
+struct emitter node_guard_intending_emitter(struct node *n);
 
 /* Let a new tree find mass changes. */
 void node_guard_watch(struct tree_state *tree);

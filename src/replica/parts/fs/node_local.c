@@ -10,6 +10,7 @@
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
 #include "replica/content/flushed.h"
+#include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_notes.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/core/core.h"
@@ -257,7 +258,8 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 	if (e)
 		return e;
 	outbox_begin(n->outbox, &n->step);
-	const struct emitter em = outbox_emitter(n->outbox);
+	const struct emitter em =
+		ev->is_intended ? node_guard_intending_emitter(n) : outbox_emitter(n->outbox);
 	e = ev->kind == EV_RENAME || ev->kind == EV_UNLINK ? node_absent_preserve(n, &em, ev)
 							   : ERR_OK;
 	if (!e)

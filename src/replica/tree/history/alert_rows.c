@@ -5,6 +5,7 @@
 
 enum alert_row {
 	ROW_AUTHOR = 'a',
+	ROW_BURST = 'b',
 	ROW_CHANGE = 'c',
 	ROW_ENTRY = 'e',
 	ROW_LATEST = 'i',
@@ -56,6 +57,12 @@ static void times(struct fields *f, int64_t *const *at, size_t count)
 		*at[k] = (int64_t)number(f, (uint64_t)*at[k]);
 }
 
+/* Return true at the end of a row that is being read.  Those of earlier versions end sooner. */
+static bool has_ended(struct fields *f)
+{
+	return !f->w && !rd_left(&f->r);
+}
+
 static void author_fields(struct fields *f, struct alert_author *a)
 {
 	uint64_t *const n[] = {&a->clock.elapsed_ms,
@@ -79,6 +86,11 @@ static void author_fields(struct fields *f, struct alert_author *a)
 	times(f, t, ARRAY_LEN(t));
 	a->growing = byte(f, a->growing);
 	a->prune = byte(f, a->prune);
+	if (has_ended(f))
+		return;
+	a->harmless = number(f, a->harmless);
+	a->intended.inc = number(f, a->intended.inc);
+	a->intended.op = number(f, a->intended.op);
 }
 
 static void entry_fields(struct fields *f, struct alert_entry *e)
@@ -98,10 +110,12 @@ static void entry_fields(struct fields *f, struct alert_entry *e)
 	e->after_pause = byte(f, e->after_pause);
 	e->place.name_len = byte(f, (uint8_t)e->place.name_len);
 	raw(f, e->place.name, e->place.name_len);
-	if (f->w ? !e->weight : !rd_left(&f->r))
+	if (f->w ? !e->weight && e->harm == HARM_FILE : has_ended(f))
 		return;
 	e->weight = number(f, e->weight);
 	e->deletes = byte(f, e->deletes);
+	if (!has_ended(f))
+		e->harm = byte(f, (uint8_t)e->harm);
 }
 
 static void window_fields(struct fields *f, struct alert_window *w)
@@ -121,6 +135,13 @@ static void change_fields(struct fields *f, struct alert_change *c)
 	numbers(f, n, ARRAY_LEN(n));
 	times(f, t, ARRAY_LEN(t));
 	c->raised = byte(f, c->raised);
+	if (has_ended(f)) {
+		c->raised_at = c->last;
+		c->arrived_ms = c->last_ms;
+		return;
+	}
+	c->raised_at = number(f, c->raised_at);
+	c->arrived_ms = (int64_t)number(f, (uint64_t)c->arrived_ms);
 }
 
 static void latest_fields(struct fields *f, struct alert_latest *l)
@@ -340,9 +361,10 @@ void alert_rows_put_accident(struct view *v, const struct device_id *d,
 	rows_end(v);
 }
 
-struct alert_window alert_rows_window(struct view *v, const struct device_id *d)
+static struct alert_window read_window(struct view *v, enum alert_row row,
+				       const struct device_id *d)
 {
-	const struct rkey k = key_of(ROW_WINDOW, d);
+	const struct rkey k = key_of(row, d);
 	struct alert_window w = {0};
 	struct bytes value;
 
@@ -351,9 +373,10 @@ struct alert_window alert_rows_window(struct view *v, const struct device_id *d)
 	return w;
 }
 
-void alert_rows_put_window(struct view *v, const struct device_id *d, struct alert_window w)
+static void put_window(struct view *v, enum alert_row row, const struct device_id *d,
+		       struct alert_window w)
 {
-	const struct rkey k = key_of(ROW_WINDOW, d);
+	const struct rkey k = key_of(row, d);
 
 	if (!w.files) {
 		rows_del(v, &k);
@@ -361,6 +384,26 @@ void alert_rows_put_window(struct view *v, const struct device_id *d, struct ale
 	}
 	window_fields(&(struct fields){.w = rows_begin(v, &k)}, &w);
 	rows_end(v);
+}
+
+struct alert_window alert_rows_window(struct view *v, const struct device_id *d)
+{
+	return read_window(v, ROW_WINDOW, d);
+}
+
+void alert_rows_put_window(struct view *v, const struct device_id *d, struct alert_window w)
+{
+	put_window(v, ROW_WINDOW, d, w);
+}
+
+struct alert_window alert_rows_burst(struct view *v, const struct device_id *d)
+{
+	return read_window(v, ROW_BURST, d);
+}
+
+void alert_rows_put_burst(struct view *v, const struct device_id *d, struct alert_window w)
+{
+	put_window(v, ROW_BURST, d, w);
 }
 
 /* ---- protection ---- */

@@ -10,6 +10,7 @@
  *	'c' device ~first	struct alert_change; the newest sorts first
  *	'n' device ~first	struct alert_change of an accident (accidents.h)
  *	'w' device		struct alert_window
+ *	'b' device		struct alert_window of a burst (accidents.c)
  *
  * A position orders the entries of one device.  It is the timestamp of the entry's record, raised
  * where necessary to keep positions increasing.  It is never read as a time.
@@ -24,6 +25,9 @@
 
 enum alert_entry_kind { ALERT_REMOVED = 1, ALERT_REWRITTEN, ALERT_MOVED };
 
+/* What a change costs the user.  view/harm.h has the rule. */
+enum harm { HARM_FILE, HARM_REPOSITORY, HARM_GENERATED, HARM_INTENDED };
+
 /* One record that removed, rewrote or renamed something, with what is needed to undo it. */
 struct alert_entry {
 	uint64_t position;
@@ -35,6 +39,7 @@ struct alert_entry {
 	struct dot dot;
 	struct where in; /* seq 0: a local record that was in no bundle yet */
 	struct inode_id inode;
+	enum harm harm;
 	uint64_t weight; /* the files that it adds to an accident */
 	bool deletes; /* it removes or trashes them, and no other file takes their name */
 	/* The state before the record: */
@@ -60,6 +65,8 @@ struct alert_change {
 	struct dot last_dot, bulk_dot; /* its last record, and the last one when it grew by much */
 	struct where last_in, bulk_in; /* their bundles */
 	bool raised; /* it is shown as an alert, unless accepted_through covers it */
+	uint64_t raised_at; /* the position at which a mass change was raised */
+	int64_t arrived_ms; /* the local time of its last record, by which a mass change expires */
 };
 
 /* The recent entries of a device that have a weight. */
@@ -75,6 +82,8 @@ struct alert_author {
 	uint64_t last; /* the position of the latest entry */
 	uint64_t first; /* the window, or the growing change, starts at this position */
 	uint64_t files; /* counted since first */
+	uint64_t harmless; /* those of them that raise no alert */
+	struct dot intended; /* the record after the device's latest DECISION_INTENDED */
 	uint64_t names; /* in the tree since first, at most */
 	bool growing; /* the entries since first are a mass change */
 	uint64_t active_ms, active_files; /* elapsed_ms and files when it last grew by much */
@@ -141,6 +150,13 @@ void alert_rows_put_accident(struct view *v, const struct device_id *d,
 			     const struct alert_change *c);
 struct alert_window alert_rows_window(struct view *v, const struct device_id *d);
 void alert_rows_put_window(struct view *v, const struct device_id *d, struct alert_window w);
+struct alert_window alert_rows_burst(struct view *v, const struct device_id *d);
+void alert_rows_put_burst(struct view *v, const struct device_id *d, struct alert_window w);
+
+static inline bool alert_rows_is_harmless(const struct alert_entry *e)
+{
+	return e->harm == HARM_GENERATED || e->harm == HARM_INTENDED;
+}
 
 static inline bool alert_rows_is_undecided(const struct alert_author *a,
 					   const struct alert_change *c)

@@ -1018,8 +1018,11 @@ static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 
 	if (k->b[1] == ROW_HELD || k->b[1] == ROW_HELD_BASE || k->b[1] == ROW_HELD_REMOVAL)
 		return;
-	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
+	const bool lasts = is_contested(v, k);
 
+	/* The row keeps its date, so that it goes when the alert ends. */
+	if (!r.bad && !lasts && expired && is_protected(v, k, value))
+		return;
 	if (r.bad || (!lasts && expired && (!has_collector || may_delete(v, k, value, expiry)))) {
 		rows_del(v, k);
 		return;

@@ -741,11 +741,13 @@ static bool is_git_state(struct revert *r, const struct alert_entry *e)
 	       gitdir_locate(r->v, e->place.parent, &git) && git.area == GITDIR_TOP;
 }
 
-/* Return false for a file that was young.  A later change may have erased that knowledge. */
+/* Return false for a file that was harmless or young.  A later change may have erased its age. */
 static bool is_counted(struct revert *r, const struct alert_entry *e)
 {
 	struct alert_latest latest;
 
+	if (alert_rows_is_harmless(e))
+		return false;
 	return !alert_rows_latest(r->v, &r->author, e->inode, &latest) || latest.counted ||
 	       latest.position > r->change.last;
 }

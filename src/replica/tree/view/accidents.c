@@ -2,85 +2,46 @@
 /*
  * accidents.c - see accidents.h
  *
+ * An accident grows while its window is over the limit.  So that it cannot swallow a second one,
+ * the entries since the last pause are also counted by themselves, as a *burst*.  A burst that
+ * reaches the limit becomes an accident of its own.
+ *
  * I1  the window is within that of alerts.c, so its entries exist
  * I2  the accidents of a device do not overlap, and alerts_sweep() keeps their entries
  */
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/harm.h"
 #include "replica/tree/view/trash.h"
 
 #define YOUNG_MS (UINT64_C(3600) * 1000)
+#define PAUSE_MS 2000 /* starts a burst in another directory */
+#define LONG_PAUSE_MS 60000 /* starts one anywhere */
+#define LEAD_ROWS 20000 /* are searched for the start of an accident */
 #define FOLDER_ROWS 20000 /* a larger folder is measured by its number of names */
 #define TRASHED_ROWS 100000 /* are counted in one trashed directory */
 #define LOCAL_ROWS 2000 /* replaces both while a program waits; the author shows no accident */
 
 /* ---- which files count ---- */
 
-static bool has_dir(struct view *v, struct inode_id dir, const char *name)
-{
-	const struct walk w = dirs_children(dir, bytes_text(name));
-
-	return rows_any(v, &w.prefix);
-}
-
-/* Unlike gitdir.h, this also knows a git directory that is half removed. */
-static bool is_git(struct view *v, struct inode_id dir)
-{
-	const size_t len = strlen(".git");
-	auto_dir d = {0};
-
-	if (!cells_dir(v, dir, &d))
-		return false;
-	const struct bytes name = dirs_effective(&d)->name;
-
-	return (name.len >= len && !memcmp(name.at + name.len - len, ".git", len)) ||
-	       (has_dir(v, dir, "objects") && has_dir(v, dir, "refs"));
-}
-
-static bool is_in_git(struct view *v, struct inode_id dir)
-{
-	for (struct inode_id parent; dirs_parent(v, dir, &parent); dir = parent)
-		if (is_git(v, dir))
-			return true;
-	return false;
-}
-
-struct census {
-	const struct alert_author *author; /* NULL: files of any age count */
+struct moment {
+	const struct alert_author *author;
 	int64_t now_ms;
-	uint32_t rows; /* that may still be read */
 };
 
 /* Return true if a file is old enough, and is not in the author's window yet. */
-static bool counts(struct view *v, const struct census *c, struct inode_id file)
+static bool counts(struct view *v, const void *moment, struct inode_id file)
 {
+	const struct moment *c = moment;
 	struct alert_latest latest;
 	auto_inode i = {0};
 
-	if (!c->author)
-		return true;
 	if (!cells_inode(v, file, &i) || author_clock_within(i.made_ms, c->now_ms, YOUNG_MS) ||
 	    author_clock_within(c->now_ms, i.made_ms, YOUNG_MS))
 		return false;
 	return !alert_rows_latest(v, &c->author->device, file, &latest) || !latest.counted ||
 	       latest.position < c->author->first;
-}
-
-static uint64_t count_below(struct view *v, struct census *c, struct inode_id dir, uint64_t max)
-{
-	struct trash_walk w;
-	struct place_row p;
-	uint64_t files = 0;
-
-	for (trash_walk_begin(&w, dir); files < max && c->rows && trash_walk_next(v, &w, &p);
-	     c->rows--)
-		if (p.type != TYPE_DIR)
-			files += counts(v, c, p.i);
-		else if (!is_git(v, p.i) &&
-			 !(inode_equal(w.dir, INODE_ROOT) && trash_locate(v, p.i, NULL)))
-			trash_walk_enter(&w, p.i);
-	return files;
 }
 
 static bool is_share(uint64_t files, uint64_t total)
@@ -89,16 +50,16 @@ static bool is_share(uint64_t files, uint64_t total)
 }
 
 /* Count the folder only so far that the result also serves for twice as many files. */
-static uint64_t count_folder(struct view *v, struct census *c, uint64_t files)
+static uint64_t count_folder(struct view *v, struct harm_census *c, uint64_t files)
 {
-	return count_below(v, c, INODE_ROOT, 2 * files * 100 / ACCIDENTS_PERCENT);
+	return harm_count_below(v, c, INODE_ROOT, 2 * files * 100 / ACCIDENTS_PERCENT);
 }
 
 bool accidents_is_large(struct view *v, uint64_t files, uint64_t gone)
 {
 	return files >= ACCIDENTS_MANY_FILES ||
 	       is_share(files,
-			gone + count_folder(v, &(struct census){.rows = FOLDER_ROWS}, files));
+			gone + count_folder(v, &(struct harm_census){.rows = FOLDER_ROWS}, files));
 }
 
 bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_id from)
@@ -110,18 +71,20 @@ bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,
 		     struct alert_entry *e)
 {
-	struct census c = {a, r->wall_ms, r->in.seq ? TRASHED_ROWS : LOCAL_ROWS};
+	const struct moment now = {a, r->wall_ms};
+	struct harm_census c = {counts, &now, r->in.seq ? TRASHED_ROWS : LOCAL_ROWS};
 	const struct inode_id dir = e->place.parent;
 	const bool moves = e->kind == ALERT_MOVED;
 
-	if (e->type == TYPE_DIR ? !moves || is_git(v, e->inode) : !counts(v, &c, e->inode))
+	if (e->harm != HARM_FILE)
 		return;
-	if ((moves ? !accidents_is_trashing(v, r, dir)
-		   : trash_locate(v, dir, NULL) != TRASH_OUTSIDE) ||
-	    is_in_git(v, dir) ||
-	    (r->in.seq && v->hooks.preceded && v->hooks.preceded(v->hooks.arg, r->in)))
+	if (e->type == TYPE_DIR ? !moves : !counts(v, &now, e->inode))
 		return;
-	e->weight = e->type == TYPE_DIR ? count_below(v, &c, e->inode, UINT64_MAX) : 1;
+	if (moves ? !accidents_is_trashing(v, r, dir) : trash_locate(v, dir, NULL) != TRASH_OUTSIDE)
+		return;
+	if (r->in.seq && v->hooks.preceded && v->hooks.preceded(v->hooks.arg, r->in))
+		return;
+	e->weight = e->type == TYPE_DIR ? harm_count_below(v, &c, e->inode, UINT64_MAX) : 1;
 	e->deletes = e->kind != ALERT_REWRITTEN;
 }
 
@@ -159,47 +122,40 @@ void accidents_note_replaced(struct view *v, const struct device_id *d, struct n
 	w.deleted--;
 	alert_rows_put_entry(v, d, &e, true);
 	alert_rows_put_window(v, d, w);
-}
-
-bool accidents_add(struct view *v, const struct alert_author *a, const struct record *r,
-		   const struct alert_entry *e)
-{
-	struct census census = {a, r->wall_ms, r->in.seq ? FOLDER_ROWS : LOCAL_ROWS};
-	struct alert_window w = alert_rows_window(v, &a->device);
-	struct alert_entry first;
-	struct alert_change c;
-
-	w.first = w.files ? w.first : e->position;
-	const bool is_new = !alert_rows_accident(v, &a->device, UINT64_MAX, &c) || c.last < w.first;
-
-	if (is_new)
-		c = (struct alert_change){.first = w.first, .files = w.files};
-	w.last = e->position;
-	w.files += e->weight;
-	w.deleted += e->deletes ? e->weight : 0;
-	if (is_share(w.files, w.total) && !(c.raised && w.total)) {
-		w.total = w.files + count_folder(v, &census, w.files);
-		w.total = census.rows ? w.total : MAX(w.total, a->names);
+	w = alert_rows_burst(v, d);
+	if (w.deleted) {
+		w.deleted--;
+		alert_rows_put_burst(v, d, w);
 	}
-	alert_rows_put_window(v, &a->device, w);
-	if (!is_share(w.files, w.total) && w.deleted < ACCIDENTS_MANY_FILES)
-		return false;
-	const bool raises = !c.raised && is_share(w.files, w.total);
-	const int64_t local_ms = v->alert_rules->local_ms(v->alert_rules->arg, &a->device, r);
-
-	if (is_new && alert_rows_entry(v, &a->device, w.first, &first))
-		c.first_ms = first.wall_ms;
-	c.raised |= raises;
-	c.files += e->weight;
-	c.last = e->position;
-	c.last_ms = MAX(e->wall_ms, local_ms);
-	c.last_dot = e->dot;
-	c.last_in = e->in;
-	alert_rows_put_accident(v, &a->device, &c);
-	return is_new || raises;
 }
 
-/* ---- decisions and rebuilds ---- */
+static bool is_over_limit(const struct alert_window *w)
+{
+	return is_share(w->files, w->total) || w->deleted >= ACCIDENTS_MANY_FILES;
+}
+
+static void add_to_window(struct alert_window *w, const struct alert_entry *e)
+{
+	w->first = w->files ? w->first : e->position;
+	w->last = e->position;
+	w->files += e->weight;
+	w->deleted += e->deletes ? e->weight : 0;
+}
+
+/* Count the folder again if a window may have reached its share. */
+static void update_total(struct view *v, const struct alert_author *a, const struct record *r,
+			 struct alert_window *w)
+{
+	const struct moment now = {a, r->wall_ms};
+	struct harm_census census = {counts, &now, r->in.seq ? FOLDER_ROWS : LOCAL_ROWS};
+
+	if (!is_share(w->files, w->total))
+		return;
+	w->total = w->files + count_folder(v, &census, w->files);
+	w->total = census.rows ? w->total : MAX(w->total, a->names);
+}
+
+/* ---- where an accident begins and ends ---- */
 
 /* Count an accident again that may have lost entries, and write it unless little is left. */
 static void put_rest(struct view *v, const struct device_id *d, struct alert_change c)
@@ -213,6 +169,138 @@ static void put_rest(struct view *v, const struct device_id *d, struct alert_cha
 	if (c.files >= (c.raised ? ACCIDENTS_MIN_FILES : ACCIDENTS_MANY_FILES))
 		alert_rows_put_accident(v, d, &c);
 }
+
+static bool is_plain_removal(const struct alert_entry *e)
+{
+	return e->kind == ALERT_REMOVED && e->harm != HARM_INTENDED;
+}
+
+/* Return true if a removal has left a gap, because no other file has taken the name. */
+static bool has_left_gap(struct view *v, const struct alert_entry *e)
+{
+	const struct walk name =
+		cells_places(e->place.parent, (struct bytes){e->place.name, e->place.name_len});
+
+	return is_plain_removal(e) && !rows_any(v, &name.prefix);
+}
+
+/* Begin an accident with a window.  "rm -r" may first have removed entries without a weight, such
+ * as .git.  They must come back too, so the accident includes those at or after earliest. */
+static struct alert_change begin_accident(struct view *v, const struct device_id *d,
+					  const struct alert_window *w, uint64_t earliest)
+{
+	struct alert_entry e;
+
+	if (!alert_rows_entry(v, d, w->first, &e))
+		return (struct alert_change){.first = w->first};
+	const struct alert_change plain = {.first = w->first, .first_ms = e.wall_ms};
+	struct alert_change c = plain;
+	uint64_t at = MAX(e.run, earliest);
+
+	for (uint32_t k = 0;
+	     k < LEAD_ROWS && alert_rows_entry(v, d, at, &e) && e.position < w->first; k++) {
+		if (!has_left_gap(v, &e))
+			c = plain;
+		else if (c.first == plain.first)
+			c = (struct alert_change){.first = e.position, .first_ms = e.wall_ms};
+		at = e.position + 1;
+	}
+	return c;
+}
+
+static void set_last(struct alert_change *c, const struct alert_entry *e)
+{
+	c->last = e->position;
+	c->last_dot = e->dot;
+	c->last_in = e->in;
+}
+
+void accidents_extend(struct view *v, const struct device_id *d, const struct alert_entry *e,
+		      uint64_t previous)
+{
+	struct alert_change c;
+
+	assert(!e->weight);
+	if (!is_plain_removal(e) || e->run == e->position)
+		return;
+	if (!alert_rows_accident(v, d, UINT64_MAX, &c) || c.last != previous)
+		return;
+	set_last(&c, e);
+	alert_rows_put_accident(v, d, &c);
+}
+
+/* Return true if an entry starts a burst.  before is the previous entry that has a weight. */
+static bool starts_burst(const struct alert_entry *before, const struct alert_entry *e)
+{
+	const bool is_same_dir =
+		e->type != TYPE_DIR && inode_equal(before->place.parent, e->place.parent);
+
+	return e->run != before->run &&
+	       e->elapsed_ms - before->elapsed_ms >= (is_same_dir ? LONG_PAUSE_MS : PAUSE_MS);
+}
+
+/* Add an entry to the burst, if there is one.  Returns true if that is over the limit, and has
+ * replaced the window *w. */
+static bool follow_burst(struct view *v, const struct alert_author *a, const struct record *r,
+			 const struct alert_entry *e, struct alert_window *w)
+{
+	struct alert_window burst = alert_rows_burst(v, &a->device);
+	struct alert_entry before;
+
+	if (alert_rows_entry(v, &a->device, w->last, &before) && starts_burst(&before, e))
+		burst = (struct alert_window){0};
+	else if (burst.last != w->last || burst.first <= w->first)
+		return false;
+	add_to_window(&burst, e);
+	update_total(v, a, r, &burst);
+	alert_rows_put_burst(v, &a->device, burst);
+	if (!is_over_limit(&burst))
+		return false;
+	*w = burst;
+	return true;
+}
+
+bool accidents_add(struct view *v, const struct alert_author *a, const struct record *r,
+		   const struct alert_entry *e)
+{
+	struct alert_window w = alert_rows_window(v, &a->device);
+	struct alert_change c = {0};
+	const bool goes_on =
+		alert_rows_accident(v, &a->device, UINT64_MAX, &c) && w.files && c.last >= w.first;
+	const bool splits = goes_on && follow_burst(v, a, r, e, &w);
+	const bool is_new = splits || !goes_on;
+
+	if (!splits) {
+		add_to_window(&w, e);
+		if (is_new || !c.raised || !w.total)
+			update_total(v, a, r, &w);
+	}
+	alert_rows_put_window(v, &a->device, w);
+	if (!is_over_limit(&w))
+		return false;
+	if (is_new) {
+		struct alert_change earlier = c;
+
+		c = begin_accident(v, &a->device, &w,
+				   MAX(a->first, (splits ? c.first : c.last) + 1));
+		c.files = w.files - e->weight;
+		if (earlier.last >= c.first) { /* I2 */
+			earlier.last = c.first - 1;
+			put_rest(v, &a->device, earlier);
+		}
+	}
+	const bool raises = !c.raised && is_share(w.files, w.total);
+	const int64_t local_ms = v->alert_rules->local_ms(v->alert_rules->arg, &a->device, r);
+
+	c.raised |= raises;
+	c.files += e->weight;
+	c.last_ms = MAX(e->wall_ms, local_ms);
+	set_last(&c, e);
+	alert_rows_put_accident(v, &a->device, &c);
+	return is_new || raises;
+}
+
+/* ---- decisions and rebuilds ---- */
 
 void accidents_end(struct view *v, struct alert_author *a, uint64_t first, uint64_t last)
 {

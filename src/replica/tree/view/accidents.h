@@ -4,8 +4,7 @@
  *
  * An *accident* is a range of one device's entries (alerts.h) that deletes, trashes or rewrites a
  * large share of the folder, or deletes or trashes very many files.  It is accepted and rejected
- * like a mass change.  But it is never held, protects no version, and ends when its history
- * expires.
+ * like a mass change.  But it is never held, and protects no version.
  *
  * In its struct alert_change, raised says that it has reached the share, and last_ms is the date by
  * which it expires.  Failures are in v->bad.
@@ -24,9 +23,13 @@ bool accidents_is_large(struct view *v, uint64_t files, uint64_t gone);
 
 /* Return true if a record moves something from the directory from into the trash. */
 bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_id from);
-/* Set the weight of a record's entry, before it is written. */
+/* Set the weight of a record's entry from its harm, before it is written. */
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,
 		     struct alert_entry *e);
+/* Let the latest accident include a written entry without a weight, if the same program goes on
+ * removing.  previous is the position of the entry before it. */
+void accidents_extend(struct view *v, const struct device_id *d, const struct alert_entry *e,
+		      uint64_t previous);
 /* Add a written entry to the window.  Returns true if an accident begins or reaches the share. */
 bool accidents_add(struct view *v, const struct alert_author *a, const struct record *r,
 		   const struct alert_entry *e);

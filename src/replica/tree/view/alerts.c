@@ -8,6 +8,7 @@
  * I1  author.files is the number of inodes whose latest entry is counted and not before
  *     author.first
  * I2  if author.growing, the newest change starts at author.first and ends at author.last
+ * I3  author.harmless is the number of those inodes of I1 whose latest entry is harmless
  */
 #include "replica/tree/view/alerts.h"
 #include "codec/hlc.h"
@@ -15,6 +16,7 @@
 #include "replica/tree/rows.h"
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/view/facts.h"
+#include "replica/tree/view/harm.h"
 
 #define POSITION_MAX (UINT64_MAX - (UINT64_C(1) << 48)) /* leaves room to count on */
 #define RUN_PAUSE_MS 1000 /* ends a run */
@@ -276,7 +278,7 @@ static bool is_counted(struct view *v, const struct alert_author *a, const struc
 static void empty_window(struct alert_author *a)
 {
 	a->first = a->last + 1;
-	a->files = a->names = 0;
+	a->files = a->harmless = a->names = 0;
 	a->growing = false;
 }
 
@@ -288,7 +290,10 @@ static void shrink_window(struct view *v, struct alert_author *a, uint64_t throu
 	while (a->first <= a->last && alert_rows_entry(v, &a->device, a->first, &e)) {
 		if (e.position > through && a->clock.elapsed_ms - e.elapsed_ms <= ALERTS_WINDOW_MS)
 			return;
-		a->files -= a->files && is_counted(v, a, &e);
+		if (a->files && is_counted(v, a, &e)) {
+			a->files--;
+			a->harmless -= a->harmless && alert_rows_is_harmless(&e);
+		}
 		a->first = e.position + 1;
 	}
 	empty_window(a);
@@ -326,6 +331,17 @@ static bool start_change(struct view *v, struct alert_author *a, struct alert_ch
 	return true;
 }
 
+static uint64_t harmed_files(const struct alert_author *a)
+{
+	return a->files - MIN(a->files, a->harmless);
+}
+
+static bool is_over_limits(const struct alert_rules *rules, const struct alert_author *a,
+			   uint64_t files)
+{
+	return files > rules->files && files * 100 > a->names * rules->percent;
+}
+
 /* Let a change begin or grow with the latest entry.  Returns true if that raises an alert. */
 static bool follow_change(struct view *v, struct alert_author *a, const struct alert_entry *e,
 			  const struct record *r)
@@ -333,8 +349,7 @@ static bool follow_change(struct view *v, struct alert_author *a, const struct a
 	const struct alert_rules *rules = v->alert_rules;
 	struct alert_change c;
 
-	if (!a->growing &&
-	    (a->files <= rules->files || a->files * 100 <= a->names * rules->percent))
+	if (!a->growing && !is_over_limits(rules, a, a->files))
 		return false;
 	if (a->growing ? !alert_rows_change(v, &a->device, a->first, &c) : !start_change(v, a, &c))
 		return false;
@@ -344,10 +359,14 @@ static bool follow_change(struct view *v, struct alert_author *a, const struct a
 		c.bulk_dot = e->dot;
 		c.bulk_in = e->in;
 	}
-	const bool raises = !c.raised && rules->warns(rules->arg, r);
+	const bool is_harmful = !a->harmless || is_over_limits(rules, a, harmed_files(a));
+	const bool raises = !c.raised && is_harmful && rules->warns(rules->arg, r);
+	const int64_t local_ms = rules->local_ms(rules->arg, &a->device, r);
 
 	c.raised |= raises;
-	c.files = a->files;
+	c.raised_at = raises ? e->position : c.raised_at;
+	c.arrived_ms = local_ms ? local_ms : e->wall_ms;
+	c.files = harmed_files(a);
 	c.last = e->position;
 	c.last_ms = e->wall_ms;
 	c.last_dot = e->dot;
@@ -455,6 +474,7 @@ static void add_entry(struct view *v, struct alert_author *a, struct alert_entry
 		      const struct record *r, bool counts)
 {
 	struct alert_latest previous;
+	struct alert_entry replaced;
 
 	(void)alert_rows_latest(v, &a->device, e->inode, &previous);
 	const bool counted = previous.counted && previous.position >= a->first;
@@ -469,6 +489,9 @@ static void add_entry(struct view *v, struct alert_author *a, struct alert_entry
 	a->run_ms = e->wall_ms;
 	a->last = e->position;
 	a->files += counts && !counted;
+	if (counted && a->harmless && alert_rows_entry(v, &a->device, previous.position, &replaced))
+		a->harmless -= alert_rows_is_harmless(&replaced); /* I3 */
+	a->harmless += (counts || counted) && alert_rows_is_harmless(e);
 	e->run = a->run;
 	e->elapsed_ms = a->clock.elapsed_ms;
 	alert_rows_put_entry(v, &a->device, e, counts || counted);
@@ -516,12 +539,19 @@ static void note_change(struct view *v, const struct record *r)
 		return;
 	advance(v, &a, r, &i);
 	a.names = MAX(a.names, names);
+	const bool is_old = !is_young(v, &a, r, &i);
+	const uint64_t previous = a.last;
+
+	if (is_old || e.type == TYPE_DIR) /* a young file does not count anyway */
+		e.harm = harm_of(v, &a, &e);
 	if (!decision_marks(a.restore_mark, r))
 		accidents_weigh(v, &a, r, &e);
-	add_entry(v, &a, &e, r, e.kind != ALERT_MOVED && !is_young(v, &a, r, &i));
+	add_entry(v, &a, &e, r, e.kind != ALERT_MOVED && is_old);
 	const bool raised = follow_change(v, &a, &e, r);
 	const bool is_accident = e.weight && accidents_add(v, &a, r, &e);
 
+	if (!e.weight)
+		accidents_extend(v, &a.device, &e, previous);
 	alert_rows_put_author(v, &a);
 	v->alert_rules->changed(v->alert_rules->arg, raised || is_accident);
 }
@@ -536,6 +566,7 @@ static void split(struct view *v, struct alert_author *a, struct alert_change *c
 {
 	const bool growing = a->growing && a->first == c->first;
 	struct alert_change rest = *c;
+	uint64_t files = 0;
 	struct alert_entry e;
 
 	rest.first = rest.files = 0;
@@ -546,16 +577,33 @@ static void split(struct view *v, struct alert_author *a, struct alert_change *c
 			rest.first = e.position;
 			rest.first_ms = e.wall_ms;
 		}
-		rest.files += is_counted(v, a, &e);
+		if (is_counted(v, a, &e)) {
+			files++;
+			rest.files += !alert_rows_is_harmless(&e);
+		}
 	}
 	c->last = MIN(c->last, through);
-	if (rest.files > v->alert_rules->files)
+	rest.raised &= rest.files > v->alert_rules->files;
+	rest.raised_at = MAX(rest.raised_at, rest.first);
+	if (files > v->alert_rules->files)
 		alert_rows_put_change(v, &a->device, &rest);
 	if (!growing)
 		return;
 	a->first = rest.first ? rest.first : a->last + 1;
-	a->files = a->active_files = rest.files;
-	a->growing = rest.files > v->alert_rules->files;
+	a->files = a->active_files = files;
+	a->harmless = files - rest.files;
+	a->growing = files > v->alert_rules->files;
+}
+
+/* Return true if a decision is about an accident that merely followed a mass change closely. */
+static bool is_about_later_accident(struct view *v, const struct decision *d,
+				    const struct alert_change *c)
+{
+	struct alert_change accident;
+
+	return d->first > c->raised_at &&
+	       alert_rows_accident(v, &d->subject, d->first, &accident) &&
+	       accident.first > c->raised_at;
 }
 
 static void decide(struct view *v, const struct decision *d)
@@ -572,6 +620,8 @@ static void decide(struct view *v, const struct decision *d)
 	/* One number accepts any number of changes.  Only the newest of them may need a split. */
 	for (uint32_t k = 0; k < (all ? 1 : REJECTED_MAX); k++) {
 		if (!alert_rows_change(v, &a.device, at, &c) || c.last < d->first)
+			break;
+		if (c.raised && is_about_later_accident(v, d, &c))
 			break;
 		split(v, &a, &c, through);
 		c.raised = false;
@@ -592,12 +642,25 @@ static void decide(struct view *v, const struct decision *d)
 	v->alert_rules->changed(v->alert_rules->arg, true);
 }
 
+static void note_intended(struct view *v, const struct device_id *by, const struct record *r)
+{
+	struct alert_author a;
+
+	(void)alert_rows_author(v, by, &a);
+	a.intended = (struct dot){r->dot.inc, r->dot.op + 1};
+	alert_rows_put_author(v, &a);
+}
+
 static void note_decision(struct view *v, const struct record *r, const struct decision *d)
 {
 	struct device_id by;
 
 	if (!device_of(v, r->dot.inc, &by))
 		return;
+	if (d->kind == DECISION_INTENDED) {
+		note_intended(v, &by, r);
+		return;
+	}
 	if (d->kind == DECISION_RESTORING) {
 		note_mark(v, &by, r, d);
 		return;
@@ -698,24 +761,6 @@ enum err alerts_find(struct view *v, const struct device_id *d, struct alert *re
 	return found(v, v->alert_rules && alert_rows_author(v, d, &a) && sum_up(v, &a, ret));
 }
 
-enum err alerts_find_any(struct view *v, const struct device_id *d, int64_t cutoff_ms,
-			 struct alert *ret)
-{
-	const enum err e = alerts_find(v, d, ret);
-	struct alert_change c;
-
-	if (e != ERR_NOENT || !v->alert_rules)
-		return e;
-	*ret = (struct alert){.kind = ALERT_MANY_DELETED, .device = *d};
-	for (uint64_t at = UINT64_MAX; alert_rows_accident(v, d, at, &c) && c.last_ms >= cutoff_ms;
-	     at = c.first - 1) {
-		add_change(ret, &c);
-		if (c.raised)
-			ret->kind = ALERT_LARGE_SHARE;
-	}
-	return found(v, ret->changes > 0);
-}
-
 enum err alerts_next(struct view *v, const struct device_id *after, struct alert *ret)
 {
 	struct alert_author a;
@@ -737,8 +782,8 @@ enum err alerts_last_change(struct view *v, const struct device_id *d, struct al
 static bool may_be_under_way(const struct alert_rules *rules, const struct alert_author *a,
 			     int64_t now_ms)
 {
-	const bool is_large = a->growing || (a->files > rules->files / 2 &&
-					     a->files * 200 > a->names * rules->percent);
+	const bool is_large =
+		(a->growing && !a->harmless) || is_over_limits(rules, a, 2 * harmed_files(a));
 
 	return is_large && author_clock_within(a->clock.local_ms - AUTHOR_CLOCK_SLACK_MS, now_ms,
 					       ALERTS_WINDOW_MS + 2 * AUTHOR_CLOCK_SLACK_MS);
@@ -796,6 +841,43 @@ static uint32_t sweep_changes(struct view *v, struct alert_author *a, uint32_t b
 	}
 	a->prune &= !budget;
 	return budget;
+}
+
+static void expire_changes(struct view *v, struct alert_author *a, int64_t cutoff_ms,
+			   int64_t *oldest_ms)
+{
+	struct alert_change c;
+
+	for (uint64_t at = UINT64_MAX; alert_rows_change(v, &a->device, at, &c); at = c.first - 1) {
+		if (!alert_rows_is_undecided(a, &c))
+			continue;
+		if (c.arrived_ms >= cutoff_ms) {
+			*oldest_ms = MIN(*oldest_ms, c.arrived_ms);
+			continue;
+		}
+		c.raised = false;
+		a->swept = MIN(a->swept, c.first);
+		a->prune = true;
+		alert_rows_put_change(v, &a->device, &c);
+		alert_rows_put_author(v, a);
+		rows_flush(v);
+		v->alert_rules->changed(v->alert_rules->arg, true);
+	}
+}
+
+enum err alerts_expire(struct view *v, int64_t cutoff_ms, int64_t *oldest_ms)
+{
+	struct alert_author a;
+
+	v->bad = ERR_OK;
+	*oldest_ms = INT64_MAX;
+	for (bool more = v->alert_rules && alert_rows_next_author(v, NULL, &a); more;) {
+		const struct device_id d = a.device;
+
+		expire_changes(v, &a, cutoff_ms, oldest_ms);
+		more = alert_rows_next_author(v, &d, &a);
+	}
+	return v->bad;
 }
 
 static void expire_accidents(struct view *v, struct alert_author *a, int64_t cutoff_ms)

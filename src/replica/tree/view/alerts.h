@@ -17,6 +17,9 @@
  * one device's undecided changes.  If alert_rules.warns() says no, a change counts as decided from
  * the start.  The last few decided changes are remembered, to recognize the records that undo them.
  *
+ * Harmless files (harm.h) are part of a change, because another member may hold it back.  But only
+ * the other files raise its alert.  An alert that nobody decides ends with the history.
+ *
  * Entries also form *runs*, without a pause.  revert_scope.h uses them to tell a change from the
  * ordinary work just before and after it.
  *
@@ -71,9 +74,6 @@ bool alerts_is_made_in(struct view *v, const struct device_id *author, const str
 
 /* Find the alert about a device.  Returns ERR_NOENT if there is none. */
 enum err alerts_find(struct view *v, const struct device_id *d, struct alert *ret) MUST_USE;
-/* The same, but if there is no mass change, report the accidents dated cutoff_ms or later. */
-enum err alerts_find_any(struct view *v, const struct device_id *d, int64_t cutoff_ms,
-			 struct alert *ret) MUST_USE;
 /* Find the alert about the next device after *after, which is NULL at first.  Or ERR_NOENT. */
 enum err alerts_next(struct view *v, const struct device_id *after, struct alert *ret) MUST_USE;
 /* Find the newest change of a device, decided or not.  Returns ERR_NOENT if there is none. */
@@ -90,6 +90,10 @@ bool alerts_are_pending(struct view *v, int64_t now_ms);
 typedef bool alerts_accepted(void *arg, const struct device_id *d, struct dot dot, struct where in);
 enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_accepted *accepted,
 			     void *arg) MUST_USE;
+
+/* End the alerts about mass changes that arrived before cutoff_ms.  Sets *oldest_ms to the arrival
+ * of the oldest one that is left, or to INT64_MAX. */
+enum err alerts_expire(struct view *v, int64_t cutoff_ms, int64_t *oldest_ms) MUST_USE;
 
 /* Delete a bounded number of rows that are no longer needed, including the accidents dated before
  * cutoff_ms.  Sets *more if some are left. */

@@ -1125,13 +1125,26 @@ static void an_undecided_mass_change_keeps_all_its_versions(void **state)
 	b_removes(&p, 0, LIMIT / 2);
 	settle(&p);
 	b_removes(&p, LIMIT / 2, FILES);
-	expire(&p);
+	settle(&p);
 	assert_int_equal(collect(&p.a, everything).bytes[COLLECT_ALERT] / PAIR_CHUNK, FILES);
 	assert_int_equal(alerts_find(node_view(p.a.node), &p.b.config.device.pub, &alert), ERR_OK);
 	assert_int_equal(
 		pair_step(&p.a, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert}),
 		ERR_OK);
 	settle(&p);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void an_expired_alert_keeps_nothing(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start_guarded(&p, true);
+	b_removes(&p, 0, FILES);
+	settle(&p);
+	assert_int_equal(blocks(&p.a), FILES);
+	pass(&p, 4 * HOUR_MS);
 	assert_int_equal(blocks(&p.a), 0);
 }
 
@@ -1142,6 +1155,8 @@ static void the_author_of_a_mass_change_keeps_all_that_it_replaces(void **state)
 
 	(void)state;
 	start_guarded(&p, true);
+	restart(&p.a, 10 * KEEP_MS); /* the alert lasts as long as the history */
+	pair_link(&p);
 	(void)pair_put(&p.a, "edited", chunks(100, 1));
 	(void)pair_put(&p.a, "removed", chunks(101, 1));
 	for (unsigned k = 0; k < FILES; k++) {
@@ -1154,12 +1169,14 @@ static void the_author_of_a_mass_change_keeps_all_that_it_replaces(void **state)
 	pair_edit(&p.a, "edited", chunks(102, 1));
 	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
 	expire(&p);
+	(void)collect(&p.a, everything);
 	assert_int_equal(blocks(&p.a), FILES + 3);
 	assert_int_equal(alerts_find(node_view(p.a.node), &p.a.config.device.pub, &alert), ERR_OK);
 	assert_int_equal(
 		pair_step(&p.a, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert}),
 		ERR_OK);
 	settle(&p);
+	(void)collect(&p.a, everything);
 	assert_int_equal(blocks(&p.a), 1);
 }
 
@@ -1552,6 +1569,7 @@ int main(void)
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
 		cmocka_unit_test(a_version_is_loaded_for_a_restore),
 		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
+		cmocka_unit_test(an_expired_alert_keeps_nothing),
 		cmocka_unit_test(the_author_of_a_mass_change_keeps_all_that_it_replaces),
 		cmocka_unit_test(a_few_removals_wait_only_for_the_window),
 		cmocka_unit_test(a_promoted_copy_keeps_its_base),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* ignore.c - a pattern is cut at its slashes, and each part is left to fnmatch(3) */
-#include "fuse/ignore/ignore.h"
+#include "base/ignore.h"
 #include "base/room.h"
 #include "base/text.h"
 #include <fnmatch.h>

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+/* adopt_gitignore.h - offer to ignore the directories that git ignores */
+#ifndef ADOPT_GITIGNORE_H
+#define ADOPT_GITIGNORE_H
+
+#include "config/exits.h"
+
+/* List such directories in all work trees below dir, and ask whether to add them to its rules for
+ * this device.  This needs a terminal.  It does nothing if git is not installed. */
+enum exits adopt_gitignore_offer(const char *dir);
+
+#endif

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: MIT
+/* harm.c - see harm.h */
+#include "replica/tree/view/harm.h"
+#include "base/duration.h"
+#include "base/ignore.h"
+#include "base/text.h"
+#include "codec/manifest.h"
+#include "replica/tree/rows.h"
+#include "replica/tree/view/trash.h"
+
+#define PATH_BYTES 512 /* a .gitignore that is further from a file does not apply */
+#define GITIGNORES_MAX 4 /* the nearest ones are read */
+
+/* These lists are for text_is_one_of(). */
+static const char tool_dirs[] =
+	"node_modules bower_components __pycache__ site-packages .venv .tox .mypy_cache "
+	".pytest_cache .ruff_cache .gradle .next .nuxt .svelte-kit .parcel-cache .dart_tool "
+	".zig-cache .stack-work dist-newstyle cmakefiles autom4te.cache .deps .libs";
+static const char project_dirs[] = "build _build builddir cmake-build-debug cmake-build-release "
+				   "target dist out obj vendor venv coverage _site";
+static const char output_suffixes[] = "o lo pyc class rlib rmeta gcda gcno";
+static const char document_suffixes[] = "pdf odt ods odp doc docx xls xlsx ppt pptx csv jpg jpeg "
+					"heic tif tiff dng cr2 cr3 nef arw psd mp3 wav mov mp4";
+
+/* ---- names ---- */
+
+static bool has_suffix(struct bytes name, const char *suffixes)
+{
+	const uint8_t *dot = memrchr(name.at, '.', name.len);
+
+	return dot && text_is_one_of(text_after(name, (size_t)(dot + 1 - name.at)), suffixes);
+}
+
+static bool find_file(struct view *v, struct inode_id dir, const char *name, struct inode_id *ret)
+{
+	struct walk w = cells_places(dir, bytes_text(name));
+	struct place_row p;
+
+	if (!cells_places_next(v, &w, &p))
+		return false;
+	*ret = p.i;
+	return true;
+}
+
+static bool find_dir(struct view *v, struct inode_id dir, const char *name, struct inode_id *ret)
+{
+	struct walk w = dirs_children(dir, bytes_text(name));
+	struct stamp born;
+
+	return dirs_children_next(v, &w, ret, &born);
+}
+
+static bool is_project(struct view *v, struct inode_id dir)
+{
+	static const char *const files[] = {
+		"Makefile", "configure",    "CMakeLists.txt", "meson.build",      "Cargo.toml",
+		"go.mod",   "package.json", "composer.json",  "Gemfile",          "pyproject.toml",
+		"setup.py", "pom.xml",      "build.gradle",   "build.gradle.kts", ".gitignore"};
+	struct inode_id unused;
+
+	for (size_t k = 0; k < ARRAY_LEN(files); k++)
+		if (find_file(v, dir, files[k], &unused))
+			return true;
+	return false;
+}
+
+bool harm_is_output_name(struct bytes name)
+{
+	return text_is_one_of(name, tool_dirs) || text_is_one_of(name, project_dirs);
+}
+
+/* ---- git ---- */
+
+/* Unlike gitdir.h, this also knows a git directory that is half removed. */
+static bool is_git(struct view *v, struct inode_id dir, struct bytes name)
+{
+	struct inode_id unused;
+
+	return has_suffix(name, "git") ||
+	       (find_dir(v, dir, "objects", &unused) && find_dir(v, dir, "refs", &unused));
+}
+
+/* Return true if a repository is in working order, and has got a new pack within an hour. */
+static bool is_repacking(struct view *v, struct inode_id git, int64_t now_ms)
+{
+	struct inode_id head, objects, packs;
+	auto_dir d = {0};
+
+	if (!find_file(v, git, "HEAD", &head) || !find_dir(v, git, "objects", &objects))
+		return false;
+	if (!find_dir(v, objects, "pack", &packs) || !cells_dir(v, packs, &d))
+		return false;
+	return author_clock_within(d.mtime_ms, now_ms, HOUR_MS);
+}
+
+/* Return false for a pattern such as "*", which says nothing about the files that it matches. */
+static bool is_specific(struct bytes pattern)
+{
+	for (size_t k = 0; k < pattern.len; k++)
+		if (!strchr("*?/.", pattern.at[k]))
+			return true;
+	return false;
+}
+
+enum gitignore_verdict { GITIGNORE_SILENT, GITIGNORE_IGNORES, GITIGNORE_INCLUDES };
+
+static enum gitignore_verdict ask_gitignore(struct view *v, struct inode_id file, struct bytes path,
+					    bool is_dir)
+{
+	enum gitignore_verdict verdict = GITIGNORE_SILENT;
+	struct ignore_match match;
+	struct manifest m;
+	auto_inode i = {0};
+
+	if (!cells_inode(v, file, &i) || !i.heads_count)
+		return verdict;
+	if (manifest_decode(i.heads[0].content, &m) || !m.is_inline)
+		return verdict;
+	struct ignore *list = ignore_parse(m.data);
+
+	if (!list)
+		rows_fail(v, fail(ERR_NOMEM));
+	rows_spend(v, m.data.len * path.len / 8);
+	if (ignore_match(&list, 1, path, is_dir, &match) && is_specific(match.pattern))
+		verdict = GITIGNORE_IGNORES;
+	else if (match.line)
+		verdict = GITIGNORE_INCLUDES;
+	ignore_free(list);
+	return verdict;
+}
+
+/* Return true if git ignores an entry.  The nearest .gitignore with a matching line decides. */
+static bool is_ignored(struct view *v, struct place at, bool is_dir)
+{
+	enum gitignore_verdict verdict = GITIGNORE_SILENT;
+	uint8_t path[PATH_BYTES]; /* filled from the end, as ignore_match() takes it */
+	size_t start = sizeof(path);
+	struct inode_id file;
+	auto_dir d = {0};
+
+	for (unsigned asked = 0; asked < GITIGNORES_MAX && at.name.len < start;) {
+		path[--start] = 0;
+		start -= at.name.len;
+		memcpy(path + start, at.name.at, at.name.len);
+		if (find_file(v, at.parent, ".gitignore", &file)) {
+			verdict = ask_gitignore(v, file, text_after(BYTES_OF(path), start), is_dir);
+			asked++;
+		}
+		if (verdict != GITIGNORE_SILENT)
+			break;
+		if (inode_equal(at.parent, INODE_ROOT) || !cells_dir(v, at.parent, &d))
+			break;
+		at = *dirs_effective(&d);
+	}
+	return verdict == GITIGNORE_IGNORES;
+}
+
+/* ---- the rule ---- */
+
+/* What a directory means for the files below it.  A later kind overrides an earlier one. */
+enum area {
+	AREA_PLAIN,
+	AREA_OUTPUT, /* only documents count */
+	AREA_GIT,
+	AREA_TOOL /* nothing counts */
+};
+
+static enum area area_of(struct view *v, struct inode_id dir, const struct place *at)
+{
+	if (text_is_one_of(at->name, tool_dirs))
+		return AREA_TOOL;
+	if (is_git(v, dir, at->name))
+		return AREA_GIT;
+	if (text_is_one_of(at->name, project_dirs) && is_project(v, at->parent))
+		return AREA_OUTPUT;
+	return AREA_PLAIN;
+}
+
+static bool is_generated_file(enum area area, struct bytes name)
+{
+	if (area == AREA_OUTPUT)
+		return !has_suffix(name, document_suffixes);
+	return has_suffix(name, output_suffixes);
+}
+
+enum harm harm_of(struct view *v, const struct alert_author *a, const struct alert_entry *e)
+{
+	const struct place at = {e->place.parent, {e->place.name, e->place.name_len}};
+	const bool is_dir = e->type == TYPE_DIR, is_removal = e->kind == ALERT_REMOVED;
+
+	if (is_removal && dot_compare(e->dot, a->intended) == 0)
+		return HARM_INTENDED;
+	enum area area = is_dir ? area_of(v, e->inode, &at) : AREA_PLAIN;
+	struct inode_id top = e->inode;
+	auto_dir d = {0};
+
+	for (struct inode_id dir = at.parent;
+	     !inode_equal(dir, INODE_ROOT) && cells_dir(v, dir, &d);
+	     dir = dirs_effective(&d)->parent) {
+		const enum area outer = area_of(v, dir, dirs_effective(&d));
+
+		if (outer > area) {
+			area = outer;
+			top = dir;
+		}
+	}
+	if (area == AREA_TOOL)
+		return HARM_GENERATED;
+	if (area == AREA_GIT)
+		return is_removal && is_repacking(v, top, e->wall_ms) ? HARM_GENERATED
+								      : HARM_REPOSITORY;
+	if (area == AREA_PLAIN && is_ignored(v, at, is_dir))
+		area = AREA_OUTPUT;
+	if (is_dir)
+		return area == AREA_OUTPUT ? HARM_GENERATED : HARM_FILE;
+	return is_generated_file(area, at.name) ? HARM_GENERATED : HARM_FILE;
+}
+
+/* ---- counting ---- */
+
+/* Return the area of a subdirectory.  The trash is skipped like a tool's directory. */
+static enum area area_below(struct view *v, enum area outer, struct inode_id dir)
+{
+	auto_dir d = {0};
+
+	if (!cells_dir(v, dir, &d))
+		return outer;
+	const struct place *at = dirs_effective(&d);
+	const enum area own = area_of(v, dir, at);
+
+	if (inode_equal(at->parent, INODE_ROOT) && trash_locate(v, dir, NULL))
+		return AREA_TOOL;
+	if (outer == AREA_PLAIN && own == AREA_PLAIN && is_ignored(v, *at, true))
+		return AREA_OUTPUT;
+	return MAX(outer, own);
+}
+
+uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id dir, uint64_t max)
+{
+	struct trash_walk walks[AREA_OUTPUT + 1]; /* the second is within a directory of output */
+	enum area area = AREA_PLAIN;
+	struct place_row p;
+	uint64_t files = 0;
+
+	for (trash_walk_begin(&walks[area], dir); files < max && c->rows; c->rows--) {
+		if (!trash_walk_next(v, &walks[area], &p)) {
+			if (area == AREA_PLAIN)
+				break;
+			area = AREA_PLAIN;
+			continue;
+		}
+		if (p.type != TYPE_DIR) {
+			files += !is_generated_file(area, (struct bytes){p.name, p.name_len}) &&
+				 (!c->counts || c->counts(v, c->arg, p.i));
+			continue;
+		}
+		const enum area inner = area_below(v, area, p.i);
+
+		if (inner == area) {
+			trash_walk_enter(&walks[area], p.i);
+		} else if (inner == AREA_OUTPUT) {
+			area = inner;
+			trash_walk_begin(&walks[area], p.i);
+		}
+	}
+	return files;
+}

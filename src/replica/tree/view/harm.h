@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * harm.h - decide which changes count towards an alert
+ *
+ * The rule: a change counts unless a tool still has the file, or can make it again.
+ *
+ * HARM_INTENDED	git removed the file during a checkout, or "ignore apply" unshared it.  Only
+ *			the author can know that, so it says so with a DECISION_INTENDED.
+ * HARM_GENERATED	The file is an installed package or build output, or git has just packed it.
+ * HARM_REPOSITORY	Any other change in a git directory.  Every commit makes a few, so they
+ *			count only towards the high limit of a mass change.
+ * HARM_FILE		Everything else.  Being in a work tree excuses nothing.
+ *
+ * Build output has a well-known name, or git ignores it.  People also keep photos and documents out
+ * of git, so those count all the same.  The replica cannot read chunks, so it knows a .gitignore
+ * only if its manifest is inline.
+ *
+ * An author can arrange each of these excuses, so oplog/brake accepts none of them.
+ *
+ * These functions read only rows, and work while a record is applied.  Failures are in v->bad.
+ */
+#ifndef HARM_H
+#define HARM_H
+
+#include "replica/tree/history/alert_rows.h"
+
+/* Judge the change that an entry describes. */
+enum harm harm_of(struct view *v, const struct alert_author *a, const struct alert_entry *e);
+
+/* Return true for the usual name of a directory of packages or build output in a project. */
+bool harm_is_output_name(struct bytes name);
+
+struct harm_census {
+	/* Optional: return false to leave a file out. */
+	bool (*counts)(struct view *v, const void *arg, struct inode_id file);
+	const void *arg;
+	uint32_t rows; /* that may still be read */
+};
+/* Count up to max files below a directory whose loss would be HARM_FILE, without the trash.  To
+ * save time, only directories are compared with a .gitignore. */
+uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id dir, uint64_t max);
+
+#endif
