@@ -19,5 +19,6 @@ libsys_a_SOURCES += \
 	src/folder/jobs.c src/folder/jobs.h \
 	src/folder/outgoing.c src/folder/outgoing.h \
 	src/folder/plain.c src/folder/plain.h \
+	src/folder/plain_journal.c src/folder/plain_journal.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

@@ -5,7 +5,7 @@
  * A write goes to the plain file.  Then a PLAIN entry with its checksum goes to the journal, and
  * then the replica is told that the range is a hole, which sets size and time.  After a power
  * failure the journal is cut at the first such entry whose bytes are missing.  A later rename is
- * therefore never seen without the contents, although nothing is flushed for it.
+ * therefore never seen without the contents, although nothing is flushed for it (plain_journal.h).
  *
  * Some files stay in blocks.  Small ones are cheaper there.  Large ones of an older store would
  * have to be copied, so they wait until they are rewritten.  SQLite's files are overwritten in
@@ -19,14 +19,12 @@
  *     taken before the node's lock.  Readers do not take it, and try again if their file has gone
  */
 #include "folder/plain.h"
+#include "folder/plain_journal.h"
 #include "replica/content/extents.h"
 #include "replica/parts/fs/node_plain.h"
-#include "replica/step/step.h"
 #include <pthread.h>
 
 #define MUTEXES 64
-#define ENTRY_HEAD 5 /* kind and length */
-#define ENTRY_BODY 44
 #define HEAD_BYTES 16 /* of a file: enough to recognize SQLite's formats */
 #define DATABASE_PAGE_MAX 65536
 #define COPY_BYTES (1u << 20)
@@ -84,22 +82,14 @@ static void discard(struct plain *p, struct plain_id id)
 
 /* ---- journal entries ---- */
 
-/* Record that a plain file has these bytes at off.  Without bytes, it is at least off long. */
-static enum err describe(struct plain *p, struct plain_id id, uint64_t off, struct bytes data)
+static enum err append(struct plain *p, const struct plain_entry *entry)
 {
-	uint8_t payload[ENTRY_HEAD + ENTRY_BODY];
+	uint8_t payload[PLAIN_JOURNAL_BYTES];
 	struct wr w = {.at = payload, .room = sizeof(payload)};
 
-	wr_u8(&w, J_PLAIN);
-	wr_u32(&w, ENTRY_BODY);
-	wr_u64(&w, id.inode.inc);
-	wr_u64(&w, id.inode.op);
-	wr_u64(&w, id.number);
-	wr_u64(&w, off);
-	wr_u32(&w, (uint32_t)data.len);
-	wr_u64(&w, data.len ? hash_xxh(data, 0) : 0);
+	plain_journal_encode(entry, &w);
 	p->c.lock(p->c.arg);
-	enum err e = plaindir_described(p->dir, id, off, (uint32_t)data.len,
+	enum err e = plaindir_described(p->dir, entry->id, entry->off, entry->len,
 					files_journal_end(p->c.files));
 
 	if (!e)
@@ -108,47 +98,11 @@ static enum err describe(struct plain *p, struct plain_id id, uint64_t off, stru
 	return e;
 }
 
-static enum err verify(struct plaindir *dir, struct plain_id id, uint64_t off, uint32_t len,
-		       uint64_t sum)
+/* Record that a plain file has these bytes at off.  Without bytes, it is at least off long. */
+static enum err describe(struct plain *p, struct plain_id id, uint64_t off, struct bytes data)
 {
-	uint8_t *b = malloc((size_t)len + 1);
-
-	if (!b)
-		return fail(ERR_NOMEM);
-	enum err e = len || !off ? plaindir_read(dir, id, off, b, len)
-				 : plaindir_read(dir, id, off - 1, b, 1);
-
-	if (e == ERR_DAMAGED || (!e && len && hash_xxh((struct bytes){b, len}, 0) != sum))
-		e = ERR_NODATA;
-	free(b);
-	return e == ERR_IO ? ERR_OK : e; /* a bad sector costs only its own bytes */
-}
-
-enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, bool doubted,
-		      bool read_only)
-{
-	struct rd r = rd_of(payload);
-	struct plain_id id;
-
-	if (rd_u8(&r) != J_PLAIN || plaindir_is_synced(dir, at - JOURNAL_HEAD))
-		return ERR_OK;
-	const uint32_t body = rd_u32(&r);
-
-	id.inode.inc = rd_u64(&r);
-	id.inode.op = rd_u64(&r);
-	id.number = rd_u64(&r);
-	const uint64_t off = rd_u64(&r);
-	const uint32_t len = rd_u32(&r);
-	const uint64_t sum = rd_u64(&r);
-
-	if (body != ENTRY_BODY || !rd_done(&r) || len > DATA_SEGMENT_BYTES)
-		return fail(ERR_DAMAGED);
-	enum err e = read_only ? ERR_OK : plaindir_redo_writes(dir, id, off, len);
-
-	if (!e && doubted)
-		e = verify(dir, id, off, len, sum);
-	/* A killed daemon has not flushed it. */
-	return e ? e : plaindir_described(dir, id, off, len, at - JOURNAL_HEAD);
+	return append(p, &(struct plain_entry){id, off, (uint32_t)data.len,
+					       data.len ? hash_xxh(data, 0) : 0});
 }
 
 /* ---- the life of a plain file ---- */
@@ -312,20 +266,99 @@ static enum err write_hole(struct plain *p, uint64_t file, uint64_t off, uint32_
 	return p->c.step(p->c.arg, &ev);
 }
 
-/* Sync the store if the journal has an unsynced checksum of bytes that are about to change. */
-static enum err prepare_change(struct plain *p, struct plain_id id, uint64_t off, uint64_t len)
+/* New contents for the range [off, end) of a plain file. */
+struct patch {
+	struct plain_id id;
+	uint64_t size; /* of the file */
+	uint64_t off, end;
+	const uint8_t *data; /* NULL: a hole */
+};
+
+static struct bytes patch_data(const struct patch *c)
 {
-	return plaindir_has_unsynced(p->dir, id, off, len) ? files_sync(p->c.files) : ERR_OK;
+	return (struct bytes){c->data, (size_t)(c->end - c->off)};
+}
+
+static enum err patch_file(struct plain *p, const struct patch *c)
+{
+	return c->data ? plaindir_write(p->dir, c->id, c->size, c->off, patch_data(c))
+		       : plaindir_punch(p->dir, c->id, c->off, c->end - c->off);
+}
+
+/* Apply a patch to bytes that no recovery would compare with a checksum. */
+static enum err patch_synced(struct plain *p, const struct patch *c)
+{
+	const enum err e = patch_file(p, c);
+
+	return e || !c->data ? e : describe(p, c->id, c->off, patch_data(c));
+}
+
+/* Set the checksum that a range will have after a patch within it. */
+static enum err predict_checksum(struct plain *p, const struct patch *c, struct plain_entry *range)
+{
+	assert(c->off >= range->off && c->end <= range->off + range->len);
+	uint8_t *b = malloc(range->len);
+	const enum err e = b ? plaindir_read(p->dir, c->id, range->off, b, range->len) : ERR_NOMEM;
+
+	if (!e) {
+		if (c->data)
+			memcpy(b + (c->off - range->off), c->data, patch_data(c).len);
+		else
+			memset(b + (c->off - range->off), 0, patch_data(c).len);
+		range->sum = hash_xxh((struct bytes){b, range->len}, 0);
+	}
+	free(b);
+	return e;
+}
+
+/* Apply a patch within the unsynced range [start, end). */
+static enum err patch_unsynced(struct plain *p, const struct patch *c, uint64_t start, uint64_t end)
+{
+	struct plain_entry range = {.id = c->id, .off = start, .len = (uint32_t)(end - start)};
+
+	/* Only a failed write leaves a range beyond the size.  A sync makes the checksum obsolete.
+	 */
+	if (end > c->size || predict_checksum(p, c, &range)) {
+		const enum err e = files_sync(p->c.files);
+
+		return e ? e : patch_synced(p, c);
+	}
+	enum err e = append(p, &(struct plain_entry){.id = c->id, .off = end, .sum = range.sum});
+
+	if (!e)
+		e = patch_file(p, c);
+	return e ? e : append(p, &range);
+}
+
+/* Apply a patch in parts, which end at the borders of the unsynced ranges. */
+static enum err patch_apply(struct plain *p, struct patch rest)
+{
+	while (rest.off < rest.end) {
+		uint64_t start, end;
+		struct patch part = rest;
+
+		if (!plaindir_next_unsynced(p->dir, rest.id, rest.off, &start, &end))
+			return patch_synced(p, &rest);
+		const bool is_within = start <= rest.off;
+
+		part.end = MIN(rest.end, is_within ? end : start);
+		const enum err e =
+			is_within ? patch_unsynced(p, &part, start, end) : patch_synced(p, &part);
+
+		if (e)
+			return e;
+		if (rest.data)
+			rest.data += part.end - part.off;
+		rest.off = part.end;
+		rest.size = MAX(rest.size, part.end);
+	}
+	return ERR_OK;
 }
 
 static enum err write_plain(struct plain *p, const struct target *t, uint64_t off,
 			    struct bytes data)
 {
-	enum err e = prepare_change(p, t->id, off, data.len);
-
-	if (!e)
-		e = plaindir_write(p->dir, t->id, t->size, off, data);
-	return e ? e : describe(p, t->id, off, data);
+	return patch_apply(p, (struct patch){t->id, t->size, off, off + data.len, data.at});
 }
 
 /* Find the next range of at most PLAIN_MIN_BYTES, from *off on, that the replica has bytes for. */
@@ -482,9 +515,8 @@ static enum err zero_plain(struct plain *p, const struct target *t, struct event
 	enum err e = ev->zero.keep_size ? ERR_OK : grow(p, t, off + len);
 
 	if (!e)
-		e = prepare_change(p, t->id, off, len);
-	if (!e && off < t->size)
-		e = plaindir_punch(p->dir, t->id, off, MIN(len, t->size - off));
+		e = patch_apply(p,
+				(struct patch){t->id, t->size, off, MIN(off + len, t->size), NULL});
 	return e ? e : p->c.step(p->c.arg, ev);
 }
 

@@ -46,10 +46,6 @@ void plain_free(struct plain *p); /* accepts NULL */
 
 /* ---- recovery ---- */
 
-/* Look at a journal frame before it is replayed.  If it is doubted, returns ERR_NODATA
- * for a frame that describes bytes which are not in their plain file. */
-enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, bool doubted,
-		      bool read_only) MUST_USE;
 /* Discard the plain files that no file needs.  Call it once the open files have been restored. */
 void plain_sweep(struct plain *p);
 

@@ -14,8 +14,8 @@
  * I3  only a sync frees an entry, and it does not free one that is in the dirty list
  * I4  bytes beyond the replica's size are left by a crash or a failed write.  They are durably cut
  *     off before the file grows over them
- * I5  bytes that have a checksum at or after "synced" are not changed, because a recovery would cut
- *     the journal there.  The table of unsynced ranges lists them, so these never overlap
+ * I5  the table of unsynced ranges lists the bytes that have a checksum at or after "synced".  Such
+ *     a range gets a new checksum only as a whole, so the ranges never overlap
  */
 #include "store/plaindir.h"
 #include "base/hash.h"
@@ -598,16 +598,20 @@ enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off
 	return e;
 }
 
-bool plaindir_has_unsynced(struct plaindir *d, struct plain_id id, uint64_t off, uint64_t len)
+bool plaindir_next_unsynced(struct plaindir *d, struct plain_id id, uint64_t off,
+			    uint64_t *ret_start, uint64_t *ret_end)
 {
 	const struct range_key from = range_key_of(id, off);
 	struct bytes key, value;
 
 	(void)pthread_mutex_lock(&d->lock);
 	const bool has = map_next(d->unsynced, BYTES_OF(from.at), true, &key, &value) &&
-			 memcmp(key.at, from.at, KEY_BYTES) == 0 &&
-			 range_in(value).start < off + len;
+			 memcmp(key.at, from.at, KEY_BYTES) == 0;
 
+	if (has) {
+		*ret_start = range_in(value).start;
+		*ret_end = bytes_get_be64(key.at + KEY_BYTES);
+	}
 	(void)pthread_mutex_unlock(&d->lock);
 	return has;
 }

@@ -66,9 +66,10 @@ enum err plaindir_seek(struct plaindir *d, struct plain_id id, uint64_t size, bo
  * The frame has the checksum of len bytes at off. */
 enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off, uint32_t len,
 			    uint64_t journal_at) MUST_USE;
-/* Return true if a recovery could compare a byte of this range with a checksum.  The store must
- * then be synced before the range is changed. */
-bool plaindir_has_unsynced(struct plaindir *d, struct plain_id id, uint64_t off, uint64_t len);
+/* Find the first range [*ret_start, *ret_end) that ends after off, and that a recovery could
+ * compare with a checksum.  Returns false if there is none.  Changing it needs a new checksum. */
+bool plaindir_next_unsynced(struct plaindir *d, struct plain_id id, uint64_t off,
+			    uint64_t *ret_start, uint64_t *ret_end);
 /* Return true if the file that such a frame describes is known to have been flushed since. */
 bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at);
 /* Call the first before the journal is synced up to journal_end, and the second after that.  One

@@ -28,6 +28,7 @@
 #include "folder/jobs/hostplain.h"
 #include "folder/jobs/hostrebuild_job.h"
 #include "folder/outgoing.h"
+#include "folder/plain_journal.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
@@ -144,6 +145,7 @@ struct walking {
 	struct host *h;
 	uint64_t journal; /* where the replay begins */
 	bool doubted; /* a power cut may have taken what is behind */
+	struct plain_recovery plain;
 	bool is_refused; /* the replica cannot go on from the index's rows */
 	uint64_t bytes, total; /* for on_replay() */
 };
@@ -227,8 +229,7 @@ static enum err check_frame(const struct walking *w, uint64_t at, struct bytes p
 {
 	const enum err e = w->doubted ? content_written(payload, check_written, w->h) : ERR_OK;
 
-	return e ? e
-		 : plain_replay(files_plain(w->h->files), at, payload, w->doubted, w->h->looking);
+	return e ? e : plain_journal_replay(&w->plain, at, payload);
 }
 
 static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
@@ -288,10 +289,18 @@ static enum err replay_journal(struct walking *w)
 {
 	struct host *h = w->h;
 	uint64_t surveyed_cut = 0, cut = 0;
-	enum err e = w->journal ? ERR_OK : start_at_floor(w, &surveyed_cut);
 
+	w->plain = (struct plain_recovery){.files = h->files,
+					   .is_doubted = w->doubted,
+					   .has_rebooted = index_rebooted(h->index),
+					   .is_read_only = h->looking};
+	enum err e = plain_journal_begin(&w->plain, w->journal);
+
+	if (!e && !w->journal)
+		e = start_at_floor(w, &surveyed_cut);
 	if (!e)
 		e = files_journal_walk(h->files, w->journal, replay_frame, w, &cut);
+	plain_journal_end(&w->plain);
 	if (e)
 		return e;
 	if (surveyed_cut + cut)

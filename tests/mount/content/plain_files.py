@@ -483,6 +483,18 @@ def power_failures(make, kind):
         machine.lose_power()
         assert read(path) in (old, new)
 
+        for renames_first in False, True:  # a header is completed, as in a zip
+            write_durably()
+            with open(one.path("new.o"), "wb", buffering=0) as f:
+                f.write(new)
+                if renames_first:
+                    os.rename(f.name, path)
+                os.pwrite(f.fileno(), b"header", 0)
+                if not renames_first:
+                    os.rename(f.name, path)
+            machine.lose_power()
+            assert read(path) in (old, b"header" + new[6:], new if renames_first else old)
+
         write_durably()
         write(path, new)
         machine.lose_power()

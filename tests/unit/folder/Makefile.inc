@@ -41,7 +41,8 @@ tests_unit_folder_test_outgoing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,-
 tests_unit_folder_test_pack_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_plain_LDADD = $(TEST_SYS_LIBS)
-tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check
+tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check \
+	-Wl,--wrap=files_sync,--wrap=plaindir_write,--wrap=plaindir_commit
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* test_plain.c - the life of a plain file when the disk is full */
+/* test_plain.c - plain files when the disk is full, and when an overwrite is interrupted */
 #include "folder/admission.h"
+#include "folder/plain_journal.h"
 #include "hostfix.h"
+#include "store/journal.h"
 #include <setjmp.h>
 #include <stdarg.h>
 // cmocka wants the headers above
@@ -10,7 +12,8 @@
 
 #define PATIENCE_MS 120000
 
-static bool refuse_opens;
+static bool refuse_opens, refuse_writes;
+static _Thread_local unsigned syncs;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
 __typeof__(admission_check) __real_admission_check, __wrap_admission_check;
@@ -19,6 +22,29 @@ enum err __wrap_admission_check(struct files *f, struct index *x, enum event_kin
 {
 	return refuse_opens && kind == EV_OPEN ? ERR_NOSPC
 					       : __real_admission_check(f, x, kind, room);
+}
+
+__typeof__(files_sync) __real_files_sync, __wrap_files_sync;
+__typeof__(plaindir_write) __real_plaindir_write, __wrap_plaindir_write;
+__typeof__(plaindir_commit) __wrap_plaindir_commit;
+
+enum err __wrap_files_sync(struct files *f)
+{
+	syncs++;
+	return __real_files_sync(f);
+}
+
+enum err __wrap_plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t off,
+			       struct bytes data)
+{
+	return refuse_writes ? ERR_FBIG : __real_plaindir_write(d, id, size, off, data);
+}
+
+/* Keep all checksums unsynced, whenever the index is flushed. */
+enum err __wrap_plaindir_commit(struct plaindir *d, uint64_t journal_end)
+{
+	(void)d, (void)journal_end;
+	return ERR_OK;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -70,10 +96,88 @@ static void test_a_refused_open_does_not_keep_a_removed_file(void **state)
 	assert_false(has_plain_file(inode));
 }
 
+struct recovery {
+	struct plain_recovery plain;
+	uint64_t end; /* of the valid frames */
+};
+
+static enum err replay(void *recovery, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct recovery *r = recovery;
+	const enum err e = plain_journal_replay(&r->plain, at, payload);
+
+	r->end = e ? r->end : next;
+	return e;
+}
+
+enum kept { NOTHING, FIRST_WRITE, EVERYTHING };
+
+/* Return how much of the journal a recovery keeps.  The first write lies in [from, written). */
+static enum kept recover(uint64_t from, uint64_t written, bool has_rebooted)
+{
+	struct recovery r = {.plain = {.files = host->files,
+				       .is_doubted = true,
+				       .has_rebooted = has_rebooted,
+				       .is_read_only = true}};
+
+	assert_int_equal(plain_journal_begin(&r.plain, from), ERR_OK);
+	const enum err e = journal_scan(files_journal(host->files), from, UINT64_MAX, replay, &r);
+
+	plain_journal_end(&r.plain);
+	if (!e)
+		return EVERYTHING;
+	assert_int_equal(e, ERR_NODATA);
+	return r.end < written ? NOTHING : FIRST_WRITE;
+}
+
+/* Four zeros in a new file are overwritten with "ABCD". */
+static void test_recovery_of_an_overwrite(void **state)
+{
+	static const struct {
+		bool is_interrupted;
+		uint8_t on_disk[5];
+		enum kept after_crash, after_reboot;
+	} rows[] = {
+		{false, "ABCD", EVERYTHING, EVERYTHING}, {false, "", FIRST_WRITE, FIRST_WRITE},
+		{false, "AB", NOTHING, NOTHING},         {true, "ABCD", EVERYTHING, EVERYTHING},
+		{true, "", EVERYTHING, EVERYTHING},      {true, "AB", EVERYTHING, NOTHING},
+	};
+	struct plaindir *dir = files_plain(host->files);
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const uint8_t name[] = {(uint8_t)('a' + k)};
+		const uint64_t from = files_journal_end(host->files), off = 4094;
+		const struct inode_id inode = put_large_file(BYTES_OF(name));
+		const uint64_t written = files_journal_end(host->files);
+		struct event open = {.kind = EV_OPEN, .open = {.inode = inode, .write = true}};
+		struct plain_id id;
+
+		assert_int_equal(host_step(host, &open), ERR_OK);
+		struct event write = {.kind = EV_WRITE,
+				      .write = {.file = open.open.file, .off = off}};
+
+		syncs = 0;
+		refuse_writes = rows[k].is_interrupted;
+		assert_int_equal(host_write(host, inode, bytes_text("ABCD"), &write),
+				 rows[k].is_interrupted ? ERR_FBIG : ERR_OK);
+		refuse_writes = false;
+		assert_int_equal(syncs, 0);
+		assert_true(plaindir_find(dir, inode, &id, &(uint64_t){0}));
+		assert_int_equal(
+			plaindir_write(dir, id, off, off, (struct bytes){rows[k].on_disk, 4}),
+			ERR_OK);
+		assert_int_equal(recover(from, written, false), rows[k].after_crash);
+		assert_int_equal(recover(from, written, true), rows[k].after_reboot);
+		assert_int_equal(host_release(host, open.open.file, true), ERR_OK);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_refused_open_does_not_keep_a_removed_file),
+		cmocka_unit_test(test_recovery_of_an_overwrite),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open_private, hostfix_close);
