@@ -7,6 +7,7 @@ libfront_a_SOURCES += \
 	src/fuse/cache/nodes_due.c \
 	src/fuse/cache/nodes_hand.c \
 	src/fuse/cache/nodes_impl.h \
+	src/fuse/cache/nodes_memo.c \
 	src/fuse/cache/nodes_old.c \
 	src/fuse/cache/nodes_open.c \
 	src/fuse/cache/nodes_plain.c \

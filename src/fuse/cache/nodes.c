@@ -648,6 +648,8 @@ void nodes_forget(struct nodes *t, uint64_t nodeid, uint64_t lookups)
 	if (k) {
 		nodes_note(t, k);
 		nodes_free_unused(t, k);
+	} else {
+		nodes_memo_forget(t, nodeid);
 	}
 	pthread_mutex_unlock(&t->lock);
 }

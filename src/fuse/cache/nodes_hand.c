@@ -11,7 +11,7 @@
  * knows where), inode, lookups u64, flags u8, memo; count of handles u32, each with number u64,
  * file u64, write u8; count of names u32, each with the parent's id u64 and inode, made up u8,
  * length u8, name.  A memo: flags u8, with IS_PAGED a version, with HAS_ATIME two times i64
- * (nodes_plain.c).  A change of it is a new HANDOVER_FORMAT (daemon/handover.h).
+ * (nodes_memo.c).  A change of it is a new HANDOVER_FORMAT (daemon/handover.h).
  */
 #include "fuse/cache/nodes_impl.h"
 

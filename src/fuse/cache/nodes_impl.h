@@ -23,6 +23,12 @@ struct memo { /* what outlives the last handle of a file, for a while */
 	bool changed; /* another version came since */
 	bool has_old_size; /* the kernel has not asked for the size of that version */
 };
+struct memos { /* nodes_memo.c: those of the files that have no node */
+	struct hashtable table;
+	uint64_t *unpaged; /* a ring of node ids */
+	uint32_t unpaged_count;
+	struct memo spare;
+};
 struct knode {
 	uint64_t nodeid;
 	struct inode_id inode;
@@ -76,12 +82,12 @@ struct nodes {
 	struct knode *old_first, *old_last; /* those nodes */
 
 	struct ledger *ledger;
+	struct memos memos;
 
 	/* nodes_plain.c */
 	uint64_t lives[LIVES_MAX]; /* of the devices that made what the kernel was told of */
 	uint32_t lives_count;
 	uint8_t *marks;
-	struct memo *memos;
 	uint64_t recent[RECENT]; /* node ids told last, in a ring */
 	uint32_t recent_at;
 };
@@ -158,6 +164,14 @@ void nodes_mark(struct nodes *t, struct inode_id inode);
 void nodes_mark_all(struct nodes *t); /* nobody knows what the kernel was told of */
 bool nodes_is_marked(const struct nodes *t, struct inode_id inode);
 void nodes_note_new(struct nodes *t, uint64_t nodeid); /* for nodes_is_new() */
+void nodes_plain_hand_over(const struct nodes *t, struct wr *to);
+enum err nodes_plain_take_over(struct nodes *t, struct rd *r) MUST_USE;
+
+/* ---- nodes_memo.c; under the lock ---- */
+
+bool nodes_memos_init(struct nodes *t); /* false: no memory */
+void nodes_memos_fini(struct nodes *t);
+void nodes_memo_forget(struct nodes *t, uint64_t nodeid); /* the kernel has dropped the inode */
 /* That of a node: in the struct if there is one, or where it will be looked for when there is. */
 struct memo *nodes_memo(struct nodes *t, const struct known *is);
 struct memo *nodes_memo_seen(struct nodes *t, const struct known *is); /* NULL: nothing */
@@ -166,8 +180,8 @@ void nodes_memo_take(struct nodes *t, struct knode *k); /* which comes */
 void nodes_memos_changed(struct nodes *t); /* maybe all of them */
 void nodes_memo_put(const struct memo *m, struct wr *to);
 struct memo nodes_memo_read(uint64_t nodeid, struct rd *r);
-void nodes_plain_hand_over(const struct nodes *t, struct wr *to);
-enum err nodes_plain_take_over(struct nodes *t, struct rd *r) MUST_USE;
+void nodes_memos_hand_over(const struct nodes *t, struct wr *to);
+void nodes_memos_take_over(struct nodes *t, struct rd *r);
 
 /* Return the directory of a name.  nodes_replace() may have changed it since the name was told. */
 static inline struct inode_id nodes_dir_of(struct nodes *t, const struct kname *n)

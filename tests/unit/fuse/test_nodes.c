@@ -342,6 +342,47 @@ static void test_pages(void **state)
 	nodes_free(t);
 }
 
+static size_t hand_over_bytes(struct nodes *t)
+{
+	struct wr state = {0};
+
+	nodes_hand_over(t, &state);
+	const size_t len = state.len;
+
+	wr_fini(&state);
+	return len;
+}
+
+/* Pages are kept as long as the kernel has the inode, and no memory is needed after that. */
+static void test_pages_of_a_large_tree(void **state)
+{
+	enum { FIRST = 4, END = FIRST + 200000 };
+	struct nodes *t = nodes_new();
+	(void)state;
+
+	(void)tell(t, NODES_ROOT, "a", FIRST);
+	const size_t empty = hand_over_bytes(t);
+
+	for (int pass = 0; pass < 2; pass++)
+		for (uint64_t op = FIRST; op < END; op++) {
+			const uint64_t k = tell(t, NODES_ROOT, "a", op);
+
+			assert_int_equal(keep(t, k, (struct dot){1, op}, false), pass);
+			nodes_close_handle(t, open_as(t, k, 9, false));
+		}
+	for (uint64_t op = FIRST; op < END; op++)
+		nodes_forget(t, ids_ino(ino(op)), 2);
+	assert_int_equal(hand_over_bytes(t), empty);
+
+	/* No FORGET follows these changes, so only the latest are remembered. */
+	for (uint64_t op = FIRST; op < END; op++)
+		nodes_data_changed(t, ino(op));
+	assert_false(nodes_size_told(t, ino(FIRST)));
+	nodes_forget(t, ids_ino(ino(END - 1)), 1); /* a late one */
+	assert_true(nodes_size_told(t, ino(END - 1)));
+	nodes_free(t);
+}
+
 /* Random traffic keeps all invariants, and in the end nothing is left. */
 static void test_random(void **state)
 {
@@ -669,6 +710,7 @@ int main(void)
 		cmocka_unit_test(test_names_move),
 		cmocka_unit_test(test_untold_name_is_due),
 		cmocka_unit_test(test_pages),
+		cmocka_unit_test(test_pages_of_a_large_tree),
 		cmocka_unit_test(test_random),
 		cmocka_unit_test(test_stub),
 		cmocka_unit_test(test_made_up),
