@@ -162,31 +162,38 @@ uint64_t answer_program(struct mount *m)
 	return callers_program(m->callers, (pid_t)request->pid, request->uid, clock_usec());
 }
 
+/* Return true if tar may look at a file's times without first sending another request. */
+static bool tar_may_look(struct mount *m, struct inode_id inode, const struct stat *st,
+			 struct inode_id dir)
+{
+	/* tar opens a file before it compares the times, unless there is nothing to read. */
+	if (!S_ISREG(st->st_mode) || !st->st_size)
+		return true;
+	/* With hard links, dir has only one of the names. */
+	for (const struct tar_scan *scan = m->tar_scans; scan; scan = scan->next)
+		if (st->st_nlink > 1 || inode_equal(scan->dir, dir))
+			return true;
+	return nodes_may_be_open_by_tar(m->nodes, inode);
+}
+
 /*
  * In a work tree, git needs the author's ctime, and "tar -g" needs that of the arrival.  The kernel
- * cannot cache both, and without its cache "git status" is slow.  So caching stops only while
- * the file is open, or tar has its directory open.  tar opens a file before it compares the times,
- * unless there is nothing to read.
- * Return true if *st depends on the caller.
+ * cannot cache both, and without its cache "git status" is slow.  So caching stops only while tar
+ * may look.  Return true if the kernel must not cache *st.
  */
 static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *st)
 {
 	const int64_t arrival = S_ISDIR(st->st_mode) ? 0 : unionfs_hidden_ctime(m->fs, inode);
 	const struct fuse_in_header *request = context_request();
-	const struct tar_scan *scan = m->tar_scans;
 	struct shown s;
 
 	if (!arrival || unionfs_find(m->fs, inode, &s))
 		return false;
-	while (scan && !inode_equal(scan->dir, s.at))
-		scan = scan->next;
-	const bool is_tar = callers_is_tar(answer_program(m), request->uid);
-
-	if (is_tar && arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
+	if (!callers_is_tar(answer_program(m), request->uid))
+		return tar_may_look(m, inode, st, s.at);
+	if (arrival > st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec)
 		st->st_ctim = from_ns(arrival);
-	/* With hard links, s is only one of the names. */
-	return is_tar || scan || nodes_open_file(m->nodes, inode) || st->st_nlink > 1 ||
-	       !S_ISREG(st->st_mode) || !st->st_size;
+	return true;
 }
 
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)

@@ -112,6 +112,12 @@ static bool writes(const struct fuse_file_info *fi)
 	return (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
 }
 
+static void note_writer(struct mount *m, struct inode_id inode)
+{
+	if (m->on_writer && unionfs_is_shared(m->fs, inode))
+		m->on_writer();
+}
+
 /* take_file: it is open already, and released on error; or 0. */
 static enum err open_file(struct mount *m, const struct known *k, uint64_t take_file,
 			  struct fuse_file_info *fi, struct handle **ret)
@@ -152,8 +158,8 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	/* This handle would read its own appends from the wrong pages: see note_write(). */
 	if (opened.has_old_size && opened.reads_appends)
 		fi->direct_io |= m->direct_writes_are_coherent;
-	if (write && m->on_writer && unionfs_is_shared(m->fs, k->inode))
-		m->on_writer();
+	if (write)
+		note_writer(m, k->inode);
 	*ret = h;
 	return ERR_OK;
 }
@@ -230,8 +236,11 @@ void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
 }
 
 /* Invalidate the ctime that answer.c adjusts for tar. */
-static void note_tar_open(struct mount *m, const struct known *k)
+static void note_tar_open(struct mount *m, struct handle *h)
 {
+	const struct known *k = &h->is;
+
+	__atomic_store_n(&h->by_tar, true, __ATOMIC_RELAXED);
 	unionfs_lock(m->fs);
 	const bool is_hidden = unionfs_hidden_ctime(m->fs, k->inode) != 0;
 
@@ -271,7 +280,7 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
 		notify_attr_now(m->notify, nodeid);
 	if (!e && !h->write && callers_is_tar(answer_program(m), fuse_req_ctx(req)->uid))
-		note_tar_open(m, &k);
+		note_tar_open(m, h);
 	const uint64_t now = clock_usec();
 	const uint64_t turn =
 		e || h->write ? now : callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
@@ -436,6 +445,7 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		answer_error(req, e);
 	else
 		(void)fuse_reply_write(req, size);
+	note_writer(m, w.to.inode);
 }
 
 void handles_ioctl(fuse_req_t req, fuse_ino_t nodeid, unsigned command, void *arg,
@@ -472,8 +482,10 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	close_file(m, h);
 	answer_error(req, ERR_OK);
 	numbers_end(&m->open, number); /* nobody else has it as long as this may be repeated */
-	if (wrote)
+	if (wrote) {
 		journals_after_write(m, inode);
+		note_writer(m, inode);
+	}
 }
 
 void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi)

@@ -53,6 +53,7 @@ struct handle { /* one open file */
 	bool absent; /* atomic: a read through it has met absent bytes */
 	uint64_t opened_usec; /* atomic; 0: by the daemon before */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */
+	bool by_tar; /* atomic: tar has opened it */
 	uint32_t opener; /* atomic: the thread that opened it; 0: unknown */
 	struct handle *next, *prev;
 };
@@ -88,6 +89,8 @@ struct nodes_state {
 void nodes_state(struct nodes *t, const struct known *k, struct nodes_state *ret);
 bool nodes_is_written(struct nodes *t, const struct known *k); /* open for writing */
 bool nodes_have_writers(struct nodes *t); /* whether any file is */
+/* Return true if tar may have the file open.  The opener of an inherited handle is unknown. */
+bool nodes_may_be_open_by_tar(struct nodes *t, struct inode_id inode);
 void nodes_not_plain(struct nodes *t, const struct known *k); /* struct handle says so */
 /*
  * The kernel is about to be told that name in parent is inode, of which dir says whether it is a

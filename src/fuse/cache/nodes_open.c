@@ -66,6 +66,19 @@ bool nodes_have_writers(struct nodes *t)
 	return any;
 }
 
+bool nodes_may_be_open_by_tar(struct nodes *t, struct inode_id inode)
+{
+	bool may = false;
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find(t, inode);
+	for (const struct handle *h = k ? k->open : NULL; h && !may; h = h->next)
+		may = __atomic_load_n(&h->by_tar, __ATOMIC_RELAXED) ||
+		      !__atomic_load_n(&h->opened_usec, __ATOMIC_RELAXED);
+	pthread_mutex_unlock(&t->lock);
+	return may;
+}
+
 bool nodes_others_may_map(struct nodes *t, const struct handle *h)
 {
 	bool may = false;

@@ -2,6 +2,7 @@
 """rest - a daemon of which nothing is asked gives back what it does not need, and then sleeps"""
 
 import errno
+import fcntl
 import glob
 import os
 import subprocess
@@ -54,6 +55,17 @@ def alone(make):
     a.kill()
     a.start()
     assert read(a.path("f")) == data + b"more"
+
+
+@pytest.mark.slow(35)
+def with_an_idle_open_file(make):
+    """It sleeps, but still finds a lock that is taken much later."""
+    a = make("alpha")
+    a.create()
+    with open(a.path("f"), "wb") as f:
+        falls_asleep(a.pid())
+        fcntl.flock(f, fcntl.LOCK_EX)
+        eventually(lambda: a.json("claims")["claims"], what="the claim", pause=1)
 
 
 @pytest.mark.slow(35)

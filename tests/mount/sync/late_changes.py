@@ -9,6 +9,7 @@ import pytest
 from devices import eventually, pair, read, same, write
 from git_workload import apart, git
 from released import Released030
+from thrift import grows
 
 
 def times(device, *names):
@@ -110,6 +111,19 @@ def tar_finds_late_changes_in_a_work_tree(make, arguments):
     assert times(b, *changed) == times(a, *changed)  # the kernel now has them in its cache
     assert back_up() == changed
     assert times(b, *changed) == times(a, *changed)
+
+
+def the_rule_for_tar_costs_other_programs_no_requests(make):
+    a, b = pair(make)
+    os.makedirs(a.path("r/.git"))
+    with apart(a, b):
+        for name in "r/open", "r/linked":
+            write(a.path(name), b"text")
+        os.link(a.path("r/linked"), a.path("r/link"))
+    subprocess.check_output(["tar", "cf", "-", "r"], cwd=b.dir)
+    pid, names = b.pid(), ["r/open", "r/link"] * 100
+    with open(b.path("r/open"), "rb"):
+        eventually(lambda: grows(pid, "syscr", lambda: times(b, *names)) < 50, what="cached times")
 
 
 def tar_sees_one_ctime_while_it_reads_a_file(make):

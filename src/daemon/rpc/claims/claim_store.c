@@ -7,17 +7,22 @@
 #include "os/fdio.h"
 #include "os/range_lock.h"
 #include "store/suspect.h"
+#include <limits.h>
 
 #define CHECK_MS 500
+#define CLAIMED_CHECK_MS 10000 /* while the open files are idle, and some are claimed */
+#define IDLE_CHECK_MS 30000 /* while they are idle, and none is claimed */
+#define NO_CHECK UINT_MAX
+#define ACTIVE_USEC 3000000 /* files are idle if claim_store_wake() was not called for so long */
 #define SAMPLE_USEC 900000 /* reading /proc/locks briefly stops all locking on the machine */
-#define REMIND_USEC 30000000 /* under LINK_DEAD_MS, after which an idle session gets few pings */
+#define REMIND_USEC 25000000 /* under LINK_DEAD_MS, after which an idle session gets few pings */
 #define LOCK_SLOTS (CLAIMS_SLOTS / 2) /* the rest is left for the user */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 /* These are under the mutex. */
 static struct daemon *watched; /* NULL after claim_store_stop() */
-static bool has_thread;
+static bool has_thread, is_resting;
 static _Atomic bool is_due; /* may be read without it */
 
 static enum err set(struct host *h, const struct claim *c, const struct device_id *forced_by,
@@ -205,60 +210,76 @@ static bool release_unlocked(struct host *h, struct long_locks *locks)
 	return any;
 }
 
-/* Update the claims for long locks.  Return true if there is nothing left to watch. */
-static bool review_locks(struct daemon *d, struct folder *f)
+/* Update the claims for long locks.  Return the time until the next look, if the files are idle. */
+static unsigned review_locks(struct daemon *d, struct folder *f)
 {
 	if (f->locks && clock_usec() < f->locks->sampled_usec + SAMPLE_USEC)
-		return false;
+		return CHECK_MS;
 	struct long_locks *locks = long_locks_sample(d, f, f->locks);
 
 	if (!locks)
-		return false;
+		return CHECK_MS;
 	free(f->locks);
 	f->locks = locks;
 	(void)pthread_mutex_lock(&mutex);
 	const bool has_claims = release_unlocked(f->host, locks);
+	bool has_new_lock = false;
 
 	/* A lock is claimed only once, so that "release --force" lasts. */
-	for (struct long_lock *l = locks->at; l < locks->at + locks->count; l++)
+	for (struct long_lock *l = locks->at; l < locks->at + locks->count; l++) {
+		has_new_lock |= l->since_usec && !l->is_handled;
 		if (l->is_long && !l->is_handled)
 			l->is_handled = !protects_locks(d, f) || claim_locked(d, f->host, l);
+	}
 	(void)pthread_mutex_unlock(&mutex);
 	if (has_claims && locks->sampled_usec >= locks->reminded_usec + REMIND_USEC) {
 		locks->reminded_usec = locks->sampled_usec;
 		(void)!host_step(f->host, &(struct event){.kind = EV_REMIND});
 	}
-	return !has_claims && !locks->count;
+	if (has_new_lock)
+		return CHECK_MS;
+	if (has_claims)
+		return CLAIMED_CHECK_MS;
+	return locks->count ? IDLE_CHECK_MS : NO_CHECK;
 }
 
 /* ---- the thread ---- */
 
-static bool end_all(struct daemon *d)
+/* Look at all folders.  Return the time until the next look, as review_locks() does. */
+static unsigned review_all(struct daemon *d)
 {
-	bool is_done = true;
+	unsigned pause_ms = NO_CHECK;
 	struct folder *f;
 
 	for (uint32_t k = 0; (f = loop_at(d->loop, k)); k++) {
-		is_done &= claim_store_end(d, f->host, 0, 0, &(bool){false});
-		is_done &= review_locks(d, f);
+		if (!claim_store_end(d, f->host, 0, 0, &(bool){false}))
+			pause_ms = CHECK_MS;
+		const unsigned locks_ms = review_locks(d, f);
+
+		pause_ms = MIN(pause_ms, locks_ms);
 		loop_put(d->loop, f);
 	}
-	return is_done;
+	return pause_ms;
 }
 
 static void *watch(void *daemon)
 {
+	unsigned pause_ms = CHECK_MS;
+	uint64_t active_usec = 0;
+
 	(void)pthread_mutex_lock(&mutex);
-	while (watched && is_due) {
-		const struct timespec until = clock_in_ms(CHECK_MS);
+	while (watched && (is_due || pause_ms != NO_CHECK)) {
+		is_resting = !is_due && clock_usec() >= active_usec + ACTIVE_USEC;
+		const struct timespec until = clock_in_ms(is_resting ? pause_ms : CHECK_MS);
 
 		(void)pthread_cond_timedwait(&changed, &mutex, &until);
+		is_resting = false;
+		if (is_due)
+			active_usec = clock_usec();
 		is_due = false;
 		(void)pthread_mutex_unlock(&mutex);
-		const bool is_done = end_all(daemon);
-
+		pause_ms = review_all(daemon);
 		(void)pthread_mutex_lock(&mutex);
-		is_due = is_due || !is_done;
 	}
 	has_thread = false;
 	(void)pthread_cond_broadcast(&changed);
@@ -276,6 +297,8 @@ void claim_store_unlock(void)
 	pthread_t thread;
 
 	is_due = true;
+	if (is_resting)
+		(void)pthread_cond_broadcast(&changed);
 	if (watched && !has_thread && suspect_thread(&thread, watch, watched)) {
 		has_thread = true;
 		(void)pthread_detach(thread);
@@ -294,7 +317,7 @@ void claim_store_wake(void)
 void claim_store_start(struct daemon *d)
 {
 	clock_cond_init(&changed);
-	(void)end_all(d);
+	(void)review_all(d);
 	claim_store_lock();
 	watched = d;
 	claim_store_unlock();

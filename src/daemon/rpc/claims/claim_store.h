@@ -4,7 +4,8 @@
  *
  * A pending claim, and that of a command, lasts as long as its lock (os/range_lock.h).  The kernel
  * does not announce the end of a lock, so a thread looks regularly while there are such claims.
- * It also runs while files are open for writing.  It then claims those with long locks.
+ * It also runs while files are open for writing.  It then claims those with long locks.  Programs
+ * lock and unlock when they open, write or close, so it looks rarely while nobody does that.
  */
 #ifndef PEERFS_CLAIM_STORE_H
 #define PEERFS_CLAIM_STORE_H
