@@ -3,12 +3,12 @@
 """Measure the published figures, and generate their tables and chart.
 
 Benchmarks print lines of the form "name value unit".  bench/tables.toml gives their commands, and
-defines each row by two such names.  bench/figures.json holds the samples, all from one commit and
-machine.  A modelled benchmark is the exception: it has one round, and runs only when it is named.
+defines each row by two such names.  bench/figures.json holds the samples, with the commit and
+machine of each benchmark.  A modelled benchmark has one round, and runs only when it is named.
 A table replaces the text between the lines "<!-- table NAME -->" and "<!-- end -->".
 
   record           in a build directory: run all benchmarks, replace all figures, and render
-  record NAME...   repeat some benchmarks, on the same commit and machine
+  record NAME...   the same for some benchmarks; the other figures stay
   trial [NAME...]  run benchmarks with small sizes, print the tables, and change no file
   render           rewrite the tables and the chart from the samples
   check            fail if a table or the chart differs from the samples
@@ -60,6 +60,11 @@ class Row(NamedTuple):
     reference: str
     against: str
     headline: bool = False
+    disk: str = ""
+
+    def references(self) -> dict[str, str]:
+        """Return the names of the references' output lines, by their descriptions."""
+        return ({"plain disk": self.disk} if self.disk else {}) | {self.against: self.reference}
 
 
 class Series(NamedTuple):
@@ -72,21 +77,20 @@ class Run(NamedTuple):
     load: float
     seconds: int
     samples: dict[str, Series]
-    origin: str = ""  # the commit and machine of a modelled run
+    commit: str
+    machine: str
 
 
 @dataclass
 class Data:
-    commit: str
-    machine: str
     runs: dict[str, Run] = field(default_factory=dict)
 
-    def pair(self, row: Row) -> tuple[Series, Series] | None:
-        """Return the samples of a row's value and reference, or None if either is missing."""
+    def figures(self, row: Row) -> tuple[Series, dict[str, Series]] | None:
+        """Return the samples of a row's value and references, or None if any is missing."""
         samples = self.runs[row.benchmark].samples if row.benchmark in self.runs else {}
-        if row.value in samples and row.reference in samples:
-            return samples[row.value], samples[row.reference]
-        return None
+        if not {row.value, *row.references().values()} <= samples.keys():
+            return None
+        return samples[row.value], {text: samples[name] for text, name in row.references().items()}
 
 
 # ---- definitions and data ----
@@ -109,7 +113,7 @@ def load_data(top: Path) -> Data:
     runs = {name: Run(command, load, seconds, {key: Series(*samples[key]) for key in samples},
                       *origin)
             for name, (command, load, seconds, samples, *origin) in saved["runs"].items()}
-    return Data(saved["commit"], saved["machine"], runs)
+    return Data(runs)
 
 
 # ---- recording ----
@@ -128,13 +132,13 @@ def parse_output(lines: list[str]) -> dict[str, Series]:
 
 
 def finished_samples(samples: dict[str, Series], rows: list[Row], rounds: int) -> dict[str, Series]:
-    """Return the samples of the rows whose value and reference both have enough rounds."""
+    """Return the samples of the rows whose value and references all have enough rounds."""
     finished = {}
     for row in rows:
-        names = row.value, row.reference
+        names = row.value, *row.references().values()
         if all(name in samples and len(samples[name].values) >= rounds for name in names):
-            if samples[row.value].unit != samples[row.reference].unit:
-                raise Error(f"{row.value} and {row.reference} have different units")
+            if len({samples[name].unit for name in names}) > 1:
+                raise Error(f"{row.value} and its references have different units")
             finished.update({name: samples[name] for name in names})
     return finished
 
@@ -163,9 +167,10 @@ def describe_commit(top: Path) -> str:
         return "unknown"
 
 
-def run_benchmark(top: Path, command: str, timeout: int) -> tuple[Run, int]:
+def run_benchmark(top: Path, command: str, note: str, timeout: int) -> tuple[Run, int]:
     """Run a command with the current directory as BUILD.  Also return its exit status."""
     words = [os.getcwd() if word == "BUILD" else word for word in shlex.split(command)]
+    origin = describe_commit(top), describe_machine(note)
     lines, load, started = [], round(os.getloadavg()[0], 1), time.monotonic()
     with subprocess.Popen(["timeout", "--foreground", "--kill-after=20", str(timeout), *words],
                           cwd=top, stdout=subprocess.PIPE, text=True) as child:
@@ -173,7 +178,7 @@ def run_benchmark(top: Path, command: str, timeout: int) -> tuple[Run, int]:
             print(line, end="", flush=True)
             lines.append(line)
     seconds = round(time.monotonic() - started)
-    return Run(command, load, seconds, parse_output(lines)), child.returncode
+    return Run(command, load, seconds, parse_output(lines), *origin), child.returncode
 
 
 def record(top: Path, names: list[str], note: str = "", timeout: int = TIMEOUT_SECONDS,
@@ -182,30 +187,22 @@ def record(top: Path, names: list[str], note: str = "", timeout: int = TIMEOUT_S
     benchmarks, tables = load_definitions(top)
     if unknown := set(names) - benchmarks.keys():
         raise Error(f"there is no benchmark {min(unknown)}. Choose from: {' '.join(benchmarks)}")
-    data, saved, failed = Data(describe_commit(top), describe_machine(note)), load_data(top), []
-    origin = f"commit {data.commit}; {data.machine}"
-    data.runs = {name: run for name, run in saved.runs.items() if run.origin and not trial}
-    if names and saved.runs and not trial:
-        if ((saved.commit, saved.machine) != (data.commit, data.machine)
-                and not all(benchmarks[name].modelled for name in names)):
-            raise Error(f"the other figures are from {saved.commit} on {saved.machine}. "
-                        "To replace all of them, run: bench/figures.py record")
-        data = saved
+    data, failed = Data() if trial else load_data(top), []
     for name in names or [name for name in benchmarks if not benchmarks[name].modelled]:
         modelled = benchmarks[name].modelled
         rows = [row for row in all_rows(tables) if row.benchmark == name]
         command = benchmarks[name].command + (f" {benchmarks[name].trial}" if trial else "")
-        run, status = run_benchmark(top, command, timeout)
+        run, status = run_benchmark(top, command, note, timeout)
         print(f"# {name} exited with status {status} after {run.seconds} s", flush=True)
         samples = finished_samples(run.samples, rows, 1 if trial or modelled else MIN_ROUNDS)
         if samples:
-            data.runs[name] = run._replace(samples=samples, origin=origin if modelled else "")
+            data.runs[name] = run._replace(samples=samples)
         if samples and not trial:
             (top / DATA).write_text(json.dumps(vars(data), indent=1) + "\n", encoding="utf-8")
             render(top)
-        if status or not samples or not all(map(data.pair, rows)):
+        if status or not samples or not all(map(data.figures, rows)):
             failed.append(name)
-    print(render_table([row for row in all_rows(tables) if data.pair(row)], data))
+    print(render_table([row for row in all_rows(tables) if data.figures(row)], data))
     if failed:
         raise Error(f"these benchmarks did not finish: {' '.join(failed)}. "
                     "Repeat the command with their names.")
@@ -241,6 +238,8 @@ def ratio(ours: Series, theirs: Series) -> float:
 def format_ratio(ours: Series, theirs: Series) -> str:
     if ("s", [STOPPED_SECONDS]) in (ours, theirs):
         return "–"
+    if not statistics.median(ours.values) or not statistics.median(theirs.values):
+        return "–"
     value = ratio(ours, theirs)
     below, above = (("faster", "slower") if ours.unit == "s" else
                     ("slower", "faster") if ours.unit.endswith("/s") else ("less", "more"))
@@ -254,22 +253,40 @@ def format_ratio(ours: Series, theirs: Series) -> str:
 def render_table(rows: list[Row], data: Data) -> str:
     lines = [["Figure", "peerfs", "Reference", "Ratio"], ["---"] * 4]
     for row in rows:
-        if pair := data.pair(row):
-            lines.append([row.label, format_series(pair[0]),
-                          f"{row.against}: {format_series(pair[1])}", format_ratio(*pair)])
+        if found := data.figures(row):
+            ours, others = found
+            lines.append([row.label, format_series(ours),
+                          "<br>".join(f"{name}: {format_series(others[name])}" for name in others),
+                          "<br>".join(format_ratio(ours, theirs) for theirs in others.values())])
         else:
-            lines.append([row.label, "not measured", row.against, "–"])
-    return "".join(f"| {' | '.join(line)} |\n" for line in lines)
+            lines.append([row.label, "not measured", "<br>".join(row.references()), "–"])
+    table = "".join(f"| {' | '.join(line)} |\n" for line in lines)
+    commits = dict.fromkeys(data.runs[row.benchmark].commit for row in rows if data.figures(row))
+    if not commits:
+        return table
+    return f"{table}\nMeasured at commit{'s' * (len(commits) > 1)} {', '.join(commits)}.\n"
 
 
 def render_runs(data: Data) -> str:
-    if not data.runs:
-        return "Nothing is recorded.\n"
-    return (f"Commit {data.commit}; {data.machine}.\n\n"
-            "| Command | Load before | Duration |\n| --- | --- | --- |\n"
-            + "".join(f"| `{run.command}`{run.origin and f' ({run.origin})'} "
-                      f"| {run.load} | {run.seconds} s |\n"
-                      for run in data.runs.values()))
+    machines = dict.fromkeys(run.machine for run in data.runs.values())
+    return "\n".join(
+        f"{machine}:\n\n| Command | Commit | Load before | Duration |\n| --- | --- | --- | --- |\n"
+        + "".join(f"| `{run.command}` | {run.commit} | {run.load} | {run.seconds} s |\n"
+                  for run in data.runs.values() if run.machine == machine)
+        for machine in machines) or "Nothing is recorded.\n"
+
+
+def chart_bars(row: Row, data: Data) -> list[chart.Bar]:
+    """The chart has the rates, and the README's times on a workstation."""
+    if not (found := data.figures(row)):
+        return []
+    ours, others = found
+    label = row.label.replace("`", "")
+    if ours.unit.endswith("/s"):
+        return [chart.Bar(label, name, ratio(ours, theirs)) for name, theirs in others.items()]
+    if row.disk and row.headline:
+        return [chart.Bar(label, name, ratio(theirs, ours)) for name, theirs in others.items()]
+    return []
 
 
 def render_page(page: str, text: str, rendered: dict[str, str]) -> str:
@@ -289,9 +306,7 @@ def outdated_pages(top: Path) -> dict[str, str]:
     pages[PAGE]["runs"] = render_runs(data)
     texts = {page: render_page(page, (top / page).read_text(encoding="utf-8"), rendered)
              for page, rendered in pages.items()}
-    texts[CHART] = chart.draw([
-        chart.Bar(row.label.replace("`", ""), row.against, ratio(*pair))
-        for row in rows if (pair := data.pair(row)) and pair[0].unit.endswith("/s")])
+    texts[CHART] = chart.draw([bar for row in rows for bar in chart_bars(row, data)])
     return {page: text for page, text in texts.items()
             if not (top / page).exists() or (top / page).read_text(encoding="utf-8") != text}
 

@@ -11,7 +11,7 @@ The parts are:
   local-read     a cold read of a large local file, against the passthrough
   ignored-file   a write and a cold read of a large ignored file, against the passthrough
   remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
-  programs       tar, git, SQLite and writes to a large file, against the passthrough
+  workstation    everyday programs with a connected keeper, against a plain disk and gocryptfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
 describes the method.  It needs root and /dev/fuse.  Everything runs in private mount, network and
@@ -32,10 +32,10 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
 import large_files  # noqa: E402
-import programs  # noqa: E402
 import sandbox  # noqa: E402
 import small_files  # noqa: E402
 import transfers  # noqa: E402
+import workstation  # noqa: E402
 from results import Results  # noqa: E402
 
 SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"),
@@ -43,12 +43,12 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
                "ignore": ("deep", "ignoring")}
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
-               "remote-read": transfers.remote_read, "programs": programs.measure}
-PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS]
+               "remote-read": transfers.remote_read}
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, "workstation"]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
-            "programs": {"git": "git"},
+            "workstation": {name: name for name in ("gcc", "git", "gocryptfs", "make", "npm")},
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
 
@@ -80,14 +80,19 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
             (home / part).mkdir()
             mib = options.mib or (1024 if part == "remote-read" else 256)
             function(options.build, home / part, mib, options.rounds or 3, results)
-    results.summarize()
+    if "workstation" in options.parts:
+        workstation.measure(options.build, home, options.files, options.mib or 256,
+                            options.rounds or 3)
+    if results.costs:
+        results.summarize()
     print(f"# the run took {time.monotonic() - started:.0f} s")
 
 
 def check_requirements(options: argparse.Namespace) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         sys.exit("compare: this benchmark needs root and /dev/fuse")
-    for program in "peerfs", "peerfsd", "peerfs-poke", "bench/local/passthrough":
+    references = [] if options.parts == ["workstation"] else ["bench/local/passthrough"]
+    for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():
             sys.exit(f"compare: {options.build} has no {program}. Run make there.")
     missing = {package for part in options.parts

@@ -31,14 +31,19 @@ def read_exactly(path: Path, mib: int) -> None:
         sys.exit(f"{path} has {size} bytes instead of {mib * MIB}")
 
 
-def run_alone(turn: Turn, mib: int) -> dict[str, Cost]:
-    """Run a round of one turn, which may put two copies of the file into the page cache.
+def touch_memory(mib: int) -> None:
+    """Prepare memory for the page cache.
 
     A virtual machine may return free memory to its host, and its next use is then several times
     as expensive.  Touch that memory first, or the result would depend on the previous turn.
     """
+    mmap.mmap(-1, mib * MIB, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
+
+
+def run_alone(turn: Turn, mib: int) -> dict[str, Cost]:
+    """Run a round of one turn, which may put two copies of the file into the page cache."""
     os.sync()
-    mmap.mmap(-1, 2 * mib * MIB, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
+    touch_memory(2 * mib)
     return run_round([turn])
 
 

@@ -5,10 +5,13 @@
  * Shared by the programs of this directory that measure what peerfs is held against.
  */
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "figure.h"
 
@@ -55,4 +58,20 @@ void figure_die(const char *what)
 {
 	fprintf(stderr, "bench: %s: %s\n", what, strerror(errno));
 	exit(1);
+}
+
+void figure_answer(const char *from, const char *to)
+{
+	const unsigned long long since = figure_now(), patience_ns = 10000000000;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/answer.%llu", from, since);
+	if (mkdir(path, 0755) < 0)
+		figure_die(path);
+	(void)snprintf(path, sizeof(path), "%s/answer.%llu", to, since);
+	while (access(path, F_OK) < 0) {
+		if (figure_now() - since > patience_ns)
+			figure_die(path);
+		(void)usleep(1000);
+	}
 }

@@ -118,6 +118,7 @@ int main(int argc, char **argv)
 	for (unsigned k = 0; k < count; k++) {
 		saved[k] = sample(watch, a, k, 0);
 		renamed[k] = sample(watch, a, k, 1);
+		figure_answer(argv[2], argv[1]);
 	}
 	figure_print_spread("rename-to-event", renamed, count, "us");
 	figure_print_spread("save-to-event", saved, count, "us");

@@ -77,6 +77,7 @@ int main(int argc, char **argv)
 		seen[k] = (double)(figure_now() - since) / 1e3;
 		read_file(b);
 		got[k] = (double)(figure_now() - since) / 1e3;
+		figure_answer(argv[2], argv[1]);
 	}
 	figure_print_spread("close-to-stat", seen, count, "us");
 	figure_print_spread("close-to-bytes", got, count, "us");

@@ -68,7 +68,7 @@ class Tool(unittest.TestCase):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         self.write(figures.TABLES, TABLES)
-        self.write(figures.DATA, '{"commit": "", "machine": "", "runs": {}}')
+        self.write(figures.DATA, '{"runs": {}}')
         self.write(figures.PAGE, markers("main", "runs"))
         self.write(figures.README, markers("headline"))
         self.program("one", WRITE + PEAK)
@@ -120,10 +120,21 @@ class Tool(unittest.TestCase):
         figures.record(self.top, ["one"])
         self.assertEqual(self.rows(), ROWS)
 
-    def test_commits_and_machines_are_not_mixed(self):
-        self.assert_fails("other figures are from", figures.record, ["one"], "tmpfs")
+    def test_each_table_names_its_commits(self):
         with mock.patch.object(figures, "describe_commit", return_value="1234567"):
-            self.assert_fails("other figures are from", figures.record, ["one"])
+            figures.record(self.top, ["two"])
+        self.assertEqual(self.rows(), ROWS)
+        self.assertIn("Measured at commits unknown, 1234567.", self.read(figures.PAGE))
+        self.assertIn("Measured at commit 1234567.", self.read(figures.README))
+
+    def test_a_plain_disk_is_a_second_reference(self):
+        self.write(figures.TABLES, TABLES.replace("headline=true", 'headline=true, disk="c"'))
+        self.assert_fails("did not finish", figures.record, ["two"])
+        self.program("two", "a 2 s\nb 4 s\nc 1 s\n" * 3)
+        figures.record(self.top, ["two"])
+        self.assertEqual(self.rows()[2], "| Read | 2 s (2–2) | plain disk: 1 s (1–1)<br>"
+                                         "&: 4 s (4–4) | 2× slower<br>2× faster |")
+        self.assertRegex(self.read(figures.CHART), r"plain disk</text>\n<rect .*slower")
 
     def test_a_value_without_its_reference_is_not_recorded(self):
         self.program("two", "a 1 /s\n" * 3)

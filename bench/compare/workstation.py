@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: MIT
+"""Run everyday programs on peerfs with a connected keeper, on a plain disk and on gocryptfs.
+
+Each contender has its own ext4 on a loop device, whose flushes are counted.  Each round has new,
+empty file systems, so that peerfs finds no duplicates.
+"""
+
+import contextlib
+import io
+import json
+import os
+import random
+import shutil
+import sqlite3
+import subprocess
+import tarfile
+import time
+import zipfile
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from filesystems import FOLDER, IGNORED, FileSystem, Gocryptfs, Peerfs, run
+from large_files import random_blocks, read_exactly, touch_memory, write_file
+from meter import Turn, rotated, run_round, settle, wait_until
+
+PAGE = 4096
+STATUS_RUNS = 10
+Job = Callable[[Path], object]
+
+
+class Disk:
+    def __init__(self, path: Path) -> None:
+        self.path, image = path, path.with_suffix(".img")
+        path.mkdir()
+        run("truncate", "-s", "20G", image)
+        run("mkfs.ext4", "-q", "-N", "50000", "-E", "lazy_journal_init=1", image)
+        run("mount", "-o", "loop,noinit_itable", image, path)
+        image.unlink()
+
+    def flushes(self) -> int:
+        """Write everything back, and return the number of flushes so far."""
+        run("sync", "--file-system", self.path)
+        device = self.path.stat().st_dev
+        counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        return int(counters.read_text("ascii").split()[15])
+
+
+class Plain(FileSystem):
+    def start(self) -> None:
+        self.mount = self.storage
+
+    def stop(self) -> None:
+        """There is no daemon."""
+
+
+# ---- the work ----
+
+def make_inputs(home: Path, files: int) -> None:
+    """Pack the first files of npm's own tree as an archive and a package, and write a C project."""
+    npm = Path(shutil.which("npm") or "").resolve().parents[1]
+    paths = sorted(Path(top, name) for top, _, names in os.walk(npm, followlinks=True)
+                   for name in names if Path(top, name).is_file())[:files]
+    for archive in tarfile.open(home / "tree.tar", "w"), tarfile.open(home / "tree.tgz", "w:gz"):
+        contents = {"package.json": b'{"name": "tree", "version": "1.0.0"}'}
+        for path in paths:  # the suffix keeps peerfs from finding the files of the other archive
+            name = str(path.relative_to(npm)).replace("node_modules", "modules")
+            contents[f"lib/{name}"] = path.read_bytes() + str(archive.name)[-3:].encode()
+        with archive:
+            for name, data in contents.items():
+                member = tarfile.TarInfo(f"package/{name}")
+                member.size = len(data)
+                archive.addfile(member, io.BytesIO(data))
+    project, headers = home / "project", range(80)
+    project.mkdir()
+    for k in headers:
+        (project / f"{k}.h").write_text("".join(f"int f{k}_{j}(int);\n" for j in range(30)))
+    includes = "#include <stdio.h>\n" + "".join(f'#include "{k}.h"\n' for k in headers)
+    for name in "main", *(f"unit{k}" for k in range(1, files // 25)):
+        (project / f"{name}.c").write_text(includes + f'int {name}(void) {{ return puts(""); }}\n')
+    (project / "Makefile").write_text(
+        "CFLAGS = -O2 -g -MMD\nmain: $(patsubst %.c,%.o,$(wildcard *.c))\n")
+
+
+def shell(command: str, mount: Path) -> None:
+    """Run a command without the user's configuration, and with a home outside the counted disk."""
+    environment = {"PATH": os.environ["PATH"], "HOME": f"{mount.parent}.home"}
+    subprocess.run(["sh", "-ec", command], cwd=mount, env=environment, check=True,
+                   stdout=subprocess.DEVNULL)
+
+
+def insert_rows(count: int, mount: Path) -> None:
+    with contextlib.closing(sqlite3.connect(mount / "db", isolation_level=None)) as database:
+        database.executescript("pragma journal_mode = wal; create table lines (line text)")
+        for number in range(count):
+            database.execute("insert into lines values (?)", (f"{number} " * 20,))
+
+
+def write_zip(mount: Path) -> None:
+    with zipfile.ZipFile(mount / IGNORED / "archive.zip", "w") as archive:
+        for number in range(200):
+            archive.writestr(str(number), os.urandom(8000))
+
+
+def overwrite(count: int, mount: Path) -> None:
+    pages, generator = (mount / "large").stat().st_size // PAGE, random.Random(0)
+    with open(mount / "large", "r+b", buffering=0) as file:
+        for _ in range(count):
+            os.pwrite(file.fileno(), os.urandom(PAGE), generator.randrange(pages) * PAGE)
+        os.fsync(file)
+
+
+def make_jobs(home: Path, files: int, mib: int) -> dict[str, Job]:
+    git = "git -C package -c user.name=bench -c user.email=bench@example.org -c gc.auto=0"
+    blocks = random_blocks(mib)
+    commands = {
+        "untar": f"tar --no-same-owner -xf '{home}/tree.tar'",
+        "commit": f"{git} init -qb main; {git} add -f .; {git} commit -qm Import",
+        "status": f"{git} status;" * STATUS_RUNS,
+        "remove": "rm -rf package",
+        "build": "make -s -j4 -C project",
+        "npm": "mkdir app; cd app; echo {} >package.json; npm install -s --offline --no-audit "
+               f"--no-fund --no-update-notifier '{home}/tree.tgz'"}
+    return {**{work: partial(shell, command) for work, command in commands.items()},
+            "sqlite": partial(insert_rows, files),
+            "zip": write_zip,
+            "write": lambda mount: write_file(mount / "large", blocks),
+            "read": lambda mount: read_exactly(mount / "large", mib),
+            "overwrite": partial(overwrite, files)}
+
+
+# ---- the rounds ----
+
+class Round:
+    def __init__(self, build: Path, home: Path, number: int) -> None:
+        self.order = rotated(["peerfs", "disk", "gocryptfs"], number)
+        self.disks = {name: Disk(home / f"{name}{number}") for name in (*self.order, "keeper")}
+        self.ours = Peerfs(build, self.disks["peerfs"].path)
+        self.keeper = Peerfs(build, self.disks["keeper"].path, self.ours)
+        self.keeper.peerfs("keep", FOLDER, "all")
+        self.systems = {"peerfs": self.ours, "disk": Plain(build, self.disks["disk"].path),
+                        "gocryptfs": Gocryptfs(build, self.disks["gocryptfs"].path)}
+        self.ours.make_ignored_directory()
+        for system in self.systems.values():
+            (system.mount / IGNORED).mkdir(exist_ok=True)
+            shutil.copytree(home / "project", system.mount / "project")
+        self.settle()
+
+    def settle(self) -> None:
+        wait_until("the keeper", pause=0.2, condition=lambda: json.loads(
+            self.ours.peerfs("status", "--json"))["folders"][0]["connected"])
+        settle([self.ours.daemons, self.keeper.daemons])
+
+    def prepare(self, work: str, job: Job, mib: int) -> None:
+        for system in self.systems.values():
+            if work == "status":
+                job(system.mount)
+            if work == "read":
+                system.flush(system.mount / "large")
+                system.make_cold()
+        if work in ("status", "read"):
+            self.settle()
+        if work in ("write", "read"):
+            touch_memory(10 * mib)
+
+    def measure(self, work: str, job: Job) -> None:
+        before = {name: self.disks[name].flushes() for name in self.order}
+        turns = [Turn(name, partial(job, self.systems[name].mount), self.systems[name].daemons)
+                 for name in self.order]
+        turns[self.order.index("peerfs")].receiver = self.keeper.daemons
+        runs = STATUS_RUNS if work == "status" else 1
+        for name, cost in run_round(turns).items():
+            print(f"{name}-{work}-elapsed {cost.elapsed / runs:.6g} s")
+            print(f"{name}-{work}-cpu {cost.processor / runs:.6g} s")
+            print(f"{name}-{work}-flushes {self.disks[name].flushes() - before[name]} flushes",
+                  flush=True)
+
+    def measure_delay(self, name: str, files: int) -> None:
+        """Write files 5 ms apart, and wait until the keeper has read the last one."""
+        for number in reversed(range(files)):
+            time.sleep(0.005)
+            (self.ours.mount / f"{name}{number}").write_bytes(os.urandom(PAGE))
+        last, started = self.keeper.mount / f"{name}0", time.monotonic()
+        wait_until("the last file", lambda: last.exists() and last.read_bytes(), pause=0.001)
+        print(f"delay-{name} {time.monotonic() - started:.6g} s", flush=True)
+
+    def stop(self) -> None:
+        for system in *self.systems.values(), self.keeper:
+            system.stop()
+        for disk in self.disks.values():
+            run("umount", "--lazy", disk.path)
+
+
+def measure(build: Path, home: Path, files: int, mib: int, rounds: int) -> None:
+    make_inputs(home, files)
+    jobs = make_jobs(home, files, mib)
+    for number in range(rounds):
+        current = Round(build, home, number)
+        for work, job in jobs.items():
+            current.prepare(work, job, mib)
+            current.measure(work, job)
+        current.measure_delay("single", 1)
+        current.measure_delay("steady", 100 + 15 * number)  # end at different points of a batch
+        current.stop()
