@@ -7,6 +7,7 @@
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/tree/query/past.h"
+#include "replica/tree/rows.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
 #define HOUR (3600 * SECOND)
@@ -771,6 +772,36 @@ static void test_an_alert_ends_with_the_history(void **state)
 	}
 }
 
+/* Make the row of the only mass change look as in 0.4.0, which lacks the last two numbers. */
+static void shorten_change_row(struct side *s)
+{
+	struct walk w = {.prefix = rows_key(TABLE_ALERT)};
+	struct view *v = node_view(s->node);
+	auto_wr row = {0};
+
+	rows_key_part(&w.prefix, bytes_text("c"));
+	assert_true(rows_each(v, &w, &row));
+	rows_put(v, &w.at, (struct bytes){row.at, row.len - 2 * sizeof(uint64_t)});
+	rows_flush(v);
+}
+
+static void test_an_alert_of_an_older_release_gets_the_full_time(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	damage(&p.b, REWRITE, 0, MASS);
+	pass(&p, DAY - HOUR);
+	shorten_change_row(&p.a);
+	pass(&p, DAY - HOUR);
+	assert_true(is_pending(&p.a) && !is_pending(&p.b));
+	assert_int_equal(versions_of(&p.a, "file00"), 2);
+	pass(&p, DAY);
+	assert_no_alerts(&p);
+	pair_fini(&p);
+}
+
 static void remove_on_purpose(struct side *s, unsigned count)
 {
 	char name[16];
@@ -1130,6 +1161,7 @@ int main(void)
 		cmocka_unit_test(test_concurrent_rejections_merge),
 		cmocka_unit_test(test_interrupted_rejection_continues),
 		cmocka_unit_test(test_an_alert_ends_with_the_history),
+		cmocka_unit_test(test_an_alert_of_an_older_release_gets_the_full_time),
 		cmocka_unit_test(test_intended_removals),
 		cmocka_unit_test(test_the_brake_accepts_no_excuse),
 		cmocka_unit_test(test_versions_are_not_thinned_until_the_decision),

@@ -23,9 +23,7 @@
 #define SWEEP_STEP_USEC (UINT64_C(50) * 1000)
 #define RELEASE_MARK (DERIVED_BIT | 1) /* an entry of a roster vector that names no log */
 #define RELEASE_ROSTER_ROOM 4096 /* releases leave this much to other records */
-#define QUIET_USEC                                                                                 \
-	(UINT64_C(1000) * 1000) /* without a change, after which an event is described             \
-				 */
+#define QUIET_USEC (UINT64_C(1000) * 1000) /* an event is described after such a pause */
 #define UNFOLDING_USEC (10 * QUIET_USEC) /* it is described after this time in any case */
 #define DIRECTORIES_CACHED 16
 
@@ -248,7 +246,7 @@ static enum err expire_alerts(struct node *n)
 
 	if (!n->tree->alerts.report && n->guard->oldest_ms >= cutoff_ms)
 		return ERR_OK;
-	return alerts_expire(n->view, cutoff_ms, &n->guard->oldest_ms);
+	return alerts_expire(n->view, n->step.wall_ms, cutoff_ms, &n->guard->oldest_ms);
 }
 
 enum err node_guard_carry(struct node *n, struct tree_state *rebuilt)

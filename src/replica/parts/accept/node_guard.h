@@ -37,8 +37,7 @@ void node_guard_peer(struct node *n, const struct device_id *member, struct node
 enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret) MUST_USE;
 /* Step through the alerts that the user is to see, with *cursor 0 at first. */
 bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret);
-/* Step through those events of a device that the user is to see, with *cursor UINT64_MAX at first.
- */
+/* Step through a device's events that the user is to see.  *cursor is UINT64_MAX at first. */
 bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
 			   struct alert *ret);
 /* Return the directory of an event, relative to the root.  It is valid until the next call. */

@@ -137,7 +137,7 @@ static void change_fields(struct fields *f, struct alert_change *c)
 	c->raised = byte(f, c->raised);
 	if (has_ended(f)) {
 		c->raised_at = c->last;
-		c->arrived_ms = c->last_ms;
+		c->arrived_ms = 0; /* alerts_expire() dates it */
 		return;
 	}
 	c->raised_at = number(f, c->raised_at);

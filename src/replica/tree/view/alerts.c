@@ -843,14 +843,19 @@ static uint32_t sweep_changes(struct view *v, struct alert_author *a, uint32_t b
 	return budget;
 }
 
-static void expire_changes(struct view *v, struct alert_author *a, int64_t cutoff_ms,
-			   int64_t *oldest_ms)
+static void expire_changes(struct view *v, struct alert_author *a, int64_t now_ms,
+			   int64_t cutoff_ms, int64_t *oldest_ms)
 {
 	struct alert_change c;
 
 	for (uint64_t at = UINT64_MAX; alert_rows_change(v, &a->device, at, &c); at = c.first - 1) {
 		if (!alert_rows_is_undecided(a, &c))
 			continue;
+		if (!c.arrived_ms) {
+			c.arrived_ms = now_ms;
+			alert_rows_put_change(v, &a->device, &c);
+			rows_flush(v);
+		}
 		if (c.arrived_ms >= cutoff_ms) {
 			*oldest_ms = MIN(*oldest_ms, c.arrived_ms);
 			continue;
@@ -865,7 +870,7 @@ static void expire_changes(struct view *v, struct alert_author *a, int64_t cutof
 	}
 }
 
-enum err alerts_expire(struct view *v, int64_t cutoff_ms, int64_t *oldest_ms)
+enum err alerts_expire(struct view *v, int64_t now_ms, int64_t cutoff_ms, int64_t *oldest_ms)
 {
 	struct alert_author a;
 
@@ -874,7 +879,7 @@ enum err alerts_expire(struct view *v, int64_t cutoff_ms, int64_t *oldest_ms)
 	for (bool more = v->alert_rules && alert_rows_next_author(v, NULL, &a); more;) {
 		const struct device_id d = a.device;
 
-		expire_changes(v, &a, cutoff_ms, oldest_ms);
+		expire_changes(v, &a, now_ms, cutoff_ms, oldest_ms);
 		more = alert_rows_next_author(v, &d, &a);
 	}
 	return v->bad;
