@@ -56,6 +56,10 @@ noinst_PROGRAMS += bench/network/churn
 bench_network_churn_SOURCES = bench/network/churn.c tests/lib/crowd.c tests/lib/crowd.h $(FAKE_SUITE)
 bench_network_churn_LDADD = libbench.a $(CORE_LIBS)
 EXTRA_DIST += bench/network/punch.py
+EXTRA_DIST += bench/network/office.py
+noinst_PROGRAMS += bench/network/three_sites
+bench_network_three_sites_SOURCES = bench/network/three_sites.c tests/lib/sites.c tests/lib/sites.h
+bench_network_three_sites_LDADD = $(CORE_LIBS)
 
 noinst_PROGRAMS += bench/space/fill
 bench_space_fill_LDADD = $(SYS_LIBS)

@@ -67,10 +67,13 @@
 /* The device honours claims on files.  They need no message of their own. */
 #define FEATURE_CLAIMS 0x40000000u
 
+/* The device sends and understands WIRE_BLOCK_STATE. */
+#define FEATURE_BLOCK_STATES 0x80000000u
+
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
 	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
 	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS | FEATURE_HEADERS |         \
-	 FEATURE_STORE_STATES | FEATURE_RECEIPTS | FEATURE_CLAIMS)
+	 FEATURE_STORE_STATES | FEATURE_RECEIPTS | FEATURE_CLAIMS | FEATURE_BLOCK_STATES)
 
 #endif

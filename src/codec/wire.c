@@ -23,6 +23,7 @@
  *	DELTA, CONTACTS, ACK_INDEX	see gossip.h
  *	PULL	0 u8
  *	FORWARD	flag u8, then as WANT
+ *	BLOCK_STATE	state u8, then as WANT
  *	KEEP_CHECK	generation u64, number u64 (not 0), then as WANT
  *	KEEP_STATE	generation u64, number u64, promise u64, full u8, missing 32
  *	KEEP_PROMISE	generation u64, signature 64, vector
@@ -155,6 +156,10 @@ static enum err names_decode(struct rd *r, struct wire_message *m)
 		m->names.number = rd_u64(r);
 	if (m->type == WIRE_FORWARD)
 		m->names.number = flag_decode(r);
+	if (m->type == WIRE_BLOCK_STATE) {
+		m->names.number = rd_u8(r);
+		r->bad |= m->names.number >= WIRE_BLOCK_STATES;
+	}
 	if (m->type == WIRE_NEED) {
 		m->names.below.off = rd_u64(r);
 		m->names.below.len = rd_u32(r);
@@ -317,6 +322,7 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
+	case WIRE_BLOCK_STATE:
 	case WIRE_FULL:
 	case WIRE_HEADER_ASK:
 	case WIRE_HEADERS:
@@ -424,6 +430,8 @@ static void names_encode(struct wr *w, const struct wire_message *m)
 		wr_u64(w, m->names.number);
 	if (m->type == WIRE_FORWARD)
 		wr_u8(w, m->names.number != 0);
+	if (m->type == WIRE_BLOCK_STATE)
+		wr_u8(w, (uint8_t)m->names.number);
 	if (m->type == WIRE_NEED) {
 		wr_u64(w, m->names.below.off);
 		wr_u32(w, (uint32_t)m->names.below.len);
@@ -544,6 +552,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
+	case WIRE_BLOCK_STATE:
 	case WIRE_FULL:
 	case WIRE_HEADER_ASK:
 	case WIRE_HEADERS:

@@ -78,6 +78,8 @@ enum wire_type {
 	/* Only with FEATURE_RECEIPTS: */
 	WIRE_RECEIPT_ASK = 47, /* asks a device to read blocks from its disk */
 	WIRE_RECEIPT = 48, /* the answer: which of them are intact */
+	/* Only with FEATURE_BLOCK_STATES; it uses names: */
+	WIRE_BLOCK_STATE = 49, /* the number is an enum wire_block_state */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
@@ -97,6 +99,23 @@ enum refuse_code {
 	REFUSE_DUPLICATE /* a warning to a member that its key runs elsewhere; the session goes on
 			  */
 };
+
+enum wire_block_state { /* of a block on the sender */
+			WIRE_BLOCK_ABSENT,
+			WIRE_BLOCK_STORED,
+			WIRE_BLOCK_REQUESTED, /* from a distant peer */
+			WIRE_BLOCK_WANTED, /* it is about to be requested, unless a nearby peer
+					      fetches it */
+			WIRE_BLOCK_ASK, /* WANTED, and the receiver answers with its own state */
+			WIRE_BLOCK_PEEK, /* ABSENT, and the receiver answers with its own state */
+			WIRE_BLOCK_BACKLOG, /* a helper has stored it, and is fetching many more */
+			WIRE_BLOCK_STATES
+};
+
+static inline bool wire_block_is_question(enum wire_block_state state)
+{
+	return state == WIRE_BLOCK_ASK || state == WIRE_BLOCK_PEEK;
+}
 
 enum store_state {
 	STORE_WORKS,

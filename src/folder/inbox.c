@@ -55,6 +55,8 @@ void inbox_up(struct host *h, const struct link_up *up)
 
 	ev.up.device = up->who;
 	ev.up.far = up->addr && !nets_is_private(up->addr);
+	ev.up.same_subnet = up->same_subnet;
+	ev.up.rtt_usec = up->rtt_usec;
 	ev.up.accepted = !up->dialled && !up->joining;
 	ev.up.indirect = up->path != LINK_DIRECT;
 	ev.up.relay = up->relay;
@@ -405,6 +407,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
+	case WIRE_BLOCK_STATE:
 	case WIRE_FULL:
 	case WIRE_HEADER_ASK:
 	case WIRE_HEADERS:

@@ -69,6 +69,8 @@ struct link_up { /* a session that has come up; borrowed for the call */
 	const char *addr;
 	enum link_path path;
 	struct device_id relay; /* unless the path is LINK_DIRECT */
+	bool same_subnet; /* nets_share_subnet() of the two ends */
+	uint32_t rtt_usec; /* the shortest round trip of the handshake, or 0 */
 };
 struct link_ops {
 	void *arg;

@@ -18,11 +18,29 @@
  */
 #include "net/dial_log.h"
 #include "net/link_impl.h"
+#include "os/nets.h"
+#include "os/tcp.h"
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 
 #define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
+
+/* Tell how near a peer is.  The kernel's round trip excludes the time that the daemons take. */
+static void measure_distance(const struct conn *c, struct link_up *up)
+{
+	union nets_addr own = {.six = {0}}, other = {.six = {0}};
+	socklen_t own_len = sizeof(own), other_len = sizeof(other);
+	struct tcp_state state;
+	uv_os_fd_t fd;
+
+	if (uv_fileno((const uv_handle_t *)&c->tcp, &fd) != 0 || !tcp_state(fd, &state))
+		return;
+	up->rtt_usec = state.min_rtt_usec;
+	if (getsockname(fd, &own.any, &own_len) == 0 &&
+	    getpeername(fd, &other.any, &other_len) == 0)
+		up->same_subnet = nets_share_subnet(&own, &other);
+}
 /* The kernel calls us when a third of its buffer (4 MiB) is free: with less, that stays empty. */
 #define UNSENT_BULK_MAX (1536 << 10)
 
@@ -172,6 +190,7 @@ static enum err come_up(struct conn *c)
 			     .path = c->route.path,
 			     .relay = c->route.relay};
 	memcpy(up.hash, c->hash, sizeof(up.hash));
+	measure_distance(c, &up);
 	l->ops.up(l->ops.arg, &up);
 	return ERR_OK;
 }

@@ -95,6 +95,17 @@ bool nets_is_neighbour(const struct nets *n, const union nets_addr *a)
 	return false;
 }
 
+bool nets_share_subnet(const union nets_addr *a, const union nets_addr *b)
+{
+	if (a->any.sa_family != b->any.sa_family)
+		return false;
+	if (a->any.sa_family == AF_INET)
+		return memcmp(&a->four.sin_addr, &b->four.sin_addr, 3) == 0;
+	const size_t prefix = IN6_IS_ADDR_V4MAPPED(&a->six.sin6_addr) ? 12 + 3 : 8;
+
+	return memcmp(&a->six.sin6_addr, &b->six.sin6_addr, prefix) == 0;
+}
+
 /* 100.64.0.0/10 (RFC 6598) is left out on purpose.  A member that answers there is on a VPN such as
  * Tailscale: it has that address in every network, can relay, and its traffic may be metered. */
 bool nets_is_private(const char *name)

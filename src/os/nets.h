@@ -33,6 +33,8 @@ uint64_t nets_digest(void);
 union nets_addr nets_everybody(const struct net *n, uint16_t port);
 bool nets_is_neighbour(const struct nets *n,
 		       const union nets_addr *a); /* one host, on one of them */
+/* Return true if two addresses are in one /24 of IPv4, or in one /64 of IPv6. */
+bool nets_share_subnet(const union nets_addr *a, const union nets_addr *b);
 void nets_set_port(union nets_addr *a, uint16_t port);
 /* HOST:PORT or [V6]:PORT; a mapped address as the IPv4 that it is. */
 void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);

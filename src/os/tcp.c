@@ -17,9 +17,10 @@ bool tcp_state(int fd, struct tcp_state *ret)
 	/* Without a route, bytes stay unsent although the window has room for a segment. */
 	const bool unsendable = info.tcpi_notsent_bytes && info.tcpi_snd_wnd >= info.tcpi_snd_mss;
 
-	*ret = (struct tcp_state){.awaits_ack = info.tcpi_unacked || unsendable,
-				  .silent_ms =
-					  MIN(info.tcpi_last_ack_recv, info.tcpi_last_data_recv),
-				  .rtt_ms = info.tcpi_rtt / 1000};
+	*ret = (struct tcp_state){
+		.awaits_ack = info.tcpi_unacked || unsendable,
+		.silent_ms = MIN(info.tcpi_last_ack_recv, info.tcpi_last_data_recv),
+		.rtt_ms = info.tcpi_rtt / 1000,
+		.min_rtt_usec = info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt};
 	return true;
 }

@@ -10,6 +10,7 @@ struct tcp_state {
 	bool awaits_ack; /* written bytes are unacknowledged, and the peer has room for them */
 	uint32_t silent_ms; /* since data or an acknowledgement last arrived */
 	uint32_t rtt_ms; /* smoothed */
+	uint32_t min_rtt_usec; /* or 0 if there is no sample */
 };
 
 /* Query a connected socket.  Returns false if the kernel does not answer. */

@@ -369,6 +369,7 @@ static const struct event_type types[] = {
 	[EV_CANCEL] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_OFFER] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_LACK] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_BLOCK_STATE] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_FORWARD] = {node_net_on_names, .room = NEVER_WRITES},
 	/* requests of the daemon */
 	[EV_START] = {on_start, .room = ROOM_COMMIT},

@@ -151,6 +151,10 @@ static void make_names(struct draft *d)
 
 	d->m.type = types[(d->how & 15) % ARRAY_LEN(types)];
 	d->m.names.number = d->how >> 4 & 3;
+	if ((d->how & 15) >= 14) {
+		d->m.type = WIRE_BLOCK_STATE;
+		d->m.names.number = (2 * d->m.names.number + (d->how & 1)) % WIRE_BLOCK_STATES;
+	}
 	d->m.names.count = 1u + (d->how >> 6);
 	for (uint32_t k = 0; k < d->m.names.count; k++) {
 		const uint8_t which = next(d);

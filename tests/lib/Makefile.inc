@@ -8,7 +8,7 @@ LDADD = libtest.a $(CORE_LIBS) $(CMOCKA_LIBS)
 TEST_SYS_LIBS = libtest.a $(SYS_LIBS) $(CMOCKA_LIBS)
 FAKE_SUITE = tests/lib/fake_suite.c tests/lib/fake_suite.h
 libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contested.h \
-	tests/lib/ciphers.h tests/lib/crowd.c tests/lib/crowd.h \
+	tests/lib/ciphers.h tests/lib/crowd.c tests/lib/crowd.h tests/lib/sites.c tests/lib/sites.h \
 	tests/lib/crashfix.c tests/lib/crashfix.h tests/lib/failing.h tests/lib/hearfix.h \
 	tests/lib/fake_objects.c tests/lib/fake_objects.h $(FAKE_SUITE) \
 	tests/lib/historyfix.h tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \

@@ -25,6 +25,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 
 	n->ran_first_release |= !n->config.rules;
 	ev.up.device = other->config.device.pub;
+	ev.up.rtt_usec = n->no % 2 == other->no % 2 ? 0 : 40000; /* there are two sites */
 	ev.up.we_join = joining && (n->joining || n->returning);
 	ev.up.joining = joining && !ev.up.we_join;
 	hash_blake((struct bytes){(const uint8_t *)&no, sizeof(no)}, &h);
@@ -37,7 +38,8 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	ev = (struct event){.kind = EV_FEATURES, .peer = peer, .features = FEATURES_SUPPORTED};
 	/* The first release sends whole vectors, pushes everything, and requests no checks. */
 	if (!n->config.rules)
-		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS);
+		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS |
+				 FEATURE_BLOCK_STATES);
 	(void)simnode_step(n, &ev);
 }
 

@@ -56,6 +56,7 @@ struct reads *reads_new(struct content *c, struct fetch *f, struct ahead *a, uin
 	r->fetch = f;
 	r->siblings = a;
 	r->timeout_usec = (uint64_t)timeout_ms * 1000;
+	fetch_set_read_timeout(f, r->timeout_usec);
 	r->due = r->ahead_max = UINT64_MAX;
 	return r;
 }

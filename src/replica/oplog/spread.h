@@ -124,6 +124,8 @@ struct peer {
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
 	enum ratelimit_class class;
+	bool has_local_address; /* the session is direct, to a private address or this subnet */
+	uint32_t rtt_usec; /* as in EV_UP */
 	uint32_t queued; /* pieces for it: transfer/supply */
 	uint32_t forwards; /* its requests that wait in transfer/relay */
 	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0

@@ -134,6 +134,7 @@ enum event_kind {
 	EV_OFFER, /* names; ERR_FULL: the session is to end */
 	EV_LACK, /* names */
 	EV_FORWARD, /* names */
+	EV_BLOCK_STATE, /* names */
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
@@ -352,6 +353,8 @@ struct event {
 		struct {
 			struct device_id device;
 			bool far; /* not on the local network */
+			bool same_subnet; /* as this device, even if the address is public */
+			uint32_t rtt_usec; /* the shortest round trip of the handshake, or 0 */
 			bool accepted; /* a member has dialled this device */
 			bool indirect; /* the session began in a circuit through relay */
 			struct device_id relay;

@@ -52,10 +52,15 @@ enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint3
 
 bool event_of_names(const struct wire_message *m, struct event *ev)
 {
-	static const enum event_kind kinds[] = {
-		[WIRE_WANT] = EV_WANT,       [WIRE_NO] = EV_NO,     [WIRE_CANCEL] = EV_CANCEL,
-		[WIRE_OFFER] = EV_OFFER,     [WIRE_LACK] = EV_LACK, [WIRE_NEED] = EV_NEED,
-		[WIRE_FORWARD] = EV_FORWARD, [WIRE_FULL] = EV_LACK};
+	static const enum event_kind kinds[] = {[WIRE_WANT] = EV_WANT,
+						[WIRE_NO] = EV_NO,
+						[WIRE_CANCEL] = EV_CANCEL,
+						[WIRE_OFFER] = EV_OFFER,
+						[WIRE_LACK] = EV_LACK,
+						[WIRE_NEED] = EV_NEED,
+						[WIRE_FORWARD] = EV_FORWARD,
+						[WIRE_FULL] = EV_LACK,
+						[WIRE_BLOCK_STATE] = EV_BLOCK_STATE};
 
 	if (m->type >= ARRAY_LEN(kinds) || !kinds[m->type])
 		return false;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/transfer/choice.c src/replica/transfer/choice.h \
 	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
 	src/replica/transfer/gate.c src/replica/transfer/gate.h \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
@@ -9,4 +10,5 @@ libcore_a_SOURCES += \
 	src/replica/transfer/relay.c src/replica/transfer/relay.h \
 	src/replica/transfer/source.c src/replica/transfer/source.h \
 	src/replica/transfer/streambuf.c src/replica/transfer/streambuf.h \
+	src/replica/transfer/survey.c src/replica/transfer/survey.h \
 	src/replica/transfer/supply.c src/replica/transfer/supply.h

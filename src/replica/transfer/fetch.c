@@ -10,6 +10,9 @@
  * one has; that gets what stands further back.  So large transfers are striped by speed, and a slow
  * source holds nothing up.
  *
+ * choice.c picks the source.  If that is distant, the want keeps its place in the queue until
+ * survey.c has found that no nearby peer has the block or is fetching it.
+ *
  * Rarest first.  Devices that fetch for pins and keepers tell one another what they have got.  What
  * one of them offers is asked of it, and of a device that has everything only what nobody offers,
  * beginning at random places: so that one sends little more than one copy.
@@ -18,20 +21,21 @@
  * I2  a source's debt is the sum over the wants asked of it
  * I3  a want is in exactly one list: asked, or a queue of its class
  * I4  a want that is being forwarded has no WAITER_PEER
+ * I5  saving traffic delays a read by at most a quarter of its timeout
+ * I6  a want with a WAITER_PEER waits for no survey, because that peer may be the awaited one
  */
 #include "replica/transfer/fetch.h"
 #include "base/hashtable.h"
 #include "base/room.h"
+#include "replica/transfer/choice.h"
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
 #define STREAMED ERR_AGAIN /* for settle(): the block came, and is not stored */
 #define RUN 16 /* pieces in order, between two random places */
+#define BACKLOG_MIN 4 /* wants of a helper that are worth announcing */
 #define NAMES_MAX (WIRE_NAMES_MAX / 4) /* in one message: they gather on the stack */
 
-struct sources { /* a set, by their places in the table */
-	uint64_t bits[NODE_PEERS_MAX / 64];
-};
 struct want {
 	struct missing m;
 	enum fetch_class class;
@@ -45,8 +49,11 @@ struct want {
 	struct source_ask ask;
 	bool ranged; /* it was asked with what is below it */
 	uint64_t due; /* then it is late */
-	struct sources refused, late, offers; /* of the first two, an answer is still welcome */
-	struct sources skipped; /* refused without being asked, as only other members want it */
+	struct source_set refused, late, offers; /* of the first two, an answer is still welcome */
+	struct source_set skipped; /* refused without being asked, as only other members want it */
+	struct survey survey;
+	enum choice_reason reason; /* for the latest request */
+	uint64_t patience_until; /* I5; 0 until it is first delayed */
 	uint64_t reader; /* the id of the WAITER_AHEAD that alone wants it, or 0 */
 	uint64_t turn; /* its position in the queue, in bytes: see list_join_in_turn() */
 	struct waiter *waiters;
@@ -69,11 +76,13 @@ struct fetch {
 	struct hashtable wants; /* has no buckets while there are no wants */
 	struct want_list queue[FETCH_CLASSES][2]; /* offered by somebody; by nobody */
 	struct want_list asked;
-	struct source sources[NODE_PEERS_MAX];
-	uint32_t places, sources_count; /* places: none is in use from there on */
+	struct source_table sources;
+	uint32_t sources_count;
+	struct surveyor surveyor;
+	uint64_t read_timeout;
 	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
-	uint64_t late_at, paced_at; /* no want is late, or let go by a limit, before */
+	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or survey, before */
 	uint64_t crowd_until; /* others are fetching, too */
 	uint64_t readers;
 	uint32_t run;
@@ -86,6 +95,7 @@ struct fetch *fetch_new(const struct fetch_hooks *hooks)
 	if (!f)
 		return NULL;
 	f->hooks = *hooks;
+	f->surveyor.sources = &f->sources;
 	f->late_at = f->paced_at = UINT64_MAX;
 	return f;
 }
@@ -94,6 +104,11 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c, uint64_t rate)
 {
 	ratelimit_set(&f->pace[c], rate);
 	f->stirred = true;
+}
+
+void fetch_set_read_timeout(struct fetch *f, uint64_t usec)
+{
+	f->read_timeout = usec;
 }
 
 void fetch_set_space(struct fetch *f, const struct fetch_space *space)
@@ -111,28 +126,7 @@ struct streambuf *fetch_stream(const struct fetch *f)
 	return f->stream;
 }
 
-/* ---- sets, lists and the table ---- */
-
-static bool is_in(const struct fetch *f, const struct sources *set, const struct source *s)
-{
-	const size_t k = (size_t)(s - f->sources);
-
-	return set->bits[k / 64] >> k % 64 & 1;
-}
-
-static void set_in(const struct fetch *f, struct sources *set, const struct source *s, bool is)
-{
-	const size_t k = (size_t)(s - f->sources);
-
-	set->bits[k / 64] = (set->bits[k / 64] & ~(UINT64_C(1) << k % 64)) | (uint64_t)is << k % 64;
-}
-
-static bool is_empty(const struct sources *set)
-{
-	static const struct sources none;
-
-	return memcmp(set, &none, sizeof(none)) == 0;
-}
+/* ---- lists and the table ---- */
 
 static void list_leave(struct want *w)
 {
@@ -211,7 +205,7 @@ static uint32_t place_of(const struct fetch *f, uint64_t peer)
 {
 	uint32_t k = 0;
 
-	while (k < f->places && f->sources[k].peer != peer)
+	while (k < f->sources.places && f->sources.at[k].peer != peer)
 		k++;
 	return k;
 }
@@ -220,7 +214,7 @@ static struct source *connected(struct fetch *f, uint64_t peer)
 {
 	const uint32_t k = place_of(f, peer);
 
-	return peer && k < f->places ? &f->sources[k] : NULL;
+	return peer && k < f->sources.places ? &f->sources.at[k] : NULL;
 }
 
 static void unask(struct fetch *f, struct want *w)
@@ -238,11 +232,12 @@ static void enqueue(struct fetch *f, struct want *w)
 	const bool first = w->from || (w->class == FETCH_AHEAD && w->m.kind == SEAL_NODE);
 
 	unask(f, w);
-	list_join(&f->queue[w->class][is_empty(&w->offers)], w, first);
+	list_join(&f->queue[w->class][source_set_is_empty(&w->offers)], w, first);
 }
 
 static void remove_want(struct fetch *f, struct want *w)
 {
+	survey_end(&f->surveyor, &w->survey, &w->m.name, false);
 	hashtable_remove(&f->wants, w, hash_of(&w->m.name));
 	f->bytes[w->use] -= w->m.stored;
 	unask(f, w);
@@ -260,6 +255,7 @@ void fetch_free(struct fetch *f)
 	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
 		remove_want(f, w);
 	hashtable_free(&f->wants);
+	survey_fini(&f->surveyor);
 	streambuf_free(f->stream);
 	free(f);
 }
@@ -301,8 +297,9 @@ void fetch_up(struct fetch *f, const struct source *s)
 
 	if (k == NODE_PEERS_MAX || connected(f, s->peer))
 		return;
-	f->sources[k] = *s;
-	f->places = MAX(f->places, k + 1);
+	f->sources.at[k] = *s;
+	f->sources.at[k].place = k;
+	f->sources.places = MAX(f->sources.places, k + 1);
 	f->sources_count++;
 	f->stirred = true;
 }
@@ -316,10 +313,11 @@ void fetch_down(struct fetch *f, uint64_t peer)
 		return;
 	f->sources_count--;
 	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));) {
-		set_in(f, &w->refused, gone, false);
-		set_in(f, &w->late, gone, false);
-		set_in(f, &w->offers, gone, false);
-		set_in(f, &w->skipped, gone, false);
+		source_set_put(&w->refused, gone, false);
+		source_set_put(&w->late, gone, false);
+		source_set_put(&w->offers, gone, false);
+		source_set_put(&w->skipped, gone, false);
+		survey_forget(&w->survey, gone);
 		if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
 			remove_want(f, w);
 		else if (w->from == gone)
@@ -337,6 +335,14 @@ void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays)
 		s->relays = relays;
 }
 
+void fetch_set_shares(struct fetch *f, uint64_t peer, bool shares)
+{
+	struct source *s = connected(f, peer);
+
+	if (s)
+		s->shares = shares;
+}
+
 uint32_t fetch_peers(const struct fetch *f)
 {
 	return f->sources_count;
@@ -346,7 +352,7 @@ const struct source *fetch_source(const struct fetch *f, uint64_t peer)
 {
 	const uint32_t k = place_of(f, peer);
 
-	return peer && k < f->places ? &f->sources[k] : NULL;
+	return peer && k < f->sources.places ? &f->sources.at[k] : NULL;
 }
 
 /* Whether there is one that has not said NO, and is neither that one nor (fresh) late with it. */
@@ -354,10 +360,10 @@ static bool anybody(const struct fetch *f, const struct want *w, const struct so
 		    bool fresh)
 {
 	/* cppcheck-suppress nullPointerArithmeticRedundantCheck ; only "but" can be NULL */
-	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+	for (const struct source *s = f->sources.at; s < f->sources.at + f->sources.places; s++)
 		/* cppcheck-suppress nullPointerRedundantCheck */
-		if (s->peer && s != but && !is_in(f, &w->refused, s) &&
-		    !(fresh && is_in(f, &w->late, s)))
+		if (s->peer && s != but && !source_set_has(&w->refused, s) &&
+		    !(fresh && source_set_has(&w->late, s)))
 			return true;
 	return false;
 }
@@ -409,7 +415,7 @@ static void add_use(struct fetch *f, struct want *w, enum fetch_use use)
 		return;
 	for (size_t k = 0; k < ARRAY_LEN(w->skipped.bits); k++)
 		w->refused.bits[k] &= ~w->skipped.bits[k];
-	w->skipped = (struct sources){{0}};
+	w->skipped = (struct source_set){{0}};
 }
 
 /* A reader waits: it is late as soon as another would long have given it, behind all that it owes.
@@ -418,9 +424,9 @@ static void hurry(struct fetch *f, struct want *w)
 {
 	const uint64_t least = w->ask.at + w->from->rtt + FETCH_HURRY_USEC;
 
-	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+	for (const struct source *s = f->sources.at; s < f->sources.at + f->sources.places; s++)
 		if (s->peer && s != w->from && !source_doubt(s, w->ask.at) &&
-		    !is_in(f, &w->refused, s) && !is_in(f, &w->late, s))
+		    !source_set_has(&w->refused, s) && !source_set_has(&w->late, s))
 			w->due = MIN(w->due, least + 3 * source_busy(s, w->m.stored));
 	f->late_at = MIN(f->late_at, w->due);
 }
@@ -466,13 +472,14 @@ enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *reque
 	struct want *w = find(f, &request->name);
 
 	w->for_peer = true;
-	for (const struct source *s = f->sources; s < f->sources + f->places; s++) {
-		if (!s->peer || (before && !is_in(f, &w->skipped, s)))
+	f->stirred = true; /* I6 */
+	for (const struct source *s = f->sources.at; s < f->sources.at + f->sources.places; s++) {
+		if (!s->peer || (before && !source_set_has(&w->skipped, s)))
 			continue;
 		const bool skips = request->skips(request->arg, s->peer);
 
-		set_in(f, &w->skipped, s, skips);
-		set_in(f, &w->refused, s, skips);
+		source_set_put(&w->skipped, s, skips);
+		source_set_put(&w->refused, s, skips);
 	}
 	return ERR_OK;
 }
@@ -508,7 +515,7 @@ void fetch_cancel_ahead(struct fetch *f, uint64_t reader)
 		for (struct want *w = f->queue[FETCH_AHEAD][k].first, *next; w; w = next) {
 			next = w->next;
 			assert(!w->reader || !w->waiters_count);
-			if (w->reader == reader && is_empty(&w->late))
+			if (w->reader == reader && source_set_is_empty(&w->late))
 				remove_want(f, w);
 		}
 }
@@ -551,6 +558,7 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 {
 	unask(f, w);
 	w->from = of;
+	w->survey.has_requested |= !of->is_near;
 	w->ask = source_ask(of, w->m.stored, w->class == FETCH_DEMAND, s->now);
 	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind && !w->forwarding;
 	w->due = s->now + MIN(FETCH_LATE_USEC + 3 * delay, (uint64_t)FETCH_ASK_USEC);
@@ -571,7 +579,8 @@ bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name
 	const struct want *w = find(f, name);
 	const struct source *s = fetch_source(f, peer);
 
-	if (!w || !s || (w->from != s && !is_in(f, &w->refused, s) && !is_in(f, &w->late, s)))
+	if (!w || !s ||
+	    (w->from != s && !source_set_has(&w->refused, s) && !source_set_has(&w->late, s)))
 		return false;
 	*kind = w->m.kind;
 	return true;
@@ -595,7 +604,7 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const stru
 		return e;
 	add_use(f, w, FETCH_TO_READ);
 	if (w->from && w->from != of)
-		set_in(f, &w->late, of, true);
+		source_set_put(&w->late, of, true);
 	if (w->from)
 		return ERR_OK;
 	w->class = FETCH_DEMAND;
@@ -612,6 +621,8 @@ static void note_arrival(struct want *w, uint64_t peer, uint64_t now)
 	if (w->forwarding && !w->from->forwarded) /* the round trip has become longer */
 		w->from->measured = false;
 	w->from->forwarded = w->forwarding;
+	if (source_set_is_empty(&w->late))
+		source_answered(w->from, &w->ask, now);
 	source_gave(w->from, &w->ask, now);
 }
 
@@ -624,6 +635,8 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 		return FETCH_CLASSES;
 	const enum fetch_class c = w->class;
 	note_arrival(w, peer, s->now);
+	f->surveyor.cannot_store = false;
+	survey_end(&f->surveyor, &w->survey, name, true);
 	settle(f, s, w, ERR_OK);
 	return c;
 }
@@ -635,6 +648,7 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 	if (!w)
 		return;
 	note_arrival(w, peer, s->now);
+	f->surveyor.cannot_store |= w->use != FETCH_TO_FORWARD;
 	settle(f, s, w, STREAMED);
 }
 
@@ -644,16 +658,17 @@ static void all_refused(struct fetch *f, struct step *s, struct want *w)
 {
 	const bool may_forward = !w->forwarding && w->use != FETCH_TO_FORWARD;
 
-	for (const struct source *r = f->sources; may_forward && r < f->sources + f->places; r++)
+	for (const struct source *r = f->sources.at;
+	     may_forward && r < f->sources.at + f->sources.places; r++)
 		if (r->peer && r->relays)
-			set_in(f, &w->refused, r, false);
+			source_set_put(&w->refused, r, false);
 	if (!anybody(f, w, NULL, false)) {
 		settle(f, s, w, ERR_UNREACHABLE);
 		return;
 	}
 	w->forwarding = true;
 	w->for_peer = false;
-	w->late = (struct sources){{0}};
+	w->late = (struct source_set){{0}};
 	w->passed = NULL;
 	enqueue(f, w);
 	for (uint32_t k = w->waiters_count; k-- > 0;) { /* I4 */
@@ -668,7 +683,7 @@ static void all_refused(struct fetch *f, struct step *s, struct want *w)
 
 static void refused(struct fetch *f, struct step *s, struct want *w, struct source *by)
 {
-	set_in(f, &w->refused, by, true);
+	source_set_put(&w->refused, by, true);
 	if (!anybody(f, w, NULL, false))
 		all_refused(f, s, w);
 	else if (w->from == by)
@@ -680,8 +695,10 @@ void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash 
 	struct source *by = connected(f, peer);
 	struct want *w = find(f, name);
 
-	if (!w || !by || (w->from != by && !is_in(f, &w->late, by)))
+	if (!w || !by || (w->from != by && !source_set_has(&w->late, by)))
 		return;
+	if (source_set_is_empty(&w->late))
+		source_answered(by, &w->ask, s->now);
 	by->lacks_until = s->now + SOURCE_LACKS_USEC;
 	by->gave_at = s->now;
 	refused(f, s, w, by);
@@ -715,45 +732,106 @@ void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct 
 	f->crowd_until = by->lacks_until = s->now + SOURCE_LACKS_USEC;
 	if (!w)
 		return;
-	set_in(f, &w->offers, by, true);
-	set_in(f, &w->refused, by, false);
+	source_set_put(&w->offers, by, true);
+	source_set_put(&w->refused, by, false);
 	if (!w->from && w->list != &f->queue[w->class][0])
 		enqueue(f, w);
 }
 
-/* ---- asking ---- */
-
-static unsigned doubt(const struct fetch *f, const struct want *w, const struct source *s,
-		      uint64_t now)
+void fetch_on_state(struct fetch *f, struct step *s, uint64_t peer, enum wire_block_state state,
+		    const struct hash *name, bool is_stored_here)
 {
-	const unsigned d = source_doubt(s, now);
+	const struct survey_report report = {connected(f, peer), state, name, is_stored_here};
+	struct want *w = find(f, name);
 
-	return is_in(f, &w->late, s) ? 4 : d < 2 && is_in(f, &w->offers, s) ? 0 : d + 1;
+	if (!report.from)
+		return;
+	if (survey_on_report(&f->surveyor, w ? &w->survey : NULL, &report, s->now) && w)
+		source_set_put(&w->refused, report.from, false);
+	f->stirred |= w && !w->from;
 }
 
-/* Who is to be asked, if it has room; NULL: all have said NO.  *delay: what that should take. */
-static struct source *choose(struct fetch *f, const struct want *w, uint64_t now, uint64_t *delay)
+void fetch_announce_backlog(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name)
 {
-	const bool urgent = w->class == FETCH_DEMAND;
-	struct source *best = NULL, *idle = NULL;
-	unsigned least = UINT32_MAX;
+	const struct source *from = connected(f, peer);
 
-	for (struct source *s = f->sources; s < f->sources + f->places; s++) {
-		if (!s->peer || is_in(f, &w->refused, s))
-			continue;
-		const unsigned d = doubt(f, w, s, now);
-		const uint64_t free_at = f->pace[s->class].ready_usec;
-		uint64_t t = source_delay(s, w->m.stored, urgent) + free_at - MIN(free_at, now);
-		if (d == 1 && !s->debt && now >= s->asked_at + SOURCE_STALLS_USEC && free_at <= now)
-			idle = s;
-		t += urgent && !s->measured ? FETCH_HURRY_USEC : 0; /* no reader is to find out */
-		if (d > least || (d == least && t >= *delay))
-			continue;
-		best = s;
-		least = d;
-		*delay = t;
+	if (from && !from->is_near && f->wants.count >= BACKLOG_MIN)
+		survey_announce_backlog(&f->surveyor, name, s->now);
+}
+
+/* ---- asking ---- */
+
+/* Return true if a block may still be delayed to save traffic. */
+static bool is_patient(const struct fetch *f, const struct want *w, uint64_t now)
+{
+	if (w->for_peer || w->forwarding) /* I6 */
+		return false;
+	return f->read_timeout && (!w->patience_until || now < w->patience_until);
+}
+
+/* Note that a block is being delayed.  Return the given end of the delay, or an earlier one.  I5 */
+static uint64_t limit_wait(const struct fetch *f, struct want *w, uint64_t until, uint64_t now)
+{
+	const uint64_t limit = now + f->read_timeout / (w->class == FETCH_DEMAND ? 4 : 1);
+
+	if (!w->patience_until || limit < w->patience_until)
+		w->patience_until = limit;
+	return MIN(until, w->patience_until);
+}
+
+static struct choice choose(struct fetch *f, const struct want *w, uint64_t now)
+{
+	return choice_make(
+		&(struct choice_request){.sources = &f->sources,
+					 .pace = f->pace,
+					 .now = now,
+					 .bytes = w->m.stored,
+					 .urgent = w->class == FETCH_DEMAND,
+					 .refused = &w->refused,
+					 .late = &w->late,
+					 .offers = &w->offers,
+					 .survey = is_patient(f, w, now) ? &w->survey : NULL});
+}
+
+static bool has_room(struct fetch *f, const struct want *w, const struct source *to, uint64_t now)
+{
+	const struct ratelimit *limit = &f->pace[to->class];
+
+	if (ratelimit_allows(limit, now))
+		return source_has_room(to, w->class == FETCH_DEMAND,
+				       source_partners(&f->sources, now));
+	f->paced_at = MIN(f->paced_at, limit->ready_usec);
+	return false;
+}
+
+enum readiness { READY, WAITS_FOR_ROOM, WAITS_FOR_PEERS };
+
+/* Find out whether a block can be requested from its source now.  Begin a survey if one is due. */
+static enum readiness prepare_request(struct fetch *f, struct want *w, struct source *to,
+				      uint64_t now)
+{
+	enum survey_verdict verdict = SURVEY_REQUEST;
+	uint64_t until = UINT64_MAX;
+
+	if (!to->is_near && is_patient(f, w, now))
+		verdict = survey_decide(&f->surveyor, &w->survey, now, &until);
+	if (verdict != SURVEY_COMING && !has_room(f, w, to, now)) {
+		to->planned += w->m.stored;
+		return WAITS_FOR_ROOM;
 	}
-	return idle && !urgent && least == 1 ? idle : best; /* it may be better by now */
+	if (verdict == SURVEY_BEGIN) {
+		survey_begin(&f->surveyor, &w->survey, &w->m.name, now);
+		verdict = survey_decide(&f->surveyor, &w->survey, now, &until);
+	}
+	if (verdict == SURVEY_REQUEST)
+		return READY;
+	if (verdict == SURVEY_PENDING) {
+		to->planned += w->m.stored;
+		to->reserved += w->m.stored;
+	}
+	until = limit_wait(f, w, until, now);
+	f->paced_at = MIN(f->paced_at, until);
+	return WAITS_FOR_PEERS;
 }
 
 struct asking { /* one message that is being filled */
@@ -800,16 +878,16 @@ static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
 
 	if (w->streams || w->for_peer || !f->space.admit)
 		return FETCH_NOW;
-	for (uint32_t k = 0; k < f->places; k++)
-		in_flight += f->sources[k].debt;
+	for (uint32_t k = 0; k < f->sources.places; k++)
+		in_flight += f->sources.at[k].debt;
 	return f->space.admit(f->space.arg, w->use, w->m.stored, in_flight);
 }
 
 /* Request a block, unless its source still has an earlier request.  That source will send only the
  * range of the earlier request, so no other blocks may be expected from it. */
-static enum err send_request(struct fetch *f, struct step *s, struct asking *a, struct want *w)
+static enum err send_request(struct step *s, struct asking *a, struct want *w)
 {
-	if (w->from != w->passed || !is_in(f, &w->late, w->from))
+	if (w->from != w->passed || !source_set_has(&w->late, w->from))
 		return add_name(s, a, w);
 	w->ranged = w->passed_below.len > 0;
 	if (w->ranged)
@@ -823,15 +901,14 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 	uint32_t blocked = 0;
 
 	for (struct want *w = l->first, *next; w && blocked < BLOCKED_MAX && !e; w = next) {
-		uint64_t delay = 0;
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): settle() takes it from the list. */
 		const enum fetch_verdict verdict = admit(f, w);
 		f->awaits_space |= verdict == FETCH_LATER;
 		if (verdict == FETCH_LATER)
 			break;
-		struct source *to = verdict == FETCH_NOW ? choose(f, w, s->now, &delay) : NULL;
+		const struct choice choice = choose(f, w, s->now);
 		next = w->next;
-		if (!to) { /* or the last who had not said NO has gone */
+		if (verdict != FETCH_NOW || !choice.source) {
 			if (verdict == FETCH_NOW)
 				all_refused(f, s, w);
 			else
@@ -839,19 +916,15 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 			next = l->first;
 			continue;
 		}
-		const struct ratelimit *p = &f->pace[to->class];
-		if (!ratelimit_allows(p, s->now))
-			f->paced_at = MIN(f->paced_at, p->ready_usec);
-		if (!ratelimit_allows(p, s->now) ||
-		    !source_has_room(to, w->class == FETCH_DEMAND)) {
-			to->planned += w->m.stored;
-			blocked++;
+		const enum readiness readiness = prepare_request(f, w, choice.source, s->now);
+		blocked += readiness == WAITS_FOR_ROOM;
+		if (readiness != READY)
 			continue;
-		}
-		mark_asked(f, s, w, to, delay);
-		e = send_request(f, s, a, w);
-		if (w->class >= FETCH_PIN && s->now < f->crowd_until && is_empty(&w->offers) &&
-		    l->count && ++f->run % RUN == 0) {
+		mark_asked(f, s, w, choice.source, choice.delay);
+		w->reason = choice.reason;
+		e = send_request(s, a, w);
+		if (w->class >= FETCH_PIN && s->now < f->crowd_until &&
+		    source_set_is_empty(&w->offers) && l->count && ++f->run % RUN == 0) {
 			list_turn(l, (uint32_t)rng_below(s->rng, l->count));
 			next = l->first;
 		}
@@ -875,12 +948,16 @@ static void late(struct fetch *f, struct step *s, struct want *w)
 
 	assert(from); /* I3 */
 	const uint64_t silent = MAX(from->gave_at, w->ask.at) + FETCH_ASK_USEC;
+	const uint64_t stays = choice_stays_until(&f->sources, from, w->reason, w->ask.at, s->now);
 
-	if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {
+	if (s->now < stays && is_patient(f, w, s->now)) {
+		w->due = limit_wait(f, w, MIN(stays, s->now + FETCH_LATE_USEC), s->now);
+		list_join(&f->asked, w, false);
+	} else if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {
 		source_late(from, &w->ask, s->now);
 		w->passed = silent <= s->now ? NULL : from;
 		w->passed_below = w->ranged ? w->m.below : (struct span){0, 0};
-		set_in(f, &w->late, from, true);
+		source_set_put(&w->late, from, true);
 		enqueue(f, w);
 	} else if (silent <= s->now) {
 		refused(f, s, w, from);
@@ -913,20 +990,22 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 	if (f->late_at <= s->now)
 		look_who_is_late(f, s);
 	if (!f->stirred && !f->awaits_space && f->paced_at > s->now)
-		return ERR_OK;
+		return survey_flush(&f->surveyor, s);
 	f->awaits_space = false;
 	a.peer = a.count = a.type = 0;
 	a.urgent = false;
 	a.below = (struct span){0, 0};
 	f->paced_at = UINT64_MAX;
-	for (uint32_t k = 0; k < f->places; k++)
-		f->sources[k].planned = 0;
+	for (uint32_t k = 0; k < f->sources.places; k++)
+		f->sources.at[k].planned = f->sources.at[k].reserved = 0;
 	for (size_t k = 0; f->sources_count && k < 2 * FETCH_CLASSES && !e; k++)
 		e = pump_queue(f, s, &f->queue[k / 2][k % 2], &a);
 	f->stirred = false;
 	if (!f->wants.count)
 		hashtable_free(&f->wants);
-	return e ? e : send_off(s, &a);
+	if (!e)
+		e = send_off(s, &a);
+	return e ? e : survey_flush(&f->surveyor, s);
 }
 
 uint64_t fetch_deadline(const struct fetch *f)

@@ -2,7 +2,7 @@
 /*
  * fetch.h - which sealed pieces we lack, who is asked for each, and who waits for them
  *
- * A piece is wanted once however many wait, and asked of the peer that would give it soonest.  One
+ * A piece is wanted once however many wait, and asked of the peer that choice.c prefers.  One
  * that says NO, goes away or is late is followed by another; when all who are connected have said
  * NO the piece has failed, and all who wait are told.  Before that, a second round asks the peers
  * that reach further members to forward it (relay.c).
@@ -79,6 +79,8 @@ void fetch_free(struct fetch *f); /* accepts NULL */
 void fetch_limit(struct fetch *f, enum ratelimit_class c,
 		 uint64_t rate); /* bytes a second; 0: any */
 
+/* Limit how long a block may be delayed to save traffic.  Without this call, it never is. */
+void fetch_set_read_timeout(struct fetch *f, uint64_t usec);
 /* Set the hooks that limit requests by space.  Without them, there is no limit. */
 void fetch_set_space(struct fetch *f, const struct fetch_space *space);
 struct streambuf *
@@ -89,6 +91,8 @@ void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member'
 void fetch_down(struct fetch *f, uint64_t peer);
 /* Say whether a peer is asked to forward the blocks that no peer has. */
 void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays);
+/* Say whether a peer has FEATURE_BLOCK_STATES. */
+void fetch_set_shares(struct fetch *f, uint64_t peer, bool shares);
 uint32_t fetch_peers(const struct fetch *f);
 const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL: it is none */
 
@@ -137,6 +141,13 @@ void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash 
 bool fetch_wrong(struct fetch *f, struct step *s, uint64_t peer, uint32_t stored);
 /* That peer is fetching, too, and has just got this piece. */
 void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
+/* Handle one block of a WIRE_BLOCK_STATE.  is_stored_here is needed only for a question. */
+void fetch_on_state(struct fetch *f, struct step *s, uint64_t peer, enum wire_block_state state,
+		    const struct hash *name, bool is_stored_here);
+/* On a helper, call this after fetch_arrived().  If many more blocks are wanted, the members learn
+ * that they can spare the peer's uplink. */
+void fetch_announce_backlog(struct fetch *f, struct step *s, uint64_t peer,
+			    const struct hash *name);
 
 /* Ask for what can be asked now (ACT_SEND of NEED and WANT), and see who is late. */
 enum err fetch_pump(struct fetch *f, struct step *s) MUST_USE;

@@ -11,16 +11,28 @@
 #define SOURCE_H
 
 #include "base/ratelimit.h"
+#include "replica/step/event.h"
 
 #define SOURCE_WINDOW_MIN (512u << 10) /* bytes asked and not here */
 #define SOURCE_WINDOW_MAX (24u << 20)
 #define SOURCE_SLACK_USEC 10000 /* on top of the round trip: both sides have other work */
 #define SOURCE_LACKS_USEC 2000000 /* others are asked first for so long after its NO */
 #define SOURCE_STALLS_USEC 5000000 /* and after it was late; one so long idle is tried again */
+#define SOURCE_NEAR_USEC 8000 /* the longest round trip to a nearby peer */
 
 struct source {
 	uint64_t peer; /* its session; 0: there is none */
 	enum ratelimit_class class;
+	uint32_t place; /* in its table */
+	bool has_local_address;
+	bool is_near; /* it also has a short round trip, so it is at this site */
+	uint8_t quick_answers; /* in a row, while it is not near */
+	bool shares; /* it has FEATURE_BLOCK_STATES */
+	bool has_lower_id; /* than this device */
+	bool is_silent; /* it has not answered since it missed a survey */
+	uint32_t absences; /* its answers to surveys that were WIRE_BLOCK_ABSENT, in a row */
+	uint64_t surveyed_at; /* last */
+	uint32_t path_rtt; /* of the handshake, so without any queue or block; 0: unknown */
 	bool blind; /* a helper: it cannot tell what a node stands for */
 	bool measured; /* rtt and rate are no guesses */
 	bool relays; /* it reaches members that this device does not */
@@ -28,9 +40,21 @@ struct source {
 	uint64_t rtt, rate; /* rate: bytes a second, never 0 */
 	uint64_t debt, urgent; /* bytes that it owes; of them, for readers */
 	uint64_t planned; /* bytes that wait for room here; the owner's to count */
+	uint64_t reserved; /* bytes that have room, and wait for a survey; the owner counts them */
 	uint64_t given; /* bytes, ever */
+	uint64_t busy_usec, busy_bytes; /* the recent time with a debt, and what it gave in it */
+	uint64_t busy_since; /* the start of the time that is not counted there yet */
 	uint64_t asked_at, gave_at; /* last */
 	uint64_t lacks_until, stalls_until;
+	uint64_t partner_until; /* it is nearby, and wants the same blocks as this device */
+	uint64_t backlog_until; /* it is a helper that is fetching many blocks */
+};
+struct source_table {
+	struct source at[NODE_PEERS_MAX];
+	uint32_t places; /* no entry from here on is in use */
+};
+struct source_set { /* of the entries of one table */
+	uint64_t bits[NODE_PEERS_MAX / 64];
 };
 struct source_ask { /* one piece that it owes */
 	uint64_t at, given;
@@ -40,13 +64,29 @@ struct source_ask { /* one piece that it owes */
 	bool pushed; /* it was on its way before it was known here: its time says nothing */
 };
 
+static inline bool source_set_has(const struct source_set *set, const struct source *s)
+{
+	return set->bits[s->place / 64] >> s->place % 64 & 1;
+}
+
+void source_set_put(struct source_set *set, const struct source *s, bool is_member);
+bool source_set_is_empty(const struct source_set *set);
+/* Count the nearby peers that currently want the same blocks as this device. */
+uint32_t source_partners(const struct source_table *table, uint64_t now);
+
 struct source source_of(uint64_t peer, enum ratelimit_class c, bool blind, uint64_t now);
+/* Decide whether a new source is near.  rtt_usec is 0 if it is unknown. */
+void source_locate(struct source *s, bool has_local_address, uint32_t rtt_usec);
+/* Note the time of an answer to a request that was sent once.  Quick ones make a source near. */
+void source_answered(struct source *s, const struct source_ask *a, uint64_t now);
 /* How long it would take for a piece of so many bytes, behind what it owes and is planned. */
 uint64_t source_delay(const struct source *s, uint32_t bytes, bool urgent);
 uint64_t source_busy(const struct source *s, uint32_t bytes); /* likewise, behind what it owes */
-bool source_has_room(const struct source *s, bool urgent);
-/* 0, unless it lately lacked something (1) or was late (2): whoever has less is asked first. */
-unsigned source_doubt(const struct source *s, uint64_t now);
+/* Return the average rate of the last seconds.  The field rate follows the peaks instead. */
+uint64_t source_average_rate(const struct source *s);
+bool source_has_room(const struct source *s, bool urgent, uint32_t partners);
+/* Return true if it recently lacked a block, was late or missed a survey. */
+bool source_doubt(const struct source *s, uint64_t now);
 
 struct source_ask source_ask(struct source *s, uint32_t bytes, bool urgent, uint64_t now);
 void source_gave(struct source *s, const struct source_ask *a, uint64_t now);

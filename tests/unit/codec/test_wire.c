@@ -541,6 +541,26 @@ static void test_forward(void **state)
 	wr_fini(&w);
 }
 
+static void test_block_state(void **state)
+{
+	uint8_t hash[HASH_LEN];
+	struct wr w = {0};
+
+	(void)state;
+	memset(hash, 0xaa, sizeof(hash));
+	struct wire_message m = {.type = WIRE_BLOCK_STATE,
+				 .names = {.count = 1, .at = hash, .number = WIRE_BLOCK_ASK}};
+
+	hex_same("wire-block-state", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	for (m.names.number = 0; m.names.number < WIRE_BLOCK_STATES; m.names.number++)
+		round_trip(&m, &w);
+	w.at[1] = WIRE_BLOCK_STATES;
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	wr_fini(&w);
+}
+
 /* Check a message whose last field is a list of the greatest length, with its count before it. */
 static void check_longest_list(const struct wire_message *m, size_t count_at, size_t entry)
 {
@@ -895,6 +915,7 @@ int main(void)
 		cmocka_unit_test(test_heads_and_cards),
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward),
+		cmocka_unit_test(test_block_state),
 		cmocka_unit_test(test_block_headers),
 		cmocka_unit_test(test_store_messages),
 		cmocka_unit_test(test_receipts),

@@ -8,6 +8,7 @@
 #include "os/rand.h"
 #include "replica/content/content.h"
 #include "replica/tree/notes.h"
+#include <arpa/inet.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -382,6 +383,35 @@ static void test_which_addresses_are_local(void **state)
 		assert_true(nets_is_private(near[k]) && !nets_is_private(far[k]));
 }
 
+static union nets_addr parse_address(const char *text)
+{
+	union nets_addr a = {.six.sin6_family = strchr(text, ':') ? AF_INET6 : AF_INET};
+	void *bytes = strchr(text, ':') ? (void *)&a.six.sin6_addr : (void *)&a.four.sin_addr;
+
+	assert_int_equal(inet_pton(a.any.sa_family, text, bytes), 1);
+	return a;
+}
+
+static void test_which_addresses_share_a_subnet(void **state)
+{
+	static const char *const rows[][3] = {
+		/* an address, one in its subnet, and one outside */
+		{"192.0.2.1", "192.0.2.200", "192.0.3.1"},
+		{"::ffff:192.0.2.1", "::ffff:192.0.2.200", "::ffff:192.0.3.1"},
+		{"2001:db8:0:1::1", "2001:db8:0:1:ff00::2", "2001:db8:0:2::1"},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const union nets_addr own = parse_address(rows[k][0]);
+		const union nets_addr inside = parse_address(rows[k][1]);
+		const union nets_addr outside = parse_address(rows[k][2]);
+
+		assert_true(nets_share_subnet(&own, &inside));
+		assert_false(nets_share_subnet(&own, &outside));
+	}
+}
+
 /* A step, or a new policy, during one test of a wait causes another test. */
 static bool change_and_count(void *arg)
 {
@@ -427,6 +457,7 @@ int main(void)
 		cmocka_unit_test(test_writers_keep_pace),
 		cmocka_unit_test(test_a_scrub_begins_when_it_is_due),
 		cmocka_unit_test(test_which_addresses_are_local),
+		cmocka_unit_test(test_which_addresses_share_a_subnet),
 		cmocka_unit_test(test_changes_wake_a_waiter),
 		cmocka_unit_test(test_an_unknown_message_is_charged_for),
 	};

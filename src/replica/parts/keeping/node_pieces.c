@@ -19,8 +19,11 @@ struct node_pieces {
 void node_pieces_up(struct node *n, const struct peer *p)
 {
 	const bool blind = roster_role(n->roster, &p->device) == ROLE_HELPER;
-	const struct source s = source_of(p->session, p->class, blind, n->now);
+	struct source s = source_of(p->session, p->class, blind, n->now);
 
+	source_locate(&s, p->has_local_address, p->rtt_usec);
+	s.shares = p->features & FEATURE_BLOCK_STATES;
+	s.has_lower_id = memcmp(&p->device, &n->config.device.pub, sizeof(p->device)) < 0;
 	fetch_up(n->fetch, &s);
 	relay_up(n->relay);
 	node_keep_met(n);
@@ -76,6 +79,17 @@ static enum err on_offer(struct node *n, struct peer *from, struct event ev)
 	return mirror_offered(&n->mirror, &n->step, from, &ev);
 }
 
+static enum err on_block_state(struct node *n, const struct event *ev, const struct hash *name)
+{
+	const enum wire_block_state state = (enum wire_block_state)ev->names.number;
+	const enum err e = wire_block_is_question(state) ? mapping_has(n->kv, name) : ERR_NOENT;
+
+	if (e && e != ERR_NOENT)
+		return e;
+	fetch_on_state(n->fetch, &n->step, ev->peer, state, name, e == ERR_OK);
+	return ERR_OK;
+}
+
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev)
 {
 	enum err e = ERR_OK;
@@ -91,6 +105,8 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
 		if (ev->kind == EV_NO)
 			fetch_no(n->fetch, &n->step, from->session, &name);
+		else if (ev->kind == EV_BLOCK_STATE)
+			e = on_block_state(n, ev, &name);
 		else
 			e = on_want(n, from, ev, &name);
 	}
@@ -148,6 +164,8 @@ enum err node_pieces_came(struct node *n, struct event *ev)
 	n->pieces->count++;
 	n->pieces->bytes += ev->piece.stored;
 	const enum fetch_class c = fetch_arrived(n->fetch, &n->step, ev->peer, &ev->piece.name);
+	if (mirror_is_helper(&n->mirror))
+		fetch_announce_backlog(n->fetch, &n->step, ev->peer, &ev->piece.name);
 	return mirror_stored(&n->mirror, &n->step, p, BYTES_OF(ev->piece.name.b),
 			     c == FETCH_PIN || c == FETCH_KEEP);
 }
@@ -257,7 +275,8 @@ static enum err end_step(struct node *n, const struct event *ev)
 {
 	const enum err e = relay_pump(n->relay, &n->step);
 
-	(void)ev;
+	if (ev->kind == EV_FEATURES)
+		fetch_set_shares(n->fetch, ev->peer, ev->features & FEATURE_BLOCK_STATES);
 	return e ? e : fetch_pump(n->fetch, &n->step);
 }
 

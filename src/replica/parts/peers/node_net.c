@@ -388,6 +388,9 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	struct peer new = {.session = ev->peer,
 			   .device = ev->up.device,
 			   .class = ev->up.far ? RATELIMIT_WAN : RATELIMIT_LAN,
+			   .has_local_address =
+				   !ev->up.indirect && (!ev->up.far || ev->up.same_subnet),
+			   .rtt_usec = ev->up.rtt_usec,
 			   .accepted = ev->up.accepted,
 			   .indirect = ev->up.indirect,
 			   .relay = ev->up.relay,
@@ -697,7 +700,9 @@ enum err node_net_on_names(struct node *n, struct event *ev)
 
 	if (p)
 		return node_pieces_named(n, p, ev);
-	return ev->kind == EV_NO || ev->kind == EV_CANCEL ? ERR_OK : fail(ERR_MALFORMED);
+	if (ev->kind == EV_NO || ev->kind == EV_CANCEL || ev->kind == EV_BLOCK_STATE)
+		return ERR_OK;
+	return fail(ERR_MALFORMED);
 }
 
 enum err node_net_on_heads(struct node *n, struct event *ev)

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+/* survey.h - agree with nearby peers on which device fetches a block from a distant one */
+#ifndef PEERFS_SURVEY_H
+#define PEERFS_SURVEY_H
+
+#include "replica/step/step.h"
+#include "replica/transfer/source.h"
+
+#define SURVEY_PEERS_MAX 32 /* that are asked about one block */
+#define SURVEY_IDLE_ABSENCES 64 /* in a row, after which a peer is only sampled */
+#define SURVEY_SAMPLE_USEC UINT64_C(20000) /* between two such samples */
+#define SURVEY_ANSWER_USEC UINT64_C(60000) /* after which a peer counts as silent */
+#define SURVEY_PARTNER_USEC UINT64_C(400000) /* the same for a partner, which is probably awake */
+#define SURVEY_VALID_USEC UINT64_C(600000) /* after which a survey is repeated */
+
+struct survey { /* of one wanted block; zeroed: none has begun */
+	uint64_t began_at; /* the latest one */
+	bool has_begun;
+	bool has_requested; /* this device has requested the block from a distant peer */
+	struct source_set asked, pending; /* pending: those that have not answered */
+	struct source_set coming; /* the peers for which this device waits */
+	struct source_set stored; /* the peers that have reported a stored copy */
+	struct source_set watchers; /* the peers that are told the outcome */
+};
+
+struct surveyor { /* of one device; zero it, and set sources */
+	struct source_table *sources; /* borrowed */
+	bool cannot_store; /* set by the owner: blocks are streamed, so no peer can get them here */
+	uint64_t backlog_at; /* when WIRE_BLOCK_BACKLOG may be sent again */
+	struct wr notes; /* the unsent states */
+	struct source_set receivers; /* of the notes */
+};
+
+enum survey_verdict {
+	SURVEY_REQUEST, /* request the block from the distant peer */
+	SURVEY_BEGIN, /* call survey_begin() when the distant peer has room for the request */
+	SURVEY_PENDING, /* wait for answers, and reserve that room */
+	SURVEY_COMING, /* wait, because a nearby peer is fetching the block */
+};
+
+void survey_fini(struct surveyor *self);
+
+/* Return true if a peer is asked in surveys. */
+bool survey_includes(const struct source *peer);
+
+/* Decide what to do about a block whose best source is distant.  If the verdict is to wait,
+ * *ret_until is the time to decide again.  Peers that have missed their deadline become silent. */
+enum survey_verdict survey_decide(struct surveyor *self, const struct survey *survey, uint64_t now,
+				  uint64_t *ret_until);
+
+void survey_begin(struct surveyor *self, struct survey *survey, const struct hash *name,
+		  uint64_t now);
+
+struct survey_report { /* one block of a WIRE_BLOCK_STATE */
+	struct source *from;
+	enum wire_block_state state;
+	const struct hash *name;
+	bool is_stored_here; /* needed only for a question */
+};
+/* Record a peer's report, and answer it if it is a question.  survey is NULL if this device does
+ * not want the block.  Returns true if the peer has reported a stored copy for the first time. */
+bool survey_on_report(struct surveyor *self, struct survey *survey,
+		      const struct survey_report *report, uint64_t now);
+
+/* Tell the watchers that this device has stored the block, or no longer fetches it. */
+void survey_end(struct surveyor *self, struct survey *survey, const struct hash *name,
+		bool is_stored);
+
+/* Remove a peer whose session has ended. */
+void survey_forget(struct survey *survey, const struct source *peer);
+
+/* On a helper, tell the members that it has stored a block and is fetching many more. */
+void survey_announce_backlog(struct surveyor *self, const struct hash *name, uint64_t now);
+
+/* Send the states that the other functions have queued.  Returns ERR_NOMEM. */
+enum err survey_flush(struct surveyor *self, struct step *step) MUST_USE;
+
+#endif
