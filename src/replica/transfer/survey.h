@@ -69,7 +69,7 @@ void survey_end(struct surveyor *self, struct survey *survey, const struct hash 
 /* Remove a peer whose session has ended. */
 void survey_forget(struct survey *survey, const struct source *peer);
 
-/* On a helper, tell the members that it has stored a block and is fetching many more. */
+/* On a helper, tell the members that it is fetching many blocks, such as this one. */
 void survey_announce_backlog(struct surveyor *self, const struct hash *name, uint64_t now);
 
 /* Send the states that the other functions have queued.  Returns ERR_NOMEM. */

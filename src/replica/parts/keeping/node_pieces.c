@@ -76,7 +76,17 @@ static enum err on_offer(struct node *n, struct peer *from, struct event ev)
 			return e;
 		ev.names.full = node_cache_streaming(n) != CACHE_STORES;
 	}
-	return mirror_offered(&n->mirror, &n->step, from, &ev);
+	const uint32_t wanted = fetch_count(n->fetch);
+	const enum err e = mirror_offered(&n->mirror, &n->step, from, &ev);
+
+	/* Readers may see the new file before its first block has reached this helper. */
+	if (fetch_count(n->fetch) > wanted) {
+		struct hash first;
+
+		memcpy(first.b, ev.names.at, HASH_LEN);
+		fetch_announce_backlog(n->fetch, &n->step, from->session, &first);
+	}
+	return e;
 }
 
 static enum err on_block_state(struct node *n, const struct event *ev, const struct hash *name)
