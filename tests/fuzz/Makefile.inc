@@ -8,6 +8,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_invitation \
 	tests/fuzz/fuzz_noise \
 	tests/fuzz/fuzz_wire \
+	tests/fuzz/fuzz_fetch \
 	tests/fuzz/fuzz_bundle \
 	tests/fuzz/fuzz_manifest \
 	tests/fuzz/fuzz_member \
@@ -138,6 +139,7 @@ tests_fuzz_fuzz_typed_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_web_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_values_LDADD = $(FUZZ_MAIN) libsys.a $(CORE_LIBS)
 tests_fuzz_fuzz_wire_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
+tests_fuzz_fuzz_fetch_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 if FUZZ
 tests_fuzz_fuzz_node_SOURCES += tests/fuzz/mutator.c
 tests_fuzz_fuzz_peer_SOURCES += tests/fuzz/mutator.c

@@ -522,6 +522,7 @@ static void up(struct side *s, const uint8_t *secret)
 	struct event ev = {.kind = EV_UP, .peer = s->pair->session};
 
 	ev.up.device = pair_other(s)->config.device.pub;
+	ev.up.rtt_usec = s->rtt_usec;
 	ev.up.joining = secret && s == s->pair->ends[0];
 	ev.up.we_join = secret && s == s->pair->ends[1];
 	ev.up.hash[0] = (uint8_t)s->pair->session;

@@ -90,6 +90,8 @@ static struct choice best_of(const struct choice_request *r, filter *accepts,
 
 static bool has_nearby_copy(const struct choice_request *r, const struct source *s)
 {
+	if (r->urgent && limit_delay(r, s) > NEAR_PAUSE_USEC)
+		return false; /* the limit for the local network would hold up a program */
 	return source_set_has(&r->survey->stored, s) && prospect_of(r, s) < PROSPECT_LATE;
 }
 

@@ -112,6 +112,32 @@ static void test_every_role_forwards(void **state)
 	}
 }
 
+/* Return true if a reader learns of a helper's backlog before the helper gets a new block. */
+static bool learns_of_backlog(uint32_t reader_features, uint32_t author_rtt_usec)
+{
+	struct chain c;
+
+	chain_init(&c, ROLE_HELPER, reader_features);
+	c.middle->rtt_usec = author_rtt_usec;
+	pair_meet(c.author, c.middle);
+	pair_run(&c.pair);
+	c.author->deaf = true;
+	pair_put(c.author, "shifted", (struct bytes){c.contents.at + 1, c.contents.len - 1});
+	pair_run(&c.pair);
+	const uint64_t until = fetch_source(c.reader->node->fetch, c.to_reader)->backlog_until;
+
+	chain_fini(&c);
+	return until != 0;
+}
+
+static void test_a_helper_announces_its_backlog(void **state)
+{
+	(void)state;
+	assert_true(learns_of_backlog(FEATURES | FEATURE_BLOCK_STATES, 40000));
+	assert_false(learns_of_backlog(FEATURES | FEATURE_BLOCK_STATES, 300));
+	assert_false(learns_of_backlog(FEATURES, 40000));
+}
+
 static void test_the_first_release_is_sent_nothing_new(void **state)
 {
 	struct chain c;
@@ -294,6 +320,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_role_forwards),
+		cmocka_unit_test(test_a_helper_announces_its_backlog),
 		cmocka_unit_test(test_the_first_release_is_sent_nothing_new),
 		cmocka_unit_test(test_routes_follow_sessions_and_the_setting),
 		cmocka_unit_test(test_a_refusing_member_ignores_requests),

@@ -225,6 +225,18 @@ static void test_a_false_copy_is_tried_once(void **state)
 	deliver(AUTHOR);
 }
 
+static void test_a_local_limit_holds_up_no_read(void **state)
+{
+	(void)state;
+	fetch_limit(d.fetch, RATELIMIT_LAN, d.block.stored / 10);
+	hear(LOWER, WIRE_BLOCK_STORED);
+	deliver(LOWER);
+	read_next_block();
+	hear(LOWER, WIRE_BLOCK_STORED);
+	hear(HIGHER, WIRE_BLOCK_ABSENT);
+	deliver(AUTHOR);
+}
+
 static void test_only_refusals_fail_a_read(void **state)
 {
 	(void)state;
@@ -305,6 +317,7 @@ int main(void)
 		DURING_SURVEY(test_silent_peers_delay_only_one_block),
 		DURING_SURVEY(test_a_block_that_never_comes),
 		DURING_SURVEY(test_a_false_copy_is_tried_once),
+		DURING_SURVEY(test_a_local_limit_holds_up_no_read),
 		DURING_SURVEY(test_only_refusals_fail_a_read),
 		DURING_SURVEY(test_a_full_cache_makes_nobody_wait),
 		DURING_SURVEY(test_idle_peers_are_only_sampled),
