@@ -16,8 +16,7 @@ double figure_quantile(double *values, size_t n, double q);
 void figure_print(const char *name, double value, const char *unit);
 /* The median as NAME-median, the 99th percentile as NAME-p99; sorts the values. */
 void figure_print_spread(const char *name, double *values, size_t n, const char *unit);
-/* Make a change in one mount, and wait for it in the other, whose next change is then not batched.
- */
+/* Make a change in one mount, and wait for it in the other.  That refills the other's budget. */
 void figure_answer(const char *from, const char *to);
 /* Says what failed, with errno, and ends the program: a yardstick has nothing to recover. */
 void figure_die(const char *what) __attribute__((noreturn));

@@ -316,8 +316,7 @@ static enum err patch_unsynced(struct plain *p, const struct patch *c, uint64_t 
 {
 	struct plain_entry range = {.id = c->id, .off = start, .len = (uint32_t)(end - start)};
 
-	/* Only a failed write leaves a range beyond the size.  A sync makes the checksum obsolete.
-	 */
+	/* A failed write can leave a range beyond the size.  A sync retires its checksum. */
 	if (end > c->size || predict_checksum(p, c, &range)) {
 		const enum err e = files_sync(p->c.files);
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #define BODY_BYTES 44
-#define UNFINISHED                                                                                 \
-	0 /* in a key, instead of a checksum: the range's last entry is an announcement */
+/* In a key, instead of a checksum: the range's last entry is an announcement. */
+#define UNFINISHED 0
 
 void plain_journal_encode(const struct plain_entry *entry, struct wr *to)
 {

@@ -22,7 +22,7 @@ struct mount_options {
 	bool events; /* programs that watch hear of changes from elsewhere (mount_poke()) */
 	const char *polite; /* callers_new() */
 	uint32_t mass_read; /* likewise: files_max */
-	void (*on_writer)(void); /* a writer has opened, written or closed a shared file; or NULL */
+	void (*on_writer)(void); /* a writer opened, wrote or closed a shared file; or NULL */
 	struct bytes state; /* of mount_hand_over(), until mount_serve() returns: it has the rest */
 	/* To be kept, or NULL; outlives the mount.  One that a daemon has left has the rest, too.
 	 */

@@ -15,8 +15,8 @@
  *
  * Submitted files are collected in a round, which one thread takes.  It ingests the small files one
  * after the other and flushes them together.  Large files go back to the pool, so that they delay
- *no small one.  If the budget for flushes is spent (base/batching.h), the thread first waits for
- *the round to fill.
+ * no small one.  If the budget for flushes is spent (base/batching.h), the thread first waits for
+ * the round to fill.
  *
  * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
  *     holes are one entry
@@ -78,6 +78,7 @@ struct seal_job {
 	uint64_t work, size;
 	uint64_t file; /* of an import; otherwise 0 */
 	bool has_duplicates; /* of blocks that were stored before */
+	bool is_postponed; /* it starts again after the flush of its round */
 	struct reuse_search search;
 	struct node_keys keys;
 	struct mark mark;
@@ -316,8 +317,13 @@ static enum err batch_flush(struct seal_job *j)
 		all.entry[i] = &j->level.at[j->desk->batch[i]];
 		all.entry[i]->id = ids[i];
 	}
-	if (j->round && batch_repeats_round(j))
-		round_flush(j->round); /* the core finds only duplicates that it was told of */
+	/* The core finds only duplicates that it was told of, which happens after their flush. */
+	if (j->round && batch_repeats_round(j)) {
+		j->is_postponed = j->size <= SEALER_SMALL && !j->fresh_count;
+		if (j->is_postponed)
+			return ERR_CANCELED;
+		round_flush(j->round);
+	}
 	j->batch_count = 0;
 	c->lock(c->arg);
 	for (uint32_t i = 0; i < all.count; i++)
@@ -877,6 +883,12 @@ static void job_run(struct round *r, uint64_t work)
 			j->err = job_manifest(j);
 	}
 	free_buffers(j);
+	if (j->is_postponed) {
+		r->works[r->count++] = work;
+		marks_end(j->s->c.marks, &j->mark);
+		job_free(j);
+		return;
+	}
 	if (j->fresh_count == 0) {
 		if (!j->err && j->has_duplicates)
 			j->err = sealer_flush_imports(j->s); /* I5 */
@@ -1005,11 +1017,18 @@ static enum err round_submit(struct sealer *s, const uint64_t *works, uint32_t c
 	return e;
 }
 
+/* Postponed files return to the round for another pass.  The first of a pass is never postponed. */
 static void round_ingest(struct round *r)
 {
-	for (uint32_t k = 0; k < r->count; k++)
-		job_run(r, r->works[k]);
-	round_flush(r);
+	while (r->count) {
+		const uint32_t count = r->count;
+
+		r->count = 0;
+		for (uint32_t k = 0; k < count; k++)
+			job_run(r, r->works[k]);
+		assert(r->count < count);
+		round_flush(r);
+	}
 }
 
 static void run_large(void *round)

@@ -139,11 +139,13 @@ static void test_a_full_round_does_not_wait(void **state)
 static void test_copies_in_a_batch_are_stored_once(void **state)
 {
 	(void)state;
+	assert_int_equal(sealer_flush_imports(host->sealer), ERR_OK); /* due once after a start */
 	begin(true);
 	for (unsigned k = 0; k < 20; k++)
 		put_file(SMALL, k % 10 != 0);
 	assert_true(host_settle(host, PATIENCE_MS));
 	assert_int_equal(chunks, 2);
+	assert_int_equal(flushes, 1);
 }
 
 static void test_large_files_share_a_separate_flush(void **state)

@@ -210,7 +210,7 @@ static bool release_unlocked(struct host *h, struct long_locks *locks)
 	return any;
 }
 
-/* Update the claims for long locks.  Return the time until the next look, if the files are idle. */
+/* Update the claims for long locks.  Return how long the thread may rest if files are idle. */
 static unsigned review_locks(struct daemon *d, struct folder *f)
 {
 	if (f->locks && clock_usec() < f->locks->sampled_usec + SAMPLE_USEC)
