@@ -29,9 +29,7 @@
 #define DESKTOP_LINES 4
 #define PROGRAM_LINES 100
 #define LINE_BYTES 400
-#define BODY_BYTES                                                                                 \
-	60000 /* no line starts after this, because the size of an argument is limited             \
-	       */
+#define BODY_BYTES 60000 /* no line starts after this: the size of an argument is limited */
 #define EVENTS_MAX 1000 /* of one type in a burst */
 
 enum treatment {

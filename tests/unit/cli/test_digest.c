@@ -8,6 +8,7 @@
 #include "cli/watch/reminders.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -199,7 +200,7 @@ static void alerts_come_first_and_whole(void **state)
 	json_auto_t *alert = json_sprintf("%500s", "undo");
 	json_auto_t *expected =
 		json_string("--app-name=peerfs -- peerfs: 5 alerts, 5 conflicts, 1 new device ");
-	const int saved = dup(STDERR_FILENO);
+	const int saved = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
 	char text[4096] = "";
 	int ends[2];
 
@@ -210,7 +211,7 @@ static void alerts_come_first_and_whole(void **state)
 	add_events(&n, "joined", "laptop has joined");
 	add_events(&n, "alert", json_string_value(alert));
 	a_minute_passes();
-	assert_int_equal(pipe(ends), 0);
+	assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
 	(void)dup2(ends[1], STDERR_FILENO);
 	(void)notifier_work(&n, false);
 	(void)dup2(saved, STDERR_FILENO);
