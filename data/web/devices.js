@@ -59,6 +59,7 @@ function row(member, isAdmin) {
       [el("strong", {}, name(member.name)), el("code", { class: "id" }, member.device.slice(0, SHORT_ID))],
       [
         badge(isFormer ? "former member" : member.role, member.role === "admin" ? "accent" : ""),
+        member.person && badge(["belongs to ", name(member.person)]),
         member.keeper && (member.silent ? badge("silent keeper", "warning") : badge("keeper", "good")),
       ],
       isDevice ? connectionOf(member) : muted(member.sheet ? "A recovery key" : ""),

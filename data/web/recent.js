@@ -25,7 +25,7 @@ function changeRow(change, root) {
         change.to && muted(" from ", relative(change.path))],
       badge(change.change, change.change === "removed" ? "warning" : ""),
       muted(time(change.time_ms)),
-      name(change.device),
+      [name(change.device), change.person && [" ", badge(name(change.person))]],
     ],
   };
 }

@@ -5,11 +5,13 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
+#include "cli/client/whole_folder.h"
 #include "cli/families.h"
 #include "cli/members/address.h"
 #include "cli/members/bucket_recovery.h"
 #include "cli/members/last_copies.h"
 #include "cli/members/leaving.h"
+#include "cli/members/person.h"
 #include "cli/members/sheet.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
@@ -88,6 +90,21 @@ static enum exits ask_about_device(const struct call *call, const char *verb, co
 	return confirm("%s \"%s\" in %s?", verb, call->args[0], scope) ? EXIT_DONE : cancelled();
 }
 
+static enum leftovers_choice leftovers_choice_of(const struct call *call)
+{
+	if (command_flag(call, "cancel-invitations"))
+		return LEFTOVERS_CANCEL;
+	return must_ask(call) && confirm_is_typed() ? LEFTOVERS_ASK : LEFTOVERS_NAME;
+}
+
+static enum exits settle_leftovers(const struct call *call, const json_t *answer)
+{
+	json_auto_t *by_folder = json_object();
+
+	leftovers_collect(by_folder, answer);
+	return leftovers_settle(by_folder, leftovers_choice_of(call));
+}
+
 /* Call the method that has the command's name.  role and folder may be NULL. */
 static enum exits change_member(const struct call *call, const char *role, const char *folder,
 				bool fetched)
@@ -104,6 +121,8 @@ static enum exits change_member(const struct call *call, const char *role, const
 	if (x)
 		return x;
 	request_print(answer, show_membership_change);
+	if (strcmp(call->command->name, "revoke") == 0)
+		x = settle_leftovers(call, answer);
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
 	{
 		if (json_object_get(result, "failed"))
@@ -115,7 +134,38 @@ static enum exits change_member(const struct call *call, const char *role, const
 
 static enum exits run_role(const struct call *call)
 {
-	return change_member(call, call->args[1], command_arg(call, 2), false);
+	const enum exits x = whole_folder_confirm(call, 2);
+
+	return x ? x : change_member(call, call->args[1], command_arg(call, 2), false);
+}
+
+static enum exits run_label(const struct call *call)
+{
+	return person_label(call->args[0], call->args[1], command_arg(call, 2));
+}
+
+static void print_approval(const json_t *answer)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		output_say("%s stays a member of \"%s\"", field_text(answer, "name"),
+			   json_string_value(folder));
+	}
+}
+
+static enum exits run_approve(const struct call *call)
+{
+	const enum exits x = whole_folder_confirm(call, 1);
+
+	if (x)
+		return x;
+	return request_and_print(
+		"approve",
+		json_pack("{s:s, s:s*}", "device", call->args[0], "folder", command_arg(call, 1)),
+		print_approval);
 }
 
 static void warn_about_folder(const char *device, const json_t *folder)
@@ -166,6 +216,14 @@ static void warn_about_last_copies(const char *device, const char *folder)
 
 static enum exits run_revoke(const struct call *call)
 {
+	(void)whole_folder_warn(call, 1);
+	if (command_flag(call, "person"))
+		return person_revoke(&(struct person_removal){
+			.person = call->args[0],
+			.folder = command_arg(call, 1),
+			.force = command_flag(call, "force"),
+			.warn = must_ask(call) ? warn_about_last_copies : NULL,
+			.leftovers = leftovers_choice_of(call)});
 	if (must_ask(call))
 		warn_about_last_copies(call->args[0], command_arg(call, 1));
 	const enum exits x = ask_about_device(
@@ -181,6 +239,7 @@ static enum exits run_retire(const struct call *call)
 	const char *folder = command_arg(call, 1);
 	bool has_begun = false;
 
+	(void)whole_folder_warn(call, 1);
 	if (command_flag(call, "force"))
 		return change_member(call, NULL, folder, false);
 	const enum exits x = last_copies_fetch(call->args[0], folder, &has_begun);
@@ -190,6 +249,7 @@ static enum exits run_retire(const struct call *call)
 
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)
 {
+	(void)whole_folder_warn(call, 1);
 	return request_and_print("decide",
 				 json_pack("{s:s, s:b, s:s*, s:o*}", "device", call->args[0],
 					   "accept", accept, "folder", command_arg(call, 1), "at",
@@ -277,7 +337,11 @@ static enum exits run_leave(const struct call *call)
 {
 	const char *folder = call->args[0];
 	const bool force = command_flag(call, "force");
+	const enum exits scope =
+		force ? whole_folder_refuse(call, 0) : whole_folder_confirm(call, 0);
 
+	if (scope)
+		return scope;
 	if (command_flag(call, "keep-files"))
 		return leaving_keep_files(folder, force);
 	if (force && must_ask(call)) {
@@ -384,6 +448,10 @@ static enum exits run_recovery(const struct call *call)
 		return sheet_print_all();
 	if (call->count == 0)
 		return command_misuse(call->command, "--print needs a folder or --all");
+	const enum exits x = whole_folder_confirm(call, 0);
+
+	if (x)
+		return x;
 	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
 }
 
@@ -399,6 +467,8 @@ static const struct command_option confirm_options[] = {
 };
 
 static const struct command_option revoke_options[] = {
+	{"person", NULL, "DEVICE is a person: revoke all of their devices and invitations"},
+	{"cancel-invitations", NULL, "Also cancel the open invitations, without asking"},
 	{"force", NULL, "Remove a helper even if it may have the only copy of files"},
 	{"yes", NULL, "Do not ask for confirmation on a terminal"},
 	{0},
@@ -446,12 +516,29 @@ const struct command cmd_members_commands[] = {
 		.run = run_role,
 	},
 	{
+		.name = "label",
+		.arguments = "DEVICE PERSON [FOLDER]",
+		.summary = "Record whose device it is",
+		.details = "A label grants nothing. An empty PERSON removes it.",
+		.example = "peerfs label thinkpad cat",
+		.run = run_label,
+	},
+	{
+		.name = "approve",
+		.arguments = "DEVICE [FOLDER]",
+		.summary = "Dismiss a warning about a device's membership",
+		.example = "peerfs approve thinkpad docs",
+		.run = run_approve,
+	},
+	{
 		.name = "revoke",
 		.arguments = "DEVICE [FOLDER]",
 		.summary = "Remove a lost or untrusted device",
 		.details = "The folder gets a new key, so the device cannot read later changes. "
-			   "Without FOLDER, the device is revoked from all folders.",
-		.example = "peerfs revoke old-laptop",
+			   "Without FOLDER, the device is revoked from all folders that this "
+			   "device has.",
+		.example = "peerfs revoke old-laptop\n"
+			   "peerfs revoke --person cat",
 		.options = revoke_options,
 		.run = run_revoke,
 	},

@@ -3,8 +3,10 @@
 #include "base/values.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
+#include "cli/client/whole_folder.h"
 #include "cli/families.h"
 #include "cli/members/adopt_start.h"
+#include "cli/members/invitations.h"
 #include "cli/members/invite.h"
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
@@ -129,6 +131,17 @@ static enum exits run_compatible(const struct call *call)
 	return EXIT_DONE;
 }
 
+static enum exits manage_invitations(const struct call *call, const json_t *folders)
+{
+	const char *id = command_value(call, "cancel");
+	const bool lists = command_flag(call, "list");
+
+	if (lists + (id != NULL) + command_flag(call, "revoke") + command_flag(call, "for") > 1)
+		return command_misuse(call->command,
+				      "--list, --cancel, --revoke and --for cannot be combined");
+	return lists ? invitations_list(folders) : invitations_cancel(folders, id);
+}
+
 static enum exits invite(const struct call *call, const json_t *folders)
 {
 	const struct inviting i = {.folders = folders,
@@ -136,12 +149,20 @@ static enum exits invite(const struct call *call, const json_t *folders)
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
 				   .uses = command_value(call, "uses"),
+				   .person = command_value(call, "for"),
 				   .out = command_value(call, "out"),
 				   .qr = command_flag(call, "qr")};
 	const bool print = command_flag(call, "print");
 
-	if (command_flag(call, "revoke"))
-		return inviting_cancel(folders);
+	if (command_flag(call, "list") || command_flag(call, "revoke") ||
+	    command_flag(call, "cancel"))
+		return manage_invitations(call, folders);
+	for (int k = 0; k < call->count; k++) {
+		const enum exits x = whole_folder_confirm(call, k);
+
+		if (x)
+			return x;
+	}
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
@@ -226,7 +247,10 @@ static const struct command_option invite_options[] = {
 	{"qr", NULL, "Also show the invitation as a QR code"},
 	{"uses", "N", "How many devices may use the invitation (default: 1)"},
 	{"expires", "DURATION", "How long the invitation is valid (default: 24h)"},
-	{"revoke", NULL, "Cancel all invitations that this device has issued"},
+	{"for", "NAME", "Label the devices that join as this person's"},
+	{"list", NULL, "List the open invitations of all admins"},
+	{"cancel", "ID", "Cancel one of them"},
+	{"revoke", NULL, "Cancel all of them"},
 	{0},
 };
 

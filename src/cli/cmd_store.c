@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_store.c - the commands that clean, verify, export and move a folder's store */
 #include "cli/client/client.h"
+#include "cli/client/whole_folder.h"
 #include "cli/contents/nearby.h"
 #include "cli/families.h"
 #include "cli/history/gc.h"
@@ -21,6 +22,14 @@ static enum exits run_gc(const struct call *call)
 			"--discard-edit cannot be used with --dry-run or --older-than");
 	if (edit && command_flag(call, "force"))
 		return command_misuse(call->command, "--discard-edit cannot be used with --force");
+	/* Without these options, gc frees only versions that have expired anyway. */
+	const bool erases = command_value(call, "older-than") || command_flag(call, "force");
+	const enum exits x =
+		erases && !command_flag(call, "dry-run") ? whole_folder_refuse(call, 0) : EXIT_DONE;
+
+	if (x)
+		return x;
+	(void)whole_folder_warn(call, 0);
 	if (edit)
 		return gc_discard_edit(call->args[0], edit);
 	return gc_run(command_arg(call, 0), command_value(call, "older-than"),

@@ -20,6 +20,7 @@ libcore_a_SOURCES += \
 	src/codec/hlc.h \
 	src/codec/decision.c src/codec/decision.h \
 	src/codec/manifest.c src/codec/manifest.h \
+	src/codec/people_record.c src/codec/people_record.h \
 	src/codec/member.c src/codec/member.h \
 	src/codec/noise.c src/codec/noise.h \
 	src/codec/pack_table.c src/codec/pack_table.h \

@@ -36,7 +36,7 @@ enum err circuit_wire_decode(struct bytes from, struct circuit_message *ret)
 	} else if (m.type == CIRCUIT_DECLINE) {
 		const uint8_t reason = rd_u8(&r);
 
-		r.bad |= reason == CIRCUIT_GRANTED || reason > CIRCUIT_UNSUPPORTED;
+		r.bad |= reason == CIRCUIT_GRANTED || reason > CIRCUIT_ASK_ME;
 		m.reason = (enum circuit_reason)reason;
 	}
 	if (!rd_done(&r))

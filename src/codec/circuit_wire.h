@@ -38,6 +38,7 @@ enum circuit_reason {
 	CIRCUIT_DISABLED, /* relaying is turned off */
 	CIRCUIT_BUSY, /* a limit was reached */
 	CIRCUIT_UNSUPPORTED, /* a device lacks FEATURE_CIRCUITS */
+	CIRCUIT_ASK_ME, /* to a CALL for any admin: the relay is one, so no circuit is needed */
 };
 
 struct circuit_message {

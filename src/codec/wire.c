@@ -4,7 +4,7 @@
  *
  * The bytes are those of peerfs-wire(5).  Little-endian; the first byte is the type.
  *
- *	JOIN	device 32, name length u8, name, proof 32, token 32
+ *	JOIN	device 32, name length u8, name, proof 32, token 32, perhaps signature 64
  *	REFUSE	code u8, text to the end (0..WIRE_TEXT_MAX)
  *	ROSTER	count u32, then count times: length u32, record
  *	VECTOR	vector (count u32, then inc u64, seq u64 each), for each entry the start of that
@@ -47,6 +47,7 @@ static enum err join_decode(struct rd *r, struct wire_message *m)
 	m->join.name = rd_bytes(r, rd_u8(r));
 	rd_copy(r, m->join.proof.b, HASH_LEN);
 	rd_copy(r, m->join.token.b, HASH_LEN);
+	m->join.signature = rd_left(r) ? rd_span(r, SIG_LEN) : NULL;
 	if (r->bad || !member_name_ok(m->join.name))
 		return fail(ERR_MALFORMED);
 	return ERR_OK;
@@ -469,6 +470,8 @@ static void join_encode(struct wr *w, const struct wire_join *join)
 	wr_bytes(w, join->name);
 	wr_raw(w, join->proof.b, HASH_LEN);
 	wr_raw(w, join->token.b, HASH_LEN);
+	if (join->signature)
+		wr_raw(w, join->signature, SIG_LEN);
 }
 
 static void refuse_encode(struct wr *w, const struct wire_message *m)

@@ -140,6 +140,7 @@ struct wire_join {
 	struct bytes name; /* the device's */
 	struct hash proof; /* keyed hash under the token's secret of the session's hash */
 	struct hash token; /* hash of the token's secret */
+	const uint8_t *signature; /* people_record_sign(), or NULL; only with FEATURE_INVITATIONS */
 };
 struct wire_list_ask {
 	uint64_t salt; /* of the filter (codec/block_filter.h); it also identifies the request */

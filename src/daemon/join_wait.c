@@ -176,6 +176,7 @@ static const char *describe(enum circuit_reason reason, bool patient)
 	case CIRCUIT_UNSUPPORTED:
 		return "cannot reach it, because one of the two runs an older version. Upgrade "
 		       "peerfs on both.";
+	case CIRCUIT_ASK_ME:
 	case CIRCUIT_GRANTED:
 		break;
 	}

@@ -61,8 +61,13 @@ void inbox_up(struct host *h, const struct link_up *up)
 	ev.up.indirect = up->path != LINK_DIRECT;
 	ev.up.relay = up->relay;
 	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
+	ev.up.issuer = up->is_stand_in ? &up->issuer : NULL;
 	ev.up.joining = up->joining && !ev.up.we_join;
 	memcpy(ev.up.hash, up->hash, sizeof(ev.up.hash));
+	if (up->is_stand_in && !ev.up.we_join) { /* the join has ended meanwhile */
+		link_close(host_link(h), up->session, ERR_CANCELED);
+		return;
+	}
 	step(h, &ev);
 }
 

@@ -7,6 +7,10 @@
  * address, helpers first: on a private network, members forward blocks without a circuit.  A joiner
  * uses every other device that answers at an address of its invitation.
  *
+ * If a relay cannot reach the inviter, the joiner asks it for any admin.  The relay names itself or
+ * opens a circuit, and the owner verifies that stand-in.  Stand-ins are tried one at a time, so
+ * that two of them do not admit the same device.
+ *
  * A relayed session does not stop the dials to its device, and any other session replaces it
  * (meet.c).  Its caller also asks the relay for hole punching, on the schedule in punch_waits_ms.
  *
@@ -21,6 +25,7 @@
 #define RELAYS_MAX 3
 #define REST_MS 600000 /* after a device was absent; it calls by itself when it returns */
 #define JOINER_RETRY_MS 2000
+#define STAND_IN_MS 10000 /* for its answer, before another admin is tried */
 #define INVITE_WAIT_MS 8000 /* the longest back-off of an inviter; a join waits for 20 s */
 
 /* The time before each attempt at hole punching.  The last one is repeated. */
@@ -107,6 +112,18 @@ static enum conn_state progress(const struct link *l, const struct keep *k)
 	return best;
 }
 
+static void send_call(struct circuits *s, struct keep *k, struct conn *relay, bool is_for_any)
+{
+	const struct circuit_message call = {.type = CIRCUIT_CALL,
+					     .kind = k->joining ? CIRCUIT_JOIN : CIRCUIT_SESSION,
+					     .device = is_for_any ? LINK_ANYBODY : k->who};
+
+	k->call.asked = relay->id;
+	k->call.is_for_any = is_for_any;
+	schedule_call(s, k, (uint64_t)s->link->times.half_open_ms + LINK_PROBE_MS);
+	circuit_relay_send(s->link, relay->id, &call);
+}
+
 static void call_next(struct circuits *s, struct keep *k)
 {
 	struct link *l = s->link;
@@ -132,26 +149,77 @@ static void call_next(struct circuits *s, struct keep *k)
 		tell_joiner(s, relay, CIRCUIT_UNSUPPORTED);
 		schedule_call(s, k, 0);
 	} else {
-		const struct circuit_message call = {.type = CIRCUIT_CALL,
-						     .kind = k->joining ? CIRCUIT_JOIN
-									: CIRCUIT_SESSION,
-						     .device = k->who};
-
-		k->call.asked = relay->id;
-		schedule_call(s, k, (uint64_t)l->times.half_open_ms + LINK_PROBE_MS);
-		circuit_relay_send(l, relay->id, &call);
+		send_call(s, k, relay, false);
 	}
+}
+
+/* Make no further call until a stand-in has refused, ended its session or run out of time. */
+static void await_stand_in(struct circuits *s, struct keep *k, const struct conn *c)
+{
+	k->call.asked = c->id;
+	k->call.is_for_any = false;
+	schedule_call(s, k, STAND_IN_MS);
+	tell_joiner(s, c, CIRCUIT_GRANTED);
+}
+
+static void use_as_stand_in(struct circuits *s, struct keep *k, struct conn *relay)
+{
+	const struct link_ops *ops = &s->link->ops;
+
+	assert(relay->relay_only && !relay->announced);
+	relay->is_stand_in = relay->announced = true;
+	await_stand_in(s, k, relay);
+	meet_announce(relay);
+	if (ops->features)
+		ops->features(ops->arg, relay->id, relay->features);
+}
+
+static void take_joiners_decline(struct circuits *s, struct keep *k, struct conn *from,
+				 enum circuit_reason reason)
+{
+	const bool was_for_any = k->call.is_for_any;
+	const bool knows_admins = from->features & FEATURE_INVITATIONS;
+
+	if (!was_for_any)
+		k->call.declined = (uint8_t)reason;
+	if (was_for_any && reason == CIRCUIT_ASK_ME && !from->is_stand_in) {
+		use_as_stand_in(s, k, from);
+		return;
+	}
+	if (was_for_any ? reason == CIRCUIT_UNANSWERED : knows_admins && reason != CIRCUIT_BUSY) {
+		send_call(s, k, from, true);
+		return;
+	}
+	tell_joiner(s, from,
+		    reason == CIRCUIT_BUSY ? reason : (enum circuit_reason)k->call.declined);
+	k->call.asked = 0;
+	schedule_call(s, k, 0);
+}
+
+/* Return the keep whose CALL a message may answer, or NULL. */
+static struct keep *find_caller(struct link *l, const struct conn *relay,
+				const struct circuit_message *m)
+{
+	struct keep *k = conn_find_inviter(l, relay->folder);
+
+	if (!k || !k->call.is_for_any || m->kind != CIRCUIT_JOIN)
+		k = conn_find_keep(l, relay->folder, &m->device);
+	if (!k || k->call.asked != relay->id || (k->joining && !relay->relay_only))
+		return NULL;
+	return k;
 }
 
 static void take_decline(struct circuits *s, struct conn *from, const struct circuit_message *m)
 {
-	struct keep *k = conn_find_keep(s->link, from->folder, &m->device);
+	struct keep *k = find_caller(s->link, from, m);
 
-	if (!k || k->call.asked != from->id || m->kind == CIRCUIT_PUNCH)
+	if (!k || m->kind == CIRCUIT_PUNCH)
 		return;
-	if (k->joining)
-		tell_joiner(s, from, m->reason);
-	else if (m->reason == CIRCUIT_ABSENT || m->reason == CIRCUIT_UNSUPPORTED)
+	if (k->joining) {
+		take_joiners_decline(s, k, from, m->reason);
+		return;
+	}
+	if (m->reason == CIRCUIT_ABSENT || m->reason == CIRCUIT_UNSUPPORTED)
 		k->call.rest_ms = uv_now(s->link->loop) + REST_MS;
 	k->call.asked = 0;
 	schedule_call(s, k, 0);
@@ -160,12 +228,12 @@ static void take_decline(struct circuits *s, struct conn *from, const struct cir
 /* Return true if this device has asked a relay for the circuit that a ticket belongs to. */
 static bool has_called(struct link *l, const struct conn *relay, const struct circuit_message *m)
 {
-	const struct keep *k = conn_find_keep(l, relay->folder, &m->device);
+	const struct keep *k = find_caller(l, relay, m);
 	const struct conn *c = conn_find(l, relay->folder, &m->device);
 
 	if (m->kind == CIRCUIT_PUNCH)
 		return c && c->circuits.punches && conn_is_with(relay, c->folder, &c->route.relay);
-	return k && k->call.asked == relay->id && k->joining == (m->kind == CIRCUIT_JOIN);
+	return k && k->joining == (m->kind == CIRCUIT_JOIN);
 }
 
 static void take_ticket(struct circuits *s, struct conn *from, const struct circuit_message *m)
@@ -308,7 +376,10 @@ static void on_greeted(struct conn *c)
 {
 	struct circuits *s = c->link->circuits;
 	struct keep *k = conn_find_keep(c->link, c->folder, &c->who);
+	struct keep *inviter = c->is_stand_in ? conn_find_inviter(c->link, c->folder) : NULL;
 
+	if (inviter)
+		await_stand_in(s, inviter, c);
 	if (k)
 		k->call = (struct keep_call){.due_ms = 0};
 	if (k && k->joining)
@@ -333,6 +404,18 @@ static void on_ended(struct conn *c)
 		if (was_asked || (lasted && conn_is_with(c, k->folder, &k->who)))
 			start_calls(l->circuits, k);
 	}
+}
+
+static void on_refused(struct conn *c)
+{
+	struct keep *k = conn_find_inviter(c->link, c->folder);
+
+	if (!c->relay_only) /* a relay gives a joiner only one circuit */
+		link_close(c->link, c->id, ERR_REFUSED);
+	if (!k || k->call.asked != c->id)
+		return;
+	k->call.asked = 0;
+	start_calls(c->link->circuits, k);
 }
 
 static enum err on_message(struct conn *c, struct bytes message)
@@ -379,6 +462,7 @@ enum err circuit_enable(struct link *l, const struct circuit_ops *ops)
 						.is_member = on_is_member,
 						.greeted = on_greeted,
 						.ended = on_ended,
+						.refused = on_refused,
 						.message = on_message,
 						.claim = on_claim,
 						.free = on_free};
@@ -398,19 +482,24 @@ enum err circuit_enable(struct link *l, const struct circuit_ops *ops)
 	return ERR_OK;
 }
 
-static struct conn *find_joiners_session(struct link *l, uint32_t folder)
+static struct conn *find_joiners_session(struct link *l, uint32_t folder, bool or_inviters)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if (c->folder == folder && (c->relay_only || c->route.joining))
+		if (c->folder == folder &&
+		    (c->relay_only || c->route.joining ||
+		     (or_inviters && c->joining && c->state >= CONN_WAITING)))
 			return c;
 	return NULL;
 }
 
 bool circuit_joined(struct link *l, uint32_t folder)
 {
-	bool any = false;
+	bool any = false, had_stand_in = false;
 
-	for (struct conn *c; (c = find_joiners_session(l, folder)); any = true) {
+	/* An inviter that has answered after the stand-in would wait for a JOIN for ever. */
+	for (const struct conn *c = l->conns; c; c = c->next)
+		had_stand_in |= c->folder == folder && c->is_stand_in;
+	for (struct conn *c; (c = find_joiners_session(l, folder, had_stand_in)); any = true) {
 		/* The relay's own addresses may not have arrived yet. */
 		if (c->relay_only && !conn_find_keep(l, folder, &c->who))
 			(void)!link_keep(l, folder, &c->who, c->addr, false);

@@ -454,8 +454,6 @@ static enum circuit_reason grant(struct circuit_relay *r, struct conn *from,
 	struct link *l = r->link;
 	uint64_t rate = 0;
 
-	if (!is_within_rate(from))
-		return CIRCUIT_BUSY;
 	if (!is_allowed(r, from, m))
 		return CIRCUIT_FORBIDDEN;
 	if (!r->ops.relays(r->ops.arg, from->folder, &rate))
@@ -491,9 +489,62 @@ static enum circuit_reason grant(struct circuit_relay *r, struct conn *from,
 	return CIRCUIT_GRANTED;
 }
 
+static bool can_stand_in(struct circuit_relay *r, const struct conn *c, const struct conn *joiner)
+{
+	if (c->state != CONN_UP || c->session || c->folder != joiner->folder || c->stranger)
+		return false;
+	if (c->route.path != LINK_DIRECT || !(c->features & FEATURE_INVITATIONS))
+		return false;
+	if (c->id == joiner->circuits.called) /* the inviter has not answered */
+		return false;
+	return r->ops.role(r->ops.arg, c->folder, &c->who) == ROLE_ADMIN;
+}
+
+/* Offer a joiner the next admin: this device once, and then the connected ones in turn. */
+static enum circuit_reason grant_any_admin(struct circuit_relay *r, struct conn *from)
+{
+	struct conn_circuits *state = &from->circuits;
+	const struct conn *next = NULL;
+
+	if (!state->was_offered_self &&
+	    r->ops.role(r->ops.arg, from->folder, &r->link->self.device) == ROLE_ADMIN) {
+		state->was_offered_self = true;
+		return CIRCUIT_ASK_ME;
+	}
+	for (const struct conn *c = r->link->conns; c; c = c->next)
+		if (c->id > state->offered && (!next || c->id < next->id) &&
+		    can_stand_in(r, c, from))
+			next = c;
+	if (!next) {
+		state->offered = 0;
+		return CIRCUIT_ABSENT;
+	}
+	const enum circuit_reason reason = grant(
+		r, from, &(struct circuit_message){.kind = CIRCUIT_JOIN, .device = next->who});
+
+	if (reason != CIRCUIT_BUSY)
+		state->offered = next->id;
+	return reason;
+}
+
+static enum circuit_reason answer_call(struct circuit_relay *r, struct conn *from,
+				       const struct circuit_message *m)
+{
+	if (!is_within_rate(from))
+		return CIRCUIT_BUSY;
+	if (m->kind != CIRCUIT_JOIN || !from->stranger || from->route.path != LINK_DIRECT)
+		return grant(r, from, m);
+	if (device_equal(&m->device, &LINK_ANYBODY))
+		return grant_any_admin(r, from);
+	const struct conn *inviter = conn_find(r->link, from->folder, &m->device);
+
+	from->circuits.called = inviter ? inviter->id : 0;
+	return grant(r, from, m);
+}
+
 void circuit_relay_call(struct circuit_relay *r, struct conn *from, const struct circuit_message *m)
 {
-	const enum circuit_reason reason = grant(r, from, m);
+	const enum circuit_reason reason = answer_call(r, from, m);
 
 	if (reason != CIRCUIT_GRANTED)
 		decline(r->link, from->id, m, reason);

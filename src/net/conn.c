@@ -294,6 +294,14 @@ struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *
 	return NULL;
 }
 
+struct keep *conn_find_inviter(struct link *l, uint32_t folder)
+{
+	for (struct keep *k = l->keeps; k; k = k->next)
+		if (k->folder == folder && k->joining && !device_equal(&k->who, &LINK_ANYBODY))
+			return k;
+	return NULL;
+}
+
 struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct keep *k = l->keeps; k; k = k->next)
@@ -612,8 +620,11 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 		return ERR_OK;
 	if (l->hooks && circuit_wire_is_type(message.at[0]))
 		e = l->hooks->message(s, message);
-	if (!e && !s->relay_only) /* the owner skips a circuit's messages, but charges for them */
+	/* The owner skips a circuit's messages, but charges for them. */
+	if (!e && (!s->relay_only || s->is_stand_in))
 		l->ops.message(l->ops.arg, s->id, message);
+	if (l->hooks && s->is_stand_in && message.at[0] == WIRE_REFUSE)
+		l->hooks->refused(s);
 	return e;
 }
 
@@ -833,7 +844,11 @@ void conn_accept(struct listener *from)
 
 void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, bool initiator)
 {
-	struct keep *k = initiator ? conn_find_keep(l, route->folder, &route->peer) : NULL;
+	struct keep *k = NULL;
+
+	if (initiator)
+		k = route->joining ? conn_find_inviter(l, route->folder)
+				   : conn_find_keep(l, route->folder, &route->peer);
 	struct conn *c = k || !initiator ? conn_new(l, k, NULL, "") : NULL;
 
 	if (!c || uv_tcp_open(&c->tcp, take_fd)) {
@@ -849,6 +864,8 @@ void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, boo
 	c->state = CONN_HELLO;
 	if (!e && initiator) {
 		c->joining = route->joining;
+		c->is_stand_in = !device_equal(&c->who, &route->peer);
+		c->who = route->peer;
 		e = meet_write(c);
 	} else if (!e && !admit(c)) {
 		e = ERR_FULL;

@@ -213,16 +213,18 @@ static enum err dial_one(struct link *l, struct keep *k, const char *addr)
 void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 		const struct sockaddr *at)
 {
-	struct keep *k = find(l, folder, who);
+	struct keep *own = find(l, folder, who), *k = own ? own : conn_find_inviter(l, folder);
 	char addr[LINK_ADDR_TEXT];
 
-	if (!k)
+	/* A joiner tries other members once a round of dials has missed its inviter. */
+	if (!k || (!own && k->wait_ms <= l->times.retry_min_ms))
 		return;
 	nets_name(at, addr);
 	for (const struct conn *c = l->conns; c; c = c->next)
 		if (c->keep == k && c->state != CONN_DIALLING && strcmp(c->addr, addr) == 0)
 			return;
-	if (ratelimit_take(&k->found_ms, LINK_FOUND_BURST, LINK_FOUND_EVERY_MS, uv_now(l->loop)))
+	if (ratelimit_take(own ? &k->found_ms : &k->others_ms, LINK_FOUND_BURST,
+			   LINK_FOUND_EVERY_MS, uv_now(l->loop)))
 		dial_address(l, k, addr, at);
 }
 

@@ -69,6 +69,9 @@ struct conn_circuits { /* of a session; it belongs to the circuit modules */
 	uint64_t calls_ms, tickets_ms; /* rate limits of these messages from the peer */
 	uint64_t punch_ms; /* when to try hole punching next, or 0 */
 	unsigned punches; /* attempts so far */
+	uint64_t called; /* the session of the admin that this joiner has called by name */
+	uint64_t offered; /* that of the last admin that it was offered instead, or 0 */
+	bool was_offered_self;
 };
 
 struct keep_call { /* it belongs to circuit.c */
@@ -77,6 +80,8 @@ struct keep_call { /* it belongs to circuit.c */
 	uint64_t asked; /* the session of the relay that was asked last, or 0 */
 	unsigned turn; /* relays asked so far */
 	bool postponed; /* once, for a handshake */
+	bool is_for_any; /* a joiner has asked for any admin, */
+	uint8_t declined; /* after this enum circuit_reason for its inviter */
 };
 
 struct keep;
@@ -98,6 +103,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	struct conn_circuits circuits;
 	bool relay_only; /* a joiner's session with another device than its inviter; not announced
 			  */
+	bool is_stand_in; /* as in struct link_up */
 	bool introduction; /* set before the session is up */
 	const char *failure; /* of a dial, if it says more than the error; "": nothing to record */
 	uint32_t features; /* of the peer */
@@ -149,6 +155,7 @@ struct keep { /* a device we want a session with */
 	unsigned tries; /* dials and look-ups under way */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
 	uint64_t found_ms; /* a bucket, for dials because of beacons */
+	uint64_t others_ms; /* the same for a joiner's dials to other members */
 	uint64_t same_host_ms; /* the rate limit of dial_same_host() */
 	struct keep_call call;
 	struct dial_error *errors; /* dial_log.c */
@@ -182,6 +189,7 @@ struct link_hooks { /* calls from the transport into circuit.c; none ends a conn
 	bool (*is_member)(const struct conn *c);
 	void (*greeted)(struct conn *c); /* the features of a session are known */
 	void (*ended)(struct conn *c); /* a session is closed or gone; it may be repeated */
+	void (*refused)(struct conn *c); /* a stand-in has refused this joiner */
 	enum err (*message)(struct conn *c, struct bytes message); /* of a circuit type */
 	void (*claim)(struct conn *c, const uint8_t *ticket); /* in place of a handshake */
 	void (*free)(struct link *l); /* after the last connection has ended */
@@ -281,6 +289,8 @@ void conn_report_instance(struct conn *c);
 bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */
 struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device_id *who);
+/* Return the keep of the inviter while this device joins a folder, or NULL. */
+struct keep *conn_find_inviter(struct link *l, uint32_t folder);
 /* Return true if there is no reason to dial: a session is up, not stalled and not relayed, or is
  * still delivering.  A dial would make the peer give that session up. */
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
@@ -297,6 +307,7 @@ bool bulk_any_up(const struct conn *s); /* whether the session has one beyond it
 uint64_t bulk_tick(struct conn *c, uint64_t now); /* conn_tick() of one that is up */
 
 /* ---- meet.c: errors end the connection ---- */
+void meet_announce(struct conn *c); /* call up() */
 enum err meet_write(struct conn *c) MUST_USE; /* our next handshake message */
 enum err meet_came(struct conn *c, struct bytes message) MUST_USE; /* the peer's */
 /* The frame at that place of the read buffer, which may move. */

@@ -145,6 +145,28 @@ static void tune(struct conn *c)
 		let_kernel_probe(c, fd);
 }
 
+void meet_announce(struct conn *c)
+{
+	struct link *l = c->link;
+	const struct keep *inviter = c->is_stand_in ? conn_find_inviter(l, c->folder) : NULL;
+	struct link_up up = {.session = c->id,
+			     .folder = c->folder,
+			     .who = c->who,
+			     .dialled = c->dialled,
+			     .joining = c->joining || c->introduction,
+			     .introduction = c->introduction,
+			     .is_stand_in = c->is_stand_in,
+			     .addr = c->addr,
+			     .path = c->route.path,
+			     .relay = c->route.relay};
+
+	if (inviter)
+		up.issuer = inviter->who;
+	memcpy(up.hash, c->hash, sizeof(up.hash));
+	measure_distance(c, &up);
+	l->ops.up(l->ops.arg, &up);
+}
+
 static enum err come_up(struct conn *c)
 {
 	struct link *l = c->link;
@@ -180,18 +202,7 @@ static enum err come_up(struct conn *c)
 	if (c->relay_only)
 		return ERR_OK;
 	dial_same_host(c);
-	struct link_up up = {.session = c->id,
-			     .folder = c->folder,
-			     .who = c->who,
-			     .dialled = c->dialled,
-			     .joining = c->joining || c->introduction,
-			     .introduction = c->introduction,
-			     .addr = c->addr,
-			     .path = c->route.path,
-			     .relay = c->route.relay};
-	memcpy(up.hash, c->hash, sizeof(up.hash));
-	measure_distance(c, &up);
-	l->ops.up(l->ops.arg, &up);
+	meet_announce(c);
 	return ERR_OK;
 }
 

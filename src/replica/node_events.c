@@ -35,6 +35,7 @@
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
 #include "replica/parts/peers/node_import.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/parts/peers/node_rules.h"
 #include "replica/parts/replay/node_tree.h"
 #include <stdlib.h>
@@ -110,11 +111,6 @@ static enum err on_cut(struct node *n, struct event *ev)
 {
 	(void)ev;
 	return node_publish_all(n);
-}
-
-static enum err on_invite(struct node *n, struct event *ev)
-{
-	return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
 }
 
 static enum err on_history(struct node *n, struct event *ev)
@@ -225,8 +221,7 @@ static size_t piece_room(const struct node *n, const struct event *ev)
 
 static size_t roster_room(const struct node *n, const struct event *ev)
 {
-	(void)n;
-	return 2 * ev->message.bytes.len;
+	return 2 * (ev->message.bytes.len + node_net_unverified_bytes(n, ev->peer));
 }
 
 static size_t body_room(const struct node *n, const struct event *ev)
@@ -375,7 +370,7 @@ static const struct event_type types[] = {
 	[EV_START] = {on_start, .room = ROOM_COMMIT},
 	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},
 	[EV_REMIND] = {on_remind, .room = NEVER_WRITES},
-	[EV_INVITE] = {on_invite, .room = ROOM_STEP},
+	[EV_INVITE] = {node_people_on_invite, .room = ROOM_ROSTER},
 	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},
 	[EV_ADDR] = {node_cards_on_addr, .room = ROOM_ROSTER},
 	[EV_LOAD_CARDS] = {node_cards_on_load, .room = NEVER_WRITES},

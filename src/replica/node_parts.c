@@ -25,6 +25,7 @@
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
 #include "replica/parts/load/node_rescue.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/parts/peers/node_rules.h"
 #include "replica/parts/replay/node_floor_start.h"
 #include "replica/parts/replay/node_rebuild.h"
@@ -35,7 +36,7 @@ const struct part *const node_parts[] = {
 	&node_roster_part, &node_floor_part, &node_floor_start_part, &node_purge_part,
 	&node_compact_part, &node_manifest_part, &node_accept_part, &node_notes_part,
 	&node_local_part, &node_git_part, &node_keep_history_part, &node_keep_part,
-	&node_rules_part, &node_loss_part,
+	&node_rules_part, &node_people_part, &node_loss_part,
 	/* Changes are reported first.  The clock sets the time before other parts begin a step. */
 	&node_changes_part, &node_clock_part,
 	/* Peers get roster records before the cards and bundles that depend on them. */
@@ -55,8 +56,8 @@ const struct part *const node_parts_tick_order[] = {
 	&node_pieces_part, &node_lists_part, &node_collect_part, &node_helpers_part,
 	&node_publish_part,
 	/* Waiting bundles are applied before anything is promised or acknowledged. */
-	&node_net_part, &node_rules_part, &node_cards_part, &node_clock_part, &node_guard_part,
-	&node_evict_part, &node_keep_part, &node_tidy_part, &node_checkpoint_part,
+	&node_net_part, &node_rules_part, &node_people_part, &node_cards_part, &node_clock_part,
+	&node_guard_part, &node_evict_part, &node_keep_part, &node_tidy_part, &node_checkpoint_part,
 	&node_floor_raise_part, &node_rescue_part, &node_awaited_part, &node_backfill_part,
 	&node_purge_run_part, &node_local_part, NULL};
 

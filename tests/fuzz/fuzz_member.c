@@ -1,9 +1,22 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_member.c - roster records, the keys in their boxes, acknowledgements, cards */
+#include "codec/people_record.h"
 #include "fake_suite.h"
 #include "recode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void recode_people(struct bytes body)
+{
+	struct people_record record;
+	struct wr again = {0};
+
+	if (people_record_decode(body, &record))
+		return;
+	people_record_encode(&again, &record);
+	assert(bytes_equal(wr_view(&again), body));
+	wr_fini(&again);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -15,5 +28,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	recode_alike(recode_ack, b);
 	recode_alike(recode_short_ack, b);
 	recode_alike(recode_card, b);
+	recode_people(b);
 	return 0;
 }

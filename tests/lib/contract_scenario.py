@@ -328,6 +328,9 @@ class Scenario(Observer):
                 port=nas.port)
         self.spare.run("wait", "docs", "--pushed")
         self.settle()
+        if self.since("0.5.0"):
+            self.do(nas, "label spare cat", "invite docs --list")
+            self.do(nas, "approve spare", fails=True)
         self.do(nas, "role spare writer")
         self.settle()
         self.act("role", device="spare", role="reader", folder="docs")

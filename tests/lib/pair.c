@@ -525,6 +525,7 @@ static void up(struct side *s, const uint8_t *secret)
 	ev.up.rtt_usec = s->rtt_usec;
 	ev.up.joining = secret && s == s->pair->ends[0];
 	ev.up.we_join = secret && s == s->pair->ends[1];
+	ev.up.issuer = s->pair->issuer;
 	ev.up.hash[0] = (uint8_t)s->pair->session;
 	if (ev.up.we_join)
 		memcpy(ev.up.secret, secret, sizeof(ev.up.secret));

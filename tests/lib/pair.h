@@ -88,6 +88,7 @@ struct pair {
 	bool has_budget; /* for bundles; off by default, because the clock rarely advances */
 	uint64_t session; /* 0: not linked */
 	uint64_t sessions;
+	const struct device_id *issuer; /* for pair_link_to_join() with a stand-in; or NULL */
 	struct pair_extra extra[PAIR_EXTRA];
 	uint32_t checkpoint_bytes; /* of pair_init_checkpoints(), or 0 */
 	uint32_t seeds; /* numbers given out, for seeds and nonces */

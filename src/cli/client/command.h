@@ -58,6 +58,7 @@ struct command_family {
 struct call {
 	const struct command *command;
 	char **args;
+	char *const *typed; /* the arguments before a path was replaced by its folder's name */
 	int count;
 	int after_dashes; /* how many of the arguments follow "--" */
 	const char *values[COMMAND_OPTIONS_MAX]; /* in the order of the command's options */

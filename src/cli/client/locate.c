@@ -238,6 +238,15 @@ bool locate_folder(const char *arg, struct located *ret)
 	return !is_mounted || lstat(arg, &st) == 0 || errno != ENOENT;
 }
 
+bool locate_is_inside(const char *arg, struct located *ret)
+{
+	static char absolute[PATH_MAX];
+
+	if (locate_by_name(arg, ret) || !locate_folder(arg, ret))
+		return false;
+	return !resolve(arg, absolute) || strcmp(absolute, ret->dir) != 0;
+}
+
 const char *locate_named_path(const char *arg, struct located *ret)
 {
 	const char *rest = arg + strcspn(arg, "/");

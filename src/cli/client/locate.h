@@ -45,6 +45,9 @@ bool locate_by_path(const char *path, struct located *ret);
  */
 bool locate_folder(const char *arg, struct located *ret);
 
+/* Return true if a FOLDER argument is a path below the top of its folder, and find that folder. */
+bool locate_is_inside(const char *arg, struct located *ret);
+
 /* If a PATH argument means FOLDER[/PATH], return the part after the name, and otherwise NULL.
  * ret->dir is "" unless the folder is mounted now. */
 const char *locate_named_path(const char *arg, struct located *ret);

@@ -5,6 +5,7 @@
 #include "cli/client/request.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
+#include "codec/member.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/when.h"
@@ -13,9 +14,20 @@
 
 #define DEFAULT_SINCE "24h"
 
-static const char *device_of(const json_t *change)
+struct author {
+	char text[2 * MEMBER_NAME_MAX + 4];
+};
+
+static struct author author_of(const json_t *change)
 {
-	return json_object_get(change, "device") ? field_text(change, "device") : "?";
+	const char *device = json_object_get(change, "device") ? field_text(change, "device") : "?";
+	const char *person = field_text(change, "person");
+	struct author author;
+
+	/* No device's name has a slash, so none can pose as a person. */
+	(void)snprintf(author.text, sizeof(author.text), "%.*s%s%.*s", MEMBER_NAME_MAX, person,
+		       person[0] ? "/" : "", MEMBER_NAME_MAX, device);
+	return author;
 }
 
 /* Return true if a change concerns only an editor's lock, swap or probe file. */
@@ -37,7 +49,7 @@ static void print_change(const json_t *change, int device_width)
 	const char *to = field_text(change, "to");
 
 	output_say("%s  %-*s  %-8s  %s%s%s%s%s", wording_time(field_number(change, "time_ms")).text,
-		   device_width, device_of(change), field_text(change, "change"),
+		   device_width, author_of(change).text, field_text(change, "change"),
 		   output_quote(field_text(change, "path")), slash, to[0] ? " -> " : "",
 		   to[0] ? output_quote(to) : "", to[0] ? slash : "");
 }
@@ -49,7 +61,8 @@ static void print_changes(const json_t *answer)
 	size_t device_width = 0, hidden = 0;
 
 	for (size_t i = 0; i < count; i++)
-		device_width = MAX(device_width, strlen(device_of(json_array_get(changes, i))));
+		device_width =
+			MAX(device_width, strlen(author_of(json_array_get(changes, i)).text));
 	for (size_t i = 0; i < count; i++)
 		if (is_editor_file(json_array_get(changes, i)))
 			hidden++;

@@ -10,6 +10,9 @@ libcli_a_SOURCES += \
 	src/cli/members/join_table.c src/cli/members/join_table.h \
 	src/cli/members/last_copies.c src/cli/members/last_copies.h \
 	src/cli/members/leaving.c src/cli/members/leaving.h \
+	src/cli/members/person.c src/cli/members/person.h \
+	src/cli/members/leftovers.c src/cli/members/leftovers.h \
+	src/cli/members/invitations.c src/cli/members/invitations.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* inviting.c - issue and cancel invitations */
+/* inviting.c - issue invitations */
 #include "cli/members/inviting.h"
 #include "base/format.h"
 #include "base/values.h"
@@ -7,6 +7,7 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/pair.h"
+#include "cli/members/person.h"
 #include "cli/members/qr.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
@@ -31,6 +32,7 @@ struct terms {
 	enum role role;
 	uint64_t seconds, uses;
 	const json_t *before; /* for a pairing: the first folder's status when it began */
+	const char *person; /* or NULL */
 };
 
 static struct offers issued; /* in the order of the folders */
@@ -98,7 +100,10 @@ static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
 
 static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 {
-	*ret = (struct terms){options->folders, ROLE_WRITER, DEFAULT_SECONDS, 1, NULL};
+	*ret = (struct terms){options->folders, ROLE_WRITER, DEFAULT_SECONDS, 1, NULL,
+			      options->person};
+	if (options->person && person_check_name(options->person))
+		return EXIT_USAGE;
 	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
@@ -115,10 +120,10 @@ static enum exits issue(const struct terms *t, enum role role)
 {
 	json_auto_t *answer = NULL;
 	const enum exits x = client_once(
-		true, "invite",
-		json_pack("{s:s, s:s, s:I, s:I}", "name", name_at(t->folders, issued.count), "role",
-			  role_text(role), "seconds", (json_int_t)t->seconds, "uses",
-			  (json_int_t)t->uses),
+		true, t->person ? "invite_for" : "invite",
+		json_pack("{s:s, s:s, s:I, s:I, s:s*}", "name", name_at(t->folders, issued.count),
+			  "role", role_text(role), "seconds", (json_int_t)t->seconds, "uses",
+			  (json_int_t)t->uses, "person", t->person),
 		&answer);
 
 	if (x)
@@ -381,23 +386,4 @@ enum exits inviting_pair(const struct inviting *options)
 					     .arg = &terms});
 	(void)cancel_unused(&terms, 0); /* none are left after report_joining() */
 	return x;
-}
-
-enum exits inviting_cancel(const json_t *folders)
-{
-	json_int_t count = 0;
-
-	for (size_t k = 0; k < json_array_size(folders); k++) {
-		json_auto_t *answer = NULL;
-		const enum exits x = client_once(
-			true, "uninvite", json_pack("{s:s}", "name", name_at(folders, k)), &answer);
-
-		if (x)
-			return x;
-		count += json_integer_value(json_object_get(answer, "revoked"));
-	}
-	output_say("revoked %s that this device had issued",
-		   format_count((uint64_t)count, "invitation", "invitations").text);
-	output_set("revoked", json_integer(count));
-	return EXIT_DONE;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * inviting.h - issue and cancel invitations
+ * inviting.h - issue invitations
  *
  * An invitation is the only way into a folder.  It reaches the new device as a line of text, or
  * through pairing with a short code.  These functions report their errors.
@@ -15,7 +15,7 @@
 struct inviting { /* options as typed; NULL if not given */
 	const json_t *folders; /* from inviting_select() */
 	bool is_list; /* several folders, or --all */
-	const char *role, *expires, *uses;
+	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
 };
@@ -29,8 +29,5 @@ enum exits inviting_issue(const struct inviting *options);
 
 /* Show a code, wait for a device to enter it, and ask whether to admit that device. */
 enum exits inviting_pair(const struct inviting *options);
-
-/* Cancel all invitations that this device has issued for the folders. */
-enum exits inviting_cancel(const json_t *folders);
 
 #endif

@@ -301,7 +301,7 @@ static enum exits promote(struct restoring *r, const struct device_id *device, e
 
 static enum exits let_in(struct restoring *r)
 {
-	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1};
+	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1, NULL};
 	struct invitation invitation;
 	enum err e = link_keep(host_link(r->f->host), r->f->no, &LINK_ANYBODY, r->at, false);
 

@@ -6,6 +6,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/causes.h"
 #include "cli/status/damage.h"
+#include "cli/status/doubts.h"
 #include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "cli/status/safety.h"
@@ -890,6 +891,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		reach_diagnose(problems, folder, members);
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
+		doubts_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder);
 		show_ignore_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);

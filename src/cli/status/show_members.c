@@ -89,14 +89,16 @@ static void print_peer(const json_t *member)
 static void print_device(const json_t *member)
 {
 	const char *remark = field_flag(member, "sheet") ? " (a recovery key)" : "";
+	const char *person = field_text(member, "person");
 
-	output_say("  %.16s  %-7s %s%s%s", field_text(member, "device"),
+	output_say("  %.16s  %-7s %s%s%s%s%s", field_text(member, "device"),
 		   field_is(member, "role", "none") ? "former" : field_text(member, "role"),
 		   field_text(member, "name"),
 		   field_flag(member, "self") ? " (this device)" : remark,
 		   field_flag(member, "silent")   ? ", keeper (silent)"
 		   : field_flag(member, "keeper") ? ", keeper"
-						  : "");
+						  : "",
+		   person[0] ? ", belongs to " : "", person);
 }
 
 static void print_by_folder(const json_t *answer, void (*print)(const json_t *member))

@@ -10,6 +10,7 @@
 #include "daemon/port.h"
 #include "daemon/port_mapping.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/people_status.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
 #include "net/dial_log.h"
@@ -548,6 +549,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set(o, "device", hex(m->device.b, sizeof(m->device.b)));
 	field_set_text(o, "role", role_text(m->role));
 	field_set_flag(o, "sheet", m->sheet);
+	field_set_flag(o, "left", m->left != ROLE_NONE);
+	people_status_add_label(f, &m->device, o);
 	field_set_flag(o, "self", m->self);
 	field_set_flag(o, "keeper", m->keeps);
 	field_set_flag(o, "silent", m->is_silent);

@@ -119,6 +119,7 @@ struct loop_terms {
 	enum role role;
 	int64_t seconds; /* from now */
 	uint32_t uses; /* 1..MEMBERS_MAX */
+	const char *person; /* a valid name, or NULL */
 };
 /* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
  * listen and knows no relay; and those of host_step(). */

@@ -72,7 +72,19 @@ static void add_relay(struct loop *l, struct relays *r, const char *address)
 	r->count++;
 }
 
-static enum err find_relays(struct loop *l, struct folder *f, struct relays *ret)
+/* Another admin can admit the joiner itself, so a private address will do. */
+static void add_admin(struct relays *r, const struct node_member *m)
+{
+	char address[WIRE_ADDR_MAX];
+
+	if (m->self || m->role != ROLE_ADMIN || !m->addr[0])
+		return;
+	(void)snprintf(address, sizeof(address), "%.*s", (int)strcspn(m->addr, ","), m->addr);
+	if (!nets_is_listed(r->list, address) && add_address(r, address))
+		r->count++;
+}
+
+static enum err find_relays(struct loop *l, struct folder *f, enum role role, struct relays *ret)
 {
 	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	char address[WIRE_ADDR_MAX];
@@ -89,6 +101,10 @@ static enum err find_relays(struct loop *l, struct folder *f, struct relays *ret
 			if ((m->connected ? m->role != ROLE_HELPER : 2) == rank &&
 			    find_address(l, m, address))
 				add_relay(l, ret, address);
+	for (int connected = 1; connected >= 0 && role != ROLE_ADMIN; connected--)
+		for (const struct node_member *m = members; m < members + count; m++)
+			if (m->connected == connected)
+				add_admin(ret, m);
 	free(members);
 	return ERR_OK;
 }
@@ -122,14 +138,15 @@ enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *
 	struct event ev = {.kind = EV_INVITE,
 			   .invite = {.role = t->role,
 				      .expires_ms = i.expires_ms,
-				      .more = (uint16_t)(t->uses - 1)}};
+				      .more = (uint16_t)(t->uses - 1),
+				      .person = t->person}};
 	struct relays relays = {.count = 0};
 
 	host_lock(f->host);
 	const bool named = node_folder_name(host_node(f->host), i.folder_name);
 
 	host_unlock(f->host);
-	enum err e = named ? find_relays(l, f, &relays) : fail(ERR_REFUSED);
+	enum err e = named ? find_relays(l, f, t->role, &relays) : fail(ERR_REFUSED);
 
 	if (e)
 		return e;

@@ -427,6 +427,7 @@ static enum err start_node(struct host *h)
 		.is_read_only = hostbucket_is_read_only(h),
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
+		.shares_invitations = !h->c.is_private,
 		.io = hostio_of(h, has_checkpoints(h)),
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
 	struct aside_path aside;

@@ -278,12 +278,15 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 	const struct seats_act act = {.m = &h->m, .author = h->author, .subject = h->subject};
 	const bool limits = seats_limits(s, &act), vouches = seats_vouches(s, &act);
 	const bool by_admin = s->at[h->author].role == ROLE_ADMIN;
+	const bool of_admin = s->at[h->subject].role == ROLE_ADMIN;
 	const bool counts = seats_apply(s, &act, n);
 
 	if (!for_good)
 		return;
 	s->at[h->subject].admissions += h->m.kind == MEMBER_FOUND || h->m.kind == MEMBER_ADD;
 	h->counts = counts;
+	h->author_is_admin = by_admin;
+	h->demotes_admin = of_admin && s->at[h->subject].role != ROLE_ADMIN;
 	h->limits = counts && limits;
 	h->vouches = h->limits && vouches;
 	if (counts && h->m.vec)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* roster_impl.h - the inside of a roster, for the files roster*.c alone */
+/* roster_impl.h - the inside of a roster, for the files roster*.c and people.c */
 #ifndef ROSTER_IMPL_H
 #define ROSTER_IMPL_H
 
@@ -26,6 +26,8 @@ struct record_held {
 	bool counts; /* its author had the right to say it */
 	bool limits; /* and it limits what is accepted of its subject */
 	bool vouches; /* and its vector counts for the bundles of others */
+	bool author_is_admin; /* at its place in the order */
+	bool demotes_admin; /* it ends its subject's admin role */
 	uint32_t role_of; /* the last device for which roster_role_at() was asked; or SEATS_NONE */
 	enum role role; /* the answer, which depends only on the ancestors */
 	uint32_t own_key; /* of an epoch's first record: the one by which an admin gave this device

@@ -362,6 +362,7 @@ struct event {
 			bool we_join; /* we are not in the roster yet and ask */
 			uint8_t hash[64]; /* the session's */
 			uint8_t secret[32]; /* we_join: the invitation's */
+			const struct device_id *issuer; /* we_join: NULL if it is that device */
 		} up;
 		uint32_t features; /* codec/features.h */
 		bool compatible; /* the folder is to start no newer tree rules */
@@ -401,6 +402,8 @@ struct event {
 			uint16_t more; /* uses, beside the first */
 			bool revoke; /* instead: all that this device gave out end */
 			uint32_t revoked; /* result: so many could still be used */
+			const char *person; /* the label for its users, or NULL */
+			const struct people_record *record; /* instead: write this record */
 		} invite;
 		struct {
 			enum member_kind what; /* MEMBER_ADD: of a recovery sheet */

@@ -30,7 +30,7 @@ static void test_messages(void **state)
 		uint8_t maximum;
 	} examples[] = {{"circuit-call", CIRCUIT_CALL, 1, CIRCUIT_JOIN},
 			{"circuit-ticket", CIRCUIT_TICKET, 34, 1},
-			{"circuit-decline", CIRCUIT_DECLINE, 34, CIRCUIT_UNSUPPORTED}};
+			{"circuit-decline", CIRCUIT_DECLINE, 34, CIRCUIT_ASK_ME}};
 	struct circuit_message m = {.kind = CIRCUIT_JOIN,
 				    .reason = CIRCUIT_ABSENT,
 				    .is_caller = true,

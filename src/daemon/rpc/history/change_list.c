@@ -57,7 +57,7 @@ static void keep_newest(struct change_list *l, uint32_t count)
 }
 
 void change_list_add(struct change_list *l, const struct changes_event *event, const char *device,
-		     const char *path, bool is_outside)
+		     const char *person, const char *path, bool is_outside)
 {
 	if (l->count == 2 * EVENTS_KEPT)
 		keep_newest(l, EVENTS_KEPT);
@@ -74,6 +74,7 @@ void change_list_add(struct change_list *l, const struct changes_event *event, c
 
 	*item = (struct change_item){.event = *event, .is_outside = is_outside, .path = copy};
 	(void)snprintf(item->device, sizeof(item->device), "%s", device);
+	(void)snprintf(item->person, sizeof(item->person), "%s", person);
 }
 
 /* Return true if two changes are the halves of a rename. */

@@ -16,6 +16,7 @@
 struct change_item {
 	struct changes_event event;
 	char device[MEMBER_NAME_MAX + 1]; /* the name of its author, or "" */
+	char person[MEMBER_NAME_MAX + 1]; /* that device's label, or "" */
 	bool is_outside; /* it is dropped unless it is half of a rename */
 	char *path;
 	char *to; /* for CHANGES_MOVED: the new path, or NULL if the walk did not find it */
@@ -30,7 +31,7 @@ struct change_list { /* it starts zeroed */
 
 /* Add a copy of a change.  The oldest ones are dropped when the list gets long. */
 void change_list_add(struct change_list *l, const struct changes_event *event, const char *device,
-		     const char *path, bool is_outside);
+		     const char *person, const char *path, bool is_outside);
 
 /* Join related changes, and keep the newest CHANGE_LIST_MAX of the results, the newest first. */
 void change_list_finish(struct change_list *l);

@@ -15,6 +15,7 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
 
@@ -63,18 +64,22 @@ static void on_change(void *arg, const struct changes_event *event)
 	struct search *s = arg;
 	struct node *n = host_node(s->host);
 	char name[MEMBER_NAME_MAX + 1] = "";
+	struct people_label label = {.person = ""};
 
 	if (s->is_outside && !was_renamed(s, event->inode))
 		return;
 	/* A change without an author may be the second half of a rename that has one. */
 	if (event->stamp.inc) {
 		const struct device_id author = node_author_device(n, event->stamp.inc);
+		const struct people *people = node_people_get(n);
 
 		if (s->request->device && !device_equal(&author, &s->device))
 			return;
 		(void)node_author(n, event->stamp.inc, name);
+		if (people)
+			label = people_label_of(people, &author);
 	}
-	change_list_add(&s->list, event, name, s->path, s->is_outside);
+	change_list_add(&s->list, event, name, label.person, s->path, s->is_outside);
 }
 
 /* Make a name the current one, and return the length of its path. */
@@ -292,6 +297,8 @@ static json_t *item_json(const struct change_item *item)
 
 	if (item->event.stamp.inc)
 		field_set(o, "device", tell_text(item->device));
+	if (item->person[0])
+		field_set_text(o, "person", item->person);
 	tell_put(o, "path", item->path);
 	if (item->to)
 		tell_put(o, "to", item->to);

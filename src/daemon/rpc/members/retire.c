@@ -11,6 +11,7 @@
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
@@ -335,6 +336,8 @@ static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 	if (x)
 		return x;
 	*ret = describe_result(c);
+	if (c->what == MEMBER_REMOVE)
+		(void)people_status_add_access(c->f, &c->subject.device, *ret);
 	field_set_flag(*ret, "unchecked_keeper", is_unchecked);
 	field_set_number(*ret, "expiring_versions", losses.count[LOSS_HOLD_ENDS]);
 	put_warnings(c, *ret); /* last, so that a revocation never waits for the count */

@@ -14,7 +14,7 @@ static const struct method *const tables[] = {
 	file_read_methods,  folder_methods,  ignore_methods, invite_methods,  last_readable_methods,
 	merge_methods,      purge_methods,   recall_methods, regain_methods,  resident_methods,
 	seed_methods,       space_methods,   status_methods, uploads_methods, waiting_edits_methods,
-	file_store_methods, tidy_methods,    wait_methods,   retire_methods,
+	file_store_methods, tidy_methods,    wait_methods,   retire_methods,  people_methods,
 };
 
 static const struct method *find_method(const char *name)

@@ -100,6 +100,7 @@ struct node {
 	struct node_net *net;
 	struct node_cards *cards;
 	struct node_rules *rules;
+	struct node_people *people;
 	struct notes *notes; /* of node_notes.c */
 	struct appends *appends; /* of node_local.c */
 	struct node_git *git;

@@ -4,6 +4,8 @@
  *
  * A joiner proves that it holds the invitation's secret by a keyed hash over the session's hash, so
  * the secret itself never crosses a wire and a proof is worth nothing in another session.
+ * Only the issuer has the secret.  Any other admin gets a signature instead, and checks it with the
+ * public key in the invitation's roster record.
  */
 #include "replica/parts/peers/admit.h"
 #include "replica/db/schema.h"
@@ -74,6 +76,7 @@ static enum err token_keep(struct step *s, const struct token *t)
 struct revoking {
 	struct step *s;
 	const struct roster *r;
+	const struct people *people;
 	const uint8_t *only; /* the secret of one invitation, or NULL for all */
 	uint32_t count;
 };
@@ -89,6 +92,8 @@ static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
 	hash_blake(BYTES_OF(t.secret), &token);
 	if (e || t.role == ROLE_NONE || roster_token_uses(v->r, &token, NULL) >= t.uses)
 		return e;
+	if (people_find_invitation(v->people, &token)) /* a record cancels that one */
+		return ERR_OK;
 	if (v->only && memcmp(v->only, t.secret, KEY_LEN) != 0)
 		return ERR_OK;
 	t.role = ROLE_NONE;
@@ -96,8 +101,8 @@ static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
 	return token_keep(v->s, &t);
 }
 
-enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
-		      struct event *ev)
+enum err admit_invite(struct step *s, struct roster *r, const struct people *people,
+		      const struct device_id *self, struct event *ev)
 {
 	static const uint8_t tokens[] = {TABLE_STATE, STATE_INVITATION};
 	struct token t = {.role = ev->invite.role,
@@ -108,7 +113,7 @@ enum err admit_invite(struct step *s, struct roster *r, const struct device_id *
 	if (ev->invite.revoke) {
 		const bool has_secret =
 			memcmp(ev->invite.secret, (uint8_t[KEY_LEN]){0}, KEY_LEN) != 0;
-		struct revoking v = {s, r, has_secret ? ev->invite.secret : NULL, 0};
+		struct revoking v = {s, r, people, has_secret ? ev->invite.secret : NULL, 0};
 		enum err e = kv_each(s->kv, BYTES_OF(tokens), revoke_one, &v);
 
 		ev->invite.revoked = v.count;
@@ -118,9 +123,24 @@ enum err admit_invite(struct step *s, struct roster *r, const struct device_id *
 	return roster_role(r, self) == ROLE_ADMIN ? token_keep(s, &t) : fail(ERR_REFUSED);
 }
 
+/* Return the reason why an invitation that is not in the roster admits no device. */
+static enum people_bar unrecorded_bar(const struct roster *r, const struct hash *token,
+				      const struct token *t)
+{
+	bool gone;
+
+	if (roster_token_uses(r, token, &gone) >= t->uses)
+		return BAR_USED_UP;
+	if (t->role == ROLE_NONE)
+		return BAR_CANCELLED;
+	return gone ? BAR_USER_REMOVED : BAR_NONE;
+}
+
 struct searching {
 	const struct roster *r;
+	const struct people *people;
 	int64_t wall_ms;
+	struct people_record *unrecorded; /* the result; NULL: any open invitation will do */
 };
 
 static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
@@ -128,21 +148,45 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 	const struct searching *s = arg;
 	struct hash token;
 	struct token t;
-	bool gone = false;
 
 	(void)key;
-	if (token_decode(row, &t) || t.role == ROLE_NONE || s->wall_ms > t.expires_ms)
+	if (token_decode(row, &t) || t.role == ROLE_NONE || MAX(s->wall_ms, 0) > t.expires_ms)
 		return ERR_OK;
 	hash_blake(BYTES_OF(t.secret), &token);
-	return roster_token_uses(s->r, &token, &gone) < t.uses && !gone ? ERR_EXIST : ERR_OK;
+	const struct people_invitation *recorded = people_find_invitation(s->people, &token);
+
+	if (recorded)
+		return recorded->bar == BAR_NONE && !s->unrecorded ? ERR_EXIST : ERR_OK;
+	if (unrecorded_bar(s->r, &token, &t) != BAR_NONE)
+		return ERR_OK;
+	if (s->unrecorded)
+		*s->unrecorded = (struct people_record){.action = PEOPLE_INVITE,
+							.id = token,
+							.key = people_record_key(t.secret),
+							.role = t.role,
+							.expires_ms = t.expires_ms,
+							.uses = t.uses,
+							.is_late = true};
+	return ERR_EXIST;
 }
 
-bool admit_has_open_invitation(struct kv *kv, const struct roster *r, int64_t wall_ms)
+static bool search(struct kv *kv, struct searching *s)
 {
 	static const uint8_t tokens[] = {TABLE_STATE, STATE_INVITATION};
 
-	return kv_each(kv, BYTES_OF(tokens), stop_if_open, &(struct searching){r, wall_ms}) ==
-	       ERR_EXIST;
+	return kv_each(kv, BYTES_OF(tokens), stop_if_open, s) == ERR_EXIST;
+}
+
+bool admit_has_open_invitation(struct kv *kv, const struct roster *r, const struct people *people,
+			       int64_t wall_ms)
+{
+	return search(kv, &(struct searching){r, people, wall_ms, NULL});
+}
+
+bool admit_find_unrecorded(struct step *s, const struct roster *r, const struct people *people,
+			   struct people_record *ret)
+{
+	return search(s->kv, &(struct searching){r, people, s->wall_ms, ret});
 }
 
 static enum err refuse(struct step *s, const struct peer *to, enum refuse_code code,
@@ -225,32 +269,92 @@ enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *s
 	return write_add(s, r, &m, record);
 }
 
+/* Get the terms of this device's own invitation.  Returns ERR_NOENT unless the proof is right. */
+static enum err check_proof(struct step *s, const struct peer *from, const struct wire_join *join,
+			    struct token *ret)
+{
+	const enum err e = look_up(s, &join->token, ret);
+	struct hash proof;
+
+	if (e)
+		return e;
+	hash_keyed(ret->secret, BYTES_OF(from->hash), &proof);
+	return memcmp(&proof, &join->proof, sizeof(proof)) == 0 ? ERR_OK : ERR_NOENT;
+}
+
+/* Get the terms of another admin's invitation.  Returns ERR_NOENT unless the signature is right. */
+static enum err check_signature(const struct admit_history *history, const struct peer *from,
+				const struct wire_join *join, struct token *ret)
+{
+	if (!history->people || !history->is_admin)
+		return ERR_NOENT;
+	const struct people_invitation *i = people_find_invitation(history->people, &join->token);
+
+	if (!i || i->terms.role == ROLE_ADMIN) /* those are never printed */
+		return ERR_NOENT;
+	if (!people_record_verify(&i->terms.key, from->hash, &from->device, join->signature))
+		return ERR_NOENT;
+	*ret = (struct token){.role = i->terms.role,
+			      .issued_ms = i->issued_ms,
+			      .expires_ms = i->terms.expires_ms,
+			      .uses = i->terms.uses};
+	return ERR_OK;
+}
+
+static enum people_bar find_bar(const struct roster *r, struct people *people,
+				const struct wire_join *join, const struct token *t)
+{
+	/* An older version revokes only the row, even of a recorded invitation. */
+	const bool is_recorded =
+		people && t->role != ROLE_NONE && people_find_invitation(people, &join->token);
+	const enum people_bar bar = is_recorded ? BAR_NONE : unrecorded_bar(r, &join->token, t);
+
+	if (bar != BAR_NONE || !people)
+		return bar;
+	return people_bar_for(people, &join->token, &join->device);
+}
+
+static enum err refuse_for(struct step *s, const struct peer *to, enum people_bar bar)
+{
+	static const struct {
+		enum refuse_code code;
+		const char *text;
+	} refusals[BARS] = {
+		[BAR_USED_UP] = {REFUSE_USED, "this invitation has been used"},
+		[BAR_CANCELLED] = {REFUSE_REVOKED, "this invitation was revoked"},
+		[BAR_USER_REMOVED] = {REFUSE_REVOKED,
+				      "this invitation was revoked with a device that had used it"},
+		[BAR_ISSUER_DEMOTED] =
+			{REFUSE_ROLE,
+			 "this invitation ended when its issuer was no longer an admin"},
+		[BAR_KEY_REVOKED] = {REFUSE_REVOKED,
+				     "the device was revoked after this invitation was made"},
+	};
+
+	assert(bar != BAR_NONE && bar < BARS);
+	return refuse(s, to, refusals[bar].code, refusals[bar].text);
+}
+
 enum err admit_join(struct step *s, struct roster *r, struct peer *from, const struct event *ev,
 		    const struct admit_history *history, struct wr *record)
 {
 	struct token t = {.role = ROLE_NONE};
-	struct hash proof;
-	bool gone;
-	enum err e = look_up(s, &ev->join.token, &t);
+	enum err e = ev->join.signature ? check_signature(history, from, &ev->join, &t)
+					: check_proof(s, from, &ev->join, &t);
 
 	if (e && e != ERR_NOENT)
 		return e;
-	hash_keyed(t.secret, BYTES_OF(from->hash), &proof);
-	bool proven = !e && memcmp(&proof, &ev->join.proof, sizeof(proof)) == 0;
-	if (!proven || !device_equal(&ev->join.device, &from->device))
+	if (e || !device_equal(&ev->join.device, &from->device))
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
 	const enum role present = roster_role(r, &ev->join.device);
 	if (present != ROLE_NONE) {
 		e = check_rules(s, from, present, history);
 		return e ? e : ERR_EXIST;
 	}
-	if (roster_token_uses(r, &ev->join.token, &gone) >= t.uses)
-		return refuse(s, from, REFUSE_USED, "this invitation has been used");
-	if (t.role == ROLE_NONE)
-		return refuse(s, from, REFUSE_REVOKED, "this invitation was revoked");
-	if (gone) /* it may have kept the invitation */
-		return refuse(s, from, REFUSE_REVOKED,
-			      "this invitation was revoked with a device that had used it");
+	const enum people_bar bar = find_bar(r, history->people, &ev->join, &t);
+
+	if (bar != BAR_NONE)
+		return refuse_for(s, from, bar);
 	if (s->wall_ms > t.expires_ms)
 		return refuse(s, from, REFUSE_EXPIRED, "this invitation has expired");
 	/* A clock that was ahead at the time of issue may at most double the lifetime. */
@@ -268,19 +372,23 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 				  .vec = vector_ref(history->applied)};
 	e = write_add(s, r, &m, record);
 	vector_unref(m.vec);
-	return e == ERR_REFUSED ? refuse(s, from, REFUSE_ROLE,
-					 "who gave this invitation is no longer an admin")
-				: e;
+	return e == ERR_REFUSED ? refuse_for(s, from, BAR_ISSUER_DEMOTED) : e;
 }
 
 enum err admit_ask(struct step *s, const struct peer *to, const struct device_id *self,
 		   const char *name)
 {
 	struct wire_message m = {.type = WIRE_JOIN};
+	uint8_t signature[SIG_LEN];
 
 	m.join.device = *self;
 	m.join.name = bytes_text(name);
-	hash_keyed(to->secret, BYTES_OF(to->hash), &m.join.proof);
+	if (to->we_join) {
+		hash_keyed(to->secret, BYTES_OF(to->hash), &m.join.proof);
+	} else {
+		people_record_sign(to->secret, to->hash, self, signature);
+		m.join.signature = signature;
+	}
 	hash_blake(BYTES_OF(to->secret), &m.join.token);
 	return step_send(s, to->session, &m);
 }

@@ -8,13 +8,19 @@
 #ifndef ADMIT_H
 #define ADMIT_H
 
+#include "replica/members/people.h"
 #include "replica/oplog/spread.h"
 
-/* Remember an invitation, or revoke all (EV_INVITE).  ERR_REFUSED: only admins invite. */
-enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
-		      struct event *ev) MUST_USE;
+/* Remember an invitation, or revoke those that are not in the roster (EV_INVITE).  ERR_REFUSED:
+ * only admins invite. */
+enum err admit_invite(struct step *s, struct roster *r, const struct people *people,
+		      const struct device_id *self, struct event *ev) MUST_USE;
 /* Return true if an invitation of this device is not used up, revoked or expired. */
-bool admit_has_open_invitation(struct kv *kv, const struct roster *r, int64_t wall_ms);
+bool admit_has_open_invitation(struct kv *kv, const struct roster *r, const struct people *people,
+			       int64_t wall_ms);
+/* Find such an invitation that is not in the roster, and make its record. */
+bool admit_find_unrecorded(struct step *s, const struct roster *r, const struct people *people,
+			   struct people_record *ret);
 /* The record that makes the key of a recovery sheet an admin, to be added by the caller.
  * ERR_REFUSED; ERR_EXIST: that key is or was a member's; ERR_FULL; those of seal_box(). */
 enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,
@@ -22,13 +28,15 @@ enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *s
 struct admit_history { /* of the inviter */
 	const struct vector *applied; /* the newcomer takes this much without asking; borrowed */
 	uint32_t needed_rules; /* the tree rules on which it depends */
+	struct people *people; /* NULL: behave as 0.4.0 */
+	bool is_admin;
 };
 /* Somebody asks to join (EV_JOIN): a roster record in *record (to be added by the caller), or a
  * refusal has been sent and ERR_REFUSED comes back.  ERR_VERSION: the same, because the joiner
  * lacks a needed rule; its invitation stays valid.  ERR_EXIST: it is a member already. */
 enum err admit_join(struct step *s, struct roster *r, struct peer *from, const struct event *ev,
 		    const struct admit_history *history, struct wr *record) MUST_USE;
-/* Ask to be let in (we_join). */
+/* Ask to be let in.  Without to->we_join, the peer is not the issuer, and gets a signature. */
 enum err admit_ask(struct step *s, const struct peer *to, const struct device_id *self,
 		   const char *name) MUST_USE;
 /* An admin's standing duty, whoever changed the roster: a key that is not exposed, and every key to

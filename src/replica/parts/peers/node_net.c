@@ -6,6 +6,7 @@
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  *
  * I1  a former member has no session in which it is treated as a member
+ * I2  until a stand-in is verified, it is treated as a stranger, and none of its records is taken
  */
 #include "replica/parts/peers/node_net.h"
 #include "replica/content/reads.h"
@@ -21,12 +22,15 @@
 #include "replica/parts/keeping/node_pieces.h"
 #include "replica/parts/peers/admit.h"
 #include "replica/parts/peers/node_import.h"
+#include "replica/parts/peers/node_people.h"
+#include "replica/parts/peers/stand_in.h"
 #include "replica/transfer/relay.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
 struct node_net {
 	struct roster_sync roster_sync;
+	struct stand_in stand_in;
 	bool shut_told; /* of a bundle without a key, since the roster grew */
 	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
 	bool waiting_due; /* bundles that waited may be ready: the next tick looks */
@@ -228,20 +232,14 @@ static enum err import_records(struct node *n, struct bytes rest)
 	return any ? roster_grew(n, NULL) : ERR_OK;
 }
 
-enum err node_net_on_roster(struct node *n, struct event *ev)
+static enum err take_records(struct node *n, struct peer *from, struct bytes list)
 {
-	struct peer *from = spread_find(n->spread, ev->peer);
-	struct wire_message m;
 	struct bytes record;
 	const uint32_t before = roster_records(n->roster);
 	bool any = false;
-	enum err e = wire_decode(ev->message.bytes, &m);
+	enum err e = ERR_OK;
 
-	if (!e && m.type == WIRE_ROSTER && ev->peer == NODE_IMPORT_PEER)
-		return import_records(n, m.roster.rest);
-	if (e || !from || m.type != WIRE_ROSTER)
-		return e ? e : fail(ERR_MALFORMED);
-	while (!e && wire_roster_next(&m.roster.rest, &record) && !exceeds_quota(n, from, record))
+	while (!e && wire_roster_next(&list, &record) && !exceeds_quota(n, from, record))
 		e = take_record(n, record, &any);
 	roster_sync_on_records(&n->net->roster_sync, from, before);
 	if (any) {
@@ -251,6 +249,44 @@ enum err node_net_on_roster(struct node *n, struct event *ev)
 	if (!e && from->we_join)
 		e = end_rejoin(n, from);
 	return e == ERR_AGAIN ? ERR_OK : e; /* a parent is missing: it will come */
+}
+
+static enum err on_stand_in_records(struct node *n, struct peer *from, struct bytes list)
+{
+	struct stand_in *check = &n->net->stand_in;
+	enum err e = stand_in_verify(check, from, list);
+
+	if (e == ERR_AGAIN)
+		return ERR_OK;
+	if (!e) { /* from here on, it is trusted like the issuer */
+		from->is_unverified = from->joining = false;
+		from->we_join = true;
+		e = take_records(n, from, wr_view(&check->records));
+	}
+	stand_in_end(check);
+	return e;
+}
+
+size_t node_net_unverified_bytes(const struct node *n, uint64_t session)
+{
+	return stand_in_has_session(&n->net->stand_in, session) ? n->net->stand_in.records.len : 0;
+}
+
+enum err node_net_on_roster(struct node *n, struct event *ev)
+{
+	struct peer *from = spread_find(n->spread, ev->peer);
+	struct wire_message m;
+	const enum err e = wire_decode(ev->message.bytes, &m);
+
+	if (!e && m.type == WIRE_ROSTER && ev->peer == NODE_IMPORT_PEER)
+		return import_records(n, m.roster.rest);
+	if (e || !from || m.type != WIRE_ROSTER)
+		return e ? e : fail(ERR_MALFORMED);
+	if (stand_in_has_session(&n->net->stand_in, from->session))
+		return on_stand_in_records(n, from, m.roster.rest);
+	if (from->is_unverified) /* I2 */
+		return fail(ERR_MALFORMED);
+	return take_records(n, from, m.roster.rest);
 }
 
 enum err node_net_add_own(struct node *n, struct wr *record)
@@ -284,9 +320,13 @@ enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules)
 	struct peer *from = spread_find(n->spread, ev->peer);
 	struct wr record = {0};
 
-	if (!from || !from->joining)
+	if (!from || !from->joining || from->is_unverified)
 		return fail(ERR_MALFORMED);
-	const struct admit_history history = {vector_unfold(log_applied(n->log)), needed_rules};
+	struct people *people = n->config.shares_invitations ? node_people_get(n) : NULL;
+	if (!people && n->config.shares_invitations)
+		return fail(ERR_NOMEM);
+	const struct admit_history history = {vector_unfold(log_applied(n->log)), needed_rules,
+					      people, core_own_role(n) == ROLE_ADMIN};
 	if (!history.applied && log_applied(n->log))
 		return fail(ERR_NOMEM);
 	enum err e = admit_join(&n->step, n->roster, from, ev, &history, &record);
@@ -383,6 +423,23 @@ static enum err ask_to_join(struct node *n, const struct peer *inviter)
 	return e ? e : admit_ask(&n->step, inviter, self, n->config.device_name);
 }
 
+/* The transport offers one stand-in at a time, so an earlier one has refused or is silent. */
+static enum err ask_stand_in(struct node *n, struct peer *p, const struct device_id *issuer)
+{
+	p->is_unverified = p->joining = true; /* I2 */
+	p->we_join = false;
+	if (is_former_member(n, &p->device))
+		return node_net_part_with(n, p, ERR_REFUSED);
+	stand_in_end(&n->net->stand_in);
+	const enum err e = stand_in_begin(&n->net->stand_in, &n->config.folder, p->session, issuer);
+
+	if (e)
+		return e;
+	if (roster_role(n->roster, &p->device) != ROLE_NONE) /* it may see this device's records */
+		return ask_to_join(n, p);
+	return admit_ask(&n->step, p, &n->config.device.pub, n->config.device_name);
+}
+
 enum err node_net_on_up(struct node *n, struct event *ev)
 {
 	struct peer new = {.session = ev->peer,
@@ -406,7 +463,7 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	if (e)
 		return e;
 	if (p->we_join)
-		return ask_to_join(n, p);
+		return ev->up.issuer ? ask_stand_in(n, p, ev->up.issuer) : ask_to_join(n, p);
 	if (p->joining)
 		return ERR_OK;
 	/* The device may have been removed since the handshake authorized it. */
@@ -432,6 +489,8 @@ void node_net_drop_unheld(struct node *n)
 
 enum err node_net_on_down(struct node *n, struct event *ev)
 {
+	if (stand_in_has_session(&n->net->stand_in, ev->peer))
+		stand_in_end(&n->net->stand_in);
 	fetch_down(n->fetch, ev->peer);
 	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, ev->peer);
@@ -682,13 +741,26 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 enum err node_net_on_refuse(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
-	struct action *a = p && p->we_join ? step_act(&n->step, ACT_REFUSED) : NULL;
+	struct bytes text = ev->refuse.text;
+
+	if (!p)
+		return fail(ERR_MALFORMED);
+	if (stand_in_has_session(&n->net->stand_in, p->session)) {
+		const char *why = stand_in_refusal_text(ev->refuse.code);
+
+		stand_in_end(&n->net->stand_in);
+		if (!why)
+			return ERR_OK;
+		text = bytes_text(why);
+	} else if (!p->we_join) {
+		return ERR_OK;
+	}
+	struct action *a = step_act(&n->step, ACT_REFUSED);
 
 	if (!a)
-		return p ? ERR_OK : fail(ERR_MALFORMED);
+		return ERR_OK;
 	a->refused.code = ev->refuse.code;
-	size_t len = MIN(ev->refuse.text.len, sizeof(a->refused.text) - 1);
-	memcpy(a->refused.text, ev->refuse.text.at, len);
+	memcpy(a->refused.text, text.at, MIN(text.len, sizeof(a->refused.text) - 1));
 	return ERR_OK;
 }
 
@@ -734,6 +806,11 @@ static bool init(struct node *n)
 				     .spread = n->spread,
 				     .uses_heads = n->config.rules & RULE_LARGE_ROSTER};
 	return true;
+}
+
+static void fini(struct node *n)
+{
+	stand_in_end(&n->net->stand_in);
 }
 
 static enum err replay_roster(struct node *n, struct bytes body)
@@ -806,19 +883,16 @@ static void check(struct node *n)
 		const struct peer *p = spread_at(n->spread, k);
 
 		assert(p->joining || p->we_join || !is_former_member(n, &p->device)); /* I1 */
+		assert(!p->is_unverified || (p->joining && !p->we_join)); /* I2 */
 	}
 }
 
 const struct part node_net_part = {
-	PART_STATE(net),
-	.init = init,
-	.entries = {J_ROSTER, J_TOKEN},
-	.replay = replay,
-	.end_step = send_bundles,
-	.deadline = deadline,
-	.room = tick_room,
-	.tick = tick,
-	.full_tick = tick,
+	PART_STATE(net),      .init = init,
+	.fini = fini,         .entries = {J_ROSTER, J_TOKEN},
+	.replay = replay,     .end_step = send_bundles,
+	.deadline = deadline, .room = tick_room,
+	.tick = tick,         .full_tick = tick,
 	.check = check,
 };
 

@@ -18,6 +18,8 @@ enum err node_net_part_with(struct node *n, struct peer *p, enum err why) MUST_U
 /* Call node_begin().  If that starts this device, also see whether it has keys to distribute. */
 enum err node_net_begin(struct node *n) MUST_USE;
 enum err node_net_on_roster(struct node *n, struct event *ev) MUST_USE;
+/* Return the size of the earlier records that a session's next ROSTER message may also add. */
+size_t node_net_unverified_bytes(const struct node *n, uint64_t session);
 /* Add an encoded roster record of this device, and tell the members. */
 enum err node_net_add_own(struct node *n, struct wr *record) MUST_USE;
 /* Handle EV_JOIN.  Returns ERR_VERSION if the joiner was refused because it lacks a needed rule. */

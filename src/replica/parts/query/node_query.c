@@ -12,6 +12,7 @@
 #include "replica/parts/keeping/node_pieces.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/admit.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/retention/evict.h"
 #include "replica/transfer/relay.h"
@@ -320,8 +321,9 @@ bool node_has_member_session(struct node *n)
 
 bool node_invites(struct node *n, int64_t wall_ms)
 {
-	return core_own_role(n) == ROLE_ADMIN &&
-	       admit_has_open_invitation(n->kv, n->roster, wall_ms);
+	const struct people *people = core_own_role(n) == ROLE_ADMIN ? node_people_get(n) : NULL;
+
+	return people && admit_has_open_invitation(n->kv, n->roster, people, wall_ms);
 }
 
 /* ---- figures ---- */

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+/*
+ * leftovers.c - name and cancel what a revocation leaves valid
+ *
+ * A revoked key cannot use an earlier invitation, but its owner can make a new key.  Nobody knows
+ * which invitations that person has seen, so all open ones are named.
+ */
+#include "cli/members/leftovers.h"
+#include "cli/client/client.h"
+#include "cli/members/invitations.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+
+void leftovers_collect(json_t *by_folder, const json_t *answer)
+{
+	static const char *const per_device[] = {"recovery_keys", "ended_invitations"};
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		if (json_object_get(folder, "failed"))
+			continue;
+		const json_t *earlier = json_object_get(by_folder, field_text(folder, "name"));
+		json_t *merged = json_deep_copy(folder);
+
+		for (size_t k = 0; earlier && k < ARRAY_LEN(per_device); k++)
+			(void)json_array_extend(json_object_get(merged, per_device[k]),
+						json_object_get(earlier, per_device[k]));
+		field_set(by_folder, field_text(folder, "name"), merged);
+	}
+}
+
+static bool settle_invitations(const char *folder, const json_t *list, enum leftovers_choice choice)
+{
+	const json_t *invitation;
+	size_t i;
+
+	if (!json_array_size(list))
+		return true;
+	output_say("Anybody who has one of these invitations can still join \"%s\" with a new key:",
+		   folder);
+	invitations_print(list);
+	if (choice == LEFTOVERS_NAME ||
+	    (choice == LEFTOVERS_ASK && !confirm_or(true, "Cancel them?"))) {
+		output_say("To cancel them, run: peerfs invite %s --revoke", output_quote(folder));
+		return true;
+	}
+	json_array_foreach(list, i, invitation)
+	{
+		if (invitations_cancel_entry(folder, invitation))
+			return false;
+	}
+	return true;
+}
+
+/* The default is to keep it: after the loss of a laptop, its owner needs that page. */
+static bool settle_recovery_key(const char *folder, const json_t *key, enum leftovers_choice choice)
+{
+	char id[sizeof("id/") + 16];
+
+	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
+	output_say("The revoked device made the recovery key %s. Anybody who has its words can "
+		   "become an admin of \"%s\".",
+		   field_text(key, "name"), folder);
+	if (choice != LEFTOVERS_ASK || !confirm("Revoke that key?")) {
+		output_say("To cancel it, run: peerfs revoke %s %s", id, output_quote(folder));
+		return true;
+	}
+	if (client_once(false, "revoke", json_pack("{s:s, s:s}", "device", id, "folder", folder),
+			NULL))
+		return false;
+	output_say("revoked %s. To make a new key, run: peerfs recovery --print %s",
+		   field_text(key, "name"), output_quote(folder));
+	return true;
+}
+
+enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
+{
+	const json_t *folder, *key;
+	bool is_done = true;
+	const char *name;
+	size_t i;
+
+	json_object_foreach(by_folder, name, folder)
+	{
+		const json_t *ended = json_object_get(folder, "ended_invitations");
+
+		if (!json_object_get(folder, "invitations"))
+			output_warn("the running daemon cannot list the invitations to \"%s\"",
+				    name);
+		if (json_array_size(ended))
+			output_say("These invitations to \"%s\" have ended with their issuer:",
+				   name);
+		invitations_print(ended);
+		is_done &= settle_invitations(name, json_object_get(folder, "invitations"), choice);
+		json_array_foreach(json_object_get(folder, "recovery_keys"), i, key)
+		{
+			is_done &= settle_recovery_key(name, key, choice);
+		}
+		invitations_warn_of_old_admins(folder);
+	}
+	return is_done ? EXIT_DONE : EXIT_PARTLY;
+}

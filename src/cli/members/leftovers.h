@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* leftovers.h - the invitations and recovery keys with which a revoked user could come back */
+#ifndef PEERFS_LEFTOVERS_H
+#define PEERFS_LEFTOVERS_H
+
+#include "config/exits.h"
+#include <jansson.h>
+
+enum leftovers_choice {
+	LEFTOVERS_NAME, /* only name them */
+	LEFTOVERS_ASK,
+	LEFTOVERS_CANCEL, /* cancel the invitations, and name the recovery keys */
+};
+
+/* Add the leftovers in an answer of "revoke" to an object that has an entry for each folder. */
+void leftovers_collect(json_t *by_folder, const json_t *answer);
+
+/* Name the leftovers, and end them as chosen.  Returns EXIT_PARTLY if that fails. */
+enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
+
+#endif

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MIT */
+/* doubts.h - members that an admin should revoke or approve */
+#ifndef PEERFS_DOUBTS_H
+#define PEERFS_DOUBTS_H
+
+#include <jansson.h>
+
+/* Add one problem for each device in a folder's "doubtful_members". */
+void doubts_diagnose(json_t *problems, const json_t *folder);
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * people_record.h - the body of a MEMBER_PEOPLE roster record, and the key of an invitation
+ *
+ * Releases up to 0.4.0 store and relay these records without reading them.  An invalid body
+ * therefore does not make its record malformed; the record just has no effect.
+ */
+#ifndef PEERFS_PEOPLE_RECORD_H
+#define PEERFS_PEOPLE_RECORD_H
+
+#include "codec/member.h"
+
+#define PEOPLE_SESSION_HASH_LEN 64
+
+enum people_action {
+	PEOPLE_INVITE = 1, /* the author has issued an invitation */
+	PEOPLE_CANCEL = 2, /* an invitation admits no further device */
+	PEOPLE_LABEL = 3, /* a device belongs to a person, or to nobody */
+	PEOPLE_APPROVE = 4, /* an admin has dismissed a warning about a member */
+	PEOPLE_SUPPORT = 5, /* the author's version reads these records */
+};
+
+struct people_record {
+	enum people_action action;
+	/* INVITE, CANCEL: the hash of the secret.  APPROVE: that of the record behind the warning.
+	 */
+	struct hash id;
+	struct device_id key; /* INVITE: people_record_key().  LABEL: the device. */
+	char person[MEMBER_NAME_MAX + 1]; /* INVITE, LABEL; it may be empty */
+	/* INVITE: */
+	enum role role;
+	int64_t expires_ms;
+	uint32_t uses; /* 1 to 65,536 */
+	bool is_late; /* an older version issued it, at an unknown point before this record */
+};
+
+/* Decode a body.  Returns ERR_MALFORMED if it is invalid or has an unknown action. */
+enum err people_record_decode(struct bytes from, struct people_record *ret) MUST_USE;
+void people_record_encode(struct wr *w, const struct people_record *p);
+
+/* Return the public key that is derived from an invitation's secret. */
+struct device_id people_record_key(const uint8_t secret[KEY_LEN]);
+
+/* Prove that a device has an invitation's secret.  The proof is valid only in one session. */
+void people_record_sign(const uint8_t secret[KEY_LEN],
+			const uint8_t session[PEOPLE_SESSION_HASH_LEN],
+			const struct device_id *joiner, uint8_t ret[SIG_LEN]);
+bool people_record_verify(const struct device_id *key,
+			  const uint8_t session[PEOPLE_SESSION_HASH_LEN],
+			  const struct device_id *joiner, const uint8_t signature[SIG_LEN]);
+
+#endif

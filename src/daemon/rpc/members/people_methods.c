@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MIT
+/* people_methods.c - the control methods "label" and "approve" */
+#include "codec/people_record.h"
+#include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/people_status.h"
+
+/* Find the request's device, and begin the answer. */
+static enum exits find_target(struct asked *a, struct device_id *ret)
+{
+	char id[2 * sizeof(ret->b) + 1];
+	struct candidate target;
+	const enum exits x = decide_find_member(a, false, &target);
+
+	if (x)
+		return x;
+	*ret = target.member.device;
+	ids_hex(BYTES_OF(ret->b), id);
+	a->result =
+		json_pack("{s:s, s:s, s:[]}", "name", target.member.name, "device", id, "folders");
+	return EXIT_DONE;
+}
+
+static bool is_selected(const struct asked *a, const char *folder)
+{
+	return !method_text(a, "folder") || field_is(a->parameters, "folder", folder);
+}
+
+/* Write a record, and list its folder in the answer. */
+static enum exits write_record(struct asked *a, const char *folder,
+			       const struct people_record *record)
+{
+	struct event ev = {.kind = EV_INVITE, .invite.record = record};
+	json_t *done = json_object_get(a->result, "folders");
+	const char *last = json_string_value(json_array_get(done, json_array_size(done) - 1));
+	struct folder_id id;
+	const enum exits x = folders_step(a->d, folder, &ev, &id, &a->say);
+
+	if (!x && (!last || strcmp(last, folder) != 0))
+		(void)json_array_append_new(done, json_string(folder));
+	return x;
+}
+
+static bool has_written(const struct asked *a)
+{
+	return json_array_size(json_object_get(a->result, "folders")) > 0;
+}
+
+static bool is_member(const struct folder *f, const struct device_id *device)
+{
+	host_lock(f->host);
+	const enum role role = node_role(host_node(f->host), device);
+
+	host_unlock(f->host);
+	return role != ROLE_NONE;
+}
+
+static enum exits on_label(struct asked *a)
+{
+	struct people_record label = {.action = PEOPLE_LABEL};
+	const char *person = method_text(a, "person");
+	struct folder *f;
+
+	if (!person || (person[0] && !member_name_ok(bytes_text(person))))
+		return method_lacks(a, "person");
+	memcpy(label.person, person, strlen(person) + 1);
+	enum exits x = find_target(a, &label.key);
+
+	if (x)
+		return x;
+	json_t *failures = json_array();
+
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
+		if (!is_selected(a, f->name) || !is_member(f, &label.key))
+			continue;
+		x = write_record(a, f->name, &label);
+		if (x)
+			(void)json_array_append_new(failures, json_string(a->say.text));
+	}
+	field_set(a->result, "failed", failures);
+	field_set_text(a->result, "person", person);
+	return has_written(a) ? EXIT_DONE : x;
+}
+
+static enum exits approve_in(struct asked *a, const char *folder, const json_t *doubts)
+{
+	struct people_record approval = {.action = PEOPLE_APPROVE};
+	const json_t *doubt;
+	size_t i;
+
+	json_array_foreach(doubts, i, doubt)
+	{
+		if (!field_is(doubt, "device", field_text(a->result, "device")) ||
+		    !ids_unhex(field_text(doubt, "record"), approval.id.b, sizeof(approval.id.b)))
+			continue;
+		const enum exits x = write_record(a, folder, &approval);
+
+		if (x)
+			return x;
+	}
+	return EXIT_DONE;
+}
+
+static enum exits on_approve(struct asked *a)
+{
+	struct device_id device;
+	enum exits x = find_target(a, &device);
+
+	if (x)
+		return x;
+	json_auto_t *by_folder = people_status_doubts(a->d);
+	const json_t *doubts;
+	const char *folder;
+
+	json_object_foreach(by_folder, folder, doubts)
+	{
+		x = is_selected(a, folder) ? approve_in(a, folder, doubts) : EXIT_DONE;
+		if (x)
+			return x;
+	}
+	if (has_written(a))
+		return EXIT_DONE;
+	return folders_failed(&a->say, EXIT_FALSE,
+			      "there is no warning about the membership of \"%s\" on this device. "
+			      "To see the warnings, run on an admin: peerfs status",
+			      field_text(a->result, "name"));
+}
+
+const struct method people_methods[] = {
+	{"label", NAMES_SKIPPED, on_label, KEEPS_DATA},
+	{"approve", NAMES_SKIPPED, on_approve, KEEPS_DATA},
+	{0},
+};

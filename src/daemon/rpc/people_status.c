@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: MIT
+/* people_status.c - invitations, labels and doubtful members, as JSON */
+#include "daemon/rpc/people_status.h"
+#include "base/cleanup.h"
+#include "replica/parts/peers/node_people.h"
+
+struct locked_folder {
+	struct node *node;
+	const struct roster *roster;
+	struct people *people; /* NULL if there is no memory */
+};
+
+/* The result is valid until host_unlock(). */
+static struct locked_folder lock_folder(const struct folder *f)
+{
+	host_lock(f->host);
+	struct node *n = host_node(f->host);
+
+	return (struct locked_folder){n, node_people_roster(n), node_people_get(n)};
+}
+
+static json_t *hex_json(struct bytes id)
+{
+	char text[2 * HASH_LEN + 1];
+
+	assert(id.len <= HASH_LEN);
+	ids_hex(id, text);
+	return json_string(text);
+}
+
+static json_t *append_member(json_t *list, const struct roster_member *m)
+{
+	json_t *o =
+		json_pack("{s:s, s:o}", "name", m->name, "device", hex_json(BYTES_OF(m->device.b)));
+
+	return json_array_append_new(list, o) == 0 ? o : NULL;
+}
+
+void people_status_add_label(const struct folder *f, const struct device_id *device, json_t *member)
+{
+	const struct locked_folder l = lock_folder(f);
+	const struct people_label label =
+		l.people ? people_label_of(l.people, device) : (struct people_label){.person = ""};
+
+	host_unlock(f->host);
+	if (!label.person[0])
+		return;
+	field_set_text(member, "person", label.person);
+	field_set(member, "labelled_by", hex_json(BYTES_OF(label.author.b)));
+}
+
+/* ---- ways into the folder ---- */
+
+/* List the open invitations or, if demoted is not NULL, those that ended with its admin role. */
+static json_t *invitations_json(const struct locked_folder *l, int64_t now_ms,
+				const struct device_id *demoted)
+{
+	const struct people_invitation *i;
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; (i = people_invitation_at(l->people, k)); k++) {
+		if (i->bar != (demoted ? BAR_ISSUER_DEMOTED : BAR_NONE) ||
+		    now_ms > i->terms.expires_ms)
+			continue;
+		if (demoted && !device_equal(demoted, &i->issuer))
+			continue;
+		const struct roster_member *issuer = roster_find(l->roster, &i->issuer);
+		json_t *o = json_object();
+
+		assert(issuer); /* it has been an admin */
+		field_set(o, "id", hex_json((struct bytes){i->terms.id.b, PEOPLE_STATUS_ID_BYTES}));
+		field_set_text(o, "issuer", issuer->name);
+		field_set_text(o, "role", role_text(i->terms.role));
+		field_set_text(o, "person", i->terms.person);
+		field_set_number(o, "uses", i->terms.uses);
+		field_set_number(o, "used", i->used);
+		field_set_signed(o, "expires_ms", i->terms.expires_ms);
+		(void)json_array_append_new(list, o);
+	}
+	return list;
+}
+
+static json_t *other_admins_json(const struct locked_folder *l)
+{
+	json_t *list = json_array();
+	struct node_people_admin admin;
+
+	for (uint32_t cursor = 0; node_people_next_admin(l->node, &cursor, &admin);) {
+		json_t *o = append_member(list, admin.member);
+
+		field_set_flag(o, "connected", admin.is_connected);
+		field_set_flag(o, "shares_invitations", admin.is_supported);
+	}
+	return list;
+}
+
+static json_t *recovery_keys_json(const struct locked_folder *l, const struct device_id *maker)
+{
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
+		const struct roster_member *m = roster_at(l->roster, k);
+
+		if (m->sheet && m->role != ROLE_NONE &&
+		    people_was_added_by(l->people, &m->device, maker))
+			(void)append_member(list, m);
+	}
+	return list;
+}
+
+bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to)
+{
+	const int64_t now_ms = host_wall_ms(f->host);
+	const struct locked_folder l = lock_folder(f);
+
+	if (l.people) {
+		field_set(to, "invitations", invitations_json(&l, now_ms, NULL));
+		field_set(to, "other_admins", other_admins_json(&l));
+	}
+	if (l.people && revoked) {
+		field_set(to, "ended_invitations", invitations_json(&l, now_ms, revoked));
+		field_set(to, "recovery_keys", recovery_keys_json(&l, revoked));
+	}
+	host_unlock(f->host);
+	return l.people != NULL;
+}
+
+/* ---- doubtful members ---- */
+
+struct revocation {
+	struct device_id device;
+	struct hash record;
+	char folder[LOCAL_TEXT_MAX + 1];
+};
+
+static void collect_revocations(const struct folder *f, const struct device_id *self,
+				struct wr *list)
+{
+	const struct locked_folder l = lock_folder(f);
+
+	for (uint32_t k = 0; l.people && k < roster_count(l.roster); k++) {
+		struct revocation r = {.device = roster_at(l.roster, k)->device};
+
+		if (device_equal(&r.device, self) ||
+		    !people_is_revoked(l.people, &r.device, &r.record))
+			continue;
+		memcpy(r.folder, f->name, sizeof(r.folder));
+		wr_raw(list, &r, sizeof(r));
+	}
+	host_unlock(f->host);
+}
+
+/* Returns NULL if an admin has dismissed this doubt. */
+static json_t *append_doubt(json_t *list, const struct locked_folder *l,
+			    const struct roster_member *m, const char *why,
+			    const struct hash *record)
+{
+	json_t *o = people_is_approved(l->people, record) ? NULL : append_member(list, m);
+
+	field_set_text(o, "why", why);
+	field_set(o, "record", hex_json(BYTES_OF(record->b)));
+	return o;
+}
+
+static json_t *doubts_json(const struct locked_folder *l, const struct wr *revocations)
+{
+	static const char *const reasons[BARS] = {[BAR_USED_UP] = "used_up",
+						  [BAR_CANCELLED] = "cancelled",
+						  [BAR_USER_REMOVED] = "user_revoked",
+						  [BAR_ISSUER_DEMOTED] = "issuer_demoted",
+						  [BAR_KEY_REVOKED] = "revoked"};
+	const struct revocation *all = (const void *)revocations->at;
+	json_t *list = json_array();
+	struct hash admission;
+
+	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
+		const struct roster_member *m = roster_find(l->roster, &all[k].device);
+
+		if (m && m->role != ROLE_NONE)
+			field_set_text(
+				append_doubt(list, l, m, "revoked_elsewhere", &all[k].record),
+				"revoked_in", all[k].folder);
+	}
+	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
+		const struct roster_member *m = roster_at(l->roster, k);
+		const enum people_bar bar = people_missed_bar(l->people, &m->device, &admission);
+
+		if (bar != BAR_NONE)
+			(void)append_doubt(list, l, m, reasons[bar], &admission);
+	}
+	return list;
+}
+
+json_t *people_status_doubts(struct daemon *d)
+{
+	json_t *by_folder = json_object();
+	auto_wr revocations = {0};
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++)
+		collect_revocations(f, &d->device.pub, &revocations);
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
+		const struct locked_folder l = lock_folder(f);
+
+		if (l.people && roster_role(l.roster, &d->device.pub) == ROLE_ADMIN)
+			field_set(by_folder, f->name, doubts_json(&l, &revocations));
+		host_unlock(f->host);
+	}
+	return by_folder;
+}

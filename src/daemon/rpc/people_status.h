@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/* people_status.h - invitations, labels and doubtful members, as JSON; see peerfs-json(5) */
+#ifndef PEERFS_PEOPLE_STATUS_H
+#define PEERFS_PEOPLE_STATUS_H
+
+#include "daemon/rpc/method.h"
+
+#define PEOPLE_STATUS_ID_BYTES 6 /* of its token, by which users name an invitation */
+
+/* Add a member's "person" and "labelled_by", if it has a label. */
+void people_status_add_label(const struct folder *f, const struct device_id *device,
+			     json_t *member);
+
+/*
+ * Add the open "invitations" and the "other_admins".  If revoked is not NULL, also add that
+ * device's "ended_invitations" and "recovery_keys".  Returns false if there is no memory.
+ */
+bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to);
+
+/* Return the members that an admin should revoke or approve: a list for each folder's name. */
+json_t *people_status_doubts(struct daemon *d);
+
+#endif

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * people.h - the invitations and labels that a roster's MEMBER_PEOPLE records add up to
+ *
+ * A struct people describes one state of a roster.  Use it only while people_is_current().
+ */
+#ifndef PEERFS_PEOPLE_H
+#define PEERFS_PEOPLE_H
+
+#include "codec/people_record.h"
+#include "replica/members/roster.h"
+
+/* Why an invitation does not admit a device.  If several apply, the first counts. */
+enum people_bar {
+	BAR_NONE,
+	BAR_USED_UP,
+	BAR_CANCELLED,
+	BAR_USER_REMOVED, /* a device that used it was removed, and may have kept it */
+	BAR_ISSUER_DEMOTED, /* its issuer has lost the admin role since */
+	BAR_KEY_REVOKED, /* it was issued without knowledge of that device's revocation */
+	BARS
+};
+
+struct people_invitation {
+	struct people_record terms;
+	struct device_id issuer;
+	int64_t issued_ms;
+	uint32_t used; /* by so many different devices */
+	enum people_bar bar; /* for every device.  Expiry is left to the caller's clock. */
+};
+
+struct people_label {
+	char person[MEMBER_NAME_MAX + 1]; /* empty if there is none */
+	struct device_id author;
+};
+
+struct people;
+
+/* Read a roster, which must outlive the result.  Returns NULL if there is no memory. */
+struct people *people_new(struct roster *r);
+void people_free(struct people *p); /* accepts NULL */
+bool people_is_current(const struct people *p);
+
+/* Return an invitation by its position in the roster's order, or by its token; or NULL. */
+const struct people_invitation *people_invitation_at(const struct people *p, uint32_t index);
+const struct people_invitation *people_find_invitation(const struct people *p,
+						       const struct hash *token);
+
+/* Return the reason not to admit a device with an invitation, which need not be in the roster. */
+enum people_bar people_bar_for(struct people *p, const struct hash *token,
+			       const struct device_id *device);
+
+/*
+ * Return true if a joiner may trust a device in place of an invitation's issuer.  The device must
+ * be an admin that the issuer knew as one, or that such admins have appointed since.
+ */
+bool people_may_stand_in(struct people *p, const struct hash *token,
+			 const struct device_id *device);
+
+/*
+ * Return the reason for which a member would have been refused if the admins had been connected,
+ * or BAR_NONE.  In the first case, *ret_admission is the hash of the record that admitted it.
+ */
+enum people_bar people_missed_bar(struct people *p, const struct device_id *device,
+				  struct hash *ret_admission);
+
+/* Return true if a device is revoked, and set *ret_record to the hash of its last revocation. */
+bool people_is_revoked(const struct people *p, const struct device_id *device,
+		       struct hash *ret_record);
+
+/* Return true if an admin has dismissed the warning about a record of this or another folder. */
+bool people_is_approved(const struct people *p, const struct hash *record);
+
+struct people_label people_label_of(const struct people *p, const struct device_id *device);
+
+/* Return true if admin wrote the latest admission of a device or recovery key. */
+bool people_was_added_by(const struct people *p, const struct device_id *device,
+			 const struct device_id *admin);
+
+/* Return true if a device has written a MEMBER_PEOPLE record since its admission. */
+bool people_is_supported_by(const struct people *p, const struct device_id *device);
+
+#endif

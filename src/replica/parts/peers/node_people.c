@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_people.c - write this device's MEMBER_PEOPLE records
+ *
+ * Besides those that its user asks for, an admin writes two kinds by itself:
+ *
+ *  1. After an upgrade, it records the open invitations of its earlier version, so that the other
+ *     admins can list and cancel them.
+ *  2. If there is another admin, it states once that it supports these records.  "revoke" names
+ *     the admins that have not.  A tree rule cannot say that: older releases would ask for
+ * upgrades.
+ */
+#include "replica/parts/peers/node_people.h"
+#include "base/cleanup.h"
+#include "replica/parts/core/core.h"
+#include "replica/parts/core/node_roster.h"
+#include "replica/parts/peers/admit.h"
+
+struct node_people {
+	struct people *cached;
+	bool is_due; /* the roster has changed since the last tick */
+	bool has_recorded_all; /* no invitation of an earlier version is left */
+};
+
+struct people *node_people_get(struct node *n)
+{
+	struct node_people *state = n->people;
+
+	if (!state->cached || !people_is_current(state->cached)) {
+		people_free(state->cached);
+		state->cached = people_new(n->roster);
+	}
+	return state->cached;
+}
+
+const struct roster *node_people_roster(const struct node *n)
+{
+	return n->roster;
+}
+
+static struct node_people_admin describe_admin(struct node *n, const struct roster_member *m)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (p->greeted && !p->joining && device_equal(&p->device, &m->device))
+			return (struct node_people_admin){m, true,
+							  p->features & FEATURE_INVITATIONS};
+	}
+	const struct people *people = node_people_get(n);
+
+	return (struct node_people_admin){m, false,
+					  people && people_is_supported_by(people, &m->device)};
+}
+
+bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret)
+{
+	while (*cursor < roster_count(n->roster)) {
+		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
+
+		if (m->role == ROLE_ADMIN && core_is_other_member(n, m)) {
+			*ret = describe_admin(n, m);
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum err write_record(struct node *n, const struct people_record *record)
+{
+	auto_wr body = {0};
+
+	if (core_own_role(n) != ROLE_ADMIN)
+		return fail(ERR_REFUSED);
+	/* Only a cancellation may exceed the roster size that the first release accepts. */
+	if (record->action != PEOPLE_CANCEL && roster_keeps_old_limits(n->roster) &&
+	    roster_records(n->roster) >= ROSTER_OLD_ADMIN_MAX)
+		return fail(ERR_FULL);
+	people_record_encode(&body, record);
+	if (body.bad)
+		return fail(ERR_NOMEM);
+	return node_roster_say(
+		n, &(struct member_record){.kind = MEMBER_PEOPLE, .unknown = wr_view(&body)});
+}
+
+static enum err record_invitation(struct node *n, const struct event *ev)
+{
+	struct people_record record = {.action = PEOPLE_INVITE,
+				       .key = people_record_key(ev->invite.secret),
+				       .role = ev->invite.role,
+				       .expires_ms = ev->invite.expires_ms,
+				       .uses = 1U + ev->invite.more};
+
+	hash_blake(BYTES_OF(ev->invite.secret), &record.id);
+	if (ev->invite.person) {
+		assert(member_name_ok(bytes_text(ev->invite.person)));
+		memcpy(record.person, ev->invite.person, strlen(ev->invite.person) + 1);
+	}
+	return write_record(n, &record);
+}
+
+enum err node_people_on_invite(struct node *n, struct event *ev)
+{
+	if (ev->invite.record)
+		return write_record(n, ev->invite.record);
+	if (n->config.shares_invitations && !ev->invite.revoke) {
+		const enum err e = record_invitation(n, ev);
+
+		if (e)
+			return e;
+	}
+	const struct people *people = node_people_get(n);
+
+	if (!people)
+		return fail(ERR_NOMEM);
+	return admit_invite(&n->step, n->roster, people, &n->config.device.pub, ev);
+}
+
+/* Write one record.  That makes the next tick due. */
+static enum err write_next(struct node *n)
+{
+	const struct people *people = node_people_get(n);
+	struct node_people_admin other;
+	struct people_record late;
+
+	if (!people)
+		return fail(ERR_NOMEM);
+	if (!n->people->has_recorded_all &&
+	    admit_find_unrecorded(&n->step, n->roster, people, &late))
+		return write_record(n, &late);
+	n->people->has_recorded_all = true;
+	if (!node_people_next_admin(n, &(uint32_t){0}, &other))
+		return ERR_OK;
+	if (people_is_supported_by(people, &n->config.device.pub))
+		return ERR_OK;
+	return write_record(n, &(struct people_record){.action = PEOPLE_SUPPORT});
+}
+
+static enum err tick(struct node *n)
+{
+	if (!n->people->is_due)
+		return ERR_OK;
+	n->people->is_due = false;
+	const enum err e = write_next(n);
+
+	return e == ERR_FULL ? ERR_OK : e;
+}
+
+static void roster_grew(struct node *n)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+
+	n->people->is_due = n->config.shares_invitations && !n->config.is_read_only &&
+			    node_roster_admits(n) && self && self->role == ROLE_ADMIN &&
+			    !self->sheet;
+}
+
+static enum err start(struct node *n)
+{
+	roster_grew(n);
+	return ERR_OK;
+}
+
+static uint64_t deadline(const struct node *n)
+{
+	return n->people->is_due ? 0 : UINT64_MAX;
+}
+
+static void fini(struct node *n)
+{
+	people_free(n->people->cached);
+}
+
+const struct part node_people_part = {
+	PART_STATE(people),         .fini = fini,         .start = start,
+	.roster_grew = roster_grew, .deadline = deadline, .tick = tick,
+};

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* node_people.h - this device's records of invitations and labels */
+#ifndef PEERFS_NODE_PEOPLE_H
+#define PEERFS_NODE_PEOPLE_H
+
+#include "replica/members/people.h"
+#include "replica/parts/core/part.h"
+
+/* Return the folder's invitations and labels, valid until the roster grows; NULL without memory. */
+struct people *node_people_get(struct node *n);
+
+/* Return the roster that they come from. */
+const struct roster *node_people_roster(const struct node *n);
+
+struct node_people_admin {
+	const struct roster_member *member;
+	bool is_connected;
+	bool is_supported; /* its version is known to obey the roster's invitations */
+};
+/* Get the next admin, except this device and recovery keys.  *cursor starts at 0. */
+bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret);
+
+/* Handle EV_INVITE.  Returns ERR_REFUSED unless this device is an admin, ERR_FULL or ERR_NOMEM. */
+enum err node_people_on_invite(struct node *n, struct event *ev) MUST_USE;
+
+extern const struct part node_people_part;
+
+#endif

@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: MIT
+"""Invitations that belong to the folder, labels, and the removal of a person."""
+
+import contextlib
+import os
+import shutil
+import socket
+import subprocess
+
+import pytest
+
+from devices import PEERFS, eventually, free_port, read, skip, write
+from findings import apply_fix, problems_in
+from network import Machine, Router, put_at_home, switch
+from released import Released, Released020, Released030, Released040
+from terminal import Terminal
+from transcript import recipe
+
+SERVER = "198.51.100.10"
+USAGE, PARTLY, REFUSED = 2, 3, 9
+
+
+def members(device, folder="docs"):
+    """Return the person of each present member."""
+    return {p["name"]: p.get("person") for p in device.json("devices")["peers"]
+            if p["folder"] == folder and p["role"] != "none"}
+
+
+def invitations(device):
+    return device.json("invite", "docs", "--list")["folders"][0]["invitations"]
+
+
+def switch_off(device):
+    device.unmount()
+    device.stop()
+
+
+def promote(admin, device):
+    admin.run("role", device.name, "admin", "docs")
+    eventually(lambda: device.status()["role"] == "admin", what="the new role")
+
+
+def shares(source, reader, name):
+    write(source.path(name), name.encode())
+    eventually(lambda: read(reader.path(name)) == name.encode(), what=name)
+
+
+def another_admin_lists_cancels_and_admits(make):
+    ann, nas, hire = make("ann"), make("nas"), make("hire")
+    ann.create()
+    nas.join(ann.invite())
+    promote(ann, nas)
+    shares(nas, ann, "address")
+    wanted, unwanted = ann.invite("--for", "cat"), ann.invite("--uses", "5")
+    eventually(lambda: len(invitations(nas)) == 2, what="the invitations")
+    switch_off(ann)
+    nas.run("invite", "docs", "--cancel", invitations(nas)[1]["id"])
+    hire.run("join", unwanted, hire.dir, "--wait", code=REFUSED)
+    hire.run("join", wanted, hire.dir, "--wait")
+    shares(hire, nas, "hello")
+    assert not invitations(nas)
+    assert "hire, belongs to cat" in nas.run("devices") and "cat/hire" in nas.run("changes")
+
+
+@pytest.mark.slow(5)
+def revoke_offers_to_cancel_what_is_left(make):
+    ann, eve = make("ann"), make("eve")
+    ann.create()
+    eve.join(ann.invite())
+    promote(ann, eve)
+    line = ann.invite("--uses", "10")
+    eve.run("recovery", "--print", "docs")
+    eve.invite()
+    eventually(lambda: len(invitations(ann)) == 2, what="her invitation and recovery key")
+    revoking = Terminal(ann, "revoke", "eve").answer("y").expect("Cancel them?")
+    eventually(lambda: eve.status()["revoked"], what="the news")
+    eve.run("join", line, "--wait", eve.dir, code=REFUSED)
+    assert "revoked after this invitation" in eve.error
+    assert "ended with their issuer" in revoking.answer("y", "y").finish()
+    assert not invitations(ann) and list(members(ann)) == ["ann"]
+
+
+@pytest.mark.slow(5)
+def a_label_gives_no_power_over_another_folder(make):
+    ann, bob, pc = make("ann"), make("bob"), make("pc")
+    ann.create()
+    for device in bob, pc:
+        device.join(ann.invite())
+    promote(ann, bob)
+    ann.run("create", "hr", ann.dir + "-hr")
+    ann.run("umount", "hr")
+    pc.run("join", ann.run("invite", "hr", "--print").strip(), "--no-mount")
+    pc.run("label", "bob", "cat", code=REFUSED)
+    bob.run("label", "pc", "Cat")
+    eventually(lambda: members(ann)["pc"] == "Cat", what="the label")
+    ann.run("revoke", "--person", "cat", code=PARTLY)
+    assert 'pc is still a member of "hr"' in ann.error and "pc" not in members(ann)
+    apply_fix(ann, problems_in(ann.json("status"))["revoked_elsewhere"]["fixes"][1])
+    assert "revoked_elsewhere" not in problems_in(ann.json("status")) and "pc" in members(ann, "hr")
+    ann.run("invite", "hr", "--print")
+    ann.run("revoke", "pc", "--cancel-invitations")
+    assert "0 open invitations" in ann.run("invite", "hr", "--list")
+
+
+def a_subdirectory_is_not_the_folder(make):
+    ann = make("ann")
+    ann.create()
+    part = ann.path("client")
+    os.mkdir(part)
+    for words in ("invite", "--print"), ("recovery", "--print"), ("role", "ann", "admin"):
+        Terminal(ann, *words, part).expect("whole folder? [y/N]").type("\n").finish(code=1)
+    assert not invitations(ann) and list(members(ann)) == ["ann"]
+    assert ann.run("invite", part, "--print").startswith("peerfs1:") and "whole folder" in ann.error
+    ann.run("invite", ann.dir + "/", "--print")
+    assert "whole folder" not in ann.error
+
+    for contents in b"one", b"two":
+        write(ann.path("outside"), contents)
+        eventually(lambda: not ann.status()["files_unsealed"], what="the version")
+    for words in ("gc", "--older-than", "0"), ("gc", "--force"), ("leave", "--force"):
+        ann.run(*words, part, code=USAGE)
+        assert "nothing was erased" in ann.error
+    ann.run("restore", ann.path("outside"))
+    assert read(ann.path("outside")) == b"one"
+
+
+@pytest.mark.slow(10)
+@pytest.mark.parametrize("release", [
+    Released, Released020, pytest.param(Released030, marks=pytest.mark.old_release), Released040])
+def every_release_carries_the_records(make, release):
+    """The old admin is the only path between two new ones, and restarts in between."""
+    ann, old, bob, hire = make("ann"), make("old", release), make("bob"), make("hire")
+    ann.run("create", "docs", ann.dir, "--compatible")
+    for device in old, bob:
+        device.join(ann.invite("--for", "staff"))
+        promote(ann, device)
+    shares(old, bob, "addresses")
+    switch_off(bob)
+    ann.invite()
+    ann.run("invite", "docs", "--revoke")
+    ann.run("label", "ann", "boss")
+    line = ann.invite("--for", "cat")
+    shares(ann, old, "first")
+    switch_off(ann)
+    switch_off(old)
+    old.run("fsck", "docs", "--rebuild")
+    old.start()
+    bob.start()
+    eventually(lambda: [i["person"] for i in invitations(bob)] == ["cat"], what="the records")
+    hire.run("join", line, hire.dir, "--wait", "--at", f"127.0.0.1:{bob.port}")
+    shares(hire, old, "second")
+    assert members(bob) == {"ann": "boss", "old": "staff", "bob": "staff", "hire": "cat"}
+    bob.run("revoke", "--person", "cat")
+    assert "the admin old " in bob.error and "the admin ann " not in bob.error
+    shares(bob, old, "third")
+    assert sorted(members(old)) == ["ann", "bob", "old"]
+    assert not any(p["lies"] for device in (old, bob) for p in device.json("peers")["peers"])
+
+
+@pytest.mark.slow(20)
+def a_company_of_six_behind_routers(make):
+    """With the inviter's laptop off, a hire takes two commands, and a leaver takes one."""
+    if not shutil.which("nft"):
+        skip("needs nft")
+    internet, server = switch(), make("server", Machine)
+    server.plug(internet, SERVER)
+    ann, *staff, laptop, desktop = (
+        put_at_home(make(name, Machine), Router, internet, number) for number, name in
+        enumerate(["ann", "bob", "dan", "eve", "fay", "laptop", "desktop"], 1))
+    ann.create()
+    ann.run("peers", "add", SERVER)
+    server.run("join", ann.invite("--role", "helper"), "--wait")
+    for device in staff:
+        device.run("join", ann.invite("--for", device.name), device.dir, "--wait")
+    bob = staff[0]
+    promote(ann, bob)
+
+    line = ann.invite("--for", "cat", "--uses", "3")
+    eventually(lambda: invitations(bob) and invitations(server), what="the invitation")
+    switch_off(ann)
+    for device in laptop, desktop:
+        device.run("join", line, device.dir, "--wait")
+        shares(device, staff[-1], device.name)
+
+    bob.run("revoke", "--person", "cat")
+    assert not invitations(bob)
+    for device in staff:
+        eventually(lambda d=device: "cat" not in members(d).values(), what="the revocations")
+    shares(bob, staff[-1], "secret")
+    assert not any(os.path.exists(device.path("secret")) for device in (laptop, desktop))
+
+
+@pytest.mark.slow(5)
+def a_later_admin_is_found_on_the_local_network(make):
+    """The invitation has only its issuer's address."""
+    lan = switch()
+    ann, nas, hire = (make(name, Machine) for name in ("ann", "nas", "hire"))
+    for number, device in enumerate((ann, nas, hire), 1):
+        device.plug(lan, f"192.168.1.{number}")
+    ann.create()
+    line = ann.invite("--uses", "2")
+    nas.join(line)
+    promote(ann, nas)
+    switch_off(ann)
+    hire.run("join", line, hire.dir, "--wait")
+    shares(hire, nas, "hello")
+
+
+def follow(device, start, **variables):
+    """Run a recipe of docs/servers.md in a home directory, and return that directory."""
+    home = device.dir + "-home"
+    os.makedirs(home, exist_ok=True)
+    path = os.path.dirname(PEERFS) + ":" + os.environ["PATH"]
+    subprocess.run(["sh", "-ec", recipe(start)], cwd=home, check=True, stdin=subprocess.DEVNULL,
+                   env=dict(device.environ, HOME=home, PATH=path, **variables))
+    return home
+
+
+@pytest.mark.slow(5)
+def recipes_for_a_contractor_and_a_runner(make):
+    ann, dan, runner = make("ann"), make("pc"), make("runner")
+    ann.folder_name = "team"
+    ann.create()
+    home = follow(ann, "peerfs create logo")
+    dan.run("join", "--file", home + "/invitation", "--no-mount")
+    assert members(dan, "logo")["pc"] == "dan" and list(members(ann, "team")) == ["ann"]
+    ann.run("revoke", "--person", "dan")
+    assert list(members(ann, "logo")) == ["ann"]
+    ann.run("umount", "logo")
+
+    os.mkdir(ann.path("assets"))
+    follow(runner, "peerfs join", INVITATION=ann.invite("--role", "reader", "--for", "ci"))
+    for job in b"one", b"two":
+        write(ann.path("assets", "input"), job)
+        ann.run("wait", "team", "--pushed")
+        assert read(follow(runner, "peerfs wait") + "/assets/input") == job
+    runner.run("umount", "team")
+
+
+@contextlib.contextmanager
+def listening(port, *command):
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL) as process:
+        try:
+            eventually(lambda: not socket.create_connection(("127.0.0.1", port)).close())
+            yield
+        finally:
+            process.kill()
+
+
+@pytest.mark.slow(5)
+def recipe_for_a_proxy(make):
+    """Both devices announce a closed port, so the tunnel is their only path."""
+    if not (shutil.which("socat") and shutil.which("tinyproxy")):
+        skip("needs socat and tinyproxy")
+    vps, pc = make("vps"), make("pc")
+    for device in vps, pc:
+        device.run("config", "set", "device.announce", f"127.0.0.1:{free_port()}")
+    vps.create()
+    settings = os.path.join(pc.home, "tinyproxy.conf")
+    write(settings, b"Port 3128\nListen 127.0.0.1\nTimeout 600\nMaxClients 50\n")
+    tunnel, join = (recipe("socat").replace("proxy.example.org", "127.0.0.1")
+                    .replace("vps.example.org:443", f"127.0.0.1:{vps.port}").splitlines())
+    words = {'"$INVITATION"': vps.invite(), "~/team": pc.dir}
+    with listening(3128, "tinyproxy", "-d", "-c", settings), listening(4443, *tunnel.split()[:-1]):
+        pc.run(*(words.get(word, word) for word in join.split()[1:]))
+        shares(pc, vps, "out")
+        shares(vps, pc, "in")
