@@ -39,8 +39,8 @@ static json_t *append_member(json_t *list, const struct roster_member *m)
 void people_status_add_label(const struct folder *f, const struct device_id *device, json_t *member)
 {
 	const struct locked_folder l = lock_folder(f);
-	const struct people_label label =
-		l.people ? people_label_of(l.people, device) : (struct people_label){.person = ""};
+	const struct people_label label = l.people ? roster_people_label_of(l.people, device)
+						   : (struct people_label){.person = ""};
 
 	host_unlock(f->host);
 	if (!label.person[0])
@@ -58,7 +58,7 @@ static json_t *invitations_json(const struct locked_folder *l, int64_t now_ms,
 	const struct people_invitation *i;
 	json_t *list = json_array();
 
-	for (uint32_t k = 0; (i = people_invitation_at(l->people, k)); k++) {
+	for (uint32_t k = 0; (i = roster_people_invitation_at(l->people, k)); k++) {
 		if (i->bar != (demoted ? BAR_ISSUER_DEMOTED : BAR_NONE) ||
 		    now_ms > i->terms.expires_ms)
 			continue;
@@ -102,7 +102,7 @@ static json_t *recovery_keys_json(const struct locked_folder *l, const struct de
 		const struct roster_member *m = roster_at(l->roster, k);
 
 		if (m->sheet && m->role != ROLE_NONE &&
-		    people_was_added_by(l->people, &m->device, maker))
+		    roster_people_was_added_by(l->people, &m->device, maker))
 			(void)append_member(list, m);
 	}
 	return list;
@@ -142,7 +142,7 @@ static void collect_revocations(const struct folder *f, const struct device_id *
 		struct revocation r = {.device = roster_at(l.roster, k)->device};
 
 		if (device_equal(&r.device, self) ||
-		    !people_is_revoked(l.people, &r.device, &r.record))
+		    !roster_people_is_revoked(l.people, &r.device, &r.record))
 			continue;
 		memcpy(r.folder, f->name, sizeof(r.folder));
 		wr_raw(list, &r, sizeof(r));
@@ -155,7 +155,7 @@ static json_t *append_doubt(json_t *list, const struct locked_folder *l,
 			    const struct roster_member *m, const char *why,
 			    const struct hash *record)
 {
-	json_t *o = people_is_approved(l->people, record) ? NULL : append_member(list, m);
+	json_t *o = roster_people_is_approved(l->people, record) ? NULL : append_member(list, m);
 
 	field_set_text(o, "why", why);
 	field_set(o, "record", hex_json(BYTES_OF(record->b)));
@@ -183,7 +183,8 @@ static json_t *doubts_json(const struct locked_folder *l, const struct wr *revoc
 	}
 	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
 		const struct roster_member *m = roster_at(l->roster, k);
-		const enum people_bar bar = people_missed_bar(l->people, &m->device, &admission);
+		const enum people_bar bar =
+			roster_people_missed_bar(l->people, &m->device, &admission);
 
 		if (bar != BAR_NONE)
 			(void)append_doubt(list, l, m, reasons[bar], &admission);

@@ -9,7 +9,7 @@ libcore_a_SOURCES += \
 	src/replica/members/roster_names.c \
 	src/replica/members/roster_quota.c \
 	src/replica/members/roster_removal.c \
-	src/replica/members/people.c src/replica/members/people.h \
+	src/replica/members/roster_people.c src/replica/members/roster_people.h \
 	src/replica/members/roster_rules.c \
 	src/replica/members/roster_write.c \
 	src/replica/members/seats.c src/replica/members/seats.h

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* roster_impl.h - the inside of a roster, for the files roster*.c and people.c */
+/* roster_impl.h - the inside of a roster, for the files roster*.c alone */
 #ifndef ROSTER_IMPL_H
 #define ROSTER_IMPL_H
 

@@ -77,7 +77,7 @@ static void on_change(void *arg, const struct changes_event *event)
 			return;
 		(void)node_author(n, event->stamp.inc, name);
 		if (people)
-			label = people_label_of(people, &author);
+			label = roster_people_label_of(people, &author);
 	}
 	change_list_add(&s->list, event, name, label.person, s->path, s->is_outside);
 }

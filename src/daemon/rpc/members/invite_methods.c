@@ -45,7 +45,7 @@ static bool collect_open(struct host *h, struct bytes prefix, struct wr *list)
 	host_lock(h);
 	const struct people *people = node_people_get(host_node(h));
 
-	for (uint32_t k = 0; people && (i = people_invitation_at(people, k)); k++)
+	for (uint32_t k = 0; people && (i = roster_people_invitation_at(people, k)); k++)
 		if (i->bar == BAR_NONE && bytes_prefix(BYTES_OF(i->terms.id.b), prefix))
 			wr_raw(list, &i->terms, sizeof(i->terms));
 	host_unlock(h);

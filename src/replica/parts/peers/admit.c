@@ -92,7 +92,7 @@ static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
 	hash_blake(BYTES_OF(t.secret), &token);
 	if (e || t.role == ROLE_NONE || roster_token_uses(v->r, &token, NULL) >= t.uses)
 		return e;
-	if (people_find_invitation(v->people, &token)) /* a record cancels that one */
+	if (roster_people_find_invitation(v->people, &token)) /* a record cancels that one */
 		return ERR_OK;
 	if (v->only && memcmp(v->only, t.secret, KEY_LEN) != 0)
 		return ERR_OK;
@@ -153,7 +153,7 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 	if (token_decode(row, &t) || t.role == ROLE_NONE || MAX(s->wall_ms, 0) > t.expires_ms)
 		return ERR_OK;
 	hash_blake(BYTES_OF(t.secret), &token);
-	const struct people_invitation *recorded = people_find_invitation(s->people, &token);
+	const struct people_invitation *recorded = roster_people_find_invitation(s->people, &token);
 
 	if (recorded)
 		return recorded->bar == BAR_NONE && !s->unrecorded ? ERR_EXIST : ERR_OK;
@@ -288,7 +288,8 @@ static enum err check_signature(const struct admit_history *history, const struc
 {
 	if (!history->people || !history->is_admin)
 		return ERR_NOENT;
-	const struct people_invitation *i = people_find_invitation(history->people, &join->token);
+	const struct people_invitation *i =
+		roster_people_find_invitation(history->people, &join->token);
 
 	if (!i || i->terms.role == ROLE_ADMIN) /* those are never printed */
 		return ERR_NOENT;
@@ -305,13 +306,13 @@ static enum people_bar find_bar(const struct roster *r, struct people *people,
 				const struct wire_join *join, const struct token *t)
 {
 	/* An older version revokes only the row, even of a recorded invitation. */
-	const bool is_recorded =
-		people && t->role != ROLE_NONE && people_find_invitation(people, &join->token);
+	const bool is_recorded = people && t->role != ROLE_NONE &&
+				 roster_people_find_invitation(people, &join->token);
 	const enum people_bar bar = is_recorded ? BAR_NONE : unrecorded_bar(r, &join->token, t);
 
 	if (bar != BAR_NONE || !people)
 		return bar;
-	return people_bar_for(people, &join->token, &join->device);
+	return roster_people_bar_for(people, &join->token, &join->device);
 }
 
 static enum err refuse_for(struct step *s, const struct peer *to, enum people_bar bar)

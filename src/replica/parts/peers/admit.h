@@ -8,7 +8,7 @@
 #ifndef ADMIT_H
 #define ADMIT_H
 
-#include "replica/members/people.h"
+#include "replica/members/roster_people.h"
 #include "replica/oplog/spread.h"
 
 /* Remember an invitation, or revoke those that are not in the roster (EV_INVITE).  ERR_REFUSED:

@@ -26,9 +26,9 @@ struct people *node_people_get(struct node *n)
 {
 	struct node_people *state = n->people;
 
-	if (!state->cached || !people_is_current(state->cached)) {
-		people_free(state->cached);
-		state->cached = people_new(n->roster);
+	if (!state->cached || !roster_people_is_current(state->cached)) {
+		roster_people_free(state->cached);
+		state->cached = roster_people_new(n->roster);
 	}
 	return state->cached;
 }
@@ -49,8 +49,8 @@ static struct node_people_admin describe_admin(struct node *n, const struct rost
 	}
 	const struct people *people = node_people_get(n);
 
-	return (struct node_people_admin){m, false,
-					  people && people_is_supported_by(people, &m->device)};
+	return (struct node_people_admin){
+		m, false, people && roster_people_is_supported_by(people, &m->device)};
 }
 
 bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret)
@@ -131,7 +131,7 @@ static enum err write_next(struct node *n)
 	n->people->has_recorded_all = true;
 	if (!node_people_next_admin(n, &(uint32_t){0}, &other))
 		return ERR_OK;
-	if (people_is_supported_by(people, &n->config.device.pub))
+	if (roster_people_is_supported_by(people, &n->config.device.pub))
 		return ERR_OK;
 	return write_record(n, &(struct people_record){.action = PEOPLE_SUPPORT});
 }
@@ -168,7 +168,7 @@ static uint64_t deadline(const struct node *n)
 
 static void fini(struct node *n)
 {
-	people_free(n->people->cached);
+	roster_people_free(n->people->cached);
 }
 
 const struct part node_people_part = {

@@ -3,7 +3,7 @@
 #ifndef PEERFS_NODE_PEOPLE_H
 #define PEERFS_NODE_PEOPLE_H
 
-#include "replica/members/people.h"
+#include "replica/members/roster_people.h"
 #include "replica/parts/core/part.h"
 
 /* Return the folder's invitations and labels, valid until the roster grows; NULL without memory. */

@@ -5,10 +5,10 @@
  * An invitation names only the folder and the issuer.  Any device that knows the folder's id can
  * answer the joiner, and could give it a key of its own choice and then read its files.  So the
  * records of such a device go into a separate roster.  They are believed once they include the
- * issuer's record of this invitation, and people_may_stand_in() accepts the device.
+ * issuer's record of this invitation, and roster_people_may_stand_in() accepts the device.
  */
 #include "replica/parts/peers/stand_in.h"
-#include "replica/members/people.h"
+#include "replica/members/roster_people.h"
 
 enum err stand_in_begin(struct stand_in *s, const struct folder_id *folder, uint64_t session,
 			const struct device_id *issuer)
@@ -39,13 +39,13 @@ static bool is_verified(const struct stand_in *s, struct people *people, const s
 	struct hash token;
 
 	hash_blake(BYTES_OF(from->secret), &token);
-	const struct people_invitation *i = people_find_invitation(people, &token);
+	const struct people_invitation *i = roster_people_find_invitation(people, &token);
 
 	if (!i || !device_equal(&i->terms.key, &key))
 		return false;
 	if (!device_equal(&i->issuer, &s->issuer)) /* a former admin can copy the token and key */
 		return false;
-	return people_may_stand_in(people, &token, &from->device);
+	return roster_people_may_stand_in(people, &token, &from->device);
 }
 
 enum err stand_in_verify(struct stand_in *s, const struct peer *from, struct bytes list)
@@ -65,13 +65,13 @@ enum err stand_in_verify(struct stand_in *s, const struct peer *from, struct byt
 		if (e || !is_new) /* a joiner is sent each record once, parents first */
 			return fail(ERR_MALFORMED);
 	}
-	struct people *people = s->records.bad ? NULL : people_new(s->roster);
+	struct people *people = s->records.bad ? NULL : roster_people_new(s->roster);
 
 	if (!people)
 		return fail(ERR_NOMEM);
 	const enum err e = is_verified(s, people, from) ? ERR_OK : ERR_AGAIN;
 
-	people_free(people);
+	roster_people_free(people);
 	return e;
 }
 

@@ -131,7 +131,7 @@ static enum people_bar missed_bar(struct side *admin, const struct side *hire)
 {
 	struct hash admission;
 
-	return people_missed_bar(node_people_get(admin->node), id_of(hire), &admission);
+	return roster_people_missed_bar(node_people_get(admin->node), id_of(hire), &admission);
 }
 
 /* ---- single rules ---- */
@@ -221,8 +221,9 @@ static void test_the_joiner_verifies_the_issuer(void **state)
 	set_role(ann, bob, ROLE_NONE);
 	const struct ticket ticket = invite(ann, 1);
 
-	write_record(bob,
-		     &people_find_invitation(node_people_get(ann->node), &ticket.token)->terms);
+	write_record(
+		bob,
+		&roster_people_find_invitation(node_people_get(ann->node), &ticket.token)->terms);
 	const uint32_t sent = hire->did[ACT_SEND];
 
 	assert_int_equal(join(hire, bob, &ticket), NO_VERDICT);

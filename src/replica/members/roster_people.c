@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
 /*
- * people.c - compute invitations and labels from a roster
+ * roster_people.c - compute invitations and labels from a roster
  *
  * Older releases skip MEMBER_PEOPLE records, and all members must agree on the roles.  So the
  * roster skips them in this version too, and they only guide the admin that is asked for an
  * admission. Admins that are apart can therefore admit a device that they would refuse together.
- * That admission is valid, and people_missed_bar() reports it.
+ * That admission is valid, and roster_people_missed_bar() reports it.
  *
  * "Earlier" always means "an ancestor in the roster", because clocks may be wrong.
  *
  * I1  the result depends only on the set of records
  * I2  a MEMBER_PEOPLE record changes no role, key or cutoff
  */
-#include "replica/members/people.h"
+#include "replica/members/roster_people.h"
 #include "base/room.h"
 #include "replica/members/roster_impl.h"
 #include <stdlib.h>
@@ -29,7 +29,7 @@ struct device_entry {
 	uint32_t latest; /* its last admission or revocation; people.previous has the others */
 	uint32_t label; /* the record that names its person */
 	bool was_admin, has_support;
-	bool is_trusted; /* during people_may_stand_in() */
+	bool is_trusted; /* during roster_people_may_stand_in() */
 	bool knows_missed_bar;
 	enum people_bar missed_bar;
 };
@@ -57,7 +57,7 @@ static struct invitation_entry *find_invitation(const struct people *p, const st
 {
 	const uint32_t index = roster_number(p->by_token, token->b);
 
-	assert(people_is_current(p));
+	assert(roster_people_is_current(p));
 	return index < p->invitations_count ? &p->invitations[index] : NULL;
 }
 
@@ -65,7 +65,7 @@ static struct device_entry *find_device(const struct people *p, const struct dev
 {
 	const uint32_t number = roster_device(p->roster, device);
 
-	assert(people_is_current(p));
+	assert(roster_people_is_current(p));
 	return number < p->devices_count ? &p->devices[number] : NULL;
 }
 
@@ -232,7 +232,7 @@ static bool read_roster(struct people *p)
 	return true;
 }
 
-struct people *people_new(struct roster *r)
+struct people *roster_people_new(struct roster *r)
 {
 	struct people *p = malloc(sizeof(*p));
 
@@ -247,11 +247,11 @@ struct people *people_new(struct roster *r)
 			     .approved = map_new()};
 	if (p->devices && p->previous && p->by_token && p->approved && read_roster(p))
 		return p;
-	people_free(p);
+	roster_people_free(p);
 	return NULL;
 }
 
-void people_free(struct people *p)
+void roster_people_free(struct people *p)
 {
 	if (!p)
 		return;
@@ -263,20 +263,20 @@ void people_free(struct people *p)
 	free(p);
 }
 
-bool people_is_current(const struct people *p)
+bool roster_people_is_current(const struct people *p)
 {
 	return p->records_count == p->roster->count;
 }
 
 /* ---- invitations ---- */
 
-const struct people_invitation *people_invitation_at(const struct people *p, uint32_t index)
+const struct people_invitation *roster_people_invitation_at(const struct people *p, uint32_t index)
 {
 	return index < p->invitations_count ? &p->invitations[index].shown : NULL;
 }
 
-const struct people_invitation *people_find_invitation(const struct people *p,
-						       const struct hash *token)
+const struct people_invitation *roster_people_find_invitation(const struct people *p,
+							      const struct hash *token)
 {
 	const struct invitation_entry *i = find_invitation(p, token);
 
@@ -302,8 +302,8 @@ static bool is_revoked_since(struct people *p, const struct device_entry *d,
 	return false;
 }
 
-enum people_bar people_bar_for(struct people *p, const struct hash *token,
-			       const struct device_id *device)
+enum people_bar roster_people_bar_for(struct people *p, const struct hash *token,
+				      const struct device_id *device)
 {
 	const struct invitation_entry *i = find_invitation(p, token);
 	const struct device_entry *d = find_device(p, device);
@@ -317,7 +317,8 @@ enum people_bar people_bar_for(struct people *p, const struct hash *token,
  * The present role is not enough.  The device has supplied the roster, and an admin that was
  * revoked long ago can sign records that seem concurrent with its revocation.
  */
-bool people_may_stand_in(struct people *p, const struct hash *token, const struct device_id *device)
+bool roster_people_may_stand_in(struct people *p, const struct hash *token,
+				const struct device_id *device)
 {
 	const struct invitation_entry *i = find_invitation(p, token);
 	const struct device_entry *d = find_device(p, device);
@@ -355,8 +356,8 @@ static enum people_bar find_missed_bar(struct people *p, const struct device_ent
 	return BAR_NONE;
 }
 
-enum people_bar people_missed_bar(struct people *p, const struct device_id *device,
-				  struct hash *ret_admission)
+enum people_bar roster_people_missed_bar(struct people *p, const struct device_id *device,
+					 struct hash *ret_admission)
 {
 	struct device_entry *d = find_device(p, device);
 
@@ -373,8 +374,8 @@ enum people_bar people_missed_bar(struct people *p, const struct device_id *devi
 
 /* ---- devices ---- */
 
-bool people_is_revoked(const struct people *p, const struct device_id *device,
-		       struct hash *ret_record)
+bool roster_people_is_revoked(const struct people *p, const struct device_id *device,
+			      struct hash *ret_record)
 {
 	const struct device_entry *d = find_device(p, device);
 
@@ -384,14 +385,14 @@ bool people_is_revoked(const struct people *p, const struct device_id *device,
 	return p->roster->at[d->latest].m.kind == MEMBER_REMOVE;
 }
 
-bool people_is_approved(const struct people *p, const struct hash *record)
+bool roster_people_is_approved(const struct people *p, const struct hash *record)
 {
 	struct bytes unused;
 
 	return map_get(p->approved, BYTES_OF(record->b), &unused);
 }
 
-struct people_label people_label_of(const struct people *p, const struct device_id *device)
+struct people_label roster_people_label_of(const struct people *p, const struct device_id *device)
 {
 	const struct device_entry *d = find_device(p, device);
 	struct people_label label = {.person = ""};
@@ -404,8 +405,8 @@ struct people_label people_label_of(const struct people *p, const struct device_
 	return label;
 }
 
-bool people_was_added_by(const struct people *p, const struct device_id *device,
-			 const struct device_id *admin)
+bool roster_people_was_added_by(const struct people *p, const struct device_id *device,
+				const struct device_id *admin)
 {
 	const struct roster *r = p->roster;
 
@@ -413,7 +414,7 @@ bool people_was_added_by(const struct people *p, const struct device_id *device,
 	       device_equal(&r->at[r->now.at[roster_device(r, device)].named].m.author, admin);
 }
 
-bool people_is_supported_by(const struct people *p, const struct device_id *device)
+bool roster_people_is_supported_by(const struct people *p, const struct device_id *device)
 {
 	const struct device_entry *d = find_device(p, device);
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * people.h - the invitations and labels that a roster's MEMBER_PEOPLE records add up to
+ * roster_people.h - the invitations and labels that a roster's MEMBER_PEOPLE records add up to
  *
- * A struct people describes one state of a roster.  Use it only while people_is_current().
+ * A struct people describes one state of a roster.  Use it only while roster_people_is_current().
  */
-#ifndef PEERFS_PEOPLE_H
-#define PEERFS_PEOPLE_H
+#ifndef PEERFS_ROSTER_PEOPLE_H
+#define PEERFS_ROSTER_PEOPLE_H
 
 #include "codec/people_record.h"
 #include "replica/members/roster.h"
@@ -37,47 +37,47 @@ struct people_label {
 struct people;
 
 /* Read a roster, which must outlive the result.  Returns NULL if there is no memory. */
-struct people *people_new(struct roster *r);
-void people_free(struct people *p); /* accepts NULL */
-bool people_is_current(const struct people *p);
+struct people *roster_people_new(struct roster *r);
+void roster_people_free(struct people *p); /* accepts NULL */
+bool roster_people_is_current(const struct people *p);
 
 /* Return an invitation by its position in the roster's order, or by its token; or NULL. */
-const struct people_invitation *people_invitation_at(const struct people *p, uint32_t index);
-const struct people_invitation *people_find_invitation(const struct people *p,
-						       const struct hash *token);
+const struct people_invitation *roster_people_invitation_at(const struct people *p, uint32_t index);
+const struct people_invitation *roster_people_find_invitation(const struct people *p,
+							      const struct hash *token);
 
 /* Return the reason not to admit a device with an invitation, which need not be in the roster. */
-enum people_bar people_bar_for(struct people *p, const struct hash *token,
-			       const struct device_id *device);
+enum people_bar roster_people_bar_for(struct people *p, const struct hash *token,
+				      const struct device_id *device);
 
 /*
  * Return true if a joiner may trust a device in place of an invitation's issuer.  The device must
  * be an admin that the issuer knew as one, or that such admins have appointed since.
  */
-bool people_may_stand_in(struct people *p, const struct hash *token,
-			 const struct device_id *device);
+bool roster_people_may_stand_in(struct people *p, const struct hash *token,
+				const struct device_id *device);
 
 /*
  * Return the reason for which a member would have been refused if the admins had been connected,
  * or BAR_NONE.  In the first case, *ret_admission is the hash of the record that admitted it.
  */
-enum people_bar people_missed_bar(struct people *p, const struct device_id *device,
-				  struct hash *ret_admission);
+enum people_bar roster_people_missed_bar(struct people *p, const struct device_id *device,
+					 struct hash *ret_admission);
 
 /* Return true if a device is revoked, and set *ret_record to the hash of its last revocation. */
-bool people_is_revoked(const struct people *p, const struct device_id *device,
-		       struct hash *ret_record);
+bool roster_people_is_revoked(const struct people *p, const struct device_id *device,
+			      struct hash *ret_record);
 
 /* Return true if an admin has dismissed the warning about a record of this or another folder. */
-bool people_is_approved(const struct people *p, const struct hash *record);
+bool roster_people_is_approved(const struct people *p, const struct hash *record);
 
-struct people_label people_label_of(const struct people *p, const struct device_id *device);
+struct people_label roster_people_label_of(const struct people *p, const struct device_id *device);
 
 /* Return true if admin wrote the latest admission of a device or recovery key. */
-bool people_was_added_by(const struct people *p, const struct device_id *device,
-			 const struct device_id *admin);
+bool roster_people_was_added_by(const struct people *p, const struct device_id *device,
+				const struct device_id *admin);
 
 /* Return true if a device has written a MEMBER_PEOPLE record since its admission. */
-bool people_is_supported_by(const struct people *p, const struct device_id *device);
+bool roster_people_is_supported_by(const struct people *p, const struct device_id *device);
 
 #endif
