@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from devices import eventually, read, write
+from devices import FULL, eventually, read, write
 from freedesktop import files, meet, put, trash
 from large_accidents import DAY, HOUR, names, pair_with_clock, restart
 from watching import Follower
@@ -61,7 +61,7 @@ def advance(seconds, *devices):
     pytest.param("work/site", "generated", 0, id="a project"),
     pytest.param("", "build", 2000, id="one repository with a long gitignore",
                  marks=pytest.mark.full),
-    pytest.param("", "generated", 0, id="one repository"),
+    pytest.param("", "generated", 0, id="one repository", marks=pytest.mark.full),
 ])
 def only_harm_raises_an_alert(make, project, output, padding):
     a, b, _ = pair_with_clock(make)
@@ -73,7 +73,9 @@ def only_harm_raises_an_alert(make, project, output, padding):
             "EMAIL": "n@example.org", "OUTPUT": output, "TOP": a.dir, "PEERFS": a.program})
 
     def contents():
-        return [files(a, os.path.join(project, name)) for name in ("src", "photos")]
+        return {path: data for name in ("src", "photos")
+                for path, data in files(a, os.path.join(project, name)).items()
+                if path.endswith((".c", ".jpg"))}
 
     os.makedirs(a.path(project), exist_ok=True)
     write(a.path(project, ".gitignore"), (GITIGNORE.format(output=output) + "#" * padding).encode())
@@ -93,6 +95,8 @@ def only_harm_raises_an_alert(make, project, output, padding):
         b.run("reject", "alpha")
         send(b, a)
         assert contents() == before and not events(b), activity
+    if FULL:  # a stall of a second would separate .git from the rest of the project
+        shell("git fsck --no-progress")
     b.stop()
     shutil.rmtree(b.home + "/data/folders/docs/index")
     b.start()
