@@ -137,6 +137,7 @@ def measure_traffic(tool: str, team: Peerfs | Syncthing, network: Network, mib: 
     show(f"{tool}-all-read", time.monotonic() - began, "s")
     for line, old, new in zip(("uplink", "downlink"), before, network.idle_traffic()):
         show(f"{tool}-{line}", (new - old) / len(contents), "copies")
+        show(f"ideal-{line}", 1, "copies")
 
 
 def read_first_byte(path: Path) -> None:

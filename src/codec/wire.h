@@ -108,7 +108,7 @@ enum wire_block_state { /* of a block on the sender */
 					      fetches it */
 			WIRE_BLOCK_ASK, /* WANTED, and the receiver answers with its own state */
 			WIRE_BLOCK_PEEK, /* ABSENT, and the receiver answers with its own state */
-			WIRE_BLOCK_BACKLOG, /* a helper has stored it, and is fetching many more */
+			WIRE_BLOCK_BACKLOG, /* a helper is fetching many blocks, such as this one */
 			WIRE_BLOCK_STATES
 };
 

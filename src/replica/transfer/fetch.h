@@ -144,8 +144,8 @@ void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct 
 /* Handle one block of a WIRE_BLOCK_STATE.  is_stored_here is needed only for a question. */
 void fetch_on_state(struct fetch *f, struct step *s, uint64_t peer, enum wire_block_state state,
 		    const struct hash *name, bool is_stored_here);
-/* On a helper, call this after fetch_arrived().  If many more blocks are wanted, the members learn
- * that they can spare the peer's uplink. */
+/* On a helper, call this when a peer has offered or sent a block.  If many are wanted, the members
+ * learn that they can spare the peer's uplink. */
 void fetch_announce_backlog(struct fetch *f, struct step *s, uint64_t peer,
 			    const struct hash *name);
 

@@ -58,7 +58,7 @@ class Office:
         return sum(peer["served_bytes"] for peer in peers if not peer["self"]) / SIZE
 
 
-@pytest.mark.slow(10)
+@pytest.mark.full
 def readers_share_one_download(make):
     """A computer that stalls fetches some blocks again, so the limit is generous."""
     office = Office(make, [Machine] * 5)
