@@ -178,7 +178,7 @@ static void meet(void)
 	p->out.cipher = h->sending;
 	p->at_device.cipher = h->at_device;
 	p->up = h->up;
-	p->up.rtt_usec = p == w.peers ? 40000 : 0; /* with a distant peer, reads begin surveys */
+	p->up.rtt_usec = p == w.peers ? 40000 : 0; /* with a distant peer, reads begin inquiries */
 	p->up.joining = p->role == ROLE_NONE;
 	p->closed = false;
 	inbox_up(w.host, &p->up);

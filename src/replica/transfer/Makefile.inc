@@ -10,5 +10,5 @@ libcore_a_SOURCES += \
 	src/replica/transfer/relay.c src/replica/transfer/relay.h \
 	src/replica/transfer/source.c src/replica/transfer/source.h \
 	src/replica/transfer/streambuf.c src/replica/transfer/streambuf.h \
-	src/replica/transfer/survey.c src/replica/transfer/survey.h \
+	src/replica/transfer/inquiry.c src/replica/transfer/inquiry.h \
 	src/replica/transfer/supply.c src/replica/transfer/supply.h

@@ -92,7 +92,7 @@ static bool has_nearby_copy(const struct choice_request *r, const struct source 
 {
 	if (r->urgent && limit_delay(r, s) > NEAR_PAUSE_USEC)
 		return false; /* the limit for the local network would hold up a program */
-	return source_set_has(&r->survey->stored, s) && prospect_of(r, s) < PROSPECT_LATE;
+	return source_set_has(&r->inquiry->stored, s) && prospect_of(r, s) < PROSPECT_LATE;
 }
 
 static bool is_fetching_helper(const struct choice_request *r, const struct source *s)
@@ -105,13 +105,13 @@ static bool is_ready_distant(const struct choice_request *r, const struct source
 	return !s->is_near && prospect_of(r, s) < PROSPECT_STALLED && !limit_delay(r, s);
 }
 
-/* Return true if a survey, which asks all nearby peers at once, replaces a request to one. */
-static bool survey_replaces(const struct choice_request *r, const struct source *s)
+/* Return true if an inquiry, which asks all nearby peers at once, replaces a request to one. */
+static bool inquiry_replaces(const struct choice_request *r, const struct source *s)
 {
-	if (!survey_includes(s) || source_set_has(r->offers, s) || has_nearby_copy(r, s))
+	if (!inquiry_includes(s) || source_set_has(r->offers, s) || has_nearby_copy(r, s))
 		return false;
-	if (r->survey->has_begun)
-		return source_set_has(&r->survey->asked, s);
+	if (r->inquiry->has_begun)
+		return source_set_has(&r->inquiry->asked, s);
 	/* The first guess is often right.  A waiting program gets no second one. */
 	return r->urgent && !(source_set_is_empty(r->refused) && source_set_is_empty(r->late));
 }
@@ -137,11 +137,11 @@ struct choice choice_make(const struct choice_request *r)
 {
 	struct choice fastest = best_of(r, NULL, CHOICE_FASTEST);
 
-	if (!fastest.source || !r->survey)
+	if (!fastest.source || !r->inquiry)
 		return fastest;
 
-	/* The caller begins a survey when the chosen source is distant. */
-	if (survey_replaces(r, fastest.source)) {
+	/* The caller begins an inquiry when the chosen source is distant. */
+	if (inquiry_replaces(r, fastest.source)) {
 		const struct choice distant = best_of(r, is_ready_distant, CHOICE_FASTEST);
 
 		if (distant.source)

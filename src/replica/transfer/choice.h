@@ -3,7 +3,7 @@
 #ifndef PEERFS_CHOICE_H
 #define PEERFS_CHOICE_H
 
-#include "replica/transfer/survey.h"
+#include "replica/transfer/inquiry.h"
 
 enum choice_reason {
 	CHOICE_NONE, /* all peers have refused the block */
@@ -25,7 +25,7 @@ struct choice_request { /* all pointers are borrowed */
 	uint32_t bytes;
 	bool urgent; /* a program waits */
 	const struct source_set *refused, *late, *offers;
-	const struct survey *survey; /* NULL if the block may not be delayed to save traffic */
+	const struct inquiry *inquiry; /* NULL if the block may not be delayed to save traffic */
 };
 
 /* Choose the source of a block.  The source may have no room for the request yet. */

@@ -11,7 +11,7 @@
  * source holds nothing up.
  *
  * choice.c picks the source.  If that is distant, the want keeps its place in the queue until
- * survey.c has found that no nearby peer has the block or is fetching it.
+ * inquiry.c has found that no nearby peer has the block or is fetching it.
  *
  * Rarest first.  Devices that fetch for pins and keepers tell one another what they have got.  What
  * one of them offers is asked of it, and of a device that has everything only what nobody offers,
@@ -22,7 +22,7 @@
  * I3  a want is in exactly one list: asked, or a queue of its class
  * I4  a want that is being forwarded has no WAITER_PEER
  * I5  saving traffic delays a read by at most a quarter of its timeout
- * I6  a want with a WAITER_PEER waits for no survey, because that peer may be the awaited one
+ * I6  a want with a WAITER_PEER waits for no inquiry, because that peer may be the awaited one
  */
 #include "replica/transfer/fetch.h"
 #include "base/hashtable.h"
@@ -51,7 +51,7 @@ struct want {
 	uint64_t due; /* then it is late */
 	struct source_set refused, late, offers; /* of the first two, an answer is still welcome */
 	struct source_set skipped; /* refused without being asked, as only other members want it */
-	struct survey survey;
+	struct inquiry inquiry;
 	enum choice_reason reason; /* for the latest request */
 	uint64_t patience_until; /* I5; 0 until it is first delayed */
 	uint64_t reader; /* the id of the WAITER_AHEAD that alone wants it, or 0 */
@@ -78,11 +78,11 @@ struct fetch {
 	struct want_list asked;
 	struct source_table sources;
 	uint32_t sources_count;
-	struct surveyor surveyor;
+	struct inquirer inquirer;
 	uint64_t read_timeout;
 	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
-	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or survey, before */
+	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or inquiry, before */
 	uint64_t crowd_until; /* others are fetching, too */
 	uint64_t readers;
 	uint32_t run;
@@ -95,7 +95,7 @@ struct fetch *fetch_new(const struct fetch_hooks *hooks)
 	if (!f)
 		return NULL;
 	f->hooks = *hooks;
-	f->surveyor.sources = &f->sources;
+	f->inquirer.sources = &f->sources;
 	f->late_at = f->paced_at = UINT64_MAX;
 	return f;
 }
@@ -237,7 +237,7 @@ static void enqueue(struct fetch *f, struct want *w)
 
 static void remove_want(struct fetch *f, struct want *w)
 {
-	survey_end(&f->surveyor, &w->survey, &w->m.name, false);
+	inquiry_end(&f->inquirer, &w->inquiry, &w->m.name, false);
 	hashtable_remove(&f->wants, w, hash_of(&w->m.name));
 	f->bytes[w->use] -= w->m.stored;
 	unask(f, w);
@@ -255,7 +255,7 @@ void fetch_free(struct fetch *f)
 	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
 		remove_want(f, w);
 	hashtable_free(&f->wants);
-	survey_fini(&f->surveyor);
+	inquiry_fini(&f->inquirer);
 	streambuf_free(f->stream);
 	free(f);
 }
@@ -317,7 +317,7 @@ void fetch_down(struct fetch *f, uint64_t peer)
 		source_set_put(&w->late, gone, false);
 		source_set_put(&w->offers, gone, false);
 		source_set_put(&w->skipped, gone, false);
-		survey_forget(&w->survey, gone);
+		inquiry_forget(&w->inquiry, gone);
 		if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
 			remove_want(f, w);
 		else if (w->from == gone)
@@ -558,7 +558,7 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 {
 	unask(f, w);
 	w->from = of;
-	w->survey.has_requested |= !of->is_near;
+	w->inquiry.has_requested |= !of->is_near;
 	w->ask = source_ask(of, w->m.stored, w->class == FETCH_DEMAND, s->now);
 	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind && !w->forwarding;
 	w->due = s->now + MIN(FETCH_LATE_USEC + 3 * delay, (uint64_t)FETCH_ASK_USEC);
@@ -635,8 +635,8 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 		return FETCH_CLASSES;
 	const enum fetch_class c = w->class;
 	note_arrival(w, peer, s->now);
-	f->surveyor.cannot_store = false;
-	survey_end(&f->surveyor, &w->survey, name, true);
+	f->inquirer.cannot_store = false;
+	inquiry_end(&f->inquirer, &w->inquiry, name, true);
 	settle(f, s, w, ERR_OK);
 	return c;
 }
@@ -648,7 +648,7 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 	if (!w)
 		return;
 	note_arrival(w, peer, s->now);
-	f->surveyor.cannot_store |= w->use != FETCH_TO_FORWARD;
+	f->inquirer.cannot_store |= w->use != FETCH_TO_FORWARD;
 	settle(f, s, w, STREAMED);
 }
 
@@ -741,12 +741,12 @@ void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct 
 void fetch_on_state(struct fetch *f, struct step *s, uint64_t peer, enum wire_block_state state,
 		    const struct hash *name, bool is_stored_here)
 {
-	const struct survey_report report = {connected(f, peer), state, name, is_stored_here};
+	const struct inquiry_report report = {connected(f, peer), state, name, is_stored_here};
 	struct want *w = find(f, name);
 
 	if (!report.from)
 		return;
-	if (survey_on_report(&f->surveyor, w ? &w->survey : NULL, &report, s->now) && w)
+	if (inquiry_on_report(&f->inquirer, w ? &w->inquiry : NULL, &report, s->now) && w)
 		source_set_put(&w->refused, report.from, false);
 	f->stirred |= w && !w->from;
 }
@@ -756,7 +756,7 @@ void fetch_announce_backlog(struct fetch *f, struct step *s, uint64_t peer, cons
 	const struct source *from = connected(f, peer);
 
 	if (from && !from->is_near && f->wants.count >= BACKLOG_MIN)
-		survey_announce_backlog(&f->surveyor, name, s->now);
+		inquiry_announce_backlog(&f->inquirer, name, s->now);
 }
 
 /* ---- asking ---- */
@@ -790,7 +790,7 @@ static struct choice choose(struct fetch *f, const struct want *w, uint64_t now)
 					 .refused = &w->refused,
 					 .late = &w->late,
 					 .offers = &w->offers,
-					 .survey = is_patient(f, w, now) ? &w->survey : NULL});
+					 .inquiry = is_patient(f, w, now) ? &w->inquiry : NULL});
 }
 
 static bool has_room(struct fetch *f, const struct want *w, const struct source *to, uint64_t now)
@@ -806,26 +806,27 @@ static bool has_room(struct fetch *f, const struct want *w, const struct source 
 
 enum readiness { READY, WAITS_FOR_ROOM, WAITS_FOR_PEERS };
 
-/* Find out whether a block can be requested from its source now.  Begin a survey if one is due. */
+/* Find out whether a block can be requested from its source now.  Begin an inquiry if one is due.
+ */
 static enum readiness prepare_request(struct fetch *f, struct want *w, struct source *to,
 				      uint64_t now)
 {
-	enum survey_verdict verdict = SURVEY_REQUEST;
+	enum inquiry_verdict verdict = INQUIRY_REQUEST;
 	uint64_t until = UINT64_MAX;
 
 	if (!to->is_near && is_patient(f, w, now))
-		verdict = survey_decide(&f->surveyor, &w->survey, now, &until);
-	if (verdict != SURVEY_COMING && !has_room(f, w, to, now)) {
+		verdict = inquiry_decide(&f->inquirer, &w->inquiry, now, &until);
+	if (verdict != INQUIRY_COMING && !has_room(f, w, to, now)) {
 		to->planned += w->m.stored;
 		return WAITS_FOR_ROOM;
 	}
-	if (verdict == SURVEY_BEGIN) {
-		survey_begin(&f->surveyor, &w->survey, &w->m.name, now);
-		verdict = survey_decide(&f->surveyor, &w->survey, now, &until);
+	if (verdict == INQUIRY_BEGIN) {
+		inquiry_begin(&f->inquirer, &w->inquiry, &w->m.name, now);
+		verdict = inquiry_decide(&f->inquirer, &w->inquiry, now, &until);
 	}
-	if (verdict == SURVEY_REQUEST)
+	if (verdict == INQUIRY_REQUEST)
 		return READY;
-	if (verdict == SURVEY_PENDING) {
+	if (verdict == INQUIRY_PENDING) {
 		to->planned += w->m.stored;
 		to->reserved += w->m.stored;
 	}
@@ -990,7 +991,7 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 	if (f->late_at <= s->now)
 		look_who_is_late(f, s);
 	if (!f->stirred && !f->awaits_space && f->paced_at > s->now)
-		return survey_flush(&f->surveyor, s);
+		return inquiry_flush(&f->inquirer, s);
 	f->awaits_space = false;
 	a.peer = a.count = a.type = 0;
 	a.urgent = false;
@@ -1005,7 +1006,7 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 		hashtable_free(&f->wants);
 	if (!e)
 		e = send_off(s, &a);
-	return e ? e : survey_flush(&f->surveyor, s);
+	return e ? e : inquiry_flush(&f->inquirer, s);
 }
 
 uint64_t fetch_deadline(const struct fetch *f)

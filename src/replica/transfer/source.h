@@ -29,9 +29,9 @@ struct source {
 	uint8_t quick_answers; /* in a row, while it is not near */
 	bool shares; /* it has FEATURE_BLOCK_STATES */
 	bool has_lower_id; /* than this device */
-	bool is_silent; /* it has not answered since it missed a survey */
-	uint32_t absences; /* its answers to surveys that were WIRE_BLOCK_ABSENT, in a row */
-	uint64_t surveyed_at; /* last */
+	bool is_silent; /* it has not answered since it missed an inquiry */
+	uint32_t absences; /* its answers to inquiries that were WIRE_BLOCK_ABSENT, in a row */
+	uint64_t inquired_at; /* last */
 	uint32_t path_rtt; /* of the handshake, so without any queue or block; 0: unknown */
 	bool blind; /* a helper: it cannot tell what a node stands for */
 	bool measured; /* rtt and rate are no guesses */
@@ -40,7 +40,8 @@ struct source {
 	uint64_t rtt, rate; /* rate: bytes a second, never 0 */
 	uint64_t debt, urgent; /* bytes that it owes; of them, for readers */
 	uint64_t planned; /* bytes that wait for room here; the owner's to count */
-	uint64_t reserved; /* bytes that have room, and wait for a survey; the owner counts them */
+	uint64_t
+		reserved; /* bytes that have room, and wait for an inquiry; the owner counts them */
 	uint64_t given; /* bytes, ever */
 	uint64_t busy_usec, busy_bytes; /* the recent time with a debt, and what it gave in it */
 	uint64_t busy_since; /* the start of the time that is not counted there yet */
@@ -85,7 +86,7 @@ uint64_t source_busy(const struct source *s, uint32_t bytes); /* likewise, behin
 /* Return the average rate of the last seconds.  The field rate follows the peaks instead. */
 uint64_t source_average_rate(const struct source *s);
 bool source_has_room(const struct source *s, bool urgent, uint32_t partners);
-/* Return true if it recently lacked a block, was late or missed a survey. */
+/* Return true if it recently lacked a block, was late or missed an inquiry. */
 bool source_doubt(const struct source *s, uint64_t now);
 
 struct source_ask source_ask(struct source *s, uint32_t bytes, bool urgent, uint64_t now);

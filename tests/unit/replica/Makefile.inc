@@ -61,7 +61,7 @@ UNIT_TESTS += \
 	tests/unit/replica/transfer/test_relay \
 	tests/unit/replica/transfer/test_residency \
 	tests/unit/replica/transfer/test_sites \
-	tests/unit/replica/transfer/test_survey \
+	tests/unit/replica/transfer/test_inquiry \
 	tests/unit/replica/transfer/test_swarm \
 	tests/unit/replica/content/test_ahead \
 	tests/unit/replica/content/test_appends \

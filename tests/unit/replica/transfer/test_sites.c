@@ -115,7 +115,7 @@ static uint32_t first_block_ms(uint32_t asleep, bool is_old)
 	return sites_run(&sites).longest_read_ms;
 }
 
-static void test_a_survey_does_not_delay_the_first_block(void **state)
+static void test_an_inquiry_does_not_delay_the_first_block(void **state)
 {
 	(void)state;
 	for (uint32_t asleep = 0; asleep <= 4; asleep++)
@@ -125,7 +125,7 @@ static void test_a_survey_does_not_delay_the_first_block(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[1 + ARRAY_LEN(rows)] = {
-		cmocka_unit_test(test_a_survey_does_not_delay_the_first_block)};
+		cmocka_unit_test(test_an_inquiry_does_not_delay_the_first_block)};
 
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
 		tests[1 + k] = (struct CMUnitTest){

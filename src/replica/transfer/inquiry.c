@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * survey.c - agree with nearby peers on which device fetches a block from a distant one
+ * inquiry.c - agree with nearby peers on which device fetches a block from a distant one
  *
  * The devices of an office share one slow line.  Just before a device requests a block across it,
  * it asks all nearby peers at once.  It waits for a peer that has requested the block already.  If
@@ -11,22 +11,22 @@
  *	B <--STORED----- A <--DATA-- author
  *	B --WANT-------> A
  *
- * I1  A survey only delays a request and suggests a source.  No answer counts as a NO, so a lost or
- *     false one cannot make a block unavailable.  fetch.c limits the delay.
- * I2  A device waits only for a peer that has requested the block, or that has a lower id.  After
- *     its own request it waits for nobody.  Devices therefore never wait in a cycle.
- * I3  Answers expire.  A waiting device asks again, and so notices a peer that has gone to sleep.
- * I4  A peer that has missed an answer delays no further survey until it is heard again.
- * I5  A device that cannot store blocks makes nobody wait.
+ * I1  An inquiry only delays a request and suggests a source.  No answer counts as a NO, so a lost
+ *or false one cannot make a block unavailable.  fetch.c limits the delay. I2  A device waits only
+ *for a peer that has requested the block, or that has a lower id.  After its own request it waits
+ *for nobody.  Devices therefore never wait in a cycle. I3  Answers expire.  A waiting device asks
+ *again, and so notices a peer that has gone to sleep. I4  A peer that has missed an answer delays
+ *no further inquiry until it is heard again. I5  A device that cannot store blocks makes nobody
+ *wait.
  */
-#include "replica/transfer/survey.h"
+#include "replica/transfer/inquiry.h"
 
 #define PARTNER_USEC UINT64_C(5000000) /* for which a peer that wanted the same block is one */
 #define BACKLOG_REPEAT_USEC UINT64_C(1000000)
 #define BACKLOG_VALID_USEC (3 * BACKLOG_REPEAT_USEC)
 #define NAMES_MAX 64 /* in one message, which is built on the stack */
 
-static_assert(SURVEY_PARTNER_USEC < SURVEY_VALID_USEC, "a survey ends before it is repeated");
+static_assert(INQUIRY_PARTNER_USEC < INQUIRY_VALID_USEC, "an inquiry ends before it is repeated");
 
 struct note {
 	uint64_t session;
@@ -34,12 +34,12 @@ struct note {
 	struct hash name;
 };
 
-void survey_fini(struct surveyor *self)
+void inquiry_fini(struct inquirer *self)
 {
 	wr_fini(&self->notes);
 }
 
-static void tell(struct surveyor *self, const struct source *to, enum wire_block_state state,
+static void tell(struct inquirer *self, const struct source *to, enum wire_block_state state,
 		 const struct hash *name)
 {
 	const struct note note = {to->peer, state, *name};
@@ -53,112 +53,112 @@ static void tell(struct surveyor *self, const struct source *to, enum wire_block
 
 /* ---- asking ---- */
 
-bool survey_includes(const struct source *peer)
+bool inquiry_includes(const struct source *peer)
 {
 	return peer->peer && peer->is_near && peer->shares;
 }
 
-static bool has_peers(const struct surveyor *self)
+static bool has_peers(const struct inquirer *self)
 {
 	for (uint32_t k = 0; k < self->sources->places; k++)
-		if (survey_includes(&self->sources->at[k]))
+		if (inquiry_includes(&self->sources->at[k]))
 			return true;
 	return false;
 }
 
-static bool is_current(const struct survey *survey, uint64_t now)
+static bool is_current(const struct inquiry *inquiry, uint64_t now)
 {
-	return survey->has_begun && now < survey->began_at + SURVEY_VALID_USEC;
+	return inquiry->has_begun && now < inquiry->began_at + INQUIRY_VALID_USEC;
 }
 
 /* Mark the overdue peers as silent.  Return the next deadline of an answer, or UINT64_MAX. */
-static uint64_t expire_questions(struct surveyor *self, const struct survey *survey, uint64_t now)
+static uint64_t expire_questions(struct inquirer *self, const struct inquiry *inquiry, uint64_t now)
 {
 	uint64_t next = UINT64_MAX;
 
 	for (uint32_t k = 0; k < self->sources->places; k++) {
 		struct source *peer = &self->sources->at[k];
 
-		if (!source_set_has(&survey->pending, peer) || peer->is_silent) /* I4 */
+		if (!source_set_has(&inquiry->pending, peer) || peer->is_silent) /* I4 */
 			continue;
 		if (now < peer->stalls_until && now >= peer->partner_until)
 			continue; /* it has just missed the deadline of a request */
 		const uint64_t limit =
-			now < peer->partner_until ? SURVEY_PARTNER_USEC : SURVEY_ANSWER_USEC;
+			now < peer->partner_until ? INQUIRY_PARTNER_USEC : INQUIRY_ANSWER_USEC;
 
-		if (now < survey->began_at + limit)
-			next = MIN(next, survey->began_at + limit);
+		if (now < inquiry->began_at + limit)
+			next = MIN(next, inquiry->began_at + limit);
 		else
 			peer->is_silent = true;
 	}
 	return next;
 }
 
-enum survey_verdict survey_decide(struct surveyor *self, const struct survey *survey, uint64_t now,
-				  uint64_t *ret_until)
+enum inquiry_verdict inquiry_decide(struct inquirer *self, const struct inquiry *inquiry,
+				    uint64_t now, uint64_t *ret_until)
 {
-	if (survey->has_requested) /* I2 */
-		return SURVEY_REQUEST;
-	if (!is_current(survey, now)) /* I3 */
-		return has_peers(self) ? SURVEY_BEGIN : SURVEY_REQUEST;
-	if (!source_set_is_empty(&survey->coming)) {
-		*ret_until = survey->began_at + SURVEY_VALID_USEC;
-		return SURVEY_COMING;
+	if (inquiry->has_requested) /* I2 */
+		return INQUIRY_REQUEST;
+	if (!is_current(inquiry, now)) /* I3 */
+		return has_peers(self) ? INQUIRY_BEGIN : INQUIRY_REQUEST;
+	if (!source_set_is_empty(&inquiry->coming)) {
+		*ret_until = inquiry->began_at + INQUIRY_VALID_USEC;
+		return INQUIRY_COMING;
 	}
-	*ret_until = expire_questions(self, survey, now);
-	return *ret_until == UINT64_MAX ? SURVEY_REQUEST : SURVEY_PENDING;
+	*ret_until = expire_questions(self, inquiry, now);
+	return *ret_until == UINT64_MAX ? INQUIRY_REQUEST : INQUIRY_PENDING;
 }
 
 /* On a fast line, asking idle peers about every block would cost more than it saves. */
 static bool is_presumed_absent(const struct source *peer, uint64_t now)
 {
-	if (peer->absences < SURVEY_IDLE_ABSENCES)
+	if (peer->absences < INQUIRY_IDLE_ABSENCES)
 		return false;
-	return now > peer->surveyed_at && now < peer->surveyed_at + SURVEY_SAMPLE_USEC;
+	return now > peer->inquired_at && now < peer->inquired_at + INQUIRY_SAMPLE_USEC;
 }
 
-void survey_begin(struct surveyor *self, struct survey *survey, const struct hash *name,
-		  uint64_t now)
+void inquiry_begin(struct inquirer *self, struct inquiry *inquiry, const struct hash *name,
+		   uint64_t now)
 {
 	const enum wire_block_state question =
 		self->cannot_store ? WIRE_BLOCK_PEEK : WIRE_BLOCK_ASK; /* I5 */
 	uint32_t asked = 0;
 
-	assert(!survey->has_requested); /* I2 */
-	survey->has_begun = true;
-	survey->began_at = now;
-	survey->pending = survey->coming = (struct source_set){{0}};
+	assert(!inquiry->has_requested); /* I2 */
+	inquiry->has_begun = true;
+	inquiry->began_at = now;
+	inquiry->pending = inquiry->coming = (struct source_set){{0}};
 	for (int partners = 1; partners >= 0; partners--) {
-		for (uint32_t k = 0; k < self->sources->places && asked < SURVEY_PEERS_MAX; k++) {
+		for (uint32_t k = 0; k < self->sources->places && asked < INQUIRY_PEERS_MAX; k++) {
 			struct source *peer = &self->sources->at[k];
 
-			if (!survey_includes(peer) || (now < peer->partner_until) != partners)
+			if (!inquiry_includes(peer) || (now < peer->partner_until) != partners)
 				continue;
-			source_set_put(&survey->asked, peer, true);
+			source_set_put(&inquiry->asked, peer, true);
 			asked++;
 			if (is_presumed_absent(peer, now))
 				continue;
 			tell(self, peer, question, name);
-			source_set_put(&survey->pending, peer, true);
-			peer->surveyed_at = now;
+			source_set_put(&inquiry->pending, peer, true);
+			peer->inquired_at = now;
 		}
 	}
 }
 
 /* ---- reports ---- */
 
-static enum wire_block_state own_state(const struct surveyor *self, const struct survey *survey,
+static enum wire_block_state own_state(const struct inquirer *self, const struct inquiry *inquiry,
 				       bool is_stored, uint64_t now)
 {
 	if (is_stored)
 		return WIRE_BLOCK_STORED;
-	if (!survey)
+	if (!inquiry)
 		return WIRE_BLOCK_ABSENT;
 	if (self->cannot_store) /* I5 */
 		return WIRE_BLOCK_ABSENT;
-	if (survey->has_requested)
+	if (inquiry->has_requested)
 		return WIRE_BLOCK_REQUESTED;
-	if (is_current(survey, now))
+	if (is_current(inquiry, now))
 		return WIRE_BLOCK_WANTED;
 	return WIRE_BLOCK_ABSENT; /* it is queued here, and may stay so for a long time */
 }
@@ -170,8 +170,8 @@ static bool is_worth_waiting_for(const struct source *peer, enum wire_block_stat
 	return state == WIRE_BLOCK_REQUESTED;
 }
 
-bool survey_on_report(struct surveyor *self, struct survey *survey,
-		      const struct survey_report *report, uint64_t now)
+bool inquiry_on_report(struct inquirer *self, struct inquiry *inquiry,
+		       const struct inquiry_report *report, uint64_t now)
 {
 	struct source *peer = report->from;
 	const enum wire_block_state state = report->state;
@@ -186,46 +186,46 @@ bool survey_on_report(struct surveyor *self, struct survey *survey,
 		return false;
 	}
 	if (is_question)
-		tell(self, peer, own_state(self, survey, report->is_stored_here, now),
+		tell(self, peer, own_state(self, inquiry, report->is_stored_here, now),
 		     report->name);
-	if (!survey)
+	if (!inquiry)
 		return false;
-	source_set_put(&survey->watchers, peer, is_wanted_there);
-	if (!survey_includes(peer))
+	source_set_put(&inquiry->watchers, peer, is_wanted_there);
+	if (!inquiry_includes(peer))
 		return false;
 	if (is_wanted_there)
 		peer->partner_until = now + PARTNER_USEC;
-	source_set_put(&survey->pending, peer, false);
-	source_set_put(&survey->coming, peer, is_worth_waiting_for(peer, state));
+	source_set_put(&inquiry->pending, peer, false);
+	source_set_put(&inquiry->coming, peer, is_worth_waiting_for(peer, state));
 	/* A repeated report does not count, because the peer's copy may have proved damaged. */
-	if (state != WIRE_BLOCK_STORED || source_set_has(&survey->stored, peer))
+	if (state != WIRE_BLOCK_STORED || source_set_has(&inquiry->stored, peer))
 		return false;
-	source_set_put(&survey->stored, peer, true);
+	source_set_put(&inquiry->stored, peer, true);
 	return true;
 }
 
-void survey_end(struct surveyor *self, struct survey *survey, const struct hash *name,
-		bool is_stored)
+void inquiry_end(struct inquirer *self, struct inquiry *inquiry, const struct hash *name,
+		 bool is_stored)
 {
 	for (uint32_t k = 0; k < self->sources->places; k++) {
 		const struct source *peer = &self->sources->at[k];
 
-		if (source_set_has(&survey->watchers, peer))
+		if (source_set_has(&inquiry->watchers, peer))
 			tell(self, peer, is_stored ? WIRE_BLOCK_STORED : WIRE_BLOCK_ABSENT, name);
 	}
-	survey->watchers = (struct source_set){{0}};
+	inquiry->watchers = (struct source_set){{0}};
 }
 
-void survey_forget(struct survey *survey, const struct source *peer)
+void inquiry_forget(struct inquiry *inquiry, const struct source *peer)
 {
-	source_set_put(&survey->asked, peer, false);
-	source_set_put(&survey->pending, peer, false);
-	source_set_put(&survey->coming, peer, false);
-	source_set_put(&survey->stored, peer, false);
-	source_set_put(&survey->watchers, peer, false);
+	source_set_put(&inquiry->asked, peer, false);
+	source_set_put(&inquiry->pending, peer, false);
+	source_set_put(&inquiry->coming, peer, false);
+	source_set_put(&inquiry->stored, peer, false);
+	source_set_put(&inquiry->watchers, peer, false);
 }
 
-void survey_announce_backlog(struct surveyor *self, const struct hash *name, uint64_t now)
+void inquiry_announce_backlog(struct inquirer *self, const struct hash *name, uint64_t now)
 {
 	if (now < self->backlog_at)
 		return;
@@ -264,7 +264,7 @@ static enum err send_notes(const struct wr *notes, struct step *step, uint64_t s
 	return m.names.count ? step_send(step, session, &m) : ERR_OK;
 }
 
-enum err survey_flush(struct surveyor *self, struct step *step)
+enum err inquiry_flush(struct inquirer *self, struct step *step)
 {
 	if (source_set_is_empty(&self->receivers))
 		return ERR_OK;

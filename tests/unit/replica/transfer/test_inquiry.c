@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* test_survey.c - when a device waits for a nearby peer, and when it stops waiting */
+/* test_inquiry.c - when a device waits for a nearby peer, and when it stops waiting */
 #include "replica/transfer/fetch.h"
-#include "replica/transfer/survey.h"
+#include "replica/transfer/inquiry.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */
@@ -87,7 +87,7 @@ static void wait_for_deadline(void)
 	pump();
 }
 
-/* Begin a read, and with it a survey.  The nearby peers are known to lack other blocks. */
+/* Begin a read, and with it an inquiry.  The nearby peers are known to lack other blocks. */
 static int set_up(void **state)
 {
 	(void)state;
@@ -195,7 +195,7 @@ static void test_silent_peers_delay_only_one_block(void **state)
 {
 	(void)state;
 	wait_for_deadline();
-	assert_int_equal(d.step.now, 1 + SURVEY_ANSWER_USEC);
+	assert_int_equal(d.step.now, 1 + INQUIRY_ANSWER_USEC);
 	deliver(AUTHOR);
 	read_next_block();
 	deliver(AUTHOR);
@@ -263,7 +263,7 @@ static void test_a_full_cache_makes_nobody_wait(void **state)
 static void test_idle_peers_are_only_sampled(void **state)
 {
 	(void)state;
-	for (int k = 0; k < SURVEY_IDLE_ABSENCES; k++) {
+	for (int k = 0; k < INQUIRY_IDLE_ABSENCES; k++) {
 		hear(LOWER, WIRE_BLOCK_ABSENT);
 		hear(HIGHER, WIRE_BLOCK_ABSENT);
 		deliver(AUTHOR);
@@ -275,7 +275,7 @@ static void test_idle_peers_are_only_sampled(void **state)
 	read_next_block();
 	assert_int_equal(d.told[LOWER], NOTHING);
 	assert_int_equal(d.told[HIGHER], WIRE_BLOCK_ASK);
-	d.step.now += SURVEY_SAMPLE_USEC;
+	d.step.now += INQUIRY_SAMPLE_USEC;
 	read_next_block();
 	assert_int_equal(d.told[LOWER], WIRE_BLOCK_ASK);
 }
@@ -304,23 +304,23 @@ static void test_nearness_is_measured(void **state)
 	}
 }
 
-#define DURING_SURVEY(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+#define DURING_INQUIRY(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_report),
-		DURING_SURVEY(test_a_requester_waits_for_nobody),
-		DURING_SURVEY(test_a_forwarder_waits_for_nobody),
-		DURING_SURVEY(test_a_cancelled_read_releases_its_watchers),
-		DURING_SURVEY(test_a_lost_session_ends_the_wait),
-		DURING_SURVEY(test_silent_peers_delay_only_one_block),
-		DURING_SURVEY(test_a_block_that_never_comes),
-		DURING_SURVEY(test_a_false_copy_is_tried_once),
-		DURING_SURVEY(test_a_local_limit_holds_up_no_read),
-		DURING_SURVEY(test_only_refusals_fail_a_read),
-		DURING_SURVEY(test_a_full_cache_makes_nobody_wait),
-		DURING_SURVEY(test_idle_peers_are_only_sampled),
+		DURING_INQUIRY(test_a_requester_waits_for_nobody),
+		DURING_INQUIRY(test_a_forwarder_waits_for_nobody),
+		DURING_INQUIRY(test_a_cancelled_read_releases_its_watchers),
+		DURING_INQUIRY(test_a_lost_session_ends_the_wait),
+		DURING_INQUIRY(test_silent_peers_delay_only_one_block),
+		DURING_INQUIRY(test_a_block_that_never_comes),
+		DURING_INQUIRY(test_a_false_copy_is_tried_once),
+		DURING_INQUIRY(test_a_local_limit_holds_up_no_read),
+		DURING_INQUIRY(test_only_refusals_fail_a_read),
+		DURING_INQUIRY(test_a_full_cache_makes_nobody_wait),
+		DURING_INQUIRY(test_idle_peers_are_only_sampled),
 		cmocka_unit_test(test_nearness_is_measured),
 	};
 
