@@ -17,9 +17,11 @@ static void read_person(struct rd *r, struct people_record *p)
 {
 	const struct bytes name = rd_bytes(r, rd_left(r));
 
+	if (!name.len)
+		return;
 	if (member_name_ok(name))
 		memcpy(p->person, name.at, name.len);
-	else if (name.len)
+	else
 		r->bad = true;
 }
 
