@@ -562,6 +562,32 @@ static uint64_t unacked(const struct log *l, const struct device_id *d, const st
 	return sum;
 }
 
+/* Return true if a vector has a bundle of a device. */
+static bool has_bundle_of(const struct log *l, const struct vector *v, const struct device_id *d)
+{
+	for (uint32_t k = 0; k < log_incs(l); k++) {
+		const struct log_inc *i = log_inc_at(l, k);
+
+		if (device_equal(&i->device, d) && vector_get(v, i->inc))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if unpublished records, and not a quarantine, explain what a member leaves out. */
+static bool holds_back_records(const struct stable *st, const struct ack *a)
+{
+	const struct log *l = st->c.log;
+	const uint64_t own = log_current(l), promised = vector_get(a->promise.through, own);
+
+	if (has_bundle_of(l, a->held, &a->device)) /* it shows that in its own log: node_tidy.c */
+		return unacked(l, &a->device, a) > 0;
+	if (has_bundle_of(l, log_held(l), &a->device)) /* it has published them since */
+		return true;
+	/* A keeper promises only bundles that it has applied. */
+	return !(promised & ACK_EXCLUDES) && promised > vector_get(a->acked, own);
+}
+
 uint64_t stable_aside(const struct stable *st, const struct device_id *by)
 {
 	uint64_t count = 0;
@@ -569,7 +595,7 @@ uint64_t stable_aside(const struct stable *st, const struct device_id *by)
 
 	if (is_self(st, by) || !stable_latest(st, by, &a))
 		return 0;
-	if (!unacked(st->c.log, by, &a)) /* else it holds back records of its own: node_tidy.c */
+	if (!holds_back_records(st, &a))
 		count = unacked(st->c.log, &st->c.device->pub, &a);
 	ack_fini(&a);
 	return count;
@@ -643,6 +669,24 @@ static uint64_t earliest_turn(struct stable *st, const struct step *s, const str
 	return st->turn_usec;
 }
 
+/* Return true if the vectors alone are a reason to follow the last acknowledgement by another. */
+static bool has_new_vectors(const struct stable *st, const struct ack *last,
+			    const struct vector *acked)
+{
+	const struct log *l = st->c.log;
+	const uint32_t short_now = short_logs(log_held(l), acked);
+
+	if (!vector_equal(last->acked, acked) &&
+	    (st->hurried || !vector_covers(acked, last->acked)))
+		return true;
+	/* Before its first bundle, a log cannot show that records are held back.  The others would
+	 * take the acknowledgement for a quarantine, so it waits for that bundle. */
+	if (short_now && !vector_get(log_held(l), log_current(l)) &&
+	    vector_covers(log_applied(l), log_held(l)) && !short_logs(last->held, last->acked))
+		return false;
+	return !vector_equal(last->acked, acked) || short_logs(last->held, acked) != short_now;
+}
+
 static enum err say(struct stable *st, const struct step *s, const struct vector *acked)
 {
 	struct said *mine = find(st, &st->c.device->pub);
@@ -655,10 +699,9 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	/* A fork or a load can take away bundles that the last acknowledgement names.  It would
 	 * then never count.  One that is held back is renewed daily while bundles arrive, so that
 	 * nobody takes this device for absent. */
-	if (mine && same && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
+	if (mine && same && mine->t > st->past_t && !has_new_vectors(st, &mine->latest, acked) &&
 	    vector_covers(held, mine->latest.held) &&
 	    (s->wall_ms - hlc_ms(mine->t) < DAY_MS || vector_covers(mine->latest.held, held)) &&
-	    short_logs(mine->latest.held, acked) == short_logs(held, acked) &&
 	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
 		return ERR_OK;
 	const uint64_t soonest = earliest_turn(st, s, mine, !same || st->hurried);

@@ -119,6 +119,40 @@ static void test_a_busy_member_sets_nothing_aside(void **state)
 	pair_fini(&p);
 }
 
+/* A member without a bundle of its own cannot show that it holds records back. */
+static void test_a_first_write_is_no_quarantine(void **state)
+{
+	struct inode_id id;
+	struct pair p;
+
+	(void)state;
+	for (int variant = 0; variant < 3; variant++) {
+		const bool keeps = variant == 1, changes_roster = variant == 2;
+		struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+
+		begin(&p);
+		if (keeps)
+			assert_int_equal(pair_step(&p.b, &keep), ERR_OK);
+		half_a_minute(&p);
+		p.b.hold_seals = true;
+		(void)pair_put(&p.b, "large", bytes_text("takes its time"));
+		assert_int_equal(pair_mkdir(&p.a, "one", &id), ERR_OK);
+		if (changes_roster) /* that acknowledgement cannot wait */
+			pair_let_in(&p.a, pair_add(&p, "c"), ROLE_READER);
+		pair_meet(&p.a, &p.b);
+		pair_run(&p);
+		half_a_minute(&p);
+		if (!changes_roster)
+			assert_int_equal(aside_there(&p.a), 0);
+		p.b.hold_seals = false;
+		pair_seal_now(&p.b);
+		pair_run(&p);
+		assert_int_equal(aside_there(&p.a), 0);
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
 /* Rejected, it is undone where it was made, too; that device goes on in a new incarnation. */
 static void test_rejected_everywhere(void **state)
 {
@@ -769,6 +803,7 @@ int main(void)
 		cmocka_unit_test(test_held_until_accepted),
 		cmocka_unit_test(test_its_author_is_told),
 		cmocka_unit_test(test_a_busy_member_sets_nothing_aside),
+		cmocka_unit_test(test_a_first_write_is_no_quarantine),
 		cmocka_unit_test(test_what_is_set_aside),
 		cmocka_unit_test(test_accepted_for_all),
 		cmocka_unit_test(test_accepted_alone),
