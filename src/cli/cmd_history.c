@@ -16,9 +16,9 @@
 static enum exits run_conflicts(const struct call *call)
 {
 	json_auto_t *answer = NULL;
-	const enum exits x = client_once(false, "conflicts", NULL, &answer);
+	const enum exits x = client_once(
+		false, "conflicts", json_pack("{s:s*}", "name", command_arg(call, 0)), &answer);
 
-	(void)call;
 	if (x)
 		return x;
 	merge_conflicts_annotate(answer);
@@ -177,6 +177,7 @@ static const struct command_option restore_options[] = {
 const struct command cmd_history_commands[] = {
 	{
 		.name = "conflicts",
+		.arguments = "[FOLDER]",
 		.summary = "List what was changed on two devices at once",
 		.example = "peerfs conflicts",
 		.run = run_conflicts,

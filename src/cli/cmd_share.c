@@ -86,7 +86,7 @@ static enum exits run_create(const struct call *call)
 	if (adopt)
 		x = adopt_start_check(arg, move, &adoption);
 	else
-		x = adopt_start_offer(arg, false, &adoption);
+		x = adopt_start_offer(arg, CONFIRM_NO, &adoption);
 	if (!x && !adoption.has_files)
 		x = point_prepare(arg, dir, &made);
 	if (x)

@@ -100,14 +100,14 @@ static enum exits run_status(const struct call *call)
 
 static enum exits run_peers(const struct call *call)
 {
-	(void)call;
-	return request_and_print("peers", NULL, show_peers);
+	return request_and_print("peers", json_pack("{s:s*}", "name", command_arg(call, 0)),
+				 show_peers);
 }
 
 static enum exits run_devices(const struct call *call)
 {
-	(void)call;
-	return request_and_print("peers", NULL, show_devices);
+	return request_and_print("peers", json_pack("{s:s*}", "name", command_arg(call, 0)),
+				 show_devices);
 }
 
 static enum exits run_why(const struct call *call)
@@ -170,12 +170,14 @@ const struct command cmd_status_commands[] = {
 	},
 	{
 		.name = "peers",
+		.arguments = "[FOLDER]",
 		.summary = "Show which members are connected",
 		.example = "peerfs peers",
 		.run = run_peers,
 	},
 	{
 		.name = "devices",
+		.arguments = "[FOLDER]",
 		.summary = "List the members with their IDs and roles",
 		.example = "peerfs devices",
 		.run = run_devices,

@@ -8,14 +8,22 @@
  *
  * A list for several folders must be complete.  Its invitations state how many there are.  Release
  * 0.4.0 and --json leave that out, so the remains of another invitation also count as damage.
+ *
+ * The sizes and places of the folders are hints, without a checksum.  They follow the first
+ * invitation, where older releases skip them, and where no wrapped part can be taken for the
+ * directory argument.
  */
 #include "codec/pasted.h"
+#include "base/ids.h"
 #include "base/text.h"
+#include <inttypes.h>
+#include <stdio.h>
 
 #define PREFIX "peerfs1:"
 #define PREFIX_LEN (sizeof(PREFIX) - 1)
 #define VERSION_AT (PREFIX_LEN - 2)
 #define FOLDER_CHARS 8 /* after the prefix; they tell folders apart */
+#define SIZE_DIGITS_MAX 20
 #define REMAINS_MIN 32 /* characters; a shorter word may be ordinary text */
 
 struct pasted_invitation {
@@ -118,6 +126,85 @@ static size_t stated_count(struct bytes text)
 	return MAX(count, (size_t)2);
 }
 
+char *pasted_print_hints(const struct offer *offers, size_t count, char *out)
+{
+	for (const struct offer *o = offers; o < offers + count; o++) {
+		*out++ = '/';
+		if (o->has_size)
+			out += snprintf(out, SIZE_DIGITS_MAX + 1, "%" PRIu64, o->size);
+		*out++ = ',';
+		for (struct bytes rest = bytes_text(o->place); rest.len; rest = text_after(rest, 1))
+			if (starts_with_alphanumeric(rest))
+				*out++ = (char)rest.at[0];
+			else
+				out += snprintf(out, sizeof("%ff"), "%%%02x", rest.at[0]);
+	}
+	*out++ = '/';
+	*out = 0;
+	return out;
+}
+
+/* Remove the next character that is no filler, and return it.  Returns 0 at the end. */
+static char take_char(struct bytes *rest)
+{
+	while (rest->len && filler(*rest))
+		*rest = text_after(*rest, filler(*rest));
+	if (!rest->len)
+		return 0;
+	const char c = (char)rest->at[0];
+
+	*rest = text_after(*rest, 1);
+	return c;
+}
+
+/* Read "SIZE,PLACE/".  *ret changes only if all of it is valid. */
+static bool read_hint(struct bytes *rest, struct offer *ret)
+{
+	uint8_t place[sizeof(ret->place)] = {0};
+	size_t digits = 0;
+	uint64_t size = 0;
+
+	for (char c = take_char(rest); c != ','; c = take_char(rest)) {
+		if (c < '0' || c > '9' || ++digits == SIZE_DIGITS_MAX)
+			return false;
+		size = 10 * size + (uint64_t)(c - '0');
+	}
+	for (size_t len = 0;; len++) {
+		char c = take_char(rest), hex[3] = "";
+
+		if (c == '/')
+			break;
+		if (len + 1 == sizeof(place))
+			return false;
+		place[len] = (uint8_t)c;
+		if (starts_with_alphanumeric((struct bytes){&place[len], 1}))
+			continue;
+		hex[0] = take_char(rest);
+		hex[1] = take_char(rest);
+		if (c != '%' || !ids_unhex(hex, &place[len], 1))
+			return false;
+	}
+	ret->size = size;
+	ret->has_size = digits > 0;
+	memcpy(ret->place, place, sizeof(place));
+	return true;
+}
+
+/* Give the offers their hints.  rest follows the first invitation. */
+static void read_hints(struct bytes rest, struct offers *list)
+{
+	char c = take_char(&rest);
+	size_t k = 0;
+
+	if (c != PASTED_COUNT_MARK)
+		return;
+	do
+		c = take_char(&rest);
+	while (c >= '0' && c <= '9');
+	while (c == '/' && k < list->count && read_hint(&rest, &list->at[k]))
+		k++;
+}
+
 /* Return the list's invitation to the same folder as another, which may be cut off, or NULL. */
 static const char *find_folder(const struct offers *list, const char *invitation)
 {
@@ -136,6 +223,7 @@ static bool add(struct offers *list, const char invitation[INVITATION_TEXT_MAX])
 		return strcmp(earlier, invitation) == 0;
 	if (list->count == OFFERS_MAX)
 		return false;
+	list->at[list->count] = (struct offer){0};
 	memcpy(list->at[list->count++].invitation, invitation, INVITATION_TEXT_MAX);
 	return true;
 }
@@ -183,7 +271,7 @@ enum pasted_result pasted_find_invitations(struct bytes text, struct offers *lis
 {
 	enum pasted_result best = PASTED_NONE;
 	struct pasted_invitation next = {0};
-	size_t expected = 0;
+	size_t expected = 0, first_end = 0;
 
 	list->count = 0;
 	for (size_t offset = 0; offset < text.len && best != PASTED_SEVERAL;) {
@@ -193,12 +281,16 @@ enum pasted_result pasted_find_invitations(struct bytes text, struct offers *lis
 		if (result != PASTED_FOUND)
 			continue;
 		*ret_end = next.end;
+		if (!list->count)
+			first_end = next.end;
 		expected = MAX(expected, stated_count(text_after(text, next.end)));
 		if (!add(list, next.text))
 			best = PASTED_SEVERAL;
 	}
 	if (best == PASTED_FOUND)
 		best = list->count < expected ? PASTED_PARTIAL : check_rest(text, list, &next);
+	if (best == PASTED_FOUND)
+		read_hints(text_after(text, first_end), list);
 	explicit_bzero(&next, sizeof(next));
 	return best;
 }

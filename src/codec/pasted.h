@@ -8,6 +8,12 @@
 /* In a printed list, each invitation is followed by this mark and the length of the list. */
 #define PASTED_COUNT_MARK '/'
 
+/* The first one is also followed by "/SIZE,PLACE" for each folder, and by a last slash. */
+#define PASTED_HINT_MAX (24 + 3 * sizeof(((struct offer *)0)->place)) /* for one folder */
+
+/* Write those hints, and return their end.  out has PASTED_HINT_MAX bytes for each offer. */
+char *pasted_print_hints(const struct offer *offers, size_t count, char *out);
+
 enum pasted_result {
 	PASTED_NONE, /* nothing starts like an invitation */
 	PASTED_DAMAGED,

@@ -15,8 +15,10 @@ static void try_invitation(struct bytes text)
 	if (pasted_find_invitations(text, &found, &end) != PASTED_FOUND)
 		return;
 	assert(end <= text.len && found.count > 0);
-	for (size_t k = 0; k < found.count; k++)
+	for (size_t k = 0; k < found.count; k++) {
 		assert(!invitation_parse(found.at[k].invitation, &parsed));
+		assert(memchr(found.at[k].place, 0, sizeof(found.at[k].place)));
+	}
 }
 
 static void try_recovery_page(struct bytes text)

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define TYPED_MAX 64
+#define PASTED_MAX (128u << 10)
 #define PREFIX 3 /* letters that tell a word */
 #define CONTROL(letter) ((letter) - '@')
 
@@ -61,18 +62,20 @@ static size_t erase_char(const char *line, size_t len)
 	return len > 0 ? len - 1 : 0;
 }
 
-/* False: given up. */
-static bool edit(char line[TYPED_MAX], bool shown)
+/* Read a line, and show its start.  size is at least TYPED_MAX.  Returns false if the user gives
+ * up. */
+static bool edit(const char *label, char *line, size_t size)
 {
 	size_t len = 0;
 	char c;
 
 	for (;;) {
 		line[len] = 0;
-		if (shown)
-			(void)fprintf(stderr, "\rCode: %s\033[K", line);
+		if (len <= TYPED_MAX)
+			(void)fprintf(stderr, "\r%s: %s%s\033[K", label, line,
+				      len == TYPED_MAX ? "..." : "");
 		if (read(STDIN_FILENO, &c, 1) != 1)
-			return len > 0 && !shown;
+			return false;
 		if (c == '\n' || c == CONTROL('C') || c == CONTROL('D'))
 			return c == '\n';
 		if (c == '\t')
@@ -81,41 +84,54 @@ static bool edit(char line[TYPED_MAX], bool shown)
 			len = 0;
 		else if (c == '\b' || c == '\177')
 			len = erase_char(line, len);
-		else if ((unsigned char)c >= ' ' && len + 1 < TYPED_MAX)
+		else if ((unsigned char)c >= ' ' && len + 1 < size)
 			line[len++] = c;
 	}
 }
 
-enum exits prompt_code(struct words_code *ret)
+static bool read_until_accepted(char text[PASTED_MAX], prompt_judge *judge, void *arg)
 {
-	char line[TYPED_MAX];
-	struct termios was, raw;
-	const bool terminal = tcgetattr(STDIN_FILENO, &was) == 0;
-	bool typed;
+	for (size_t len = 0; len + TYPED_MAX <= PASTED_MAX;) {
+		const bool has_line = edit(len ? "Rest" : "Code", text + len, PASTED_MAX - len);
 
-	if (terminal)
-		(void)fputs(
-			"Type the code that \"peerfs invite NAME\" shows; Tab completes a word.\n",
-			stderr);
-	do {
-		if (terminal) {
-			raw = was;
-			raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
-			raw.c_cc[VMIN] = 1;
-			raw.c_cc[VTIME] = 0;
-			(void)tcsetattr(STDIN_FILENO, TCSANOW, &raw);
-		}
-		typed = edit(line, terminal);
-		if (terminal) {
-			(void)tcsetattr(STDIN_FILENO, TCSANOW, &was);
-			(void)fputc('\n', stderr);
-		}
-		if (typed && !prompt_parse(line, ret))
-			return EXIT_DONE;
-	} while (typed && terminal);
-	return typed ? EXIT_USAGE
-		     : client_fail(EXIT_USAGE, "no code was entered. To get one, run this on a "
-					       "device that has the folder: peerfs invite FOLDER");
+		(void)fputc('\n', stderr);
+		if (!has_line)
+			return false;
+		const enum prompt_verdict verdict = judge(arg, text);
+
+		if (verdict == PROMPT_ACCEPTED)
+			return true;
+		len = verdict == PROMPT_NEEDS_MORE ? strlen(text) : 0;
+		if (len)
+			text[len++] = '\n';
+	}
+	return false;
+}
+
+enum exits prompt_code(prompt_judge *judge, void *arg)
+{
+	static char text[PASTED_MAX];
+	struct termios was = {0};
+
+	(void)tcgetattr(STDIN_FILENO, &was);
+	struct termios raw = was;
+
+	raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
+	raw.c_cc[VMIN] = 1;
+	raw.c_cc[VTIME] = 0;
+	(void)tcsetattr(STDIN_FILENO, TCSANOW, &raw);
+	(void)fputs("Type the code that \"peerfs invite NAME\" shows, or paste an invitation. Tab "
+		    "completes a word.\n",
+		    stderr);
+	const bool is_accepted = read_until_accepted(text, judge, arg);
+
+	/* The rest of a pasted mail must not answer the next questions, or reach the shell. */
+	(void)tcsetattr(STDIN_FILENO, strlen(text) > TYPED_MAX ? TCSAFLUSH : TCSANOW, &was);
+	explicit_bzero(text, sizeof(text));
+	if (is_accepted)
+		return EXIT_DONE;
+	return client_fail(EXIT_USAGE, "no code was entered. To get one, run this on a "
+				       "device that has the folder: peerfs invite FOLDER");
 }
 
 enum exits prompt_secret(const char *question, char ret[PROMPT_SECRET_MAX])

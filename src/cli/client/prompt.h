@@ -9,9 +9,14 @@
 
 /* EXIT_USAGE: it is no code, and what is wrong with it is said. */
 enum exits prompt_parse(const char *text, struct words_code *ret);
-/* Ask for it on standard input; on a terminal until it is one, with Tab to complete a word.
- * EXIT_USAGE: none was given. */
-enum exits prompt_code(struct words_code *ret);
+
+enum prompt_verdict { PROMPT_ACCEPTED, PROMPT_REFUSED, PROMPT_NEEDS_MORE };
+/* Examine the lines that have been entered, and report a refusal. */
+typedef enum prompt_verdict prompt_judge(void *arg, const char *text);
+/* Ask on the terminal for a code or an invitation, until judge accepts it.  Tab completes a word.
+ * Returns EXIT_USAGE if the user gives up. */
+enum exits prompt_code(prompt_judge *judge, void *arg);
+
 /* A line of standard input, which a terminal does not show.  EXIT_USAGE: none was given, or it is
  * too long. */
 #define PROMPT_SECRET_MAX 1024

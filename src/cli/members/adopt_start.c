@@ -178,7 +178,8 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 	return EXIT_DONE;
 }
 
-enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_start *ret)
+enum exits adopt_start_offer(const char *arg, enum confirm_default by_default,
+			     struct adopt_start *ret)
 {
 	char dir[PATHS_MAX];
 	enum exits x = client_absolute(arg, dir);
@@ -188,11 +189,11 @@ enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_star
 	x = adopt_start_check(dir, false, ret);
 	if (x || !ret->has_files)
 		return x;
-	ret->has_files = confirm_or(by_default,
-				    "%s has %s, %s. Adopt them into the folder, for all its "
-				    "members? The originals are kept in %s.",
-				    dir, format_count(ret->size.files, "file", "files").text,
-				    format_bytes(ret->size.bytes).text, ret->record.source);
+	ret->has_files = confirm_ask(by_default,
+				     "%s has %s, %s. Adopt them into the folder, for all its "
+				     "members? The originals are kept in %s.",
+				     dir, format_count(ret->size.files, "file", "files").text,
+				     format_bytes(ret->size.bytes).text, ret->record.source);
 	return EXIT_DONE;
 }
 

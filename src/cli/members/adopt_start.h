@@ -11,6 +11,7 @@
 
 #include "cli/adopt/adopt_space.h"
 #include "cli/members/setup.h"
+#include "cli/term/confirm.h"
 #include "os/ctl.h"
 
 struct adopt_start {
@@ -34,7 +35,8 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 
 /* If a directory has files and there is a terminal, call adopt_start_check() and ask whether to
  * adopt them. */
-enum exits adopt_start_offer(const char *arg, bool by_default, struct adopt_start *ret);
+enum exits adopt_start_offer(const char *arg, enum confirm_default by_default,
+			     struct adopt_start *ret);
 
 /* Check the free space, and record the adoption.  c is NULL if the folder has been joined already.
  */

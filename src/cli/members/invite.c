@@ -267,7 +267,7 @@ static enum exits check_dir(struct joining *j)
 		x = adopt_start_check(given->dir, given->move, &j->adoption);
 	else if (given->dir && given->choice != SETUP_NONE &&
 		 (j->by_code || j->i.role >= ROLE_WRITER))
-		x = adopt_start_offer(given->dir, true, &j->adoption);
+		x = adopt_start_offer(given->dir, CONFIRM_YES, &j->adoption);
 	if (!x && given->dir && !j->adoption.has_files)
 		x = prepare_dir(j, given->dir);
 	if (x && given->dir && !mount_is_possible())

@@ -158,20 +158,37 @@ static size_t cancel_unused(const struct terms *t, size_t first)
 	return used;
 }
 
+static void describe(const char *name, struct offer *ret)
+{
+	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
+	struct located folder;
+	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
+
+	ret->size = field_number(survey, "size");
+	ret->has_size = field_flag(survey, "whole");
+	if (slash && strlen(slash) <= sizeof(ret->place))
+		memcpy(ret->place, slash + 1, strlen(slash));
+}
+
 /* Issue the invitations as one line, so that they can be pasted into a command.  With a count,
  * "join" notices if some are missing.  JSON has none, because scripts split it at the spaces. */
 static enum exits issue_line(const struct terms *terms, bool with_count, char *line)
 {
 	const size_t count = json_array_size(terms->folders);
+	const bool has_hints = with_count && count > 1 && terms->role != ROLE_HELPER;
 	char suffix[COUNT_TEXT_MAX] = "";
 	enum exits x = EXIT_DONE;
 
 	if (with_count && count > 1)
 		(void)snprintf(suffix, sizeof(suffix), "%c%zu", PASTED_COUNT_MARK, count);
+	for (size_t k = 0; has_hints && k < count; k++)
+		describe(name_at(terms->folders, k), &issued.at[k]);
 	for (size_t k = 0; !x && k < count; k++) {
 		x = issue(terms, terms->role);
 		line = stpcpy(stpcpy(line, k ? " " : ""), issued.at[k].invitation);
 		line = stpcpy(line, suffix);
+		if (has_hints && k == 0)
+			line = pasted_print_hints(issued.at, count, line);
 	}
 	return x;
 }
@@ -231,7 +248,7 @@ static void warn_if_local(const char *text)
 
 enum exits inviting_issue(const struct inviting *options)
 {
-	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX)];
+	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX)];
 	const bool draws = options->qr && !output_is_json();
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
@@ -339,18 +356,6 @@ static enum exits check_folder(const char *name, json_t **ret)
 				   "is one, run: peerfs devices",
 				   name);
 	return EXIT_DONE;
-}
-
-static void describe(const char *name, struct offer *ret)
-{
-	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
-	struct located folder;
-	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
-
-	ret->size = field_number(survey, "size");
-	ret->has_size = field_flag(survey, "whole");
-	if (slash && strlen(slash) <= sizeof(ret->place))
-		memcpy(ret->place, slash + 1, strlen(slash));
 }
 
 enum exits inviting_pair(const struct inviting *options)

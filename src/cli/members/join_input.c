@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
+#include "cli/members/setup.h"
 #include "cli/term/output.h"
 #include "codec/pasted.h"
 #include <sys/stat.h>
@@ -23,7 +24,7 @@ static bool starts_like_code(struct bytes text)
 static enum exits take_code(const char *text, struct join_input *ret)
 {
 	struct words_code code;
-	const enum exits x = text ? prompt_parse(text, &code) : prompt_code(&code);
+	const enum exits x = prompt_parse(text, &code);
 
 	if (!x)
 		words_code_print(&code, ret->key);
@@ -36,6 +37,9 @@ static enum pasted_result find_invitation(struct bytes text, struct join_input *
 	const enum pasted_result result = pasted_find_invitations(text, &ret->list, end);
 
 	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
+	/* Scripts rely on directories that have the names of the folders. */
+	for (size_t k = 0; k < ret->list.count && !setup_is_interactive(); k++)
+		ret->list.at[k].place[0] = 0;
 	return result;
 }
 
@@ -68,6 +72,22 @@ static enum exits report_invitation(enum pasted_result result)
 			   "cannot join: this is not an invitation or a code. An invitation starts "
 			   "with \"peerfs1:\", and a code looks like 7-%s-%s",
 			   words_at(10), words_at(200));
+}
+
+/* ---- the prompt ---- */
+
+static enum prompt_verdict judge_typed(void *input, const char *typed)
+{
+	const struct bytes text = bytes_text(typed);
+	size_t end = 0;
+	const enum pasted_result result = find_invitation(text, input, &end);
+
+	if (result == PASTED_NONE)
+		return take_code(typed, input) ? PROMPT_REFUSED : PROMPT_ACCEPTED;
+	/* An invitation may be wrapped.  An empty line ends it. */
+	if ((result == PASTED_DAMAGED || result == PASTED_PARTIAL) && text.at[text.len - 1] != '\n')
+		return PROMPT_NEEDS_MORE;
+	return report_invitation(result) ? PROMPT_REFUSED : PROMPT_ACCEPTED;
 }
 
 /* ---- a file ---- */
@@ -200,7 +220,8 @@ enum exits join_input_read(const struct call *call, struct join_input *ret)
 	if (file)
 		return from_file(file, false, ret);
 	if (!call->count)
-		return isatty(STDIN_FILENO) ? take_code(NULL, ret) : from_file("-", true, ret);
+		return isatty(STDIN_FILENO) ? prompt_code(judge_typed, ret)
+					    : from_file("-", true, ret);
 	const enum exits x = from_arguments(call, &text, ret);
 
 	prompt_erase(&text);

@@ -47,6 +47,7 @@ static struct table {
 	struct paths paths;
 	const json_t *status;
 	char parent[PATHS_MAX]; /* without a final slash */
+	char data_disk[PATHS_MAX]; /* the mount point of a disk for the stores, or "" */
 	bool mounts, can_autostart, autostart;
 	struct row rows[OFFERS_MAX], *end;
 } table;
@@ -98,8 +99,11 @@ static bool claim_dir(struct row *row, bool may_adopt)
 		return true;
 	if (!may_adopt || !setup_is_interactive() || row->invitation.role < ROLE_WRITER)
 		return false;
-	output_say("the place for \"%s\" is not empty", row->name);
-	return !adopt_start_offer(row->dir, false, &row->adoption) && row->adoption.has_files;
+	output_say("the place for \"%s\" is not empty. If you answer no, its files stay "
+		   "unshared, and the folder gets another place.",
+		   row->name);
+	return !adopt_start_offer(row->dir, CONFIRM_NO_DEFAULT, &row->adoption) &&
+	       row->adoption.has_files;
 }
 
 static enum exits propose_dir(struct row *r, const char *place)
@@ -135,6 +139,8 @@ static enum exits propose_store(struct row *r, bool asks)
 	const enum exits x = store_place_propose(&r->store, r->name, r->dir[0] ? r->dir : NULL,
 						 parent ? given : NULL);
 
+	if (!x && !r->known && table.data_disk[0])
+		store_place_propose_on(&r->store, table.data_disk, r->dir[0] ? r->dir : NULL);
 	if (asks)
 		store_place_ask(&r->store);
 	disk_find(store_of(r), &r->disk);
@@ -202,6 +208,11 @@ static void show_disk(const struct row *row)
 		if (r < row)
 			return;
 		is_known &= r->has_size;
+	}
+	if (!is_known && !planned_bytes(row)) {
+		output_say("Disk %s: %s free", row->disk.dir,
+			   format_bytes(row->disk.free_bytes).text);
+		return;
 	}
 	output_say("Disk %s: %s%s needed, %s free", row->disk.dir, is_known ? "" : "at least ",
 		   format_bytes(planned_bytes(row)).text, format_bytes(row->disk.free_bytes).text);
@@ -443,6 +454,8 @@ static enum exits run(const struct offers *offers)
 
 	if (!x && given->store)
 		(void)mkdir(given->store, 0700); /* a failure is reported for the first store */
+	if (given->choice == SETUP_KEEP && !given->store && !given->dir && setup_is_interactive())
+		store_place_find_data_disk(table.data_disk);
 	for (size_t k = 0; !x && k < offers->count; k++)
 		x = propose(table.end++, &offers->at[k]);
 	if (x)

@@ -10,6 +10,7 @@
 #include "cli/members/store_place.h"
 #include "base/cleanup.h"
 #include "base/format.h"
+#include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
@@ -23,6 +24,7 @@
 #include "daemon/unopened.h"
 #include "os/disk.h"
 #include "os/fdio.h"
+#include "os/mountinfo.h"
 #include "store/files.h"
 #include "store/storefs.h"
 #include <poll.h>
@@ -164,9 +166,67 @@ enum exits store_place_propose(struct store_place *ret, const char *folder, cons
 		given = ret->usual;
 	if (given)
 		return check_given(ret, dir, given, has_store);
-	if (dir && dir[0] && !has_store && !ret->was_configured)
+	ret->is_undecided = !has_store && !ret->was_configured;
+	if (dir && dir[0] && ret->is_undecided)
 		propose_beside(ret, dir);
 	return EXIT_DONE;
+}
+
+struct disk_search {
+	struct store_place place;
+	uint64_t most_free_bytes;
+	char *best;
+};
+
+static void consider_disk(void *search, const struct mountinfo *mount)
+{
+	struct disk_search *s = search;
+	struct disk disk;
+	struct stat st;
+
+	/* Look at the type first, because a network file system may not answer. */
+	if (!text_is_one_of(bytes_text(mount->type), "ext4 xfs btrfs zfs bcachefs fuse.mergerfs"))
+		return;
+	if (strncmp(mount->options, "rw", 2) != 0 || stat(mount->on, &st) < 0 ||
+	    !S_ISDIR(st.st_mode))
+		return;
+	if (strcmp(mount->on, "/") == 0) /* the system disk */
+		return;
+	disk_find(mount->on, &disk);
+	(void)snprintf(s->place.path, sizeof(s->place.path), "%s", disk.dir);
+	if (disk.free_bytes <= s->most_free_bytes || find_drawback(&s->place, disk.dir))
+		return;
+	s->most_free_bytes = disk.free_bytes;
+	memcpy(s->best, disk.dir, PATHS_MAX);
+}
+
+void store_place_find_data_disk(char ret[PATHS_MAX])
+{
+	struct disk_search s = {.best = ret};
+	struct disk usual;
+
+	ret[0] = 0;
+	if (client_paths(&paths) || paths_store(&paths, "", s.place.usual, sizeof(s.place.usual)))
+		return;
+	disk_find(s.place.usual, &usual);
+	s.most_free_bytes = 2 * usual.free_bytes;
+	mountinfo_each(consider_disk, &s);
+	if (!ret[0] || access(ret, W_OK | X_OK) == 0)
+		return;
+	output_warn(
+		"the disk on %s has %s free, but you cannot write to that directory. To use the "
+		"disk, cancel and add --store DIR with a directory of yours.",
+		ret, format_bytes(s.most_free_bytes).text);
+	ret[0] = 0;
+}
+
+void store_place_propose_on(struct store_place *s, const char *disk, const char *dir)
+{
+	if (!s->is_undecided || s->is_open)
+		return;
+	const int len = snprintf(s->path, sizeof(s->path), "%s" PREFIX "%s", disk, s->folder);
+
+	s->is_open = s->is_chosen = len < PATHS_MAX && !find_obstacle(s, dir);
 }
 
 void store_place_ask(struct store_place *s)

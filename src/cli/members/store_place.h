@@ -14,6 +14,7 @@ struct store_place {
 	const char *drawback; /* of path, or NULL */
 	bool is_open; /* the user can be asked about path */
 	bool is_chosen; /* path is to be used */
+	bool is_undecided; /* the folder has no store yet, and nobody has named a place */
 	bool was_configured, is_set, made;
 };
 
@@ -21,6 +22,13 @@ struct store_place {
  * be NULL.  Nothing is changed. */
 enum exits store_place_propose(struct store_place *ret, const char *folder, const char *dir,
 			       const char *given);
+
+/* Find the mount point of a fixed, writable disk with at least twice the free space of the disk for
+ * the default stores.  The result is "" if there is none. */
+void store_place_find_data_disk(char ret[PATHS_MAX]);
+
+/* Choose a place on that disk, unless store_place_propose() has found one. */
+void store_place_propose_on(struct store_place *s, const char *disk, const char *dir);
 
 /* Let the user decide, if there is a choice. */
 void store_place_ask(struct store_place *s);

@@ -18,8 +18,10 @@ bool confirm_is_typed(void)
 	return !output_is_json() && confirm_is_possible() && getpgrp() == getpid();
 }
 
-bool confirm_or(bool by_default, const char *format, ...)
+bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 {
+	static const char *const choices[] = {
+		[CONFIRM_NO] = "y/N", [CONFIRM_YES] = "Y/n", [CONFIRM_NO_DEFAULT] = "y/n"};
 	char *question, line[80], *rest;
 	va_list args;
 
@@ -33,12 +35,18 @@ bool confirm_or(bool by_default, const char *format, ...)
 	(void)fflush(stdout);
 	output_escaped(stderr, bytes_text(question));
 	free(question);
-	(void)fputs(by_default ? " [Y/n] " : " [y/N] ", stderr);
-	if (!fgets(line, sizeof(line), stdin)) {
-		(void)fputc('\n', stderr);
-		return false;
-	}
-	const char *word = strtok_r(line, " \t\r\n", &rest);
+	for (;;) {
+		(void)fprintf(stderr, " [%s] ", choices[by_default]);
+		if (!fgets(line, sizeof(line), stdin)) {
+			(void)fputc('\n', stderr);
+			return false;
+		}
+		const char *word = strtok_r(line, " \t\r\n", &rest);
 
-	return word ? strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0 : by_default;
+		if (word)
+			return strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0;
+		if (by_default != CONFIRM_NO_DEFAULT)
+			return by_default == CONFIRM_YES;
+		(void)fputs("Answer yes or no.", stderr);
+	}
 }

@@ -12,9 +12,13 @@ bool confirm_is_possible(void);
  * releases did not ask, at which a script must not stop. */
 bool confirm_is_typed(void);
 
-/* Print a question on standard error and read the answer.  An empty line gives the default.
- * Anything else except yes is no. */
-bool confirm_or(bool by_default, const char *format, ...) __attribute__((format(printf, 2, 3)));
+enum confirm_default { CONFIRM_NO, CONFIRM_YES, CONFIRM_NO_DEFAULT };
+
+/* Print a question on standard error and read the answer.  An empty line gives the default, or
+ * repeats the question if there is none.  Anything else except yes is no. */
+bool confirm_ask(enum confirm_default by_default, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+#define confirm_or(is_yes, ...) confirm_ask((is_yes) ? CONFIRM_YES : CONFIRM_NO, __VA_ARGS__)
 #define confirm(...) confirm_or(false, __VA_ARGS__)
 
 #endif

@@ -14,9 +14,11 @@ import pytest
 import machine
 from adopting import mounted, put
 from computers import Computer
-from devices import PATIENCE, eventually, read, write
-from released import Released, Released020, Released030
+from devices import PATIENCE, eventually, pair, read, same, skip, write
+from harness import Image
+from released import Released, Released020, Released030, Released040
 from terminal import Terminal
+from watching import make_conflicts
 
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
 
@@ -70,7 +72,7 @@ def existing_files_need_their_own_yes(make):
     put(b.dir, {"Documents/private": b"1", "Music/song": b"2"})
     create(b, keys="Mine")
     inviting, joining = start_pairing(a, b)
-    joining.answer("", "y").accept_defaults().finish()
+    joining.answer("").expect("Answer yes or no").answer("n", "y").accept_defaults().finish()
     assert '"docs", "keys", "music" as admin?' in inviting.finish()
     assert folders_of(b) == {"docs": ("Documents-2", True), "keys": ("Mine", True),
                              "keys-2": ("keys-2", True), "music": ("Music", True)}
@@ -148,6 +150,57 @@ def printed_invitations(make):
         finally:
             serving.terminate()
             serving.wait(PATIENCE)
+
+
+@pytest.mark.slow(2)
+def a_list_is_pasted_at_the_prompt(make):
+    """It brings the sizes and places.  Scripts and the last release use the folders' names."""
+    a, b = make("alpha"), make("beta")
+    create(a, docs="My Documents", music="Music")
+    eventually(lambda: not any(f["files_unsealed"] for f in a.json("status")["folders"]))
+    line = a.run("invite", "--all", "--print", "--uses", "3").strip()
+    os.makedirs(b.dir, exist_ok=True)
+    joining = Terminal(b, "join", cwd=b.dir).expect("Code: ")
+    joining.type(line[:70] + "\n\n").expect("incomplete or damaged")
+    middle = line.index(" ") + 30
+    joining.type(f"> {line[:70]}\n> {line[70:middle]}\n> {line[middle:]}\n")
+    assert "9 bytes needed" in joining.accept_defaults().finish()
+    assert folders_of(b) == {"docs": ("My Documents", True), "music": ("Music", True)}
+    for device in make("script"), make("old", Released040):
+        device.run("join", *line.split(), device.dir)
+        assert sorted(os.listdir(device.dir)) == ["docs", "music"]
+
+
+@pytest.mark.slow(2)
+def a_keeper_is_offered_its_data_disk(make):
+    Image.need("ext4")
+    if re.search(rb" /\S+ (ext4|xfs|btrfs|zfs|bcachefs|fuse.mergerfs) rw", read("/proc/mounts")):
+        skip("this computer may have a data disk of its own")
+    a = make("alpha")
+    create(a, docs="Documents", music="Music")
+    top = os.path.dirname(a.home)
+    disk = Image(top, "ext4", 400 << 20)
+    with mounted(top + "/nas", "-t", "tmpfs", "-o", "size=70m,mode=700", "tmpfs"):
+        nas = make("nas")
+        words = "join", a.run("invite", "--all", "--print"), "--no-mount"
+        assert disk.dir not in Terminal(nas, *words).answer("n", "n").finish(1)
+        Terminal(nas, *words, "--keep").expect(f"Disk {disk.dir}: ").accept_defaults().finish()
+        assert nas.status("music")["store"] == disk.dir + "/.peerfs-music"
+        nas.stop()
+    disk.unmount()
+
+
+def lists_take_a_folder(make):
+    a, b = pair(make)
+    a.run("create", "music", a.dir + "-music")
+    write(a.path("f"), b"base")
+    same(a, b)
+    make_conflicts(a, b, ["f"])
+    for command in "peers", "devices":
+        assert [member["folder"] for member in a.json(command, "music")["peers"]] == ["music"]
+    assert [len(a.json("conflicts", name)["conflicts"]) for name in (a.dir, "music")] == [1, 0]
+    for command in "peers", "devices", "conflicts":
+        a.run(command, "nothing", code=10)
 
 
 @pytest.mark.slow(2)

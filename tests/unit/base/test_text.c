@@ -202,6 +202,41 @@ static void test_every_cut_of_a_list(void **state)
 	wr_fini(&list);
 }
 
+static void test_hints_survive_wrapping(void **state)
+{
+	static const struct offer offers[] = {
+		{.place = "My F\xc3\xbc/%", .size = UINT64_C(1) << 50, .has_size = true},
+		{.place = "Music"},
+		{.has_size = true}};
+	char hints[ARRAY_LEN(offers) * PASTED_HINT_MAX];
+	const size_t len = (size_t)(pasted_print_hints(offers, ARRAY_LEN(offers), hints) - hints);
+	struct wr list = {0}, text = {0};
+	const size_t first = make_list("/3", &list) + strlen("/3");
+
+	(void)state;
+	assert_string_equal(hints, "/1125899906842624,My%20F%c3%bc%2f%25/,Music/0,/");
+	for (size_t cut = 0; cut < 2 * len; cut++) {
+		const bool is_whole = cut < len;
+
+		wr_reset(&text);
+		wr_raw(&text, list.at, first);
+		wr_raw(&text, hints, cut % len);
+		wr_bytes(&text, bytes_text("\n> "));
+		wr_bytes(&text, bytes_text(is_whole ? hints + cut : ""));
+		wr_bytes(&text, text_after(wr_view(&list), first));
+		assert_int_equal(find(wr_view(&text)), PASTED_FOUND);
+		for (size_t k = 0; k < ARRAY_LEN(offers); k++) {
+			if (!is_whole && !found.at[k].place[0] && !found.at[k].has_size)
+				continue;
+			assert_string_equal(found.at[k].place, offers[k].place);
+			assert_int_equal(found.at[k].size, offers[k].size);
+			assert_int_equal(found.at[k].has_size, offers[k].has_size);
+		}
+	}
+	wr_fini(&list);
+	wr_fini(&text);
+}
+
 static void test_a_list_without_a_count(void **state)
 {
 	struct wr list = {0}, mail = {0};
@@ -248,6 +283,7 @@ int main(void)
 		cmocka_unit_test(test_wrapped_invitations),
 		cmocka_unit_test(test_other_invitations),
 		cmocka_unit_test(test_every_cut_of_a_list),
+		cmocka_unit_test(test_hints_survive_wrapping),
 		cmocka_unit_test(test_a_list_without_a_count),
 		cmocka_unit_test(test_codes),
 	};

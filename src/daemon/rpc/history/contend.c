@@ -246,6 +246,10 @@ static enum exits on_conflicts(struct asked *a)
 	struct folder *f;
 
 	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
+		if (a->folder && f != a->folder) {
+			loop_put(a->d->loop, f);
+			continue;
+		}
 		folders_where(a->d, f, &where);
 		field_set(mounts, f->name, tell_text(where.dir));
 		field_set(quarantine, f->name, tell_quarantine(a->d, f));
@@ -1544,7 +1548,7 @@ static enum exits on_resolve(struct asked *a)
 }
 
 const struct method contend_methods[] = {
-	{"conflicts", NAMES_SKIPPED, on_conflicts, KEEPS_DATA},
+	{"conflicts", BY_NAME | OR_ALL | NAMES_SKIPPED, on_conflicts, KEEPS_DATA},
 	{"resolve", 0, on_resolve, KEEPS_DATA},
 	{"resolve_plan", 0, on_resolve, KEEPS_DATA},
 	{"resolve_whole", 0, on_resolve, KEEPS_DATA},

@@ -30,6 +30,11 @@ static enum exits on_folder(struct asked *a)
 static enum exits on_peers(struct asked *a)
 {
 	a->result = tell_peers(a->d);
+	json_t *peers = json_object_get(a->result, "peers");
+
+	for (size_t i = json_array_size(peers); a->name && i-- > 0;)
+		if (!field_is(json_array_get(peers, i), "folder", a->name))
+			(void)json_array_remove(peers, i);
 	return EXIT_DONE;
 }
 
@@ -85,7 +90,7 @@ static enum exits on_metrics(struct asked *a)
 const struct method status_methods[] = {
 	{"status", BY_PATH | OR_ALL, on_status, KEEPS_DATA},
 	{"folder", BY_NAME, on_folder, KEEPS_DATA},
-	{"peers", NAMES_SKIPPED, on_peers, KEEPS_DATA},
+	{"peers", BY_NAME | OR_ALL | NAMES_SKIPPED, on_peers, KEEPS_DATA},
 	{"metrics", 0, on_metrics, KEEPS_DATA},
 	{0},
 };
