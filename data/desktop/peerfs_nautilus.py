@@ -91,18 +91,20 @@ def show_versions(path: str, output: str) -> None:
                         default_width=560, default_height=320, child=Gtk.ScrolledWindow(child=rows),
                         transient_for=Gio.Application.get_default().get_active_window())
 
-    def restore(_button: Any, time_ms: int) -> None:
-        run(["restore", f"--at=@{time_ms / 1000:.3f}", "--", path], lambda _: window.destroy())
+    def restore(_button: Any, version: dict[str, Any]) -> None:
+        run(["restore", f"--id={version['inode']}:{version['version']}", "--", path],
+            lambda _: window.destroy())
 
     for version in json.loads(output).get("versions", [])[:200]:
         when = datetime.datetime.fromtimestamp(version["time_ms"] / 1000)
         row = Gtk.Box()
         row.append(Gtk.Label(hexpand=True, xalign=0, label=(
             f"{when:%x %X}  {version['device']}, {GLib.format_size(version['size'])}")))
-        # A restore goes by time, so it finds only versions that have had the file's name.
-        if version["state"] in ("replaced", "removed", "moved"):
+        if version.get("unfinished"):
+            row.append(Gtk.Label(label="unfinished"))
+        if version["state"] not in ("current", "copy"):
             button = Gtk.Button(label="Restore")
-            button.connect("clicked", restore, version["time_ms"])
+            button.connect("clicked", restore, version)
             row.append(button)
         else:
             row.append(Gtk.Label(label=version["state"]))

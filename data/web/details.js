@@ -51,13 +51,14 @@ function versionRow(version, path) {
       "The version that it replaces stays in the history.",
     verb: "Restore",
   }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });
-  const action = allowed.edits && ["replaced", "removed", "moved"].includes(version.state)
+  const action = allowed.edits && !["current", "copy"].includes(version.state)
     ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
     : badge(version.state, version.state === "current" ? "good" : "");
   const open = () => openPreview(path, version,
     () => [button("Versions", () => openDetails(path)), muted(`Saved ${when}`)]);
   const title = button(when, open, { class: "link", "aria-label": `Open the version of ${when}` });
-  return { key: version.version, cells: [title, name(version.device), bytes(version.size), action] };
+  const size = bytes(version.size) + (version.unfinished ? ", unfinished" : "");
+  return { key: version.version, cells: [title, name(version.device), size, action] };
 }
 
 export function removedRow(entry, dir) {
@@ -69,7 +70,7 @@ export function removedRow(entry, dir) {
       label: ["Restore ", name(entry.name)],
       effect: "It comes back on every device, as it was when it was removed.",
       verb: "Restore",
-    }, ...isMounted(path) && !entry.trashed ? ["undelete", { path: path.hex }] : ["put_back", { path_hex: path.hex }]);
+    }, "put_back", { path_hex: path.hex });
   }
   return {
     key: entry.name_hex,

@@ -37,7 +37,7 @@ export function recentChanges(root, paged, showsHidden) {
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
   const isShown = (text) => text && (showsHidden || !isHidden(text.slice(root.text.length)));
-  const changes = answer.changes.filter(({ path, to }) => isShown(path) || isShown(to));
+  const changes = answer.changes.filter(({ path, to, auxiliary }) => !auxiliary && (isShown(path) || isShown(to)));
   if (!changes.length && !answer.truncated) return empty("file", `No changes in the last ${DAYS} days`);
   return [
     paged(changes, (page) => table("changes", CHANGE_COLUMNS, page.map((one) => changeRow(one, root)))),

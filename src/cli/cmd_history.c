@@ -116,7 +116,13 @@ static enum exits run_changes(const struct call *call)
 static enum exits run_restore(const struct call *call)
 {
 	const char *at = command_value(call, "at"), *to = command_value(call, "to");
+	const char *id = command_value(call, "id");
 
+	if (id && (at || to || command_flag(call, "unreadable")))
+		return client_fail(EXIT_USAGE,
+				   "--id cannot be combined with --at, --to or --unreadable");
+	if (id)
+		return undo_restore_version(call->args[0], id);
 	if (!command_flag(call, "unreadable"))
 		return undo_restore(call->args[0], at, to);
 	if (at || to)
@@ -171,6 +177,7 @@ static const struct command_option restore_options[] = {
 	 "14:03\""},
 	{"to", "DIR", "Put the result into DIR and leave PATH unchanged"},
 	{"unreadable", NULL, "Return all unreadable files in PATH to their last readable version"},
+	{"id", "INODE:VERSION", "Restore the version that has these IDs in \"versions --json\""},
 	{0},
 };
 

@@ -9,7 +9,6 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/when.h"
-#include <fnmatch.h>
 #include <stdlib.h>
 
 #define DEFAULT_SINCE "24h"
@@ -28,19 +27,6 @@ static struct author author_of(const json_t *change)
 	(void)snprintf(author.text, sizeof(author.text), "%.*s%s%.*s", MEMBER_NAME_MAX, person,
 		       person[0] ? "/" : "", MEMBER_NAME_MAX, device);
 	return author;
-}
-
-/* Return true if a change concerns only an editor's lock, swap or probe file. */
-static bool is_editor_file(const json_t *change)
-{
-	static const char *const patterns[] = {".*.sw[a-px]", ".*.swpx",   "4913", ".*.kate-swp",
-					       ".#*",         ".~lock.*#", "~$*"};
-	const char *slash = strrchr(field_text(change, "path"), '/');
-
-	for (size_t i = 0; slash && i < ARRAY_LEN(patterns); i++)
-		if (fnmatch(patterns[i], slash + 1, 0) == 0)
-			return !field_is(change, "type", "dir") && !field_text(change, "to")[0];
-	return false;
 }
 
 static void print_change(const json_t *change, int device_width)
@@ -64,7 +50,7 @@ static void print_changes(const json_t *answer)
 		device_width =
 			MAX(device_width, strlen(author_of(json_array_get(changes, i)).text));
 	for (size_t i = 0; i < count; i++)
-		if (is_editor_file(json_array_get(changes, i)))
+		if (field_flag(json_array_get(changes, i), "auxiliary"))
 			hidden++;
 		else
 			print_change(json_array_get(changes, i), (int)device_width);

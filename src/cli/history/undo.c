@@ -425,6 +425,15 @@ static void report_instant(const json_t *answer, bool outside)
 		output_say("  used the state at %s: the history from the time that you gave is "
 			   "thinned",
 			   wording_time((uint64_t)at_ms).text);
+	const json_int_t start_ms = number(answer, "history_start_ms");
+
+	if (start_ms && outside)
+		output_set("history_start_ms", json_integer(start_ms));
+	if (start_ms)
+		output_warn(
+			"files may be missing, because this device lacks the history before %s: it "
+			"has expired or was erased. Another member may have more.",
+			wording_time((uint64_t)start_ms).text);
 }
 
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
@@ -509,6 +518,35 @@ enum exits undo_restore(const char *path, const char *at, const char *to)
 	free(from);
 	free(dir);
 	return x;
+}
+
+enum exits undo_restore_version(const char *path, const char *id)
+{
+	const char *colon = strchr(id, ':');
+	json_auto_t *answer = NULL;
+	enum exits x = EXIT_DONE;
+
+	if (!colon || id[strspn(id, "0123456789abcdef.:")])
+		return client_fail(
+			EXIT_USAGE,
+			"invalid --id \"%s\": expected INODE:VERSION. To list them, run: "
+			"peerfs versions --json %s",
+			id, output_quote(path));
+	auto_free char *entry = client_entry(path, &x);
+
+	if (!entry)
+		return x;
+	json_t *version =
+		json_pack("{s:s%, s:s}", "inode", id, (size_t)(colon - id), "version", colon + 1);
+
+	x = client_once(false, "put_back", client_path(version, "path", entry), &answer);
+	if (x)
+		return x;
+	if (output_is_json())
+		output_document(answer);
+	else
+		show_restored(entry, answer);
+	return EXIT_DONE;
 }
 
 enum exits undo_restore_unreadable(const char *path)

@@ -11,5 +11,7 @@ enum exits undo_versions(const char *path);
 /* at, to: NULL if not given. */
 enum exits undo_restore(const char *path, const char *at, const char *to);
 enum exits undo_restore_unreadable(const char *path);
+/* Restore the version with an id of the form INODE:VERSION. */
+enum exits undo_restore_version(const char *path, const char *id);
 
 #endif

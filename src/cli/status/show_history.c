@@ -311,13 +311,14 @@ static void print_version(const json_t *version)
 	const uint64_t until_ms = field_number(version, "until_ms");
 	const char *by = field_text(version, "by"), *name = field_text(version, "name");
 
-	output_say("%s  %s, %s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
-		   field_text(version, "device"), format_bytes(size).text,
-		   field_number(version, "local") < size ? " (not on this device)" : "",
-		   field_is(version, "state", "copy") ? "conflict copy"
-						      : field_text(version, "state"),
-		   until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
-		   by[0] ? " by " : "", by);
+	output_say(
+		"%s  %s, %s%s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
+		field_text(version, "device"), format_bytes(size).text,
+		field_number(version, "local") < size ? " (not on this device)" : "",
+		field_flag(version, "unfinished") ? ", unfinished" : "",
+		field_is(version, "state", "copy") ? "conflict copy" : field_text(version, "state"),
+		until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
+		by[0] ? " by " : "", by);
 	if (name[0])
 		output_say("    under the name %s", output_quote(name));
 }
@@ -372,6 +373,8 @@ void show_restored(const char *path, const json_t *answer)
 
 	if (restored)
 		output_say("restored %s as of %s", path, time.text);
+	else if (json_object_get(answer, "history_start_ms"))
+		output_say("found nothing to restore in %s as of %s", path, time.text);
 	else
 		output_say("%s still has the contents that it had at %s: nothing to restore", path,
 			   time.text);

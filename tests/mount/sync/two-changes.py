@@ -28,8 +28,7 @@ def each_change_is_listed_once_with_its_author(make):
             (a, "echo one > d/f", ["created d/f"]),
             (b, "echo two > d/f", ["modified d/f"]),
             (a, "sed -i s/two/three/ d/f", ["modified d/f"]),
-            (b, "cd d; mv f f~; echo four > f; rm f~",
-             ["moved d/f d/f~", "created d/f", "removed d/f~"]),
+            (b, "cd d; mv f f~; echo four > f; rm f~", ["modified d/f"]),
             (b, "ln -s f d/symlink", ["created d/symlink"]),
             (b, "ln d/f link", ["added link"]),
             (a, "mv d/f g", ["moved d/f g"]),
@@ -47,8 +46,8 @@ def each_change_is_listed_once_with_its_author(make):
         assert changes(device) == changes(device, "docs", "--since", "yesterday") == expected
     assert changes(a, "--device", "beta") == [line for line in expected if line.startswith("beta")]
     assert changes(b, b.path("d/f")) == ["alpha created d/f", "beta modified d/f",
-                                         "alpha modified d/f", "beta moved d/f d/f~",
-                                         "beta created d/f", "alpha moved d/f"]
+                                         "alpha modified d/f", "beta modified d/f",
+                                         "alpha moved d/f"]
     assert changes(b, b.path("h")) == ["beta moved g h"]
     assert changes(b, b.path("g")) == ["? added g", "beta moved g h"]
 

@@ -7,11 +7,9 @@ import hashlib
 import importlib
 import os
 import pathlib
-import runpy
 import shutil
 import struct
 import subprocess
-import sys
 import tempfile
 from unittest import mock
 
@@ -19,6 +17,7 @@ import pytest
 
 import units
 from devices import PATIENCE, PEERFS, eventually, pair, read, skip, write
+from extension import load_extension
 from machine import tmpfs
 
 hang = importlib.import_module("two-hang")
@@ -74,14 +73,6 @@ def attribute(path, key):
         return os.getxattr(path, "user.peerfs." + key).decode()
     except OSError:
         return ""
-
-
-def load_extension():
-    gi = mock.Mock()
-    gi.GObject.GObject, gi.Nautilus.InfoProvider, gi.Nautilus.MenuProvider = (
-        type(name, (), {}) for name in "ABC")
-    with mock.patch.dict(sys.modules, {"gi": gi, "gi.repository": gi}):
-        return runpy.run_path(str(DATA / "peerfs_nautilus.py"))
 
 
 @pytest.mark.no_mount

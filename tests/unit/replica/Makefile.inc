@@ -16,6 +16,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_notes \
 	tests/unit/replica/tree/test_notice \
 	tests/unit/replica/tree/test_past \
+	tests/unit/replica/tree/test_saves \
 	tests/unit/replica/tree/test_pins \
 	tests/unit/replica/tree/test_reg \
 	tests/unit/replica/tree/test_rows \

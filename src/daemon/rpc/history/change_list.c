@@ -2,12 +2,10 @@
 /* change_list.c - the newest changes of a walk, as a user thinks of them: see change_list.h */
 #include "daemon/rpc/history/change_list.h"
 #include "base/room.h"
-#include "replica/tree/names.h"
 #include <stdio.h>
 #include <stdlib.h>
 
-#define EVENTS_KEPT (3 * CHANGE_LIST_MAX) /* a save through a temporary file has three */
-#define SAVE_MS 60000 /* the longest life of such a file */
+#define EVENTS_KEPT (2 * CHANGE_LIST_MAX) /* a rename has two */
 
 static int newest_first(const void *a, const void *b)
 {
@@ -86,37 +84,6 @@ static bool is_rename(const struct change_item *from, const struct change_item *
 	       changes_is_same_instant(from->event.stamp.t, to->event.stamp.t);
 }
 
-/* The last item is a rename over another file.  If the renamed file was created for that, replace
- * all its changes by one modification of the target. */
-static void join_save(struct change_list *l)
-{
-	struct change_item save = l->items[l->count - 1];
-	uint32_t first = l->count - 1;
-	const char *slash = strrchr(save.path, '/');
-
-	if (names_is_dated(bytes_text(slash ? slash + 1 : save.path))) /* it resolves a conflict */
-		return;
-	while (first > 0 && l->items[first].event.kind != CHANGES_CREATED) {
-		const struct change_item *earlier = &l->items[--first];
-
-		if (!inode_equal(earlier->event.inode, save.event.inode) ||
-		    earlier->event.stamp.inc != save.event.stamp.inc || earlier->event.replaces ||
-		    strcmp(earlier->path, save.path) != 0 ||
-		    save.event.time_ms - earlier->event.time_ms > SAVE_MS)
-			return;
-	}
-	if (l->items[first].event.kind != CHANGES_CREATED)
-		return;
-	l->items[l->count - 1].to = NULL;
-	while (l->count > first)
-		drop_last(l);
-	save.event.kind = CHANGES_MODIFIED;
-	save.event.replaces = true;
-	save.path = save.to;
-	save.to = NULL;
-	l->items[l->count++] = save;
-}
-
 /* Append an item to the results so far, or merge it into the last one.  This takes its path. */
 static void append(struct change_list *l, struct change_item item)
 {
@@ -124,13 +91,15 @@ static void append(struct change_list *l, struct change_item item)
 	const bool is_same_record = last && inode_equal(last->event.inode, item.event.inode) &&
 				    last->event.stamp.t == item.event.stamp.t;
 
-	if (last && is_rename(last, &item)) {
+	if (last && is_rename(last, &item) && last->event.is_temporary) {
+		item.event.stamp.inc = last->event.stamp.inc;
+		memcpy(item.device, last->device, sizeof(item.device));
+	} else if (last && is_rename(last, &item)) {
 		last->event.kind = CHANGES_MOVED;
 		last->is_outside &= item.is_outside;
 		last->to = item.path;
 		last->event.replaces = item.event.replaces;
-		if (item.event.replaces)
-			join_save(l);
+		last->event.is_auxiliary &= item.event.is_auxiliary;
 		return;
 	}
 	if (item.event.replaces)
@@ -154,7 +123,7 @@ void change_list_finish(struct change_list *l)
 	for (uint32_t i = l->count; i-- > 0;) {
 		const struct change_item item = l->items[i];
 
-		if (!item.is_outside)
+		if (!item.is_outside && !item.event.is_temporary)
 			continue;
 		l->items[i] = l->items[l->count - 1];
 		l->items[l->count - 1] = item;

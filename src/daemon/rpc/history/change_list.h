@@ -3,7 +3,7 @@
  * change_list.h - the newest changes of a walk, as a user thinks of them
  *
  * The history reports each name by itself.  This list joins the two halves of a rename, and shows
- * an editor's save through a temporary file as one modification.
+ * a file that has replaced another as a modification.
  */
 #ifndef CHANGE_LIST_H
 #define CHANGE_LIST_H

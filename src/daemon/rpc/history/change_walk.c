@@ -302,6 +302,8 @@ static json_t *item_json(const struct change_item *item)
 	tell_put(o, "path", item->path);
 	if (item->to)
 		tell_put(o, "to", item->to);
+	if (item->event.is_auxiliary)
+		field_set_flag(o, "auxiliary", true);
 	return o;
 }
 

@@ -19,6 +19,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/lineage.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/view/facts.h"
 #include "replica/tree/write/recreate.h"
 #include <inttypes.h>
@@ -181,7 +182,7 @@ static enum err store(struct job *j, struct bytes text)
 	if ((claim && !field_flag(claim, "mine")) ||
 	    (copy_claim && !field_flag(copy_claim, "mine")))
 		return refuse(j, "another device has claimed it");
-	(void)snprintf(label, sizeof(label), RECALL_MERGING "%x", (unsigned)clock_usec());
+	(void)snprintf(label, sizeof(label), SAVES_MERGING "%x", (unsigned)clock_usec());
 	names[2].len = names_conflict(names[0], hlc_from_ms(clock_wall_ms()), label, temporary);
 	enum err e = regain_save(j->host, &(struct place){file.at, names[2]}, 0600, text, &saved);
 

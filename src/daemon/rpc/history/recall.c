@@ -22,6 +22,8 @@
 #include "folder/tour.h"
 #include "os/clock.h"
 #include "os/ctl.h"
+#include "replica/tree/history/holds.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
 #include <inttypes.h>
 #include <stdlib.h>
@@ -129,7 +131,7 @@ enum err recall_next(struct view *v, const struct past_dir *dir, struct bytes af
 /* Of the versions at a name: at 0: the one before what is shown, or the last; else that of then. */
 static const struct past_version *pick(const struct past_versions *l, uint64_t at)
 {
-	const struct past_version *now = NULL;
+	const struct past_version *now = NULL, *unfinished = NULL;
 
 	for (uint32_t i = 0; i < l->count; i++) {
 		const struct past_version *p = &l->at[i];
@@ -148,9 +150,12 @@ static const struct past_version *pick(const struct past_versions *l, uint64_t a
 		    (now &&
 		     (p->shown_t > now->shown_t || manifest_equal(past_bytes(p), past_bytes(now)))))
 			continue;
-		return p;
+		if (!p->is_unfinished)
+			return p;
+		if (!unfinished) /* a log that stays open has no other kind */
+			unfinished = p;
 	}
-	return NULL;
+	return unfinished;
 }
 
 static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
@@ -173,22 +178,42 @@ static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
 		e = e ? e : ERR_NOENT;
 	} else if (!c->entry.ended) {
 		e = ERR_NOENT; /* there is no earlier one */
-	} else {
-		e = ERR_OK; /* it was removed before it had a version */
+	} else { /* it lost the name before it had a version, as a temporary file may */
+		e = past_version(v, c->entry.inode, past_just_before(c->entry.until.t),
+				 &c->version);
+		e = e == ERR_NOENT ? ERR_OK : e;
 	}
 	past_versions_fini(&l);
 	return e;
 }
 
-/* Find the present entry of a name, if it had another name or parent at that time. */
+/* Find the file of the version that the list of a name has for a time. */
+static bool find_listed(struct view *v, const struct past_dir *dir, struct bytes name, uint64_t at,
+			struct inode_id *ret)
+{
+	struct past_versions l = {0};
+	const struct past_version *p = past_shown_versions(v, dir, name, &l) ? NULL : pick(&l, at);
+	const bool found = p && p->until_ms > hlc_ms(at);
+
+	if (found)
+		*ret = p->inode;
+	past_versions_fini(&l);
+	return found;
+}
+
+/* Find the last entry of a name, if it had another name or parent at that time. */
 static bool find_renamed(struct view *v, struct bytes name, uint64_t at, struct recall_choice *c)
 {
 	struct past_entry now;
 	struct view_attr a;
 
-	if (past_lookup(v, &c->parent, name, PAST_NOW, &now) || now.ended ||
-	    inode_derived(now.inode) || past_stat(v, now.inode, &a) ||
-	    a.made_ns / 1000000 > hlc_ms(at))
+	if (past_lookup(v, &c->parent, name, PAST_NOW, &now) || inode_derived(now.inode))
+		return false;
+	const bool is_listed = now.type == TYPE_FILE && hlc_ms(at) < now.from_ms &&
+			       find_listed(v, &c->parent, name, at, &now.inode);
+
+	if (!is_listed &&
+	    (now.ended || past_stat(v, now.inode, &a) || a.made_ns / 1000000 > hlc_ms(at)))
 		return false;
 	c->entry = now;
 	return true;
@@ -311,6 +336,7 @@ struct ending {
 	uint64_t t;
 	int64_t ms, from_ms;
 	bool by_other_device;
+	bool is_listed; /* by "versions" */
 };
 struct run { /* removals in a directory that is gone */
 	const struct past_entry *top;
@@ -354,8 +380,11 @@ static enum err run_step(struct run *r, struct treewalk *walk, const struct past
 	    a.mtime_ns / 1000000 <= x.until_ms)
 		r->worked_ms = MAX(r->worked_ms, a.mtime_ns / 1000000);
 	(void)node_author(n, x.until.inc, device);
+	struct past_entry listed = x;
+
 	if (!run_add(r, (struct ending){x.until.t, x.until_ms, x.from_ms,
-					strcmp(device, r->device) != 0}))
+					strcmp(device, r->device) != 0,
+					past_skip_temporary(node_view(n), dir, &listed)}))
 		return fail(ERR_NOMEM);
 	if (x.type == TYPE_DIR)
 		(void)treewalk_enter(walk, &x.dir);
@@ -425,7 +454,7 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 	const struct ending first = run_start(&r);
 
 	for (uint32_t i = 0; i < r.count; i++)
-		if (r.at[i].t < first.t &&
+		if (r.at[i].t < first.t && r.at[i].is_listed &&
 		    (!c->left_out++ || c->left_out_ms - r.at[i].ms <= 10 * RUN_PAUSE_MS))
 			c->left_out_ms = r.at[i].ms - 1;
 	c->at = past_just_before(first.t);
@@ -512,6 +541,18 @@ enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct 
 	return x;
 }
 
+/* Return true for the state just before a hold, which keeps it beyond its expiry. */
+static bool is_held(const struct recall_choice *c)
+{
+	struct host *h = c->folder->host;
+
+	host_lock(h);
+	const bool held = holds_begin_between(node_view(host_node(h)), c->at_ms + 1, c->at_ms + 1);
+
+	host_unlock(h);
+	return held;
+}
+
 void recall_add_instant(json_t *o, const struct recall_choice *c)
 {
 	if (c->left_out) {
@@ -522,6 +563,11 @@ void recall_add_instant(json_t *o, const struct recall_choice *c)
 		return;
 	field_set_signed(o, "at_ms", c->at_ms);
 	field_set_flag(o, "thinned", c->thinned);
+	/* An expired version of a file is an error, but an expired name leaves no trace. */
+	const int64_t start_ms = hosthistory_start_ms(c->folder->host);
+
+	if (c->entry.type == TYPE_DIR && c->at_ms < start_ms && !is_held(c))
+		field_set_signed(o, "history_start_ms", start_ms);
 }
 
 /* ---- JSON ---- */
@@ -574,6 +620,8 @@ static json_t *version_json(struct node *n, const struct past_version *p)
 	add_ms(o, "written_ms", p->written_ms);
 	add_author(o, "device", n, p->dot.inc);
 	field_set_text(o, "state", state_text(p->state));
+	if (p->is_unfinished)
+		field_set_flag(o, "unfinished", true);
 	field_set_number(o, "size", size);
 	if (!node_local_bytes(n, past_bytes(p), &local))
 		field_set_number(o, "local", local);
@@ -707,13 +755,13 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, const c
 
 		memcpy(name, x.name, x.name_len);
 		e = past_ended(node_view(n), dir, after, &x);
-		if (!e && x.moved && emptied &&
+		const bool is_listed = !e && past_skip_temporary(node_view(n), dir, &x);
+
+		if (is_listed && x.moved && emptied &&
 		    map_get(emptied, (struct bytes){(const uint8_t *)&x.until.t, sizeof(x.until.t)},
 			    &(struct bytes){0}))
 			x.moved = view_is_shown(node_view(n), x.inode);
-		/* A file made with O_TMPFILE has had a name that no user ever saw. */
-		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
-					bytes_text(NAME_UNNAMED_PREFIX)))
+		if (is_listed)
 			add_ended(n, dir, &x, subdirectory, list);
 		host_yield(f->host);
 	}
@@ -838,7 +886,7 @@ static enum err add_conflict_versions(struct node *n, const struct past_dir *par
 		e = past_next_conflict_name(node_view(n), parent, name, buffer, &other.len);
 		if (e)
 			break;
-		if (memmem(other.at, other.len, RECALL_MERGING, strlen(RECALL_MERGING)))
+		if (memmem(other.at, other.len, SAVES_MERGING, strlen(SAVES_MERGING)))
 			continue;
 		e = past_versions(node_view(n), parent, other, &l);
 		for (uint32_t i = 0; !e && i < l.count; i++)

@@ -14,7 +14,6 @@
 
 #define RECALL_PAGE 256 /* names looked at under one lock */
 #define RECALL_LISTED_MAX 10000 /* names told of a directory */
-#define RECALL_MERGING "~merging-" /* the device in the name of a merge's temporary file */
 /* The wait for a file that is being written to become a version. */
 #define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 
@@ -46,7 +45,8 @@ enum err recall_next(struct view *v, const struct past_dir *dir, struct bytes af
  * was removed; of a directory that was removed, what went with it.  may_go_back allows an
  * earlier moment if the versions at that time were thinned. */
 enum exits recall_choose(struct asked *a, uint64_t at, bool may_go_back, struct recall_choice *ret);
-/* Add to an answer the count of entries left out, or the instant that a time led to. */
+/* Add to an answer the count of entries left out, or the instant that a time led to and whether
+ * the history reaches back to it.  Call it without the lock. */
 void recall_add_instant(json_t *o, const struct recall_choice *c);
 
 /* "inc.op" as hexadecimal numbers. */

@@ -612,6 +612,16 @@ struct walk history_names(struct inode_id parent, struct bytes name)
 	return w;
 }
 
+struct walk history_names_until(struct inode_id parent, struct bytes name, uint64_t t)
+{
+	struct walk w = history_names(parent, name);
+
+	w.begun = true;
+	w.at = w.prefix;
+	rows_key_name(&w.at, (struct name_id){~t, 0, 0});
+	return w;
+}
+
 bool history_read_name(struct view *v, const struct rkey *k, struct bytes value,
 		       struct history_name *h)
 {
@@ -626,6 +636,7 @@ bool history_read_name(struct view *v, const struct rkey *k, struct bytes value,
 	memcpy(h->name, name.at, name.len);
 	struct name_id until = ids_rd_key_name(&r);
 	h->until = (struct stamp){~until.t, until.inc};
+	h->until_op = history_writer_of(v, k, value).op;
 	r = rd_of(value);
 	h->since_ms = (int64_t)rd_u64(&r);
 	h->moved = rd_u8(&r);
@@ -700,6 +711,19 @@ bool history_name_after(struct view *v, struct inode_id parent, struct bytes aft
 	memcpy(ret, name.at, name.len);
 	*len = name.len;
 	return true;
+}
+
+struct dot history_last_removal(struct view *v, struct inode_id id)
+{
+	const struct rkey k = key_inode(ROW_INODE, id);
+	struct history_version removal;
+	auto_inode i = {0};
+	struct bytes value;
+
+	if (!cells_inode(v, id, &i))
+		return rows_peek(v, &k, &value) ? history_writer_of(v, &k, value) : (struct dot){0};
+	history_removal(v, &i, &removal);
+	return removal.ender;
 }
 
 bool history_inode(struct view *v, struct inode_id id, struct inode_row *ret)

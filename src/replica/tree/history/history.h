@@ -44,6 +44,7 @@ struct history_name {
 	bool moved; /* to another place; else removed */
 	uint64_t from_t;
 	struct stamp until; /* inc: who ended it */
+	uint64_t until_op; /* of that record; set when a row is read */
 	int64_t from_ms, until_ms; /* the times of those two records */
 	int64_t since_ms;
 	uint16_t name_len;
@@ -126,8 +127,12 @@ void history_version_fini(struct history_version *h);
 bool history_is_held_base(struct view *v, struct dot version);
 /* Describe the end of a file without names as HISTORY_GONE.  ret->h and ret->raw become empty. */
 void history_removal(struct view *v, const struct inode_row *i, struct history_version *ret);
+/* Return the last removal of an inode without names, or zeros if it is not known. */
+struct dot history_last_removal(struct view *v, struct inode_id id);
 /* Names that ended at a place, the last first. */
 struct walk history_names(struct inode_id parent, struct bytes name);
+/* Start that walk at the last name that ended at or before timestamp t. */
+struct walk history_names_until(struct inode_id parent, struct bytes name, uint64_t t);
 bool history_names_next(struct view *v, struct walk *w, struct history_name *ret);
 /* Decode the row of such a name. */
 bool history_read_name(struct view *v, const struct rkey *k, struct bytes value,

@@ -10,6 +10,7 @@
 #include "codec/hlc.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/place.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/arrival.h"
 #include "replica/tree/view/thin.h"
@@ -19,6 +20,7 @@
 struct stay {
 	struct changes_event start;
 	uint64_t until_t; /* UINT64_MAX if it goes on */
+	bool is_temporary; /* it is not reported */
 };
 
 /* Return true if a record, and therefore each one with a smaller timestamp, is too old. */
@@ -40,7 +42,8 @@ static void report_version(const struct changes_query *q, const struct stay *s,
 					  .type = TYPE_FILE,
 					  .inode = s->start.inode,
 					  .stamp = {version->t, version->dot.inc},
-					  .time_ms = version->time_ms});
+					  .time_ms = version->time_ms,
+					  .is_auxiliary = s->start.is_auxiliary});
 }
 
 /* Report a version of a stay, but hold back the oldest one so far in *oldest. */
@@ -61,20 +64,23 @@ static void report_versions(struct view *v, const struct changes_query *q, const
 	struct walk walk = history_versions(s->start.inode, s->until_t);
 	struct origin oldest = {.t = 0};
 	auto_past old = {0};
+	uint64_t unfinished_t = 0;
 
 	for (uint32_t i = 0; i < inode->heads_count; i++)
 		take_version(q, s, &inode->heads[i].o, &oldest);
 	while (history_versions_next(v, &walk, &old) && old.h.o.t >= s->start.stamp.t &&
 	       !precedes(old.h.o.t, old.h.o.time_ms, q->since_ms))
-		if (!thin_is_thinned(v, &old))
+		if (saves_is_unfinished(v, &old))
+			unfinished_t = old.h.o.t;
+		else if (!thin_is_thinned(v, &old))
 			take_version(q, s, &old.h.o, &oldest);
 	/* old is now the last row that was read, which precedes the stay if any does.  A program
 	 * may rename a new file over an old one before it closes the new one. */
-	const bool is_creation = (s->start.kind == CHANGES_CREATED || s->start.replaces) &&
-				 (!old.h.o.t || old.h.o.t == oldest.t) &&
-				 s->start.time_ms >= q->since_ms &&
-				 inode->born.inc == oldest.dot.inc &&
-				 oldest.time_ms - inode->made_ms <= FIRST_VERSION_MS;
+	const bool is_creation =
+		(s->start.kind == CHANGES_CREATED || s->start.replaces) &&
+		(!old.h.o.t || old.h.o.t == oldest.t || old.h.o.t == unfinished_t) &&
+		s->start.time_ms >= q->since_ms && inode->born.inc == oldest.dot.inc &&
+		oldest.time_ms - inode->made_ms <= FIRST_VERSION_MS;
 
 	if (oldest.t && !is_creation)
 		report_version(q, s, &oldest);
@@ -117,6 +123,8 @@ static void report_stay(struct view *v, const struct changes_query *q, struct st
 {
 	auto_inode inode = {0};
 
+	if (s->is_temporary)
+		return;
 	/* A conflict copy has no row.  It is reported as a version of its file. */
 	if (!s->start.type ||
 	    (!cells_inode(v, s->start.inode, &inode) && !history_inode(v, s->start.inode, &inode)))
@@ -157,20 +165,38 @@ static uint64_t author_of_row(const struct history_name *row)
 	return changes_is_same_instant(row->n.t, row->from_t) ? row->n.inc : 0;
 }
 
-static void report_end(const struct changes_query *q, const struct history_name *row)
+static bool is_auxiliary(struct view *v, const struct history_name *row)
+{
+	return row->type != TYPE_DIR &&
+	       saves_is_auxiliary(v, (struct bytes){row->name, row->name_len}, row->inode);
+}
+
+static void report_end(struct view *v, const struct changes_query *q,
+		       const struct history_name *row, bool is_temporary)
 {
 	report(q, &(struct changes_event){.kind = row->moved ? CHANGES_MOVED : CHANGES_REMOVED,
 					  .type = row->type,
 					  .inode = row->inode,
 					  .stamp = row->until,
-					  .time_ms = row->until_ms});
+					  .time_ms = row->until_ms,
+					  .is_auxiliary = is_auxiliary(v, row),
+					  .is_temporary = is_temporary});
+}
+
+/* Return true if a stay began with a rename over the entry of a row. */
+static bool renames_over(const struct stay *later, const struct history_name *row)
+{
+	return !row->moved && later->start.type == row->type && row->type != TYPE_DIR &&
+	       changes_is_same_instant(row->until.t, later->start.stamp.t);
 }
 
 /* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
- * which is reported once it is known whether it replaced another. */
+ * which is reported once it is known whether it replaced another.  As in past_skip_temporary(),
+ * only the stays after the last real use of a name count as temporary. */
 static void report_ended(struct view *v, const struct changes_query *q, struct walk walk,
-			 struct stay *later)
+			 bool is_in_use, struct stay *later)
 {
+	uint64_t backup_t = 0; /* of a rename that made a temporary backup */
 	struct history_name row;
 
 	while (history_names_next(v, &walk, &row) &&
@@ -179,8 +205,10 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 		if (bytes_prefix((struct bytes){row.name, row.name_len},
 				 bytes_text(NAME_UNNAMED_PREFIX)))
 			return;
-		if (had_left(v, walk, &row))
+		if (had_left(v, walk, &row)) {
+			backup_t = saves_is_temporary(v, &row) ? row.from_t : 0;
 			continue;
+		}
 		if (continues(later, &row)) {
 			later->start.stamp = (struct stamp){row.from_t, author_of_row(&row)};
 			later->start.time_ms = row.from_ms;
@@ -189,22 +217,26 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 		/* The entry outlasted this removal, because another device had changed it. */
 		if (inode_equal(later->start.inode, row.inode) &&
 		    later->start.stamp.t < row.until.t) {
-			report_end(q, &row);
+			report_end(v, q, &row, false);
 			continue;
 		}
-		later->start.replaces = !row.moved && later->start.type == row.type &&
-					row.type != TYPE_DIR &&
-					changes_is_same_instant(row.until.t, later->start.stamp.t);
+		later->start.replaces = row.until.t == backup_t || renames_over(later, &row);
+		const bool is_temporary =
+			!is_in_use && !later->start.replaces && saves_is_temporary(v, &row);
+
 		if (later->start.replaces)
 			later->start.stamp.inc = row.until.inc;
 		else
-			report_end(q, &row);
+			report_end(v, q, &row, is_temporary);
+		is_in_use |= !is_temporary;
 		report_stay(v, q, later);
 		*later = (struct stay){.start = {.type = row.type,
 						 .inode = row.inode,
 						 .stamp = {row.from_t, author_of_row(&row)},
-						 .time_ms = row.from_ms},
-				       .until_t = row.until.t};
+						 .time_ms = row.from_ms,
+						 .is_auxiliary = is_auxiliary(v, &row)},
+				       .until_t = row.until.t,
+				       .is_temporary = is_temporary};
 	}
 }
 
@@ -233,10 +265,13 @@ enum err changes_of_name(struct view *v, const struct past_dir *dir, const struc
 						     .inode = entry->inode,
 						     .stamp.t = entry->from_t,
 						     .time_ms = entry->from_ms};
+	if (!entry->ended && entry->type != TYPE_DIR)
+		later.start.is_auxiliary = saves_is_auxiliary(v, past_name(entry), entry->inode);
 	if (!entry->ended && entry->from_ms >= query->since_ms)
 		later.start.stamp.inc = author_of_name(v, dir, entry);
 	for (uint32_t i = 0; i < dir->count; i++)
-		report_ended(v, query, history_names(dir->at[i], past_name(entry)), &later);
+		report_ended(v, query, history_names(dir->at[i], past_name(entry)), !entry->ended,
+			     &later);
 	report_stay(v, query, &later);
 	return v->bad;
 }

@@ -28,6 +28,9 @@ struct changes_event {
 	/* For CHANGES_CREATED and CHANGES_ADDED: another entry lost the name in the same instant.
 	 * That removal is not reported. */
 	bool replaces;
+	bool is_auxiliary; /* saves_is_auxiliary() */
+	/* The end of a temporary name.  It is reported only to give the author of its rename. */
+	bool is_temporary;
 };
 
 /* Return true if two records, in this order, may belong to one operation.  Its records have
@@ -44,7 +47,8 @@ struct changes_query {
 };
 
 /* Report the changes of one name in a directory, in no particular order.  entry is the result of a
- * lookup at PAST_NOW.  A file's first version counts as part of its creation. */
+ * lookup at PAST_NOW.  A file's first version counts as part of its creation.  The temporary files
+ * and unfinished versions of a save are left out (saves.h). */
 enum err changes_of_name(struct view *v, const struct past_dir *dir, const struct past_entry *entry,
 			 const struct changes_query *query) MUST_USE;
 

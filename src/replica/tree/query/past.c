@@ -15,6 +15,7 @@
 #include "replica/tree/history/holds.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include "replica/tree/view/arrival.h"
@@ -445,6 +446,37 @@ enum err past_ended(struct view *v, const struct past_dir *dir, struct bytes aft
 	return ERR_OK;
 }
 
+bool past_skip_temporary(struct view *v, const struct past_dir *dir, struct past_entry *entry)
+{
+	struct past_entry now = {.type = 0};
+	struct history_name h;
+	bool found = false;
+
+	assert(entry->ended);
+	begin(v);
+	if (entry->type == TYPE_DIR)
+		return true;
+	if (saves_is_auxiliary(v, past_name(entry), entry->inode))
+		return false;
+	if (shown_at(v, dir, past_name(entry), &now))
+		return true;
+	for (uint32_t k = 0; k < dir->count; k++) {
+		struct walk w = history_names(dir->at[k], past_name(entry));
+
+		for (uint32_t n = 0; n < PAST_VERSIONS_MAX && history_names_next(v, &w, &h); n++) {
+			if (saves_is_temporary(v, &h))
+				continue;
+			if (!found || stamp_compare(h.until, entry->until) > 0)
+				take_ended(entry, &h);
+			found = true;
+			break;
+		}
+	}
+	if (entry->type == TYPE_DIR)
+		dir_add(&entry->dir, entry->inode);
+	return found;
+}
+
 /* ---- attributes ---- */
 
 /* A copy that was dropped has no registers of its own: it is a version of a file, and has that
@@ -731,35 +763,31 @@ enum err past_content(struct view *v, struct inode_id inode, struct dot dot,
 	return ancestor_version(v, inode, dot, &h) ? give(v, &h, ret) : absent(v);
 }
 
-static bool listed(const struct past_versions *l, struct inode_id inode, struct dot dot)
+static struct past_version *listed(const struct past_versions *l, struct inode_id inode,
+				   struct dot dot)
 {
 	for (uint32_t k = 0; k < l->count; k++)
 		if (inode_equal(l->at[k].inode, inode) && dot_compare(l->at[k].dot, dot) == 0)
-			return true;
-	return false;
+			return &l->at[k];
+	return NULL;
 }
-
-enum earlier { /* which of the versions that ended before a file came to a name are listed */
-	       EARLIER_ALL,
-	       EARLIER_WITH_CONTENTS, /* a temporary file starts empty */
-	       EARLIER_NONE
-};
 
 struct stay { /* of an inode at the name whose versions are listed */
 	struct inode_id inode;
 	uint64_t from_t, until_t;
 	int64_t from_ms;
 	const struct history_name *gone; /* NULL: it is there */
-	enum earlier earlier;
+	bool only_shown; /* for past_shown_versions() */
+	uint64_t past_t; /* with only_shown: versions that were replaced before this are left out */
 };
 
-static bool is_left_out(const struct stay *s, const struct history_version *h)
+static bool is_left_out(const struct stay *s, const struct history_version *h, bool is_unfinished)
 {
-	if (h->end != HISTORY_REPLACED || h->until_t >= s->from_t)
+	if (!s->only_shown || h->end != HISTORY_REPLACED)
 		return false;
-	if (s->earlier == EARLIER_WITH_CONTENTS)
-		return manifest_size(h->h.content) == 0;
-	return s->earlier == EARLIER_NONE;
+	if (h->until_t < s->past_t)
+		return true;
+	return is_unfinished && manifest_size(h->h.content) == 0;
 }
 
 /* A version could be seen at the name once both were there, unless it had ended before. */
@@ -770,15 +798,30 @@ static uint64_t seen_since(const struct stay *s, const struct history_version *h
 	return MAX(h->h.o.t, s->from_t);
 }
 
+static void set_shown(struct past_version *p, const struct stay *s, const struct history_version *h)
+{
+	p->shown_t = seen_since(s, h);
+	p->shown_ms = p->shown_t == p->t ? p->written_ms : s->from_ms;
+}
+
 static void list_add(struct view *v, struct past_versions *l, const struct history_version *h,
 		     const struct stay *s, enum past_state state)
 {
-	if (v->bad || thin_is_thinned(v, h) || listed(l, h->inode, h->h.o.dot))
+	if (v->bad || thin_is_thinned(v, h))
 		return;
-	if (is_left_out(s, h))
-		return;
-	struct past_version *p = rows_grow(v, l->at, l->count, &l->room, sizeof(*l->at));
+	const bool is_unfinished =
+		s->only_shown && h->until_t <= s->until_t && saves_is_unfinished(v, h);
 
+	if (is_left_out(s, h, is_unfinished))
+		return;
+	struct past_version *p = listed(l, h->inode, h->h.o.dot);
+
+	/* The removal of a backup splits one stay into adjoining ones (move_inherit()). */
+	if (p && s->only_shown && s->from_t < p->shown_t && s->until_t >= p->shown_t)
+		set_shown(p, s, h);
+	if (p)
+		return;
+	p = rows_grow(v, l->at, l->count, &l->room, sizeof(*l->at));
 	if (!p)
 		return;
 	l->at = p;
@@ -788,8 +831,8 @@ static void list_add(struct view *v, struct past_versions *l, const struct histo
 		return;
 	l->count++;
 	p->state = state;
-	p->shown_t = seen_since(s, h);
-	p->shown_ms = p->shown_t == p->t ? p->written_ms : s->from_ms;
+	p->is_unfinished = is_unfinished;
+	set_shown(p, s, h);
 	if (s->gone && (state == PAST_REMOVED || state == PAST_MOVED)) {
 		p->until_ms = s->gone->until_ms;
 		p->by = s->gone->until.inc;
@@ -849,27 +892,61 @@ static int later_first(const void *a, const void *b)
 				 (struct stamp){x->t, x->dot.inc});
 }
 
-/* Return the timestamp at which a file first left a name, or UINT64_MAX. */
-static uint64_t first_departure(struct view *v, const struct past_dir *dir, struct bytes name)
+/* Return true if a stay began by replacing a file, or soon after one had left the name. */
+static bool is_replacement(struct view *v, const struct past_dir *dir, struct bytes name,
+			   const struct stay *s)
 {
-	uint64_t first_t = UINT64_MAX;
 	struct history_name h;
 
-	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
-		struct walk w = history_names(dir->at[k], name);
+	for (uint32_t k = 0; k < dir->count; k++) {
+		struct walk w = history_names_until(dir->at[k], name, s->from_t);
 
-		while (history_names_next(v, &w, &h))
-			if (h.type == TYPE_FILE)
-				first_t = MIN(first_t, h.until.t);
+		if (history_names_next(v, &w, &h) && h.type == TYPE_FILE &&
+		    s->from_ms - h.until_ms <= SAVES_STEP_MS)
+			return true;
 	}
-	return first_t;
+	return false;
 }
 
-static enum earlier choose_earlier(bool only_shown, bool is_first_file)
+/* List a stay at an unused name, with what the file's former name had shown.  n is its name id. */
+static void list_with_past(struct view *v, struct past_versions *l, struct stay s, struct name_id n)
 {
-	if (!only_shown)
-		return EARLIER_ALL;
-	return is_first_file ? EARLIER_WITH_CONTENTS : EARLIER_NONE;
+	struct saves_predecessors earlier = {0};
+
+	if (n.t < s.from_t && !inode_derived(s.inode)) /* a conflict copy shares its file's id */
+		saves_list_predecessors(v, n, s.inode, s.from_t, &earlier);
+	s.past_t = earlier.count ? earlier.at[0].until.t : 0;
+	list_stay(v, l, &s);
+	for (uint32_t k = 0; k < earlier.count && l->count < PAST_VERSIONS_MAX; k++) {
+		const struct saves_predecessor *file = &earlier.at[k];
+		const struct history_name end = {.until = file->until, .until_ms = file->until_ms};
+		struct stay before = {.inode = file->inode,
+				      .until_t = end.until.t,
+				      .gone = &end,
+				      .only_shown = true};
+
+		if (k + 1 < earlier.count) {
+			before.past_t = before.from_t = file[1].until.t;
+			before.from_ms = file[1].until_ms;
+		}
+		list_stay(v, l, &before);
+	}
+	free(earlier.at);
+}
+
+static void list_file(struct view *v, const struct past_dir *dir, struct bytes name,
+		      const struct stay *s, struct past_versions *l)
+{
+	auto_showing now = {0};
+
+	if (!s->only_shown || is_replacement(v, dir, name, s))
+		list_stay(v, l, s);
+	else if (s->gone)
+		list_with_past(v, l, *s, s->gone->n);
+	else if (!place_find(v, s->inode, &now))
+		list_with_past(v, l, *s, now.s.n);
+	else
+		list_stay(v, l, s);
 }
 
 static enum err list_versions(struct view *v, const struct past_dir *dir, struct bytes name,
@@ -879,24 +956,22 @@ static enum err list_versions(struct view *v, const struct past_dir *dir, struct
 	struct history_name h;
 
 	begin(v);
-	const uint64_t first_t = only_shown ? first_departure(v, dir, name) : 0;
-
 	if (shown_at(v, dir, name, &now) && now.type == TYPE_FILE)
-		list_stay(v, ret,
+		list_file(v, dir, name,
 			  &(struct stay){now.inode, now.from_t, UINT64_MAX, now.from_ms, NULL,
-					 choose_earlier(only_shown, first_t == UINT64_MAX)});
+					 only_shown, now.from_t},
+			  ret);
 	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
 		struct walk w = history_names(dir->at[k], name);
 
 		while (ret->count < PAST_VERSIONS_MAX && history_names_next(v, &w, &h)) {
 			const bool is_listed = !only_shown && inode_equal(h.inode, now.inode);
-			const enum earlier earlier =
-				choose_earlier(only_shown, first_t == h.until.t);
 
 			if (h.type == TYPE_FILE && !is_listed)
-				list_stay(v, ret,
+				list_file(v, dir, name,
 					  &(struct stay){h.inode, h.from_t, h.until.t, h.from_ms,
-							 &h, earlier});
+							 &h, only_shown, h.from_t},
+					  ret);
 		}
 	}
 	if (v->bad || !ret->count)

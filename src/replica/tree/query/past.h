@@ -80,6 +80,9 @@ enum err past_before(struct view *v, const struct past_dir *dir, struct bytes na
 /* The first name > after in dir that something ended at, and what ended there last. */
 enum err past_ended(struct view *v, const struct past_dir *dir, struct bytes after,
 		    struct past_entry *ret) MUST_USE;
+/* Go back from a result of past_ended() to the last entry at its name that was not an auxiliary or
+ * temporary file (saves.h).  Returns false if there is none. */
+bool past_skip_temporary(struct view *v, const struct past_dir *dir, struct past_entry *entry);
 
 /* Return true for a conflict copy that ended without becoming a file, and find its version. */
 bool past_was_copy(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot);
@@ -107,6 +110,7 @@ struct past_version { /* a zeroed struct is none; past_version_fini() */
 	int64_t written_ms, shown_ms; /* the times of t and shown_t */
 	int64_t mtime_ns;
 	enum past_state state;
+	bool is_unfinished; /* past_shown_versions(): the next version continues its save */
 	int64_t until_ms; /* when it ended, by the clock of who ended it; 0: it did not */
 	uint64_t by; /* incarnation that ended it; 0: unknown */
 	uint8_t *content; /* encoded manifest; owned */
@@ -128,7 +132,8 @@ struct past_versions { /* shown_t falling; past_versions_fini() */
 enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes name,
 		       struct past_versions *ret) MUST_USE;
 /* Like past_versions(), but list what the name has shown, as users expect.  A file keeps the
- * versions from before its rename only if the name was unused. */
+ * versions from before its rename only if the name was unused.  The empty version with which a
+ * save begins is left out. */
 enum err past_shown_versions(struct view *v, const struct past_dir *dir, struct bytes name,
 			     struct past_versions *ret) MUST_USE;
 void past_versions_fini(struct past_versions *l);

@@ -265,14 +265,11 @@ static bool had_conflict_name(struct view *v, struct inode_id file)
  */
 static void note_name_taken(struct view *v, const struct record *r)
 {
-	struct walk w = history_names(r->link.place.parent, r->link.place.name);
+	struct walk w = history_names_until(r->link.place.parent, r->link.place.name, r->t);
 	struct history_name old;
 	auto_inode i = {0};
 	struct save other;
 
-	w.begun = true;
-	w.at = w.prefix;
-	rows_key_name(&w.at, (struct name_id){~r->t, 0, 0});
 	do {
 		if (!history_names_next(v, &w, &old) || old.until.t + RENAME_RECORDS_MAX < r->t)
 			return;
@@ -406,6 +403,16 @@ bool thin_was_saved_over(struct view *v, struct inode_id inode)
 	struct save save;
 
 	return get_save(v, inode, &save);
+}
+
+void thin_find_save(struct view *v, struct inode_id inode, struct stamp *record, int64_t *time_ms)
+{
+	struct save save;
+
+	if (!get_save(v, inode, &save))
+		return;
+	*record = save.end.by;
+	*time_ms = save.end.time_ms;
 }
 
 bool thin_may_affect(struct view *v, int64_t time_ms)

@@ -60,6 +60,8 @@ bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms
 bool thin_is_thinned(struct view *v, const struct history_version *h);
 /* Return true if a newer file was renamed over this one. */
 bool thin_was_saved_over(struct view *v, struct inode_id inode);
+/* Find the record that did so, and its time.  Otherwise, the results are unchanged. */
+void thin_find_save(struct view *v, struct inode_id inode, struct stamp *record, int64_t *time_ms);
 /* Return false if no version that lived at this time can have been thinned. */
 bool thin_may_affect(struct view *v, int64_t time_ms);
 

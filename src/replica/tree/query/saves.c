@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: MIT
+/*
+ * saves.c - recognize the steps of a save in the history: see saves.h
+ *
+ * Programs save in three ways:
+ *
+ *	in place	Truncate the file and write it.  A pause leaves an unfinished version.
+ *	by rename	Write a temporary file and rename it over the old one.
+ *	with a backup	Rename the old file, write a new one, and remove the old one.
+ *
+ * In doubt, a version counts as a save and a removal as a deletion.  A row too many hides nothing.
+ */
+#include "replica/tree/query/saves.h"
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "replica/tree/merge/link_summary.h"
+#include "replica/tree/merge/place.h"
+#include "replica/tree/names.h"
+#include "replica/tree/rows.h"
+#include "replica/tree/times.h"
+#include "replica/tree/view/thin.h"
+#include <stdlib.h>
+
+#define IDLE_MS 1900 /* an open file gets a version after two idle seconds */
+#define LOCK_BYTES_MAX 1024
+
+static bool find_inode(struct view *v, struct inode_id id, struct inode_row *ret)
+{
+	return cells_inode(v, id, ret) || history_inode(v, id, ret);
+}
+
+static bool is_shown(struct view *v, struct inode_id id)
+{
+	auto_showing s = {0};
+
+	return place_find(v, id, &s) == ERR_OK;
+}
+
+/* Find the latest version of a file with a timestamp up to t. */
+static bool find_version(struct view *v, struct inode_id file, uint64_t t,
+			 struct history_version *ret)
+{
+	struct walk w = history_versions(file, t);
+	auto_inode i = {0};
+
+	if (!cells_inode(v, file, &i) || !i.heads_count || i.heads[0].o.t > t)
+		return history_versions_next(v, &w, ret);
+	history_head(v, &i, 0, ret);
+	return true;
+}
+
+/* ---- versions ---- */
+
+/* Return true if a version was committed because its program paused.  A close commits at once. */
+static bool was_left_open(struct view *v, const struct history_version *h)
+{
+	const int64_t delay_ms = hlc_ms(h->h.o.t) - h->h.mtime_ns / 1000000;
+	auto_past previous = {0};
+
+	if (delay_ms < IDLE_MS || delay_ms > SAVES_STEP_MS)
+		return false;
+	/* A restored version has an old modification time too. */
+	return !find_version(v, h->inode, h->h.o.t - 1, &previous) ||
+	       previous.h.mtime_ns <= h->h.mtime_ns;
+}
+
+/* Return false if the manifests show that the second file is not the first with bytes appended. */
+static bool may_extend(struct bytes first, struct bytes second)
+{
+	struct manifest a, b;
+
+	if (manifest_decode(first, &a) || manifest_decode(second, &b) || a.size >= b.size)
+		return false;
+	if (a.is_inline && b.is_inline)
+		return bytes_prefix(b.data, a.data);
+	if (a.is_inline || b.is_inline || a.depth != b.depth)
+		return true;
+	for (uint32_t k = 0; k + 1 < a.count; k++)
+		if (k == b.count || memcmp(&a.at[k].id, &b.at[k].id, sizeof(a.at[k].id)) != 0)
+			return false;
+	return true;
+}
+
+/* Return true if next has brought back the version before h, as "restore" does. */
+static bool was_undone(struct view *v, const struct history_version *h, const struct head *next)
+{
+	auto_past previous = {0};
+
+	return next->mtime_ns < h->h.mtime_ns &&
+	       find_version(v, h->inode, h->h.o.t - 1, &previous) &&
+	       manifest_equal(previous.h.content, next->content);
+}
+
+bool saves_is_unfinished(struct view *v, const struct history_version *h)
+{
+	auto_past next = {0};
+
+	if (h->end != HISTORY_REPLACED || h->by != h->h.o.dot.inc)
+		return false;
+	const bool is_empty = manifest_size(h->h.content) == 0;
+	const bool is_brief = h->until_ms - h->h.o.time_ms <= SAVES_STEP_MS;
+
+	/* A command may take hours for its first byte, and some programs close the empty file. */
+	if (is_empty && !is_brief && !was_left_open(v, h))
+		return false;
+	/* A program that keeps its document open also pauses after each complete save. */
+	if (!is_empty && !(is_brief && was_left_open(v, h)))
+		return false;
+	if (!find_version(v, h->inode, h->until_t, &next) ||
+	    dot_compare(next.h.o.dot, h->ender) != 0)
+		return false;
+	return may_extend(h->h.content, next.h.content) && !was_undone(v, h, &next.h);
+}
+
+/* ---- names ---- */
+
+/* Match a pattern with at most one asterisk. */
+static bool matches(struct bytes name, const char *pattern)
+{
+	const struct bytes all = bytes_text(pattern);
+	const uint8_t *star = memchr(all.at, '*', all.len);
+
+	if (!star)
+		return bytes_equal(name, all);
+	const size_t head = (size_t)(star - all.at), tail = all.len - head - 1;
+
+	return name.len >= head + tail && memcmp(name.at, all.at, head) == 0 &&
+	       memcmp(name.at + name.len - tail, star + 1, tail) == 0;
+}
+
+static bool is_merge_result(struct bytes name)
+{
+	for (struct bytes rest = name; rest.len; rest.at++, rest.len--)
+		if (bytes_prefix(rest, bytes_text(SAVES_MERGING)))
+			return names_is_dated(name);
+	return false;
+}
+
+bool saves_is_auxiliary(struct view *v, struct bytes name, struct inode_id inode)
+{
+	static const struct {
+		const char *pattern;
+		uint64_t max_size; /* a larger file is the user's own */
+	} kinds[] = {
+		{".*.swp", UINT64_MAX}, /* vim */
+		{".*.swo", UINT64_MAX},
+		{".*.swn", UINT64_MAX},
+		{".*.swx", 0},
+		{".*.swpx", 0},
+		{"4913", 0},
+		{".*.kate-swp", UINT64_MAX},
+		{".#*", LOCK_BYTES_MAX}, /* Emacs */
+		{"#*#", UINT64_MAX},
+		{".~lock.*#", LOCK_BYTES_MAX}, /* LibreOffice */
+		{"~$*", LOCK_BYTES_MAX}, /* Microsoft Office */
+		{NAME_UNNAMED_PREFIX "*", UINT64_MAX}, /* O_TMPFILE */
+		{".peerfs-sides", UINT64_MAX}, /* resolve --whole */
+	};
+	auto_past last = {0};
+
+	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
+		if (matches(name, kinds[k].pattern))
+			return !find_version(v, inode, UINT64_MAX, &last) ||
+			       manifest_size(last.h.content) <= kinds[k].max_size;
+	return is_merge_result(name);
+}
+
+/* Return true if a file still had a name after the removal in a row. */
+static bool has_outlived(struct view *v, const struct history_name *row)
+{
+	if (is_shown(v, row->inode))
+		return true;
+	const struct dot last = history_last_removal(v, row->inode);
+
+	return last.inc && (last.inc != row->until.inc || last.op > row->until_op);
+}
+
+/* Return true if the removal in a row has completed a save (move_inherit()). */
+static bool is_backup(struct view *v, const struct history_name *row)
+{
+	struct stamp save = {0, 0};
+	int64_t time_ms;
+
+	thin_find_save(v, row->inode, &save, &time_ms);
+	return stamp_compare(save, row->until) == 0;
+}
+
+bool saves_is_temporary(struct view *v, const struct history_name *row)
+{
+	auto_inode i = {0};
+
+	if (row->moved || row->type == TYPE_DIR || row->until_ms - row->from_ms > SAVES_STEP_MS)
+		return false;
+	if (names_is_dated((struct bytes){row->name, row->name_len})) /* a conflict was resolved */
+		return false;
+	if (!find_inode(v, row->inode, &i))
+		return false;
+	if (!has_outlived(v, row))
+		return is_backup(v, row);
+	return i.born.inc == row->until.inc && row->until_ms - i.made_ms <= SAVES_STEP_MS;
+}
+
+/* ---- predecessors ---- */
+
+/* Find when a file was removed.  Once it is collected, that is known exactly only for a save. */
+static bool find_removal(struct view *v, struct inode_id file, struct saves_predecessor *ret)
+{
+	auto_inode i = {0};
+
+	if (!find_inode(v, file, &i) || i.type != TYPE_FILE || is_shown(v, file))
+		return false;
+	const struct link_totals names = link_summary_get(v, file);
+
+	times_touch(&i, names.t, names.wall_ms);
+	*ret = (struct saves_predecessor){
+		file, {i.changed_t, history_last_removal(v, file).inc}, i.wall_ms};
+	thin_find_save(v, file, &ret->until, &ret->until_ms);
+	return true;
+}
+
+static int latest_first(const void *a, const void *b)
+{
+	const struct saves_predecessor *x = a, *y = b;
+
+	return stamp_compare(y->until, x->until);
+}
+
+void saves_list_predecessors(struct view *v, struct name_id n, struct inode_id heir,
+			     uint64_t before_t, struct saves_predecessors *ret)
+{
+	struct walk w = history_formers(n);
+	struct inode_id id;
+
+	assert(!ret->count);
+	while (history_formers_next(v, &w, &id)) {
+		struct saves_predecessor file;
+
+		if (inode_equal(id, heir) || !find_removal(v, id, &file) ||
+		    file.until.t >= before_t)
+			continue;
+		struct saves_predecessor *at =
+			rows_grow(v, ret->at, ret->count, &ret->room, sizeof(*at));
+
+		if (!at)
+			break;
+		ret->at = at;
+		at[ret->count++] = file;
+	}
+	if (ret->count)
+		qsort(ret->at, ret->count, sizeof(*ret->at), latest_first);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * saves.h - recognize the steps of a save in the history
+ *
+ * One save can leave several versions and names, and no record says that they belong together.
+ * Every list of the history asks this module, so that all lists agree.  The answers decide only
+ * what is listed and what "restore" chooses by default.  They never decide what is kept.
+ *
+ * Failures are in v->bad.
+ */
+#ifndef PEERFS_SAVES_H
+#define PEERFS_SAVES_H
+
+#include "replica/tree/history/history.h"
+
+#define SAVES_STEP_MS 60000 /* the longest time between two steps of a save */
+#define SAVES_MERGING "~merging-" /* the device in the name of a merge's temporary file */
+
+/* Return true if a version shows a file in the middle of a save, which the next one continues. */
+bool saves_is_unfinished(struct view *v, const struct history_version *h);
+
+/* Return true for the lock, swap and probe files of editors, and for peerfs's own scratch files. */
+bool saves_is_auxiliary(struct view *v, struct bytes name, struct inode_id inode);
+
+/*
+ * Return true if a removed name was only a step of a save, so that its contents are a version of
+ * another name.  Do not ask about a file that was replaced at this name, or that outlasted the
+ * removal.
+ */
+bool saves_is_temporary(struct view *v, const struct history_name *row);
+
+struct saves_predecessors { /* it starts zeroed; the caller frees at */
+	uint32_t count, room;
+	struct saves_predecessor {
+		struct inode_id inode;
+		struct stamp until; /* of its removal */
+		int64_t until_ms;
+	} * at;
+};
+
+/* List the files that had a name id before heir and before a timestamp, the latest first.  A save
+ * by rename passes the id on to the new file, and a rename to an unused name keeps it. */
+void saves_list_predecessors(struct view *v, struct name_id n, struct inode_id heir,
+			     uint64_t before_t, struct saves_predecessors *ret);
+
+#endif
