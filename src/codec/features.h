@@ -43,8 +43,7 @@
 /* The device sends and understands WIRE_DELTA, WIRE_PULL, WIRE_CONTACTS and WIRE_ACK_INDEX. */
 #define FEATURE_GOSSIP 0x00200000u
 
-/* The device obeys MEMBER_PEOPLE records, and understands a signed JOIN and a CALL for any admin.
- */
+/* The device obeys MEMBER_PEOPLE records, and knows a signed JOIN and a CALL for any admin. */
 #define FEATURE_INVITATIONS 0x00400000u
 
 /* The device sends and understands WIRE_FORWARD. */

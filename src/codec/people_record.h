@@ -22,8 +22,7 @@ enum people_action {
 
 struct people_record {
 	enum people_action action;
-	/* INVITE, CANCEL: the hash of the secret.  APPROVE: that of the record behind the warning.
-	 */
+	/* INVITE, CANCEL: the hash of the secret.  APPROVE: that of the warning's record. */
 	struct hash id;
 	struct device_id key; /* INVITE: people_record_key().  LABEL: the device. */
 	char person[MEMBER_NAME_MAX + 1]; /* INVITE, LABEL; it may be empty */

@@ -100,16 +100,16 @@ enum refuse_code {
 			  */
 };
 
-enum wire_block_state { /* of a block on the sender */
-			WIRE_BLOCK_ABSENT,
-			WIRE_BLOCK_STORED,
-			WIRE_BLOCK_REQUESTED, /* from a distant peer */
-			WIRE_BLOCK_WANTED, /* it is about to be requested, unless a nearby peer
-					      fetches it */
-			WIRE_BLOCK_ASK, /* WANTED, and the receiver answers with its own state */
-			WIRE_BLOCK_PEEK, /* ABSENT, and the receiver answers with its own state */
-			WIRE_BLOCK_BACKLOG, /* a helper is fetching many blocks, such as this one */
-			WIRE_BLOCK_STATES
+/* The state of a block on the sender. */
+enum wire_block_state {
+	WIRE_BLOCK_ABSENT,
+	WIRE_BLOCK_STORED,
+	WIRE_BLOCK_REQUESTED, /* from a distant peer */
+	WIRE_BLOCK_WANTED, /* it is about to be requested, unless a nearby peer fetches it */
+	WIRE_BLOCK_ASK, /* WANTED, and the receiver answers with its own state */
+	WIRE_BLOCK_PEEK, /* ABSENT, and the receiver answers with its own state */
+	WIRE_BLOCK_BACKLOG, /* a helper is fetching many blocks, such as this one */
+	WIRE_BLOCK_STATES
 };
 
 static inline bool wire_block_is_question(enum wire_block_state state)

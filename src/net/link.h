@@ -65,8 +65,7 @@ struct link_up { /* a session that has come up; borrowed for the call */
 	struct device_id who;
 	bool dialled, joining;
 	bool introduction; /* with joining: only WIRE_ROSTER arrives, and nothing can be sent */
-	bool is_stand_in; /* this device joins, and the peer claims to be an admin other than issuer
-			   */
+	bool is_stand_in; /* this device joins, and the peer claims to act for issuer */
 	struct device_id issuer;
 	uint8_t hash[NOISE_HASH]; /* the session's, the same on both sides */
 	const char *addr;

@@ -211,8 +211,7 @@ static enum err read_record(struct people *p, uint32_t position)
 		read_admission(p, record);
 	if (h->m.kind == MEMBER_RETIRE && h->counts)
 		read_removal(p, record);
-	/* The roster skips a revocation after a concurrent retirement, but it still bars the key.
-	 */
+	/* A revocation bars the key even if a concurrent retirement came first. */
 	if (h->m.kind == MEMBER_REMOVE && h->author_is_admin)
 		read_removal(p, record);
 	return read_people_record(p, record);

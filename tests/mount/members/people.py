@@ -60,6 +60,10 @@ def another_admin_lists_cancels_and_admits(make):
     shares(hire, nas, "hello")
     assert not invitations(nas)
     assert "hire, belongs to cat" in nas.run("devices") and "cat/hire" in nas.run("changes")
+    write(hire.path("temporary"), b"saved")
+    os.rename(hire.path("temporary"), hire.path("address"))
+    eventually(lambda: read(nas.path("address")) == b"saved", what="the save")
+    assert nas.json("changes", nas.path("address"))["changes"][0]["person"] == "cat"
 
 
 @pytest.mark.slow(5)

@@ -94,6 +94,7 @@ static void append(struct change_list *l, struct change_item item)
 	if (last && is_rename(last, &item) && last->event.is_temporary) {
 		item.event.stamp.inc = last->event.stamp.inc;
 		memcpy(item.device, last->device, sizeof(item.device));
+		memcpy(item.person, last->person, sizeof(item.person));
 	} else if (last && is_rename(last, &item)) {
 		last->event.kind = CHANGES_MOVED;
 		last->is_outside &= item.is_outside;

@@ -7,8 +7,8 @@
  *  1. After an upgrade, it records the open invitations of its earlier version, so that the other
  *     admins can list and cancel them.
  *  2. If there is another admin, it states once that it supports these records.  "revoke" names
- *     the admins that have not.  A tree rule cannot say that: older releases would ask for
- * upgrades.
+ *     the admins that have not.  A tree rule cannot say that, because older releases would then
+ *     ask for upgrades.
  */
 #include "replica/parts/peers/node_people.h"
 #include "base/cleanup.h"

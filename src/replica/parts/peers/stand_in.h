@@ -11,8 +11,7 @@ struct stand_in {
 	uint64_t session;
 	struct device_id issuer;
 	struct kv *kv;
-	struct roster
-		*roster; /* of the records that the device has sent; NULL: no check is running */
+	struct roster *roster; /* of the records that it has sent; NULL: no check is running */
 	struct wr records; /* the same, listed as in a ROSTER message */
 };
 
