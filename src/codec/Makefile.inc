@@ -10,6 +10,7 @@ libcore_a_SOURCES += \
 	src/codec/card.c src/codec/card.h \
 	src/codec/checkpoint_format.c src/codec/checkpoint_format.h \
 	src/codec/circuit_wire.c src/codec/circuit_wire.h \
+	src/codec/interim.c src/codec/interim.h \
 	src/codec/introduction.c src/codec/introduction.h \
 	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \

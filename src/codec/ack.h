@@ -55,9 +55,18 @@ static inline uint64_t ack_mark(const uint8_t id_or_terms[HASH_LEN])
 	return bytes_get_u64(id_or_terms) | ACK_EXCLUDES;
 }
 
+/* The inc of the first entry of an interim part (codec/interim.h). */
+#define ACK_INTERIM UINT64_C(0xc94e545200000000)
+
+static inline bool ack_is_interim(struct where entry)
+{
+	return (entry.seq & ACK_EXCLUDES) && entry.inc >= ACK_INTERIM &&
+	       entry.inc < ACK_INTERIM + VECTOR_MAX;
+}
+
 static inline bool ack_is_exclusion(struct where entry)
 {
-	return (entry.seq & ACK_EXCLUDES) && entry.inc < ACK_TERMS;
+	return (entry.seq & ACK_EXCLUDES) && entry.inc < ACK_TERMS && !ack_is_interim(entry);
 }
 
 /* Return a number that identifies a signed promise, or 0 if p is NULL or has no vector. */

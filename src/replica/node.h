@@ -334,6 +334,7 @@ struct node_keeping { /* of the folder */
 	uint32_t wanted; /* copies */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */
 	uint32_t current; /* keepers that know the tree as it is here, and have their part of it */
+	uint32_t with_names; /* the same, though they may still be downloading */
 	uint32_t unreachable, silent; /* other keepers: now, and for seven days or more */
 	bool keeps, no_room; /* this device */
 	bool has_promise; /* this helper is a keeper, and a writer has signed for all its changes */

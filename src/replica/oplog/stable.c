@@ -208,6 +208,13 @@ const struct ack_promise *stable_own_promise(const struct stable *st)
 	return &st->promise;
 }
 
+const struct ack_promise *stable_newest_promise(const struct stable *st)
+{
+	if (st->gate.newest.through)
+		return &st->gate.newest;
+	return st->gate.waiting.through ? &st->gate.waiting : &st->promise;
+}
+
 bool stable_has_same_roster(const struct stable *st, const struct device_id *by)
 {
 	const struct said *s = find(st, by);

@@ -70,6 +70,8 @@ uint64_t stable_bucket_ticket(const struct stable *st);
 const struct ack_promise *stable_promise_of(const struct stable *st, const struct device_id *by);
 /* Return the promise of this device's next acknowledgement.  Without one, its vector is NULL. */
 const struct ack_promise *stable_own_promise(const struct stable *st);
+/* The same, or a later promise that waits for the bucket. */
+const struct ack_promise *stable_newest_promise(const struct stable *st);
 /* Return true if a member had this device's roster when it made its latest acknowledgement. */
 bool stable_has_same_roster(const struct stable *st, const struct device_id *by);
 /* Return the changes that a member is known to have applied, or NULL.  The vector is borrowed. */

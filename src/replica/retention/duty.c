@@ -8,7 +8,11 @@
  *
  * Directories wait in a set of their own, and are read while few files are to be looked at.
  *
- * I1  a slot is in use while pieces are awaited for it, or its file is the one in hand
+ * With lanes, a file goes from todo into a backlog (backlog.h).  Each lane has its own file in hand
+ * and its own limit on awaited blocks, so large files cannot keep small ones from being examined.
+ * Other duties use only the first lane.
+ *
+ * I1  a slot is in use while pieces are awaited for it, or its file is in hand
  */
 #include "replica/retention/duty.h"
 #include "base/room.h"
@@ -19,28 +23,36 @@
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
 
 struct slot { /* a file that lacks something */
-	struct inode_id id;
+	struct backlog_ticket ticket; /* without a backlog, only its file is set */
 	uint64_t serial; /* in the order in which the slots were taken, from 1 */
 	uint32_t users; /* I1 */
 	uint32_t next_free;
 	bool failed;
 	bool again; /* not all that it lacks has been wanted */
 };
+struct lane {
+	struct duty *duty;
+	struct backlog_ticket ticket;
+	struct holding_file file; /* in hand, while versions are left of it */
+	size_t version; /* bytes of them that are done with */
+	uint64_t off, file_looks;
+	uint32_t slot;
+	uint32_t awaited, window;
+	bool rests; /* too much is awaited */
+};
 struct duty {
 	struct duty_config c;
 	struct map *todo, *dirs, *failed; /* sets of inodes */
 	struct inode_id dir; /* that is being read; {0, 0}: none */
 	struct wr dir_at;
-	struct holding_file file; /* in hand, while versions are left of it */
-	size_t version; /* bytes of them that are done with */
-	uint64_t off, file_looks;
+	struct backlog *backlog; /* or NULL */
+	struct holding_file added; /* a buffer for the file that enters it */
+	struct lane lanes[LANES];
 	uint64_t reads_until; /* the step ends at this value of kv_disk_reads() */
-	uint32_t slot;
 	struct slot *slots;
 	uint32_t slots_count, slots_room, first_free;
 	uint32_t awaited, slots_used;
 	uint64_t slots_taken;
-	bool rests; /* too much is awaited */
 	enum err lost; /* memory ran out where nobody could be told */
 	uint64_t retry_at, retry_usec;
 	uint64_t failed_changes;
@@ -56,9 +68,16 @@ struct duty *duty_new(const struct duty_config *c)
 	d->todo = map_new();
 	d->dirs = map_new();
 	d->failed = map_new();
-	d->slot = d->first_free = NO_SLOT;
+	assert(c->has_lanes ? !c->once : !c->cover);
+	d->backlog = c->has_lanes ? backlog_new(c->cover != NULL) : NULL;
+	for (uint32_t k = 0; k < LANES; k++) {
+		const uint32_t window = c->has_lanes ? backlog_window(k) : DUTY_WANTS_MAX;
+
+		d->lanes[k] = (struct lane){.duty = d, .slot = NO_SLOT, .window = window};
+	}
+	d->first_free = NO_SLOT;
 	d->retry_at = UINT64_MAX;
-	if (d->todo && d->dirs && d->failed)
+	if (d->todo && d->dirs && d->failed && (d->backlog || !c->has_lanes))
 		return d;
 	duty_free(d);
 	return NULL;
@@ -72,7 +91,10 @@ void duty_free(struct duty *d)
 	map_free(d->dirs);
 	map_free(d->failed);
 	wr_fini(&d->dir_at);
-	wr_fini(&d->file.versions);
+	backlog_free(d->backlog);
+	wr_fini(&d->added.versions);
+	for (uint32_t k = 0; k < LANES; k++)
+		wr_fini(&d->lanes[k].file.versions);
 	free(d->slots);
 	free(d);
 }
@@ -114,14 +136,14 @@ bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id
 	for (uint32_t i = 0; i < d->slots_count; i++) {
 		const struct slot *slot = &d->slots[i];
 
-		if (slot->users && slot->serial > *position &&
+		if (slot->users && !slot->ticket.is_duplicate && slot->serial > *position &&
 		    (!next || slot->serial < next->serial))
 			next = slot;
 	}
 	if (!next)
 		return false;
 	*position = next->serial;
-	*ret = next->id;
+	*ret = next->ticket.file;
 	return true;
 }
 
@@ -150,6 +172,12 @@ const struct map *duty_failed(const struct duty *d)
 	return d->failed;
 }
 
+struct backlog *duty_backlog(const struct duty *d)
+{
+	assert(d->backlog);
+	return d->backlog;
+}
+
 enum err duty_add(struct duty *d, struct inode_id id)
 {
 	duty_forget(d, id);
@@ -161,8 +189,10 @@ enum err duty_add_below(struct duty *d, struct inode_id dir)
 	return set_add(d->dirs, dir);
 }
 
-static enum err slot_take(struct duty *d)
+static enum err slot_take(struct duty *d, struct lane *l)
 {
+	if (l->slot != NO_SLOT)
+		return ERR_OK;
 	if (d->first_free == NO_SLOT) {
 		struct slot *p = room_for_one(d->slots, d->slots_count, &d->slots_room, sizeof(*p));
 		if (!p)
@@ -171,11 +201,23 @@ static enum err slot_take(struct duty *d)
 		p[d->slots_count].next_free = NO_SLOT;
 		d->first_free = d->slots_count++;
 	}
-	d->slots_used++;
-	d->slot = d->first_free;
-	d->first_free = d->slots[d->slot].next_free;
-	d->slots[d->slot] = (struct slot){.id = d->file.id, .serial = ++d->slots_taken, .users = 1};
+	d->slots_used += !l->ticket.is_duplicate;
+	l->slot = d->first_free;
+	d->first_free = d->slots[l->slot].next_free;
+	d->slots[l->slot] =
+		(struct slot){.ticket = l->ticket, .serial = ++d->slots_taken, .users = 1};
 	return ERR_OK;
+}
+
+/* Tell the backlog how an attempt has ended.  Returns false if the file has changed meanwhile. */
+static bool end_ticket(struct duty *d, const struct step *s, const struct backlog_ticket *ticket,
+		       enum backlog_result result)
+{
+	const enum err e = backlog_end(d->backlog, ticket, result, s->now);
+
+	if (e && e != ERR_STALE)
+		d->lost = e;
+	return e != ERR_STALE;
 }
 
 static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
@@ -184,12 +226,19 @@ static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
 
 	if (--slot->users)
 		return;
-	d->slots_used--;
+	d->slots_used -= !slot->ticket.is_duplicate;
 	slot->next_free = d->first_free;
 	d->first_free = k;
 	if (d->c.once && (slot->failed || !slot->again)) /* what came may be evicted by now */
 		return;
-	if (set_add(slot->failed ? d->failed : d->todo, slot->id))
+	if (d->backlog && !slot->failed) {
+		(void)end_ticket(d, s, &slot->ticket,
+				 slot->again ? BACKLOG_AGAIN : BACKLOG_ARRIVED);
+		return;
+	}
+	if (d->backlog && !end_ticket(d, s, &slot->ticket, BACKLOG_FAILED))
+		return;
+	if (set_add(slot->failed ? d->failed : d->todo, slot->ticket.file))
 		d->lost = fail(ERR_NOMEM);
 	d->failed_changes += slot->failed;
 	if (slot->failed && d->retry_at == UINT64_MAX) {
@@ -202,11 +251,13 @@ static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err)
 {
 	const uint32_t k = (uint32_t)(waiter >> 8);
+	struct lane *l = &d->lanes[d->slots[k].ticket.lane];
 
 	d->slots[k].failed |= err && err != ERR_CANCELED;
 	d->slots[k].again |= err == ERR_CANCELED;
 	d->awaited--;
-	d->rests &= d->awaited > DUTY_WANTS_MAX / 4 * 3;
+	l->awaited--;
+	l->rests &= l->awaited > l->window / 4 * 3;
 	slot_leave(d, s, k);
 }
 
@@ -219,9 +270,10 @@ void duty_retry(struct duty *d)
 
 /* ---- looking ---- */
 
-static enum err look_at_piece(void *duty, const struct missing *m)
+static enum err look_at_piece(void *lane, const struct missing *m)
 {
-	struct duty *d = duty;
+	struct lane *l = lane;
+	struct duty *d = l->duty;
 
 	if (m->kind == SEAL_CHUNK && kv_disk_reads(d->c.kv) >= d->reads_until)
 		return ERR_BUSY;
@@ -231,30 +283,32 @@ static enum err look_at_piece(void *duty, const struct missing *m)
 		d->c.relies(d->c.arg, &m->name);
 	if (e != ERR_NOENT)
 		return e;
-	e = d->slot == NO_SLOT ? slot_take(d) : ERR_OK;
+	e = slot_take(d, l);
 	if (e)
 		return e;
-	struct slot *slot = &d->slots[d->slot];
-	e = fetch_want(d->c.fetch, m, d->c.class,
-		       (struct waiter){WAITER_DUTY, (uint64_t)d->slot << 8 | d->c.number});
+	struct slot *slot = &d->slots[l->slot];
+	e = fetch_want(d->c.fetch, m, d->c.class + l->ticket.lane,
+		       (struct waiter){WAITER_DUTY, (uint64_t)l->slot << 8 | d->c.number});
 	slot->users += !e;
 	d->awaited += !e;
+	l->awaited += !e;
+	l->rests = l->awaited >= l->window;
 	slot->failed |= e == ERR_FULL;
 	return e == ERR_EXIST || e == ERR_FULL ? ERR_OK : e;
 }
 
-static bool has_file(const struct duty *d)
+static bool has_file(const struct lane *l)
 {
-	return d->version < d->file.versions.len;
+	return l->version < l->file.versions.len;
 }
 
 /* A node that is here and cannot be read, as a helper had stored it, hides what may be lacking. */
-static enum err go_on_in_file(struct duty *d, struct step *s, uint32_t *looks)
+static enum err go_on_in_file(struct duty *d, struct lane *l, struct step *s, uint32_t *looks)
 {
-	struct rd r = {.at = d->file.versions.at + d->version,
-		       .end = d->file.versions.at + d->file.versions.len};
+	struct rd r = {.at = l->file.versions.at + l->version,
+		       .end = l->file.versions.at + l->file.versions.len};
 	const struct bytes version = rd_bytes(&r, rd_u32(&r));
-	struct mapping_walk w = {look_at_piece, d, d->off, *looks, false};
+	struct mapping_walk w = {look_at_piece, l, l->off, *looks, false};
 	struct manifest m;
 	enum err e = manifest_decode(version, &m);
 
@@ -262,42 +316,72 @@ static enum err go_on_in_file(struct duty *d, struct step *s, uint32_t *looks)
 		e = mapping_walk(d->c.kv, &m, &w);
 	if (e == ERR_BUSY) /* the next step continues at that chunk */
 		e = ERR_OK;
-	d->file_looks += *looks - w.looks;
-	const bool hidden = e == ERR_DAMAGED || (!e && d->file_looks > FILE_LOOKS_MAX) ||
-			    (!e && w.blind && d->slot == NO_SLOT);
+	l->file_looks += *looks - w.looks;
+	const bool hidden = e == ERR_DAMAGED || (!e && l->file_looks > FILE_LOOKS_MAX) ||
+			    (!e && w.blind && l->slot == NO_SLOT);
 	if (hidden)
-		e = d->slot == NO_SLOT ? slot_take(d) : ERR_OK;
+		e = slot_take(d, l);
 	if (e)
 		return e;
 	if (hidden)
-		d->slots[d->slot].failed = true;
-	if (w.blind && d->slot != NO_SLOT)
-		d->slots[d->slot].again = true;
+		d->slots[l->slot].failed = true;
+	if (w.blind && l->slot != NO_SLOT)
+		d->slots[l->slot].again = true;
 	*looks = w.looks;
-	d->off = hidden || w.off >= m.size ? 0 : w.off;
+	l->off = hidden || w.off >= m.size ? 0 : w.off;
 	if (hidden || w.off >= m.size)
-		d->version += 4 + version.len;
-	if (!has_file(d) && d->slot != NO_SLOT) {
-		slot_leave(d, s, d->slot);
-		d->slot = NO_SLOT;
-	}
+		l->version += 4 + version.len;
+	if (has_file(l))
+		return ERR_OK;
+	if (l->slot != NO_SLOT)
+		slot_leave(d, s, l->slot);
+	else if (d->backlog)
+		(void)end_ticket(d, s, &l->ticket, BACKLOG_ARRIVED);
+	l->slot = NO_SLOT;
 	return ERR_OK;
 }
 
-static enum err look_at(struct duty *d, struct inode_id id)
+/* Read the versions that are to be here, which may be none.  A directory is queued. */
+static enum err read_versions(struct duty *d, struct inode_id id, struct holding_file *ret)
 {
 	enum err e = d->c.covers && !d->c.covers(d->c.arg, id) ? ERR_NOENT
-		     : d->c.versions ? d->c.versions(d->c.arg, id, &d->file)
-				     : holding_file(d->c.view, id, &d->file);
+		     : d->c.versions                           ? d->c.versions(d->c.arg, id, ret)
+							       : holding_file(d->c.view, id, ret);
 
-	d->version = e ? d->file.versions.len : 0;
-	d->file_looks = 0;
+	ret->id = id;
+	if (e)
+		wr_reset(&ret->versions);
 	if (e == ERR_ISDIR)
 		return set_add(d->dirs, id);
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-static enum err go_on_in_dir(struct duty *d)
+static enum err take_in_hand(struct duty *d, const struct backlog_ticket *ticket)
+{
+	struct lane *l = &d->lanes[ticket->lane];
+
+	assert(!has_file(l) && l->slot == NO_SLOT);
+	l->ticket = *ticket;
+	l->version = l->file_looks = 0;
+	return read_versions(d, ticket->file, &l->file);
+}
+
+static enum err look_at(struct duty *d, const struct step *s, struct inode_id id)
+{
+	if (!d->backlog)
+		return take_in_hand(d, &(struct backlog_ticket){.file = id});
+	const enum err e = read_versions(d, id, &d->added);
+
+	if (e)
+		return e;
+	const bool asks = d->c.cover && d->added.versions.len;
+
+	duty_forget(d, id);
+	return backlog_add(d->backlog, &d->added,
+			   asks ? d->c.cover(d->c.arg, id) : BACKLOG_UNCOVERED, s->now);
+}
+
+static enum err go_on_in_dir(struct duty *d, const struct step *s)
 {
 	struct inode_id id;
 	enum err e = holding_child(d->c.view, d->dir, &d->dir_at, &id);
@@ -306,15 +390,72 @@ static enum err go_on_in_dir(struct duty *d)
 		d->dir = (struct inode_id){0, 0};
 		return ERR_OK;
 	}
-	e = e ? e : look_at(d, id);
-	if (!e && has_file(d) && d->c.is_complete && d->c.is_complete(d->c.arg, id))
-		d->version = d->file.versions.len;
+	return e ? e : look_at(d, s, id);
+}
+
+static enum err go_on_in_lane(struct duty *d, uint32_t k, struct step *s, uint32_t *looks)
+{
+	struct lane *l = &d->lanes[k];
+	struct backlog_ticket ticket;
+
+	if (has_file(l))
+		return go_on_in_file(d, l, s, looks);
+	enum err e = backlog_take(d->backlog, k, &ticket);
+
+	if (e)
+		return e;
+	e = take_in_hand(d, &ticket);
+	if (!e && !has_file(l)) /* it is no longer pinned or kept */
+		backlog_remove(d->backlog, ticket.file);
 	return e;
+}
+
+static bool is_walking(const struct duty *d)
+{
+	return !inode_none(d->dir) || map_count(d->dirs);
+}
+
+static bool may_look(const struct duty *d)
+{
+	return d->backlog || (!has_file(d->lanes) && !d->lanes[0].rests);
+}
+
+static uint64_t lane_deadline(const struct duty *d, uint32_t k)
+{
+	if (d->lanes[k].rests)
+		return UINT64_MAX;
+	if (has_file(&d->lanes[k]))
+		return 0;
+	if (!d->backlog)
+		return UINT64_MAX;
+	if (is_walking(d) && !backlog_is_express(k)) /* its first file is not known yet */
+		return UINT64_MAX;
+	return backlog_ready_usec(d->backlog, k);
+}
+
+/* Do the most urgent bit of work.  Set *looks to 0 if there is none. */
+static enum err advance(struct duty *d, struct step *s, uint32_t *looks)
+{
+	struct inode_id id;
+
+	if (may_look(d) && set_take(d->todo, &id))
+		return look_at(d, s, id);
+	for (uint32_t k = 0; k < LANES; k++)
+		if (lane_deadline(d, k) <= s->now)
+			return go_on_in_lane(d, k, s, looks);
+	if (may_look(d) && (!inode_none(d->dir) || set_take(d->dirs, &d->dir)))
+		return go_on_in_dir(d, s);
+	*looks = 0;
+	return ERR_OK;
 }
 
 static bool is_looking(const struct duty *d)
 {
-	return has_file(d) || map_count(d->todo) || !inode_none(d->dir) || map_count(d->dirs);
+	for (uint32_t k = 0; k < (d->backlog ? LANES : 1); k++)
+		if (has_file(&d->lanes[k]))
+			return true;
+	return map_count(d->todo) || is_walking(d) ||
+	       (d->backlog && backlog_has_queued(d->backlog));
 }
 
 enum err duty_work(struct duty *d, struct step *s)
@@ -334,19 +475,9 @@ enum err duty_work(struct duty *d, struct step *s)
 		return e;
 	d->reads_until = kv_disk_reads(d->c.kv) + KV_STEP_READS;
 	for (uint32_t looks = DUTY_LOOKS;
-	     !e && looks && !d->rests && view_work(d->c.view) < until &&
-	     kv_disk_reads(d->c.kv) < d->reads_until;
-	     looks -= looks > 0) {
-		if (has_file(d))
-			e = go_on_in_file(d, s, &looks);
-		else if (set_take(d->todo, &id))
-			e = look_at(d, id);
-		else if (!inode_none(d->dir) || set_take(d->dirs, &d->dir))
-			e = go_on_in_dir(d);
-		else
-			break;
-		d->rests = d->awaited >= DUTY_WANTS_MAX;
-	}
+	     !e && looks && view_work(d->c.view) < until && kv_disk_reads(d->c.kv) < d->reads_until;
+	     looks -= looks > 0)
+		e = advance(d, s, &looks);
 	if (!duty_state(d).busy && !map_count(d->failed))
 		d->retry_usec = 0;
 	return e;
@@ -354,7 +485,16 @@ enum err duty_work(struct duty *d, struct step *s)
 
 uint64_t duty_deadline(const struct duty *d)
 {
-	return d->lost || (is_looking(d) && !d->rests) ? 0 : d->retry_at;
+	uint64_t due = d->retry_at;
+
+	if (d->lost || (may_look(d) && (map_count(d->todo) || is_walking(d))))
+		return 0;
+	for (uint32_t k = 0; k < (d->backlog ? LANES : 1); k++) {
+		const uint64_t lane_due = lane_deadline(d, k);
+
+		due = MIN(due, lane_due);
+	}
+	return due;
 }
 
 struct duty_state duty_state(const struct duty *d)

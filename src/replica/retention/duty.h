@@ -11,6 +11,7 @@
 #define DUTY_H
 
 #include "base/map.h"
+#include "replica/retention/backlog.h"
 #include "replica/transfer/fetch.h"
 #include "replica/tree/query/holding.h"
 
@@ -27,11 +28,12 @@ struct duty_config {
 	enum fetch_class class;
 	uint8_t number; /* the low byte of its waiters' ids */
 	bool once; /* nothing is asked for twice */
+	bool has_lanes; /* files are ordered by a backlog, and class is the first of LANES */
 	void *arg;
 	bool (*covers)(void *arg, struct inode_id id); /* it is part of it; NULL: all is */
 	void (*relies)(void *arg, const struct hash *name); /* on a piece that is here */
-	/* Optional: return true if the walk of a directory can skip this file. */
-	bool (*is_complete)(void *arg, struct inode_id file);
+	/* For a keeper, with has_lanes.  A file that its promise covers is skipped. */
+	enum backlog_cover (*cover)(void *arg, struct inode_id file);
 	/* Optional: list the versions to fetch, in place of holding_file(). */
 	enum err (*versions)(void *arg, struct inode_id id, struct holding_file *ret);
 };
@@ -46,6 +48,8 @@ bool duty_has_failed(const struct duty *d, struct inode_id id);
 /* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
 bool duty_next_failed(const struct duty *d, struct inode_id *id);
 const struct map *duty_failed(const struct duty *d); /* all such files, by ids_key() */
+/* Return the backlog of a duty with lanes.  It is up to date unless duty_deadline() is 0. */
+struct backlog *duty_backlog(const struct duty *d);
 /* Find the next file for which blocks are awaited, oldest first.  *position is 0 at first.  Returns
  * false after the last. */
 bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret);

@@ -12,6 +12,7 @@
  *
  * I1  A block is on disk, and is spared by a running collection, before an answer confirms it.
  * I2  A promise is accepted only from a writer, and only for the current generation and terms.
+ * I3  A promise is not replaced by one whose writer knew less.  That writer signs again later.
  */
 #include "replica/retention/helper_keeper.h"
 #include "base/room.h"
@@ -81,7 +82,8 @@ static enum err take_check(struct helper_keeper *h, uint64_t session, const stru
 	check->count = (uint32_t)(m->names.len / HASH_LEN);
 	check->settled = 0;
 	memcpy(check->names, m->names.at, m->names.len);
-	for (uint32_t k = 0; k < check->count; k++) {
+	/* The writer knows which blocks belong to small files, so its order goes first. */
+	for (uint32_t k = check->count; k-- > 0;) {
 		const struct missing block = {.name = check->names[k],
 					      .stored = FETCH_GUESSED_BYTES};
 		enum err e = mapping_has(mirror->kv, &block.name);
@@ -91,6 +93,7 @@ static enum err take_check(struct helper_keeper *h, uint64_t session, const stru
 				       (struct waiter){.kind = WAITER_NONE});
 		if (e && e != ERR_FULL)
 			return e;
+		fetch_advance(mirror->fetch, &block.name);
 	}
 	return ERR_OK;
 }
@@ -108,7 +111,9 @@ static enum err take_promise(struct helper_keeper *h, const struct step *s,
 	struct ack_promise promise = {.through = through};
 
 	ack_promise_set_signature(&promise, m->signature.at);
-	if (vector_get(through, ACK_TERMS) == h->terms) /* I2 */
+	if (vector_get(through, ACK_TERMS) == h->terms && /* I2 */
+	    !keepers_is_outdated(h->c.keepers, &promise,
+				 stable_newest_promise(h->c.stable))) /* I3 */
 		stable_promise(h->c.stable, s, &promise);
 	vector_unref(through);
 	return ERR_OK;

@@ -8,8 +8,10 @@
  * I3  a reachable keeper is online, and a silent one is not
  */
 #include "replica/retention/keepers.h"
+#include "base/cleanup.h"
 #include "base/map.h"
 #include "base/room.h"
+#include "codec/features.h"
 #include "replica/oplog/log_ended.h"
 
 struct keeper {
@@ -24,6 +26,8 @@ struct keeper {
 	struct hash bundles; /* which those are here */
 	bool applied; /* they are applied here */
 	bool excludes; /* it has exclusions */
+	struct interim interim; /* owned; without a vector if it has none */
+	bool is_interim_applied;
 	bool is_helper;
 	bool is_verified, is_signed; /* of a helper: the signature was examined; it is valid */
 };
@@ -46,12 +50,18 @@ struct keepers *keepers_new(const struct keepers_config *c)
 	return k;
 }
 
-static void drop(struct keepers *k, struct keeper *one)
+static void forget_promise(struct keeper *one)
 {
-	map_free(one->words);
 	vector_unref(one->checked);
 	vector_unref(one->checked_at);
 	vector_unref(one->through);
+	interim_fini(&one->interim);
+}
+
+static void drop(struct keepers *k, struct keeper *one)
+{
+	map_free(one->words);
+	forget_promise(one);
 	*one = k->at[--k->count];
 }
 
@@ -303,6 +313,25 @@ static struct hash bundles_of(struct log *l, const struct vector *vec)
 	return sum;
 }
 
+static void check_interim(struct keepers *k, struct keeper *one, const struct ack_promise *p)
+{
+	const enum err e = interim_decode(p, &one->interim);
+
+	one->is_interim_applied = false;
+	one->excludes |= e && e != ERR_NOENT; /* the entries may be exclusions after all */
+	if (e || !vector_covers(one->checked_at, log_ended_bind(k->c.log, one->interim.through)))
+		return;
+	const struct hash bundles = bundles_of(k->c.log, one->interim.through);
+
+	one->is_interim_applied = memcmp(&bundles, &one->interim.bundles, sizeof(bundles)) == 0;
+}
+
+/* Return the latest bundles that the checked promise names. */
+static const struct vector *reach_of(const struct keeper *one)
+{
+	return one->interim.through ? one->interim.through : one->through;
+}
+
 /* Compare a promise with the bundles that are applied here.  Returns false without memory. */
 static bool check_promise(struct keepers *k, struct keeper *one, const struct ack_promise *p)
 {
@@ -321,13 +350,12 @@ static bool check_promise(struct keepers *k, struct keeper *one, const struct ac
 			through->at[through->count++] = p->through->at[n];
 	}
 	one->is_verified &= one->checked == p->through;
-	vector_unref(one->checked);
-	vector_unref(one->checked_at);
-	vector_unref(one->through);
+	forget_promise(one);
 	one->checked = vector_ref(p->through);
 	one->checked_at = vector_ref(applied);
 	one->through = log_ended_bind(k->c.log, through);
 	one->applied = vector_covers(applied, through);
+	check_interim(k, one, p);
 	if (!one->applied)
 		return true;
 	const struct hash bundles = bundles_of(k->c.log, p->through);
@@ -375,6 +403,37 @@ static const struct ack_promise *promised(struct keepers *k, struct keeper *one)
 	return memcmp(&one->bundles, &p->bundles, sizeof(p->bundles)) == 0 ? p : NULL;
 }
 
+static bool interim_covers(struct keepers *k, struct keeper *one, struct inode_id id)
+{
+	const struct holding_rule rule = rule_of(one);
+	struct holding_file file = {0};
+	struct interim_key key;
+
+	if (!one->interim.through || !holding_was_under(k->c.view, id, &rule, one->interim.through))
+		return false;
+	const enum err e = holding_file(k->c.view, id, &file);
+	const bool has_blocks = !e && backlog_key(&file, &key);
+
+	wr_fini(&file.versions);
+	if (e)
+		return e == ERR_ISDIR;
+	return !has_blocks || !interim_is_pending(&one->interim, &key);
+}
+
+/* Tell which part of the checked promise covers a file. */
+static enum backlog_cover cover_of(struct keepers *k, struct keeper *one,
+				   const struct ack_promise *p, struct inode_id id)
+{
+	const struct holding_rule rule = rule_of(one);
+
+	assert(one->checked == p->through);
+	if (!ack_excludes(p, id) && holding_was_under(k->c.view, id, &rule, one->through))
+		return BACKLOG_IN_BASE;
+	if (one->is_interim_applied && interim_covers(k, one, id))
+		return BACKLOG_IN_INTERIM;
+	return BACKLOG_UNCOVERED;
+}
+
 static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enum keepers_hold how)
 {
 	const struct holding_rule rule = rule_of(one);
@@ -382,8 +441,7 @@ static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enu
 
 	if (how == KEEPERS_HAS)
 		return p && one->contact.store < STORE_STOPPED &&
-		       one->contact.check != CHECK_OVERDUE && !ack_excludes(p, id) &&
-		       holding_was_under(k->c.view, id, &rule, one->through);
+		       one->contact.check != CHECK_OVERDUE && cover_of(k, one, p, id);
 	return !device_equal(&one->device, k->c.self) && holding_is_under(k->c.view, id, &rule);
 }
 
@@ -403,9 +461,8 @@ bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d, s
 
 	if (!one || !p || !holds(k, one, file, KEEPERS_SHALL) || !check_promise(k, one, p))
 		return false;
-	const struct holding_rule rule = rule_of(one);
-
-	return !ack_excludes(p, file) && holding_was_under(k->c.view, file, &rule, one->through);
+	return cover_of(k, one, p, file) ||
+	       (!one->is_interim_applied && interim_covers(k, one, file));
 }
 
 uint32_t keepers_count(struct keepers *k, struct inode_id id)
@@ -458,6 +515,21 @@ uint32_t keepers_current(struct keepers *k, bool of_all)
 	return count;
 }
 
+uint32_t keepers_with_names(struct keepers *k)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; n < k->count; n++) {
+		struct keeper *one = &k->at[n];
+
+		if (!is_living(one) || !promised(k, one))
+			continue;
+		count += vector_covers(one->is_interim_applied ? reach_of(one) : one->through,
+				       log_applied(k->c.log));
+	}
+	return count;
+}
+
 uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles)
 {
 	uint32_t count = 0;
@@ -478,7 +550,7 @@ bool keepers_misses(struct keepers *k, const struct device_id *d, struct inode_i
 	const struct ack_promise *p = one ? promised(k, one) : NULL;
 	const struct where entry = ack_exclusion(file);
 
-	if (!p || vector_get(p->through, entry.inc) != entry.seq)
+	if (!p || vector_get(p->through, entry.inc) != entry.seq || cover_of(k, one, p, file))
 		return false;
 	const struct holding_rule rule = rule_of(one);
 	return holding_was_under(k->c.view, file, &rule, one->through);
@@ -525,6 +597,8 @@ static enum err add_exclusions(struct wr *entries, const struct map *missing, ui
 		id = ids_rd_key_inode(&r);
 		const struct where entry =
 			ack_exclusion((struct inode_id){id.inc, by_writer ? 0 : id.op});
+		if (!ack_is_exclusion(entry))
+			return ERR_FULL;
 		wr_raw(entries, &entry, sizeof(entry));
 		if (by_writer)
 			id.op = UINT64_MAX;
@@ -532,12 +606,14 @@ static enum err add_exclusions(struct wr *entries, const struct map *missing, ui
 	return entries->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-/* Sort entries into a vector.  Returns ERR_FULL if two of them collide. */
+/* Sort entries into a vector.  Returns ERR_FULL if they are too many, or two of them collide. */
 static enum err vector_of(struct wr *entries, const struct vector **ret)
 {
 	struct where *at = (void *)entries->at;
 	const uint32_t count = (uint32_t)(entries->len / sizeof(*at));
 
+	if (count > VECTOR_MAX)
+		return ERR_FULL;
 	if (count)
 		qsort(at, count, sizeof(*at), entry_compare);
 	for (uint32_t n = 1; n < count; n++)
@@ -547,33 +623,45 @@ static enum err vector_of(struct wr *entries, const struct vector **ret)
 	return *ret ? ERR_OK : fail(ERR_NOMEM);
 }
 
-/* Make an unsigned promise.  signer is NULL, unless the keeper is a helper. */
-static enum err make_promise(struct keepers *k, const struct keeper *one, const struct map *missing,
-			     const struct device_id *signer, struct ack_promise *ret)
+/* Make a promise of these entries.  signer is NULL, unless the keeper is a helper. */
+static enum err promise_of(struct keepers *k, const struct keeper *one, struct wr *entries,
+			   const struct sign_pair *signer, struct ack_promise *ret)
 {
-	const struct vector *applied = log_applied(k->c.log), *through = NULL;
-	struct wr entries = {0};
+	struct ack_promise p = {.terms = one->terms};
 
-	assert(one && applied && one->is_helper == (signer != NULL));
-	wr_raw(&entries, applied->at, applied->count * sizeof(applied->at[0]));
+	assert(one->is_helper == (signer != NULL));
 	if (signer) {
 		const struct where marks[] = {{ACK_TERMS, ack_mark(one->terms.b)},
-					      {ACK_SIGNER, ack_mark(signer->b)}};
+					      {ACK_SIGNER, ack_mark(signer->pub.b)}};
 
-		wr_raw(&entries, marks, sizeof(marks));
+		wr_raw(entries, marks, sizeof(marks));
 	}
-	const uint32_t count = (uint32_t)(entries.len / sizeof(struct where));
-	const uint32_t room = MIN((uint32_t)KEEPERS_EXCLUSIONS_MAX, VECTOR_MAX - count);
-	enum err e = count > VECTOR_MAX ? ERR_FULL : add_exclusions(&entries, missing, room);
+	enum err e = entries->bad ? fail(ERR_NOMEM) : vector_of(entries, &p.through);
 
-	if (!e)
-		e = vector_of(&entries, &through);
-	wr_fini(&entries);
 	if (e)
 		return e;
-	*ret = (struct ack_promise){
-		.terms = one->terms, .bundles = bundles_of(k->c.log, through), .through = through};
-	return ERR_OK;
+	p.bundles = bundles_of(k->c.log, p.through);
+	e = signer ? ack_promise_sign(&p, signer) : ERR_OK;
+	if (e)
+		vector_unref(p.through);
+	else
+		*ret = p;
+	return e;
+}
+
+static enum err make_promise(struct keepers *k, const struct keeper *one, const struct map *missing,
+			     const struct sign_pair *signer, struct ack_promise *ret)
+{
+	const struct vector *applied = log_applied(k->c.log);
+	auto_wr entries = {0};
+
+	assert(one && applied);
+	wr_raw(&entries, applied->at, applied->count * sizeof(applied->at[0]));
+	const uint32_t count = applied->count + (signer ? 2 : 0);
+	const uint32_t room = MIN((uint32_t)KEEPERS_EXCLUSIONS_MAX, VECTOR_MAX - count);
+	const enum err e = count > VECTOR_MAX ? ERR_FULL : add_exclusions(&entries, missing, room);
+
+	return e ? e : promise_of(k, one, &entries, signer, ret);
 }
 
 enum err keepers_promise(struct keepers *k, const struct map *missing, struct ack_promise *ret)
@@ -581,16 +669,78 @@ enum err keepers_promise(struct keepers *k, const struct map *missing, struct ac
 	return make_promise(k, find(k, k->c.self), missing, NULL, ret);
 }
 
-bool keepers_own_covers(struct keepers *k, const struct ack_promise *p, struct inode_id file)
+enum backlog_cover keepers_own_covers(struct keepers *k, const struct ack_promise *p,
+				      struct inode_id file)
 {
 	struct keeper *own = find(k, k->c.self);
 
 	if (!own || !p->through || !has_terms(own, p) || !check_promise(k, own, p) ||
 	    !own->applied || memcmp(&own->bundles, &p->bundles, sizeof(p->bundles)) != 0)
-		return false;
-	const struct holding_rule rule = rule_of(own);
+		return BACKLOG_UNCOVERED;
+	return cover_of(k, own, p, file);
+}
 
-	return !ack_excludes(p, file) && holding_was_under(k->c.view, file, &rule, own->through);
+/* ---- interim parts ---- */
+
+bool keepers_own_is_applied(struct keepers *k, const struct ack_promise *p)
+{
+	struct keeper *own = find(k, k->c.self);
+
+	if (!own || !p->through || !check_promise(k, own, p) || !own->applied)
+		return false;
+	/* A checkpoint drops the tags of an old base, but later bundles imply earlier ones. */
+	if (own->interim.through)
+		return own->is_interim_applied;
+	return memcmp(&own->bundles, &p->bundles, sizeof(p->bundles)) == 0;
+}
+
+enum err keepers_add_interim(struct keepers *k, const struct keepers_interim *interim,
+			     struct ack_promise *promise)
+{
+	const struct vector *old = promise->through, *applied = log_applied(k->c.log);
+	struct keeper *one = find(k, interim->keeper);
+	auto_wr entries = {0};
+
+	assert(one && applied);
+	/* Release 0.1.0, which has no rules, would no longer count the base. */
+	if (roster_rules_lacking(k->c.roster) & RULE_SEEN_REMOVAL)
+		return ERR_NOTSUP;
+	if (old && !check_promise(k, one, promise))
+		return fail(ERR_NOMEM);
+	if (old && !one->excludes && vector_covers(one->through, applied))
+		return ERR_NOTSUP;
+	for (uint32_t n = 0; old && n < old->count; n++)
+		if (!(old->at[n].seq & ACK_EXCLUDES) || ack_is_exclusion(old->at[n]))
+			wr_raw(&entries, &old->at[n], sizeof(old->at[n]));
+	struct interim part = {.previous = interim->previous,
+			       .bundles = bundles_of(k->c.log, applied),
+			       .through = vector_ref(applied)};
+
+	backlog_ranges(interim->backlog, &part.pending);
+	enum err e = interim_encode(&entries, &part);
+
+	interim_fini(&part);
+	if (e)
+		return e;
+	e = promise_of(k, one, &entries, interim->signer, promise);
+	if (!e)
+		vector_unref(old);
+	return e;
+}
+
+void keepers_end_backlog(struct keepers *k, const struct keepers_interim *interim,
+			 struct ack_promise *promise)
+{
+	bool excludes_writer = false;
+
+	for (uint32_t n = 0; n < promise->through->count; n++) {
+		const struct where entry = promise->through->at[n];
+
+		excludes_writer |= ack_is_exclusion(entry) && entry.seq == ACK_EXCLUDES;
+	}
+	/* Without the interim part, the promise only covers less. */
+	if (!excludes_writer || keepers_add_interim(k, interim, promise))
+		backlog_forget_arrived(interim->backlog);
 }
 
 /* ---- helpers that are keepers ---- */
@@ -614,6 +764,14 @@ uint64_t keepers_helper_terms(const struct keepers *k, const struct device_id *h
 	return one && one->is_helper ? ack_mark(one->terms.b) : 0;
 }
 
+/* Return true if a writer can get the bundles that a helper's checked promise names. */
+static bool is_within_reach(struct keepers *k, const struct keeper *one,
+			    const struct vector *helper_holds)
+{
+	return vector_covers(helper_holds, reach_of(one)) &&
+	       !log_fork_since(k->c.log, reach_of(one));
+}
+
 enum keepers_progress keepers_progress(struct keepers *k, const struct device_id *helper,
 				       const struct vector *helper_holds)
 {
@@ -622,11 +780,8 @@ enum keepers_progress keepers_progress(struct keepers *k, const struct device_id
 
 	if (!one || !p || !has_terms(one, p) || !check_promise(k, one, p))
 		return KEEPERS_VOID;
-	if (!one->applied)
-		return vector_covers(helper_holds, one->through) &&
-				       !log_fork_since(k->c.log, one->through)
-			       ? KEEPERS_AHEAD
-			       : KEEPERS_VOID;
+	if (!one->applied || !vector_covers(log_applied(k->c.log), reach_of(one)))
+		return is_within_reach(k, one, helper_holds) ? KEEPERS_AHEAD : KEEPERS_VOID;
 	if (!is_signed(k, one, p))
 		return KEEPERS_VOID;
 	if (!vector_covers(one->through, log_applied(k->c.log)))
@@ -634,19 +789,40 @@ enum keepers_progress keepers_progress(struct keepers *k, const struct device_id
 	return one->excludes ? KEEPERS_PARTIAL : KEEPERS_COMPLETE;
 }
 
+enum backlog_cover keepers_helper_covers(struct keepers *k, const struct device_id *helper,
+					 struct inode_id file)
+{
+	struct keeper *one = find(k, helper);
+	const struct ack_promise *p = one && is_living(one) ? promised(k, one) : NULL;
+
+	return p ? cover_of(k, one, p, file) : BACKLOG_UNCOVERED;
+}
+
+bool keepers_is_outdated(struct keepers *k, const struct ack_promise *offered,
+			 const struct ack_promise *present)
+{
+	struct keeper *own = find(k, k->c.self);
+
+	if (!own || !check_promise(k, own, offered))
+		return true;
+	const bool repeats_base = !vector_covers(own->through, reach_of(own));
+
+	if (repeats_base && own->interim.previous != ack_promise_tag(present))
+		return true;
+	if (!present->through || !has_terms(own, present))
+		return false;
+	const struct vector *reach = vector_ref(reach_of(own));
+	/* A promise that no writer can catch up with must not stay for ever. */
+	const bool lags = check_promise(k, own, present) && !vector_covers(reach, reach_of(own)) &&
+			  is_within_reach(k, own, log_held(k->c.log));
+
+	vector_unref(reach);
+	return lags;
+}
+
 enum err keepers_sign_for(struct keepers *k, const struct device_id *helper,
 			  const struct map *missing, const struct sign_pair *by,
 			  struct ack_promise *ret)
 {
-	struct ack_promise p;
-	enum err e = make_promise(k, find(k, helper), missing, &by->pub, &p);
-
-	if (e)
-		return e;
-	e = ack_promise_sign(&p, by);
-	if (e)
-		vector_unref(p.through);
-	else
-		*ret = p;
-	return e;
+	return make_promise(k, find(k, helper), missing, by, ret);
 }

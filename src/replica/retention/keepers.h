@@ -86,6 +86,8 @@ bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d,
 uint32_t keepers_count(struct keepers *k, struct inode_id id); /* others that are to keep it */
 /* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);
+/* Count the others that have confirmed all names, though perhaps not all contents. */
+uint32_t keepers_with_names(struct keepers *k);
 /* Count the others that have promised the whole folder through these bundles, excluding nothing. */
 uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles);
 
@@ -102,8 +104,29 @@ bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t 
  */
 enum err keepers_promise(struct keepers *k, const struct map *missing,
 			 struct ack_promise *ret) MUST_USE;
-/* Return true if an earlier promise of this device still covers a file. */
-bool keepers_own_covers(struct keepers *k, const struct ack_promise *p, struct inode_id file);
+/* Tell whether an earlier promise of this device still covers a file. */
+enum backlog_cover keepers_own_covers(struct keepers *k, const struct ack_promise *p,
+				      struct inode_id file);
+/* Return true if such a promise names the bundles that are applied here, or earlier ones. */
+bool keepers_own_is_applied(struct keepers *k, const struct ack_promise *p);
+
+struct keepers_interim {
+	const struct device_id *keeper; /* this device or a helper */
+	const struct sign_pair *signer; /* for a helper */
+	uint64_t previous; /* for a helper: see struct interim */
+	struct backlog *backlog; /* it must be up to date with the applied bundles */
+};
+/*
+ * Give *promise a new interim part for the applied bundles, and the present terms.  Its base must
+ * still be true, or it has no vector.  Errors leave it unchanged: ERR_FULL if the part does not
+ * fit, ERR_NOTSUP if the promise is better without one, and ERR_NOMEM.
+ */
+enum err keepers_add_interim(struct keepers *k, const struct keepers_interim *interim,
+			     struct ack_promise *promise) MUST_USE;
+/* Finish a new promise for a backlog in which only failed files are left.  If it excludes whole
+ * writer ids, it gets an interim part for their other files. */
+void keepers_end_backlog(struct keepers *k, const struct keepers_interim *interim,
+			 struct ack_promise *promise);
 
 /* ---- helpers that are keepers ---- */
 
@@ -123,6 +146,13 @@ enum keepers_progress {
 /* Compare a helper's promise with the bundles that are applied here. */
 enum keepers_progress keepers_progress(struct keepers *k, const struct device_id *helper,
 				       const struct vector *helper_holds);
+
+/* Tell whether a helper's promise counts, and covers a file. */
+enum backlog_cover keepers_helper_covers(struct keepers *k, const struct device_id *helper,
+					 struct inode_id file);
+/* On a helper, return true if a writer has signed a promise without knowing the present one. */
+bool keepers_is_outdated(struct keepers *k, const struct ack_promise *offered,
+			 const struct ack_promise *present);
 
 /* Make and sign the promise of a helper.  The rest is as in keepers_promise(). */
 enum err keepers_sign_for(struct keepers *k, const struct device_id *helper,

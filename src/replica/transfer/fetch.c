@@ -84,6 +84,7 @@ struct fetch {
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or inquiry, before */
 	uint64_t crowd_until; /* others are fetching, too */
+	struct lanes lanes;
 	uint64_t readers;
 	uint32_t run;
 };
@@ -503,6 +504,14 @@ void fetch_leave(struct fetch *f, struct waiter waiter)
 	leave_list(f, &f->asked, waiter);
 }
 
+void fetch_advance(struct fetch *f, const struct hash *name)
+{
+	struct want *w = find(f, name);
+
+	if (w && !w->from)
+		list_join(w->list, w, true);
+}
+
 uint64_t fetch_new_reader(struct fetch *f)
 {
 	return ++f->readers;
@@ -566,6 +575,8 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 	if (w->class == FETCH_DEMAND)
 		hurry(f, w);
 	ratelimit_spend(&f->pace[of->class], w->m.stored, s->now);
+	if (w->class >= FETCH_PIN)
+		lanes_charge(&f->lanes, (w->class - FETCH_PIN) % LANES, w->m.stored);
 	list_join(&f->asked, w, false);
 }
 
@@ -983,6 +994,16 @@ static void look_who_is_late(struct fetch *f, struct step *s)
 		f->late_at = MIN(f->late_at, w->due);
 }
 
+/* Return the class that a pump visits in the k-th place. */
+static size_t class_at(size_t k, uint32_t first_lane)
+{
+	if (k < FETCH_PIN)
+		return k;
+	const size_t base = k < FETCH_KEEP ? FETCH_PIN : FETCH_KEEP;
+
+	return base + (k - base + first_lane) % LANES;
+}
+
 enum err fetch_pump(struct fetch *f, struct step *s)
 {
 	struct asking a;
@@ -999,8 +1020,10 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 	f->paced_at = UINT64_MAX;
 	for (uint32_t k = 0; k < f->sources.places; k++)
 		f->sources.at[k].planned = f->sources.at[k].reserved = 0;
+	const uint32_t first_lane = lanes_begin(&f->lanes);
+
 	for (size_t k = 0; f->sources_count && k < 2 * FETCH_CLASSES && !e; k++)
-		e = pump_queue(f, s, &f->queue[k / 2][k % 2], &a);
+		e = pump_queue(f, s, &f->queue[class_at(k / 2, first_lane)][k % 2], &a);
 	f->stirred = false;
 	if (!f->wants.count)
 		hashtable_free(&f->wants);

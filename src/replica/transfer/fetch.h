@@ -11,6 +11,7 @@
 #define FETCH_H
 
 #include "replica/step/step.h"
+#include "replica/transfer/lanes.h"
 #include "replica/transfer/source.h"
 #include "replica/transfer/streambuf.h"
 
@@ -25,9 +26,9 @@ struct fetch;
 enum fetch_class { /* in strict order */
 		   FETCH_DEMAND, /* somebody waits */
 		   FETCH_AHEAD, /* and soon will */
-		   FETCH_PIN,
-		   FETCH_KEEP,
-		   FETCH_CLASSES
+		   FETCH_PIN, /* this and the next are each the first of several lanes */
+		   FETCH_KEEP = FETCH_PIN + LANES,
+		   FETCH_CLASSES = FETCH_KEEP + LANES
 };
 enum waiter_kind {
 	WAITER_NONE = 0,
@@ -113,6 +114,8 @@ struct fetch_for_peer {
  * already, ERR_FULL or ERR_NOMEM. */
 enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request) MUST_USE;
 void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
+/* Move a block to the front of its queue, if it is in one. */
+void fetch_advance(struct fetch *f, const struct hash *name);
 /* Return a new id for WAITER_AHEAD.  The requests of such readers take turns, by bytes. */
 uint64_t fetch_new_reader(struct fetch *f);
 /* Drop the blocks that only this reader wants, and that no peer has been asked for. */

@@ -189,7 +189,10 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 				      p->f->name, err_text(e));
 	if (s.is_found)
 		return explain_shortage(w, s.assigned, say);
-	if (p->s.type != TYPE_FILE && k.current < w->copies) /* The names count too. */
+	/* A directory does not wait for the contents of the rest of the folder. */
+	const uint32_t current = inode_equal(p->s.id, INODE_ROOT) ? k.current : k.with_names;
+
+	if (p->s.type != TYPE_FILE && current < w->copies) /* The names count too. */
 		return EXIT_TIME;
 	return refuse_undecided(w, say);
 }

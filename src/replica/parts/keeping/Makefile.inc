@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
 	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
 	src/replica/parts/keeping/node_evict.c src/replica/parts/keeping/node_evict.h \
+	src/replica/parts/keeping/node_promise.c src/replica/parts/keeping/node_promise.h \
 	src/replica/parts/keeping/node_receipts.c src/replica/parts/keeping/node_receipts.h \
 	src/replica/parts/keeping/node_stores.c src/replica/parts/keeping/node_stores.h \
 	src/replica/parts/keeping/node_complete.c src/replica/parts/keeping/node_complete.h \

@@ -11,6 +11,16 @@
 
 enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTY_HISTORY, DUTIES };
 
+struct node_promise { /* written by node_promise.c */
+	struct ack_promise last; /* node_complete_promise(); owned */
+	bool is_last_new; /* it was made since the start, and since the last damage */
+	/* Of the last attempt to promise: */
+	const struct vector *applied; /* owned; NULL: another attempt is due */
+	uint64_t failed_changes, arrivals; /* see duty_state() and backlog_arrivals() */
+	bool was_interim;
+	uint64_t interim_usec; /* the earliest time of an interim part; 0: there is no backlog */
+};
+
 struct node_keep { /* written by node_keep.c */
 	struct duty *duties[DUTIES]; /* the working set's download has the number DUTIES */
 	bool is_local_step; /* the running step is an operation of this device */
@@ -19,9 +29,7 @@ struct node_keep { /* written by node_keep.c */
 	bool united; /* directories were met that are shown as one: pins may have to follow */
 	bool kept_united; /* the same for what this device keeps */
 	struct wr recreated; /* pairs of ids: a directory, and the pinned or kept one it replaces */
-	const struct vector *promised; /* what was applied then; owned */
-	uint64_t promised_failed; /* duty_state.failed_changes then */
-	struct ack_promise last_promise; /* node_complete_promise(); owned */
+	struct node_promise promise;
 	const struct vector
 		*pins_noted; /* what was applied at the last record of the pins; owned */
 	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */

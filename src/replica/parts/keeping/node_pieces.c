@@ -177,7 +177,7 @@ enum err node_pieces_came(struct node *n, struct event *ev)
 	if (mirror_is_helper(&n->mirror))
 		fetch_announce_backlog(n->fetch, &n->step, ev->peer, &ev->piece.name);
 	return mirror_stored(&n->mirror, &n->step, p, BYTES_OF(ev->piece.name.b),
-			     c == FETCH_PIN || c == FETCH_KEEP);
+			     c >= FETCH_PIN && c < FETCH_CLASSES);
 }
 
 enum err node_pieces_streamed(struct node *n, struct event *ev)
