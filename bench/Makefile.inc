@@ -50,7 +50,7 @@ EXTRA_DIST += bench/sync/revoke.py
 
 noinst_PROGRAMS += bench/network/delay
 bench_network_delay_LDADD = libbench.a
-EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py
+EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py bench/network/backlog.py
 EXTRA_DIST += bench/network/gossip.py bench/network/trees.py bench/network/claims.py bench/network/tree_jobs.py
 noinst_PROGRAMS += bench/network/churn
 bench_network_churn_SOURCES = bench/network/churn.c tests/lib/crowd.c tests/lib/crowd.h $(FAKE_SUITE)

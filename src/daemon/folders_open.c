@@ -134,17 +134,20 @@ static uint32_t count_folders(const struct daemon *d)
 	return count;
 }
 
-/* Return the cache size of a folder.  The device's folders have equal shares of total_cache_size,
+/* Set the cache size of a folder.  The device's folders have equal shares of total_cache_size,
  * so that none can take the space of another. */
-static uint64_t cache_size_of(const struct conf *conf, const char *name, uint32_t folders)
+static void set_cache_size(struct host_policy *p, const struct conf *conf, const char *name,
+			   uint32_t folders)
 {
-	const uint64_t own = policy_of(conf_folder(conf, name)).cache_size;
+	const struct conf_folder *folder = conf_folder(conf, name);
+	const uint64_t own = policy_of(folder).cache_size;
 	uint64_t total = 0;
 
 	(void)values_size(conf->total_cache_size, &total, NULL);
 	const uint64_t share = MAX(total / MAX(folders, 1U), (uint64_t)1);
 
-	return total && (!own || own > share) ? share : own;
+	p->cache_size = total && (!own || own > share) ? share : own;
+	p->has_default_cache = !conf->total_cache_size[0] && !(folder && folder->cache_size[0]);
 }
 
 /* Divide total_cache_size again, after the number of folders has changed. */
@@ -160,7 +163,7 @@ static void share_cache(const struct daemon *d)
 	for (uint32_t k = 0; now.total_cache_size[0] && (f = loop_at(d->loop, k)); k++) {
 		struct host_policy p = host_policy(f->host);
 
-		p.cache_size = cache_size_of(&now, f->name, count);
+		set_cache_size(&p, &now, f->name, count);
 		host_set_policy(f->host, &p);
 		loop_put(d->loop, f);
 	}
@@ -182,7 +185,7 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
 		struct host_policy p = policy_of(conf_folder(&now, f->name));
 
-		p.cache_size = cache_size_of(&now, f->name, count_folders(d));
+		set_cache_size(&p, &now, f->name, count_folders(d));
 		p.paused |= hostbucket_is_read_only(f->host);
 		e = loop_set_policy(d->loop, f, &p);
 		loop_put(d->loop, f);
@@ -221,7 +224,7 @@ static void settings(const struct daemon *d, const char *name, bool is_new, stru
 
 	set_brake(current, name, is_new, ret);
 	ret->policy = policy_of(conf_folder(current, name));
-	ret->policy.cache_size = cache_size_of(current, name, count_folders(d) + 1);
+	set_cache_size(&ret->policy, current, name, count_folders(d) + 1);
 	ret->policy.paused &= !ret->join;
 	conf_free(&now);
 }

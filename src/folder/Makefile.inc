@@ -2,6 +2,7 @@
 libsys_a_SOURCES += \
 	src/folder/admission.c src/folder/admission.h \
 	src/folder/arrivals.c src/folder/arrivals.h \
+	src/folder/disk_share.c src/folder/disk_share.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \
 	src/folder/hostcontent.c \

@@ -46,6 +46,7 @@ struct host_join {
 #define HOST_SCRUB_RATE (8u << 20) /* bytes a second, in the background */
 struct host_policy { /* what may change while it runs; zeroed: no limit, and no scrub */
 	uint64_t cache_size, keep_free; /* bytes */
+	bool has_default_cache; /* no size is configured: see replica/retention/cache_share.h */
 	uint64_t up[RATELIMIT_CLASSES], down[RATELIMIT_CLASSES]; /* of contents, bytes a second */
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
 	bool no_relay; /* this device forwards nothing between other members */

@@ -9,10 +9,12 @@
  *     the index has committed that: so neither memory nor a replay refers to it
  */
 #include "folder/hostspace.h"
+#include "base/duration.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_evict.h"
 
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)
@@ -25,6 +27,13 @@
 #define TRIM_SEGMENTS_MAX 256
 /* With less free space than so many data logs, it is trimmed at once. */
 #define LOW_SPACE_FACTOR 4
+/* For writes that wait for a keeper: */
+#define MARGIN_MAX (UINT64_C(64) << 20) /* or an eighth of a small disk */
+#define SMALL_FILE_BYTES (512u << 10) /* such a file may use half of the margin */
+#define STALLED_USEC (45 * SECOND_USEC) /* without an upload; a bucket may take 30 s to confirm */
+#define WAIT_MAX_USEC (3600 * SECOND_USEC)
+#define FUTILE_USEC (5 * SECOND_USEC) /* the margin is open for so long after a futile wait */
+#define TRIM_USEC (SECOND_USEC / 2)
 
 struct spare_segment { /* of the data log: seen without use */
 	uint64_t no, since_usec;
@@ -39,6 +48,13 @@ struct space {
 		credit; /* bytes that writers may write before the disk is looked at again */
 	uint64_t write_bytes; /* that waiting writes need; this and the next are under the lock */
 	bool evicting; /* for EV_EVICT */
+	struct { /* of struct hostspace_wait; under the lock */
+		uint32_t count;
+		uint64_t base_bytes; /* that they need together, besides write_bytes */
+		uint64_t futile_until_usec, trimmed_usec;
+		bool has_stalled;
+		uint64_t stalled_at; /* node_evict_activity() */
+	} waits;
 	pthread_mutex_t trim_lock; /* of the next two; taken before the node's */
 	struct spare_segment spare[TRIM_SEGMENTS_MAX];
 	uint32_t spare_count;
@@ -115,7 +131,9 @@ bool hostspace_is_evicting(const struct host *h)
 
 uint64_t hostspace_awaited_bytes(const struct host *h)
 {
-	return state_of(h)->write_bytes;
+	const struct space *c = state_of(h);
+
+	return c->write_bytes + (c->waits.count ? c->waits.base_bytes : 0);
 }
 
 bool host_is_evicting(struct host *h)
@@ -458,6 +476,151 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	if (e == ERR_NOSPC)
 		hostspace_refused(h);
 	return e;
+}
+
+/* ---- writes that wait for a keeper ---- */
+
+static struct host *folder_of(const struct hostspace_wait *w)
+{
+	return w->host->parent ? w->host->parent : w->host;
+}
+
+static uint64_t margin_of(const struct files_space *s)
+{
+	return MIN(s->blocks * s->block / 8, MARGIN_MAX);
+}
+
+/* Return the free space that earlier writes and reservations need. */
+static uint64_t committed_bytes(struct host *h, const struct files_space *s)
+{
+	return host_space_needed(h, s, 0) + room_for(state_of(h)->reserved);
+}
+
+/* Measure the disk, and return true if the write lacks space that evictions could provide. */
+static bool lacks_room(struct hostspace_wait *w, struct files_space *s)
+{
+	if (files_space(w->host->files, s))
+		return false;
+	const bool is_small = w->range.off + w->range.len <= SMALL_FILE_BYTES;
+	const uint64_t margin = is_small ? margin_of(s) / 2 : margin_of(s);
+	const uint64_t own = room_for(w->range.len);
+
+	if (disk_free(s) < committed_bytes(w->host, s) + own + margin)
+		(void)reserved_now(w->host); /* some may have been used */
+	const uint64_t need = committed_bytes(w->host, s) + own;
+
+	w->fits = disk_free(s) >= need;
+	return disk_free(s) < need + margin && own < s->blocks * s->block;
+}
+
+static bool is_worth_waiting(struct host *folder, const struct hostspace_wait *w)
+{
+	const struct space *c = state_of(folder);
+	const enum room_outlook outlook = node_evict_outlook(folder->node);
+
+	if (outlook == OUTLOOK_NEVER)
+		return false;
+	if (c->waits.has_stalled && c->waits.stalled_at == node_evict_activity(folder->node))
+		return false;
+	return outlook == OUTLOOK_UPLOADING || !w->fits ||
+	       w->began_usec >= c->waits.futile_until_usec;
+}
+
+bool hostspace_wait_begin(struct host *h, struct inode_id inode, struct span range,
+			  struct hostspace_wait *ret)
+{
+	struct files_space s;
+
+	if (state_of(h)->credit >= (int64_t)range.len)
+		return false;
+	*ret = (struct hostspace_wait){.host = h, .range = range};
+	if (!lacks_room(ret, &s) || has_reserved(h, inode))
+		return false;
+	struct host *folder = folder_of(ret);
+	struct space *c = state_of(folder);
+	const struct job *care = jobs_get(folder->jobs, JOB_CARE);
+
+	ret->began_usec = ret->active_usec = clock_usec();
+	host_lock(folder);
+	const bool waits = !folder->dead && is_worth_waiting(folder, ret);
+
+	if (waits) {
+		ret->looks = care->successes + 1 + care->is_running;
+		c->waits.count++;
+		c->waits.has_stalled = false;
+		c->waits.base_bytes = committed_bytes(h, &s) + margin_of(&s);
+		c->write_bytes += room_for(range.len);
+		jobs_schedule(folder->jobs, JOB_CARE, 0);
+	}
+	host_unlock(folder);
+	return waits;
+}
+
+/* Return true if room may still come in time.  Call it under the lock. */
+static bool expects_room(struct host *folder, struct hostspace_wait *w, uint64_t now)
+{
+	struct space *c = state_of(folder);
+	const uint64_t activity = node_evict_activity(folder->node);
+	const enum room_outlook outlook = node_evict_outlook(folder->node);
+
+	if (activity != w->activity)
+		w->active_usec = now;
+	w->activity = activity;
+	if (outlook == OUTLOOK_NEVER || now >= w->began_usec + WAIT_MAX_USEC)
+		return false;
+	if (now >= w->active_usec + STALLED_USEC) {
+		c->waits.has_stalled = true;
+		c->waits.stalled_at = activity;
+		return false;
+	}
+	if (outlook != OUTLOOK_NONE || jobs_get(folder->jobs, JOB_CARE)->successes < w->looks)
+		return true;
+	if (!sealer_wait(folder->sealer, 0) || reclaim_is_busy(folder->reclaim))
+		return true;
+	c->waits.futile_until_usec = now + FUTILE_USEC;
+	return false;
+}
+
+bool hostspace_wait_is_over(void *wait)
+{
+	struct hostspace_wait *w = wait;
+	struct host *folder = folder_of(w);
+	struct space *c = state_of(folder);
+	const uint64_t now = clock_usec();
+	struct files_space s;
+
+	if (!lacks_room(w, &s))
+		return true;
+	host_lock(folder);
+	const bool goes_on = !folder->dead && expects_room(folder, w, now);
+	const bool trims =
+		s.data_bytes > w->host->unsealed && now >= c->waits.trimmed_usec + TRIM_USEC;
+
+	c->waits.base_bytes = committed_bytes(w->host, &s) + margin_of(&s);
+	if (trims)
+		c->waits.trimmed_usec = now;
+	host_unlock(folder);
+	if (goes_on && trims && host_trim_data_log(w->host))
+		return !lacks_room(w, &s);
+	return !goes_on;
+}
+
+void hostspace_wait_end(const struct hostspace_wait *wait)
+{
+	struct host *folder = folder_of(wait);
+	struct space *c = state_of(folder);
+
+	host_lock(folder);
+	assert(c->waits.count > 0);
+	c->waits.count--;
+	c->write_bytes -= room_for(wait->range.len);
+	jobs_schedule(folder->jobs, JOB_CARE, clock_usec() + SECOND_USEC);
+	host_unlock(folder);
+}
+
+void hostspace_wake_waits(struct host *h)
+{
+	eventcount_signal(&h->changes);
 }
 
 /* ---- the job ---- */

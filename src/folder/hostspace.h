@@ -14,6 +14,29 @@ void hostspace_trim(struct host *h);
 /* Return the usage that the replica's limits apply to.  Copies of remote packs do not count. */
 struct cache_usage host_usage_of(struct host *h, const struct files_space *s);
 
+/*
+ * A write that would leave less than a margin of free space waits while an eviction can be expected
+ * to make room.  The margin lets files be created and ingested meanwhile.  After the wait, the
+ * write goes to host_room() as usual.  Call these functions without the lock.
+ */
+struct hostspace_wait {
+	struct host *host;
+	struct span range; /* of the file */
+	bool fits; /* at the last test, the write would have succeeded */
+	uint64_t looks; /* JOB_CARE knows of the wait after so many runs */
+	uint64_t activity; /* node_evict_activity() */
+	uint64_t began_usec, active_usec;
+};
+/* For host_wait().  Deadlines, and space that other programs free, give no signal. */
+#define HOSTSPACE_WAIT_LIMITS ((struct eventcount_limits){.timeout_ms = 500, .rest_ms = 20})
+
+/* Return true if a write must wait.  The caller then ends the wait when it is over, or earlier. */
+bool hostspace_wait_begin(struct host *h, struct inode_id inode, struct span range,
+			  struct hostspace_wait *ret);
+bool hostspace_wait_is_over(void *wait);
+void hostspace_wait_end(const struct hostspace_wait *wait);
+void hostspace_wake_waits(struct host *h); /* make host_wait() test again */
+
 /* Call the rest under the lock. */
 void hostspace_look_soon(struct host *h); /* schedule JOB_SPACE, if it is idle */
 bool hostspace_is_evicting(const struct host *h); /* the replica works on an EV_EVICT */

@@ -26,4 +26,5 @@ libfront_a_SOURCES += \
 	src/fuse/poked.c src/fuse/poked.h \
 	src/fuse/pokes.c src/fuse/pokes.h \
 	src/fuse/pokewire.c src/fuse/pokewire.h \
+	src/fuse/spacewait.c src/fuse/spacewait.h \
 	src/fuse/revive.c src/fuse/revive.h

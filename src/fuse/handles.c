@@ -6,7 +6,8 @@
  * while old handles are open, gets ESTALE: the kernel then looks the name up again, finds the new
  * node, and opens that.
  *
- * Nothing here waits for the network; reads of absent bytes are parked.
+ * Nothing here waits for the network; reads of absent bytes are parked, and so are writes that lack
+ * space.
  */
 #include "fuse/handles.h"
 #include "fuse/answer.h"
@@ -16,6 +17,7 @@
 #include "fuse/journals.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
+#include "fuse/spacewait.h"
 #include "mount/import_ioctl.h"
 #include "os/clock.h"
 #include <fcntl.h>
@@ -431,6 +433,9 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		(void)fuse_reply_write(req, 0);
 		return;
 	}
+	if (!w.is_page &&
+	    spacewait_defers(m->spacewait, req, h->is.inode, (struct span){w.off, size}))
+		return;
 	enum err e = unionfs_admit_write(m->fs, &w);
 	if (!e)
 		e = drop_privileges(req, h);
@@ -533,9 +538,14 @@ static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t of
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,
 		       struct fuse_file_info *fi)
 {
-	struct handle *h = handles_of(fuse_req_userdata(req), fi);
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+	const struct span range = {(uint64_t)off, (uint64_t)len};
 	(void)nodeid;
 
+	if (!(mode & FALLOC_FL_PUNCH_HOLE) &&
+	    spacewait_defers(m->spacewait, req, h->is.inode, range))
+		return;
 	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE)
 			     ? fail(ERR_NOTSUP)
 			     : allocate(req, h, mode, (uint64_t)off, (uint64_t)len);

@@ -31,6 +31,7 @@
 #include "fuse/poke.h"
 #include "fuse/poked.h"
 #include "fuse/revive.h"
+#include "fuse/spacewait.h"
 #include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
 #include "os/report.h"
@@ -446,6 +447,7 @@ static void mount_free(struct mount *m)
 		fuse_session_destroy(m->session);
 	parked_free(m->parked);
 	paced_free(m->paced);
+	spacewait_free(m->spacewait);
 	callers_free(m->callers);
 	pastops_fini(m);
 	nodes_free(m->nodes);
@@ -511,8 +513,9 @@ static enum err new_parts(struct mount *m, const struct mount_options *o, struct
 		return e;
 	m->callers = callers_new(o->polite, o->mass_read);
 	m->paced = paced_new(handles_opened);
+	m->spacewait = spacewait_new(m, on_request);
 	m->follower = follower_new(m);
-	if (!m->callers || !m->paced || !m->follower || pastops_init(m))
+	if (!m->callers || !m->paced || !m->spacewait || !m->follower || pastops_init(m))
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {.nodes = m->nodes,
@@ -642,6 +645,7 @@ static void drop_handle(void *arg, struct handle *h)
 static void stop_requests(struct mount *m)
 {
 	loadwait_stop(m);
+	spacewait_stop(m->spacewait);
 	unionfs_rules_stop(m->fs);
 	follower_stop(m->follower);
 	poke_stop(m->poke);

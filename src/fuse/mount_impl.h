@@ -26,6 +26,7 @@ struct paced;
 struct parked;
 struct pastopen;
 struct poke;
+struct spacewait;
 struct mount {
 	struct host *host; /* the folder: its history, transfers and SQLite sidecars */
 	struct unionfs *fs; /* the files that programs see */
@@ -39,6 +40,7 @@ struct mount {
 	struct parked *parked;
 	struct callers *callers;
 	struct paced *paced;
+	struct spacewait *spacewait;
 	struct poke *poke; /* NULL: nobody is told of changes */
 	struct fuse_session *session;
 	bool preserve_owner, others, privileged;

@@ -7,12 +7,15 @@
  */
 #include "base/duration.h"
 #include "folder/bucket/hostbucket.h"
+#include "folder/disk_share.h"
 #include "folder/host_impl.h"
 #include "folder/hosthistory.h"
 #include "folder/hostspace.h"
 #include "folder/jobs/hostplain.h"
 #include "os/clock.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_share.h"
+#include <sys/stat.h>
 #include <time.h>
 
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
@@ -23,6 +26,8 @@
 
 struct care {
 	bool dial; /* it was paused */
+	struct disk_share share;
+	dev_t disk; /* of the store; 0: not known */
 };
 
 static struct care *state_of(const struct host *h)
@@ -82,6 +87,36 @@ static bool is_limited(const struct host_policy *p, uint64_t *next)
 	return !(p->free_hours >> tm.tm_hour & 1);
 }
 
+static void look_soon(void *host)
+{
+	struct host *h = host;
+
+	host_lock(h);
+	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+/* Exchange the usage with the other folders on the store's disk. */
+static struct cache_disk share_disk(struct host *h, const struct cache_usage *usage)
+{
+	struct care *c = state_of(h);
+	struct stat store;
+
+	if (!c->share.changed) {
+		c->disk = stat(h->store, &store) == 0 ? store.st_dev : 0;
+		c->share = (struct disk_share){.changed = look_soon, .arg = h};
+	}
+	struct disk_share_usage own = {.disk = c->disk, .available = usage->available};
+
+	host_lock(h);
+	if (node_share_can_evict(h->node)) {
+		own.stored = usage->stored;
+		own.evictable = node_share_evictable(h->node);
+	}
+	host_unlock(h);
+	return disk_share_update(&c->share, &own);
+}
+
 /* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
 static void measure(struct host *h, const struct host_policy *p, uint64_t write_bytes,
 		    struct event *ev)
@@ -104,6 +139,10 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	cache->keep_free = s.blocks ? h->keep_free + MAX(h->unsealed, write_bytes) : 0;
 	cache->usage = host_usage_of(h, &s);
 	hostbucket_apply_policy(h, ev);
+	if (p->has_default_cache && s.blocks && !cache->backlog)
+		cache->disk = share_disk(h, &cache->usage);
+	else
+		disk_share_leave(&state_of(h)->share);
 	ev->policy.working_set.free_bytes = cache_room(cache);
 	ev->policy.working_set.total_bytes = cache_capacity(cache);
 	/* Dead space must come back before the limit is reached, or live files would go instead. */
@@ -150,5 +189,13 @@ static enum err look(struct host *h)
 	return ERR_OK;
 }
 
-const struct job_kind hostcare_job = {
-	.run = look, .stepped = stepped, .state_size = sizeof(struct care), .on_loop = true};
+static void fini(void *care)
+{
+	disk_share_leave(&((struct care *)care)->share);
+}
+
+const struct job_kind hostcare_job = {.run = look,
+				      .stepped = stepped,
+				      .state_size = sizeof(struct care),
+				      .fini = fini,
+				      .on_loop = true};

@@ -6,6 +6,7 @@
  * operations on names in route.c and cross.c.
  */
 #include "fuse/union/unionfs.h"
+#include "folder/hostspace.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
@@ -255,6 +256,12 @@ enum err unionfs_read(struct unionfs *u, struct nodes_file f, struct unionfs_rea
 
 	/* No other device has the contents of an ignored file. */
 	return e == ERR_AGAIN && host != u->host ? fail(ERR_DAMAGED) : e;
+}
+
+bool unionfs_begin_wait(struct unionfs *u, struct inode_id file, struct span range,
+			struct hostspace_wait *ret)
+{
+	return hostspace_wait_begin(trees_host(u->trees, file), file, range, ret);
 }
 
 enum err unionfs_admit_write(struct unionfs *u, const struct unionfs_write *w)

@@ -159,6 +159,11 @@ struct unionfs_write {
 enum err unionfs_admit_write(struct unionfs *u, const struct unionfs_write *w) MUST_USE;
 enum err unionfs_write(struct unionfs *u, const struct unionfs_write *w) MUST_USE;
 
+/* Call hostspace_wait_begin() for a file. */
+struct hostspace_wait;
+bool unionfs_begin_wait(struct unionfs *u, struct inode_id file, struct span range,
+			struct hostspace_wait *ret);
+
 /* Call host_import(), unless the file is ignored or would be at that path. */
 enum err unionfs_import(struct unionfs *u, struct nodes_file to, struct bytes path,
 			uint64_t size) MUST_USE;

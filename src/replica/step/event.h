@@ -42,12 +42,17 @@ struct cache_usage { /* bytes */
 	uint64_t freeing; /* the part of it that is on its way back to the file system */
 	uint64_t available; /* on the disk */
 };
+struct cache_disk { /* the folders that share the default limit: retention/cache_share.h */
+	uint32_t folders; /* including this one; 0: that limit does not apply */
+	uint64_t others_stored, others_evictable;
+};
 struct cache_policy {
 	uint64_t size, keep_free; /* 0: no limit */
 	/* Not 0 if the packs move on to a bucket.  Nothing is evicted then, and background
 	 * downloads wait while usage.stored has reached this. */
 	uint64_t backlog;
 	struct cache_usage usage;
+	struct cache_disk disk;
 };
 struct bucket_policy {
 	bool is_used; /* a promise must wait until its blocks and bundles are in the bucket */

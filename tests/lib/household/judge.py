@@ -51,10 +51,10 @@ class Judge:
 
     # What has happened.
 
-    def new_contents(self, path):
+    def new_contents(self, path, kilobytes=None):
         """Return the contents for a save.  They are too large to travel with the file's name."""
         rng = self.house.rng
-        data = rng.randbytes(rng.choice([5, 5, 20, 90, 300]) * 1000 + len(self.work))
+        data = rng.randbytes((kilobytes or rng.choice([5, 5, 20, 90, 300])) * 1000 + len(self.work))
         self.work[len(data)] = Work(path, hashlib.sha1(data).hexdigest())
         return data
 

@@ -33,10 +33,10 @@ def new_path(house):
     return f"{directory}/file{next(house.numbers)}"
 
 
-def save(house, computer, path, replaces=None):
+def save(house, computer, path, replaces=None, kilobytes=None):
     """Save new contents.  Only a computer in trouble may refuse them."""
     how = house.rng.choice(list(SAVES))
-    data = house.judge.new_contents(path)
+    data = house.judge.new_contents(path, kilobytes)
     # The user notices a folder that is not mounted.
     computer.shell('mountpoint -q "${1%%/*}" && mkdir -p "${1%/*}" && ' + SAVES[how], path,
                    typed=data, check=not computer.trouble)

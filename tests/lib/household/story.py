@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The life of one household.  The seed decides the events, but not the timing of the daemons."""
 
+import contextlib
 import itertools
 import random
 
@@ -9,7 +10,10 @@ from .accidents import ACCIDENTS
 from .clock import DAY, MINUTE
 from .computer import Computer, Site
 from .judge import Judge
-from .situations import NIGHTLY, SITUATIONS, add_files
+from .situations import NIGHTLY, SITUATIONS, add_files, save
+
+SLOW_UPLINK = "64K"
+VIDEO_KILOBYTES = 3000
 
 
 class Household(Site):
@@ -71,6 +75,22 @@ class Household(Site):
             self.clock.run(MINUTE)
         self.say("a new morning")
 
+    @contextlib.contextmanager
+    def uploading(self, victim):
+        """Have a video on its way over a slow uplink, and a later save that overtakes it."""
+        seats = [c for c in self.seats() if not c.trouble]
+        if not seats:
+            yield
+            return
+        author = victim if victim in seats else seats[-1]
+        author.type(f"peerfs limit docs --lan-up {SLOW_UPLINK}", check=True)
+        save(self, author, f"Documents/video{next(self.numbers)}", kilobytes=VIDEO_KILOBYTES)
+        save(self, author, f"Documents/file{next(self.numbers)}", kilobytes=20)
+        self.clock.run(MINUTE // 2)
+        yield
+        if author.is_on and not author.is_lost:
+            author.type("peerfs config unset folder.docs.lan_up")  # a full disk may refuse it
+
     def suffer(self, accident, kind):
         def victim():
             return next(c for c in self.computers if c.kind == kind)
@@ -78,9 +98,10 @@ class Household(Site):
         # A computer has one trouble at a time, and the user always has one to sit at.
         if victim().trouble or (kind != "nas" and len(self.seats(also_away=True)) < 2):
             user.attend(self)
-        self.say(f"ACCIDENT on {victim().name}: {accident.__name__}")
-        self.victims.append(kind)
-        accident(self, victim())
+        with self.uploading(victim()):
+            self.say(f"ACCIDENT on {victim().name}: {accident.__name__}")
+            self.victims.append(kind)
+            accident(self, victim())
         self.judge.accident()
 
     def days(self, accidents):

@@ -11,6 +11,7 @@
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/regain.h"
+#include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "replica/tree/view/trash.h"
 #include <poll.h>
@@ -124,6 +125,23 @@ static enum err receive_part(struct asked *a, uint8_t *to, size_t size)
 	return ERR_OK;
 }
 
+static bool is_interrupted(const struct asked *a)
+{
+	return cancel_is_due(a->d, a->folder) || poll(&(struct pollfd){.fd = a->fd}, 1, 0) > 0;
+}
+
+static void await_room(const struct upload *u, struct span range)
+{
+	struct host *h = u->edit.host;
+	struct hostspace_wait wait;
+
+	if (!hostspace_wait_begin(h, u->inode, range, &wait))
+		return;
+	for (bool is_over = false; !is_over && !is_interrupted(u->edit.a);)
+		is_over = host_wait(h, HOSTSPACE_WAIT_LIMITS, hostspace_wait_is_over, &wait);
+	hostspace_wait_end(&wait);
+}
+
 static enum err receive(struct upload *u)
 {
 	struct asked *a = u->edit.a;
@@ -139,6 +157,7 @@ static enum err receive(struct upload *u)
 		struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = off}};
 
 		(void)host_pace(h, data.len);
+		await_room(u, (struct span){off, data.len});
 		e = receive_part(a, u->part, data.len);
 		e = e ? e : host_room(h, u->inode, data.len);
 		e = e ? e : host_write(h, u->inode, data, &ev);

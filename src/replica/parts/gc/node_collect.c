@@ -428,6 +428,12 @@ void node_collect_hurry(struct node *n)
 		n->collect->due_usec = n->collect->rested_usec = 0;
 }
 
+void node_collect_count_soon(struct node *n)
+{
+	if (can_read_tree(n))
+		schedule(n, 0);
+}
+
 bool node_collect_may_reclaim(const struct node *n)
 {
 	const struct node_collect *c = n->collect;
@@ -965,6 +971,11 @@ bool node_collect_is_busy(const struct node *n)
 	const struct node_collect *c = n->collect;
 
 	return c->job.kind || has_waiting_job(c);
+}
+
+bool node_collect_is_running(const struct node *n)
+{
+	return n->collect->job.kind != JOB_NONE;
 }
 
 static void fill_report(const struct node_collect *c, const struct outcome *outcome,

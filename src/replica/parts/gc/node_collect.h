@@ -72,10 +72,13 @@ uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_bl
 void node_collect_reclaim(struct node *n, uint64_t bytes);
 /* Start the next background round now, if one is scheduled. */
 void node_collect_hurry(struct node *n);
+/* Schedule a background round for the end of the collector's rest. */
+void node_collect_count_soon(struct node *n);
 /* Return false if such a round would find nothing to free. */
 bool node_collect_may_reclaim(const struct node *n);
 /* Return true while a round runs or is about to. */
 bool node_collect_is_busy(const struct node *n);
+bool node_collect_is_running(const struct node *n);
 
 struct collect_listener {
 	void *arg;

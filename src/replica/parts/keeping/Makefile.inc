@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/node_evict.c src/replica/parts/keeping/node_evict.h \
 	src/replica/parts/keeping/node_promise.c src/replica/parts/keeping/node_promise.h \
 	src/replica/parts/keeping/node_receipts.c src/replica/parts/keeping/node_receipts.h \
+	src/replica/parts/keeping/node_share.c src/replica/parts/keeping/node_share.h \
 	src/replica/parts/keeping/node_stores.c src/replica/parts/keeping/node_stores.h \
 	src/replica/parts/keeping/node_complete.c src/replica/parts/keeping/node_complete.h \
 	src/replica/parts/keeping/node_contact.c src/replica/parts/keeping/node_contact.h \

@@ -4,6 +4,7 @@
 #define KEEPING_IMPL_H
 
 #include "replica/retention/cache.h"
+#include "replica/retention/cache_share.h"
 #include "replica/retention/duty.h"
 #include "replica/retention/evict.h"
 #include "replica/retention/helper_cache.h"
@@ -35,8 +36,17 @@ struct node_keep { /* written by node_keep.c */
 	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */
 };
 
+struct node_share { /* written by node_share.c */
+	struct cache_share estimate;
+	struct cache_share since_round; /* the part that the collector's running round cannot see */
+	uint64_t rounds, evicted; /* the totals of the collector and of eviction that it includes */
+	bool has_read; /* a block was cached since a file was last closed */
+	bool may_have_missed_open; /* the last round may have taken an open file for a pinned one */
+};
+
 struct node_cache { /* written by node_cache.c */
 	struct cache limits;
+	struct node_share share;
 	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
 	uint64_t goal; /* the bytes that the round is to free */
 	uint64_t freed_before; /* the total of freed bytes when the round began */
@@ -47,7 +57,9 @@ struct node_cache { /* written by node_cache.c */
 	bool evict_collects; /* the collector works for "peerfs evict" */
 	uint64_t collects_usec; /* when the round asked it */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
-	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
+	int64_t fetch_began_ms, fetch_ended_ms; /* of the running or the last "peerfs fetch" */
+	bool spares_fetched; /* the last round was only for the default limit, and soon after that
+			      */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
@@ -65,6 +77,9 @@ struct deferred_review {
 struct node_evict { /* written by node_evict.c */
 	struct wr waiting; /* of struct evict_request, for the end of the running eviction */
 	bool lacked_copies; /* node_evict_lacked_copies() */
+	struct inode_id
+		unconfirmed; /* a file that an eviction had to leave for lack of a promise */
+	bool has_unconfirmed; /* the running eviction has found it */
 	/* Deferred evictions: */
 	enum { DEFERRED_IDLE, DEFERRED_REVIEW, DEFERRED_READY, DEFERRED_EVICTING } phase;
 	bool has_deferred; /* false only if the list is empty */

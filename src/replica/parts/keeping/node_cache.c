@@ -10,6 +10,9 @@
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  *
+ * Without cache_size, the default limit (retention/cache_share.h) takes its place.  That limit
+ *makes no "peerfs fetch" fail, and evicts the files of the last one only after a day.
+ *
  * Receipts are requested only for chosen blocks, so a round that finds nothing wakes no disk.
  *
  * I1  a helper evicts only within a round
@@ -23,6 +26,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_share.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/retention/deferred.h"
 #include "replica/retention/evict.h"
@@ -44,6 +48,52 @@ static struct cache_demand demand_of(const struct node *n)
 					     fetch_bytes(n->fetch, FETCH_REQUIRED),
 				     .scanned = reads_scanned_size(n->reads),
 				     .can_evict = reaches_keeper(n)};
+}
+
+static bool is_fetching(const struct node *n)
+{
+	return duty_state(n->keep->duties[DUTY_ERRANDS]).busy;
+}
+
+/* ---- the default limit ---- */
+
+static bool has_default_size(const struct node *n)
+{
+	return n->cache->limits.policy.disk.folders > 0;
+}
+
+static void update_default_size(struct node *n)
+{
+	struct cache_policy *policy = &n->cache->limits.policy;
+
+	if (!has_default_size(n))
+		return;
+	const bool applies = node_share_can_evict(n) && !is_fetching(n);
+
+	policy->size = applies ? cache_share_size(&n->cache->share.estimate, policy) : 0;
+}
+
+static bool should_spare_fetched(const struct node *n)
+{
+	const struct cache_demand demand = demand_of(n);
+	struct cache disk_only = n->cache->limits;
+
+	if (!has_default_size(n) || n->cache->fetch_ended_ms < n->step.wall_ms - DAY_MS)
+		return false;
+	disk_only.policy.size = 0;
+	return !cache_excess(&disk_only, &demand);
+}
+
+struct working_set_policy node_cache_limit_working_set(const struct node *n,
+						       struct working_set_policy set)
+{
+	const struct cache_policy *policy = &n->cache->limits.policy;
+
+	if (!has_default_size(n))
+		return set;
+	set.free_bytes = MIN(set.free_bytes, cache_room(policy));
+	set.total_bytes = MIN(set.total_bytes, cache_capacity(policy));
+	return set;
 }
 
 /* ---- blocks ---- */
@@ -138,6 +188,7 @@ bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
 		/* The measurement may be older than the EV_POLICY that reported the end. */
 		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
 		limits->policy.usage = *usage;
+		update_default_size(n);
 	}
 	if (mirror_is_helper(&n->mirror))
 		return admit_on_helper(n, use, bytes, 0) == FETCH_NOW;
@@ -186,6 +237,8 @@ enum cache_streaming node_cache_streaming(const struct node *n)
 	const struct cache *limits = &n->cache->limits;
 	const struct cache_policy *policy = &limits->policy;
 
+	if (has_default_size(n) && cache_streaming(limits) == CACHE_STREAMS_SIZE)
+		return CACHE_STORES; /* the user has set nothing, and need not act */
 	if (!mirror_is_helper(&n->mirror))
 		return cache_streaming(limits);
 	if (cache_admit(limits, FETCH_TO_CACHE, FETCH_GUESSED_BYTES, 0) != FETCH_NO_SPACE)
@@ -231,11 +284,6 @@ static void refill_helper(struct node *n)
 
 /* ---- rounds ---- */
 
-static bool is_fetching(const struct node *n)
-{
-	return duty_state(n->keep->duties[DUTY_ERRANDS]).busy;
-}
-
 /* A fetch is a use.  Otherwise the fetched files would be the first to be evicted. */
 bool node_cache_fetches(void *node, struct inode_id id)
 {
@@ -259,8 +307,10 @@ bool node_cache_spares(struct node *n, struct inode_id file)
 		return false;
 	if (c->spares_used && working_set_contains(n->working_set, file))
 		return true;
-	return is_fetching(n) && !notes_used(n->kv, file, &used_ms) &&
-	       used_ms >= c->fetch_began_ms && used_ms <= n->step.wall_ms;
+	if (!is_fetching(n) && !c->spares_fetched)
+		return false;
+	return !notes_used(n->kv, file, &used_ms) && used_ms >= c->fetch_began_ms &&
+	       used_ms <= c->fetch_ended_ms;
 }
 
 static uint64_t freed_total(const struct node *n)
@@ -347,6 +397,7 @@ static void begin_round(struct node *n)
 	c->spares_used = cache_deadline(&c->limits, &demand) > n->now;
 	c->goal = c->spares_used ? c->unused_bytes : cache_excess(&c->limits, &demand);
 	c->freed_before = freed_total(n);
+	c->spares_fetched = should_spare_fetched(n);
 	if (c->spares_used)
 		c->unused_bytes = 0;
 	else
@@ -446,6 +497,7 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 	struct node_cache *c = n->cache;
 
 	cache_configure(&c->limits, policy, n->now);
+	update_default_size(n);
 	if (c->round == ROUND_IDLE && !policy->usage.freeing)
 		c->spares_used = false;
 }
@@ -460,7 +512,7 @@ static bool may_release(enum event_kind kind)
 {
 	return kind == EV_ACK || kind == EV_BUNDLE || kind == EV_ROSTER || kind == EV_RELEASE ||
 	       kind == EV_PIN || kind == EV_KEEP || kind == EV_COPIES || kind == EV_UNLINK ||
-	       kind == EV_RENAME || kind == EV_VECTOR;
+	       kind == EV_RENAME || kind == EV_VECTOR || kind == EV_SEALED;
 }
 
 /* Return true if more blocks may belong only to superseded versions after the event. */
@@ -477,6 +529,9 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 	struct node_cache *c = n->cache;
 
 	begin_helper_step(n, ev);
+	node_share_begin_step(n, ev);
+	if (is_fetching(n))
+		c->fetch_ended_ms = n->step.wall_ms;
 	if (c->waits_usec) /* the rest after a round is in proportion to its work */
 		c->limits.began_usec += n->now - c->waits_usec;
 	c->limits.changed |= may_release(ev->kind);
@@ -503,6 +558,12 @@ static void node_cache_end_step(struct node *n)
 	struct cache *limits = &n->cache->limits;
 	const bool no_room = cache_disk_is_low(limits);
 
+	update_default_size(n);
+	if (has_default_size(n))
+		limits->is_stale |=
+			cache_share_has_moved(&n->cache->share.estimate, &limits->policy);
+	if (n->cache->spares_fetched && limits->fell_short)
+		limits->changed |= !should_spare_fetched(n);
 	refill_helper(n);
 	n->cache->evict_collects = n->cache->evict_collects && node_collect_is_busy(n);
 	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAMBUF_WINDOW));
@@ -552,6 +613,7 @@ static void note_step(struct node *n, const struct event *ev)
 	if (node_contact_end_step(n, ev))
 		node_cache_keepers_changed(n);
 	n->cache->waits_usec = receipts_delay_drops(&n->receipts) ? n->now : 0;
+	node_share_end_step(n, ev);
 	node_cache_end_step(n);
 }
 

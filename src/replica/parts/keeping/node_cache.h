@@ -27,6 +27,10 @@ bool node_cache_is_busy(const struct node *n);
 
 void node_cache_configure(struct node *n, const struct cache_policy *policy);
 
+/* Reduce the room of the working set to that within the default limit. */
+struct working_set_policy node_cache_limit_working_set(const struct node *n,
+						       struct working_set_policy set);
+
 /* On a helper, hold the blocks of an EV_OFFER until enough keepers have them. */
 enum err node_cache_hold(struct node *n, const struct device_id *by,
 			 const struct event *offer) MUST_USE;

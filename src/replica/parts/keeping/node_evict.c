@@ -18,6 +18,7 @@
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_keep.h"
+#include "replica/parts/keeping/node_share.h"
 #include "replica/retention/deferred.h"
 #include "replica/retention/working_set.h"
 
@@ -41,6 +42,73 @@ static enum keepers_state least_state(const struct node *n)
 	return evict_cause(n->evict) == EVICT_FORCED ? KEEPERS_SILENT : KEEPERS_REACHABLE;
 }
 
+/* Return true if a file may have chunks here, and set *ret_version. */
+static bool has_chunks(struct node *n, struct inode_id file, struct dot *ret_version)
+{
+	struct view_attr attr;
+	struct manifest root;
+	uint64_t local = 0;
+
+	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &root))
+		return false;
+	*ret_version = attr.version;
+	if (root.is_inline)
+		return false;
+	return !mapping_local(n->kv, &root, &local) && local > 0;
+}
+
+/* Return true if a keeper has a file, or can be expected to get it. */
+static bool will_promise(struct node *n, const struct device_id *keeper, struct inode_id file)
+{
+	const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
+
+	if (contact->state != KEEPERS_REACHABLE)
+		return false;
+	const enum keepers_hold hold = keepers_holds(n->keepers, keeper, file);
+
+	if (hold != KEEPERS_SHALL)
+		return hold == KEEPERS_HAS;
+	return contact->store < STORE_FULL && !keepers_misses(n->keepers, keeper, file);
+}
+
+/* Return true if a file stays only until promises arrive that can be expected. */
+static bool awaits_promises(struct node *n, struct inode_id file)
+{
+	const struct device_id *keeper;
+	struct dot version;
+	uint32_t expected = 0;
+
+	if (content_busy(n->content, file) || node_keep_is_held(n, file))
+		return false;
+	if (has_enough_promises(n, file, KEEPERS_REACHABLE))
+		return false;
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		expected += will_promise(n, keeper, file);
+	return expected >= keepers_wanted(n->keepers) && has_chunks(n, file, &version);
+}
+
+enum room_outlook node_evict_outlook(struct node *n)
+{
+	const struct inode_id file = n->evictions->unconfirmed;
+
+	if (keepers_in_state(n->keepers, KEEPERS_REACHABLE) < keepers_wanted(n->keepers))
+		return OUTLOOK_NEVER;
+	if (!node_share_can_evict(n))
+		return OUTLOOK_NEVER;
+	if (!inode_none(file) && awaits_promises(n, file))
+		return OUTLOOK_UPLOADING;
+	return node_cache_is_busy(n) ? OUTLOOK_EVICTING : OUTLOOK_NONE;
+}
+
+uint64_t node_evict_activity(struct node *n)
+{
+	uint64_t bytes = evict_freed(n->evict);
+
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) /* any peer may be a relay */
+		bytes += spread_at(n->spread, k)->served;
+	return bytes;
+}
+
 static bool may_go(void *node, struct inode_id file)
 {
 	struct node *n = node;
@@ -51,7 +119,13 @@ static bool may_go(void *node, struct inode_id file)
 		return false;
 	if (node_keep_is_held(n, file))
 		return false;
-	return has_enough_promises(n, file, least_state(n));
+	if (has_enough_promises(n, file, least_state(n)))
+		return true;
+	if (!n->evictions->has_unconfirmed && awaits_promises(n, file)) {
+		n->evictions->unconfirmed = file;
+		n->evictions->has_unconfirmed = true;
+	}
+	return false;
 }
 
 bool node_evict_is_deferred(struct node *n, struct inode_id file)
@@ -86,21 +160,6 @@ static bool is_wanted(void *node, struct inode_id file)
 	struct node *n = node;
 
 	return evict_cause(n->evict) != EVICT_DEFERRED || node_evict_is_deferred(n, file);
-}
-
-/* Return true if a file may have chunks here, and set *ret_version. */
-static bool has_chunks(struct node *n, struct inode_id file, struct dot *ret_version)
-{
-	struct view_attr attr;
-	struct manifest root;
-	uint64_t local = 0;
-
-	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &root))
-		return false;
-	*ret_version = attr.version;
-	if (root.is_inline)
-		return false;
-	return !mapping_local(n->kv, &root, &local) && local > 0;
 }
 
 static enum err on_asked(void *node, struct inode_id file)
@@ -314,6 +373,7 @@ static void note_step(struct node *n, const struct event *ev)
 {
 	struct node_evict *x = n->evictions;
 
+	x->has_unconfirmed &= evict_is_busy(n->evict);
 	if (!x->has_deferred && ev->kind != EV_ACK)
 		return;
 	const uint32_t reachable = keepers_in_state(n->keepers, KEEPERS_REACHABLE);

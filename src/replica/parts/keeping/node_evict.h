@@ -24,6 +24,16 @@ bool node_evict_lacked_copies(const struct node *n);
 /* Return true if an eviction for space has made the folder unsafe, and its file still is. */
 bool node_evict_has_ended_safety(struct node *n);
 
+enum room_outlook { /* for a write that lacks space */
+		    OUTLOOK_NEVER, /* this device keeps every file, or reaches too few keepers */
+		    OUTLOOK_NONE, /* the last eviction has found nothing to wait for */
+		    OUTLOOK_EVICTING, /* another one is running or due */
+		    OUTLOOK_UPLOADING /* a file can be evicted once the keepers have confirmed it */
+};
+enum room_outlook node_evict_outlook(struct node *n);
+/* Return a number that changes whenever contents are uploaded or evicted. */
+uint64_t node_evict_activity(struct node *n);
+
 extern const struct part node_evict_part;
 
 #endif

@@ -301,10 +301,13 @@ static void test_fetch_classes_in_order(void **state)
 	world_init(&o);
 	up(&o, 5);
 	for (uint8_t c = FETCH_CLASSES; c-- > FETCH_AHEAD;) {
+		if (c > FETCH_PIN && c != FETCH_KEEP) /* the lanes of a class take turns */
+			continue;
 		const struct missing m = piece(c, SOURCE_WINDOW_MAX);
 		assert_int_equal(fetch_want(o.f, &m, c, (struct waiter){WAITER_NONE, 0}), ERR_OK);
 	}
-	for (uint8_t c = FETCH_AHEAD; c < FETCH_CLASSES; c++) {
+	for (uint8_t c = FETCH_AHEAD; c < FETCH_CLASSES;
+	     c = (uint8_t)(c + (c < FETCH_PIN ? 1 : LANES))) {
 		const struct missing m = piece(c, 0);
 		assert_int_equal(pump(&o, 5, &first), 1);
 		assert_int_equal(first, c);

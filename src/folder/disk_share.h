@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* disk_share.h - the folders of this daemon that share the default cache limit of a disk */
+#ifndef PEERFS_DISK_SHARE_H
+#define PEERFS_DISK_SHARE_H
+
+#include "replica/step/event.h"
+#include <sys/types.h>
+
+struct disk_share_usage {
+	dev_t disk;
+	uint64_t stored, evictable; /* bytes; both 0 if the folder evicts nothing */
+	uint64_t available; /* on the disk */
+};
+
+struct disk_share { /* one folder; zeroed, except for the callback */
+	void (*changed)(void *arg); /* its limit may have changed, so it should update soon */
+	void *arg;
+	/* Private: */
+	struct disk_share *next;
+	struct disk_share_usage usage;
+	uint64_t others_evictable; /* at its last update */
+	bool is_listed;
+};
+
+/* Record a folder's usage, and return that of the others on its disk.  Call both functions without
+ * any lock that a callback takes. */
+struct cache_disk disk_share_update(struct disk_share *folder,
+				    const struct disk_share_usage *usage);
+/* Forget a folder, if it is known.  Its callback is not called afterwards. */
+void disk_share_leave(struct disk_share *folder);
+
+#endif
