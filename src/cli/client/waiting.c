@@ -3,7 +3,7 @@
  * waiting.c - wait until the daemon has reached a goal, with a progress bar on a terminal
  *
  * A "wait" request usually returns within half a second.  Between two of them, the command asks for
- * "progress" (backlog.c).  Three rules keep that cheap in a large folder:
+ * "progress" (backlog_methods.c).  Three rules keep that cheap in a large folder:
  *
  * 1. A goal that is reached during the first request costs nothing.
  * 2. The files are counted for at most 1/COUNT_SHARE of the time.  Between two counts the bar

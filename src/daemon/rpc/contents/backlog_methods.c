@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * backlog.c - measure how far a "wait" request is from its goal, for a progress bar
+ * backlog_methods.c - measure how far a "wait" request is from its goal, for a progress bar
  *
  * The answer of the control method "progress" always has these keys:
  *
