@@ -25,8 +25,7 @@ struct interim_range {
 };
 
 struct interim {
-	uint64_t
-		previous; /* on a helper: ack_promise_tag() of the promise that this one replaces */
+	uint64_t previous; /* on a helper: ack_promise_tag() of the promise that it replaces */
 	struct hash bundles; /* as in struct ack_promise */
 	const struct vector *through;
 	struct wr pending; /* of struct interim_range, ascending */

@@ -87,8 +87,7 @@ static void resume(struct spacewait *s, struct request *r)
 	(void)pthread_mutex_unlock(&s->lock);
 	fuse_req_interrupt_func(r->req, NULL, NULL);
 	hostspace_wait_end(&r->wait);
-	/* Few programs expect EINTR from a file, so a signal lets the write use the margin first.
-	 */
+	/* Few programs expect EINTR from a file, so after a signal the margin is used first. */
 	if (r->is_interrupted && !r->wait.fits) {
 		(void)fuse_reply_err(r->req, EINTR);
 	} else {

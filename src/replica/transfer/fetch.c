@@ -817,8 +817,7 @@ static bool has_room(struct fetch *f, const struct want *w, const struct source 
 
 enum readiness { READY, WAITS_FOR_ROOM, WAITS_FOR_PEERS };
 
-/* Find out whether a block can be requested from its source now.  Begin an inquiry if one is due.
- */
+/* Find out whether a block can be requested now.  Begin an inquiry if one is due. */
 static enum readiness prepare_request(struct fetch *f, struct want *w, struct source *to,
 				      uint64_t now)
 {

@@ -12,12 +12,12 @@
  *	B --WANT-------> A
  *
  * I1  An inquiry only delays a request and suggests a source.  No answer counts as a NO, so a lost
- *or false one cannot make a block unavailable.  fetch.c limits the delay. I2  A device waits only
- *for a peer that has requested the block, or that has a lower id.  After its own request it waits
- *for nobody.  Devices therefore never wait in a cycle. I3  Answers expire.  A waiting device asks
- *again, and so notices a peer that has gone to sleep. I4  A peer that has missed an answer delays
- *no further inquiry until it is heard again. I5  A device that cannot store blocks makes nobody
- *wait.
+ *     or false one cannot make a block unavailable.  fetch.c limits the delay.
+ * I2  A device waits only for a peer that has requested the block, or that has a lower id.  After
+ *     its own request it waits for nobody.  Devices therefore never wait in a cycle.
+ * I3  Answers expire.  A waiting device asks again, and so notices a peer that has gone to sleep.
+ * I4  A peer that has missed an answer delays no further inquiry until it is heard again.
+ * I5  A device that cannot store blocks makes nobody wait.
  */
 #include "replica/transfer/inquiry.h"
 

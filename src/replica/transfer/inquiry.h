@@ -10,8 +10,7 @@
 #define INQUIRY_IDLE_ABSENCES 64 /* in a row, after which a peer is only sampled */
 #define INQUIRY_SAMPLE_USEC UINT64_C(20000) /* between two such samples */
 #define INQUIRY_ANSWER_USEC UINT64_C(60000) /* after which a peer counts as silent */
-#define INQUIRY_PARTNER_USEC UINT64_C(400000) /* the same for a partner, which is probably awake   \
-					       */
+#define INQUIRY_PARTNER_USEC UINT64_C(400000) /* the same for a partner, which is likely awake */
 #define INQUIRY_VALID_USEC UINT64_C(600000) /* after which an inquiry is repeated */
 
 struct inquiry { /* of one wanted block; zeroed: none has begun */

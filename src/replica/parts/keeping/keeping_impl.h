@@ -58,8 +58,7 @@ struct node_cache { /* written by node_cache.c */
 	uint64_t collects_usec; /* when the round asked it */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
 	int64_t fetch_began_ms, fetch_ended_ms; /* of the running or the last "peerfs fetch" */
-	bool spares_fetched; /* the last round was only for the default limit, and soon after that
-			      */
+	bool spares_fetched; /* the last round, soon after it, was only for the default limit */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
@@ -77,8 +76,7 @@ struct deferred_review {
 struct node_evict { /* written by node_evict.c */
 	struct wr waiting; /* of struct evict_request, for the end of the running eviction */
 	bool lacked_copies; /* node_evict_lacked_copies() */
-	struct inode_id
-		unconfirmed; /* a file that an eviction had to leave for lack of a promise */
+	struct inode_id unconfirmed; /* a file that an eviction left for lack of a promise */
 	bool has_unconfirmed; /* the running eviction has found it */
 	/* Deferred evictions: */
 	enum { DEFERRED_IDLE, DEFERRED_REVIEW, DEFERRED_READY, DEFERRED_EVICTING } phase;

@@ -5,13 +5,13 @@
  * retention/cache.c says how much room is needed.  A round gets it first from the garbage
  * collector, which drops superseded versions, and then by evicting the files that were used
  * longest ago.  A helper evicts its oldest blocks instead (retention/helper_cache.c).  It makes
- *room for new blocks only.  Members list all their blocks in every session, so making room for
- *those would fetch the same blocks again and again.
+ * room for new blocks only.  Members list all their blocks in every session, so making room for
+ * those would fetch the same blocks again and again.
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  *
  * Without cache_size, the default limit (retention/cache_share.h) takes its place.  That limit
- *makes no "peerfs fetch" fail, and evicts the files of the last one only after a day.
+ * makes no "peerfs fetch" fail, and evicts the files of the last one only after a day.
  *
  * Receipts are requested only for chosen blocks, so a round that finds nothing wakes no disk.
  *
