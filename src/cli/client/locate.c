@@ -244,7 +244,11 @@ bool locate_is_inside(const char *arg, struct located *ret)
 
 	if (locate_by_name(arg, ret) || !locate_folder(arg, ret))
 		return false;
-	return !resolve(arg, absolute) || strcmp(absolute, ret->dir) != 0;
+	if (!resolve(arg, absolute) || !paths_is_within(absolute, ret->dir))
+		return true;
+	const char *rest = absolute + strlen(ret->dir);
+
+	return rest[strspn(rest, "/")] != '\0'; /* a missing directory keeps its trailing slash */
 }
 
 const char *locate_named_path(const char *arg, struct located *ret)

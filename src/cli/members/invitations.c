@@ -103,13 +103,14 @@ enum exits invitations_cancel_entry(const char *folder, const json_t *invitation
 
 	if (x)
 		return x;
-	if (field_number(answer, "revoked"))
-		output_say("cancelled the invitation %s to \"%s\"", id, folder);
-	else
-		output_warn(
-			"the invitation %s has ended meanwhile. To see whether a device has used "
-			"it, run: peerfs devices",
-			id);
+	if (!field_number(answer, "revoked")) {
+		output_warn("the invitation %s has ended meanwhile. To see whether a device "
+			    "has used it, run: peerfs devices",
+			    id);
+		return EXIT_DONE;
+	}
+	output_say("cancelled the invitation %s to \"%s\"", id, folder);
+	warn_of_absent_admins(answer);
 	return EXIT_DONE;
 }
 

@@ -4,7 +4,7 @@
  *
  * A block is encrypted and named by its hash, so it needs no tunnel.  Each member tells its
  * neighbours with which devices it has sessions (oplog/contacts.h).  When all neighbours lack a
- *block, fetch.c sends WIRE_FORWARD to those that reach further members.  Such a neighbour fetches
+ * block, fetch.c sends WIRE_FORWARD to those that reach further members.  Such a neighbour fetches
  * the block with an ordinary request and passes it on from memory.
  *
  *	C --FORWARD--> B --WANT--> A

@@ -7,6 +7,7 @@
  *
  * I1  a former member has no session in which it is treated as a member
  * I2  until a stand-in is verified, it is treated as a stranger, and none of its records is taken
+ * I3  only a member can deliver a new record of a former member, which can backdate its records
  */
 #include "replica/parts/peers/node_net.h"
 #include "replica/content/reads.h"
@@ -232,6 +233,18 @@ static enum err import_records(struct node *n, struct bytes rest)
 	return any ? roster_grew(n, NULL) : ERR_OK;
 }
 
+static bool is_new_from_former_member(struct node *n, struct bytes record)
+{
+	struct member_record m;
+	struct hash hash;
+
+	if (member_decode(record, &m))
+		return false;
+	vector_unref(m.vec);
+	hash_blake(record, &hash);
+	return is_former_member(n, &m.author) && !roster_has(n->roster, &hash);
+}
+
 static enum err take_records(struct node *n, struct peer *from, struct bytes list)
 {
 	struct bytes record;
@@ -239,8 +252,11 @@ static enum err take_records(struct node *n, struct peer *from, struct bytes lis
 	bool any = false;
 	enum err e = ERR_OK;
 
-	while (!e && wire_roster_next(&list, &record) && !exceeds_quota(n, from, record))
+	while (!e && wire_roster_next(&list, &record) && !exceeds_quota(n, from, record)) {
+		if (from->joining && is_new_from_former_member(n, record)) /* I3 */
+			break;
 		e = take_record(n, record, &any);
+	}
 	roster_sync_on_records(&n->net->roster_sync, from, before);
 	if (any) {
 		enum err e2 = roster_grew(n, from);

@@ -54,7 +54,9 @@ enum err stand_in_verify(struct stand_in *s, const struct peer *from, struct byt
 	bool is_new;
 
 	assert(stand_in_has_session(s, from->session));
-	if (!list.len || s->records.len > STAND_IN_BYTES_MAX)
+	if (!list.len || s->records.len + list.len > STAND_IN_BYTES_MAX)
+		return fail(ERR_MALFORMED);
+	if (roster_records(s->roster) >= STAND_IN_RECORDS_MAX)
 		return fail(ERR_MALFORMED);
 	wr_bytes(&s->records, list);
 	while (wire_roster_next(&list, &record)) {

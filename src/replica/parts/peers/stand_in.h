@@ -6,6 +6,7 @@
 #include "replica/oplog/spread.h"
 
 #define STAND_IN_BYTES_MAX (4U << 20) /* of records that prove nothing yet */
+#define STAND_IN_RECORDS_MAX 4096 /* each concurrent one costs a pass over all others */
 
 struct stand_in {
 	uint64_t session;

@@ -3,6 +3,7 @@
 #include "base/cleanup.h"
 #include "fake_suite.h"
 #include "members.h"
+#include "replica/node_impl.h"
 #include "replica/parts/peers/node_people.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -232,6 +233,36 @@ static void test_the_joiner_verifies_the_issuer(void **state)
 	pair_fini(&t.pair);
 }
 
+/* Any device may ask to join, and send records first. */
+static void test_a_revoked_admin_cannot_deliver_a_backdated_record(void **state)
+{
+	auto_wr list = {0};
+	auto_wr message = {0};
+	struct bytes record;
+	struct team t;
+
+	(void)state;
+	team_init(&t, true);
+	struct side *ann = t.admins[0], *bob = t.admins[1];
+	const uint32_t shared = members_records(bob);
+
+	set_role(ann, bob, ROLE_NONE);
+	set_role(bob, ann, ROLE_NONE);
+	assert_true(roster_record(bob->node->roster, shared, &record));
+	wr_u32(&list, (uint32_t)record.len);
+	wr_bytes(&list, record);
+	wire_encode(&message,
+		    &(struct wire_message){.type = WIRE_ROSTER, .roster = {1, wr_view(&list)}});
+	const uint32_t before = members_records(ann);
+
+	begin_join(t.hires[0], ann, &(struct ticket){.issuer = ann});
+	pair_forget(&t.pair);
+	pair_send(ann, wr_view(&message));
+	pair_run(&t.pair);
+	assert_int_equal(members_records(ann), before);
+	pair_fini(&t.pair);
+}
+
 /* A demoted admin appoints another.  That counts if its record happens to sort first. */
 static void test_the_issuer_must_vouch_for_a_stand_in(void **state)
 {
@@ -444,6 +475,7 @@ int main(void)
 		cmocka_unit_test(test_invitations_end_with_the_role),
 		cmocka_unit_test(test_a_signature_fits_one_session),
 		cmocka_unit_test(test_the_joiner_verifies_the_issuer),
+		cmocka_unit_test(test_a_revoked_admin_cannot_deliver_a_backdated_record),
 		cmocka_unit_test(test_the_issuer_must_vouch_for_a_stand_in),
 		cmocka_unit_test(test_admins_apart),
 	};
