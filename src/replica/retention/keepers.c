@@ -682,6 +682,13 @@ enum backlog_cover keepers_own_covers(struct keepers *k, const struct ack_promis
 
 /* ---- interim parts ---- */
 
+bool keepers_own_has_terms(const struct keepers *k, const struct ack_promise *p)
+{
+	const struct keeper *own = find(k, k->c.self);
+
+	return own && p->through && has_terms(own, p);
+}
+
 bool keepers_own_is_applied(struct keepers *k, const struct ack_promise *p)
 {
 	struct keeper *own = find(k, k->c.self);

@@ -107,6 +107,8 @@ enum err keepers_promise(struct keepers *k, const struct map *missing,
 /* Tell whether an earlier promise of this device still covers a file. */
 enum backlog_cover keepers_own_covers(struct keepers *k, const struct ack_promise *p,
 				      struct inode_id file);
+/* Return true if such a promise was made under the present keep rules. */
+bool keepers_own_has_terms(const struct keepers *k, const struct ack_promise *p);
 /* Return true if such a promise names the bundles that are applied here, or earlier ones. */
 bool keepers_own_is_applied(struct keepers *k, const struct ack_promise *p);
 

@@ -83,6 +83,27 @@ def a_restart_and_an_older_member_see_the_backlog(make):
     assert not is_confirmed(laptop, "video") and not is_confirmed(older, "video")
 
 
+def a_crash_does_not_widen_an_old_promise(make):
+    laptop, nas = make("laptop"), make("nas")
+    laptop.create()
+    os.mkdir(laptop.path("work"))
+    write(laptop.path("video"), os.urandom(40 * MIB))
+    laptop.run("limit", "--lan-up", "200K")
+    nas.join(laptop.invite())
+    eventually(lambda: os.path.getsize(nas.path("video")) == 40 * MIB, what="the video's name")
+    nas.run("keep", nas.path("work"), "all")
+    write(laptop.path("work/old"), os.urandom(50_000))
+    eventually(lambda: is_confirmed(laptop, "work/old"), what="the first promise")
+    nas.stop()
+    nas.run("daemon", "start")
+    nas.run("keep", "docs", "all")
+    nas.kill()
+    nas.run("daemon", "start")
+    write(laptop.path("later"), os.urandom(50_000))
+    eventually(lambda: is_confirmed(laptop, "later"), what="the second promise")
+    assert not is_confirmed(laptop, "video")
+
+
 @pytest.mark.slow(5)
 @pytest.mark.parametrize("kind", ["member", pytest.param("helper", marks=pytest.mark.full)])
 def an_import_is_larger_than_the_disk(make, kind):

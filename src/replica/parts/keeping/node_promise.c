@@ -8,7 +8,7 @@
  *
  * I1  A promise is made only while the tree is exactly that of the applied bundles.
  * I2  An interim part is made only while every file that may be missing is in the backlog.
- * I3  An interim part never replaces a published base.
+ * I3  An interim part never replaces a published base that still counts.
  */
 #include "replica/parts/keeping/node_promise.h"
 #include "replica/parts/core/core.h"
@@ -23,8 +23,15 @@ void node_promise_fini(struct node *n)
 
 void node_promise_load(struct node *n)
 {
+	struct ack_promise last = node_complete_promise(n);
+
+	/* After a crash, the stored promise may be older than a keep rule in the journal. */
+	if (!keepers_own_has_terms(n->keepers, &last)) {
+		vector_unref(last.through);
+		last = (struct ack_promise){0};
+	}
 	node_promise_fini(n);
-	n->keep->promise = (struct node_promise){.last = node_complete_promise(n)};
+	n->keep->promise = (struct node_promise){.last = last};
 }
 
 void node_promise_renew(struct node *n)
@@ -85,7 +92,7 @@ static enum err make_interim(struct node *n, const struct keepers_interim *inter
 
 	if (keepers_own_is_applied(n->keepers, last))
 		ret->through = vector_ref(last->through);
-	else if (stable_newest_promise(n->stable)->through) /* I3 */
+	else if (keepers_own_has_terms(n->keepers, stable_newest_promise(n->stable))) /* I3 */
 		return ERR_NOTSUP;
 	const enum err e = keepers_add_interim(n->keepers, interim, ret);
 
