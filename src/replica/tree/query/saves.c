@@ -22,6 +22,7 @@
 #include <stdlib.h>
 
 #define IDLE_MS 1900 /* an open file gets a version after two idle seconds */
+#define OUTPUT_BUFFER_BYTES 4096
 #define LOCK_BYTES_MAX 1024
 
 static bool find_inode(struct view *v, struct inode_id id, struct inode_row *ret)
@@ -64,7 +65,7 @@ static bool was_left_open(struct view *v, const struct history_version *h)
 	       previous.h.mtime_ns <= h->h.mtime_ns;
 }
 
-/* Return false if the manifests show that the second file is not the first with bytes appended. */
+/* Return true if the manifests suggest that the second file is the first with bytes appended. */
 static bool may_extend(struct bytes first, struct bytes second)
 {
 	struct manifest a, b;
@@ -73,6 +74,9 @@ static bool may_extend(struct bytes first, struct bytes second)
 		return false;
 	if (a.is_inline && b.is_inline)
 		return bytes_prefix(b.data, a.data);
+	/* A single chunk cannot be compared, but buffered output pauses after whole buffers. */
+	if (!a.is_inline && a.count == 1)
+		return a.size % OUTPUT_BUFFER_BYTES == 0;
 	if (a.is_inline || b.is_inline || a.depth != b.depth)
 		return true;
 	for (uint32_t k = 0; k + 1 < a.count; k++)

@@ -5,17 +5,31 @@
 #include "replica/tree/query/past.h"
 #include "replica/tree/query/saves.h"
 #include "viewfix.h"
+#include <stdlib.h>
 
 #define START_MS INT64_C(1800000000000)
 
 struct write { /* times are in seconds */
-	const char *text;
+	const char *text; /* or the size of a file of one chunk */
 	int64_t written, committed;
 };
 
 static void set_clock(struct fix *f, int64_t seconds)
 {
 	f->t = hlc_from_ms(START_MS + 1000 * seconds);
+}
+
+static void encode_contents(struct wr *manifest, const char *text)
+{
+	const uint64_t size = strtoul(text, NULL, 10);
+	const struct entry chunk = {
+		.kind = ENTRY_CHUNK, .id = {{1}}, .len = size, .stored = (uint32_t)size};
+
+	if (size)
+		manifest_encode(manifest,
+				&(struct manifest){.size = size, .count = 1, .at = {chunk}});
+	else
+		manifest_inline(manifest, bytes_text(text));
 }
 
 static void commit(struct fix *f, struct inode_id file, const struct write *write)
@@ -25,7 +39,7 @@ static void commit(struct fix *f, struct inode_id file, const struct write *writ
 	struct dot base;
 
 	set_clock(f, write->committed);
-	manifest_inline(&manifest, bytes_text(write->text));
+	encode_contents(&manifest, write->text);
 	r.content = (struct rec_content){.bases = &base,
 					 .mtime_ns = (START_MS + 1000 * write->written) * 1000000,
 					 .content = wr_view(&manifest)};
@@ -50,6 +64,8 @@ static void test_unfinished_versions(void **state)
 		{{"ne", 1, 10}, {"new", 20, 20}, false}, /* restored, and appended to */
 		{{"ne", 10, 12}, {"new", 5000, 5000}, false}, /* an editor keeps it open */
 		{{"ne", 10, 12}, {"other", 20, 20}, false}, /* overwritten */
+		{{"8192", 10, 12}, {"13000", 20, 20}, true}, /* buffered output */
+		{{"12000", 10, 12}, {"13000", 20, 20}, false}, /* an open document grows */
 	};
 
 	(void)state;
