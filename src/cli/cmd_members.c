@@ -250,7 +250,8 @@ static enum exits run_retire(const struct call *call)
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)
 {
 	(void)whole_folder_warn(call, 1);
-	return request_and_print("decide",
+	/* An older daemon would ignore a mere parameter, and reject another change. */
+	return request_and_print(take_at ? "decide_at" : "decide",
 				 json_pack("{s:s, s:b, s:s*, s:o*}", "device", call->args[0],
 					   "accept", accept, "folder", command_arg(call, 1), "at",
 					   take_at),

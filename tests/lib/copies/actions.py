@@ -204,7 +204,7 @@ def discard_edit(folder):
     return desk.settled
 
 
-@action("decide")
+@action("decide", "decide_at")
 def reject(folder):
     folder.command(folder.desk, "reject", "laptop", "--yes")
     return lambda: "peerfs accept" not in folder.desk.run("conflicts")

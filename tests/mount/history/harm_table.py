@@ -149,3 +149,20 @@ def one_event_never_hides_another(make, size, pause, undone_first):
         left.pop(-1 if event is older else 0)
         assert events(b) == left
     eventually(lambda: files(b) == expected and not events(a))
+
+
+@pytest.mark.slow(5)
+def an_accident_follows_a_mass_change(make):
+    a, b, later = pair_with_clock(make)
+    put(a, *names("mail", 1100), *names("thesis", 22), "list")
+    later(2 * HOUR)
+    shutil.rmtree(a.path("mail"))
+    later(10)
+    shutil.rmtree(a.path("thesis"))
+    send(a, b)
+    assert events(a) == events(b) == [("large change", "thesis"), ("mass change", "mail")]
+    b.run("reject", a.name)
+    send(b, a)
+    put(a, "list", data=b"ordinary work")
+    send(a, b)
+    assert events(b) == [("mass change", "mail")]

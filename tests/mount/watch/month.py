@@ -225,7 +225,8 @@ def check(shown, accident_days):
 @pytest.mark.slow(60)
 @pytest.mark.time_limit(1800)
 @pytest.mark.parametrize("accident_days", [
-    pytest.param([], id="no accident"), pytest.param([15], id="one accident"),
+    pytest.param([], id="no accident", marks=pytest.mark.full),
+    pytest.param([15], id="one accident"),
     pytest.param(DAYS, id="an accident every day", marks=pytest.mark.full)])
 def every_notification_is_worth_reading(make, accident_days):
     """An accident stays undecided, unless the next day has another.  So one month covers all."""

@@ -192,11 +192,21 @@ enum err node_guard_alert(struct node *n, const struct device_id *d, struct aler
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
+/* A device shows its own accidents only beside its mass change, whose undoing leaves them out. */
+static bool is_shown(struct node *n, const struct alert *event)
+{
+	struct alert mass;
+
+	if (event->kind == ALERT_MASS_CHANGE || !is_same(&event->device, self(n)))
+		return true;
+	return !alerts_find(n->view, self(n), &mass) && event->latest.last >= mass.latest.first;
+}
+
 bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
 			   struct alert *ret)
 {
 	while (!alert_events_next(n->view, d, history_start_ms(n), cursor, ret))
-		if (ret->kind == ALERT_MASS_CHANGE || !is_same(d, self(n)))
+		if (is_shown(n, ret))
 			return true;
 	return false;
 }

@@ -636,7 +636,10 @@ static void decide(struct view *v, const struct decision *d)
 	if (!a.growing)
 		shrink_window(v, &a, through);
 	accidents_end(v, &a, d->first, through);
-	accidents_shrink_window(v, &a, ALERTS_WINDOW_MS);
+	struct alert_author undecided = a; /* a growing mass change may start before the decision */
+
+	undecided.first = MAX(a.first, through + 1);
+	accidents_shrink_window(v, &undecided, ALERTS_WINDOW_MS);
 	a.prune = true;
 	alert_rows_put_author(v, &a);
 	v->alert_rules->changed(v->alert_rules->arg, true);
