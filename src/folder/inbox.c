@@ -27,6 +27,9 @@
 /* A peer lied, or there is no room for what it sent: it comes back after a while. */
 static void drop(struct host *h, uint64_t session, enum err e)
 {
+	/* Otherwise the peer would send the block again and again to a store that is gone. */
+	if (e == ERR_NOENT)
+		(void)!hosthealth_check_present(h);
 	report(REPORT_WARN, "the connection to a peer was dropped: %s", err_text(e));
 	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
 }
