@@ -22,13 +22,15 @@ size_t escape_next(struct bytes *text, char ret[ESCAPE_CHAR_MAX])
 	uint32_t c = 0;
 	const size_t len = text_next_char(*text, &c), taken = MAX(len, (size_t)1);
 
-	if (!len)
+	if (!len) {
 		(void)snprintf(ret, ESCAPE_CHAR_MAX, "\\x%02x", text->at[0]);
-	else if (is_deceptive(c))
+	} else if (is_deceptive(c)) {
 		(void)snprintf(ret, ESCAPE_CHAR_MAX, c > 0xffff ? "\\U%08x" : "\\u%04x",
 			       (unsigned)c);
-	else
-		(void)snprintf(ret, ESCAPE_CHAR_MAX, "%.*s", (int)len, (const char *)text->at);
+	} else {
+		memcpy(ret, text->at, len);
+		ret[len] = '\0';
+	}
 	*text = (struct bytes){text->at + taken, text->len - taken};
 	return strlen(ret);
 }
