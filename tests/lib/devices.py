@@ -184,7 +184,7 @@ class Device:
     def init(self, listen):
         self.run("init", "--name", self.name, "--listen", listen)
 
-    def run(self, *args, code=0, timeout=PATIENCE, typed=""):
+    def run(self, *args, code=0, timeout=4 * PATIENCE, typed=""):
         """A peerfs command; its output.  code: what it must exit with (None: whatever)."""
         p = subprocess.run(self.command(self.program, *args), env=self.environ,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,

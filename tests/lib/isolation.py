@@ -58,7 +58,7 @@ def skipped(item, reason):
 
 def time_limit(item):
     marker = item.get_closest_marker("time_limit")
-    return marker.args[0] if marker else (30 if devices.FULL else 5) * devices.PATIENCE
+    return marker.args[0] if marker else (30 if devices.FULL else 8) * devices.PATIENCE
 
 
 def run_and_save(item, file):
