@@ -97,9 +97,15 @@ struct word {
 
 static void append(struct word *to, const char *text)
 {
-	if (to->len < to->size)
-		(void)snprintf(to->at + to->len, to->size - to->len, "%s", text);
-	to->len += strlen(text);
+	const size_t len = strlen(text);
+
+	if (to->len < to->size) {
+		const size_t fits = MIN(len, to->size - to->len - 1);
+
+		memcpy(to->at + to->len, text, fits);
+		to->at[to->len + fits] = '\0';
+	}
+	to->len += len;
 }
 
 static bool needs_quotes(const char *word)
