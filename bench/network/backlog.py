@@ -45,7 +45,9 @@ def measure(options: argparse.Namespace, top: Path) -> None:
         keeper.join(laptop.invite())
         keeper.cli("keep", "bench", "all")
     time_save(laptop.mount / "first")
-    show("save-idle", time_save(laptop.mount / "second"), "s")
+    for k in range(options.rounds):
+        time.sleep(1)
+        show("save-idle", time_save(laptop.mount / f"letter{k}"), "s")
     laptop.cli("pause")
     with open(laptop.mount / "video", "wb") as video:
         for _ in range(options.mib):
