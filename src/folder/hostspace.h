@@ -23,7 +23,7 @@ struct hostspace_wait {
 	struct host *host;
 	struct span range; /* of the file */
 	bool fits; /* at the last test, the write would have succeeded */
-	uint64_t looks; /* JOB_CARE knows of the wait after so many runs */
+	uint64_t looks; /* the run count at which JOB_CARE has seen this wait */
 	uint64_t activity; /* node_evict_activity() */
 	uint64_t began_usec, active_usec;
 };

@@ -25,7 +25,7 @@ struct people_invitation {
 	struct people_record terms;
 	struct device_id issuer;
 	int64_t issued_ms;
-	uint32_t used; /* by so many different devices */
+	uint32_t used; /* the number of different devices that have used it */
 	enum people_bar bar; /* for every device.  Expiry is left to the caller's clock. */
 };
 
