@@ -831,6 +831,7 @@ static enum readiness prepare_request(struct fetch *f, struct want *w, struct so
 		return WAITS_FOR_ROOM;
 	}
 	if (verdict == INQUIRY_BEGIN) {
+		w->inquiry.is_brief = w->class == FETCH_DEMAND && !to->debt;
 		inquiry_begin(&f->inquirer, &w->inquiry, &w->m.name, now);
 		verdict = inquiry_decide(&f->inquirer, &w->inquiry, now, &until);
 	}

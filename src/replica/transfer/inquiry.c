@@ -71,6 +71,23 @@ static bool is_current(const struct inquiry *inquiry, uint64_t now)
 	return inquiry->has_begun && now < inquiry->began_at + INQUIRY_VALID_USEC;
 }
 
+static bool is_partner(const struct source *peer, uint64_t now)
+{
+	return now < peer->partner_until;
+}
+
+/* Return the time from which a peer that has not answered is silent. */
+static uint64_t answer_deadline(const struct inquiry *inquiry, const struct source *peer,
+				uint64_t now)
+{
+	const uint64_t limit = is_partner(peer, now) ? INQUIRY_PARTNER_USEC : INQUIRY_ANSWER_USEC;
+
+	assert(inquiry->has_begun);
+	if (peer->owes_answer) /* perhaps to a brief inquiry, which has ended without it */
+		return MIN(peer->owes_since, inquiry->began_at) + limit;
+	return inquiry->began_at + limit;
+}
+
 /* Mark the overdue peers as silent.  Return the next deadline of an answer, or UINT64_MAX. */
 static uint64_t expire_questions(struct inquirer *self, const struct inquiry *inquiry, uint64_t now)
 {
@@ -81,15 +98,17 @@ static uint64_t expire_questions(struct inquirer *self, const struct inquiry *in
 
 		if (!source_set_has(&inquiry->pending, peer) || peer->is_silent) /* I4 */
 			continue;
-		if (now < peer->stalls_until && now >= peer->partner_until)
+		if (now < peer->stalls_until && !is_partner(peer, now))
 			continue; /* it has just missed the deadline of a request */
-		const uint64_t limit =
-			now < peer->partner_until ? INQUIRY_PARTNER_USEC : INQUIRY_ANSWER_USEC;
+		uint64_t until = answer_deadline(inquiry, peer, now);
 
-		if (now < inquiry->began_at + limit)
-			next = MIN(next, inquiry->began_at + limit);
-		else
+		if (now >= until)
 			peer->is_silent = true;
+		/* A late answer costs one duplicate block, and still helps with the next ones. */
+		if (inquiry->is_brief && !is_partner(peer, now))
+			until = MIN(until, inquiry->began_at + INQUIRY_BRIEF_USEC);
+		if (now < until)
+			next = MIN(next, until);
 	}
 	return next;
 }
@@ -117,6 +136,15 @@ static bool is_presumed_absent(const struct source *peer, uint64_t now)
 	return now > peer->inquired_at && now < peer->inquired_at + INQUIRY_SAMPLE_USEC;
 }
 
+static void await_answer(struct inquiry *inquiry, struct source *peer, uint64_t now)
+{
+	source_set_put(&inquiry->pending, peer, true);
+	peer->inquired_at = now;
+	if (!peer->owes_answer)
+		peer->owes_since = now;
+	peer->owes_answer = true;
+}
+
 void inquiry_begin(struct inquirer *self, struct inquiry *inquiry, const struct hash *name,
 		   uint64_t now)
 {
@@ -132,15 +160,14 @@ void inquiry_begin(struct inquirer *self, struct inquiry *inquiry, const struct 
 		for (uint32_t k = 0; k < self->sources->places && asked < INQUIRY_PEERS_MAX; k++) {
 			struct source *peer = &self->sources->at[k];
 
-			if (!inquiry_includes(peer) || (now < peer->partner_until) != partners)
+			if (!inquiry_includes(peer) || is_partner(peer, now) != partners)
 				continue;
 			source_set_put(&inquiry->asked, peer, true);
 			asked++;
 			if (is_presumed_absent(peer, now))
 				continue;
 			tell(self, peer, question, name);
-			source_set_put(&inquiry->pending, peer, true);
-			peer->inquired_at = now;
+			await_answer(inquiry, peer, now);
 		}
 	}
 }
@@ -179,7 +206,7 @@ bool inquiry_on_report(struct inquirer *self, struct inquiry *inquiry,
 	const bool is_wanted_there =
 		is_question || state == WIRE_BLOCK_WANTED || state == WIRE_BLOCK_REQUESTED;
 
-	peer->is_silent = false;
+	peer->is_silent = peer->owes_answer = false;
 	peer->absences = state == WIRE_BLOCK_ABSENT ? peer->absences + 1 : 0;
 	if (state == WIRE_BLOCK_BACKLOG) {
 		peer->backlog_until = peer->blind ? now + BACKLOG_VALID_USEC : 0;

@@ -9,6 +9,7 @@
 #define INQUIRY_PEERS_MAX 32 /* that are asked about one block */
 #define INQUIRY_IDLE_ABSENCES 64 /* in a row, after which a peer is only sampled */
 #define INQUIRY_SAMPLE_USEC UINT64_C(20000) /* between two such samples */
+#define INQUIRY_BRIEF_USEC (UINT64_C(2) * SOURCE_NEAR_USEC) /* for answers to a brief inquiry */
 #define INQUIRY_ANSWER_USEC UINT64_C(60000) /* after which a peer counts as silent */
 #define INQUIRY_PARTNER_USEC UINT64_C(400000) /* the same for a partner, which is likely awake */
 #define INQUIRY_VALID_USEC UINT64_C(600000) /* after which an inquiry is repeated */
@@ -16,6 +17,7 @@
 struct inquiry { /* of one wanted block; zeroed: none has begun */
 	uint64_t began_at; /* the latest one */
 	bool has_begun;
+	bool is_brief; /* set by the owner: a program waits, and the distant peer owes nothing */
 	bool has_requested; /* this device has requested the block from a distant peer */
 	struct source_set asked, pending; /* pending: those that have not answered */
 	struct source_set coming; /* the peers for which this device waits */

@@ -58,7 +58,7 @@ void source_locate(struct source *s, bool has_local_address, uint32_t rtt_usec)
 /* A handshake can be slow on a Wi-Fi that is busy or saves power. */
 void source_answered(struct source *s, const struct source_ask *a, uint64_t now)
 {
-	s->is_silent = false;
+	s->is_silent = s->owes_answer = false;
 	if (s->is_near || !s->has_local_address || !a->alone || a->pushed)
 		return;
 	if (now - a->at > SOURCE_NEAR_USEC)

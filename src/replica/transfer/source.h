@@ -30,6 +30,8 @@ struct source {
 	bool shares; /* it has FEATURE_BLOCK_STATES */
 	bool has_lower_id; /* than this device */
 	bool is_silent; /* it has not answered since it missed an inquiry */
+	bool owes_answer; /* it has not answered since it got an inquiry */
+	uint64_t owes_since; /* the time of the first such inquiry */
 	uint32_t absences; /* its answers to inquiries that were WIRE_BLOCK_ABSENT, in a row */
 	uint64_t inquired_at; /* last */
 	uint32_t path_rtt; /* of the handshake, so without any queue or block; 0: unknown */

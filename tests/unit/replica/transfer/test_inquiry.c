@@ -191,11 +191,23 @@ static void test_a_lost_session_ends_the_wait(void **state)
 	deliver(AUTHOR);
 }
 
+static void test_only_the_first_block_has_a_brief_inquiry(void **state)
+{
+	(void)state;
+	wait_for_deadline();
+	assert_int_equal(d.requested, AUTHOR);
+	read_next_block();
+	wait_for_deadline();
+	assert_int_equal(d.step.now, 1 + INQUIRY_ANSWER_USEC);
+	deliver(AUTHOR);
+}
+
 static void test_silent_peers_delay_only_one_block(void **state)
 {
 	(void)state;
 	wait_for_deadline();
-	assert_int_equal(d.step.now, 1 + INQUIRY_ANSWER_USEC);
+	assert_int_equal(d.step.now, 1 + INQUIRY_BRIEF_USEC);
+	d.step.now = INQUIRY_ANSWER_USEC; /* the round trip to the author */
 	deliver(AUTHOR);
 	read_next_block();
 	deliver(AUTHOR);
@@ -314,6 +326,7 @@ int main(void)
 		DURING_INQUIRY(test_a_forwarder_waits_for_nobody),
 		DURING_INQUIRY(test_a_cancelled_read_releases_its_watchers),
 		DURING_INQUIRY(test_a_lost_session_ends_the_wait),
+		DURING_INQUIRY(test_only_the_first_block_has_a_brief_inquiry),
 		DURING_INQUIRY(test_silent_peers_delay_only_one_block),
 		DURING_INQUIRY(test_a_block_that_never_comes),
 		DURING_INQUIRY(test_a_false_copy_is_tried_once),
