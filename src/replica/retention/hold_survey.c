@@ -134,20 +134,37 @@ static enum author_state state_of(const struct hold_survey *s, const struct devi
 	return s->config.author_state(s->config.arg, author);
 }
 
-/* The promise of a silent keeper counts only while the author is still there. */
-static bool has_reached(const struct hold_survey *s, const struct device_id *keeper,
-			struct inode_id file, const struct device_id *author)
+/* Return true if the last survey's hold reaches back to a version. */
+static bool was_in_hold(const struct hold_survey *s, const struct head *version,
+			const struct device_id *author, struct hold *ret)
 {
-	if (!keepers_last_promise_covers(s->lifetime->keepers, keeper, file))
+	return holds_get(s->view, author, ret) && ret->from_ms <= version->o.time_ms;
+}
+
+static bool has_reached(const struct hold_survey *s, const struct device_id *keeper,
+			const struct candidate *c, const struct head *version)
+{
+	struct keepers *keepers = s->lifetime->keepers;
+
+	assert(!device_equal(keeper, &c->author));
+	if (!keepers_last_promise_covers(keepers, keeper, c->file))
 		return false;
-	return keepers_contact(s->lifetime->keepers, keeper)->state >= KEEPERS_LIVING ||
-	       state_of(s, author) < AUTHOR_SILENT;
+	/* Promises are often ahead in a busy folder.  That neither begins a hold nor ends one. */
+	if (was_in_hold(s, version, &c->author, &(struct hold){0}) &&
+	    keepers_promise_is_ahead(keepers, keeper, c->file))
+		return false;
+	if (keepers_contact(keepers, keeper)->state >= KEEPERS_LIVING)
+		return true;
+	/* The promise of a silent keeper counts only while the author is still there. */
+	return state_of(s, &c->author) < AUTHOR_SILENT;
 }
 
 /* Judge a current version. */
-static enum need need_of(const struct hold_survey *s, struct inode_id file,
-			 const struct device_id *author)
+static enum need need_of(const struct hold_survey *s, const struct candidate *c,
+			 const struct head *version)
 {
+	const struct inode_id file = c->file;
+	const struct device_id *author = &c->author;
 	struct keepers *keepers = s->lifetime->keepers;
 	const struct ack_promise *promise = stable_own_promise(s->config.stable);
 	const bool is_own = device_equal(author, s->lifetime->self);
@@ -159,7 +176,7 @@ static enum need need_of(const struct hold_survey *s, struct inode_id file,
 	for (uint32_t k = 0; (keeper = keepers_next(keepers, &k));) {
 		if (device_equal(keeper, author)) /* its copy is lost with it */
 			continue;
-		if (has_reached(s, keeper, file, author))
+		if (has_reached(s, keeper, c, version))
 			return NEED_NONE;
 		if (keepers_is_helper(keepers, keeper))
 			need = NEED_HELPER;
@@ -183,9 +200,7 @@ static bool had_hold(const struct hold_survey *s, const struct history_version *
 {
 	struct hold stored;
 
-	if (!holds_get(s->view, author, &stored))
-		return false;
-	return stored.from_ms <= ended->h.o.time_ms && stored.given_up_ms <= ended->since_ms;
+	return was_in_hold(s, &ended->h, author, &stored) && stored.given_up_ms <= ended->since_ms;
 }
 
 /* Judge a version that another device than its author has ended. */
@@ -485,7 +500,7 @@ static void visit_file(struct hold_survey *s, struct inode_id id)
 
 		if (!find_uploader(s, &file.heads[k], &c.author))
 			continue;
-		c.need = need_of(s, id, &c.author);
+		c.need = need_of(s, &c, &file.heads[k]);
 		enqueue(s, &c, &file.heads[k]);
 	}
 }
@@ -521,10 +536,12 @@ static void visit_ended(struct hold_survey *s, const struct history_version *end
 		return;
 	const bool by_author = log_is_own(s->lifetime->log, ended->ender.inc, &c.author);
 	const struct finding *f = find(s, &c.author);
+	const bool precedes_hold = f && ended->h.o.t < f->from_t;
 
+	assert(s->stage == SET_ASIDE || s->stage == ENDED);
 	if (s->stage == SET_ASIDE && !by_author)
 		c.need = need_of_set_aside(s, ended, &c.author);
-	if (s->stage == ENDED && by_author && f && ended->h.o.t < f->from_t)
+	if (s->stage == ENDED && by_author && precedes_hold)
 		c.need = need_of_ended(s, f);
 	enqueue(s, &c, &ended->h);
 }

@@ -465,6 +465,17 @@ bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d, s
 	       (!one->is_interim_applied && interim_covers(k, one, file));
 }
 
+bool keepers_promise_is_ahead(struct keepers *k, const struct device_id *d, struct inode_id file)
+{
+	struct keeper *one = find(k, d);
+	const struct ack_promise *p = stable_promise_of(k->c.stable, d);
+
+	assert(one && p);
+	if (!check_promise(k, one, p) || !one->applied)
+		return true;
+	return cover_of(k, one, p, file) == BACKLOG_UNCOVERED;
+}
+
 uint32_t keepers_count(struct keepers *k, struct inode_id id)
 {
 	uint32_t count = 0;

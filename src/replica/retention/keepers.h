@@ -83,6 +83,9 @@ enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, st
  * is silent.  This is no reason to give up a copy. */
 bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d,
 				 struct inode_id file);
+/* For a file that keepers_last_promise_covers(), return true if that promise names bundles that are
+ * not applied here.  They may replace the file, and the keeper may then never have received it. */
+bool keepers_promise_is_ahead(struct keepers *k, const struct device_id *d, struct inode_id file);
 uint32_t keepers_count(struct keepers *k, struct inode_id id); /* others that are to keep it */
 /* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);

@@ -414,6 +414,68 @@ static void test_a_cache_holds_until_a_keeper_has_the_file(void **state)
 	assert_held(&p.a, false);
 }
 
+static void deliver_all_except_bundles(void)
+{
+	for (int seconds = 0; seconds < 10; seconds++) {
+		while (p.queue_count) {
+			struct wire_message m;
+
+			OK(wire_decode((struct bytes){p.queue->at, p.queue->len}, &m));
+			p.a.deaf = m.type == WIRE_BUNDLE;
+			(void)pair_run_one(&p);
+		}
+		pair_wait(&p, SECOND_USEC);
+	}
+}
+
+/* The other keeper's promise no longer excludes the first pack, which a second one has replaced. */
+static void test_a_promise_that_is_ahead_ends_no_hold(void **state)
+{
+	(void)state;
+	begin(true, false);
+	struct side *keeper = pair_add(&p, "keeper");
+
+	pair_let_in(&p.a, keeper, ROLE_WRITER);
+	on_root(keeper, EV_KEEP);
+	pair_meet(&p.a, &p.b);
+	replace_without_upload();
+	expire();
+	pair_unlink(&p);
+	(void)pair_put(&p.b, "second", fresh());
+	withhold();
+	OK(pair_unlink_name(&p.b, "pack"));
+	pair_meet(keeper, &p.b);
+	expire();
+	pair_meet(&p.a, keeper);
+	deliver_all_except_bundles();
+	pair_unlink(&p);
+	OK(pair_lookup(&p.a, "pack", &(struct shown){0}));
+	expire();
+	assert_held(&p.a, true);
+}
+
+static void test_confirming_a_later_save_ends_no_hold(void **state)
+{
+	static uint8_t large[256 * PAIR_CHUNK];
+	const uint64_t rate = 8 * (uint64_t)PAIR_CHUNK;
+
+	(void)state;
+	for (uint32_t at = 0; at < sizeof(large); at += PAIR_CHUNK)
+		bytes_put_u32(large + at, ~at);
+	begin(true, false);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_POLICY, .policy.up = {rate, rate}}));
+	pair_edit(&p.b, replace(REMOVE_WHILE_OPEN), BYTES_OF(large));
+	const struct inode_id thesis = pair_put(&p.b, "thesis", fresh());
+
+	pair_link(&p);
+	while (node_holds(p.b.node, thesis, &p.a.config.device.pub) != HOLDS_COMPLETE)
+		deliver_one_message();
+	pair_unlink(&p);
+	assert_false(can_read(&p.a, "pack", PAST_LATEST));
+	expire();
+	assert_held(&p.a, true);
+}
+
 static void test_only_force_gives_up_held_versions(void **state)
 {
 	(void)state;
@@ -520,6 +582,8 @@ int main(void)
 		PAIR_STEPS_TEST(test_the_history_of_a_busy_author_expires, &p),
 		cmocka_unit_test(test_without_another_keeper_only_a_lost_author_causes_a_hold),
 		PAIR_STEPS_TEST(test_a_cache_holds_until_a_keeper_has_the_file, &p),
+		PAIR_STEPS_TEST(test_a_promise_that_is_ahead_ends_no_hold, &p),
+		PAIR_STEPS_TEST(test_confirming_a_later_save_ends_no_hold, &p),
 		PAIR_STEPS_TEST(test_only_force_gives_up_held_versions, &p),
 		PAIR_STEPS_TEST(test_an_ordinary_upload_is_not_reported, &p),
 		PAIR_STEPS_TEST(test_the_reported_time_has_a_whole_state, &p),
