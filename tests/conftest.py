@@ -37,9 +37,6 @@ pytest.register_assert_rewrite(*(path.stem for path in TESTS.glob("lib/*.py")))
 # With this variable, pytest would compute the complete difference of two large files.
 os.environ.pop("CI", None)
 
-# Test files import helpers from each other.
-sys.path += [str(path) for path in sorted(TESTS.glob("mount/*")) if path.is_dir()]
-
 import devices  # noqa: E402
 import harness  # noqa: E402
 import isolation  # noqa: E402

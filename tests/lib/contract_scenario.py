@@ -16,6 +16,7 @@ import re
 
 import s3_mock
 from contract import Observer, metric_facts
+from daemons import await_versions
 from devices import eventually, free_port, read, write
 from webpage import PASSWORD, Listener, Server, hexed, request
 
@@ -36,10 +37,6 @@ def numbers(version):
 
 def hexed_all(**parameters):
     return {key: hexed(value) for key, value in parameters.items()}
-
-
-def await_versions(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
 
 
 def outcome(function, *arguments):

@@ -6,11 +6,10 @@ import subprocess
 import pytest
 
 from buckets import MIB, Keeper, WithBucket, check_files, put, start_server
-from comeback import store_on_disk
 from devices import eventually, helper, mounted, write
-from helper_unit import Service
+from logins import Login, Service
 from machine import User, sh
-from units import Login
+from storage import store_on_disk
 
 with_systemd = pytest.mark.machine(systemd=True)
 

@@ -13,6 +13,7 @@ import pytest
 from adopting import aside, assert_tree, describe, put
 from devices import eventually, mounted, read, write
 from harness import in_child
+from reports import is_ignored
 from stepped import Stepped
 from terminal import Terminal
 
@@ -39,10 +40,6 @@ def share(first):
     first.run("create", "docs", first.dir, "--adopt")
     eventually(lambda: not first.status()["files_unsealed"], what="the versions")
     return first.invite()
-
-
-def is_ignored(device, name):
-    return os.getxattr(device.path(name), "user.peerfs.state") == b"ignored"
 
 
 @pytest.mark.slow(3)

@@ -11,14 +11,16 @@ import socket
 import subprocess
 import tempfile
 
-import clocks
 import pytest
+
+import shifts
 from devices import Device, eventually, freeze, pair, read, skip, write
 from findings import FOUND, apply_fix, await_problem, cure, examine, failures
-from keeping_helper import enlist
-from platforms import NFS, beside, imitate, mounted
+from keeping import enlist
 from released import Released
 from rogues import Rogue
+from shims import NFS, imitate
+from storage import beside, mounted
 
 ALL = slice(None)
 BEACON_PORT = 27182
@@ -83,7 +85,7 @@ def keeper_coverage(make):
     b.stop()
     write(a.path("later"), os.urandom(100_000))
     await_problem(a, "this_device_only", "note")
-    clocks.boot(a, 8 * 24 * clocks.HOUR)  # the keeper has been away for more than a week
+    shifts.boot(a, 8 * 24 * shifts.HOUR)  # the keeper has been away for more than a week
     a.environ["SHIM_CLOCK_COMMAND"] = "1"
     assert "keep docs" in await_problem(a, "this_device_only", "warning")["fixes"][-1]["command"]
 
@@ -313,7 +315,7 @@ def an_absent_member(make):
 
 def a_wrong_clock(make):
     a, b = pair(make)
-    clocks.boot(b, 2 * clocks.HOUR)
+    shifts.boot(b, 2 * shifts.HOUR)
     assert "the clock of beta is 2 hours ahead" in await_problem(a, "clock", "warning")["text"]
 
 

@@ -11,6 +11,7 @@ import subprocess
 
 from devices import PATIENCE, PEERFS, eventually, helper, pair, read, same, tree, write
 from stepped import Stepped
+from storage import store_of
 
 SIZE = 200_000
 
@@ -37,10 +38,6 @@ def alone(make):
     os.mkfifo(a.path("dir", "fifo"))
     eventually(lambda: not a.status()["files_unsealed"], what="the files to be stored")
     return a
-
-
-def store_of(device):
-    return os.path.join(device.home, "data", "folders", "docs")
 
 
 def damage(device):

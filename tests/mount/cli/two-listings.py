@@ -5,7 +5,7 @@ import datetime
 import os
 import random
 
-import clocks
+import shifts
 from devices import eventually, helper, pair, read, same, write
 
 
@@ -96,7 +96,7 @@ def the_past_lists_its_days(make):
     a.create()
     write(a.path("f"), b"x")
     commit(a)
-    clocks.boot(a, 3 * 24 * clocks.HOUR)
+    shifts.boot(a, 3 * 24 * shifts.HOUR)
     write(a.path("f"), b"y")
     commit(a)
     days = sorted(os.listdir(a.path(".peerfs/at")))

@@ -7,7 +7,7 @@ import shlex
 
 import pytest
 
-import clocks
+import shifts
 from devices import eventually, helper, pair, read, write
 from findings import apply_fix, cure, examine, failures
 
@@ -91,7 +91,7 @@ def a_silent_keeper_is_no_place(make):
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
     assert not failures(a)
-    clocks.boot(a, 8 * 24 * clocks.HOUR)
+    shifts.boot(a, 8 * 24 * shifts.HOUR)
     await_verdict(a, "offline, and not confirmed lately")
     assert not a.status()["safety"]["safe"]
     assert failures(a) == {"silent_keeper", "no_keeper"}

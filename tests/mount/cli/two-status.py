@@ -13,11 +13,12 @@ import subprocess
 import pytest
 
 from devices import PATIENCE, PEERFS, eventually, freeze, helper, pair, read, write
+from shims import SHIM
+from syscalls import fails
 from terminal import Terminal
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(PATIENCE))
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 
 
 def problems(device):
@@ -60,15 +61,6 @@ def share(author, other, name, size):
     write(author.path(name), random.randbytes(size))
     author.run("wait", "--pushed", *WAIT)
     eventually(lambda: os.path.getsize(other.path(name)) == size, what=name)
-
-
-def fails(code, action, *args):
-    try:
-        action(*args)
-    except OSError as e:
-        assert e.errno == code, e
-        return
-    raise AssertionError("it succeeded")
 
 
 def with_shim(device):

@@ -16,7 +16,7 @@ import pytest
 
 from devices import eventually, helper, read, write
 from photos import exif, paint, photo, segment
-from web_tasks import DESKTOP, PHONE, close, look, shows
+from web_layout import DESKTOP, PHONE, close, look, shows
 from webpage import ENTER, LEFT, PASSWORD, RIGHT, Browser, Listener, Server
 
 MARKUP = "<b>é &amp;"

@@ -10,18 +10,12 @@ import urllib.parse
 
 import pytest
 
+from daemons import alone
 from devices import eventually, helper, pair, read, same, write
 from webpage import Server, connect, hexed
 
 REPLACE = {"If-Match": "*"}
 PERSIAN = "نامه\u200cها ۱۴۰۳"
-
-
-@helper
-def alone(make):
-    a = make("alpha")
-    a.create()
-    return a
 
 
 def ranges(make):

@@ -12,8 +12,9 @@ import subprocess
 import pytest
 
 from devices import PATIENCE, SOURCE, eventually, free_port, helper, pair, read, same, write
-from full_disk import small_disk
 from machine import User
+from saving import append
+from small_disks import small_disk
 from webpage import Server, hexed, request
 
 NOT_UTF8 = os.fsdecode(b"caf\xe9 \xff\xe2\x80\xae\n")
@@ -227,12 +228,6 @@ def resolve(server, device, conflict, keep):
 @helper
 def assert_outdated(answer):
     assert answer["exit"] == 8 and "since the page showed" in answer["error"], answer
-
-
-@helper
-def append(path, text):
-    with open(path, "ab") as file:
-        file.write(text)
 
 
 def resolving_needs_the_versions_shown(make):

@@ -12,9 +12,9 @@ import wave
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
-from webpage import ENTER, ESCAPE, PASSWORD, Browser, Listener, Server
+from web_layout import DESKTOP, PHONE, close, look, shows
+from webpage import ENTER, PASSWORD, Browser, Listener, Server
 
-DESKTOP, PHONE = 1100, 390
 SCRIPT = "<script>localStorage.ran = 1</script>"
 PERSIAN = "نامه\u200cها 👨\u200d👩\u200d👧.txt"
 PDF = (b"%PDF-1.1\n1 0 obj<</Type/Catalog/Pages 2 0 R>>endobj\n"
@@ -34,29 +34,6 @@ RECORD_VIDEO = """
 def drawing(width, colour="teal"):
     return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="120">{SCRIPT}'
             f'<circle cx="60" cy="60" r="50" fill="{colour}"/></svg>').encode()
-
-
-@helper
-def look(browser, step):
-    """Nothing sticks out of the page or the dialog."""
-    if directory := os.environ.get("PEERFS_SCREENSHOTS"):
-        write(f"{directory}/{browser.run('return innerWidth')}-{step}.png", browser.screenshot())
-    assert browser.run("return [...document.querySelectorAll('html, dialog')]"
-                       ".every((one) => one.scrollWidth <= one.clientWidth)"), step
-
-
-@helper
-def close(browser):
-    """Close the dialog, and the viewer below it."""
-    for left in reversed(range(len(browser.texts("dialog[open]")))):
-        browser.press(ESCAPE)
-        browser.until(f"document.querySelectorAll('dialog[open]').length === {left}")
-    browser.until("!$('#dialog *, .viewer *')")
-
-
-@helper
-def shows(browser, selector, texts):
-    eventually(lambda: browser.texts(selector) == texts, what=f"{texts} in {selector}")
 
 
 @helper

@@ -6,7 +6,7 @@ import os
 
 import pytest
 
-import clocks
+import shifts
 from devices import eventually, helper, pair, write
 from findings import expect_problem
 from terminal import Terminal
@@ -63,7 +63,7 @@ def a_file_on_a_silent_keeper_is_not_called_lost(make):
     laptop.stop()
     desk.run("retire", laptop.name, "--force")
     nas.stop()
-    clocks.boot(desk, 8 * 24 * clocks.HOUR)
+    shifts.boot(desk, 8 * 24 * shifts.HOUR)
     eventually(lambda: "silent_keeper" in problems(desk), what="the silence")
     assert "no_holder" not in problems(desk)
     for text in problems(desk)["no_keeper"], desk.run("why", desk.path("photo")):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """peerfs gc frees what it says, and status and du explain the space in a store."""
 
-import importlib
 import json
 import os
 import random
@@ -9,9 +8,9 @@ import signal
 import socket
 import subprocess
 
+import keeping
 from devices import eventually, freeze, helper, pair, read, write
-
-cache = importlib.import_module("two-cache")
+from small_disks import fill, small_store
 
 MIB = 1 << 20
 PARTS = ("current", "history", "cache", "garbage", "metadata", "recent_writes", "ignored",
@@ -273,7 +272,7 @@ def retire_is_advised_only_where_it_works(make):
 
 def a_full_disk_names_the_absent_member(make):
     a, b = make("alpha"), make("beta")
-    with cache.small_disk(b, "32m") as disk:
+    with small_store(b, "32m") as disk:
         a.create()
         b.join(a.invite())
         save(b, "file", 4 * MIB)
@@ -281,7 +280,7 @@ def a_full_disk_names_the_absent_member(make):
         a.stop()
         eventually(lambda: not b.connected(), what="the end of the connection")
         os.unlink(b.path("file"))
-        cache.fill(disk, 0)
+        fill(disk, 0)
         eventually(lambda: "connect alpha first, then run: peerfs gc" in b.run("status", "docs"),
                    what="the advice")
         text = b.run("status", "docs")
@@ -308,7 +307,7 @@ def history_that_fills_the_cache_is_named(make):
 
 def a_failed_fetch_names_one_cause(make):
     a, b = pair(make, cache_size="2M")
-    cache.publish(a, b, {"large": 6 * MIB, "small": MIB})
+    keeping.publish(a, b, {"large": 6 * MIB, "small": MIB})
     b.run("fetch", b.path("large"), code=6)
     assert "Its size (6.0 MiB) exceeds cache_size (2.0 MiB)" in b.error, b.error
     assert f"peerfs pin {b.path('large')}" in b.error and "connected" not in b.error, b.error

@@ -13,6 +13,7 @@ from devices import PEERFS, eventually, helper, read, write
 from disks import Disk
 from findings import await_problem, expect_problem
 from released import Released030
+from reports import problems
 from terminal import Terminal
 from webpage import Browser, Server
 
@@ -44,10 +45,6 @@ def household(make, role="writer", contents=PHOTO):
 
 def local(laptop):
     return laptop.json("du", laptop.path("photo"))["local"]
-
-
-def problems(device):
-    return {p["id"] for p in device.status()["problems"]}
 
 
 def pack(disk):

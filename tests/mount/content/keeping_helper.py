@@ -5,18 +5,12 @@ import glob
 import os
 import subprocess
 
-from devices import eventually, helper, read, same, write
+from devices import eventually, helper, read, same
+from keeping import enlist, local
 from released import Released
+from saving import put
 
 MIB = 1 << 20
-
-
-@helper
-def enlist(laptop, server):
-    laptop.create()
-    server.run("join", laptop.invite("--role", "helper"))
-    eventually(lambda: server.connected() == 1, what="the session")
-    laptop.run("keep", "docs", "all", "--helper", "server")
 
 
 @helper
@@ -24,16 +18,6 @@ def team(make):
     laptop, server = make("laptop"), make("server")
     enlist(laptop, server)
     return laptop, server
-
-
-def put(device, name, size):
-    contents = os.urandom(size)
-    write(device.path(name), contents)
-    return contents
-
-
-def local(device, name):
-    return device.json("du", device.path(name))["local"]
 
 
 def a_small_laptop_relies_on_the_server(make):

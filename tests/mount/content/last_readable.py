@@ -8,18 +8,13 @@ import time
 import pytest
 
 from buckets import MIB, check_files, lone_keeper, put, start_server
-from devices import PEERFS, eventually, helper, pair, read, write
+from daemons import sync
+from devices import PEERFS, eventually, pair, read, write
 from freedesktop import meet
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
 SIZE = 100_000
-
-
-@helper
-def publish(writer, reader):
-    writer.run("wait", "--pushed")
-    reader.run("wait", "--pulled")
 
 
 @pytest.mark.parametrize("keep_versions", ["30d", "0"])
@@ -29,14 +24,14 @@ def one_command_restores_all_unreadable_files(make, keep_versions):
     a.run("config", "set", "folder.docs.keep_versions", keep_versions)
     os.mkdir(a.path("dir"))
     old = put(a, edited=SIZE, small=10, replaced=SIZE, moved=SIZE, fetched=SIZE)
-    publish(a, b)
+    sync(a, b)
     new = put(b, edited=SIZE, small=SIZE, fetched=SIZE, created=SIZE)
     for name in "replaced", "moved":
         write(b.path("tmp"), random.randbytes(SIZE))
         os.rename(b.path("tmp"), b.path(name))
     os.rename(b.path("moved"), b.path("dir/moved"))
     old["dir/moved"] = old.pop("moved")
-    publish(b, a)
+    sync(b, a)
     assert a.json("restore", "--unreadable", a.path("fetched"))["restored"] == 0
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
@@ -58,11 +53,11 @@ def an_older_draft_replaces_the_last_readable_version(make):
     a.run("config", "set", "folder.docs.working_set", "0")
     a.run("config", "set", "folder.docs.keep_versions", "0")
     put(b, draft=SIZE)
-    publish(b, a)
+    sync(b, a)
     old = put(a, report=SIZE)
-    publish(a, b)
+    sync(a, b)
     os.rename(b.path("draft"), b.path("report"))
-    publish(b, a)
+    sync(b, a)
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
     a.run("retire", "beta")
@@ -75,9 +70,9 @@ def a_purge_erases_the_last_readable_version(make):
     a, b = pair(make, working_set="0")
     a.run("config", "set", "folder.docs.working_set", "0")
     old = put(a, secret=SIZE, other=SIZE)
-    publish(a, b)
+    sync(a, b)
     put(b, secret=SIZE, other=SIZE)
-    publish(b, a)
+    sync(b, a)
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
     a.run("retire", "beta")
@@ -97,7 +92,7 @@ def a_restore_names_the_absent_keeper(make):
     a.run("wait", "docs", "--copies", "1")
     a.run("evict", a.path("evicted"))
     put(b, edited=SIZE)
-    publish(b, a)
+    sync(b, a)
     a.run("wait", "docs", "--copies", "1")
     a.run("restore", "--unreadable", "docs")
     b.stop()

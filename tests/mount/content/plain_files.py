@@ -15,14 +15,13 @@ import uuid
 import pytest
 
 import harness
+from busy_programs import Work, needs_resending
 from devices import FULL, eventually, helper, read, tree, write
-from full_disk import is_refused, on_each_disk, small_disk
 from manager import Unit
-from power import NO_LOG_FLUSH, SHUTDOWN
 from released import Released
-from revive import pytestmark as needs_resending
+from small_disks import is_refused, on_each_disk, small_disk
 from sqlite_workload import sql
-from upgrade import Work
+from syscalls import NO_LOG_FLUSH, SHUTDOWN, error_of
 
 KIB, MIB = 1 << 10, 1 << 20
 LARGEST_IN_BLOCKS = 256 * KIB
@@ -53,14 +52,6 @@ def uncached(fd):
 def read_uncached(path):
     with open(path, "rb", buffering=0) as f:
         return uncached(f.fileno())
-
-
-def error_of(action, *args):
-    try:
-        action(*args)
-    except OSError as error:
-        return error.errno
-    return 0
 
 
 def create(device):

@@ -1,24 +1,22 @@
 # SPDX-License-Identifier: MIT
 """A laptop with a slow uplink and a small disk: saves, imports, and the default cache limit."""
 
-import importlib
 import os
 import signal
 import subprocess
 
 import pytest
 
+import keeping
 from devices import PATIENCE, eventually, freeze, helper, read, write
 from released import Released040
-
-cache = importlib.import_module("two-cache")
-keep = importlib.import_module("two-keep")
+from small_disks import fill, free_bytes, small_store
 
 MIB = 1 << 20
 
 
 def is_confirmed(device, name):
-    return "nas" in keep.attr(device, name, "holders")
+    return "nas" in keeping.attr(device, name, "holders")
 
 
 @helper
@@ -64,7 +62,7 @@ def a_save_is_confirmed_during_an_upload(make, kind):
     connect(laptop, nas, kind)
     save_during_upload(laptop)
     laptop.run("evict", laptop.path("work"))
-    assert keep.local(laptop, "work") == 0
+    assert keeping.local(laptop, "work") == 0
     assert not [p for p in laptop.status()["problems"] if p["severity"] == "error"]
 
 
@@ -108,13 +106,13 @@ def a_crash_does_not_widen_an_old_promise(make):
 @pytest.mark.parametrize("kind", ["member", pytest.param("helper", marks=pytest.mark.full)])
 def an_import_is_larger_than_the_disk(make, kind):
     laptop, nas = make("laptop"), make("nas")
-    with cache.small_disk(laptop, "48m"):
+    with small_store(laptop, "48m"):
         connect(laptop, nas, kind)
         laptop.run("limit", "--lan-up", "4M")
         copy, card = start_import(laptop, 28)
         assert copy.communicate(timeout=3 * PATIENCE)[1] == b"" and copy.returncode == 0
         for name in os.listdir(card):
-            assert keep.uncached(laptop.path("card", name)) == read(f"{card}/{name}")
+            assert keeping.uncached(laptop.path("card", name)) == read(f"{card}/{name}")
 
 
 @pytest.mark.slow(5)
@@ -123,20 +121,20 @@ def an_import_is_larger_than_the_disk(make, kind):
 def a_waiting_write_ends(make, end):
     """More writes wait than the mount has threads, and other requests are served meanwhile."""
     laptop, nas = make("laptop"), make("nas")
-    with cache.small_disk(laptop, "48m") as disk:
+    with small_store(laptop, "48m") as disk:
         connect(laptop, nas)
         laptop.run("limit", "--lan-up", "64K")
         write(laptop.path("video"), os.urandom(10 * MIB))
         files = [os.open(laptop.path(f"new{k}"), os.O_WRONLY | os.O_CREAT) for k in range(40)]
         laptop.run("wait", laptop.path("video"), "--pushed")
-        cache.fill(disk, 2 * MIB)
+        fill(disk, 2 * MIB)
         writers = [subprocess.Popen(["fallocate", "-l", "12M", f"/dev/fd/{fd}"], pass_fds=[fd],
                                     stderr=subprocess.PIPE) for fd in files]
         for fd in files:
             os.close(fd)
         eventually(lambda: all(b" 0xc00000 " in read(f"/proc/{w.pid}/syscall") for w in writers),
                    what="all calls of fallocate")
-        assert len(keep.uncached(laptop.path("old"))) == 50_000
+        assert len(keeping.uncached(laptop.path("old"))) == 50_000
         assert all(writer.poll() is None for writer in writers)
         keeper = nas.pid()
         if end == "frozen keeper":
@@ -156,10 +154,10 @@ def a_waiting_write_ends(make, end):
 def caches_leave_half_of_the_disk(make):
     """Two folders share the limit, and a pinned file does not count."""
     nas, laptop = make("nas"), make("laptop")
-    with cache.small_disk(laptop, "80m") as disk:
+    with small_store(laptop, "80m") as disk:
         nas.create()
         laptop.join(nas.invite())
-        cache.publish(nas, laptop, {"pinned": 20 * MIB, **{f"f{k}": MIB for k in range(28)}})
+        keeping.publish(nas, laptop, {"pinned": 20 * MIB, **{f"f{k}": MIB for k in range(28)}})
         nas.run("create", "films", nas.dir + "2", "--keep")
         for k in range(20):
             write(f"{nas.dir}2/f{k}", os.urandom(MIB))
@@ -167,13 +165,13 @@ def caches_leave_half_of_the_disk(make):
         eventually(lambda: laptop.json("du", laptop.dir + "2")["size"] == 20 * MIB, what="films")
         laptop.run("pin", laptop.path("pinned"))
         laptop.run("wait", "--pulled")
-        room = cache.free_bytes(disk)
+        room = free_bytes(disk)
         for suffix, count in ("", 28), ("2", 20):
             for k in range(count):
                 assert read(f"{laptop.dir}{suffix}/f{k}") == read(f"{nas.dir}{suffix}/f{k}")
-            eventually(lambda: cache.free_bytes(disk) >= room / 2 - MIB, what="the eviction")
-            assert keep.local(laptop) > 23 * MIB
+            eventually(lambda: free_bytes(disk) >= room / 2 - MIB, what="the eviction")
+            assert keeping.local(laptop) > 23 * MIB
         assert laptop.json("du", laptop.dir + "2")["local"] > 3 * MIB
         assert not laptop.status()["streaming"]
         laptop.run("unpin", laptop.path("pinned"))
-        eventually(lambda: keep.local(laptop, "pinned") == 0, what="the former pin's eviction")
+        eventually(lambda: keeping.local(laptop, "pinned") == 0, what="the former pin's eviction")

@@ -4,7 +4,8 @@
 import os
 import subprocess
 
-from devices import eventually, helper, pair, read, write
+from devices import eventually, helper, pair, read
+from saving import put
 
 MIB = 1 << 20
 
@@ -13,12 +14,6 @@ MIB = 1 << 20
 def enlist(admin, server):
     server.run("join", admin.invite("--role", "helper"))
     eventually(lambda: server.connected() >= 1, what="the session")
-
-
-def put(device, name, size):
-    contents = os.urandom(size)
-    write(device.path(name), contents)
-    return contents
 
 
 def the_laptop_can_be_closed(make):

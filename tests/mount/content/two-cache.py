@@ -1,53 +1,15 @@
 # SPDX-License-Identifier: MIT
 """two-cache - cache_size and keep_free are limits, and reads that do not fit are streamed"""
 
-import contextlib
-import importlib
 import os
 import random
-import subprocess
 
-from devices import eventually, helper, pair, read, write
-
-keep = importlib.import_module("two-keep")
+import keeping
+from devices import eventually, pair, read, write
+from keeping import publish
+from small_disks import fill, free_bytes, small_store
 
 MIB = 1 << 20
-
-
-@helper
-def publish(keeper, device, sizes):
-    """Write files on a keeper, and wait until the device may evict them."""
-    keeper.run("keep", "docs", "all")
-    files = keep.put(keeper, device, sizes)
-    device.run("wait", "--copies", "1")
-    return files
-
-
-@helper
-@contextlib.contextmanager
-def small_disk(device, size):
-    """Put the device's stores on a tmpfs, and yield its path."""
-    stores = os.path.join(device.home, "data", "folders")
-    os.makedirs(stores, exist_ok=True)
-    subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "tmpfs", stores])
-    try:
-        yield stores
-    finally:
-        device.unmount()
-        device.stop()
-        subprocess.call(["umount", "-l", stores])
-
-
-def free_bytes(path):
-    space = os.statvfs(path)
-    return space.f_bavail * space.f_frsize
-
-
-def fill(path, leave):
-    """Take the free space of a disk as another program would, and return the file."""
-    filler = os.path.join(path, "filler")
-    write(filler, bytes(free_bytes(path) - leave))
-    return filler
 
 
 def recent_files_replace_old_ones(make):
@@ -56,13 +18,13 @@ def recent_files_replace_old_ones(make):
     names = list(files)
     for name in names[::-1]:
         assert read(b.path(name)) == files[name]
-        assert keep.on_disk(b) <= 20 * MIB
-    eventually(lambda: keep.on_disk(b) <= 4 * MIB, what="the return to cache_size")
-    assert keep.local(b, names[-1]) == 0
+        assert keeping.on_disk(b) <= 20 * MIB
+    eventually(lambda: keeping.on_disk(b) <= 4 * MIB, what="the return to cache_size")
+    assert keeping.local(b, names[-1]) == 0
     b.run("fetch", b.path(names[-1]), b.path(names[-2]))
-    assert keep.local(b, names[-1]) == MIB
+    assert keeping.local(b, names[-1]) == MIB
     b.run("fetch", b.dir, code=6)
-    assert keep.on_disk(b) <= 20 * MIB
+    assert keeping.on_disk(b) <= 20 * MIB
 
 
 def tiny_and_rewritten_files_stay_within_the_size(make):
@@ -70,15 +32,15 @@ def tiny_and_rewritten_files_stay_within_the_size(make):
     files = publish(a, b, {f"tiny/{i}": 3000 for i in range(300)})
     for name in random.sample(list(files), len(files)):
         assert read(b.path(name)) == files[name]
-    eventually(lambda: keep.on_disk(b) <= MIB // 2, what="the eviction of tiny files")
+    eventually(lambda: keeping.on_disk(b) <= MIB // 2, what="the eviction of tiny files")
     for _ in range(8):
         data = random.randbytes(MIB // 8)
         write(a.path("rewritten"), data)
         eventually(lambda data=data: read(b.path("rewritten")) == data, what="the new version")
-    eventually(lambda: keep.on_disk(b) <= MIB // 2, what="the end of old versions")
+    eventually(lambda: keeping.on_disk(b) <= MIB // 2, what="the end of old versions")
     b.run("wait", "--copies", "1")
     b.run("evict", b.dir)
-    assert keep.on_disk(b) < MIB // 8
+    assert keeping.on_disk(b) < MIB // 8
 
 
 def a_large_file_is_streamed_past_the_cache(make):
@@ -88,14 +50,14 @@ def a_large_file_is_streamed_past_the_cache(make):
     assert read(b.path("note")) == files["note"]
     assert read(b.path("film")) == files["film"]
     assert b.status()["piece_bytes"] < 27 * MIB  # nothing came twice
-    assert keep.on_disk(b) <= 4 * MIB
-    assert keep.local(b, "note") == MIB
+    assert keeping.on_disk(b) <= 4 * MIB
+    assert keeping.local(b, "note") == MIB
     with open(b.path("film"), "r+b") as f:
         f.seek(23 * MIB)
         f.write(b"edit")
     b.run("wait", "--copies", "1")
     expected = files["film"][23 * MIB - 4:23 * MIB] + b"edit"
-    assert keep.uncached(a.path("film"), 23 * MIB - 4, 8) == expected
+    assert keeping.uncached(a.path("film"), 23 * MIB - 4, 8) == expected
 
 
 def pins_exceed_the_cache_and_reads_are_streamed(make):
@@ -105,28 +67,29 @@ def pins_exceed_the_cache_and_reads_are_streamed(make):
     b.run("wait", "--pulled")
     eventually(lambda: b.status()["streaming"] == "cache_size", what="the status")
     assert read(b.path("other")) == files["other"]
-    assert keep.local(b, "other") == 0 and keep.local(b, "pinned") == 3 * MIB
+    assert keeping.local(b, "other") == 0 and keeping.local(b, "pinned") == 3 * MIB
     write(a.path(".peerfsignore"), b"#" + b"-" * 3000 + b"\n*.tmp\n")
-    eventually(lambda: keep.local(b, ".peerfsignore") > 3000, what="the ignore rules")
+    eventually(lambda: keeping.local(b, ".peerfsignore") > 3000, what="the ignore rules")
 
 
 def a_full_disk_stops_pins_but_not_reads(make):
     a, b = make("alpha"), make("beta")
-    with small_disk(b, "32m") as disk:
+    with small_store(b, "32m") as disk:
         b.run("config", "set", "folder.docs.keep_free", "8M")
         a.create()
         b.join(a.invite())
-        files = keep.put(a, b, {"read": 12 * MIB, "pinned": 12 * MIB})
+        files = keeping.put(a, b, {"read": 12 * MIB, "pinned": 12 * MIB})
         filler = fill(disk, 0)
         assert read(b.path("read")) == files["read"]
-        assert keep.local(b) == 0 and b.connected() == 1
+        assert keeping.local(b) == 0 and b.connected() == 1
         os.unlink(filler)
         fill(disk, 12 * MIB)
         b.run("pin", b.path("pinned"))
-        eventually(lambda: keep.local(b) and b.status()["no_room"], what="the end of the space")
+        eventually(lambda: keeping.local(b) and b.status()["no_room"], what="the end of the space")
         assert free_bytes(disk) >= 7.5 * MIB and b.status()["streaming"] == "keep_free"
         os.unlink(filler)
-        eventually(lambda: keep.local(b, "pinned") == 12 * MIB, what="the rest of the pinned file")
+        eventually(lambda: keeping.local(b, "pinned") == 12 * MIB,
+                   what="the rest of the pinned file")
 
 
 def a_helper_stops_at_keep_free(make):
@@ -138,14 +101,14 @@ def a_helper_stops_at_keep_free(make):
     a.run("wait", "--pushed")
     a.run("wait", "--helper", code=4)
     assert server.status()["streaming"] == "keep_free"
-    assert keep.on_disk(server) == 0
+    assert keeping.on_disk(server) == 0
     server.run("config", "set", "folder.docs.keep_free", "1M")
-    eventually(lambda: keep.on_disk(server) > 2 * MIB, what="the download")
+    eventually(lambda: keeping.on_disk(server) > 2 * MIB, what="the download")
 
 
 def a_write_evicts_the_cache(make):
     a, b = make("alpha"), make("beta")
-    with small_disk(b, "32m"):
+    with small_store(b, "32m"):
         b.run("config", "set", "folder.docs.keep_free", "1M")
         a.create()
         b.join(a.invite())

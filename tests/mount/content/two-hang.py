@@ -7,101 +7,25 @@ them; and a read has ended in its time if the daemon has let it wait once.
 
 import contextlib
 import errno
-import importlib
 import os
 import signal
 import subprocess
 import sys
 
-from devices import PATIENCE, eventually, freeze, pair, read, write
-
-nearby = importlib.import_module("two-nearby")
-HOUR = "3600"
-NEAR = os.urandom(300_000)
-
-# Each reader prints the errno that it got, or 0; a mapping gets a signal instead.
-READER = """
-import mmap, os, resource, sys, threading
-resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-how, *paths = sys.argv[1:]
-def one(fd):
-    try:
-        if how == "mapped":
-            mmap.mmap(fd, 0, prot=mmap.PROT_READ)[0]
-        os.readv(fd, [mmap.mmap(-1, 4096)])
-        os.write(1, b"0\\n")
-    except OSError as e:
-        os.write(1, b"%d\\n" % e.errno)
-threading.stack_size(1 << 18)
-for fd in [os.open(path, os.O_DIRECT * (how == "direct")) for path in paths]:
-    threading.Thread(target=one, args=[fd]).start()
-"""
-
-
-@contextlib.contextmanager
-def program(*args):
-    p = subprocess.Popen(args, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-    try:
-        yield p
-    finally:
-        p.kill()
-        p.communicate(timeout=PATIENCE)
-
-
-def readers(how, *paths):
-    return program(sys.executable, "-c", READER, how, *paths)
-
-
-def errors(p):
-    return [int(word) for word in p.communicate(timeout=PATIENCE)[0].split()]
-
-
-@contextlib.contextmanager
-def stopped(device):
-    """Connected still, and silent."""
-    pid = device.pid()
-    freeze(pid)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
+from devices import PATIENCE, eventually, pair, read, write
+from hangs import HOUR, NEAR, errors, far, life_goes_on, program, readers, stopped, waiting
+from network import Machine, switch
+from processes import expect
 
 
 def cabled(make, read_timeout):
-    a, b, net = make("alpha", nearby.Machine), make("beta", nearby.Machine), nearby.switch()
+    a, b, net = make("alpha", Machine), make("beta", Machine), switch()
     a.plug(net, "192.0.2.1")
     b.plug(net, "192.0.2.2")
     b.run("config", "set", "folder.docs.read_timeout", read_timeout)
     a.create()
     b.join(a.invite())
     return a, b
-
-
-def far(a, b, count, size=3000):
-    """Files that b sees and only a holds, beside one that b holds; their paths at b."""
-    write(b.path("near"), NEAR)
-    for k in range(count):
-        write(a.path(f"far{k}"), os.urandom(size))
-    paths = [b.path(f"far{k}") for k in range(count)]
-    eventually(lambda: all(os.path.getsize(p) == size for p in paths), what="the files", pause=0.05)
-    eventually(lambda: a.settled() and b.settled(), what="quiet")
-    return paths
-
-
-def waiting(device):
-    return device.status()["reads_waiting"]
-
-
-def life_goes_on(b, parked):
-    """While at least so many reads wait, before and after."""
-    eventually(lambda: waiting(b) >= parked, what=f"{parked} parked reads", pause=0.05)
-    for command in (["ls", "-lR", b.dir], ["df", b.dir], ["stat", "--cached=never", b.path("far0")],
-                    ["dd", "status=none", "iflag=nocache", "count=0", "if=" + b.path("near")],
-                    ["cp", b.path("near"), b.path("written")]):
-        subprocess.run(command, stdout=subprocess.DEVNULL, check=True, timeout=PATIENCE)
-    assert subprocess.check_output(["cat", b.path("near")], timeout=PATIENCE) == NEAR
-    assert waiting(b) >= parked
-    assert not parked or b"a read of" not in read(b.log), "those that wait now are others"
 
 
 def killed(p):
@@ -143,7 +67,7 @@ os.write(1, os.pread(fd, {step}, {(steps - 1) * step}))"""
     with contextlib.ExitStack() as ends:
         with stopped(a):
             p = ends.enter_context(program(sys.executable, "-c", advise, path))
-            nearby.expect(p.stdout, "\n")
+            expect(p.stdout, "\n")
             life_goes_on(b, 1)
             assert p.poll() is None  # whose read-ahead was refused waits like any other
         assert p.communicate(timeout=PATIENCE)[0] == read(a.path("far0"))[-step:]

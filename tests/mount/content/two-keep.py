@@ -2,51 +2,16 @@
 """two-keep - what is fetched, pinned, kept, evicted and healed, with real daemons and mounts"""
 
 import errno
-import glob
 import os
 import random
 import time
 
 from devices import PATIENCE, eventually, pair, read, write
+from keeping import attr, local, on_disk, packs, put, uncached
 from released import Released
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(int(PATIENCE)))
-
-
-def put(a, b, sizes):
-    """Files by a, that b knows of."""
-    files = {name: random.randbytes(size) for name, size in sizes.items()}
-    for name, data in files.items():
-        os.makedirs(os.path.dirname(a.path(name)), exist_ok=True)
-        write(a.path(name), data)
-    a.run("wait", "--pushed", *WAIT)
-    eventually(lambda: all(os.path.getsize(b.path(n)) == len(d) for n, d in files.items()), what="the files")
-    return files
-
-
-def local(device, name=""):
-    return device.json("du", device.path(name))["local"]
-
-
-def attr(device, name, key):
-    return os.getxattr(device.path(name), "user.peerfs." + key).decode()
-
-
-def packs(device):
-    return sorted(glob.glob(device.status()["store"] + "/packs/*"))
-
-
-def on_disk(device):
-    return sum(os.stat(p).st_blocks * 512 for p in packs(device))
-
-
-def uncached(path, off=0, size=-1):
-    with open(path, "rb", buffering=0) as f:
-        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_RANDOM)
-        f.seek(off)
-        return f.read(size)
 
 
 def fetch_and_pin(make):

@@ -2,32 +2,19 @@
 """two-offline - recently used files stay readable offline, and unread edits survive a save"""
 
 import errno
-import importlib
 import os
 import re
 import shutil
 import subprocess
 import time
 
+import hangs
+from daemons import sync
 from devices import PATIENCE, Device, eventually, helper, pair, read, same, skip, write
 from released import Released
-
-polite = importlib.import_module("two-polite")
+from saving import save_by_rename, save_with_backup
 
 SIZE = 30000  # too large to travel inside a record
-
-
-@helper
-def sync(source, target):
-    """Wait until the target has all changes of the source, and has finished its downloads."""
-    source.run("wait", "--pushed")
-    target.run("wait", "--pulled")
-
-
-def save(path, data):
-    """Save by write and rename."""
-    write(path + ".new", data)
-    os.rename(path + ".new", path)
 
 
 def is_local(device, name):
@@ -62,7 +49,7 @@ def outdated(make, names, first_kind=Device):
     sync(b, a)
     for name in names:
         write(a.path(name), os.urandom(SIZE))
-        (save if name.endswith("r") else write)(a.path(name), os.urandom(SIZE))
+        (save_by_rename if name.endswith("r") else write)(a.path(name), os.urandom(SIZE))
     sync(a, b)
     b.run("pause")
     return a, b, first
@@ -76,16 +63,16 @@ def used_files_follow_changes(make):
     names = ["read", "indexed", "evicted", "unused"]
     for name in names:
         write(a.path(name), os.urandom(SIZE))
-    save(b.path("written"), os.urandom(SIZE))
+    save_by_rename(b.path("written"), os.urandom(SIZE))
     sync(a, b)
     sync(b, a)
     read(b.path("read"))
     read(b.path("evicted"))
-    polite.cat_as(b, "tumblerd", b.path("indexed"))
+    hangs.cat_as(b, "tumblerd", b.path("indexed"))
     b.run("wait", "--copies", "1")
     b.run("evict", b.path("evicted"))
     names.append("written")
-    for step, change in enumerate((write, save, save, write)):
+    for step, change in enumerate((write, save_by_rename, save_by_rename, write)):
         if step == 2:
             b.kill()
             b.unmount()
@@ -113,10 +100,10 @@ def space_is_made_from_unused_files(make):
     write(a.path("used"), os.urandom(600 << 10))
     sync(a, b)
     assert is_local(b, "used") and not is_local(b, "unused")
-    fetched = polite.fetched(b)
+    fetched = hangs.fetched(b)
     write(a.path("used"), os.urandom(3 << 20))
     sync(a, b)
-    assert b.status()["working_set_no_space"] == 1 and polite.fetched(b) == fetched
+    assert b.status()["working_set_no_space"] == 1 and hangs.fetched(b) == fetched
     assert any("do not fit" in text for text in problems(b))
     b.run("config", "set", "folder.docs.cache_size", "100M")
     eventually(lambda: is_local(b, "used"), what="the download into a larger cache")
@@ -128,10 +115,10 @@ def downloads_respect_keep_free(make):
     write(b.path("used"), b"small")
     sync(b, a)
     b.run("config", "set", "folder.docs.keep_free", "1000T")
-    fetched = polite.fetched(b)
+    fetched = hangs.fetched(b)
     write(a.path("used"), os.urandom(SIZE))
     sync(a, b)
-    assert b.status()["working_set_no_space"] == 1 and polite.fetched(b) == fetched
+    assert b.status()["working_set_no_space"] == 1 and hangs.fetched(b) == fetched
     b.run("config", "set", "folder.docs.keep_free", "1M")
     eventually(lambda: is_local(b, "used"), what="the download with enough free space")
 
@@ -189,12 +176,6 @@ def the_older_version_is_one_command_away(make):
         shutil.rmtree(out)
 
 
-def save_with_backup(path, data):
-    os.rename(path, path + "~")
-    write(path, data)
-    os.unlink(path + "~")
-
-
 def save_in_place(path, data):
     """As vim does with backupcopy=yes: write, and truncate afterwards."""
     with open(path, "r+b", buffering=0) as f:
@@ -207,7 +188,8 @@ def copies_of(device, name):
 
 
 def an_unread_version_becomes_a_conflict_copy(make):
-    ways = {way.__name__ + end: way for way in (save, write, save_with_backup, save_in_place)
+    ways = {way.__name__ + end: way
+            for way in (save_by_rename, write, save_with_backup, save_in_place)
             for end in ("-w", "-r")}
     a, b, first = outdated(make, [*ways, "removed", "restored", "r/.git/index"])
     theirs = {name: read(a.path(name)) for name in ways}
@@ -222,7 +204,7 @@ def an_unread_version_becomes_a_conflict_copy(make):
     at = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(ms // 1000)) + f".{ms % 1000:03}Z"
     b.run("restore", b.path("restored"), "--at", at)
     assert read(b.path("restored")) == first["restored"]
-    save(b.path("r/.git/index"), b"new")
+    save_by_rename(b.path("r/.git/index"), b"new")
     b.run("resume")
     sync(b, a)
     same(a, b)
@@ -240,7 +222,7 @@ def an_unread_version_becomes_a_conflict_copy(make):
 
 
 def the_first_release_shows_the_same_copies(make):
-    ways = {way.__name__: way for way in (save, write, save_with_backup)}
+    ways = {way.__name__: way for way in (save_by_rename, write, save_with_backup)}
     a, b, _ = outdated(make, ways, Released)
     theirs = {name: read(a.path(name)) for name in ways}
     for name, way in ways.items():
@@ -255,7 +237,7 @@ def the_first_release_shows_the_same_copies(make):
 
 
 def no_copy_while_connected_or_without_an_older_version(make):
-    ways = {way.__name__: way for way in (save, write, save_with_backup)}
+    ways = {way.__name__: way for way in (save_by_rename, write, save_with_backup)}
     a, b, _ = outdated(make, ways)
     b.run("resume")
     for name in ways:

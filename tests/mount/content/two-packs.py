@@ -10,10 +10,10 @@ import subprocess
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, helper, pair, read, write
+from devices import PATIENCE, eventually, helper, pair, read, write
+from shims import SHIM
 
 KIB = 1 << 10
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 WAIT = ("--timeout", str(int(PATIENCE)))
 
 

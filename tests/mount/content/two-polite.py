@@ -2,15 +2,13 @@
 """two-polite - programs that read all they find do not pull the folder over the network"""
 
 import errno
-import importlib
 import os
-import shutil
 import subprocess
 import sys
 
+import hangs
 from devices import PATIENCE, eventually, pair, read, remount_directly, write
-
-hang = importlib.import_module("two-hang")
+from hangs import cat_as, fetched
 
 THREADED = """
 import sys, threading
@@ -29,23 +27,10 @@ threading.Thread(target=work).start()
 """
 
 
-def fetched(device):
-    return device.status()["fetched_bytes"]
-
-
-def cat_as(device, name, path):
-    """What cat does under another name."""
-    link = os.path.join(device.home, name)
-    if not os.path.exists(link):
-        os.symlink(shutil.which("cat"), link)
-    return subprocess.run([link, path], capture_output=True, check=False, timeout=PATIENCE,
-                          env={"LC_ALL": "C"})
-
-
 def listed_programs(make):
     """By their whole names, of which the kernel keeps 15 bytes; by process, and by thread."""
     a, b = pair(make, polite="backup , a-scanner-with-a-long-name")
-    paths = hang.far(a, b, 3, 1 << 20)
+    paths = hangs.far(a, b, 3, 1 << 20)
     b.run("config", "set", "folder.docs.polite", "/usr/bin/backup", code=2)
     for name in ("gdk-pixbuf-thumbnailer", "totem-video-thumbnailer", "evince-thumbnailer", "tumblerd",
                  "glycin-thumbnailer", "gst-video-thumbnailer", "gnome-thumbnail-font",
@@ -53,8 +38,8 @@ def listed_programs(make):
                  "a-scanner-with-a-long-name"):
         assert b"No route to host" in cat_as(b, name, paths[0]).stderr, name
     for names in ("tracker-extract-3", "pool-7"), ("python3", "backup"):
-        with hang.program(sys.executable, "-c", THREADED, *names, paths[0]) as p:
-            assert hang.errors(p) == [errno.EHOSTUNREACH], names
+        with hangs.program(sys.executable, "-c", THREADED, *names, paths[0]) as p:
+            assert hangs.errors(p) == [errno.EHOSTUNREACH], names
     assert fetched(b) == 0  # nor by the kernel's read-ahead
     for k, name in enumerate(("cat", "backups", "back")):
         assert cat_as(b, name, paths[k]).stdout == read(a.path(f"far{k}")), name
@@ -66,9 +51,9 @@ def listed_programs(make):
 def header_read(make):
     """A look at the first bytes of a large file fetches about a chunk."""
     a, b = pair(make)
-    path, = hang.far(a, b, 1, 8 << 20)
+    path, = hangs.far(a, b, 1, 8 << 20)
     subprocess.run(["head", "-c", "512", path], stdout=subprocess.DEVNULL, check=True, timeout=PATIENCE)
-    eventually(lambda: hang.waiting(b) == 0, what="the kernel's read-ahead")
+    eventually(lambda: hangs.waiting(b) == 0, what="the kernel's read-ahead")
     write(a.path("after"), b"")  # behind whatever was asked for
     eventually(lambda: os.path.exists(b.path("after")), what="a round trip")
     assert 0 < b.about("far0")["local"] <= 512 << 10, b.about("far0")
@@ -89,19 +74,19 @@ print("done")
 def mass_read(make):
     """With one file a minute, the third waits a minute: alone, by name, and not when it is killed."""
     a, b = pair(make, mass_read="1")
-    paths = hang.far(a, b, 7)[::-1]
+    paths = hangs.far(a, b, 7)[::-1]
     assert b.status()["slowed"] == []
-    with hang.program(sys.executable, "-c", GREEDY, *paths[:3]) as p:
+    with hangs.program(sys.executable, "-c", GREEDY, *paths[:3]) as p:
         eventually(lambda: b.status()["opens_waiting"] == 1, what="an open that waits")
         assert b.status()["slowed"] == [{"name": "greedy", "pid": p.pid, "files": 2}]
         assert f"greedy (process {p.pid}) is slowed down: it read 2 files" in b.run("status")
         assert cat_as(b, "cat", paths[2]).stdout == read(a.path("far4"))  # the very file
-        hang.life_goes_on(b, 0)
+        hangs.life_goes_on(b, 0)
         assert b.status()["opens_waiting"] == 1
         p.terminate()
         eventually(lambda: p.poll() is not None, seconds=30, what="its end, before its turn")
     assert b.status()["slowed"] == [] and b.status()["opens_waiting"] == 0
-    with hang.program(sys.executable, "-c", GREEDY, *paths[3:6]) as p:
+    with hangs.program(sys.executable, "-c", GREEDY, *paths[3:6]) as p:
         eventually(lambda: b.status()["opens_waiting"] == 1, what="an open that waits")
         b.run("daemon", "restart")
         assert p.communicate(timeout=PATIENCE) == (b"done\n", None) and p.returncode == 0
@@ -110,7 +95,7 @@ def mass_read(make):
 def slowed_is_not_stopped(make):
     """Its turns come; files that are here do not count; and 0 is no limit."""
     a, b = pair(make, mass_read="300")
-    paths = sorted(hang.far(a, b, 305), reverse=True)
+    paths = sorted(hangs.far(a, b, 305), reverse=True)
     for path in paths:
         read(path)
     assert [s["pid"] for s in b.status()["slowed"]] == [os.getpid()]

@@ -8,9 +8,11 @@ import subprocess
 
 import pytest
 
+from daemons import restart
 from devices import FULL, eventually, read, write
 from freedesktop import files, meet, put, trash
-from large_accidents import DAY, HOUR, names, pair_with_clock, restart
+from mass_changes import names
+from shifts import DAY, HOUR, pair_with_clock
 from watching import Follower
 
 GITIGNORE = "node_modules/\n/{output}\n*.o\nphotos/\n"

@@ -3,51 +3,14 @@
 
 import os
 import shutil
-import struct
 
 import pytest
 
-from devices import PEERFS, eventually, helper, pair, read, skip, write
+from daemons import restart
+from devices import eventually, read, write
 from freedesktop import empty, files, meet, put, trash
-
-HOUR, DAY = 3600, 86400
-
-
-@helper
-def pair_with_clock(make, **settings):
-    """Also return a function that advances the clocks of both daemons."""
-    devices = pair(make, **settings)
-    for device in devices:
-        if b"san.so" in read(f"/proc/{device.pid()}/maps"):
-            skip("a sanitizer must be the first library")
-        write(device.home + "/data/clock", bytes(8))
-        device.environ.update(
-            LD_PRELOAD=os.path.join(os.path.dirname(PEERFS), "bench/space/timeshift.so"),
-            TIMESHIFT=device.home + "/data/clock", TIMESHIFT_WAKE="1")
-        restart(device)
-
-    def later(seconds):
-        meet(*devices)
-        for device in devices:
-            device.run("pause")
-        for device in devices:
-            with open(device.environ["TIMESHIFT"], "r+b", buffering=0) as f:
-                [shift] = struct.unpack("q", f.read())
-                os.pwrite(f.fileno(), struct.pack("q", shift + seconds), 0)
-        for device in devices:
-            device.run("resume")
-        meet(*devices)
-
-    return *devices, later
-
-
-def restart(device):
-    device.stop()
-    device.start()
-
-
-def names(directory, count):
-    return [f"{directory}/{k}" for k in range(count)]
+from mass_changes import names
+from shifts import DAY, HOUR, pair_with_clock
 
 
 def problem(device, kind):

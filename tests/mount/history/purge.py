@@ -7,8 +7,8 @@ import itertools
 import json
 import os
 import random
-import shutil
 import shlex
+import shutil
 import signal
 import subprocess
 import time
@@ -16,15 +16,15 @@ import time
 import pytest
 
 from buckets import Keeper, lone_keeper, start_server
-from devices import PEERFS, eventually, freeze, helper, pair, read, same, write
+from devices import eventually, freeze, helper, pair, read, same, write
 from released import Released
+from shims import SHIM
 from terminal import Terminal
 from traces import Search, bucket_files, check_purged, files_of, store_of
 
 pytestmark = pytest.mark.devices
 NAME = "hush-5e1c07b9d2"
 MARK = NAME.encode()
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 
 
 def marked(size):

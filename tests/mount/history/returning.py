@@ -12,6 +12,8 @@ import threading
 import time
 
 import pytest
+
+from daemons import await_versions
 from devices import eventually, free_port, helper, pair, read, same, tree, write
 from terminal import Terminal
 from traces import store_of
@@ -26,11 +28,6 @@ def halt(device):
     device.run("umount", device.dir)
     device.stop()
     eventually(lambda: device.ended(pid), what="the daemon's end")
-
-
-@helper
-def stored(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
 
 
 @helper
@@ -49,7 +46,7 @@ def joins_again(make):
     assert "already a member" in b.error
     b.run("pause")
     write(b.path("offline"), b"only here")
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     write(a.path("later"), b"later")
     b.run("resume")
@@ -94,7 +91,7 @@ def checkpoint(admin, *others):
     """Make two checkpoints, and wait until all members have adopted them."""
     for _ in range(2):
         write(admin.path("tick"), os.urandom(8))
-        stored(admin)
+        await_versions(admin)
         if others:
             same(admin, *others)
         before = admin.status()["checkpoints"]["latest"]
@@ -126,7 +123,7 @@ def edit_offline(device):
     os.mkdir(device.path("gone/empty"), 0o700)
     with open(device.path("large"), "r+b") as f:
         f.write(b"offline")
-    stored(device)
+    await_versions(device)
 
 
 @helper
@@ -217,7 +214,7 @@ def a_chosen_copy_of_a_deleted_file_gets_its_name_back(make):
     b.run("pause")
     for name in names:
         write(b.path(name), b"offline " + name.encode())
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     for name in names:
         os.unlink(a.path(name))
@@ -255,7 +252,7 @@ def revoked(make):
     b.run("pause")
     write(b.path("f"), b"offline")
     write(b.path("new"), b"offline")
-    stored(b)
+    await_versions(b)
     a.run("revoke", "beta")
     checkpoint(a)
     come_back(a, b)
@@ -276,7 +273,7 @@ def removed_while_writing(make, command, *options):
             os.fsync(f.fileno())
         a.run(command, "beta", *options)
         eventually(lambda: b.status()["role"] == "none", what="the removal")
-    stored(b)
+    await_versions(b)
     wanted = {"old": b"base,unsent", "new": b"unsent"}
 
     def files(top):
@@ -317,7 +314,7 @@ def return_with_file(a, b, command, name):
     count = len(a.status()["set_aside"])
     b.run("pause")
     eventually(lambda: write(b.path(name), b"unsent") is None, what="write access")
-    stored(b)
+    await_versions(b)
     halt(b)  # the file is in a bundle now
     b.start()
     a.run(command, "beta", "--force")
@@ -396,7 +393,7 @@ def rejection_explains_a_lost_path(make):
     checkpoint(a, b)
     b.run("pause")
     write(b.path("deleted"), b"offline")
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     os.unlink(a.path("deleted"))
     come_back(a, b)
@@ -410,7 +407,7 @@ def rejection_says_what_stays(make):
     checkpoint(a, b)
     b.run("pause")
     write(b.path("new"), os.urandom(100000))
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     write(a.path("other"), b"other")
     checkpoint(a)
@@ -519,7 +516,7 @@ def as_reader(make):
     same(a, b)
     b.run("pause")
     write(b.path("f"), LARGE)
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     os.unlink(a.path("f"))
     checkpoint(a)
@@ -644,7 +641,7 @@ def conflict_with_itself(make):
     same(a, b)
     restore(b, in_place=False)
     write(b.path("f"), b"after")
-    stored(b)
+    await_versions(b)
     b.run("resume")
     eventually(lambda: b.status()["conflicts"], what="the conflict")
     text = b.run("conflicts")
@@ -736,7 +733,7 @@ def repository(make):
     same(a, b)
     b.run("pause")
     git(b, "commit", "--allow-empty", "-m", "offline")
-    stored(b)
+    await_versions(b)
     a.run("retire", "beta", "--force")
     git(a, "commit", "--allow-empty", "-m", "online")
     checkpoint(a)
@@ -802,9 +799,9 @@ def history(make):
     a.create()
     for data in (b"one", b"two", b"three"):
         write(a.path("f"), data)
-        stored(a)
+        await_versions(a)
     write(a.path("removed"), LARGE)
-    stored(a)
+    await_versions(a)
     os.unlink(a.path("removed"))
     checkpoint(a)
     b.join(a.invite())
@@ -828,7 +825,7 @@ def erased_history(make):
     a = make("alpha")
     a.create()
     write(a.path("f"), b"first")
-    stored(a)
+    await_versions(a)
     instant = int(time.time()) + 1
     eventually(lambda: time.time() > instant + 0.1, what="the next second")
     past = time.strftime(".peerfs/at/%Y-%m-%dT%H:%M:%S.000Z/f", time.gmtime(instant))
@@ -851,7 +848,7 @@ def history_comes_from_the_member_that_has_most(make):
     a, b = pair(make)
     for contents in b"1", b"2", b"3":
         write(a.path("f"), contents)
-        stored(a)
+        await_versions(a)
         same(a, b)
     checkpoint(a, b)
     a.run("gc", "--older-than", "0")

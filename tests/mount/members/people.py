@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 
+from daemons import halt
 from devices import PEERFS, eventually, free_port, read, skip, write
 from findings import apply_fix, problems_in
 from network import Machine, Router, put_at_home, switch
@@ -30,11 +31,6 @@ def invitations(device):
     return device.json("invite", "docs", "--list")["folders"][0]["invitations"]
 
 
-def switch_off(device):
-    device.unmount()
-    device.stop()
-
-
 def promote(admin, device):
     admin.run("role", device.name, "admin", "docs")
     eventually(lambda: device.status()["role"] == "admin", what="the new role")
@@ -53,7 +49,7 @@ def another_admin_lists_cancels_and_admits(make):
     shares(nas, ann, "address")
     wanted, unwanted = ann.invite("--for", "cat"), ann.invite("--uses", "5")
     eventually(lambda: len(invitations(nas)) == 2, what="the invitations")
-    switch_off(ann)
+    halt(ann)
     nas.run("invite", "docs", "--cancel", invitations(nas)[1]["id"])
     hire.run("join", unwanted, hire.dir, "--wait", code=REFUSED)
     hire.run("join", wanted, hire.dir, "--wait")
@@ -139,14 +135,14 @@ def every_release_carries_the_records(make, release):
         device.join(ann.invite("--for", "staff"))
         promote(ann, device)
     shares(old, bob, "addresses")
-    switch_off(bob)
+    halt(bob)
     ann.invite()
     ann.run("invite", "docs", "--revoke")
     ann.run("label", "ann", "boss")
     line = ann.invite("--for", "cat")
     shares(ann, old, "first")
-    switch_off(ann)
-    switch_off(old)
+    halt(ann)
+    halt(old)
     old.run("fsck", "docs", "--rebuild")
     old.start()
     bob.start()
@@ -181,7 +177,7 @@ def a_company_of_six_behind_routers(make):
 
     line = ann.invite("--for", "cat", "--uses", "3")
     eventually(lambda: invitations(bob) and invitations(server), what="the invitation")
-    switch_off(ann)
+    halt(ann)
     for device in laptop, desktop:
         device.run("join", line, device.dir, "--wait")
         shares(device, staff[-1], device.name)
@@ -205,7 +201,7 @@ def a_later_admin_is_found_on_the_local_network(make):
     line = ann.invite("--uses", "2")
     nas.join(line)
     promote(ann, nas)
-    switch_off(ann)
+    halt(ann)
     hire.run("join", line, hire.dir, "--wait")
     shares(hire, nas, "hello")
 

@@ -5,18 +5,17 @@ tests/stores/older.py opens a store and a bucket that each wrote.
 """
 # Not in the default check: each case needs the build of a release.
 
-import importlib
 import os
 
 import pytest
 
+import mixed
 from buckets import MIB, Keeper, check_files, put, start_server
+from busy_programs import go_on_over, works
 from devices import eventually, same, tree, write
 from git_workload import apart
 from released import Released020, Released030, Released040
-from upgrade import go_on_over, works
 
-versions = importlib.import_module("two-versions")
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
 each_release = pytest.mark.parametrize(
     "release", [Released020, pytest.param(Released030, marks=pytest.mark.old_release), Released040])
@@ -43,7 +42,7 @@ def truncate(admin, *others):
     write(admin.path("counter"), b"%d" % before)
     eventually(lambda: not admin.status()["files_unsealed"], what="the new version")
     if others:
-        versions.exchange(admin, *others)
+        mixed.exchange(admin, *others)
     for device in (admin, *others):
         eventually(lambda d=device: is_truncated(d), what="the truncation on " + device.name)
 
@@ -59,8 +58,8 @@ def both_versions_share_a_folder(make, release, founder):
     joiner.join(admin.invite())
     assert list(same(old, new)) == ["counter"]
     os.unlink(joiner.path("counter"))
-    versions.make_conflicts(new, old)
-    assert versions.remove_on_both(old, new, "removed twice")
+    mixed.make_conflicts(new, old)
+    assert mixed.remove_on_both(old, new, "removed twice")
     files = put(old, by_old=MIB) | put(new, by_new=MIB)
     truncate(admin, joiner)
     for device in (old, new):
@@ -69,7 +68,7 @@ def both_versions_share_a_folder(make, release, founder):
 
     before = tree(old.dir)
     upgrade(old)
-    assert versions.exchange(old, new) == before
+    assert mixed.exchange(old, new) == before
     truncate(admin, joiner)
 
 

@@ -8,6 +8,7 @@ import os
 import shutil
 import time
 
+from daemons import halt
 from devices import FULL, eventually, helper, pair, read, same, write
 
 
@@ -18,11 +19,6 @@ def members(device):
 
 def sees(device, joined_as, name):
     eventually(lambda: members(device)[joined_as]["name"] == name, what=f"the name {name}")
-
-
-def halt(device):
-    device.unmount()
-    device.stop()
 
 
 @helper

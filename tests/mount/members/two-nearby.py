@@ -7,13 +7,13 @@ Each machine is a network namespace with one cable; the switch is in this progra
 import contextlib
 import os
 import pty
-import re
 import select
 import socket
 import subprocess
 
 from devices import PATIENCE, PEERFS, eventually, read, same, write
 from network import Machine, has_six, ip, switch
+from processes import expect
 
 
 @contextlib.contextmanager
@@ -24,16 +24,6 @@ def started(device, *args, **more):
             yield p
         finally:
             p.kill()
-
-
-def expect(stream, pattern):
-    """Read until it has said that; the first group, or all."""
-    fd, text = stream if isinstance(stream, int) else stream.fileno(), ""
-    while not (found := re.search(pattern, text)):
-        more = os.read(fd, 1) if select.select([fd], [], [], PATIENCE)[0] else b""
-        assert more, f"not {pattern}, but: {text}"
-        text += more.decode()
-    return found.group(found.lastindex or 0)
 
 
 CODE = r"peerfs join (\S+)\n"

@@ -14,6 +14,7 @@ import threading
 
 import pytest
 
+from daemons import await_versions
 from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, tree, write
 
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -38,10 +39,6 @@ def away(*devices):
     for d in devices:
         d.unmount()
         d.stop()
-
-
-def sealed(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="versions")
 
 
 def helper_of(a, make):
@@ -112,7 +109,7 @@ def adopted(make):
     os.chmod(b.path("only here"), 0o550)
     os.utime(b.path("only here", "n" * 255), ns=(0, 123))
     before = tree(b.dir)
-    sealed(a)
+    await_versions(a)
     b.run("join", a.invite(), b.dir, code=1)
     assert "--adopt" in b.error
     b.run("join", a.invite("--role", "reader"), b.dir, "--adopt", code=9)
@@ -282,7 +279,7 @@ def threat_06_a_helper_reads_nothing(make):
     noise = os.urandom(64)
     os.mkdir(a.path("dir " + mark))
     write(a.path("dir " + mark, "before"), (noise + mark.encode()) * 40_000 + os.urandom(40 << 20))
-    sealed(a)
+    await_versions(a)
     helper = helper_of(a, make)
     eventually(lambda: helper.connected() == 2, what="both")
     away(b)

@@ -18,47 +18,11 @@ import time
 import pytest
 
 from devices import eventually, skip
+from syscalls import fails, link_open, read, rename2, write
 
 libc = ctypes.CDLL(None, use_errno=True)
 RENAME_NOREPLACE, RENAME_EXCHANGE = 1, 2
 NODE_OPTIONS = ["allow_other"]
-
-
-def fails(number, function, *args, **kwargs):
-    """The call fails with exactly that errno."""
-    try:
-        got = function(*args, **kwargs)
-    except OSError as e:
-        assert e.errno == number, \
-            f"{errno.errorcode.get(e.errno)} instead of {errno.errorcode[number]}"
-        return
-    raise AssertionError(f"{errno.errorcode[number]} was expected, got {got!r}")
-
-
-def write(path, data, flags=os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
-    fd = os.open(path, flags, 0o644)
-    try:
-        assert os.write(fd, data) == len(data)
-    finally:
-        os.close(fd)
-
-
-def read(path):
-    with open(path, "rb") as f:
-        return f.read()
-
-
-def rename2(old, new, flags):
-    if libc.renameat2(-100, old.encode(), -100, new.encode(), flags) != 0:
-        number = ctypes.get_errno()
-        raise OSError(number, os.strerror(number))
-
-
-def link_open(fd, new):
-    path = f"/proc/self/fd/{fd}".encode()
-    if libc.linkat(-100, path, -100, new.encode(), 0x400) != 0:  # AT_SYMLINK_FOLLOW
-        number = ctypes.get_errno()
-        raise OSError(number, os.strerror(number))
 
 
 def fork_all(count, body):

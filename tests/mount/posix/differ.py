@@ -7,7 +7,6 @@ compared are numbers of inodes and blocks, sizes of directories, and what time i
 time that was set still stands.  TRACES sets the number of traces, SEED the seed of the first.
 """
 
-import ctypes
 import errno
 import mmap
 import os
@@ -17,9 +16,10 @@ import zlib
 
 import pytest
 
-import conform
 import harness
+import syscalls
 from devices import FULL, PATIENCE
+from syscalls import allocate
 
 TRACES = int(os.environ.get("TRACES", 200 if FULL else 12))
 CALLS = 1000  # of a trace
@@ -30,17 +30,11 @@ FLAGS = (os.O_CREAT, os.O_CREAT, os.O_CREAT | os.O_EXCL, os.O_CREAT | os.O_TRUNC
          os.O_CREAT | os.O_APPEND, os.O_NOFOLLOW, os.O_TMPFILE)
 ALLOCATIONS = (0, 0x01, 0x03, 0x10, 0x11)  # reserve, keeping the size; punch; zero, keeping the size
 LONG_AGO = 10**18  # ns: times that are set lie before
-LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def attributes(st):
     return (oct(st.st_mode), st.st_nlink, st.st_uid, st.st_gid,
             None if stat.S_ISDIR(st.st_mode) else st.st_size, min(st.st_mtime_ns, LONG_AGO))
-
-
-def allocate(fd, mode, at, length):
-    if LIBC.fallocate(fd, mode, ctypes.c_long(at), ctypes.c_long(length)):
-        raise OSError(ctypes.get_errno(), "fallocate")
 
 
 def store(fd, at, data):
@@ -100,9 +94,9 @@ class Side:
             "mkdir": lambda: os.mkdir(path, mode),
             "rmdir": lambda: os.rmdir(path),
             "unlink": lambda: os.unlink(path),
-            "rename": lambda: conform.rename2(path, other, some),
+            "rename": lambda: syscalls.rename2(path, other, some),
             "link": lambda: os.link(path, other, follow_symlinks=False),
-            "linkat": lambda: conform.link_open(fd, path),
+            "linkat": lambda: syscalls.link_open(fd, path),
             "symlink": lambda: os.symlink(other, path),
             "readlink": lambda: os.readlink(path),
             "listdir": lambda: sorted(os.listdir(path)),
@@ -133,7 +127,7 @@ class Side:
                 keys = sorted(os.listxattr(path, follow_symlinks=False))
                 shown[path[len(self.top):]] = (
                     attributes(st), [(key, os.getxattr(path, key)) for key in keys],
-                    stat.S_ISREG(st.st_mode) and zlib.crc32(conform.read(path)))
+                    stat.S_ISREG(st.st_mode) and zlib.crc32(syscalls.read(path)))
         return shown
 
 

@@ -6,9 +6,9 @@ import os
 import subprocess
 import time
 
-from conform import fails
+from daemons import restart
 from devices import eventually, pair, read, remount_directly, same, write
-from differ import allocate
+from syscalls import allocate, fails
 
 KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE = 1, 2, 16
 MIB = 1 << 20
@@ -35,11 +35,6 @@ def moves(path, act=read):
     return after[0] != before[0]
 
 
-def anew(a):
-    a.stop()
-    a.start()
-
-
 def relatime(make):
     """The first read after a change counts, from the kernel's pages too; elsewhere it does not."""
     a, b = pair(make)
@@ -50,7 +45,7 @@ def relatime(make):
         written = times(f)
         later()
     same(a, b)
-    anew(a)
+    restart(a)
     assert times(f)[1:] == written[1:]  # neither the close nor its version changes one
     there = times(b.path("f"))
     later()
@@ -73,10 +68,10 @@ def they_last(make):
     for name in "set", "read":
         write(a.path(name), b"x")
     os.utime(a.path("set"), ns=(111, 222))
-    anew(a)
+    restart(a)
     assert moves(a.path("read"))  # all that this daemon has to keep
     before = times(a.path("set")), times(a.path("read"))
-    anew(a)
+    restart(a)
     assert (times(a.path("set")), times(a.path("read"))) == before and before[0][:2] == (111, 222)
     assert not moves(a.path("read")) and moves(a.path("set"))
 
@@ -115,7 +110,7 @@ def blocks(make):
         os.pwrite(f.fileno(), b"ab", 4095)
         allocate(f.fileno(), KEEP_SIZE, 8192, MIB - 8192)
     eventually(lambda: not a.status()["files_unsealed"], what="its version")
-    anew(a)
+    restart(a)
     assert has() == MIB
     with open(a.path("f"), "r+b", buffering=0) as f:
         allocate(f.fileno(), ZERO_RANGE, 0, 2 * MIB)
@@ -183,7 +178,7 @@ def room(make):
         os.truncate(a.path("all"), 0)
         reserve("kept", 8 * MIB)
         reserve("gone", 10 * MIB)
-        anew(a)
+        restart(a)
         assert free() <= before - 18 * MIB
         fails(errno.ENOSPC, reserve, "too much", 7 * MIB)
         os.unlink(a.path("gone"))

@@ -9,6 +9,7 @@ import subprocess
 
 import harness
 from devices import PEERFS
+from syscalls import mode
 
 ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
 USER_OBJ, USER, GROUP_OBJ, GROUP, MASK, OTHER = 1, 2, 4, 8, 16, 32
@@ -20,10 +21,6 @@ def acl(*entries):
     none = 0xffffffff
     return struct.pack("<I", 2) + b"".join(
         struct.pack("<HHI", e[0], e[1], e[2] if len(e) > 2 else none) for e in entries)
-
-
-def mode(path):
-    return stat.S_IMODE(os.stat(path).st_mode)
 
 
 def touch(path, bits=0o666):

@@ -3,37 +3,15 @@
 
 import errno
 import fcntl
-import glob
 import os
 import subprocess
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conform import fails
 from devices import eventually, read, write
-from thrift import told
-
-STILL = 12  # seconds: more than twice the time between two rounds of chores
-
-
-def switches(pid):
-    """How often its threads have been put on a processor."""
-    return sum(int(line.split()[1]) for path in glob.glob(f"/proc/{pid}/task/*/status")
-               for line in read(path).splitlines() if b"ctxt_switches" in line)
-
-
-def falls_asleep(pid):
-    last, since = None, 0
-
-    def still():
-        nonlocal last, since
-        if switches(pid) != last:
-            last, since = switches(pid), time.monotonic()
-        return time.monotonic() - since > STILL
-
-    eventually(still, what="a daemon that does not wake up", pause=0.5)
+from processes import falls_asleep, told
+from syscalls import fails
 
 
 @pytest.mark.slow(55)

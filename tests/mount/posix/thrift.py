@@ -8,22 +8,12 @@ import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from conform import fails
+from daemons import alone, await_versions, stop
 from devices import eventually, freeze, helper, read, write
-from offline import alone, sealed, stopped
+from processes import grows, told
+from syscalls import fails
 
 FILES = 2000
-
-
-def told(pid, file, field):
-    return int(read(f"/proc/{pid}/{file}").split(field.encode() + b":")[1].split()[0])
-
-
-def grows(pid, field, job):
-    """By so much a count of the daemon's: syscr with each request, wchar with each byte it answers."""
-    before = told(pid, "io", field)
-    job()
-    return told(pid, "io", field) - before
 
 
 @helper
@@ -32,7 +22,7 @@ def many(make):
     a = alone(make)
     for k in range(FILES):
         os.mknod(a.path(f"{k:0200}"))
-    stopped(a)
+    stop(a)
     a.start()
     return a, a.pid()
 
@@ -45,12 +35,12 @@ def contents(make):
     assert grows(pid, "syscr", lambda: os.write(unsealed, data)) < 64
     os.close(unsealed)
     write(a.path("f"), data)
-    sealed(a)
+    await_versions(a)
     assert read(a.path("f")) == data
     eventually(lambda: grows(pid, "wchar", lambda: read(a.path("f"))) < 1 << 16, what="kept pages")
     with open(a.path("f"), "rb") as f, open(a.path("copy"), "wb") as copy:
         assert grows(pid, "wchar", lambda: (os.copy_file_range(f.fileno(), copy.fileno(), len(data)),
-                                            copy.close(), sealed(a))) < len(data) // 16
+                                            copy.close(), await_versions(a))) < len(data) // 16
     assert read(a.path("copy")) == data
 
 
@@ -74,7 +64,7 @@ def lookup_counts(make):
     before = a.status()["nodes"]
     for k in range(300):
         os.makedirs(a.path("top", str(k), "below"))
-    stopped(a)
+    stop(a)
     a.start()
     for k in range(300):
         os.stat(a.path("top", str(k), "below"))

@@ -9,24 +9,16 @@ import zlib
 
 import pytest
 
-from devices import PEERFS, eventually, helper, pair, read, write
+from daemons import stop
+from devices import eventually, helper, pair, read, write
 from disks import SECTOR, Disk, drop_pages
-
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
-
-
-def store(device):
-    return device.home + "/data/folders/docs"
-
-
-def stop(device):
-    device.run("umount", device.dir)
-    device.stop()
+from shims import SHIM
+from storage import store_of
 
 
 def move_to_disk(device):
     stop(device)
-    disk = Disk(store(device))
+    disk = Disk(store_of(device))
     device.start()
     return disk
 
@@ -68,7 +60,7 @@ def a_keeper_confirms_only_what_its_disk_has(make, cache):
     data = save(a, "file", 3_000_000)
     eventually(lambda: "cannot flush" in keeper.log_text(), what="the failure")
     if cache == "dropped":
-        drop_pages(store(keeper) + "/packs/00000001")
+        drop_pages(store_of(keeper) + "/packs/00000001")
     disk.accept_writes()
     keeper.run("daemon", "restart")
     a.run("wait", "docs", "--copies", "1")
@@ -112,7 +104,7 @@ def an_unplugged_disk_leaves_the_old_file_or_the_new(make):
     os.rename(a.path("new"), a.path("file"))
     a.kill()
     a.unmount()
-    subprocess.check_call(["sync", store(a) + "/journal"])  # and not the data log
+    subprocess.check_call(["sync", store_of(a) + "/journal"])  # and not the data log
     disk.replug()
     a.start()
     assert read(a.path("file")) in (old, new)
@@ -126,7 +118,7 @@ def a_bad_sector_is_healed_when_a_member_asks_for_it(make):
     a.run("role", keeper.name, "admin")
     eventually(lambda: keeper.status()["role"] == "admin", what="the role")
     stop(a)
-    disk.break_sector(store(keeper) + "/packs/00000001", 450_000)
+    disk.break_sector(store_of(keeper) + "/packs/00000001", 450_000)
     disk.drop_cache()
     third = make("gamma")
     third.join(keeper.invite())
@@ -142,11 +134,11 @@ def scrub_reads_the_disk(make):
     a, disk = alone(make)
     data = save(a, "file")
     a.run("gc")
-    disk.break_sector(store(a) + "/packs/00000001", 100_000)
+    disk.break_sector(store_of(a) + "/packs/00000001", 100_000)
     a.run("scrub", code=None)
     remount(a, disk)
     assert read(a.path("file")) == data  # it was saved from the page cache
-    segment = max(glob.glob(store(a) + "/segments/0*"))
+    segment = max(glob.glob(store_of(a) + "/segments/0*"))
     read(segment)
     disk.break_sector(segment, 0)
     assert "the journal is damaged" in a.run("scrub", code=3)
@@ -154,7 +146,7 @@ def scrub_reads_the_disk(make):
 
 def a_pack_that_ends_in_a_bad_sector_is_left_alone(make):
     a, disk = alone(make)
-    old, pack = save(a, "old", 5000), store(a) + "/packs/00000001"
+    old, pack = save(a, "old", 5000), store_of(a) + "/packs/00000001"
     stop(a)
     disk.break_sector(pack, os.path.getsize(pack) - 1)
     disk.remount()
@@ -176,7 +168,7 @@ def an_unreadable_bundle_ends_no_connection(make):
         write(a.path(str(n)), os.urandom(900))
     remount(a, disk)
     a.run("gc")
-    segment = max(glob.glob(store(a) + "/segments/0*"), key=os.path.getsize)
+    segment = max(glob.glob(store_of(a) + "/segments/0*"), key=os.path.getsize)
     disk.break_sector(segment, 4 * SECTOR)
     disk.drop_cache()
     b.start()
@@ -193,15 +185,15 @@ def an_unreadable_bundle_ends_no_connection(make):
 def the_reserve_holds_space_on_zfs(make):
     a = make("alpha")
     a.environ |= {"LD_PRELOAD": SHIM, "SHIM_ZFS": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
-    os.makedirs(store(a))
-    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", store(a)])
+    os.makedirs(store_of(a))
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", store_of(a)])
     a.create()
-    reserve = read(store(a) + "/reserve")
+    reserve = read(store_of(a) + "/reserve")
     assert len(zlib.compress(reserve)) >= 1 << 20
     save(a, "file")
-    assert read(store(a) + "/reserve") == reserve
+    assert read(store_of(a) + "/reserve") == reserve
     with contextlib.suppress(OSError):
-        write(store(a) + "/filler", bytes(40 << 20))
+        write(store_of(a) + "/filler", bytes(40 << 20))
     with pytest.raises(OSError):
         for n in range(100_000):
             os.mkdir(a.path(str(n)))

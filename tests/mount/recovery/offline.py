@@ -10,7 +10,9 @@ import stat
 
 import pytest
 
-from devices import eventually, helper, pair, read, same, tree, write
+from daemons import alone, await_versions, stop
+from devices import eventually, pair, read, same, tree, write
+from storage import store_of
 
 
 def fill(top):
@@ -36,10 +38,6 @@ def fill(top):
                  follow_symlinks=False)
 
 
-def store(device):
-    return os.path.join(device.home, "data", "folders", "docs")
-
-
 def state(folder):
     """All bytes below a folder, and when they were last written."""
     kept = {}
@@ -49,27 +47,11 @@ def state(folder):
     return kept
 
 
-def stopped(device):
-    device.run("umount", device.dir)
-    device.stop()
-
-
-def sealed(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="all to be sealed")
-
-
-@helper
-def alone(make):
-    device = make("alpha")
-    device.create()
-    return device
-
-
 def plain_files(make):
     """After a crash, too, all that was written comes out, and nothing in the store has changed."""
     a = alone(make)
     fill(a.dir)
-    sealed(a)
+    await_versions(a)
     with open(a.path("late"), "wb", buffering=0) as f, \
             open(a.path("d", "300000"), "r+b", buffering=0) as g:
         f.write(b"never closed")
@@ -79,10 +61,10 @@ def plain_files(make):
         a.kill()
     a.unmount()
     out = os.path.join(a.home, "out")
-    before = state(store(a))
+    before = state(store_of(a))
     assert f"exported {len(shown)} entries" in a.run("export", "docs", out)
     a.run("fsck", "docs")
-    assert state(store(a)) == before
+    assert state(store_of(a)) == before
     assert tree(out) == shown
     assert os.stat(out + "/second").st_ino == os.stat(out + "/d/1025").st_ino
     assert os.getxattr(out + "/d/1", "user.colour") == b"red"
@@ -93,7 +75,7 @@ def plain_files(make):
         assert os.lstat(os.path.join(out, name)).st_mtime_ns == 1_234_567_890_123_456_789
     a.run("export", "docs", out, code=1)
     assert "not empty" in a.error
-    shutil.copytree(store(a), a.home + "/copy")
+    shutil.copytree(store_of(a), a.home + "/copy")
     a.run("export", a.home + "/copy", a.home + "/out2")  # a store by its path: a backup, say
     assert tree(a.home + "/out2") == shown
 
@@ -105,7 +87,7 @@ def no_powers(make):
     os.chmod(a.path("f"), 0o6755)
     os.setxattr(a.path("f"), "trusted.power", b"1")
     os.mknod(a.path("null"), 0o666 | stat.S_IFCHR, os.makedev(1, 3))
-    stopped(a)
+    stop(a)
     out = a.home + "/out"
     a.run("export", "docs", out, code=3)
     assert "skipped /null: " in a.error and os.listdir(out) == ["f"]
@@ -120,7 +102,7 @@ def beyond_all_paths(make):
         os.mkdir("d" * 250)
         os.chdir("d" * 250)
     os.chdir("/")
-    stopped(a)
+    stop(a)
     assert "no problems found" not in a.run("fsck", "docs", code=3)
     a.run("export", "docs", a.home + "/out", code=3)
     assert "incomplete: 1 entry was skipped" in a.error
@@ -132,7 +114,7 @@ def holes_take_no_time(make):
     with open(a.path("f"), "wb") as f:
         f.truncate(1 << 62)
         os.pwrite(f.fileno(), b"middle", 1 << 61)
-    stopped(a)
+    stop(a)
     assert "files: 1 complete" in a.run("fsck", "docs")
 
 
@@ -140,12 +122,12 @@ def damage_is_named(make):
     """A bit that flipped in a pack: fsck says which file, and export leaves only that out."""
     a = alone(make)
     write(a.path("whole"), os.urandom(200_000))
-    sealed(a)
-    packs = store(a) + "/packs/*"
+    await_versions(a)
+    packs = store_of(a) + "/packs/*"
     size = os.path.getsize(glob.glob(packs)[0])
     write(a.path("broken"), os.urandom(200_000))
-    sealed(a)
-    stopped(a)
+    await_versions(a)
+    stop(a)
     assert "no problems found" in a.run("fsck", "docs")
     sound = read(glob.glob(packs)[0])
     for at in len(sound) - 1, size + 20_000:  # in the last piece it is no torn tail
@@ -173,7 +155,7 @@ def rot_before_the_seal(make):
     os.kill(pid, signal.SIGKILL)
     eventually(lambda: a.ended(pid), what="the daemon's end")
     a.unmount()
-    log = max(glob.glob(store(a) + "/data/*"))
+    log = max(glob.glob(store_of(a) + "/data/*"))
     data = bytearray(read(log))
     for name in names[:2]:
         data[data.index(parts[name]) + 30_000] ^= 1
@@ -200,7 +182,7 @@ def rot_before_the_seal(make):
     os.unlink(a.path("removed"))
     assert sorted(same(a, b)) == ["rewritten", "sound"]
     assert read(b.path("rewritten")) == first + parts["rewritten"]
-    stopped(a)
+    stop(a)
     assert "no problems found" in a.run("fsck", "docs")
 
 
@@ -212,17 +194,17 @@ def a_lost_segment(make):
     os.kill(pid, signal.SIGKILL)
     eventually(lambda: a.ended(pid), what="the daemon's end")
     a.unmount()
-    for segment in glob.glob(store(a) + "/data/*"):
+    for segment in glob.glob(store_of(a) + "/data/*"):
         os.unlink(segment)
     a.start()
     write(a.path("lost"), os.urandom(100_000))
-    sealed(a)
+    await_versions(a)
 
 
 def frame_lengths(device):
     """Return the lengths of the frames that no compaction has removed yet, except snapshots."""
     lengths, snapshot = [], 50
-    with open(store(device) + "/journal", "rb") as journal:
+    with open(store_of(device) + "/journal", "rb") as journal:
         header = journal.read(20)
         journal.seek(int.from_bytes(header[12:], "little") if header[:4] == b"PFSJ" else 0)
         while head := journal.read(12):
@@ -240,7 +222,7 @@ def sealed_in_parts(make):
     data = os.urandom(size // 2) + bytes(5 << 20) + os.urandom(size // 2)
 
     def packed():
-        return sum(map(os.path.getsize, glob.glob(store(a) + "/packs/*")))
+        return sum(map(os.path.getsize, glob.glob(store_of(a) + "/packs/*")))
 
     write(a.path("large"), data)
     eventually(lambda: packed() > size * 2 // 3, what="most of it to be sealed")
@@ -249,10 +231,10 @@ def sealed_in_parts(make):
     lengths = frame_lengths(a)
     a.unmount()
     a.start()
-    sealed(a)
+    await_versions(a)
     lengths += frame_lengths(a)
     assert read(a.path("large")) == data and packed() < size * 4 // 3
-    stopped(a)
+    stop(a)
     assert "no problems found" in a.run("fsck", "docs")
     assert max(lengths + frame_lengths(a)) < 200_000
 
@@ -261,27 +243,27 @@ def of_a_newer_version(make):
     """Such a store is refused by all, with an exit code of its own, and stays as it is."""
     a = alone(make)
     write(a.path("f"), b"x")
-    stopped(a)
-    with open(store(a) + "/local.db", "r+b") as f:
+    stop(a)
+    with open(store_of(a) + "/local.db", "r+b") as f:
         os.pwrite(f.fileno(), b"\x63", 4)
-    before = state(store(a))
+    before = state(store_of(a))
     for words in ["fsck"], ["fsck", "--rebuild"], ["export", a.home + "/out"], ["mount"]:
         a.run(words[0], "docs", *words[1:], code=12)
-        assert "newer" in a.error and state(store(a)) == before, (words, a.error)
+        assert "newer" in a.error and state(store_of(a)) == before, (words, a.error)
 
 
 def journal_and_index(make):
     """Damage in the journal is found; an index that is lost is made anew from the truth."""
     a = alone(make)
     fill(a.dir)
-    sealed(a)
+    await_versions(a)
     shown = tree(a.dir)
-    stopped(a)
+    stop(a)
     a.start()
     os.unlink(a.path("link"))
-    stopped(a)
+    stop(a)
     assert "index: matches the journal" in a.run("fsck", "docs")
-    index = store(a) + "/index"
+    index = store_of(a) + "/index"
     shutil.rmtree(index)
     a.run("fsck", "docs")  # there is none: the next start makes it
     assert "index: rebuilt" in a.run("fsck", "docs", "--rebuild")
@@ -289,8 +271,8 @@ def journal_and_index(make):
     a.start()
     del shown["link"]
     assert tree(a.dir) == shown
-    stopped(a)
-    with open(store(a) + "/journal", "r+b") as f:
+    stop(a)
+    with open(store_of(a) + "/journal", "r+b") as f:
         f.seek(2000)
         f.write(b"XXXX")
     a.run("fsck", "docs", code=1)
@@ -300,18 +282,18 @@ def journal_and_index(make):
 def an_index_that_lies(make):
     """That of another course of things, with a journal as long, is found out by its digest."""
     a = alone(make)
-    stopped(a)
-    shutil.copytree(store(a), a.home + "/before")
+    stop(a)
+    shutil.copytree(store_of(a), a.home + "/before")
     for name in "abcdefghijklmnopqrstuvwxyz":  # bundles are compressed: their lengths vary
-        shutil.copytree(a.home + "/before", store(a), dirs_exist_ok=True)
+        shutil.copytree(a.home + "/before", store_of(a), dirs_exist_ok=True)
         a.start()
         os.mkdir(a.path(name))
-        stopped(a)
-        other = f"{a.home}/index-{os.path.getsize(store(a) + '/journal')}"
+        stop(a)
+        other = f"{a.home}/index-{os.path.getsize(store_of(a) + '/journal')}"
         if os.path.exists(other):
             break
-        shutil.copytree(store(a) + "/index", other)
-    shutil.copytree(other, store(a) + "/index", dirs_exist_ok=True)
+        shutil.copytree(store_of(a) + "/index", other)
+    shutil.copytree(other, store_of(a) + "/index", dirs_exist_ok=True)
     a.run("fsck", "docs", code=1)
     assert "does not match the journal" in a.error
     assert "index: matches the journal" in a.run("fsck", "docs", "--rebuild")
@@ -324,8 +306,8 @@ def rotten_pages(make):
     a = alone(make)
     fill(a.dir)
     shown = tree(a.dir)
-    stopped(a)
-    index = store(a) + "/index/data.mdb"
+    stop(a)
+    index = store_of(a) + "/index/data.mdb"
     data, page = bytearray(read(index)), os.sysconf("SC_PAGE_SIZE")
     for at in range(2 * page, len(data), page):
         data[at + 16:at + 20] = b"\xf0\xff" * 2  # where in the page its first two rows stand
@@ -348,14 +330,14 @@ def refused(make):
     a.run("fsck", "docs", code=1)
     assert "peerfs daemon stop" in a.error
     a.run("export", "docs", a.home + "/out", code=1)
-    stopped(a)
+    stop(a)
     a.run("fsck", "nothing", code=10)
     a.run("export", "/nowhere/at/all", a.home + "/out", code=10)
     os.rename(a.home + "/data/device.key", a.home + "/key")
     a.run("fsck", "docs", code=1)
     assert "device.key" in a.error and not os.path.exists(a.home + "/data/device.key")
     b = make("beta")
-    b.run("export", store(a), b.home + "/out", code=9)
+    b.run("export", store_of(a), b.home + "/out", code=9)
     assert "another device" in b.error
 
 
@@ -366,7 +348,7 @@ def elsewhere(make):
     write(a.path("there"), os.urandom(400_000))
     same_names = lambda: sorted(os.listdir(b.dir)) == ["here", "there"]  # noqa: E731
     eventually(lambda: same_names() and b.settled() and a.settled(), what="the names")
-    stopped(b)
+    stop(b)
     out = b.run("fsck", "docs")
     assert ", 1 partly or only on other devices" in out, out
     b.run("export", "docs", b.home + "/out", code=3)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """power - what fsync(2) acknowledged survives a loss of power, on real file systems
 
-The writer of crash.py works in a mount whose store lies on an image of ext4, or of XFS.  At a random
+The writer of crashes.py works in a mount whose store lies on an image of ext4, or of XFS.  At a random
 moment that is shut down without its log, so all that was not written out is gone.  The folder must
 open again and be as it was at some moment since the last fsync.  CUTS sets their number, and
 SEED repeats a run.
@@ -15,11 +15,11 @@ import uuid
 
 import pytest
 
-import crash
+import crashes
 import harness
 from devices import FULL, PATIENCE
+from syscalls import NO_LOG_FLUSH, SHUTDOWN
 
-SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # ioctl_xfs_goingdown(2); ext4 has the same
 CUTS = int(os.environ.get("CUTS", 60 if FULL else 8))
 
 
@@ -59,25 +59,25 @@ def since_last_sync(tree, text):
     fdatasync(2) that overlaps the ioctl can return 0 although its data is lost, so an fsync that
     returns after the cut has begun counts as one that was still under way.
     """
-    acknowledged = text.rfind("!", 0, text.index(crash.ENDING))
+    acknowledged = text.rfind("!", 0, text.index(crashes.ENDING))
     durable = text.rfind("? sync", 0, max(acknowledged, 0))
-    tree, _ = crash.follow(tree, text[:max(durable, 0)])
+    tree, _ = crashes.follow(tree, text[:max(durable, 0)])
     yield tree
     pending = None
     for line in text[max(durable, 0):].splitlines():
         if line.startswith("? "):
             pending = line[2:]
-            yield from crash.half_done(tree, pending)
+            yield from crashes.half_done(tree, pending)
         elif line.startswith("!"):
-            tree = crash.model(tree, pending)
+            tree = crashes.model(tree, pending)
 
 
 def only_fsync_before_the_cut_counts():
     append, sync, done = "? append f0 f0 1 100\n! \n", "? sync f0 f0 2 1\n", "! \n"
-    written = {"f0": crash.block(1, 100)}
-    before = list(since_last_sync({}, append + sync + done + crash.ENDING))
+    written = {"f0": crashes.block(1, 100)}
+    before = list(since_last_sync({}, append + sync + done + crashes.ENDING))
     assert before and all(state == written for state in before)
-    during = list(since_last_sync({}, append + sync + crash.ENDING + done))
+    during = list(since_last_sync({}, append + sync + crashes.ENDING + done))
     assert {} in during and written in during
 
 
@@ -85,17 +85,17 @@ def only_fsync_before_the_cut_counts():
 @pytest.mark.parametrize("kind", ["ext4", "xfs"])
 def power_cuts(make, kind):
     harness.Image.need(kind)
-    machine, seed = make(kind, Machine), crash.SEED
+    machine, seed = make(kind, Machine), crashes.SEED
     print("seed", seed)
     tree, step, losses = {}, 0, 0
     machine.start()
     for k in range(CUTS):
-        text = crash.work_until(machine, machine.lose_power, seed + k, step)
+        text = crashes.work_until(machine, machine.lose_power, seed + k, step)
         step += text.count("?")
         machine.start()
-        got, (last, pending) = crash.observed(machine.dir), crash.follow(tree, text)
-        assert got in since_last_sync(tree, text), (seed + k, crash.differences(last, got))
-        losses += got not in (crash.half_done(last, pending) if pending else [last])
+        got, (last, pending) = crashes.observed(machine.dir), crashes.follow(tree, text)
+        assert got in since_last_sync(tree, text), (seed + k, crashes.differences(last, got))
+        losses += got not in (crashes.half_done(last, pending) if pending else [last])
         tree = got
     assert machine.stop() == 0
     print(f"ok: {CUTS} cuts, {step} operations; {losses} took what was not synced, none what was")

@@ -13,9 +13,11 @@ import subprocess
 import pytest
 
 from buckets import lone_keeper, start_server
+from daemons import stop
 from devices import FULL, eventually, helper, pair, read, same, tree, write
 from disks import Disk
 from stepped import Stepped
+from storage import store_of
 
 SEED = int(os.environ.get("SEED", "1"))
 FILES = ["journal", "segments/0*", "local.db", "index/data.mdb", "packs/0*", "data/0*", "cards",
@@ -31,10 +33,6 @@ SAMPLE = [("segments/0*", "zero", "keeper"), ("journal", "truncate", "alone"),
           ("journal", "unreadable", "keeper"), ("journal", "unwritten", "alone")]
 
 
-def store(device):
-    return device.home + "/data/folders/docs"
-
-
 def save(device, directory, count=12):
     os.mkdir(device.path(directory))
     for n in range(count):
@@ -42,15 +40,10 @@ def save(device, directory, count=12):
     eventually(lambda: not device.status()["files_unsealed"], what="the versions")
 
 
-def stop(device):
-    device.run("umount", device.dir)
-    device.stop()
-
-
 def crash(device):
     device.kill()
     device.unmount()
-    with open(store(device) + "/lock", "rb") as lock:
+    with open(store_of(device) + "/lock", "rb") as lock:
         fcntl.lockf(lock, fcntl.LOCK_SH)  # the daemon's last thread may still hold it
 
 
@@ -74,7 +67,7 @@ def damage(path, way, at=0.5):
 
 
 def segment(device):
-    return max(glob.glob(store(device) + "/segments/0*"), key=os.path.getsize)
+    return max(glob.glob(store_of(device) + "/segments/0*"), key=os.path.getsize)
 
 
 def damage_second_bundle(device):
@@ -156,8 +149,8 @@ def every_file_returns_or_is_named(make, pattern, way, company):
         save(a, name)
     a.run("gc")
     stop(a)
-    shutil.copytree(store(a), a.home + "/older")
-    disk = Disk(store(a)) if way in ("unreadable", "unwritten") else None
+    shutil.copytree(store_of(a), a.home + "/older")
+    disk = Disk(store_of(a)) if way in ("unreadable", "unwritten") else None
     rng = random.Random(f"{SEED} {pattern} {way} {company}")
     a.start()
     save(a, "middle", 40)
@@ -171,8 +164,8 @@ def every_file_returns_or_is_named(make, pattern, way, company):
     if way == "unwritten":
         files |= write_to_a_failing_disk(a, disk, rng)
     stop(a)
-    path = max(glob.glob(f"{store(a)}/{pattern}"), key=os.path.getsize)
-    older = path.replace(store(a), a.home + "/older")
+    path = max(glob.glob(f"{store_of(a)}/{pattern}"), key=os.path.getsize)
+    older = path.replace(store_of(a), a.home + "/older")
     if disk:
         if way == "unreadable" and os.path.getsize(path):
             with open(path, "rb") as file:
@@ -212,12 +205,12 @@ def every_file_returns_or_is_named(make, pattern, way, company):
 def damage_is_shown_until_it_is_repaired(make):
     a, shown = compacted(make)
     damage_second_bundle(a)
-    index = read(store(a) + "/index/data.mdb")
+    index = read(store_of(a) + "/index/data.mdb")
     a.run("fsck", "docs", "--rebuild", code=1)
-    assert "--repair" in a.error and read(store(a) + "/index/data.mdb") == index
+    assert "--repair" in a.error and read(store_of(a) + "/index/data.mdb") == index
     a.start()
-    local = read(store(a) + "/local.db")
-    damage(store(a) + "/local.db", "flip")
+    local = read(store_of(a) + "/local.db")
+    damage(store_of(a) + "/local.db", "flip")
     with subprocess.Popen([a.program, "events", "--json"], env=a.environ, stdout=subprocess.PIPE,
                           text=True) as events:
         events.stdout.readline()
@@ -225,7 +218,7 @@ def damage_is_shown_until_it_is_repaired(make):
         assert any("stored data is damaged" in line for line in events.stdout)
         events.terminate()
     restart(a)
-    assert read(store(a) + "/local.db") == local
+    assert read(store_of(a) + "/local.db") == local
     assert "fsck docs --repair" in a.run("status", code=None)
     assert "fsck docs --repair" in a.run("doctor", code=None) and a.code
     assert 'peerfs_store_damaged{folder="docs"} 1' in a.run("metrics")
@@ -241,7 +234,7 @@ def damage_is_shown_until_it_is_repaired(make):
 def without_an_index_the_intact_bundles_count(make):
     a, shown = compacted(make)
     damage_second_bundle(a)
-    shutil.rmtree(store(a) + "/index")
+    shutil.rmtree(store_of(a) + "/index")
     rest = {path: entry for path, entry in shown.items() if not path.startswith("second")}
     a.run("export", "docs", a.home + "/out", code=3)
     assert tree(a.home + "/out") == rest
@@ -275,7 +268,7 @@ def a_dropped_directory_returns_with_its_metadata(make):
     shutil.rmtree(admin.path("directory"))
     admin.run("gc")
     eventually(lambda: admin.status()["checkpoints"]["latest"], what="a checkpoint")
-    journal = store(b) + "/journal"
+    journal = store_of(b) + "/journal"
     damage(journal, "truncate", read(journal).index(b"directory") / os.path.getsize(journal))
     b.run("fsck", "docs", "--repair")
     admin.run("resume")
@@ -294,9 +287,9 @@ def files_outlive_the_record_of_their_directory(make):
     write(a.path("nameless"), b"contents")
     eventually(lambda: not a.status()["files_unsealed"], what="the versions")
     crash(a)
-    journal = store(a) + "/journal"
+    journal = store_of(a) + "/journal"
     write(journal, read(journal).replace(b"directory", bytes(9)).replace(b"nameless", bytes(8)))
-    shutil.rmtree(store(a) + "/index")
+    shutil.rmtree(store_of(a) + "/index")
     a.run("fsck", "docs", "--repair", code=3)
     a.start()
     found = readable(a.dir)
@@ -325,7 +318,7 @@ def unpublished_work_survives(make, place, company):
     if place == "checkpoint":
         damage(segment(a), "flip")
     else:
-        damage(store(a) + "/journal", "flip", 0.1)
+        damage(store_of(a) + "/journal", "flip", 0.1)
     a.run("fsck", "docs", "--repair")
     a.start()
     if keeper:
@@ -346,14 +339,14 @@ def a_copy_of_a_running_store_opens(make, late, company):
     save(a, "old", 20)
     a.run("gc")
     old, copy = readable(a.dir), a.home + "/copy"
-    shutil.copytree(store(a), copy, ignore=lambda *_: late)
+    shutil.copytree(store_of(a), copy, ignore=lambda *_: late)
     save(a, "new", 20)
     a.run("gc")
     files = readable(a.dir)
-    subprocess.check_call(["cp", "-a", *late, copy], cwd=store(a))
+    subprocess.check_call(["cp", "-a", *late, copy], cwd=store_of(a))
     stop(a)
-    shutil.rmtree(store(a))
-    os.rename(copy, store(a))
+    shutil.rmtree(store_of(a))
+    os.rename(copy, store_of(a))
     a.start()
     assert old.items() <= readable(a.dir).items() <= files.items()
     if late == ("index",):
@@ -372,7 +365,7 @@ def an_interrupted_repair_loses_nothing(make, sign):
     a, shown = compacted(make)
     damage_second_bundle(a)
     command = Stepped(a, "fsck", "docs", "--repair")
-    while not os.path.exists(f"{store(a)}/{sign}"):
+    while not os.path.exists(f"{store_of(a)}/{sign}"):
         assert not command.ended
         command.step()
     command.process.kill()
@@ -384,13 +377,13 @@ def an_interrupted_repair_loses_nothing(make, sign):
 def a_full_disk_leaves_the_store_as_it_was(make):
     a, shown = compacted(make)
     damage_second_bundle(a)
-    os.rename(store(a), a.home + "/before")
-    os.mkdir(store(a))
-    subprocess.check_call(["mount", "-t", "tmpfs", "tmpfs", store(a)])
-    shutil.copytree(a.home + "/before", store(a), dirs_exist_ok=True)
-    for size, code in (shutil.disk_usage(store(a)).used + 400_000, 11), (1 << 28, 0):
-        assert readable(store(a)) == readable(a.home + "/before")
-        subprocess.check_call(["mount", "-o", f"remount,size={size}", store(a)])
+    os.rename(store_of(a), a.home + "/before")
+    os.mkdir(store_of(a))
+    subprocess.check_call(["mount", "-t", "tmpfs", "tmpfs", store_of(a)])
+    shutil.copytree(a.home + "/before", store_of(a), dirs_exist_ok=True)
+    for size, code in (shutil.disk_usage(store_of(a)).used + 400_000, 11), (1 << 28, 0):
+        assert readable(store_of(a)) == readable(a.home + "/before")
+        subprocess.check_call(["mount", "-o", f"remount,size={size}", store_of(a)])
         a.run("fsck", "docs", "--repair", code=code)
     a.start()
     assert tree(a.dir) == shown
@@ -405,7 +398,7 @@ def a_device_that_cannot_write_is_repaired(make, role):
     a.run("wait", "--pushed")
     b.unmount()
     b.stop()
-    damage(store(b) + "/journal", "zero")
+    damage(store_of(b) + "/journal", "zero")
     b.run("fsck", "docs", "--repair")
     b.run("daemon", "start")
     await_repair(b)
@@ -442,7 +435,7 @@ def orphan(make):
     files = readable(keeper.dir)
     write(keeper.path("ignored.o"), b"ignored")
     crash(keeper)
-    return a, store(keeper), files
+    return a, store_of(keeper), files
 
 
 def a_new_device_inherits_a_store(make):
@@ -505,11 +498,11 @@ def a_store_is_inherited_without_its_local_db(make, witness):
         crash_after_commit(lost)
     else:
         crash(lost)
-        shutil.rmtree(store(lost) + "/index")
-    damage(store(lost) + "/local.db", "flip")
+        shutil.rmtree(store_of(lost) + "/index")
+    damage(store_of(lost) + "/local.db", "flip")
     a.start()
     new = make("new")
-    new.run("config", "set", "folder.docs.store", store(lost))
+    new.run("config", "set", "folder.docs.store", store_of(lost))
     new.join(a.invite())
     await_repair(new)
     assert readable(new.dir) == files
@@ -562,7 +555,7 @@ def shell(device, script):
 
 def crash_after_commit(device):
     """Leave all changes in the index.  The first commit may have begun too early."""
-    index = store(device) + "/index/data.mdb"
+    index = store_of(device) + "/index/data.mdb"
     eventually(lambda: not device.status()["files_unsealed"], what="the versions")
     for _ in range(2):
         head = read(index)[:8192]
@@ -581,7 +574,7 @@ def go_offline(a, keeper):
         same(a, keeper)
         stop(keeper)
     restart(a)
-    return os.path.getsize(store(a) + "/journal")
+    return os.path.getsize(store_of(a) + "/journal")
 
 
 @helper
@@ -589,14 +582,14 @@ def lose(make, a, keeper, loss, length):
     """Return the device that has repaired the store of a."""
     if loss == "key":
         keeper.start()
-        disk, a = store(a), make("new")
+        disk, a = store_of(a), make("new")
         a.run("config", "set", "folder.docs.store", disk)
         a.join(keeper.invite())
     else:
         if loss == "end":
-            os.truncate(store(a) + "/journal", length)
+            os.truncate(store_of(a) + "/journal", length)
         else:
-            os.unlink(store(a) + "/journal")
+            os.unlink(store_of(a) + "/journal")
         a.start()
         if keeper:
             keeper.start()
@@ -657,8 +650,8 @@ def a_file_stays_if_its_successor_is_lost(make):
     length = go_offline(a, None)
     shell(a, "seq 9999 >t; mv t saved; seq 8888 >archive; rm packed")
     stop(a)
-    os.truncate(store(a) + "/journal", length)
-    shutil.rmtree(store(a) + "/packs")
+    os.truncate(store_of(a) + "/journal", length)
+    shutil.rmtree(store_of(a) + "/packs")
     a.run("fsck", "docs", "--repair", code=3)
     a.start()
     assert readable(a.dir) == {"saved": b"old\n", "packed": b"old\n"}
@@ -670,7 +663,7 @@ def work_during_a_repair_is_not_undone(make):
     go_offline(a, keeper)
     shell(a, "mv f f.old; for f in f edited removed; do echo new >$f; done")
     crash_after_commit(a)
-    os.unlink(store(a) + "/journal")
+    os.unlink(store_of(a) + "/journal")
     a.start()
     shell(a, "rm removed; echo later >edited")
     restart(a)
@@ -685,7 +678,7 @@ def lost_contents_and_unopened_folders_fail_a_scrub(make):
     a.run("keep", a.dir, "all")
     write(a.path("large"), os.urandom(100_000))
     stop(a)
-    shutil.rmtree(store(a) + "/packs")
+    shutil.rmtree(store_of(a) + "/packs")
     a.start()
     assert "damaged: large" in a.run("scrub", code=3)
     said = a.run("status", code=None)
@@ -693,7 +686,7 @@ def lost_contents_and_unopened_folders_fail_a_scrub(make):
     stop(a)
     said = a.run("fsck", "docs", "--repair", code=3)
     assert "0 partly or only on other devices, 1 damaged" in said
-    os.unlink(store(a) + "/local.db")
+    os.unlink(store_of(a) + "/local.db")
     a.run("daemon", "start")
     assert "fsck docs --repair" in a.error
     a.run("scrub", code=3)
@@ -704,7 +697,7 @@ def an_index_without_a_readable_row_is_rebuilt(make):
     a, _ = begin(make, "alone")
     write(a.path("file"), b"x")
     stop(a)
-    path, zstd_magic = store(a) + "/index/data.mdb", bytes.fromhex("28b52ffd")
+    path, zstd_magic = store_of(a) + "/index/data.mdb", bytes.fromhex("28b52ffd")
     write(path, read(path).replace(zstd_magic, bytes(4)))
     a.start()
     assert read(a.path("file")) == b"x"

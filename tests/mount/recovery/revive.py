@@ -5,19 +5,18 @@ import errno
 import fcntl
 import os
 import random
-import re
 import signal
 import subprocess
 
 import pytest
 
+from busy_programs import Work, go_on_over, needs_resending, works
 from devices import FULL, PEERFS, eventually, freeze, helper, read, same, write
 from manager import Unit
-from upgrade import Work, exchange, go_on_over, works
+from syscalls import exchange
 
 CRASHES = 500 if FULL else 25
-pytestmark = pytest.mark.skipif([int(n) for n in re.findall(r"\d+", os.uname().release)[:2]] < [6, 16],
-                                reason="needs Linux 6.16")
+pytestmark = needs_resending
 
 
 def fails(number, act):

@@ -9,6 +9,7 @@ import shutil
 
 import pytest
 
+from daemons import halt
 from devices import eventually, helper, pair, read, same, tree, write
 
 
@@ -23,11 +24,6 @@ def shared(make):
     return a, b
 
 
-def end(device):
-    device.unmount()
-    device.stop()
-
-
 def contents(device):
     return sorted(what for _, what in tree(device.dir).values() if what is not None)
 
@@ -36,12 +32,12 @@ def contents(device):
 def copied(make):
     """Two machines with one store, at work at the same time without hearing of each other."""
     a, b = shared(make)
-    end(b)
+    halt(b)
     c = make("gamma")
     shutil.rmtree(c.home)
     shutil.copytree(b.home, c.home, symlinks=True)
     c.run("config", "set", "device.listen", f"127.0.0.1:{c.port}")
-    end(a)  # so neither learns from it how far the other has come
+    halt(a)  # so neither learns from it how far the other has come
     b.start()
     c.run("mount", "docs", c.dir)
     for device, text in ((b, b"one"), (c, b"two")):
@@ -62,7 +58,7 @@ def put_back(make):
     """A backup of a running device's store is put back after it went on."""
     a, b = shared(make)
     write(b.path("late"), b"in the backup")
-    end(b)
+    halt(b)
     backup = b.home + ".backup"
     shutil.copytree(b.home, backup, symlinks=True)
     b.start()
@@ -71,8 +67,8 @@ def put_back(make):
     write(b.path("base"), b"base later")
     eventually(lambda: read(a.path("base")) == b"base later", what="it on alpha")
     same(a, b)
-    end(b)
-    end(a)
+    halt(b)
+    halt(a)
     shutil.rmtree(b.home)
     os.rename(backup, b.home)
     b.start()

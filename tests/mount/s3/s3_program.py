@@ -15,7 +15,7 @@ import pytest
 import machine
 import s3
 from devices import PATIENCE, eventually, freeze, read, skip, write
-from helper_unit import Service
+from logins import Service
 from s3_calls import (DRIVER, PROGRAM, Client, clean_environment, connected, expect, processes,
                       run_program)
 from s3_mock import Mock, stall

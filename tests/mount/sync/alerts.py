@@ -8,27 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import eventually, helper, read, same, write
+from devices import eventually, read, same, write
+from mass_changes import FILES, count, share
 from released import Released
-
-FILES = 1100  # a mass change has more than 1,000
-
-
-@helper
-def share(first, *others):
-    first.create()
-    for device in others:
-        device.join(first.invite())
-    everyone = (first, *others)
-    eventually(lambda: all(d.connected() == len(others) for d in everyone), what="connections")
-    os.mkdir(first.path("d"))
-    for k in range(FILES):
-        write(first.path("d", f"f{k}"), b"%d\n" % k)
-    eventually(lambda: all(count(d) == FILES for d in everyone), what="the files everywhere")
-
-
-def count(device):
-    return len(os.listdir(device.path("d"))) if os.path.isdir(device.path("d")) else 0
 
 
 def alerts(device):

@@ -5,29 +5,12 @@ import os
 import shutil
 import time
 
-from devices import PEERFS, eventually, helper, pair, read, same, write
+from devices import eventually, helper, pair, read, same, write
 from moments import past
 from released import Released
+from shifts import HOUR, boot, set_clock
 
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
-HOUR = 3600
 YEAR = 365 * 24 * HOUR
-
-
-def set_clock(device, seconds):
-    """Shift the clock of a daemon that boot() has started."""
-    path = os.path.join(device.home, "data", "shift")
-    os.symlink(str(seconds), path + ".new")
-    os.rename(path + ".new", path)
-
-
-def boot(device, seconds):
-    device.stop()
-    set_clock(device, seconds)
-    device.environ.update(
-        LD_PRELOAD=SHIM, SHIM_CLOCK=os.path.join(device.home, "data", "shift"),
-        ASAN_OPTIONS=device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-    device.start()
 
 
 def clocks(device):

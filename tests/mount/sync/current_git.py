@@ -10,6 +10,7 @@ import pytest
 from devices import eventually, pair, read, same, skip, write
 from git_workload import ENVIRONMENT, apart, git, tips, use_current_git
 from released import Released
+from reports import conflict_paths
 
 
 def init(device, name, *options):
@@ -27,10 +28,6 @@ def commit(repo, name):
 def fsck(repo):
     return subprocess.run(["git", "-C", repo, "fsck"], env=ENVIRONMENT, text=True, check=False,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
-
-
-def conflicts(device):
-    return [c["path"] for c in device.json("conflicts")["conflicts"]]
 
 
 def need_reftables():
@@ -59,7 +56,7 @@ def refreshed_index_loses(make):
                 os.utime(b.path(name, "base"), (seconds, seconds))
                 git(b.path(name), "-c", "core.untrackedCache=true", "status")
             assert read(b.path(name, ".git/index")) != before
-    eventually(lambda: conflicts(a) == conflicts(b) == ["/staged/.git"])
+    eventually(lambda: conflict_paths(a) == conflict_paths(b) == ["/staged/.git"])
     for name in "small", "large":
         assert git(a.path(name), "status", "--short") == ""
 
@@ -103,7 +100,7 @@ def reftables_keep_every_tip(make):
                                for name in ("only-a", "new", "main" + aside, "x" + aside)}
     assert want["refs/heads/main"] == of_b
     assert set(stashes) <= set(git(rb, "rev-list", "--all").split())
-    assert fsck(rb) == "" and not conflicts(b)
+    assert fsck(rb) == "" and not conflict_paths(b)
 
 
 def reftables_keep_one_side(make):
@@ -117,7 +114,7 @@ def reftables_keep_one_side(make):
     assert tips(a.path("r")) == {"refs/heads/main": of_a, "refs/heads/topic": of_b,
                                  "refs/heads/main.conflict-beta-" + of_b[:8]: of_b}
     assert git(a.path("r"), "status", "-sb") == "## main\n?? from-b\n"
-    assert not conflicts(a)
+    assert not conflict_paths(a)
 
 
 @pytest.mark.slow(3)

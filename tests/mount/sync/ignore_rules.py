@@ -13,6 +13,7 @@ import pytest
 
 from devices import Device, eventually, freeze, pair, read, same, tree, write
 from released import Released
+from reports import is_ignored
 from terminal import Terminal
 
 MIB = 1 << 20
@@ -31,10 +32,6 @@ def put(device, *names):
 def files(device, top=""):
     return {os.path.relpath(os.path.join(at, name), device.dir)
             for at, _, names in os.walk(device.path(top)) for name in names} - {".peerfsignore"}
-
-
-def is_ignored(device, name):
-    return os.getxattr(device.path(name), "user.peerfs.state") == b"ignored"
 
 
 def ignored(device):

@@ -8,8 +8,8 @@ import pytest
 
 from devices import eventually, pair, read, same, write
 from git_workload import apart, git
+from processes import grows
 from released import Released030
-from thrift import grows
 
 
 def times(device, *names):

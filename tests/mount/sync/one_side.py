@@ -13,22 +13,9 @@ import pytest
 from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
 from git_workload import apart, git
 from released import Released
+from reports import conflict_paths
+from saving import save_by_rename, save_with_backup
 from traces import Search, files_of
-
-
-def replace(path, data):
-    write(path + ".new", data)
-    os.rename(path + ".new", path)
-
-
-def save_as_vim(path, data):
-    os.rename(path, path + "~")
-    write(path, data)
-    os.unlink(path + "~")
-
-
-def conflicts(device):
-    return [c["path"] for c in device.json("conflicts")["conflicts"]]
 
 
 @pytest.mark.slow(3)
@@ -38,7 +25,7 @@ def unchanged_saves_with_the_first_release(make):
     a.create()
     b.join(a.invite())
     cases = [(f"{save.__name__}-{x.name}", save, x, y)
-             for save in (write, replace, save_as_vim) for x, y in ((a, b), (b, a))]
+             for save in (write, save_by_rename, save_with_backup) for x, y in ((a, b), (b, a))]
     for name, *_ in cases:
         write(a.path(name), b"base" * 1000)
     with apart(a, b):
@@ -47,7 +34,7 @@ def unchanged_saves_with_the_first_release(make):
             write(worker.path(name + ".note"), b"work" * 1000)
             save(worker.path(name), b"work" * 1000)
             save(other.path(name), b"base" * 1000)
-    eventually(lambda: not conflicts(a) and not conflicts(b))
+    eventually(lambda: not conflict_paths(a) and not conflict_paths(b))
     assert [read(b.path(name)) for name in same(a, b)] == [b"work" * 1000] * 12
 
 
@@ -60,8 +47,8 @@ def change(dice, top):
     old = dice.choice(files or [new])
     data = dice.randbytes(dice.choice((10, 2000)))
     call, *args = dice.choice((
-        (write, new, data), (write, new, data), (write, old, data), (replace, old, data),
-        (dice.choice((write, replace)), old, read(old) if files else b""),
+        (write, new, data), (write, new, data), (write, old, data), (save_by_rename, old, data),
+        (dice.choice((write, save_by_rename)), old, read(old) if files else b""),
         (os.mkdir, new), (os.mkdir, new), (os.unlink, old), (os.symlink, "nowhere/x", new),
         (os.rename, dice.choice(paths or [new]), new),
         (shutil.rmtree, dice.choice(dirs[1:] or [new]))))
@@ -122,7 +109,7 @@ def whole_directory_is_as_one_side_had_it(make):
         for d in a, b:  # the trees can be equal before the last records arrive
             d.run("wait", "--pushed")
         same(a, b)
-        assert not conflicts(a), (turn, conflicts(a))
+        assert not conflict_paths(a), (turn, conflict_paths(a))
         for name, die in dice.items():
             change(die, a.path(name))
         same(a, b)
@@ -177,7 +164,8 @@ def a_side_that_missed_a_choice_loses_nothing(make):
 @pytest.mark.slow(2)
 def an_earlier_conflict_is_not_dropped(make):
     a, b = pair(make)
-    cases = [(f"{save.__name__}-{x.name}", save, x) for save in (write, replace) for x in (a, b)]
+    cases = [(f"{save.__name__}-{x.name}", save, x)
+             for save in (write, save_by_rename) for x in (a, b)]
     for top, *_ in cases:
         os.mkdir(a.path(top))
         write(a.path(top, "index"), b"base")
@@ -199,7 +187,7 @@ def an_earlier_conflict_is_not_dropped(make):
             if side is editor:  # its work ends where it built on the other side's index
                 wanted = (wanted | {"index": b"again"} if shown[top] == wanted["index"]
                           else {"index": wanted["index"]})
-            if save is replace and side.name not in wanted:
+            if save is save_by_rename and side.name not in wanted:
                 wanted["index.new"] = b"again"  # it preceded the mixture
             assert {name: data for name, (_, data) in tree(a.path(top)).items()} == wanted, top
 
@@ -263,7 +251,7 @@ def two_sides(a, b, count):
     with apart(a, b):
         for d in a, b:
             for k in range(count):
-                (write, replace)[k % 2](d.path("d", f"both{k}"), d.name.encode())
+                (write, save_by_rename)[k % 2](d.path("d", f"both{k}"), d.name.encode())
                 write(d.path("d", f"{d.name}{k}"), b"work")
         return {d: tree(d.path("d")) for d in (a, b)}
 
@@ -318,7 +306,7 @@ def an_interrupted_choice_can_be_finished(make, accident):
     refuses(a, "d", "mine", "a side was already chosen. To finish")
     a.run("resolve", a.path("d"), "--whole", "--keep", "mine", "--again")
     same(a, b)
-    assert tree(b.path("d")) == had and not conflicts(a)
+    assert tree(b.path("d")) == had and not conflict_paths(a)
 
 
 @pytest.mark.slow(4)
@@ -422,7 +410,7 @@ def whole_directory_says_why_it_has_no_sides(make):
     refuses(a, "calm", "mine", "it has no conflicts")
     refuses(a, "r", "mine", "it has a git repository")
     a.run("resolve", a.path("r"), "--all", "--keep", "mine")
-    assert not conflicts(a)
+    assert not conflict_paths(a)
 
 
 @pytest.mark.slow(3)
@@ -466,7 +454,7 @@ def mercurial_is_resolved_as_a_whole(make, flag):
     said = b.run("resolve", b.dir, flag, "--keep", "theirs")
     hg(b, "verify")
     assert hg(b, "log", "-r", "::.", "-T", "{desc} ") == "base alpha "
-    assert not conflicts(b)
+    assert not conflict_paths(b)
     for user, side, other in (a, "beta", "alpha"), (b, "alpha", "beta"):
         same(a, b)
         user.stop()

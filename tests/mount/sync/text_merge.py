@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 from devices import eventually, pair, read, same, write
+from saving import save_with_backup
 from watching import connect
 
 LINES = b"".join(b"line %d\n" % i for i in range(300))
@@ -21,12 +22,6 @@ BOTH = TOP.replace(b"line 90\n", b"ninety\n")
 def save_by_rename(path, data):
     write(path + ".tmp", data)
     os.rename(path + ".tmp", path)
-
-
-def save_with_backup(path, data):
-    os.rename(path, path + "~")
-    write(path, data)
-    os.unlink(path + "~")
 
 
 def save_and_keep_backup(path, data):

@@ -20,6 +20,7 @@ import threading
 import pytest
 
 from devices import PATIENCE, eventually, freeze, pair, read, same, tree, write
+from kernel_caches import attributes, walk
 
 
 def names_and_attributes(make):
@@ -476,32 +477,6 @@ def act(rng, top):
             os.chmod(name(), rng.choice([0o600, 0o644, 0o755, 0o700]))
     except OSError:
         pass
-
-
-def walk(top, stop):
-    """Keep the kernel's caches hot."""
-    while not stop.is_set():
-        try:
-            for folder, folders, files in os.walk(top):
-                for n in folders + files:
-                    os.lstat(os.path.join(folder, n))
-                for n in "abcd":
-                    os.path.exists(os.path.join(folder, n))
-                for n in files[:2]:
-                    read(os.path.join(folder, n))
-        except OSError:
-            pass
-
-
-def attributes(top):
-    shown = {}
-    for folder, folders, files in os.walk(top):
-        for n in folders + files:
-            path = os.path.join(folder, n)
-            st = os.lstat(path)
-            shown[os.path.relpath(path, top)] = (st.st_ino, st.st_mode, st.st_size,
-                                                 st.st_mtime_ns, st.st_nlink)
-    return shown
 
 
 def hot_and_cold(make):

@@ -9,7 +9,9 @@ import time
 
 import pytest
 
+from daemons import halt
 from devices import PEERFS, eventually, pair, read, same, write
+from reports import conflicts
 
 
 def sealed(device):
@@ -17,17 +19,12 @@ def sealed(device):
     return not device.status()["files_unsealed"]
 
 
-def rest(device):
-    device.unmount()
-    device.stop()
-
-
 def apart(a, b, on_a, on_b):
     """Each does its part while the other is away, b the later; then they meet."""
-    rest(b)
+    halt(b)
     on_a()
     eventually(lambda: sealed(a), what="the versions of " + a.name)
-    rest(a)
+    halt(a)
     b.start()
     on_b()
     eventually(lambda: sealed(b), what="the versions of " + b.name)
@@ -36,21 +33,17 @@ def apart(a, b, on_a, on_b):
     same(a, b)
 
 
-def listed(device):
-    return device.json("conflicts")["conflicts"]
-
-
 def agree(a, b):
     """The list, which is the same on both, whoever looks."""
     same(a, b)
     # The trees are equal before a change that loses, such as a removal, has arrived.
-    eventually(lambda: listed(a) == listed(b), what="equal lists of conflicts")
-    return listed(a)
+    eventually(lambda: conflicts(a) == conflicts(b), what="equal lists of conflicts")
+    return conflicts(a)
 
 
 def ended(a, b):
     """Once is enough: nobody lists it any more."""
-    eventually(lambda: not listed(a) and not listed(b), what="the end of it")
+    eventually(lambda: not conflicts(a) and not conflicts(b), what="the end of it")
     same(a, b)
     assert sorted(os.listdir(a.dir)) == sorted(os.listdir(b.dir))
 
@@ -156,7 +149,7 @@ def keep_both(make):
     assert read(b.path("f.txt")) == read(a.path("f.txt")) == b"b's own"
     write(b.path(copy), b"still a file")
     same(a, b)
-    assert not listed(b)
+    assert not conflicts(b)
 
 
 def keep_named(make):
@@ -551,12 +544,12 @@ def a_reader(make):
     third = make("gamma")
     third.join(a.invite("--role", "reader"))
     same(a, b, third)
-    assert listed(third) == listed(a)
+    assert conflicts(third) == conflicts(a)
     third.run("resolve", third.path("f.txt"), "--keep", "both", code=9)
     third.run("resolve", third.path("f.txt"), "--keep", "mine", code=8)
     assert "no version is from this device" in third.error
     a.run("resolve", a.path("f.txt"), "--keep", "mine")
-    eventually(lambda: not listed(third), what="the end of it")
+    eventually(lambda: not conflicts(third), what="the end of it")
     same(a, b, third)
 
 
@@ -580,19 +573,19 @@ def one_history_everywhere(make):
         d.join(a.invite())
     eventually(lambda: all(d.connected() == 2 for d in all_of), what="connections")
     for d in all_of:
-        rest(d)
+        halt(d)
     for d in (b, c):  # one name, made twice
         d.start()
         write(d.path("n"), b"made by " + d.name.encode())
         eventually(lambda d=d: sealed(d), what="a version")
-        rest(d)
+        halt(d)
     for d in all_of:
         d.start()
     eventually(lambda: all(d.connected() == 2 for d in all_of), what="connections")
     same(*all_of)
     copy, = copies(a)
     for d in all_of:
-        rest(d)
+        halt(d)
     for d in (b, c):
         d.start()
         if d is b:
@@ -602,7 +595,7 @@ def one_history_everywhere(make):
         write(d.path("new"), b"saved by " + d.name.encode())
         eventually(lambda d=d: sealed(d), what="a version")
         os.rename(d.path("new"), d.path(copy))
-        rest(d)
+        halt(d)
     for d in all_of:
         d.start()
     eventually(lambda: all(d.connected() == 2 for d in all_of), what="connections")

@@ -13,12 +13,7 @@ import pytest
 
 from devices import FULL, PATIENCE, eventually, helper, pair, read, write
 from inotify import Watch
-
-
-@helper
-def append(path, data):
-    with open(path, "ab") as file:
-        file.write(data)
+from saving import append
 
 
 @helper

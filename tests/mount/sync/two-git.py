@@ -12,6 +12,7 @@ import pytest
 from devices import eventually, helper, pair, same, write
 from git_workload import apart
 from released import Released
+from reports import conflicts
 
 ENVIRON = dict(os.environ, GIT_CONFIG_GLOBAL="/dev/null", GIT_CONFIG_NOSYSTEM="1",
                GIT_AUTHOR_NAME="t", GIT_AUTHOR_EMAIL="t@example.invalid",
@@ -86,10 +87,6 @@ def expect(repo, want):
     with contextlib.suppress(AssertionError):
         eventually(lambda: branches(repo) == want)
     assert branches(repo) == want
-
-
-def conflicts(device):
-    return device.json("conflicts")["conflicts"]
 
 
 @helper

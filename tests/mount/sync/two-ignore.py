@@ -14,8 +14,10 @@ import subprocess
 
 import pytest
 
+from busy_programs import Work
 from devices import FULL, PATIENCE, eventually, pair, read, tree, write
-from upgrade import Work
+from reports import is_ignored
+from syscalls import error_of
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(int(PATIENCE)))
@@ -23,22 +25,10 @@ RULES, LOCAL = ".peerfsignore", ".peerfsignore.local"
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
-def error_of(act, *args):
-    try:
-        act(*args)
-    except OSError as e:
-        return e.errno
-    return 0
-
-
 def put(device, *names):
     for name in names:
         os.makedirs(os.path.dirname(device.path(name)), exist_ok=True)
         write(device.path(name), name.encode())
-
-
-def ignored(device, name):
-    return os.getxattr(device.path(name), "user.peerfs.state") == b"ignored"
 
 
 def arrive(a, b):
@@ -129,7 +119,7 @@ def as_git_has_it(make):
         paths = sorted(set(tree(one.dir)) - {RULES})
         out = subprocess.run(["git", "-C", repo, "-c", "core.excludesFile=", "check-ignore", "-z", "--stdin"],
                              input="\0".join(paths), stdout=subprocess.PIPE, text=True, check=False).stdout
-        assert [p for p in paths if ignored(one, p)] == out.split("\0")[:-1], (k, lines)
+        assert [p for p in paths if is_ignored(one, p)] == out.split("\0")[:-1], (k, lines)
         subprocess.check_call(["rm", "-rf", "--", *(set(os.listdir(one.dir)) - {RULES})], cwd=one.dir)
 
 
@@ -160,7 +150,7 @@ def saved_by_renaming(make):
         os.close(fd)
         assert read(a.path(new)) == b"page" + bytes(8 * MIB - 4) + data + b"more"
         assert sorted(os.listxattr(a.path(new))) == ["user.later", "user.x"]
-        assert ignored(a, new) == new.endswith("tmp")
+        assert is_ignored(a, new) == new.endswith("tmp")
     os.symlink("target", a.path("5.tmp"))
     os.rename(a.path("5.tmp"), a.path("5"))
     fd = os.open(a.dir, os.O_TMPFILE | os.O_WRONLY)
@@ -184,7 +174,7 @@ def saved_by_renaming(make):
         assert error_of(act, a.path(old), a.path(new)) == errno.EXDEV, old
     assert sorted(os.listdir(a.dir)) == before
     os.rename(a.path("d.tmp"), a.path("d"))
-    assert not ignored(a, "d/f")
+    assert not is_ignored(a, "d/f")
 
 
 def still_the_same_file(make):
@@ -217,7 +207,7 @@ def still_the_same_file(make):
             os.rename(one.path(old), one.path(new))
             assert tree(one.path(new)) == before and not os.path.exists(one.path(old))
             assert sorted(os.listdir(sub)) == ["open", "x.o"] and os.readlink(f"/proc/self/fd/{sub}") == one.path(new, "sub")
-            assert [ignored(one, new + n) for n in ("", "/tag", "/sub/x.o")] == [new == "target"] * 2 + [True]
+            assert [is_ignored(one, new + n) for n in ("", "/tag", "/sub/x.o")] == [new == "target"] * 2 + [True]
         os.close(sub)
         held.write(b"!")
     assert read(one.path("back/sub/open")) == b"made/sub/open!"
@@ -237,10 +227,10 @@ def all_or_nothing(make):
         assert error_of(os.rename, a.path("d"), a.path("build")) == errno.EXDEV
         old.write(b"more")
         held.write(b"!")
-    assert not os.path.exists(a.path("build")) and read(a.path("d/a")) == b"d/a!" and ignored(a, "d/b.o")
+    assert not os.path.exists(a.path("build")) and read(a.path("d/a")) == b"d/a!" and is_ignored(a, "d/b.o")
     eventually(lambda: {b"theirs", b"d/c/mminemore"} <= {what for _, what in tree(a.path("d")).values()}, what="both")
     os.rename(a.path("app"), a.path("app.old"))
-    assert ignored(a, "app.old/secret")
+    assert is_ignored(a, "app.old/secret")
     write(a.path("d/grown"), random.randbytes(MIB))
     eventually(lambda: not a.status()["files_unsealed"], what="the seal")
     with open(a.path("d/grown"), "ab", buffering=0) as grown:
@@ -258,7 +248,7 @@ def saved_as_vim_does(make):
     for name in ".env", "old.cfg":
         os.rename(a.path(name), a.path(name + "~"))
         write(a.path(name), b"saved")
-        assert ignored(a, name) == ignored(a, name + "~") == (name == ".env")
+        assert is_ignored(a, name) == is_ignored(a, name + "~") == (name == ".env")
         os.unlink(a.path(name + "~"))
     os.rename(a.path("x.cfg"), a.path(LOCAL))
     assert arrive(a, b) == {"old.cfg"}
@@ -280,7 +270,7 @@ def when_it_cannot(make):
     a.create()
     write(a.path(RULES), b"first\n" + b"#\n" * 32768 + b"last\n")
     put(a, "first", "last")
-    assert ignored(a, "first") and not ignored(a, "last") and b"only the first 65536" in read(a.log)
+    assert is_ignored(a, "first") and not is_ignored(a, "last") and b"only the first 65536" in read(a.log)
     a.stop()  # which publishes all, so who joins has the rules
     a.start()
     put(b, "my.key")
@@ -319,7 +309,7 @@ def others_go_on(make):
     assert read(b.path("both.o")) == b"both.o" and "hides" in b.run("why", b.path("both.o"))
     os.unlink(b.path("both.o"))
     write(b.path("both.o"), b"saved")
-    assert ignored(b, "both.o")
+    assert is_ignored(b, "both.o")
     os.unlink(b.path("both.o"))
     eventually(lambda: "both.o" in os.listdir(b.dir) and read(b.path("both.o")) == b"theirs", what="theirs")
     subprocess.check_call("echo 1 > again && echo 2 > more && test -e x.o -a -e again", shell=True, cwd=b.path("gone/deep"))
@@ -345,7 +335,7 @@ def rules_are_contents(make):
     a.stop()
     b.start()
     put(b, "first", "second")
-    assert ignored(b, "first") and "an earlier one applies" in b.run("why", b.path("second"))
+    assert is_ignored(b, "first") and "an earlier one applies" in b.run("why", b.path("second"))
     assert "newest version cannot be read" in b.status()["ignore_error"]
     assert b"newest version cannot be read" in read(b.log)
     a.start()
@@ -368,7 +358,7 @@ def paths_follow_local_changes(make):
     put(one, "old/sub/x.o")
     os.rename(one.path("old"), one.path("new"))
     put(one, "new/sub/second.c", "old/sub/third.c")
-    assert ignored(one, "new/sub/second.c") and not ignored(one, "old/sub/third.c")
+    assert is_ignored(one, "new/sub/second.c") and not is_ignored(one, "old/sub/third.c")
     assert entries_of(one, "new/sub") == ["first.c", "second.c", "x.o"]
     assert entries_of(one, "old/sub") == ["third.c"]
     for name in "second.c", "x.o":  # the ignored directory goes with its last entry
@@ -389,7 +379,7 @@ def paths_follow_remote_changes(make):
     eventually(lambda: entries_of(b, "new/sub") == ["first.c", "x.o"], what="the move")
     eventually(lambda: entries_of(b, "old") is None, what="the end of the old name")
     put(b, "new/sub/second.c")
-    assert ignored(b, "new/sub/second.c")
+    assert is_ignored(b, "new/sub/second.c")
     os.rename(a.path("new"), a.path("old"))
     eventually(lambda: entries_of(b, "old/sub") == ["first.c", "second.c", "x.o"], what="the move back")
     eventually(lambda: entries_of(b, "new") is None, what="the end of the new name")
@@ -416,7 +406,7 @@ def paths_follow_a_rebuild(make):
     assert "rebuilding the tree" in b.log_text()
     eventually(lambda: entries_of(b, "old/sub") == ["first.h", "x.o"], what="both files")
     put(b, "old/sub/second.c")
-    assert ignored(b, "old/sub/second.c")
+    assert is_ignored(b, "old/sub/second.c")
 
 
 def new_rules_apply_to_used_directories(make):
@@ -431,11 +421,11 @@ def new_rules_apply_to_used_directories(make):
             write(device.path(name), rules)
             eventually(lambda n=name, r=rules: read(b.path(n)) == r, what="the rules")
             put(b, f"top/sub/after{k}{expected}")
-            assert ignored(b, f"top/sub/after{k}{expected}") == expected
+            assert is_ignored(b, f"top/sub/after{k}{expected}") == expected
         arrive(b, a)
     write(b.path(RULES), b"/top/su/\n/top/sub/dir/\n")
     put(b, "top/sub/last", "top/su/x", "top/sub/dir/x")
-    assert [ignored(b, "top/" + name) for name in ("sub/last", "su/x", "sub/dir/x")] == [False, True, True]
+    assert [is_ignored(b, "top/" + name) for name in ("sub/last", "su/x", "sub/dir/x")] == [False, True, True]
 
 
 def room_comes_back(make):
@@ -487,7 +477,7 @@ def like_any_directory(make):
             act = rng.choice(acts)
             paths = ["/".join(rng.choices(("a", "b", "i", "i2"), k=rng.randint(1, 3))) for _ in range(2)]
             got = error_of(act, *(os.path.join(tops[0], p) for p in paths))
-            if act is os.link and not got and len({ignored(one, f"{name}/{p}") for p in paths}) == 2:
+            if act is os.link and not got and len({is_ignored(one, f"{name}/{p}") for p in paths}) == 2:
                 assert not os.path.lexists(os.path.join(tops[1], paths[1]))
                 shutil.copy(*(os.path.join(tops[1], p) for p in paths))
             elif got != errno.EXDEV:

@@ -7,7 +7,6 @@ before it are compared as a whole, so that an event too many fails as one too fe
 
 import ctypes
 import errno
-import importlib
 import itertools
 import mmap
 import os
@@ -21,6 +20,7 @@ import threading
 
 import pytest
 
+import kernel_caches
 from adopting import Ordinary
 from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, freeze, pair, read, same,
                      skip, write)
@@ -418,7 +418,6 @@ def act(rng, top, tag):
 @pytest.mark.slow(16)
 def under_load(make):
     """Thousands of changes on both devices: who only listens knows at the end what is there."""
-    caches = importlib.import_module("two-caches")
     a, b = pair(make)
     for d in a, b:
         live(d)
@@ -428,7 +427,7 @@ def under_load(make):
     changes = 10_000 if FULL else 5000
     shadows = [Shadow(d.path(n)) for d in (a, b) for n in "de"]
     stop = threading.Event()
-    walkers = [threading.Thread(target=caches.walk, args=(d.dir, stop)) for d in (a, b)]
+    walkers = [threading.Thread(target=kernel_caches.walk, args=(d.dir, stop)) for d in (a, b)]
     failed = []
 
     def work(d, tag, seed):
@@ -462,11 +461,11 @@ def under_load(make):
                for d in (a, b)})
     assert not any(s.overflow for s in shadows)
     for d in a, b:
-        hot = caches.attributes(d.dir)
+        hot = kernel_caches.attributes(d.dir)
         d.run("umount", d.dir)
         eventually(lambda d=d: not d.status()["mount"], what="it to be unmounted")
         d.start()
-        cold = caches.attributes(d.dir)
+        cold = kernel_caches.attributes(d.dir)
         wrong = {p: (hot.get(p), cold.get(p)) for p in set(hot) | set(cold)
                  if hot.get(p) != cold.get(p)}
         assert not wrong, wrong

@@ -16,16 +16,9 @@ from devices import (FULL, KERNEL, eventually, helper, pair, read, remount_direc
                      write)
 from manager import Unit
 from moments import mark, past
+from syscalls import error_of
 
 MIB = 1 << 20
-
-
-def error_of(function, *args):
-    try:
-        function(*args)
-    except OSError as e:
-        return e.errno
-    return 0
 
 
 def mtimes(top):

@@ -10,18 +10,11 @@ import subprocess
 import pytest
 
 import machine
-from devices import PATIENCE, PEERFS, eventually, helper, mount_options, mounted, read, write
+from devices import PATIENCE, PEERFS, eventually, mount_options, mounted, read, write
+from logins import fstab_entry, with_folder
 from machine import User, sh
 
 pytestmark = pytest.mark.machine
-
-
-@helper
-def with_folder(make):
-    user = make("user", User)
-    user.create()
-    user.shell("echo text >docs/f")
-    return user
 
 
 def log_in(user):
@@ -57,11 +50,6 @@ def earlier_daemon(make):
     os.unlink(user.data + "/ctl.sock")
     user.run("daemon", "stop")
     assert user.ended(pid) and not mounted(user.dir)
-
-
-def fstab_entry(user, options):
-    user.run("daemon", "stop")
-    write("/etc/fstab", f"peerfs:docs {user.dir} fuse.peerfs {options} 0 0\n".encode())
 
 
 def mount_all_as_root(make):

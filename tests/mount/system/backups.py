@@ -4,23 +4,18 @@
 import os
 import re
 import shutil
-import stat
 import subprocess
 
 import pytest
 
 import transcript
-from accounts import fstab_entry, with_folder
 from devices import PATIENCE, eventually, mounted, read, skip, write
+from logins import Login, fstab_entry, with_folder
 from machine import User, sh, tmpfs
+from syscalls import mode
 from terminal import Terminal
-from units import Login
 
 RECIPES = re.findall(r"`(cd ~/Documents && .*?)`", transcript.read_page("docs/guide.md"))
-
-
-def mode(path):
-    return stat.S_IMODE(os.stat(path).st_mode)
 
 
 def is_closed(user):

@@ -11,6 +11,7 @@ import sys
 
 from buckets import processes
 from devices import eventually, helper, mounted, read, skip, write
+from storage import store_on_disk
 
 
 @helper
@@ -231,25 +232,6 @@ def passphrase(make):
     a.run("export", "docs", a.home + "/out")
     assert read(a.home + "/out/f") == read(a.path("f")) == b"text"
     a.run("lock")
-
-
-def store_on_disk(a):
-    """Put the store of "docs" on a disk, and stop.  Return a function that mounts the disk."""
-    disk, at = a.home + "-disk", a.home + "-at"
-
-    def plug_in():
-        subprocess.check_call(["mount", "--bind", disk, at])
-
-    os.makedirs(disk + "/docs")
-    os.mkdir(at)
-    plug_in()
-    a.run("config", "set", "folder.docs.store", at + "/docs")
-    a.create()
-    write(a.path("f"), b"kept")
-    a.run("create", "notes", a.dir + "-notes")
-    a.run("daemon", "stop")
-    subprocess.check_call(["umount", at])
-    return at, plug_in
 
 
 def comes_up(a, plug_in):

@@ -10,9 +10,10 @@ import subprocess
 
 import machine
 from devices import PATIENCE, PEERFS, skip
-from platforms import beside, imitate
 from released import Released
 from sandbox import LIBC
+from shims import imitate
+from storage import beside
 
 ABI = LIBC.syscall(444, None, 0, 1)  # landlock_create_ruleset: its version
 ABSTRACT_ERROR = errno.EPERM if ABI >= 6 else 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""scripts/check runs a case of each file in tests/mount, unless the file says why not."""
+"""Each file in tests/mount imports no other, and has a case in scripts/check or says why not."""
 
 import os
 import re
@@ -12,6 +12,7 @@ from conftest import BASIC, TESTS, names_case
 from devices import PATIENCE
 
 EXEMPTION = "# Not in the default check: "
+IMPORT = re.compile(r"""(?m)(?:^ *(?:from|import) |import_module\(["'])([\w-]+)""")
 
 
 def default_cases():
@@ -34,4 +35,14 @@ def each_file_has_a_default_case_or_a_reason():
             errors.append(f"{name} has a default case, but says that it has none")
         if not runs and not is_exempt:
             errors.append(f'{name} needs a case in tests/mount/basic, or "{EXEMPTION}REASON"')
+    assert not errors, "\n".join(errors)
+
+
+@pytest.mark.no_mount
+def no_file_imports_another():
+    paths = sorted(TESTS.glob("mount/*/*.py"))
+    names = {path.stem for path in paths}
+    errors = [f"{path.name} imports {name}. Move the shared code to tests/lib."
+              for path in paths for name in IMPORT.findall(path.read_text(encoding="utf-8"))
+              if name in names]
     assert not errors, "\n".join(errors)

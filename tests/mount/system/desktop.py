@@ -4,7 +4,6 @@
 import contextlib
 import errno
 import hashlib
-import importlib
 import os
 import pathlib
 import shutil
@@ -15,12 +14,12 @@ from unittest import mock
 
 import pytest
 
-import units
+import hangs
 from devices import PATIENCE, PEERFS, eventually, pair, read, skip, write
 from extension import load_extension
+from logins import login_with_folder
 from machine import tmpfs
 
-hang = importlib.import_module("two-hang")
 DATA = pathlib.Path(__file__).resolve().parents[3] / "data/desktop"
 
 
@@ -29,16 +28,16 @@ def no_read_waits_before_a_suspend(make):
     tmpfs("/run")
     unit = (DATA / "peerfs-sleep.service").read_text()
     flag = "/run/" + unit.split("RuntimeDirectory=")[1].split()[0]
-    a, b = pair(make, read_timeout=hang.HOUR)
-    paths = hang.far(a, b, 3)
-    with hang.stopped(a), hang.readers("buffered", paths[0]) as buffered, \
-            hang.readers("direct", paths[1]) as direct:
-        eventually(lambda: hang.waiting(b) >= 2, what="the waiting reads")
+    a, b = pair(make, read_timeout=hangs.HOUR)
+    paths = hangs.far(a, b, 3)
+    with hangs.stopped(a), hangs.readers("buffered", paths[0]) as buffered, \
+            hangs.readers("direct", paths[1]) as direct:
+        eventually(lambda: hangs.waiting(b) >= 2, what="the waiting reads")
         os.mkdir(flag)
-        assert hang.errors(buffered) + hang.errors(direct) == [errno.EHOSTUNREACH] * 2
-        with hang.readers("buffered", paths[2], b.path("near")) as later:
-            assert sorted(hang.errors(later)) == [0, errno.EHOSTUNREACH]
-        assert hang.waiting(b) == 0
+        assert hangs.errors(buffered) + hangs.errors(direct) == [errno.EHOSTUNREACH] * 2
+        with hangs.readers("buffered", paths[2], b.path("near")) as later:
+            assert sorted(hangs.errors(later)) == [0, errno.EHOSTUNREACH]
+        assert hangs.waiting(b) == 0
         os.rmdir(flag)
     assert [read(p) for p in paths] == [read(a.path(f"far{k}")) for k in range(3)]
 
@@ -49,7 +48,7 @@ def autostart_starts_notifications(make):
     """In a desktop session they start at once and at each login, until autostart is off."""
     write("/usr/local/bin/notify-send", b"#!/bin/sh\n")
     os.chmod("/usr/local/bin/notify-send", 0o755)
-    user = units.with_folder(make)
+    user = login_with_folder(make)
 
     def is_running():
         pid = user.shell("systemctl --user show --value -p MainPID peerfs-notify")
@@ -120,7 +119,7 @@ def emblems_and_menu_follow_the_file(make):
 
     a, b = pair(make)
     a.run("keep", a.dir, "all")
-    path, = hang.far(a, b, 1, 300_000)
+    path, = hangs.far(a, b, 1, 300_000)
     assert not extension["menu"]([status(path), status(b.log)], False)
     expect(b.log)
     expect(path, "weather-overcast")
@@ -154,15 +153,16 @@ def nautilus(device, path):
     write(home + "/bus.conf", f"""<busconfig><listen>unix:path={home}/bus</listen>
         <policy context="default"><allow own="*"/><allow send_type="*"/><allow receive_type="*"/>
         </policy></busconfig>""".encode())
-    with hang.program("Xvfb", "-displayfd", "1", "-nolisten", "unix", "-fbdir", home,
-                      "-screen", "0", "900x700x24") as display, \
-            hang.program("dbus-daemon", f"--config-file={home}/bus.conf", "--print-address") as bus:
+    with hangs.program("Xvfb", "-displayfd", "1", "-nolisten", "unix", "-fbdir", home,
+                       "-screen", "0", "900x700x24") as display, \
+            hangs.program("dbus-daemon", f"--config-file={home}/bus.conf",
+                          "--print-address") as bus:
         env = {"HOME": home, "XDG_RUNTIME_DIR": home, "PEERFS_HOME": device.home,
                "PATH": os.path.dirname(PEERFS) + ":/usr/bin", "LANG": "C.UTF-8",
                "GSK_RENDERER": "cairo", "GSETTINGS_BACKEND": "memory", "GTK_A11Y": "none",
                "DISPLAY": ":" + display.stdout.readline().decode().strip(),
                "DBUS_SESSION_BUS_ADDRESS": bus.stdout.readline().decode().strip()}
-        with hang.program("env", "-i", *map("=".join, env.items()), "nautilus", path):
+        with hangs.program("env", "-i", *map("=".join, env.items()), "nautilus", path):
             yield env
 
 

@@ -5,12 +5,13 @@ import os
 import shutil
 import stat
 
-import machine
 import pytest
+
+import machine
 from devices import eventually, write
 from findings import await_problem, cure, examine
+from logins import Login
 from machine import UNITS, User, sh
-from units import Login
 
 PROFILE = "/etc/apparmor.d/fusermount3"
 

@@ -2,33 +2,16 @@
 """The system unit of a helper, under a real systemd."""
 
 import os
-import stat
 
 import pytest
 
 from devices import eventually, read, write
-from machine import UNITS, User, sh, tmpfs
+from logins import Service
+from machine import UNITS, User, sh
 from transcript import recipe
 
 pytestmark = pytest.mark.machine(systemd=True)
 PORT_443 = recipe("[Service]")
-
-
-class Service(User):
-    """The account "peerfs", with its home in /var/lib."""
-
-    def __init__(self, top, name):
-        super().__init__(top, name)
-        tmpfs("/var/lib")
-        tmpfs("/var/tmp", "1777")
-        tmpfs("/tmp", "1777")
-        for name, major, minor in ("full", 1, 7), ("tty", 5, 0), ("ptmx", 5, 2):
-            os.mknod("/dev/" + name, stat.S_IFCHR, os.makedev(major, minor))  # for PrivateDevices
-        self.home = self.environ["HOME"] = "/var/lib/peerfs"
-        os.mkdir(self.home, 0o700)
-        os.chown(self.home, self.uid, self.uid)
-        entry = f"peerfs:x:{self.uid}:{self.uid}::{self.home}:/bin/false"
-        sh("sed", "-i", f"s|^{self.name}:.*|{entry}|", "/etc/passwd")
 
 
 def helper_runs_confined(make):

@@ -14,35 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, read, write
-
-SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
-NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
-
-
-def imitate(device, **switches):
-    """Preload the shim into the device's next daemon."""
-    assert os.path.exists(SHIM), f"{SHIM} is not built"
-    sanitizer = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-    device.environ.update({"SHIM_" + name.upper(): value for name, value in switches.items()},
-                          LD_PRELOAD=SHIM, ASAN_OPTIONS=sanitizer)
-    return device
-
-
-@contextlib.contextmanager
-def mounted(kind, where, options="defaults"):
-    subprocess.check_call(["mount", "-t", kind, "-o", options, kind, where])
-    try:
-        yield
-    finally:
-        subprocess.check_call(["umount", "-l", where])
-
-
-def beside(device, name):
-    """Make a directory that is outside the device's home."""
-    path = os.path.join(os.path.dirname(device.home), name)
-    os.makedirs(path)
-    return path
+from devices import PATIENCE, eventually, read, write
+from saving import save_by_rename
+from shims import EXFAT, FAT, NFS, SMB2, imitate
+from storage import beside, mounted
 
 
 def short_init(make):
@@ -119,11 +94,6 @@ def link(target, path):
     os.replace(path + ".new", path)
 
 
-def replace(path, data):
-    write(path + ".new", data)
-    os.replace(path + ".new", path)
-
-
 def join_by_name(a, b):
     """Let b join through the host name nas.test."""
     a.run("config", "set", "device.announce", f"nas.test:{a.port}")
@@ -142,8 +112,8 @@ def linked_resolver_files(make):
         write(switch, b"hosts: files\n")
         link(switch, "/etc/nsswitch.conf")
         b.run("daemon", "start")
-        replace(hosts, b"127.0.0.1 nas.test\n")
-        replace(switch, b"hosts: files\n")
+        save_by_rename(hosts, b"127.0.0.1 nas.test\n")
+        save_by_rename(switch, b"hosts: files\n")
         assert socket.gethostbyname("nas.test") == "127.0.0.1"
         join_by_name(a, b)
         assert b"cannot resolve" not in read(b.log)
@@ -153,7 +123,7 @@ def unresolved_name_is_logged(make):
     """The log names an address that does not resolve, and a resolver file that is denied."""
     a, b = make("alpha"), make("beta")
     with private_etc():
-        replace("/etc/hosts", b"127.0.0.1 nas.test\n")
+        save_by_rename("/etc/hosts", b"127.0.0.1 nas.test\n")
         join_by_name(a, b)
         moved = beside(a, "elsewhere") + "/hosts"
         write(moved, b"")

@@ -10,38 +10,11 @@ import pytest
 
 import machine
 from devices import eventually, mounted
+from logins import Login, login_with_folder
 from machine import User, sh
 
 SURVIVES_CRASH = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 16)
 pytestmark = pytest.mark.machine(systemd=True)
-
-
-class Login(User):
-    """A user whose service manager is running."""
-
-    def __init__(self, top, name):
-        super().__init__(top, name)
-        self.environ["XDG_RUNTIME_DIR"] = f"/run/user/{self.uid}"
-        self.log_in()
-
-    def log_in(self):
-        sh("systemctl", "start", f"user@{self.uid}")
-
-    def log_out(self):
-        sh("systemctl", "stop", f"user@{self.uid}")
-
-    def unit(self, key):
-        return self.shell(f"systemctl --user show --value -p {key} peerfs")
-
-    def in_unit(self):
-        return self.unit("ActiveState") == "active" and self.unit("MainPID") == str(self.pid())
-
-
-def with_folder(make, kind=Login):
-    user = make("user", kind)
-    user.create()
-    user.shell("printf text >docs/f")
-    return user
 
 
 def has_folder(user):
@@ -50,7 +23,7 @@ def has_folder(user):
 
 def autostart(make):
     """The unit takes over without unmounting, mounts at login, and unmounts at logout."""
-    user = with_folder(make)
+    user = login_with_folder(make)
     release = user.hold(user.path("log"))
     assert "enable-linger " + user.name in user.run("autostart", "on")
     assert user.in_unit() and release("kept") and user.shell("cat docs/log") == "kept"
@@ -74,7 +47,7 @@ def autostart(make):
 @pytest.mark.slow(5)
 def commands_use_the_unit(make):
     """With autostart on, every start is one of the unit: also from cron, and by "unlock"."""
-    user = with_folder(make)
+    user = login_with_folder(make)
     user.run("autostart", "on")
     for _ in range(7):  # more than the unit's start limit
         user.run("daemon", "stop")
@@ -97,7 +70,7 @@ def commands_use_the_unit(make):
 
 def crash_and_signal(make):
     """A crash keeps the mount.  A daemon that is told to end leaves no dead one."""
-    user = with_folder(make)
+    user = login_with_folder(make)
     user.run("autostart", "on")
     release, pid = user.hold(user.path("log")), user.pid()
     user.kill()
@@ -166,7 +139,7 @@ def system_template(make):
 
 def store_move_leaves_the_template_alone(make):
     """The command could not start the unit again, so it refuses before it stops anything."""
-    user = with_folder(make, User)
+    user = login_with_folder(make, User)
     unit, target = "peerfs@" + user.name, user.home + "/disk"
     user.shell("mkdir disk")
     sh("mount", "--bind", "/var/tmp", target)

@@ -13,8 +13,8 @@ import stat
 import subprocess
 
 import harness
-from conform import fails, read, write
 from devices import PATIENCE, helper, skip
+from syscalls import fails, read, write
 
 
 def refused(node, prefix, words, *extra, where=None):

@@ -9,14 +9,14 @@ import tempfile
 
 import pytest
 
-import clocks
-import watch_problems
+import notifications
+import shifts
 from devices import PATIENCE, eventually, freeze, helper, pair, write
 from terminal import Terminal
 from webpage import Browser, Server
 
 pytestmark = pytest.mark.devices
-DAY = 24 * clocks.HOUR
+DAY = 24 * shifts.HOUR
 FOLDERS = ["docs", "pics", "code", "notes", "music"]
 ALL = ", ".join(sorted(FOLDERS))
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d"
@@ -54,7 +54,7 @@ def household(make, folders):
 def leave_home(laptop, *keepers):
     for keeper in keepers:
         keeper.stop()
-    clocks.boot(laptop, 8 * DAY)
+    shifts.boot(laptop, 8 * DAY)
     laptop.environ["SHIM_CLOCK_COMMAND"] = "1"
     eventually(lambda: all(f["verdict_text"] == "offline, and not confirmed lately"
                            for f in laptop.json("status")["folders"]), what="the silence")
@@ -85,7 +85,7 @@ def five_folders_at_home_and_away(make):
     assert re.search(f"last contact at {TIME} Keepers had every file", status)
     assert status.count("warning:") == doctor.count("warning:") == 1
     assert "is not connected" not in doctor and "peerfs help retire" in status
-    desktop = watch_problems.Desktop(laptop)
+    desktop = notifications.Desktop(laptop)
     with desktop.login():
         notification = desktop.wait(1)
     assert notification.startswith(ALL + ": the keepers") and "\n" not in notification

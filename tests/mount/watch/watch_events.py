@@ -15,11 +15,11 @@ import termios
 
 import pytest
 
-from alerts import FILES, share
-from conform import fails
 from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, write
+from mass_changes import FILES, share
+from processes import falls_asleep
 from released import Released
-from rest import falls_asleep
+from syscalls import fails
 from watching import HOSTILE, Follower, connect, diverge, make_conflicts, provoke_warning
 
 pytestmark = pytest.mark.devices

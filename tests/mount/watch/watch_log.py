@@ -9,8 +9,8 @@ import pytest
 
 import machine
 from devices import eventually, helper, pair, read, skip, write
+from logins import Login
 from machine import User, sh
-from units import Login
 from watching import Follower, provoke_warning
 
 JOURNALD = "/lib/systemd/systemd-journald"

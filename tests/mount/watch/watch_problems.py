@@ -2,61 +2,23 @@
 """Every output shows the same problems, and people are told about them without asking."""
 
 import http.server
-import json
 import os
-import pathlib
 import re
 import shutil
 import threading
 
 import pytest
 
-import clocks
+import shifts
 from devices import PEERFS, SOURCE, eventually, helper, pair, read, skip, write
-from findings import ROWS, backdate, expect_problem, reminder_files
+from findings import ROWS, expect_problem
+from notifications import Desktop, script
 from released import Released030
 from watching import HOSTILE, Follower, make_conflicts
 
 pytestmark = pytest.mark.devices
-DAY = 24 * clocks.HOUR
+DAY = 24 * shifts.HOUR
 ALONE, SILENT = "docs/this_device_only", "docs/silent_keeper"
-
-
-def script(device, name, text):
-    path = os.path.join(device.home, name)
-    write(path, text.encode())
-    os.chmod(path, 0o755)
-    return path
-
-
-class Desktop:
-    """A notify-send that records its calls, and fails while the file "absent" exists."""
-
-    def __init__(self, device):
-        self.device, self.absent = device, pathlib.Path(device.home, "absent")
-        write(device.home + "/shown", b"")
-        script(device, "notify-send", f"#!/bin/sh\ncd '{device.home}'\n"
-               "[ ! -e absent ] && printf '%s\\0' \"$4\" >>shown\n")
-
-    def login(self):
-        return Follower(self.device, "events", "--notify", environ={"PATH": self.device.home})
-
-    def shown(self):
-        return read(self.device.home + "/shown").decode().split("\0")[:-1]
-
-    def wait(self, count):
-        eventually(lambda: len(self.shown()) >= count, what=f"notification {count}")
-        return self.shown()[count - 1]
-
-    def records(self):
-        return {key: record for path in reminder_files(self.device)
-                for key, record in json.loads(path.read_text()).items()}
-
-    def await_record(self, key):
-        eventually(lambda: "notified_ms" in self.records().get(key, {}), what="the record")
-
-    def pass_days(self, days):
-        backdate(*reminder_files(self.device), days)
 
 
 @helper
@@ -69,7 +31,7 @@ def with_silent_keeper(make):
     a.run("wait", "--copies", "1")
     b.stop()
     eventually(lambda: not a.connected(), what="the disconnection")
-    clocks.boot(a, 8 * DAY)
+    shifts.boot(a, 8 * DAY)
     return a
 
 
@@ -134,7 +96,7 @@ def old_problem_and_late_desktop(make):
     a = make("alpha")
     a.create()
     write(a.path("f"), b"text")
-    clocks.boot(a, 2 * DAY)
+    shifts.boot(a, 2 * DAY)
     a.environ["SHIM_CLOCK_COMMAND"] = "1"
     desktop = Desktop(a)
     desktop.absent.touch()

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: MIT
+"""Read what a device reports about its problems, conflicts and files."""
+
+import os
+
+
+def problems(device):
+    return {p["id"] for p in device.status()["problems"]}
+
+
+def conflicts(device):
+    return device.json("conflicts")["conflicts"]
+
+
+def conflict_paths(device):
+    return [c["path"] for c in device.json("conflicts")["conflicts"]]
+
+
+def is_ignored(device, name):
+    return os.getxattr(device.path(name), "user.peerfs.state") == b"ignored"

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+"""Imitate other kernels and file systems with tests/mount/shim.c."""
+
+import os
+
+from devices import PEERFS
+
+SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
+NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
+
+
+def imitate(device, **switches):
+    """Preload the shim into the device's next daemon."""
+    assert os.path.exists(SHIM), f"{SHIM} is not built"
+    sanitizer = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+    device.environ.update({"SHIM_" + name.upper(): value for name, value in switches.items()},
+                          LD_PRELOAD=SHIM, ASAN_OPTIONS=sanitizer)
+    return device
