@@ -48,7 +48,7 @@ static const struct metric folder_metrics[] = {
 	{"store_journal_bytes", "journal_bytes", "Size of the journal.", 0},
 	{"store_staging_bytes", "data_bytes", "Size of the log of recent writes.", 0},
 	{"store_free_bytes", "store_free", "Free space on the store's disk.", 0},
-	{"store_limit_bytes", "cache_size", "The setting cache_size, or 0 for no limit.", 0},
+	{"store_limit_bytes", "cache_size", "The setting cache_size, or 0 if no size is set.", 0},
 };
 
 static const struct metric bucket_metrics[] = {
