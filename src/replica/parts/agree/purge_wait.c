@@ -7,10 +7,6 @@
  * files of a checkpoint are large (accidents.h) together with those that have passed within
  * WAIT_MS, they are *held* for WAIT_MS.  No purge is approved while any file is held.
  *
- * The ledger is a purge list.  versions_t is twice the time at which the file was first proposed,
- * plus one if it is held.  names_t is the start of the author's id.  The entry LAST_PURGE is no
- * file: its names_t is the last purge that this device had adopted when it wrote the ledger.
- *
  * I1  A file keeps its time until a purge has been adopted after its wait.  So a repeated proposal
  *     does not restart the wait, and an old entry does not let a new purge pass.
  * I2  The ledger is in the journal before the approval is.
@@ -27,26 +23,84 @@
 #include "replica/tree/view/accidents.h"
 
 #define WAIT_MS (7 * DAY_MS)
-#define HELD 1
-#define LAST_PURGE ((struct inode_id){0, 0})
 
-static int64_t end_ms(struct purge_entry e)
+enum wait_state {
+	WAIT_ALLOWED, /* the user has ended the wait, so the file no longer counts */
+	WAIT_PASSED, /* its purge was small, but counts towards later ones */
+	WAIT_HELD,
+};
+
+struct ledger_file {
+	struct inode_id inode;
+	enum wait_state state;
+	int64_t proposed_ms; /* first; not stored for WAIT_ALLOWED */
+	uint64_t author_prefix; /* the start of the device id */
+};
+
+/*
+ * ---- the stored form ----
+ *
+ * The ledger is stored as a purge list.  The first entry is a header: its names_t is the last purge
+ * that this device had adopted when it wrote the ledger.  In the others, names_t is the author's
+ * prefix.  versions_t is 0 for WAIT_ALLOWED, and otherwise twice the time, plus one for WAIT_HELD.
+ */
+
+static void put_header(struct wr *ledger, uint64_t last_purge)
 {
-	return (int64_t)(e.versions_t / 2) + WAIT_MS;
+	assert(ledger->len == 0);
+	purge_list_put(ledger, &(struct purge_entry){.names_t = last_purge});
 }
 
-static bool is_recent(const struct node *n, struct purge_entry e)
+static uint64_t last_purge_of(struct bytes ledger)
 {
-	return e.versions_t && node_clock_expiry_ms(n) < end_ms(e);
+	return purge_list_at(ledger, 0).names_t;
 }
 
-/* Return the author of an entry, or NULL if that is no longer an admin. */
-static const struct device_id *author_of(const struct node *n, struct purge_entry e)
+static void put_file(struct wr *ledger, const struct ledger_file *file)
+{
+	struct purge_entry entry = {.inode = file->inode, .names_t = file->author_prefix};
+
+	if (file->state != WAIT_ALLOWED)
+		entry.versions_t = 2 * (uint64_t)file->proposed_ms + (file->state == WAIT_HELD);
+	purge_list_put(ledger, &entry);
+}
+
+/* Read the next file.  *cursor starts at 0.  Returns false after the last one. */
+static bool next_file(struct bytes ledger, size_t *cursor, struct ledger_file *ret)
+{
+	if (++*cursor >= purge_list_count(ledger))
+		return false;
+	const struct purge_entry entry = purge_list_at(ledger, *cursor);
+
+	*ret = (struct ledger_file){.inode = entry.inode,
+				    .state = WAIT_ALLOWED,
+				    .proposed_ms = (int64_t)(entry.versions_t / 2),
+				    .author_prefix = entry.names_t};
+	if (entry.versions_t)
+		ret->state = entry.versions_t % 2 ? WAIT_HELD : WAIT_PASSED;
+	return true;
+}
+
+/* ---- the wait ---- */
+
+static int64_t end_ms(const struct ledger_file *file)
+{
+	assert(file->state != WAIT_ALLOWED);
+	return file->proposed_ms + WAIT_MS;
+}
+
+static bool is_recent(const struct node *n, const struct ledger_file *file)
+{
+	return file->state != WAIT_ALLOWED && node_clock_expiry_ms(n) < end_ms(file);
+}
+
+/* Return the author of a file's purge, or NULL if that is no longer an admin. */
+static const struct device_id *author_of(const struct node *n, const struct ledger_file *file)
 {
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
 
-		if (m->role == ROLE_ADMIN && bytes_get_be64(m->device.b) == e.names_t)
+		if (m->role == ROLE_ADMIN && bytes_get_be64(m->device.b) == file->author_prefix)
 			return &m->device;
 	}
 	return NULL;
@@ -54,39 +108,50 @@ static const struct device_id *author_of(const struct node *n, struct purge_entr
 
 bool purge_wait_status(struct node *n, struct purge_wait *ret)
 {
-	const struct bytes ledger = node_purge_ledger(n);
+	struct ledger_file file;
 
 	*ret = (struct purge_wait){0};
-	for (size_t k = 0; !n->checkpoint->no_purge_wait && k < purge_list_count(ledger); k++) {
-		const struct purge_entry e = purge_list_at(ledger, k);
-		const struct device_id *by =
-			e.versions_t & HELD && is_recent(n, e) ? author_of(n, e) : NULL;
+	if (n->checkpoint->no_purge_wait)
+		return false;
+	for (size_t at = 0; next_file(node_purge_ledger(n), &at, &file);) {
+		if (file.state != WAIT_HELD || !is_recent(n, &file))
+			continue;
+		const struct device_id *author = author_of(n, &file);
 
-		if (by)
-			*ret = (struct purge_wait){*by, ret->files + 1,
-						   MAX(ret->until_ms, end_ms(e))};
+		if (!author) /* The purge is cancelled. */
+			continue;
+		ret->author = *author;
+		ret->files++;
+		ret->until_ms = MAX(ret->until_ms, end_ms(&file));
 	}
 	return ret->files > 0;
 }
 
-/* Drop the entries that are cancelled or done (I1).  With allows, end the wait of the others. */
+static bool stays_in_ledger(const struct node *n, const struct ledger_file *file)
+{
+	if (!author_of(n, file)) /* The purge is cancelled. */
+		return false;
+	if (is_recent(n, file))
+		return true;
+	if (file->state == WAIT_PASSED) /* It no longer counts towards later purges. */
+		return false;
+	/* I1: the wait is over, which is good for one purge. */
+	return last_purge_of(node_purge_ledger(n)) == node_purge_progress(n).seen;
+}
+
+/* Drop the files that are cancelled or done.  With allows, end the wait of the others. */
 static enum err rewrite(struct node *n, bool allows)
 {
-	const struct bytes ledger = node_purge_ledger(n);
-	const struct purge_entry last = {LAST_PURGE, 0, node_purge_progress(n).seen};
+	struct ledger_file file;
 	struct wr next = {0};
 
-	purge_list_put(&next, &last);
-	for (size_t k = 1; k < purge_list_count(ledger); k++) {
-		struct purge_entry e = purge_list_at(ledger, k);
-		const bool has_passed = e.versions_t && !(e.versions_t & HELD);
-
-		if (!author_of(n, e) ||
-		    (!is_recent(n, e) &&
-		     (has_passed || purge_list_at(ledger, 0).names_t != last.names_t)))
+	put_header(&next, node_purge_progress(n).seen);
+	for (size_t at = 0; next_file(node_purge_ledger(n), &at, &file);) {
+		if (!stays_in_ledger(n, &file))
 			continue;
-		e.versions_t = allows ? 0 : e.versions_t;
-		purge_list_put(&next, &e);
+		if (allows)
+			file.state = WAIT_ALLOWED;
+		put_file(&next, &file);
 	}
 	return node_purge_set_ledger(n->purge, &next);
 }
@@ -108,7 +173,9 @@ enum err purge_wait_cancel_revoked(struct node *n)
 /* ---- the size of a purge ---- */
 
 struct last_name {
-	uint64_t t, hash;
+	uint64_t hash; /* of its directory and name */
+	uint64_t ended_t; /* 0 if the file exists */
+	bool loses_history;
 };
 
 static uint64_t hash_place(struct inode_id dir, const uint8_t *name, size_t len)
@@ -133,20 +200,26 @@ static void find_last_names(struct view *v, struct bytes list, struct last_name 
 	for (v->bad = ERR_OK; history_names_next(v, &names, &h);) {
 		const uint32_t at =
 			BISECT(k, count, inode_compare(purge_list_at(list, k).inode, h.inode) < 0);
+		const bool is_listed =
+			at < count && inode_equal(purge_list_at(list, at).inode, h.inode);
 
-		if (at < count && inode_equal(purge_list_at(list, at).inode, h.inode) &&
-		    h.type != TYPE_DIR && h.until.t > ret[at].t)
-			ret[at] = (struct last_name){h.until.t,
-						     hash_place(h.parent, h.name, h.name_len)};
+		if (!is_listed || h.type == TYPE_DIR)
+			continue;
+		if (h.until.t > ret[at].ended_t)
+			ret[at] =
+				(struct last_name){.hash = hash_place(h.parent, h.name, h.name_len),
+						   .ended_t = h.until.t,
+						   .loses_history = true};
 	}
 	/* An existing file loses nothing unless it has earlier versions. */
 	for (uint32_t k = 0; k < count && !v->bad; k++) {
 		const struct inode_id id = purge_list_at(list, k).inode;
 		struct walk versions = history_versions(id, UINT64_MAX);
 
-		if (!view_find(v, id, &s))
-			ret[k] = (struct last_name){history_versions_next(v, &versions, &version),
-						    hash_place(s.at, s.name, s.name_len)};
+		if (view_find(v, id, &s))
+			continue;
+		ret[k] = (struct last_name){.hash = hash_place(s.at, s.name, s.name_len)};
+		ret[k].loses_history = history_versions_next(v, &versions, &version);
 	}
 }
 
@@ -168,7 +241,7 @@ static enum err find_new_files(struct node *n, struct bytes list, struct ids *re
 		const struct inode_id id = purge_list_at(list, k).inode;
 		struct bytes value;
 
-		if (!names[k].t || map_get(seen, key, &value))
+		if (!names[k].loses_history || map_get(seen, key, &value))
 			continue;
 		rows_fail(n->view, map_put(seen, key, bytes_text("")));
 		if (!purge_list_find(node_purge_ledger(n), id, &known))
@@ -181,17 +254,15 @@ static enum err find_new_files(struct node *n, struct bytes list, struct ids *re
 
 static bool is_large(struct node *n, const struct ids *added)
 {
-	const struct bytes ledger = node_purge_ledger(n);
 	uint64_t files = added->count, gone = 0;
+	struct ledger_file file;
 
 	for (uint32_t k = 0; k < added->count; k++)
 		gone += !view_is_shown(n->view, added->at[k]);
-	for (size_t k = 0; k < purge_list_count(ledger); k++) {
-		const struct purge_entry e = purge_list_at(ledger, k);
-
-		if (is_recent(n, e) && !(e.versions_t & HELD)) {
+	for (size_t at = 0; next_file(node_purge_ledger(n), &at, &file);) {
+		if (file.state == WAIT_PASSED && is_recent(n, &file)) {
 			files++;
-			gone += !view_is_shown(n->view, e.inode);
+			gone += !view_is_shown(n->view, file.inode);
 		}
 	}
 	return accidents_is_large(n->view, files, gone);
@@ -211,11 +282,15 @@ static enum err add_to_ledger(struct node *n, const struct checkpoint *x)
 		e = find_new_files(n, wr_view(&list), &files);
 	if (e || !files.count)
 		return e;
-	const uint64_t state = 2 * (uint64_t)n->step.wall_ms + (is_large(n, &files) ? HELD : 0);
+	struct ledger_file file = {.state = is_large(n, &files) ? WAIT_HELD : WAIT_PASSED,
+				   .proposed_ms = n->step.wall_ms,
+				   .author_prefix = bytes_get_be64(x->head.author.b)};
 
-	for (uint32_t k = 0; k < files.count; k++)
-		purge_list_put(&added, &(struct purge_entry){files.at[k], state,
-							     bytes_get_be64(x->head.author.b)});
+	for (uint32_t k = 0; k < files.count; k++) {
+		file.inode = files.at[k];
+		put_file(&added, &file);
+	}
+	assert(added.len <= PURGE_LIST_BYTES_MAX); /* so there is room for the header */
 	/* The ledger must fit into a journal entry.  So many files are held in any case. */
 	const struct bytes old = node_purge_ledger(n);
 	const size_t room = PURGE_LIST_BYTES_MAX + PURGE_ENTRY_BYTES - added.len;
@@ -239,17 +314,27 @@ static bool is_keeper(struct node *n)
 	return last && (last->keeps || keepers_rule(n->keepers, self, &rule));
 }
 
+static bool is_exempt(struct node *n, const struct checkpoint *x)
+{
+	if (n->checkpoint->no_purge_wait) /* The user has turned the wait off. */
+		return true;
+	if (x->head.purged <= node_purge_progress(n).seen) /* It has no new purge. */
+		return true;
+	if (agreement_vouches(reports_own(n->checkpoint->reports), &x->id)) /* already approved */
+		return true;
+	return device_equal(&x->head.author, &n->config.device.pub);
+}
+
 enum err purge_wait_check(struct node *n, const struct checkpoint *x)
 {
 	struct node_checkpoint *c = n->checkpoint;
 	const struct checkpoint_message notice = {.kind = CHECKPOINT_DELAY, .id = x->id};
 	struct purge_wait wait;
 
-	if (c->no_purge_wait || x->head.purged <= node_purge_progress(n).seen ||
-	    agreement_vouches(reports_own(c->reports), &x->id) ||
-	    device_equal(&x->head.author, &n->config.device.pub))
+	if (is_exempt(n, x))
 		return ERR_OK;
-	enum err e = !is_same(&c->weighed, &x->id) && is_keeper(n) ? add_to_ledger(n, x) : ERR_OK;
+	const bool is_new = !is_same(&c->weighed, &x->id);
+	enum err e = is_new && is_keeper(n) ? add_to_ledger(n, x) : ERR_OK;
 
 	if (e)
 		return e;
