@@ -35,7 +35,11 @@ static void read_invitation(struct rd *r, struct people_record *p)
 	const uint8_t late = rd_u8(r);
 
 	p->is_late = late;
-	if (p->role < ROLE_HELPER || p->role > ROLE_ADMIN || p->expires_ms < 0 || late > 1)
+	if (p->role < ROLE_HELPER || p->role > ROLE_ADMIN)
+		r->bad = true;
+	if (p->expires_ms < 0)
+		r->bad = true;
+	if (late > 1)
 		r->bad = true;
 	read_person(r, p);
 }
@@ -50,11 +54,13 @@ enum err people_record_decode(struct bytes from, struct people_record *ret)
 		read_invitation(&r, &p);
 		break;
 	case PEOPLE_CANCEL:
-	case PEOPLE_APPROVE:
 		rd_copy(&r, p.id.b, sizeof(p.id.b));
 		break;
+	case PEOPLE_APPROVE:
+		rd_copy(&r, p.approved.b, sizeof(p.approved.b));
+		break;
 	case PEOPLE_LABEL:
-		rd_copy(&r, p.key.b, sizeof(p.key.b));
+		rd_copy(&r, p.device.b, sizeof(p.device.b));
 		read_person(&r, &p);
 		break;
 	case PEOPLE_SUPPORT:
@@ -84,11 +90,13 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 		wr_bytes(w, bytes_text(p->person));
 		break;
 	case PEOPLE_CANCEL:
-	case PEOPLE_APPROVE:
 		wr_bytes(w, BYTES_OF(p->id.b));
 		break;
+	case PEOPLE_APPROVE:
+		wr_bytes(w, BYTES_OF(p->approved.b));
+		break;
 	case PEOPLE_LABEL:
-		wr_bytes(w, BYTES_OF(p->key.b));
+		wr_bytes(w, BYTES_OF(p->device.b));
 		wr_bytes(w, bytes_text(p->person));
 		break;
 	case PEOPLE_SUPPORT:

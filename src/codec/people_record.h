@@ -22,11 +22,12 @@ enum people_action {
 
 struct people_record {
 	enum people_action action;
-	/* INVITE, CANCEL: the hash of the secret.  APPROVE: that of the warning's record. */
-	struct hash id;
-	struct device_id key; /* INVITE: people_record_key().  LABEL: the device. */
+	struct hash id; /* INVITE, CANCEL: the hash of the secret */
+	struct hash approved; /* APPROVE: the hash of the record that the warning is about */
+	struct device_id device; /* LABEL */
 	char person[MEMBER_NAME_MAX + 1]; /* INVITE, LABEL; it may be empty */
 	/* INVITE: */
+	struct device_id key; /* people_record_key() */
 	enum role role;
 	int64_t expires_ms;
 	uint32_t uses; /* 1 to 65,536 */

@@ -89,7 +89,7 @@ static enum err add_invitation(struct people *p, uint32_t position)
 		return ERR_OK;
 	if (!h->author_is_admin && !p->devices[h->author].was_admin)
 		return ERR_OK;
-	if (find_invitation(p, &terms.id))
+	if (find_invitation(p, &terms.id)) /* The first record of a token sets its terms. */
 		return ERR_OK;
 	struct invitation_entry *all =
 		room_for_one(p->invitations, index, &p->invitations_room, sizeof(*all));
@@ -113,6 +113,7 @@ static enum err add_invitation(struct people *p, uint32_t position)
 /* End an invitation, which may be NULL.  With NO_RECORD, a concurrent use is not reported. */
 static void bar_invitation(struct invitation_entry *i, enum people_bar bar, uint32_t record)
 {
+	assert(bar > BAR_NONE && bar < BAR_KEY_REVOKED); /* that one bars only a device */
 	if (!i)
 		return;
 	if (i->shown.bar == BAR_NONE || bar < i->shown.bar)
@@ -133,9 +134,10 @@ static void count_use(struct people *p, struct invitation_entry *i, uint32_t rec
 		if (invitation_of(p, k) == i) /* two admins have admitted the same device */
 			return;
 	i->shown.used++;
-	if (i->shown.used >= i->shown.terms.uses)
-		bar_invitation(i, BAR_USED_UP,
-			       i->shown.used > i->shown.terms.uses ? record : NO_RECORD);
+	if (i->shown.used == i->shown.terms.uses) /* This is the last regular use. */
+		bar_invitation(i, BAR_USED_UP, NO_RECORD);
+	if (i->shown.used > i->shown.terms.uses) /* Admins have admitted devices concurrently. */
+		bar_invitation(i, BAR_USED_UP, record);
 }
 
 static void read_admission(struct people *p, uint32_t record)
@@ -191,9 +193,9 @@ static enum err read_people_record(struct people *p, uint32_t record)
 	if (!h->author_is_admin)
 		return ERR_OK;
 	if (body.action == PEOPLE_APPROVE)
-		return map_put(p->approved, BYTES_OF(body.id.b), bytes_text(""));
+		return map_put(p->approved, BYTES_OF(body.approved.b), bytes_text(""));
 	struct device_entry *labelled =
-		body.action == PEOPLE_LABEL ? find_device(p, &body.key) : NULL;
+		body.action == PEOPLE_LABEL ? find_device(p, &body.device) : NULL;
 
 	if (labelled)
 		labelled->label = record;
@@ -295,7 +297,11 @@ static bool is_revoked_since(struct people *p, const struct device_entry *d,
 	for (uint32_t k = d->latest; k != NO_RECORD; k = p->previous[k]) {
 		if (p->roster->at[k].m.kind != MEMBER_REMOVE)
 			continue;
-		if (!i || i->shown.terms.is_late || !precedes(p->roster, k, i->record))
+		if (!i) /* The roster does not have the invitation, so its age is unknown. */
+			return true;
+		if (i->shown.terms.is_late) /* It is older than its record. */
+			return true;
+		if (!precedes(p->roster, k, i->record))
 			return true;
 	}
 	return false;
@@ -312,6 +318,13 @@ enum people_bar roster_people_bar_for(struct people *p, const struct hash *token
 	return d && is_revoked_since(p, d, i) ? BAR_KEY_REVOKED : BAR_NONE;
 }
 
+static bool appoints_admin(const struct record_held *h)
+{
+	const bool sets_role = h->m.kind == MEMBER_ADD || h->m.kind == MEMBER_ROLE;
+
+	return h->counts && sets_role && h->m.role == ROLE_ADMIN;
+}
+
 /*
  * The present role is not enough.  The device has supplied the roster, and an admin that was
  * revoked long ago can sign records that seem concurrent with its revocation.
@@ -323,18 +336,19 @@ bool roster_people_may_stand_in(struct people *p, const struct hash *token,
 	const struct device_entry *d = find_device(p, device);
 	struct roster *r = p->roster;
 
-	if (!i || !d || roster_role(r, device) != ROLE_ADMIN)
+	if (!i) /* Trust begins at the record of the invitation. */
+		return false;
+	if (!d || roster_role(r, device) != ROLE_ADMIN)
 		return false;
 	for (uint32_t k = 0; k < p->devices_count; k++)
 		p->devices[k].is_trusted = roster_seat_at(r, i->record, k)->role == ROLE_ADMIN;
 	roster_part(r, &i->record, 1);
 	for (uint32_t k = 0; k < r->count; k++) {
 		const struct record_held *h = &r->at[r->order[k]];
-		const bool sets_role = h->m.kind == MEMBER_ADD || h->m.kind == MEMBER_ROLE;
+		const bool issuer_knew = r->part[r->order[k]];
 
-		if (r->part[r->order[k]] || !h->counts || !sets_role || h->m.role != ROLE_ADMIN)
-			continue;
-		p->devices[h->subject].is_trusted |= p->devices[h->author].is_trusted;
+		if (!issuer_knew && appoints_admin(h))
+			p->devices[h->subject].is_trusted |= p->devices[h->author].is_trusted;
 	}
 	return d->is_trusted;
 }
@@ -378,7 +392,9 @@ bool roster_people_is_revoked(const struct people *p, const struct device_id *de
 {
 	const struct device_entry *d = find_device(p, device);
 
-	if (!d || d->latest == NO_RECORD || roster_role(p->roster, device) != ROLE_NONE)
+	if (!d || d->latest == NO_RECORD) /* It was neither admitted nor revoked. */
+		return false;
+	if (roster_role(p->roster, device) != ROLE_NONE)
 		return false;
 	*ret_record = p->roster->at[d->latest].hash;
 	return p->roster->at[d->latest].m.kind == MEMBER_REMOVE;

@@ -63,14 +63,14 @@ static enum exits on_label(struct asked *a)
 	if (!person || (person[0] && !member_name_ok(bytes_text(person))))
 		return method_lacks(a, "person");
 	memcpy(label.person, person, strlen(person) + 1);
-	enum exits x = find_target(a, &label.key);
+	enum exits x = find_target(a, &label.device);
 
 	if (x)
 		return x;
 	json_t *failures = json_array();
 
 	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
-		if (!is_selected(a, f->name) || !is_member(f, &label.key))
+		if (!is_selected(a, f->name) || !is_member(f, &label.device))
 			continue;
 		x = write_record(a, f->name, &label);
 		if (x)
@@ -90,7 +90,8 @@ static enum exits approve_in(struct asked *a, const char *folder, const json_t *
 	json_array_foreach(doubts, i, doubt)
 	{
 		if (!field_is(doubt, "device", field_text(a->result, "device")) ||
-		    !ids_unhex(field_text(doubt, "record"), approval.id.b, sizeof(approval.id.b)))
+		    !ids_unhex(field_text(doubt, "record"), approval.approved.b,
+			       sizeof(approval.approved.b)))
 			continue;
 		const enum exits x = write_record(a, folder, &approval);
 

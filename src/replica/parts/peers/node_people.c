@@ -73,8 +73,10 @@ static enum err write_record(struct node *n, const struct people_record *record)
 	if (core_own_role(n) != ROLE_ADMIN)
 		return fail(ERR_REFUSED);
 	/* Only a cancellation may exceed the roster size that the first release accepts. */
-	if (record->action != PEOPLE_CANCEL && roster_keeps_old_limits(n->roster) &&
-	    roster_records(n->roster) >= ROSTER_OLD_ADMIN_MAX)
+	const bool is_full = roster_keeps_old_limits(n->roster) &&
+			     roster_records(n->roster) >= ROSTER_OLD_ADMIN_MAX;
+
+	if (is_full && record->action != PEOPLE_CANCEL)
 		return fail(ERR_FULL);
 	people_record_encode(&body, record);
 	if (body.bad)
@@ -146,13 +148,24 @@ static enum err tick(struct node *n)
 	return e == ERR_FULL ? ERR_OK : e;
 }
 
-static void roster_grew(struct node *n)
+static bool may_write_unasked(struct node *n)
 {
 	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
 
-	n->people->is_due = n->config.shares_invitations && !n->config.is_read_only &&
-			    node_roster_admits(n) && self && self->role == ROLE_ADMIN &&
-			    !self->sheet;
+	if (!n->config.shares_invitations)
+		return false;
+	if (n->config.is_read_only)
+		return false;
+	if (!self || !node_roster_admits(n)) /* This device is still joining. */
+		return false;
+	if (self->sheet) /* A recovery key acts only during a recovery. */
+		return false;
+	return self->role == ROLE_ADMIN;
+}
+
+static void roster_grew(struct node *n)
+{
+	n->people->is_due = may_write_unasked(n);
 }
 
 static enum err start(struct node *n)
