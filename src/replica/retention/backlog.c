@@ -128,6 +128,15 @@ static void leave_state(struct backlog *b, const struct interim_key *key, enum s
 		b->queued[key->b[0]] -= state == QUEUED;
 }
 
+static uint64_t count_queued(const struct backlog *b)
+{
+	uint64_t count = 0;
+
+	for (uint32_t size_class = 0; size_class < INTERIM_CLASSES; size_class++)
+		count += b->queued[size_class];
+	return count;
+}
+
 /* Move a file into a state.  It must not be queued twice. */
 static enum err set_state(struct backlog *b, const struct interim_key *key, enum state state,
 			  uint64_t serial)
@@ -144,6 +153,7 @@ static enum err set_state(struct backlog *b, const struct interim_key *key, enum
 	for (enum state other = 0; other < STATES; other++) /* I1 */
 		if (other != state)
 			leave_state(b, key, other);
+	assert(count_queued(b) == map_count(b->files[QUEUED]));
 	return ERR_OK;
 }
 

@@ -123,8 +123,11 @@ void receipts_credit(struct receipts_batch *batch, const struct receipt *answer)
 	if (answer->flags & RECEIPT_UNPUBLISHED)
 		batch->holder_has_unpublished = true;
 	for (uint32_t k = 0; k < batch->request.count; k++) {
+		struct receipts_block *block = &batch->blocks[batch->request.blocks[k]];
+
+		assert(block->count < batch->terms.needed); /* A request is credited only once. */
 		if (receipt_is_intact(answer, k)) {
-			batch->blocks[batch->request.blocks[k]].count++;
+			block->count++;
 			batch->sessions |= session_bit(batch->request.session);
 		} else if (answer->flags & RECEIPT_FETCHING) {
 			batch->keeper_is_fetching = true;

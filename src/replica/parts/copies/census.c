@@ -309,9 +309,13 @@ static void drop_disproved(struct census_result *r, const struct node_keeping *k
 	struct tally_totals *t = &r->totals;
 
 	assert(k->complete > 0);
-	for (enum verdict_kind kind = 0; kind < VERDICT_KINDS; kind++)
-		if (kind != VERDICT_SAFE && (kind != VERDICT_ONE_KEEPER || has_two))
-			t->by_verdict[kind] = (struct tally_sum){0, 0};
+	for (enum verdict_kind kind = 0; kind < VERDICT_KINDS; kind++) {
+		if (kind == VERDICT_SAFE)
+			continue;
+		if (kind == VERDICT_ONE_KEEPER && !has_two) /* That keeper may be the only place. */
+			continue;
+		t->by_verdict[kind] = (struct tally_sum){0, 0};
+	}
 	t->only_here = (struct tally_sum){0, 0};
 	t->assigned = MAX(t->assigned, k->complete);
 	wr_reset(&r->lost);

@@ -65,11 +65,14 @@ static bool meets(struct node *n, const struct device_id *keeper, enum grade_dem
 		return false;
 	if (contact->is_online && contact->store == STORE_BUCKET_FAILS)
 		return false;
-	if (demand == GRADE_NOT_FAILING || contact->state != KEEPERS_REACHABLE)
+	if (demand == GRADE_NOT_FAILING)
 		return true;
-	/* A damaged store stays doubtful after it has passed, but does not promise damaged files.
-	 */
-	return contact->check == CHECK_PASSED || !node_contact_is_doubtful(n, keeper);
+	if (contact->state != KEEPERS_REACHABLE) /* It cannot be asked. */
+		return true;
+	/* A damaged store stays doubtful after it has passed, but promises no damaged file. */
+	if (contact->check == CHECK_PASSED)
+		return true;
+	return !node_contact_is_doubtful(n, keeper);
 }
 
 uint32_t grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand)

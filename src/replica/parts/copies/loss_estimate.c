@@ -17,7 +17,8 @@ struct loss_estimate {
 	uint32_t orphans; /* the first examples, whose author is gone */
 	struct inode_id counted; /* last */
 	struct loss_walk walk;
-	struct loss_version version; /* its manifest is empty between two versions */
+	struct loss_version version;
+	bool is_in_version; /* its chunks are being counted */
 	struct mapping_count local;
 };
 
@@ -60,24 +61,27 @@ static enum err next_version(struct loss_estimate *e, struct node *n)
 	if (grade_count(n, next.file, COPY_PROBABLE, &e->subject))
 		return ERR_AGAIN;
 	e->version = next;
+	e->is_in_version = true;
 	e->local = (struct mapping_count){0};
 	return ERR_AGAIN;
 }
 
 enum err loss_estimate_step(struct loss_estimate *e, struct node *n)
 {
-	if (!e->version.manifest.len)
+	if (!e->is_in_version)
 		return next_version(e, n);
 	struct manifest manifest;
 	enum err err = manifest_decode(e->version.manifest, &manifest);
 
 	if (!err)
 		err = mapping_count(n->kv, &manifest, STEP_CHUNKS, &e->local);
-	if (err == ERR_AGAIN && e->local.here == e->local.off && e->local.chunks < CHUNKS_MAX)
+	const bool is_complete_so_far = e->local.here == e->local.off;
+
+	if (err == ERR_AGAIN && is_complete_so_far && e->local.chunks < CHUNKS_MAX)
 		return ERR_AGAIN;
 	if (err || e->local.here < manifest.size)
 		count_file(e, n);
-	e->version.manifest.len = 0;
+	e->is_in_version = false;
 	return ERR_AGAIN;
 }
 

@@ -64,12 +64,14 @@ struct cursor { /* zeroed for each pass */
 	enum { FILL, LOCATE, VERIFY, FETCH } phase;
 	enum { VERSIONS, STORE, EXHAUSTED } source;
 	struct loss_walk walk;
-	struct loss_version version; /* its manifest is empty between two versions */
+	struct loss_version version;
+	bool is_in_version; /* some of its blocks are still to be added */
 	uint64_t offset, unit;
 	uint32_t slices;
 	uint64_t counted[LOSS_KINDS]; /* the last unit */
 	struct inode_id unlisted; /* a file with a node that cannot be fetched, or zeros */
-	enum loss_kind store_kind;
+	bool needs_store; /* the versions do not account for all stored blocks */
+	enum loss_kind store_kind; /* what those blocks may then belong to */
 	struct hash store_position;
 	struct receipts_batch *batch;
 	uint32_t count, awaited; /* items */
@@ -90,6 +92,17 @@ struct loss_scan {
 	struct item items[ITEMS_MAX];
 };
 
+static bool is_undecided(const struct node_aside *a, const struct device_id *author)
+{
+	if (!a->bundles)
+		return false;
+	if (a->why == ASIDE_LIMIT && a->is_rejected)
+		return false;
+	if (author)
+		return device_equal(&a->device, author);
+	return a->why != ASIDE_CAUSES; /* The decision is about the changes that these wait for. */
+}
+
 bool loss_has_undecided(struct node *n, const struct device_id *author)
 {
 	auto_free struct node_aside *all = calloc(ASIDE_MAX, sizeof(*all));
@@ -98,13 +111,10 @@ bool loss_has_undecided(struct node *n, const struct device_id *author)
 		return true;
 	const uint32_t count = node_aside(n, all, ASIDE_MAX);
 
-	for (const struct node_aside *a = all; a < all + count; a++) {
-		if (!a->bundles || (a->why == ASIDE_LIMIT && a->is_rejected))
-			continue;
-		if (author ? device_equal(&a->device, author) : a->why != ASIDE_CAUSES)
+	for (const struct node_aside *a = all; a < all + count; a++)
+		if (is_undecided(a, author))
 			return true;
-	}
-	return count == ASIDE_MAX;
+	return count == ASIDE_MAX; /* The list may be incomplete. */
 }
 
 struct loss_scan *loss_scan_new(struct node *n, enum loss_command command,
@@ -210,11 +220,14 @@ static enum err add_block(void *scan, const struct missing *block)
 		return ERR_OK;
 	if (v->kind == LOSS_CURRENT && item.is_unread)
 		item.is_unpromised = !grade_count(s->n, v->file, COPY_PROMISED, &s->subject);
+	/* Unless a member has this block, the last readable version is still needed. */
 	if (v->kind == LOSS_CURRENT && absent && is_suspect(s, v->file)) {
 		item.kind = LOSS_LAST_READABLE;
 		item.is_at_stake = true;
 	}
-	if (s->is_self && !item.is_at_stake && !item.is_unpromised)
+	const bool matters = item.is_at_stake || item.is_unpromised;
+
+	if (s->is_self && !matters) /* For another subject, LOCATE decides that. */
 		return ERR_OK;
 	if (s->at.count == ITEMS_MAX)
 		return ERR_FULL;
@@ -242,7 +255,7 @@ static enum err add_slice(struct loss_scan *s, uint32_t *rows)
 	if (e)
 		count_loss(s, at->version.kind, at->version.file, at->unit);
 	if (e || walk.off >= manifest.size)
-		at->version.manifest.len = 0;
+		at->is_in_version = false;
 	return ERR_OK;
 }
 
@@ -284,20 +297,25 @@ static enum err next_version(struct loss_scan *s)
 		next.kind = LOSS_HISTORY;
 	at->unit += next.kind == LOSS_HISTORY || !inode_equal(next.file, at->version.file);
 	at->version = next;
+	at->is_in_version = true;
 	at->offset = at->slices = 0;
 	return ERR_OK;
 }
 
-/* Return what any stored block may belong to, or LOSS_KINDS if the versions account for all. */
-static enum loss_kind kind_of_store(const struct loss_scan *s)
+/* Find what any stored block may belong to.  Returns false if the versions account for all. */
+static bool find_kind_of_store(const struct loss_scan *s, enum loss_kind *ret)
 {
-	if (!s->is_self)
-		return LOSS_KINDS;
+	if (!s->is_self) /* Another device's blocks cannot be listed. */
+		return false;
 	if (core_own_role(s->n) == ROLE_HELPER)
-		return LOSS_CURRENT;
-	if (!inode_none(s->at.unlisted))
-		return LOSS_UNLISTED;
-	return loss_has_undecided(s->n, NULL) ? LOSS_QUARANTINED : LOSS_KINDS;
+		*ret = LOSS_CURRENT;
+	else if (!inode_none(s->at.unlisted))
+		*ret = LOSS_UNLISTED;
+	else if (loss_has_undecided(s->n, NULL))
+		*ret = LOSS_QUARANTINED;
+	else
+		return false;
+	return true;
 }
 
 static enum err add_stored_block(struct loss_scan *s)
@@ -309,8 +327,11 @@ static enum err add_stored_block(struct loss_scan *s)
 			    .is_at_stake = true};
 	uint64_t address;
 
-	if (at->store_kind == LOSS_KINDS || s->pass.losses.count[at->store_kind])
+	if (!at->needs_store)
 		return ERR_NOENT;
+	if (s->pass.losses.count[at->store_kind]) /* One loss of this kind decides. */
+		return ERR_NOENT;
+	assert(at->count < ITEMS_MAX);
 	const enum err e = mapping_next_piece(s->n->kv, &at->store_position, &address,
 					      &item.block.kind, &item.block.stored);
 
@@ -333,14 +354,14 @@ static enum err fill(struct loss_scan *s)
 		if (at->source == STORE)
 			e = add_stored_block(s);
 		else
-			e = at->version.manifest.len ? add_slice(s, &rows) : next_version(s);
+			e = at->is_in_version ? add_slice(s, &rows) : next_version(s);
 	}
 	if (e != ERR_NOENT)
 		return e;
 	if (at->count)
 		return ERR_OK;
 	at->source++;
-	at->store_kind = kind_of_store(s);
+	at->needs_store = find_kind_of_store(s, &at->store_kind);
 	return ERR_BUSY;
 }
 
@@ -371,7 +392,11 @@ static enum err start_locate(struct loss_scan *s)
 
 static void end_locate(struct loss_scan *s)
 {
-	if (!receipts_suffice(s->at.batch, s->at.count))
+	assert(s->at.batch->phase == RECEIPTS_DONE);
+	assert(s->at.batch->count == s->at.count + 1); /* The last one is WIRE_STAYS. */
+	const bool has_answered = receipts_suffice(s->at.batch, s->at.count);
+
+	if (!has_answered) /* The guesses of may_have_version() remain. */
 		return;
 	for (uint32_t i = 0; i < s->at.count; i++) {
 		struct item *item = &s->items[i];
@@ -420,6 +445,7 @@ static enum err note_receipts(struct loss_scan *s)
 	uint32_t position = 0;
 	bool has_any = false;
 
+	assert(s->at.batch->phase == RECEIPTS_DONE);
 	for (const struct item *item = s->items; item < s->items + s->at.count; item++) {
 		const struct hash *name = &item->block.name;
 
@@ -475,6 +501,7 @@ static enum err judge(struct loss_scan *s, struct item *item, uint64_t *room)
 	if (!is_lost && !hides_blocks)
 		return ERR_OK;
 	if (item->is_fallback) {
+		assert(s->is_self); /* Only then does the walk list such versions. */
 		s->pass.must_repeat = true;
 		return map_put(s->suspects, ids_key(key, item->file), bytes_text(""));
 	}
@@ -484,11 +511,17 @@ static enum err judge(struct loss_scan *s, struct item *item, uint64_t *room)
 		if (e != ERR_NODATA)
 			return e;
 	}
+	/* Any stored block may be below this node, so all of them need receipts. */
 	if (s->is_self && hides_blocks && item->kind != LOSS_HISTORY)
 		s->at.unlisted = item->file;
-	if (is_lost || item->kind == LOSS_HISTORY)
+	if (is_lost) {
 		count_loss(s, item->kind, item->file, item->unit);
-	else if (!s->is_self && item->is_at_stake)
+		return ERR_OK;
+	}
+	assert(hides_blocks);
+	if (item->kind == LOSS_HISTORY) /* A version that cannot be examined counts as lost. */
+		count_loss(s, LOSS_HISTORY, item->file, item->unit);
+	else if (!s->is_self && item->is_at_stake) /* The subject may have blocks below the node. */
 		count_loss(s, LOSS_UNLISTED, item->file, item->unit);
 	return ERR_OK;
 }

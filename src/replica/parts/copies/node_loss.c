@@ -135,11 +135,25 @@ static bool needs_copies(const struct check *c)
 	return loss_policy(c->call.command, LOSS_CURRENT) != LOSS_PROCEED;
 }
 
+/* Return true if the report has a loss of this kind that stops the command. */
+static bool is_refused(const struct check *c, enum loss_kind kind)
+{
+	const enum loss_action action = loss_policy(c->call.command, kind);
+
+	if (!c->call.report.losses.count[kind])
+		return false;
+	if (action == LOSS_FETCH) /* The scan counts only what it has failed to fetch. */
+		return true;
+	return action == LOSS_REFUSE;
+}
+
 /* ---- the ways in which a round ends ---- */
 
 static enum err end_run(struct check *c, enum loss_outcome outcome)
 {
 	assert(outcome >= LOSS_ACCEPTABLE);
+	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++)
+		assert(outcome != LOSS_ACCEPTABLE || !is_refused(c, kind));
 	c->call.report.outcome = outcome;
 	c->stage = ENDED;
 	return ERR_OK;
@@ -148,13 +162,9 @@ static enum err end_run(struct check *c, enum loss_outcome outcome)
 /* Return true if the policy refuses one of the losses, and note the first such kind. */
 static bool finds_refusal(struct check *c)
 {
-	struct loss_report *report = &c->call.report;
-
 	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++) {
-		const enum loss_action action = loss_policy(c->call.command, kind);
-
-		report->refused = kind;
-		if (report->losses.count[kind] && (action == LOSS_REFUSE || action == LOSS_FETCH))
+		c->call.report.refused = kind;
+		if (is_refused(c, kind))
 			return true;
 	}
 	return false;
@@ -233,24 +243,43 @@ static enum err begin_round(struct node *n, struct check *c)
 	return ERR_BUSY;
 }
 
+/* Return true if this device would leave the other members without an admin. */
+static bool is_last_admin(struct node *n, const struct roll_call *roll)
+{
+	if (core_own_role(n) != ROLE_ADMIN)
+		return false;
+	if (!roll->members) /* Nobody stays who would need one. */
+		return false;
+	return !roll->admins;
+}
+
+static bool has_undelivered(struct node *n, const struct roll_call *roll)
+{
+	const bool has_bundles = log_arrivals(n->log) > 1;
+
+	return has_bundles && !roll->has_witness;
+}
+
 static enum err end_roll_call(struct node *n, struct check *c)
 {
 	const struct roll_call *roll = &c->roll;
 	struct losses *losses = &c->call.report.losses;
 
-	if (is_self(n, c) && core_own_role(n) == ROLE_ADMIN && roll->members && !roll->admins)
+	if (is_self(n, c) && is_last_admin(n, roll))
 		return end_run(c, LOSS_LAST_ADMIN);
 	if (!is_self(n, c) && roll->has_busy_admin)
 		return c->is_exclusive ? end_run(c, LOSS_ADMIN_BUSY) : retry(n, c, LOSS_ADMIN_BUSY);
 	losses->count[LOSS_UNPUBLISHED] = roll->subject_has_unpublished;
 	if (finds_refusal(c))
 		return retry(n, c, LOSS_UNACCEPTABLE);
-	losses->count[LOSS_UNDELIVERED] =
-		is_self(n, c) && log_arrivals(n->log) > 1 && !roll->has_witness;
+	losses->count[LOSS_UNDELIVERED] = is_self(n, c) && has_undelivered(n, roll);
 	if (finds_refusal(c))
 		return roll->has_laggard ? retry(n, c, LOSS_UNACCEPTABLE)
 					 : end_run(c, LOSS_UNACCEPTABLE);
-	if (roll->givers_staying < map_count(roll->givers) && forget_receipts(n, c)) /* I2 */
+	assert(roll->givers == loss_scan_givers(c->scan));
+	const bool has_lost_giver = roll->givers_staying < map_count(roll->givers);
+
+	if (has_lost_giver && forget_receipts(n, c)) /* I2 */
 		return ERR_NOMEM;
 	c->stage = SCANNING;
 	return ERR_BUSY;
@@ -261,11 +290,13 @@ static enum err await_keeper(struct node *n, struct check *c)
 {
 	const uint64_t quiet_usec = n->now - MAX(c->progress_usec, c->keepers.changed_usec);
 
+	assert(!loss_scan_pass(c->scan)->must_repeat); /* The losses are final. */
 	c->call.report.refused = LOSS_HISTORY;
 	if (misses_keeper(c)) /* I5 */
 		return end_run(c, LOSS_UNACCEPTABLE);
-	if (!c->keepers.now)
+	if (!c->keepers.now) /* There is no keeper to wait for. */
 		return end_run(c, LOSS_ACCEPTABLE);
+	/* The keepers have declined the history. */
 	if (!loss_scan_pass(c->scan)->keeper_is_fetching && quiet_usec >= QUIET_USEC)
 		return end_run(c, LOSS_ACCEPTABLE);
 	if (quiet_usec >= STUCK_USEC)
@@ -357,11 +388,16 @@ static void release(struct check *c)
 	memset(c, 0, sizeof(*c));
 }
 
+static bool is_same_call(const struct loss_call *a, const struct loss_call *b)
+{
+	return a->ticket == b->ticket && a->command == b->command &&
+	       device_equal(&a->subject, &b->subject);
+}
+
 static struct check *find(struct node *n, const struct loss_call *call)
 {
 	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
-		if (c->scan && c->call.ticket == call->ticket && c->call.command == call->command &&
-		    device_equal(&c->call.subject, &call->subject))
+		if (c->scan && is_same_call(&c->call, call))
 			return c;
 	return NULL;
 }
@@ -411,13 +447,15 @@ enum loss_permit node_loss_permit(struct node *n, const struct loss_call *call, 
 	assert(c->stage == ENDED);
 	if (!c->is_exclusive || !node_vouch_is_leaving(n)) /* I4 */
 		return PERMIT_NONE;
-	if (call->has_ignored != c->call.has_ignored)
+	if (call->has_ignored != c->call.has_ignored) /* That has changed since the run. */
 		return PERMIT_NONE;
 	if (!needs_copies(c))
 		return PERMIT_CHECKED;
 	if (is_outdated(n, c))
 		return PERMIT_NONE;
-	return is_self(n, c) && has_unpublished(n) ? PERMIT_NONE : PERMIT_CHECKED;
+	if (is_self(n, c) && has_unpublished(n)) /* A program has written since the run. */
+		return PERMIT_NONE;
+	return PERMIT_CHECKED;
 }
 
 void node_loss_end(struct node *n, const struct loss_call *call)

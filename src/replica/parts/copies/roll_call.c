@@ -35,8 +35,11 @@ static bool must_ask(const struct roll_call *r, struct node *n, const struct ros
 		return false;
 	if (m->role == ROLE_ADMIN)
 		return true;
-	return device_equal(&r->subject, &n->config.device.pub) && r->had_all_bundles &&
-	       !r->has_witness;
+	if (!device_equal(&r->subject, &n->config.device.pub)) /* Only leaving needs a witness. */
+		return false;
+	if (r->has_witness) /* One is enough. */
+		return false;
+	return r->had_all_bundles;
 }
 
 static enum err ask(struct roll_call *r, struct node *n, const struct roster_member *m)
@@ -70,10 +73,15 @@ static void note_answer(struct roll_call *r, struct node *n, const struct roster
 	if (receipts_suffice(r->ping, 0)) {
 		r->givers_staying += is_giver(r, m);
 		r->has_witness |= r->had_all_bundles;
-	} else if (p && !r->ping->had_silence) {
-		r->members--;
-		r->admins -= m->role == ROLE_ADMIN;
-		r->has_busy_admin |= m->role == ROLE_ADMIN;
+		return;
+	}
+	if (!p || r->ping->had_silence) /* A member that has not answered may stay. */
+		return;
+	assert(r->members > 0); /* ask() has counted it. */
+	r->members--;
+	if (m->role == ROLE_ADMIN) {
+		r->admins--;
+		r->has_busy_admin = true;
 	}
 }
 

@@ -136,7 +136,9 @@ static void add_file(struct tally_totals *totals, const struct tally_file *f, ui
 		tally_add(&totals->only_here, f->local);
 	totals->promised = MIN(totals->promised, v->promised);
 	totals->assigned = MIN(totals->assigned, v->assigned);
-	if (v->promised + v->is_kept_here >= wanted && v->kind != VERDICT_ONLY_HERE)
+	const uint32_t keepers = v->promised + v->is_kept_here;
+
+	if (keepers >= wanted && v->kind != VERDICT_ONLY_HERE)
 		return;
 	if (!totals->lacking_since_ms || ctime_ms < totals->lacking_since_ms)
 		totals->lacking_since_ms = ctime_ms;

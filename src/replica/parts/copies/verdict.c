@@ -24,10 +24,15 @@ struct verdict_scope verdict_scope(struct node *n, const struct device_id *witho
 	struct holding_rule rule;
 	struct hash hash;
 
-	for (uint32_t at = 0; (m = roster_next_said(n->roster, &at, &hash));)
-		if (m->kind == MEMBER_KEEP)
-			scope.keeper_has_stopped |= !m->keeps || is_excluded(&scope, &m->subject) ||
-						    !keepers_rule(n->keepers, &m->subject, &rule);
+	for (uint32_t at = 0; (m = roster_next_said(n->roster, &at, &hash));) {
+		if (m->kind != MEMBER_KEEP)
+			continue;
+		const bool is_still_keeper = !is_excluded(&scope, &m->subject) &&
+					     keepers_rule(n->keepers, &m->subject, &rule);
+
+		if (!m->keeps || !is_still_keeper)
+			scope.keeper_has_stopped = true;
+	}
 	return scope;
 }
 
@@ -160,7 +165,9 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 	v.is_kept_here = keepers_rule(n->keepers, self, &rule) &&
 			 holding_is_under(n->view, file.file, &rule);
 	if (v.promised) {
-		v.kind = v.promised + is_local >= 2 ? VERDICT_SAFE : VERDICT_ONE_KEEPER;
+		const uint32_t places = v.promised + is_local;
+
+		v.kind = places >= 2 ? VERDICT_SAFE : VERDICT_ONE_KEEPER;
 		return v;
 	}
 	assert(v.best < COPY_PROMISED);

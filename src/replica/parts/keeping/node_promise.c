@@ -61,7 +61,11 @@ uint64_t node_promise_deadline(const struct node *n)
 {
 	const struct node_promise *p = &n->keep->promise;
 
-	if (!n->keep->keeps || !log_applied(n->log) || mirror_is_helper(&n->mirror))
+	if (!n->keep->keeps)
+		return UINT64_MAX;
+	if (!log_applied(n->log)) /* There is nothing to promise yet. */
+		return UINT64_MAX;
+	if (mirror_is_helper(&n->mirror)) /* A helper has no tree, so members check its files. */
 		return UINT64_MAX;
 	if (outbox_count(n->outbox)) /* I1 */
 		return UINT64_MAX;
@@ -90,6 +94,7 @@ static enum err make_interim(struct node *n, const struct keepers_interim *inter
 {
 	const struct ack_promise *last = &n->keep->promise.last;
 
+	assert(duty_deadline(n->keep->duties[DUTY_KEEPS]) != 0); /* I2 */
 	if (keepers_own_is_applied(n->keepers, last))
 		ret->through = vector_ref(last->through);
 	else if (keepers_own_has_terms(n->keepers, stable_newest_promise(n->stable))) /* I3 */
@@ -117,6 +122,7 @@ enum err node_promise_tick(struct node *n)
 		p->interim_usec = n->now + BACKLOG_INTERIM_USEC;
 	if (!is_due)
 		return ERR_OK;
+	assert(!outbox_count(n->outbox)); /* I1 */
 	const enum err e = download.busy ? make_interim(n, &interim, &promise)
 					 : make_base(n, &interim, &promise);
 

@@ -86,7 +86,9 @@ static void credit_promise(struct node *n, struct receipts_batch *batch)
 	for (uint32_t k = 0; k < batch->request.count; k++) {
 		struct receipts_block *block = &batch->blocks[batch->request.blocks[k]];
 
-		if (!block->promisers || !has_own_bit)
+		if (!block->promisers) /* Only a real receipt counts for this block. */
+			continue;
+		if (!has_own_bit) /* The promise may be another keeper's. */
 			continue;
 		block->has_promise_only = true;
 		receipt_set_intact(&receipt, k);

@@ -42,6 +42,12 @@ static bool is_ping(const struct hash *name)
 	return memcmp(name, &WIRE_STAYS, sizeof(*name)) == 0;
 }
 
+/* Return true if this device has asked itself. */
+static bool is_own(const struct request *request)
+{
+	return request->session == 0;
+}
+
 static bool is_fetching(struct node *n)
 {
 	if (mirror_is_helper(&n->mirror))
@@ -83,7 +89,7 @@ static enum err answer(struct node *n, const struct request *request, const stru
 				    (size_t)request->count * HASH_LEN};
 	struct wire_message m = {.type = WIRE_RECEIPT, .receipt = *receipt};
 
-	if (!request->session) {
+	if (is_own(request)) {
 		struct receipts_batch *batch =
 			receipts_find(&n->receipts, RECEIPTS_ASKED, request->head.number);
 
@@ -118,6 +124,7 @@ enum err node_vouch_on_ask(struct node *n, uint64_t session, const struct receip
 	uint32_t queued = 0, of_session = 0;
 
 	assert(device_equal(&ask->head.holder, &n->config.device.pub));
+	assert(ask->names.len <= (size_t)RECEIPT_NAMES_MAX * HASH_LEN); /* as in a reading */
 	for (; *end; end = &(*end)->next, queued++)
 		of_session += (*end)->session == session;
 	if (queued >= REQUESTS_MAX || of_session >= SESSION_REQUESTS_MAX)
@@ -206,7 +213,7 @@ static struct receipt receipt_of(struct node *n, const struct request *request,
 
 	if (!reading->store_works)
 		return receipt;
-	if (n->vouch->is_leaving && request->session) /* I2 */
+	if (n->vouch->is_leaving && !is_own(request)) /* I2 */
 		return receipt;
 	for (uint32_t k = 0; k < request->count; k++)
 		if (is_ping(&request->names[k]))
@@ -214,11 +221,13 @@ static struct receipt receipt_of(struct node *n, const struct request *request,
 	for (uint32_t k = 0; k < reading->count; k++) {
 		const struct vouch_block *block = &reading->blocks[k];
 
+		assert(block->position < request->count);
+		assert(memcmp(&request->names[block->position], &block->name, HASH_LEN) == 0);
 		if (!may_vouch_for(n, block))
 			continue;
 		receipt_set_intact(&receipt, block->position);
 		prune_spare(n->mirror.prune, &block->name);
-		if (request->session)
+		if (!is_own(request))
 			n->vouch->count++;
 	}
 	return receipt;
