@@ -65,8 +65,11 @@ enum unread_plan node_unread_plan(struct node *n, const struct shown *file)
 /* Return true if a version seems to exist only on a device that has left. */
 static bool is_stranded(struct node *n, const struct shown *file, const struct head *version)
 {
-	return has_left(n, version->o.dot.inc) && !node_absent_is_stored(n, version->content) &&
-	       !grade_count(n, file->file, COPY_LAPSED, NULL);
+	if (!has_left(n, version->o.dot.inc))
+		return false;
+	if (node_absent_is_stored(n, version->content)) /* This device has it. */
+		return false;
+	return grade_count(n, file->file, COPY_LAPSED, NULL) == 0;
 }
 
 /* git ignores conflict copies of its files, so the newer version takes the file back if it can.
@@ -101,8 +104,11 @@ enum err node_unread_restore(struct node *n, const struct emitter *emitter, stru
 			       : local_restore(n->view, emitter, at.parent, at.name, &what,
 					       &ev->restore.inode);
 
-	if (e || plan == UNREAD_SKIP || plan == UNREAD_COPY)
+	if (e)
 		return e;
+	if (plan == UNREAD_SKIP || plan == UNREAD_COPY) /* The version needs no mark. */
+		return ERR_OK;
+	assert(head < inode.heads_count);
 	if (!withdraws && may_be_overwritten(n, &file))
 		e = unread_mark_substitute(emitter, &inode.heads[head], what.content);
 	return e ? e : unread_mark(emitter, &inode.heads[head]);

@@ -75,12 +75,18 @@ static bool is_guarded(struct node *n, const struct device_id *device)
 	return node_heard_get_row(n, device, CONTACT_HEARD) & IS_GUARDED;
 }
 
-/* Without an acknowledgement, the rows may have been lost in a rebuild of the index. */
+/* Return true if versions that a member cannot have seen may expire without it. */
 static bool is_absent(struct node *n, const struct roster_member *m, int64_t now_ms)
 {
-	return core_is_other_member(n, m) && stable_signed_ms(n->stable, &m->device) &&
-	       (m->role < ROLE_WRITER || is_guarded(n, &m->device)) &&
-	       now_ms - node_heard_ms(n, &m->device) > LIFETIME_ABSENT_MS + PRECISION_MS;
+	if (!core_is_other_member(n, m))
+		return false;
+	/* Without an acknowledgement, the rows may have been lost in a rebuild of the index. */
+	if (!stable_signed_ms(n->stable, &m->device))
+		return false;
+	/* A writer of an older release could change a freed version when it returns. */
+	if (m->role >= ROLE_WRITER && !is_guarded(n, &m->device))
+		return false;
+	return now_ms - node_heard_ms(n, &m->device) > LIFETIME_ABSENT_MS + PRECISION_MS;
 }
 
 void node_heard_list_members(struct node *n, const struct vector *acked, struct lifetime *l)
@@ -120,19 +126,32 @@ static void tell(struct node *n, const struct peer *to, const struct device_id *
 		.type = WIRE_HEARD,
 		.about = {.device = *device, .ms = node_heard_get_row(n, device, CONTACT_HEARD)}};
 
-	if (spread_takes_states(to) && !device_equal(&to->device, device) && m.about.ms &&
-	    step_send(&n->step, to->session, &m))
+	if (!spread_takes_states(to)) /* The peer has an older release. */
+		return;
+	if (device_equal(&to->device, device))
+		return;
+	if (!m.about.ms) /* No contact is known. */
+		return;
+	if (step_send(&n->step, to->session, &m))
 		n->step.acts->bad = true;
+}
+
+static bool is_worth_storing(struct node *n, const struct device_id *device, int64_t ms,
+			     bool guarded)
+{
+	if (roster_role(n->roster, device) == ROLE_NONE)
+		return false;
+	if (guarded != is_guarded(n, device)) /* A change of release counts at once. */
+		return ms > node_heard_get_row(n, device, CONTACT_HEARD);
+	if (node_clock_is_new_day(n))
+		return ms > node_heard_ms(n, device);
+	return ms > node_heard_ms(n, device) + PRECISION_MS;
 }
 
 static void note_contact(struct node *n, const struct device_id *device, int64_t ms, bool guarded)
 {
-	const int64_t margin_ms = node_clock_is_new_day(n) ? 0 : PRECISION_MS;
-
 	ms = (ms & ~IS_GUARDED) | guarded;
-	if (roster_role(n->roster, device) == ROLE_NONE ||
-	    ms <= (guarded == is_guarded(n, device) ? node_heard_ms(n, device) + margin_ms
-						    : node_heard_get_row(n, device, CONTACT_HEARD)))
+	if (!is_worth_storing(n, device, ms, guarded))
 		return;
 	node_heard_set_row(n, device, CONTACT_HEARD, ms);
 	for (uint32_t k = 0; k < spread_count(n->spread); k++)

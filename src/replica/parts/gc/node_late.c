@@ -42,10 +42,16 @@ static int64_t late_ms(struct node *n, const struct bundle *b, int64_t now_ms)
 
 	for (uint32_t k = 0; k < b->count; k++)
 		ms = MIN(ms, hlc_ms(b->records[k].t));
-	if (ms > now_ms - LATE_MS || device_equal(&b->head.device, &n->config.device.pub) ||
-	    !roster_find(n->roster, &b->head.device) ||
-	    vector_get(log_held(n->log), b->head.inc) >= b->head.seq ||
-	    node_clock_preceded(n->tree, (struct where){b->head.inc, b->head.seq}))
+	if (ms > now_ms - LATE_MS) /* No member can have freed its versions yet. */
+		return 0;
+	if (device_equal(&b->head.device, &n->config.device.pub))
+		return 0;
+	if (!roster_find(n->roster, &b->head.device)) /* Its author is unknown. */
+		return 0;
+	if (vector_get(log_held(n->log), b->head.inc) >= b->head.seq) /* It is a duplicate. */
+		return 0;
+	/* A device that joins is not returning: the bundle is older than its admission. */
+	if (node_clock_preceded(n->tree, (struct where){b->head.inc, b->head.seq}))
 		return 0;
 	const bool is_refused =
 		roster_has(n->roster, &b->head.roster) &&
@@ -99,30 +105,55 @@ static bool has_all_of(struct node *n, const struct device_id *device)
 	for (uint32_t k = 0; !has && k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		has = p->greeted && (!device || device_equal(&p->device, device)) &&
-		      vector_covers(held, p->theirs);
+		if (device && !device_equal(&p->device, device))
+			continue;
+		has = p->greeted && vector_covers(held, p->theirs);
 	}
 	vector_unref(held);
 	return has;
 }
 
-/* A peer may be halfway itself.  But the author of a freed version has acknowledged its end, and
- * no keeper can promise a tree that has one. */
-static bool has_caught_up(struct node *n, const struct roster_member *author, int64_t first_ms)
+/* Return true if this device has all that an author has acknowledged since first_ms. */
+static bool has_acknowledged_bundles(struct node *n, const struct device_id *author,
+				     int64_t first_ms)
 {
 	struct ack ack;
 
-	if (core_is_alone(n) || has_all_of(n, author->role == ROLE_NONE ? NULL : &author->device))
-		return true;
-	if (has_all_of(n, NULL) && keepers_with_all(n->keepers, log_applied(n->log)))
-		return true;
-	if (!has_all_of(n, NULL) || !stable_latest(n->stable, &author->device, &ack))
+	if (!stable_latest(n->stable, author, &ack))
 		return false;
-	const bool has = hlc_ms(ack.t) >= first_ms && (vector_covers(log_held(n->log), ack.acked) ||
-						       log_fork_since(n->log, ack.acked));
+	const bool is_recent = hlc_ms(ack.t) >= first_ms;
+	const bool is_held = vector_covers(log_held(n->log), ack.acked);
+	const bool has_forked = log_fork_since(n->log, ack.acked); /* It may never be held. */
 
 	ack_fini(&ack);
-	return has;
+	return is_recent && (is_held || has_forked);
+}
+
+static bool has_caught_up(struct node *n, const struct roster_member *author, int64_t first_ms)
+{
+	if (core_is_alone(n)) /* No more bundles can arrive. */
+		return true;
+	if (!has_all_of(n, NULL))
+		return false;
+	if (author->role == ROLE_NONE) /* It has left, so any member's bundles must do. */
+		return true;
+	/* A peer may be halfway itself.  But the author of a freed version has its end. */
+	if (has_all_of(n, &author->device))
+		return true;
+	/* No keeper can promise a tree that has a freed version. */
+	if (keepers_with_all(n->keepers, log_applied(n->log)))
+		return true;
+	return has_acknowledged_bundles(n, &author->device, first_ms);
+}
+
+/* Return true if the tree shows the bundles that have arrived. */
+static bool is_tree_current(struct node *n)
+{
+	if (!node_settled(n))
+		return false;
+	if (log_waiting(n->log)) /* Some wait for their causes. */
+		return false;
+	return !node_has_braked_log(n);
 }
 
 static void note_step(struct node *n, const struct event *ev)
@@ -130,8 +161,11 @@ static void note_step(struct node *n, const struct event *ev)
 	bool is_behind = false;
 
 	(void)ev;
-	if (!node_late_is_catching_up(n) || !n->may_journal || !node_settled(n) ||
-	    log_waiting(n->log) || node_has_braked_log(n))
+	if (!node_late_is_catching_up(n))
+		return;
+	if (!n->may_journal) /* The end of the catch-up needs a journal entry. */
+		return;
+	if (!is_tree_current(n))
 		return;
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
@@ -178,12 +212,14 @@ static bool guards(struct node *n, const struct shown *entry)
 	auto_list rivals = {0};
 	struct shown winner;
 
+	assert(node_late_is_catching_up(n)); /* Otherwise the rows may be outdated. */
 	pin_derived(&op, entry->at, nominal, &rivals);
 	for (uint32_t k = 0; k < rivals.count; k++)
 		if (is_late_file(n, rivals.at[k].s.file))
 			return true;
-	return is_late_file(n, entry->file) ||
-	       (!view_lookup(n->view, entry->at, nominal, &winner) && is_late_file(n, winner.file));
+	if (is_late_file(n, entry->file))
+		return true;
+	return !view_lookup(n->view, entry->at, nominal, &winner) && is_late_file(n, winner.file);
 }
 
 bool node_late_guards_name(struct node *n, struct inode_id dir, struct bytes name)

@@ -145,8 +145,11 @@ static enum err save(struct node *n, struct bytes encoded)
 		return n->view->bad;
 	if (manifest_decode(entry.content, &manifest))
 		return ERR_OK;
-	fetch->is_local =
-		!fetch_peers(n->fetch) || !(is_own(n, entry.dot.inc) || is_own(n, version.by));
+	const bool is_author = is_own(n, entry.dot.inc);
+	const bool has_restored = is_own(n, version.by);
+	const bool may_fetch = is_author || has_restored;
+
+	fetch->is_local = !may_fetch || !fetch_peers(n->fetch);
 	e = version_fetch_step(n, fetch, &manifest); /* I1 */
 	return e ? e : node_rescue_write(n, &entry, &n->awaited->copies);
 }
@@ -195,11 +198,13 @@ static uint64_t next_due_usec(struct node *n)
 		return 0;
 	if (!node_may_write(n))
 		return UINT64_MAX;
+	if (!fetch_peers(n->fetch)) /* A running pass has no block to wait for. */
+		return a->is_passing ? 0 : a->pass_usec;
 	if (a->is_passing)
-		return !fetch_peers(n->fetch) || version_fetch_is_ready(n, &a->fetch) ? 0
-										      : UINT64_MAX;
-	return a->is_urgent && fetch_peers(n->fetch) && node_rescue_has_caught_up(n) ? 0
-										     : a->pass_usec;
+		return version_fetch_is_ready(n, &a->fetch) ? 0 : UINT64_MAX;
+	if (a->is_urgent && node_rescue_has_caught_up(n))
+		return 0;
+	return a->pass_usec;
 }
 
 static enum err tick(struct node *n)

@@ -42,19 +42,23 @@ enum err version_fetch_step(struct node *n, struct version_fetch *f,
 	f->is_waiting = e == ERR_NOENT;
 	if (walk.blind)
 		return ERR_UNREACHABLE;
+	if (!e)
+		return walk.off >= manifest->size ? ERR_OK : ERR_AGAIN;
 	if (e != ERR_NOENT)
-		return e || walk.off >= manifest->size ? e : ERR_AGAIN;
+		return e;
 	if (f->is_local)
 		return ERR_UNREACHABLE;
 	if (!fetch_peers(n->fetch) || fetch_is_wanted(n->fetch, &f->awaited))
 		return ERR_AGAIN;
-	if (memcmp(&first.name, &f->awaited, sizeof(first.name)) == 0)
+	if (memcmp(&first.name, &f->awaited, sizeof(first.name)) == 0) /* Its request has failed. */
 		return ERR_UNREACHABLE;
 	f->awaited = first.name;
 	walk = (struct mapping_walk){
 		.show = want_if_missing, .arg = n, .off = walk.off, .looks = STEP_BLOCKS};
 	e = mapping_walk(n->kv, manifest, &walk);
-	return e && e != ERR_FULL && e != ERR_EXIST ? e : ERR_AGAIN;
+	if (e == ERR_FULL || e == ERR_EXIST) /* A later step requests the rest. */
+		return ERR_AGAIN;
+	return e ? e : ERR_AGAIN;
 }
 
 bool version_fetch_is_ready(const struct node *n, const struct version_fetch *f)

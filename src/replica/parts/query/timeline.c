@@ -42,8 +42,10 @@ bool timeline_same_device(const struct timeline *l, const struct origin *a, cons
 
 bool timeline_saw(const struct timeline *l, const struct origin *a, const struct origin *b)
 {
-	if (a->t <= l->unaware.t && b->t > l->unaware_t &&
-	    timeline_same_device(l, a, &l->unaware) && !timeline_same_device(l, a, b))
+	const bool is_in_gap = a->t <= l->unaware.t && b->t > l->unaware_t;
+	const bool is_unaware = is_in_gap && timeline_same_device(l, a, &l->unaware);
+
+	if (is_unaware && !timeline_same_device(l, a, b))
 		return false;
 	return reg_saw(l->n->view, a, b);
 }
@@ -62,8 +64,11 @@ bool timeline_is_repair(const struct link_head *h)
 	uint8_t buf[NAME_BYTES_MAX];
 	struct bytes original = {buf, 0};
 
-	return h->has_prev && names_original(h->prev.name, buf, &original.len) &&
-	       (!h->has_place || bytes_equal(original, h->place.name));
+	if (!h->has_prev || !names_original(h->prev.name, buf, &original.len))
+		return false;
+	if (!h->has_place) /* It removes a conflict copy. */
+		return true;
+	return bytes_equal(original, h->place.name);
 }
 
 static void add(struct reader *r, struct timeline *l, struct origin o, struct origin next)
@@ -125,10 +130,16 @@ static void check_removal(struct reader *r, uint32_t first, const struct origin 
 {
 	const struct timeline_change *at = r->l->at;
 
-	for (uint32_t k = first + 1; k + 1 < r->l->count && at[k].o.t > removal->t; k++)
-		if (at[k + 1].o.t < removal->t && at[k + 1].o.dot.inc == at[k].o.dot.inc &&
-		    !reg_saw(r->v, &at[k].o, removal) && reg_saw(r->v, &at[first].o, removal))
-			note_unaware(r, &at[k].o, &at[k + 1].o, removal);
+	for (uint32_t k = first + 1; k + 1 < r->l->count && at[k].o.t > removal->t; k++) {
+		const struct origin *version = &at[k].o, *base = &at[k + 1].o;
+
+		if (base->t >= removal->t) /* This is not the first version after the removal. */
+			continue;
+		if (base->dot.inc != version->dot.inc) /* The writer has changed. */
+			continue;
+		if (!reg_saw(r->v, version, removal) && reg_saw(r->v, &at[first].o, removal))
+			note_unaware(r, version, base, removal);
+	}
 }
 
 static void read_version(struct reader *r, struct inode_id file, const struct head *h,

@@ -64,7 +64,9 @@ bool holds_get(struct view *v, const struct device_id *author, struct hold *ret)
 
 bool holds_includes(const struct hold *hold, struct dot writer, int64_t since_ms)
 {
-	if (since_ms < hold->given_up_ms || since_ms > hold->until_ms)
+	if (since_ms < hold->given_up_ms) /* The user has given the row up. */
+		return false;
+	if (since_ms > hold->until_ms) /* The hold had ended. */
 		return false;
 	if (writer.inc == hold->from.inc)
 		return writer.op >= hold->from.op;

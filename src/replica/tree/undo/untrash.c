@@ -50,6 +50,17 @@ static bool is_bin(struct view *v, struct inode_id dir)
 	return trash_locate(v, dir, NULL) == TRASH_BIN;
 }
 
+/* Set t->at to the place of the name in t->link.  Returns false if it has none. */
+static bool find_place(struct trashed *t, const struct inode_row *i)
+{
+	if (i->type == TYPE_DIR)
+		return dirs_parent(t->v, i->id, &t->at.parent);
+	if (!reg_current(t->v, i, t->link.n, &t->at))
+		return false;
+	/* For a kept file, reg_current() gives the same place for each name that it ever had. */
+	return name_id_compare(t->at.n, t->link.n) == 0;
+}
+
 /* Read the registers of an entry.  Returns false if the inode is not in a bin. */
 static bool load(struct trashed *t, struct inode_id id)
 {
@@ -60,12 +71,8 @@ static bool load(struct trashed *t, struct inode_id id)
 	if (!cells_inode(t->v, id, &i))
 		return false;
 	t->at.type = i.type;
-	/* For a kept file, reg_current() gives the same place for each name that it ever had. */
 	while (!found && cells_links_next(t->v, &links, &t->link))
-		found = (i.type == TYPE_DIR ? dirs_parent(t->v, id, &t->at.parent)
-					    : reg_current(t->v, &i, t->link.n, &t->at) &&
-						      !name_id_compare(t->at.n, t->link.n)) &&
-			is_bin(t->v, t->at.parent);
+		found = find_place(t, &i) && is_bin(t->v, t->at.parent);
 	for (uint32_t k = 0; found && k < t->link.count; k++) {
 		const struct link_head *h = &t->link.heads[k];
 
@@ -78,18 +85,45 @@ static bool load(struct trashed *t, struct inode_id id)
 
 /* ---- unseen work ---- */
 
+static bool is_own(const struct trashed *t, uint64_t writer)
+{
+	return t->hooks->is_own(t->hooks->arg, writer);
+}
+
+/* Return true if the device that trashed an entry had seen a record, or wrote it. */
+static bool knows(struct view *v, const struct origin *trashing, const struct origin *o)
+{
+	if (trashing->dot.inc == o->dot.inc)
+		return true;
+	if (reg_saw(v, trashing, o))
+		return true;
+	/* The device may have restarted between the two. */
+	return v->hooks.line(v->hooks.arg, reg_bundle_of(v, trashing), reg_bundle_of(v, o));
+}
+
 /* Return true if nobody who trashed the entry knew a record, and this device is an author. */
 static bool is_unseen(const struct trashed *t, const struct origin *o)
 {
-	struct view *v = t->v;
+	for (const struct link_head *h = t->link.heads; h < t->link.heads + t->link.count; h++) {
+		const bool is_trashing = h == t->trashing || is_bin(t->v, place_of(h)->parent);
 
-	for (const struct link_head *h = t->link.heads; h < t->link.heads + t->link.count; h++)
-		if ((h == t->trashing || is_bin(v, place_of(h)->parent)) &&
-		    (h->o.dot.inc == o->dot.inc || reg_saw(v, &h->o, o) ||
-		     v->hooks.line(v->hooks.arg, reg_bundle_of(v, &h->o), reg_bundle_of(v, o))))
+		if (is_trashing && knows(t->v, &h->o, o))
 			return false;
-	return !t->hooks || t->hooks->is_own(t->hooks->arg, o->dot.inc) ||
-	       t->hooks->is_own(t->hooks->arg, t->trashing->o.dot.inc);
+	}
+	if (!t->hooks)
+		return true;
+	return is_own(t, o->dot.inc) || is_own(t, t->trashing->o.dot.inc);
+}
+
+static bool is_unseen_link(const struct trashed *t, const struct link_head *h)
+{
+	if (!h->has_place) /* A removal leaves nothing to save. */
+		return false;
+	if (h->pinned) /* A pin is no user's work. */
+		return false;
+	if (!is_unseen(t, &h->o))
+		return false;
+	return !reg_saw(t->v, &h->o, &t->trashing->o); /* Otherwise it was meant for the trash. */
 }
 
 /* Return true if an inode was created, linked or moved concurrently with the trashing. */
@@ -100,8 +134,7 @@ static bool has_unseen_name(const struct trashed *t, struct inode_id id)
 
 	while (cells_links_next(t->v, &links, &l))
 		for (const struct link_head *h = l.heads; h < l.heads + l.count; h++)
-			if (h->has_place && !h->pinned && is_unseen(t, &h->o) &&
-			    !reg_saw(t->v, &h->o, &t->trashing->o))
+			if (is_unseen_link(t, h))
 				return true;
 	return false;
 }
@@ -144,26 +177,28 @@ static bool is_work(const struct trashed *t, const struct place_row *p)
 
 /* ---- the way back ---- */
 
-static void offer_home(struct view *v, struct untrash *u, const struct place *at, uint64_t t)
+/* Make a location the home, unless it is in a bin.  Returns true if it has. */
+static bool offer_home(struct view *v, struct untrash *u, const struct place *at)
 {
-	if (t < u->home_t || is_bin(v, at->parent))
-		return;
-	u->home_t = t;
+	if (is_bin(v, at->parent))
+		return false;
 	u->home.parent = at->parent;
 	u->home.name_len = (uint16_t)at->name.len;
 	memcpy(u->home.name, at->name.at, at->name.len);
+	return true;
 }
 
 /* Prefer the location that another device has chosen, and then the one that the rename names. */
 static void begin_find_home(const struct trashed *t, struct untrash *u)
 {
+	assert(u->phase == UNTRASH_FIND_WORK);
 	u->phase = UNTRASH_FIND_HOME;
 	u->walk.rows = history_purge_names(NULL);
-	offer_home(t->v, u, &(struct place){INODE_ROOT, place_of(t->trashing)->name}, 0);
+	(void)offer_home(t->v, u, &(struct place){INODE_ROOT, place_of(t->trashing)->name});
 	if (t->trashing->has_prev)
-		offer_home(t->v, u, &t->trashing->prev, UINT64_MAX);
+		u->is_home_final |= offer_home(t->v, u, &t->trashing->prev);
 	for (uint32_t k = 0; k < t->link.count; k++)
-		offer_home(t->v, u, place_of(&t->link.heads[k]), UINT64_MAX);
+		u->is_home_final |= offer_home(t->v, u, place_of(&t->link.heads[k]));
 }
 
 static void move_entry(struct op *op, const struct trashed *t, struct place to)
@@ -196,38 +231,75 @@ static bool is_merged(const struct trashed *t, struct shown *ret)
 {
 	auto_dir d = {0};
 
-	return t->at.type == TYPE_DIR && t->trashing->has_place &&
-	       t->hooks->is_own(t->hooks->arg, t->trashing->o.dot.inc) &&
-	       !view_find(t->v, t->link.id, ret) && !inode_equal(ret->id, t->link.id) &&
-	       cells_dir(t->v, ret->id, &d) && !t->hooks->is_own(t->hooks->arg, d.at.inc);
+	if (t->at.type != TYPE_DIR)
+		return false;
+	if (!t->trashing->has_place) /* It was removed from the bin. */
+		return false;
+	if (!is_own(t, t->trashing->o.dot.inc))
+		return false;
+	if (view_find(t->v, t->link.id, ret))
+		return false;
+	if (inode_equal(ret->id, t->link.id)) /* It is shown as itself, so any other one moves. */
+		return false;
+	return cells_dir(t->v, ret->id, &d) && !is_own(t, d.at.inc);
 }
 
-static void advance(struct op *op, const struct trashed *t, struct untrash *u)
+/* Examine the next entry below the trashed one. */
+static void find_work(struct op *op, const struct trashed *t, struct untrash *u)
 {
-	struct history_name was;
 	struct place_row p;
 	struct shown s;
 
-	if (u->phase == UNTRASH_FIND_WORK) {
-		if (!trash_walk_next(t->v, &u->walk, &p))
-			u->phase = UNTRASH_DONE;
-		else if (is_work(t, &p))
-			begin_find_home(t, u);
-		else if (p.type == TYPE_DIR)
-			trash_walk_enter(&u->walk, p.i);
-		if (u->phase == UNTRASH_DONE && pin_ok(op) && is_merged(t, &s))
-			move_entry(op, t, (struct place){s.at, {s.name, s.name_len}});
-	} else if (u->home_t == UINT64_MAX || !history_names_next(t->v, &u->walk.rows, &was)) {
-		if (!pin_ok(op) || trash_locate(t->v, u->home.parent, NULL) ||
-		    view_find(t->v, u->home.parent, &s))
-			s.id = INODE_ROOT;
-		if (pin_ok(op))
-			move_entry(op, t, (struct place){s.id, {u->home.name, u->home.name_len}});
+	if (!trash_walk_next(t->v, &u->walk, &p)) {
 		u->phase = UNTRASH_DONE;
-	} else if (inode_equal(was.inode, t->link.id)) {
-		offer_home(t->v, u, &(struct place){was.parent, {was.name, was.name_len}},
-			   was.until.t);
+		if (pin_ok(op) && is_merged(t, &s))
+			move_entry(op, t, (struct place){s.at, {s.name, s.name_len}});
+		return;
 	}
+	if (is_work(t, &p))
+		begin_find_home(t, u);
+	else if (p.type == TYPE_DIR)
+		trash_walk_enter(&u->walk, p.i);
+}
+
+static struct inode_id home_directory(struct view *v, const struct spot *home)
+{
+	struct shown dir;
+
+	if (trash_locate(v, home->parent, NULL)) /* It has been trashed too. */
+		return INODE_ROOT;
+	if (view_find(v, home->parent, &dir)) /* It has been removed. */
+		return INODE_ROOT;
+	return dir.id;
+}
+
+static void move_home(struct op *op, const struct trashed *t, const struct spot *home)
+{
+	if (!pin_ok(op))
+		return;
+	const struct place to = {home_directory(t->v, home), {home->name, home->name_len}};
+
+	if (pin_ok(op))
+		move_entry(op, t, to);
+}
+
+/* Examine the next name in the history, or move the entry if its home is known. */
+static void find_home(struct op *op, const struct trashed *t, struct untrash *u)
+{
+	struct history_name was;
+
+	assert(u->phase == UNTRASH_FIND_HOME); /* Unseen work has been found. */
+	if (u->is_home_final || !history_names_next(t->v, &u->walk.rows, &was)) {
+		move_home(op, t, &u->home);
+		u->phase = UNTRASH_DONE;
+		return;
+	}
+	if (!inode_equal(was.inode, t->link.id))
+		return;
+	if (was.until.t < u->home_t) /* The entry had a later location. */
+		return;
+	if (offer_home(t->v, u, &(struct place){was.parent, {was.name, was.name_len}}))
+		u->home_t = was.until.t;
 }
 
 enum err untrash_pass(struct view *v, const struct emitter *e, const struct unchanged_hooks *hooks,
@@ -250,8 +322,12 @@ enum err untrash_pass(struct view *v, const struct emitter *e, const struct unch
 		if (t.at.type != TYPE_DIR && is_work(&t, &t.at))
 			begin_find_home(&t, progress);
 	}
-	for (uint32_t k = 0; pin_ok(&op) && k < PASS_ROWS && progress->phase != UNTRASH_DONE; k++)
-		advance(&op, &t, progress);
+	for (uint32_t k = 0; pin_ok(&op) && k < PASS_ROWS && progress->phase != UNTRASH_DONE; k++) {
+		if (progress->phase == UNTRASH_FIND_WORK)
+			find_work(&op, &t, progress);
+		else
+			find_home(&op, &t, progress);
+	}
 	return op.bad;
 }
 
@@ -271,16 +347,20 @@ static void add_entry(struct view *v, struct inode_id id, struct ids *ret)
 			(void)rows_ids_add(v, ret, parts.at[k]);
 }
 
+static enum err find_changed(struct view *v, const struct change *c, struct shown *ret)
+{
+	if (c->kind == CHANGE_ENTRY)
+		return view_lookup(v, c->inode, (struct bytes){c->name, c->name_len}, ret);
+	return view_find(v, c->inode, ret);
+}
+
 enum err untrash_note(struct view *v, const struct change *c, struct ids *ret)
 {
 	struct inode_id entry;
 	struct shown s;
 
 	v->bad = ERR_OK;
-	if (!trash_may_exist(v) ||
-	    (c->kind == CHANGE_ENTRY
-		     ? view_lookup(v, c->inode, (struct bytes){c->name, c->name_len}, &s)
-		     : view_find(v, c->inode, &s)))
+	if (!trash_may_exist(v) || find_changed(v, c, &s))
 		return v->bad;
 	const enum trash_level level = trash_locate(v, s.at, &entry);
 

@@ -11,7 +11,8 @@ struct untrash { /* progress with one entry; zeroed at first */
 	enum { UNTRASH_START, UNTRASH_FIND_WORK, UNTRASH_FIND_HOME, UNTRASH_DONE } phase;
 	struct trash_walk walk;
 	struct spot home; /* the latest location outside the bins, as far as it is known */
-	uint64_t home_t;
+	uint64_t home_t; /* when the entry left it, if it comes from the history */
+	bool is_home_final; /* the registers name it, so the history is not searched */
 };
 
 /* Add the entries that a change may have given unseen work to *ret.  ERR_NOMEM, ERR_IO. */
