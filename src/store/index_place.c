@@ -58,8 +58,11 @@ static bool read_stub(const char *store, uint8_t ret[STUB_LEN])
 	auto_fd fd = open(aside_join(&path, store, "index/" DATA_FILE), O_RDONLY | O_CLOEXEC);
 	uint64_t size;
 
-	return fd >= 0 && !fdio_size(fd, &size) && size == STUB_LEN &&
-	       !fdio_read(fd, ret, STUB_LEN, 0);
+	if (fd < 0 || fdio_size(fd, &size))
+		return false;
+	if (size != STUB_LEN) /* The store has an index of its own (I3). */
+		return false;
+	return !fdio_read(fd, ret, STUB_LEN, 0);
 }
 
 static bool is_external(const char *store, char dir[PATHS_MAX])
@@ -89,18 +92,24 @@ static uint64_t usable_bytes(int dir)
 {
 	struct stat st;
 
-	return fstatat(dir, DATA_FILE, &st, 0) < 0 || st.st_mode & S_ISVTX ? 0
-									   : (uint64_t)st.st_size;
+	if (fstatat(dir, DATA_FILE, &st, 0) < 0)
+		return 0;
+	const bool is_outdated = st.st_mode & S_ISVTX;
+
+	return is_outdated ? 0 : (uint64_t)st.st_size;
 }
 
 static bool is_writable(int dir, uint64_t bytes)
 {
 	struct statvfs disk;
 
-	return fstatvfs(dir, &disk) == 0 &&
-	       (uint64_t)disk.f_bavail * disk.f_frsize >= bytes + INDEX_PLACE_SPARE &&
-	       !fdio_replace(dir, COPY_FILE, bytes_text("probe"), 0600) &&
-	       !unlinkat(dir, COPY_FILE, 0);
+	if (fstatvfs(dir, &disk) < 0)
+		return false;
+	if ((uint64_t)disk.f_bavail * disk.f_frsize < bytes + INDEX_PLACE_SPARE)
+		return false;
+	if (fdio_replace(dir, COPY_FILE, bytes_text("probe"), 0600)) /* read-only, or failing */
+		return false;
+	return unlinkat(dir, COPY_FILE, 0) == 0;
 }
 
 static enum err copy_index(int from, int to)
@@ -176,6 +185,7 @@ enum err index_place_accept(struct index_place *p, uint64_t next)
 {
 	uint8_t stub[STUB_LEN];
 
+	assert(p->stamp != 0 && next != 0); /* The store could not tell 0 from a missing stamp. */
 	if (p->is_confirmed && next == p->stamp)
 		return ERR_OK;
 	(void)encode_stub(stub, p->stamp, next);
@@ -213,7 +223,9 @@ enum err index_place_recall(const char *store)
 	if (e)
 		return e;
 	remove_files(lock); /* a later purge would not reach them */
-	if (is_external(store, dir) && (unlinkat(local, DATA_FILE, 0) < 0 || fsync(local) < 0))
+	if (!is_external(store, dir)) /* No stub is left. */
+		return ERR_OK;
+	if (unlinkat(local, DATA_FILE, 0) < 0 || fsync(local) < 0)
 		return report_sys("remove the index of", store); /* I3 */
 	return ERR_OK;
 }
@@ -222,21 +234,37 @@ enum err index_place_recall(const char *store)
 static bool move_out(struct index_place *p, int local)
 {
 	const uint64_t bytes = usable_bytes(local);
+	const bool has_stub = bytes == STUB_LEN;
 	uint8_t stub[STUB_LEN];
 
+	assert(p->stamp == 0); /* An index that the store accepts is never deleted here. */
 	p->stamp = index_place_new_stamp();
-	if ((unlinkat(p->lock_fd, DATA_FILE, 0) < 0 && errno != ENOENT) ||
-	    !is_writable(p->lock_fd, bytes))
+	if (unlinkat(p->lock_fd, DATA_FILE, 0) < 0 && errno != ENOENT)
+		return false;
+	if (!is_writable(p->lock_fd, bytes))
 		return false;
 	fdio_overwrite_in_place(p->lock_fd);
 	fdio_overwrite_in_place(local);
-	if (bytes == STUB_LEN)
+	if (has_stub) {
 		report(REPORT_WARN, "the index in %s does not match its store; rebuilding it",
 		       p->dir);
-	else if (bytes && (copy_index(local, p->lock_fd) || !stamp_file(p->dir, p->stamp)))
-		return false;
-	return bytes == STUB_LEN ||
-	       !fdio_replace(local, DATA_FILE, encode_stub(stub, p->stamp, p->stamp), 0600);
+		return true;
+	}
+	if (bytes > 0) { /* The stub replaces the index only after its copy is complete. */
+		if (copy_index(local, p->lock_fd))
+			return false;
+		if (!stamp_file(p->dir, p->stamp))
+			return false;
+	}
+	return !fdio_replace(local, DATA_FILE, encode_stub(stub, p->stamp, p->stamp), 0600);
+}
+
+/* Make the chosen directory ready for use.  Returns false if the index must stay in the store. */
+static bool prepare(struct index_place *p, int local)
+{
+	const bool is_accepted = p->stamp != 0;
+
+	return is_accepted ? is_writable(p->lock_fd, 0) : move_out(p, local);
 }
 
 struct index_place *index_place_open(const char *store)
@@ -252,7 +280,7 @@ struct index_place *index_place_open(const char *store)
 
 	place.lock_fd = lock_dir(place.dir);
 	place.stamp = accepted_stamp(store, place.dir, place.lock_fd);
-	if (p && (place.stamp ? is_writable(place.lock_fd, 0) : move_out(&place, local)))
+	if (p && prepare(&place, local))
 		place.stub_fd = openat(local, DATA_FILE, O_WRONLY | O_CLOEXEC);
 	if (place.stub_fd >= 0) {
 		*p = place;
