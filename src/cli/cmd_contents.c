@@ -2,6 +2,7 @@
 /* cmd_contents.c - the commands that decide which contents are on this device */
 #include "cli/contents/ignore_apply.h"
 #include "cli/contents/nearby.h"
+#include "cli/contents/wait_command.h"
 #include "cli/families.h"
 
 static struct nearby request_of(const struct call *call)
@@ -50,14 +51,14 @@ static enum exits run_copies(const struct call *call)
 
 static enum exits run_wait(const struct call *call)
 {
-	struct nearby request = request_of(call);
+	const struct wait_command request = {.path = command_arg(call, 0),
+					     .copies = command_value(call, "copies"),
+					     .timeout = command_value(call, "timeout"),
+					     .pushed = command_flag(call, "pushed"),
+					     .pulled = command_flag(call, "pulled"),
+					     .helper = command_flag(call, "helper")};
 
-	request.pushed = command_flag(call, "pushed");
-	request.pulled = command_flag(call, "pulled");
-	request.helper = command_flag(call, "helper");
-	request.copies = command_value(call, "copies");
-	request.timeout = command_value(call, "timeout");
-	return nearby_wait(&request);
+	return wait_command_run(&request);
 }
 
 static const struct command_option du_options[] = {

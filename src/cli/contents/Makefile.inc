@@ -4,4 +4,5 @@ libcli_a_SOURCES += \
 	src/cli/contents/nearby.c src/cli/contents/nearby.h \
 	src/cli/contents/ignore_apply.c src/cli/contents/ignore_apply.h \
 	src/cli/contents/claiming.c src/cli/contents/claiming.h \
+	src/cli/contents/wait_command.c src/cli/contents/wait_command.h \
 	src/cli/contents/list_files.c src/cli/contents/list_files.h

@@ -11,6 +11,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/space.c src/daemon/rpc/contents/space.h \
 	src/daemon/rpc/contents/deposit.c src/daemon/rpc/contents/deposit.h \
 	src/daemon/rpc/contents/uploads.c \
+	src/daemon/rpc/contents/pin_evict.c \
 	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \
 	src/daemon/rpc/contents/backlog_methods.c \
 	src/daemon/rpc/contents/ignore_methods.c src/daemon/rpc/contents/ignore_methods.h

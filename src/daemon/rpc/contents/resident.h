@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * resident.h - the daemon's side of what is here and what is elsewhere: pin, keep, evict, du, why,
- * scrub
+ * resident.h - the daemon's side of what is here and what is elsewhere: du, why, scrub
  *
  * No request takes much longer than a walk through the files that it is about: who wants to wait
  * asks again.  path: absolute, below a mount.  The fields of the answers are in peerfs-json(5).

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+/* wait_command.c - peerfs wait */
+#include "cli/contents/wait_command.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/client/uploading.h"
+#include "cli/client/waiting.h"
+#include "cli/contents/nearby.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+#include <stdlib.h>
+
+static enum exits wait_for_goals(const struct wait_command *a, const char *path, unsigned copies,
+				 uint64_t deadline_usec)
+{
+	const bool is_plain = !a->pushed && !a->pulled && !a->copies && !a->helper;
+	const struct {
+		bool wanted;
+		enum waiting_goal goal;
+		const char *unmet;
+	} goals[] = {
+		{a->pushed || is_plain, WAITING_PUSHED,
+		 "no other member has all of this device's changes yet"},
+		{a->pulled, WAITING_PULLED, "this device is not known to be up to date yet"},
+		{a->copies != NULL, WAITING_COPIES, "too few keepers have the contents yet"},
+		{a->helper, WAITING_HELPER, "no helper has the contents yet"},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(goals); k++) {
+		if (!goals[k].wanted)
+			continue;
+		const enum exits x = waiting_for(goals[k].goal, path, copies, deadline_usec);
+
+		if (x == EXIT_TIME)
+			return client_fail(x, "timed out: %s. Run: peerfs %s%s", goals[k].unmet,
+					   path ? "why " : "status",
+					   path ? output_quote(path) : "");
+		if (x)
+			return x;
+	}
+	if (is_plain)
+		uploading_finish(path, NULL, deadline_usec);
+	return EXIT_DONE;
+}
+
+/* A wait for all folders leaves out those that are not open. */
+static enum exits check_all_open(void)
+{
+	json_auto_t *status = NULL;
+	const enum exits x =
+		client_once(false, "status", json_pack("{s:b}", "quick", true), &status);
+
+	if (x || !json_array_size(json_object_get(status, "unopened")))
+		return x;
+	return client_fail(EXIT_FALSE,
+			   "cannot wait for a folder that is not open. Run: peerfs status");
+}
+
+enum exits wait_command_run(const struct wait_command *a)
+{
+	unsigned copies = 0;
+	uint64_t ms = 0;
+	const char *why;
+	enum exits x = a->copies ? nearby_parse_copies(a->copies, &copies) : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (a->timeout && !values_duration(a->timeout, VALUES_SECOND, &ms, &why))
+		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", a->timeout, why);
+	char *path = a->path ? client_entry(a->path, &x) : NULL;
+
+	if (a->path && !path)
+		return x;
+	x = wait_for_goals(a, path, copies, a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX);
+	if (!x && !path)
+		x = check_all_open();
+	free(path);
+	if (output_is_json() && (!x || x == EXIT_TIME || x == EXIT_FALSE)) {
+		json_t *o = json_pack("{s:b, s:b}", "done", !x, "pointless", x == EXIT_FALSE);
+
+		output_document(o);
+		json_decref(o);
+	}
+	return x;
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MIT
+/* pin_evict.c - the control method "hold", which serves pin, evict, fetch, keep and copies */
+#include "base/cleanup.h"
+#include "daemon/rpc/candidates.h"
+#include "daemon/rpc/contents/spot.h"
+#include "daemon/rpc/health/health.h"
+#include "daemon/rpc/method.h"
+
+#define REST_MS 5 /* between two tests of a wait */
+
+static enum exits refusal(const struct spot_of *p, const struct event *ev, enum err e,
+			  struct folders_say *say)
+{
+	if (health_require(p->f, say))
+		return exits_of(e);
+	if (e == ERR_REFUSED && ev->kind == EV_KEEP_HELPER)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot change what a helper keeps: only an admin of \"%s\" can "
+			"do that. On an admin, run: peerfs keep %s %s --helper DEVICE",
+			p->f->name, p->f->name, ev->hold.yes ? "all" : "none");
+	if (e == ERR_REFUSED)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			ev->kind == EV_COPIES
+				? "cannot set the number of copies: only an admin of \"%s\" can do "
+				  "that"
+				: "cannot keep files of \"%s\": other devices evict data because a "
+				  "keeper has it, so a keeper must be a writer or an admin. On a "
+				  "reader, use peerfs pin.",
+			p->f->name);
+	if (e == ERR_NODATA && ev->kind == EV_EVICT)
+		return folders_failed(say, EXIT_LAST_COPY,
+				      "cannot evict: no other device is a keeper of \"%s\". On "
+				      "another device with enough space, run: peerfs keep %s all",
+				      p->f->name, p->f->name);
+	if (e == ERR_FULL)
+		return folders_failed(
+			say, EXIT_FAILED,
+			"cannot record the change: the membership list of \"%s\" is full. Upgrade "
+			"peerfs on every device. If they are all up to date, renew this device's "
+			"share of the list on an admin: peerfs role DEVICE ROLE",
+			p->f->name);
+	return folders_failed(say, exits_of(e),
+			      "cannot change what \"%s\" stores on this device: %s", p->f->name,
+			      err_text(e));
+}
+
+struct hold_attempt {
+	struct host *host;
+	struct event *event;
+	enum err result;
+};
+
+/* An eviction has to wait for one that is in progress. */
+static bool try_hold(void *arg)
+{
+	struct hold_attempt *a = arg;
+
+	a->result = host_step(a->host, a->event);
+	return a->result != ERR_BUSY || a->event->kind != EV_EVICT;
+}
+
+/* EV_FETCH, EV_PIN, EV_KEEP, EV_COPIES or EV_EVICT, whose inode is filled in here. */
+static enum exits hold(struct asked *a, struct event *ev)
+{
+	struct node_holding h = {.pinned = false};
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
+
+	if (!p)
+		return x;
+	ev->hold.inode = spot_inode(p);
+	struct hold_attempt attempt = {.host = p->f->host, .event = ev};
+
+	(void)host_wait(
+		attempt.host,
+		(struct eventcount_limits){.timeout_ms = EVENTCOUNT_FOREVER, .rest_ms = REST_MS},
+		try_hold, &attempt);
+	host_lock(p->f->host);
+	node_holding(host_node(p->f->host), ev->hold.inode, &h);
+	host_unlock(p->f->host);
+	if (attempt.result)
+		x = refusal(p, ev, attempt.result, &a->say);
+	else if (ev->kind == EV_PIN && !ev->hold.yes && h.pinned)
+		x = folders_failed(
+			&a->say, EXIT_FALSE,
+			"%s is still pinned through a parent directory. Unpin that directory.",
+			a->path);
+	return x;
+}
+
+static enum exits keep_on_helper(const struct spot_of *p, const char *device, bool yes,
+				 struct folders_say *say)
+{
+	struct candidates found = {.argument = device};
+	const struct candidate *chosen = NULL;
+	const char *folder = p->f->name;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		candidates_add(&found, p->f, m, m->role == ROLE_HELPER);
+	const enum exits x = candidates_choose(&found, &chosen, say);
+
+	if (x)
+		return x;
+	if (!chosen)
+		return folders_failed(say, EXIT_NO_SUCH,
+				      "\"%s\" is not a helper of \"%s\". To list the members, run: "
+				      "peerfs devices",
+				      device, folder);
+	if (yes && chosen->member.is_first_release)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot make %s a keeper: its version of peerfs is too old. "
+				      "Upgrade it, and let it connect.",
+				      chosen->member.name);
+	struct event ev = {.kind = EV_KEEP_HELPER,
+			   .hold = {.helper = chosen->member.device, .yes = yes}};
+	const enum err e = host_step(p->f->host, &ev);
+
+	return e ? refusal(p, &ev, e, say) : EXIT_DONE;
+}
+
+/* Make a helper a keeper of the folder whose root is at path, or end that.  The device is named as
+ * candidates.h describes. */
+static enum exits keep_helper(struct asked *a, const char *device, bool yes)
+{
+	auto_free struct spot_of *p = NULL;
+	enum exits x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
+
+	if (p && !inode_equal(p->s.id, INODE_ROOT))
+		x = folders_failed(&a->say, EXIT_USAGE,
+				   "a helper cannot see paths, so it keeps the whole folder or "
+				   "nothing. Run: peerfs keep %s %s --helper DEVICE",
+				   p->f->name, yes ? "all" : "none");
+	else if (p)
+		x = keep_on_helper(p, device, yes, &a->say);
+	return x;
+}
+
+static enum exits on_hold(struct asked *a)
+{
+	static const struct {
+		const char *what;
+		enum event_kind kind;
+	} all[] = {{"fetch", EV_FETCH},
+		   {"pin", EV_PIN},
+		   {"keep", EV_KEEP},
+		   {"copies", EV_COPIES},
+		   {"evict", EV_EVICT}};
+	const char *device = method_text(a, "device"), *what = method_text(a, "what");
+	const json_int_t value = method_integer(a, "value");
+	struct event ev = {.hold = {.yes = value, .copies = (uint8_t)value, .bytes = UINT64_MAX}};
+
+	if (what && strcmp(what, "keep_helper") == 0)
+		return device ? keep_helper(a, device, value) : method_lacks(a, "device");
+	for (size_t k = 0; what && k < ARRAY_LEN(all); k++)
+		ev.kind = strcmp(what, all[k].what) == 0 ? all[k].kind : ev.kind;
+	if (!ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)
+		return method_lacks(a, !ev.kind ? "what" : "value");
+	return hold(a, &ev);
+}
+
+const struct method pin_evict_methods[] = {
+	{"hold", BY_PATH, on_hold, MAY_DESTROY},
+	{0},
+};
