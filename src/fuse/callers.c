@@ -8,6 +8,7 @@
 #include "fuse/callers.h"
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -18,7 +19,6 @@
 
 /*
  * Programs that read whole trees of contents that nobody asked for; peerfs.conf(5) has the list.
- * KDE's thumbnails are made by kioslave5, which also copies files for the user: it cannot be here.
  */
 static const char built_in[] =
 	"updatedb,updatedb.plocate,updatedb.mlocate,baloo_file,baloo_file_extractor,recollindex,"
@@ -118,12 +118,37 @@ static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 	return true;
 }
 
+/*
+ * Return true for KDE's thumbnailer.  It has the same name as the workers that copy files to
+ * servers, phones and the trash, which must be able to download.  Unlike them it connects to the
+ * display, for which Qt starts a thread.
+ */
+static bool is_kde_thumbnailer(const struct callers *c, const struct caller *who)
+{
+	char path[32];
+
+	if (!is_listed("kioslave5,kioworker", who->name))
+		return false;
+	(void)snprintf(path, sizeof(path), "/proc/%d/task", (int)who->pid);
+	auto_dirlist threads = dirlist_open(AT_FDCWD, path);
+
+	while (dirlist_next(&threads)) {
+		struct caller thread = {.pid = 0};
+
+		if (look_up(c, (pid_t)strtol(threads.name, NULL, 10), &thread) &&
+		    is_listed("QXcbEventQueue,WaylandEventThread", thread.name))
+			return true;
+	}
+	return false;
+}
+
 void callers_find(const struct callers *c, pid_t thread, struct caller *ret)
 {
 	*ret = (struct caller){.pid = 0};
 	/* Workers have names of their own: GLib's are "pool-...", GStreamer's "typefind:sink". */
 	if (look_up(c, thread, ret) && ret->pid != thread)
 		(void)look_up(c, ret->pid, ret);
+	ret->polite |= is_kde_thumbnailer(c, ret);
 }
 
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now)
