@@ -5,6 +5,7 @@ WEB_FILES = \
 	data/web/index.html \
 	data/web/actions.js \
 	data/web/api.js \
+	data/web/batch.js \
 	data/web/compare.js \
 	data/web/conflicts.js \
 	data/web/details.js \
@@ -15,6 +16,7 @@ WEB_FILES = \
 	data/web/exif.js \
 	data/web/files.js \
 	data/web/format.js \
+	data/web/formats.js \
 	data/web/invite.js \
 	data/web/login.js \
 	data/web/main.js \
@@ -26,6 +28,7 @@ WEB_FILES = \
 	data/web/recent.js \
 	data/web/residency.js \
 	data/web/route.js \
+	data/web/selection.js \
 	data/web/setup.js \
 	data/web/share.js \
 	data/web/space.js \

@@ -9,9 +9,6 @@ import { button, icon } from "./widgets.js";
 
 const notice = document.getElementById("notice");
 
-// The changes that the server accepts in the folder that the file browser shows.
-export const allowed = { uploads: false, edits: false, links: false };
-
 export function clearNotice() {
   patch(notice);
 }

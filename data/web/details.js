@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The dialog about one file or directory: its actions, who has it, and its versions.
 
-import { allowed, confirmAct } from "./actions.js";
+import { confirmAct } from "./actions.js";
 import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -11,7 +11,7 @@ import { openPreview } from "./preview.js";
 import { claimOf, copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
 import { shareButton, zipButton } from "./share.js";
 import { query } from "./store.js";
-import { deleteButton, renameButton } from "./tidy.js";
+import { deleteButton, moveButton, renameButton } from "./tidy.js";
 import { badge, button, failure, forScreenReaders, loading, muted, name, table } from "./widgets.js";
 
 const ROWS_MAX = 200;
@@ -39,9 +39,12 @@ function summary(entry, path) {
         .map((tag) => tag && el("span", {}, tag))),
     entry.type === "file" && isMounted(path) && holders(path),
     el("div", { class: "buttons" }, entry.type === "dir" && zipButton(path), shareButton(path, entry.type),
-      residencyButtons(entry, path), renameButton(path), deleteButton(path, entry)),
+      residencyButtons(entry, path), renameButton(path), moveButton([{ path }]), deleteButton([{ path, entry }])),
   ];
 }
+
+// A daemon before 0.5.0 does not say what is restorable.
+const offersRestore = (path, { restorable = true }) => path.folder.edits && restorable;
 
 function versionRow(version, path) {
   const when = time(version.time_ms, true);
@@ -51,7 +54,7 @@ function versionRow(version, path) {
       "The version that it replaces stays in the history.",
     verb: "Restore",
   }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });
-  const action = allowed.edits && !["current", "copy"].includes(version.state)
+  const action = offersRestore(path, version)
     ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
     : badge(version.state, version.state === "current" ? "good" : "");
   const open = () => openPreview(path, version,
@@ -77,7 +80,7 @@ export function removedRow(entry, dir) {
     cells: [
       button(name(entry.name), () => openDetails(path), { class: "link" }),
       time(entry.until_ms), name(entry.by),
-      allowed.edits && (entry.state !== "moved" || entry.trashed)
+      offersRestore(path, entry)
         ? button("Restore", restore, { class: "small", "aria-label": `Restore ${entry.name}` })
         : badge(entry.trashed ? "in the trash" : entry.state),
     ],

@@ -4,7 +4,7 @@
 import { act, confirmAct } from "./actions.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
-import { capital } from "./format.js";
+import { bytes, capital, count } from "./format.js";
 import { openInvite } from "./invite.js";
 import { connectionOf, deviceMap, lastSeenOf } from "./map.js";
 import { hex } from "./paths.js";
@@ -17,7 +17,7 @@ const ROLES = {
   admin: "also invites and revokes devices",
 };
 const COLUMNS = [
-  ["Device", "title"], ["Role"], ["Connection"], ["Last seen"],
+  ["Device", "title"], ["Role"], ["Copy"], ["Connection"], ["Last seen"],
   [forScreenReaders("Actions"), "actions"],
 ];
 
@@ -50,7 +50,16 @@ function actions(member) {
     button("Revoke", () => revoke(member), { class: "small danger", ...labelled("Revoke") }));
 }
 
-function row(member, isAdmin) {
+// Say what a keeper lacks, as the daemon has counted it.
+function lackOf(member, { lacking, lacking_known: isKnown } = {}) {
+  if (!member.keeper || !lacking) return undefined;
+  const lack = lacking.find(({ device }) => device === member.device);
+  if (lack) return el("span", { class: "lack" }, `Lacks ${bytes(lack.bytes)}`, muted(` (${count(lack.files, "file")})`));
+  if (member.silent) return muted("Not confirmed lately");
+  return muted(isKnown ? "Up to date" : "Checking…");
+}
+
+function row(member, folder, isAdmin) {
   const isFormer = member.role === "none";
   const isDevice = !isFormer && !member.sheet;
   return {
@@ -62,6 +71,7 @@ function row(member, isAdmin) {
         member.person && badge(["belongs to ", name(member.person)]),
         member.keeper && (member.silent ? badge("silent keeper", "warning") : badge("keeper", "good")),
       ],
+      folder.role !== "helper" && lackOf(member, folder.safety),
       isDevice ? connectionOf(member) : muted(member.sheet ? "A recovery key" : ""),
       !member.sheet && el("span", { class: "seen muted" }, lastSeenOf(member)),
       isAdmin && !member.self && !isFormer && actions(member),
@@ -88,6 +98,6 @@ export function devicesView({ overview, folder }) {
       self && deviceMap(self, others),
       !others.length && el("p", { class: "muted centred" }, "No other device shares this folder.")),
     el("section", { class: "card flush" },
-      table("devices", COLUMNS, members.map((member) => row(member, isAdmin)))),
+      table("devices", COLUMNS, members.map((member) => row(member, folder, isAdmin)))),
   ];
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The file browser. It asks for one page of a directory, or of a search, at a time.
 
-import { allowed } from "./actions.js";
 import { openDetails } from "./details.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -10,6 +9,7 @@ import { baseName, childOf, hex, isHidden, isPhotoOrVideo, kindOf, pathOf, rootO
 import { recentChanges, removedFiles } from "./recent.js";
 import { claimOf, copiesOf, sizeOf, whereOf } from "./residency.js";
 import { link } from "./route.js";
+import { isSelecting, selectButton, selectionBar, selector } from "./selection.js";
 import { linkList, shareButton, zipButton } from "./share.js";
 import { query, UNTIL_ACTION } from "./store.js";
 import { withSums } from "./sums.js";
@@ -38,7 +38,7 @@ const visible = (route, entries) => entries?.filter((entry) => route.hidden || !
 const skipOf = (route) => Math.max(0, Math.floor(route.skip) || 0);
 
 function breadcrumbs({ folder, route }, dir) {
-  const relative = { text: dir.text.slice(rootOf(folder).text.length), hex: route.dir ?? "" };
+  const relative = { text: dir.text.slice(dir.folder.root.text.length), hex: route.dir ?? "" };
   const steps = [{ text: folder.name, hex: "" }, ...stepsTo(relative)];
   return el("nav", { class: "crumbs", "aria-label": "Path" }, steps.map((step, i) => [
     i > 0 && muted("/"),
@@ -69,8 +69,8 @@ function toolbar(context, dir, uploadDir) {
       iconButton("more", "More actions", () => openMenu(route, dir, uploadDir))));
 }
 
-const tabs = (route) => el("nav", { class: "tabs", "aria-label": "Lists" }, LISTS.map(([list, title]) =>
-  (list !== "links" || allowed.links) &&
+const tabs = (route, { folder }) => el("nav", { class: "tabs", "aria-label": "Lists" }, LISTS.map(([list, title]) =>
+  (list !== "links" || folder.links) &&
   el("a", { href: linkTo(route, { list }), "aria-current": list === (route.list ?? "") && "page" }, title)));
 
 function sorter(route, sort) {
@@ -80,9 +80,10 @@ function sorter(route, sort) {
     SORTS[sort], isChosen && (route.down ? " ▾" : " ▴"));
 }
 
-function opener(entry, { folder, route }, path, label) {
+function opener(entry, { route, selectable }, path, label) {
+  if (selectable) return selector(entry, selectable, label);
   if (entry.type === "file") return button(label, () => openViewer(entry, skipOf(route)), { class: "link opener" });
-  const dir = path.hex.slice(rootOf(folder).hex.length);
+  const dir = path.hex.slice(path.folder.root.hex.length);
   return el("a", { class: "opener", href: entry.type === "dir" && linkTo(route, { dir, layout: "" }) }, label);
 }
 
@@ -91,9 +92,10 @@ const detailsButton = (entry, path) => iconButton("more", `Details of ${entry.na
 function tile(entry, context, dir) {
   const path = childOf(dir, entry), kind = kindOf(entry);
   return el("li", { "data-key": path.hex, title: entry.name },
-    opener(entry, context, path, [icon(kind), name(baseName(entry.name)), kind === "image" && thumbnail(path, entry)]),
+    opener(entry, context, path, [icon(kind), name(baseName(entry.name)),
+      kind === "image" && thumbnail(path, entry, !context.overview.files_only && entry.local >= entry.size)]),
     entry.conflict_copy && badge("conflict", "warning"),
-    entry.type !== "file" && detailsButton(entry, path));
+    entry.type !== "file" && !context.selectable && detailsButton(entry, path));
 }
 
 // After a search, the name of an entry is its path in the folder.
@@ -112,7 +114,7 @@ function row(entry, context, dir) {
       sizeOf(entry),
       muted(time(entry.modified_ms)),
       ...context.overview.files_only ? [] : [whereOf(entry), copiesOf(entry)],
-      detailsButton(entry, path),
+      !context.selectable && detailsButton(entry, path),
     ],
   };
 }
@@ -126,11 +128,13 @@ function entryList(context, dir, entries) {
   const other = isGrid ? "rows" : "grid";
   const columns = [["Name", "title"], ["Size", "number"], ["Modified"],
     ...filesOnly ? [] : [["On this device"], ["Copies"]], [forScreenReaders("Actions"), "actions"]];
+  const shown = { ...context, selectable: isSelecting(dir) && entries };
   return [
-    el("div", { class: "arrange" }, !route.search && [muted("Sort by"), Object.keys(SORTS).map((sort) => sorter(route, sort))],
+    shown.selectable ? selectionBar(dir, entries) : el("div", { class: "arrange" },
+      !route.search && [muted("Sort by"), Object.keys(SORTS).map((sort) => sorter(route, sort)), selectButton(dir)],
       iconButton(other, `Show as ${other}`, () => location.replace(sameList(route, { layout: other, skip: route.skip })))),
-    isGrid ? grid(entries.map((entry) => tile(entry, context, dir)))
-      : table("files", columns, withSums(entries, dir).map((entry) => row(entry, context, dir))),
+    isGrid ? grid(entries.map((entry) => tile(entry, shown, dir)), [dir.hex, route.search, skipOf(route)].join())
+      : table("files", columns, withSums(entries, dir).map((entry) => row(entry, shown, dir))),
   ];
 }
 
@@ -205,12 +209,12 @@ function directory(context, root) {
   }
   const answer = pageAt(skipOf(route));
   if (answer || last?.path !== path) last = { path, answer };
-  const dir = last.answer?.path ? pathOf(last.answer, "path") : { text: root.text, hex: path };
+  const dir = { ...root, ...last.answer?.path ? pathOf(last.answer, "path") : { hex: path } };
   drawViewer(route, dir, pageAt);
   return {
     dir,
     body: [listing(context, dir, last.answer, empty("dir", "This directory is empty")), !answer && last.answer && loading()],
-    uploadDir: allowed.uploads && hex(folder.name) + (route.dir ?? ""),
+    uploadDir: root.folder.uploads && hex(folder.name) + (route.dir ?? ""),
   };
 }
 
@@ -226,14 +230,12 @@ function chosenList(context, root) {
 export function filesView(context) {
   const { overview, folder } = context;
   if (folder.role === "helper") return notMounted(folder);
-  const local = { uploads: folder.role !== "reader", edits: folder.role !== "reader" };
-  for (const key of Object.keys(allowed)) allowed[key] = Boolean((overview.files_only ? overview : local)[key]);
-  const root = rootOf(folder);
+  const root = rootOf(folder, folder.allowed ?? overview);
   const { dir = root, body, uploadDir } = chosenList(context, root);
   const ondrop = (event) => {
     event.preventDefault();
     if (uploadDir) uploadDropped(uploadDir, event.dataTransfer);
   };
   return el("section", { class: "card flush browser", ondrop, ondragover: (event) => event.preventDefault() },
-    toolbar(context, dir, uploadDir), tabs(context.route), body);
+    toolbar(context, dir, uploadDir), tabs(context.route, root), body);
 }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MIT
-// A path is {text, hex}: what the page shows, and the bytes by which the server knows it.
+// A path is {text, hex}: what the page shows, and the bytes by which the server knows it. In the
+// file browser it also has its "folder": the name, the root, and the changes that are allowed.
 
 const SLASH = "2f";
+// The icons of files that the server gives no media type.
 const KINDS = {
-  image: /\.(jpe?g|png|gif|webp|avif|heic|bmp|svg)$/i,
-  video: /\.(mp4|m4v|mov|webm|mkv|ogv|avi)$/i,
-  audio: /\.(mp3|m4a|aac|og[ga]|opus|flac|wav)$/i,
-  pdf: /\.pdf$/i,
   text: /\.(txt|md|rtf|odt|docx?|pages|epub)$/i,
   sheet: /\.(csv|ods|xlsx?|numbers)$/i,
   archive: /\.(zip|tar|t?gz|xz|bz2|zst|7z|rar)$/i,
@@ -19,14 +17,16 @@ export const hex = (text) =>
 export const pathOf = (object, key) => ({ text: object[key], hex: object[`${key}_hex`] });
 
 // The daemon also knows a folder by its name, which works without a mount.
-export const rootOf = (folder) =>
-  (folder.mount ? pathOf(folder, "mount") : { text: folder.name, hex: hex(folder.name) });
+export function rootOf(folder, { uploads, edits, links }) {
+  const root = folder.mount ? pathOf(folder, "mount") : { text: folder.name, hex: hex(folder.name) };
+  return { ...root, folder: { name: folder.name, root, uploads, edits, links } };
+}
 
 // Only the local page has absolute paths, and only those can be pinned.
 export const isMounted = (path) => path.hex.startsWith(SLASH);
 
 export const childOf = (dir, entry) =>
-  ({ text: `${dir.text}/${entry.name}`, hex: dir.hex + SLASH + entry.name_hex });
+  ({ ...dir, text: `${dir.text}/${entry.name}`, hex: dir.hex + SLASH + entry.name_hex });
 
 export const baseName = (text) => text.slice(text.lastIndexOf("/") + 1);
 
@@ -48,7 +48,10 @@ export function splitPath(path) {
 
 export const isHidden = (relative) => /(^|\/)\./.test(relative);
 
-export const kindOf = ({ type, name }) =>
-  (type === "file" && Object.keys(KINDS).find((kind) => KINDS[kind].test(name))) || type;
+export function kindOf({ type, name, media_type: mediaType }) {
+  if (type !== "file") return type;
+  return mediaType?.match(/^(image|video|audio)|pdf$/)?.[0] ??
+    Object.keys(KINDS).find((kind) => KINDS[kind].test(name)) ?? type;
+}
 
 export const isPhotoOrVideo = (entry) => ["image", "video"].includes(kindOf(entry));

@@ -4,6 +4,7 @@
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes } from "./format.js";
+import { canShow } from "./formats.js";
 import { baseName } from "./paths.js";
 import { query, redraw } from "./store.js";
 import { failure, loading, muted, name } from "./widgets.js";
@@ -62,6 +63,8 @@ export function contents(file, title) {
     file.isLoaded = true;
     redraw();
   };
+  const isSupported = tagOf(file) !== "img" || canShow(file.media_type);
+  if (!isSupported) return isSupported === false ? noPreview() : loading();
   if (tagOf(file) === "img") return el("img", { ...shared, alt: title, onload, onerror });
   if (tagOf(file)) return el(tagOf(file), { ...shared, controls: true, playsinline: true, onerror });
   if (file.media_type !== "application/pdf") return text(file);

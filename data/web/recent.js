@@ -16,7 +16,7 @@ const incomplete = (command) =>
   el("p", { class: "muted centred" }, `The list is incomplete. For one directory, run: peerfs ${command} DIR`);
 
 function changeRow(change, root) {
-  const path = pathOf(change, change.to ? "to" : "path");
+  const path = { ...root, ...pathOf(change, change.to ? "to" : "path") };
   const relative = (text) => name(text.slice(root.text.length + 1));
   return {
     key: `${path.hex} ${change.time_ms}`,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Zip downloads, and links for people who have no password.
 
-import { allowed, confirmAct, showNotice } from "./actions.js";
+import { confirmAct, showNotice } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -17,12 +17,15 @@ const SCOPES = {
     "Files that are added later are shared too. Hidden and ignored files are left out.",
 };
 
-export const zipButton = (dir) => button("Download as zip", async () => {
+// operation is "file" or "zip".
+export async function download(operation, parameters) {
   closeDialog();
-  const { url, error } = await call("zip", { path_hex: dir.hex });
+  const { url, error } = await call(operation, parameters);
   if (error) showNotice("error", "Download: failed", [error]);
   else el("a", { href: url, download: true }).click();
-});
+}
+
+export const zipButton = (dir) => button("Download as zip", () => download("zip", { path_hex: dir.hex }));
 
 // Show a link, or first the form that creates it.
 function openLink(path, type, link) {
@@ -46,7 +49,8 @@ function openLink(path, type, link) {
   });
 }
 
-export const shareButton = (path, type) => allowed.links && SCOPES[type] && button("Share", () => openLink(path, type));
+export const shareButton = (path, type) =>
+  path.folder.links && SCOPES[type] && button("Share", () => openLink(path, type));
 
 function row(link) {
   const revoke = () => confirmAct({

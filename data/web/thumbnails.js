@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: MIT
 // Load the thumbnails that are on the screen, a few at a time.
 //
-// A picture without an embedded thumbnail has to be downloaded whole. Those downloads share an
-// allowance, which the user can lift.
+// A picture without an embedded thumbnail has to be downloaded whole. If that uses the network, each
+// screenful of an album has an allowance, which the user can lift for that album.
 
 import { call } from "./api.js";
 import { el } from "./dom.js";
 import { findThumbnail } from "./exif.js";
+import { canShow } from "./formats.js";
 import { redraw } from "./store.js";
 import { button, muted } from "./widgets.js";
 
 const SIDE = 240; // pixels
 const MARGIN = 150; // pixels beyond the screen
 const READ_BYTES = 16 << 10, HEADER_MAX = 256 << 10;
+const SCREEN_BYTES = 2 << 20;
+const LOCAL_BYTES_MAX = 64 << 20; // of one picture that is on this computer
 const LOADS_MAX = 3, CACHED_MAX = 300;
 const RETRY_MS = 10000, TIMEOUT_MS = 60000;
 // The matrix that turns a picture upright, for each Exif orientation from 1 to 8.
@@ -21,11 +24,19 @@ const UPRIGHT = [[1, 0, 0, 1], [-1, 0, 0, 1], [-1, 0, 0, -1], [1, 0, 0, -1],
 
 const cache = new Map(); // the least recently shown is first
 let loads = 0;
-let allowance = 2 << 20;
+let album = {}; // {key, allowance, screens: the bytes that each has spent}
+
+const decode = (blob) => createImageBitmap(blob).catch(() => undefined);
+
+// Only an <img> can decode SVG.
+function decodeDrawing(src) {
+  const image = el("img", { src });
+  return image.decode().then(() => createImageBitmap(image,
+    { resizeWidth: SIDE, resizeHeight: Math.min(4 * SIDE, Math.ceil((SIDE * image.height) / image.width)) })).catch(() => undefined);
+}
 
 // Crop to a square, without the black bars that pad the thumbnail of a wide photo.
-async function square(blob, { orientation = 1, aspect = 1 }) {
-  const image = await createImageBitmap(blob).catch(() => undefined);
+function square(image, { orientation = 1, aspect = 1 }) {
   if (!image) return undefined;
   const { width, height } = image;
   const side = Math.min(width, height, Math.max(width, height) / aspect);
@@ -37,8 +48,15 @@ async function square(blob, { orientation = 1, aspect = 1 }) {
   return pen.canvas;
 }
 
+// Return a function that takes bytes from the allowance of a screenful, or returns false.
+const spenderFor = (from, screen) => (bytes) => {
+  const total = (from.screens[screen] ?? 0) + bytes;
+  if (total <= from.allowance) from.screens[screen] = total;
+  return total <= from.allowance;
+};
+
 // Return {canvas}, which is undefined if the browser cannot decode the file, or {isTooLarge}.
-async function download(path) {
+async function download({ path, isLocal }, spend) {
   const file = await call("file", { path_hex: path.hex });
   if (file.error) throw new Error(file.error);
   let start = new Blob(), found = file.media_type === "image/jpeg" ? { needs: 1 } : {};
@@ -52,19 +70,20 @@ async function download(path) {
     await readTo(Math.max(found.needs, start.size + READ_BYTES));
     found = findThumbnail(new Uint8Array(await start.arrayBuffer()));
   }
-  const canvas = found.jpeg && await square(new Blob([found.jpeg]), found);
+  const canvas = found.jpeg && square(await decode(new Blob([found.jpeg])), found);
   if (canvas) return { canvas };
-  if (file.size - start.size > allowance) return { isTooLarge: true };
-  allowance -= file.size - start.size;
+  const isFree = isLocal && file.size <= LOCAL_BYTES_MAX;
+  if (!isFree && !spend(file.size - start.size)) return { isTooLarge: true };
+  if (file.media_type === "image/svg+xml") return { canvas: square(await decodeDrawing(file.url), {}) };
   if (start.size < file.size) await readTo(file.size);
-  return { canvas: await square(start, {}) };
+  return { canvas: square(await decode(start), {}) };
 }
 
-async function load(item) {
+async function load(item, spend) {
   item.isRequested = true;
   loads++;
   try {
-    Object.assign(item, await download(item.path));
+    Object.assign(item, await download(item, spend));
   } catch {
     setTimeout(() => {
       item.isRequested = false;
@@ -82,15 +101,23 @@ function fillScreen() {
     if (item.canvas) frame.append(item.canvas);
     if (item.isRequested || loads >= LOADS_MAX) continue;
     const { top, bottom } = frame.getBoundingClientRect();
-    if (bottom > -MARGIN && top < innerHeight + MARGIN) load(item);
+    if (bottom <= -MARGIN || top >= innerHeight + MARGIN) continue;
+    load(item, spenderFor(album, Math.floor((scrollY + top) / innerHeight)));
   }
+}
+
+function retry(item) {
+  if (item.isTooLarge) Object.assign(item, { isTooLarge: false, isRequested: false });
 }
 
 const keyOf = (path, entry) => [path.hex, entry.size, entry.modified_ms, entry.stamp].join();
 
-// Return an element that will receive the thumbnail of a file.
-export function thumbnail(path, entry) {
+// Return an element that will receive the thumbnail of a file. With isLocal, it needs no network.
+export function thumbnail(path, entry, isLocal) {
+  if (!canShow(entry.media_type)) return undefined;
   const key = keyOf(path, entry), item = cache.get(key) ?? { path };
+  if (isLocal && !item.isLocal) retry(item);
+  item.isLocal = isLocal;
   cache.delete(key);
   cache.set(key, item);
   if (cache.size > CACHED_MAX) cache.delete(cache.keys().next().value);
@@ -98,13 +125,14 @@ export function thumbnail(path, entry) {
 }
 
 function liftAllowance() {
-  allowance = Infinity;
-  for (const [key, item] of cache) if (item.isTooLarge) cache.delete(key);
+  album.allowance = Infinity;
+  cache.forEach(retry);
   redraw();
 }
 
-// Make a grid of tiles, and start to load their thumbnails.
-export function grid(tiles) {
+// Make a grid of tiles, and start to load their thumbnails. key identifies the album.
+export function grid(tiles, key) {
+  if (album.key !== key) album = { key, allowance: SCREEN_BYTES, screens: [] };
   const list = el("ul", { class: "tiles" }, tiles);
   const isIncomplete = [...list.querySelectorAll(".thumbnail")].some(({ dataset }) => cache.get(dataset.key).isTooLarge);
   queueMicrotask(fillScreen);

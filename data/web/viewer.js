@@ -58,7 +58,7 @@ function view(dir, { current, previous, next }) {
     el("div", { class: "viewer-foot" },
       iconButton("previous", "Previous", () => stepTo(previous), { "aria-disabled": String(!previous) }),
       el("div", { class: "buttons" }, downloadButtons(file), shareButton(path, current.type),
-        deleteButton(path, current), button("Details", () => openDetails(path, current))),
+        deleteButton([{ path, entry: current }]), button("Details", () => openDetails(path, current))),
       iconButton("next", "Next", () => stepTo(next), { "aria-disabled": String(!next) })),
   ];
 }

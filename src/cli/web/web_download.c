@@ -4,7 +4,8 @@
  *
  * A link is /file/SIGNATURE/INODE/VERSION/HEX-PATH/NAME.  INODE is 0.0 for the current file.
  * VERSION then marks the contents that the link was made for, and only judges ranges. The bytes
- * come from the daemon, so no path from a request reaches the file system.
+ * come from the daemon, so no path from a request reaches the file system.  For a zip, INODE is
+ * "zip", and VERSION is 0.0.  A selection (web_zip.h) may then precede NAME.
  *
  * A file never becomes a document in the page's origin.  It is an attachment in a sandbox, and has
  * a type only if it is a picture, audio or video.  A PDF is the exception, because browsers do not
@@ -30,7 +31,7 @@ struct download {
 
 static _Atomic unsigned downloads;
 
-static const char *type_of(const char *name)
+const char *web_download_type(const char *name)
 {
 	static const char *const types[][2] = {
 		{".jpg", "image/jpeg"},    {".jpeg", "image/jpeg"},
@@ -44,7 +45,8 @@ static const char *type_of(const char *name)
 		{".wav", "audio/wav"},     {".mp4", "video/mp4"},
 		{".m4v", "video/mp4"},     {".mov", "video/quicktime"},
 		{".webm", "video/webm"},   {".mkv", "video/x-matroska"},
-		{".ogv", "video/ogg"},     {".pdf", PDF}};
+		{".ogv", "video/ogg"},     {".avi", "video/x-msvideo"},
+		{".heif", "image/heif"},   {".pdf", PDF}};
 	const char *extension = strrchr(name, '.');
 
 	for (size_t i = 0; extension && i < ARRAY_LEN(types); i++)
@@ -66,13 +68,14 @@ static json_t *make_link(const struct web_backend *backend, const struct web_acc
 			 const json_t *parameters, const char *inode, const char *version)
 {
 	auto_free char *path = web_text_from_hex(json_object_get(parameters, "path_hex"));
+	const char *selection = field_text(parameters, "selection");
 	auto_wr name = {0};
 
 	http_syntax_file_name(path ? basename(path) : "", &name);
-	json_auto_t *rest =
-		json_sprintf("/%s/%s/%s/%s%s", inode, version, field_text(parameters, "path_hex"),
-			     name.bad ? "" : (const char *)name.at,
-			     strcmp(inode, WEB_DOWNLOAD_ZIP) == 0 ? ".zip" : "");
+	json_auto_t *rest = json_sprintf(
+		"/%s/%s/%s/%s%s%s%s", inode, version, field_text(parameters, "path_hex"), selection,
+		selection[0] ? "/" : "", name.bad ? "" : (const char *)name.at,
+		strcmp(inode, WEB_DOWNLOAD_ZIP) == 0 ? ".zip" : "");
 
 	return rest && path ? web_access_sign_link(backend, access, json_string_value(rest))
 			    : web_backend_error(EXIT_USAGE, "the path is invalid");
@@ -92,8 +95,28 @@ json_t *web_download_link(const struct web_backend *backend, const struct web_ac
 		field_text(info, json_object_get(info, "stamp") ? "stamp" : "version");
 
 	(void)json_object_update_new(info, make_link(backend, access, parameters, inode, version));
-	field_set_text(info, "media_type", type_of(field_text(info, "url")));
+	field_set_text(info, "media_type", web_download_type(field_text(info, "url")));
 	return info;
+}
+
+/* This lists the archive once, because a browser does not show why a download has failed. */
+static json_t *link_selection(const struct web_backend *backend, const struct web_access *access,
+			      json_t *parameters)
+{
+	auto_free char *path = web_text_from_hex(json_object_get(parameters, "path_hex"));
+	json_auto_t *selection = web_zip_selection(json_object_get(parameters, "names_hex"));
+	struct http_source zip = {0};
+
+	if (!path || json_object_set(parameters, "selection", selection) < 0)
+		return web_backend_error(EXIT_USAGE,
+					 "select 1 to %d entries, or download the whole directory",
+					 WEB_ZIP_SELECTION_MAX);
+	json_t *failure = web_zip_open(backend, path, json_string_value(selection), false, &zip);
+
+	if (!zip.close)
+		return failure;
+	zip.close(zip.arg);
+	return make_link(backend, access, parameters, WEB_DOWNLOAD_ZIP, NO_VERSION);
 }
 
 json_t *web_download_zip_link(const struct web_backend *backend, const struct web_access *access,
@@ -101,6 +124,8 @@ json_t *web_download_zip_link(const struct web_backend *backend, const struct we
 {
 	json_auto_t *info = web_backend_ask(backend, "file_info", json_incref(parameters));
 
+	if (field_is(info, "type", "dir") && json_object_get(parameters, "names_hex"))
+		return link_selection(backend, access, parameters);
 	if (field_is(info, "type", "dir"))
 		return make_link(backend, access, parameters, WEB_DOWNLOAD_ZIP, NO_VERSION);
 	return json_object_get(info, "error")
@@ -116,8 +141,18 @@ json_t *web_download_parse(const char *path)
 	if (sscanf(path, WEB_ACCESS_FILE "%*[^/]/%39[^/]/%39[^/]/%n", inode, version, &end) != 2 ||
 	    !end)
 		return NULL;
-	return json_pack("{s:s, s:s, s:s%}", "inode", inode, "version", version, "path_hex",
-			 path + end, strcspn(path + end, "/"));
+	const char *hex = path + end, *hex_end = hex + strcspn(hex, "/");
+	const char *last_slash = strrchr(path, '/'); /* The signature ends there. */
+	json_t *link = json_pack("{s:s, s:s, s:s%}", "inode", inode, "version", version, "path_hex",
+				 hex, (size_t)(hex_end - hex));
+
+	if (last_slash <= hex_end)
+		return link;
+	if (json_object_set_new(link, "selection",
+				json_stringn(hex_end + 1, (size_t)(last_slash - hex_end - 1))) == 0)
+		return link;
+	json_decref(link);
+	return NULL;
 }
 
 static ssize_t read_body(void *download, uint64_t position, char *to, size_t size)
@@ -168,7 +203,7 @@ static void describe(struct http_reply *reply, const char *path, bool is_zip)
 {
 	struct wr name = {0};
 
-	reply->type = is_zip ? "application/zip" : type_of(path);
+	reply->type = is_zip ? "application/zip" : web_download_type(path);
 	const bool is_pdf = strcmp(reply->type, PDF) == 0;
 
 	http_syntax_file_name(basename(path), &name);
@@ -235,9 +270,11 @@ static struct http_reply reply_with_file(struct download *d, const struct http_r
 	return reply;
 }
 
-static struct http_reply reply_with_zip(struct download *d, const char *path, bool hides_dots)
+static struct http_reply reply_with_zip(struct download *d, const char *path, const char *selection,
+					bool hides_dots)
 {
-	json_auto_t *failure = web_zip_open(&d->reader.backend, path, hides_dots, &d->zip);
+	json_auto_t *failure =
+		web_zip_open(&d->reader.backend, path, selection, hides_dots, &d->zip);
 
 	return d->zip.read
 		       ? (struct http_reply){.status = 200,
@@ -268,7 +305,7 @@ struct http_reply web_download_reply(const struct web_backend *backend,
 	if (++downloads > (is_outsider ? DOWNLOADS_MAX * 2 / 3 : DOWNLOADS_MAX))
 		reply = http_text(503, "too many downloads at once. Try again later.");
 	else
-		reply = is_zip ? reply_with_zip(d, path, is_outsider)
+		reply = is_zip ? reply_with_zip(d, path, field_text(link, "selection"), is_outsider)
 			       : reply_with_file(d, request, link);
 	if (!reply.source.read) {
 		close_body(d);

@@ -9,11 +9,14 @@
 #define WEB_DOWNLOAD_CURRENT "0.0" /* values of "inode" in a link */
 #define WEB_DOWNLOAD_ZIP "zip"
 
+/* Return the media type that a file of this name is served with. */
+const char *web_download_type(const char *name);
+
 /* Answer "file_info" with the file's "media_type", and its signed, relative "url". */
 json_t *web_download_link(const struct web_backend *backend, const struct web_access *access,
 			  json_t *parameters);
 
-/* Do the same for the zip of a directory. */
+/* Do the same for the zip of a directory, or of its entries in "names_hex". */
 json_t *web_download_zip_link(const struct web_backend *backend, const struct web_access *access,
 			      json_t *parameters);
 

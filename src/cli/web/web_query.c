@@ -38,12 +38,45 @@ static json_t *forward(const struct asking *q)
 	return web_backend_ask(q->backend, q->name, json_incref(q->parameters));
 }
 
+/* Forward a request for entries, and add the media type of each file. */
+static json_t *listing(const struct asking *q)
+{
+	json_t *answer = forward(q), *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "entries"), i, entry)
+	{
+		if (field_is(entry, "type", "file"))
+			field_set_text(entry, "media_type",
+				       web_download_type(field_text(entry, "name")));
+	}
+	return answer;
+}
+
+/* Say for each folder which changes it accepts, as the listener does for all its folders. */
+static json_t *local_overview(const struct asking *q)
+{
+	json_t *answer = web_overview_get(q->backend, field_flag(q->parameters, "first_paint"));
+	json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		const bool may_write =
+			field_is(folder, "role", "writer") || field_is(folder, "role", "admin");
+
+		field_set(folder, "allowed",
+			  json_pack("{s:b, s:b}", "uploads", may_write, "edits", may_write));
+	}
+	return answer;
+}
+
 static json_t *overview(const struct asking *q)
 {
 	const struct web_access_share *share = q->access->share;
 
 	if (!share)
-		return web_overview_get(q->backend, field_flag(q->parameters, "first_paint"));
+		return local_overview(q);
 	json_t *folders = json_array();
 
 	for (int i = 0; i < share->count; i++)
@@ -118,13 +151,13 @@ static const struct query queries[] = {
 	{"conflicts", conflicts, LOCAL, {"folder", "skip"}},
 	{"contents", contents, LOCAL, {"path_hex", "inode", "version"}},
 	{"job", job, LOCAL, {"job", "answer", "cancel"}},
-	{"list_sorted", forward, BY_PATH, {"path_hex", "sort", "descending", "skip", "hide_dots"}},
+	{"list_sorted", listing, BY_PATH, {"path_hex", "sort", "descending", "skip", "hide_dots"}},
 	{"list_entry", forward, BY_PATH, {"path_hex"}},
-	{"search", forward, BY_PATH, {"path_hex", "words", "after_hex", "hide_dots"}},
+	{"search", listing, BY_PATH, {"path_hex", "words", "after_hex", "hide_dots"}},
 	{"versions", forward, BY_PATH, {"path_hex", "below", "hide_dots"}},
 	{"changes", forward, BY_PATH, {"path_hex", "since_ms"}},
 	{"file", file, BY_PATH, {"path_hex", "inode", "version"}},
-	{"zip", zip, BY_PATH, {"path_hex"}},
+	{"zip", zip, BY_PATH, {"path_hex", "names_hex"}},
 	{"upload_check", forward, BY_PATH, {"path_hex", "size", "parents", "keep_both"}},
 	{"mkdir", forward, BY_PATH, {"path_hex", "parents"}},
 	{"rename", forward, BY_PATH, {"path_hex", "to_hex"}},

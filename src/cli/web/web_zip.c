@@ -9,13 +9,16 @@
 #include "cli/web/web_zip.h"
 #include "base/cleanup.h"
 #include "base/escape.h"
+#include "base/hash.h"
 #include "base/ids.h"
 #include "base/room.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
+#include <inttypes.h>
 #include <pthread.h>
 #include <sys/stat.h>
 
+#define DIGEST_LEN 16 /* characters for each name of a selection */
 #define FLAGS 0x0808 /* names are UTF-8, and the checksum follows the contents */
 #define VERSION_PLAIN 20
 #define VERSION_ZIP64 45
@@ -227,6 +230,42 @@ static void close_zip(void *zip)
 	free(z);
 }
 
+/* ---- selections: a digest of each name, because the names could be too long for a link ---- */
+
+static void digest_name(const char *name, char ret[DIGEST_LEN + 1])
+{
+	(void)snprintf(ret, DIGEST_LEN + 1, "%016" PRIx64, hash_xxh(bytes_text(name), 0));
+}
+
+json_t *web_zip_selection(const json_t *names)
+{
+	auto_wr text = {0};
+
+	if (!json_array_size(names) || json_array_size(names) > WEB_ZIP_SELECTION_MAX)
+		return NULL;
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		auto_free char *name = web_text_from_hex(json_array_get(names, i));
+		char digest[DIGEST_LEN + 1];
+
+		if (!name)
+			return NULL;
+		digest_name(name, digest);
+		wr_raw(&text, digest, DIGEST_LEN);
+	}
+	return text.bad ? NULL : json_stringn((const char *)text.at, text.len);
+}
+
+static bool is_selected(const char *selection, const json_t *listed)
+{
+	if (!selection[0])
+		return true;
+	auto_free char *raw = web_text_from_hex(json_object_get(listed, "name_hex"));
+	char digest[DIGEST_LEN + 1];
+
+	digest_name(raw ? raw : field_text(listed, "name"), digest);
+	return strstr(selection, digest) != NULL;
+}
+
 /* ---- listing; these return NULL or the failure ---- */
 
 static json_t *add_entry(struct zip *z, const char *path, json_t *listed)
@@ -268,7 +307,7 @@ static json_t *add_child(struct zip *z, const char *dir, json_t *listed)
 	return failure;
 }
 
-static json_t *add_directory(struct zip *z, const char *dir, bool hides_dots)
+static json_t *add_directory(struct zip *z, const char *dir, const char *selection, bool hides_dots)
 {
 	json_auto_t *page = NULL;
 	json_t *listed = NULL, *failure = NULL;
@@ -290,6 +329,8 @@ static json_t *add_directory(struct zip *z, const char *dir, bool hides_dots)
 							 : field_text(page, "error"));
 		for (size_t i = 0; !failure && i < json_array_size(entries); i++) {
 			listed = json_array_get(entries, i);
+			if (!is_selected(selection, listed))
+				continue;
 			if ((field_is(listed, "type", "file") || field_is(listed, "type", "dir")) &&
 			    !(hides_dots && field_text(listed, "name")[0] == '.'))
 				failure = add_child(z, dir, listed);
@@ -298,8 +339,8 @@ static json_t *add_directory(struct zip *z, const char *dir, bool hides_dots)
 	return failure;
 }
 
-json_t *web_zip_open(const struct web_backend *backend, const char *path, bool hides_dots,
-		     struct http_source *ret)
+json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
+		     bool hides_dots, struct http_source *ret)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	json_auto_t *top = json_pack("{s:s, s:I}", "type", "dir", "modified_ms",
@@ -316,9 +357,14 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, bool h
 				  ? add_entry(z, path, top)
 				  : web_backend_error(EXIT_NO_SUCH, "the path ends in a slash");
 
-	for (uint32_t i = 0; !failure && i < z->count; i++)
+	if (!failure)
+		failure = add_directory(z, path, selection, hides_dots);
+	if (!failure && selection[0] && z->count - 1 != strlen(selection) / DIGEST_LEN)
+		failure = web_backend_error(
+			EXIT_NO_SUCH, "a selected entry is gone, or is not a file or directory");
+	for (uint32_t i = 1; !failure && i < z->count; i++)
 		if (S_ISDIR(z->entries[i].mode))
-			failure = add_directory(z, z->entries[i].path, hides_dots);
+			failure = add_directory(z, z->entries[i].path, "", hides_dots);
 	for (uint64_t step = 0; !failure && step <= UINT64_C(3) * z->count; step++) {
 		const struct entry *e = put_step(z, step, size);
 

@@ -6,10 +6,17 @@
 #include "cli/http/http.h"
 #include "cli/web/web_backend.h"
 
-/* List the files and directories below a path, and make a source of their archive.  Returns NULL,
- * or a failure as in web_backend.h. */
-json_t *web_zip_open(const struct web_backend *backend, const char *path, bool hides_dots,
-		     struct http_source *ret);
+#define WEB_ZIP_SELECTION_MAX 400 /* names; their link fits the 8 KiB that proxies allow */
+
+/* Encode an array of hexadecimal names as a selection, which is short enough for a link.  Returns a
+ * new string, or NULL if the array is invalid, empty or too long. */
+json_t *web_zip_selection(const json_t *names);
+
+/* List the files and directories below a path, and make a source of their archive.  Unless
+ * selection is empty, it limits the entries of the top directory, and all of them must exist.
+ * Returns NULL, or a failure as in web_backend.h. */
+json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
+		     bool hides_dots, struct http_source *ret);
 
 /* Append the name of a path in an archive.  Backslashes, deceptive characters and bytes that are
  * not UTF-8 are percent-encoded. */

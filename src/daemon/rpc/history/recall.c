@@ -620,6 +620,7 @@ static json_t *version_json(struct node *n, const struct past_version *p)
 	add_ms(o, "written_ms", p->written_ms);
 	add_author(o, "device", n, p->dot.inc);
 	field_set_text(o, "state", state_text(p->state));
+	field_set_flag(o, "restorable", p->state != PAST_CURRENT && p->state != PAST_COPY);
 	if (p->is_unfinished)
 		field_set_flag(o, "unfinished", true);
 	field_set_number(o, "size", size);
@@ -691,6 +692,7 @@ static void add_ended(struct node *n, const struct past_dir *dir, const struct p
 		return;
 	json_t *o = ended_json(n, x);
 
+	field_set_flag(o, "restorable", !x->moved || in_trash);
 	if (in_trash)
 		field_set_flag(o, "trashed", true);
 	if (is_replaced)
