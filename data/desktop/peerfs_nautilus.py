@@ -3,8 +3,14 @@
 
 The extension reads the attributes user.peerfs.* and runs the peerfs command, both asynchronously.
 It never opens a file in the folder, so it causes no download.
+
+The daemon decides each emblem. After "peerfs events --changes" has reported a change, the entries
+are read again. A tick that cannot be kept up to date is withdrawn: while no events arrive, and on a
+directory whose turn does not come soon. For a modified file, Nautilus itself asks again.
 """
 
+import collections
+import dataclasses
 import datetime
 import hashlib
 import json
@@ -16,22 +22,29 @@ import gi  # type: ignore
 gi.require_version("Gtk", "4.0")
 from gi.repository import Gio, GLib, GObject, Gtk, Nautilus  # type: ignore # noqa: E402
 
-KEYS = ("state", "pin", "claim")
-QUERY = ",".join(f"xattr::peerfs.{key}" for key in KEYS)
-WATCHED_MAX = 2000
+KEYS = ("sync", "state", "pin", "claim")
+DIRECTORY_KEYS = ("sync", "pin", "claim")  # "state" would walk the whole tree
 EMBLEMS = {
-    "local": "object-select-symbolic",
-    "pending": "object-select-symbolic",
-    "remote": "weather-overcast-symbolic",
-    "partial": "weather-overcast-symbolic",
+    "safe": "object-select-symbolic",
+    "unsent": "mail-send-receive-symbolic",
+    "absent": "weather-overcast-symbolic",
     "conflict": "dialog-warning-symbolic",
     "damaged": "dialog-error-symbolic",
+    # A daemon before 0.5.0 has only "state", which cannot justify a tick.
+    "remote": "weather-overcast-symbolic",
+    "partial": "weather-overcast-symbolic",
 }
+REST_FACTOR = 20  # the pause after reading all entries again, as a multiple of its duration
+REST_MIN_MS, REST_MAX_MS = 500, 30_000
+DOUBT_MS = 3000  # how long a directory keeps its tick after a change, without a new answer
+OFFER_SECONDS = 60  # between two tests of whether Nautilus still shows an entry
+RESPAWN_SECONDS = 60
 Status = dict[str, str]
 
 
 def emblems(status: Status) -> list[str]:
-    names = [EMBLEMS[status["state"]]] if status["state"] in EMBLEMS else []
+    word = "damaged" if status["state"] == "damaged" else status["sync"] or status["state"]
+    names = [EMBLEMS[word]] if word in EMBLEMS else []
     if status["pin"] in ("keep", "inherited"):
         names.append("view-pin-symbolic")
     if status["claim"]:
@@ -42,7 +55,7 @@ def emblems(status: Status) -> list[str]:
 
 def menu(selection: list[Status], has_directory: bool) -> dict[str, list[str]]:
     """Return the label of each entry, with the commands that it runs."""
-    if not selection or any(s["state"] in ("", "ignored") for s in selection):
+    if not selection or any(not s["pin"] or "ignored" in s.values() for s in selection):
         return {}
     entries = {}
     pins = {s["pin"] for s in selection}
@@ -102,7 +115,7 @@ def show_versions(path: str, output: str) -> None:
             f"{when:%x %X}  {version['device']}, {GLib.format_size(version['size'])}")))
         if version.get("unfinished"):
             row.append(Gtk.Label(label="unfinished"))
-        if version["state"] not in ("current", "copy"):
+        if version.get("restorable", True):
             button = Gtk.Button(label="Restore")
             button.connect("clicked", restore, version)
             row.append(button)
@@ -112,50 +125,189 @@ def show_versions(path: str, output: str) -> None:
     window.present()
 
 
-def query(file: Any, then: Callable[[Any, Status], None]) -> None:
+def query(file: Any, then: Callable[[Status], None]) -> None:
     """Read the status of a file. All values are empty outside a peerfs folder."""
     def finished(location: Any, result: Any) -> None:
         try:
             info = location.query_info_finish(result)
         except GLib.Error:
             info = Gio.FileInfo()
-        then(file, {key: info.get_attribute_string(f"xattr::peerfs.{key}") or "" for key in KEYS})
+        then({key: info.get_attribute_string(f"xattr::peerfs.{key}") or "" for key in KEYS})
 
-    file.get_location().query_info_async(QUERY, Gio.FileQueryInfoFlags.NOFOLLOW_SYMLINKS,
-                                         GLib.PRIORITY_LOW, None, finished)
+    keys = DIRECTORY_KEYS if file.is_directory() else KEYS
+    file.get_location().query_info_async(
+        ",".join(f"xattr::peerfs.{key}" for key in keys), Gio.FileQueryInfoFlags.NOFOLLOW_SYMLINKS,
+        GLib.PRIORITY_LOW, None, finished)
 
 
 def shown_status(file: Any) -> Status:
     return {key: file.get_string_attribute(f"peerfs_{key}") or "" for key in KEYS}
 
 
+def without_tick(status: Status) -> Status:
+    return {**status, "sync": "unknown"} if status.get("sync") == "safe" else status
+
+
+class Changes:
+    """Follow the daemon, and call notify() after each change and when the connection ends."""
+
+    def __init__(self, notify: Callable[[], None]) -> None:
+        self.notify = notify
+        self.count = 0
+        self.is_connected = False
+        self.next_start = 0.0
+
+    def start(self) -> None:
+        """Run the command unless it is running. It ends when Nautilus closes the pipe."""
+        if time.monotonic() < self.next_start:
+            return
+        try:
+            process = Gio.Subprocess.new(["peerfs", "events", "--changes", "--json"],
+                                         Gio.SubprocessFlags.STDOUT_PIPE)
+        except GLib.Error:
+            self.next_start = time.monotonic() + RESPAWN_SECONDS
+            return
+        self.next_start = float("inf")
+        Gio.DataInputStream.new(process.get_stdout_pipe()).read_line_async(
+            GLib.PRIORITY_DEFAULT, None, self.received)
+
+    def received(self, lines: Any, result: Any) -> None:
+        try:
+            event = json.loads(lines.read_line_finish_utf8(result)[0] or "")
+            lines.read_line_async(GLib.PRIORITY_DEFAULT, None, self.received)
+        except (GLib.Error, ValueError):
+            event = {}
+            self.next_start = time.monotonic() + RESPAWN_SECONDS
+        self.is_connected = event.get("type") == "changed"
+        self.count += 1
+        self.notify()
+
+
+@dataclasses.dataclass
+class Entry:
+    file: Any
+    status: Status
+    read_at: int = 0  # Changes.count when the status was requested
+    shown_at: float = 0  # when Nautilus last took the status
+    is_offered: bool = False  # Nautilus was told to take it, and does so if it shows the file
+
+    def offer(self, status: Status) -> None:
+        self.status, self.is_offered = status, True
+        self.file.invalidate_extension_info()
+
+
+class Tracker:
+    """Keep the status of entries up to date.
+
+    One query runs at a time, so that a slow daemon cannot occupy the threads of Nautilus.
+    """
+
+    def __init__(self, changes: Changes) -> None:
+        self.changes = changes
+        self.entries: dict[str, Entry] = {}  # by URI
+        self.requested: collections.OrderedDict[str, None] = collections.OrderedDict()
+        self.outdated: list[str] = []  # the rest of the current round, which comes after those
+        self.round_at = 0  # Changes.count when the last round began
+        self.round_began = 0.0  # or 0 between rounds
+        self.is_busy = self.is_resting = False
+
+    def take(self, file: Any) -> Status:
+        """Return the status to show now. Unless it was offered, the file may have changed."""
+        uri = file.get_uri()
+        entry = self.entries.get(uri)
+        if entry and entry.is_offered and entry.file == file:
+            entry.is_offered = False
+        else:
+            entry = self.entries[uri] = Entry(file, without_tick(entry.status) if entry else {})
+            self.requested[uri] = None
+        entry.shown_at = time.monotonic()
+        self.work()
+        return entry.status
+
+    def withdraw_ticks(self, before: int) -> None:
+        for entry in list(self.entries.values()):
+            if entry.read_at < before and entry.status.get("sync") == "safe":
+                entry.offer(without_tick(entry.status))
+
+    def work(self) -> None:
+        while not self.is_busy:
+            if self.requested:
+                self.read(self.requested.popitem(last=False)[0])
+            elif self.outdated:
+                self.read(self.outdated.pop())
+            elif self.round_began:
+                self.end_round()
+            elif not self.is_resting and self.round_at < self.changes.count:
+                self.begin_round()
+            else:
+                return
+
+    def begin_round(self) -> None:
+        self.entries = {uri: entry for uri, entry in self.entries.items()
+                        if not entry.is_offered and not entry.file.is_gone()}
+        self.outdated = list(self.entries)
+        self.round_at, self.round_began = self.changes.count, time.monotonic()
+
+    def end_round(self) -> None:
+        def rested() -> None:
+            self.is_resting = False
+            self.work()
+
+        rest_ms = int(1000 * REST_FACTOR * (time.monotonic() - self.round_began))
+        self.round_began, self.is_resting = 0, True
+        GLib.timeout_add(min(REST_MIN_MS + rest_ms, REST_MAX_MS), rested)
+
+    def read(self, uri: str) -> None:
+        def finished(status: Status) -> None:
+            if self.entries.get(uri) is entry:  # Otherwise a newer request is waiting.
+                entry.read_at = count
+                self.store(uri, status if self.changes.is_connected else without_tick(status))
+            self.is_busy = False
+            self.work()
+
+        if uri in self.entries:
+            entry, count = self.entries[uri], self.changes.count
+            self.is_busy = True
+            query(entry.file, finished)
+
+    def store(self, uri: str, status: Status) -> None:
+        entry = self.entries[uri]
+        if not entry.status and not status["pin"]:  # It is not in a peerfs folder.
+            del self.entries[uri]
+            return
+        self.changes.start()
+        if status != entry.status or time.monotonic() - entry.shown_at > OFFER_SECONDS:
+            entry.offer(status)
+
+
 class PeerfsExtension(GObject.GObject, Nautilus.InfoProvider,  # type: ignore
                       Nautilus.MenuProvider):  # type: ignore
     def __init__(self) -> None:
         super().__init__()
-        self.watched: dict[str, Any] = {}  # by URI; the most recently shown file is last
+        self.changes = Changes(self.changed)
+        self.files, self.directories = Tracker(self.changes), Tracker(self.changes)
         self.retried: set[str] = set()  # a broken photo must not be thumbnailed again and again
 
-    def update_file_info(self, file: Any) -> None:
-        if file.get_uri_scheme() == "file":
-            query(file, self.show)
+    def changed(self) -> None:
+        for tracker in self.files, self.directories:
+            if not self.changes.is_connected:
+                tracker.withdraw_ticks(self.changes.count)
+            tracker.work()
+        GLib.timeout_add(DOUBT_MS, self.directories.withdraw_ticks, self.changes.count)
 
-    def show(self, file: Any, status: Status) -> None:
-        if not status["state"]:
+    def update_file_info(self, file: Any) -> None:
+        if file.get_uri_scheme() != "file":
+            return
+        status = (self.directories if file.is_directory() else self.files).take(file)
+        if not status:
             return
         for key, value in status.items():
             file.add_string_attribute(f"peerfs_{key}", value)
         for name in emblems(status):
             file.add_emblem(name)
-        if file.is_directory():  # its state costs the daemon a walk of the whole tree
+        if not status["state"]:
             return
-        if not self.watched:
-            GLib.timeout_add_seconds(2, self.refresh)
         uri = file.get_uri()
-        self.watched.pop(uri, None)
-        self.watched[uri] = file
-        if len(self.watched) > WATCHED_MAX:
-            del self.watched[next(iter(self.watched))]
         if status["state"] in ("remote", "partial"):
             self.retried.discard(uri)
         elif uri not in self.retried:
@@ -178,21 +330,6 @@ class PeerfsExtension(GObject.GObject, Nautilus.InfoProvider,  # type: ignore
         name = hashlib.md5(file.get_uri().encode(), usedforsecurity=False).hexdigest()
         path = f"{GLib.get_user_cache_dir()}/thumbnails/fail/gnome-thumbnail-factory/{name}.png"
         Gio.File.new_for_path(path).delete_async(GLib.PRIORITY_LOW, None, deleted)
-
-    def refresh(self) -> None:
-        """Look for downloads and claims, which cause no inotify event, for 2 % of the time."""
-        files, start = list(self.watched.values()), time.monotonic()
-
-        def compare(file: Any, status: Status) -> None:
-            if not file.is_gone() and status != shown_status(file):
-                file.invalidate_extension_info()
-            if files:
-                query(files.pop(), compare)
-            else:
-                pause = min(2 + int(50 * (time.monotonic() - start)), 60)
-                GLib.timeout_add_seconds(pause, self.refresh)
-
-        query(files.pop(), compare)
 
     def get_file_items(self, files: list[Any]) -> list[Any]:
         entries = menu([shown_status(f) for f in files], any(f.is_directory() for f in files))

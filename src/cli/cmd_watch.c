@@ -29,11 +29,16 @@ static enum exits run_top(const struct call *call)
 static enum exits run_events(const struct call *call)
 {
 	const char *program = command_value(call, "notify-with");
+	const struct event_options options = {.folder = command_arg(call, 0),
+					      .notify = program || command_flag(call, "notify"),
+					      .only_changes = command_flag(call, "changes"),
+					      .program = program};
 
-	return event_stream_run(
-		&(struct event_options){.folder = command_arg(call, 0),
-					.notify = program || command_flag(call, "notify"),
-					.program = program});
+	if (options.only_changes && (options.folder || options.notify))
+		return command_misuse(
+			call->command,
+			"--changes cannot be used with a folder or with notifications");
+	return event_stream_run(&options);
 }
 
 static enum exits run_log(const struct call *call)
@@ -66,6 +71,7 @@ static const struct command_option top_options[] = {
 static const struct command_option events_options[] = {
 	{"notify", NULL, "Also show desktop notifications, with notify-send"},
 	{"notify-with", "PROGRAM", "Notify by running PROGRAM SUMMARY BODY"},
+	{"changes", NULL, "Only report that the state of files may have changed"},
 	{0},
 };
 

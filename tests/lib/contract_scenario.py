@@ -26,7 +26,7 @@ EXEMPT_COMMANDS = {
     "daemon run": "becomes the daemon, which prints no JSON",
 }
 EXEMPT_OPERATIONS = {"autostart": "needs systemd"}
-ATTRIBUTES = "state pin local_bytes progress holders version author claim".split()
+ATTRIBUTES = "state pin local_bytes progress holders version author claim sync".split()
 TEXT = b"1\n2\n3\n4\n5\n"
 MASS_CHANGE = 1010  # files
 

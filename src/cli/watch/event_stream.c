@@ -204,11 +204,23 @@ static void on_logged(struct stream *s, const json_t *logged)
 	emit(s, event_text_logged(logged));
 }
 
+/* A daemon before 0.5.0 ignores "only_changes", and sends "folders" after each change. */
+static void on_change(struct stream *s, const json_t *message)
+{
+	if (!json_object_get(message, "changed") && !json_object_get(message, "folders"))
+		return;
+	emit(s, event_text_plain("changed", "the state of files may have changed"));
+	s->is_synced = true;
+	s->was_down = false;
+}
+
 static void on_message(struct stream *s, const json_t *message)
 {
 	const char *ended = field_text(message, "ended");
 
-	if (json_object_get(message, "began"))
+	if (s->options->only_changes)
+		on_change(s, message);
+	else if (json_object_get(message, "began"))
 		on_began(s, json_object_get(message, "began"));
 	else if (ended[0])
 		(void)json_object_set(s->ended, ended, json_object_get(s->known, ended));
@@ -229,6 +241,8 @@ static int time_to_assess(const struct stream *s)
 	const uint64_t due_ms =
 		s->has_changed ? MIN(s->rested_ms, s->reminders.due_ms) : s->reminders.due_ms;
 
+	if (s->options->only_changes)
+		return -1;
 	if (s->daemon.fd < 0 || !s->is_synced)
 		return -1;
 	return due_ms > now_ms ? (int)(due_ms - now_ms) : 0;
@@ -318,7 +332,9 @@ static void try_connect(struct stream *s)
 	/* All warnings of a daemon that has started since are news.  receive() notices a failure.
 	 */
 	(void)!ctl_request(&s->daemon, "events",
-			   json_pack("{s:b, s:b}", "replay", s->was_down, "all_rounds", true), -1);
+			   json_pack("{s:b, s:b, s:b}", "replay", s->was_down, "all_rounds", true,
+				     "only_changes", s->options->only_changes),
+			   -1);
 }
 
 /* Handle the messages that have arrived.  Fails if the daemon refuses the stream. */

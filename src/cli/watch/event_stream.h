@@ -9,6 +9,7 @@
 struct event_options {
 	const char *folder; /* NULL: all */
 	bool notify;
+	bool only_changes;
 	const char *program; /* sends the notifications; NULL: notify-send */
 };
 

@@ -18,6 +18,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/paths.h"
+#include "os/watchers.h"
 #include "replica/transfer/mapping.h"
 #include "store/remote/inspect.h"
 #include <fcntl.h>
@@ -142,6 +143,7 @@ static void on_change(void *host)
 	host_lock(h);
 	jobs_schedule(h->jobs, JOB_CARE, 0);
 	eventcount_signal(&h->changes);
+	watchers_signal();
 	host_unlock(h);
 }
 

@@ -5,10 +5,12 @@
  * A request counts on its own thread, because the pool may be busy or the folder may have stopped.
  */
 #include "folder/jobs/hostcensus.h"
+#include "base/hash.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "os/watchers.h"
+#include "replica/parts/copies/sync_probe.h"
 
 #define SLICE_USEC 20000 /* of the job, and of its pause after each slice */
 #define REQUEST_USEC 200000
@@ -62,11 +64,14 @@ static bool count(struct host *h, enum census_reason reason, uint64_t until_usec
 	host_lock(h);
 	const uint64_t began = clock_usec();
 	const bool has_started = census_request(&s->census, h->node, reason, began);
+	const uint64_t stamp = census_stamp(&s->census);
 
 	for (uint64_t now = began; census_is_running(&s->census) && now < until_usec &&
 				   now - began < budget_usec(h, reason, has_started);)
 		now = step(h, &s->census, has_bucket, now);
 	(void)pthread_mutex_unlock(&s->turn);
+	if (census_stamp(&s->census) != stamp)
+		watchers_signal();
 	return has_started && !census_is_running(&s->census);
 }
 
@@ -79,6 +84,65 @@ struct census_report hostcensus_report(struct host *h, enum census_reason reason
 	(void)census_request(c, h->node, CENSUS_GLANCE, clock_usec());
 	jobs_update_timer(h->jobs);
 	return census_report(c, h->node, is_fresh);
+}
+
+/* Call this and the next function under the lock, which they release while they work. */
+static bool may_be_in_bucket(struct host *h, struct inode_id shown)
+{
+	uint64_t bytes = 0;
+
+	host_unlock(h);
+	const enum err e = hostbucket_remote_bytes(h, shown, &bytes);
+
+	host_lock(h);
+	return e || bytes;
+}
+
+static enum sync_state probe(struct host *h, const struct shown *top, bool has_bucket)
+{
+	struct census *c = &state_of(h)->census;
+
+	if (top->type == TYPE_DIR)
+		(void)census_request(c, h->node, CENSUS_GLANCE, clock_usec());
+	struct sync_probe p = sync_probe_begin(h->node, c, top, has_bucket);
+
+	for (struct tally_file file; !p.is_done; host_yield(h)) {
+		if (!sync_probe_step(&p, h->node, &file))
+			continue;
+		if (has_bucket && p.state == SYNC_SAFE && may_be_in_bucket(h, file.shown))
+			sync_probe_note_in_bucket(&p);
+	}
+	sync_probe_fini(&p);
+	if (p.needs_census)
+		(void)hostcensus_report(h, CENSUS_MONITOR, 0);
+	return p.state;
+}
+
+enum sync_state hostcensus_sync_state(struct host *h, struct inode_id shown)
+{
+	const bool has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE;
+	enum sync_state state = SYNC_UNKNOWN;
+	struct shown top;
+
+	host_lock(h);
+	if (!h->dead && !view_find(node_view(h->node), shown, &top))
+		state = probe(h, &top, has_bucket);
+	host_unlock(h);
+	return state;
+}
+
+uint64_t hostcensus_stamp(struct host *h)
+{
+	const struct hostbucket_status bucket = hostbucket_status(h);
+	struct census *c = &state_of(h)->census;
+
+	host_lock(h);
+	(void)census_request(c, h->node, CENSUS_GLANCE, clock_usec());
+	jobs_update_timer(h->jobs);
+	const uint64_t parts[] = {census_stamp(c), h->dead, bucket.objects, bucket.cached_bytes};
+
+	host_unlock(h);
+	return hash_xxh(BYTES_OF(parts), 0);
 }
 
 static enum err run(struct host *h)

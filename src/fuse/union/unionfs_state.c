@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* unionfs_state.c - the attributes user.peerfs.*: part of unionfs.h */
+#include "folder/jobs/hostcensus.h"
 #include "folder/residency.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_impl.h"
@@ -36,13 +37,18 @@ enum err unionfs_pin(struct unionfs *u, struct inode_id inode, struct bytes valu
 	return e == ERR_NODATA ? fail(ERR_PERM) : e;
 }
 
+static bool is_conflict(struct node *n, struct inode_id inode)
+{
+	struct shown s;
+
+	return !view_find(node_view(n), inode, &s) &&
+	       (s.kind == SHOWN_COPY || s.kept || s.suffixed);
+}
+
 static const char *state_of(struct node *n, struct inode_id inode, const struct node_stat *s,
 			    const struct host_residency *here)
 {
-	struct shown shown;
-
-	if (!view_find(node_view(n), inode, &shown) &&
-	    (shown.kind == SHOWN_COPY || shown.kept || shown.suffixed))
+	if (is_conflict(n, inode))
 		return "conflict";
 	if (s->a.type != TYPE_FILE)
 		return s->a.type == TYPE_DIR ? residency_state(*here) : "local";
@@ -116,9 +122,30 @@ static enum err describe(struct unionfs *u, struct inode_id inode, const char *k
 	return ERR_OK;
 }
 
+static const char *sync_of(struct unionfs *u, struct inode_id inode)
+{
+	static const char *const words[SYNC_STATES] = {[SYNC_EMPTY] = "empty",
+						       [SYNC_SAFE] = "safe",
+						       [SYNC_UNKNOWN] = "unknown",
+						       [SYNC_ABSENT] = "absent",
+						       [SYNC_UNSENT] = "unsent"};
+
+	if (trees_is_private(u->trees, inode))
+		return "ignored";
+	host_lock(u->host);
+	const bool has_conflict = is_conflict(host_node(u->host), inode);
+
+	host_unlock(u->host);
+	return has_conflict ? "conflict" : words[hostcensus_sync_state(u->host, inode)];
+}
+
 enum err unionfs_state(struct unionfs *u, struct inode_id inode, const char *key,
 		       char ret[UNIONFS_STATE_TEXT])
 {
+	if (strcmp(key, "sync") == 0) {
+		(void)snprintf(ret, UNIONFS_STATE_TEXT, "%s", sync_of(u, inode));
+		return ERR_OK;
+	}
 	const struct host_residency here = count_here(u, inode, key);
 
 	trees_lock(u->trees);

@@ -55,7 +55,8 @@ def safe_means_two_places(make):
     await_verdict(a, "up to date, but 1.0 MiB are only on beta")
     text = a.run("status")
     assert "Keepers  beta\n" in text and len(text.splitlines()) <= 8, text
-    assert a.status()["safety"]["only_on"] == [{"name": "beta", "files": 1, "bytes": MIB}]
+    assert a.status()["safety"]["only_on"] == [
+        {"name": "beta", "device": b.json("status")["device"], "files": 1, "bytes": MIB}]
     assert "1 file (1.0 MiB) is only on one keeper" in a.run("du", a.dir)
     assert not failures(a)
     cure(a, "single_copy", "note")

@@ -3,7 +3,8 @@
  * events.c - see events.h
  *
  * The client's own thread works in rounds.  It sleeps until something changes, collects the new
- * warnings and the conditions that have begun or ended, and sends them.
+ * warnings and the conditions that have begun or ended, and sends them.  A file manager asks only
+ * whether anything has changed, which needs no look at the files.
  *
  * I1  Nothing is queued for a client.  A client that does not read blocks only its own thread,
  *     which holds one round's messages, no lock and no folder.
@@ -11,12 +12,15 @@
  *     the processor while a folder is busy.
  */
 #include "daemon/rpc/watch/events.h"
+#include "base/hash.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/conditions.h"
+#include "folder/jobs/hostcensus.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/warnings.h"
 #include "os/watchers.h"
+#include "replica/claims.h"
 #include <poll.h>
 #include <sys/resource.h>
 
@@ -35,6 +39,8 @@ struct subscriber {
 	json_t *folders; /* as last sent; NULL before the first round */
 	bool all_rounds; /* the client also wants to hear of rounds without messages */
 	bool stalled;
+	bool only_changes;
+	uint64_t stamp; /* of the last round, with only_changes */
 };
 
 static uint64_t thread_cpu_usec(void)
@@ -88,6 +94,44 @@ static enum err run_round(struct subscriber *s)
 	return e;
 }
 
+/* Return a number that changes whenever an attribute user.peerfs.* may have changed. */
+static uint64_t stamp_attributes(struct daemon *d)
+{
+	uint64_t stamp = 1;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		const uint64_t copies = hostcensus_stamp(f->host);
+		auto_claims claims = {0};
+		uint64_t valid_claims = 0; /* A lock ends when its device becomes unreachable. */
+
+		host_lock(f->host);
+		if (!claims_load(host_node(f->host), &claims))
+			for (uint32_t k = 0; k < claims.count; k++)
+				valid_claims += claims_counts(host_node(f->host), &claims.at[k]);
+		const uint64_t parts[] = {f->opened_usec, copies, valid_claims,
+					  files_journal_end(host_files(f->host))};
+
+		host_unlock(f->host);
+		loop_put(d->loop, f);
+		stamp = hash_xxh(BYTES_OF(parts), stamp);
+	}
+	return stamp;
+}
+
+static enum err report_change(struct subscriber *s)
+{
+	const uint64_t before = s->stamp;
+
+	watchers_arm(&s->watcher);
+	s->stamp = stamp_attributes(s->daemon);
+	if (s->stamp == before)
+		return ERR_OK;
+	json_auto_t *message = json_pack("{s:b}", "changed", true);
+
+	return message ? ctl_send(s->client, message, -1) : fail(ERR_NOMEM);
+}
+
 /* Wait for fd (which may be -1) or for the timeout.  Returns false if the stream has to end. */
 static bool await(const struct subscriber *s, int fd, int timeout_ms)
 {
@@ -101,7 +145,7 @@ static void serve(struct subscriber *s)
 	for (;;) {
 		const uint64_t began = thread_cpu_usec();
 
-		if (run_round(s))
+		if (s->only_changes ? report_change(s) : run_round(s))
 			return;
 		const uint64_t rest_ms = (thread_cpu_usec() - began) * REST_FACTOR / 1000; /* I2 */
 		const int idle_ms = s->known.needs_polling ? POLL_MS : -1;
@@ -126,8 +170,10 @@ static void refuse(struct ctl *c, enum err e)
 
 bool events_stream(void *daemon, const char *method, const json_t *parameters, struct ctl *c)
 {
-	struct subscriber s = {
-		.daemon = daemon, .client = c, .all_rounds = field_flag(parameters, "all_rounds")};
+	struct subscriber s = {.daemon = daemon,
+			       .client = c,
+			       .all_rounds = field_flag(parameters, "all_rounds"),
+			       .only_changes = field_flag(parameters, "only_changes")};
 
 	if (strcmp(method, "events") != 0)
 		return false;

@@ -4,7 +4,7 @@
  *
  * A small folder is counted only on request, and afresh for every user.  A large one is also
  * counted a minute after a start or a change, so that its first reader finds a result.  A large
- * folder with two full copies is not counted at all.
+ * folder with two full copies is counted only for the page, while a further keeper lacks files.
  *
  * I1  A result stays until a later pass has ended, or until promises disprove it.
  * I2  An outdated or partial result never makes the folder safe.
@@ -30,6 +30,7 @@ static void clear_result(struct census_result *r)
 {
 	wr_fini(&r->only_on);
 	wr_fini(&r->lost);
+	wr_fini(&r->large);
 	*r = (struct census_result){0};
 }
 
@@ -38,6 +39,8 @@ void census_fini(struct census *c)
 	tally_free(c->pass);
 	clear_result(&c->partial);
 	clear_result(&c->last);
+	wr_fini(&c->partial_lacking);
+	wr_fini(&c->lacking);
 	*c = (struct census){0};
 }
 
@@ -119,7 +122,7 @@ static uint64_t promises_mark(struct node *n)
 	}
 	for (uint32_t i = 0; i < spread_count(n->spread); i++)
 		unsent = MIN(unsent, log_lacks(n->log, spread_at(n->spread, i)->theirs));
-	return mix(mark, unsent);
+	return mix(mix(mark, unsent), grade_count_failing(n, GRADE_NOT_FAILING));
 }
 
 static void compare_marks(struct census *c, struct node *n, uint64_t now)
@@ -182,6 +185,14 @@ static bool has_two_full_copies(struct node *n, const struct node_keeping *k)
 	return k->complete >= 2 || (k->complete == 1 && node_downloads_has_everything(n));
 }
 
+/* Return false if every keeper, including this device, is known to have all its files. */
+static bool may_keeper_lack(const struct node_keeping *k)
+{
+	if (k->complete < k->keepers)
+		return true;
+	return k->keeps && (k->fetching || k->lacking || k->no_room || k->damaged);
+}
+
 /* I4 */
 static uint64_t rested_usec(const struct census *c, uint64_t factor)
 {
@@ -222,6 +233,7 @@ static void end_pass(struct census *c, uint64_t now)
 		c->ended_usec = now;
 	tally_free(c->pass);
 	c->pass = NULL;
+	wr_fini(&c->partial_lacking);
 	clear_result(&c->partial);
 }
 
@@ -235,23 +247,31 @@ bool census_request(struct census *c, struct node *n, enum census_reason reason,
 		return false;
 	node_keeping(n, &k);
 	if (c->has_many_files && has_two_full_copies(n, &k)) {
-		end_pass(c, now);
-		clear_result(&c->last);
-		c->has_last = false;
+		const bool is_useful = may_keeper_lack(&k);
+
+		if (!is_useful)
+			end_pass(c, now);
+		if (!is_useful || !is_current(c)) {
+			clear_result(&c->last);
+			c->has_last = false;
+		}
 		c->first_change_usec = 0;
-		return false;
+		if (!is_useful || reason != CENSUS_PAGE)
+			return false;
 	}
 	if (!is_due(c, reason, now))
 		return false;
 	end_pass(c, now);
 	c->pass = tally_new(n, NULL);
+	if (c->pass)
+		tally_list_large(c->pass, census_walk_limit(c), &c->partial.large);
 	c->partial.edition = c->edition;
 	c->cost_usec = c->first_change_usec = 0;
 	c->have_members_changed = false;
 	return c->pass != NULL;
 }
 
-static void add_only_on(struct wr *list, const struct device_id *keeper, uint64_t size)
+static void add_to_keeper(struct wr *list, const struct device_id *keeper, uint64_t size)
 {
 	struct census_keeper *all = (void *)list->at, added = {.device = *keeper};
 
@@ -263,6 +283,19 @@ static void add_only_on(struct wr *list, const struct device_id *keeper, uint64_
 	}
 	tally_add(&added.sum, size);
 	wr_raw(list, &added, sizeof(added));
+}
+
+static void add_lacking(struct wr *list, struct node *n, const struct tally_file *f)
+{
+	const struct device_id *keeper;
+
+	if (f->verdict.is_kept_here && f->local < f->size)
+		add_to_keeper(list, &n->config.device.pub, f->size - f->local);
+	if (f->verdict.promised == f->verdict.assigned)
+		return;
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		if (grade_of(n, f->file, keeper) == COPY_ASSIGNED)
+			add_to_keeper(list, keeper, f->size);
 }
 
 bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_file *ret)
@@ -277,6 +310,9 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 		clear_result(&c->last);
 		c->last = *r;
 		c->has_last = true;
+		wr_fini(&c->lacking);
+		c->lacking = c->partial_lacking;
+		c->partial_lacking = (struct wr){0};
 		*r = (struct census_result){0};
 	}
 	if (e && e != ERR_AGAIN) {
@@ -285,8 +321,9 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 	}
 	if (e)
 		return false;
+	add_lacking(&c->partial_lacking, n, ret);
 	if (ret->verdict.kind == VERDICT_ONE_KEEPER)
-		add_only_on(&r->only_on, &ret->verdict.best_keeper, ret->size);
+		add_to_keeper(&r->only_on, &ret->verdict.best_keeper, ret->size);
 	if (ret->verdict.kind == VERDICT_NO_HOLDER &&
 	    r->totals.by_verdict[VERDICT_NO_HOLDER].files <= CENSUS_LOST_MAX)
 		wr_raw(&r->lost, ret->path, strlen(ret->path) + 1);
@@ -298,6 +335,28 @@ void census_charge(struct census *c, uint64_t usec, uint64_t in_bucket)
 	assert(c->pass || !in_bucket);
 	c->cost_usec += usec;
 	c->partial.in_bucket += in_bucket;
+}
+
+/* ---- large directories ---- */
+
+uint64_t census_walk_limit(const struct census *c)
+{
+	return c->small_files ? c->small_files : CENSUS_SMALL_FILES + SMALL_EXTRA_STEPS;
+}
+
+struct census_directory census_directory(const struct census *c, struct inode_id dir)
+{
+	const struct tally_directory *all = (const void *)c->last.large.at;
+
+	for (size_t i = 0; i < c->last.large.len / sizeof(*all); i++)
+		if (inode_equal(all[i].id, dir))
+			return (struct census_directory){all[i].state, is_current(c)};
+	return (struct census_directory){SYNC_UNKNOWN, false};
+}
+
+uint64_t census_stamp(const struct census *c)
+{
+	return mix(c->edition, c->last.large.len ? c->last.edition : 0);
 }
 
 /* ---- the report ---- */
@@ -366,6 +425,12 @@ struct census_report census_report(struct census *c, struct node *n, bool is_fre
 		r.is_outdated = false;
 	r.copies = t->is_whole ? MAX(MIN(t->promised, k.current), k.complete) : k.complete;
 	r.knows_unkept = t->is_whole || (k.complete && k.complete == k.keepers);
+	r.lacking = &c->lacking;
+	r.knows_lacking = is_current(c) && t->is_whole && !c->lacking.bad;
+	if (!r.knows_lacking && !may_keeper_lack(&k)) {
+		wr_reset(&c->lacking);
+		r.knows_lacking = true;
+	}
 	r.needs_keeper = t->all.files && !t->assigned;
 	return r;
 }

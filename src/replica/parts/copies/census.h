@@ -15,13 +15,14 @@
 
 struct census_keeper {
 	struct device_id device;
-	struct tally_sum sum; /* the files of VERDICT_ONE_KEEPER that it has */
+	struct tally_sum sum;
 };
 
 struct census_result {
 	struct tally_totals totals;
 	uint64_t in_bucket; /* bytes */
-	struct wr only_on; /* struct census_keeper */
+	struct wr only_on; /* struct census_keeper: the files of VERDICT_ONE_KEEPER that it has */
+	struct wr large; /* struct tally_directory */
 	struct wr lost; /* the first CENSUS_LOST_MAX paths of VERDICT_NO_HOLDER, each with a NUL */
 	uint64_t edition; /* of the folder when the pass began */
 };
@@ -37,6 +38,7 @@ struct census { /* all fields but the first are private */
 
 	struct tally *pass; /* NULL unless one is running */
 	struct census_result partial, last;
+	struct wr partial_lacking, lacking; /* see census_report; two full copies do not clear it */
 	bool has_last;
 	bool has_failed; /* the previous pass ended with an error */
 	uint64_t cost_usec; /* of the running pass, or else of the previous one */
@@ -68,6 +70,18 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 /* Add the time that a step took, and the bytes of its file that only the bucket has. */
 void census_charge(struct census *c, uint64_t usec, uint64_t in_bucket);
 
+/* Return the steps of a tally that a request may take.  A pass records all larger directories. */
+uint64_t census_walk_limit(const struct census *c);
+
+/* Return the state that the last pass has recorded for a directory, or else SYNC_UNKNOWN. */
+struct census_directory {
+	enum sync_state state;
+	bool is_current; /* it was recorded, and the folder has not changed since */
+} census_directory(const struct census *c, struct inode_id dir);
+
+/* Return a number that changes whenever a sync state may have changed, after census_request(). */
+uint64_t census_stamp(const struct census *c);
+
 enum census_safety {
 	CENSUS_UNKNOWN,
 	CENSUS_UNSAFE, /* a file was in fewer than two places when it was counted */
@@ -78,6 +92,10 @@ struct census_report {
 	enum census_safety safety;
 	const struct census_result *result; /* the last one, or else a partial one; borrowed */
 	uint32_t copies; /* each file is on this many other keepers */
+	/* struct census_keeper: the files that each keeper should have, but had not confirmed at
+	 * the last count.  For this device, they are the missing bytes. */
+	const struct wr *lacking;
+	bool knows_lacking; /* that list is complete and current */
 	bool knows_unkept; /* the result has all files that no other keeper has */
 	bool needs_keeper; /* some file is assigned to no other keeper */
 	bool is_outdated; /* the result is missing, or older than a change */

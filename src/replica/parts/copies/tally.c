@@ -13,6 +13,7 @@
 struct level {
 	struct inode_id dir;
 	size_t path_len;
+	uint64_t first_step; /* the one that entered the directory */
 };
 
 struct tally {
@@ -22,6 +23,11 @@ struct tally {
 	struct wr path;
 	struct tally_totals totals;
 	bool has_skipped;
+
+	uint64_t steps;
+	uint64_t last_step_with[SYNC_STATES]; /* that has found a file in each state */
+	uint64_t large_steps;
+	struct wr *large; /* or NULL */
 
 	struct inode_id shown, file; /* of the file being counted; shown is zero between files */
 	struct mapping_count count;
@@ -45,7 +51,8 @@ uint64_t tally_local(const struct tally_totals *totals, uint64_t in_bucket)
 static void enter(struct tally *t, const struct shown *entry, size_t path_len)
 {
 	if (entry->type == TYPE_DIR)
-		t->has_skipped |= !treewalk_enter(&t->walk, &(struct level){entry->id, path_len});
+		t->has_skipped |=
+			!treewalk_enter(&t->walk, &(struct level){entry->id, path_len, t->steps});
 	if (entry->type != TYPE_FILE)
 		return;
 	t->shown = entry->id;
@@ -79,6 +86,12 @@ void tally_free(struct tally *t)
 	free(t);
 }
 
+void tally_list_large(struct tally *t, uint64_t steps, struct wr *list)
+{
+	t->large_steps = steps;
+	t->large = list;
+}
+
 const struct tally_totals *tally_totals(const struct tally *t)
 {
 	return &t->totals;
@@ -104,6 +117,21 @@ static enum err visit(void *tally, struct treewalk *walk, void *dir)
 		return fail(ERR_NOMEM);
 	enter(t, &entry, t->path.len - 1);
 	return ERR_AGAIN;
+}
+
+static enum err leave(void *tally, void *dir)
+{
+	struct tally *t = tally;
+	const struct level *level = dir;
+	struct tally_directory found = {level->dir, t->has_skipped ? SYNC_UNKNOWN : SYNC_EMPTY};
+
+	if (!t->large || t->steps - level->first_step < t->large_steps)
+		return ERR_OK;
+	for (enum sync_state state = found.state; state < SYNC_STATES; state++)
+		if (t->last_step_with[state] > level->first_step)
+			found.state = state;
+	wr_raw(t->large, &found, sizeof(found));
+	return ERR_OK;
 }
 
 /* Count some chunks of a version.  Returns ERR_AGAIN until the missing bytes are known. */
@@ -162,8 +190,11 @@ static enum err judge_file(struct tally *t, struct node *n, struct tally_file *r
 				   .path = t->path.len ? (const char *)t->path.at : "",
 				   .size = st.size,
 				   .local = st.size - MIN(missing, st.size)};
-	ret->verdict = verdict_of(
-		n, &t->scope, (struct verdict_file){t->shown, t->file, ret->local == ret->size});
+	const struct verdict_file file = {t->shown, t->file, ret->local == ret->size};
+
+	ret->verdict = verdict_of(n, &t->scope, file);
+	ret->sync = sync_state_of(n, file, &ret->verdict, ret->local);
+	t->last_step_with[ret->sync] = t->steps;
 	add_file(&t->totals, ret, keepers_wanted(n->keepers), st.a.ctime_ns / 1000000);
 	return ERR_OK;
 }
@@ -171,9 +202,10 @@ static enum err judge_file(struct tally *t, struct node *n, struct tally_file *r
 enum err tally_next(struct tally *t, struct node *n, struct tally_file *ret)
 {
 	assert(t->view == n->view);
+	t->steps++;
 	if (inode_none(t->shown)) {
 		const enum err e =
-			treewalk_run(&t->walk, &(struct treewalk_visitor){t, visit, NULL});
+			treewalk_run(&t->walk, &(struct treewalk_visitor){t, visit, leave});
 
 		if (!e) {
 			t->totals.is_whole = !t->has_skipped;

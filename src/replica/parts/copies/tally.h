@@ -8,7 +8,7 @@
 #ifndef TALLY_H
 #define TALLY_H
 
-#include "replica/parts/copies/verdict.h"
+#include "replica/parts/copies/sync_state.h"
 
 struct tally_sum {
 	uint64_t files, bytes;
@@ -29,11 +29,21 @@ struct tally_file {
 	const char *path; /* below the top; valid until the next call */
 	uint64_t size, local;
 	struct verdict verdict;
+	enum sync_state sync;
+};
+
+struct tally_directory {
+	struct inode_id id;
+	enum sync_state state;
 };
 
 /* Start at an entry, or at the root if top is NULL.  Returns NULL without memory. */
 struct tally *tally_new(struct node *n, const struct shown *top);
 void tally_free(struct tally *t); /* accepts NULL */
+
+/* Have the walk append a struct tally_directory to a list for each directory that takes at least
+ * this many steps.  The list is borrowed. */
+void tally_list_large(struct tally *t, uint64_t steps, struct wr *list);
 
 /* Take one step.  Returns ERR_OK with a file, ERR_AGAIN without one, and ERR_NOENT at the end.  Any
  * other error also ends the walk. */

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MIT
+/* sync_state.c - see sync_state.h */
+#include "replica/parts/copies/sync_state.h"
+#include "replica/parts/keeping/node_downloads.h"
+
+/* Return true if a database has commits that are only in its journal. */
+static bool has_unshared_commits(struct node *n, struct inode_id file)
+{
+	const enum database_state state = node_database(n, file);
+
+	return state == DATABASE_PENDING || state == DATABASE_STUCK;
+}
+
+enum sync_state sync_state_of(struct node *n, struct verdict_file file, const struct verdict *v,
+			      uint64_t local)
+{
+	if (node_is_written(n, file.file) || has_unshared_commits(n, file.file))
+		return SYNC_UNSENT;
+	if (local && v->needs_upload && v->best < COPY_LAPSED) /* The rest may be absent. */
+		return SYNC_UNSENT;
+	if (!file.is_local)
+		return SYNC_ABSENT;
+	if (v->kind != VERDICT_SAFE)
+		return SYNC_UNSENT;
+	assert(v->promised > 0);
+	if (!grade_count_failing(n, GRADE_NOT_FAILING)) /* This saves grading the copies again. */
+		return SYNC_SAFE;
+	return grade_count_meeting(n, file.file, GRADE_NOT_FAILING) ? SYNC_SAFE : SYNC_UNSENT;
+}
+
+enum sync_state sync_state_bound(struct node *n)
+{
+	struct node_keeping k;
+
+	node_keeping(n, &k);
+	if (k.complete <= grade_count_failing(n, GRADE_NOT_FAILING))
+		return SYNC_UNSENT;
+	for (struct inode_id file = {0, 0}; node_next_database(n, &file);)
+		if (has_unshared_commits(n, file))
+			return SYNC_UNSENT;
+	return node_downloads_has_everything(n) ? SYNC_SAFE : SYNC_ABSENT;
+}
