@@ -3,7 +3,7 @@
 #include "base/duration.h"
 #include "brakefix.h"
 #include "pair_steps.h"
-#include "replica/parts/copies/census.h"
+#include "replica/parts/copies/sync_probe.h"
 
 #define SMALL_FILES 3
 #define NEVER UINT64_MAX
@@ -294,6 +294,92 @@ static void promises_answer_without_a_pass(void **state)
 	assert_int_equal(census_deadline(&census), NEVER);
 }
 
+/* ---- sync states ---- */
+
+static enum sync_state sync_of(struct inode_id id, bool has_bucket)
+{
+	struct shown top;
+
+	(void)request(CENSUS_GLANCE);
+	assert_int_equal(view_find(node_view(desk->node), id, &top), ERR_OK);
+	struct sync_probe probe = sync_probe_begin(desk->node, &census, &top, has_bucket);
+
+	for (struct tally_file f; !probe.is_done;)
+		(void)sync_probe_step(&probe, desk->node, &f);
+	sync_probe_fini(&probe);
+	return probe.state;
+}
+
+static void a_large_directory_is_safe_only_after_a_count(void **state)
+{
+	(void)state;
+	upload();
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_ABSENT);
+	assert_int_equal(pair_unlink_name(desk, "report"), ERR_OK);
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_EMPTY);
+	put("abcd");
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_UNKNOWN);
+	const uint64_t stamp = census_stamp(&census);
+
+	count(CENSUS_MONITOR, 0);
+	assert_int_not_equal(census_stamp(&census), stamp);
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_SAFE);
+	assert_int_equal(sync_of(INODE_ROOT, true), SYNC_UNKNOWN);
+	pair_unlink(&p);
+	put("z");
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_UNKNOWN);
+	count(CENSUS_MONITOR, 0);
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_UNSENT);
+	put("y");
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_UNSENT);
+}
+
+static void a_failing_or_silent_keeper_makes_nothing_safe(void **state)
+{
+	(void)state;
+	put("abcd");
+	upload();
+	keep(desk, true);
+	seconds(20);
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_SAFE); /* without a count */
+	assert_int_equal(sync_of(INODE_ROOT, true), SYNC_UNKNOWN);
+	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
+	seconds(25);
+	assert_int_equal(sync_of(file, false), SYNC_UNSENT);
+	assert_int_equal(sync_of(INODE_ROOT, false), SYNC_UNSENT);
+	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
+	seconds(1);
+	assert_int_equal(sync_of(file, false), SYNC_SAFE);
+	a_week_alone();
+	assert_int_equal(sync_of(file, false), SYNC_UNSENT);
+}
+
+static void the_page_learns_what_a_third_keeper_lacks(void **state)
+{
+	(void)state;
+	upload();
+	keep(desk, true);
+	keep(laptop, true);
+	seconds(20);
+	meet(desk, laptop);
+	pair_unlink(&p);
+	meet(desk, nas);
+	put("abcd");
+	assert_false(request(CENSUS_USER));
+	assert_false(describe().knows_lacking);
+	count(CENSUS_PAGE, 0);
+	assert_false(request(CENSUS_PAGE));
+	const struct census_report r = describe();
+	const struct census_keeper *lack = (const void *)r.lacking->at;
+
+	assert_true(r.knows_lacking && r.safety == CENSUS_SAFE);
+	assert_int_equal(r.lacking->len, sizeof(*lack));
+	assert_true(device_equal(&lack->device, id_of(laptop)));
+	assert_int_equal(lack->sum.files, 4);
+	meet(desk, laptop);
+	assert_true(describe().knows_lacking && !describe().lacking->len);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, finish)
 
 int main(void)
@@ -309,6 +395,9 @@ int main(void)
 		TEST(the_timer_follows_changes_only),
 		TEST(an_outdated_result_is_not_safe),
 		TEST(promises_answer_without_a_pass),
+		TEST(a_large_directory_is_safe_only_after_a_count),
+		TEST(a_failing_or_silent_keeper_makes_nothing_safe),
+		TEST(the_page_learns_what_a_third_keeper_lacks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
