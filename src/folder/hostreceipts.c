@@ -46,6 +46,7 @@ static uint32_t run_length(const struct vouch_block *blocks, uint32_t count)
 static enum err read_run(struct packs *packs, struct vouch_block *blocks, uint32_t count,
 			 uint8_t *buffer)
 {
+	assert(count > 0 && count <= MULTIHASH_MAX);
 	const uint64_t bytes = end_of(&blocks[count - 1]) - blocks->addr;
 	struct bytes stored[MULTIHASH_MAX] = {0};
 	struct hash names[MULTIHASH_MAX];
@@ -72,7 +73,7 @@ static void verify_alone(struct host *h, struct vouch_block *block, uint8_t *buf
 
 	if (block->is_intact)
 		return;
-	if (e == ERR_OK || e == ERR_DAMAGED)
+	if (e == ERR_OK || e == ERR_DAMAGED) /* Other errors say nothing about the block. */
 		(void)!host_step(h, &ev);
 }
 
@@ -80,6 +81,7 @@ static void verify_run(struct host *h, struct vouch_block *blocks, uint32_t coun
 {
 	struct packs *packs = files_packs(h->files);
 
+	/* Blocks in the bucket are not read: store_works includes its check. */
 	if (offload_is_remote(packs_offload(packs), pack_of(blocks))) {
 		for (uint32_t k = 0; k < count; k++)
 			blocks[k].is_intact = true;

@@ -38,10 +38,11 @@ struct probe {
 	uint64_t reported_usec; /* when the askers of receipts were told to wait for it */
 	unsigned failures; /* storefs_failures() at the last check */
 	bool found_damage; /* since the last check that passed */
-	bool waits; /* for its answer */
+	bool waits; /* for the bucket's answer */
 	bool is_broken; /* the store has become read-only, and that was counted as a failure */
 	bool has_scanned; /* for packs that were lost before the start */
-	struct host *host; /* NULL while packs may have been lost before the start */
+	bool packs_are_known; /* none was lost before the start, or its blocks are marked */
+	struct host *host; /* for record_size(); set by the first run */
 };
 
 /* Return the total size of the packs before this one.  The index knows the end of the last. */
@@ -62,10 +63,15 @@ static int open_record(struct host *h, int flags)
 	return openat(dir, "packs.size", flags | O_CLOEXEC, 0600);
 }
 
-static void record_size(void *state)
+static void record_size(void *probe)
 {
-	struct host *h = ((struct probe *)state)->host;
-	const uint32_t last = h ? packs_last(files_packs(h->files)) : 0;
+	const struct probe *state = probe;
+	struct host *h = state->host;
+
+	if (!state->packs_are_known) /* A new record would hide the loss from the next start. */
+		return;
+	assert(h);
+	const uint32_t last = packs_last(files_packs(h->files));
 	uint8_t record[16];
 
 	if (last <= 1)
@@ -83,9 +89,11 @@ static bool has_recorded_size(struct host *h)
 	auto_fd fd = open_record(h, O_RDONLY);
 	uint8_t record[16];
 
-	return last <= 1 || (read(fd, record, sizeof(record)) == sizeof(record) &&
-			     bytes_get_be64(record) == last &&
-			     bytes_get_be64(record + 8) == size_before(h, last));
+	if (last <= 1) /* No pack comes before it. */
+		return true;
+	if (read(fd, record, sizeof(record)) != sizeof(record))
+		return false;
+	return bytes_get_be64(record) == last && bytes_get_be64(record + 8) == size_before(h, last);
 }
 
 /* Call it under the lock. */
@@ -96,34 +104,50 @@ static enum err next_block(struct host *h, struct pack_piece *p)
 	return mapping_next_piece(index_kv(h->index), &p->name, &p->addr, &kind, &p->len);
 }
 
-/* Return the size of a pack's file: 0 if it is missing, UINT64_MAX if it is remote or unknown. */
-static uint64_t size_on_disk(struct host *h, uint32_t pack)
+/* Get the size of a pack's file, which is 0 if it is missing.  Returns false if the pack is in the
+ * bucket, or its size is unknown. */
+static bool size_on_disk(struct host *h, uint32_t pack, uint64_t *ret)
 {
 	struct offload *offload = packs_offload(files_packs(h->files));
 	char name[FDIO_NUMBER_LEN];
 	struct stat st = {0};
 
+	if (offload_is_remote(offload, pack))
+		return false;
 	fdio_number(name, pack);
-	if (offload_is_remote(offload, pack) ||
-	    (fstatat(offload_dirfd(offload), name, &st, 0) < 0 && errno != ENOENT) ||
-	    offload_is_remote(offload, pack)) /* it may just have been uploaded */
-		return UINT64_MAX;
-	return (uint64_t)st.st_size;
+	if (fstatat(offload_dirfd(offload), name, &st, 0) < 0 && errno != ENOENT)
+		return false;
+	*ret = (uint64_t)st.st_size;
+	return !offload_is_remote(offload, pack); /* It may just have been uploaded. */
 }
 
-/* Advance *p to the next block of the index in an unknown pack, or past the end of a local one.
- * Pack number no has the given size, and the others have their recorded sizes. */
-static bool next_lost_block(struct host *h, uint32_t no, uint64_t size, struct pack_piece *p)
+struct short_pack { /* a pack whose file has shrunk while the daemon ran */
+	uint32_t no;
+	uint64_t size;
+};
+
+static bool is_lost(struct host *h, const struct short_pack *shrunk, const struct pack_piece *block)
 {
-	struct usage *usage = packs_usage(files_packs(h->files));
+	const uint64_t end = (block->addr & UINT32_MAX) + block->len;
 	struct usage_pack pack;
+
+	if (!usage_get(packs_usage(files_packs(h->files)), (uint32_t)(block->addr >> 32), &pack))
+		return true; /* The whole pack is gone. */
+	if (pack.remote) /* The bucket has its own check. */
+		return false;
+	if (shrunk && shrunk->no == pack.no)
+		return end > shrunk->size;
+	return end > pack.size;
+}
+
+/* Advance *p to the next block of the index that no pack contains.  shrunk may be NULL. */
+static bool next_lost_block(struct host *h, const struct short_pack *shrunk, struct pack_piece *p)
+{
 	bool found = false;
 
 	host_lock(h);
 	for (uint64_t rows = 1; !found && !h->stopping && !next_block(h, p); rows++) {
-		found = !usage_get(usage, (uint32_t)(p->addr >> 32), &pack) ||
-			(!pack.remote &&
-			 (p->addr & UINT32_MAX) + p->len > (pack.no == no ? size : pack.size));
+		found = is_lost(h, shrunk, p);
 		if (rows % ROWS_AT_ONCE == 0) {
 			h->health.hung_usec = clock_usec() + HUNG_USEC; /* the disk still answers */
 			host_yield(h);
@@ -139,15 +163,17 @@ static bool has_lost_pack(struct host *h)
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
 
 	for (struct usage_pack p = {0}; usage_next(packs_usage(files_packs(h->files)), p.no, &p);) {
-		const uint64_t size = size_on_disk(h, p.no);
+		struct short_pack file = {.no = p.no};
 
-		if (size < p.size && next_lost_block(h, p.no, size, &(struct pack_piece){0}))
+		if (!size_on_disk(h, p.no, &file.size) || file.size >= p.size)
+			continue;
+		if (next_lost_block(h, &file, &(struct pack_piece){0}))
 			return true;
 	}
 	if (state->has_scanned)
 		return false;
 	state->has_scanned = true;
-	return next_lost_block(h, 0, 0, &(struct pack_piece){0});
+	return next_lost_block(h, NULL, &(struct pack_piece){0});
 }
 
 static void mark_damaged(struct host *h, const struct pack_piece *p)
@@ -227,6 +253,7 @@ static enum err check_disk(struct host *h, struct probe *state)
 		return stop(h, HOST_STOP_GONE, ERR_NOENT);
 	e = read_samples(h, state->found_damage ? SAMPLES_AFTER_DAMAGE : 1, &sample);
 	state->found_damage = e && e != ERR_NOENT;
+	/* One bad block is damage.  The disk has failed only if no other file can be read. */
 	if (e && is_unreadable(h, "journal") && is_unreadable(h, "local.db"))
 		return stop(h, HOST_STOP_UNREADABLE, ERR_IO);
 	if (e == ERR_DAMAGED)
@@ -274,22 +301,47 @@ static uint64_t set_time_limit(struct host *h, uint64_t now)
 	return now;
 }
 
+static void mark_lost_blocks(struct host *h)
+{
+	host_unlock(h);
+	for (struct pack_piece p = {0}; next_lost_block(h, NULL, &p);)
+		mark_damaged(h, &p);
+	host_lock(h);
+}
+
+/* Look for packs that were lost before the start. */
+static enum err check_after_start(struct host *h, struct probe *state)
+{
+	const bool is_keeper = node_stores_is_keeper(h->node);
+	enum err e = ERR_OK;
+
+	host_unlock(h);
+	const bool is_unchanged = has_recorded_size(h);
+
+	host_lock(h);
+	if (is_unchanged) {
+		state->packs_are_known = true;
+		return ERR_OK;
+	}
+	if (is_keeper) /* Others rely on it, so a loss must stop it. */
+		e = check_store(h);
+	else
+		mark_lost_blocks(h);
+	if (is_keeper && !state->has_scanned) /* The check has not come to the packs yet. */
+		return e;
+	if (h->dead || h->stopping) /* The scan has found a loss, or was cut short. */
+		return e;
+	state->packs_are_known = true;
+	return e;
+}
+
 static enum err probe(struct host *h)
 {
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
-	const bool is_keeper = node_stores_is_keeper(h->node);
 
-	host_unlock(h);
-	const bool has_changed = !state->host && !has_recorded_size(h);
-	const bool checks = state->host || (has_changed && is_keeper);
+	state->host = h;
+	const enum err e = state->packs_are_known ? check_store(h) : check_after_start(h, state);
 
-	for (struct pack_piece p = {0}; has_changed && !is_keeper && next_lost_block(h, 0, 0, &p);)
-		mark_damaged(h, &p);
-	host_lock(h);
-	const enum err e = checks ? check_store(h) : ERR_OK;
-
-	if (!has_changed || ((state->has_scanned || !is_keeper) && !h->dead && !h->stopping))
-		state->host = h;
 	h->health.hung_usec = 0;
 	if (h->c.sooner) /* the loop tells the members of a recovery */
 		h->c.sooner(h->c.sooner_arg);
@@ -314,15 +366,17 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 static uint64_t deadline(struct host *h)
 {
 	const struct probe *state = jobs_state(h->jobs, JOB_PROBE);
-	const bool is_suspect = !state->host || (state->failures != storefs_failures() &&
-						 node_stores_is_keeper(h->node));
+	const bool owes_receipts = node_vouch_is_asked(h->node);
 
-	const bool is_asked = node_stores_wants_check(h->node) || node_vouch_is_asked(h->node);
-
-	if (state->waits)
-		return node_vouch_is_asked(h->node) ? state->reported_usec + PROGRESS_USEC
-						    : JOB_NEVER;
-	return is_suspect || is_asked ? 0 : JOB_NEVER;
+	if (state->waits) /* Only the reports of progress are due until the bucket answers. */
+		return owes_receipts ? state->reported_usec + PROGRESS_USEC : JOB_NEVER;
+	if (!state->packs_are_known)
+		return 0;
+	if (owes_receipts || node_stores_wants_check(h->node))
+		return 0;
+	if (state->failures != storefs_failures()) /* The disk that failed may be this one. */
+		return node_stores_is_keeper(h->node) ? 0 : JOB_NEVER;
+	return JOB_NEVER;
 }
 
 static void init(void *state)
