@@ -101,9 +101,13 @@ static bool find_displaced(struct trees *t, struct inode_id info, struct bytes n
 		wr_raw(ret, s.name, s.name_len);
 		wr_bytes(ret, bytes_text(SUFFIX));
 		at = trashinfo_subject(wr_view(ret));
-		if (names_original(at, original, &len) &&
-		    bytes_equal(name, (struct bytes){original, len}) && is_own(t, s.id, false) &&
-		    trees_lookup(t, info, wr_view(ret), &s) == ERR_NOENT)
+		if (!names_original(at, original, &len)) /* It is no conflict name. */
+			continue;
+		if (!bytes_equal(name, (struct bytes){original, len}))
+			continue;
+		if (!is_own(t, s.id, false)) /* Its .trashinfo is on another device. */
+			continue;
+		if (trees_lookup(t, info, wr_view(ret), &s) == ERR_NOENT)
 			return ret->len <= NAME_BYTES_MAX;
 	}
 	return false;

@@ -12,17 +12,26 @@ struct twin_search {
 	bool *is_found;
 };
 
-static void examine(void *twin_search, const struct tour_item *item)
+static bool is_twin_below(const struct twin_search *search, const struct tour_item *item)
 {
-	const struct twin_search *search = twin_search;
 	struct inode_id partner;
 	auto_wr path = {0};
 
+	if (item->a.type != TYPE_DIR)
+		return false;
+	if (!trees_partner(search->trees, item->inode, &partner) || inode_none(partner))
+		return false; /* It is the twin of no shared directory. */
+	if (trees_path(search->trees, partner, &path))
+		return false;
+	return bytes_prefix(wr_view(&path), search->below);
+}
+
+static void examine(void *twin_search, const struct tour_item *item)
+{
+	const struct twin_search *search = twin_search;
+
 	trees_lock(search->trees);
-	*search->is_found = item->a.type == TYPE_DIR &&
-			    trees_partner(search->trees, item->inode, &partner) &&
-			    !inode_none(partner) && !trees_path(search->trees, partner, &path) &&
-			    bytes_prefix(wr_view(&path), search->below);
+	*search->is_found = is_twin_below(search, item);
 	trees_unlock(search->trees);
 }
 
@@ -40,6 +49,7 @@ static enum err probe(struct trees *t, struct rules *rules, const char *path, bo
 	auto_wr names = {0};
 	enum err e = ERR_OK;
 
+	assert(path[0] == '/');
 	ret->is_ignored = false;
 	trees_lock(t);
 	while (*path++) {
@@ -62,8 +72,9 @@ static enum err probe(struct trees *t, struct rules *rules, const char *path, bo
 	struct twin_search search = {t, wr_view(&names), &ret->holds_ignored};
 	const struct tour_visitor visitor = {&search, examine, .skipped = skip_path,
 					     .stop = search.is_found};
+	const bool twins_may_lag = !is_mounted && trees_private(t);
 
-	if (!e && s.type == TYPE_DIR && !is_mounted && trees_private(t))
+	if (!e && s.type == TYPE_DIR && twins_may_lag)
 		e = tour(trees_private(t), &visitor, &(uint64_t){0});
 	return e == ERR_NOENT ? ERR_OK : e;
 }

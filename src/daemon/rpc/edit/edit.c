@@ -50,8 +50,14 @@ static bool is_owner(const struct edit *edit, const struct view_attr *a)
 {
 	char author[MEMBER_NAME_MAX + 1];
 
-	return !a->has_owner || !geteuid() || a->uid == geteuid() ||
-	       !(preserves_owners(edit) || node_author(host_node(edit->host), a->id.inc, author));
+	if (!a->has_owner) /* It belongs to the user of each device. */
+		return true;
+	if (geteuid() == 0 || a->uid == geteuid())
+		return true;
+	if (preserves_owners(edit))
+		return false;
+	/* Without that setting, an owner counts only on the device that made the entry. */
+	return !node_author(host_node(edit->host), a->id.inc, author);
 }
 
 static enum err check_directory(const struct edit *edit, unsigned wanted, struct view_attr *ret)
@@ -60,8 +66,10 @@ static enum err check_directory(const struct edit *edit, unsigned wanted, struct
 	const enum err e = view_stat(v, edit->at.parent, ret);
 	struct bytes acl;
 
-	if (e || ret->type != TYPE_DIR)
-		return e ? e : fail(ERR_NOTDIR);
+	if (e)
+		return e;
+	if (ret->type != TYPE_DIR)
+		return fail(ERR_NOTDIR);
 	if (is_owner(edit, ret))
 		return (ret->mode >> 6 & wanted) == wanted ? ERR_OK : fail(ERR_REFUSED);
 	if (view_xattr(v, ret->id, bytes_text(ACL_ACCESS), &acl))
@@ -79,23 +87,41 @@ static enum err look_up(struct edit *edit, struct node *n)
 	return node_stat(n, edit->entry.id, 0, &edit->st);
 }
 
+static enum err check_writable(const struct edit *edit, struct node *n, struct view_attr *ret_dir)
+{
+	if (!node_may_write(n))
+		return fail(ERR_ROFS);
+	return check_directory(edit, W_OK | X_OK, ret_dir);
+}
+
+/* Return true if the sticky bit of its directory protects the entry from this user. */
+static bool is_sticky(const struct edit *edit, const struct view_attr *dir)
+{
+	assert(edit->exists);
+	if (!(dir->mode & S_ISVTX))
+		return false;
+	return !is_owner(edit, dir) && !is_owner(edit, &edit->st.a);
+}
+
 enum err edit_check_name(void *arg, struct node *n)
 {
 	struct edit *edit = arg;
-	struct view_attr dir;
-	enum err e = node_may_write(n) ? check_directory(edit, W_OK | X_OK, &dir) : fail(ERR_ROFS);
+	struct view_attr dir = {0};
+	enum err e = check_writable(edit, n, &dir);
 
-	if (e || (e = look_up(edit, n)))
+	if (e)
 		return e;
-	if (edit->exists && dir.mode & S_ISVTX && !is_owner(edit, &dir) &&
-	    !is_owner(edit, &edit->st.a))
+	e = look_up(edit, n);
+	if (e)
+		return e;
+	if (edit->exists && is_sticky(edit, &dir))
 		return fail(ERR_PERM);
 	if (edit->exists && node_database(n, edit->entry.id)) /* its journal would stay behind */
 		return edit_refuse(edit->a, ERR_REFUSED,
 				   "a database is in use. Close its program first.");
-	return claims_protect(n, edit->at)
-		       ? edit_refuse(edit->a, ERR_REFUSED, "another device has claimed the file")
-		       : ERR_OK;
+	if (claims_protect(n, edit->at))
+		return edit_refuse(edit->a, ERR_REFUSED, "another device has claimed the file");
+	return ERR_OK;
 }
 
 enum err edit_check_entry(void *arg, struct node *n)
@@ -103,9 +129,11 @@ enum err edit_check_entry(void *arg, struct node *n)
 	struct edit *edit = arg;
 	const enum err e = edit_check_name(edit, n);
 
-	return !e && edit->exists && !(edit->st.a.mode & 0222)
-		       ? edit_refuse(edit->a, ERR_REFUSED, "it is read-only")
-		       : e;
+	if (e || !edit->exists)
+		return e;
+	if (!(edit->st.a.mode & 0222))
+		return edit_refuse(edit->a, ERR_REFUSED, "it is read-only");
+	return ERR_OK;
 }
 
 /* ---- paths ---- */
@@ -123,6 +151,7 @@ static enum err follow_path(struct edit *edit)
 	struct view_attr dir;
 	enum err e;
 
+	assert(rest[0] == '/');
 	edit->entry.id = INODE_ROOT;
 	host_lock(edit->host);
 	do {
@@ -134,7 +163,7 @@ static enum err follow_path(struct edit *edit)
 		e = e ? e : look_up(edit, n);
 	} while (!e && edit->exists && *rest);
 	if (!e)
-		e = node_may_write(n) ? check_directory(edit, W_OK | X_OK, &dir) : fail(ERR_ROFS);
+		e = check_writable(edit, n, &dir);
 	host_unlock(edit->host);
 	edit->lacks_parent = *rest;
 	return e;
@@ -158,27 +187,39 @@ static enum err probe(struct edit *edit, bool is_dir, struct unionfs_probe *ret)
 	return e;
 }
 
+static bool is_valid_path(const struct asked *a, const char *path)
+{
+	if (path[0] != '/') /* That includes the root, which has no name to change. */
+		return false;
+	if (paths_is_within(path, "/.peerfs")) /* The mount provides this directory. */
+		return false;
+	while (*path++) {
+		const struct bytes name = {(const uint8_t *)path, strcspn(path, "/")};
+
+		if (!name_ok(name) || edit_is_protected(a, name))
+			return false;
+		path += name.len;
+	}
+	return true;
+}
+
 enum err edit_begin(struct asked *a, const char *path, bool is_dir, struct edit *ret)
 {
-	bool is_valid = path[0] == '/' && !paths_is_within(path, "/.peerfs");
 	struct unionfs_probe found = {0};
 
 	*ret = (struct edit){.a = a, .host = a->folder->host, .path = path};
-	while (is_valid && *path++) {
-		const struct bytes name = {(const uint8_t *)path, strcspn(path, "/")};
-
-		is_valid = name_ok(name) && !edit_is_protected(a, name);
-		path += name.len;
-	}
-	if (!is_valid)
+	if (!is_valid_path(a, path))
 		return edit_refuse(a, ERR_REFUSED, "the name is invalid, too long or reserved");
 	enum err e = follow_path(ret);
 
-	e = e ? e : probe(ret, ret->exists ? ret->entry.type == TYPE_DIR : is_dir, &found);
+	if (e)
+		return e;
+	assert(!ret->exists || !ret->lacks_parent);
+	e = probe(ret, ret->exists ? ret->entry.type == TYPE_DIR : is_dir, &found);
 	ret->holds_ignored = found.holds_ignored;
-	return found.is_ignored
-		       ? edit_refuse(a, ERR_REFUSED, "that name is ignored, so it is not shared")
-		       : e;
+	if (found.is_ignored)
+		return edit_refuse(a, ERR_REFUSED, "that name is ignored, so it is not shared");
+	return e;
 }
 
 /* ---- new entries ---- */
@@ -226,8 +267,10 @@ enum err edit_make(struct edit *edit, struct event *ev, bool replaces)
 	auto_wr xattrs = {0};
 
 	host_lock(edit->host);
-	(replaces && edit->exists ? copy_attributes : inherit_attributes)(edit, &ev->make.what,
-									  &xattrs);
+	if (replaces && edit->exists)
+		copy_attributes(edit, &ev->make.what, &xattrs);
+	else
+		inherit_attributes(edit, &ev->make.what, &xattrs);
 	host_unlock(edit->host);
 	ev->kind = EV_MAKE;
 	ev->by_daemon = edit->a->changes_tree = true;
@@ -249,7 +292,9 @@ enum err edit_make_parents(struct edit *edit)
 		if (!field_flag(edit->a->parameters, "parents"))
 			return edit_refuse(edit->a, ERR_NOENT, "there is no such directory");
 		e = edit_make(edit, &ev, false);
-		if (!e || (e == ERR_EXIST && edit->exists))
+		const bool was_made_meanwhile = e == ERR_EXIST && edit->exists;
+
+		if (!e || was_made_meanwhile)
 			e = follow_path(edit);
 	}
 	return e;

@@ -21,11 +21,13 @@
 #define CHECK_MS 200 /* between two looks at whether the folder closes */
 #define EXTENSION_MAX 16
 
+enum if_taken { TAKEN_FAIL, TAKEN_REPLACE, TAKEN_KEEP_BOTH };
+
 struct upload {
 	struct edit edit;
 	uint64_t size, file;
 	struct inode_id inode;
-	bool replaces, keeps_both;
+	enum if_taken if_taken; /* what to do if the name is in use */
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
 };
@@ -34,6 +36,7 @@ static json_t *stamp_of(const struct edit *edit)
 {
 	struct entry_stamp stamp = {0};
 
+	assert(edit->exists);
 	entry_stamp_add(&stamp, &edit->entry, &edit->st);
 	return entry_stamp_text(&stamp);
 }
@@ -51,9 +54,9 @@ static enum err check_replace(void *arg, struct node *n)
 	json_auto_t *stamp = stamp_of(edit);
 	const struct bytes shown = bytes_text(field_text(edit->a->parameters, "stamp"));
 
-	return stamp && bytes_prefix(bytes_text(json_string_value(stamp)), shown)
-		       ? ERR_OK
-		       : edit_refuse(edit->a, ERR_STALE, ENTRY_STAMP_CHANGED);
+	if (!stamp || !bytes_prefix(bytes_text(json_string_value(stamp)), shown))
+		return edit_refuse(edit->a, ERR_STALE, ENTRY_STAMP_CHANGED);
+	return ERR_OK;
 }
 
 /* Copy a path without the repeated slashes that scripts produce.  The caller frees it. */
@@ -67,6 +70,13 @@ static char *with_single_slashes(const char *path)
 	return copy;
 }
 
+static enum if_taken if_taken_of(const struct asked *a)
+{
+	if (field_flag(a->parameters, "keep_both")) /* It overrides "replace". */
+		return TAKEN_KEEP_BOTH;
+	return field_flag(a->parameters, "replace") ? TAKEN_REPLACE : TAKEN_FAIL;
+}
+
 /* Check everything that can be known in advance. */
 static enum err prepare(struct asked *a, const char *path, struct upload *u)
 {
@@ -75,16 +85,17 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 	enum err e = path ? edit_begin(a, path, false, &u->edit) : fail(ERR_NOMEM);
 
 	u->size = field_number(a->parameters, "size");
-	u->keeps_both = field_flag(a->parameters, "keep_both");
-	u->replaces = field_flag(a->parameters, "replace") && !u->keeps_both;
+	u->if_taken = if_taken_of(a);
 	if (e || (e = host_space_left(h, &space)))
 		return e;
 	if (u->size > space.avail * space.block)
 		return fail(ERR_NOSPC);
 	if (u->edit.lacks_parent && !field_flag(a->parameters, "parents"))
 		return edit_refuse(a, ERR_REFUSED, "there is no such directory");
+	if (u->if_taken == TAKEN_KEEP_BOTH) /* An existing entry is left alone. */
+		return ERR_OK;
 	host_lock(h);
-	e = u->keeps_both ? ERR_OK : check_replace(&u->edit, host_node(h));
+	e = check_replace(&u->edit, host_node(h));
 	host_unlock(h);
 	return e;
 }
@@ -167,24 +178,39 @@ static enum err receive(struct upload *u)
 	return e ? e : host_fsync(h);
 }
 
-/* Return true if an existing file can be read, and has the uploaded contents. */
+/* Compare the upload with an open file.  A file that cannot be read counts as different. */
+static bool has_same_bytes(const struct upload *u, uint64_t file)
+{
+	const uint32_t half = PART_BYTES / 2;
+	struct host *h = u->edit.host;
+	uint32_t len = 1, other_len;
+
+	for (uint64_t off = 0; len; off += len) {
+		if (host_read(h, u->file, off, half, 0, true, u->part, &len))
+			return false;
+		if (host_read(h, file, off, half, 0, true, u->part + half, &other_len))
+			return false;
+		if (len != other_len || memcmp(u->part, u->part + half, len) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Return true if an existing file has the uploaded contents, so that the upload can be dropped. */
 static bool is_duplicate(const struct upload *u, const struct edit *other)
 {
 	struct event ev = {.kind = EV_OPEN, .open.inode = other->entry.id};
-	const uint32_t half = PART_BYTES / 2;
 	struct host *h = other->host;
-	uint32_t len = 1, other_len;
-	bool is_same = true;
 
-	if (other->entry.type != TYPE_FILE || other->st.size != u->size || host_step(h, &ev))
+	assert(other->exists);
+	if (other->entry.type != TYPE_FILE || other->st.size != u->size)
+		return false;
+	if (host_step(h, &ev))
 		return false;
 	if (!other->st.unsealed && u->size)
 		(void)!regain_fetch(h, other->entry.file, other->st.a.version);
-	for (uint64_t off = 0; is_same && len; off += len)
-		is_same = !host_read(h, u->file, off, half, 0, true, u->part, &len) &&
-			  !host_read(h, ev.open.file, off, half, 0, true, u->part + half,
-				     &other_len) &&
-			  len == other_len && memcmp(u->part, u->part + half, len) == 0;
+	const bool is_same = has_same_bytes(u, ev.open.file);
+
 	return !host_release(h, ev.open.file, false) && is_same;
 }
 
@@ -203,6 +229,7 @@ static enum err link_as(const struct upload *u, struct edit *edit, struct bytes 
 	struct event ev = {
 		.kind = EV_LINK, .by_daemon = true, .link = {u->inode, edit->at.parent, name}};
 
+	assert(!edit->lacks_parent); /* Otherwise edit->at is a directory above the file. */
 	return host_step_if(edit->host, &ev, check_destination, edit);
 }
 
@@ -265,13 +292,18 @@ static enum err give_name(struct upload *u)
 			       .rename = {at.parent, at.parent, temporary, at.name, 0}};
 	struct event undo = {.kind = EV_UNLINK, .by_daemon = true, .name = {at.parent, temporary}};
 
-	if (!u->replaces || !u->edit.exists)
-		return u->keeps_both ? keep_both(u) : link_as(u, &u->edit, at.name);
+	if (u->if_taken == TAKEN_KEEP_BOTH)
+		return keep_both(u);
+	if (u->if_taken == TAKEN_FAIL || !u->edit.exists) /* A link never replaces an entry. */
+		return link_as(u, &u->edit, at.name);
 	if (!host_wait(u->edit.host, EDIT_WRITTEN_WAIT, is_saved, &u->edit))
 		return edit_refuse(u->edit.a, ERR_STALE, EDIT_WRITTEN);
 	enum err e = link_as(u, &u->edit, temporary);
 
-	if (!e && (e = host_step_if(u->edit.host, &rename, check_replace, &u->edit)))
+	if (e)
+		return e;
+	e = host_step_if(u->edit.host, &rename, check_replace, &u->edit);
+	if (e)
 		(void)!host_step(u->edit.host, &undo);
 	return e;
 }
@@ -290,9 +322,15 @@ static enum exits on_upload(struct asked *a)
 
 	unionfs_unused_name(u.temporary);
 	ev.make.name = bytes_text(u.temporary);
-	if (!e && u.edit.exists && !u.replaces && !u.keeps_both)
-		e = ERR_EXIST;
-	if (e || (e = edit_make_parents(&u.edit)) || (e = edit_make(&u.edit, &ev, u.replaces)))
+	if (e)
+		return edit_end(a, e);
+	if (u.edit.exists && u.if_taken == TAKEN_FAIL)
+		return edit_end(a, ERR_EXIST);
+	e = edit_make_parents(&u.edit);
+	if (e)
+		return edit_end(a, e);
+	e = edit_make(&u.edit, &ev, u.if_taken == TAKEN_REPLACE);
+	if (e)
 		return edit_end(a, e);
 	u.inode = ev.make.inode;
 	u.file = ev.make.file;

@@ -20,8 +20,9 @@ static enum exits on_mkdir(struct asked *a)
 		return edit_end(a, e);
 	e = edit_make(&edit, &(struct event){.make = {.name = edit.at.name, .what.type = TYPE_DIR}},
 		      false);
-	if (e == ERR_EXIST && edit.exists && edit.entry.type == TYPE_DIR &&
-	    field_flag(a->parameters, "parents"))
+	if (e != ERR_EXIST || !edit.exists)
+		return edit_end(a, e);
+	if (edit.entry.type == TYPE_DIR && field_flag(a->parameters, "parents")) /* as mkdir -p */
 		e = ERR_OK;
 	return edit_end(a, e);
 }
@@ -65,7 +66,7 @@ struct deletion {
 		struct inode_id parent, id;
 		size_t name; /* the offset in names */
 		struct entry_stamp stamp;
-		bool is_dir;
+		bool is_dir, is_conflict_copy;
 	} * items; /* each directory precedes its entries */
 	uint32_t count, capacity;
 	struct wr names;
@@ -89,8 +90,7 @@ static enum err add_item(struct deletion *d)
 		return edit_refuse(d->edit.a, ERR_REFUSED, "it holds a git repository or settings");
 	entry_stamp_add(&item.stamp, s, &d->edit.st);
 	entry_stamp_add(&d->stamp, s, &d->edit.st);
-	item.stamp.lacks_version |=
-		s->kind == SHOWN_COPY; /* it gets a new one when its file goes */
+	item.is_conflict_copy = s->kind == SHOWN_COPY;
 	d->files += !item.is_dir;
 	d->bytes += item.is_dir ? 0 : d->edit.st.size;
 	d->items[d->count++] = item;
@@ -120,10 +120,13 @@ static enum err list_tree(struct deletion *d)
 	if (d->edit.holds_ignored)
 		return edit_refuse(d->edit.a, ERR_REFUSED,
 				   "it holds ignored files, which have no history");
+	if (!d->edit.exists)
+		return ERR_NOENT;
 	host_lock(d->edit.host);
-	enum err e = d->edit.exists ? edit_check_entry(&d->edit, n) : ERR_NOENT;
+	enum err e = edit_check_entry(&d->edit, n);
 
-	e = e ? e : d->edit.exists ? add_item(d) : ERR_NOENT;
+	if (!e) /* The check has looked the name up again. */
+		e = d->edit.exists ? add_item(d) : ERR_NOENT;
 	for (uint32_t i = 0; !e && i < d->count; i++)
 		if (d->items[i].is_dir)
 			e = add_directory(d, n, d->items[i].id);
@@ -144,18 +147,32 @@ static bool is_saved(void *deletion)
 	return i == d->count;
 }
 
+static bool has_changed(const struct item *listed, const struct edit *found)
+{
+	struct entry_stamp now = {0};
+
+	assert(found->exists);
+	entry_stamp_add(&now, &found->entry, &found->st);
+	if (now.attributes != listed->stamp.attributes)
+		return true;
+	if (found->st.unsealed) /* The history lacks these writes. */
+		return true;
+	if (listed->stamp.lacks_version) /* The listed writes have become a version since. */
+		return false;
+	if (listed->is_conflict_copy) /* It gets a new version when its file is deleted. */
+		return false;
+	return now.versions != listed->stamp.versions;
+}
+
 static enum err check_last_item(void *deletion, struct node *n)
 {
 	struct deletion *d = deletion;
-	const struct entry_stamp *listed = &d->items[d->count - 1].stamp;
 	const enum err e = edit_check_name(&d->edit, n);
-	struct entry_stamp now = {0};
 
+	assert(d->count > 0);
 	if (e || !d->edit.exists)
 		return e;
-	entry_stamp_add(&now, &d->edit.entry, &d->edit.st);
-	if (now.attributes != listed->attributes || d->edit.st.unsealed ||
-	    (!listed->lacks_version && now.versions != listed->versions))
+	if (has_changed(&d->items[d->count - 1], &d->edit))
 		return edit_refuse(d->edit.a, ERR_STALE, ENTRY_STAMP_CHANGED);
 	return ERR_OK;
 }
@@ -165,8 +182,10 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 	const struct bytes shown = bytes_text(field_text(a->parameters, "stamp"));
 	enum err e = ERR_OK;
 
-	if (shown.len < ENTRY_STAMP_MIN ||
-	    !bytes_prefix(bytes_text(field_text(a->result, "stamp")), shown))
+	assert(!d->edit.holds_ignored); /* Everything that goes can be restored. */
+	if (shown.len < ENTRY_STAMP_MIN) /* A short prefix would match other trees. */
+		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
+	if (!bytes_prefix(bytes_text(field_text(a->result, "stamp")), shown))
 		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
 	if (!host_wait(d->edit.host, EDIT_WRITTEN_WAIT, is_saved, d))
 		return edit_refuse(a, ERR_STALE, EDIT_WRITTEN);
@@ -203,15 +222,33 @@ static enum exits on_delete(struct asked *a)
 
 /* ---- restoring ---- */
 
-/* Run "restore" after the checks of an edit.  Only "version" lets it replace a file. */
+static enum err check_put_back(struct edit *edit)
+{
+	struct node *n = host_node(edit->host);
+	enum err e;
+
+	host_lock(edit->host);
+	if (field_flag(edit->a->parameters, "protect_settings"))
+		e = edit_check_entry(edit, n);
+	else /* Like the command, the local page also restores a read-only file. */
+		e = edit_check_name(edit, n);
+	host_unlock(edit->host);
+	return e;
+}
+
+/* Run "restore" after the checks of an edit. */
 static enum exits on_put_back(struct asked *a)
 {
 	struct recall_choice old;
 	struct edit edit;
 	enum err e = edit_begin(a, a->rest, false, &edit);
 
-	if (e || (edit.exists && (!method_text(a, "version") || edit.entry.type != TYPE_FILE)))
-		return edit_end(a, e ? e : ERR_EXIST);
+	if (e)
+		return edit_end(a, e);
+	if (edit.exists && !method_text(a, "version")) /* Undoing a deletion replaces nothing. */
+		return edit_end(a, ERR_EXIST);
+	if (edit.exists && edit.entry.type != TYPE_FILE) /* A version replaces only a file. */
+		return edit_end(a, ERR_EXIST);
 	field_set_flag(a->parameters, "exclusive", !edit.exists);
 	enum exits x = recall_choose(a, 0, false, &old);
 
@@ -220,14 +257,12 @@ static enum exits on_put_back(struct asked *a)
 	past_version_fini(&old.version);
 	if (old.entry.type == TYPE_DIR) /* further ignore rules apply */
 		e = edit_begin(a, a->rest, true, &edit);
-	host_lock(edit.host);
-	if (!e && field_flag(a->parameters, "protect_settings"))
-		e = edit_check_entry(&edit, host_node(edit.host));
-	else if (!e) /* like the command, the local page also restores a read-only file */
-		e = edit_check_name(&edit, host_node(edit.host));
-	host_unlock(edit.host);
-	if (e || method_path(a, "to"))
-		return edit_end(a, e ? e : ERR_INVAL);
+	if (!e)
+		e = check_put_back(&edit);
+	if (e)
+		return edit_end(a, e);
+	if (method_path(a, "to")) /* The checks do not cover another destination. */
+		return edit_end(a, ERR_INVAL);
 	field_set_number(a->parameters, "at", 0);
 	x = regain_answer(a);
 	return x ? x : edit_end(a, ERR_OK);
