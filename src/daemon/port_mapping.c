@@ -63,10 +63,14 @@ static bool name_lease(const struct lease *lease, char ret[NETS_ADDR_TEXT])
 	nets_set_port(&a, lease->external);
 	nets_name(&a.any, ret);
 	if (!IN6_IS_ADDR_V4MAPPED(&lease->address))
-		return (bytes[0] & 0xe0) == 0x20;
-	/* Providers use 100.64.0.0/10 and 192.0.0.0/24 behind their own NAT. */
-	return !nets_is_private(ret) && ipv4[0] && ipv4[0] < 224 &&
-	       !(ipv4[0] == 100 && (ipv4[1] & 0xc0) == 64) && strncmp(ret, "192.0.0.", 8) != 0;
+		return (bytes[0] & 0xe0) == 0x20; /* 2000::/3 is global unicast. */
+	if (nets_is_private(ret))
+		return false;
+	if (ipv4[0] == 0 || ipv4[0] >= 224) /* It is unspecified, multicast or reserved. */
+		return false;
+	if (ipv4[0] == 100 && (ipv4[1] & 0xc0) == 64) /* 100.64.0.0/10 is for a provider's NAT. */
+		return false;
+	return strncmp(ret, "192.0.0.", 8) != 0; /* Providers use this range too. */
 }
 
 /* Call this under the lock.  The IPv6 address is one of those that are announced anyway. */
@@ -94,10 +98,13 @@ static bool listens_on(const union nets_addr *own)
 
 	nets_name(&own->any, name);
 	strrchr(name, ':')[1] = '\0';
-	return loop_port(mapper.loop) &&
-	       (listen.at[0] == '*' || bytes_prefix(listen, bytes_text("[::]:")) ||
-		bytes_prefix(listen, bytes_text(name)) ||
-		(name[0] != '[' && bytes_prefix(listen, bytes_text("0.0.0.0:"))));
+	if (!loop_port(mapper.loop))
+		return false;
+	if (listen.at[0] == '*' || bytes_prefix(listen, bytes_text("[::]:"))) /* both families */
+		return true;
+	if (bytes_prefix(listen, bytes_text("0.0.0.0:"))) /* all IPv4 addresses */
+		return name[0] != '[';
+	return bytes_prefix(listen, bytes_text(name));
 }
 
 /* Try each protocol, starting with the last that worked.  Sets *seconds only on success. */
@@ -127,6 +134,7 @@ static const char *request(const struct router *r, struct mapping *m, uint32_t *
 			return name_lease(&m->lease, address) ? "mapped" : "second_nat";
 		}
 	}
+	assert(best < ARRAY_LEN(failures));
 	return failures[best];
 }
 
@@ -137,6 +145,8 @@ static bool remove_mapping(enum family f, const struct router *r, struct mapping
 		m.lease.seconds != LEASE_PERMANENT &&
 		clock_usec() - mapper.granted_usec[f] > LEASE_SECONDS * UINT64_C(1000000);
 
+	assert(m.exists); /* I1 */
+	assert(m.protocol < ARRAY_LEN(protocols));
 	m.lease.seconds = 0;
 	const enum router_result result = protocols[m.protocol].map(r, &m.lease);
 
@@ -150,8 +160,9 @@ static const char *reconcile(enum family f, bool enabled, struct mapping *m, uin
 	const bool has_router =
 		addresses_gateway(f == IPV4 ? AF_INET : AF_INET6, &r.gateway, &r.own);
 	const bool wanted = enabled && has_router && listens_on(&r.own);
+	const bool is_obsolete = !wanted || m->lease.internal != loop_port(mapper.loop);
 
-	if (m->exists && has_router && (!wanted || m->lease.internal != loop_port(mapper.loop)))
+	if (m->exists && is_obsolete && has_router)
 		m->exists = !remove_mapping(f, &r, *m);
 	if (wanted)
 		return request(&r, m, seconds);
@@ -254,6 +265,15 @@ void port_mapping_configure(const struct conf *conf)
 	(void)pthread_mutex_unlock(&mapper.lock);
 }
 
+static bool load_mapping(int fd, size_t family, struct mapping *ret)
+{
+	if (fd < 0 || fdio_read(fd, ret, sizeof(*ret), family * sizeof(*ret)))
+		return false;
+	if (!ret->lease.internal) /* Removing port 0 would remove the mappings of all programs. */
+		return false;
+	return ret->protocol < ARRAY_LEN(protocols);
+}
+
 void port_mapping_start(struct loop *loop, const struct conf *conf, const char *data)
 {
 	mapper.data_fd = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -264,9 +284,7 @@ void port_mapping_start(struct loop *loop, const struct conf *conf, const char *
 		struct mapping *m = &mapper.mappings[f];
 
 		mapper.granted_usec[f] = clock_usec();
-		/* Removing the internal port 0 would remove the mappings of all programs. */
-		if (fd >= 0 && !fdio_read(fd, m, sizeof(*m), f * sizeof(*m)) && m->lease.internal &&
-		    m->protocol < ARRAY_LEN(protocols))
+		if (load_mapping(fd, f, m))
 			continue;
 		memset(m, 0, sizeof(*m));
 		rand_seed(random);

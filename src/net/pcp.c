@@ -23,6 +23,17 @@ struct natpmp_mapping { /* RFC 6886, section 3.3 */
 	uint32_t seconds;
 };
 
+static bool answers(const struct pcp_packet *reply, const struct pcp_packet *request)
+{
+	if (reply->version != PCP_VERSION) /* The router may know only NAT-PMP. */
+		return false;
+	if (reply->opcode != (RESPONSE | PCP_MAP))
+		return false;
+	if (memcmp(reply->nonce, request->nonce, sizeof(reply->nonce)) != 0) /* another client's */
+		return false;
+	return reply->protocol == request->protocol && reply->internal == request->internal;
+}
+
 enum router_result pcp_map(const struct router *r, struct lease *lease)
 {
 	struct pcp_packet reply;
@@ -41,10 +52,9 @@ enum router_result pcp_map(const struct router *r, struct lease *lease)
 	}
 	const struct bytes packet = {(const uint8_t *)&request, sizeof(request)};
 
-	if (router_ask(r, SOCK_DGRAM, PCP_PORT, packet, &reply, sizeof(reply)) < sizeof(reply) ||
-	    reply.version != PCP_VERSION || reply.opcode != (RESPONSE | PCP_MAP) ||
-	    memcmp(reply.nonce, request.nonce, sizeof(reply.nonce)) != 0 ||
-	    reply.protocol != request.protocol || reply.internal != request.internal)
+	if (router_ask(r, SOCK_DGRAM, PCP_PORT, packet, &reply, sizeof(reply)) < sizeof(reply))
+		return ROUTER_SILENT;
+	if (!answers(&reply, &request))
 		return ROUTER_SILENT;
 	if (reply.result)
 		return reply.result == PCP_NETWORK_FAILURE ? ROUTER_NO_ADDRESS : ROUTER_REFUSED;
@@ -60,6 +70,7 @@ static enum router_result natpmp_ask(const struct router *r, struct bytes reques
 {
 	uint8_t reply[8 + sizeof(struct natpmp_mapping)];
 
+	assert(8 + size <= sizeof(reply));
 	if (router_ask(r, SOCK_DGRAM, PCP_PORT, request, reply, sizeof(reply)) < 8 + size ||
 	    reply[0] != 0 || reply[1] != (RESPONSE | request.at[1]))
 		return ROUTER_SILENT;

@@ -59,7 +59,9 @@ static bool follow(struct upnp *u, char *url)
 		url += 7 + strlen(u->host);
 		const unsigned long port = *url == ':' ? strtoul(url + 1, &url, 10) : 80;
 
-		if (!port || port > UINT16_MAX || (*url && *url != '/'))
+		if (!port || port > UINT16_MAX)
+			return false;
+		if (*url && *url != '/') /* The host only starts with the gateway's address. */
 			return false;
 		u->port = (uint16_t)port;
 	}
@@ -108,22 +110,44 @@ static enum router_result call(struct upnp *u, const char *action, const char *a
 	return ask(u, SOCK_STREAM, request);
 }
 
-/* Return ROUTER_DONE if the external port leads to this device.  After a reboot of the router, it
- * may belong to another. */
-static enum router_result check_owner(struct upnp *u, const struct lease *lease, bool removes)
+enum owner { OWNER_NO_ANSWER, OWNER_UNKNOWN, OWNER_OTHER_OR_NONE, OWNER_SELF };
+
+static enum router_result call_on_port(struct upnp *u, const char *action, uint16_t external)
 {
 	char key[256];
 
-	(void)snprintf(key, sizeof(key), MAPPING_KEY, lease->external);
-	if (call(u, "GetSpecificPortMappingEntry", key) == ROUTER_SILENT)
-		return removes ? ROUTER_REFUSED : ROUTER_SILENT; /* outranks an unused service */
-	if (!*element(u, u->reply, "NewInternalClient") &&
-	    strcmp(element(u, u->reply, "errorCode"), "714") != 0) /* no such entry */
+	(void)snprintf(key, sizeof(key), MAPPING_KEY, external);
+	return call(u, action, key);
+}
+
+/* Ask where the external port leads.  After a reboot of the router, another device may have it. */
+static enum owner find_owner(struct upnp *u, const struct lease *lease)
+{
+	if (call_on_port(u, "GetSpecificPortMappingEntry", lease->external) == ROUTER_SILENT)
+		return OWNER_NO_ANSWER;
+	if (!*element(u, u->reply, "NewInternalClient")) {
+		const bool has_no_entry = strcmp(element(u, u->reply, "errorCode"), "714") == 0;
+
+		return has_no_entry ? OWNER_OTHER_OR_NONE : OWNER_UNKNOWN;
+	}
+	if (strcmp(element(u, u->reply, "NewInternalClient"), u->own) != 0)
+		return OWNER_OTHER_OR_NONE;
+	if (strtoul(element(u, u->reply, "NewInternalPort"), NULL, 10) != lease->internal)
+		return OWNER_OTHER_OR_NONE; /* It leads to another program on this device. */
+	return OWNER_SELF;
+}
+
+/* Remove this device's mapping.  Every failure is ROUTER_REFUSED, which outranks the ROUTER_ABSENT
+ * of an unused service. */
+static enum router_result remove_mapping(struct upnp *u, const struct lease *lease)
+{
+	const enum owner owner = find_owner(u, lease);
+
+	if (owner == OWNER_OTHER_OR_NONE)
+		return ROUTER_ABSENT;
+	if (owner != OWNER_SELF) /* It might be another device's. */
 		return ROUTER_REFUSED;
-	if (strcmp(element(u, u->reply, "NewInternalClient"), u->own) != 0 ||
-	    strtoul(element(u, u->reply, "NewInternalPort"), NULL, 10) != lease->internal)
-		return removes ? ROUTER_ABSENT : ROUTER_REFUSED;
-	if (removes && call(u, "DeletePortMapping", key) != ROUTER_DONE)
+	if (call_on_port(u, "DeletePortMapping", lease->external) != ROUTER_DONE)
 		return ROUTER_REFUSED;
 	return ROUTER_DONE;
 }
@@ -163,10 +187,15 @@ static enum router_result add_mapping(struct upnp *u, struct lease *lease)
 		if (!is_taken)
 			break;
 		/* The port is taken.  Some routers also say so to a renewal. */
-		result = check_owner(u, lease, false);
-		seconds = result == ROUTER_DONE ? 0 : seconds; /* that lease may be permanent */
-		if (result != ROUTER_REFUSED)
-			break;
+		const enum owner owner = find_owner(u, lease);
+
+		if (owner == OWNER_NO_ANSWER)
+			return ROUTER_SILENT;
+		if (owner == OWNER_SELF) {
+			lease->seconds = LEASE_PERMANENT; /* The existing lease may never end. */
+			return ROUTER_DONE;
+		}
+		result = ROUTER_REFUSED;
 		lease->external = (uint16_t)(1024 + lease->external % 60000);
 	}
 	if (result == ROUTER_DONE && !seconds)
@@ -195,7 +224,7 @@ enum router_result upnp_map(const struct router *r, struct lease *lease)
 		    !follow(u, element(u, at, "controlURL")))
 			continue;
 		const enum router_result result =
-			lease->seconds ? add_mapping(u, lease) : check_owner(u, lease, true);
+			lease->seconds ? add_mapping(u, lease) : remove_mapping(u, lease);
 
 		best = MAX(best, result);
 		if (best == ROUTER_DONE || ++count == SERVICES_MAX)
