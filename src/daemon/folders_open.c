@@ -145,9 +145,15 @@ static void set_cache_size(struct host_policy *p, const struct conf *conf, const
 
 	(void)values_size(conf->total_cache_size, &total, NULL);
 	const uint64_t share = MAX(total / MAX(folders, 1U), (uint64_t)1);
+	const bool has_own_setting = folder && folder->cache_size[0];
 
-	p->cache_size = total && (!own || own > share) ? share : own;
-	p->has_default_cache = !conf->total_cache_size[0] && !(folder && folder->cache_size[0]);
+	p->has_default_cache = !conf->total_cache_size[0] && !has_own_setting;
+	if (!total) /* A size of 0 is no limit. */
+		p->cache_size = own;
+	else if (!own)
+		p->cache_size = share;
+	else
+		p->cache_size = MIN(own, share);
 }
 
 /* Divide total_cache_size again, after the number of folders has changed. */

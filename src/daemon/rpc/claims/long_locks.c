@@ -22,17 +22,21 @@ struct long_lock *long_locks_find(struct long_locks *locks, uint64_t ino)
 	return locks ? bsearch(&key, locks->at, locks->count, sizeof(key), by_ino) : NULL;
 }
 
-/* A lease is not "ADVISORY", and a process that only waits has an arrow. */
 uint64_t long_locks_parse(const char *line, const char *device)
 {
 	const char *file = strstr(line, device);
 	char *rest;
 
-	if (!file || !strstr(line, "ADVISORY") || strstr(line, "->"))
+	if (!file) /* It is on another file system. */
+		return 0;
+	if (!strstr(line, "ADVISORY")) /* It is a lease. */
+		return 0;
+	if (strstr(line, "->")) /* The process only waits for the lock. */
 		return 0;
 	const uint64_t ino = strtoull(strrchr(file, ':') + 1, &rest, 10);
+	const bool is_sqlite = strtoull(rest, NULL, 10) - SQLITE_LOCK_OFFSET < SQLITE_LOCK_BYTES;
 
-	return strtoull(rest, NULL, 10) - SQLITE_LOCK_OFFSET < SQLITE_LOCK_BYTES ? 0 : ino;
+	return is_sqlite ? 0 : ino;
 }
 
 static void read_locks(unsigned minor, struct long_locks *now, struct long_locks *before)

@@ -61,11 +61,13 @@ enum exits spot_in(struct daemon *d, struct folder *f, const char *rest, struct 
 				      "rule, run peerfs why on it.",
 				      rest + (rest[0] == '/'));
 	if (e) {
-		if (e == ERR_NOENT || e == ERR_NOTDIR || !health_require(f, say))
-			(void)folders_failed(say, EXIT_FAILED,
-					     "cannot find %s in folder \"%s\": %s",
-					     rest + (rest[0] == '/'), f->name, err_text(e));
-		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : EXIT_FAILED;
+		const bool is_missing = e == ERR_NOENT || e == ERR_NOTDIR;
+
+		if (!is_missing && health_require(f, say)) /* That message has the cause. */
+			return EXIT_FAILED;
+		return folders_failed(say, is_missing ? EXIT_NO_SUCH : EXIT_FAILED,
+				      "cannot find %s in folder \"%s\": %s",
+				      rest + (rest[0] == '/'), f->name, err_text(e));
 	}
 	spot_refresh(p);
 	*ret = p;

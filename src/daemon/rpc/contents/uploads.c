@@ -74,6 +74,16 @@ static bool is_selected(const struct scan *s, const struct node_stat *st)
 						  !m.is_inline)));
 }
 
+static bool lacks_confirmation(const struct scan *s, const struct verdict *v)
+{
+	if (!v->needs_upload)
+		return false;
+	if (s->has_keeper || s->has_helper)
+		return true;
+	/* An earlier confirmation is enough if no device can give a new one. */
+	return v->best < COPY_LAPSED;
+}
+
 static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 {
 	struct node *n = host_node(s->host);
@@ -84,10 +94,8 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	/* needs_upload depends neither on the scope nor on the local bytes. */
 	const struct verdict v =
 		verdict_of(n, &(struct verdict_scope){0}, (struct verdict_file){shown, file, true});
-	/* An earlier confirmation is enough if no device can give a new one. */
-	const bool is_confirmed = v.best >= COPY_LAPSED && !s->has_keeper && !s->has_helper;
-	const bool is_left = v.needs_upload && !is_confirmed && !node_stat(n, shown, 0, &st) &&
-			     is_selected(s, &st);
+	const bool is_left =
+		lacks_confirmation(s, &v) && !node_stat(n, shown, 0, &st) && is_selected(s, &st);
 	const bool is_stuck = s->is_stuck && node_is_written(n, file);
 	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
 
@@ -102,7 +110,11 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	}
 	s->files = files;
 	s->files[s->count++] = (struct deposit_file){shown, file, st.size, st.mtime_ns, 1};
-	s->is_awaited |= !is_stuck && (is_unsent || (s->has_keeper && v.assigned));
+	if (is_stuck) /* Waiting would not help. */
+		return;
+	const bool keeper_will_fetch = s->has_keeper && v.assigned;
+
+	s->is_awaited |= is_unsent || keeper_will_fetch;
 }
 
 static void on_entry(void *scan, const struct tour_item *item)

@@ -176,7 +176,7 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 	const uint32_t failing = grade_count_failing(host_node(p->f->host), w->demand);
 
 	host_unlock(p->f->host);
-	if (k.complete >= w->copies + failing)
+	if (k.complete >= w->copies + failing) /* Enough sound keepers have every file. */
 		return refuse_undecided(w, say);
 	if (k.keepers < w->copies)
 		return explain_shortage(w, k.keepers, say);
@@ -214,6 +214,7 @@ static enum exits confirm_copies(struct wait *w, struct folders_say *say)
 {
 	struct folder *f = w->spot->f;
 
+	assert(w->result == EXIT_DONE); /* The promises suffice. */
 	if (json_is_false(json_object_get(w->asked->parameters, "check")))
 		return EXIT_DONE;
 	const enum err e = host_step(f->host, &(struct event){.kind = EV_CHECK_KEEPERS});
@@ -241,9 +242,12 @@ static enum exits test_helper(struct wait *w, struct folders_say *say)
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
 		if (m->role != ROLE_HELPER || m->self)
 			continue;
-		if (m->connected && !m->lacks && (p->idle || p->s.type == TYPE_FILE))
-			return refuse_undecided(w, say);
 		any = true;
+		if (!m->connected || m->lacks)
+			continue;
+		if (p->idle ||
+		    p->s.type == TYPE_FILE) /* One file does not wait for other writes. */
+			return refuse_undecided(w, say);
 	}
 	return any ? EXIT_TIME
 		   : folders_failed(say, EXIT_FALSE,
@@ -294,7 +298,11 @@ static enum exits test_fetched(struct wait *w, struct folders_say *say)
 	const struct spot_of *p = w->spot;
 
 	(void)say;
-	return p->keeping.errands && (p->connected || !p->keeping.wants) ? EXIT_TIME : EXIT_DONE;
+	if (!p->keeping.errands)
+		return EXIT_DONE;
+	if (p->keeping.wants && !p->connected) /* The command names what could not be fetched. */
+		return EXIT_DONE;
+	return EXIT_TIME;
 }
 
 static bool is_pushed(struct spot_of *p)
@@ -329,9 +337,15 @@ static enum exits test_pulled(struct wait *w, struct folders_say *say)
 				      "has too little free space. Free some, lower "
 				      "keep_free, or run: peerfs store move %s DIR",
 				      p->f->store, p->f->name);
-	if (lacks_contents || p->counts.waiting_bundles || !p->settled)
+	if (lacks_contents)
 		return EXIT_TIME;
-	return p->connected && p->heard == p->connected ? EXIT_DONE : EXIT_TIME;
+	if (p->counts.waiting_bundles) /* Changes have arrived, but are not applied yet. */
+		return EXIT_TIME;
+	if (!p->settled) /* The tree is being rebuilt. */
+		return EXIT_TIME;
+	if (!p->connected) /* Nobody can say what is new. */
+		return EXIT_TIME;
+	return p->heard == p->connected ? EXIT_DONE : EXIT_TIME;
 }
 
 /* ---- the method ---- */
@@ -362,7 +376,9 @@ static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
 		(void)host_settle(f->host, 0);
 	if (!wait_until(w, is_over, REQUEST_MS)) /* A folder that has stopped makes no progress. */
 		return health_require(f, say) ? EXIT_FALSE : EXIT_TIME;
-	return !w->result && w->goal->confirm ? w->goal->confirm(w, say) : w->result;
+	if (w->result || !w->goal->confirm)
+		return w->result;
+	return w->goal->confirm(w, say);
 }
 
 static enum exits wait_for_folder(struct asked *a, struct folder *f, const struct goal *goal,

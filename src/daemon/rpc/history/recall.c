@@ -201,19 +201,26 @@ static bool find_listed(struct view *v, const struct past_dir *dir, struct bytes
 	return found;
 }
 
+static bool has_existed_since(struct view *v, const struct past_entry *entry, uint64_t at)
+{
+	struct view_attr a;
+
+	if (entry->ended || past_stat(v, entry->inode, &a))
+		return false;
+	return a.made_ns / 1000000 <= hlc_ms(at);
+}
+
 /* Find the last entry of a name, if it had another name or parent at that time. */
 static bool find_renamed(struct view *v, struct bytes name, uint64_t at, struct recall_choice *c)
 {
 	struct past_entry now;
-	struct view_attr a;
 
 	if (past_lookup(v, &c->parent, name, PAST_NOW, &now) || inode_derived(now.inode))
 		return false;
 	const bool is_listed = now.type == TYPE_FILE && hlc_ms(at) < now.from_ms &&
 			       find_listed(v, &c->parent, name, at, &now.inode);
 
-	if (!is_listed &&
-	    (now.ended || past_stat(v, now.inode, &a) || a.made_ns / 1000000 > hlc_ms(at)))
+	if (!is_listed && !has_existed_since(v, &now, at))
 		return false;
 	c->entry = now;
 	return true;
@@ -453,10 +460,15 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 		qsort(r.at, r.count, sizeof(*r.at), latest_first);
 	const struct ending first = run_start(&r);
 
-	for (uint32_t i = 0; i < r.count; i++)
-		if (r.at[i].t < first.t && r.at[i].is_listed &&
-		    (!c->left_out++ || c->left_out_ms - r.at[i].ms <= 10 * RUN_PAUSE_MS))
+	for (uint32_t i = 0; i < r.count; i++) {
+		if (r.at[i].t >= first.t || !r.at[i].is_listed)
+			continue;
+		const bool is_latest = c->left_out == 0;
+
+		if (is_latest || c->left_out_ms - r.at[i].ms <= 10 * RUN_PAUSE_MS)
 			c->left_out_ms = r.at[i].ms - 1;
+		c->left_out++;
+	}
 	c->at = past_just_before(first.t);
 	c->at_ms = first.ms;
 	free(r.at);

@@ -183,6 +183,8 @@ static enum exits explain_refusal(const struct leave *l)
 	const enum removal removal = loop_own_removal(l->a->d->loop, l->f);
 	const char *name = l->a->name;
 
+	assert(!l->force); /* The messages offer --force. */
+	assert(report->outcome > LOSS_ACCEPTABLE);
 	if (removal != REMOVAL_NONE && !l->call.has_ignored)
 		return refuse_removed(l, removal);
 	switch ((int)report->outcome) {
@@ -269,11 +271,15 @@ static bool announce(struct leave *l)
 	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, d->device.pub, ROLE_NONE}};
 
 	read_members(l);
-	if (!l->others || hostbucket_is_read_only(l->f->host))
+	if (!l->others)
 		return true;
-	if (l->role == ROLE_NONE || loop_own_removal(d->loop, l->f))
+	if (hostbucket_is_read_only(l->f->host)) /* Such a copy writes no records. */
 		return true;
-	if (!l->connected || host_step(l->f->host, &ev))
+	if (l->role == ROLE_NONE || loop_own_removal(d->loop, l->f)) /* It is no member. */
+		return true;
+	if (!l->connected) /* The record would be deleted with the store. */
+		return false;
+	if (host_step(l->f->host, &ev))
 		return false;
 	return host_wait(l->f->host, limits, is_disconnected, l);
 }
@@ -304,6 +310,7 @@ static enum exits remove_store(struct leave *l)
 		loop_put(a->d->loop, l->f);
 		return x;
 	}
+	assert(permit == (l->force ? PERMIT_FORCED : PERMIT_CHECKED));
 	host_set_leaving(l->f->host, true);
 	field_set_flag(a->result, "heard", announce(l));
 	return folders_remove(a->d, l->f, permit, &a->say);
@@ -315,9 +322,13 @@ static bool leave_lost(const struct leave *l, bool is_preview)
 	struct asked *a = l->a;
 	struct unopened folder;
 
-	if (!l->force || l->keep_files)
+	if (!l->force) /* Its disk may only be unplugged, and nothing can be checked. */
 		return false;
-	if (!unopened_get(a->d->unopened, a->name, &folder) || folder.loss == UNOPENED_NOT_LOST)
+	if (l->keep_files) /* There are no files to copy out. */
+		return false;
+	if (!unopened_get(a->d->unopened, a->name, &folder))
+		return false;
+	if (folder.loss == UNOPENED_NOT_LOST) /* It fails to open for another reason. */
 		return false;
 	if (!is_preview) {
 		unopened_forget(&a->d->paths, a->name);

@@ -25,6 +25,7 @@ struct member_change {
 	struct asked *a;
 	enum member_kind what;
 	enum role role;
+	bool force;
 	struct candidate target;
 	uint64_t deadline_usec; /* of estimates */
 	/* In the current folder, before the change: */
@@ -64,7 +65,7 @@ static bool has_store(const struct member_change *c)
 	return c->subject.role != ROLE_NONE && !c->subject.sheet;
 }
 
-/* Choose the row of the policy.  "fetched" says that the command has found the device connected. */
+/* Choose the row of the policy. */
 static enum loss_command command_of(const struct member_change *c)
 {
 	const enum loss_command unchecked =
@@ -72,12 +73,18 @@ static enum loss_command command_of(const struct member_change *c)
 
 	if (c->what == MEMBER_ROLE)
 		return LOSS_ROLE;
-	if (field_flag(c->a->parameters, "force") || !has_store(c))
+	if (c->force)
 		return unchecked;
-	if (c->what == MEMBER_RETIRE &&
-	    (c->is_reachable || field_flag(c->a->parameters, "fetched")))
+	if (!has_store(c)) /* It has no data to lose. */
+		return unchecked;
+	if (c->what == MEMBER_RETIRE && c->is_reachable)
 		return LOSS_RETIRE;
-	return c->is_keeping_helper ? LOSS_REMOVE_HELPER : unchecked;
+	/* The command has found the device connected.  A disconnection must not skip the check. */
+	if (c->what == MEMBER_RETIRE && field_flag(c->a->parameters, "fetched"))
+		return LOSS_RETIRE;
+	if (c->is_keeping_helper) /* Once removed, it cannot export its store. */
+		return LOSS_REMOVE_HELPER;
+	return unchecked;
 }
 
 static bool warns(const struct member_change *c, enum loss_kind kind)
@@ -124,7 +131,9 @@ static bool put_estimate(const struct member_change *c, json_t *result)
 
 static bool has_unchecked_keeper(const struct member_change *c)
 {
-	if (c->what != MEMBER_RETIRE || field_flag(c->a->parameters, "force") || !has_store(c))
+	if (c->what != MEMBER_RETIRE) /* The other changes do not wait for keepers. */
+		return false;
+	if (c->force || !has_store(c))
 		return false;
 	if (survey_check_keepers(c->f->host))
 		return true;
@@ -274,7 +283,9 @@ static enum exits check_rights(const struct member_change *c)
 			"encrypted data. Run peerfs leave on it, then invite it with the "
 			"new role",
 			c->f->name);
-	if (c->subject.self && c->role != ROLE_ADMIN && !c->has_other_admin)
+	const bool demotes_itself = c->subject.self && c->role != ROLE_ADMIN;
+
+	if (demotes_itself && !c->has_other_admin)
 		return refuse_last_admin(c);
 	return hostbucket_is_read_only(c->f->host) ? cannot_change(c, ERR_ROFS) : EXIT_DONE;
 }
@@ -283,6 +294,11 @@ static enum exits check_rights(const struct member_change *c)
 
 static enum exits write_record(const struct member_change *c)
 {
+	assert(c->is_admin);
+	assert(device_equal(&c->subject.device, &c->target.member.device));
+	assert(c->what == MEMBER_ROLE || !c->subject.self); /* That needs the checks of "leave". */
+	assert((c->what == MEMBER_ROLE) == (c->role != ROLE_NONE));
+
 	struct event ev = {.kind = EV_ADMIT, .member = {c->what, c->subject.device, c->role}};
 	const enum err e = host_step(c->f->host, &ev);
 
@@ -293,6 +309,8 @@ static enum exits write_record(const struct member_change *c)
 
 static enum exits write_if_permitted(const struct member_change *c, const struct loss_call *call)
 {
+	assert(call->report.outcome == LOSS_ACCEPTABLE);
+
 	/* Contents that were just fetched must survive a power failure. */
 	const enum err e = files_pack_sync(host_files(c->f->host));
 
@@ -305,6 +323,10 @@ static enum exits write_if_permitted(const struct member_change *c, const struct
 
 static enum exits check_and_write(const struct member_change *c, struct losses *ret)
 {
+	/* The policy only warns about the other changes. */
+	assert(c->what != MEMBER_ROLE);
+	assert(!c->force && has_store(c));
+
 	struct loss_call call = loss_check_of(c->a, command_of(c), &c->subject.device);
 	const enum err e = loss_check_finish(c->a, c->f, &call);
 
@@ -319,11 +341,17 @@ static enum exits check_and_write(const struct member_change *c, struct losses *
 	return x;
 }
 
+static bool applies_to_folder(const struct member_change *c)
+{
+	if (c->subject.role != ROLE_NONE)
+		return true;
+	/* A device that has left can still be revoked: a thief may have made it leave. */
+	return c->what == MEMBER_REMOVE && c->subject.left != ROLE_NONE;
+}
+
 static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 {
-	/* A device that has left can still be revoked: a thief may have made it leave. */
-	if (c->subject.role == ROLE_NONE &&
-	    (c->what != MEMBER_REMOVE || c->subject.left == ROLE_NONE))
+	if (!applies_to_folder(c))
 		return EXIT_DONE;
 	enum exits x = check_rights(c);
 
@@ -350,7 +378,11 @@ static enum exits preview_in_folder(const struct member_change *c, json_t **ret)
 	const bool of_history = field_flag(c->a->parameters, "history");
 	const bool fetches = field_flag(c->a->parameters, "fetch");
 
-	if (!has_store(c) || (fetches && !(c->is_admin && c->is_reachable)))
+	if (!has_store(c))
+		return EXIT_DONE;
+	if (fetches && !c->is_admin) /* The retirement will be refused. */
+		return EXIT_DONE;
+	if (fetches && !c->is_reachable) /* Nothing can be fetched from it. */
 		return EXIT_DONE;
 	*ret = json_pack("{s:o}", "name", tell_text(c->f->name));
 	if (!fetches) {
@@ -420,6 +452,7 @@ static enum exits answer(struct asked *a, enum member_kind what, enum role role,
 	c->a = a;
 	c->what = what;
 	c->role = role;
+	c->force = field_flag(a->parameters, "force");
 	c->deadline_usec = act == preview_in_folder ? clock_usec() + PREVIEW_USEC : UINT64_MAX;
 	ids_hex(BYTES_OF(c->target.member.device.b), id);
 	a->result = json_pack("{s:o, s:s, s:[]}", "name", tell_text(c->target.member.name),

@@ -38,6 +38,15 @@ static enum exits on_peers(struct asked *a)
 	return EXIT_DONE;
 }
 
+static bool is_other_device(const json_t *member)
+{
+	if (field_flag(member, "self"))
+		return false;
+	if (field_flag(member, "sheet")) /* It is a recovery key. */
+		return false;
+	return !field_is(member, "role", role_text(ROLE_NONE));
+}
+
 /* Give a folder its other current members, with their traffic over all sessions. */
 static void add_members(struct daemon *d, struct folder *f, const json_t *peers, json_t *folder)
 {
@@ -46,15 +55,11 @@ static void add_members(struct daemon *d, struct folder *f, const json_t *peers,
 
 	json_array_foreach(peers, i, member)
 	{
-		const char *name, *id, *role;
 		struct device_id device;
-		int self, sheet;
 
-		if (json_unpack(member, "{s:s, s:s, s:s, s:b, s:b}", "folder", &name, "device", &id,
-				"role", &role, "self", &self, "sheet", &sheet) ||
-		    strcmp(name, f->name) != 0 || self || sheet ||
-		    strcmp(role, role_text(ROLE_NONE)) == 0 ||
-		    !ids_unhex(id, device.b, sizeof(device.b)))
+		if (!field_is(member, "folder", f->name) || !is_other_device(member))
+			continue;
+		if (!ids_unhex(field_text(member, "device"), device.b, sizeof(device.b)))
 			continue;
 		const struct loop_traffic traffic = loop_traffic_of(d->loop, f, &device);
 
