@@ -102,9 +102,12 @@ bool disk_is_removable(const char *path)
 
 	disk_find(path, &disk);
 	/* udisks mounts on /media/USER/LABEL.  /media/LABEL is usually from fstab. */
-	return (paths_is_within(disk.dir, "/media") &&
-		strrchr(disk.dir, '/') > disk.dir + strlen("/media")) ||
-	       paths_is_within(disk.dir, "/run/media") || any_layer(disk.device, is_removable);
+	if (paths_is_within(disk.dir, "/media") &&
+	    strrchr(disk.dir, '/') > disk.dir + strlen("/media"))
+		return true;
+	if (paths_is_within(disk.dir, "/run/media")) /* udisks on other distributions */
+		return true;
+	return any_layer(disk.device, is_removable);
 }
 
 bool disk_is_encrypted(const char *path)
@@ -120,12 +123,15 @@ bool disk_is_encrypted(const char *path)
 	return strcmp(disk.type, "ecryptfs") == 0 || any_layer(disk.device, is_encrypted);
 }
 
-/* syncfs() does not reach a FUSE server, and some file systems have no fsync() for directories. */
 int disk_flush(int fd)
 {
 	struct stat st;
 
 	if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
 		return 0;
-	return syncfs(fd) < 0 || (fsync(fd) < 0 && errno != EINVAL) ? errno : 0;
+	if (syncfs(fd) < 0)
+		return errno;
+	if (fsync(fd) == 0) /* syncfs() does not reach a FUSE server. */
+		return 0;
+	return errno == EINVAL ? 0 : errno; /* Some file systems cannot flush a directory. */
 }

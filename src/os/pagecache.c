@@ -26,6 +26,7 @@ struct window {
  * ERR_DAMAGED if they are unreadable and not cached. */
 static enum err compare(struct window *w, size_t off, size_t len)
 {
+	assert(off + len <= WINDOW);
 	size_t got = 0;
 	enum err e = fdio_read(w->fd, w->cached + off, len, w->at + off);
 
@@ -34,7 +35,9 @@ static enum err compare(struct window *w, size_t off, size_t len)
 	e = fdio_read_disk(w->fd, w->stored, len, w->at + off, &got);
 	if (e == ERR_NOMEM)
 		return e;
-	return e || got < len || memcmp(w->cached + off, w->stored, len) != 0 ? ERR_NODATA : ERR_OK;
+	if (e || got < len) /* Only the cache can supply these bytes. */
+		return ERR_NODATA;
+	return memcmp(w->cached + off, w->stored, len) == 0 ? ERR_OK : ERR_NODATA;
 }
 
 static enum err find_stale(struct window *w)

@@ -73,6 +73,18 @@ static bool set_xattrs(int fd, struct bytes xattrs, bool acls, uint32_t *mode)
 	return is_complete;
 }
 
+/* Return false if the entry has an owner that the copy cannot get. */
+static bool set_owner(const struct copy_out *c, const struct copy_out_entry *e, int fd)
+{
+	const struct view_attr *a = &e->attr;
+
+	if (!a->has_owner)
+		return true;
+	if (fd < 0)
+		return fchownat(c->dir, e->path, a->uid, a->gid, AT_SYMLINK_NOFOLLOW) == 0;
+	return fchown(fd, a->uid, a->gid) == 0;
+}
+
 /* fd is -1 for an entry that cannot be opened: a symbolic link, FIFO or socket. */
 static int set_attributes(struct copy_out *c, const struct copy_out_entry *e, int fd)
 {
@@ -81,13 +93,12 @@ static int set_attributes(struct copy_out *c, const struct copy_out_entry *e, in
 	struct timespec times[2];
 	/* These need write permission, which the ACL may take away. */
 	const bool has_xattrs = set_xattrs(fd, e->xattrs, false, &mode) && !e->lacks_xattrs;
-	const bool has_owner = !a->has_owner || (fd < 0 ? fchownat(c->dir, e->path, a->uid, a->gid,
-								   AT_SYMLINK_NOFOLLOW)
-							: fchown(fd, a->uid, a->gid)) == 0;
+	const bool has_owner = set_owner(c, e, fd);
+	const bool has_lost_owner = !has_owner && geteuid() == 0; /* Only root expects it. */
 	/* With another owner or group, an ACL would mean something else. */
 	const bool has_acls = set_xattrs(has_owner ? fd : -1, e->xattrs, true, &mode);
 
-	c->incomplete += !has_xattrs || !has_acls || (!has_owner && geteuid() == 0);
+	c->incomplete += !has_xattrs || !has_acls || has_lost_owner;
 	c->failed_to = "set the mode and time of";
 	fill_times(a->mtime_ns, times);
 	if (fd >= 0)

@@ -118,6 +118,8 @@ json_t *join_request_find(const json_t *status, const struct folder_id *id)
 
 bool join_request_is_member(const json_t *folder)
 {
-	return folder && !field_is(folder, "role", "none") && !field_flag(folder, "revoked") &&
-	       !field_flag(folder, "retired");
+	if (!folder || field_is(folder, "role", "none"))
+		return false;
+	/* A removed device may still have its old role in its own list of members. */
+	return !field_flag(folder, "revoked") && !field_flag(folder, "retired");
 }

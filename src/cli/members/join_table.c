@@ -78,6 +78,17 @@ static void propose_name(struct row *r)
 			       n);
 }
 
+static bool overlaps_other_row(const struct row *row)
+{
+	for (const struct row *r = table.rows; r < table.end; r++) {
+		if (r == row || !r->dir[0])
+			continue;
+		if (paths_is_within(row->dir, r->dir) || paths_is_within(r->dir, row->dir))
+			return true;
+	}
+	return false;
+}
+
 /* Return true if row->dir is new or empty, or if the user agrees to adopt it (I1). */
 static bool claim_dir(struct row *row, bool may_adopt)
 {
@@ -85,10 +96,8 @@ static bool claim_dir(struct row *row, bool may_adopt)
 	struct stat st;
 
 	row->adoption.has_files = false;
-	for (struct row *r = table.rows; r < table.end; r++)
-		if (r != row && r->dir[0] &&
-		    (paths_is_within(row->dir, r->dir) || paths_is_within(r->dir, row->dir)))
-			return false;
+	if (overlaps_other_row(row))
+		return false;
 	if (locate_by_path(row->dir, &other) && strcmp(other.name, row->name) != 0)
 		return false;
 	if (lstat(row->dir, &st) < 0)
@@ -106,12 +115,27 @@ static bool claim_dir(struct row *row, bool may_adopt)
 	       row->adoption.has_files;
 }
 
+/* Return true if a name from the inviter may become a directory (I1). */
+static bool is_safe_place(const char *place)
+{
+	char escaped[sizeof(((struct offer *)0)->place) * ESCAPE_CHAR_MAX];
+
+	if (!place[0])
+		return false;
+	if (place[0] == '.') /* It could be "..", or configure a program, as ".ssh" does. */
+		return false;
+	if (strchr(place, '/')) /* It would not be directly in the parent. */
+		return false;
+	/* The table must show the name as it is. */
+	return escape_text(bytes_text(place), escaped, sizeof(escaped)) == strlen(place);
+}
+
 static enum exits propose_dir(struct row *r, const char *place)
 {
-	char safe[sizeof(((struct offer *)0)->place) * ESCAPE_CHAR_MAX], suffix[16] = "";
+	char suffix[16] = "";
 
-	if (!place[0] || place[0] == '.' || strchr(place, '/') ||
-	    escape_text(bytes_text(place), safe, sizeof(safe)) != strlen(place)) /* I1 */
+	assert(!r->is_finished); /* I2 */
+	if (!is_safe_place(place))
 		place = r->name;
 	for (int n = 1; n <= 2 * OFFERS_MAX; n++) {
 		if (snprintf(r->dir, sizeof(r->dir), "%s/%s%s", table.parent, place, suffix) <
@@ -164,6 +188,25 @@ static void keep_if_it_fits(struct row *r)
 		planned_bytes(r) + r->size <= r->disk.free_bytes / 2 ? SETUP_KEEP : SETUP_ON_DEMAND;
 }
 
+/* Return true if an earlier run has taken the last step for this folder (I2). */
+static bool was_finished(const struct row *r)
+{
+	if (!r->known)
+		return false;
+	return r->dir[0] || mount_state_load(&table.paths, r->name).origin == MOUNT_UNWANTED;
+}
+
+static bool may_choose_copy(const struct row *r)
+{
+	if (r->invitation.role == ROLE_HELPER) /* An admin decides what a helper keeps. */
+		return false;
+	if (field_flag(r->known, "keeps")) /* Others may rely on its copy. */
+		return false;
+	if (r->is_finished) /* Only --keep overrides the user's earlier choice (I2). */
+		return table.given->choice == SETUP_KEEP;
+	return true;
+}
+
 static enum exits propose(struct row *r, const struct offer *offer)
 {
 	if (invitation_parse(offer->invitation, &r->invitation))
@@ -178,18 +221,16 @@ static enum exits propose(struct row *r, const struct offer *offer)
 
 	if (r->known && locate_by_name(r->name, &folder))
 		memcpy(r->dir, folder.dir, sizeof(r->dir));
-	r->is_finished = r->known && (r->dir[0] || mount_state_load(&table.paths, r->name).origin ==
-							   MOUNT_UNWANTED); /* I2 */
-	enum exits x = r->is_finished || is_helper || !table.mounts ? EXIT_DONE
-								    : propose_dir(r, offer->place);
+	r->is_finished = was_finished(r);
+	const bool needs_dir = table.mounts && !is_helper && !r->is_finished;
+	enum exits x = needs_dir ? propose_dir(r, offer->place) : EXIT_DONE;
 
 	if (!x)
 		x = propose_store(r, false);
 	r->has_size = offer->has_size;
 	r->size = MIN(offer->size, UINT64_MAX / OFFERS_MAX); /* so that no sum overflows */
 	r->choice = table.given->choice;
-	if (is_helper || field_flag(r->known, "keeps") ||
-	    (r->is_finished && r->choice != SETUP_KEEP))
+	if (!may_choose_copy(r))
 		r->choice = SETUP_NONE;
 	if (r->choice == SETUP_UNDECIDED && r->has_size && setup_is_interactive())
 		keep_if_it_fits(r);

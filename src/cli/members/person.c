@@ -125,8 +125,10 @@ static enum owner owner_of(const struct plan *p, const json_t *member)
 		if (!is_for_person(p, other) ||
 		    !field_is(other, "device", field_text(member, "device")))
 			continue;
-		if (!field_text(member, "person")[0] &&
-		    is_admin(p, field_text(other, "labelled_by"), field_text(member, "folder")))
+		if (field_text(member, "person")[0]) /* This folder names another person. */
+			return OWNER_UNSURE;
+		/* The label's author could have revoked the device in this folder too. */
+		if (is_admin(p, field_text(other, "labelled_by"), field_text(member, "folder")))
 			return OWNER_PERSON;
 		owner = OWNER_UNSURE;
 	}

@@ -95,8 +95,10 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 
 static void offer_keeper(json_t *problem, const json_t *folder, const json_t *members)
 {
-	if (field_number(folder, "connected") && may_keep(folder) && !field_flag(folder, "keeps") &&
-	    fits_here(folder))
+	const bool can_become_keeper = may_keep(folder) && !field_flag(folder, "keeps");
+	const bool can_download = field_number(folder, "connected") && fits_here(folder);
+
+	if (can_become_keeper && can_download)
 		offer_copy_here(problem, folder);
 	offer_other_keeper(problem, folder, members);
 }
@@ -298,6 +300,17 @@ json_t *safety_describe_single(const json_t *folder)
 						      : wording_member(json_array_get(list, 0)));
 }
 
+static bool may_have_uncounted_single_copies(const json_t *safety)
+{
+	if (field_flag(safety, "safe"))
+		return false;
+	if (field_flag(safety, "counted")) /* "only_on" has them all. */
+		return false;
+	if (json_object_get(safety, "count_progress")) /* The running count will find them. */
+		return false;
+	return field_number(safety, "copies") == 1;
+}
+
 static void check_single_copies(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety"), *sum;
@@ -322,8 +335,7 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 		else
 			offer_copy_here(p, folder);
 	}
-	if (p || field_number(safety, "copies") != 1 || field_flag(safety, "safe") ||
-	    field_flag(safety, "counted") || json_object_get(safety, "count_progress"))
+	if (p || !may_have_uncounted_single_copies(safety))
 		return;
 	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be on only one keeper");
 	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));

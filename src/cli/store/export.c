@@ -192,8 +192,12 @@ static void export_older(void *arg, const struct tour_item *e)
 {
 	struct export *x = arg;
 
-	if (e->a.type == TYPE_FILE && e->size && map_del(x->unreadable, bytes_text(e->path)) &&
-	    !write_entry(x, e))
+	assert(x->unreadable);
+	if (e->a.type != TYPE_FILE || !e->size) /* It has no contents to save. */
+		return;
+	if (!map_del(x->unreadable, bytes_text(e->path))) /* The first pass has not skipped it. */
+		return;
+	if (!write_entry(x, e))
 		output_warn("exported an older version of /%s", e->path);
 }
 
@@ -264,20 +268,23 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 		e = ERR_REFUSED;
 	if (!e)
 		e = offline_look_at_store(s);
+	const bool is_damaged = e == ERR_DAMAGED || e == ERR_IO;
+	const bool is_foreign = e == ERR_REFUSED;
+
 	x.buf = malloc(READ_BYTES);
-	if (e == ERR_DAMAGED || e == ERR_IO || e == ERR_REFUSED)
+	if (is_damaged || is_foreign)
 		done = export_salvaged(&x, dir);
 	else
 		done = e ? offline_cannot_open(s, e) : export_host(&x, dir);
-	if ((!done || done == EXIT_PARTLY) &&
-	    files_are_in(aside_join(&aside, s->path, FILES_PRIVATE)))
+	const bool has_exported = !done || done == EXIT_PARTLY;
+
+	if (has_exported && files_are_in(aside_join(&aside, s->path, FILES_PRIVATE)))
 		output_warn("the ignored files in %s were not exported, and no other device has "
 			    "them. %s: peerfs export %s DIR",
 			    aside.text,
-			    e == ERR_REFUSED ? "With the key of the device that wrote them, run"
-					     : "Run",
+			    is_foreign ? "With the key of the device that wrote them, run" : "Run",
 			    output_quote(aside.text));
-	if (!done && e && e != ERR_REFUSED)
+	if (!done && is_damaged)
 		done = client_fail(
 			EXIT_PARTLY,
 			"the store %s is damaged. All files that it still describes were exported.",

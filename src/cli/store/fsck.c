@@ -230,6 +230,27 @@ static void report_files(const struct checking *c, uint64_t skipped)
 		format_number(c->damaged).text);
 }
 
+static enum exits report_damage(const struct checking *c, uint64_t damaged_bytes)
+{
+	const struct store *s = c->store;
+	/* A repair has just done what it can, and no member has the ignored files. */
+	const bool suggests_scrub = !s->is_repairing && !s->is_ignored_part;
+
+	if (!damaged_bytes && !c->damaged)
+		return EXIT_DONE;
+	if (suggests_scrub)
+		return client_fail(EXIT_FAILED,
+				   "the store %s is damaged. To repair it from other devices, run: "
+				   "peerfs daemon start && peerfs scrub",
+				   s->path);
+	if (c->damaged)
+		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
+						"them from a backup, or remove them.");
+	if (!c->is_alone)
+		output_say("Members supply the damaged contents once the daemon runs.");
+	return EXIT_DONE;
+}
+
 static enum exits check_contents(struct store *s, uint64_t durable)
 {
 	struct checking c = {.store = s, .buf = malloc(READ_BYTES), .damaged_paths = json_array()};
@@ -252,16 +273,10 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
 				   err_text(e));
 	report_files(&c, skipped);
-	if (s->is_repairing && c.damaged)
-		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
-						"them from a backup, or remove them.");
-	if (s->is_repairing && damaged && !c.is_alone)
-		output_say("Members supply the damaged contents once the daemon runs.");
-	if (!s->is_repairing && (damaged || c.damaged))
-		return client_fail(EXIT_FAILED,
-				   "the store %s is damaged. To repair it from other devices, run: "
-				   "peerfs daemon start && peerfs scrub",
-				   s->path);
+	const enum exits x = report_damage(&c, damaged);
+
+	if (x)
+		return x;
 	return skipped ? EXIT_PARTLY : EXIT_DONE;
 }
 
@@ -305,7 +320,7 @@ static bool has_passphrase(void *arg)
 /* Nobody else has the ignored files, so their damaged contents can only be named. */
 static NOINLINE enum exits check_ignored(const struct store *of, bool rebuild)
 {
-	struct store s = {.device = of->device, .is_repairing = true};
+	struct store s = {.device = of->device, .is_ignored_part = true};
 
 	if (snprintf(s.path, sizeof(s.path), "%s/" FILES_PRIVATE, of->path) >=
 		    (int)sizeof(s.path) ||

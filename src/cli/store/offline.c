@@ -119,17 +119,26 @@ enum exits offline_cannot_open(const struct store *s, enum err e)
 	}
 }
 
-enum exits offline_cannot_salvage(const struct store *s, enum err e)
+static bool has_lost_keys(const struct store *s, enum err e)
 {
 	struct local_db local;
 
+	if (e == ERR_DAMAGED)
+		return true;
+	if (e != ERR_REFUSED)
+		return false;
+	/* Another device's store may be refused although it is intact. */
+	return !files_read_local(s->path, &local) && device_equal(&local.device, &s->device.pub);
+}
+
+enum exits offline_cannot_salvage(const struct store *s, enum err e)
+{
 	if (e == ERR_NOSPC)
 		return client_fail(EXIT_NO_SPACE,
 				   "cannot go on with the store %s: the disk is full. Nothing was "
 				   "lost. Free some space, and run the command again.",
 				   s->path);
-	if (e != ERR_DAMAGED && (e != ERR_REFUSED || files_read_local(s->path, &local) ||
-				 !device_equal(&local.device, &s->device.pub)))
+	if (!has_lost_keys(s, e))
 		return offline_cannot_open(s, e);
 	return client_fail(
 		EXIT_FAILED,

@@ -25,6 +25,7 @@ struct store {
 	struct sign_pair device;
 	const char *recovery_key; /* the file with the key to use instead, or NULL */
 	bool is_repairing, has_index;
+	bool is_ignored_part; /* it has the ignored files of the store that the user named */
 	struct progress bar; /* of the step that is running */
 };
 

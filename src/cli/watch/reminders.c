@@ -38,7 +38,7 @@
 struct update {
 	const char *mute;
 	uint64_t now_ms, wall_ms;
-	json_t *records, *pending, *events;
+	json_t *records, *pending, *announced, *events;
 };
 
 void reminders_load(struct reminders *r, const struct paths *paths, const char *program,
@@ -55,6 +55,8 @@ void reminders_load(struct reminders *r, const struct paths *paths, const char *
 	r->records = json_load_file(path, 0, NULL);
 	r->saved = json_deep_copy(r->records);
 	r->pending = json_object();
+	r->announced = json_object();
+	r->notifies = true;
 }
 
 static void save(struct reminders *r)
@@ -112,7 +114,7 @@ static uint64_t covered_ms(const struct reminders *r, const json_t *record, uint
 	const json_t *other;
 	const char *key;
 
-	if (!r->dir || !field_text(record, "group")[0])
+	if (!r->notifies || !field_text(record, "group")[0])
 		return own_ms;
 	json_object_foreach(r->records, key, other)
 	{
@@ -160,7 +162,9 @@ static void update_kind(struct reminders *r, struct update *u, const json_t *fol
 	(void)json_object_set(u->records, key, record);
 	if (!is_due(notify, record, u->wall_ms))
 		return;
-	const bool is_new = !json_object_get(r->pending, key) || has_grown;
+	const bool was_announced = field_flag(r->announced, key);
+	const bool was_due = was_announced || json_object_get(r->pending, key);
+	const bool is_new = !was_due || has_grown;
 	const uint64_t at_ms = is_new ? u->now_ms + GRACE_MS : field_number(r->pending, key);
 
 	if (at_ms > u->now_ms) {
@@ -168,8 +172,8 @@ static void update_kind(struct reminders *r, struct update *u, const json_t *fol
 		r->due_ms = MIN(r->due_ms, at_ms);
 		return;
 	}
-	field_set_flag(u->pending, key, true);
-	for (size_t i = 0; !field_flag(r->pending, key) && i < json_array_size(problems); i++)
+	field_set_flag(u->announced, key, true);
+	for (size_t i = 0; !was_announced && i < json_array_size(problems); i++)
 		(void)json_array_append_new(u->events,
 					    event_text_problem(name, json_array_get(problems, i)));
 }
@@ -200,7 +204,7 @@ static void update_folder(struct reminders *r, struct update *u, const json_t *f
 		keep_records(r, u, field_text(folder, "name"));
 	json_array_foreach(problems, i, problem)
 	{
-		const json_t *cause = r->dir ? causes_find(problems, problem) : NULL;
+		const json_t *cause = r->notifies ? causes_find(problems, problem) : NULL;
 
 		if (!cause || !is_announced(problem_kind_of(cause), u->mute))
 			(void)json_array_append(same_kind, problem);
@@ -235,13 +239,14 @@ bool reminders_take_accident(struct reminders *r, const json_t *condition)
 
 	/* The time is rounded, so that it causes only one write a week. */
 	field_set_number(record, "seen_ms", wall_ms - wall_ms % REPEAT_MS);
-	if (field_number(record, "notified_ms") || field_flag(r->pending, key))
+	if (field_number(record, "notified_ms") || field_flag(r->announced, key))
 		return false;
 	if (retry_ms > clock_usec() / 1000) {
 		r->due_ms = MIN(r->due_ms, retry_ms);
 		return false;
 	}
-	field_set_flag(r->pending, key, true);
+	(void)json_object_del(r->pending, key);
+	field_set_flag(r->announced, key, true);
 	return true;
 }
 
@@ -257,6 +262,7 @@ static void keep_accidents(const struct reminders *r, struct update *u)
 			continue;
 		(void)json_object_set(u->records, key, record);
 		(void)json_object_set(u->pending, key, json_object_get(r->pending, key));
+		(void)json_object_set(u->announced, key, json_object_get(r->announced, key));
 	}
 }
 
@@ -270,14 +276,17 @@ json_t *reminders_update(struct reminders *r, const json_t *folders, const char 
 		return NULL;
 	u.records = json_object();
 	u.pending = json_object();
+	u.announced = json_object();
 	u.events = json_array();
 	keep_accidents(r, &u);
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		update_folder(r, &u, json_array_get(folders, i));
 	json_decref(r->records);
 	json_decref(r->pending);
+	json_decref(r->announced);
 	r->records = u.records;
 	r->pending = u.pending;
+	r->announced = u.announced;
 	r->has_assessed = true;
 	r->expects_more = r->due_ms <= u.now_ms + GRACE_MS;
 	save(r);
@@ -288,24 +297,21 @@ void reminders_confirm(struct reminders *r, bool is_delivered)
 {
 	const uint64_t backoff_ms = MIN(2 * r->backoff_ms + GRACE_MS, (uint64_t)BACKOFF_MAX_MS);
 	const uint64_t retry_ms = clock_usec() / 1000 + backoff_ms;
-	const json_t *state;
+	const json_t *unused;
 	const char *key;
-	void *next;
 
-	json_object_foreach_safe(r->pending, next, key, state)
+	json_object_foreach(r->announced, key, unused)
 	{
-		if (!json_is_true(state))
-			continue;
 		r->backoff_ms = is_delivered ? 0 : backoff_ms;
 		if (is_delivered) { /* I1 */
 			field_set_signed(json_object_get(r->records, key), "notified_ms",
 					 clock_wall_ms());
-			(void)json_object_del(r->pending, key);
 		} else {
 			field_set_number(r->pending, key, retry_ms);
 			r->due_ms = MIN(r->due_ms, retry_ms);
 		}
 	}
+	(void)json_object_clear(r->announced);
 	save(r);
 }
 
@@ -314,4 +320,5 @@ void reminders_fini(struct reminders *r)
 	json_decref(r->records);
 	json_decref(r->saved);
 	json_decref(r->pending);
+	json_decref(r->announced);
 }

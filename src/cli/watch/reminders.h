@@ -11,12 +11,14 @@
 struct reminders {
 	json_t *records; /* by "FOLDER/ID", or "@CONDITION/TIME" for an accident */
 	json_t *saved; /* the records in the file */
-	json_t *pending; /* the same keys -> when to announce (monotonic), or true after that */
+	json_t *pending; /* the same keys -> when to announce (monotonic) */
+	json_t *announced; /* the keys whose delivery is not confirmed; none is pending */
 	const char *dir; /* of the file; NULL: there is none */
 	const char *folder; /* the only one that is watched; or NULL */
 	char file[48];
 	uint64_t backoff_ms; /* after the last failed delivery */
 	uint64_t due_ms; /* monotonic: call reminders_update() then, even if nothing has changed */
+	bool notifies; /* it speaks once for each cause, instead of listing every problem */
 	bool has_assessed;
 	bool expects_more; /* a problem will be announced within seconds, if it lasts */
 };
