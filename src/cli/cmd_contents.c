@@ -84,7 +84,8 @@ static const struct command_option wait_options[] = {
 	 "keeps"},
 	{"copies", "N", "Wait until N other keepers have the contents on disk"},
 	{"helper", NULL, "Wait until a helper has the contents on disk"},
-	{"timeout", "DURATION", "Give up after this time, such as 90s or 1h30m, with exit code 7"},
+	{"timeout", "DURATION",
+	 "Give up after this time, such as 90s or 1h30m. An unmet condition has exit code 7."},
 	{0},
 };
 
@@ -176,9 +177,12 @@ const struct command cmd_contents_commands[] = {
 		.name = "wait",
 		.arguments = "[PATH]",
 		.summary = "Wait until changes have reached other devices",
-		.details = "Without options, wait as with --pushed, and then while contents that "
-			   "were written here are being uploaded to a keeper or helper. Files "
-			   "that are left are named.",
+		.details =
+			"Without a condition, wait as with --pushed, and then while contents that "
+			"were written here are being uploaded to a keeper or helper. Files "
+			"that are left when the upload stalls or --timeout ends are named in a "
+			"warning, and the exit code is still 0. To fail instead, use --copies or "
+			"--helper.",
 		.example = "peerfs wait docs --copies 1 --timeout 10m",
 		.options = wait_options,
 		.accepts_bytes = true,

@@ -154,6 +154,14 @@ def resolve(make):
           message="it has no conflict. To list the conflicts, run: peerfs conflicts")
 
 
+def plain_wait_only_warns_of_contents(make):
+    a, _ = pair(make)
+    write(a.path("file"), os.urandom(1 << 20))
+    a.run("wait", "--timeout", "60")
+    assert "no keeper or helper has confirmed 1 file" in a.error
+    assert "in a warning, and the exit code is still 0" in " ".join(a.run("wait", "--help").split())
+
+
 def wait_timeout(make):
     """--timeout takes a duration or a number of seconds."""
     a, b = pair(make)
