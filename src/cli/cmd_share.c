@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
 #include "base/values.h"
+#include "cli/client/locate.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/client/whole_folder.h"
@@ -145,7 +146,7 @@ static enum exits manage_invitations(const struct call *call, const json_t *fold
 static enum exits invite(const struct call *call, const json_t *folders)
 {
 	const struct inviting i = {.folders = folders,
-				   .is_list = call->count != 1,
+				   .is_list = call->count > 1 || command_flag(call, "all"),
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
 				   .uses = command_value(call, "uses"),
@@ -173,13 +174,24 @@ static enum exits invite(const struct call *call, const json_t *folders)
 	return inviting_pair(&i);
 }
 
+static enum exits select_folders(const struct call *call, json_t **ret)
+{
+	const bool all = command_flag(call, "all");
+	struct located only;
+
+	if (all && call->count)
+		return command_misuse(call->command, "FOLDER and --all cannot be combined");
+	if (all || call->count)
+		return inviting_select(call->args, call->count, ret);
+	if (!locate_only(&only))
+		return command_misuse(call->command, "give either FOLDER or --all");
+	return inviting_select((char *[]){only.name}, 1, ret);
+}
+
 static enum exits run_invite(const struct call *call)
 {
 	json_auto_t *folders = NULL;
-
-	if (command_flag(call, "all") == (call->count > 0))
-		return command_misuse(call->command, "give either FOLDER or --all");
-	const enum exits x = inviting_select(call->args, call->count, &folders);
+	const enum exits x = select_folders(call, &folders);
 	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders);
 
 	return invited ? invited : x;

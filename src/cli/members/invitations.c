@@ -143,7 +143,8 @@ enum exits invitations_cancel(const json_t *folders, const char *id)
 			EXIT_NO_SUCH,
 			"no open invitation has that ID. To see them, run: peerfs invite "
 			"--all --list");
-	output_say("revoked %s", format_count(count, "invitation", "invitations").text);
+	output_say("%s %s", id ? "cancelled" : "revoked",
+		   format_count(count, "invitation", "invitations").text);
 	output_set("revoked", json_integer((json_int_t)count));
 	return EXIT_DONE;
 }

@@ -102,6 +102,20 @@ def a_label_gives_no_power_over_another_folder(make):
     assert "0 open invitations" in ann.run("invite", "hr", "--list")
 
 
+def invite_defaults_to_the_only_folder(make):
+    ann = make("ann")
+    ann.run("invite", "--print", code=USAGE)
+    ann.create()
+    assert ann.run("invite", "--print").startswith("peerfs1:")
+    assert "docs: 1 open invitation" in ann.run("invite", "--list")
+    assert ann.run("invite", "--cancel", invitations(ann)[0]["id"]).strip() == "cancelled 1 invitation"
+    ann.run("invite", "docs", "--all", "--print", code=USAGE)
+    ann.run("create", "hr", ann.dir + "-hr")
+    for option in "--print", "--list":
+        ann.run("invite", option, code=USAGE)
+    assert not invitations(ann)
+
+
 def a_subdirectory_is_not_the_folder(make):
     ann = make("ann")
     ann.create()
