@@ -104,6 +104,7 @@ static enum exits on_upload_check(struct asked *a)
 {
 	auto_free char *path = with_single_slashes(a->rest);
 	struct upload u = {0};
+	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	const enum err e = prepare(a, path, &u);
 
 	a->result = json_pack("{s:b}", "exists", u.edit.exists);
