@@ -2,6 +2,7 @@
 """Invitations that belong to the folder, labels, and the removal of a person."""
 
 import contextlib
+import json
 import os
 import shutil
 import socket
@@ -108,11 +109,25 @@ def invite_defaults_to_the_only_folder(make):
     ann.create()
     assert ann.run("invite", "--print").startswith("peerfs1:")
     assert "docs: 1 open invitation" in ann.run("invite", "--list")
-    assert ann.run("invite", "--cancel", invitations(ann)[0]["id"]).strip() == "cancelled 1 invitation"
+    assert "cancelled 1 invitation" in ann.run("invite", "--cancel", invitations(ann)[0]["id"])
     ann.run("invite", "docs", "--all", "--print", code=USAGE)
     ann.run("create", "hr", ann.dir + "-hr")
     for option in "--print", "--list":
         ann.run("invite", option, code=USAGE)
+    assert not invitations(ann)
+
+
+def an_invalid_request_to_invite_names_the_parameter(make):
+    ann = make("ann")
+    ann.create()
+    for key, value in ("seconds", 0), ("seconds", 1 << 32), ("uses", -1):
+        parameters = {"name": "docs", "role": "writer", "seconds": 60, key: value}
+        request = {"method": "invite", "parameters": parameters}
+        with socket.socket(socket.AF_UNIX) as control:
+            control.connect(os.path.join(ann.home, "run", "ctl.sock"))
+            control.sendall(json.dumps(request).encode() + b"\0")
+            failure = json.loads(control.recv(4096).rstrip(b"\0"))["parameters"]
+        assert (failure["exit"], failure["text"]) == (USAGE, f'the request has no valid "{key}"')
     assert not invitations(ann)
 
 

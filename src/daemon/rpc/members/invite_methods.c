@@ -5,6 +5,13 @@
 #include "daemon/rpc/people_status.h"
 #include "replica/parts/peers/node_people.h"
 
+#define SECONDS_MAX (INT32_MAX * (json_int_t)2)
+
+static bool parse_member_role(const char *text, enum role *ret)
+{
+	return text && role_parse(text, ret) && *ret != ROLE_NONE;
+}
+
 static enum exits on_invite(struct asked *a)
 {
 	const char *role_name = method_text(a, "role"), *person = method_text(a, "person");
@@ -13,11 +20,13 @@ static enum exits on_invite(struct asked *a)
 	char text[INVITATION_TEXT_MAX];
 	enum role role;
 
-	if (!role_name || !role_parse(role_name, &role) || role == ROLE_NONE || seconds <= 0)
+	if (!parse_member_role(role_name, &role))
 		return folders_failed(&a->say, EXIT_USAGE,
 				      "the role must be helper, reader, writer or admin");
-	if (uses < 0 || uses > MEMBERS_MAX || seconds > INT32_MAX * (json_int_t)2)
-		return method_lacks(a, "uses or seconds");
+	if (seconds <= 0 || seconds > SECONDS_MAX)
+		return method_lacks(a, "seconds");
+	if (uses < 0 || uses > MEMBERS_MAX)
+		return method_lacks(a, "uses");
 	if (person && !member_name_ok(bytes_text(person)))
 		return method_lacks(a, "person");
 	const struct loop_terms terms = {role, seconds, uses ? (uint32_t)uses : 1, person};
