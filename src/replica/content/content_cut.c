@@ -430,6 +430,8 @@ enum err content_uncut(struct content *c, struct file *f)
 	w->cut = w->is_due = false;
 	f->active = w;
 	f->sealing = NULL;
+	if (w->is_flushed) /* its file may have left the list while the draft was committed */
+		content_list_flushed(c, f);
 	if (!over)
 		return work_store(c->k.kv, w);
 	enum err e = work_absorb(c->k.kv, c->extents, w, over);

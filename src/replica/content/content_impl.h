@@ -17,7 +17,7 @@
 struct import { /* content_ingest.c */
 	uint64_t no, begun_usec, until_usec; /* until_usec is 0 unless it is running */
 };
-struct file {
+struct file { /* content_states.c says which combinations of its flags are legal */
 	uint64_t no;
 	struct inode_id inode;
 	uint32_t opens, writers;
@@ -107,6 +107,17 @@ static inline void content_unlist_flushed(struct file *f)
 	if (f->next_flushed)
 		f->next_flushed->flushed_link = f->flushed_link;
 	f->flushed_link = NULL;
+}
+
+/* Put a file at the front of that list. */
+static inline void content_list_flushed(struct content *c, struct file *f)
+{
+	content_unlist_flushed(f);
+	f->next_flushed = c->flushed.files;
+	if (f->next_flushed)
+		f->next_flushed->flushed_link = &f->next_flushed;
+	f->flushed_link = &c->flushed.files;
+	c->flushed.files = f;
 }
 
 static inline bool content_is_delayed(const struct file *f)

@@ -147,12 +147,7 @@ static void mark(struct content *c, struct file *f, uint64_t program)
 		f->active->is_flushed = true;
 	if (f->sealing)
 		f->sealing->is_flushed = true;
-	content_unlist_flushed(f);
-	f->next_flushed = c->flushed.files;
-	if (f->next_flushed)
-		f->next_flushed->flushed_link = &f->next_flushed;
-	f->flushed_link = &c->flushed.files;
-	c->flushed.files = f;
+	content_list_flushed(c, f);
 }
 
 void flushed_mark(struct content *c, uint64_t file)

@@ -541,6 +541,34 @@ static void a_stalled_flushed_file_holds_nothing_up(void **state)
 	pair_fini(&p);
 }
 
+/* The second removal takes the files off the list of flushed ones, as their drafts are committed.
+ */
+static void a_repaired_flushed_file_is_published(void **state)
+{
+	uint64_t files[2];
+	struct pair p;
+	(void)state;
+
+	begin_database(&p, files);
+	remove_as(&p.a, DATABASE, "log1");
+	remove_as(&p.a, DATABASE, "log2");
+	for (int k = 0; k < 2; k++)
+		assert_int_equal(pair_write(&p.a, files[k], 0, bytes_text("new")), ERR_OK);
+	for (int k = 0; k < 2; k++)
+		pair_seal_fails(&p.a, ERR_DAMAGED);
+	p.a.hold_seals = false;
+	save(&p.a, files[1], 3);
+	close_file(&p.a, files[0]);
+	close_file(&p.a, files[1]);
+	mark(&p.a, "later");
+	pair_wait(&p, 2 * BARRIER_GRACE_USEC);
+	pair_run(&p);
+	assert_int_equal(size_on(&p.b, "data"), 3);
+	assert_int_equal(size_on(&p.b, "index"), 3);
+	assert_int_not_equal(size_on(&p.b, "later"), ABSENT);
+	pair_fini(&p);
+}
+
 /* Records queue behind a slow ingestion.  Let their bundle fill up at each flushed file. */
 static void a_full_bundle_does_not_separate_flushed_files(void **state)
 {
@@ -586,6 +614,7 @@ int main(void)
 		cmocka_unit_test(flushed_files_arrive_together_and_before_a_removal),
 		cmocka_unit_test(only_a_programs_own_changes_publish_its_flushed_files),
 		cmocka_unit_test(a_stalled_flushed_file_holds_nothing_up),
+		cmocka_unit_test(a_repaired_flushed_file_is_published),
 		cmocka_unit_test(a_full_bundle_does_not_separate_flushed_files),
 	};
 
