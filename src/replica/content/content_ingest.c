@@ -17,38 +17,64 @@
 #define RANGE_BYTES (8U << 20) /* that one list serves; a chunk may also have moved so far */
 #define LOOKS_MAX 512 /* at the chunks of one source */
 
+/* Return true if a manifest can become the base of a file's draft without replacing anything. */
 static bool may_import(struct content *c, const struct file *f)
 {
-	return f && f->active && !f->active->size && !f->sealing && !f->version.inc &&
-	       !f->sidecar && !f->old_place && content_is_gone(c, f->inode);
+	if (f->sidecar) /* its bytes must pass through EV_WRITE */
+		return false;
+	if (f->version.inc || f->sealing) /* it has earlier contents */
+		return false;
+	if (!f->active) /* no draft could take the manifest */
+		return false;
+	if (f->active->size) /* a program has written to it */
+		return false;
+	if (f->old_place) /* its draft would be committed as a conflict copy */
+		return false;
+	return content_is_gone(c, f->inode); /* a file with a name may be committed at any time */
 }
 
 uint64_t content_ingest_import(struct content *c, uint64_t file, uint64_t now)
 {
 	struct file *f = content_file(c, file);
 
-	if (!may_import(c, f) || f->import.no)
+	if (!f || !may_import(c, f))
 		return 0;
+	if (f->import.no) /* each file gets one attempt */
+		return 0;
+	assert(!f->import.until_usec);
 	f->import = (struct import){content_work_number(c, f->inode), now, now + IMPORT_USEC};
 	content_note_due(c, f->import.until_usec);
 	return f->import.no;
 }
 
+static struct file *file_of_import(struct content *c, uint64_t import)
+{
+	for (struct file *f = c->by_inode[import % CONTENT_BUCKETS]; f; f = f->next_by_inode)
+		if (f->import.no && f->import.no == import)
+			return f;
+	return NULL;
+}
+
 enum err content_ingest_imported(struct content *c, struct step *s, struct event *ev)
 {
 	const struct bytes manifest = ev->sealed.manifest;
-	struct file *f = c->by_inode[ev->sealed.work % CONTENT_BUCKETS];
+	struct file *f = file_of_import(c, ev->sealed.work);
 
-	while (f && (!f->import.no || f->import.no != ev->sealed.work))
-		f = f->next_by_inode;
 	if (!f)
 		return ERR_NOENT;
-	const bool is_valid = f->import.until_usec && may_import(c, f);
+	const bool was_running = f->import.until_usec != 0;
 	const enum err e = content_journal_pieces(c, s, ev);
 
-	f->import.until_usec = is_valid && ev->sealed.goes_on ? s->now + IMPORT_USEC : 0;
-	if (e || !is_valid)
-		return e ? e : ERR_STALE;
+	f->import.until_usec = 0;
+	if (e)
+		return e;
+	if (!was_running) /* its earlier blocks may have been collected */
+		return ERR_STALE;
+	if (!may_import(c, f)) /* the file has changed meanwhile */
+		return ERR_STALE;
+	assert(!f->active->cut);
+	if (ev->sealed.goes_on)
+		f->import.until_usec = s->now + IMPORT_USEC;
 	return manifest.len ? content_set_base(c, s, f, manifest, manifest_size(manifest)) : ERR_OK;
 }
 
@@ -57,14 +83,19 @@ static void list_source(struct kv *kv, struct bytes manifest, uint64_t end, stru
 	uint64_t off = s->off - MIN(s->off, RANGE_BYTES);
 	struct manifest m;
 
-	if (!s->by_id || !manifest.len || manifest_decode(manifest, &m) || m.is_inline)
+	assert(s->by_id);
+	if (!manifest.len || manifest_decode(manifest, &m))
+		return;
+	if (m.is_inline) /* it has no chunks */
 		return;
 	for (uint32_t looks = 0; looks < LOOKS_MAX && off < MIN(end, m.size); looks++) {
 		struct entry chunk;
 		const struct bytes value = {(const uint8_t *)&chunk, sizeof(chunk)};
 		const enum err e = mapping_find(kv, &m, off, &chunk, &off, &(struct missing){0});
 
-		if (e ? e != ERR_AGAIN : map_put(s->by_id, BYTES_OF(chunk.id.b), value) != ERR_OK)
+		if (e && e != ERR_AGAIN) /* a missing manifest node is only skipped */
+			return;
+		if (!e && map_put(s->by_id, BYTES_OF(chunk.id.b), value))
 			return;
 		off += chunk.len;
 	}
@@ -80,6 +111,9 @@ static void list_sources(struct content *c, const struct file *f, struct reuse_s
 	map_free(s->by_id);
 	s->by_id = map_new();
 	s->end = s->off + RANGE_BYTES;
+	if (!s->by_id)
+		return;
+	assert(f->opened <= c->opened);
 	for (uint64_t k = f->opened; k > c->opened - MIN(c->opened, CONTENT_RECENT); k--) {
 		const struct bytes source = wr_view(&c->recent[(k - 1) % CONTENT_RECENT]);
 		const uint64_t size = c->recent_sizes[(k - 1) % CONTENT_RECENT];
@@ -109,8 +143,14 @@ bool content_ingest_candidate(struct content *c, uint64_t work, struct reuse_sea
 		list_sources(c, f, search);
 	if (!search->by_id || !map_get(search->by_id, BYTES_OF(wanted.id.b), &found))
 		return false;
+	assert(found.len == sizeof(ret->entry));
 	memcpy(&ret->entry, found.at, sizeof(ret->entry));
-	return ret->entry.len == wanted.len && ret->entry.epoch == wanted.epoch &&
-	       !mapping_piece(c->k.kv, &ret->entry.name, &ret->addr, &kind, &stored) &&
-	       kind == SEAL_CHUNK && stored == ret->entry.stored;
+	if (ret->entry.len != wanted.len)
+		return false;
+	if (ret->entry.epoch != wanted.epoch) /* a removed member may know an older key */
+		return false;
+	if (mapping_piece(c->k.kv, &ret->entry.name, &ret->addr, &kind, &stored)) /* not here */
+		return false;
+	/* The entry may come from another device, so compare it with the stored block. */
+	return kind == SEAL_CHUNK && stored == ret->entry.stored;
 }

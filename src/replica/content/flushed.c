@@ -20,7 +20,9 @@ void flushed_begin_step(struct content *c, uint64_t program)
 
 static bool is_sqlite(const struct file *f)
 {
-	return f->sidecar || f->held || f->imaging || f->image;
+	const bool is_database_in_use = f->held || f->imaging;
+
+	return is_database_in_use || f->sidecar || f->image;
 }
 
 static bool is_marked(const struct work *w)
@@ -31,15 +33,21 @@ static bool is_marked(const struct work *w)
 /* Return true if a file has an uncommitted, marked draft that can become a version soon. */
 static bool takes_part(struct content *c, const struct file *f)
 {
-	if (!is_marked(f->active) || is_sqlite(f))
+	if (!is_marked(f->active))
+		return false;
+	if (is_sqlite(f)) /* content_database.c decides when it is published */
 		return false;
 	const struct work *earlier = barrier_ingesting(c, f->inode);
 
-	return !(earlier && work_is_stalled(earlier)) && !content_is_unnamed(c, f->inode);
+	if (earlier && work_is_stalled(earlier)) /* the others might wait for ever */
+		return false;
+	return !content_is_unnamed(c, f->inode); /* I3 */
 }
 
 static enum err make_due(struct content *c, struct step *s, struct file *f)
 {
+	assert(f->flushed_link); /* I1 */
+	assert(is_marked(f->active)); /* I2 */
 	f->active->is_due = c->flushed.any_due = true;
 	return barrier_place(c, s, f->active);
 }
@@ -75,15 +83,21 @@ enum err flushed_before_names(struct content *c, struct step *s)
 
 static enum err before_commit(struct content *c, struct step *s, struct file *f, bool *ret_later)
 {
+	assert(f->active && !f->sealing);
 	bool has_others = f->active->is_due;
 	const enum err e = has_others ? ERR_OK : demand(c, s, f->program, f, &has_others);
 
-	if (e || !has_others || !takes_part(c, f))
+	if (e)
 		return e;
+	if (!has_others) /* a single draft is committed at once */
+		return ERR_OK;
+	if (!takes_part(c, f))
+		return ERR_OK;
 	*ret_later = true;
 	return make_due(c, s, f);
 }
 
+/* Return true if one of a program's drafts waits for the ingestion of an earlier version. */
 static bool must_wait(struct content *c, uint64_t program)
 {
 	for (struct file *f = c->flushed.files; f; f = f->next_flushed)
@@ -114,32 +128,60 @@ static enum err commit_program(struct content *c, struct step *s, uint64_t progr
 	return e;
 }
 
+/* Commit a due draft without the other drafts of its program. */
+static enum err commit_alone(struct content *c, struct step *s, struct file *f)
+{
+	assert(is_due(f));
+	f->active->is_due = false;
+	return content_cut(c, s, f);
+}
+
+struct waiting {
+	bool any;
+	uint64_t program; /* the last one that was found to wait */
+};
+
+/* Return the first file whose due draft can be committed now, or NULL. */
+static struct file *find_ready(struct content *c, struct waiting *waiting)
+{
+	for (struct file *f = c->flushed.files; f; f = f->next_flushed) {
+		if (!is_due(f))
+			continue;
+		if (content_is_unnamed(c, f->inode)) /* I3 */
+			return f;
+		if (waiting->any && waiting->program == f->program)
+			continue;
+		if (!must_wait(c, f->program))
+			return f;
+		*waiting = (struct waiting){.any = true, .program = f->program};
+	}
+	return NULL;
+}
+
 enum err flushed_commit(struct content *c, struct step *s)
 {
-	uint64_t waiting = 0; /* the last program that was found to wait */
+	struct waiting waiting = {0};
 
-	for (struct file *f = c->flushed.any_due ? c->flushed.files : NULL; f;) {
-		const bool leaves = is_due(f) && content_is_unnamed(c, f->inode); /* I3 */
-
-		if (!leaves && (!is_due(f) || f->program == waiting || must_wait(c, f->program))) {
-			waiting = is_due(f) ? f->program : waiting;
-			f = f->next_flushed;
-			continue;
-		}
-		f->active->is_due = !leaves;
-		const enum err e = leaves ? content_cut(c, s, f) : commit_program(c, s, f->program);
+	if (!c->flushed.any_due)
+		return ERR_OK;
+	/* A commit may free files, so each search begins at the front of the list. */
+	for (struct file *f; (f = find_ready(c, &waiting));) {
+		const enum err e = content_is_unnamed(c, f->inode)
+					   ? commit_alone(c, s, f)
+					   : commit_program(c, s, f->program);
 
 		if (e)
 			return e;
-		f = c->flushed.files;
 	}
-	c->flushed.any_due = waiting != 0;
+	c->flushed.any_due = waiting.any;
 	return ERR_OK;
 }
 
 static void mark(struct content *c, struct file *f, uint64_t program)
 {
-	if (is_sqlite(f) || (!f->active && !f->sealing))
+	if (is_sqlite(f))
+		return;
+	if (!f->active && !f->sealing) /* all its writes are in versions */
 		return;
 	c->flushed.before_commit = before_commit;
 	f->program = program;

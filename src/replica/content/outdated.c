@@ -16,6 +16,14 @@
 #define PAGE_MIN 512
 #define XATTR_BYTES_MAX (8u << 10) /* which any ordinary step may write */
 
+/* Return true if only an edit keeps an entry, and no other entry competes for its name. */
+static bool is_kept_alone(const struct showing *s)
+{
+	const bool has_rival = s->s.suffixed || s->hidden_count;
+
+	return s->s.kept && !has_rival;
+}
+
 enum err outdated_edit(struct content *c, const struct emitter *em, const struct file *f)
 {
 	struct op op = pin_begin(c->k.view, em);
@@ -23,8 +31,7 @@ enum err outdated_edit(struct content *c, const struct emitter *em, const struct
 	auto_list copies = {0};
 
 	/* f->seen is known once the open file has met a removal, or has had a version. */
-	if (f->seen_known && !place_find(op.v, f->inode, &s) && s.s.kept && !s.s.suffixed &&
-	    !s.hidden_count) {
+	if (f->seen_known && !place_find(op.v, f->inode, &s) && is_kept_alone(&s)) {
 		const struct place at = pin_place(&s);
 
 		pin_derived(&op, at.parent, at.name, &copies);
@@ -40,39 +47,73 @@ static bool is_outdated(struct content *c, const struct file *f, struct bytes ma
 	auto_wr visible = {0};
 	struct view_attr a;
 
-	/* The tree hides the versions of an incarnation that has ended. */
-	if (c->ended || view_stat(c->k.view, f->inode, &a) || !a.version.inc ||
-	    !dot_compare(a.version, f->version) || manifest_equal(a.content, manifest))
+	if (c->ended) /* the tree hides the versions of an incarnation that has ended */
+		return false;
+	if (view_stat(c->k.view, f->inode, &a) || !a.version.inc) /* no version is visible */
+		return false;
+	if (dot_compare(a.version, f->version) == 0) /* the file is based on the visible one */
+		return false;
+	if (manifest_equal(a.content, manifest)) /* both sides have reached the same contents */
 		return false;
 	wr_bytes(&visible, a.content);
 	return !content_is_version(c, f, wr_view(&visible));
 }
 
-bool outdated_would_displace(struct content *c, const struct file *f, struct bytes manifest)
+static bool has_whole_pages(const struct file *f)
 {
-	const bool is_database = f->stays || (f->sealing && f->sealing->held) ||
-				 (f->wrote_header && content_size(f) % PAGE_MIN == 0);
-	struct shown entry;
-
-	return is_database && is_outdated(c, f, manifest) &&
-	       !view_find(c->k.view, f->inode, &entry);
+	return content_size(f) % PAGE_MIN == 0;
 }
 
-/* Find the conflict copy that has these contents, or the previous ones of the same open file. */
+static bool is_database(const struct file *f)
+{
+	if (f->stays) /* it is in use with a journal */
+		return true;
+	if (f->sealing && f->sealing->held) /* it had a hot journal while this draft was written */
+		return true;
+	return f->wrote_header && has_whole_pages(f); /* some journal modes use no file */
+}
+
+bool outdated_would_displace(struct content *c, const struct file *f, struct bytes manifest)
+{
+	struct shown entry;
+
+	assert(!f->image);
+	if (!is_database(f)) /* the merge resolves conflicts of other files */
+		return false;
+	if (!is_outdated(c, f, manifest))
+		return false;
+	return view_find(c->k.view, f->inode, &entry) == ERR_OK; /* there is a name to take */
+}
+
+/* Return true if nothing is lost when these contents of f replace those of a conflict copy. */
+static bool may_replace_copy(struct content *c, const struct file *f, struct inode_id copy,
+			     struct bytes manifest)
+{
+	struct view_attr a;
+
+	if (content_is_written(c, copy)) /* a program is changing the copy itself */
+		return false;
+	if (view_stat(c->k.view, copy, &a) || !a.version.inc) /* its contents are unknown */
+		return false;
+	if (dot_compare(a.version, f->copy_version) == 0) /* it has the previous save of f */
+		return true;
+	if (dot_compare(a.version, f->version) == 0) /* it has the version that f continues */
+		return true;
+	return manifest_equal(a.content, manifest);
+}
+
+/* Find a conflict copy of the original that these contents may replace. */
 static bool find_copy(struct content *c, const struct file *f, const struct place *original,
 		      struct bytes manifest, struct shown *ret)
 {
 	const struct past_dir dir = {1, {original->parent}};
 	uint8_t name[NAME_BYTES_MAX];
 	struct view *v = c->k.view;
-	struct view_attr a;
 
 	for (size_t len = 0; !past_next_conflict_name(v, &dir, original->name, name, &len);) {
-		if (view_lookup(v, original->parent, (struct bytes){name, len}, ret) ||
-		    content_is_written(c, ret->id) || view_stat(v, ret->id, &a) || !a.version.inc)
+		if (view_lookup(v, original->parent, (struct bytes){name, len}, ret))
 			continue;
-		if (!dot_compare(a.version, f->copy_version) ||
-		    !dot_compare(a.version, f->version) || manifest_equal(a.content, manifest))
+		if (may_replace_copy(c, f, ret->id, manifest))
 			return true;
 	}
 	return false;
@@ -110,6 +151,8 @@ enum err outdated_save_copy(struct content *c, struct step *s, struct file *f,
 			  ids_key(dot, (struct inode_id){f->version.inc, f->version.op})}};
 	auto_recreation copy = {0};
 	struct shown original;
+
+	assert(!f->image);
 	enum err e = view_find(c->k.view, f->inode, &original);
 
 	if (!e)
@@ -128,18 +171,27 @@ enum err outdated_save_copy(struct content *c, struct step *s, struct file *f,
 	return e ? e : ended;
 }
 
+/* Return true if a program has a file open that may be an outdated database. */
+static bool is_suspect(struct content *c, const struct file *f)
+{
+	if (!f->opens)
+		return false;
+	if (!f->was.type) /* a version that was opened from the history has no attributes */
+		return false;
+	if (f->sidecar || !has_whole_pages(f)) /* it is not a database */
+		return false;
+	if (content_is_unnamed(c, f->inode))
+		return view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox);
+	return is_outdated(c, f, wr_view(&f->manifest));
+}
+
 uint32_t outdated_list(struct content *c, struct outdated_file *ret, uint32_t max)
 {
 	uint32_t count = 0;
 
 	for (const struct file *f = content_after(c, NULL); f && count < max;
 	     f = content_after(c, f)) {
-		/* A version that was opened from the history has no attributes. */
-		if (!f->opens || f->sidecar || !f->was.type || content_size(f) % PAGE_MIN)
-			continue;
-		if (content_is_unnamed(c, f->inode)
-			    ? view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox)
-			    : is_outdated(c, f, wr_view(&f->manifest)))
+		if (is_suspect(c, f))
 			ret[count++] = (struct outdated_file){f->inode, f->no, f->stays};
 	}
 	return count;
