@@ -13,7 +13,7 @@ libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contest
 	tests/lib/fake_objects.c tests/lib/fake_objects.h $(FAKE_SUITE) \
 	tests/lib/historyfix.h tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
 	tests/lib/historyfix.h tests/lib/hostfix.h \
-	tests/lib/floorfix.h tests/lib/versionsfix.h \
+	tests/lib/file_states.h tests/lib/floorfix.h tests/lib/versionsfix.h \
 	tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
 	tests/lib/members.c tests/lib/members.h \
 	tests/lib/pair.c tests/lib/pair.h tests/lib/pairhands.c tests/lib/recode.c \

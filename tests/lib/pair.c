@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* pair.c - see pair.h */
 #include "pair.h"
+#include "file_states.h"
+#include "replica/content/content_impl.h"
 #include "replica/node_impl.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_vouch.h"
@@ -12,6 +14,7 @@
 #include <cmocka.h>
 #undef fail
 
+#define CHECKED_FILES_MAX 200 /* with more, a check after each step would take too long */
 #define WALL_MS_START INT64_C(1793000000000)
 
 struct side *pair_other(struct side *s)
@@ -261,6 +264,15 @@ static void rebuild(struct side *s, struct actions *acts)
 	assert_int_equal(node_rebuild_end(s->node, acts), ERR_OK);
 }
 
+static void check_files(const struct node *n)
+{
+	if (n->content->files > CHECKED_FILES_MAX)
+		return;
+	const char *broken = file_states_check(n);
+
+	assert_string_equal(broken ? broken : "", "");
+}
+
 enum err pair_step(struct side *s, struct event *ev)
 {
 	struct actions acts = {0};
@@ -281,6 +293,7 @@ enum err pair_step(struct side *s, struct event *ev)
 	for (int k = 0; k < NODE_REBUILDS_MAX && node_wants_rebuild(s->node); k++)
 		rebuild(s, &acts);
 	assert_false(node_wants_rebuild(s->node));
+	check_files(s->node);
 	for (uint32_t k = 0; k < acts.count; k++)
 		carry(s, &acts.at[k]);
 	actions_fini(&acts);
@@ -343,6 +356,7 @@ struct node *pair_replay(struct side *s, uint32_t from, uint32_t to, struct kv *
 					     pair_replay_open, s),
 				 ERR_OK);
 	}
+	check_files(n);
 	s->node = was;
 	return n;
 }
@@ -380,6 +394,7 @@ void pair_start(struct side *s)
 	s->node = pair_replay(s, 0, s->frames_count, s->kv);
 	if (s->files.len)
 		assert_int_equal(node_take_over(s->node, s->files), ERR_OK);
+	check_files(s->node);
 	s->files = (struct bytes){NULL, 0};
 	ev.start.moved = s->moved;
 	s->moved = false;

@@ -15,6 +15,7 @@
 #include "compacting.h"
 #include "deaths.h"
 #include "drafts.h"
+#include "file_states.h"
 #include "keeping.h"
 #include "liar.h"
 #include "losing.h"
@@ -344,6 +345,14 @@ static void after(struct simnode *n)
 	}
 }
 
+static void check_files(struct simnode *n)
+{
+	const char *broken = file_states_check(n->node);
+
+	if (broken)
+		world_fail(n->w, "node %u: %s", n->no, broken);
+}
+
 enum err simnode_step(struct simnode *n, struct event *ev)
 {
 	struct world *w = n->w;
@@ -373,8 +382,10 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 			   (int)ev->kind, n->acts.journal.len, room);
 	if (grave(ev, e) && !(dying && e == ERR_IO) && !n->liar && !simnet_lies(n, ev->peer))
 		world_fail(w, "node %u: event %d: %s", n->no, (int)ev->kind, err_text(e));
-	if (e != ERR_IO && e != ERR_NOMEM)
+	if (e != ERR_IO && e != ERR_NOMEM) {
 		part_check_all(n->node);
+		check_files(n);
+	}
 	checkpointing_stepped(n, ev);
 	if (!dying)
 		conclude(n, ev, strikes(n));
@@ -551,6 +562,7 @@ static void start(struct simnode *n, struct bytes files)
 		world_fail(n->w, "node %u: replay: %s", n->no, err_text(e));
 		return;
 	}
+	check_files(n);
 	simdisk_sync(&n->disk); /* as folder/host: what is replayed is acted on */
 	note_revived_pieces(n);
 	oracle_started(n, false);

@@ -14,6 +14,7 @@ libcore_a_SOURCES += \
 	src/replica/content/content_impl.h \
 	src/replica/content/content_replay.c src/replica/content/content_replay.h \
 	src/replica/content/content_sidecar.c src/replica/content/content_sidecar.h \
+	src/replica/content/content_states.c src/replica/content/content_states.h \
 	src/replica/content/extents.c src/replica/content/extents.h \
 	src/replica/content/follow.c src/replica/content/follow.h \
 	src/replica/content/image.c src/replica/content/image.h \
