@@ -98,7 +98,7 @@ def thumbnail_parser(browser):
 
 @helper
 def odd_photos(browser, server, a, picture, small):
-    """Tiles are upright.  A large photo without a thumbnail is downloaded only on request."""
+    """Tiles are upright.  On this computer, a large photo without a thumbnail is read whole."""
     files = [photo(picture, small, orientation=k, order="<>"[k % 2], padding=bytes(7000 * k))
              for k in range(1, 9)]
     files += [photo(picture, b"", orientation=6), photo(picture, b"\xff\xd8broken"),
@@ -109,13 +109,35 @@ def odd_photos(browser, server, a, picture, small):
     eventually(lambda: not a.status()["files_unsealed"])
     poll_now(browser)
     browser.tap("Odd")
-    browser.wait_for("Some pictures have no thumbnail")
-    shows(browser, ".tiles canvas", [""] * 10)
-    look(browser, "odd")
-    browser.tap("Load them whole")
     shows(browser, ".tiles canvas", [""] * 11)
     tiles, wholes = browser.run(CORNERS, [server.link(f"docs/Odd/{k}.jpg") for k in range(11)])
     assert tiles == wholes and len(set(tiles)) == 8
+
+
+@helper
+def albums_over_the_network(browser, a, picture):
+    """Each album has its own allowance, and none of it goes to formats that the browser lacks."""
+    drawing = b'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 4 3"><circle r="2"/></svg>'
+    for title in "First", "Second":
+        os.mkdir(a.path(title))
+        for name, data in [("a.heic", bytes(1 << 20)), ("b.jpg", picture + bytes(3 << 19)),
+                           ("c.jpg", picture + bytes(3 << 19)), ("d.svg", drawing)]:
+            write(a.path(title, name), data)
+    eventually(lambda: not a.status()["files_unsealed"])
+    with Listener(a) as server:
+        browser.open(server.url)
+        browser.fill("[type=password]", PASSWORD + ENTER)
+        for title in "First", "Second":
+            tap(browser, "docs", title)
+            browser.wait_for("Some pictures have no thumbnail")
+            shows(browser, ".tiles canvas", [""] * 2)
+            look(browser, "odd")
+            browser.tap("Load them whole")
+            shows(browser, ".tiles canvas", [""] * 3)
+        browser.tap("a.heic")
+        browser.wait_for("cannot show the file", ".viewer")
+        fetched = browser.run("return performance.getEntriesByType('resource').map((r) => r.name)")
+        assert {url[-4:] for url in fetched if "/file/" in url} == {".jpg", ".svg"}
 
 
 @helper
@@ -177,6 +199,7 @@ def looking_at_photos(make):
         browser.tap("Undo")
         eventually(lambda: os.path.exists(a.path("Odd", "1.jpg")))
         assert not (complaints := browser.complaints()), complaints
+        albums_over_the_network(browser, a, picture)
 
 
 @helper

@@ -48,6 +48,17 @@ def listed_programs(make):
     assert cat_as(b, "tumblerd", paths[0]).stdout == read(a.path("far0"))
 
 
+def kde_workers(make):
+    """Only the worker that is connected to the display makes thumbnails.  The others copy files."""
+    a, b = pair(make)
+    rows = [("kioslave5", "QXcbEventQueue", errno.EHOSTUNREACH),
+            ("kioworker", "WaylandEventThr", errno.EHOSTUNREACH),
+            ("kioslave5", "QDBusConnection", 0), ("dolphin", "QXcbEventQueue", 0)]
+    for path, (*names, error) in zip(hangs.far(a, b, len(rows), 100_000), rows):
+        with hangs.program(sys.executable, "-c", THREADED, *names, path) as p:
+            assert hangs.errors(p) == [error], names
+
+
 def header_read(make):
     """A look at the first bytes of a large file fetches about a chunk."""
     a, b = pair(make)

@@ -76,16 +76,39 @@ def attribute(path, key):
 
 @pytest.mark.no_mount
 def directories_are_not_polled(make):
+    """One query runs at a time, only after a change, and a tick does not outlast its answer."""
     module = load_extension()
-    extension, timer = module["PeerfsExtension"](), module["GLib"].timeout_add_seconds
-    directory, file = (mock.Mock(**{"is_directory.return_value": x}) for x in (True, False))
-    status = {"state": "remote", "pin": "auto", "claim": ""}
-    extension.show(directory, status)
-    assert directory.add_emblem.called and not timer.called
-    extension.show(file, status)
-    extension.show(directory, status)
-    extension.refresh()
-    assert timer.called and file.get_location.called and not directory.get_location.called
+    extension, timer = module["PeerfsExtension"](), module["GLib"].timeout_add
+    location = mock.Mock()
+    location.query_info_finish().get_attribute_string = {
+        "xattr::peerfs.sync": "safe", "xattr::peerfs.pin": "auto"}.get
+    queries = location.query_info_async
+    shown, closed = (mock.Mock(get_location=lambda: location, get_uri_scheme=lambda: "file",
+                               is_gone=lambda: False) for _ in range(2))
+
+    def answer():
+        queries.call_args.args[-1](location, None)
+
+    def emblems():
+        shown.add_emblem.reset_mock()
+        extension.update_file_info(shown)
+        return [call.args[0] for call in shown.add_emblem.call_args_list]
+
+    extension.changes.is_connected = True
+    extension.update_file_info(shown)
+    extension.update_file_info(closed)
+    assert queries.call_count == 1 and "state" not in queries.call_args.args[0]
+    answer()
+    answer()
+    assert emblems() == ["object-select-symbolic"] and queries.call_count == 2 and not timer.called
+    extension.changes.count += 1
+    extension.changed()
+    _, on_timeout, argument = timer.call_args.args
+    on_timeout(argument)
+    assert emblems() == [] and shown.invalidate_extension_info.call_count == 2
+    answer()
+    assert emblems() == ["object-select-symbolic"] and queries.call_count == 3
+    assert emblems() == []  # Nautilus asks by itself only after a modification.
 
 
 @pytest.mark.no_mount
@@ -129,9 +152,9 @@ def emblems_and_menu_follow_the_file(make):
     choose("Free Space")
     expect(path, "weather-overcast")
     choose("Claim for Editing")
-    expect(a.path("far0"), "object-select", "changes-prevent")
+    expect(a.path("far0"), "mail-send-receive", "changes-prevent")  # the only keeper
     choose("Release Claim")
-    expect(a.path("far0"), "object-select")
+    expect(a.path("far0"), "mail-send-receive")
 
 
 def picture(tint):
