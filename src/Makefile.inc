@@ -18,6 +18,7 @@ EXTRA_DIST += src/LAYERS src/LAYERS.exceptions
 
 include src/base/Makefile.inc
 include src/codec/Makefile.inc
+include src/replica/special/Makefile.inc
 include src/replica/db/Makefile.inc
 include src/replica/tree/Makefile.inc
 include src/replica/tree/history/Makefile.inc

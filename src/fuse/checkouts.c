@@ -6,10 +6,12 @@
  * restart of the daemon, forgets a holder.  That can only cause an alert too many.
  */
 #include "fuse/checkouts.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 
 static bool is_lock(struct bytes name)
 {
-	return bytes_equal(name, bytes_text("index.lock"));
+	return toolfile_is(name, TOOLFILE_GIT_INDEX_LOCK);
 }
 
 static void set_holder(struct mount *m, struct inode_id dir, uint32_t thread)
@@ -17,20 +19,22 @@ static void set_holder(struct mount *m, struct inode_id dir, uint32_t thread)
 	m->checkout_threads[(dir.inc + dir.op) % ARRAY_LEN(m->checkout_threads)] = thread;
 }
 
-static bool has_head(struct mount *m, struct inode_id dir)
+static bool has(const struct repo_dir *dir, const char *name, enum repo_type type)
 {
-	struct shown head;
+	struct mount *m = dir->source;
+	struct shown s;
 
 	unionfs_lock(m->fs);
-	const enum err e = unionfs_lookup(m->fs, dir, bytes_text("HEAD"), &head);
+	const enum err e = unionfs_lookup(m->fs, dir->id, bytes_text(name), &s);
 
 	unionfs_unlock(m->fs);
-	return !e;
+	return !e && repo_type_matches(type, s.type == TYPE_DIR);
 }
 
 void checkouts_note(struct mount *m, struct inode_id dir, const struct event *ev)
 {
-	if (ev->kind == EV_MAKE && is_lock(ev->make.name) && has_head(m, dir))
+	if (ev->kind == EV_MAKE && is_lock(ev->make.name) &&
+	    repo_has_head((struct repo_dir){has, m, dir}))
 		set_holder(m, dir, context_thread());
 	if (ev->kind == EV_UNLINK && is_lock(ev->name.name))
 		set_holder(m, dir, 0);

@@ -7,6 +7,7 @@
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
+#include "replica/special/toolfile.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -206,8 +207,9 @@ const struct claim *claims_find(struct node *n, const struct claims *list, struc
 	if (c || !at.name.len)
 		return c;
 	/* The lock of a LevelDB or RocksDB database covers all files in its directory. */
-	c = find_at(n, list, (struct place){at.parent, bytes_text("LOCK")});
-	if (!c || !c->is_lock || view_lookup(n->view, at.parent, bytes_text("CURRENT"), &s))
+	c = find_at(n, list, (struct place){at.parent, bytes_text(TOOLFILE_LEVELDB_LOCK)});
+	if (!c || !c->is_lock ||
+	    view_lookup(n->view, at.parent, bytes_text(TOOLFILE_LEVELDB_MARKER), &s))
 		return NULL;
 	return c;
 }

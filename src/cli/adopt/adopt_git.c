@@ -14,6 +14,7 @@
 #include "cli/adopt/adopt_walk.h"
 #include "codec/gitref.h"
 #include "os/fdio.h"
+#include "replica/special/repo.h"
 #include <fcntl.h>
 
 #define FILE_BYTES_MAX (256u << 20)
@@ -27,16 +28,19 @@ struct state {
 	bool failed;
 };
 
-static bool has(int dir, const char *name)
+/* The source of the directory points to its descriptor. */
+static bool has(const struct repo_dir *dir, const char *path, enum repo_type type)
 {
+	const int *fd = dir->source;
 	struct stat st;
 
-	return fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+	return fstatat(*fd, path, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       repo_type_matches(type, S_ISDIR(st.st_mode));
 }
 
 bool adopt_git_has_head(int dir)
 {
-	return has(dir, "HEAD");
+	return repo_has_head((struct repo_dir){.has = has, .source = &dir});
 }
 
 static bool enter(void *arg, const struct adopt_entry *e)
@@ -123,9 +127,7 @@ static bool hash_state(int dir, const char *name, uint64_t *ret)
 /* Return the name of the git directory in dir, or NULL. */
 static const char *find_git_dir(int dir)
 {
-	if (has(dir, ".git/HEAD"))
-		return ".git";
-	return adopt_git_has_head(dir) && has(dir, "objects") && has(dir, "refs") ? "." : NULL;
+	return repo_find_git_dir((struct repo_dir){.has = has, .source = &dir});
 }
 
 bool adopt_git_differs(int dir, int other_dir)

@@ -17,7 +17,8 @@
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include "os/program.h"
-#include "replica/tree/view/harm.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include <fcntl.h>
 
 #define OUTPUT_SHOWN 10 /* directories of build output; all others are shown */
@@ -47,10 +48,15 @@ static bool has_rule(const char *work_tree, const char *path)
 		       NULL);
 }
 
+static bool is_output_name(const char *name)
+{
+	return toolfile_is(bytes_text(name), TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR);
+}
+
 static void add_dir(struct search *s, const char *path)
 {
 	const char *slash = strrchr(path, '/');
-	const bool is_output = harm_is_output_name(bytes_text(slash ? slash + 1 : path));
+	const bool is_output = is_output_name(slash ? slash + 1 : path);
 
 	if (!s->found++)
 		output_say("git ignores these directories in %s:", s->dir);
@@ -89,9 +95,9 @@ static void search_work_tree(struct search *s, const char *path)
 
 static bool on_dir(void *search, const struct adopt_entry *dir)
 {
-	if (faccessat(dir->fd, ".git", F_OK, 0) == 0)
+	if (faccessat(dir->fd, REPO_DOT_GIT, F_OK, 0) == 0)
 		search_work_tree(search, dir->path);
-	return strcmp(dir->name, ".git") != 0 && !harm_is_output_name(bytes_text(dir->name));
+	return strcmp(dir->name, REPO_DOT_GIT) != 0 && !is_output_name(dir->name);
 }
 
 static void on_file(void *search, const struct adopt_entry *file)

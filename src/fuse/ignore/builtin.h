@@ -12,7 +12,4 @@
  */
 const char *builtin_rule(struct trees *t, struct inode_id dir, struct bytes name);
 
-/* Return 1 for .Trash-UID, .Trash and .Trash/UID in the root, more below them, and 0 elsewhere. */
-size_t builtin_trash_depth(struct bytes path);
-
 #endif

@@ -1,27 +1,9 @@
 // SPDX-License-Identifier: MIT
-/*
- * repository.c - see repository.h
- *
- * Only names are used.  Work trees and secrets may lie beside the files of a bare repository, so
- * only git's own names count there.
- */
+/* repository.c - keep the ignore rules from splitting a repository's own directory */
 #include "fuse/ignore/repository.h"
 #include "fuse/ignore/pathwalk.h"
-#include <fnmatch.h>
-
-static const char *const own_dirs[] = {".git", ".hg", ".svn", ".jj", NULL};
-static const char *const bare_entries[] = {
-	"HEAD",        "annex", "branches", "config",  "description", "hooks",
-	"index",       "info",  "lfs",      "logs",    "modules",     "objects",
-	"packed-refs", "refs",  "reftable", "shallow", "worktrees",   NULL};
-static const char *const gc_files[] = {"gc.pid", "packed-refs.new", NULL};
-
-static bool is_among(const char *name, const char *const *names)
-{
-	while (*names && (**names != *name || strcmp(*names, name) != 0))
-		names++;
-	return *names != NULL;
-}
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 
 static struct inode_id child(struct trees *t, struct inode_id dir, const char *name)
 {
@@ -32,24 +14,25 @@ static struct inode_id child(struct trees *t, struct inode_id dir, const char *n
 	return s.id;
 }
 
-static bool has(struct trees *t, struct inode_id dir, const char *name)
+static bool has(const struct repo_dir *dir, const char *path, enum repo_type type)
 {
-	return !inode_none(child(t, dir, name));
+	struct shown s = {.id = dir->id};
+
+	if (inode_none(dir->id))
+		return false;
+	do {
+		const struct bytes name = {(const uint8_t *)path, strcspn(path, "/")};
+
+		if (trees_lookup(dir->source, s.id, name, &s))
+			return false;
+		path += name.len;
+	} while (*path++ == '/');
+	return repo_type_matches(type, s.type == TYPE_DIR);
 }
 
-/* Return true if an entry of dir is part of a bare repository, which may still be incomplete. */
-static bool is_in_bare(struct trees *t, struct inode_id dir, const char *dir_name,
-		       const char *entry)
+static bool is_repository_name(struct bytes name)
 {
-	if (!is_among(entry, bare_entries) || has(t, dir, ".git"))
-		return false;
-	const struct inode_id refs = child(t, dir, "refs");
-	const bool is_refs = strcmp(entry, "refs") == 0;
-
-	if ((is_refs || strcmp(entry, "objects") == 0) &&
-	    (fnmatch("*.git", dir_name, 0) == 0 || has(t, refs, "heads")))
-		return true;
-	return !inode_none(refs) && has(t, dir, "HEAD") && has(t, dir, "objects");
+	return repo_system_of(name) != REPO_NONE || repo_is_git_entry(name);
 }
 
 bool repository_find(struct trees *t, struct bytes path, struct repository *ret)
@@ -59,17 +42,17 @@ bool repository_find(struct trees *t, struct bytes path, struct repository *ret)
 	bool is_possible = false, found = false;
 
 	for (size_t at = 0; at < path.len && !is_possible; at += strlen(names + at) + 1)
-		is_possible = is_among(names + at, own_dirs) || is_among(names + at, bare_entries);
+		is_possible = is_repository_name(bytes_text(names + at));
 	if (!is_possible)
 		return false;
 	trees_lock(t);
 	for (size_t at = 0, dir_at = 0; at < path.len; dir_at = at, at += strlen(names + at) + 1) {
 		const char *dir_name = at ? names + dir_at : "";
+		const struct repo_dir here = {has, t, dir};
 
 		if (found) {
-			found = !has(t, dir, ".git"); /* a work tree inside the repository */
-		} else if (is_among(dir_name, own_dirs) ||
-			   is_in_bare(t, dir, dir_name, names + at)) {
+			found = !repo_is_work_tree(here); /* a work tree inside the repository */
+		} else if (repo_owns_entry(here, bytes_text(dir_name), bytes_text(names + at))) {
 			*ret = (struct repository){.end = at};
 			found = inode_none(dir) || !trees_twins(t, dir, &ret->dir);
 		}
@@ -89,11 +72,11 @@ static enum err stop_at_split(void *arg, const struct shown *s)
 {
 	struct search *q = arg;
 	const struct bytes path = wr_view(&q->walk.path);
-	const char *name = (const char *)s->name;
+	const struct bytes name = {s->name, s->name_len};
 	struct repository own;
 	struct ignore_match m;
 
-	if (fnmatch("*.lock", name, 0) == 0 || is_among(name, gc_files) ||
+	if (toolfile_is(name, TOOLFILE_GIT_LOCK | TOOLFILE_GIT_GC_LOCK) ||
 	    !repository_find(q->walk.trees, path, &own) ||
 	    ignore_match_inside(q->lists, q->count, path, own.end, s->type == TYPE_DIR, &m))
 		return ERR_OK;

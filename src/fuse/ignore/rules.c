@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "replica/special/trash_path.h"
 #include "store/suspect.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -288,7 +289,7 @@ static void match(struct rules *r, struct bytes path, bool is_dir, enum subject 
 	struct ignore_match m;
 
 	/* The directories "files" and "info" themselves follow the rules. */
-	ret->trash = builtin_trash_depth(path) > (is_dir ? 2 : 1);
+	ret->trash = trash_path_level(path) >= (is_dir ? TRASH_ENTRY : TRASH_BIN);
 	ret->ignored = ret->trash || is_list(path, LOCAL);
 	ret->fixed = ret->ignored || is_list(path, SHARED);
 	if (ret->fixed || !ret->any)

@@ -12,11 +12,11 @@
  * I2  the stored ids alone say what is left to do, so the next start completes an interrupted move
  */
 #include "fuse/union/relocate.h"
-#include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/union/route.h"
 #include "fuse/union/trashinfo.h"
 #include "os/clock.h"
+#include "replica/special/trash_path.h"
 #include <inttypes.h>
 
 #define RETRY_USEC 2000000 /* after an error, such as a full disk */
@@ -46,7 +46,8 @@ static bool find_partner(struct trees *t, struct inode_id twin, struct shown *re
 static bool is_in_trash(struct trees *t, struct inode_id dir)
 {
 	struct wr path = {0};
-	const bool is = !trees_path(t, dir, &path) && builtin_trash_depth(wr_view(&path));
+	const bool is =
+		!trees_path(t, dir, &path) && trash_path_level(wr_view(&path)) != TRASH_OUTSIDE;
 
 	wr_fini(&path);
 	return is;

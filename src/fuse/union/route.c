@@ -16,6 +16,7 @@
 #include "fuse/union/route.h"
 #include "fuse/union/trashinfo.h"
 #include "os/clock.h"
+#include "replica/special/toolfile.h"
 
 #define ANY_DIR ((struct inode_id){0, 0})
 
@@ -446,7 +447,7 @@ static enum err look_at_both(struct unionfs *u, const struct event *ev, struct r
 /* What editors call the version before. */
 static bool is_backup(struct bytes name, struct bytes of)
 {
-	return name.len == of.len + 1 && name.at[of.len] == '~' && !memcmp(name.at, of.at, of.len);
+	return bytes_equal(toolfile_subject(name, TOOLFILE_BACKUP), of);
 }
 
 /* What is shared although a rule matches it stays so, as with git mv. */

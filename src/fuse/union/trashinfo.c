@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* trashinfo.c - see trashinfo.h */
 #include "fuse/union/trashinfo.h"
-#include "fuse/ignore/builtin.h"
 #include "replica/tree/names.h"
 #include "replica/tree/view/trash.h"
 
@@ -19,14 +18,15 @@ static bool find_entry(struct trees *t, struct inode_id info, struct bytes name,
 {
 	auto_wr path = {0};
 
-	if (trees_path(t, info, &path) || builtin_trash_depth(wr_view(&path)) != 2)
+	if (trees_path(t, info, &path) || trash_path_level(wr_view(&path)) != TRASH_BIN)
 		return false;
 	const char *at = (const char *)path.at, *end = at + path.len;
 
 	for (ret->id = INODE_ROOT; at + strlen(at) + 1 < end; at += strlen(at) + 1)
 		if (trees_lookup(t, ret->id, bytes_text(at), ret))
 			return false;
-	return strcmp(at, "info") == 0 && !trees_lookup(t, ret->id, bytes_text("files"), ret) &&
+	return strcmp(at, TRASH_PATH_INFO) == 0 &&
+	       !trees_lookup(t, ret->id, bytes_text(TRASH_PATH_FILES), ret) &&
 	       !trees_lookup(t, ret->id, name, ret);
 }
 

@@ -6,6 +6,7 @@
  * interruption leaves each file in one tree or in both, and the next run completes the work.
  */
 #include "fuse/union/unionfs_rules.h"
+#include "base/cleanup.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
@@ -15,6 +16,8 @@
 #include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
+#include "replica/special/toolfile.h"
+#include "replica/special/trash_path.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */
 #define LIST_BYTES_MAX (512u << 10)
@@ -77,14 +80,18 @@ static bool is_paired(struct trees *t, struct inode_id dir)
 /* Return true for an ignored file that needs no rule, such as an editor's backup of another one. */
 static bool is_local_by_nature(struct pass *p, const struct shown *s)
 {
-	struct wr *path = &p->walk.path;
+	const struct bytes subject = toolfile_subject(name_of(s), TOOLFILE_BACKUP);
 	struct ruling original = {.ignored = false};
 
-	if (s->name_len > 1 && s->name[s->name_len - 1] == '~') {
-		path->at[path->len - 2] = 0;
-		rules_judge_path(p->u->rules, (struct bytes){path->at, path->len - 1}, false, false,
-				 &original);
-		path->at[path->len - 2] = '~';
+	if (subject.len) {
+		auto_wr path = {0};
+
+		wr_raw(&path, p->walk.path.at, p->walk.path.len - s->name_len - 1);
+		wr_bytes(&path, subject);
+		wr_u8(&path, 0);
+		if (path.bad) /* in doubt, share nothing */
+			return true;
+		rules_judge_path(p->u->rules, wr_view(&path), false, false, &original);
 	}
 	return original.ignored || s->type == TYPE_SOCKET ||
 	       builtin_rule(p->u->trees, s->at, name_of(s)) ||
@@ -102,7 +109,7 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	if (p->u->is_stopping || r.edition != p->found.edition)
 		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
-	if (r.fixed || builtin_trash_depth(path) || sidecars_is_id(s->id))
+	if (r.fixed || trash_path_level(path) != TRASH_OUTSIDE || sidecars_is_id(s->id))
 		*ret = AGREES;
 	else if (r.ignored)
 		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;

@@ -288,6 +288,23 @@ def trash_dot_names_and_paths(make):
         assert read(a.path(path)) == path.encode()
 
 
+def only_a_real_trash_makes_a_move_a_removal(make):
+    tops = {"own": ".Trash-1000", "shared": ".Trash/1000", "a": ".Trash-old", "b": ".Trash/old"}
+    a = alone(make, *(f"dir/{name}" for name in tops))
+    for name, top in tops.items():
+        os.makedirs(a.path(top, "files"))
+        os.rename(a.path("dir", name), a.path(top, "files", name))
+    with Server(a) as server:
+        def removed():
+            answer = ask(server, "versions", "", hide_dots=True, below=True)
+            return [entry["name"] for entry in answer["removed_below"]]
+
+        assert removed() == ["dir/own", "dir/shared"]
+        for name, top in tops.items():
+            os.unlink(a.path(top, "files", name))
+        assert removed() == ["dir/own", "dir/shared"]
+
+
 @pytest.mark.slow(2)
 def an_older_daemon_serves_reads(make):
     old = make("old", Released030)

@@ -15,6 +15,7 @@
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
+#include "replica/special/toolfile.h"
 #include <stdlib.h>
 
 static const struct eventcount_limits slice = {.timeout_ms = 1000, .rest_ms = 1, .expensive = true};
@@ -232,9 +233,9 @@ static bool is_delivered(void *request)
 /* Return true for a lock on a database's side file: DuckDB's PATH.wal or LMDB's PATH-lock. */
 static bool locks_side_file(const struct claim *c, const char *path)
 {
-	const char *rest = strncmp(c->path, path, strlen(path)) ? "" : c->path + strlen(path);
+	const struct bytes database = toolfile_subject(bytes_text(c->path), TOOLFILE_DATABASE_LOCK);
 
-	return c->is_lock && (!strcmp(rest, ".wal") || !strcmp(rest, "-lock"));
+	return c->is_lock && database.len && bytes_equal(database, bytes_text(path));
 }
 
 /* Reduce the list to the claims that the request ends, and return their number. */

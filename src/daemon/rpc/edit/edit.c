@@ -14,6 +14,7 @@
 #include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
 #include "replica/claims.h"
+#include "replica/special/repo.h"
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -141,7 +142,7 @@ enum err edit_check_entry(void *arg, struct node *n)
 bool edit_is_protected(const struct asked *a, struct bytes name)
 {
 	return field_flag(a->parameters, "protect_settings") &&
-	       (bytes_prefix(name, bytes_text(".peerfs")) || bytes_equal(name, bytes_text(".git")));
+	       (bytes_prefix(name, bytes_text(".peerfs")) || repo_system_of(name) == REPO_GIT);
 }
 
 static enum err follow_path(struct edit *edit)

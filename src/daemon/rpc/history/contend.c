@@ -19,6 +19,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
 #include "replica/claims.h"
+#include "replica/special/repo.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/past.h"
@@ -82,13 +83,11 @@ const char *contend_kind_text(enum conflict_kind kind)
 /* Return the outermost directory of Mercurial, Subversion or Jujutsu between an entry and top. */
 static struct inode_id find_unit(struct view *v, struct shown s, struct inode_id top)
 {
-	static const char *const names[] = {".hg", ".svn", ".jj"};
 	struct inode_id unit = {0, 0};
 
 	while (!inode_equal(s.id, top) && s.kind != SHOWN_ROOT && !view_find(v, s.at, &s))
-		for (size_t k = 0; k < ARRAY_LEN(names); k++)
-			if (bytes_equal((struct bytes){s.name, s.name_len}, bytes_text(names[k])))
-				unit = s.id;
+		if (repo_is_opaque((struct bytes){s.name, s.name_len}))
+			unit = s.id;
 	return unit;
 }
 

@@ -12,6 +12,7 @@
 #include "daemon/rpc/tell.h"
 #include "os/field.h"
 #include "replica/parts/fs/node_git.h"
+#include "replica/special/repo.h"
 #include "replica/tree/git/gitpacked.h"
 #include "replica/tree/names.h"
 
@@ -167,7 +168,7 @@ bool gitconflict_repo_at(struct view *v, const struct shown *s, struct inode_id 
 	if (s->type != TYPE_DIR)
 		return false;
 	if (!gitdir_is_repo(v, s->id) &&
-	    (view_lookup(v, s->id, bytes_text(".git"), &dir) || !gitdir_is_repo(v, dir.id)))
+	    (view_lookup(v, s->id, bytes_text(REPO_DOT_GIT), &dir) || !gitdir_is_repo(v, dir.id)))
 		return false;
 	*ret = dir.id;
 	return true;

@@ -22,6 +22,7 @@
 #include "folder/tour.h"
 #include "os/clock.h"
 #include "os/ctl.h"
+#include "replica/special/trash_path.h"
 #include "replica/tree/history/holds.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
@@ -683,8 +684,7 @@ static NOINLINE bool is_trashed(struct node *n, const struct past_entry *x)
 	char path[PATHS_ENTRY_MAX];
 
 	return x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)) &&
-	       (paths_is_within(path, "/.Trash") ||
-		bytes_prefix(bytes_text(path), bytes_text("/.Trash-")));
+	       trash_path_level(bytes_text(path)) != TRASH_OUTSIDE;
 }
 
 /* Append an entry that has ended in dir.  In a subdirectory, only removals are listed. */
@@ -722,7 +722,7 @@ static void add_emptied(struct host *h, const struct past_dir *trash, struct map
 {
 	struct past_entry bin, x = {.name_len = 0};
 
-	if (past_enter(node_view(host_node(h)), trash, bytes_text("files"), &bin))
+	if (past_enter(node_view(host_node(h)), trash, bytes_text(TRASH_PATH_FILES), &bin))
 		return;
 	while (!past_ended(node_view(host_node(h)), &bin.dir, past_name(&x), &x)) {
 		do {
@@ -735,21 +735,39 @@ static void add_emptied(struct host *h, const struct past_dir *trash, struct map
 	}
 }
 
+/* Call add_emptied() for each trash in a directory whose name is longer than a prefix. */
+static NOINLINE void add_trashes(struct host *h, const struct past_dir *dir, struct trash_path path,
+				 struct bytes prefix, struct map *moves)
+{
+	struct past_entry trash;
+
+	for (struct bytes name = prefix;
+	     !past_next(node_view(host_node(h)), dir, name, PAST_NOW, &trash, NULL);) {
+		name = past_name(&trash);
+		if (!bytes_prefix(name, prefix))
+			break;
+		if (trash_path_append(path, name).level == TRASH_TOP)
+			add_emptied(h, &trash.dir, moves);
+	}
+}
+
 /* Return the set of those timestamps for the trashes of all users, or NULL. */
 static NOINLINE struct map *find_emptied(struct host *h)
 {
-	const struct bytes prefix = bytes_text(".Trash-");
+	const struct bytes prefix = bytes_text(TRASH_PATH_PREFIX);
+	const struct trash_path root_path = {0};
 	struct map *moves = map_new();
-	struct past_entry trash;
+	struct past_entry shared;
 	struct past_dir root;
 
+	if (!moves)
+		return NULL;
 	past_root(&root);
 	host_lock(h);
-	for (struct bytes after = prefix;
-	     moves && !past_next(node_view(host_node(h)), &root, after, PAST_NOW, &trash, NULL) &&
-	     bytes_prefix(past_name(&trash), prefix);
-	     after = past_name(&trash))
-		add_emptied(h, &trash.dir, moves);
+	add_trashes(h, &root, root_path, prefix, moves);
+	if (!past_enter(node_view(host_node(h)), &root, prefix, &shared))
+		add_trashes(h, &shared.dir, trash_path_append(root_path, prefix), bytes_text(""),
+			    moves);
 	host_unlock(h);
 	return moves;
 }

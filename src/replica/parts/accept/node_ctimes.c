@@ -13,6 +13,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/special/repo.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/facts.h"
 
@@ -115,7 +116,7 @@ static bool is_work_directory(struct view *v, struct inode_id dir)
 	struct inode_id below = {0, 0};
 	struct shown git;
 
-	while (view_lookup(v, dir, bytes_text(".git"), &git)) {
+	while (view_lookup(v, dir, bytes_text(REPO_DOT_GIT), &git)) {
 		below = dir;
 		if (inode_equal(dir, INODE_ROOT) || !view_parent(v, below, &dir))
 			return false;

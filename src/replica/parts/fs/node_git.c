@@ -27,7 +27,7 @@
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/peers/node_net.h"
-#include "replica/tree/git/gitobjects.h"
+#include "replica/special/repo.h"
 #include "replica/tree/git/gitstack.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
@@ -260,7 +260,7 @@ static enum err note_collected(struct node *n, struct inode_id dir, struct bytes
 	struct gitdir_place place;
 	struct shown s;
 
-	if (!gitobjects_is_collectable(name) || !view_lookup(n->view, dir, name, &s) ||
+	if (!repo_is_collectable(name) || !view_lookup(n->view, dir, name, &s) ||
 	    !view_parent(n->view, dir, &dir) || !gitdir_locate(n->view, dir, &place) ||
 	    !gitstack_is_undecided(n->view, place.repo) || !node_may_write(n))
 		return ERR_OK;

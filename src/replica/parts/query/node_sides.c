@@ -25,11 +25,14 @@
  *   entry: u32 length, path, inode (2 u64), version (2 u64)
  */
 #include "replica/parts/query/node_sides.h"
+#include "base/text.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/content/content_database.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/query/timeline.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/rows.h"
@@ -89,18 +92,28 @@ static void put_item(struct sides *s, const struct sides_item *item)
 	rows_fail(s->v, map_put(s->plan, wr_view(&s->path), RAW(*item)));
 }
 
-/* Return true if the current path has this prefix, which starts with "/.hg". */
-static bool is_in_hg(const struct sides *s, const char *prefix)
+/* Return true if the current path is at or below an entry of .hg that has one of the kinds. */
+static bool is_in_hg(const struct sides *s, unsigned kinds)
 {
-	return memmem(s->path.at, s->path.len, prefix, strlen(prefix)) ||
-	       (s->is_hg && bytes_prefix(wr_view(&s->path), bytes_text(prefix + strlen("/.hg"))));
+	struct bytes rest = wr_view(&s->path);
+	bool is_parent_hg = s->is_hg;
+
+	while (text_take(&rest, '/')) {
+		const uint8_t *slash = memchr(rest.at, '/', rest.len);
+		const struct bytes name = {rest.at, slash ? (size_t)(slash - rest.at) : rest.len};
+
+		if (is_parent_hg && toolfile_is(name, kinds))
+			return true;
+		is_parent_hg = repo_system_of(name) == REPO_MERCURIAL;
+		rest = text_after(rest, name.len);
+	}
+	return false;
 }
 
 static bool is_volatile(const struct sides *s)
 {
 	return bytes_equal(wr_view(&s->path), bytes_text("/" SIDES_FILE)) ||
-	       is_in_hg(s, "/.hg/cache") || is_in_hg(s, "/.hg/wcache") ||
-	       is_in_hg(s, "/.hg/dirstate");
+	       is_in_hg(s, TOOLFILE_HG_CACHE | TOOLFILE_HG_DIRSTATE);
 }
 
 /* ---- records ---- */
@@ -616,7 +629,7 @@ static void scan_entry(struct sides *s, struct bytes dir, const struct showing *
 	    content_database_state(s->n->databases, e->s.id))
 		rows_fail(s->v, ERR_BUSY);
 	if (is_volatile(s)) {
-		if (s->chosen && e->s.type == TYPE_FILE && is_in_hg(s, "/.hg/dirstate"))
+		if (s->chosen && e->s.type == TYPE_FILE && is_in_hg(s, TOOLFILE_HG_DIRSTATE))
 			want_dirstate(s, dir, &e->s);
 		return;
 	}
@@ -949,7 +962,7 @@ static enum err plan_directory(struct sides *s, struct inode_id dir)
 
 	if (view_find(s->v, dir, &entry) || !dirs_parts(s->v, dir, &top))
 		return fail(ERR_NOTDIR);
-	s->is_hg = bytes_equal(gitscan_name_of(&entry), bytes_text(".hg"));
+	s->is_hg = repo_system_of(gitscan_name_of(&entry)) == REPO_MERCURIAL;
 	s->first_undone_t = UINT64_MAX;
 	s->links = map_new();
 	s->dirs = map_new();

@@ -13,6 +13,8 @@
 #include "base/map.h"
 #include "replica/content/outdated.h"
 #include "replica/parts/core/core.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
@@ -158,15 +160,9 @@ static void read_version(struct reader *r, struct inode_id file, const struct he
 		check_base(r, &o, &other);
 }
 
-static bool is_unit(struct bytes name)
-{
-	return bytes_equal(name, bytes_text(".hg")) || bytes_equal(name, bytes_text(".svn")) ||
-	       bytes_equal(name, bytes_text(".jj"));
-}
-
 static void enqueue(struct reader *r, struct inode_id dir)
 {
-	const uint8_t is_in_unit = r->is_in_unit || is_unit(r->at.name);
+	const uint8_t is_in_unit = r->is_in_unit || repo_is_opaque(r->at.name);
 	auto_parts parts = {0};
 	const bool is_shown = dirs_parts(r->v, dir, &parts);
 	uint8_t key[INODE_ID_LEN];
@@ -234,10 +230,7 @@ static bool is_ignored(const struct reader *r)
 	const struct bytes name = r->at.name;
 
 	return bytes_equal(name, bytes_text(r->l->ignored)) ||
-	       (r->is_in_unit && (bytes_prefix(name, bytes_text("cache")) ||
-				  bytes_prefix(name, bytes_text("wcache")) ||
-				  bytes_prefix(name, bytes_text("dirstate")) ||
-				  bytes_prefix(name, bytes_text(".dirstate"))));
+	       (r->is_in_unit && toolfile_is(name, TOOLFILE_HG_CACHE | TOOLFILE_HG_DIRSTATE));
 }
 
 static void read_ended(struct reader *r)

@@ -12,34 +12,8 @@
  * if they were compressed differently.  The conflict copy is removed.
  */
 #include "replica/tree/git/gitobjects.h"
+#include "replica/special/repo.h"
 #include "replica/tree/names.h"
-
-static bool ends_with(struct bytes name, const char *suffix)
-{
-	const size_t len = strlen(suffix);
-
-	return name.len > len && !memcmp(name.at + name.len - len, suffix, len);
-}
-
-/* Return true for a loose object or a pack's essential files, but not for temporary files. */
-static bool holds_objects(struct bytes name)
-{
-	uint8_t path[GITREF_OID_MAX] = {'0', '0'};
-	struct gitref_oid oid;
-
-	if (bytes_prefix(name, bytes_text("pack-")))
-		return ends_with(name, ".pack") || ends_with(name, ".idx") ||
-		       ends_with(name, ".promisor") || ends_with(name, ".mtimes");
-	if (name.len > sizeof(path) - 2)
-		return false;
-	memcpy(path + 2, name.at, name.len);
-	return gitref_parse_loose((struct bytes){path, name.len + 2}, &oid);
-}
-
-bool gitobjects_is_collectable(struct bytes name)
-{
-	return holds_objects(name) || ends_with(name, ".ref");
-}
 
 void gitobjects_drop_copies(struct gitscan *g, struct inode_id dir, const char *name)
 {
@@ -56,7 +30,7 @@ void gitobjects_drop_copies(struct gitscan *g, struct inode_id dir, const char *
 		if (gitscan_lookup(g, dir, original, &winner)) {
 			if (gitscan_file(g, &winner, &f))
 				gitscan_unlink(g, &s);
-		} else if (holds_objects(original)) { /* git gc has removed the winner */
+		} else if (repo_is_object(original)) { /* git gc has removed the winner */
 			gitscan_rename(g, &s, original);
 		}
 	}
@@ -101,7 +75,7 @@ void gitobjects_merge(struct gitscan *g, uint32_t number)
 		return;
 	while (gitscan_has_room(g) &&
 	       !past_ended(g->op.v, &subdir.dir, (struct bytes){e.name, e.name_len}, &e))
-		if (e.type == TYPE_FILE && holds_objects((struct bytes){e.name, e.name_len}) &&
+		if (e.type == TYPE_FILE && repo_is_object((struct bytes){e.name, e.name_len}) &&
 		    (e.until.t > g->undecided_t || may_be_needed(g, &subdir.dir, &e)) &&
 		    gitscan_make_dir(g, objects, name, &dir))
 			gitscan_restore(g, dir, &e);

@@ -14,7 +14,4 @@ void gitobjects_merge(struct gitscan *g, uint32_t number);
 /* Remove the conflict copies of the file with this name in dir, or of all files if name is NULL. */
 void gitobjects_drop_copies(struct gitscan *g, struct inode_id dir, const char *name);
 
-/* Return true for the name of an object, a pack or a reftable, which git gc may remove. */
-bool gitobjects_is_collectable(struct bytes name);
-
 #endif

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: MIT
-/*
- * gitdir.c - recognize git directories and their parts by names alone
- *
- * Like git, this takes a directory with HEAD, objects and refs for a repository, whatever its name.
- * No contents are read, so the answer never waits for the network.  See gitrepository-layout(5).
- */
+/* gitdir.c - find git directories and their parts in the tree; special/repo.h defines them */
 #include "replica/tree/query/gitdir.h"
+#include "replica/special/repo.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/rows.h"
 
@@ -19,21 +15,17 @@ static const struct {
 	{"reftable", GITDIR_REFTABLE},  {"worktrees", GITDIR_OTHER},
 };
 
-static bool has(struct view *v, struct inode_id dir, const char *name, bool is_dir)
+static bool has(const struct repo_dir *dir, const char *name, enum repo_type type)
 {
 	auto_showing s = {0};
 
-	return !place_lookup(v, dir, bytes_text(name), &s) && (s.s.type == TYPE_DIR) == is_dir;
-}
-
-static bool has_repo_directories(struct view *v, struct inode_id dir)
-{
-	return has(v, dir, "objects", true) && has(v, dir, "refs", true);
+	return !place_lookup(dir->source, dir->id, bytes_text(name), &s) &&
+	       repo_type_matches(type, s.s.type == TYPE_DIR);
 }
 
 static bool is_repo(struct view *v, struct inode_id dir)
 {
-	return has(v, dir, "HEAD", false) && has_repo_directories(v, dir);
+	return repo_is_mergeable((struct repo_dir){has, v, dir});
 }
 
 bool gitdir_is_repo(struct view *v, struct inode_id dir)
@@ -96,10 +88,10 @@ bool gitdir_enclosing(struct view *v, struct inode_id dir, struct inode_id *ret)
 	if (v->has_outside_git && inode_equal(v->outside_git, dir))
 		return false;
 	for (*ret = dir; !place_find(v, *ret, &s); *ret = s.s.at) {
-		if (bytes_equal(stands_shown_name(&s), bytes_text(".git")))
+		if (repo_system_of(stands_shown_name(&s)) == REPO_GIT)
 			return true;
-		if (has_repo_directories(v, *ret)) {
-			if (has(v, *ret, "HEAD", false)) /* it may contain a work tree */
+		if (repo_has_git_subdirs((struct repo_dir){has, v, *ret})) {
+			if (is_repo(v, *ret)) /* it may contain a work tree */
 				return gitdir_locate(v, dir, &place);
 			depends_on_files = true;
 		}
@@ -121,7 +113,7 @@ bool gitdir_in_large_store(struct view *v, struct inode_id dir)
 	for (; !place_find(v, dir, &s) && s.s.kind == SHOWN_DIR; dir = s.s.at) {
 		const struct bytes name = stands_shown_name(&s);
 
-		if (bytes_equal(name, bytes_text(".git")))
+		if (repo_system_of(name) == REPO_GIT)
 			break;
 		if ((bytes_equal(name, bytes_text("lfs")) ||
 		     (in_objects && bytes_equal(name, bytes_text("annex")))) &&

@@ -13,6 +13,7 @@
 #include "replica/tree/query/saves.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
+#include "replica/special/toolfile.h"
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/names.h"
@@ -23,7 +24,6 @@
 
 #define IDLE_MS 1900 /* an open file gets a version after two idle seconds */
 #define OUTPUT_BUFFER_BYTES 4096
-#define LOCK_BYTES_MAX 1024
 
 static bool find_inode(struct view *v, struct inode_id id, struct inode_row *ret)
 {
@@ -118,20 +118,6 @@ bool saves_is_unfinished(struct view *v, const struct history_version *h)
 
 /* ---- names ---- */
 
-/* Match a pattern with at most one asterisk. */
-static bool matches(struct bytes name, const char *pattern)
-{
-	const struct bytes all = bytes_text(pattern);
-	const uint8_t *star = memchr(all.at, '*', all.len);
-
-	if (!star)
-		return bytes_equal(name, all);
-	const size_t head = (size_t)(star - all.at), tail = all.len - head - 1;
-
-	return name.len >= head + tail && memcmp(name.at, all.at, head) == 0 &&
-	       memcmp(name.at + name.len - tail, star + 1, tail) == 0;
-}
-
 static bool is_merge_result(struct bytes name)
 {
 	for (struct bytes rest = name; rest.len; rest.at++, rest.len--)
@@ -142,31 +128,14 @@ static bool is_merge_result(struct bytes name)
 
 bool saves_is_auxiliary(struct view *v, struct bytes name, struct inode_id inode)
 {
-	static const struct {
-		const char *pattern;
-		uint64_t max_size; /* a larger file is the user's own */
-	} kinds[] = {
-		{".*.swp", UINT64_MAX}, /* vim */
-		{".*.swo", UINT64_MAX},
-		{".*.swn", UINT64_MAX},
-		{".*.swx", 0},
-		{".*.swpx", 0},
-		{"4913", 0},
-		{".*.kate-swp", UINT64_MAX},
-		{".#*", LOCK_BYTES_MAX}, /* Emacs */
-		{"#*#", UINT64_MAX},
-		{".~lock.*#", LOCK_BYTES_MAX}, /* LibreOffice */
-		{"~$*", LOCK_BYTES_MAX}, /* Microsoft Office */
-		{NAME_UNNAMED_PREFIX "*", UINT64_MAX}, /* O_TMPFILE */
-		{".peerfs-sides", UINT64_MAX}, /* resolve --whole */
-	};
+	const struct toolfile *known = toolfile_find(name, TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK);
 	auto_past last = {0};
 
-	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
-		if (matches(name, kinds[k].pattern))
-			return !find_version(v, inode, UINT64_MAX, &last) ||
-			       manifest_size(last.h.content) <= kinds[k].max_size;
-	return is_merge_result(name);
+	if (!known)
+		return is_merge_result(name);
+	if (!find_version(v, inode, UINT64_MAX, &last)) /* only the name is left to judge by */
+		return true;
+	return manifest_size(last.h.content) <= known->max_size;
 }
 
 /* Return true if a file still had a name after the removal in a row. */

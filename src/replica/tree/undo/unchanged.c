@@ -18,6 +18,7 @@
 #include "replica/tree/undo/unchanged.h"
 #include "codec/gitindex.h"
 #include "codec/manifest.h"
+#include "replica/special/toolfile.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
@@ -27,9 +28,6 @@
 
 #define PASS_CONFLICTS 16
 #define INDEX_COPY "index (conflict "
-#define LIBREOFFICE_LOCK ".~lock."
-#define MS_OFFICE_LOCK "~$"
-#define LOCK_BYTES_MAX 1024
 #define LOCKS_MAX 256 /* examined in one directory */
 
 struct pass {
@@ -345,15 +343,14 @@ static void examine_pinned_index(struct pass *p, struct inode_id dir)
 
 bool unchanged_is_lock_copy(struct bytes name)
 {
-	return names_is_dated(name) &&
-	       (bytes_prefix(name, bytes_text(MS_OFFICE_LOCK)) ||
-		(bytes_prefix(name, bytes_text(LIBREOFFICE_LOCK)) && name.at[name.len - 1] == '#'));
+	return names_is_dated(name) && toolfile_is(name, TOOLFILE_OFFICE_LOCK);
 }
 
 /* An office suite does not find its lock file under a conflict name, so the copy would stay.  It is
  * pinned if the other side has removed its own lock file already. */
-static void remove_own_locks(struct pass *p, struct inode_id dir, struct bytes prefix)
+static void remove_own_locks(struct pass *p, struct inode_id dir, const struct toolfile *lock)
 {
+	const struct bytes prefix = toolfile_prefix(lock);
 	struct view *v = p->op.v;
 	struct bytes name = prefix;
 	struct shown s;
@@ -367,7 +364,7 @@ static void remove_own_locks(struct pass *p, struct inode_id dir, struct bytes p
 		if (unchanged_is_lock_copy(name) && (s.suffixed || gitscan_is_pinned(v, &s)) &&
 		    load_side(v, dir, name, &copy) &&
 		    p->hooks->is_own(p->hooks->arg, copy.head->o.dot.inc) &&
-		    manifest_size(copy.head->content) <= LOCK_BYTES_MAX && !is_busy(p, &copy))
+		    manifest_size(copy.head->content) <= lock->max_size && !is_busy(p, &copy))
 			p->op.bad = local_unlink(v, p->op.e, dir, name);
 	}
 }
@@ -400,8 +397,10 @@ enum err unchanged_pass(struct view *v, const struct emitter *e,
 	if (progress->done && p.is_git && pin_ok(&p.op))
 		examine_pinned_index(&p, dir);
 	if (progress->done && !in_git) {
-		remove_own_locks(&p, dir, bytes_text(LIBREOFFICE_LOCK));
-		remove_own_locks(&p, dir, bytes_text(MS_OFFICE_LOCK));
+		const struct toolfile *lock = NULL;
+
+		while ((lock = toolfile_next(lock, TOOLFILE_OFFICE_LOCK)))
+			remove_own_locks(&p, dir, lock);
 	}
 	(void)pin_ok(&p.op);
 	return p.op.bad;

@@ -5,30 +5,25 @@
 #include "base/ignore.h"
 #include "base/text.h"
 #include "codec/manifest.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
 
 #define PATH_BYTES 512 /* a .gitignore that is further from a file does not apply */
 #define GITIGNORES_MAX 4 /* the nearest ones are read */
 
-/* These lists are for text_is_one_of(). */
-static const char tool_dirs[] =
-	"node_modules bower_components __pycache__ site-packages .venv .tox .mypy_cache "
-	".pytest_cache .ruff_cache .gradle .next .nuxt .svelte-kit .parcel-cache .dart_tool "
-	".zig-cache .stack-work dist-newstyle cmakefiles autom4te.cache .deps .libs";
-static const char project_dirs[] = "build _build builddir cmake-build-debug cmake-build-release "
-				   "target dist out obj vendor venv coverage _site";
-static const char output_suffixes[] = "o lo pyc class rlib rmeta gcda gcno";
 static const char document_suffixes[] = "pdf odt ods odp doc docx xls xlsx ppt pptx csv jpg jpeg "
 					"heic tif tiff dng cr2 cr3 nef arw psd mp3 wav mov mp4";
 
 /* ---- names ---- */
 
-static bool has_suffix(struct bytes name, const char *suffixes)
+static bool is_document(struct bytes name)
 {
 	const uint8_t *dot = memrchr(name.at, '.', name.len);
 
-	return dot && text_is_one_of(text_after(name, (size_t)(dot + 1 - name.at)), suffixes);
+	return dot &&
+	       text_is_one_of(text_after(name, (size_t)(dot + 1 - name.at)), document_suffixes);
 }
 
 static bool find_file(struct view *v, struct inode_id dir, const char *name, struct inode_id *ret)
@@ -64,20 +59,15 @@ static bool is_project(struct view *v, struct inode_id dir)
 	return false;
 }
 
-bool harm_is_output_name(struct bytes name)
-{
-	return text_is_one_of(name, tool_dirs) || text_is_one_of(name, project_dirs);
-}
-
 /* ---- git ---- */
 
-/* Unlike gitdir.h, this also knows a git directory that is half removed. */
-static bool is_git(struct view *v, struct inode_id dir, struct bytes name)
+static bool has_row(const struct repo_dir *dir, const char *name, enum repo_type type)
 {
 	struct inode_id unused;
 
-	return has_suffix(name, "git") ||
-	       (find_dir(v, dir, "objects", &unused) && find_dir(v, dir, "refs", &unused));
+	if (type != REPO_DIRECTORY && find_file(dir->source, dir->id, name, &unused))
+		return true;
+	return type != REPO_NON_DIRECTORY && find_dir(dir->source, dir->id, name, &unused);
 }
 
 /* Return true if a repository is in working order, and has got a new pack within an hour. */
@@ -167,11 +157,11 @@ enum area {
 
 static enum area area_of(struct view *v, struct inode_id dir, const struct place *at)
 {
-	if (text_is_one_of(at->name, tool_dirs))
+	if (toolfile_is(at->name, TOOLFILE_CACHE_DIR))
 		return AREA_TOOL;
-	if (is_git(v, dir, at->name))
+	if (repo_may_be_git_dir((struct repo_dir){has_row, v, dir}, at->name))
 		return AREA_GIT;
-	if (text_is_one_of(at->name, project_dirs) && is_project(v, at->parent))
+	if (toolfile_is(at->name, TOOLFILE_OUTPUT_DIR) && is_project(v, at->parent))
 		return AREA_OUTPUT;
 	return AREA_PLAIN;
 }
@@ -179,8 +169,8 @@ static enum area area_of(struct view *v, struct inode_id dir, const struct place
 static bool is_generated_file(enum area area, struct bytes name)
 {
 	if (area == AREA_OUTPUT)
-		return !has_suffix(name, document_suffixes);
-	return has_suffix(name, output_suffixes);
+		return !is_document(name);
+	return toolfile_is(name, TOOLFILE_OUTPUT_FILE);
 }
 
 enum harm harm_of(struct view *v, const struct alert_author *a, const struct alert_entry *e)

@@ -27,9 +27,6 @@
 /* Judge the change that an entry describes. */
 enum harm harm_of(struct view *v, const struct alert_author *a, const struct alert_entry *e);
 
-/* Return true for the usual name of a directory of packages or build output in a project. */
-bool harm_is_output_name(struct bytes name);
-
 struct harm_census {
 	/* Optional: return false to leave a file out. */
 	bool (*counts)(struct view *v, const void *arg, struct inode_id file);

@@ -7,43 +7,30 @@ bool trash_may_exist(struct view *v)
 {
 	struct rkey prefix = rows_key_of_inode(TABLE_CHILD, INODE_ROOT);
 
-	rows_key_part(&prefix, bytes_text(".Trash"));
+	rows_key_part(&prefix, bytes_text(TRASH_PATH_PREFIX));
 	return rows_any(v, &prefix);
-}
-
-/* Return true if the name of a directory is a prefix, followed by a number if has_uid is set. */
-static bool is_named(struct view *v, struct inode_id dir, const char *prefix, bool has_uid)
-{
-	auto_dir d = {0};
-
-	if (!cells_dir(v, dir, &d))
-		return false;
-	const struct bytes name = dirs_effective(&d)->name;
-
-	for (size_t k = strlen(prefix); k < name.len; k++)
-		if (name.at[k] < '0' || name.at[k] > '9')
-			return false;
-	return bytes_prefix(name, bytes_text(prefix)) && has_uid == (name.len > strlen(prefix));
 }
 
 enum trash_level trash_locate(struct view *v, struct inode_id dir, struct inode_id *entry)
 {
-	struct inode_id path[TRASH_ENTRY + 1] = {0}, parent; /* the start of its path */
+	struct inode_id path[TRASH_PATH_NAMES_MAX] = {0}, parent; /* the start of its path */
+	struct trash_path parsed = {0};
 	uint32_t depth = 0;
+	auto_dir d = {0};
 
 	for (; dirs_parent(v, dir, &parent); dir = parent, depth++) {
 		memmove(path + 1, path, sizeof(path) - sizeof(*path));
 		path[0] = dir;
 	}
-	const bool is_nested = depth && is_named(v, path[0], ".Trash", false);
-
-	if (is_nested && depth == 1)
-		return TRASH_TOP;
-	if (!depth || !is_named(v, path[is_nested], is_nested ? "" : ".Trash-", true))
-		return TRASH_OUTSIDE;
-	if (entry)
-		*entry = path[TRASH_BIN + is_nested];
-	return MIN(depth - is_nested, (uint32_t)TRASH_ENTRY);
+	for (uint32_t k = 0; k < depth && parsed.state != TRASH_DECIDED; k++) {
+		assert(k < ARRAY_LEN(path));
+		if (!cells_dir(v, path[k], &d))
+			return TRASH_OUTSIDE;
+		parsed = trash_path_append(parsed, dirs_effective(&d)->name);
+		if (entry && parsed.level == TRASH_ENTRY)
+			*entry = path[k];
+	}
+	return parsed.level;
 }
 
 void trash_walk_enter(struct trash_walk *w, struct inode_id dir)

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * trash.h - recognize the trash of file managers, and walk through its entries
- *
- * The freedesktop.org trash is .Trash-UID or .Trash/UID in the root.  Its subdirectories, such as
- * "files" and "expunged", are *bins*.  Each *entry* of a bin was trashed by one rename.
+ * trash.h - locate directories in the trash, and walk through its entries
  *
  * These functions read only rows, so they also work while a record is applied, and they keep merged
  * directories apart.  Failures are in v->bad.
@@ -11,9 +8,8 @@
 #ifndef TRASH_H
 #define TRASH_H
 
+#include "replica/special/trash_path.h"
 #include "replica/tree/merge/dirs.h"
-
-enum trash_level { TRASH_OUTSIDE, TRASH_TOP, TRASH_BIN, TRASH_ENTRY };
 
 /* Return false if the folder certainly has no trash. */
 bool trash_may_exist(struct view *v);

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/special/repo.c src/replica/special/repo.h \
+	src/replica/special/toolfile.c src/replica/special/toolfile.h \
+	src/replica/special/trash_path.c src/replica/special/trash_path.h

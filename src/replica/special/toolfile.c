@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+/* toolfile.c - the table of the lock, swap and cache names that programs use */
+#include "replica/special/toolfile.h"
+#include "base/ids.h"
+#include "base/text.h"
+
+#define ANY_SIZE UINT64_MAX
+#define LOCK_BYTES_MAX 1024
+
+/* Projects spell these names differently, as in "Build".  All other kinds must match exactly. */
+#define ANY_CASE (TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR | TOOLFILE_OUTPUT_FILE)
+
+static const struct toolfile table[] = {
+	{".*.swp", TOOLFILE_SCRATCH, ANY_SIZE}, /* vim's swap file */
+	{".*.swo", TOOLFILE_SCRATCH, ANY_SIZE}, /* that of a second vim */
+	{".*.swn", TOOLFILE_SCRATCH, ANY_SIZE}, /* that of a third vim */
+	{".*.swx", TOOLFILE_SCRATCH, 0}, /* vim tests whether names are truncated */
+	{".*.swpx", TOOLFILE_SCRATCH, 0}, /* the same test */
+	{"4913", TOOLFILE_SCRATCH, 0}, /* vim tests whether it may create files */
+	{".*.kate-swp", TOOLFILE_SCRATCH, ANY_SIZE}, /* Kate's swap file */
+	{".#*", TOOLFILE_SCRATCH, LOCK_BYTES_MAX}, /* Emacs's lock */
+	{"#*#", TOOLFILE_SCRATCH, ANY_SIZE}, /* Emacs's auto-save file */
+	{NAME_UNNAMED_PREFIX "*", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs, for O_TMPFILE */
+	{".peerfs-sides", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs resolve --whole */
+	{".~lock.*#", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* LibreOffice */
+	{"~$*", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* Microsoft Office */
+	{"*~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim, Emacs and others */
+
+	{"*.wal", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* DuckDB */
+	{"*-lock", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* LMDB */
+
+	{"*.lock", TOOLFILE_GIT_LOCK, ANY_SIZE}, /* the next contents of its subject */
+	{"gc.pid", TOOLFILE_GIT_GC_LOCK, ANY_SIZE}, /* another host's is never checked */
+	{"packed-refs.new", TOOLFILE_GIT_GC_LOCK, ANY_SIZE}, /* it is created exclusively */
+	{"index.lock", TOOLFILE_GIT_INDEX_LOCK, ANY_SIZE}, /* the next index */
+	{"cache*", TOOLFILE_HG_CACHE, ANY_SIZE}, /* branches and tags */
+	{"wcache*", TOOLFILE_HG_CACHE, ANY_SIZE}, /* facts about the work tree */
+	{".dirstate*", TOOLFILE_HG_CACHE, ANY_SIZE}, /* the next dirstate */
+	{"dirstate*", TOOLFILE_HG_DIRSTATE, ANY_SIZE}, /* the revision that is checked out */
+
+	{"node_modules", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* npm */
+	{"bower_components", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Bower */
+	{".next", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Next.js */
+	{".nuxt", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Nuxt */
+	{".svelte-kit", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* SvelteKit */
+	{".parcel-cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Parcel */
+	{"__pycache__", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Python */
+	{"site-packages", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pip */
+	{".venv", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Python's virtual environment */
+	{".tox", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* tox */
+	{".mypy_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* mypy */
+	{".pytest_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pytest */
+	{".ruff_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Ruff */
+	{".gradle", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Gradle */
+	{".dart_tool", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Dart */
+	{".zig-cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Zig */
+	{".stack-work", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Stack */
+	{"dist-newstyle", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Cabal */
+	{"CMakeFiles", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* CMake */
+	{"autom4te.cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Autoconf */
+	{".deps", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Automake */
+	{".libs", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Libtool */
+
+	{"build", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* many tools */
+	{"_build", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Sphinx, Dune, Mix */
+	{"builddir", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Meson */
+	{"cmake-build-debug", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* CLion */
+	{"cmake-build-release", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* CLion */
+	{"target", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Cargo, Maven */
+	{"dist", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python and JavaScript packages */
+	{"out", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* many tools */
+	{"obj", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* .NET */
+	{"vendor", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Go, Composer, Bundler */
+	{"venv", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python's virtual environment */
+	{"coverage", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Jest, SimpleCov */
+	{"_site", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Jekyll */
+
+	{"*.o", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* C and C++ */
+	{"*.lo", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Libtool */
+	{"*.pyc", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Python */
+	{"*.class", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Java */
+	{"*.rlib", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Rust */
+	{"*.rmeta", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Rust */
+	{"*.gcda", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* gcov */
+	{"*.gcno", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* gcov */
+};
+
+const struct toolfile *toolfile_next(const struct toolfile *previous, unsigned kinds)
+{
+	const struct toolfile *row = previous ? previous + 1 : table;
+
+	assert(kinds);
+	for (; row < table + ARRAY_LEN(table); row++)
+		if (row->kind & kinds)
+			return row;
+	return NULL;
+}
+
+struct bytes toolfile_prefix(const struct toolfile *row)
+{
+	return (struct bytes){(const uint8_t *)row->pattern, strcspn(row->pattern, "*")};
+}
+
+static bool starts_with(const struct toolfile *row, struct bytes name, struct bytes part)
+{
+	assert(name.len >= part.len);
+	if (!(row->kind & ANY_CASE))
+		return bytes_prefix(name, part);
+	for (size_t k = 0; k < part.len; k++)
+		if (text_lower(name.at[k]) != text_lower(part.at[k]))
+			return false;
+	return true;
+}
+
+static bool matches(const struct toolfile *row, struct bytes name)
+{
+	const struct bytes prefix = toolfile_prefix(row);
+
+	if (row->pattern[prefix.len] != '*')
+		return name.len == prefix.len && starts_with(row, name, prefix);
+	const struct bytes suffix = bytes_text(row->pattern + prefix.len + 1);
+
+	if (name.len < prefix.len + suffix.len)
+		return false;
+	return starts_with(row, name, prefix) &&
+	       starts_with(row, text_after(name, name.len - suffix.len), suffix);
+}
+
+const struct toolfile *toolfile_find(struct bytes name, unsigned kinds)
+{
+	const struct toolfile *row = toolfile_next(NULL, kinds);
+
+	while (row && !matches(row, name))
+		row = toolfile_next(row, kinds);
+	return row;
+}
+
+struct bytes toolfile_subject(struct bytes name, unsigned kinds)
+{
+	const struct toolfile *row = toolfile_find(name, kinds);
+
+	if (!row || !strchr(row->pattern, '*'))
+		return bytes_text("");
+	const size_t fixed_len = strlen(row->pattern) - 1;
+
+	return (struct bytes){name.at + toolfile_prefix(row).len, name.len - fixed_len};
+}

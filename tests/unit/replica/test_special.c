@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: MIT
+/* test_special.c - names, paths and directories against each question of replica/special */
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
+#include "replica/special/trash_path.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka needs the headers above, and has its own fail(). */
+#undef fail
+#include <cmocka.h>
+
+#define HEX38 "0123456789abcdef0123456789abcdef012345"
+
+static void expect(const char *row, unsigned found, unsigned wanted)
+{
+	if (found != wanted)
+		fail_msg("\"%s\" gives %#x instead of %#x", row, found, wanted);
+}
+
+static const struct {
+	const char *name;
+	unsigned kinds; /* it has no other kind */
+	const char *subject;
+} tool_names[] = {
+	{"", 0, ""},
+	{"notes.txt", 0, ""},
+	{".a.swp", TOOLFILE_SCRATCH, "a"},
+	{".a.SWP", 0, ""},
+	{"a.swp", 0, ""},
+	{".swp", 0, ""},
+	{"4913", TOOLFILE_SCRATCH, ""},
+	{"49130", 0, ""},
+	{"#a#", TOOLFILE_SCRATCH, "a"},
+	{"#", 0, ""},
+	{".~lock.a.odt#", TOOLFILE_OFFICE_LOCK, "a.odt"},
+	{".~lock.a.odt", 0, ""},
+	{"~$a.docx", TOOLFILE_OFFICE_LOCK, "a.docx"},
+	{"a~", TOOLFILE_BACKUP, "a"},
+	{"~", TOOLFILE_BACKUP, ""},
+	{"db.wal", TOOLFILE_DATABASE_LOCK, "db"},
+	{"db-lock", TOOLFILE_DATABASE_LOCK, "db"},
+	{"db-wal", 0, ""},
+	{"main.lock", TOOLFILE_GIT_LOCK, "main"},
+	{"main.LOCK", 0, ""},
+	{"index.lock", TOOLFILE_GIT_LOCK | TOOLFILE_GIT_INDEX_LOCK, "index"},
+	{"gc.pid", TOOLFILE_GIT_GC_LOCK, ""},
+	{"my-gc.pid", 0, ""},
+	{"packed-refs.new", TOOLFILE_GIT_GC_LOCK, ""},
+	{"cache", TOOLFILE_HG_CACHE, ""},
+	{"wcache", TOOLFILE_HG_CACHE, ""},
+	{".dirstate-x", TOOLFILE_HG_CACHE, "-x"},
+	{"dirstate", TOOLFILE_HG_DIRSTATE, ""},
+	{"node_modules", TOOLFILE_CACHE_DIR, ""},
+	{"CMakeFiles", TOOLFILE_CACHE_DIR, ""},
+	{"Build", TOOLFILE_OUTPUT_DIR, ""},
+	{"buildings", 0, ""},
+	{"a.b.O", TOOLFILE_OUTPUT_FILE, "a.b"},
+	{"a.o.txt", 0, ""},
+};
+
+static void names_of_tools(void **state)
+{
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(tool_names); k++) {
+		const struct bytes name = bytes_text(tool_names[k].name);
+		const struct bytes subject = bytes_text(tool_names[k].subject);
+		unsigned kinds = 0;
+
+		for (unsigned bit = 0; bit < 32; bit++)
+			kinds |= toolfile_is(name, 1U << bit) ? 1U << bit : 0;
+		expect(tool_names[k].name, kinds, tool_names[k].kinds);
+		expect(tool_names[k].name, bytes_equal(toolfile_subject(name, ~0U), subject), true);
+	}
+}
+
+static void each_row_can_match(void **state)
+{
+	(void)state;
+	for (const struct toolfile *row = NULL; (row = toolfile_next(row, ~0U));) {
+		assert_ptr_equal(strchr(row->pattern, '*'), strrchr(row->pattern, '*'));
+		assert_ptr_equal(toolfile_find(bytes_text(row->pattern), row->kind), row);
+	}
+}
+
+static void office_locks_are_frozen(void **state)
+{
+	static const char *const patterns[] = {".~lock.*#", "~$*"};
+	const struct toolfile *row = NULL;
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(patterns); k++) {
+		row = toolfile_next(row, TOOLFILE_OFFICE_LOCK);
+		assert_string_equal(row->pattern, patterns[k]);
+		assert_int_equal(row->max_size, 1024);
+	}
+	assert_null(toolfile_next(row, TOOLFILE_OFFICE_LOCK));
+}
+
+static void trash_paths(void **state)
+{
+	static const struct {
+		const char *path;
+		enum trash_level level;
+	} rows[] = {
+		{"", TRASH_OUTSIDE},
+		{".Trash", TRASH_TOP},
+		{".Trash-0", TRASH_TOP},
+		{"/.Trash/1000/", TRASH_TOP},
+		{".Trash-1000/files", TRASH_BIN},
+		{".Trash/1000/expunged", TRASH_BIN},
+		{".Trash-1000/files/a", TRASH_ENTRY},
+		{".Trash/1000/files/a", TRASH_ENTRY},
+		{".Trash/1000/files/a/b/c", TRASH_ENTRY},
+		{".Trash-/files/a", TRASH_OUTSIDE},
+		{".Trash-foo/files/a", TRASH_OUTSIDE},
+		{".Trash-1x/files/a", TRASH_OUTSIDE},
+		{".Trash/foo/files/a", TRASH_OUTSIDE},
+		{".Trash/.Trash-1/files/a", TRASH_OUTSIDE},
+		{".Trashes/501/a", TRASH_OUTSIDE},
+		{".trash-1000/files/a", TRASH_OUTSIDE},
+		{"dir/.Trash-1000/files/a", TRASH_OUTSIDE},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		expect(rows[k].path, trash_path_level(bytes_text(rows[k].path)), rows[k].level);
+	assert_int_equal(trash_path_level(BYTES_OF(".Trash-1\0files")), TRASH_BIN);
+}
+
+static void names_in_repositories(void **state)
+{
+	enum { SYSTEM = 1, OPAQUE = 2, ENTRY = 4, OBJECT = 8, COLLECTABLE = 16 };
+	static const struct {
+		const char *name;
+		unsigned answers;
+	} rows[] = {
+		{".git", SYSTEM},
+		{".hg", SYSTEM | OPAQUE},
+		{".svn", SYSTEM | OPAQUE},
+		{".jj", SYSTEM | OPAQUE},
+		{".GIT", 0},
+		{".github", 0},
+		{"HEAD", ENTRY},
+		{"packed-refs", ENTRY},
+		{HEX38, OBJECT | COLLECTABLE},
+		{HEX38 "6789abcdef0123456789abcd", OBJECT | COLLECTABLE},
+		{HEX38 "6789abcdef0123456789abcdef", 0},
+		{"pack-00" HEX38 ".pack", OBJECT | COLLECTABLE},
+		{"pack-00" HEX38 ".idx", OBJECT | COLLECTABLE},
+		{"pack-00" HEX38 ".promisor", OBJECT | COLLECTABLE},
+		{"pack-00" HEX38 ".mtimes", OBJECT | COLLECTABLE},
+		{"pack-00" HEX38 ".bitmap", 0},
+		{"tmp_pack_a1b2c3", 0},
+		{"0x000000000001-0x000000000002-0123abcd.ref", COLLECTABLE},
+		{".ref", 0},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct bytes name = bytes_text(rows[k].name);
+		unsigned answers = repo_system_of(name) != REPO_NONE ? SYSTEM : 0;
+
+		answers |= repo_is_opaque(name) ? OPAQUE : 0;
+		answers |= repo_is_git_entry(name) ? ENTRY : 0;
+		answers |= repo_is_object(name) ? OBJECT : 0;
+		answers |= repo_is_collectable(name) ? COLLECTABLE : 0;
+		expect(rows[k].name, answers, rows[k].answers);
+	}
+}
+
+/* The source is a list of paths between spaces.  A directory ends with a slash. */
+static bool is_listed(const struct repo_dir *dir, const char *path, enum repo_type type)
+{
+	char word[32];
+
+	(void)snprintf(word, sizeof(word), " %s/ ", path);
+	if (strstr(dir->source, word))
+		return repo_type_matches(type, true);
+	(void)snprintf(word, sizeof(word), " %s ", path);
+	return strstr(dir->source, word) && repo_type_matches(type, false);
+}
+
+static void directories(void **state)
+{
+	enum { MERGE = 1, ALERTS = 2, ADOPT = 4, WORK_TREE = 8, REFS = 16, LOGS = 32, OTHER = 64 };
+	static const struct {
+		const char *name, *entries;
+		unsigned answers;
+	} rows[] = {
+		{"plain", "HEAD refs/", 0},
+		{".git", "HEAD objects/ refs/", MERGE | ALERTS | ADOPT | REFS | LOGS | OTHER},
+		{".git", "", ALERTS | REFS | LOGS | OTHER},
+		{".hg", "", REFS | LOGS | OTHER},
+		{"bare", "HEAD objects/ refs/", MERGE | ALERTS | ADOPT | REFS | LOGS},
+		{"symlinks", "HEAD objects refs", ADOPT | REFS | LOGS},
+		{"odd head", "HEAD/ objects/ refs/", ALERTS | ADOPT | REFS | LOGS},
+		{"half removed", "objects/ refs/", ALERTS},
+		{"half created", "refs/ refs/heads/", REFS},
+		{"empty.git", "", ALERTS | REFS},
+		{"empty.GIT", "", 0},
+		{"project", ".git/ .git/HEAD", ADOPT | WORK_TREE},
+		{"submodule", ".git", WORK_TREE},
+		{"both", ".git HEAD objects/ refs/", MERGE | ALERTS | ADOPT | WORK_TREE},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		char list[64];
+		const struct repo_dir dir = {.has = is_listed, .source = list};
+		const struct bytes name = bytes_text(rows[k].name);
+		unsigned answers = 0;
+
+		(void)snprintf(list, sizeof(list), " %s ", rows[k].entries);
+		answers |= repo_is_mergeable(dir) ? MERGE : 0;
+		answers |= repo_may_be_git_dir(dir, name) ? ALERTS : 0;
+		answers |= repo_find_git_dir(dir) ? ADOPT : 0;
+		answers |= repo_is_work_tree(dir) ? WORK_TREE : 0;
+		answers |= repo_owns_entry(dir, name, bytes_text("refs")) ? REFS : 0;
+		answers |= repo_owns_entry(dir, name, bytes_text("logs")) ? LOGS : 0;
+		answers |= repo_owns_entry(dir, name, bytes_text(".env")) ? OTHER : 0;
+		expect(rows[k].name, answers, rows[k].answers);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(names_of_tools),          cmocka_unit_test(each_row_can_match),
+		cmocka_unit_test(office_locks_are_frozen), cmocka_unit_test(trash_paths),
+		cmocka_unit_test(names_in_repositories),   cmocka_unit_test(directories),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
