@@ -25,9 +25,13 @@ static enum err note(struct node *n, struct inode_id inode, int64_t ms, const st
 	struct notes_times t = {.lacks_atime = true};
 	const enum err e = notes_times(n->kv, inode, &t);
 
+	assert(ms > 0); /* 0 means that no arrival is noted */
 	if (e && e != ERR_NOENT)
 		return e;
-	t.arrival_ns = t.arrival_ns / 1000000 == ms ? t.arrival_ns + 1 : facts_ns(ms);
+	if (t.arrival_ns / 1000000 == ms) /* each change must move the ctime */
+		t.arrival_ns++;
+	else
+		t.arrival_ns = facts_ns(ms);
 	if (late) {
 		t.late_ns = t.arrival_ns;
 		t.late_t = late->touched_t;
@@ -54,6 +58,26 @@ static int64_t arrival_ms(const struct tree_state *tree)
 	return tree->dates.flags & NODE_DATE_CTIMES ? tree->dates.ms + NODE_DATE_REMOTE_MS : 0;
 }
 
+static bool changes_ctime(const struct record *r)
+{
+	return r->kind == REC_LINK || r->kind == REC_CONTENT || r->kind == REC_ATTR;
+}
+
+static bool is_arrival(struct tree_state *tree, const struct record *r)
+{
+	struct node *n = tree->node;
+
+	if (tree != n->tree) /* a rebuild, which ends with node_ctimes_compare() */
+		return false;
+	if (arrival_ms(tree) <= 0) /* the time is unknown */
+		return false;
+	if (!changes_ctime(r))
+		return false;
+	if (node_clock_preceded(tree, r->in)) /* it is older than this device's membership */
+		return false;
+	return !log_is_own(n->log, r->in.inc, &n->config.device.pub);
+}
+
 void node_ctimes_applied(void *tree_state, const struct record *r)
 {
 	struct tree_state *tree = tree_state;
@@ -61,10 +85,7 @@ void node_ctimes_applied(void *tree_state, const struct record *r)
 	struct node *n = tree->node;
 	struct view *v = tree->view;
 
-	if (tree != n->tree || ms <= 0 ||
-	    (r->kind != REC_LINK && r->kind != REC_CONTENT && r->kind != REC_ATTR) ||
-	    node_clock_preceded(tree, r->in) ||
-	    log_is_own(n->log, r->in.inc, &n->config.device.pub))
+	if (!is_arrival(tree, r))
 		return;
 	rows_fail(v, note(n, r->inode, ms, NULL));
 	for (uint32_t k = 0; k < v->touched.count; k++) {
@@ -74,6 +95,24 @@ void node_ctimes_applied(void *tree_state, const struct record *r)
 		    stands_contested(v, s->parent, (struct bytes){s->name, s->name_len}))
 			rows_fail(v, note_entry(n, v, s->parent, ms, r->t));
 	}
+}
+
+static bool is_unchanged(const struct view_attr *was, const struct view_attr *is)
+{
+	return was->ctime_ns == is->ctime_ns && dot_compare(was->version, is->version) == 0;
+}
+
+/* Note a new entry of a directory, unless the rebuild changes its mtime anyway. */
+static enum err note_new_entry(struct node *n, struct view *rebuilt, struct inode_id dir,
+			       int64_t ms)
+{
+	struct view_attr was, is;
+
+	if (view_stat(n->view, dir, &was)) /* the directory is new too */
+		return ERR_OK;
+	if (view_stat(rebuilt, dir, &is) || was.mtime_ns != is.mtime_ns)
+		return ERR_OK;
+	return note_entry(n, rebuilt, dir, ms, 0);
 }
 
 static enum err compare(struct node *n, struct view *rebuilt, struct inode_id inode)
@@ -86,20 +125,26 @@ static enum err compare(struct node *n, struct view *rebuilt, struct inode_id in
 		return ERR_OK;
 	const bool is_new = view_stat(n->view, inode, &was) != ERR_OK;
 
-	if ((!is_new && was.ctime_ns == is.ctime_ns && !dot_compare(was.version, is.version)) ||
-	    view_find(rebuilt, inode, &entry))
+	if (!is_new && is_unchanged(&was, &is))
+		return ERR_OK;
+	if (view_find(rebuilt, inode, &entry)) /* it has no name */
 		return ERR_OK;
 	const enum err e = note(n, inode, ms, NULL);
 
-	if (e || !is_new || view_stat(n->view, entry.at, &was) || view_stat(rebuilt, entry.at, &is))
+	if (e || !is_new)
 		return e;
-	return was.mtime_ns == is.mtime_ns ? note_entry(n, rebuilt, entry.at, ms, 0) : ERR_OK;
+	return note_new_entry(n, rebuilt, entry.at, ms);
 }
 
 enum err node_ctimes_compare(struct node *n, struct view *rebuilt, struct inode_id *cursor)
 {
-	if (!n->now || node_clock_wall_ms(n) <= 0 || view_inodes(n->view) == 1)
-		return ERR_OK; /* no program has seen a file of the live tree */
+	assert(rebuilt != n->view);
+	if (!n->now) /* the replica is starting */
+		return ERR_OK;
+	if (node_clock_wall_ms(n) <= 0) /* the time is unknown */
+		return ERR_OK;
+	if (view_inodes(n->view) == 1) /* no program has seen a file of the live tree */
+		return ERR_OK;
 	for (int k = 0; k < COMPARED_MAX; k++) {
 		enum err e = holding_next(rebuilt, cursor);
 
@@ -111,6 +156,7 @@ enum err node_ctimes_compare(struct node *n, struct view *rebuilt, struct inode_
 	return ERR_AGAIN;
 }
 
+/* Return true if the nearest .git is in or above a directory, but does not contain it. */
 static bool is_work_directory(struct view *v, struct inode_id dir)
 {
 	struct inode_id below = {0, 0};
@@ -135,9 +181,8 @@ static bool is_in_work_tree(struct node *n, struct inode_id inode)
 	if (view_find(n->view, inode, &s))
 		return false;
 	const struct inode_id dir = s.type == TYPE_DIR ? s.id : s.at;
-	const bool is_inside = is_valid && inode_equal(last->dir, dir)
-				       ? last->is_inside
-				       : is_work_directory(n->view, dir);
+	const bool is_cached = is_valid && inode_equal(last->dir, dir);
+	const bool is_inside = is_cached ? last->is_inside : is_work_directory(n->view, dir);
 
 	*last = (struct notes_work_tree){inode, dir, n->view->changes, is_inside};
 	return is_inside;

@@ -70,14 +70,18 @@ static bool may_extend(struct bytes first, struct bytes second)
 {
 	struct manifest a, b;
 
-	if (manifest_decode(first, &a) || manifest_decode(second, &b) || a.size >= b.size)
+	if (manifest_decode(first, &a) || manifest_decode(second, &b))
+		return false;
+	if (a.size >= b.size)
 		return false;
 	if (a.is_inline && b.is_inline)
 		return bytes_prefix(b.data, a.data);
 	/* A single chunk cannot be compared, but buffered output pauses after whole buffers. */
 	if (!a.is_inline && a.count == 1)
 		return a.size % OUTPUT_BUFFER_BYTES == 0;
-	if (a.is_inline || b.is_inline || a.depth != b.depth)
+	if (a.is_inline || b.is_inline) /* bytes cannot be compared with chunks */
+		return true;
+	if (a.depth != b.depth) /* nor can different levels of the chunk trees */
 		return true;
 	for (uint32_t k = 0; k + 1 < a.count; k++)
 		if (k == b.count || memcmp(&a.at[k].id, &b.at[k].id, sizeof(a.at[k].id)) != 0)
@@ -90,28 +94,39 @@ static bool was_undone(struct view *v, const struct history_version *h, const st
 {
 	auto_past previous = {0};
 
-	return next->mtime_ns < h->h.mtime_ns &&
-	       find_version(v, h->inode, h->h.o.t - 1, &previous) &&
-	       manifest_equal(previous.h.content, next->content);
+	if (next->mtime_ns >= h->h.mtime_ns) /* a restore also brings back the old time */
+		return false;
+	if (!find_version(v, h->inode, h->h.o.t - 1, &previous))
+		return false;
+	return manifest_equal(previous.h.content, next->content);
+}
+
+/* Return true if the times of a version suggest that its program was still writing. */
+static bool looks_interrupted(struct view *v, const struct history_version *h)
+{
+	assert(h->end == HISTORY_REPLACED);
+	const bool is_brief = h->until_ms - h->h.o.time_ms <= SAVES_STEP_MS;
+
+	/* A command may take hours for its first byte, and some programs close the empty file. */
+	if (manifest_size(h->h.content) == 0)
+		return is_brief || was_left_open(v, h);
+	/* A program that keeps its document open also pauses after each complete save. */
+	return is_brief && was_left_open(v, h);
 }
 
 bool saves_is_unfinished(struct view *v, const struct history_version *h)
 {
 	auto_past next = {0};
 
-	if (h->end != HISTORY_REPLACED || h->by != h->h.o.dot.inc)
+	if (h->end != HISTORY_REPLACED)
 		return false;
-	const bool is_empty = manifest_size(h->h.content) == 0;
-	const bool is_brief = h->until_ms - h->h.o.time_ms <= SAVES_STEP_MS;
-
-	/* A command may take hours for its first byte, and some programs close the empty file. */
-	if (is_empty && !is_brief && !was_left_open(v, h))
+	if (h->by != h->h.o.dot.inc) /* another device has replaced it */
 		return false;
-	/* A program that keeps its document open also pauses after each complete save. */
-	if (!is_empty && !(is_brief && was_left_open(v, h)))
+	if (!looks_interrupted(v, h))
 		return false;
-	if (!find_version(v, h->inode, h->until_t, &next) ||
-	    dot_compare(next.h.o.dot, h->ender) != 0)
+	if (!find_version(v, h->inode, h->until_t, &next))
+		return false;
+	if (dot_compare(next.h.o.dot, h->ender) != 0) /* its real successor is gone */
 		return false;
 	return may_extend(h->h.content, next.h.content) && !was_undone(v, h, &next.h);
 }
@@ -145,7 +160,9 @@ static bool has_outlived(struct view *v, const struct history_name *row)
 		return true;
 	const struct dot last = history_last_removal(v, row->inode);
 
-	return last.inc && (last.inc != row->until.inc || last.op > row->until_op);
+	if (!last.inc) /* no removal is known */
+		return false;
+	return last.inc != row->until.inc || last.op > row->until_op;
 }
 
 /* Return true if the removal in a row has completed a save (move_inherit()). */
@@ -162,7 +179,11 @@ bool saves_is_temporary(struct view *v, const struct history_name *row)
 {
 	auto_inode i = {0};
 
-	if (row->moved || row->type == TYPE_DIR || row->until_ms - row->from_ms > SAVES_STEP_MS)
+	if (row->moved)
+		return false;
+	if (row->type == TYPE_DIR)
+		return false;
+	if (row->until_ms - row->from_ms > SAVES_STEP_MS)
 		return false;
 	if (names_is_dated((struct bytes){row->name, row->name_len})) /* a conflict was resolved */
 		return false;
@@ -170,7 +191,9 @@ bool saves_is_temporary(struct view *v, const struct history_name *row)
 		return false;
 	if (!has_outlived(v, row))
 		return is_backup(v, row);
-	return i.born.inc == row->until.inc && row->until_ms - i.made_ms <= SAVES_STEP_MS;
+	if (i.born.inc != row->until.inc) /* another device has created it */
+		return false;
+	return row->until_ms - i.made_ms <= SAVES_STEP_MS;
 }
 
 /* ---- predecessors ---- */
@@ -180,7 +203,9 @@ static bool find_removal(struct view *v, struct inode_id file, struct saves_pred
 {
 	auto_inode i = {0};
 
-	if (!find_inode(v, file, &i) || i.type != TYPE_FILE || is_shown(v, file))
+	if (!find_inode(v, file, &i) || i.type != TYPE_FILE)
+		return false;
+	if (is_shown(v, file))
 		return false;
 	const struct link_totals names = link_summary_get(v, file);
 
@@ -208,8 +233,9 @@ void saves_list_predecessors(struct view *v, struct name_id n, struct inode_id h
 	while (history_formers_next(v, &w, &id)) {
 		struct saves_predecessor file;
 
-		if (inode_equal(id, heir) || !find_removal(v, id, &file) ||
-		    file.until.t >= before_t)
+		if (inode_equal(id, heir))
+			continue;
+		if (!find_removal(v, id, &file) || file.until.t >= before_t)
 			continue;
 		struct saves_predecessor *at =
 			rows_grow(v, ret->at, ret->count, &ret->room, sizeof(*at));

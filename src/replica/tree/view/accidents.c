@@ -37,11 +37,17 @@ static bool counts(struct view *v, const void *moment, struct inode_id file)
 	struct alert_latest latest;
 	auto_inode i = {0};
 
-	if (!cells_inode(v, file, &i) || author_clock_within(i.made_ms, c->now_ms, YOUNG_MS) ||
-	    author_clock_within(c->now_ms, i.made_ms, YOUNG_MS))
+	if (!cells_inode(v, file, &i))
 		return false;
-	return !alert_rows_latest(v, &c->author->device, file, &latest) || !latest.counted ||
-	       latest.position < c->author->first;
+	if (author_clock_within(i.made_ms, c->now_ms, YOUNG_MS))
+		return false;
+	if (author_clock_within(c->now_ms, i.made_ms, YOUNG_MS)) /* its creator's clock is ahead */
+		return false;
+	if (!alert_rows_latest(v, &c->author->device, file, &latest))
+		return true;
+	const bool is_in_window = latest.counted && latest.position >= c->author->first;
+
+	return !is_in_window;
 }
 
 static bool is_share(uint64_t files, uint64_t total)
@@ -57,32 +63,66 @@ static uint64_t count_folder(struct view *v, struct harm_census *c, uint64_t fil
 
 bool accidents_is_large(struct view *v, uint64_t files, uint64_t gone)
 {
-	return files >= ACCIDENTS_MANY_FILES ||
-	       is_share(files,
-			gone + count_folder(v, &(struct harm_census){.rows = FOLDER_ROWS}, files));
+	struct harm_census census = {.rows = FOLDER_ROWS};
+
+	if (files >= ACCIDENTS_MANY_FILES)
+		return true;
+	return is_share(files, gone + count_folder(v, &census, files));
 }
 
 bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_id from)
 {
-	return r->link.has_place && !inode_equal(r->link.place.parent, from) &&
-	       trash_locate(v, r->link.place.parent, NULL) && !trash_locate(v, from, NULL);
+	assert(r->kind == REC_LINK);
+	if (!r->link.has_place) /* a removal */
+		return false;
+	if (inode_equal(r->link.place.parent, from)) /* a rename within a directory */
+		return false;
+	if (trash_locate(v, r->link.place.parent, NULL) == TRASH_OUTSIDE)
+		return false;
+	return trash_locate(v, from, NULL) == TRASH_OUTSIDE;
+}
+
+/* Return true for a record that this device is writing, and that is in no bundle yet. */
+static bool is_local(const struct record *r)
+{
+	return r->in.seq == 0;
+}
+
+static bool precedes_joining(struct view *v, const struct record *r)
+{
+	if (is_local(r) || !v->hooks.preceded)
+		return false;
+	return v->hooks.preceded(v->hooks.arg, r->in);
+}
+
+static bool has_weight(struct view *v, const struct moment *now, const struct record *r,
+		       const struct alert_entry *e)
+{
+	const bool is_dir = e->type == TYPE_DIR;
+	const bool is_move = e->kind == ALERT_MOVED;
+
+	if (e->harm != HARM_FILE)
+		return false;
+	if (is_dir && !is_move) /* a removed directory was empty */
+		return false;
+	if (!is_dir && !counts(v, now, e->inode))
+		return false;
+	if (is_move && !accidents_is_trashing(v, r, e->place.parent))
+		return false;
+	/* A file in the trash was counted on its way there. */
+	if (!is_move && trash_locate(v, e->place.parent, NULL) != TRASH_OUTSIDE)
+		return false;
+	return !precedes_joining(v, r);
 }
 
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,
 		     struct alert_entry *e)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census c = {counts, &now, r->in.seq ? TRASHED_ROWS : LOCAL_ROWS};
-	const struct inode_id dir = e->place.parent;
-	const bool moves = e->kind == ALERT_MOVED;
+	struct harm_census c = {counts, &now, is_local(r) ? LOCAL_ROWS : TRASHED_ROWS};
 
-	if (e->harm != HARM_FILE)
-		return;
-	if (e->type == TYPE_DIR ? !moves : !counts(v, &now, e->inode))
-		return;
-	if (moves ? !accidents_is_trashing(v, r, dir) : trash_locate(v, dir, NULL) != TRASH_OUTSIDE)
-		return;
-	if (r->in.seq && v->hooks.preceded && v->hooks.preceded(v->hooks.arg, r->in))
+	assert(!e->weight && !e->deletes);
+	if (!has_weight(v, &now, r, e))
 		return;
 	e->weight = e->type == TYPE_DIR ? harm_count_below(v, &c, e->inode, UINT64_MAX) : 1;
 	e->deletes = e->kind != ALERT_REWRITTEN;
@@ -98,8 +138,12 @@ void accidents_shrink_window(struct view *v, const struct alert_author *a, uint6
 
 	if (w.files && w.last < a->first)
 		w = (struct alert_window){0};
-	while (w.files && alert_rows_entry(v, &a->device, w.first, &e) &&
-	       (e.position < a->first || a->clock.elapsed_ms - e.elapsed_ms > window_ms)) {
+	while (w.files && alert_rows_entry(v, &a->device, w.first, &e)) {
+		const bool is_before_start = e.position < a->first;
+		const bool is_too_old = a->clock.elapsed_ms - e.elapsed_ms > window_ms;
+
+		if (!is_before_start && !is_too_old)
+			break;
 		w.first = e.position + 1;
 		w.files -= MIN(w.files, e.weight);
 		w.deleted -= e.deletes ? MIN(w.deleted, e.weight) : 0;
@@ -115,8 +159,11 @@ void accidents_note_replaced(struct view *v, const struct device_id *d, struct n
 	struct alert_window w = alert_rows_window(v, d);
 	struct alert_entry e;
 
-	if (!w.deleted || !alert_rows_entry(v, d, w.last, &e) || e.kind != ALERT_REMOVED ||
-	    !e.deletes || name_id_compare(e.name_id, name) != 0)
+	if (!w.deleted || !alert_rows_entry(v, d, w.last, &e))
+		return;
+	if (e.kind != ALERT_REMOVED || name_id_compare(e.name_id, name) != 0)
+		return;
+	if (!e.deletes) /* it already counts as a rewrite */
 		return;
 	e.deletes = false;
 	w.deleted--;
@@ -136,7 +183,9 @@ static bool is_over_limit(const struct alert_window *w)
 
 static void add_to_window(struct alert_window *w, const struct alert_entry *e)
 {
-	w->first = w->files ? w->first : e->position;
+	assert(e->weight); /* so only an empty window has no files */
+	if (!w->files)
+		w->first = e->position;
 	w->last = e->position;
 	w->files += e->weight;
 	w->deleted += e->deletes ? e->weight : 0;
@@ -147,12 +196,13 @@ static void update_total(struct view *v, const struct alert_author *a, const str
 			 struct alert_window *w)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census census = {counts, &now, r->in.seq ? FOLDER_ROWS : LOCAL_ROWS};
+	struct harm_census census = {counts, &now, is_local(r) ? LOCAL_ROWS : FOLDER_ROWS};
 
 	if (!is_share(w->files, w->total))
 		return;
 	w->total = w->files + count_folder(v, &census, w->files);
-	w->total = census.rows ? w->total : MAX(w->total, a->names);
+	if (!census.rows) /* the folder is too large to count */
+		w->total = MAX(w->total, a->names);
 }
 
 /* ---- where an accident begins and ends ---- */
@@ -221,9 +271,13 @@ void accidents_extend(struct view *v, const struct device_id *d, const struct al
 	struct alert_change c;
 
 	assert(!e->weight);
-	if (!is_plain_removal(e) || e->run == e->position)
+	if (!is_plain_removal(e))
 		return;
-	if (!alert_rows_accident(v, d, UINT64_MAX, &c) || c.last != previous)
+	if (e->run == e->position) /* another program has begun */
+		return;
+	if (!alert_rows_accident(v, d, UINT64_MAX, &c))
+		return;
+	if (c.last != previous) /* other work came in between */
 		return;
 	set_last(&c, e);
 	alert_rows_put_accident(v, d, &c);
@@ -235,8 +289,9 @@ static bool starts_burst(const struct alert_entry *before, const struct alert_en
 	const bool is_same_dir =
 		e->type != TYPE_DIR && inode_equal(before->place.parent, e->place.parent);
 
-	return e->run != before->run &&
-	       e->elapsed_ms - before->elapsed_ms >= (is_same_dir ? LONG_PAUSE_MS : PAUSE_MS);
+	if (e->run == before->run) /* the same program goes on */
+		return false;
+	return e->elapsed_ms - before->elapsed_ms >= (is_same_dir ? LONG_PAUSE_MS : PAUSE_MS);
 }
 
 /* Add an entry to the burst, if there is one.  Returns true if that is over the limit, and has
@@ -245,11 +300,12 @@ static bool follow_burst(struct view *v, const struct alert_author *a, const str
 			 const struct alert_entry *e, struct alert_window *w)
 {
 	struct alert_window burst = alert_rows_burst(v, &a->device);
+	const bool has_burst = burst.last == w->last && burst.first > w->first;
 	struct alert_entry before;
 
 	if (alert_rows_entry(v, &a->device, w->last, &before) && starts_burst(&before, e))
 		burst = (struct alert_window){0};
-	else if (burst.last != w->last || burst.first <= w->first)
+	else if (!has_burst)
 		return false;
 	add_to_window(&burst, e);
 	update_total(v, a, r, &burst);
@@ -265,16 +321,20 @@ bool accidents_add(struct view *v, const struct alert_author *a, const struct re
 {
 	struct alert_window w = alert_rows_window(v, &a->device);
 	struct alert_change c = {0};
-	const bool goes_on =
-		alert_rows_accident(v, &a->device, UINT64_MAX, &c) && w.files && c.last >= w.first;
+	const bool has_accident = alert_rows_accident(v, &a->device, UINT64_MAX, &c);
+	const bool overlaps_window = w.files && c.last >= w.first;
+	const bool goes_on = has_accident && overlaps_window;
 	const bool splits = goes_on && follow_burst(v, a, r, e, &w);
 	const bool is_new = splits || !goes_on;
 
 	if (!splits) {
+		const bool has_reached_share = goes_on && c.raised;
+
 		add_to_window(&w, e);
-		if (is_new || !c.raised || !w.total)
+		if (!has_reached_share || !w.total)
 			update_total(v, a, r, &w);
 	}
+	assert(w.last == e->position);
 	alert_rows_put_window(v, &a->device, w);
 	if (!is_over_limit(&w))
 		return false;
@@ -337,8 +397,9 @@ static void carry(struct view *from, struct view *to, const struct device_id *d,
 
 	for (uint64_t at = c->first; alert_rows_entry(from, d, at, &e) && e.position <= c->last;
 	     at = e.position + 1) {
-		if (!to->alert_rules->is_in_base(to->alert_rules->arg, e.dot) ||
-		    purge_list_find(purged, e.inode, &unused))
+		if (!to->alert_rules->is_in_base(to->alert_rules->arg, e.dot))
+			continue; /* the rebuild has judged its record again */
+		if (purge_list_find(purged, e.inode, &unused))
 			continue;
 		carry_entry(to, d, e);
 		last = e.position;
@@ -360,11 +421,15 @@ enum err accidents_carry(struct view *from, struct view *to, int64_t cutoff_ms)
 	struct alert_author a;
 	struct alert_change c;
 
+	assert(from != to);
 	from->bad = to->bad = ERR_OK;
 	const struct purge_state purge = history_purge_state(from, &buffer);
-	bool more = to->alert_rules && !purge.has_missed && alert_rows_next_author(from, NULL, &a);
 
-	while (more) {
+	if (!to->alert_rules)
+		return from->bad;
+	if (purge.has_missed) /* any entry could name a purged file */
+		return from->bad;
+	for (bool more = alert_rows_next_author(from, NULL, &a); more;) {
 		const struct device_id d = a.device;
 
 		for (uint64_t at = UINT64_MAX; alert_rows_accident(from, &d, at, &c);

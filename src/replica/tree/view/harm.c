@@ -152,7 +152,8 @@ enum area {
 	AREA_PLAIN,
 	AREA_OUTPUT, /* only documents count */
 	AREA_GIT,
-	AREA_TOOL /* nothing counts */
+	AREA_TOOL, /* nothing counts */
+	AREA_TRASH, /* a census leaves it out */
 };
 
 static enum area area_of(struct view *v, struct inode_id dir, const struct place *at)
@@ -168,6 +169,7 @@ static enum area area_of(struct view *v, struct inode_id dir, const struct place
 
 static bool is_generated_file(enum area area, struct bytes name)
 {
+	assert(area == AREA_PLAIN || area == AREA_OUTPUT);
 	if (area == AREA_OUTPUT)
 		return !is_document(name);
 	return toolfile_is(name, TOOLFILE_OUTPUT_FILE);
@@ -196,9 +198,11 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 	}
 	if (area == AREA_TOOL)
 		return HARM_GENERATED;
-	if (area == AREA_GIT)
-		return is_removal && is_repacking(v, top, e->wall_ms) ? HARM_GENERATED
-								      : HARM_REPOSITORY;
+	if (area == AREA_GIT) {
+		const bool was_packed = is_removal && is_repacking(v, top, e->wall_ms);
+
+		return was_packed ? HARM_GENERATED : HARM_REPOSITORY;
+	}
 	if (area == AREA_PLAIN && is_ignored(v, at, is_dir))
 		area = AREA_OUTPUT;
 	if (is_dir)
@@ -208,7 +212,7 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 
 /* ---- counting ---- */
 
-/* Return the area of a subdirectory.  The trash is skipped like a tool's directory. */
+/* Return the area of a subdirectory. */
 static enum area area_below(struct view *v, enum area outer, struct inode_id dir)
 {
 	auto_dir d = {0};
@@ -219,10 +223,18 @@ static enum area area_below(struct view *v, enum area outer, struct inode_id dir
 	const enum area own = area_of(v, dir, at);
 
 	if (inode_equal(at->parent, INODE_ROOT) && trash_locate(v, dir, NULL))
-		return AREA_TOOL;
-	if (outer == AREA_PLAIN && own == AREA_PLAIN && is_ignored(v, *at, true))
-		return AREA_OUTPUT;
-	return MAX(outer, own);
+		return AREA_TRASH;
+	if (outer != AREA_PLAIN || own != AREA_PLAIN)
+		return MAX(outer, own);
+	return is_ignored(v, *at, true) ? AREA_OUTPUT : AREA_PLAIN;
+}
+
+static bool is_counted(struct view *v, const struct harm_census *c, enum area area,
+		       const struct place_row *file)
+{
+	if (is_generated_file(area, (struct bytes){file->name, file->name_len}))
+		return false;
+	return !c->counts || c->counts(v, c->arg, file->i);
 }
 
 uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id dir, uint64_t max)
@@ -240,12 +252,12 @@ uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id
 			continue;
 		}
 		if (p.type != TYPE_DIR) {
-			files += !is_generated_file(area, (struct bytes){p.name, p.name_len}) &&
-				 (!c->counts || c->counts(v, c->arg, p.i));
+			files += is_counted(v, c, area, &p);
 			continue;
 		}
 		const enum area inner = area_below(v, area, p.i);
 
+		assert(inner >= area);
 		if (inner == area) {
 			trash_walk_enter(&walks[area], p.i);
 		} else if (inner == AREA_OUTPUT) {

@@ -45,25 +45,44 @@ void trash_walk_begin(struct trash_walk *w, struct inode_id top)
 	trash_walk_enter(w, top);
 }
 
-bool trash_walk_next(struct view *v, struct trash_walk *w, struct place_row *ret)
+/* A directory's files are read first, and then its subdirectories. */
+static bool is_reading_files(const struct trash_walk *w)
+{
+	const uint8_t table = w->rows.prefix.b[0];
+
+	assert(table == TABLE_PLACE || table == TABLE_CHILD); /* the walk has begun */
+	return table == TABLE_PLACE;
+}
+
+/* Continue in the parent, after the current directory.  Returns false if the walk has ended. */
+static bool leave_dir(struct view *v, struct trash_walk *w)
 {
 	auto_dir d = {0};
 
-	if (w->rows.prefix.b[0] == TABLE_PLACE) {
+	if (inode_equal(w->dir, w->top))
+		return false;
+	if (!cells_dir(v, w->dir, &d)) /* it was collected while the walk was paused */
+		return false;
+	const struct place *at = dirs_effective(&d);
+
+	w->dir = at->parent;
+	w->rows = (struct walk){.prefix = rows_key_of_inode(TABLE_CHILD, w->dir),
+				.at = dirs_children(w->dir, at->name).prefix,
+				.begun = true};
+	rows_key_inode(&w->rows.at, d.id);
+	return true;
+}
+
+bool trash_walk_next(struct view *v, struct trash_walk *w, struct place_row *ret)
+{
+	if (is_reading_files(w)) {
 		if (cells_places_next(v, &w->rows, ret))
 			return true;
 		w->rows = (struct walk){.prefix = rows_key_of_inode(TABLE_CHILD, w->dir)};
 	}
 	ret->type = TYPE_DIR;
-	while (!dirs_children_next(v, &w->rows, &ret->i, &ret->at)) {
-		if (inode_equal(w->dir, w->top) || !cells_dir(v, w->dir, &d))
+	while (!dirs_children_next(v, &w->rows, &ret->i, &ret->at))
+		if (!leave_dir(v, w))
 			return false;
-		w->dir = dirs_effective(&d)->parent;
-		w->rows =
-			(struct walk){.prefix = rows_key_of_inode(TABLE_CHILD, w->dir),
-				      .at = dirs_children(w->dir, dirs_effective(&d)->name).prefix,
-				      .begun = true};
-		rows_key_inode(&w->rows.at, d.id);
-	}
 	return true;
 }
