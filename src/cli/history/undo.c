@@ -549,6 +549,16 @@ enum exits undo_restore_version(const char *path, const char *id)
 	return EXIT_DONE;
 }
 
+static enum exits report_git_objects(uint64_t count, const char *example)
+{
+	return client_fail(
+		EXIT_PARTLY,
+		"cannot restore %s, such as %s: git cannot use an earlier version. Clone the "
+		"repository again if it has a remote. Otherwise delete the unreadable objects "
+		"after returning to a time before them: peerfs restore REPOSITORY --at TIME",
+		format_count(count, "git object", "git objects").text, output_quote(example));
+}
+
 enum exits undo_restore_unreadable(const char *path)
 {
 	enum exits x = EXIT_DONE;
@@ -565,6 +575,7 @@ enum exits undo_restore_unreadable(const char *path)
 		return x;
 	const uint64_t restored = (uint64_t)number(answer, "restored");
 	const uint64_t failed = (uint64_t)number(answer, "failed");
+	const uint64_t git_objects = field_number(answer, "git_objects");
 	const uint64_t waiting = (uint64_t)number(answer, "waiting");
 
 	if (output_is_json())
@@ -584,12 +595,15 @@ enum exits undo_restore_unreadable(const char *path)
 			   format_count(field_number(answer, "awaited"), "newer version",
 					"newer versions")
 				   .text);
-	if (failed)
+	if (git_objects)
+		x = report_git_objects(git_objects, field_text(answer, "first_git_object"));
+	if (failed > git_objects)
 		x = client_fail(
 			EXIT_PARTLY,
 			"cannot restore %s, such as %s: no connected device has an earlier version "
 			"that this one knows of. A keeper may know more, so try there too.",
-			format_count(failed, "unreadable file", "unreadable files").text,
+			format_count(failed - git_objects, "unreadable file", "unreadable files")
+				.text,
 			output_quote(field_text(answer, "first_failed")));
 	if (waiting)
 		x = client_fail(

@@ -4,6 +4,8 @@
 #include "base/text.h"
 #include "codec/gitref.h"
 
+#define HASH_DIGITS_MIN 32 /* MD5, which git-annex can use */
+
 /* ---- names ---- */
 
 static bool is_named(struct bytes name, const char *text)
@@ -79,6 +81,16 @@ bool repo_is_object(struct bytes name)
 bool repo_is_collectable(struct bytes name)
 {
 	return repo_is_object(name) || has_suffix(name, ".ref");
+}
+
+bool repo_name_has_hash(struct bytes name)
+{
+	static const char hex[] = "0123456789abcdef";
+	size_t digits = 0;
+
+	for (size_t k = 0; k < name.len && digits < HASH_DIGITS_MIN; k++)
+		digits = memchr(hex, name.at[k], sizeof(hex) - 1) ? digits + 1 : 0;
+	return digits == HASH_DIGITS_MIN;
 }
 
 /* ---- directories ---- */

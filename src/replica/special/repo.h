@@ -37,6 +37,9 @@ bool repo_is_object(struct bytes name);
 /* Return true for an object or a table of refs, which "git gc" removes.  This answer is frozen. */
 bool repo_is_collectable(struct bytes name);
 
+/* Return true if a name contains a hash, as those of packs, objects and LFS or annex files do. */
+bool repo_name_has_hash(struct bytes name);
+
 /* ---- directories ---- */
 
 enum repo_type { REPO_ANY_TYPE, REPO_DIRECTORY, REPO_NON_DIRECTORY };

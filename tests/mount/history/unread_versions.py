@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A version that a restore has replaced unread comes back with the device that has it."""
 
+import json
 import os
 import random
 import re
@@ -265,3 +266,29 @@ def a_repository_gets_its_branches_back(make, meanwhile):
     git(here, "fsck")
     assert [c["kind"] for c in desk.json("conflicts")["conflicts"]] == ["git"]
     assert meanwhile != "nothing" or git(here, "ls-files", "new") == "new\n"
+
+
+@pytest.mark.slow(2)
+def a_half_written_git_object_is_not_restored(make):
+    desk, lap = household(make)
+    digest = "0123abcd" * 8
+    objects = [f"dir/.git/objects/pack/pack-{digest}.pack", f"dir/.git/objects/01/{digest[2:40]}",
+               f"bare/lfs/objects/01/23/{digest}"]
+    others = [f"dir/{digest}", f"dir/.git/logs/refs/heads/{digest}", "dir/.git/objects/info/packs"]
+    git(lap.path("dir"), "init", "--template=")
+    git(lap.dir, "init", "--template=", "--bare", "bare")
+    put(lap, *objects, *others, data=NEW[:500])
+    meet(lap, desk)
+    put(lap, *objects, *others, "new", data=NEW)
+    switch_off(desk, lap)
+    desk.run("retire", "lap")
+    assert "returned 3 files" in desk.run("restore", "--unreadable", "docs", code=3)
+    assert "1 unreadable file, such as new:" in desk.error
+    assert "3 git objects" in desk.error and "peerfs restore REPOSITORY --at TIME" in desk.error
+    assert [os.path.getsize(desk.path(path)) for path in objects] == [len(NEW)] * 3
+    assert [read(desk.path(path)) for path in others] == [NEW[:500]] * 3
+    answer = json.loads(desk.run("restore", "--unreadable", "--json", desk.path("bare"), code=3))
+    assert answer["failed"] == answer["git_objects"] == 1
+    assert answer["first_failed"] == answer["first_git_object"] == objects[2]
+    come_back(desk, lap)
+    eventually(lambda: all(read(desk.path(path)) == NEW for path in objects), what="the objects")

@@ -130,7 +130,7 @@ static void trash_paths(void **state)
 
 static void names_in_repositories(void **state)
 {
-	enum { SYSTEM = 1, OPAQUE = 2, ENTRY = 4, OBJECT = 8, COLLECTABLE = 16 };
+	enum { SYSTEM = 1, OPAQUE = 2, ENTRY = 4, OBJECT = 8, COLLECTABLE = 16, HASH = 32 };
 	static const struct {
 		const char *name;
 		unsigned answers;
@@ -143,14 +143,16 @@ static void names_in_repositories(void **state)
 		{".github", 0},
 		{"HEAD", ENTRY},
 		{"packed-refs", ENTRY},
-		{HEX38, OBJECT | COLLECTABLE},
-		{HEX38 "6789abcdef0123456789abcd", OBJECT | COLLECTABLE},
-		{HEX38 "6789abcdef0123456789abcdef", 0},
-		{"pack-00" HEX38 ".pack", OBJECT | COLLECTABLE},
-		{"pack-00" HEX38 ".idx", OBJECT | COLLECTABLE},
-		{"pack-00" HEX38 ".promisor", OBJECT | COLLECTABLE},
-		{"pack-00" HEX38 ".mtimes", OBJECT | COLLECTABLE},
-		{"pack-00" HEX38 ".bitmap", 0},
+		{HEX38, OBJECT | COLLECTABLE | HASH},
+		{HEX38 "6789abcdef0123456789abcd", OBJECT | COLLECTABLE | HASH},
+		{HEX38 "6789abcdef0123456789abcdef", HASH},
+		{"pack-00" HEX38 ".pack", OBJECT | COLLECTABLE | HASH},
+		{"pack-00" HEX38 ".idx", OBJECT | COLLECTABLE | HASH},
+		{"pack-00" HEX38 ".promisor", OBJECT | COLLECTABLE | HASH},
+		{"pack-00" HEX38 ".mtimes", OBJECT | COLLECTABLE | HASH},
+		{"pack-00" HEX38 ".bitmap", HASH},
+		{"MD5E-s9--0123456789abcdef0123456789abcdef.jpg", HASH},
+		{"0123456789abcdef0123456789abcde", 0},
 		{"tmp_pack_a1b2c3", 0},
 		{"0x000000000001-0x000000000002-0123abcd.ref", COLLECTABLE},
 		{".ref", 0},
@@ -165,6 +167,7 @@ static void names_in_repositories(void **state)
 		answers |= repo_is_git_entry(name) ? ENTRY : 0;
 		answers |= repo_is_object(name) ? OBJECT : 0;
 		answers |= repo_is_collectable(name) ? COLLECTABLE : 0;
+		answers |= repo_name_has_hash(name) ? HASH : 0;
 		expect(rows[k].name, answers, rows[k].answers);
 	}
 }

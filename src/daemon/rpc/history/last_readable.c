@@ -23,6 +23,7 @@
 struct job {
 	struct host *host;
 	uint64_t restored, kept, awaited, failed, waiting;
+	uint64_t git_objects; /* among the failed files */
 	json_t *answer;
 	enum err error;
 	bool stop;
@@ -148,7 +149,7 @@ static bool is_incomplete(struct node *n, const struct shown *file, struct dot *
 	return node_local_bytes(n, attr.content, &local) || local < size;
 }
 
-static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
+static NOINLINE void count_unreadable(struct job *job, struct inode_id id, bool is_git_object,
 				      const char *absent_keeper)
 {
 	char path[PATHS_ENTRY_MAX];
@@ -159,9 +160,18 @@ static NOINLINE void count_unreadable(struct job *job, struct inode_id id,
 		return;
 	}
 	host_lock(job->host);
-	if (!job->failed++ && !view_path(node_view(host_node(job->host)), id, path, sizeof(path)))
-		tell_put(job->answer, "first_failed", path + 1);
+	const enum err e = view_path(node_view(host_node(job->host)), id, path, sizeof(path));
+
 	host_unlock(job->host);
+	/* git objects get their own message, so any other file is the better example. */
+	const bool is_first_other = !is_git_object && job->failed == job->git_objects;
+
+	if (!e && (!job->failed || is_first_other))
+		tell_put(job->answer, "first_failed", path + 1);
+	if (!e && is_git_object && !job->git_objects)
+		tell_put(job->answer, "first_git_object", path + 1);
+	job->failed++;
+	job->git_objects += is_git_object;
 }
 
 static enum err withdraw(struct host *h, const struct shown *copy)
@@ -204,7 +214,7 @@ static void restore_file(struct job *job, struct inode_id id)
 	 */
 	if (!e && (has_no_source || list.count || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
-	if (e == ERR_UNREACHABLE && !sources.absent_keeper[0]) {
+	if (e == ERR_UNREACHABLE && !sources.absent_keeper[0] && plan != UNREAD_REPORT) {
 		e = plan == UNREAD_WITHDRAW ? withdraw(h, &file)
 					    : put_newest(h, &file, &list, &fallback, &sources);
 		job->restored += !e && plan != UNREAD_WITHDRAW;
@@ -212,7 +222,7 @@ static void restore_file(struct job *job, struct inode_id id)
 		job->awaited += !e && plan != UNREAD_COPY;
 	}
 	if (e == ERR_UNREACHABLE)
-		count_unreadable(job, id, sources.absent_keeper);
+		count_unreadable(job, id, plan == UNREAD_REPORT, sources.absent_keeper);
 	job->error = e == ERR_UNREACHABLE ? ERR_OK : e;
 	job->stop = job->error != ERR_OK;
 	past_versions_fini(&list);
@@ -266,6 +276,7 @@ static enum exits on_restore_unreadable(struct asked *a)
 				      err_text(e));
 	field_set_number(a->result, "conflicts", job.kept);
 	field_set_number(a->result, "awaited", job.awaited);
+	field_set_number(a->result, "git_objects", job.git_objects);
 	(void)json_object_update_new(a->result, json_pack("{s:I, s:I, s:I}", "restored",
 							  (json_int_t)job.restored, "failed",
 							  (json_int_t)job.failed, "waiting",

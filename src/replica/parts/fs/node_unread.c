@@ -10,6 +10,7 @@
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/fs/node_absent.h"
+#include "replica/special/repo.h"
 #include "replica/tree/merge/unread.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
@@ -21,6 +22,18 @@ static bool is_in_git(struct node *n, const struct shown *file)
 	struct inode_id repository;
 
 	return gitdir_enclosing(n->view, file->at, &repository);
+}
+
+static bool is_named_after_contents(struct node *n, const struct shown *file)
+{
+	struct gitdir_place place;
+
+	if (!repo_name_has_hash((struct bytes){file->name, file->name_len}))
+		return false;
+	/* Users choose the names of branches, and so those of their logs. */
+	if (gitdir_locate(n->view, file->at, &place))
+		return place.area != GITDIR_REFS && place.area != GITDIR_LOGS;
+	return gitdir_in_large_store(n->view, file->at);
 }
 
 static bool has_left(struct node *n, uint64_t writer)
@@ -56,6 +69,10 @@ enum unread_plan node_unread_plan(struct node *n, const struct shown *file)
 		return is_expected ? UNREAD_SKIP : UNREAD_WITHDRAW;
 	if (!is_expected && is_unedited_copy(n, file, attr.version))
 		return UNREAD_WITHDRAW;
+	/* An earlier version is half written.  git would trust its name, and never fetch it again.
+	 */
+	if (is_named_after_contents(n, file))
+		return UNREAD_REPORT;
 	/* git would fail on a copy that it cannot read. */
 	if (is_in_git(n, file))
 		return UNREAD_AWAIT;
@@ -98,6 +115,8 @@ enum err node_unread_restore(struct node *n, const struct emitter *emitter, stru
 	else if (exists && is_stranded(n, &file, &inode.heads[head]))
 		plan = UNREAD_AWAIT;
 	if (withdraws != (plan == UNREAD_WITHDRAW)) /* the file has changed since it was planned */
+		return fail(ERR_STALE);
+	if (plan == UNREAD_REPORT) /* it has become a git object since then */
 		return fail(ERR_STALE);
 	what.keeps_current &= plan != UNREAD_AWAIT;
 	enum err e = withdraws ? local_unlink(n->view, emitter, at.parent, at.name)

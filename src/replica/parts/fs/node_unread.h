@@ -10,6 +10,7 @@ enum unread_plan {
 	UNREAD_COPY, /* restore the file, and keep the version as a conflict copy */
 	UNREAD_AWAIT, /* restore the file, and mark the version (tree/merge/unread.h) */
 	UNREAD_WITHDRAW, /* the file is a conflict copy: remove it, and mark the version */
+	UNREAD_REPORT, /* the file is a git object, and only this version is valid: leave it */
 };
 
 /* Decide what "restore --unreadable" does with a file whose version is not on this device. */
