@@ -44,6 +44,13 @@ static const struct toolfile table[] = {
 	{".nuxt", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Nuxt */
 	{".svelte-kit", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* SvelteKit */
 	{".parcel-cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Parcel */
+	{"jspm_packages", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* jspm */
+	{".pnpm-store", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pnpm */
+	{".nyc_output", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* nyc */
+	{".docusaurus", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Docusaurus */
+	{".turbo", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Turborepo */
+	{".vite", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Vite */
+	{".vscode-test", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* downloads of VS Code */
 	{"__pycache__", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Python */
 	{"site-packages", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pip */
 	{".venv", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Python's virtual environment */
@@ -51,6 +58,15 @@ static const struct toolfile table[] = {
 	{".mypy_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* mypy */
 	{".pytest_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pytest */
 	{".ruff_cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Ruff */
+	{"__pypackages__", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* PDM */
+	{".eggs", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* setuptools */
+	{"*.egg-info", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* setuptools */
+	{".nox", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Nox */
+	{".hypothesis", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Hypothesis */
+	{".pyre", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Pyre */
+	{".pytype", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pytype */
+	{"cython_debug", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Cython */
+	{"htmlcov", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Coverage.py */
 	{".gradle", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Gradle */
 	{".dart_tool", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Dart */
 	{".zig-cache", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Zig */
@@ -73,6 +89,10 @@ static const struct toolfile table[] = {
 	{"vendor", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Go, Composer, Bundler */
 	{"venv", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python's virtual environment */
 	{"coverage", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Jest, SimpleCov */
+	{".cache", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Gatsby, clangd */
+	{".output", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Nuxt */
+	{"web_modules", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Snowpack */
+	{"sdist", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python packages */
 	{"_site", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Jekyll */
 
 	{"*.o", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* C and C++ */

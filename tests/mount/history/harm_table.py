@@ -105,6 +105,24 @@ def only_harm_raises_an_alert(make, project, output, padding):
     assert not events(b)
 
 
+@pytest.mark.slow(2)
+def usual_output_needs_no_readable_gitignore(make):
+    a, b, later = pair_with_clock(make)
+    output = "htmlcov", ".hypothesis", ".nyc_output", "site.egg-info"
+    put(a, ".gitignore", data="\n".join([*output, "#" * 2000]).encode())
+    for directory in *output, "src":
+        put(a, *names(directory, 22))
+    later(2 * HOUR)
+    for directory in output:
+        shutil.rmtree(a.path(directory))
+    send(a, b)
+    assert not events(b)
+    later(2 * HOUR)
+    shutil.rmtree(a.path("src"))
+    send(a, b)
+    assert events(b) == [("large change", "src")]
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("script, expected", [
     ("git gc -q", []), ("rm -rf .git", [("mass change", ".git")])])

@@ -53,6 +53,9 @@ static const struct {
 	{"dirstate", TOOLFILE_HG_DIRSTATE, ""},
 	{"node_modules", TOOLFILE_CACHE_DIR, ""},
 	{"CMakeFiles", TOOLFILE_CACHE_DIR, ""},
+	{"site.egg-info", TOOLFILE_CACHE_DIR, "site"},
+	{".cache", TOOLFILE_OUTPUT_DIR, ""},
+	{"downloads", 0, ""}, /* Python's .gitignore has it, but people keep files there */
 	{"Build", TOOLFILE_OUTPUT_DIR, ""},
 	{"buildings", 0, ""},
 	{"a.b.O", TOOLFILE_OUTPUT_FILE, "a.b"},
