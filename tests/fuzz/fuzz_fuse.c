@@ -7,6 +7,7 @@
  * out, so that each request is carried here.  Each is answered, once; what is written is read; and
  * when all is released the tree is sound and the mount holds no handle.
  */
+#include "file_states.h"
 #include "fuse/crew.h"
 #include "fuse/mount.h"
 #include "site.h"
@@ -321,6 +322,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	mount_stop(m);
 	host_lock(h);
 	node_check(host_node(h));
+	assert(!file_states_check(host_node(h)));
 	host_unlock(h);
 	host_close(h);
 	free(k.buf.mem);
