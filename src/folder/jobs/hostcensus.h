@@ -14,8 +14,7 @@
 struct census_report hostcensus_report(struct host *h, enum census_reason reason,
 				       uint64_t until_usec);
 
-/* Return the sync state of a file or directory.  Call this and the next function without the lock.
- */
+/* Return the sync state of a file or directory.  Call both functions without the lock. */
 enum sync_state hostcensus_sync_state(struct host *h, struct inode_id shown);
 
 /* Return a number that changes whenever such a state may have changed. */

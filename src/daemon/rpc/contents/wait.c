@@ -245,8 +245,8 @@ static enum exits test_helper(struct wait *w, struct folders_say *say)
 		any = true;
 		if (!m->connected || m->lacks)
 			continue;
-		if (p->idle ||
-		    p->s.type == TYPE_FILE) /* One file does not wait for other writes. */
+		/* One file does not wait for other writes. */
+		if (p->idle || p->s.type == TYPE_FILE)
 			return refuse_undecided(w, say);
 	}
 	return any ? EXIT_TIME

@@ -69,8 +69,7 @@ enum unread_plan node_unread_plan(struct node *n, const struct shown *file)
 		return is_expected ? UNREAD_SKIP : UNREAD_WITHDRAW;
 	if (!is_expected && is_unedited_copy(n, file, attr.version))
 		return UNREAD_WITHDRAW;
-	/* An earlier version is half written.  git would trust its name, and never fetch it again.
-	 */
+	/* An earlier version is half written.  git would trust its name, and keep it. */
 	if (is_named_after_contents(n, file))
 		return UNREAD_REPORT;
 	/* git would fail on a copy that it cannot read. */

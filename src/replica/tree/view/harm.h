@@ -14,8 +14,7 @@
  * Build output has a well-known name, or git ignores it.  People also keep photos and documents out
  * of git, so those count all the same.  The replica cannot read chunks, so it knows a .gitignore
  * only if its manifest is inline.  The common templates are too long for that, so
- *special/toolfile.c lists their directories, except those that may hold work, such as "lib" and
- *"instance".
+ * special/toolfile.c lists their directories, except those that may hold work, such as "lib".
  *
  * An author can arrange each of these excuses, so oplog/brake accepts none of them.
  *
