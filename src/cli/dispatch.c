@@ -41,6 +41,10 @@ static void move_word(char **words, int from, int to)
 static const char *pull_word(int count, char **words, int at)
 {
 	for (int i = at; i < count; i++) {
+		const bool follows_dashes = i > at && strcmp(words[i - 1], "--") == 0;
+
+		if (follows_dashes && words[i][0] == '-') /* an argument, whatever it looks like */
+			return NULL;
 		if (is_json_option(words[i]) || is_help_option(words[i]) ||
 		    strcmp(words[i], "--") == 0)
 			continue;
