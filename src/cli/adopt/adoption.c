@@ -295,11 +295,16 @@ enum exits adoption_run(struct adopt_record *r, const char *dir, const struct ad
 }
 
 /* Return the command that continues an adoption.  The caller frees it. */
-static json_t *resume_command(const struct adopt_record *r)
+static bool has_mount_point(const struct adopt_record *r)
 {
 	struct located folder;
 
-	if (locate_by_name(r->folder, &folder) && folder.dir[0])
+	return locate_by_name(r->folder, &folder) && folder.dir[0];
+}
+
+static json_t *resume_command(const struct adopt_record *r)
+{
+	if (has_mount_point(r))
 		return json_sprintf("peerfs mount %s --adopt", r->folder);
 	return json_sprintf("peerfs mount %s %s --adopt", r->folder, output_quote(r->dir));
 }
@@ -325,9 +330,10 @@ static json_t *list_adoptions(const char *folder, bool prune)
 
 		if (!list)
 			list = json_array();
-		(void)json_array_append_new(list, json_pack("{s:s, s:s, s:o}", "state", state,
+		(void)json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:s*}", "state", state,
 							    "source", moved ? r.source : r.dir,
-							    "command", resume_command(&r)));
+							    "command", resume_command(&r), "place",
+							    has_mount_point(&r) ? NULL : r.dir));
 	}
 	return list;
 }

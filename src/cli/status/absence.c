@@ -9,6 +9,7 @@
 #include "cli/status/absence.h"
 #include "base/duration.h"
 #include "cli/status/causes.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/clock.h"
@@ -186,7 +187,7 @@ void absence_add_offline(json_t *problems, const json_t *folder, const json_t *m
 	}
 	count_unkept(p, folder);
 	word_offline(p);
-	problem_fix(p, "If a member has a new address", "peerfs peers add HOST");
+	fix_offer(p, "If a member has a new address", FIX_ADD_ADDRESS);
 	if (absence_any_lapsed(members))
 		causes_refer_to_help(p);
 }

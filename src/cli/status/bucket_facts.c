@@ -4,6 +4,7 @@
 #include "bucket/s3_process.h"
 #include "bucket/s3_settings.h"
 #include "cli/client/locate.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "folder/bucket/hostbucket.h"
@@ -91,7 +92,7 @@ static void report_no_program(json_t *problems)
 				is_installed ? "running" : "installed");
 
 	problem_explain(p, EFFECT);
-	problem_fix(p, is_installed ? "Run" : "Install it, then run", "peerfs daemon start");
+	fix_offer(p, is_installed ? "Run" : "Install it, then run", FIX_START);
 }
 
 /* Add a problem about the last request.  The first sentence of the daemon's text is the cause, and
@@ -128,10 +129,10 @@ static void report_taken(json_t *problems, const json_t *bucket, const char *fol
 	problem_fix(p, "To take it back, stop any other device that uses it, then run",
 		    "peerfs bucket set %s %s --take-over", output_quote(folder),
 		    output_quote(field_text(bucket, "url")));
-	problem_fix(p,
-		    "If another device has replaced this one, delete the files, unsent changes and "
-		    "history here",
-		    "peerfs leave --force %s", output_quote(folder));
+	fix_offer(p,
+		  "If another device has replaced this one, delete the files, unsent changes and "
+		  "history here",
+		  FIX_LEAVE_BY_FORCE, folder);
 }
 
 static void report_full(json_t *problems, const json_t *facts, const char *folder)
@@ -147,8 +148,8 @@ static void report_full(json_t *problems, const json_t *facts, const char *folde
 		return;
 	}
 	p = add_failure(problems, PROBLEM_BUCKET_FULL, bucket, "is full", NO_UPLOADS);
-	problem_fix(p, "Raise the bucket's quota, or free expired versions with", "peerfs gc %s",
-		    output_quote(folder));
+	fix_offer(p, "Raise the bucket's quota, or free expired versions with", FIX_COLLECT,
+		  folder);
 }
 
 static void report_outage(json_t *problems, const json_t *bucket, const char *folder)
@@ -156,8 +157,7 @@ static void report_outage(json_t *problems, const json_t *bucket, const char *fo
 	json_t *p = add_failure(problems, PROBLEM_BUCKET_UNREACHABLE, bucket, "cannot be reached",
 				EFFECT " The daemon keeps trying.");
 
-	problem_fix(p, "Check the server and the network, then run", "peerfs bucket wait %s",
-		    output_quote(folder));
+	fix_offer(p, "Check the server and the network, then run", FIX_BUCKET_WAIT, folder);
 }
 
 static void check_access(json_t *problems, const json_t *facts, const char *folder)
@@ -189,7 +189,7 @@ static void check_objects(json_t *problems, const json_t *bucket, const char *fo
 		format_count(damaged, "object in the bucket is", "objects in the bucket are").text);
 
 	problem_explain(p, "Repair is automatic once a device with a good copy connects.");
-	problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(folder));
+	fix_offer(p, "To list the files", FIX_SCRUB, folder);
 }
 
 static void check_skipped(json_t *problems, const json_t *bucket, const char *folder)
@@ -203,9 +203,8 @@ static void check_skipped(json_t *problems, const json_t *bucket, const char *fo
 
 	problem_explain(p, "Some files may be missing or unreadable. The daemon keeps trying, and "
 			   "deletes nothing in the bucket meanwhile. Its log has the details.");
-	problem_fix(p, "Restore such objects, or delete them if they are lost. Then run",
-		    "peerfs %s %s", field_flag(bucket, "read_only") ? "scrub" : "gc",
-		    output_quote(folder));
+	fix_offer(p, "Restore such objects, or delete them if they are lost. Then run",
+		  field_flag(bucket, "read_only") ? FIX_SCRUB : FIX_COLLECT, folder);
 }
 
 void bucket_facts_advise_deletion(json_t *problem, const char *folder, const char *object)

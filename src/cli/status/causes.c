@@ -9,6 +9,7 @@
  * I2  Files that no keeper has ever confirmed are never a consequence.
  */
 #include "cli/status/causes.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
 #include <assert.h>
@@ -73,7 +74,7 @@ void causes_mark(json_t *problems)
 
 void causes_refer_to_help(json_t *problem)
 {
-	problem_fix(problem, "If a device is gone for good, read", "peerfs help retire");
+	fix_offer(problem, "If a device is gone for good, read", FIX_HELP_RETIRE);
 }
 
 void causes_withhold_last_resorts(json_t *problems)

@@ -7,6 +7,7 @@
 #include "cli/status/causes.h"
 #include "cli/status/damage.h"
 #include "cli/status/doubts.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "cli/status/safety.h"
@@ -46,8 +47,8 @@ static void offer_on_demand(json_t *problem, const json_t *facts)
 {
 	if (field_flag(facts, "keeps") && !field_is(facts, "role", "helper") &&
 	    !json_object_get(facts, "bucket"))
-		problem_fix(problem, "If another device keeps the files, fetch them on demand here",
-			    "peerfs keep %s none", output_quote(field_text(facts, "name")));
+		fix_offer(problem, "If another device keeps the files, fetch them on demand here",
+			  FIX_KEEP_NONE, field_text(facts, "name"));
 }
 
 /* Report a full disk that has only the index.  Returns false if there is none. */
@@ -59,9 +60,9 @@ static bool report_full_index(json_t *problems, const json_t *facts)
 	if (!index_place_file(field_text(facts, "store"), &file) || statvfs(file.text, &disk) < 0 ||
 	    (uint64_t)disk.f_bavail * disk.f_frsize >= INDEX_PLACE_SPARE)
 		return false;
-	problem_fix(problem_add(problems, PROBLEM_DISK_FULL,
-				"the disk that holds the index %s is full", file.text),
-		    "Free space there, or let the store hold the index", "peerfs daemon restart");
+	fix_offer(problem_add(problems, PROBLEM_DISK_FULL,
+			      "the disk that holds the index %s is full", file.text),
+		  "Free space there, or let the store hold the index", FIX_RESTART);
 	return true;
 }
 
@@ -76,7 +77,7 @@ static void check_store(json_t *problems, const json_t *facts)
 				field_text(stopped, "text"));
 		problem_explain(p, "Nothing can be saved or synced, and reads may fail.");
 		refer_to_log(p, facts);
-		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
 	}
 	if (field_flag(facts, "disk_full") && !report_full_index(problems, facts)) {
 		p = problem_add(problems, PROBLEM_DISK_FULL,
@@ -87,8 +88,7 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "size while it is being written. Removed files keep their space until "
 			   "their history expires.");
 		if (!field_is(facts, "role", "helper"))
-			problem_fix(p, "To free contents that keepers have, run",
-				    "peerfs evict PATH");
+			fix_offer(p, "To free contents that keepers have, run", FIX_EVICT);
 		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
@@ -100,20 +100,20 @@ static void check_store(json_t *problems, const json_t *facts)
 				"the store for ignored files has stopped: %s",
 				field_text(facts, "ignored_error"));
 		refer_to_log(p, facts);
-		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
 	}
 	if (field_text(facts, "index_error")[0]) {
 		p = problem_add(problems, PROBLEM_INDEX, "the store's index cannot be used: %s",
 				field_text(facts, "index_error"));
 		problem_explain(p, "%s The index can be rebuilt if the disk still works.",
 				stopped ? "The folder has stopped." : "Reads and writes can fail.");
-		problem_fix(p, "Run", "peerfs daemon restart");
+		fix_offer(p, "Run", FIX_RESTART);
 	}
 	if (field_flag(facts, "late_changes")) {
 		p = problem_add(problems, PROBLEM_LATE_CHANGES,
 				"files that arrived weeks late are read-only until this device has "
 				"caught up");
-		problem_fix(p, "Connect a keeper or their author, and run", "peerfs wait --pulled");
+		fix_offer(p, "Connect a keeper or their author, and run", FIX_WAIT_PULLED_ALL);
 		problem_fix(p, "If the author is gone for good", "peerfs retire DEVICE");
 		problem_mark_last_resort(p);
 	}
@@ -152,12 +152,12 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 				"and it has no key.",
 				field_flag(facts, "was_keeping_helper") ? "was a keeper, so it "
 									: "");
-		problem_fix(p, "To pass them on, ask an admin for a helper's invitation, then run",
-			    "peerfs join");
-		problem_fix(
+		fix_offer(p, "To pass them on, ask an admin for a helper's invitation, then run",
+			  FIX_JOIN);
+		fix_offer(
 			p,
 			"If the members can read all their files, delete this copy and its history",
-			"peerfs leave --force %s", output_quote(folder));
+			FIX_LEAVE_BY_FORCE, folder);
 		return;
 	}
 	if (field_flag(facts, "undecided")) {
@@ -165,7 +165,7 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 			p, "It no longer sends or receives changes. It may have the only copy of "
 			   "quarantined changes, which are neither in the folder nor in an export. "
 			   "An admin can accept them once this device is a member again.");
-		problem_fix(p, "Ask an admin for an invitation, then run", "peerfs join");
+		fix_offer(p, "Ask an admin for an invitation, then run", FIX_JOIN);
 		return;
 	}
 	problem_explain(p,
@@ -174,14 +174,13 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 			"that it had not sent exist only here. It may also have the only copy of "
 			"files that the members list, but have never read.");
 	if (field_flag(facts, "retired"))
-		problem_fix(p, "To come back, ask an admin for an invitation, then run",
-			    "peerfs join");
+		fix_offer(p, "To come back, ask an admin for an invitation, then run", FIX_JOIN);
 	problem_fix(p,
 		    field_flag(facts, "retired") ? "To leave instead, first copy out the files"
 						 : "Copy out the files first",
 		    "peerfs daemon stop && peerfs export %s DIR", output_quote(folder));
-	problem_fix(p, "Then, to delete the files and their history from this device",
-		    "peerfs leave --force %s", output_quote(folder));
+	fix_offer(p, "Then, to delete the files and their history from this device",
+		  FIX_LEAVE_BY_FORCE, folder);
 }
 
 static void check_duplicate_key(json_t *problems, const json_t *duplicate, const char *folder)
@@ -203,10 +202,10 @@ static void check_duplicate_key(json_t *problems, const json_t *duplicate, const
 	else
 		problem_explain(p, "%s%s", source, effect);
 	problem_fix(p, "On one of the two, run", "peerfs daemon stop");
-	problem_fix(p,
-		    "To add it again, copy out its unsent files, move its data directory aside and "
-		    "get a new invitation",
-		    "peerfs invite %s", output_quote(folder));
+	fix_offer(p,
+		  "To add it again, copy out its unsent files, move its data directory aside and "
+		  "get a new invitation",
+		  FIX_INVITE, folder);
 }
 
 static void check_keys(json_t *problems, const json_t *facts, const char *folder)
@@ -223,13 +222,13 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 		p = problem_add(problems, PROBLEM_MISSING_KEY,
 				"new changes are encrypted with a key that this device lacks");
 		problem_explain(p, "It receives the key when it connects to an admin's device.");
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (field_flag(facts, "key_exposed")) {
 		p = problem_add(problems, PROBLEM_KEY_EXPOSED,
 				"a former member still has the folder's current key");
 		problem_explain(p, "The key is replaced when an admin's device learns of this.");
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (field_flag(facts, "read_only") &&
 	    !field_flag(json_object_get(facts, "bucket"), "read_only") &&
@@ -342,26 +341,24 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,
 				"files that should be ignored may be shared: %s",
 				field_text(facts, "ignore_error"));
-		problem_fix(p, "Correct the file, then check with", "peerfs status %s",
-			    output_quote(folder));
+		fix_offer(p, "Correct the file, then check with", FIX_STATUS, folder);
 	}
 	if (field_flag(json_object_get(facts, "bucket"), "read_only")) {
 		p = problem_add(
 			problems, PROBLEM_PAUSED,
 			"this is a read-only recovery from a bucket: it contacts no member");
-		problem_fix(p, "To delete its files and history from this device, run",
-			    "peerfs leave %s", output_quote(folder));
+		fix_offer(p, "To delete its files and history from this device, run", FIX_LEAVE,
+			  folder);
 	} else if (field_flag(facts, "paused")) {
 		p = problem_add(problems, PROBLEM_PAUSED,
 				"syncing is paused: nothing is sent or fetched");
-		problem_fix(p, "Run", "peerfs resume %s", output_quote(folder));
+		fix_offer(p, "Run", FIX_RESUME, folder);
 	}
 	if (field_flag(facts, "no_room") && !field_flag(facts, "disk_full")) {
 		p = problem_add(problems, PROBLEM_LOW_SPACE,
 				"the store's disk has less free space than keep_free allows");
 		problem_explain(p, "Pinned and kept files are not fetched until there is more.");
-		problem_fix(p, "Free some space, or run",
-			    "peerfs config set folder.%s.keep_free SIZE", folder);
+		fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, folder);
 		show_space_offer_move(p, facts);
 		offer_on_demand(p, facts);
 	}
@@ -381,11 +378,20 @@ static void check_mount(json_t *problems, const json_t *folder)
 	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
 				"the folder is not mounted, so programs cannot see its files");
 
-	problem_fix(p, "Run", "peerfs mount %s%s", output_quote(field_text(folder, "name")),
-		    field_text(folder, "last_mount")[0] ? "" : " DIR");
+	fix_offer(p, "Run", field_text(folder, "last_mount")[0] ? FIX_MOUNT : FIX_MOUNT_AT,
+		  field_text(folder, "name"));
 }
 
-static void check_adoption(json_t *problems, const json_t *adoption)
+static void offer_adoption(json_t *problem, const char *label, const json_t *adoption,
+			   const char *folder)
+{
+	if (json_object_get(adoption, "place"))
+		fix_offer(problem, label, FIX_ADOPT_AT, folder, field_text(adoption, "place"));
+	else
+		fix_offer(problem, label, FIX_ADOPT, folder);
+}
+
+static void check_adoption(json_t *problems, const json_t *adoption, const char *folder)
 {
 	const char *source = field_text(adoption, "source");
 	json_t *p;
@@ -399,12 +405,12 @@ static void check_adoption(json_t *problems, const json_t *adoption)
 		p = problem_add(problems, PROBLEM_STRAY_FILES,
 				"files that were saved while the folder was not mounted are in %s",
 				source);
-		problem_fix(p, "To merge them", "%s", field_text(adoption, "command"));
+		offer_adoption(p, "To merge them", adoption, folder);
 		return;
 	}
 	p = problem_add(problems, PROBLEM_ADOPTION, "an adoption was interrupted");
 	problem_explain(p, "The files that are not in the folder yet are in %s.", source);
-	problem_fix(p, "To finish it", "%s", field_text(adoption, "command"));
+	offer_adoption(p, "To finish it", adoption, folder);
 }
 
 static void report_full_keeper(json_t *problems, const json_t *file)
@@ -438,7 +444,7 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 		problem_explain(p,
 				"It is fetched when a device that has it connects, or reaches its "
 				"bucket again.");
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 		safety_offer_restore(
 			p,
 			field_text(answer, json_object_get(answer, "folder") ? "folder" : "name"));
@@ -468,7 +474,7 @@ static void check_contents(json_t *problems, const json_t *folder)
 		p = problem_add(problems, PROBLEM_DAMAGED, "%s damaged",
 				format_count(damaged, "stored block is", "stored blocks are").text);
 		problem_explain(p, "Repair is automatic once a device with a good copy connects.");
-		problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(name));
+		fix_offer(p, "To list the files", FIX_SCRUB, name);
 	}
 	diagnose_unavailable(problems, folder);
 	if (lacking > count_unavailable_here(folder)) {
@@ -477,12 +483,12 @@ static void check_contents(json_t *problems, const json_t *folder)
 				format_count(lacking, "pinned or kept file cannot",
 					     "pinned or kept files cannot")
 					.text);
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (conflicts) {
 		p = problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
 				format_count(conflicts, "conflict needs", "conflicts need").text);
-		problem_fix(p, "Run", "peerfs conflicts");
+		fix_offer(p, "Run", FIX_CONFLICTS);
 	}
 }
 
@@ -501,10 +507,9 @@ void diagnose_claims(json_t *problems, const json_t *claims)
 				    field_text(c, "path"));
 
 		if (!field_flag(c, "command"))
-			problem_fix(p, "To give up the claim, run", "peerfs release %s/%s",
-				    output_quote(field_text(
-					    c, field_text(c, "mount")[0] ? "mount" : "folder")),
-				    output_quote(field_text(c, "path")));
+			fix_offer(p, "To give up the claim, run", FIX_RELEASE,
+				  field_text(c, field_text(c, "mount")[0] ? "mount" : "folder"),
+				  field_text(c, "path"));
 	}
 }
 
@@ -519,15 +524,14 @@ static void check_working_set(json_t *problems, const json_t *folder)
 		p = problem_add(problems, PROBLEM_UNAVAILABLE,
 				"%s changed, and no connected device has the new contents",
 				format_count(unavailable, one, many).text);
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (no_space) {
 		p = problem_add(problems, PROBLEM_CACHE_FULL,
 				"%s changed, and the new contents do not fit on this device",
 				format_count(no_space, one, many).text);
 		problem_explain(p, "They cannot be read offline. See cache_size and keep_free.");
-		problem_fix(p, "To see what takes the space", "peerfs du %s",
-			    output_quote(field_text(folder, "name")));
+		fix_offer(p, "To see what takes the space", FIX_COUNT, field_text(folder, "name"));
 	}
 }
 
@@ -544,12 +548,11 @@ static void check_delays(json_t *problems, const json_t *folder)
 				  "some received changes are waiting for earlier ones");
 	if (field_flag(folder, "eviction_deferred")) {
 		p = problem_add(problems, PROBLEM_WAITING, "some files are " DIAGNOSE_DEFERRED);
-		problem_fix(p, "To see who is connected", "peerfs peers");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (field_flag(folder, "rate_limited")) {
 		p = problem_add(problems, PROBLEM_RATE_LIMIT, "transfers have a rate limit");
-		problem_fix(p, "To see it", "peerfs limit %s",
-			    output_quote(field_text(folder, "name")));
+		fix_offer(p, "To see it", FIX_LIMITS, field_text(folder, "name"));
 	}
 }
 
@@ -557,10 +560,8 @@ static void check_delays(json_t *problems, const json_t *folder)
 
 static void offer_decision(json_t *problem, const char *device, const char *folder)
 {
-	problem_fix(problem, "To apply them", "peerfs accept %s %s", output_quote(device),
-		    output_quote(folder));
-	problem_fix(problem, "To discard them", "peerfs reject %s %s", output_quote(device),
-		    output_quote(folder));
+	fix_offer(problem, "To apply them", FIX_ACCEPT, device, folder);
+	fix_offer(problem, "To discard them", FIX_REJECT, device, folder);
 }
 
 /* Return true if two entries of "set_aside", which has one for each log, give the same problem. */
@@ -611,9 +612,8 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 	if (field_flag(entry, "decided")) {
 		p = problem_add(problems, PROBLEM_REJECTED, "changes from %s were rejected", name);
 		if (!field_flag(entry, "saved"))
-			problem_fix(p, "To apply them after all, including their deletions",
-				    "peerfs accept %s %s", output_quote(word.text),
-				    output_quote(folder));
+			fix_offer(p, "To apply them after all, including their deletions",
+				  FIX_ACCEPT_REJECTED, word.text, folder);
 		return;
 	}
 	p = problem_add(problems, PROBLEM_QUARANTINE, "changes from %s are quarantined", name);
@@ -622,8 +622,7 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 				suggests_conflicts
 					? " To list the conflict copies, run: peerfs conflicts"
 					: "");
-		problem_fix(p, "To keep the files as they are", "peerfs reject %s %s",
-			    output_quote(word.text), output_quote(folder));
+		fix_offer(p, "To keep the files as they are", FIX_REJECT, word.text, folder);
 		return;
 	}
 	if (field_is(entry, "why", "mass change"))
@@ -715,9 +714,8 @@ static void check_conduct(json_t *problems, const json_t *member, const json_t *
 					   : "is banned for a while because it sent invalid data");
 
 	problem_explain(p, "Check that it runs the same version of peerfs as this device.");
-	problem_fix(p, "If it does, remove it, and give up what only it has", "peerfs revoke %s %s",
-		    output_quote(wording_member_word(member, members).text),
-		    output_quote(field_text(member, "folder")));
+	fix_offer(p, "If it does, remove it, and give up what only it has", FIX_REVOKE,
+		  wording_member_word(member, members).text, field_text(member, "folder"));
 }
 
 static void check_replaced(json_t *problems, const json_t *member, const json_t *members)
@@ -730,9 +728,8 @@ static void check_replaced(json_t *problems, const json_t *member, const json_t 
 				field_text(member, "replaced_at"), wording_member(member));
 
 	problem_explain(p, "If it was reinstalled, the contents that it stored are gone.");
-	problem_fix(p, "In that case, run on an admin", "peerfs revoke %s %s",
-		    output_quote(wording_member_word(member, members).text),
-		    output_quote(field_text(member, "folder")));
+	fix_offer(p, "In that case, run on an admin", FIX_REVOKE,
+		  wording_member_word(member, members).text, field_text(member, "folder"));
 	problem_mark_last_resort(p);
 }
 
@@ -766,7 +763,7 @@ static void check_eviction(json_t *problems, const json_t *folder, const json_t 
 					"are not evicted while it cannot be reached",
 					wording_member(member));
 
-		problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
+		fix_offer(p, "Switch it on. If it has a new address", FIX_ADD_ADDRESS);
 	}
 }
 
@@ -791,26 +788,50 @@ static bool is_syncing(const json_t *folder, const json_t *members)
 	       bucket_facts_is_busy(json_object_get(folder, "bucket"));
 }
 
+static bool has_problem(const json_t *problems, enum problem_kind kind)
+{
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		const json_t *problem = json_array_get(problems, i);
+
+		if (problem_kind_of(problem) == kind && !field_flag(problem, "lapsed"))
+			return true;
+	}
+	return false;
+}
+
+/* Sum up the copies of a folder, for its verdict and for the page. */
+static const char *judge_copies(const json_t *safety, const json_t *problems)
+{
+	if (has_problem(problems, PROBLEM_NO_HOLDER))
+		return "not_safe";
+	if (has_problem(problems, PROBLEM_THIS_DEVICE_ONLY))
+		return "not_safe";
+	if (has_problem(problems, PROBLEM_NO_KEEPER))
+		return "not_safe";
+	for (size_t i = 0; i < json_array_size(problems); i++)
+		if (field_flag(json_array_get(problems, i), "lapsed"))
+			return "unconfirmed";
+	if (has_problem(problems, PROBLEM_FEW_KEEPERS))
+		return "few_keepers";
+	if (!safety)
+		return "unknown";
+	if (field_flag(safety, "safe"))
+		return "safe";
+	return field_number(safety, "copies") ? "one_keeper" : "kept_here";
+}
+
 /* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
  * every file is in two places. */
 static void set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
 {
 	const char *id = "up_to_date", *text = "up to date", *safety = "";
 	const json_t *problem, *worst = NULL;
-	bool unsafe = false, has_lapsed = false, few_keepers = false;
 	size_t i;
 
 	json_array_foreach(take_problems, i, problem)
 	{
-		const enum problem_kind kind = problem_kind_of(problem);
-
 		if (!worst && problem_verdict(problem))
 			worst = problem;
-		if (field_flag(problem, "lapsed"))
-			has_lapsed = true;
-		else
-			unsafe |= kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER;
-		few_keepers |= kind == PROBLEM_FEW_KEEPERS;
 	}
 	if (worst) {
 		id = field_text(worst, "id");
@@ -826,14 +847,17 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
 	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
 		field_set_flag(copies, "safe", false);
+	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
 	json_auto_t *single = safety_describe_single(folder);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
 
-	if (unsafe && !field_is(worst, "severity", "error")) {
+	if (field_is(folder, "copies_verdict", "not_safe") &&
+	    !field_is(worst, "severity", "error")) {
 		safety = "not safe";
-	} else if (has_lapsed && !field_is(worst, "severity", "error")) {
+	} else if (field_is(folder, "copies_verdict", "unconfirmed") &&
+		   !field_is(worst, "severity", "error")) {
 		safety = "not confirmed lately";
-	} else if (!worst && few_keepers) {
+	} else if (!worst && field_is(folder, "copies_verdict", "few_keepers")) {
 		link = ", with ";
 		safety = "too few keepers";
 	} else if (!worst && single) {
@@ -874,7 +898,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	check_mount(problems, folder);
 	json_array_foreach(json_object_get(folder, "adoptions"), i, adoption)
 	{
-		check_adoption(problems, adoption);
+		check_adoption(problems, adoption, name);
 	}
 	check_contents(problems, folder);
 	show_space_check_cache(problems, folder);
@@ -914,7 +938,7 @@ void diagnose_unopened(json_t *folder)
 
 	if (field_is(folder, "why", "error")) {
 		refer_to_log(p, folder);
-		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
 	}
 	set_verdict(folder, problems, NULL);
 }

@@ -100,8 +100,17 @@ static void add_fix(json_t *message, const json_t *fix, const char *folder)
 			continue;
 		if (agree(known, fix, "command"))
 			return;
-		if (generalize(known, message, field_text(fix, "command"), folder))
-			return;
+		if (!generalize(known, message, field_text(fix, "command"), folder))
+			continue;
+		/* An action is for one folder.  The page has a button for each. */
+		(void)json_object_del(known, "action");
+		if (json_object_get(known, "buttons"))
+			(void)json_array_extend(json_object_get(known, "buttons"),
+						json_object_get(fix, "buttons"));
+		else
+			field_set(known, "buttons",
+				  json_deep_copy(json_object_get(fix, "buttons")));
+		return;
 	}
 	(void)json_array_append_new(fixes, json_deep_copy(fix));
 }

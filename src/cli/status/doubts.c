@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* doubts.c - members that an admin should revoke or approve */
 #include "cli/status/doubts.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
 
@@ -42,10 +43,11 @@ void doubts_diagnose(json_t *problems, const json_t *folder)
 			continue;
 		field_set_flag(seen, device, true);
 		json_t *p = add_problem(problems, doubt);
-		const char *name = output_quote(field_text(folder, "name"));
+		char id[32];
 
 		/* The device chooses its name, and could make it ambiguous. */
-		problem_fix(p, "To remove it", "peerfs revoke id/%.16s %s", device, name);
-		problem_fix(p, "To keep it", "peerfs approve id/%.16s %s", device, name);
+		(void)snprintf(id, sizeof(id), "id/%.16s", device);
+		fix_offer(p, "To remove it", FIX_REVOKE, id, field_text(folder, "name"));
+		fix_offer(p, "To keep it", FIX_APPROVE, id, field_text(folder, "name"));
 	}
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* reach.c - see reach.h */
 #include "cli/status/reach.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/addresses.h"
@@ -60,7 +61,7 @@ static void check_mapping(json_t *problems, const json_t *mapping)
 					"cannot map an IPv4 port on this network: %s", rows[k][1]);
 
 		problem_explain(p, "%s", rows[k][2]);
-		problem_fix(p, "To stop trying", "peerfs config set device.port_mapping no");
+		fix_offer(p, "To stop trying", FIX_UNMAP_PORT);
 	}
 }
 
@@ -85,8 +86,7 @@ static void report_local(json_t *problems, const struct best *best, bool is_cut_
 		best->scope == SCOPE_IPV6 ? " Their IPv6 addresses work only from networks with "
 					    "IPv6, and if the router lets connections in."
 					  : "");
-	problem_fix(p, "Use a VPN, or run on a keeper",
-		    "peerfs config set device.port_mapping yes");
+	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
 }
 
 static void report_remote(json_t *problems, const struct best *best, bool is_cut_off)
@@ -107,7 +107,7 @@ static void report_remote(json_t *problems, const struct best *best, bool is_cut
 				? "the VPN may be down"
 				: "its address may have changed. Only a DNS name in "
 				  "its device.public_name lets absent devices follow");
-	problem_fix(p, "If it has a new address", "peerfs peers add HOST:PORT");
+	fix_offer(p, "If it has a new address", FIX_ADD_PORT);
 }
 
 void reach_diagnose(json_t *problems, const json_t *folder, const json_t *members)

@@ -10,6 +10,7 @@
 #include "base/duration.h"
 #include "cli/status/absence.h"
 #include "cli/status/disk_pool.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -64,14 +65,13 @@ static bool fits_here(const json_t *folder)
 
 static void offer_copy_here(json_t *problem, const json_t *folder)
 {
-	problem_fix(problem, "To have every file on this device, run",
-		    may_keep(folder) ? "peerfs keep %s all" : "peerfs pin %s",
-		    output_quote(field_text(folder, "name")));
+	fix_offer(problem, "To have every file on this device, run",
+		  may_keep(folder) ? FIX_KEEP_ALL : FIX_PIN, field_text(folder, "name"));
 }
 
 static void offer_other_keeper(json_t *problem, const json_t *folder, const json_t *members)
 {
-	const char *name = output_quote(field_text(folder, "name"));
+	const char *name = field_text(folder, "name");
 	const json_t *member, *candidate = NULL;
 	char label[160] = "On another device with enough space, run";
 	size_t i, count = 0;
@@ -84,13 +84,13 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 		candidate = member;
 	}
 	if (field_number(folder, "members") < 2) {
-		problem_fix(problem, "To add a second device", "peerfs invite %s", name);
+		fix_offer(problem, "To add a second device", FIX_INVITE, name);
 		(void)snprintf(label, sizeof(label), "Then run on that device");
 	} else if (count == 1 && !field_flag(candidate, "keeper")) {
 		(void)snprintf(label, sizeof(label), "For a second copy, run on %s",
 			       wording_member(candidate));
 	}
-	problem_fix(problem, label, "peerfs keep %s all", name);
+	problem_fix(problem, label, "peerfs keep %s all", output_quote(name));
 }
 
 static void offer_keeper(json_t *problem, const json_t *folder, const json_t *members)
@@ -105,10 +105,10 @@ static void offer_keeper(json_t *problem, const json_t *folder, const json_t *me
 
 void safety_offer_restore(json_t *problem, const char *path)
 {
-	problem_fix(problem,
-		    "Only if their device is gone for good, replace all unreadable files by older "
-		    "versions",
-		    "peerfs restore --unreadable %s", output_quote(path));
+	fix_offer(problem,
+		  "Only if their device is gone for good, replace all unreadable files by older "
+		  "versions",
+		  FIX_RESTORE_UNREADABLE, path);
 	problem_mark_last_resort(problem);
 }
 
@@ -129,16 +129,14 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 	const uint64_t keepers = count_living_keepers(folder, members);
 
 	if (problem_kind_of(problem) == PROBLEM_NO_HOLDER) {
-		problem_fix(problem, "To ask the connected members", "peerfs fetch %s",
-			    output_quote(name));
+		fix_offer(problem, "To ask the connected members", FIX_FETCH, name);
 		safety_offer_restore(problem, name);
 		return;
 	}
 	if (!field_flag(safety, "whole"))
-		problem_fix(problem, "To check every file", "peerfs du %s", output_quote(name));
+		fix_offer(problem, "To check every file", FIX_COUNT, name);
 	if (keepers)
-		problem_fix(problem, "To wait for a keeper", "peerfs wait %s --copies 1",
-			    output_quote(name));
+		fix_offer(problem, "To wait for a keeper", FIX_WAIT_COPY, name);
 	if (!keepers || field_flag(safety, "needs_keeper"))
 		offer_keeper(problem, folder, members);
 }
@@ -227,8 +225,8 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 			set_sum(p, sum, field_flag(safety, "whole"));
 		}
 		if (strcmp(classes[i].key, "not_here") == 0 && field_number(folder, "members") < 2)
-			problem_fix(p, "To list the lost files", "peerfs scrub %s",
-				    output_quote(field_text(folder, "name")));
+			fix_offer(p, "To list the lost files", FIX_SCRUB,
+				  field_text(folder, "name"));
 		else
 			offer_fixes(p, folder, members);
 		if (strcmp(classes[i].key, "unconfirmed") == 0)
@@ -279,8 +277,8 @@ static void check_databases(json_t *problems, const json_t *folder)
 			problem_explain(p, "peerfs cannot apply its journal. Open the database "
 					   "with its program, and close it.");
 		else
-			problem_fix(p, "To send them now", "peerfs wait %s --pushed",
-				    output_quote(field_text(folder, "name")));
+			fix_offer(p, "To send them now", FIX_WAIT_PUSHED,
+				  field_text(folder, "name"));
 	}
 }
 
@@ -330,15 +328,14 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 		if (!fits_here(folder) || field_flag(folder, "no_room"))
 			offer_other_keeper(p, folder, members);
 		else if (field_flag(folder, "keeps") && field_flag(folder, "fetching"))
-			problem_fix(p, "To wait for the download", "peerfs wait %s --pulled",
-				    output_quote(name));
+			fix_offer(p, "To wait for the download", FIX_WAIT_PULLED, name);
 		else
 			offer_copy_here(p, folder);
 	}
 	if (p || !may_have_uncounted_single_copies(safety))
 		return;
 	p = problem_add(problems, PROBLEM_SINGLE_COPY, "some files may be on only one keeper");
-	problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
+	fix_offer(p, "To check every file", FIX_COUNT, name);
 }
 
 static void check_evicted_copies(json_t *problems, const json_t *folder, const json_t *members)
@@ -355,12 +352,12 @@ static void check_evicted_copies(json_t *problems, const json_t *folder, const j
 static void offer_retirement(json_t *p, const json_t *folder, const json_t *member,
 			     const json_t *members)
 {
-	problem_fix(p,
-		    field_is(folder, "role", "admin")
-			    ? "If it is gone for good, give up what only it has"
-			    : "If it is gone for good, an admin can give up what only it has",
-		    "peerfs retire %s %s", output_quote(wording_member_word(member, members).text),
-		    output_quote(field_text(folder, "name")));
+	fix_offer(p,
+		  field_is(folder, "role", "admin")
+			  ? "If it is gone for good, give up what only it has"
+			  : "If it is gone for good, an admin can give up what only it has",
+		  FIX_RETIRE, wording_member_word(member, members).text,
+		  field_text(folder, "name"));
 	problem_mark_last_resort(p);
 }
 
@@ -435,7 +432,7 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	} else {
 		return;
 	}
-	problem_fix(p, "Switch it on. If it has a new address", "peerfs peers add HOST");
+	fix_offer(p, "Switch it on. If it has a new address", FIX_ADD_ADDRESS);
 	offer_retirement(p, folder, member, members);
 }
 
@@ -451,10 +448,9 @@ static void check_own_space(json_t *problems, const json_t *folder)
 				"this keeper has stopped copying for lack of space");
 
 	disk_pool_offer_fix(p, field_text(folder, "store"));
-	problem_fix(p, "Free some space. To see what the store holds, run",
-		    "peerfs status --verbose %s", output_quote(field_text(folder, "name")));
-	problem_fix(p, "To use a larger disk, run", "peerfs store move %s DIR",
-		    output_quote(field_text(folder, "name")));
+	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE,
+		  field_text(folder, "name"));
+	fix_offer(p, "To use a larger disk, run", FIX_MOVE_STORE, field_text(folder, "name"));
 }
 
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
@@ -469,10 +465,10 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,
 				"%s is the only admin, and there is no recovery key", admin);
 
-	problem_fix(p,
-		    field_is(folder, "role", "admin") ? "Add a second admin, or run"
-						      : "Add a second admin, or run there",
-		    "peerfs recovery --print %s", output_quote(field_text(folder, "name")));
+	fix_offer(p,
+		  field_is(folder, "role", "admin") ? "Add a second admin, or run"
+						    : "Add a second admin, or run there",
+		  FIX_RECOVERY, field_text(folder, "name"));
 }
 
 static void check_outdated_databases(json_t *problems, const json_t *facts)
@@ -513,8 +509,7 @@ static void check_census(json_t *problems, const json_t *folder)
 	problem_group(p, "the copies are being counted");
 	if (field_flag(safety, "counted"))
 		problem_explain(p, "The other figures are from the previous count.");
-	problem_fix(p, "To check every file now", "peerfs du %s",
-		    output_quote(field_text(folder, "name")));
+	fix_offer(p, "To check every file now", FIX_COUNT, field_text(folder, "name"));
 }
 
 void safety_check_folder(json_t *problems, const json_t *folder, const json_t *members)

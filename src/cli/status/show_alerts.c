@@ -2,6 +2,7 @@
 /* show_alerts.c - print alerts and the outcome of a decision: see show_alerts.h */
 #include "cli/status/show_alerts.h"
 #include "base/format.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -50,10 +51,12 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 		p, "It began at %s. %s can undo it until the history expires.",
 		wording_time(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
 		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
-	problem_fix(p, has_several ? "To keep all changes of that device" : "To keep it",
-		    "peerfs accept %s %s", output_quote(word), output_quote(name));
-	problem_fix(p, "To undo it", "peerfs reject %s %s%s%s", output_quote(word),
-		    output_quote(name), needs_time ? " --at " : "", needs_time ? time.text : "");
+	fix_offer(p, has_several ? "To keep all changes of that device" : "To keep it", FIX_ACCEPT,
+		  word, name);
+	if (needs_time)
+		fix_offer(p, "To undo it", FIX_REJECT_AT, word, name, time.text);
+	else
+		fix_offer(p, "To undo it", FIX_REJECT, word, name);
 }
 
 void show_alerts_latest(json_t *problems, const json_t *alert, const json_t *folder,

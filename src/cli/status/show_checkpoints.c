@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_checkpoints.c - see show_checkpoints.h */
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -24,13 +25,12 @@ static void add_loading(json_t *problems, const json_t *checkpoints, const char 
 
 	problem_explain(p, "Until it has finished, files are missing or out of date here.");
 	if (field_is(checkpoints, "activity", "idle"))
-		problem_fix(
-			p,
-			"If this lasts, connect the other members, or retire those that will not "
-			"return. If all are connected, retire this device and invite it again. "
-			"To list the members, run",
-			"peerfs peers %s", output_quote(folder));
-	problem_fix(p, "To wait for that, run", "peerfs wait --pulled %s", output_quote(folder));
+		fix_offer(p,
+			  "If this lasts, connect the other members, or retire those that will not "
+			  "return. If all are connected, retire this device and invite it again. "
+			  "To list the members, run",
+			  FIX_DEVICES_OF, folder);
+	fix_offer(p, "To wait for that, run", FIX_WAIT_LOADED, folder);
 }
 
 static void add_mismatch(json_t *problems, const json_t *member, const char *folder)
@@ -44,7 +44,7 @@ static void add_mismatch(json_t *problems, const json_t *member, const char *fol
 			"is not used, so no changes are lost, but the log of changes grows.");
 	problem_fix(p, "Stop the daemon on each of the two, and run there", "peerfs fsck %s",
 		    output_quote(folder));
-	problem_fix(p, "To try again, run on an admin", "peerfs gc %s", output_quote(folder));
+	fix_offer(p, "To try again, run on an admin", FIX_COLLECT_ON_ADMIN, folder);
 }
 
 static void add_wait_for_members(json_t *problems, const char *folder)
@@ -55,7 +55,7 @@ static void add_wait_for_members(json_t *problems, const char *folder)
 
 	problem_explain(p, "A member confirms them when it is connected, and has closed the files "
 			   "that it was writing when they arrived.");
-	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
 static void add_wait_for_history(json_t *problems, const char *folder)
@@ -65,7 +65,7 @@ static void add_wait_for_history(json_t *problems, const char *folder)
 
 	problem_explain(p, "This device keeps old contents meanwhile, because that history may "
 			   "need them.");
-	problem_fix(p, "To see who is absent, run", "peerfs peers %s", output_quote(folder));
+	fix_offer(p, "To see who is absent, run", FIX_DEVICES_OF, folder);
 	problem_fix(p, "If a member is gone for good, an admin can give up what only it has",
 		    "peerfs retire DEVICE %s", output_quote(folder));
 	problem_mark_last_resort(p);

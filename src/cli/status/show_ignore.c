@@ -3,6 +3,7 @@
 #include "cli/status/show_ignore.h"
 #include "base/format.h"
 #include "base/wr.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
 #include "os/paths.h"
@@ -29,7 +30,7 @@ static void offer_apply(json_t *problem, const char *label, const json_t *folder
 
 	(void)snprintf(path, sizeof(path), "%s%s%s", field_text(folder, "mount"),
 		       entry[0] ? "/" : "", entry);
-	problem_fix(problem, label, "peerfs ignore apply %s", output_quote(path));
+	fix_offer(problem, label, FIX_APPLY_RULES, path);
 }
 
 /* Name the whole folder only if the command would do nothing else than the label says. */
@@ -79,8 +80,7 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 		problem_explain(
 			p,
 			"Such a rule only keeps new files on this device, without a second copy.");
-		problem_fix(p, "To save space instead, remove the rule and run",
-			    "peerfs evict PATH");
+		fix_offer(p, "To save space instead, remove the rule and run", FIX_EVICT);
 	}
 	if (!g->label || field_is(folder, "role", "reader"))
 		problem_make_note(p);
@@ -120,5 +120,5 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 		return;
 	p = problem_add(problems, PROBLEM_IGNORE_UNCHECKED,
 			"not all entries have been compared with the ignore rules yet");
-	problem_fix(p, "To do that now", "peerfs ignore apply --dry-run %s", output_quote(mount));
+	fix_offer(p, "To do that now", FIX_CHECK_RULES, mount);
 }

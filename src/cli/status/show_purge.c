@@ -4,6 +4,7 @@
 #include "base/ids.h"
 #include "cli/client/client.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -122,9 +123,9 @@ static void advise_retention(json_t *problem, const json_t *plan)
 	if (!json_is_false(json_object_get(plan, "keeps_history")))
 		return;
 	(void)snprintf(key, sizeof(key), "folder.%s.keep_versions", field_text(plan, "folder"));
-	problem_fix(problem,
-		    "keep_versions is 0 here. Raise it until the purge is done. First run here",
-		    "peerfs config set %s 1d", output_quote(key));
+	fix_offer(problem,
+		  "keep_versions is 0 here. Raise it until the purge is done. First run here",
+		  FIX_KEEP_VERSIONS, key);
 }
 
 static void add_older_member(json_t *problems, const json_t *plan, const json_t *member)
@@ -149,11 +150,15 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 			days ? " If it is named again, use --older-than 0." : "",
 			field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
 	advise_retention(p, plan);
-	problem_fix(p,
-		    field_flag(member, "self") ? "To drop them, run here"
-					       : "To drop them, run on that device",
-		    "peerfs gc %s --older-than %" PRIu64 "%s",
-		    output_quote(field_text(plan, "folder")), days, days ? "d" : "");
+	char age[24];
+
+	(void)snprintf(age, sizeof(age), "%" PRIu64 "%s", days, days ? "d" : "");
+	if (field_flag(member, "self"))
+		fix_offer(p, "To drop them, run here", FIX_ERASE_HISTORY,
+			  field_text(plan, "folder"), age);
+	else
+		problem_fix(p, "To drop them, run on that device", "peerfs gc %s --older-than %s",
+			    output_quote(field_text(plan, "folder")), age);
 }
 
 void show_purge_add_older_history(json_t *problems, const json_t *plan)
@@ -379,9 +384,8 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 			"through a helper, each must connect several times. "
 			"If you retire it instead, the purge finishes without it, and nothing is "
 			"erased on that device.");
-	problem_fix(p, "If it is gone for good, an admin can give up what only it has",
-		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
-		    output_quote(folder));
+	fix_offer(p, "If it is gone for good, an admin can give up what only it has", FIX_RETIRE,
+		  wording_member_word(member, NULL).text, folder);
 	problem_mark_last_resort(p);
 }
 
@@ -396,10 +400,10 @@ static void add_blocker(json_t *problems, const json_t *member, const char *fold
 				    wording_member(member)),
 			"Upgrade peerfs on that device, then run there", "peerfs daemon restart");
 	else if (field_is(member, "why", "mismatch"))
-		problem_fix(problem_add(problems, PROBLEM_PURGE,
-					"a purge waits for %s, which has rejected the checkpoint",
-					wording_member(member)),
-			    "Run", "peerfs status %s", output_quote(folder));
+		fix_offer(problem_add(problems, PROBLEM_PURGE,
+				      "a purge waits for %s, which has rejected the checkpoint",
+				      wording_member(member)),
+			  "Run", FIX_STATUS, folder);
 	else if (field_flag(member, "delays_purge"))
 		problem_fix(problem_add(problems, PROBLEM_PURGE,
 					"a purge waits for %s, a keeper that delays large purges "
@@ -419,17 +423,17 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 
 	json_array_foreach(blockers, i, member) add_blocker(problems, member, folder);
 	if (!field_flag(checkpoints, "enabled") && !json_array_size(blockers))
-		problem_fix(problem_add(problems, PROBLEM_PURGE,
-					"a purge waits while the folder is in compatible mode"),
-			    "Run", "peerfs compatible %s no", output_quote(folder));
+		fix_offer(problem_add(problems, PROBLEM_PURGE,
+				      "a purge waits while the folder is in compatible mode"),
+			  "Run", FIX_END_COMPATIBLE, folder);
 	if (field_is(checkpoints, "activity", "delays_purge"))
-		problem_fix(problem_add(problems, PROBLEM_PURGE,
-					"a purge waits behind a large one that this device delays"),
-			    "Run", "peerfs status %s", output_quote(folder));
+		fix_offer(problem_add(problems, PROBLEM_PURGE,
+				      "a purge waits behind a large one that this device delays"),
+			  "Run", FIX_STATUS, folder);
 	if (field_is(checkpoints, "activity", "awaits_decision"))
-		problem_fix(problem_add(problems, PROBLEM_PURGE,
-					"a purge waits for a decision about a mass change"),
-			    "Run", "peerfs status %s", output_quote(folder));
+		fix_offer(problem_add(problems, PROBLEM_PURGE,
+				      "a purge waits for a decision about a mass change"),
+			  "Run", FIX_STATUS, folder);
 }
 
 static void add_delayed(json_t *problems, const json_t *delayed, const json_t *folder)
@@ -446,10 +450,9 @@ static void add_delayed(json_t *problems, const json_t *delayed, const json_t *f
 			"This keeper delays the purge until %s. Until then, peerfs restore can "
 			"bring the files back.",
 			wording_time(field_number(delayed, "until_ms")).text);
-	problem_fix(p, "To cancel the purge and remove that device, an admin can run",
-		    "peerfs revoke %s %s", output_quote(word.text), output_quote(name));
-	problem_fix(p, "To erase that history for good now, run", "peerfs purge %s --allow",
-		    output_quote(name));
+	fix_offer(p, "To cancel the purge and remove that device, an admin can run", FIX_REVOKE,
+		  word.text, name);
+	fix_offer(p, "To erase that history for good now, run", FIX_ALLOW_PURGE, name);
 }
 
 static void add_leftover(json_t *problems, const char *object, const char *folder)
@@ -473,7 +476,7 @@ static void add_awaited(json_t *problems, const char *path, const char *folder)
 	problem_explain(p, "The file may reuse contents of the purged files. The purge continues "
 			   "when a member that has that part connects. If no member can read the "
 			   "file, remove it and purge it too.");
-	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
 static void add_awaited_history(json_t *problems, const char *path, const char *folder)
@@ -486,7 +489,7 @@ static void add_awaited_history(json_t *problems, const char *path, const char *
 		p, "That version may reuse contents of the purged files. The purge continues "
 		   "when all members have connected. If they meet only through a helper, purge "
 		   "that path too, which gives up its history.");
-	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
 static void add_duplicate(json_t *problems, const char *path)
@@ -524,10 +527,10 @@ void show_purge_advise_on_edit(json_t *problem, const char *path, bool is_remove
 		"Connect a device that has the file, or invite it again if it has left. Until "
 		"then, the edit is only on this device, and it can keep old versions from "
 		"being freed or purged.");
-	problem_fix(problem,
-		    is_removed ? "To give up the edit, run"
-			       : "To give up the file, remove it and run",
-		    "peerfs gc %s --discard-edit %s", output_quote(folder), output_quote(path));
+	fix_offer(problem,
+		  is_removed ? "To give up the edit, run"
+			     : "To give up the file, remove it and run",
+		  FIX_DISCARD_EDIT, folder, path);
 }
 
 static void add_edit(json_t *problems, const json_t *file, const char *folder)
@@ -561,7 +564,7 @@ static void explain_ignored(json_t *problem, const json_t *purge, const char *fo
 {
 	problem_explain(problem, "Lock files and swap files can hold the purged contents.");
 	if (field_is(purge, "error", "the folder is not mounted"))
-		problem_fix(problem, "Run", "peerfs mount %s", output_quote(folder));
+		fix_offer(problem, "Run", FIX_MOUNT, folder);
 }
 
 /* Add the reason why this device cannot finish, if it has one. */
@@ -577,8 +580,7 @@ static void add_own_obstacle(json_t *problems, const json_t *purge, const char *
 	else
 		return;
 	if (field_is(purge, "step", "bucket")) {
-		problem_fix(p, "It is retried. For details, run", "peerfs bucket status %s",
-			    output_quote(folder));
+		fix_offer(p, "It is retried. For details, run", FIX_BUCKET_STATUS, folder);
 	} else if (field_is(purge, "step", "recent_writes")) {
 		problem_explain(p, "Its writes are stored together with the purged contents. The "
 				   "purge continues when the program closes the file.");
@@ -588,8 +590,7 @@ static void add_own_obstacle(json_t *problems, const json_t *purge, const char *
 		problem_explain(p, "This device lacks a part of the history or of a large file, so "
 				   "it cannot tell which contents are still in use. The purge "
 				   "continues when a member that has that part connects.");
-		problem_fix(p, "To see who is connected, run", "peerfs peers %s",
-			    output_quote(folder));
+		fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 	}
 }
 
@@ -674,8 +675,7 @@ static void add_revived(json_t *problems, const json_t *file, const char *mount)
 	if (mount[0] && path) {
 		problem_fix(p, "To erase it, run", "rm %s && peerfs purge %s", output_quote(path),
 			    output_quote(path));
-		problem_fix(p, "To keep it, run", "peerfs resolve %s --keep both",
-			    output_quote(path));
+		fix_offer(p, "To keep it, run", FIX_KEEP_BOTH, path);
 	}
 	free(path);
 }

@@ -2,6 +2,7 @@
 /* show_space.c - text about the space in a store, for status, du and gc */
 #include "cli/status/show_space.h"
 #include "cli/status/disk_pool.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/wording.h"
@@ -94,11 +95,10 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 			       "Connect it. If it and the files that only it has are gone for "
 			       "good, run on %s",
 			       admin);
-	problem_fix(p, label, "peerfs retire %s %s",
-		    output_quote(field_flag(member, "ambiguous")
-					 ? field_text(member, "device")
-					 : wording_member_word(member, NULL).text),
-		    output_quote(folder));
+	fix_offer(p, label, FIX_RETIRE,
+		  field_flag(member, "ambiguous") ? field_text(member, "device")
+						  : wording_member_word(member, NULL).text,
+		  folder);
 	problem_mark_last_resort(p);
 }
 
@@ -149,7 +149,7 @@ void show_space_offer_gc(json_t *problem, const json_t *space, const char *folde
 			"To erase removed files and old versions for good, connect %s first, "
 			"then run",
 			wording_member(blocker));
-	problem_fix(problem, label, "peerfs gc %s --older-than 0", output_quote(folder));
+	fix_offer(problem, label, FIX_ERASE_HISTORY, folder, "0");
 }
 
 bool show_space_history_matters(const json_t *space, uint64_t cache_size)
@@ -172,7 +172,7 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 	}
 	problem_explain(problem, "Pinned and kept files, and files with too few keepers, cannot be "
 				 "evicted.");
-	problem_fix(problem, "To see what must stay", "peerfs du %s", output_quote(folder));
+	fix_offer(problem, "To see what must stay", FIX_COUNT, folder);
 }
 
 void show_space_offer_move(json_t *problem, const json_t *folder)
@@ -182,8 +182,7 @@ void show_space_offer_move(json_t *problem, const json_t *folder)
 	disk_pool_offer_fix(problem, field_text(folder, "store"));
 	(void)snprintf(label, sizeof(label), "To move %s to a larger disk, run",
 		       field_text(folder, "store"));
-	problem_fix(problem, label, "peerfs store move %s DIR",
-		    output_quote(field_text(folder, "name")));
+	fix_offer(problem, label, FIX_MOVE_STORE, field_text(folder, "name"));
 }
 
 static void report_full_helper(json_t *problems, const json_t *folder, bool by_size)
@@ -198,11 +197,10 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 			p, "It holds its contents until a keeper of the whole folder has them, and "
 			   "while any of their changes are quarantined. A writer or an admin can "
 			   "accept or reject those.");
-	problem_fix(p,
-		    by_size ? "Raise total_cache_size if that is set, or run"
-			    : "Free some space, or run",
-		    "peerfs config set folder.%s.%s SIZE", field_text(folder, "name"),
-		    by_size ? "cache_size" : "keep_free");
+	fix_offer(p,
+		  by_size ? "Raise total_cache_size if that is set, or run"
+			  : "Free some space, or run",
+		  by_size ? FIX_CACHE_SIZE : FIX_KEEP_FREE, field_text(folder, "name"));
 	if (!by_size)
 		show_space_offer_move(p, folder);
 }
@@ -243,7 +241,7 @@ static void check_streaming(json_t *problems, const json_t *folder)
 	problem_explain(p, "%s They cannot be read offline.",
 			by_size ? "Contents that cannot be evicted fill cache_size."
 				: "The disk has no free space beyond keep_free.");
-	problem_fix(p, "To see what takes the space", "peerfs du %s", output_quote(name));
+	fix_offer(p, "To see what takes the space", FIX_COUNT, name);
 	if (!by_size)
 		show_space_offer_move(p, folder);
 }
@@ -282,8 +280,8 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 	offer_whole_state(p, hold, folder);
 	if (!field_flag(hold, "overdue"))
 		return;
-	problem_fix(p, "To erase the old versions for good, run", "peerfs gc %s --force",
-		    output_quote(field_text(folder, "name")));
+	fix_offer(p, "To erase the old versions for good, run", FIX_ERASE_UNDELIVERED,
+		  field_text(folder, "name"));
 	problem_mark_last_resort(p);
 }
 

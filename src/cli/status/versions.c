@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* versions.c - the problems of a folder whose devices run different versions of peerfs */
 #include "cli/status/versions.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "codec/wire.h"
@@ -8,10 +9,11 @@
 
 static void offer_upgrade(json_t *problem, bool here)
 {
-	problem_fix(problem,
-		    here ? "Upgrade peerfs on this device, then run"
-			 : "Upgrade peerfs on that device, then run there",
-		    "peerfs daemon restart");
+	if (here)
+		fix_offer(problem, "Upgrade peerfs on this device, then run", FIX_RESTART);
+	else
+		problem_fix(problem, "Upgrade peerfs on that device, then run there",
+			    "peerfs daemon restart");
 }
 
 static json_t *add_outdated(json_t *problems, enum problem_kind kind, const json_t *member)
@@ -51,13 +53,14 @@ static void check_cut_off(json_t *problems, const json_t *folder)
 		if (!field_flag(member, "cut_off"))
 			continue;
 		json_t *p = add_outdated(problems, PROBLEM_CUT_OFF, member);
+		char id[17];
 
 		problem_explain(p,
 				"The member list has become too long for that version, so it may "
 				"miss changes and revocations.");
-		problem_fix(p, "If it is no longer used, an admin can run",
-			    "peerfs revoke %.16s %s", field_text(member, "device"),
-			    output_quote(field_text(folder, "name")));
+		(void)snprintf(id, sizeof(id), "%.16s", field_text(member, "device"));
+		fix_offer(p, "If it is no longer used, an admin can run", FIX_REVOKE, id,
+			  field_text(folder, "name"));
 	}
 }
 
@@ -99,8 +102,8 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 		return;
 	p = problem_add(problems, PROBLEM_COMPATIBLE,
 			"the folder is in compatible mode: it starts no newer merge rules");
-	problem_fix(p, "When no device with an older version needs to join, an admin can run",
-		    "peerfs compatible %s no", output_quote(field_text(folder, "name")));
+	fix_offer(p, "When no device with an older version needs to join, an admin can run",
+		  FIX_END_COMPATIBLE, field_text(folder, "name"));
 }
 
 void versions_check_protocols(json_t *problems, const json_t *members)
