@@ -23,12 +23,16 @@ WEB_FILES = \
 	data/web/map.js \
 	data/web/overview.js \
 	data/web/paths.js \
+	data/web/picker.js \
 	data/web/preview.js \
+	data/web/problems.js \
+	data/web/questions.js \
 	data/web/rates.js \
 	data/web/recent.js \
 	data/web/residency.js \
 	data/web/route.js \
 	data/web/selection.js \
+	data/web/settings.js \
 	data/web/setup.js \
 	data/web/share.js \
 	data/web/space.js \

@@ -32,6 +32,8 @@ async function post(path, parameters) {
 // Run an operation. The answer has "error" if it failed, and "unreachable" during an outage.
 export const call = (name, parameters = {}) => post(`api/${name}`, parameters);
 
+export const needsLogin = (answer) => answer?.error === "not logged in";
+
 // Exchange a password or a code for the token. Return the error, if any.
 export async function logIn(secret) {
   const { token, error } = await post("login", secret);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The members of a folder: their map, their roles, and revoking them.
 
-import { act, confirmAct } from "./actions.js";
+import { act } from "./actions.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, capital, count } from "./format.js";
 import { openInvite } from "./invite.js";
 import { connectionOf, deviceMap, lastSeenOf } from "./map.js";
 import { hex } from "./paths.js";
+import { runJob } from "./questions.js";
 import { badge, button, forScreenReaders, muted, name, table } from "./widgets.js";
 
 const SHORT_ID = 16;
@@ -23,15 +24,7 @@ const COLUMNS = [
 
 const target = (member) => ({ device: hex(member.device), folder: hex(member.folder) });
 
-function revoke(member) {
-  confirmAct({
-    label: ["Revoke ", name(member.name)],
-    effect: "A revoked device keeps the files that it has, but can neither read nor make later " +
-      "changes. It needs a new invitation to come back.",
-    verb: "Revoke",
-    dangerous: true,
-  }, "revoke", target(member));
-}
+const revoke = (member) => runJob("Revoke a device", "revoke", target(member));
 
 function chooseRole(member) {
   const title = ["Change the role of ", name(member.name)];

@@ -10,7 +10,7 @@ import { button } from "./widgets.js";
 const dialog = document.getElementById("dialog");
 const overlay = document.getElementById("overlay");
 const messages = document.getElementById("messages");
-let current, overlaid;
+let current, overlaid, focused;
 
 // Show a dialog. body() returns its contents, and is called again whenever the page is drawn.
 export function openDialog(title, body, style = "") {
@@ -52,9 +52,15 @@ export function drawDialog() {
       el("h2", { id: "dialog-title" }, current.title),
       button("×", closeDialog, { class: "plain", "aria-label": "Close" })),
     current.body());
+  const wanted = dialog.querySelector("[data-focus]"); // it gets the focus when it appears
+  if (wanted !== focused) wanted?.focus();
+  focused = wanted;
 }
 
 dialog.addEventListener("close", () => {
-  if (!dialog.open) dialog.replaceChildren(); // this stops audio and video
+  if (!dialog.open) {
+    dialog.replaceChildren(); // this stops audio and video
+    current = undefined; // it may hold a recovery key
+  }
   redraw();
 });

@@ -18,7 +18,7 @@ import { newDirectoryButton } from "./tidy.js";
 import { uploadButton, uploadDropped } from "./upload.js";
 import { drawViewer, openViewer, PAGE } from "./viewer.js";
 import {
-  badge, button, empty, failure, fixes, forScreenReaders, icon, iconButton, loading, muted, name, table,
+  badge, button, empty, failure, forScreenReaders, icon, iconButton, loading, muted, name, table,
 } from "./widgets.js";
 
 const JUMPS_MAX = 100; // pages in each direction that the pager offers
@@ -194,7 +194,7 @@ function searchResults(context, root) {
 export function notMounted(folder) {
   const advice = folder.problems.find((problem) => ["not_mounted", "no_mount_point"].includes(problem.id));
   return el("div", { class: "card" }, advice
-    ? empty("dir", "This folder is not mounted", fixes(advice.fixes))
+    ? empty("dir", "This folder is not mounted", el("a", { class: "button", href: link("overview") }, "Go to the overview"))
     : empty("helper", "A helper cannot read the files that it stores"));
 }
 

@@ -6,13 +6,12 @@ import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { el, svg } from "./dom.js";
 import { hex } from "./paths.js";
-import { openPairing } from "./setup.js";
+import { runJob } from "./questions.js";
 import { redraw } from "./store.js";
 import { button, copyable, failure, muted, problem } from "./widgets.js";
 
 const QUIET_ZONE = 4; // modules
 const ROLES = {
-  admin: "for your own computers: it can take over if this one is lost (by code only)",
   writer: "reads and changes files",
   reader: "only reads files",
   helper: "stores and relays encrypted data, and cannot read it",
@@ -48,6 +47,9 @@ export function openInvite(folder) {
     result = await call("invite", { folder: hex(folder.name), role: hex(role) });
     redraw();
   }
+  // Without a role, the command asks whether the device is the user's own.
+  const pair = () => runJob(`Invite a device to ${folder.name}`, "pair",
+    { folder: hex(folder.name), role: role === "writer" ? "" : hex(role) });
   const choice = ([value, meaning]) => el("label", { class: "choice" },
     el("input", { type: "radio", name: "role", checked: value === role, onchange: () => { role = value; } }),
     el("span", {}, el("strong", {}, value), " ", muted(meaning)));
@@ -60,7 +62,7 @@ export function openInvite(folder) {
       el("p", {}, muted("A code works on this network. An invitation is longer, and can be sent in a message.")),
       el("div", { class: "buttons end" },
         button("Create invitation", create),
-        button("Show a code", () => openPairing(folder, role), { class: "primary" })),
+        button("Show a code", pair, { class: "primary" })),
     ];
   });
 }

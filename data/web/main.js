@@ -2,7 +2,7 @@
 // Navigation, and drawing the current view.
 
 import { clearNotice } from "./actions.js";
-import { logOut, takeToken } from "./api.js";
+import { logOut, needsLogin, takeToken } from "./api.js";
 import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { number } from "./format.js";
@@ -34,8 +34,6 @@ function latestOverview() {
 }
 
 const undecided = (folder) => (folder.conflicts ?? 0) + folder.decisions.length;
-
-const needsLogin = (overview) => overview?.error === "not logged in";
 
 function navigation(overview, route) {
   if (location.protocol === "https:") {
@@ -100,7 +98,7 @@ function draw() {
   drawDialog();
   patch(document.getElementById("outage"), outage() && failure(`this page may be out of date: ${outage()}`));
   restoreScroll();
-  if (focused && !focused.isConnected) {
+  if (focused && !focused.isConnected && document.activeElement === document.body) {
     (document.querySelector("dialog[open] button") ?? main).focus({ preventScroll: true });
   }
 }

@@ -5,18 +5,26 @@ import { act, confirmAct } from "./actions.js";
 import { el } from "./dom.js";
 import { bytes, capital, number } from "./format.js";
 import { hex } from "./paths.js";
+import { problemList } from "./problems.js";
 import { ratesPanel } from "./rates.js";
-import { link } from "./route.js";
 import { spacePanel } from "./space.js";
-import { button, empty, fixes, icon, muted, name, problem } from "./widgets.js";
+import { button, empty, icon, muted, name, problem } from "./widgets.js";
 
-// The problems that can be fixed in this page.
-const DECIDED_HERE = {
-  conflicts: "Show the conflicts",
-  mass_change: "Decide",
-  large_change: "Decide",
-  many_deleted: "Decide",
-  quarantine: "Decide",
+// The tone and the words for a folder's "copies_verdict". Without a remark, the keepers are named.
+const COPIES = {
+  unknown: ["note", "Checking…", ""],
+  not_safe: ["warning", "Not safe", "some of it is not known to be on a keeper"],
+  unconfirmed: ["warning", "Not confirmed lately", "a keeper is away"],
+  kept_here: ["note", "Kept here", "no other device keeps everything"],
+  few_keepers: ["warning", "Too few keepers"],
+  one_keeper: ["note", "One full copy"],
+  safe: ["good", "Safe"],
+};
+const JOBS = {
+  asking: ["warning", "waiting for your answer", "Continue"],
+  running: ["note", "working…", "Show"],
+  done: ["good", "finished", "Show"],
+  failed: ["error", "did not finish", "Show"],
 };
 
 function verdict(folder) {
@@ -25,16 +33,12 @@ function verdict(folder) {
   return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
 }
 
-function problems(list) {
-  const fixesOf = (i) => JSON.stringify(list[i]?.fixes);
-  // As in "peerfs status", fixes that several problems share follow the last of them.
-  const controls = ({ id, folders, fixes: commands }, i) => el("div", { class: "fixes" },
-    folders.length > 1 && muted(`Folders: ${folders.join(", ")}`),
-    DECIDED_HERE[id] &&
-      el("a", { class: "button small", href: link("conflicts", { folder: folders[0] }) }, DECIDED_HERE[id]),
-    fixesOf(i) !== fixesOf(i + 1) && fixes(commands));
-  return list.length > 0 &&
-    el("ul", { class: "problems" }, list.map((one, i) => problem(one, controls(one, i))));
+// Show a command whose dialog was closed, or is in another tab.
+function pendingJob({ job, title, state }) {
+  const [severity, text, label] = JOBS[state];
+  const open = async () => (await import("./questions.js")).openJob(title, { job });
+  return problem({ severity, text: `${title}: ${text}` },
+    el("div", { class: "fixes" }, button(label, open, { class: "small", "data-key": job })));
 }
 
 const fact = (label, value, remark) =>
@@ -45,20 +49,12 @@ function filesFact({ role, files, size, local }) {
   return fact("Files", number(files), size ? `${bytes(size)}; ${bytes(local)} here` : "");
 }
 
-function safetyFact({ role, checking, safety, files, keeps, other_members: others, problems: list }) {
-  const has = (...ids) => list.some(({ id, lapsed }) => !lapsed && ids.includes(id));
-  const say = (tone, text, remark) => fact("Your data", el("span", { class: tone }, text), remark);
+function safetyFact({ role, files, keeps, other_members: others, copies_verdict: copies }) {
   if (role === "helper" || role === "none" || !files) return undefined;
-  if (checking || !safety) return say("note", "Checking…", "");
-  if (has("this_device_only", "no_keeper", "no_holder")) {
-    return say("warning", "Not safe", "some of it is not known to be on a keeper");
-  }
-  if (list.some(({ lapsed }) => lapsed)) return say("warning", "Not confirmed lately", "a keeper is away");
-  if (!safety.copies) return say("note", "Kept here", "no other device keeps everything");
+  const [tone, text, remark] = COPIES[copies];
   const names = others.filter((member) => member.keeper && !member.silent).map((member) => member.name);
   const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
-  if (has("few_keepers")) return say("warning", "Too few keepers", keepers);
-  return safety.safe ? say("good", "Safe", keepers) : say("note", "One full copy", keepers);
+  return fact("Your data", el("span", { class: tone }, text), remark ?? keepers);
 }
 
 function devicesFact({ other_members: others }) {
@@ -73,9 +69,10 @@ const heading = (folder) =>
     el("div", {}, el("h2", {}, folder.name), el("p", { class: "muted" }, name(folder.mount))),
     verdict(folder));
 
-function settings({ name: title, paused, keeps, mount, mount_hex: path, role }) {
+function settings(folder) {
+  const { name: title, paused, keeps, mount, mount_hex: path, role } = folder;
   const verb = paused ? "Resume" : "Pause";
-  const keep = () => act(`Keep all of ${title} here`, "keep", { path, what: hex("all") });
+  const keep = async () => (await import("./questions.js")).runJob(`Keep all of ${title} here`, "keep", { path, what: hex("all") });
   const onDemand = () => confirmAct({
     label: `Store ${title} on demand`,
     effect: "This device stops being a keeper, so the folder has one full copy less.",
@@ -85,13 +82,14 @@ function settings({ name: title, paused, keeps, mount, mount_hex: path, role }) 
   return el("div", { class: "buttons" },
     button(verb, () => act(`${verb} ${title}`, verb.toLowerCase(), { folder: hex(title) }), { class: "small" }),
     Boolean(mount) && role !== "reader" &&
-      button(keeps ? "Store on demand" : "Keep everything here", keeps ? onDemand : keep, { class: "small" }));
+      button(keeps ? "Store on demand" : "Keep everything here", keeps ? onDemand : keep, { class: "small" }),
+    button("Settings", async () => (await import("./settings.js")).openSettings(folder), { class: "small" }));
 }
 
-const folderCard = (folder, digest, isOpen) =>
+const folderCard = (folder, overview, isOpen) =>
   el("article", { class: "card folder", "data-key": folder.name },
     heading(folder),
-    problems(digest.filter(({ folders }) => folders.length === 1 && folders[0] === folder.name)),
+    problemList(overview, overview.digest.filter(({ folders }) => folders.length === 1 && folders[0] === folder.name), folder.name),
     isOpen && [
       el("dl", { class: "facts" }, safetyFact(folder), filesFact(folder), devicesFact(folder)),
       el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
@@ -102,15 +100,18 @@ const addFolder = (home) => el("div", { class: "buttons" },
   button("Create a folder", async () => (await import("./setup.js")).openCreate(home)),
   button("Join a folder", async () => (await import("./setup.js")).openJoin(home)));
 
-export function overviewView({ overview: { folders, digest, home, unopened = [] } }) {
+export function overviewView({ overview }) {
+  const { folders, digest, home, jobs, unopened = [] } = overview;
+  const pending = el("ul", { class: "problems jobs" }, jobs.map(pendingJob));
   if (!folders.length && !unopened.length) {
-    return el("div", { class: "card" }, empty("dir", "No folders yet", addFolder(home)));
+    return [pending, el("div", { class: "card" }, empty("dir", "No folders yet", addFolder(home)))];
   }
-  const shared = problems(digest.filter((message) => message.folders.length > 1));
+  const shared = [...digest.filter((message) => message.folders.length > 1), ...overview.device_problems];
   return [
-    shared && el("div", { class: "card" }, shared),
-    unopened.map((folder) => folderCard(folder, digest, false)),
-    folders.map((folder) => folderCard(folder, digest, true)),
+    pending,
+    shared.length > 0 && el("div", { class: "card", "data-key": "shared" }, problemList(overview, shared, "")),
+    unopened.map((folder) => folderCard(folder, overview, false)),
+    folders.map((folder) => folderCard(folder, overview, true)),
     addFolder(home),
   ];
 }

@@ -13,6 +13,9 @@ const KINDS = {
 export const hex = (text) =>
   [...new TextEncoder().encode(text)].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
+export const unhex = (digits) =>
+  new TextDecoder().decode(Uint8Array.from(digits.match(/../g) ?? [], (byte) => parseInt(byte, 16)));
+
 // Return the path in an object from the server, whose key is "path", "name" or "mount".
 export const pathOf = (object, key) => ({ text: object[key], hex: object[`${key}_hex`] });
 
@@ -42,8 +45,7 @@ export function stepsTo(path) {
 // Return the parent in hexadecimal, and the last name without escapes, for editing.
 export function splitPath(path) {
   const bytes = path.hex.match(/../g), slash = bytes.lastIndexOf(SLASH);
-  const last = Uint8Array.from(bytes.slice(slash + 1), (byte) => parseInt(byte, 16));
-  return [path.hex.slice(0, 2 * slash), new TextDecoder().decode(last)];
+  return [path.hex.slice(0, 2 * slash), unhex(path.hex.slice(2 * slash + 2))];
 }
 
 export const isHidden = (relative) => /(^|\/)\./.test(relative);

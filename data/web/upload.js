@@ -5,7 +5,7 @@
 // the user chooses Replace, the server keeps both and drops an identical copy, so a retry is safe.
 // Replace applies only to the contents that the question was about, which a stamp identifies.
 
-import { authorization, call, refusal } from "./api.js";
+import { authorization, call, needsLogin, refusal } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { bytes, count, number } from "./format.js";
@@ -78,7 +78,7 @@ async function run(own) {
   for (let item; own === batch && (item = itemsIn("queued")[0]);) {
     const { state, error, exit, unreachable } = await attempt(item, own);
     own.sent = 0;
-    own.obstacle = (unreachable || TRANSIENT_EXITS.includes(exit) || error === "not logged in") && error;
+    own.obstacle = (unreachable || TRANSIENT_EXITS.includes(exit) || needsLogin({ error })) && error;
     if (!own.obstacle) Object.assign(item, { state: error ? "failed" : state, error });
     draw();
     if (own.obstacle) await new Promise((resolve) => { setTimeout(resolve, RETRY_MS); });

@@ -75,9 +75,6 @@ export const problem = ({ severity, text, detail }, ...controls) =>
       detail && el("p", { class: "muted" }, detail),
       controls));
 
-export const fixes = (list) =>
-  list.map((fix) => el("p", { class: "fix" }, muted(`${fix.text}:`), copyable(fix.command)));
-
 // Make a table. A column is [heading, class]; a row is {key, cells}.
 export const table = (kind, columns, rows) =>
   el("table", { class: `list ${kind}` },

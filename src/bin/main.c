@@ -10,6 +10,7 @@
 #include "cli/dispatch.h"
 #include "cli/mounts/fstab.h"
 #include "cli/mounts/service.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -29,6 +30,12 @@ static enum exits run(int count, char **words)
 	}
 	if (count > 0 && fstab_is_source(words[0]))
 		return fstab_mount(count, words);
+	if (count > 0 && strcmp(words[0], DIALOG_OPTION) == 0) {
+		if (!dialog_open())
+			return client_fail(EXIT_USAGE, "only peerfs web can use " DIALOG_OPTION);
+		count--;
+		words++;
+	}
 	const enum exits x = dispatch_parse(count, words, &call);
 
 	if (call.command && strcmp(call.command->name, "claim") == 0)

@@ -17,6 +17,7 @@
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -86,7 +87,7 @@ static enum exits ask_about_device(const struct call *call, const char *verb, co
 
 	if (x)
 		return x;
-	(void)fprintf(stderr, "%s\n", effect);
+	confirm_explain(effect);
 	return confirm("%s \"%s\" in %s?", verb, call->args[0], scope) ? EXIT_DONE : cancelled();
 }
 
@@ -343,9 +344,11 @@ static enum exits run_leave(const struct call *call)
 
 	if (scope)
 		return scope;
-	if (command_flag(call, "keep-files"))
-		return leaving_keep_files(folder, force);
-	if (force && must_ask(call)) {
+	const bool keeps_files = command_flag(call, "keep-files");
+	/* On a terminal, --keep-files has never asked.  A button is easier to press by mistake. */
+	const bool asks = keeps_files ? dialog_is_open() : must_ask(call);
+
+	if (force && asks) {
 		const enum exits x = client_once(
 			true, "leave",
 			json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", true),
@@ -353,14 +356,18 @@ static enum exits run_leave(const struct call *call)
 
 		if (x)
 			return x;
-		(void)fputs(
-			"Leaving deletes the folder from this device. Files, changes and history\n"
-			"that no other device has, and ignored files, are lost for good.\n",
-			stderr);
+		confirm_explain(
+			keeps_files ? "The current files stay in a plain directory. Changes and "
+				      "history\n"
+				      "that no other device has are lost to the folder for good."
+				    : "Leaving deletes the folder from this device. Files, changes "
+				      "and history\n"
+				      "that no other device has, and ignored files, are lost for "
+				      "good.");
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
 	}
-	return leaving_leave(folder, force);
+	return keeps_files ? leaving_keep_files(folder, force) : leaving_leave(folder, force);
 }
 
 static enum exits run_peers_add(const struct call *call)

@@ -31,10 +31,9 @@ static enum setup_choice choice_of(const struct call *call)
 }
 
 /* Create the folder, and mount it on dir or adopt that. */
-static enum exits create_folder(const struct call *call, const char *dir,
+static enum exits create_folder(const struct call *call, const char *name, const char *dir,
 				struct adopt_start *adoption, bool *created)
 {
-	const char *name = call->args[0];
 	const char *method = command_flag(call, "compatible") ? "create_compatible" : "create";
 	static struct paths p; /* too large for the stack */
 	json_t *answer = NULL;
@@ -66,7 +65,7 @@ static enum exits create_folder(const struct call *call, const char *dir,
 
 static enum exits run_create(const struct call *call)
 {
-	const char *name = call->args[0], *arg = call->args[1];
+	const char *arg = call->args[1];
 	const bool adopt = command_flag(call, "adopt"), move = command_flag(call, "move");
 	static struct store_place store; /* too large for the stack */
 	struct adopt_start adoption = {0};
@@ -78,6 +77,11 @@ static enum exits run_create(const struct call *call)
 		return command_misuse(call->command, "--move needs --adopt");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
+	const char *name = setup_choose_name(call->args[0]);
+
+	if (!name)
+		return client_fail(EXIT_USAGE, "no folder was created. Choose a name of letters, "
+					       "digits, dots, dashes and underscores.");
 	if (adopt && adopt_start_resume(&(struct adopt_resume){.dir = arg,
 							       .folder = name,
 							       .move = move,
@@ -96,7 +100,7 @@ static enum exits run_create(const struct call *call)
 	x = store_place_choose(&store, name, adoption.has_files ? adoption.record.dir : dir,
 			       command_value(call, "store"));
 	if (!x)
-		x = create_folder(call, dir, &adoption, &created);
+		x = create_folder(call, name, dir, &adoption, &created);
 	if (!created)
 		store_place_undo(&store);
 	point_unmake(dir, made && !created);

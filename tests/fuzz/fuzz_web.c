@@ -39,7 +39,8 @@ static void check_arguments(const json_t *arguments)
 		       starts_with(word, "--keep=") || starts_with(word, "--role=") ||
 		       text_is_one_of(bytes_text(word),
 				      "--yes --print --revoke --json --merge --dry-run --keep "
-				      "--on-demand --adopt --file=-"));
+				      "--on-demand --adopt --file=- --checked --keep-files "
+				      "--force get set unset"));
 	}
 	assert(has_separator == (arguments != NULL));
 }

@@ -367,6 +367,27 @@ class Scenario(Observer):
             command.finish()
         self.do(nas, "leave web")
         laptop.run("leave", "web", "--force")
+        if self.since("0.5.0"):
+            self.page_settings(laptop)
+
+    def page_settings(self, laptop):
+        laptop.run("create", "own", "own")
+        self.query(self.page, "directories", path_hex=hexed(os.getcwd()))
+        rules = self.query(self.page, "rules_get", folder="own")
+        self.call(self.page, "rules_set", folder="own", text="*.o\n",
+                  fingerprint=rules["fingerprint"])
+        self.act("cache_set", folder="own", size="1G")
+        for name in "cache_get", "cache_unset", "recovery":
+            self.act(name, folder="own")
+        self.page.act("pause", folder="own")
+        button, = (one for one in self.page.call("overview")["buttons"]
+                   if one["label"] == "Resume syncing")
+        self.finish_job("fix", self.call(self.page, "fix", id=button["id"]))
+        job = self.call(self.page, "leave", folder=hexed("own"), questions=True, force=True)
+        eventually(lambda: "question" in self.page.call("job", **job), what="the question")
+        self.query(self.page, "job with a question", **job)
+        self.page.call("job", question=1, answer=True, **job)
+        self.finish_job("leave", job)
 
     def bucket(self, nas, _):
         write("mnt-nas/big", random.randbytes(300_000))

@@ -251,6 +251,15 @@ class Browser:
             return control.contains(hit) && !control.click();"""
         eventually(lambda: self.run(script, label), what=f"the control {label!r}")
 
+    def answer(self, question, label=None):
+        """Answer a command's question, by default as it proposes.  Return its text and default."""
+        self.wait_for(question, ".question .summary")
+        text, = self.texts(".question .summary")
+        default = "".join(self.texts(".question .primary"))
+        self.activate(label or default)
+        eventually(lambda: text not in self.texts(".question .summary"), what="the next step")
+        return text, default
+
     def swipe(self, distance):
         for kind, points in [("Start", [0]), ("Move", [distance]), ("End", [])]:
             self.devtools("Input.dispatchTouchEvent", type=f"touch{kind}",

@@ -292,12 +292,10 @@ static void ask_dir(struct row *r)
 	const char *home = getenv("HOME");
 
 	for (;;) {
-		(void)fputs("Directory: ", stderr);
-		if (!fgets(line, sizeof(line), stdin)) {
+		if (!confirm_directory(line, sizeof(line))) {
 			r->is_skipped = true;
 			return;
 		}
-		line[strcspn(line, "\n")] = 0;
 		const bool in_home = home && strncmp(line, "~/", 2) == 0;
 
 		(void)snprintf(path, sizeof(path), "%s%s", in_home ? home : "", line + in_home);

@@ -8,6 +8,7 @@
 #include "cli/client/client.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "os/addresses.h"
@@ -35,6 +36,7 @@ struct end { /* of a pairing */
 	bool six;
 	union nets_addr other; /* who was heard last */
 	uint64_t heard_ms;
+	int answer_fd; /* standard input, or from dialog_ask() */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -95,6 +97,8 @@ static enum exits end_open(struct end *e, const struct words_code *code, const c
 
 static void end_close(struct end *e)
 {
+	if (dialog_is_open())
+		dialog_show_code(NULL, NULL);
 	if (e->fd >= 0)
 		(void)close(e->fd);
 	explicit_bzero(e, sizeof(*e));
@@ -131,7 +135,7 @@ static bool hear_until(struct end *e, uint64_t until_ms, bool typed)
 	const enum pairing_state was = e->p.state;
 
 	while (e->p.state == was && !interrupted) {
-		struct pollfd fds[] = {{e->fd, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
+		struct pollfd fds[] = {{e->fd, POLLIN, 0}, {e->answer_fd, POLLIN, 0}};
 		const uint64_t now = now_ms();
 		const uint64_t end =
 			was == PAIRING_ALONE ? until_ms : MIN(until_ms, e->heard_ms + SILENCE_MS);
@@ -152,17 +156,25 @@ static FILE *screen(void)
 	return output_is_json() ? stderr : stdout;
 }
 
-static void put_fingerprint(const struct pairing *p)
+static void put_fingerprint(const struct pairing *p, const char *caption)
 {
+	char text[PAIRING_WORDS * 16] = "";
 	json_t *words = json_array();
 
-	(void)fputs("\n\n   ", screen());
 	for (size_t k = 0; k < PAIRING_WORDS; k++) {
-		(void)fprintf(screen(), " %s", words_at(p->fingerprint[k]));
-		(void)json_array_append_new(words, json_string(words_at(p->fingerprint[k])));
+		const char *word = words_at(p->fingerprint[k]);
+
+		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s%s",
+			       k ? " " : "", word);
+		(void)json_array_append_new(words, json_string(word));
 	}
-	(void)fputs("\n\n", screen());
 	output_set("fingerprint", words);
+	if (dialog_is_open()) {
+		dialog_show_code(caption, text);
+		return;
+	}
+	output_escaped(screen(), bytes_text(caption));
+	(void)fprintf(screen(), "\n\n    %s\n\n", text);
 }
 
 /* ---- the inviter ---- */
@@ -178,6 +190,10 @@ static int read_answer(struct end *e, uint64_t until_ms)
 	(void)fflush(screen());
 	if (!hear_until(e, until_ms, true))
 		return NO_ANSWER;
+	if (dialog_is_open()) {
+		dialog_read_answer((char *)line, sizeof(line));
+		return line[0];
+	}
 	return read(STDIN_FILENO, line, sizeof(line)) > 0 ? tolower(line[0]) : 0;
 }
 
@@ -187,7 +203,10 @@ static int insist(struct end *e, const char *question, uint64_t until_ms)
 	int answer;
 
 	do {
-		(void)fprintf(screen(), "%s [y/n] ", question);
+		if (dialog_is_open())
+			e->answer_fd = dialog_ask(json_pack("{s:s}", "text", question));
+		else
+			(void)fprintf(screen(), "%s [y/n] ", question);
 		answer = read_answer(e, until_ms);
 	} while (answer > 0 && answer != 'y' && answer != 'n');
 	return answer;
@@ -207,7 +226,7 @@ static int ask_to_admit(struct end *e, const char *folders, const char *role, ui
 	static char question[OFFERS_MAX * 80];
 
 	(void)snprintf(question, sizeof(question), "Let it join %s as %s?", folders, role);
-	if (isatty(STDIN_FILENO))
+	if (dialog_is_open() || isatty(STDIN_FILENO))
 		return insist(e, question, until_ms);
 	(void)fprintf(screen(), "%s [y/N] ", question);
 	return read_answer(e, until_ms);
@@ -227,15 +246,15 @@ static void await_list_used(struct end *e)
 static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
 {
 	char where[NETS_ADDR_TEXT], invitation[INVITATION_TEXT_MAX];
+	char caption[sizeof(e->p.name) + sizeof(where) + 64];
 
 	nets_name(&e->other.any, where);
 	*strrchr(where, ':') = 0;
 	(void)tcflush(STDIN_FILENO, TCIFLUSH); /* what was typed before is no answer to this */
-	(void)fputc('"', screen());
-	output_escaped(screen(), bytes_text(e->p.name));
-	(void)fprintf(screen(),
-		      "\" at %s has entered the code. Check that its screen shows:", where);
-	put_fingerprint(&e->p);
+	(void)snprintf(caption, sizeof(caption),
+		       "\"%s\" at %s has entered the code. Check that its screen shows:", e->p.name,
+		       where);
+	put_fingerprint(&e->p, caption);
 	output_set_text("device", e->p.name);
 	output_set_text("address", where);
 	output_flush();
@@ -302,10 +321,17 @@ static enum exits invite(struct end *e, const struct pair_offer *o)
 	char code[WORDS_CODE_TEXT], where[NETS_ADDR_TEXT];
 
 	words_code_print(&e->p.code, code);
-	(void)fprintf(screen(),
-		      "On the other device, run this within ten minutes:\n\n    peerfs join %s\n\n",
-		      code);
-	show_addresses(code);
+	if (dialog_is_open()) {
+		dialog_show_code("On the other device, choose \"Join a folder\" or run peerfs "
+				 "join. Enter this within ten minutes:",
+				 code);
+	} else {
+		(void)fprintf(screen(),
+			      "On the other device, run this within ten minutes:\n\n    peerfs "
+			      "join %s\n\n",
+			      code);
+		show_addresses(code);
+	}
 	firewall_warn();
 	output_set_text("code", code);
 	output_set_text("folder", o->folder);
@@ -468,8 +494,7 @@ static enum exits join(struct end *e, const char *host)
 		(void)hear_until(e, now_ms() + AGAIN_MS, false);
 		if (shown || e->p.state < PAIRING_ASKED)
 			continue;
-		(void)fputs("Answer yes on the other device if it shows:", screen());
-		put_fingerprint(&e->p);
+		put_fingerprint(&e->p, "Answer yes on the other device if it shows:");
 		output_flush();
 		shown = true;
 	}

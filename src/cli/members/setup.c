@@ -2,6 +2,7 @@
 /* setup.c - the choices of create and join that make a folder safe: a full copy, and autostart */
 #include "cli/members/setup.h"
 #include "base/format.h"
+#include "base/text.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
@@ -9,6 +10,7 @@
 #include "cli/mounts/system_unit.h"
 #include "cli/status/firewall.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "config/conf.h"
@@ -17,6 +19,7 @@
 #include "os/field.h"
 #include "os/machine.h"
 #include "store/aside.h"
+#include <assert.h>
 
 #define STALL_USEC 20000000
 
@@ -44,6 +47,43 @@ json_t *setup_peek(const char *method, json_t *take_parameters)
 
 	ctl_close(&c);
 	return answer;
+}
+
+/* Replace each run of characters that a folder's name cannot have by a dash. */
+static void propose_name(struct bytes rest, char ret[CONF_FOLDER_NAME_MAX + 1])
+{
+	bool has_gap = false;
+
+	ret[0] = 0;
+	while (rest.len) {
+		char longer[CONF_FOLDER_NAME_MAX + 8];
+		uint32_t unused;
+		const size_t char_len = text_next_char(rest, &unused),
+			     len = MAX(char_len, (size_t)1);
+
+		if (snprintf(longer, sizeof(longer), "%s%s%.*s", ret, has_gap && ret[0] ? "-" : "",
+			     (int)len, (const char *)rest.at) > CONF_FOLDER_NAME_MAX)
+			return;
+		has_gap = !conf_folder_name_ok(longer);
+		if (!has_gap)
+			memcpy(ret, longer, strlen(longer) + 1);
+		rest = text_after(rest, len);
+	}
+}
+
+const char *setup_choose_name(const char *typed)
+{
+	static char proposal[CONF_FOLDER_NAME_MAX + 1];
+
+	if (conf_folder_name_ok(typed) || !confirm_is_typed())
+		return typed;
+	propose_name(bytes_text(typed), proposal);
+	if (!proposal[0])
+		return typed;
+	assert(conf_folder_name_ok(proposal));
+	if (!confirm_or(true, "A folder cannot be named \"%s\". Name it \"%s\"?", typed, proposal))
+		return NULL;
+	return proposal;
 }
 
 void setup_begin_list(void)
@@ -176,7 +216,10 @@ static enum exits apply_choice(const struct setup *s)
 	if (is_list && s->choice == SETUP_KEEP) /* the table has said so */
 		return EXIT_DONE;
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
-	if (s->choice == SETUP_KEEP && s->is_new)
+	if (dialog_is_open()) /* The overview has buttons for the commands below. */
+		output_say("this device %s", s->choice == SETUP_KEEP ? "keeps a full copy"
+								     : "stores files on demand");
+	else if (s->choice == SETUP_KEEP && s->is_new)
 		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
 			   s->folder);
 	else if (s->choice == SETUP_KEEP)
@@ -267,6 +310,8 @@ void setup_download(const struct setup *s)
 {
 	struct ctl c;
 
+	if (dialog_is_open()) /* The overview shows the download. */
+		return;
 	if (s->is_new || s->choice != SETUP_KEEP || !setup_is_interactive() || !connect_daemon(&c))
 		return;
 	output_say("downloading %s; after Ctrl-C this continues in the background",

@@ -23,8 +23,12 @@ struct setup {
 	bool moves; /* their originals will be removed */
 };
 
-/* Return true if questions can be asked: there is a terminal, and no --json. */
+/* Return true if questions can be asked: there is a terminal or a dialog, and no --json. */
 bool setup_is_interactive(void);
+
+/* Return the name for a new folder.  If the typed one is invalid and a person can answer, propose a
+ * similar one.  Returns NULL if that is declined. */
+const char *setup_choose_name(const char *typed);
 
 /* If the folder has taken over another device's store, say where its ignored files are.  If that
  * has made this device a keeper, update *choice. */

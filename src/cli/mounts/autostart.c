@@ -134,6 +134,10 @@ void autostart_show(const struct paths *p)
 			   unit);
 		return;
 	}
+	struct unit user_unit;
+
+	if (query_unit(p, &user_unit) && !is_taken(&user_unit))
+		output_set("available", json_true());
 	output_say("autostart is off. To start peerfs at every login, run: peerfs autostart on");
 }
 

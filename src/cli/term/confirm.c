@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: MIT
-/* confirm.c - yes-or-no questions on a terminal */
+/* confirm.c - questions, on a terminal or in the dialog of "peerfs web" */
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "os/field.h"
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
 
 bool confirm_is_possible(void)
 {
+	if (dialog_is_open())
+		return true;
 	return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
@@ -18,23 +22,27 @@ bool confirm_is_typed(void)
 	return !output_is_json() && confirm_is_possible() && getpgrp() == getpid();
 }
 
-bool confirm_ask(enum confirm_default by_default, const char *format, ...)
+static bool ask_in_dialog(enum confirm_default by_default, const char *text)
+{
+	json_t *question = json_pack("{s:o}", "text", output_text(text));
+	char answer[8];
+
+	if (by_default != CONFIRM_NO_DEFAULT)
+		field_set_flag(question, "default", by_default == CONFIRM_YES);
+	(void)dialog_ask(question);
+	dialog_read_answer(answer, sizeof(answer));
+	return answer[0] == 'y';
+}
+
+static bool ask_on_terminal(enum confirm_default by_default, const char *question)
 {
 	static const char *const choices[] = {
 		[CONFIRM_NO] = "y/N", [CONFIRM_YES] = "Y/n", [CONFIRM_NO_DEFAULT] = "y/n"};
-	char *question, line[80], *rest;
-	va_list args;
+	char line[80], *rest;
 
-	va_start(args, format);
-	const int len = vasprintf(&question, format, args);
-
-	va_end(args);
-	if (len < 0)
-		return false;
 	terminal_erase_line();
 	(void)fflush(stdout);
 	output_escaped(stderr, bytes_text(question));
-	free(question);
 	for (;;) {
 		(void)fprintf(stderr, " [%s] ", choices[by_default]);
 		if (!fgets(line, sizeof(line), stdin)) {
@@ -49,4 +57,43 @@ bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 			return by_default == CONFIRM_YES;
 		(void)fputs("Answer yes or no.", stderr);
 	}
+}
+
+bool confirm_ask(enum confirm_default by_default, const char *format, ...)
+{
+	char *question;
+	va_list args;
+
+	va_start(args, format);
+	const int len = vasprintf(&question, format, args);
+
+	va_end(args);
+	if (len < 0)
+		return false;
+	const bool is_yes = dialog_is_open() ? ask_in_dialog(by_default, question)
+					     : ask_on_terminal(by_default, question);
+
+	free(question);
+	return is_yes;
+}
+
+bool confirm_directory(char *ret, size_t size)
+{
+	if (dialog_is_open()) {
+		(void)dialog_ask(json_pack("{s:s, s:s}", "text", "Directory", "input", "DIR"));
+		dialog_read_answer(ret, size);
+		return true;
+	}
+	(void)fputs("Directory: ", stderr);
+	if (!fgets(ret, (int)size, stdin))
+		return false;
+	ret[strcspn(ret, "\n")] = 0;
+	return true;
+}
+
+void confirm_explain(const char *text)
+{
+	for (const char *c = text; *c; c++)
+		(void)fputc(*c == '\n' && dialog_is_open() ? ' ' : *c, stderr);
+	(void)fputc('\n', stderr);
 }

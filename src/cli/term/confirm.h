@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* confirm.h - yes-or-no questions on a terminal */
+/* confirm.h - questions, on a terminal or in the dialog of "peerfs web" */
 #ifndef CONFIRM_H
 #define CONFIRM_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
-/* Return true if somebody can answer: standard input and standard error are terminals. */
+/* Return true if somebody can answer: the page has opted in to questions, or standard input and
+ * standard error are terminals. */
 bool confirm_is_possible(void);
 
 /* Return true if the command was also typed, without --json.  Use this for a question that earlier
@@ -14,11 +16,17 @@ bool confirm_is_typed(void);
 
 enum confirm_default { CONFIRM_NO, CONFIRM_YES, CONFIRM_NO_DEFAULT };
 
-/* Print a question on standard error and read the answer.  An empty line gives the default, or
+/* Show a question and read the answer.  An empty line gives the default, or
  * repeats the question if there is none.  Anything else except yes is no. */
 bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 #define confirm_or(is_yes, ...) confirm_ask((is_yes) ? CONFIRM_YES : CONFIRM_NO, __VA_ARGS__)
 #define confirm(...) confirm_or(false, __VA_ARGS__)
+
+/* Ask for a directory.  Returns false at the end of the input. */
+bool confirm_directory(char *ret, size_t size);
+
+/* Print a paragraph that explains the next question.  Its line breaks are for a terminal. */
+void confirm_explain(const char *text);
 
 #endif

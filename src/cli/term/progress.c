@@ -3,6 +3,7 @@
 #include "cli/term/progress.h"
 #include "base/bytes.h"
 #include "base/format.h"
+#include "cli/term/dialog.h"
 #include "cli/term/terminal.h"
 #include "os/clock.h"
 #include <inttypes.h>
@@ -14,7 +15,8 @@
 
 struct progress progress_start(const char *label)
 {
-	return (struct progress){.label = label, .visible = terminal_is_smart(stderr)};
+	return (struct progress){.label = label,
+				 .visible = dialog_is_open() || terminal_is_smart(stderr)};
 }
 
 /* Write "1.5 MiB/3.0 MiB, 7/12 files, 500 KiB/s, 0:03 left", without the parts that are unknown. */
@@ -104,11 +106,16 @@ void progress_draw(struct progress *p)
 	}
 	p->drawn_usec = now;
 	progress_format(p, now - p->first_usec, line, MIN(sizeof(line), terminal_width(stderr)));
-	terminal_show_line(line);
+	if (dialog_is_open())
+		dialog_show_progress(line);
+	else
+		terminal_show_line(line);
 }
 
 void progress_end(struct progress *p)
 {
-	if (p->visible)
+	if (dialog_is_open())
+		dialog_show_progress(NULL);
+	else if (p->visible)
 		terminal_erase_line();
 }

@@ -6,6 +6,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_browser.c src/cli/web/web_browser.h \
 	src/cli/web/web_download.c src/cli/web/web_download.h \
 	src/cli/web/web_files.c src/cli/web/web_files.h \
+	src/cli/web/web_fix.c src/cli/web/web_fix.h \
 	src/cli/web/web_gate.c src/cli/web/web_gate.h \
 	src/cli/web/web_job.c src/cli/web/web_job.h \
 	src/cli/web/web_link.c src/cli/web/web_link.h \
@@ -14,6 +15,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_password.c src/cli/web/web_password.h \
 	src/cli/web/web_query.c src/cli/web/web_query.h \
 	src/cli/web/web_server.c src/cli/web/web_server.h \
+	src/cli/web/web_settings.c src/cli/web/web_settings.h \
 	src/cli/web/web_stale.c src/cli/web/web_stale.h \
 	src/cli/web/web_state.c src/cli/web/web_state.h \
 	src/cli/web/web_text.c src/cli/web/web_text.h \

@@ -18,7 +18,7 @@
 #define WORDS_MAX 9
 #define JOBS "create join pair" /* the actions that run as in web_job.h */
 
-/* A word may end in "$NAME", which stands for that parameter.  Its value is in hexadecimal.
+/* A word may contain "$NAME", which stands for that parameter.  Its value is in hexadecimal.
  * A word that starts with "?--NAME" is left out unless the request has that parameter. */
 static const struct action {
 	const char *name;
@@ -53,19 +53,37 @@ static const struct action {
 	  "$path"},
 	 NULL},
 	{"pair", {"invite", "--json", "--role=$role", "--", "$folder"}, NULL},
+	/* This is no job, so the key is only in one reply. */
+	{"recovery", {"recovery", "--print", "--", "$folder"}, NULL},
+	{"cache_get", {"config", "--json", "get", "--", "folder.$folder.cache_size"}, NULL},
+	{"cache_set", {"config", "set", "--", "folder.$folder.cache_size", "$size"}, NULL},
+	{"cache_unset", {"config", "unset", "--", "folder.$folder.cache_size"}, NULL},
 };
 
-static const struct action *find(const char *name)
+/* The actions that ask as on a terminal.  None has an option that answers a question. */
+static const struct action dialogs[] = {
+	{"create", {"create", "--", "$folder", "$path"}, NULL},
+	{"join", {"join", "--file=-", "?--at=$at", "--", "$path"}, NULL},
+	{"pair", {"invite", "?--role=$role", "--", "$folder"}, NULL},
+	{"keep", {"keep", "--", "$path", "$what"}, NULL},
+	{"revoke", {"revoke", "--", "$device", "$folder"}, NULL},
+	{"leave", {"leave", "?--keep-files", "?--force", "--", "$folder"}, NULL},
+};
+
+static const struct action *find(const char *name, bool asks)
 {
-	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
-		if (strcmp(actions[i].name, name) == 0)
-			return &actions[i];
+	const struct action *table = asks ? dialogs : actions;
+	const size_t count = asks ? ARRAY_LEN(dialogs) : ARRAY_LEN(actions);
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(table[i].name, name) == 0)
+			return &table[i];
 	return NULL;
 }
 
 bool web_action_exists(const char *name)
 {
-	return find(name);
+	return find(name, false) || find(name, true);
 }
 
 /* Return a word with its parameter filled in, or NULL if the request has no valid one. */
@@ -77,11 +95,15 @@ static json_t *expand(const char *word, const json_t *request)
 
 	if (!mark)
 		return json_string(word);
-	char *value = web_text_from_hex(json_object_get(request, mark + 1));
+	const char *suffix = strchrnul(mark, '.');
+	char key[16];
+
+	(void)snprintf(key, sizeof(key), "%.*s", (int)(suffix - mark - 1), mark + 1);
+	char *value = web_text_from_hex(json_object_get(request, key));
 	const bool is_valid =
 		value && (strcmp(mark, "$path") == 0 ? value[0] == '/' : value[0] != 0);
 
-	if (is_valid && asprintf(&text, "%.*s%s", (int)(mark - word), word, value) >= 0) {
+	if (is_valid && asprintf(&text, "%.*s%s%s", (int)(mark - word), word, value, suffix) >= 0) {
 		result = json_string_nocheck(text);
 		free(text);
 	}
@@ -98,7 +120,7 @@ static bool has_option(const json_t *request, const char *option)
 
 json_t *web_action_arguments(const char *name, const json_t *request)
 {
-	const struct action *action = find(name);
+	const struct action *action = find(name, field_flag(request, "questions"));
 
 	if (!action)
 		return NULL;
@@ -122,7 +144,10 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	if (!arguments)
 		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
 					 name);
-	const struct action *action = find(name);
+	if (field_flag(request, "questions"))
+		return web_job_start_dialog(arguments, field_text(request, "code"),
+					    field_text(request, "title"));
+	const struct action *action = find(name, false);
 	json_t *result = action && action->check ? action->check(backend, request) : NULL;
 
 	/* The code for "join" is its input, because other users can read arguments. */

@@ -10,11 +10,26 @@
  * then cancelled.  Failures are as in web_backend.h. */
 json_t *web_job_start(const json_t *arguments, const char *input);
 
-/* Return what the "job" has "printed" so far, and its "exit" code once it has ended.  The request
- * may also "cancel" it, or have a boolean "answer" to its question. */
+/* Start a command that asks as on a terminal (cli/term/dialog.h), and otherwise do the same.  If an
+ * equal command without input is running, return that job, because a second click means the same.
+ */
+json_t *web_job_start_dialog(const json_t *arguments, const char *input, const char *title);
+
+/*
+ * Return what the "job" has "printed" so far, and its "exit" code once it has ended.  The request
+ * may also "cancel" it, or have a boolean "answer" to its question.
+ *
+ * A dialog has the keys of dialog.h instead of "printed".  Its "output" is a list of "text" and
+ * "warning"; until the end, that has only the lines since the last answer.  An answer needs the
+ * number of its "question".  For a question with "input", it is text in hexadecimal.
+ */
 json_t *web_job_poll(const json_t *request);
 
-/* Cancel a waiting invitation.  Other jobs, such as an adoption, may outlive the server. */
+/* List the dialogs whose end no page has seen, with "job", "title" and "state". */
+json_t *web_job_list(void);
+
+/* Cancel the jobs that only wait.  Others, such as an adoption, may outlive the server until their
+ * next question. */
 void web_job_stop(void);
 
 #endif

@@ -16,6 +16,7 @@
 #include "cli/status/digest.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"
+#include "cli/web/web_fix.h"
 #include "cli/web/web_stale.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -24,6 +25,7 @@
 /* A survey is repeated without a change after this many times its own duration, or later. */
 #define IDLE_FACTOR 500
 #define IDLE_MIN_USEC 10000000
+#define AUTOSTART_USEC 60000000 /* between two checks */
 
 /* A limit on the time spent waiting for the daemon, in microseconds. */
 struct allowance {
@@ -46,6 +48,8 @@ static struct state {
 	json_t *survey; /* the last complete status */
 	json_t *surveyed; /* the quick status that preceded it */
 	uint64_t survey_expires_usec;
+	bool lacks_autostart; /* it is off, and can be turned on */
+	uint64_t autostart_expires_usec;
 } state;
 
 /* The first lock covers the state, and the static buffers of the diagnosis.  The second is held
@@ -156,6 +160,21 @@ static void refresh_survey(const struct web_backend *backend)
 	replace(&state.surveyed, quick);
 }
 
+/* Ask systemd again if that is due.  This releases the state's lock while it waits. */
+static void refresh_autostart(const struct web_backend *backend)
+{
+	if (clock_usec() < state.autostart_expires_usec)
+		return;
+	json_auto_t *arguments = json_pack("[s, s]", "autostart", "--json");
+
+	state.autostart_expires_usec = clock_usec() + AUTOSTART_USEC;
+	(void)pthread_mutex_unlock(&state_lock);
+	json_auto_t *result = web_backend_run(backend, arguments);
+
+	(void)pthread_mutex_lock(&state_lock);
+	state.lacks_autostart = field_flag(json_object_get(result, "printed"), "available");
+}
+
 /* ---- the answer ---- */
 
 static void add_survey(json_t *folder)
@@ -239,7 +258,7 @@ static json_t *make_answer(void)
 	assess_status(answer, answer);
 	digest_sort_folders(json_object_get(answer, "folders"));
 	digest_sort_folders(json_object_get(answer, "unopened"));
-	field_set(answer, "digest", digest_of_status(answer));
+	web_fix_add_buttons(answer, state.lacks_autostart);
 	field_set(answer, "home", json_string(getenv("HOME")));
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
@@ -253,6 +272,8 @@ json_t *web_overview_get(const struct web_backend *backend, bool first_paint)
 	if (!first_paint)
 		(void)pthread_mutex_lock(&survey_lock);
 	(void)pthread_mutex_lock(&state_lock);
+	if (!first_paint)
+		refresh_autostart(backend);
 	json_t *answer = refresh_quick(backend);
 
 	if (!answer && !first_paint && is_survey_due()) {
@@ -272,5 +293,7 @@ void web_overview_invalidate(void)
 	(void)pthread_mutex_lock(&state_lock);
 	state.quick_budget = state.survey_budget = (struct budget){0};
 	state.survey_expires_usec = 0;
+	if (state.lacks_autostart) /* The page can only turn it on. */
+		state.autostart_expires_usec = 0;
 	(void)pthread_mutex_unlock(&state_lock);
 }

@@ -9,7 +9,7 @@
  * Return the keys of "peerfs status --json", the "peers", and "sampled_ms", the monotonic time at
  * which those were read.  Each folder also has "decisions": the "device", "name", "problem" and
  * "fingerprints" of each alert or quarantine.  A folder has "checking" instead of "safety" while
- * that is not known.  "digest" has the messages of digest_of_status().
+ * that is not known.  web_fix_add_buttons() adds further keys.
  *
  * With first_paint, no files are examined.  Failures are as in web_backend.h.
  */

@@ -8,8 +8,10 @@
 #include "cli/web/web_query.h"
 #include "cli/status/show.h"
 #include "cli/web/web_download.h"
+#include "cli/web/web_fix.h"
 #include "cli/web/web_job.h"
 #include "cli/web/web_overview.h"
+#include "cli/web/web_settings.h"
 #include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
@@ -68,6 +70,7 @@ static json_t *local_overview(const struct asking *q)
 		field_set(folder, "allowed",
 			  json_pack("{s:b, s:b}", "uploads", may_write, "edits", may_write));
 	}
+	field_set(answer, "jobs", web_job_list());
 	return answer;
 }
 
@@ -144,13 +147,43 @@ static json_t *job(const struct asking *q)
 	return answer;
 }
 
+static json_t *fix(const struct asking *q)
+{
+	web_overview_invalidate();
+	json_auto_t *now = web_overview_get(q->backend, false);
+
+	return json_object_get(now, "error") ? json_incref(now) : web_fix_run(now, q->parameters);
+}
+
+static json_t *directories(const struct asking *q)
+{
+	return web_settings_list_directories(q->parameters);
+}
+
+static json_t *read_rules(const struct asking *q)
+{
+	return web_settings_read_rules(q->backend, q->parameters);
+}
+
+static json_t *write_rules(const struct asking *q)
+{
+	json_t *answer = web_settings_write_rules(q->backend, q->parameters);
+
+	web_overview_invalidate();
+	return answer;
+}
+
 static const struct query queries[] = {
 	{"overview", overview, EVERYWHERE, {"first_paint"}},
 	{"list", forward, LOCAL, {"path_hex", "after_hex", "prefix_hex"}},
 	{"why", forward, LOCAL, {"path_hex"}},
 	{"conflicts", conflicts, LOCAL, {"folder", "skip"}},
 	{"contents", contents, LOCAL, {"path_hex", "inode", "version"}},
-	{"job", job, LOCAL, {"job", "answer", "cancel"}},
+	{"job", job, LOCAL, {"job", "question", "answer", "cancel"}},
+	{"fix", fix, LOCAL, {"id", "answer"}},
+	{"directories", directories, LOCAL, {"path_hex"}},
+	{"rules_get", read_rules, LOCAL, {"folder", "local"}},
+	{"rules_set", write_rules, LOCAL, {"folder", "local", "text", "fingerprint"}},
 	{"list_sorted", listing, BY_PATH, {"path_hex", "sort", "descending", "skip", "hide_dots"}},
 	{"list_entry", forward, BY_PATH, {"path_hex"}},
 	{"search", listing, BY_PATH, {"path_hex", "words", "after_hex", "hide_dots"}},

@@ -13,7 +13,7 @@
 #include "os/clock.h"
 #include "os/field.h"
 
-static json_t *fingerprint_of(json_t *take_value)
+json_t *web_stale_fingerprint(json_t *take_value)
 {
 	char *text = json_dumps(take_value, JSON_COMPACT | JSON_SORT_KEYS);
 	struct hash hash;
@@ -74,7 +74,7 @@ static json_t *group_of(const json_t *list, const json_t *conflict)
 
 json_t *web_stale_conflict_fingerprint(const json_t *list, const json_t *conflict)
 {
-	return fingerprint_of(group_of(list, conflict));
+	return web_stale_fingerprint(group_of(list, conflict));
 }
 
 /* Find the conflict that has a fingerprint and is at an absolute path.  The length of the mount
@@ -201,7 +201,7 @@ static json_t *decision_fingerprint(const json_t *folder, const char *device, in
 						 field_text(entry, "what"),
 						 (json_int_t)field_number(entry, "since_ms")));
 	}
-	return fingerprint_of(facts);
+	return web_stale_fingerprint(facts);
 }
 
 json_t *web_stale_decision_fingerprints(const json_t *folder, const char *device, int64_t asked_ms)

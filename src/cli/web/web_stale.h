@@ -5,6 +5,9 @@
 
 #include "cli/web/web_backend.h"
 
+/* Return the hash of an array or an object, as a new string. */
+json_t *web_stale_fingerprint(json_t *take_value);
+
 /* Return the fingerprint of one conflict in the daemon's list, as a new string. */
 json_t *web_stale_conflict_fingerprint(const json_t *list, const json_t *conflict);
 

@@ -176,7 +176,8 @@ def devices(browser, a, c):
     browser.press(ESCAPE)
     finish(browser, "Role of gamma", "Reader")
     eventually(lambda: c.status()["role"] == "reader")
-    finish(browser, f"Revoke {DEVICE}", confirm="Revoke")
+    for label in (f"Revoke {DEVICE}", "Yes", "Done"):
+        browser.activate(label)
     browser.wait_for("former member", ".devices")
     assert {p["name"]: p["role"] for p in a.json("peers")["peers"]}[DEVICE] == "none"
 

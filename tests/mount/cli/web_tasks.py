@@ -245,11 +245,13 @@ def set_up(first, second, a, b):
     first.activate("Create a folder")
     first.fill("[name=folder]", "docs")
     first.fill("[name=path]", a.dir + ENTER)
+    first.answer("Adopt them")
     first.wait_for("--adopt", "dialog .failure")
     look(first, "create")
-    first.run("document.querySelector('[name=adopt]').click()")
     first.activate("Create")
-    first.wait_for("full copy", "dialog")
+    first.answer("Adopt them", "Yes")
+    first.answer("Keep a full copy")
+    first.wait_for("keeps a full copy", "dialog")
     look(first, "created")
     for label in ("Done", "Devices"):
         first.activate(label)
@@ -258,8 +260,7 @@ def set_up(first, second, a, b):
     second.activate("Join a folder")
     second.fill("[name=at]", "127.0.0.1")
     second.fill("[name=path]", b.dir)
-    second.run("document.querySelector('[value=on-demand]').click()")
-    for answer, result in (("Refuse", "declined"), ("Let it join", "Joined")):
+    for answer, result in (("No", "declined"), ("Yes", "Joined")):
         first.activate("Invite")
         first.activate("Show a code")
         first.wait_for("-", ".words")
@@ -267,13 +268,15 @@ def set_up(first, second, a, b):
         first.wait_for("has entered the code", "dialog")
         shows(second, ".words", first.texts(".words"))
         look(first, "pairing")
-        first.activate(answer)
+        first.answer("your own computer", "No")
+        first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
+    second.answer("Keep a full copy", "No")
     second.activate("Done")
     eventually(lambda: read(b.path("mine")) == b"adopted")
     assert not b.status()["keeps"]
-    for labels, key, value in [(["Keep everything"], "keeps", True),
+    for labels, key, value in [(["Keep everything", "Done"], "keeps", True),
                                (["Store on demand", "Stop keeping"], "keeps", False),
                                (["Pause"], "paused", True), (["Resume"], "paused", False)]:
         for label in labels:

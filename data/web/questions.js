@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+// The one dialog for commands: it shows their output, and each question with its default.
+// The page knows none of the questions. Closing the dialog answers nothing.
+
+import { call } from "./api.js";
+import { closeDialog, openDialog } from "./dialog.js";
+import { el } from "./dom.js";
+import { capital } from "./format.js";
+import { hex } from "./paths.js";
+import { absolute, directoryField } from "./picker.js";
+import { query, redraw, refresh } from "./store.js";
+import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
+
+const POLL_MS = 300;
+const EXIT_PARTLY = 3;
+
+const buttons = (...children) => el("div", { class: "buttons end" }, children);
+
+// Show what a command has printed. Lines that are aligned with spaces stay together.
+function outputView(lines, hasFailed) {
+  const blocks = [];
+  for (const { text, warning } of lines.filter((line) => line.text)) {
+    const isAligned = !warning && text.includes("  ");
+    if (isAligned && blocks.at(-1)?.isAligned) blocks.at(-1).text += `\n${text}`;
+    else blocks.push({ text, warning, isAligned });
+  }
+  const error = hasFailed && blocks.findLast((block) => block.warning);
+  return blocks.map((block) => {
+    if (block === error) return failure(block.text);
+    if (block.warning) return el("ul", {}, problem({ severity: "warning", text: capital(block.text) }));
+    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, capital(block.text));
+  });
+}
+
+function inputView({ text, input }, answer) {
+  if (input !== "DIR") return form("Continue", ({ value }) => answer(hex(value.trim())), field(text, { name: "value" }));
+  const { home } = query("overview", { first_paint: true }, { once: true });
+  return form("Continue", ({ value }) => answer(hex(absolute(value, home))), directoryField(text, "value", home));
+}
+
+function questionView(question, answer, cancel) {
+  // The second half of a double click must not answer the next question.
+  const choice = (label, value) => button(label, ({ detail }) => detail > 1 || answer(value),
+    { class: question.default === value && "primary", "data-focus": question.default === value });
+  return el("div", { class: "question", "data-key": `${question.number} ${question.text}` }, question.input
+    ? [inputView(question, answer), cancel && buttons(cancel)]
+    : [el("p", { class: "summary" }, question.text), buttons(cancel, choice("No", false), choice("Yes", true))]);
+}
+
+// Return the state of a job. started is the reply that named it, and keeps the final state.
+export function stateOf(started) {
+  if (started.error) return { error: started.error, hasFailed: true };
+  if (started.result) return started.result;
+  const state = (started.job && query("job", { job: started.job }, { everyMs: POLL_MS })) ?? {};
+  if (state.exit === undefined) return state;
+  started.result = { ...state, hasFailed: state.exit !== 0 && state.exit !== EXIT_PARTLY };
+  return started.result;
+}
+
+export function jobView(started) {
+  const { job } = started;
+  const { error, exit, hasFailed, cancelled, output = [], code, progress, question } = stateOf(started);
+  if (error) return failure(error);
+  if (!job) return loading();
+  const lines = el("div", { class: "transcript" }, outputView(output, hasFailed && !cancelled));
+  if (hasFailed) return [lines, (cancelled || !output.length) && failure("the command was stopped")];
+  if (exit !== undefined) {
+    return [lines, !output.length && el("p", {}, "Finished."),
+      buttons(button("Done", closeDialog, { class: "primary", "data-focus": true, "data-key": "done" }))];
+  }
+  const cancel = button("Cancel", () => {
+    call("job", { job, cancel: true });
+    closeDialog();
+  }, { class: "aside", "data-key": "cancel" });
+  const answer = (value) => call("job", { job, question: question.number, answer: value }).then(() => refresh());
+  return [
+    code && [el("p", {}, code.caption), el("p", { class: "words" }, code.words)],
+    lines,
+    question ? questionView(question, answer, cancel) : [
+      progress && el("pre", { class: "output" }, progress),
+      buttons(cancel, !code && muted("Working… This continues if you close the page.")),
+    ],
+  ];
+}
+
+// Start an action that may ask. Return an object for jobView(), which the reply fills in.
+export function startJob(title, operation, parameters) {
+  const started = {};
+  call(operation, { ...parameters, questions: true, title }).then((reply) => {
+    Object.assign(started, reply);
+    redraw();
+  });
+  return started;
+}
+
+export const openJob = (title, started) => openDialog(title, () => jobView(started));
+
+export const runJob = (title, operation, parameters) => openJob(title, startJob(title, operation, parameters));
+
+// Run the fix of a problem. The server may ask a question before it starts the command.
+export function runFix({ id, label, folder }, about) {
+  let started = {};
+  async function send(answer) {
+    if (answer === false) return closeDialog();
+    started = {};
+    redraw();
+    started = await call("fix", { id, answer });
+    return redraw();
+  }
+  openDialog(folder ? `${folder}: ${label}` : label, () => (started.question
+    ? [el("p", { class: "muted" }, capital(about)), questionView(started.question, send)]
+    : jobView(started)));
+  send();
+}

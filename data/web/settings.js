@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+// The settings of a folder: its cache size, ignore rules and recovery key, and leaving it.
+
+import { act, errorsOf, showNotice } from "./actions.js";
+import { call } from "./api.js";
+import { closeDialog, openDialog } from "./dialog.js";
+import { el } from "./dom.js";
+import { hex, unhex } from "./paths.js";
+import { jobView, startJob, stateOf } from "./questions.js";
+import { query, redraw } from "./store.js";
+import { button, failure, field, form, loading, muted } from "./widgets.js";
+
+const EXIT_CONFLICT = 8;
+const EXIT_REFUSED = 9;
+const EXIT_LAST_COPY = 13;
+
+const buttons = (...children) => el("div", { class: "buttons end" }, children);
+
+function openCache({ name }) {
+  const title = `Cache size of ${name}`, folder = hex(name);
+  const save = ({ size }) => act(title, size.trim() ? "cache_set" : "cache_unset", { folder, size: hex(size.trim()) });
+  openDialog(title, () => {
+    const answer = query("cache_get", { folder }, { once: true });
+    if (!answer) return loading();
+    return errorsOf(answer)?.map(failure) ?? form("Save", save,
+      field("Size, such as 500M or 20G",
+        { name: "size", required: false, placeholder: "automatic", value: !answer.printed.default && answer.printed.value }),
+      muted("Above this size, files that a keeper has are freed. Pinned and kept files always stay."));
+  });
+}
+
+async function openRules({ name: folder }, local) {
+  const title = `Ignore rules of ${folder}, for ${local ? "this device" : "all devices"}`;
+  let shown, theirs, error;
+  async function save({ text }) {
+    const { fingerprint } = theirs ?? shown;
+    const result = await call("rules_set", { folder, local, fingerprint, text: text.replace(/[^\n]$/, "$&\n") });
+    if (result.exit === EXIT_CONFLICT) theirs = await call("rules_get", { folder, local });
+    ({ error } = result);
+    if (error) return redraw();
+    closeDialog();
+    return showNotice("good", [title, ": saved"], ["If existing files disagree with the rules, the overview offers to apply them."]);
+  }
+  openDialog(title, () => {
+    if (!shown) return loading();
+    if (shown.error) return failure(shown.error);
+    return [
+      form("Save", save,
+        el("label", { class: "field" }, "One pattern on each line, as in .gitignore",
+          el("textarea", { name: "text", rows: 8, spellcheck: "false", placeholder: "node_modules/\n*.tmp" }, unhex(shown.text_hex))),
+        muted("A new file that matches stays on the device that created it, with no history and no second copy.")),
+      error && failure(error),
+      theirs?.fingerprint && [
+        el("p", {}, "These are the rules now. Copy the ones that you want to keep, and save again."),
+        el("pre", { class: "output" }, unhex(theirs.text_hex)),
+      ],
+    ];
+  });
+  shown = await call("rules_get", { folder, local });
+  redraw();
+}
+
+// The key is not in the store of answers, so it ends with the dialog.
+export function openRecovery({ name }) {
+  let result, isRequested;
+  async function create() {
+    isRequested = true;
+    redraw();
+    result = await call("recovery", { folder: hex(name) });
+    redraw();
+  }
+  openDialog(`Recovery key of ${name}`, () => {
+    if (!isRequested) {
+      return [
+        el("p", {}, "A recovery key makes a new device an admin if yours are lost. Anybody who has it can read the folder."),
+        buttons(button("Cancel", closeDialog), button("Create a key", create, { class: "primary" })),
+      ];
+    }
+    if (!result) return loading();
+    return errorsOf(result)?.map(failure) ?? [
+      el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under Devices."),
+      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
+      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
+    ];
+  }, "wide");
+}
+
+export function openLeave({ name, role, keeps, other_members: others = [] }) {
+  const title = `Leave ${name}`;
+  let started, keepsFiles;
+  function leave(force) {
+    started = startJob(title, "leave", { folder: hex(name), "keep-files": keepsFiles, force });
+    redraw();
+  }
+  function submit({ files }) {
+    keepsFiles = files === "keep";
+    leave(false);
+  }
+  const choice = (value, checked, label, meaning) => el("label", { class: "choice" },
+    el("input", { type: "radio", name: "files", value, checked }), el("span", {}, el("strong", {}, label), " ", muted(meaning)));
+  const canRead = role !== "helper";
+  openDialog(title, () => {
+    if (!started) {
+      return form("Leave", submit,
+        el("p", {}, "This device stops being a member, and needs a new invitation to come back."),
+        canRead && choice("keep", true, "Keep the files.", "They become a plain directory, without their history."),
+        choice("delete", !canRead, "Delete them here.", "The other devices keep theirs."));
+    }
+    return [
+      jobView(started),
+      [EXIT_REFUSED, EXIT_LAST_COPY].includes(stateOf(started).exit) && [
+        keeps && canRead && others.length > 0 && el("p", {}, "To stop being a keeper, choose “Store on demand” in the overview."),
+        buttons(button("Leave anyway…", () => leave(true), { class: "danger", "data-key": "force" }),
+          button("Stay", closeDialog, { class: "primary", "data-focus": true, "data-key": "stay" })),
+      ],
+    ];
+  });
+}
+
+export const openSettings = (folder) => openDialog(`Settings of ${folder.name}`, () => el("div", { class: "menu" },
+  button("Cache size", () => openCache(folder)),
+  Boolean(folder.mount) && [
+    folder.role !== "reader" && button("Ignore rules for all devices", () => openRules(folder, false)),
+    button("Ignore rules for this device", () => openRules(folder, true)),
+  ],
+  folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)),
+  button("Leave the folder", () => openLeave(folder), { class: "danger" })), "narrow");

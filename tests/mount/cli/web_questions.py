@@ -1,0 +1,382 @@
+# SPDX-License-Identifier: MIT
+"""The local page asks the questions of the terminal, runs fixes, and changes settings."""
+
+import glob
+import json
+import os
+import re
+
+import pytest
+
+from devices import eventually, helper, pair, read, same, write
+from terminal import Terminal
+from web_tasks import DESKTOP, PHONE, close, look
+from webpage import ENTER, Browser, Listener, Server, hexed
+
+USAGE, CONFLICT, REFUSED, LAST_COPY = 2, 8, 9, 13
+MARKUP = "-<img src=x> 'a' $(b)"
+SYSTEMCTL = """#!/bin/sh
+case " $* " in
+*" is-enabled "*) test -e "$0.enabled" ;;
+*" enable "*) echo "$5" >>"$0.enabled" ;;
+*FragmentPath*) head -n 1 "$0.enabled" 2>/dev/null || true ;;
+*" is-"*) exit 1 ;;
+*MainPID*) echo %d ;;
+esac
+"""
+
+
+@helper
+def desktop(make, name):
+    """Return a running device with its own home, and a systemd that only remembers settings."""
+    device = make(name)
+    device.run("daemon", "start")
+    device.user = f"{device.home}-user"
+    os.makedirs(programs := f"{device.user}/.bin")
+    for program, text in [("systemctl", SYSTEMCTL % device.pid()), ("loginctl", "#!/bin/sh\n")]:
+        write(f"{programs}/{program}", text.encode())
+        os.chmod(f"{programs}/{program}", 0o755)
+    device.environ.update(HOME=device.user, XDG_CONFIG_HOME=f"{device.user}/.config",
+                          PATH=f"{programs}:{os.environ['PATH']}")
+    return device
+
+
+@helper
+def starts_at_login(device):
+    return os.path.exists(f"{device.user}/.bin/systemctl.enabled")
+
+
+@helper
+def fill_like_syncthing(device):
+    os.makedirs(device.path("private"))
+    for name, data in [(".stignore", b"private\n"), ("private/tax", b"salary"), ("plan", b"plan")]:
+        write(device.path(name), data)
+
+
+@helper
+def start(server, operation, flags=None, **names):
+    return server.call(operation, questions=True, **(flags or {}),
+                       **{key: hexed(value) for key, value in names.items()})
+
+
+@helper
+def pause_of(server, job):
+    """Wait until a job asks or ends, and return its state."""
+    eventually(lambda: {"question", "exit"} & set(server.call("job", **job)), what="the job")
+    return server.call("job", **job)
+
+
+@helper
+def reply(server, job, text, answer):
+    state = pause_of(server, job)
+    assert text in state.get("question", {}).get("text", ""), state
+    server.call("job", **job, question=state["question"]["number"], answer=answer)
+    return state["question"]
+
+
+@helper
+def buttons(server, label, count=1):
+    found = []
+
+    def has_them():
+        found[:] = [button for message in server.call("overview")["digest"]
+                    for fix in message["fixes"] for button in fix.get("buttons", [])
+                    if button["label"] == label]
+        return len(found) >= count
+
+    eventually(has_them, what=label)
+    return found
+
+
+@helper
+def look_twice(browser, step):
+    for width in (PHONE, DESKTOP):
+        browser.resize(width, 700)
+        look(browser, step)
+    assert not browser.texts("img")
+
+
+@pytest.mark.slow(12)
+def the_same_answers_give_the_same_setup(make):
+    """The page is also reloaded during a question."""
+    answers = [("Team-Files", ""), ("Adopt them", "Yes"), (".stignore", ""),
+               ("Keep a full copy", "No"), ("autostart", "")]
+    typist, clicker = devices = desktop(make, "one"), desktop(make, "two")
+    for device in devices:
+        device.dir, device.folder_name = f"{device.user}/{MARKUP}", "Team-Files"
+        fill_like_syncthing(device)
+    terminal = Terminal(typist, "create", "Team Files", typist.dir, environ={"TERM": "dumb"})
+    text = terminal.answer(*(answer for _, answer in answers)).finish()
+    typed = [(question, {"Y/n": "Yes", "y/N": "No"}[default])
+             for question, default in re.findall(r"(?m)^(.*) \[(./.)\] ", text)]
+    clicked = []
+    with Server(clicker) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Create a folder")
+        browser.fill("[name=folder]", "Team Files")
+        browser.activate("Browse")
+        browser.activate(MARKUP)
+        browser.wait_for("private", ".picker")
+        look_twice(browser, "picker")
+        browser.activate("Create")
+        for question, answer in answers:
+            browser.wait_for(question, ".question")
+            if question == "Adopt them":
+                look_twice(browser, "question")
+                browser.send("/refresh")
+                browser.activate("Continue")
+            clicked.append(browser.answer(question, answer))
+        browser.wait_for("Done", "dialog")
+        look_twice(browser, "done")
+        assert not (complaints := browser.complaints()), complaints
+
+    def outcome(device, questions):
+        return {"questions": [(re.sub(r"and .* are free", "", text.replace(device.user, "~")), yes)
+                              for text, yes in questions],
+                "keeps": device.status()["keeps"], "autostart": starts_at_login(device),
+                "mount": device.status()["mount"].replace(device.user, "~"),
+                "files": sorted(os.listdir(device.dir)),
+                "rules": read(device.path(".peerfsignore.local"))}
+
+    assert outcome(typist, typed) == outcome(clicker, clicked)
+    assert starts_at_login(clicker) and not clicker.status()["keeps"]
+    assert "ignored by" in clicker.run("why", clicker.path("private", "tax"))
+
+
+def only_a_person_answers(make):
+    """Neither a second tab's late click nor the end of the server shares private files."""
+    a = desktop(make, "alpha")
+    fill_like_syncthing(a)
+    with Server(a) as server:
+        job = start(server, "create", folder="docs", path=a.dir)
+        first = reply(server, job, "Adopt them", True)
+        second = pause_of(server, job)["question"]
+        assert start(server, "create", folder="docs", path=a.dir) == job
+        for late in ({"question": first["number"], "answer": False}, {"answer": False},
+                     {"question": second["number"]}, {"question": second["number"], "answer": 0}):
+            assert server.call("job", **job, **late).get("question") == second
+        assert [one["state"] for one in server.call("overview")["jobs"]] == ["asking"]
+        command, = (int(path.split("/")[2]) for path in glob.glob("/proc/[0-9]*/cmdline")
+                    if runs_on(path, a.dir))
+    eventually(lambda: a.ended(command), what="the end of the command")
+    assert not a.json("status")["folders"] and read(a.path("private", "tax")) == b"salary"
+
+
+@helper
+def runs_on(cmdline, path):
+    try:
+        return os.fsencode(path) in read(cmdline)
+    except OSError:
+        return False
+
+
+def names_get_a_proposal_only_with_questions(make):
+    a = desktop(make, "alpha")
+    with Server(a) as server:
+        for typed, proposed in [("Team Files", "Team-Files"), (" .a  &/b! ", "a-b"),
+                                ("<b>Büro</b>", "b-Büro-b"), ("--keep it", "--keep-it")]:
+            job = start(server, "create", folder=typed, path=a.dir)
+            assert reply(server, job, f'Name it "{proposed}"?', False)["default"]
+            assert pause_of(server, job)["exit"] == USAGE
+        assert pause_of(server, server.act("create", folder="Team Files", path=a.dir))["exit"]
+        assert pause_of(server, server.act("create", folder="docs", path=a.dir))["exit"] == 0
+    assert not a.status()["keeps"] and not starts_at_login(a)
+
+
+@pytest.mark.slow(2)
+def joining_several_folders(make):
+    a, b = make("alpha"), desktop(make, "beta")
+    a.create()
+    a.run("create", "pics", a.dir + "-pics")
+    with Server(b) as server:
+        job = start(server, "join", {"code": a.run("invite", "--all", "--print")}, path=b.user)
+        for text, answer in [("like this", False), ("Change", True), ('Join "docs"', True),
+                             ("Mount it", False), ("Directory", hexed(b.dir)), ("full copy", True),
+                             ('Join "pics"', False), ("autostart", False), ("like this", True)]:
+            reply(server, job, text, answer)
+        assert pause_of(server, job)["exit"] == 0
+    assert [(f["mount"], f["keeps"]) for f in b.json("status")["folders"]] == [(b.dir, True)]
+
+
+def a_fix_runs_only_while_its_problem_lasts(make):
+    """One message for two folders has a button for each, and a name is never an option."""
+    a = make("alpha")
+    a.create()
+    a.run("create", "--", "--help", a.dir + "-other")
+    a.run("pause")
+    with Server(a) as server:
+        dashes, docs = buttons(server, "Resume syncing", 2)
+        assert pause_of(server, server.call("fix", id=dashes["id"]))["exit"] == 0
+        assert not a.status("--help")["paused"] and a.status()["paused"]
+        server.call("overview")
+        a.run("resume", "docs")
+        for stale in (docs["id"], dashes["id"], "", "peerfs pause"):
+            assert server.call("fix", id=stale).get("exit") == CONFLICT
+
+
+@pytest.mark.slow(3)
+def destructive_fixes_ask_first(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    b.run("config", "set", "folder.docs.keep_free", "1000T")
+    write(a.path("large"), os.urandom(1 << 20))
+    with Server(b) as server:
+        stop = buttons(server, "Stop keeping a full copy")[0]
+        for request in ({}, {"answer": False}, {"answer": "yes"}):
+            assert server.call("fix", id=stop["id"], **request)["question"]["default"] is False
+        assert b.status()["keeps"]
+        overview = server.call("overview")
+        assert "Print a recovery key" not in [one["label"] for one in overview["buttons"]]
+        size = buttons(server, "Reserve less free space")[0]
+        assert server.call("fix", id=size["id"])["question"]["input"] == "SIZE"
+        job = server.call("fix", id=size["id"], answer=hexed("--help"))
+        assert pause_of(server, job)["exit"] == USAGE
+        assert pause_of(server, server.call("fix", id=stop["id"], answer=True))["exit"] == 0
+        assert not b.status()["keeps"]
+
+
+@pytest.mark.slow(2)
+def leaving_with_the_last_copy_asks(make):
+    a, b = pair(make)
+    a.stop()
+    write(b.path("only"), b"here")
+    with Server(b) as server:
+        assert server.call("leave", folder=hexed("docs"), force=True)["exit"] == USAGE
+        assert pause_of(server, start(server, "leave", folder="docs"))["exit"] == LAST_COPY
+        for keeps_files in (False, True):
+            flags = {"force": True, "yes": True, "keep-files": keeps_files}
+            job = start(server, "leave", flags, folder="docs")
+            assert reply(server, job, 'Leave "docs"?', False)["default"] is False
+            assert pause_of(server, job)["exit"] == 1
+            assert b.status()["mount"] and read(b.path("only")) == b"here"
+
+
+@pytest.mark.slow(2)
+def rules_edited_on_two_devices(make):
+    a, b = pair(make)
+    with Server(a) as server:
+        def save(text, shown=None, local=False):
+            shown = shown or server.call("rules_get", folder="docs", local=local)
+            return server.call("rules_set", folder="docs", local=local, text=text,
+                               fingerprint=shown["fingerprint"]).get("exit", 0)
+
+        outdated = server.call("rules_get", folder="docs")
+        write(b.path(".peerfsignore"), b"theirs\n")
+        same(a, b)
+        assert save("mine\n", outdated) == CONFLICT and save("#include more\n") == USAGE
+        assert read(a.path(".peerfsignore")) == b"theirs\n"
+        b.run("pause")
+        write(b.path(".peerfsignore"), b"offline\n")
+        assert save("*.o\n") == 0
+        eventually(lambda: not any(device.status()["files_unsealed"] for device in (a, b)))
+        b.run("resume")
+        buttons(server, "Show the conflicts")
+        eventually(lambda: sorted(map(read, glob.glob(a.path(".*peerfsignore*")))) ==
+                   [b"*.o\n", b"offline\n"], what="both edits")
+        assert save("secret\n", local=True) == 0
+        write(a.path("secret"), b"")
+        assert ".peerfsignore.local" in a.run("why", a.path("secret"))
+        os.unlink(a.path(".peerfsignore"))
+        write(f"{a.home}/outside", b"text\n")
+        os.symlink(f"{a.home}/outside", a.path(".peerfsignore"))
+        assert server.call("rules_get", folder="docs").get("exit") == REFUSED
+
+
+@pytest.mark.slow(2)
+def the_recovery_key_is_only_in_one_reply(make):
+    a, _ = pair(make)
+    with Server(a) as server:
+        button, = buttons(server, "Print a recovery key")
+        assert server.call("fix", id=button["id"]).get("exit") == USAGE
+        assert start(server, "recovery", folder="docs")["exit"] == USAGE
+        _, headers, body = server.request("POST", "/api/recovery",
+                                          json.dumps({"folder": hexed("docs")}))
+        lines = json.loads(body)["output"]
+        assert headers["Cache-Control"] == "no-store" and "error" in server.call("job", job=1)
+        assert not any("memfd" in os.path.realpath(fd)
+                       for fd in glob.glob(f"/proc/{server.process.pid}/fd/*"))
+        assert lines[-2] not in a.log_text() + json.dumps(server.call("overview"))
+    c = make("gamma")
+    c.run("recovery", "--restore", c.dir, "--at", f"127.0.0.1:{a.port}", typed="\n".join(lines))
+    assert c.status()["role"] == "admin"
+
+
+@pytest.mark.slow(2)
+def the_listener_has_none_of_these_operations(make):
+    a = make("alpha")
+    a.create()
+    with Server(a) as local, Listener(a, "--edit", "--links") as listener:
+        for operation in ("fix job directories rules_get rules_set cache_get cache_set cache_unset "
+                          "recovery leave create join pair keep revoke").split():
+            for body in ("{}", '{"questions": true}'):
+                request = "POST", f"/api/{operation}", body
+                assert [local.request(*request)[0], listener.request(*request)[0],
+                        local.request(*request, {"Authorization": ""})[0]] == [200, 404, 403]
+        assert not {"jobs", "buttons", "digest", "home"} & set(listener.call("overview"))
+
+
+@pytest.mark.slow(12)
+def buttons_and_settings_in_the_browser(make):
+    a, b = desktop(make, "alpha"), make("beta")
+    a.create()
+    b.join(a.invite())
+    with Server(a) as server, Browser() as browser:
+        def go(*labels):
+            for label in labels:
+                browser.activate(label)
+
+        browser.open(server.url)
+        browser.wait_for("note", ".notes")
+        assert "only admin" not in browser.texts("main")[0]
+        go("Turn on autostart", "Done")
+        assert starts_at_login(a)
+        browser.until("!$('main').innerText.includes('next login')")
+        a.run("keep", "docs", "all")
+        a.run("config", "set", "folder.docs.keep_free", "1000T")
+        write(b.path("large"), os.urandom(1 << 20))
+        browser.wait_for("Reserve less")
+        look_twice(browser, "low-disk")
+        go("Stop keeping")
+        browser.wait_for("one full copy less", ".question")
+        look_twice(browser, "destructive")
+        go("No", "Reserve less")
+        browser.fill("[name=value]", "1M" + ENTER)
+        go("Done")
+        assert a.status()["keeps"]
+        eventually(lambda: not a.status()["no_room"], what="room")
+
+        browser.run("document.querySelector('.notes button').click()")
+        go("Print a recovery key", "Create a key")
+        browser.wait_for("Recovery key sheet-", "pre")
+        look_twice(browser, "recovery")
+        browser.devtools("Emulation.setEmulatedMedia", media="print")
+        assert browser.texts("body")[0].strip() == browser.texts("pre")[0]
+        browser.devtools("Emulation.setEmulatedMedia", media="")
+        close(browser)
+
+        go("Settings", "Cache size")
+        browser.fill("[name=size]", "3GiB")
+        look_twice(browser, "cache")
+        go("Save")
+        eventually(lambda: a.status()["cache_size"] == 3 << 30, what="the cache size")
+        go("Settings", "Ignore rules for all")
+        browser.fill("textarea", "*.o")
+        write(a.path(".peerfsignore"), MARKUP.encode())
+        go("Save")
+        browser.wait_for(MARKUP, "dialog pre")
+        look_twice(browser, "rules")
+        go("Save")
+        browser.wait_for("saved", "#notice")
+        assert read(a.path(".peerfsignore")) == b"*.o\n"
+
+        go("Settings", "Leave the folder")
+        look_twice(browser, "leave")
+        go("Leave")
+        browser.wait_for("Stay", "dialog")
+        look_twice(browser, "refused")
+        go("Leave anyway")
+        browser.answer('Leave "docs"?', "Yes")
+        go("Done")
+        browser.wait_for("No folders yet")
+        assert read(a.path("large")) == read(b.path("large"))
+        assert not (complaints := browser.complaints()), complaints
