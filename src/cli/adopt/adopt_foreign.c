@@ -53,6 +53,7 @@ void adopt_foreign_warn(const char *dir)
  * selects here.  Between slashes, "**" may need a directory, so in an exception it always does. */
 static void put_rule(struct wr *to, struct bytes flags, struct bytes pattern, const char *end)
 {
+	assert(pattern.len > 0);
 	wr_bytes(to, flags);
 	if (memchr(pattern.at, '?', pattern.len) || memchr(pattern.at, '[', pattern.len))
 		wr_bytes(to, bytes_text("(?d)"));
@@ -96,6 +97,7 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 		return true;
 	if (bytes_prefix(pattern, bytes_text("(?")) ||
 	    bytes_prefix(line, bytes_text("#include ")) ||
+#include <assert.h>
 	    bytes_prefix(line, bytes_text("#escape"))) {
 		wr_bytes(to, line);
 		wr_u8(to, '\n');
@@ -107,7 +109,11 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 	put_rule(to, flags, pattern, "\n");
 	if (has_exceptions)
 		put_rule(to, flags, pattern, pattern.at[pattern.len - 1] == '/' ? "**\n" : "/**\n");
-	return !is_negated || (pattern.at[0] == '/' && !memmem(pattern.at, pattern.len, "/**/", 4));
+	if (!is_negated)
+		return true;
+	if (pattern.at[0] != '/') /* Its parents are unknown, so they cannot be excepted. */
+		return false;
+	return !memmem(pattern.at, pattern.len, "/**/", 4);
 }
 
 /* In .stignore, the first matching line decides, so the order is reversed.  Syncthing gives files
@@ -156,10 +162,12 @@ enum exits adopt_foreign_offer_rules(const char *dir)
 
 	if (!confirm_is_possible() || output_is_json())
 		return EXIT_DONE;
-	if (faccessat(root, ".stignore", F_OK, 0) < 0 ||
-	    !confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
-			      ", so that those files stay on this device?") ||
-	    take_over(root))
+	const bool has_rules = faccessat(root, ".stignore", F_OK, 0) == 0;
+	const bool wants_rules =
+		has_rules && confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
+					      ", so that those files stay on this device?");
+
+	if (!wants_rules || take_over(root))
 		return adopt_gitignore_offer(dir);
 	return client_fail(
 		EXIT_FAILED,

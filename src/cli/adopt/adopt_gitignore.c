@@ -19,6 +19,7 @@
 #include "os/program.h"
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
+#include <assert.h>
 #include <fcntl.h>
 
 #define OUTPUT_SHOWN 10 /* directories of build output; all others are shown */
@@ -87,8 +88,9 @@ static void search_work_tree(struct search *s, const char *path)
 		entry[len - 1] = 0;
 		auto_free char *dir = adopt_walk_join(path, entry);
 
-		if (dir && !adopt_rules_ignore_dir(&s->rules, s->root, dir) &&
-		    has_rule(work_tree, entry))
+		if (!dir || adopt_rules_ignore_dir(&s->rules, s->root, dir))
+			continue;
+		if (has_rule(work_tree, entry))
 			add_dir(s, dir);
 	}
 }
@@ -114,13 +116,15 @@ enum exits adopt_gitignore_offer(const char *dir)
 	adopt_walk(dir, &(struct adopt_visitor){.arg = &s, .enter = on_dir, .file = on_file});
 	adopt_rules_fini(&s.rules);
 	auto_wr lines = s.lines;
+	const bool is_all_output = s.output == s.found;
 
+	assert(s.output <= s.found);
 	if (!s.found)
 		return EXIT_DONE;
 	if (s.output > OUTPUT_SHOWN)
 		output_say("  and %s more with packages or build output",
 			   format_number(s.output - OUTPUT_SHOWN).text);
-	if (!confirm_or(s.output == s.found,
+	if (!confirm_or(is_all_output,
 			"Ignore them too? They then stay on this device, and get no second copy."))
 		return EXIT_DONE;
 	if (adopt_rules_append(root, &lines))

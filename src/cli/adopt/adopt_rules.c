@@ -45,9 +45,13 @@ bool adopt_rules_append(int root, const struct wr *lines)
 	encoding.has_mark = false;
 	if (len && old[len - 1] != '\n')
 		(void)text_encode(bytes_text("\n"), encoding, &added);
-	return text_encode(wr_view(lines), encoding, &added) && !added.bad &&
-	       len + added.len <= IGNORE_BYTES_MAX &&
-	       !fdio_write(fd, &(struct iovec){added.at, added.len}, 1, len) && fsync(fd) == 0;
+	if (!text_encode(wr_view(lines), encoding, &added) || added.bad)
+		return false;
+	if (len + added.len > IGNORE_BYTES_MAX) /* The folder would refuse the file. */
+		return false;
+	if (fdio_write(fd, &(struct iovec){added.at, added.len}, 1, len))
+		return false;
+	return fsync(fd) == 0;
 }
 
 /* Write a pattern for one path.  "?" stands for a byte that a line cannot have. */
@@ -138,8 +142,14 @@ bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, cons
 	const int was_ignored = match(r, root, path, is_dir);
 	auto_wr line = {0};
 
-	if (was_ignored <= 0 || match(r, root, new_path, is_dir) > 0)
-		return was_ignored >= 0;
+	if (was_ignored < 0) /* Without the rules, the entry may be private. */
+		return false;
+	if (!was_ignored)
+		return true;
+	const bool stays_ignored = match(r, root, new_path, is_dir) > 0;
+
+	if (stays_ignored)
+		return true;
 	put_pattern(&line, new_path);
 	wr_u8(&line, '\n');
 	adopt_rules_fini(r);

@@ -27,6 +27,7 @@
 #include "os/mountinfo.h"
 #include "store/files.h"
 #include "store/storefs.h"
+#include <assert.h>
 #include <poll.h>
 #include <sys/stat.h>
 
@@ -51,13 +52,19 @@ static const char *find_obstacle(struct store_place *s, const char *dir)
 	static char cause[STOREFS_CAUSE_MAX];
 	char existing[PATHS_MAX];
 	struct located folder;
+	const bool is_in_new_folder = dir && paths_is_within(s->path, dir);
+	const bool contains_new_folder = dir && paths_is_within(dir, s->path);
 
-	if ((dir && paths_is_within(s->path, dir)) || locate_by_path(s->path, &folder)) /* I3 */
+	assert(s->folder[0]);
+	if (is_in_new_folder || locate_by_path(s->path, &folder)) /* I3 */
 		return "it is inside a folder";
 	if (locate_each(overlaps_store, s))
 		return "the store of another folder is there";
-	if ((dir && paths_is_within(dir, s->path)) ||
-	    (!paths_is_vacant(s->path) && !files_are_in(s->path)))
+	if (contains_new_folder)
+		return "it is not an empty directory";
+	const bool has_other_files = !paths_is_vacant(s->path) && !files_are_in(s->path);
+
+	if (has_other_files)
 		return "it is not an empty directory";
 	paths_nearest(s->path, existing);
 	if (access(existing, W_OK | X_OK) < 0)
@@ -74,23 +81,29 @@ static const char *find_drawback(const struct store_place *s, const char *dir)
 	const bool in_container =
 		access("/.dockerenv", F_OK) == 0 || access("/run/.containerenv", F_OK) == 0;
 
-	if (storefs_check(s->path, cause) == STOREFS_VOLATILE || strcmp(disk.dir, "/tmp") == 0 ||
-	    strcmp(disk.dir, "/var/tmp") == 0)
+	if (storefs_check(s->path, cause) == STOREFS_VOLATILE)
+		return "is temporary";
+	if (strcmp(disk.dir, "/tmp") == 0 || strcmp(disk.dir, "/var/tmp") == 0)
 		return "is temporary";
 	if (storefs_is_cleaned(s->path) && !storefs_is_cleaned(disk.dir))
 		return "would have the store in a temporary directory";
-	if (strcmp(disk.type, "overlay") == 0 || (in_container && strcmp(disk.dir, "/") == 0))
+	if (strcmp(disk.type, "overlay") == 0)
+		return "is deleted with the container";
+	if (in_container && strcmp(disk.dir, "/") == 0)
 		return "is deleted with the container";
 	if (strstr(disk.type, "fat") || strstr(disk.type, "ntfs"))
 		return "has no Unix permissions";
 	if (disk_is_removable(s->path))
 		return "is removable";
-	return disk_is_encrypted(s->usual) && !disk_is_encrypted(s->path) ? "is not encrypted"
-									  : NULL;
+	if (disk_is_encrypted(s->usual) && !disk_is_encrypted(s->path))
+		return "is not encrypted";
+	return NULL;
 }
 
 static void propose_beside(struct store_place *s, const char *dir)
 {
+	assert(s->is_undecided); /* I1 */
+	assert(strchr(dir, '/'));
 	struct disk usual, named, beside;
 	const int len = snprintf(s->path, sizeof(s->path), "%.*s" PREFIX "%s",
 				 (int)(strrchr(dir, '/') - dir), dir, s->folder);
@@ -100,7 +113,9 @@ static void propose_beside(struct store_place *s, const char *dir)
 	disk_find(s->path, &beside);
 	if (usual.device == named.device || strcmp(named.type, "fuse.peerfs") == 0)
 		return;
-	if (setup_is_interactive() && len < PATHS_MAX && beside.device == named.device) {
+	const bool has_place_on_disk = len < PATHS_MAX && beside.device == named.device;
+
+	if (setup_is_interactive() && has_place_on_disk) {
 		const char *obstacle = find_obstacle(s, dir);
 
 		if (!obstacle) {
@@ -143,6 +158,18 @@ static enum exits check_given(struct store_place *s, const char *dir, const char
 	return EXIT_DONE;
 }
 
+/* An interrupted run may have configured a place that the daemon does not know yet. */
+static bool was_interrupted(const struct store_place *s, bool has_store)
+{
+	if (has_store)
+		return false;
+	if (!s->was_configured)
+		return false;
+	if (!strstr(s->usual, PREFIX)) /* The user has chosen this place. */
+		return false;
+	return access(s->usual, F_OK) == 0;
+}
+
 enum exits store_place_propose(struct store_place *ret, const char *folder, const char *dir,
 			       const char *given)
 {
@@ -151,18 +178,20 @@ enum exits store_place_propose(struct store_place *ret, const char *folder, cons
 	const enum exits x = client_paths(&paths);
 
 	*ret = (struct store_place){0};
-	if (x || !conf_folder_name_ok(folder) || !locate_store(folder, ret->usual) ||
+	if (x)
+		return x;
+	if (!conf_folder_name_ok(folder)) /* The daemon will refuse the name, and say why. */
+		return EXIT_DONE;
+	if (!locate_store(folder, ret->usual) ||
 	    paths_store(&paths, folder, standard, sizeof(standard)))
-		return x; /* the daemon will refuse the name, and say why */
+		return EXIT_DONE;
 	(void)snprintf(ret->folder, sizeof(ret->folder), "%s", folder);
 	ret->was_configured = strcmp(ret->usual, standard) != 0;
 	const bool has_store =
 		files_are_in(ret->usual) ||
 		(locate_by_name(folder, &known) && unopened_may_have_store(&paths, folder));
 
-	/* An interrupted run may have configured a place that the daemon does not know yet. */
-	if (!given && !has_store && ret->was_configured && strstr(ret->usual, PREFIX) &&
-	    access(ret->usual, F_OK) == 0)
+	if (!given && was_interrupted(ret, has_store))
 		given = ret->usual;
 	if (given)
 		return check_given(ret, dir, given, has_store);
@@ -187,8 +216,9 @@ static void consider_disk(void *search, const struct mountinfo *mount)
 	/* Look at the type first, because a network file system may not answer. */
 	if (!text_is_one_of(bytes_text(mount->type), "ext4 xfs btrfs zfs bcachefs fuse.mergerfs"))
 		return;
-	if (strncmp(mount->options, "rw", 2) != 0 || stat(mount->on, &st) < 0 ||
-	    !S_ISDIR(st.st_mode))
+	if (strncmp(mount->options, "rw", 2) != 0)
+		return;
+	if (stat(mount->on, &st) < 0 || !S_ISDIR(st.st_mode))
 		return;
 	if (strcmp(mount->on, "/") == 0) /* the system disk */
 		return;
@@ -259,6 +289,7 @@ enum exits store_place_set(struct store_place *s)
 			disk_pool_warn(s->usual);
 		return EXIT_DONE;
 	}
+	assert(s->folder[0] && s->path[0]);
 	s->made = mkdir(s->path, 0700) == 0; /* I2 */
 	if (!s->made && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", s->path, strerror(errno));
@@ -301,8 +332,10 @@ enum exits store_place_choose(struct store_place *ret, const char *folder, const
 
 void store_place_undo(struct store_place *s)
 {
+	if (!s->is_set)
+		return;
 	/* I1: the daemon may have created the folder without being able to answer. */
-	if (!s->is_set || (files_are_in(s->path) && unopened_may_have_store(&paths, s->folder)))
+	if (files_are_in(s->path) && unopened_may_have_store(&paths, s->folder))
 		return;
 	s->is_set = false;
 	if (configure(s, s->was_configured ? s->usual : NULL))

@@ -19,6 +19,7 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/paths.h"
+#include <assert.h>
 #include <fcntl.h>
 #include <pthread.h>
 
@@ -48,23 +49,33 @@ static bool has_logged_out(const struct web_call *call, const char *login)
 
 static bool has_login(const struct web_call *call)
 {
-	return strlen(call->credential) == WEB_ACCESS_SIGNATURE_LEN &&
-	       web_access_is_signed(&call->key, call->credential, LOGIN_SUBJECT,
-				    call->access->share->login_ms) &&
-	       !has_logged_out(call, call->credential);
+	if (strlen(call->credential) != WEB_ACCESS_SIGNATURE_LEN)
+		return false;
+	if (!web_access_is_signed(&call->key, call->credential, LOGIN_SUBJECT,
+				  call->access->share->login_ms))
+		return false;
+	return !has_logged_out(call, call->credential);
 }
 
 /* Return the signed link that is the credential, or NULL.  One from 0.3.0 names no login. */
 static json_t *signed_link(const struct web_call *call, int64_t lifetime_ms)
 {
 	json_auto_t *link = web_download_parse(call->credential);
-	const char *text = link ? call->credential + strlen(WEB_ACCESS_FILE) : "";
 
-	if (!link || !web_access_is_signed(&call->key, text, NULL,
-					   MIN(lifetime_ms, call->access->share->login_ms)))
+	if (!link)
+		return NULL;
+	assert(strlen(call->credential) >= strlen(WEB_ACCESS_FILE));
+	const char *text = call->credential + strlen(WEB_ACCESS_FILE);
+
+	if (!web_access_is_signed(&call->key, text, NULL,
+				  MIN(lifetime_ms, call->access->share->login_ms)))
 		return NULL;
 	text += WEB_ACCESS_SIGNATURE_LEN;
-	return text[0] != '/' && has_logged_out(call, text) ? NULL : json_incref(link);
+	const bool names_login = text[0] != '/';
+
+	if (names_login && has_logged_out(call, text))
+		return NULL;
+	return json_incref(link);
 }
 
 /* A download that has begun may outlast WEB_ACCESS_FILE_MS. */
@@ -77,8 +88,15 @@ static bool has_link_to(const struct web_call *call, const char *path)
 			    : signed_link(call, INT64_MAX);
 	auto_free char *top = web_text_from_hex(json_object_get(link, "path_hex"));
 
-	return top && path && paths_is_within(path, top) &&
-	       !(is_outsider && strstr(path + strlen(top), "/."));
+	if (!top || !path)
+		return false;
+	if (!paths_is_within(path, top))
+		return false;
+	const bool is_hidden = strstr(path + strlen(top), "/.");
+
+	if (is_outsider && is_hidden)
+		return false;
+	return true;
 }
 
 static json_t *admit(const struct web_call *call)
@@ -104,6 +122,7 @@ static json_t *log_out(const struct web_call *call)
 {
 	char id[LOGIN_ID_LEN + 1] = "";
 
+	assert(strlen(call->credential) == WEB_ACCESS_SIGNATURE_LEN); /* has_login() */
 	memcpy(id, call->credential, LOGIN_ID_LEN);
 	const enum err e = web_state_put(&call->key, LOGOUTS, id, "");
 
@@ -213,18 +232,41 @@ static const struct method *find_method(const char *name)
 	return m;
 }
 
+/* The daemon could use these parameters instead of "path_hex", which is the one that is checked. */
+static bool names_unchecked_place(const json_t *parameters)
+{
+	static const char *const keys[] = {"path", "name", "folder"};
+
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		if (json_object_get(parameters, keys[i]))
+			return true;
+	return false;
+}
+
+static bool has_credential(const struct web_call *call, unsigned needs, const char *path)
+{
+	if (!(needs & LOGIN))
+		return true;
+	if (has_login(call))
+		return true;
+	return needs & OR_LINK && has_link_to(call, path);
+}
+
 const char *web_gate_refusal(const struct web_call *call)
 {
 	auto_free char *path = web_text_from_hex(json_object_get(call->parameters, "path_hex"));
 	const struct web_access_share *share = call->access->share;
 	const struct method *m = find_method(call->method);
 
-	if (!m->name || json_object_get(call->parameters, "path") ||
-	    json_object_get(call->parameters, "name") ||
-	    json_object_get(call->parameters, "folder"))
+	assert(share);
+	assert(m->answer != forward || (m->needs & (LOGIN | PATH)) == (LOGIN | PATH));
+	assert(!(m->needs & OR_LINK) ||
+	       !(m->needs & (UPLOADS | EDITS | LINKS))); /* Links only read. */
+	if (!m->name)
 		return "no such operation";
-	if (m->needs & LOGIN && !has_login(call) &&
-	    !(m->needs & OR_LINK && has_link_to(call, path)))
+	if (names_unchecked_place(call->parameters))
+		return "no such operation";
+	if (!has_credential(call, m->needs, path))
 		return "not logged in";
 	if (m->needs & PATH && !web_access_covers(call->access, path))
 		return "the path is not in a folder of this page";
@@ -232,7 +274,9 @@ const char *web_gate_refusal(const struct web_call *call)
 		return "uploads are not enabled";
 	if (m->needs & EDITS && !share->edits)
 		return "renaming, deleting and restoring are not enabled";
-	return m->needs & LINKS && !share->links ? "links are not enabled" : NULL;
+	if (m->needs & LINKS && !share->links)
+		return "links are not enabled";
+	return NULL;
 }
 
 static json_t *answer_call(const struct connection *c, const json_t *request)

@@ -14,6 +14,7 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include <assert.h>
 
 #define KIND "links"
 #define ID_LEN 32
@@ -25,7 +26,9 @@ json_t *web_link_find(const struct web_call *call, const char *text)
 	auto_free char *record = NULL;
 	size_t len;
 
-	if (!call->access->share->links || strspn(text, "0123456789abcdef") != ID_LEN)
+	if (!call->access->share->links)
+		return NULL;
+	if (strspn(text, "0123456789abcdef") != ID_LEN)
 		return NULL;
 	memcpy(id, text, ID_LEN);
 	auto_fd dir = web_state_open(&call->key, KIND, false);
@@ -34,11 +37,17 @@ json_t *web_link_find(const struct web_call *call, const char *text)
 				    : json_loads(record, 0, NULL);
 	auto_free char *path = web_text_from_hex(json_object_get(link, "path_hex"));
 
-	if ((int64_t)field_number(link, "expires_ms") > clock_wall_ms())
-		return web_access_covers(call->access, path) ? json_incref(link) : NULL;
-	if (link)
+	if (!link)
+		return NULL;
+	const bool has_expired = (int64_t)field_number(link, "expires_ms") <= clock_wall_ms();
+
+	if (has_expired) {
 		(void)unlinkat(dir, id, 0);
-	return NULL;
+		return NULL;
+	}
+	if (!web_access_covers(call->access, path))
+		return NULL;
+	return json_incref(link);
 }
 
 static json_t *describe(const struct web_call *call, const json_t *link, const char *name_id)
@@ -49,17 +58,33 @@ static json_t *describe(const struct web_call *call, const json_t *link, const c
 					 "arrivals", true));
 }
 
+static bool is_linked_entry(const json_t *link, const json_t *info)
+{
+	const uint64_t linked_at = field_number(link, "arrived");
+
+	if (field_is(info, "id", field_text(link, "entry")))
+		return field_number(info, "arrived") <= linked_at;
+	if (field_flag(info, "succeeds")) /* A save has replaced the file. */
+		return field_number(info, "parents_arrived") <= linked_at;
+	return false;
+}
+
+static bool can_be_linked(const char *path, const json_t *info)
+{
+	if (!path || !basename(path)[0]) /* The download needs a name. */
+		return false;
+	return field_is(info, "type", "dir") || field_is(info, "type", "file");
+}
+
 /* Return EXIT_NO_SUCH if the link's entry is gone, or has been away.  That ends the link. */
 static enum exits check_entry(const struct web_call *call, const json_t *link)
 {
+	assert(link);
 	json_auto_t *info = describe(call, link, field_text(link, "name_id"));
 
 	if (!json_object_get(info, "succeeds")) /* the daemon or the folder is not running */
 		return EXIT_FAILED;
-	const bool is_same = field_is(info, "id", field_text(link, "entry"));
-	const uint64_t arrived = field_number(info, is_same ? "arrived" : "parents_arrived");
-
-	if ((is_same || field_flag(info, "succeeds")) && arrived <= field_number(link, "arrived"))
+	if (is_linked_entry(link, info))
 		return EXIT_DONE;
 	auto_fd dir = web_state_open(&call->key, KIND, false);
 
@@ -76,12 +101,13 @@ json_t *web_link_create(const struct web_call *call)
 	char id[WEB_ACCESS_TOKEN_LEN + 1];
 	auto_wr name = {0};
 
+	assert(call->access->share->links); /* The gate has checked that. */
 	if (json_object_get(info, "error"))
 		return json_incref(info);
 	if (!json_object_get(info, "id"))
 		return web_backend_error(EXIT_VERSION,
 					 "the daemon is too old. Run: peerfs daemon restart");
-	if (!path || !basename(path)[0] || !(is_dir || field_is(info, "type", "file")))
+	if (!can_be_linked(path, info))
 		return web_backend_error(EXIT_REFUSED, "only files and directories can be shared");
 	if (!seconds || seconds > DAYS_MAX * UINT64_C(86400))
 		return web_backend_error(EXIT_USAGE, "a link lasts from 1 second to %d days",
