@@ -49,10 +49,11 @@ function filesFact({ role, files, size, local }) {
   return fact("Files", number(files), size ? `${bytes(size)}; ${bytes(local)} here` : "");
 }
 
-function safetyFact({ role, files, keeps, other_members: others, copies_verdict: copies }) {
+function safetyFact({ role, files, keeps, safety, other_members: others, copies_verdict: copies }) {
   if (role === "helper" || role === "none" || !files) return undefined;
   const [tone, text, remark] = COPIES[copies];
-  const names = others.filter((member) => member.keeper && !member.silent).map((member) => member.name);
+  const lacks = (member) => safety?.lacking?.some(({ device }) => device === member.device);
+  const names = others.filter((member) => member.keeper && !member.silent && !lacks(member)).map((member) => member.name);
   const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
   return fact("Your data", el("span", { class: tone }, text), remark ?? keepers);
 }

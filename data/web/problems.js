@@ -28,17 +28,20 @@ function control(overview, message, one) {
 
 // A fix's text introduces a command. Before a button, only a condition is worth showing.
 function leadIn({ text }) {
-  const words = text.replace(/(^|,? )(run( here)?|with|read)$/i, "");
-  return /^(To [^,]*)?$/.test(words) ? undefined : muted(`${words}:`);
+  const words = text.replace(/(^|,? )(run( here)?|with|read)$/i, "").replace(/(^| )To [^,]*$/, "");
+  return words ? muted(words.replace(/[^.]$/, "$&:")) : undefined;
 }
 
 function fixesOf(overview, message) {
   const purpose = ({ command, buttons: [first] = [] }) => (first ? first.view ?? first.id : command);
-  return message.fixes
-    .filter((fix, i, all) => !fix.buttons || all.findIndex((other) => purpose(other) === purpose(fix)) === i)
-    .map((fix) => el("p", { class: "fix" }, fix.buttons
-      ? [leadIn(fix), fix.buttons.map((one) => control(overview, message, one))]
-      : [muted(`${fix.text}:`), copyable(fix.command)]));
+  const rows = [], seen = new Set();
+  for (const fix of message.fixes) {
+    const controls = fix.buttons?.map((one) => control(overview, message, one));
+    if (!controls) rows.push([muted(`${fix.text}:`), copyable(fix.command)]);
+    else if (!seen.has(purpose(fix))) rows.push([leadIn(fix), controls]);
+    seen.add(purpose(fix));
+  }
+  return rows.map((row) => el("p", { class: "fix" }, row));
 }
 
 function listOf(overview, messages) {

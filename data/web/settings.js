@@ -79,8 +79,8 @@ export function openRecovery({ name }) {
     if (!result) return loading();
     return errorsOf(result)?.map(failure) ?? [
       el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under Devices."),
-      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
       buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
+      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
     ];
   }, "wide");
 }

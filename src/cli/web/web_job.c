@@ -230,14 +230,15 @@ static void pass_answer(struct job *job, const json_t *request)
 		(void)json_object_del(job->shown, "question");
 }
 
-static json_t *output_from(const struct job *job, uint64_t offset)
+static json_t *unread_output(const struct job *job)
 {
 	const struct bytes prefix = bytes_text("peerfs: ");
 	char *text = malloc(WEB_BACKEND_READ_MAX);
 	struct bytes rest = {(const uint8_t *)text, 0}, line;
 	json_t *lines = json_array();
 
-	if (text && fdio_read_some(job->output, text, WEB_BACKEND_READ_MAX, offset, &rest.len))
+	if (text &&
+	    fdio_read_some(job->output, text, WEB_BACKEND_READ_MAX, job->answered_at, &rest.len))
 		rest.len = 0;
 	while (text_next_line(&rest, &line)) {
 		const bool is_warning = bytes_prefix(line, prefix);
@@ -259,7 +260,7 @@ static json_t *poll_dialog(struct job *job, const json_t *request)
 	pass_answer(job, request);
 	json_t *state = job->shown ? json_deep_copy(job->shown) : json_object();
 
-	field_set(state, "output", output_from(job, job->child ? job->answered_at : 0));
+	field_set(state, "output", unread_output(job));
 	field_set_flag(state, "cancelled", job->is_cancelled);
 	job->is_end_seen = !job->child;
 	return state;

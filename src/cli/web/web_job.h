@@ -20,7 +20,7 @@ json_t *web_job_start_dialog(const json_t *arguments, const char *input, const c
  * may also "cancel" it, or have a boolean "answer" to its question.
  *
  * A dialog has the keys of dialog.h instead of "printed".  Its "output" is a list of "text" and
- * "warning"; until the end, that has only the lines since the last answer.  An answer needs the
+ * "warning", for the lines since the last answer.  An answer needs the
  * number of its "question".  For a question with "input", it is text in hexadecimal.
  */
 json_t *web_job_poll(const json_t *request);

@@ -220,7 +220,8 @@ def destructive_fixes_ask_first(make):
     b.run("keep", "docs", "all")
     b.run("config", "set", "folder.docs.keep_free", "1000T")
     write(a.path("large"), os.urandom(1 << 20))
-    with Server(b) as server:
+    os.mkdir(b.path("docs"))  # The fix means the folder of that name.
+    with Server(b, cwd=b.dir) as server:
         stop = buttons(server, "Stop keeping a full copy")[0]
         for request in ({}, {"answer": False}, {"answer": "yes"}):
             assert server.call("fix", id=stop["id"], **request)["question"]["default"] is False
@@ -233,6 +234,28 @@ def destructive_fixes_ask_first(make):
         assert pause_of(server, job)["exit"] == USAGE
         assert pause_of(server, server.call("fix", id=stop["id"], answer=True))["exit"] == 0
         assert not b.status()["keeps"]
+
+
+@pytest.mark.slow(2)
+def a_destructive_fix_is_refused_if_its_problem_has_grown(make):
+    def complaint():
+        return [one["text"] for one in a.status()["problems"] if one["id"] == "ignore_mismatch"]
+
+    a = make("alpha")
+    a.create()
+    for name in "abc":
+        write(a.path(name), b"x")
+    write(a.path(".peerfsignore"), b"a\nb\n")
+    with Server(a) as server:
+        shown, = buttons(server, "Apply the ignore rules")
+        eventually(complaint)
+        before = complaint()
+        write(a.path(".peerfsignore"), b"a\nb\nc\n")
+        eventually(lambda: complaint() not in (before, []), what="the third file")
+        assert server.call("fix", id=shown["id"]).get("exit") == CONFLICT
+        job = server.call("fix", id=buttons(server, "Apply the ignore rules")[0]["id"])
+        reply(server, job, "Delete 3 entries", True)
+        assert pause_of(server, job)["exit"] == 0
 
 
 @pytest.mark.slow(2)
