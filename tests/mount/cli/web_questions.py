@@ -10,7 +10,7 @@ import pytest
 
 from devices import eventually, helper, pair, read, same, write
 from terminal import Terminal
-from web_tasks import DESKTOP, PHONE, close, look
+from web_layout import DESKTOP, PHONE, close, look
 from webpage import ENTER, Browser, Listener, Server, hexed
 
 USAGE, CONFLICT, REFUSED, LAST_COPY = 2, 8, 9, 13
