@@ -37,7 +37,7 @@ EMBLEMS = {
 REST_FACTOR = 20  # the pause after reading all entries again, as a multiple of its duration
 REST_MIN_MS, REST_MAX_MS = 500, 30_000
 DOUBT_MS = 3000  # how long a directory keeps its tick after a change, without a new answer
-OFFER_SECONDS = 60  # between two tests of whether Nautilus still shows an entry
+OFFER_SECONDS = 300  # between two tests of whether Nautilus still shows an entry
 RESPAWN_SECONDS = 60
 Status = dict[str, str]
 

@@ -26,17 +26,19 @@ const cache = new Map(); // the least recently shown is first
 let loads = 0;
 let album = {}; // {key, allowance, screens: the bytes that each has spent}
 
-const decode = (blob) => createImageBitmap(blob).catch(() => undefined);
-
-// Only an <img> can decode SVG.
-function decodeDrawing(src) {
+// Fit an SVG file into a square. Only an <img> can decode one.
+async function drawing(src) {
   const image = el("img", { src });
-  return image.decode().then(() => createImageBitmap(image,
-    { resizeWidth: SIDE, resizeHeight: Math.min(4 * SIDE, Math.ceil((SIDE * image.height) / image.width)) })).catch(() => undefined);
+  if (!await image.decode().then(() => true, () => false)) return undefined;
+  const [width, height] = [image.width, image.height].map((n) => (SIDE * n) / Math.max(image.width, image.height) || SIDE);
+  const pen = el("canvas", { width: SIDE, height: SIDE }).getContext("2d");
+  pen.drawImage(image, (SIDE - width) / 2, (SIDE - height) / 2, width, height);
+  return pen.canvas;
 }
 
 // Crop to a square, without the black bars that pad the thumbnail of a wide photo.
-function square(image, { orientation = 1, aspect = 1 }) {
+async function square(blob, { orientation = 1, aspect = 1 }) {
+  const image = await createImageBitmap(blob).catch(() => undefined);
   if (!image) return undefined;
   const { width, height } = image;
   const side = Math.min(width, height, Math.max(width, height) / aspect);
@@ -70,13 +72,13 @@ async function download({ path, isLocal }, spend) {
     await readTo(Math.max(found.needs, start.size + READ_BYTES));
     found = findThumbnail(new Uint8Array(await start.arrayBuffer()));
   }
-  const canvas = found.jpeg && square(await decode(new Blob([found.jpeg])), found);
+  const canvas = found.jpeg && await square(new Blob([found.jpeg]), found);
   if (canvas) return { canvas };
   const isFree = isLocal && file.size <= LOCAL_BYTES_MAX;
   if (!isFree && !spend(file.size - start.size)) return { isTooLarge: true };
-  if (file.media_type === "image/svg+xml") return { canvas: square(await decodeDrawing(file.url), {}) };
+  if (file.media_type === "image/svg+xml") return { canvas: await drawing(file.url) };
   if (start.size < file.size) await readTo(file.size);
-  return { canvas: square(await decode(start), {}) };
+  return { canvas: await square(start, {}) };
 }
 
 async function load(item, spend) {

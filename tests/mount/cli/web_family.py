@@ -117,7 +117,7 @@ def odd_photos(browser, server, a, picture, small):
 @helper
 def albums_over_the_network(browser, a, picture):
     """Each album has its own allowance, and none of it goes to formats that the browser lacks."""
-    drawing = b'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 4 3"><circle r="2"/></svg>'
+    drawing = b'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 4 3"><circle r="3"/></svg>'
     for title in "First", "Second":
         os.mkdir(a.path(title))
         for name, data in [("a.heic", bytes(1 << 20)), ("b.jpg", picture + bytes(3 << 19)),
@@ -134,6 +134,8 @@ def albums_over_the_network(browser, a, picture):
             look(browser, "odd")
             browser.tap("Load them whole")
             shows(browser, ".tiles canvas", [""] * 3)
+        browser.until("$('[title=\"d.svg\"] canvas').getContext('2d')"
+                      ".getImageData(120, 120, 1, 1).data[3] === 255")
         browser.tap("a.heic")
         browser.wait_for("cannot show the file", ".viewer")
         fetched = browser.run("return performance.getEntriesByType('resource').map((r) => r.name)")
