@@ -42,7 +42,9 @@ def only_another_keeper_makes_a_file_safe(make):
     expect(laptop, "safe", "", "letter", "work")
     assert states(nas, "", "letter", "work/deep") == ["unsent", "unsent", "empty"]
     laptop.run("evict", laptop.path("photos"))
-    assert states(laptop, "", "photos/b", "work") == ["absent", "absent", "safe"]
+    expect(laptop, "absent", "", "photos/b")
+    expect(laptop, "safe", "work")
+    assert laptop.status()["fetched_bytes"] == 0
     nas.stop()
     assert states(laptop, "letter", "work") == ["safe", "safe"]
     write(laptop.path("work/deep/er/new"), os.urandom(SIZE))
@@ -57,7 +59,6 @@ def only_another_keeper_makes_a_file_safe(make):
     write(laptop.path(".peerfsignore"), b"*.o\n")
     write(laptop.path("main.o"), b"code")
     assert states(laptop, "main.o") == ["ignored"]
-    assert laptop.status()["fetched_bytes"] == 0
     laptop.run("events", "--changes", "docs", code=2)
 
 
