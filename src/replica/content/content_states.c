@@ -21,7 +21,7 @@
  * S8   An image has only a sealing draft, and is not open.  Each "imaging" database has one image.
  *
  * Databases
- * S9   A file that is "held" or "imaging" also "stays", and is not "stale".
+ * S9   A file that is "held" or "imaging" also "stays".  A file that "stays" is not "stale".
  * S10  "published" and "stuck" exclude each other, and each requires "held".
  * S11  A "published" database has a "held" active draft, and nothing is being ingested for it.
  * S12  An "imaging" database has an active draft, and no committed one.
@@ -121,8 +121,10 @@ static const char *check_database(const struct file *f)
 	const bool must_stay = f->held || f->imaging;
 	const bool has_held_active = f->active && f->active->held;
 
-	if (must_stay && (!f->stays || f->stale))
+	if (must_stay && !f->stays)
 		return "S9: a database in use does not stay on its version";
+	if (f->stays && f->stale)
+		return "S9: a database stays on a version that new opens do not get";
 	if (f->published && f->stuck)
 		return "S10: a database is both published and stuck";
 	if ((f->published || f->stuck) && !f->held)

@@ -274,22 +274,38 @@ enum err node_take_over(struct node *n, struct bytes files)
 	return content_take_over(n->content, files);
 }
 
+/* Make new opens of a file get the version that the tree shows.  Return ERR_STALE if a handle that
+ * was opened on the given version cannot continue there. */
+static enum err select_shown_version(struct node *n, struct inode_id inode, struct dot opened)
+{
+	struct view_attr shown;
+	struct node_stat in_use;
+	enum err e = view_stat(n->view, inode, &shown);
+
+	if (e)
+		return e;
+	if (dot_compare(shown.version, opened) != 0 &&
+	    !log_is_own(n->log, shown.version.inc, &n->config.device.pub))
+		return fail(ERR_STALE);
+	e = content_stat(n->content, inode, 0, &in_use);
+	if (e)
+		return e;
+	/* A database stays on another version, and its journal must not be used with this one. */
+	if (dot_compare(in_use.a.version, shown.version) != 0)
+		return fail(ERR_STALE);
+	content_shown_is(n->content, inode, shown.version);
+	return ERR_OK;
+}
+
 enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, bool write,
 		     uint64_t *ret)
 {
 	struct event ev = {.kind = EV_OPEN, .open = {.inode = inode, .write = write}};
-	struct view_attr a;
 	enum err e = content_database_start(n->databases, &n->step);
 
 	/* A sidecar has no versions, and a held database has stayed on its own. */
-	if (!e && !sidecars_is_id(inode) && !content_database_state(n->databases, inode)) {
-		e = view_stat(n->view, inode, &a);
-		if (!e && dot_compare(a.version, version) != 0 &&
-		    !log_is_own(n->log, a.version.inc, &n->config.device.pub))
-			e = fail(ERR_STALE);
-		if (!e)
-			content_shown_is(n->content, inode, a.version);
-	}
+	if (!e && !sidecars_is_id(inode) && !content_database_state(n->databases, inode))
+		e = select_shown_version(n, inode, version);
 	if (!e)
 		e = content_open(n->content, &ev);
 	if (e == ERR_NOENT || e == ERR_STALE) {

@@ -7,6 +7,7 @@
  */
 #include "pair.h"
 #include "replica/content/content_database.h"
+#include "replica/node_impl.h"
 #include "walfix.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -640,6 +641,94 @@ static void an_image_does_not_delay_an_earlier_version(void **state)
 	pair_fini(&w.p);
 }
 
+static struct dot version_in_use(struct world *w)
+{
+	struct node_stat st;
+
+	ok(node_stat(w->p.a.node, w->inode, w->db, &st));
+	return st.a.version;
+}
+
+/* Crash A, and reopen the WAL and then the database.  Return the result for the database. */
+static enum err crash_and_reopen(struct world *w, struct dot opened)
+{
+	struct side *a = &w->p.a;
+	struct shown wal;
+
+	ok(node_lookup(a->node, INODE_ROOT, bytes_text("db-wal"), &wal));
+	pair_unlink(&w->p);
+	pair_stop(a);
+	a->config.seed[31]++;
+	a->kv = kv_new_map();
+	a->node = pair_replay(a, 0, a->frames_count, a->kv);
+	ok(node_reopen(a->node, wal.id, (struct dot){0}, true, &w->wal));
+	const enum err e = node_reopen(a->node, w->inode, opened, true, &w->db);
+
+	ok(pair_step(a, &(struct event){.kind = EV_START}));
+	pair_link(&w->p);
+	return e;
+}
+
+/* Commit a transaction, move it into the database, and empty the WAL. */
+static void commit_and_empty_wal(struct world *w)
+{
+	transact(w, true);
+	settle(w);
+	transact(w, true);
+	checkpoint(w, PAGES);
+	ok(pair_truncate(&w->p.a, w->wal, 0));
+	w->log_end = 0;
+}
+
+static void a_connection_with_an_empty_wal_survives_a_crash(void **state)
+{
+	struct world w;
+	(void)state;
+
+	begin(&w, 0);
+	connect_to(&w);
+	const struct dot opened = version_in_use(&w);
+
+	commit_and_empty_wal(&w);
+	ok(crash_and_reopen(&w, opened));
+	transact(&w, true);
+	settle(&w);
+	assert_true(check_b(&w));
+	assert_int_equal(pair_entries(&w.p.b), 1);
+	pair_fini(&w.p);
+}
+
+/* An old descriptor on A writes to its own version, which may be published before the crash. */
+static void a_crash_does_not_pair_a_wal_with_another_version(void **state)
+{
+	(void)state;
+	for (int is_published = 0; is_published < 2; is_published++) {
+		struct world w;
+
+		begin(&w, 0);
+		const uint64_t old = pair_open(&w.p.a, w.inode, true);
+
+		edit_on_b(&w);
+		w.b_has_written = true;
+		settle(&w);
+		connect_to(&w);
+		const struct dot opened = version_in_use(&w);
+
+		commit_and_empty_wal(&w);
+		ok(pair_write(&w.p.a, old, 1, bytes_text("x")));
+		if (is_published)
+			ok(pair_close(&w.p.a, old, true));
+		assert_int_equal(crash_and_reopen(&w, opened), ERR_STALE);
+		assert_int_equal(pair_write(&w.p.a, w.wal, 0, bytes_text("x")), ERR_STALE);
+		ok(pair_close(&w.p.a, w.wal, true));
+		settle(&w);
+		assert_true(check_b(&w));
+		assert_false(content_busy(w.p.a.node->content, w.inode));
+		pair_same(&w.p);
+		pair_fini(&w.p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -653,6 +742,8 @@ int main(void)
 		cmocka_unit_test(a_close_during_an_image_keeps_its_place),
 		cmocka_unit_test(a_held_database_holds_nothing_up),
 		cmocka_unit_test(an_image_does_not_delay_an_earlier_version),
+		cmocka_unit_test(a_connection_with_an_empty_wal_survives_a_crash),
+		cmocka_unit_test(a_crash_does_not_pair_a_wal_with_another_version),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
