@@ -625,6 +625,7 @@ static enum err truncate_file(struct content *c, struct step *s, struct file *f,
 		wr_u64(j, (uint64_t)f->active->mtime_ns);
 		step_entry_end(s, mark);
 	}
+	f->active->delayed = false; /* S19: content_cut_delayed() skips a file that is gone */
 	e = work_truncate(c->k.kv, c->extents, f->active, size);
 	return e ? e : content_cut_robbed(c, s, f);
 }
@@ -642,10 +643,13 @@ enum err content_truncate(struct content *c, struct step *s, struct event *ev)
 		e = content_file_get(c, ev->truncate.inode, &f);
 	if (e)
 		return e;
-	if (!f->writers && is_taken(c, f))
+	if (!f->writers && is_taken(c, f)) {
 		e = fail(ERR_STALE);
-	else if (content_size(f) != ev->truncate.size || !f->version.inc)
+	} else if (content_size(f) != ev->truncate.size || !f->version.inc) {
+		f->opens++; /* committing an empty draft would free a closed file */
 		e = truncate_file(c, s, f, ev->truncate.size);
+		f->opens--;
+	}
 	if (!e && !f->writers)
 		e = content_cut(c, s, f);
 	else

@@ -838,7 +838,9 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 	return e ? e : content_ask_to_seal(c, s, w);
 }
 
-/* Turn what was written since the last version into one; nothing to do without. */
+/* Turn what was written since the last version into one; nothing to do without.
+ * This may free a file that is not open: its draft may be discarded, and an empty one becomes a
+ * version at once. */
 enum err content_cut(struct content *c, struct step *s, struct file *f)
 {
 	struct work *w = f->active;

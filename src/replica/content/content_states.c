@@ -33,7 +33,8 @@
  * S16  Only a sealing draft has a clock.  A staged one has an active draft over it.
  * S17  A draft shows its base only within its own size.
  * S18  A draft is "beside" exactly if it has a name for its conflict copy.
- * S19  Only the active draft of an ordinary file is "delayed".
+ * S19  Only the active draft of an ordinary file is "delayed".  It is not empty, so
+ *      content_cut_delayed() never frees a file.
  * S20  A draft that "is_barrier" was closed or committed.  Only a barrier has a grace period.
  * S21  If the active draft "is_flushed", its file is in the list of flushed.c.
  * S22  A draft that "is_due" also "is_flushed".  If it is active, flushed.any_due is set.
@@ -183,6 +184,8 @@ static const char *check_active(const struct content *c, const struct file *f)
 		return "S16: an active draft has a clock";
 	if (w->delayed && f->sidecar)
 		return "S19: the draft of a sidecar is delayed";
+	if (w->delayed && !w->size)
+		return "S19: an empty draft is delayed";
 	if (w->is_flushed && !f->flushed_link)
 		return "S21: a flushed draft is not listed";
 	if (w->is_due && !c->flushed.any_due)

@@ -81,6 +81,7 @@ static void two_files_of_an_inode(void **state)
 	struct file *current = open_file(old->inode);
 
 	EXPECT(3, old->stale, false);
+	EXPECT(9, old->stays, true);
 	write_to(old);
 	write_to(current);
 	EXPECT(LEGAL, old->active->held, true);
@@ -113,6 +114,8 @@ static void a_draft_over_a_committed_one(void **state)
 	EXPECT(22, f->sealing->is_due, true);
 	assert_int_equal(pair_step(&p.a, &flush), ERR_OK);
 	EXPECT(22, f->active->is_due, true);
+	assert_int_equal(pair_truncate(&p.a, f->no, 0), ERR_OK);
+	EXPECT(19, f->active->delayed, true);
 }
 
 static struct file *make_hot_journal(const struct file *database)

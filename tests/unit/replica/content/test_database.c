@@ -729,6 +729,36 @@ static void a_crash_does_not_pair_a_wal_with_another_version(void **state)
 	}
 }
 
+/* A write after another device's removal is committed at once.  If the draft is empty, it becomes a
+ * version in the same call, and nothing else keeps a closed file in memory. */
+static void truncating_a_closed_file_undoes_a_removal(void **state)
+{
+	struct node_stat st;
+	struct shown entry;
+	struct world w;
+	(void)state;
+
+	begin(&w, 0);
+	connect_to(&w);
+	transact(&w, true);
+	ok(pair_close(&w.p.a, w.db, true));
+	settle(&w);
+	ok(pair_unlink_name(&w.p.b, "db"));
+	pair_run(&w.p);
+	ok(pair_truncate(&w.p.a, w.wal, 0));
+	ok(pair_close(&w.p.a, w.wal, true));
+	assert_int_equal(pair_entries(&w.p.a), 0);
+
+	ok(pair_step(&w.p.a, &(struct event){.kind = EV_TRUNCATE, .truncate.inode = w.inode}));
+	assert_false(content_busy(w.p.a.node->content, w.inode));
+	settle(&w);
+	ok(pair_lookup(&w.p.b, "db", &entry));
+	ok(node_stat(w.p.b.node, entry.id, 0, &st));
+	assert_int_equal(st.size, 0);
+	pair_same(&w.p);
+	pair_fini(&w.p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -744,6 +774,7 @@ int main(void)
 		cmocka_unit_test(an_image_does_not_delay_an_earlier_version),
 		cmocka_unit_test(a_connection_with_an_empty_wal_survives_a_crash),
 		cmocka_unit_test(a_crash_does_not_pair_a_wal_with_another_version),
+		cmocka_unit_test(truncating_a_closed_file_undoes_a_removal),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
