@@ -14,6 +14,7 @@
 #include "daemon/rpc/contents/name_key.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
+#include <assert.h>
 #include <fcntl.h>
 #include <glob.h>
 
@@ -97,7 +98,6 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 		return true;
 	if (bytes_prefix(pattern, bytes_text("(?")) ||
 	    bytes_prefix(line, bytes_text("#include ")) ||
-#include <assert.h>
 	    bytes_prefix(line, bytes_text("#escape"))) {
 		wr_bytes(to, line);
 		wr_u8(to, '\n');
