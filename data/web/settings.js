@@ -29,7 +29,7 @@ function openCache({ name }) {
   });
 }
 
-async function openRules({ name: folder }, local) {
+function openRules({ name: folder }, local) {
   const title = `Ignore rules of ${folder}, for ${local ? "this device" : "all devices"}`;
   let shown, theirs, error;
   async function save({ text }) {
@@ -56,8 +56,10 @@ async function openRules({ name: folder }, local) {
       ],
     ];
   });
-  shown = await call("rules_get", { folder, local });
-  redraw();
+  call("rules_get", { folder, local }).then((rules) => {
+    shown = rules;
+    redraw();
+  });
 }
 
 // The key is not in the store of answers, so it ends with the dialog.
