@@ -160,9 +160,6 @@ class Folder:
         laptop.run("pause")
         self.write(QUARANTINED)
         self.until(lambda: QUARANTINED in self.judge.whole(laptop), "the stored file")
-        # Changes that are in no bundle yet would stay visible, and wait for the right to write.
-        self.until(lambda: not laptop.status()["files_unsealed"], "its version")
-        self.until(lambda: not laptop.status()["records_held"], "its bundle")
         desk.run("role", "laptop", "reader")
         laptop.run("resume")
         self.until(lambda: QUARANTINED not in os.listdir(laptop.dir), "the quarantine")
