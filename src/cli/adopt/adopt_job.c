@@ -2,40 +2,24 @@
 /* adopt_job.c - one run of an adoption: its settings, its progress and the reason why it stops */
 #include "cli/adopt/adopt_job.h"
 #include "cli/adopt/adopt_walk.h"
+#include "cli/term/interrupt.h"
 #include <signal.h>
 #include <sys/resource.h>
 
 #define IO_ERRORS_MAX 20 /* a folder that has stopped on an error fails every call */
 #define LABEL "Adopting"
 
-/* SIGIO announces that a lease is being broken.  Leases are polled instead. */
-static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGIO};
-static volatile sig_atomic_t interrupted;
-
 static struct {
-	struct sigaction actions[ARRAY_LEN(signals)];
+	sighandler_t on_sigio;
 	struct rlimit files;
 	mode_t umask;
 } saved;
 
-static void interrupt(int number)
-{
-	(void)number;
-	interrupted = 1;
-}
-
 static void set_up_process(void)
 {
-	for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
-		struct sigaction action = {.sa_handler = signals[i] == SIGIO ? SIG_IGN : interrupt,
-					   .sa_flags = SA_RESTART};
-
-		if (signals[i] == SIGINT) /* a second Ctrl-C ends the program at once */
-			action.sa_flags |= (int)SA_RESETHAND;
-		(void)sigaction(signals[i], NULL, &saved.actions[i]);
-		if (saved.actions[i].sa_handler != SIG_IGN)
-			(void)sigaction(signals[i], &action, NULL);
-	}
+	interrupt_catch();
+	/* SIGIO announces that a lease is being broken.  Leases are polled instead. */
+	saved.on_sigio = signal(SIGIO, SIG_IGN);
 	saved.umask = umask(0);
 	(void)getrlimit(RLIMIT_NOFILE, &saved.files);
 	(void)setrlimit(RLIMIT_NOFILE,
@@ -44,8 +28,8 @@ static void set_up_process(void)
 
 static void restore_process(void)
 {
-	for (size_t i = 0; i < ARRAY_LEN(signals); i++)
-		(void)sigaction(signals[i], &saved.actions[i], NULL);
+	interrupt_release();
+	(void)signal(SIGIO, saved.on_sigio);
 	(void)umask(saved.umask);
 	(void)setrlimit(RLIMIT_NOFILE, &saved.files);
 }
@@ -57,7 +41,7 @@ static bool show_wait(void *arg, const char *label)
 	job->bar.label = label ? label : LABEL;
 	progress_draw(&job->bar);
 	job->bar.label = LABEL;
-	return !interrupted;
+	return !interrupt_is_pending();
 }
 
 static bool show_bytes(void *arg, uint64_t bytes)
@@ -66,7 +50,7 @@ static bool show_bytes(void *arg, uint64_t bytes)
 
 	job->bar.bytes += bytes;
 	progress_draw(&job->bar);
-	return !interrupted;
+	return !interrupt_is_pending();
 }
 
 struct adopt_job *adopt_job_new(const char *source)
@@ -95,7 +79,7 @@ void adopt_job_free(struct adopt_job *job)
 
 bool adopt_job_is_stopped(struct adopt_job *job)
 {
-	if (interrupted && !job->stopped)
+	if (interrupt_is_pending() && !job->stopped)
 		job->stopped = EINTR;
 	return job->stopped != 0;
 }

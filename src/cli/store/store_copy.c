@@ -2,6 +2,7 @@
 /* store_copy.c - make a verified, durable copy of a store that no daemon has open */
 #include "cli/store/store_copy.h"
 #include "cli/client/client.h"
+#include "cli/term/interrupt.h"
 #include "cli/term/progress.h"
 #include "os/fdio.h"
 #include "store/files.h"
@@ -145,6 +146,8 @@ static enum exits copy_entry(void *arg, const FTSENT *entry, const char *relativ
 	struct copier *c = arg;
 	const uint64_t bytes_before = c->progress.bytes;
 
+	if (interrupt_is_pending())
+		return client_fail(EXIT_FAILED, "interrupted; the store was not moved");
 	if (entry->fts_info == FTS_D)
 		return mkdirat(c->to_fd, relative, 0700) < 0 ? copy_failed(c, entry->fts_path)
 							     : EXIT_DONE;

@@ -18,6 +18,7 @@
 #include "cli/mounts/system_unit.h"
 #include "cli/status/disk_pool.h"
 #include "cli/store/store_copy.h"
+#include "cli/term/interrupt.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
 #include "mount/letgo.h"
@@ -350,5 +351,10 @@ enum exits store_move(const char *folder, const char *dir, bool only_index)
 		x = check_space(&m);
 	if (!x)
 		x = check_unit(&m);
-	return x ? x : stop_and_transfer(&m);
+	if (x)
+		return x;
+	interrupt_catch(); /* All folders would stay unmounted. */
+	x = stop_and_transfer(&m);
+	interrupt_release();
+	return x;
 }

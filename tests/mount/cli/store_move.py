@@ -11,6 +11,7 @@ import pytest
 
 from devices import PEERFS, eventually, pair, read, same, tree, write
 from harness import Image
+from stepped import Stepped
 from terminal import Terminal
 
 
@@ -165,3 +166,18 @@ def away_from_a_full_disk(make):
         a.run("store", "move", "docs", target)
         a.run("daemon", "start")
         assert a.status()["store"] == target and tree(a.dir) == before
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["ctrl-c", "cancel"])
+def an_interrupted_move_mounts_the_folder_again(make, number):
+    a = make("alpha")
+    a.create()
+    write(a.path("file"), b"contents")
+    old, other = a.status()["store"], a.home + "-other"
+    move = Stepped(a, "store", "move", "docs", other,
+                   before_exec=lambda: signal.signal(number, signal.SIG_DFL))
+    move.until(lambda: os.path.exists(f"{other}/moving")).send(number)
+    assert "the store was not moved" in move.finish(1)
+    assert a.status()["store"] == old and read(a.path("file")) == b"contents"
+    assert not os.listdir(other)
