@@ -18,11 +18,12 @@ const unfolded = new Set();
 
 function control(overview, message, one) {
   const { view, folder } = one;
-  const label = message.folders?.length > 1 ? `${one.label} (${folder})` : one.label;
+  const task = one.subject ? `${one.label}: ${one.subject}` : one.label;
+  const label = message.folders?.length > 1 ? `${task} (${folder})` : task;
   if (view && !DIALOGS[view]) return el("a", { class: "button small", href: link(view, { folder }) }, label);
   const run = async () => (view
     ? DIALOGS[view](overview.folders.find(({ name }) => name === folder), overview.home)
-    : (await import("./questions.js")).runFix(one, message.text));
+    : (await import("./questions.js")).runFix({ ...one, label: task }, message.text));
   return button(label, run, { class: one.dangerous ? "small danger" : "small", "data-key": one.id });
 }
 

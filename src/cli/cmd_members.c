@@ -12,6 +12,7 @@
 #include "cli/members/last_copies.h"
 #include "cli/members/leaving.h"
 #include "cli/members/person.h"
+#include "cli/members/setup.h"
 #include "cli/members/sheet.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
@@ -75,6 +76,23 @@ static enum exits describe_scope(const char *device, const char *folder, char *r
 	return EXIT_DONE;
 }
 
+/* Return the name of the device as a new string if the argument is a long id, and otherwise NULL.
+ */
+static json_t *name_of_id(const char *argument)
+{
+	const char *id = strncmp(argument, "id/", 3) == 0 ? argument + 3 : argument;
+	json_auto_t *answer = strlen(id) >= 16 ? setup_peek("peers", NULL) : NULL;
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "peers"), i, member)
+	{
+		if (bytes_prefix(bytes_text(field_text(member, "device")), bytes_text(id)))
+			return json_incref(json_object_get(member, "name"));
+	}
+	return NULL;
+}
+
 /* On a terminal, ask "VERB DEVICE in SCOPE?" after saying what follows from it. */
 static enum exits ask_about_device(const struct call *call, const char *verb, const char *effect)
 {
@@ -87,8 +105,11 @@ static enum exits ask_about_device(const struct call *call, const char *verb, co
 
 	if (x)
 		return x;
+	json_auto_t *name = name_of_id(call->args[0]);
+	const char *device = name ? json_string_value(name) : call->args[0];
+
 	confirm_explain(effect);
-	return confirm("%s \"%s\" in %s?", verb, call->args[0], scope) ? EXIT_DONE : cancelled();
+	return confirm("%s \"%s\" in %s?", verb, device, scope) ? EXIT_DONE : cancelled();
 }
 
 static enum leftovers_choice leftovers_choice_of(const struct call *call)

@@ -24,6 +24,7 @@ struct fix_row {
 	const char *view; /* the screen of the page that does this job, or NULL */
 	const char *loss; /* what the user must agree to before a button runs it, or NULL */
 	bool asks; /* it is destructive, and the command itself asks first */
+	bool has_subject; /* the button also shows the first operand */
 	bool needs_admin, needs_keeper; /* otherwise it is advice for another device */
 };
 

@@ -44,6 +44,9 @@ static void add_button(json_t *all, const json_t *folder, const json_t *problem,
 					row->button, "folder", field_text(folder, "name"), "view",
 					row->view, "dangerous", is_destructive, "action", action);
 
+	if (row->has_subject)
+		(void)json_object_set(button, "subject",
+				      json_array_get(json_object_get(action, "operands"), 0));
 	field_set(fix, "buttons", json_pack("[O]", button));
 	(void)json_array_append(all, button);
 }

@@ -176,8 +176,9 @@ def devices(browser, a, c):
     browser.press(ESCAPE)
     finish(browser, "Role of gamma", "Reader")
     eventually(lambda: c.status()["role"] == "reader")
-    for label in (f"Revoke {DEVICE}", "Yes", "Done"):
-        browser.activate(label)
+    browser.activate(f"Revoke {DEVICE}")
+    browser.answer(f'Revoke "{DEVICE}" in', "Yes")
+    browser.activate("Done")
     browser.wait_for("former member", ".devices")
     assert {p["name"]: p["role"] for p in a.json("peers")["peers"]}[DEVICE] == "none"
 

@@ -248,6 +248,7 @@ def a_destructive_fix_is_refused_if_its_problem_has_grown(make):
     write(a.path(".peerfsignore"), b"a\nb\n")
     with Server(a) as server:
         shown, = buttons(server, "Apply the ignore rules")
+        assert shown["subject"] == a.dir
         eventually(complaint)
         before = complaint()
         write(a.path(".peerfsignore"), b"a\nb\nc\n")
