@@ -18,5 +18,5 @@ tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=web_backend_ask,--wrap=clock_usec,--wrap=adoption_status
+	-Wl,--wrap=web_backend_ask,--wrap=web_backend_run,--wrap=clock_usec,--wrap=adoption_status
 tests_unit_cli_test_when_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -20,6 +20,15 @@ uint64_t __wrap_clock_usec(void);
 json_t *__wrap_adoption_status(const char *folder);
 json_t *__wrap_web_backend_ask(const struct web_backend *backend, const char *method,
 			       json_t *take_parameters);
+json_t *__wrap_web_backend_run(const struct web_backend *backend, const json_t *arguments);
+
+/* The real function would start this test program again. */
+json_t *__wrap_web_backend_run(const struct web_backend *backend, const json_t *arguments)
+{
+	(void)backend;
+	assert_string_equal(json_string_value(json_array_get(arguments, 0)), "autostart");
+	return json_object();
+}
 
 uint64_t __wrap_clock_usec(void)
 {
