@@ -162,6 +162,7 @@ class Folder:
         self.until(lambda: QUARANTINED in self.judge.whole(laptop), "the stored file")
         desk.run("role", "laptop", "reader")
         laptop.run("resume")
+        self.until(lambda: laptop.status()["role"] == "reader", "the demotion")
         self.until(lambda: QUARANTINED not in os.listdir(laptop.dir), "the quarantine")
         desk.run("role", "laptop", "writer")
         self.until(lambda: laptop.status()["role"] == "writer", "the right to write")
