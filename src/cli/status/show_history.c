@@ -29,7 +29,7 @@ const char *show_conflict_text(const json_t *conflict)
 	static const char *const texts[][3] = {
 		{"content", "edited twice, on different devices",
 		 "edited twice, for example during a conflict or after a restore from a backup"},
-		{"name", "two devices put different contents under the same name",
+		{"name", "two devices each put a file under the same name",
 		 "two files got the same name, for example by a move or a restore from a backup"},
 		{"kept", "removed on one device and edited on another, so it was kept",
 		 "both removed and edited, so it was kept"},

@@ -57,6 +57,22 @@ def edited_twice(make, base=b"base"):
     return a, b
 
 
+def equal_contents_saved_after_the_other_file_arrived(make):
+    """The versions are not concurrent, so both stay.  The list must not claim that they differ."""
+    a, b = pair(make)
+    b.run("pause")
+    eventually(lambda: not a.connected(), what="the disconnection")
+    write(a.path("n"), b"same")
+    eventually(lambda: sealed(a), what="a version")
+    with open(b.path("n"), "wb", buffering=0) as file:
+        b.run("resume")
+        eventually(lambda: read(b.path("n")) == b"same", what="the other file")
+        file.write(b"same")
+    eventually(lambda: [read(a.path(name)) for name in os.listdir(a.dir)] == [b"same"] * 2,
+               what="both files")
+    assert "two devices each put a file under the same name" in a.run("conflicts")
+
+
 def copies(device):
     return [n for n in os.listdir(device.dir) if "(conflict" in n]
 
