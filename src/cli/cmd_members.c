@@ -195,14 +195,24 @@ static void warn_about_folder(const char *device, const json_t *folder)
 	const uint64_t files = field_number(folder, "stranded_files");
 	const bool is_complete = field_flag(folder, "complete");
 
+	if (!files && is_complete)
+		return;
 	if (files)
-		output_warn("\"%s\" may have the only copy of %s%s in \"%s\"", device,
+		output_warn("\"%s\" may have the only copy of %s%s%s in \"%s\"", device,
 			    is_complete ? "" : "at least ",
-			    format_count(files, "file", "files").text, field_text(folder, "name"));
-	else if (!is_complete)
+			    format_count(files, "file", "files").text,
+			    field_flag(folder, "stranded_by_others") ? " that others wrote" : "",
+			    field_text(folder, "name"));
+	else
 		output_warn("\"%s\" may have the only copy of some files in \"%s\"; not all "
 			    "files were checked",
 			    device, field_text(folder, "name"));
+	if (field_flag(folder, "reachable"))
+		output_warn(
+			"revoking \"%s\" stops its uploads. If it is not urgent, answer no, and "
+			"try again when a keeper or this device has the files. To download "
+			"them, run: peerfs fetch %s",
+			device, output_quote(field_text(folder, "name")));
 }
 
 /*
@@ -231,7 +241,7 @@ static void warn_about_last_copies(const char *device, const char *folder)
 			    device);
 	json_array_foreach(json_object_get(parameters, "folders"), i, result)
 	{
-		warn_about_folder(device, result);
+		warn_about_folder(field_text(parameters, "name"), result);
 	}
 	json_decref(answer);
 }

@@ -168,11 +168,19 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		fix_offer(p, "Ask an admin for an invitation, then run", FIX_JOIN);
 		return;
 	}
-	problem_explain(p,
-			"It no longer sends or receives changes, and the folder is read-only here. "
-			"Only the contents that are already on this device can be read. Changes "
-			"that it had not sent exist only here. It may also have the only copy of "
-			"files that the members list, but have never read.");
+	/* A removal notice does not change the role, which decides whether writes succeed. */
+	const bool may_write =
+		field_is(facts, "role", "writer") || field_is(facts, "role", "admin");
+
+	problem_explain(
+		p,
+		"It no longer sends or receives changes%s. "
+		"Only the contents that are already on this device can be read. Changes "
+		"that it had not sent exist only here. It may also have the only copy of "
+		"files that the members list, but have never read.",
+		may_write
+			? ". Files can still be saved here, but new work is not sent to any member"
+			: ", and the folder is read-only here");
 	if (field_flag(facts, "retired"))
 		fix_offer(p, "To come back, ask an admin for an invitation, then run", FIX_JOIN);
 	problem_fix(p,
@@ -558,10 +566,26 @@ static void check_delays(json_t *problems, const json_t *folder)
 
 /* ---- other devices ---- */
 
-static void offer_decision(json_t *problem, const char *device, const char *folder)
+/* Offer to accept or reject quarantined changes, on a device that may do so. */
+static void offer_choice(json_t *problem, const json_t *entry, const char *label,
+			 enum fix_kind kind, const char *device, const char *folder)
 {
-	fix_offer(problem, "To apply them", FIX_ACCEPT, device, folder);
-	fix_offer(problem, "To discard them", FIX_REJECT, device, folder);
+	char text[128];
+
+	if (!field_flag(entry, "cannot_decide")) {
+		fix_offer(problem, label, kind, device, folder);
+		return;
+	}
+	(void)snprintf(text, sizeof(text), "%s, run on an admin", label);
+	problem_fix(problem, text, "peerfs %s %s %s", kind == FIX_REJECT ? "reject" : "accept",
+		    output_quote(device), output_quote(folder));
+}
+
+static void offer_decision(json_t *problem, const json_t *entry, const char *device,
+			   const char *folder)
+{
+	offer_choice(problem, entry, "To apply them", FIX_ACCEPT, device, folder);
+	offer_choice(problem, entry, "To discard them", FIX_REJECT, device, folder);
 }
 
 /* Return true if two entries of "set_aside", which has one for each log, give the same problem. */
@@ -612,8 +636,8 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 	if (field_flag(entry, "decided")) {
 		p = problem_add(problems, PROBLEM_REJECTED, "changes from %s were rejected", name);
 		if (!field_flag(entry, "saved"))
-			fix_offer(p, "To apply them after all, including their deletions",
-				  FIX_ACCEPT_REJECTED, word.text, folder);
+			offer_choice(p, entry, "To apply them after all, including their deletions",
+				     FIX_ACCEPT_REJECTED, word.text, folder);
 		return;
 	}
 	p = problem_add(problems, PROBLEM_QUARANTINE, "changes from %s are quarantined", name);
@@ -622,7 +646,8 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 				suggests_conflicts
 					? " To list the conflict copies, run: peerfs conflicts"
 					: "");
-		fix_offer(p, "To keep the files as they are", FIX_REJECT, word.text, folder);
+		offer_choice(p, entry, "To keep the files as they are", FIX_REJECT, word.text,
+			     folder);
 		return;
 	}
 	if (field_is(entry, "why", "mass change"))
@@ -646,7 +671,7 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 			"That device made them without write access, or lost write access before "
 			"the admin had received them. They may be the only version of its work. "
 			"Any admin except their author can decide.");
-	offer_decision(p, word.text, folder);
+	offer_decision(p, entry, word.text, folder);
 }
 
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
@@ -690,7 +715,7 @@ static void check_own_changes(json_t *problems, const json_t *folder)
 			"This happens when many files are removed or rewritten at once. All later "
 			"changes are held back, too. Run one of these commands on %s, not here.",
 			wording_member(entry));
-		offer_decision(p, field_text(entry, "author"), field_text(folder, "name"));
+		offer_decision(p, entry, field_text(entry, "author"), field_text(folder, "name"));
 	}
 	json_array_foreach(json_object_get(folder, "forks"), i, entry)
 	{

@@ -8,6 +8,7 @@
 #include "cli/store/file_bar.h"
 #include "cli/store/offline.h"
 #include "cli/term/output.h"
+#include "folder/loop/presence.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
 #include "os/dirlist.h"
@@ -130,6 +131,23 @@ static enum exits empty_dir(const char *path, int *ret)
 	return EXIT_DONE;
 }
 
+static const char *advice_for_absent(const struct export *x)
+{
+	struct presence *presence = presence_load(x->store->path);
+	const struct bytes notice = presence ? presence_notice(presence) : bytes_text("");
+
+	host_lock(x->host);
+	const enum removal removal = node_own_removal(host_node(x->host), notice);
+
+	host_unlock(x->host);
+	presence_free(presence);
+	if (removal != REMOVAL_NONE)
+		return ". This device is no longer a member, so it cannot download the missing "
+		       "contents. Ask a member for those files.";
+	return ". To download the missing contents first, run: peerfs daemon start && peerfs fetch "
+	       "FOLDER";
+}
+
 /* Report work that is in the store but not in its tree. */
 static enum exits check_hidden_work(const struct export *x)
 {
@@ -183,9 +201,7 @@ static enum exits export_tree(struct export *x, const char *dir)
 		return hidden;
 	return client_fail(EXIT_PARTLY, "the export is incomplete: %s skipped%s",
 			   format_count(x->absent + x->failed, "entry was", "entries were").text,
-			   x->absent ? ". To download the missing contents first, run: peerfs "
-				       "daemon start && peerfs fetch FOLDER"
-				     : "");
+			   x->absent ? advice_for_absent(x) : "");
 }
 
 static void export_older(void *arg, const struct tour_item *e)

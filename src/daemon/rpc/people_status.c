@@ -209,3 +209,8 @@ json_t *people_status_doubts(struct daemon *d)
 	}
 	return by_folder;
 }
+
+bool people_status_needs_admin(const struct node_member *author)
+{
+	return MAX(author->role, author->left) < ROLE_WRITER;
+}

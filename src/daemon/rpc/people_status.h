@@ -17,6 +17,9 @@ void people_status_add_label(const struct folder *f, const struct device_id *dev
  */
 bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to);
 
+/* Return true if only an admin may accept or reject the changes of this author. */
+bool people_status_needs_admin(const struct node_member *author);
+
 /* Return the members that an admin should revoke or approve: a list for each folder's name. */
 json_t *people_status_doubts(struct daemon *d);
 

@@ -247,6 +247,19 @@ static bool is_saved(struct host *h, const struct picture *p, uint64_t inc)
 	return saved;
 }
 
+/* Return true if the role of this device lets it decide about a quarantined log. */
+static bool role_can_decide(const struct picture *p, const struct node_aside *a)
+{
+	if (p->role == ROLE_ADMIN)
+		return true;
+	for (const struct node_member *m = p->members; m < p->members + p->members_count; m++)
+		if (device_equal(&m->device, &a->device) && people_status_needs_admin(m))
+			return false;
+	if (a->why != ASIDE_LIMIT) /* Every device can release what it holds back itself. */
+		return true;
+	return p->role == ROLE_WRITER;
+}
+
 /* The bundles of each device that are held and not applied; open: those that wait for a word. */
 static json_t *aside_json(struct host *h, const struct picture *p, bool open)
 {
@@ -258,6 +271,7 @@ static json_t *aside_json(struct host *h, const struct picture *p, bool open)
 			continue;
 		json_t *o = json_object();
 		field_set_flag(o, "decided", is_decided(a));
+		field_set_flag(o, "cannot_decide", !role_can_decide(p, a));
 		field_set_flag(o, "retired", a->is_retired);
 		field_set_flag(o, "saved", a->why == ASIDE_LIMIT && is_saved(h, p, a->inc));
 		add_device(o, p, &a->device);

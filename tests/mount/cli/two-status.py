@@ -330,11 +330,54 @@ def revoked_while_offline(make):
     write(b.path("late"), b"only here")
     a.run("revoke", "beta")
     b.run("resume")
-    expect(b, "this device was revoked", "exist only here", "only copy of files that the members")
+    text = expect(b, "this device was revoked", "exist only here",
+                  "only copy of files that the members")
+    write(b.path("later"), b"a notice does not change the role")
+    assert "new work is not sent" in text and "read-only" not in text, text
     b.run("wait", "docs", "--timeout", "60", code=4)
     b.run("leave", "docs", code=13)
     assert "was revoked" in b.error and "peerfs leave docs --force" in b.error, b.error
     assert "retire" not in b.run("leave", "docs", "--force")
+
+
+@pytest.mark.parametrize("state", ["member", "revoked", "notified"])
+def export_suggests_fetching_only_to_a_member(make, state):
+    a, b = pair(make, working_set="0")
+    write(a.path("absent"), random.randbytes(MIB))
+    eventually(lambda: os.path.getsize(b.path("absent")) == MIB, what="the file")
+    if state == "notified":
+        b.run("pause")
+        eventually(lambda: not a.connected(), what="the disconnection")
+    if state != "member":
+        a.run("revoke", "beta")
+        b.run("resume")
+        expect(b, "this device was revoked")
+    b.stop()
+    b.run("export", "docs", b.home + "/out", code=3)
+    assert ("peerfs fetch" if state == "member" else "no longer a member") in b.error, b.error
+
+
+@pytest.mark.parametrize("role", ["helper", "writer"])
+def status_says_where_to_decide(make, role):
+    a, b = pair(make)
+    c = make("gamma")
+    c.run("join", a.invite("--role", role), *([] if role == "helper" else [c.dir]))
+    eventually(lambda: b.connected() == 2, what="the connections")
+    a.run("pause")
+    eventually(lambda: not a.connected(), what="the disconnection")
+    a.run("revoke", "beta")
+    write(b.path("late"), b"late")
+    b.run("wait", "docs", "--helper" if role == "helper" else "--pushed", *WAIT)
+    a.run("resume")
+    for problem in "quarantine", "rejected":
+        eventually(lambda: problem in problems(a) and problem in problems(c), what=problem)
+        c.run("accept", "beta", code=9)
+        for device in a, c:
+            offer = problems(device)[problem]["fixes"][0]
+            assert offer["command"] == "peerfs accept beta docs"
+            assert ("on an admin" in offer["text"], "action" in offer) == (device is c, device is a)
+        if problem == "quarantine":
+            a.run("reject", "beta")
 
 
 def an_invalid_configuration(make):

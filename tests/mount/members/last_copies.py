@@ -28,9 +28,9 @@ def with_one_file_only_on_beta(make):
 
 
 @helper
-def question(device):
+def question(device, subject="beta"):
     """Return the output of a revocation up to its question, and decline."""
-    terminal = Terminal(device, "revoke", "beta").expect("[y/N]")
+    terminal = Terminal(device, "revoke", *subject.split()).expect("[y/N]")
     text = terminal.text
     terminal.type("n\n").finish(code=1)
     return text
@@ -75,6 +75,22 @@ def the_warning_precedes_the_question(make):
     assert '"beta" may have the only copy of 1 file in "docs"' in question(a)
     read(a.path("absent"))
     assert "only copy" not in question(a)
+
+
+def the_warning_says_how_to_save_the_files_of_a_person(make):
+    a = with_one_file_only_on_beta(make)
+    c = make("gamma")
+    c.join(a.invite())
+    for name in "beta", "gamma":
+        a.run("label", name, "bob")
+    lines = question(a, "--person bob").splitlines()
+    for end in ('"beta" may have the only copy of 1 file in "docs"',
+                '"gamma" may have the only copy of 1 file that others wrote in "docs"'):
+        assert any(line.endswith(end) for line in lines), lines
+    advice, = (line for line in lines if '"beta" stops its uploads' in line)
+    a.run(*advice.split("run: peerfs ")[1].split())
+    assert len(a.json("revoke", "--person", "bob")["devices"]) == 2
+    assert len(read(a.path("absent"))) == MIB
 
 
 def an_older_daemon_revokes_only_after_the_answer(make):

@@ -96,7 +96,7 @@ static bool warns(const struct member_change *c, enum loss_kind kind)
 
 /* ---- warnings ---- */
 
-/* Add "stranded_files" and "stranded_paths".  Returns false if not all files were counted. */
+/* Add the "stranded_" keys.  Returns false if not all files were counted. */
 static bool put_estimate(const struct member_change *c, json_t *result)
 {
 	struct loss_estimate *estimate = loss_estimate_new(&c->subject.device);
@@ -125,6 +125,8 @@ static bool put_estimate(const struct member_change *c, json_t *result)
 	host_unlock(h);
 	field_set_number(result, "stranded_files", files);
 	field_set(result, "stranded_paths", paths);
+	field_set_flag(result, "stranded_by_others",
+		       files && !e && !loss_estimate_has_own_file(estimate));
 	loss_estimate_free(estimate);
 	return e == ERR_OK;
 }
@@ -387,6 +389,7 @@ static enum exits preview_in_folder(const struct member_change *c, json_t **ret)
 	*ret = json_pack("{s:o}", "name", tell_text(c->f->name));
 	if (!fetches) {
 		field_set_flag(*ret, "complete", put_estimate(c, *ret));
+		field_set_flag(*ret, "reachable", c->is_reachable);
 		return EXIT_DONE;
 	}
 	struct loss_call call = loss_check_of(c->a, LOSS_RETIRE, &c->subject.device);

@@ -13,6 +13,7 @@
 struct loss_estimate {
 	struct device_id subject;
 	uint64_t files;
+	bool has_own_file; /* the subject wrote one of them */
 	struct inode_id examples[LOSS_EXAMPLES_MAX];
 	uint32_t orphans; /* the first examples, whose author is gone */
 	struct inode_id counted; /* last */
@@ -40,6 +41,7 @@ static void count_file(struct loss_estimate *e, struct node *n)
 
 	e->counted = e->version.file;
 	e->files++;
+	e->has_own_file |= device_equal(&author, &e->subject);
 	if (at >= LOSS_EXAMPLES_MAX)
 		return;
 	memmove(&e->examples[at + 1], &e->examples[at],
@@ -89,6 +91,11 @@ uint64_t loss_estimate_files(const struct loss_estimate *e, const struct inode_i
 {
 	*ret_examples = e->examples;
 	return e->files;
+}
+
+bool loss_estimate_has_own_file(const struct loss_estimate *e)
+{
+	return e->has_own_file;
 }
 
 void loss_estimate_free(struct loss_estimate *e)

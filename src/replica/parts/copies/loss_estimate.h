@@ -24,4 +24,7 @@ enum err loss_estimate_step(struct loss_estimate *e, struct node *n) MUST_USE;
  * of former members come first, because any other is probably still on its author's device. */
 uint64_t loss_estimate_files(const struct loss_estimate *e, const struct inode_id **ret_examples);
 
+/* Return true if the subject wrote the counted version of one of those files. */
+bool loss_estimate_has_own_file(const struct loss_estimate *e);
+
 #endif
