@@ -153,10 +153,10 @@ static bool take_over(int root)
 		output_warn("unlike in Syncthing, a \"!\" rule without a leading \"/\" does not "
 			    "apply inside an ignored directory, and its \"/**/\" needs at "
 			    "least one directory. The files that it misses get no second copy.");
-	return adopt_rules_append(root, &rules);
+	return adopt_rules_append(root, RULES_LOCAL, &rules);
 }
 
-enum exits adopt_foreign_offer_rules(const char *dir)
+enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
@@ -168,7 +168,7 @@ enum exits adopt_foreign_offer_rules(const char *dir)
 					      ", so that those files stay on this device?");
 
 	if (!wants_rules || take_over(root))
-		return adopt_gitignore_offer(dir);
+		return adopt_gitignore_offer(dir, is_new_folder);
 	return client_fail(
 		EXIT_FAILED,
 		"cannot copy the rules of %s/.stignore, so nothing was adopted. Write them "

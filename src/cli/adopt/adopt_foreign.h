@@ -13,8 +13,8 @@ void adopt_foreign_warn(const char *dir);
  * ignore more. */
 bool adopt_foreign_translate(struct bytes text, struct wr *to);
 
-/* On a terminal, offer to add the directory's .stignore, and then the directories that git ignores,
- * to its rules for this device. */
-enum exits adopt_foreign_offer_rules(const char *dir);
+/* On a terminal, offer to add the directory's .stignore to its rules for this device.  Then call
+ * adopt_gitignore_offer(). */
+enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder);
 
 #endif

@@ -5,6 +5,9 @@
  * git itself is asked, because only it knows the global rules, and which directories have tracked
  * files in spite of a rule.  An ignored directory gets no second copy, so the default answer is yes
  * only if all of them look like build output.
+ *
+ * A new folder gets shared rules, so that other devices do not share their builds.  An existing one
+ * gets local rules, because its members may rely on the sharing of these directories.
  */
 #include "cli/adopt/adopt_gitignore.h"
 #include "base/cleanup.h"
@@ -108,14 +111,57 @@ static void on_file(void *search, const struct adopt_entry *file)
 	(void)file;
 }
 
-enum exits adopt_gitignore_offer(const char *dir)
+/* Return true if a local rule may cancel a shared one. */
+static bool has_local_exceptions(int root)
+{
+	auto_wr text = {0};
+
+	if (!adopt_rules_read(root, RULES_LOCAL, &text))
+		return true;
+	return text.len && memchr(text.at, '!', text.len);
+}
+
+static enum exits add_rules(const struct search *s, const char *name)
+{
+	if (adopt_rules_append(s->root, name, &s->lines))
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED,
+			   "cannot add the directories to %s/%s, so nothing was adopted. Write the "
+			   "rules yourself, then run the command again.",
+			   s->dir, name);
+}
+
+static enum exits offer_shared_rules(const struct search *s, bool by_default)
+{
+	if (!confirm_or(
+		    by_default,
+		    "Ignore them too? Each device then has its own, and they get no second copy."))
+		return EXIT_DONE;
+	const enum exits x = has_local_exceptions(s->root) ? add_rules(s, RULES_LOCAL) : EXIT_DONE;
+
+	return x ? x : add_rules(s, RULES_SHARED);
+}
+
+static enum exits offer_local_rules(const struct search *s, bool by_default)
+{
+	if (!confirm_or(by_default,
+			"Ignore them too? They then stay on this device, and get no second copy."))
+		return EXIT_DONE;
+	const enum exits x = add_rules(s, RULES_LOCAL);
+
+	if (!x)
+		output_say("to ignore them on every device, copy the new lines of %s to %s",
+			   RULES_LOCAL, RULES_SHARED);
+	return x;
+}
+
+enum exits adopt_gitignore_offer(const char *dir, bool is_new_folder)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	struct search s = {.dir = dir, .root = root};
 
 	adopt_walk(dir, &(struct adopt_visitor){.arg = &s, .enter = on_dir, .file = on_file});
 	adopt_rules_fini(&s.rules);
-	auto_wr lines = s.lines;
 	const bool is_all_output = s.output == s.found;
 
 	assert(s.output <= s.found);
@@ -124,14 +170,9 @@ enum exits adopt_gitignore_offer(const char *dir)
 	if (s.output > OUTPUT_SHOWN)
 		output_say("  and %s more with packages or build output",
 			   format_number(s.output - OUTPUT_SHOWN).text);
-	if (!confirm_or(is_all_output,
-			"Ignore them too? They then stay on this device, and get no second copy."))
-		return EXIT_DONE;
-	if (adopt_rules_append(root, &lines))
-		return EXIT_DONE;
-	return client_fail(
-		EXIT_FAILED,
-		"cannot add the directories to %s/" RULES_LOCAL
-		", so nothing was adopted. Write the rules yourself, then run the command again.",
-		dir);
+	const enum exits x = is_new_folder ? offer_shared_rules(&s, is_all_output)
+					   : offer_local_rules(&s, is_all_output);
+
+	wr_fini(&s.lines);
+	return x;
 }

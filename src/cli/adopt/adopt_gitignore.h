@@ -4,9 +4,10 @@
 #define ADOPT_GITIGNORE_H
 
 #include "config/exits.h"
+#include <stdbool.h>
 
-/* List such directories in all work trees below dir, and ask whether to add them to its rules for
- * this device.  This needs a terminal.  It does nothing if git is not installed. */
-enum exits adopt_gitignore_offer(const char *dir);
+/* List such directories in all work trees below dir, and ask whether to add them to its rules.
+ * This needs a terminal.  It does nothing if git is not installed. */
+enum exits adopt_gitignore_offer(const char *dir, bool is_new_folder);
 
 #endif

@@ -31,14 +31,14 @@ bool adopt_rules_read(int root, const char *name, struct wr *ret)
 	return !ret->bad;
 }
 
-bool adopt_rules_append(int root, const struct wr *lines)
+bool adopt_rules_append(int root, const char *name, const struct wr *lines)
 {
-	auto_fd fd = openat(root, RULES_LOCAL, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+	auto_fd fd = openat(root, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
 	auto_free char *old = NULL;
 	auto_wr added = {0};
 	size_t len;
 
-	if (fd < 0 || lines->bad || fdio_slurp(root, RULES_LOCAL, IGNORE_BYTES_MAX, &old, &len))
+	if (fd < 0 || lines->bad || fdio_slurp(root, name, IGNORE_BYTES_MAX, &old, &len))
 		return false;
 	struct text_encoding encoding = text_detect((struct bytes){(const uint8_t *)old, len});
 
@@ -97,7 +97,7 @@ bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const
 		wr_u8(&added, '\n');
 	}
 	adopt_rules_fini(r);
-	return !added.len || adopt_rules_append(root, &added);
+	return !added.len || adopt_rules_append(root, RULES_LOCAL, &added);
 }
 
 static bool load(struct adopt_rules *r, int root)
@@ -153,5 +153,5 @@ bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, cons
 	put_pattern(&line, new_path);
 	wr_u8(&line, '\n');
 	adopt_rules_fini(r);
-	return adopt_rules_append(root, &line) && match(r, root, new_path, is_dir) > 0;
+	return adopt_rules_append(root, RULES_LOCAL, &line) && match(r, root, new_path, is_dir) > 0;
 }

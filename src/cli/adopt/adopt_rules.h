@@ -2,7 +2,7 @@
 /*
  * adopt_rules.h - keep entries ignored when adoption gives them another path
  *
- * New lines go into the rules for this device only.  Functions return false if the rules cannot be
+ * The rules for new paths apply to this device only.  Functions return false if the rules cannot be
  * read, written or applied.  root is the directory that has the files of rules.
  */
 #ifndef ADOPT_RULES_H
@@ -18,8 +18,8 @@ void adopt_rules_fini(struct adopt_rules *r);
 /* Append the lines of a file of rules to *ret, as UTF-8.  A file that does not exist has none. */
 bool adopt_rules_read(int root, const char *name, struct wr *ret);
 
-/* Add lines to the rules for this device, durably. */
-bool adopt_rules_append(int root, const struct wr *lines);
+/* Add lines to a file of rules, durably. */
+bool adopt_rules_append(int root, const char *name, const struct wr *lines);
 
 /* Append a line that matches one directory to *lines. */
 void adopt_rules_put_dir(struct wr *lines, const char *path);

@@ -147,7 +147,7 @@ static enum exits check_start(const struct setting *s, int root, const struct ad
 	const enum exits x = adopt_space_check(r, r->source, measured);
 
 	adopt_foreign_warn(r->source);
-	return x ? x : adopt_foreign_offer_rules(r->source);
+	return x ? x : adopt_foreign_offer_rules(r->source, false);
 }
 
 static enum exits run_job(const struct setting *s, struct adopt_job *job)

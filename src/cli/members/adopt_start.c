@@ -213,7 +213,7 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 	enum exits x = adopt_space_check(r, r->dir, &s->size);
 
 	if (!x)
-		x = adopt_foreign_offer_rules(r->dir);
+		x = adopt_foreign_offer_rules(r->dir, r->new_folder);
 	return x ? x : save(r);
 }
 
