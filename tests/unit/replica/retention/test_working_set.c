@@ -205,6 +205,36 @@ static void test_the_holder_is_away(void **state)
 	pair_fini(&p);
 }
 
+static void test_an_evicted_import_has_not_changed(void **state)
+{
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct event evict = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = SIZE}};
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	assert_int_equal(pair_step(&p.a, &keep), ERR_OK);
+	(void)pair_put(&p.b, "photo", new_contents());
+	for (int seconds = 0; seconds < 10; seconds++) {
+		if (seconds == 5)
+			assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+		pair_wait(&p, 1000000);
+		pair_run(&p);
+	}
+	assert_false(is_local(&p.b, "photo"));
+	pair_unlink(&p);
+	configure(&p.b, 15, PLENTY); /* This scans the set, as a restart does. */
+	pair_run(&p);
+	assert_int_equal(keeping(&p.b).used_unavailable, 0);
+	pair_link(&p);
+	pair_run(&p);
+	assert_false(is_local(&p.b, "photo"));
+	pair_edit(&p.a, "photo", new_contents());
+	pair_run(&p);
+	assert_true(is_local(&p.b, "photo"));
+	pair_fini(&p);
+}
+
 static void test_downloads_share_the_free_space(void **state)
 {
 	struct pair p;
@@ -285,6 +315,7 @@ int main(void)
 		cmocka_unit_test(test_a_use_survives_a_jump_of_the_clock),
 		cmocka_unit_test(test_renames_and_restarts),
 		cmocka_unit_test(test_the_holder_is_away),
+		cmocka_unit_test(test_an_evicted_import_has_not_changed),
 		cmocka_unit_test(test_downloads_share_the_free_space),
 		cmocka_unit_test(test_a_large_file_must_have_been_read),
 		cmocka_unit_test(test_downloads_respect_the_rate_limit),
