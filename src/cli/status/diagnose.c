@@ -25,6 +25,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#define PATHS_NAMED 3 /* in a message about unavailable files */
+
 static void refer_to_log(json_t *problem, const json_t *facts)
 {
 	static struct paths paths; /* too large for the stack */
@@ -49,6 +51,17 @@ static void offer_on_demand(json_t *problem, const json_t *facts)
 	    !json_object_get(facts, "bucket"))
 		fix_offer(problem, "If another device keeps the files, fetch them on demand here",
 			  FIX_KEEP_NONE, field_text(facts, "name"));
+}
+
+static bool can_evict(const json_t *facts)
+{
+	if (field_is(facts, "role", "helper"))
+		return false;
+	if (json_object_get(facts, "bucket")) /* The bucket has the kept files. */
+		return true;
+	if (field_flag(facts, "keeps")) /* Kept files are refused. */
+		return false;
+	return field_number(facts, "keepers") > 0;
 }
 
 /* Report a full disk that has only the index.  Returns false if there is none. */
@@ -87,13 +100,14 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "continues by itself when there is free space. A file takes twice its "
 			   "size while it is being written. Removed files keep their space until "
 			   "their history expires.");
-		if (!field_is(facts, "role", "helper"))
+		if (field_number(facts, "keepers")) /* Otherwise this frees nothing. */
+			offer_on_demand(p, facts);
+		if (can_evict(facts))
 			fix_offer(p, "To free contents that keepers have, run", FIX_EVICT);
-		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
-		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
+		problem_fix(p, "Free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
 		show_space_offer_move(p, facts);
-		offer_on_demand(p, facts);
+		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 	}
 	if (field_text(facts, "ignored_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORED_STOPPED,
@@ -421,60 +435,88 @@ static void check_adoption(json_t *problems, const json_t *adoption, const char 
 	offer_adoption(p, "To finish it", adoption, folder);
 }
 
-static void report_full_keeper(json_t *problems, const json_t *file)
+/* Join the first keys of an object: "a, b and c".  There are at least total items.  Returns a new
+ * string. */
+static json_t *join_keys(json_t *set, size_t max, uint64_t total)
 {
-	json_t *p =
-		problem_add(problems, PROBLEM_UNAVAILABLE, "keeper %s cannot store %s: it is full",
-			    field_text(file, "device"), field_text(file, "path"));
+	const size_t shown = MIN(json_object_size(set), max);
+	const uint64_t more = MAX(total, (uint64_t)json_object_size(set)) - shown;
+	json_t *text = json_string("");
+	void *at = json_object_iter(set);
 
-	problem_fix(p, "To see its limits, run on that device", "peerfs status");
+	for (size_t i = 0; i < shown; i++, at = json_object_iter_next(set, at)) {
+		const char *separator = i + 1 == shown && !more ? " and " : ", ";
+
+		wording_append(text, "%s%s", i ? separator : "", json_object_iter_key(at));
+	}
+	if (more)
+		wording_append(text, " and at least %s",
+			       format_count(more, "more file", "more files").text);
+	return text;
 }
 
-void diagnose_unavailable(json_t *problems, const json_t *answer)
+/* Add one problem for the files that full keepers lack, or one for all other unavailable files.
+ * Returns it, or NULL if no such file is listed. */
+static json_t *add_unavailable(json_t *problems, const json_t *answer, bool is_full)
 {
+	json_auto_t *devices = json_object(), *paths = json_object();
 	const json_t *file;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "unavailable_files"), i, file)
 	{
-		const bool self = field_flag(file, "self");
+		char name[160] = "this device";
 
-		if (field_flag(file, "full")) {
-			report_full_keeper(problems, file);
+		if (field_flag(file, "full") != is_full)
 			continue;
-		}
-		json_t *p = problem_add(
-			problems, PROBLEM_UNAVAILABLE,
-			"%s%s cannot fetch %s: no device connected to it has the file",
-			self ? "this device" : "keeper ", self ? "" : field_text(file, "device"),
-			field_text(file, "path"));
-
-		problem_explain(p,
-				"It is fetched when a device that has it connects, or reaches its "
-				"bucket again.");
-		fix_offer(p, "To see who is connected", FIX_DEVICES);
-		safety_offer_restore(
-			p,
-			field_text(answer, json_object_get(answer, "folder") ? "folder" : "name"));
+		if (!field_flag(file, "self"))
+			(void)snprintf(name, sizeof(name), "keeper %s", field_text(file, "device"));
+		field_set_flag(devices, name, true);
+		field_set_flag(paths, field_text(file, "path"), true);
 	}
+	const uint64_t total = is_full ? 0 : field_number(answer, "files_lacking");
+	json_auto_t *who = join_keys(devices, SIZE_MAX, 0);
+	json_auto_t *files = join_keys(paths, PATHS_NAMED, total);
+
+	if (!json_object_size(paths) || !who || !files)
+		return NULL;
+	if (is_full)
+		return problem_add(problems, PROBLEM_UNAVAILABLE, "%s cannot store %s: %s full",
+				   json_string_value(who), json_string_value(files),
+				   json_object_size(devices) > 1 ? "they are" : "it is");
+	return problem_add(problems, PROBLEM_UNAVAILABLE,
+			   "%s cannot fetch %s: no connected device supplies the contents",
+			   json_string_value(who), json_string_value(files));
 }
 
-static uint64_t count_unavailable_here(const json_t *folder)
+void diagnose_unavailable(json_t *problems, const json_t *answer)
 {
-	const json_t *file;
-	uint64_t count = 0;
-	size_t i;
+	const uint64_t lacking = field_number(answer, "files_lacking");
+	const char *folder =
+		field_text(answer, json_object_get(answer, "folder") ? "folder" : "name");
+	json_t *p = add_unavailable(problems, answer, true);
 
-	json_array_foreach(json_object_get(folder, "unavailable_files"), i, file) count +=
-		field_flag(file, "self");
-	return count;
+	if (p)
+		problem_fix(p, "To see its limits, run on that device", "peerfs status");
+	p = add_unavailable(problems, answer, false);
+	if (p) {
+		problem_explain(p, "They are fetched when a device that has them is available.");
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
+		safety_offer_restore(p, folder);
+	} else if (lacking) {
+		p = problem_add(problems, PROBLEM_UNAVAILABLE,
+				"%s be fetched: no connected device has the contents",
+				format_count(lacking, "pinned or kept file cannot",
+					     "pinned or kept files cannot")
+					.text);
+		fix_offer(p, "To see who is connected", FIX_DEVICES);
+	}
 }
 
 static void check_contents(json_t *problems, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
 	const uint64_t damaged = field_number(folder, "pieces_damaged");
-	const uint64_t lacking = field_number(folder, "files_lacking");
 	const uint64_t conflicts = field_number(folder, "conflicts");
 	json_t *p;
 
@@ -485,14 +527,6 @@ static void check_contents(json_t *problems, const json_t *folder)
 		fix_offer(p, "To list the files", FIX_SCRUB, name);
 	}
 	diagnose_unavailable(problems, folder);
-	if (lacking > count_unavailable_here(folder)) {
-		p = problem_add(problems, PROBLEM_UNAVAILABLE,
-				"%s be fetched: no connected device has the contents",
-				format_count(lacking, "pinned or kept file cannot",
-					     "pinned or kept files cannot")
-					.text);
-		fix_offer(p, "To see who is connected", FIX_DEVICES);
-	}
 	if (conflicts) {
 		p = problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
 				format_count(conflicts, "conflict needs", "conflicts need").text);

@@ -309,6 +309,19 @@ static bool may_have_uncounted_single_copies(const json_t *safety)
 	return field_number(safety, "copies") == 1;
 }
 
+static void offer_second_keeper(json_t *problem, const json_t *folder, const json_t *members)
+{
+	const char *name = field_text(folder, "name");
+
+	if (count_living_keepers(folder, members) < 2) {
+		offer_other_keeper(problem, folder, members);
+		return;
+	}
+	fix_offer(problem, "To wait for the second keeper", FIX_WAIT_TWO_COPIES, name);
+	problem_fix(problem, "If it keeps only some directories, run there", "peerfs keep %s all",
+		    output_quote(name));
+}
+
 static void check_single_copies(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety"), *sum;
@@ -326,7 +339,7 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 		if (absence_any_lapsed(members)) /* It probably has the files too. */
 			field_set_flag(p, "lapsed", true);
 		if (!fits_here(folder) || field_flag(folder, "no_room"))
-			offer_other_keeper(p, folder, members);
+			offer_second_keeper(p, folder, members);
 		else if (field_flag(folder, "keeps") && field_flag(folder, "fetching"))
 			fix_offer(p, "To wait for the download", FIX_WAIT_PULLED, name);
 		else
@@ -346,7 +359,7 @@ static void check_evicted_copies(json_t *problems, const json_t *folder, const j
 		problem_add(problems, PROBLEM_EVICTED_SECOND_COPY,
 			    "to make room, this device has evicted files that only one keeper has");
 
-	offer_other_keeper(p, folder, members);
+	offer_second_keeper(p, folder, members);
 }
 
 static void offer_retirement(json_t *p, const json_t *folder, const json_t *member,

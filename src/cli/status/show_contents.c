@@ -13,6 +13,8 @@
 
 static const char *holder_text(const json_t *holder)
 {
+	if (field_flag(holder, "stopped"))
+		return "keeper, but its store has failed, so it does not count";
 	if (field_flag(holder, "confirmed_earlier"))
 		return "keeper, confirmed this version but not lately, so it does not count";
 	if (field_flag(holder, "silent"))

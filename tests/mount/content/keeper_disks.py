@@ -62,6 +62,7 @@ def a_dead_disk_stops_evictions(make, role):
     laptop, nas, disk = household(make, role)
     disk.die()
     check_keeps_last_copy(laptop, "keeper_stopped", "error", "nas has stopped")
+    assert "nas: keeper, but its store has failed" in laptop.run("why", laptop.path("photo"))
     nas.kill()
     laptop.run("daemon", "restart")
     assert "keeper_stopped" in problems(laptop) and not laptop.status()["safety"]["safe"]

@@ -27,6 +27,12 @@
 #define HOME(members) "'connected':1,'other_members':[" members "]"
 #define AWAY(members) "'other_members':[" members "]"
 #define FILES(class) ",'safety':{'whole':true,'unkept':{'" class "':{'files':1,'bytes':5}}}"
+#define MISSES(device, path, more) "{'device':'" device "','path':'" path "'" more "}"
+#define BOTH_MISS(path) MISSES("desk", path, ",'self':true") "," MISSES("nas", path, "")
+#define NO_ROOM(path) MISSES("nas", path, ",'full':true")
+#define ONLY_ON_NAS(keepers)                                                                       \
+	",'size':5,'safety':{'copies':1,'keepers':" #keepers                                       \
+	",'only_on':[{'name':'nas','files':1}]}"
 
 /* Diagnose a folder.  Its facts are JSON with single quotes. */
 static json_t *folder(const char *name, const char *facts)
@@ -69,6 +75,15 @@ static const struct {
 	{HOME("") ",'eviction_verifying':true",
 	 HOME("") ",'disk_full':true,'streaming':'keep_free'", "nas: disk_full;a: waiting;",
 	 "an eviction is waiting", "without being stored"},
+	{HOME("") ",'unavailable_files':[" BOTH_MISS("x") "," BOTH_MISS("y") "]", HOME(""),
+	 "a: unavailable;", "this device and keeper nas cannot fetch x and y:", "bucket"},
+	{HOME("") ",'files_lacking':30,'unavailable_files':[" BOTH_MISS("x") "]", HOME(""),
+	 "a: unavailable;", "x and at least 29 more files:", "bucket"},
+	{HOME("") ",'unavailable_files':[" NO_ROOM("x") "," NO_ROOM("y") "]", HOME(""),
+	 "a: unavailable;", "keeper nas cannot store x and y:", "--unreadable"},
+	{HOME("") ONLY_ON_NAS(1), HOME(""), "a: single_copy;", "On another device", "wait"},
+	{HOME("") ONLY_ON_NAS(2), HOME(""), "a: single_copy;", "wait a --copies",
+	 "On another device"},
 };
 
 static void messages(void **state)
@@ -92,6 +107,34 @@ static void messages(void **state)
 		assert_true(json_dumpb(list, text, sizeof(text), 0) < sizeof(text));
 		if (!strstr(text, cases[i].present) || strstr(text, cases[i].absent))
 			fail_msg("case %zu: %s", i, text);
+	}
+}
+
+static void advice_for_a_full_disk(void **state)
+{
+	static const struct {
+		const char *facts, *commands;
+	} rows[] = {
+		{"'disk_full':true,'keeps':true,'keepers':1", "keep;df;store;gc;"},
+		{"'disk_full':true,'keepers':1", "evict;df;store;gc;"},
+		{"'disk_full':true,'keeps':true", "df;store;gc;"},
+		{"'disk_full':true", "df;store;gc;"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *f = folder("a", rows[i].facts);
+		json_auto_t *commands = json_string("");
+		const json_t *problem = json_array_get(json_object_get(f, "problems"), 0);
+		const json_t *fixes = json_object_get(problem, "fixes");
+
+		for (size_t k = 0; k < json_array_size(fixes); k++) {
+			const char *line = field_text(json_array_get(fixes, k), "command");
+
+			line += strncmp(line, "peerfs ", 7) == 0 ? 7 : 0;
+			wording_append(commands, "%.*s;", (int)strcspn(line, " "), line);
+		}
+		assert_string_equal(json_string_value(commands), rows[i].commands);
 	}
 }
 
@@ -229,6 +272,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(messages),
+		cmocka_unit_test(advice_for_a_full_disk),
 		cmocka_unit_test_setup_teardown(a_trip_is_one_cause, start, finish),
 		cmocka_unit_test_setup_teardown(at_home_each_keeper_is_a_cause, start, finish),
 		cmocka_unit_test_setup_teardown(an_accident_is_delivered_once, start, finish),

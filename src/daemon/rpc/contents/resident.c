@@ -104,10 +104,10 @@ static void add_holders(struct spot_of *p, const struct version_of *v, json_t *h
 		const char *as = has ? "keeper" : h ? "keeper to be" : author ? "author" : "helper";
 		(void)json_array_append_new(
 			holders,
-			json_pack("{s:o, s:s, s:b, s:b, s:b, s:b}", "name", tell_text(m->name),
+			json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:b}", "name", tell_text(m->name),
 				  "as", h && p->s.type == TYPE_DIR ? "keeper" : as, "author",
 				  author, "connected", m->connected, "silent", m->is_silent,
-				  "confirmed_earlier",
+				  "stopped", m->store >= STORE_STOPPED, "confirmed_earlier",
 				  p->s.type != TYPE_DIR &&
 					  (h == COPY_LAPSED || h == COPY_PROBABLE)));
 	}

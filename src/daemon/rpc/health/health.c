@@ -179,7 +179,13 @@ json_t *health_json(struct daemon *d, struct folder *f)
 		"name",           "store",        "role",   "revoked",           "retired",
 		"duplicate_keys", "ignore_error", "slowed", "freshness_unknown", "mount"};
 	json_t *folder = tell_folder(d, f->name), *object = json_object();
+	struct node_keeping keeping;
 
+	host_lock(f->host);
+	node_keeping(host_node(f->host), &keeping);
+	host_unlock(f->host);
+	field_set_flag(object, "keeps", keeping.keeps);
+	field_set_number(object, "keepers", keeping.keepers);
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		(void)json_object_set(object, keys[i], json_object_get(folder, keys[i]));
 	json_decref(folder);
