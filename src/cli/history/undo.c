@@ -549,14 +549,39 @@ enum exits undo_restore_version(const char *path, const char *id)
 	return EXIT_DONE;
 }
 
-static enum exits report_git_objects(uint64_t count, const char *example)
+static enum exits report_git_objects(const json_t *answer)
 {
-	return client_fail(
-		EXIT_PARTLY,
-		"cannot restore %s, such as %s: git cannot use an earlier version. Clone the "
-		"repository again if it has a remote. Otherwise delete the unreadable objects "
-		"after returning to a time before them: peerfs restore REPOSITORY --at TIME",
-		format_count(count, "git object", "git objects").text, output_quote(example));
+	const struct phrase count =
+		format_count(field_number(answer, "git_objects"), "git object", "git objects");
+	const char *example = output_quote(field_text(answer, "first_git_object"));
+
+	if (!field_text(answer, "git_command")[0])
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot restore %s, such as %s: no complete state of the repository was "
+			"found on this device. Try on a keeper, or clone it again.",
+			count.text, example);
+	return client_fail(EXIT_PARTLY,
+			   "cannot restore %s, such as %s. Replace %s with its last complete "
+			   "state, which lacks the later commits. To get that state, run: %s",
+			   count.text, example, output_quote(field_text(answer, "git_directory")),
+			   field_text(answer, "git_command"));
+}
+
+/* A lost device seems connected until its session times out. */
+static enum exits report_unchecked(const json_t *answer)
+{
+	const struct phrase count =
+		format_count(field_number(answer, "unchecked"), "file", "files");
+
+	if (field_flag(answer, "author_failed"))
+		return client_fail(EXIT_PARTLY,
+				   "%s may still be unreadable: a device seems connected, but does "
+				   "not supply its files. Run this again when it has disconnected.",
+				   count.text);
+	output_warn("did not check %s that a connected device wrote and should still have",
+		    count.text);
+	return EXIT_DONE;
 }
 
 enum exits undo_restore_unreadable(const char *path)
@@ -576,27 +601,35 @@ enum exits undo_restore_unreadable(const char *path)
 	const uint64_t restored = (uint64_t)number(answer, "restored");
 	const uint64_t failed = (uint64_t)number(answer, "failed");
 	const uint64_t git_objects = field_number(answer, "git_objects");
+	const uint64_t removed = field_number(answer, "removed_copies");
 	const uint64_t waiting = (uint64_t)number(answer, "waiting");
 
 	if (output_is_json())
 		output_document(answer);
-	else
+	else if (restored || !removed)
 		output_say("returned %s to the last readable version",
 			   format_count(restored, "file", "files").text);
+	if (removed)
+		output_say("removed %s", format_count(removed, "unreadable conflict copy",
+						      "unreadable conflict copies")
+						 .text);
 	if (field_number(answer, "conflicts"))
-		output_say(
-			"%s, because a member may still have the contents. Run: peerfs conflicts",
-			format_count(field_number(answer, "conflicts"),
-				     "newer version stays as a conflict copy",
-				     "newer versions stay as conflict copies")
-				.text);
+		output_say("%s, because a member may still have the contents. Such a file does not "
+			   "count as safe until that device returns, or you retire it and run this "
+			   "again. To list them, run: peerfs conflicts",
+			   format_count(field_number(answer, "conflicts"),
+					"newer version stays as a conflict copy",
+					"newer versions stay as conflict copies")
+				   .text);
 	if (field_number(answer, "awaited"))
 		output_say("%s will come back if a device with the contents returns",
 			   format_count(field_number(answer, "awaited"), "newer version",
 					"newer versions")
 				   .text);
+	if (field_number(answer, "unchecked"))
+		x = report_unchecked(answer);
 	if (git_objects)
-		x = report_git_objects(git_objects, field_text(answer, "first_git_object"));
+		x = report_git_objects(answer);
 	if (failed > git_objects)
 		x = client_fail(
 			EXIT_PARTLY,

@@ -6,11 +6,12 @@ import os
 import random
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
-from devices import PEERFS, eventually, helper, read, write
+from devices import PEERFS, eventually, freeze, helper, read, write
 from freedesktop import files, meet, put, trash
 from git_workload import git, tips
 from released import Released040
@@ -119,6 +120,7 @@ def it_blocks_nothing_meanwhile(make, restores_first):
         device.run("keep", "docs", "all")
     answer = desk.json("restore", "--unreadable", "docs")
     assert (answer["awaited"], answer["conflicts"]) == (1, 0)
+    assert answer["removed_copies"] == int(restores_first)
     meet(desk, nas)
     for device in desk, nas:
         device.run("wait", "docs", "--copies", "1")
@@ -284,7 +286,7 @@ def a_half_written_git_object_is_not_restored(make):
     desk.run("retire", "lap")
     assert "returned 3 files" in desk.run("restore", "--unreadable", "docs", code=3)
     assert "1 unreadable file, such as new:" in desk.error
-    assert "3 git objects" in desk.error and "peerfs restore REPOSITORY --at TIME" in desk.error
+    assert "3 git objects" in desk.error
     assert [os.path.getsize(desk.path(path)) for path in objects] == [len(NEW)] * 3
     assert [read(desk.path(path)) for path in others] == [NEW[:500]] * 3
     answer = json.loads(desk.run("restore", "--unreadable", "--json", desk.path("bare"), code=3))
@@ -292,3 +294,45 @@ def a_half_written_git_object_is_not_restored(make):
     assert answer["first_failed"] == answer["first_git_object"] == objects[2]
     come_back(desk, lap)
     eventually(lambda: all(read(desk.path(path)) == NEW for path in objects), what="the objects")
+
+
+@pytest.mark.slow(2)
+def the_advice_for_a_lost_commit_gives_a_valid_repository(make):
+    desk, lap = household(make)
+    here, there = desk.path("dir"), lap.path("dir")
+    git(here, "init", "--template=", "-b", "main")
+    git(here, "add", ".")
+    git(here, "commit", "-m", "older")
+    wanted = tips(here)
+    meet(desk, lap)
+    put(lap, "dir/new", data=NEW)
+    git(there, "add", "new")
+    git(there, "commit", "-m", "newer")
+    git(there, "branch", "topic")
+    meet(lap, desk)
+    desk.run("restore", "--unreadable", desk.path("dir/new"))
+    assert "did not check 1 file" in desk.error
+    switch_off(desk, lap)
+    desk.run("restore", "--unreadable", "docs", code=3)
+    path, time = re.search(r"peerfs restore (\S+) --at (\S+) --to", desk.error).groups()
+    copy = os.path.join(desk.home, "copy")
+    os.mkdir(copy)
+    desk.run("restore", path, "--at", time, "--to", copy)
+    shutil.rmtree(path)
+    shutil.move(os.path.join(copy, ".git"), path)
+    git(here, "fsck")
+    assert tips(here) == wanted
+
+
+@pytest.mark.full
+def a_lost_device_that_seems_connected_is_no_success(make):
+    desk, lap = household(make)
+    put(lap, "added", "dir/book", data=NEW)
+    meet(lap, desk)
+    pid = lap.pid()
+    freeze(pid)
+    try:
+        answer = json.loads(desk.run("restore", "--unreadable", "--json", "docs", code=3))
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert answer["restored"] == answer["unchecked"] + answer["failed"] == 1

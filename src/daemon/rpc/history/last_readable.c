@@ -10,6 +10,7 @@
  * replica/parts/fs/node_unread.c decides how the unreadable version is kept.
  */
 #include "daemon/rpc/history/last_readable.h"
+#include "base/cleanup.h"
 #include "base/room.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
@@ -19,11 +20,15 @@
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/fs/node_unread.h"
 #include "replica/retention/fallback.h"
+#include "replica/tree/query/gitdir.h"
 
 struct job {
 	struct host *host;
 	uint64_t restored, kept, awaited, failed, waiting;
 	uint64_t git_objects; /* among the failed files */
+	uint64_t removed_copies, unchecked;
+	bool has_author_failed; /* one that seems reachable has not supplied a file */
+	struct inode_id repository; /* the git directory of the first failed object, or zeros */
 	json_t *answer;
 	enum err error;
 	bool stop;
@@ -206,6 +211,9 @@ static void restore_file(struct job *job, struct inode_id id)
 	int64_t read_ms;
 	const bool has_no_source =
 		!sources.has_author || node_last_failure(n, id, &read_error, &read_ms);
+	struct inode_id repository;
+	const bool is_in_git =
+		plan == UNREAD_REPORT && gitdir_enclosing(node_view(n), file.at, &repository);
 
 	host_unlock(h);
 	enum err e = last_readable_find(h, id, &fallback, &list);
@@ -214,13 +222,19 @@ static void restore_file(struct job *job, struct inode_id id)
 	 */
 	if (!e && (has_no_source || list.count || fallback.content))
 		e = classify(h, regain_fetch(h, file.file, version));
+	else
+		job->unchecked++;
+	job->has_author_failed |= e == ERR_UNREACHABLE && sources.has_author;
 	if (e == ERR_UNREACHABLE && !sources.absent_keeper[0] && plan != UNREAD_REPORT) {
 		e = plan == UNREAD_WITHDRAW ? withdraw(h, &file)
 					    : put_newest(h, &file, &list, &fallback, &sources);
 		job->restored += !e && plan != UNREAD_WITHDRAW;
+		job->removed_copies += !e && plan == UNREAD_WITHDRAW;
 		job->kept += !e && plan == UNREAD_COPY;
 		job->awaited += !e && plan != UNREAD_COPY;
 	}
+	if (!job->git_objects)
+		job->repository = is_in_git ? repository : (struct inode_id){0, 0};
 	if (e == ERR_UNREACHABLE)
 		count_unreadable(job, id, plan == UNREAD_REPORT, sources.absent_keeper);
 	job->error = e == ERR_UNREACHABLE ? ERR_OK : e;
@@ -260,6 +274,30 @@ static enum err restore_path(struct job *job, const char *rest)
 	return e ? e : job->error;
 }
 
+/* Add the command that copies the last complete state of a git directory, if that state is here. */
+static void add_git_command(struct asked *a, struct inode_id repository)
+{
+	struct host *h = a->folder->host;
+	size_t len = (size_t)(a->rest - a->path);
+	auto_free char *path = calloc(1, len + PATHS_ENTRY_MAX);
+	auto_free char *command = calloc(1, PATHS_ENTRY_MAX);
+
+	if (!path || !command)
+		return;
+	while (len && a->path[len - 1] == '/')
+		len--;
+	memcpy(path, a->path, len);
+	host_lock(h);
+	const enum err e =
+		view_path(node_view(host_node(h)), repository, path + len, PATHS_ENTRY_MAX);
+
+	host_unlock(h);
+	if (e || !host_older_command(h, repository, path, command, PATHS_ENTRY_MAX))
+		return;
+	tell_put(a->result, "git_directory", path);
+	tell_put(a->result, "git_command", command);
+}
+
 /* Return the unreadable files at or below a path to their last readable version.  The answer counts
  * them as "restored", as "failed" if they have none, or as "waiting" for a keeper. */
 static enum exits on_restore_unreadable(struct asked *a)
@@ -277,6 +315,11 @@ static enum exits on_restore_unreadable(struct asked *a)
 	field_set_number(a->result, "conflicts", job.kept);
 	field_set_number(a->result, "awaited", job.awaited);
 	field_set_number(a->result, "git_objects", job.git_objects);
+	field_set_number(a->result, "removed_copies", job.removed_copies);
+	field_set_number(a->result, "unchecked", job.unchecked);
+	field_set_flag(a->result, "author_failed", job.has_author_failed);
+	if (job.git_objects && !inode_none(job.repository))
+		add_git_command(a, job.repository);
 	(void)json_object_update_new(a->result, json_pack("{s:I, s:I, s:I}", "restored",
 							  (json_int_t)job.restored, "failed",
 							  (json_int_t)job.failed, "waiting",
