@@ -31,6 +31,7 @@ WEB_FILES = \
 	data/web/recent.js \
 	data/web/residency.js \
 	data/web/route.js \
+	data/web/rules.js \
 	data/web/selection.js \
 	data/web/settings.js \
 	data/web/setup.js \

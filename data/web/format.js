@@ -16,6 +16,14 @@ export function bytes(n) {
   return `${n < 100 ? (Math.floor(n * 10) / 10).toFixed(1) : Math.floor(n)} ${SIZE_UNITS[unit]}`;
 }
 
+// Format a size without rounding, in the shortest form that peerfs accepts.
+export function exactBytes(n) {
+  const forms = [..."KMGT"].flatMap((letter, i) =>
+    [`${n / 1024 ** (i + 1)} ${letter}iB`, `${n / 1000 ** (i + 1)} ${letter}B`]);
+  return forms.filter((form) => /^[1-9]\d*(\.\d\d?)? /.test(form))
+    .reduce((best, form) => (form.length <= best.length ? form : best), String(n));
+}
+
 export const rate = (n) => (n < 1024 ? `${Math.round(n)} B/s` : `${bytes(n)}/s`);
 
 // Format a time in the local zone, to the minute or the second.

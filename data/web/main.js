@@ -13,6 +13,7 @@ import { currentRoute, link, restoreScroll } from "./route.js";
 import { outage, query, redraw, refresh, startDrawing } from "./store.js";
 import { badge, button, failure, icon, loading, name } from "./widgets.js";
 
+const EXIT_NO_DAEMON = 5;
 const POLL_MS = 1000;
 const FILES_ONLY_POLL_MS = 10000;
 const HEARTBEAT_MS = 60000;
@@ -70,9 +71,16 @@ function renderView(view, context) {
   return loading();
 }
 
+function stoppedView({ error }) {
+  const start = async () => (await import("./questions.js")).runJob("Start peerfs", "start_daemon", {});
+  return [failure(error.replace(/ Run: .*/, "")),
+    el("div", { class: "buttons" }, button("Start peerfs", start, { class: "primary" }))];
+}
+
 function body(overview, route) {
   if (!overview) return loading();
   if (needsLogin(overview)) return loginView();
+  if (overview.exit === EXIT_NO_DAEMON && location.protocol !== "https:") return stoppedView(overview);
   if (overview.error) return failure(overview.error);
   if (!overview.files_only) recordRates(overview);
   const { folders } = overview;

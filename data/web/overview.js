@@ -55,7 +55,8 @@ function safetyFact({ role, files, keeps, safety, other_members: others, copies_
   const lacks = (member) => safety?.lacking?.some(({ device }) => device === member.device);
   const names = others.filter((member) => member.keeper && !member.silent && !lacks(member)).map((member) => member.name);
   const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
-  return fact("Your data", el("span", { class: tone }, text), remark ?? keepers);
+  const reason = keeps && copies === "not_safe" ? "some of it is not known to be on another keeper" : remark;
+  return fact("Your data", el("span", { class: tone }, text), reason ?? keepers);
 }
 
 function devicesFact({ other_members: others }) {

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The settings of a folder: its cache size, ignore rules and recovery key, and leaving it.
 
-import { act, errorsOf, showNotice } from "./actions.js";
+import { errorsOf, showNotice } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { exactBytes } from "./format.js";
 import { hex, unhex } from "./paths.js";
 import { jobView, startJob, stateOf } from "./questions.js";
-import { query, redraw } from "./store.js";
-import { button, failure, field, form, loading, muted } from "./widgets.js";
+import { applyProposals, findMistakes } from "./rules.js";
+import { query, redraw, refresh } from "./store.js";
+import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
 
 const EXIT_CONFLICT = 8;
 const EXIT_REFUSED = 9;
@@ -18,21 +20,55 @@ const buttons = (...children) => el("div", { class: "buttons end" }, children);
 
 function openCache({ name }) {
   const title = `Cache size of ${name}`, folder = hex(name);
-  const save = ({ size }) => act(title, size.trim() ? "cache_set" : "cache_unset", { folder, size: hex(size.trim()) });
+  let errors;
+  async function save({ size }) {
+    const result = await call(size.trim() ? "cache_set" : "cache_unset", { folder, size: hex(size.trim()) });
+    errors = errorsOf(result);
+    if (errors) return redraw();
+    closeDialog();
+    showNotice("good", [title, ": saved"], [...result.output ?? [], ...result.errors ?? []]);
+    return refresh({ afterAction: true });
+  }
   openDialog(title, () => {
     const answer = query("cache_get", { folder }, { once: true });
     if (!answer) return loading();
-    return errorsOf(answer)?.map(failure) ?? form("Save", save,
-      field("Size, such as 500M or 20G",
-        { name: "size", required: false, placeholder: "automatic", value: !answer.printed.default && answer.printed.value }),
-      muted("Above this size, files that a keeper has are freed. Pinned and kept files always stay."));
+    if (errorsOf(answer)) return errorsOf(answer).map(failure);
+    const value = !answer.printed.default && exactBytes(answer.printed.value);
+    return [
+      form("Save", save,
+        field("Size, such as 500M or 20G", { name: "size", required: false, placeholder: "automatic", value }),
+        muted("Above this size, files that a keeper has are freed. Pinned and kept files always stay.")),
+      errors?.map(failure),
+    ];
   });
 }
 
-function openRules({ name: folder }, local) {
+const mistakeView = ({ line, cause, patterns }) => problem({ severity: "warning", text: line, detail: cause },
+  patterns.length > 0 && [muted("Write instead:"), el("pre", { class: "output" }, patterns.join("\n"))]);
+
+function openRules({ name: folder, mount_hex: mount }, local) {
   const title = `Ignore rules of ${folder}, for ${local ? "this device" : "all devices"}`;
-  let shown, theirs, error;
-  async function save({ text }) {
+  let shown, theirs, error, doubted;
+  function check({ text }) {
+    const { home } = query("overview", { first_paint: true }, { once: true });
+    const mistakes = findMistakes(text, unhex(shown.text_hex), { home, mount: unhex(mount) });
+    if (!mistakes.length) return save(text);
+    doubted = { text, mistakes };
+    return redraw();
+  }
+  function oninput() { // The buttons below must not save an earlier text.
+    doubted = undefined;
+    redraw();
+  }
+  const doubtsView = ({ text, mistakes }) => [
+    failure("the rules were not saved, because these lines probably match nothing"),
+    el("ul", { class: "problems" }, mistakes.map(mistakeView)),
+    buttons(button("Save as typed", () => save(text)),
+      mistakes.every(({ patterns }) => patterns.length) &&
+        button("Correct and save", () => save(applyProposals(text, mistakes)), { class: "primary", "data-focus": true })),
+  ];
+  async function save(text) {
+    doubted = undefined;
     const { fingerprint } = theirs ?? shown;
     const result = await call("rules_set", { folder, local, fingerprint, text: text.replace(/[^\n]$/, "$&\n") });
     if (result.exit === EXIT_CONFLICT) theirs = await call("rules_get", { folder, local });
@@ -45,10 +81,12 @@ function openRules({ name: folder }, local) {
     if (!shown) return loading();
     if (shown.error) return failure(shown.error);
     return [
-      form("Save", save,
+      form("Save", check,
         el("label", { class: "field" }, "One pattern on each line, as in .gitignore",
-          el("textarea", { name: "text", rows: 8, spellcheck: "false", placeholder: "node_modules/\n*.tmp" }, unhex(shown.text_hex))),
-        muted("A new file that matches stays on the device that created it, with no history and no second copy.")),
+          el("textarea", { name: "text", rows: 8, oninput, spellcheck: "false", placeholder: "node_modules/\n*.tmp" }, unhex(shown.text_hex))),
+        muted("*.log matches every name that ends in .log, and /Private that entry at the top of the folder. Case matters. " +
+          "A new file that matches stays on the device that created it, with no history and no second copy.")),
+      doubted && doubtsView(doubted),
       error && failure(error),
       theirs?.fingerprint && [
         el("p", {}, "These are the rules now. Copy the ones that you want to keep, and save again."),
@@ -106,7 +144,7 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
       return form("Leave", submit,
         el("p", {}, "This device stops being a member, and needs a new invitation to come back."),
         canRead && choice("keep", true, "Keep the files.", "They become a plain directory, without their history."),
-        choice("delete", !canRead, "Delete them here.", "The other devices keep theirs."));
+        choice("delete", !canRead, "Delete them here.", "Files that no other device has would be lost, so that is checked first."));
     }
     return [
       jobView(started),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Create a folder, or join one. The form has only the arguments; the command asks for the rest.
+// Create, join or recover a folder. The form has only the arguments; the command asks for the rest.
 
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -7,7 +7,7 @@ import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { jobView, startJob, stateOf } from "./questions.js";
 import { redraw } from "./store.js";
-import { field, form } from "./widgets.js";
+import { button, field, form } from "./widgets.js";
 
 function openSetup(verb, home, fields) {
   const title = `${verb} a folder`;
@@ -27,8 +27,15 @@ function openSetup(verb, home, fields) {
 export const openCreate = (home) => openSetup("Create", home,
   () => field("Name", { name: "folder", placeholder: "docs" }));
 
+const openRecover = (home) => openSetup("Recover", home, () => [
+  el("label", { class: "field" }, "The words of the recovery key",
+    el("textarea", { name: "code", rows: 6, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "none" })),
+  field("Address of a device that still has the folder", { name: "at" }),
+]);
+
 export const openJoin = (home) => openSetup("Join", home, () => [
   field("Code or invitation from the other device",
     { name: "code", placeholder: "7-apple-zebra", autocomplete: "off" }),
   field("Its address, if it is on another network", { name: "at", required: false }),
+  el("p", {}, button("Use a recovery key instead", () => openRecover(home), { type: "button", class: "link" })),
 ]);

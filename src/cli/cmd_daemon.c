@@ -11,6 +11,7 @@
 #include "cli/mounts/hooks.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/unmounting.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/field.h"
@@ -68,6 +69,9 @@ static enum exits run_restart(const struct call *call)
 	json_auto_t *status = client_status(&p);
 	const json_t *unopened = json_object_get(status, "unopened");
 
+	/* A restart keeps the sandbox, which lacks a disk that was attached again. */
+	if (json_array_size(unopened) && confirm_is_typed())
+		return start_and_mount(&p);
 	for (size_t i = 0; i < json_array_size(unopened); i++)
 		output_warn("%s", field_text(json_array_get(unopened, i), "text"));
 	return EXIT_DONE;

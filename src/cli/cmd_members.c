@@ -380,10 +380,7 @@ static enum exits run_leave(const struct call *call)
 	const bool asks = keeps_files ? dialog_is_open() : must_ask(call);
 
 	if (force && asks) {
-		const enum exits x = client_once(
-			true, "leave",
-			json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", true),
-			NULL);
+		const enum exits x = leaving_warn(folder, keeps_files);
 
 		if (x)
 			return x;

@@ -40,7 +40,7 @@ static void check_arguments(const json_t *arguments)
 		       text_is_one_of(bytes_text(word),
 				      "--yes --print --revoke --json --merge --dry-run --keep "
 				      "--on-demand --adopt --file=- --checked --keep-files "
-				      "--force get set unset"));
+				      "--force --restore get set unset start"));
 	}
 	assert(has_separator == (arguments != NULL));
 }

@@ -25,7 +25,7 @@ EXEMPT_COMMANDS = {
     "daemon hook": "only the units of the same version call it",
     "daemon run": "becomes the daemon, which prints no JSON",
 }
-EXEMPT_OPERATIONS = {"autostart": "needs systemd"}
+EXEMPT_OPERATIONS = {"autostart": "needs systemd", "recover": "needs a further device"}
 ATTRIBUTES = "state pin local_bytes progress holders version author claim sync".split()
 TEXT = b"1\n2\n3\n4\n5\n"
 MASS_CHANGE = 1010  # files
@@ -379,6 +379,7 @@ class Scenario(Observer):
         self.act("cache_set", folder="own", size="1G")
         for name in "cache_get", "cache_unset", "recovery":
             self.act(name, folder="own")
+        self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]
                    if one["label"] == "Resume syncing")

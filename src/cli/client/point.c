@@ -7,6 +7,7 @@
 #include "cli/client/point.h"
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
@@ -62,9 +63,15 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 	*made = mkdir(dir, 0755) == 0;
 	if (!*made && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", dir, strerror(errno));
-	if (!mount_check_dir(dir, text, sizeof(text)))
+	const enum err e = mount_check_dir(dir, text, sizeof(text));
+
+	if (!e)
 		return EXIT_DONE;
 	point_unmake(dir, *made);
+	if (e == ERR_NOTEMPTY && dialog_is_open()) /* The page has no --adopt. */
+		return client_fail(
+			EXIT_FAILED,
+			"cannot use %s: it is not empty. Choose a new or empty directory.", dir);
 	return client_fail(EXIT_FAILED, "%s", text);
 }
 

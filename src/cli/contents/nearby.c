@@ -227,9 +227,12 @@ static enum exits say(const struct nearby *a, const char *command, unsigned long
 	enum exits x;
 	char *path = client_entry(a->paths[0], &x);
 
-	if (path)
+	if (!path)
+		return x;
+	x = value && strcmp(command, "keep") == 0 ? setup_confirm_keep(path) : EXIT_DONE;
+	if (!x)
 		x = hold(path, command, value);
-	if (path && !x)
+	if (!x)
 		x = one(command, path, a);
 	free(path);
 	return x;

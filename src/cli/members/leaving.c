@@ -12,9 +12,12 @@
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
 #include "cli/members/last_copies.h"
+#include "cli/members/store_place.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
+#include "cli/status/wording.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "daemon/unopened.h"
@@ -170,6 +173,44 @@ static void restore_mount(const char *folder)
 		(void)mounting_restore(&p, &(struct mount_selection){.quiet = true, .only = only});
 }
 
+static void warn_about_files(const json_t *sum, const char *place)
+{
+	if (field_number(sum, "files"))
+		output_warn("%s %s, for example %s", wording_files(sum, "is", "are").text, place,
+			    output_quote(field_text(sum, "example")));
+}
+
+enum exits leaving_warn(const char *folder, bool keep_files)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x =
+		client_once(true, "leave",
+			    json_pack("{s:s, s:b, s:b, s:b, s:b}", "name", folder, "check", true,
+				      "force", true, "keep_files", keep_files, "losses", true),
+			    &answer);
+
+	if (x)
+		return x;
+	const json_t *losses = json_object_get(answer, "losses");
+
+	warn_about_files(json_object_get(losses, "only_here"), "only on this device");
+	warn_about_files(json_object_get(losses, "unconfirmed"),
+			 "perhaps on other devices, but not confirmed by another keeper");
+	if (!field_flag(losses, "counted"))
+		output_warn("cannot count the files that only this device has%s",
+			    field_flag(answer, "store_missing") ? ": its store is missing" : "");
+	if (field_flag(losses, "ignored"))
+		output_warn("the ignored files are deleted, and no other device has them");
+	if (field_flag(losses, "quarantined"))
+		output_warn("this device may have the only copy of quarantined changes");
+	if (field_flag(losses, "keeper"))
+		output_warn("this device is a keeper, so others may have freed their copies");
+	if (field_flag(losses, "last_admin"))
+		output_warn("this device is the only admin. Without a recovery key, nobody can "
+			    "invite or remove a device again.");
+	return EXIT_DONE;
+}
+
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
 enum exits leaving_leave(const char *folder, bool force)
@@ -191,6 +232,14 @@ enum exits leaving_leave(const char *folder, bool force)
 		restore_mount(folder);
 	if (x)
 		return x;
+	if (store_missing && dialog_is_open()) { /* The page cannot configure another place. */
+		output_say("stopped waiting for the store of \"%s\". No member has heard of it. "
+			   "Join again with a new invitation, or have an admin remove this device.",
+			   folder);
+		json_decref(answer);
+		x = forget_mount_point(folder);
+		return x ? x : store_place_forget(folder);
+	}
 	if (store_missing)
 		output_say("stopped waiting for the store of \"%s\". Before you create or join it "
 			   "again, run: peerfs daemon stop; peerfs daemon start",

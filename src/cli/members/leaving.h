@@ -6,6 +6,9 @@
 #include "config/exits.h"
 #include <stdbool.h>
 
+/* Print everything that leaving by force would give up.  This changes nothing. */
+enum exits leaving_warn(const char *folder, bool keep_files);
+
 /* Unmount a folder, end this device's membership and delete the store.  Without force, it fails
  * with EXIT_LAST_COPY if that would lose anything.  Errors are reported. */
 enum exits leaving_leave(const char *folder, bool force);

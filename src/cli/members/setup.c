@@ -107,24 +107,75 @@ static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
 	return bytes;
 }
 
+/* Return the quick status of a folder, to be released, or NULL. */
+static json_t *peek_status(const char *name)
+{
+	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	const json_t *folders = json_object_get(status, "folders");
+
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		if (field_is(json_array_get(folders, i), "name", name))
+			return json_incref(json_array_get(folders, i));
+	return NULL;
+}
+
 void setup_note_old_store(const char *name, enum setup_choice *choice)
 {
-	json_t *status = setup_peek("status", json_pack("{s:b}", "quick", true)), *folder;
+	json_auto_t *folder = peek_status(name);
 	struct aside_path ignored;
-	size_t i;
 
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
-	{
-		if (!field_is(folder, "name", name))
-			continue;
-		if (field_flag(folder, "keeps") && *choice != SETUP_NONE)
-			*choice = SETUP_KEEP;
-		if (aside_find_ignored(field_text(folder, "store"), &ignored))
-			output_say("the old device's ignored files stay in %s. Only its key can "
-				   "read them.",
-				   ignored.text);
-	}
-	json_decref(status);
+	if (!folder)
+		return;
+	if (field_flag(folder, "keeps") && *choice != SETUP_NONE)
+		*choice = SETUP_KEEP;
+	if (aside_find_ignored(field_text(folder, "store"), &ignored))
+		output_say("the old device's ignored files stay in %s. Only its key can read them.",
+			   ignored.text);
+}
+
+static bool fits_well(uint64_t size, uint64_t space)
+{
+	return size <= space / 2;
+}
+
+static bool ask_to_keep(uint64_t size, uint64_t space)
+{
+	return confirm_or(fits_well(size, space),
+			  "Keep a full copy on this device? It needs %s, and %s are free.",
+			  format_bytes(size).text, format_bytes(space).text);
+}
+
+enum exits setup_confirm_keep(const char *path)
+{
+	json_auto_t *survey = NULL;
+
+	if (!confirm_is_typed())
+		return EXIT_DONE;
+	const enum exits x =
+		client_once(false, "survey", client_path(json_object(), "path", path), &survey);
+
+	if (x)
+		return x;
+	json_auto_t *folder = peek_status(field_text(survey, "folder"));
+	const uint64_t size = field_number(json_object_get(survey, "absent"), "bytes");
+	const uint64_t space = field_number(folder, "store_free");
+
+	if (json_object_get(folder, "bucket")) /* The contents do not stay on the disk. */
+		return EXIT_DONE;
+	if (fits_well(size, space) || ask_to_keep(size, space))
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
+}
+
+bool setup_is_due_again(const struct setup *s)
+{
+	if (s->choice != SETUP_UNDECIDED)
+		return s->choice == SETUP_KEEP;
+	if (!confirm_is_typed())
+		return false;
+	json_auto_t *folder = peek_status(s->folder);
+
+	return !field_flag(folder, "keeps");
 }
 
 void setup_ask(struct setup *s)
@@ -143,11 +194,7 @@ void setup_ask(struct setup *s)
 	ctl_close(&c);
 	if (!has_tree)
 		return;
-	const bool keeps = confirm_or(
-		size <= space / 2, "Keep a full copy on this device? It needs %s, and %s are free.",
-		format_bytes(size).text, format_bytes(space).text);
-
-	s->choice = keeps ? SETUP_KEEP : SETUP_ON_DEMAND;
+	s->choice = ask_to_keep(size, space) ? SETUP_KEEP : SETUP_ON_DEMAND;
 }
 
 void setup_offer_port_mapping(void)

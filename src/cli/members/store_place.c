@@ -274,11 +274,11 @@ void store_place_ask(struct store_place *s)
 		format_bytes(other.free_bytes).text, s->usual, format_bytes(usual.free_bytes).text);
 }
 
-static enum exits configure(const struct store_place *s, const char *value)
+static enum exits configure(const char *folder, const char *value)
 {
 	char key[CONF_TEXT];
 
-	(void)snprintf(key, sizeof(key), "folder.%s.store", s->folder);
+	(void)snprintf(key, sizeof(key), "folder.%s.store", folder);
 	return settings_set(&paths, key, value);
 }
 
@@ -295,7 +295,7 @@ enum exits store_place_set(struct store_place *s)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", s->path, strerror(errno));
 	disk_pool_warn(s->path);
 	s->is_set = true;
-	return configure(s, s->path);
+	return configure(s->folder, s->path);
 }
 
 enum exits store_place_apply(void)
@@ -338,9 +338,18 @@ void store_place_undo(struct store_place *s)
 	if (files_are_in(s->path) && unopened_may_have_store(&paths, s->folder))
 		return;
 	s->is_set = false;
-	if (configure(s, s->was_configured ? s->usual : NULL))
+	if (configure(s->folder, s->was_configured ? s->usual : NULL))
 		return;
 	if (s->made)
 		(void)rmdir(s->path);
 	(void)store_place_apply();
+}
+
+enum exits store_place_forget(const char *folder)
+{
+	enum exits x = client_paths(&paths);
+
+	if (!x)
+		x = configure(folder, NULL);
+	return x ? x : store_place_apply();
 }

@@ -46,4 +46,7 @@ enum exits store_place_choose(struct store_place *ret, const char *folder, const
 /* Undo store_place_set(), because the folder was not created. */
 void store_place_undo(struct store_place *s);
 
+/* Forget the place of a store that was given up, so that a new one gets the default place. */
+enum exits store_place_forget(const char *folder);
+
 #endif

@@ -16,6 +16,7 @@
 #include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
+#include "store/files.h"
 #include <assert.h>
 
 static bool can_run_here(const struct fix_row *row, const json_t *folder)
@@ -71,6 +72,22 @@ static void add_to_folders(json_t *all, const json_t *folders)
 	}
 }
 
+/* For a missing store, "status" has its advice only in the daemon's text. */
+static void offer_for_missing_stores(const json_t *unopened)
+{
+	for (size_t i = 0; i < json_array_size(unopened); i++) {
+		const json_t *folder = json_array_get(unopened, i);
+		json_t *problem = json_array_get(json_object_get(folder, "problems"), 0);
+
+		if (!field_is(folder, "why", "store_missing"))
+			continue;
+		fix_offer(problem, "Run", FIX_OPEN_STORE);
+		if (!files_are_in(field_text(folder, "store")))
+			fix_offer(problem, "Only if the disk is gone for good, run",
+				  FIX_LEAVE_BY_FORCE, field_text(folder, "name"));
+	}
+}
+
 /* A note that is worth a notification, such as a mass change, stays in view. */
 static bool is_folded(const json_t *message)
 {
@@ -90,6 +107,7 @@ void web_fix_add_buttons(json_t *status, bool lacks_autostart)
 
 		fix_offer(p, "Run", FIX_AUTOSTART);
 	}
+	offer_for_missing_stores(json_object_get(copy, "unopened"));
 	add_to_problems(all, NULL, device_problems);
 	add_to_folders(all, json_object_get(copy, "unopened"));
 	add_to_folders(all, json_object_get(copy, "folders"));

@@ -98,6 +98,10 @@ def too_large_for_a_full_copy(make):
         text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
         assert "needs 36.0 MiB" in text and "free. [y/N]" in text and "on demand" in text, text
         assert not b.status()["keeps"]
+        text = Terminal(b, "keep", "docs", "all").accept_defaults().finish(1)
+        assert "needs 36.0 MiB" in text and "and 0 bytes" not in text, text
+        assert not b.status()["keeps"]
+        b.run("keep", "docs", "all")  # A script is not asked.
 
 
 def join_offers_adoption(make):

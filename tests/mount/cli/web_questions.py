@@ -5,16 +5,34 @@ import glob
 import json
 import os
 import re
+import subprocess
 
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
+from storage import store_on_disk
 from terminal import Terminal
 from web_layout import DESKTOP, PHONE, close, look
 from webpage import ENTER, Browser, Listener, Server, hexed
 
 USAGE, CONFLICT, REFUSED, LAST_COPY = 2, 8, 9, 13
 MARKUP = "-<img src=x> 'a' $(b)"
+# A typed ignore rule, a word of its cause, and the proposal.  The folder is in /home/a/Team Files.
+MISTAKES = [
+    ("~/Team Files/Private", "top", ["/Private"]),
+    ("/home/a/Team Files/a/b/", "top", ["/a/b/"]),
+    ("!~/Team Files/Doe, J", "top", ["!/Doe, J"]),
+    ("./Private", "top", ["/Private"]),
+    ("~/Team Files 2/x", "inside", []),
+    ("~/Team Files/", "inside", []),
+    ('"My Taxes"', "Quotation", ["My Taxes"]),
+    ("'/home/a/Team Files/Doe, J'", "Quotation", ["/Doe, J"]),
+    ("*.bak, *.tmp", "own line", ["*.bak", "*.tmp"]),
+    ("*.bak;*.tmp", "own line", ["*.bak", "*.tmp"]),
+    ('"a b", "c"', "own line", ["a b", "c"]),
+    ("Private\\Taxes", "backslash", ["Private/Taxes"]),
+]
+SOUND_RULES = ["", "# a, b", "/Private", "~$*", "*,v", "a[, ]b", "\\#a", "a\\ ", "Bob's", '"old"']
 SYSTEMCTL = """#!/bin/sh
 case " $* " in
 *" is-enabled "*) test -e "$0.enabled" ;;
@@ -72,6 +90,11 @@ def reply(server, job, text, answer):
     assert text in state.get("question", {}).get("text", ""), state
     server.call("job", **job, question=state["question"]["number"], answer=answer)
     return state["question"]
+
+
+@helper
+def output_of(server, job):
+    return "\n".join(line["text"] for line in pause_of(server, job)["output"])
 
 
 @helper
@@ -148,6 +171,9 @@ def only_a_person_answers(make):
     a = desktop(make, "alpha")
     fill_like_syncthing(a)
     with Server(a) as server:
+        job = start(server, "create", folder="docs", path=a.dir)
+        reply(server, job, "Adopt them", False)
+        assert "not empty" in (text := output_of(server, job)) and "--adopt" not in text
         job = start(server, "create", folder="docs", path=a.dir)
         first = reply(server, job, "Adopt them", True)
         second = pause_of(server, job)["question"]
@@ -275,6 +301,86 @@ def leaving_with_the_last_copy_asks(make):
             assert b.status()["mount"] and read(b.path("only")) == b"here"
 
 
+@pytest.mark.slow(3)
+def leaving_by_force_names_every_loss(make):
+    """The refusal names only the first reason, but --force waives all of them."""
+    losses = ["1 file (1.0 MiB) is only on this device, for example thesis.pdf",
+              "ignored files are deleted", "only admin", "is a keeper"]
+
+    def named(text):
+        return [loss for loss in losses if loss in text]
+
+    def asked(device):
+        return Terminal(device, "leave", "docs", "--force").answer("n").finish(1)
+
+    a, b = pair(make)
+    a.run("keep", "docs", "all")
+    write(a.path(".peerfsignore.local"), b"*.o\n")
+    write(a.path("thesis.pdf"), os.urandom(1 << 20))
+    assert named(asked(a)) == losses and not named(asked(b))
+    with Server(a) as server:
+        assert "everything else" in output_of(server, start(server, "leave", folder="docs"))
+        for keeps_files, expected in (False, losses), (True, losses[:1] + losses[2:]):
+            job = start(server, "leave", {"force": True, "keep-files": keeps_files}, folder="docs")
+            assert named(output_of(server, job)) == expected
+            reply(server, job, 'Leave "docs"?', False)
+    a.run("role", "beta", "admin")
+    b.run("keep", "docs", "all")
+    a.run("wait", "docs", "--copies", "1")
+    assert named(asked(a)) == losses[1::2]
+
+
+@pytest.mark.slow(3)
+def a_folder_whose_disk_is_gone_can_be_joined_again(make):
+    a, b = desktop(make, "alpha"), make("beta")
+    a.run("daemon", "stop")
+    at, plug_in = store_on_disk(a)
+    plug_in()
+    a.run("daemon", "start")
+    b.join(a.invite())
+    a.run("role", "beta", "admin")
+    eventually(lambda: b.status()["role"] == "admin", what="the role")
+    same(a, b)
+    with Server(a) as server:
+        a.run("daemon", "stop")
+        subprocess.check_call(["umount", at])
+        assert pause_of(server, start(server, "start_daemon"))["exit"] == 0
+        job = server.call("fix", id=buttons(server, "Look for the disk again")[0]["id"])
+        assert "not mounted" in output_of(server, job)
+        job = server.call("fix", id=buttons(server, "Delete the folder here")[0]["id"])
+        assert "store is missing" in output_of(server, job)
+        reply(server, job, 'Leave "docs"?', True)
+        assert pause_of(server, job)["exit"] == 0
+        job = start(server, "join", {"code": b.invite()}, path=a.dir)
+        reply(server, job, "full copy", True)
+        reply(server, job, "autostart", False)
+        assert pause_of(server, job)["exit"] == 0
+    assert read(a.path("f")) == b"kept" and not os.listdir(at)
+
+
+def a_typed_restart_opens_a_store_that_is_back(make):
+    a = make("alpha")
+    _, plug_in = store_on_disk(a)
+    daemon = Terminal(a, "daemon", "run")  # Unlike "start", this does not watch for the disk.
+    eventually(lambda: "is running" in a.run("daemon", "status", code=None), what="the daemon")
+    plug_in()
+    assert "attached after" not in Terminal(a, "daemon", "restart").finish()
+    assert read(a.path("f")) == b"kept"
+    a.run("daemon", "stop")
+    daemon.finish()
+
+
+@pytest.mark.slow(3)
+def a_revoked_keeper_is_asked_when_it_joins_again(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    same(a, b)
+    a.run("revoke", "beta")
+    eventually(lambda: "revoked" in b.run("status", code=None), what="the revocation")
+    assert "Keep a full copy" in Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
+    assert b.status()["keeps"]
+
+
 @pytest.mark.slow(2)
 def rules_edited_on_two_devices(make):
     a, b = pair(make)
@@ -320,8 +426,13 @@ def the_recovery_key_is_only_in_one_reply(make):
         assert not any("memfd" in os.path.realpath(fd)
                        for fd in glob.glob(f"/proc/{server.process.pid}/fd/*"))
         assert lines[-2] not in a.log_text() + json.dumps(server.call("overview"))
-    c = make("gamma")
-    c.run("recovery", "--restore", c.dir, "--at", f"127.0.0.1:{a.port}", typed="\n".join(lines))
+    c = desktop(make, "gamma")
+    with Server(c) as server:
+        job = start(server, "recover", {"code": "\n".join(lines)}, path=c.dir,
+                    at=f"127.0.0.1:{a.port}")
+        reply(server, job, "full copy", False)
+        reply(server, job, "autostart", False)
+        assert pause_of(server, job)["exit"] == 0 and lines[-2] not in output_of(server, job)
     assert c.status()["role"] == "admin"
 
 
@@ -331,7 +442,7 @@ def the_listener_has_none_of_these_operations(make):
     a.create()
     with Server(a) as local, Listener(a, "--edit", "--links") as listener:
         for operation in ("fix job directories rules_get rules_set cache_get cache_set cache_unset "
-                          "recovery leave create join pair keep revoke").split():
+                          "recovery recover start_daemon leave create join pair keep revoke").split():
             for body in ("{}", '{"questions": true}'):
                 request = "POST", f"/api/{operation}", body
                 assert [local.request(*request)[0], listener.request(*request)[0],
@@ -379,10 +490,32 @@ def buttons_and_settings_in_the_browser(make):
         close(browser)
 
         go("Settings", "Cache size")
-        browser.fill("[name=size]", "3GiB")
+        browser.fill("[name=size]", "lots" + ENTER)
+        browser.wait_for("expected a size", "dialog")
+        browser.fill("[name=size]", "5 GB")
         look_twice(browser, "cache")
         go("Save")
-        eventually(lambda: a.status()["cache_size"] == 3 << 30, what="the cache size")
+        eventually(lambda: a.status()["cache_size"] == 5 * 10**9, what="the cache size")
+        browser.wait_for("saved", "#notice")
+        go("Settings", "Cache size")
+        browser.until("$('[name=size]')?.value === '5 GB'")
+        close(browser)
+
+        found = browser.run("""return import("/rules.js").then(({ findMistakes }) =>
+            findMistakes(arguments[0], '"old"', { home: "/home/a", mount: "/home/a/Team Files" }))
+            """, "\n".join(SOUND_RULES + [line for line, _, _ in MISTAKES]))
+        assert [(one["line"], one["patterns"]) for one in found] == [row[::2] for row in MISTAKES]
+        assert all(row[1] in one["cause"] for one, row in zip(found, MISTAKES)), found
+        for typed, label, saved in [(a.path("Private"), "Correct and save", b"/Private\n"),
+                                    ("Doe, J", "Save as typed", b"Doe, J\n")]:
+            go("Settings", "Ignore rules for this")
+            browser.fill("textarea", typed)
+            go("Save")
+            browser.wait_for("not saved", "dialog")
+            look_twice(browser, "mistake")
+            go(label)
+            browser.until("!$('dialog[open]')")
+            assert read(a.path(".peerfsignore.local")) == saved
         go("Settings", "Ignore rules for all")
         browser.fill("textarea", "*.o")
         write(a.path(".peerfsignore"), MARKUP.encode())
@@ -390,7 +523,7 @@ def buttons_and_settings_in_the_browser(make):
         browser.wait_for(MARKUP, "dialog pre")
         look_twice(browser, "rules")
         go("Save")
-        browser.wait_for("saved", "#notice")
+        browser.wait_for("all devices: saved", "#notice")
         assert read(a.path(".peerfsignore")) == b"*.o\n"
 
         go("Settings", "Leave the folder")
@@ -403,4 +536,11 @@ def buttons_and_settings_in_the_browser(make):
         go("Done")
         browser.wait_for("No folders yet")
         assert read(a.path("large")) == read(b.path("large"))
+        a.run("daemon", "stop")
+        go("Start peerfs", "Done", "Join a folder", "Use a recovery key")
+        for name, text in [("code", "apple"), ("at", f"127.0.0.1:{b.port}"), ("path", "~/new")]:
+            browser.fill(f"[name={name}]", text)
+        go("Recover")
+        browser.wait_for("Invalid recovery key", "dialog")
+        look_twice(browser, "recover")
         assert not (complaints := browser.complaints()), complaints

@@ -7,8 +7,12 @@
  * to end the mount and to remove the store.
  */
 #include "base/format.h"
+#include "daemon/rpc/cancel.h"
+#include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/databases.h"
+#include "daemon/rpc/health/health.h"
 #include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
 #include "replica/parts/core/node_roster.h"
@@ -25,7 +29,8 @@ struct leave {
 	struct loss_call call;
 	/* From read_members(): */
 	enum role role;
-	uint32_t others, connected;
+	uint32_t others, connected, other_admins;
+	struct node_keeping keeping;
 	struct purge_status purge;
 	struct node_member members[MEMBERS_MAX];
 };
@@ -38,13 +43,15 @@ static void read_members(struct leave *l)
 	const uint32_t count = node_members(host_node(h), l->members, MEMBERS_MAX);
 
 	l->role = node_role(host_node(h), &l->a->d->device.pub);
+	node_keeping(host_node(h), &l->keeping);
 	node_purge_status(host_node(h), &l->purge);
 	host_unlock(h);
-	l->others = l->connected = 0;
+	l->others = l->connected = l->other_admins = 0;
 	for (const struct node_member *m = l->members; m < l->members + count; m++) {
 		if (m->self || m->sheet || m->role == ROLE_NONE)
 			continue;
 		l->others++;
+		l->other_admins += m->role == ROLE_ADMIN;
 		l->connected += m->connected;
 	}
 }
@@ -67,7 +74,94 @@ static enum loss_command command_of(const struct leave *l)
 	return hostbucket_is_read_only(l->f->host) ? LOSS_LEAVE_READ_ONLY : LOSS_LEAVE;
 }
 
+/*
+ * ---- what --force gives up ----
+ *
+ * The check ends at its first reason to refuse, and needs the members.  This account asks nobody,
+ * so it is good only for warnings.
+ */
+
+struct endangered {
+	struct tally_sum sum;
+	uint64_t largest_bytes;
+	json_t *largest_path;
+};
+
+static void add_file(struct endangered *files, const struct tally_file *file)
+{
+	tally_add(&files->sum, file->local);
+	if (files->largest_path && file->local <= files->largest_bytes)
+		return;
+	json_decref(files->largest_path);
+	files->largest_path = tell_text(file->path + (file->path[0] == '/'));
+	files->largest_bytes = file->local;
+}
+
+/* Describe the files, and release their example. */
+static json_t *take_json(struct endangered *files)
+{
+	json_t *sum = survey_sum_json(files->sum);
+
+	if (files->largest_path)
+		field_set(sum, "example", files->largest_path);
+	return sum;
+}
+
+/* Add the files that no other keeper has promised.  Returns true if all files were examined. */
+static bool count_files(const struct leave *l, json_t *losses)
+{
+	struct endangered only_here = {0}, unconfirmed = {0};
+	struct host *h = l->f->host;
+
+	if (l->role == ROLE_HELPER) /* It has no tree. */
+		return false;
+	if (health_require(l->f, &l->a->say)) /* Its index may be unreadable. */
+		return false;
+	host_lock(h);
+	struct tally *tally = tally_new(host_node(h), NULL);
+
+	host_unlock(h);
+	if (!tally)
+		return false;
+	for (enum err e = ERR_OK; (!e || e == ERR_AGAIN) && !cancel_is_due(l->a->d, l->f);) {
+		struct tally_file file;
+
+		host_lock(h);
+		e = tally_next(tally, host_node(h), &file);
+		if (!e && file.verdict.kind == VERDICT_ONLY_HERE)
+			add_file(&only_here, &file);
+		else if (!e && file.local && !file.verdict.promised)
+			add_file(l->others ? &unconfirmed : &only_here, &file);
+		host_yield(h);
+		host_unlock(h);
+	}
+	const bool is_whole = tally_totals(tally)->is_whole;
+
+	tally_free(tally);
+	field_set(losses, "only_here", take_json(&only_here));
+	field_set(losses, "unconfirmed", take_json(&unconfirmed));
+	return is_whole;
+}
+
+static json_t *losses_json(const struct leave *l)
+{
+	json_t *losses = json_object();
+
+	field_set_flag(losses, "counted", count_files(l, losses));
+	field_set_flag(losses, "ignored", l->call.has_ignored);
+	field_set_flag(losses, "keeper", l->others && l->keeping.keeps);
+	field_set_flag(losses, "last_admin",
+		       l->others && l->role == ROLE_ADMIN && !l->other_admins);
+	host_lock(l->f->host);
+	field_set_flag(losses, "quarantined", loss_has_undecided(host_node(l->f->host), NULL));
+	host_unlock(l->f->host);
+	return losses;
+}
+
 /* ---- refusals ---- */
+
+/* A refusal names one reason, but --force waives all. */
+#define AND_THE_REST ", and everything else that only this device has"
 
 #define refuse(l, format, ...)                                                                     \
 	folders_failed(&(l)->a->say, EXIT_LAST_COPY, "cannot leave \"%s\": " format, (l)->a->name, \
@@ -96,19 +190,22 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 			l,
 			"no connected member can read %s, which may reuse contents that only "
 			"this device has. Connect or invite the device that wrote the file, or "
-			"remove the file. Adding --force deletes the contents. To return to an "
+			"remove the file. Adding --force deletes the contents" AND_THE_REST
+			". To return to an "
 			"earlier version, run: peerfs restore --unreadable %s",
 			file, name);
 	if (kind == LOSS_LAST_READABLE)
 		return refuse(
 			l,
 			"only this device has the last readable version of %s. Adding --force "
-			"deletes it. Connect or invite the device that wrote the file. If that "
+			"deletes it" AND_THE_REST
+			". Connect or invite the device that wrote the file. If that "
 			"is gone for good, run on a writer: peerfs restore --unreadable %s",
 			file, name);
 	return refuse(l,
 		      "%s on no other connected member, or damaged there, for example %s. Adding "
-		      "--force deletes the only copy. To save it, run this on another member: "
+		      "--force deletes the only copy" AND_THE_REST
+		      ". To save it, run this on another member: "
 		      "peerfs pin %s && peerfs wait %s --pulled",
 		      format_count(losses->count[kind], "file is", "files are").text, file, name,
 		      name);
@@ -119,7 +216,8 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 	switch ((int)kind) {
 	case LOSS_IGNORED:
 		return refuse(l, "it has ignored files, which exist only on this device. Add "
-				 "--keep-files to keep all files, or --force to delete them.");
+				 "--keep-files to keep all files, or move them out and try again. "
+				 "Adding --force deletes them" AND_THE_REST ".");
 	case LOSS_UNPUBLISHED:
 		if (databases_are_stuck(l->f->host, (struct inode_id){0, 0}, "leave", &l->a->say))
 			return EXIT_LAST_COPY;
@@ -132,12 +230,14 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 	case LOSS_HELD:
 		return refuse(l,
 			      "only this device has deleted or replaced files whose replacements "
-			      "have not arrived. Adding --force deletes them. Let a keeper fetch "
+			      "have not arrived. Adding --force deletes them" AND_THE_REST
+			      ". Let a keeper fetch "
 			      "them, or restore them. To see how, run: peerfs status");
 	case LOSS_QUARANTINED:
 		return refuse(l,
 			      "this device may have the only copy of quarantined changes. Adding "
-			      "--force deletes it. Have an admin accept or reject them first. To "
+			      "--force deletes it" AND_THE_REST
+			      ". Have an admin accept or reject them first. To "
 			      "see them, run: peerfs status");
 	case LOSS_HISTORY:
 		return refuse(l, "a keeper has yet to fetch earlier versions that only this device "
@@ -159,7 +259,8 @@ static enum exits refuse_removed(const struct leave *l, enum removal removal)
 	if (!has_keys || has_undecided)
 		return refuse(l,
 			      "this device was removed, and may have the only copy of %s, which it "
-			      "cannot export. Adding --force deletes them. To pass them on, ask an "
+			      "cannot export. Adding --force deletes them" AND_THE_REST
+			      ". To pass them on, ask an "
 			      "admin for an invitation, then run: peerfs join",
 			      has_keys ? "quarantined changes" : "encrypted files");
 	return refuse(l,
@@ -236,6 +337,8 @@ static enum exits check(struct leave *l, bool is_preview)
 	l->call.has_ignored = deletes_ignored(l);
 	const enum exits x = check_edit_mark(l);
 
+	if (is_preview && field_flag(a->parameters, "losses"))
+		field_set(a->result, "losses", losses_json(l));
 	if (x || l->force)
 		return x;
 	(void)host_settle(l->f->host, 0); /* the check waits for the result */
