@@ -482,10 +482,25 @@ static void end_request(struct helper_check *c, uint64_t now)
 	r->lane = NULL;
 }
 
+/* Lengthen the delay before a retry by the time of a request that has failed.  Otherwise an attempt
+ * that takes longer than the delay would be repeated without a pause. */
+static void postpone_retry(struct helper_check *c, uint64_t now)
+{
+	const uint64_t took = now - c->request.sent_usec;
+
+	if (c->retry_usec == UINT64_MAX) /* No file waits for one. */
+		return;
+	if (!c->retry_delay_usec) /* helper_check_retry() has announced a new source. */
+		return;
+	c->retry_delay_usec = MIN(c->retry_delay_usec + took, (uint64_t)DUTY_RETRY_MAX_USEC);
+	c->retry_usec = now + c->retry_delay_usec;
+}
+
 enum err helper_check_on_state(struct helper_check *c, const struct step *s,
 			       const struct wire_keep *state)
 {
 	const struct request *r = &c->request;
+	bool has_failed = false;
 
 	if (!r->lane || state->number != r->number || state->generation != c->generation)
 		return ERR_OK;
@@ -501,7 +516,10 @@ enum err helper_check_on_state(struct helper_check *c, const struct step *s,
 		if (e)
 			return e;
 		c->has_news |= !is_missing;
+		has_failed |= is_missing;
 	}
+	if (has_failed)
+		postpone_retry(c, s->now);
 	end_request(c, s->now);
 	return ERR_OK;
 }
