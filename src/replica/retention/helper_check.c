@@ -34,6 +34,7 @@
 #define FILE_LOOKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
 #define REQUEST_BLOCKS_MIN 4 /* so short a request is never replaced */
 #define REQUEST_USEC UINT64_C(1000000) /* for a longer one, besides the helper's latency */
+#define PAUSE_FACTOR 4 /* times the duration of failed requests, before they are repeated */
 
 struct hand { /* the file that is being walked */
 	struct backlog_ticket ticket;
@@ -482,7 +483,7 @@ static void end_request(struct helper_check *c, uint64_t now)
 	r->lane = NULL;
 }
 
-/* Lengthen the delay before a retry by the time of a request that has failed.  Otherwise an attempt
+/* Lengthen the delay before a retry after a request has failed.  Otherwise an attempt
  * that takes longer than the delay would be repeated without a pause. */
 static void postpone_retry(struct helper_check *c, uint64_t now)
 {
@@ -492,7 +493,8 @@ static void postpone_retry(struct helper_check *c, uint64_t now)
 		return;
 	if (!c->retry_delay_usec) /* helper_check_retry() has announced a new source. */
 		return;
-	c->retry_delay_usec = MIN(c->retry_delay_usec + took, (uint64_t)DUTY_RETRY_MAX_USEC);
+	c->retry_delay_usec =
+		MIN(c->retry_delay_usec + PAUSE_FACTOR * took, (uint64_t)DUTY_RETRY_MAX_USEC);
 	c->retry_usec = now + c->retry_delay_usec;
 }
 
