@@ -14,6 +14,7 @@
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/transfer/mapping.h"
+#include "returning.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "timing.h"
@@ -98,6 +99,7 @@ static enum err load_and_restore(struct simnode *n, struct undo *undo)
 	ev.restore.name = (struct bytes){undo->name, undo->name_len};
 	ev.restore.what = (struct make){.type = TYPE_FILE, .mode = 0644, .content = manifest};
 	simfile_removed(n);
+	returning_restores(n, ev.restore.name);
 	e = simnode_step(n, &ev);
 	if (!e)
 		needed_sealed(n, manifest);

@@ -66,7 +66,8 @@ void oracle_init(struct world *w)
 	w->oracle->contents = map_new();
 	w->oracle->hashes = map_new();
 	w->oracle->skippable = map_new();
-	assert(w->oracle->skippable);
+	w->oracle->unread = map_new();
+	assert(w->oracle->skippable && w->oracle->unread);
 	assert(w->oracle->plain && w->oracle->dots && w->oracle->contents && w->oracle->hashes);
 }
 
@@ -104,6 +105,7 @@ void oracle_fini(struct world *w)
 	blobs_free(o->contents);
 	map_free(o->hashes);
 	map_free(o->skippable);
+	map_free(o->unread);
 	free(o);
 }
 

@@ -54,6 +54,7 @@ struct oracle {
 	struct map *contents; /* manifest -> struct blob *, its content */
 	struct map *hashes; /* sum of some bytes -> hash_blake() of them */
 	struct map *dots; /* dot -> hash of the record that travels under it */
+	struct map *unread; /* the dots of the versions that a restore has replaced unread */
 	struct map *skippable; /* the dots for returning_may_be_skipped() */
 	struct wr
 		viewed[SIM_NODES_MAX]; /* the files that each user saw before a load: returning.c */

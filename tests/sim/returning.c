@@ -182,6 +182,26 @@ static bool is_untouched(const struct simnode *n, struct inode_id file)
 	return has_any && !outbox_count(n->node->outbox); /* the oracle sees only bundles */
 }
 
+static struct bytes key_of_dot(const struct dot *dot)
+{
+	return (struct bytes){(const uint8_t *)dot, sizeof(*dot)};
+}
+
+void returning_restores(struct simnode *n, struct bytes name)
+{
+	struct view *v = node_view(n->node);
+	struct view_attr attr;
+	struct shown file;
+	uint64_t local;
+
+	if (view_lookup(v, INODE_ROOT, name, &file) || view_stat(v, file.id, &attr))
+		return;
+	if (node_local_bytes(n->node, attr.content, &local) || local == manifest_size(attr.content))
+		return;
+	if (map_put(n->w->oracle->unread, key_of_dot(&attr.version), bytes_text("")))
+		world_fail(n->w, "out of memory");
+}
+
 void returning_saved(struct simnode *n, const struct compact_entry *entry)
 {
 	struct bytes body = {entry->body.at + sizeof(uint64_t), entry->body.len - sizeof(uint64_t)};
@@ -195,6 +215,8 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
+	if (map_get(n->w->oracle->unread, key_of_dot(&saved.dot), &(struct bytes){0})) /* R5 */
+		return;
 	if (!n->liar && is_untouched(n, saved.self.inode))
 		world_fail(n->w, "node %u: saves a file that nobody has touched", n->no);
 }
