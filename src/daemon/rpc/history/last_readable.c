@@ -279,11 +279,14 @@ static void add_git_command(struct asked *a, struct inode_id repository)
 {
 	struct host *h = a->folder->host;
 	size_t len = (size_t)(a->rest - a->path);
-	auto_free char *path = calloc(1, len + PATHS_ENTRY_MAX);
-	auto_free char *command = calloc(1, PATHS_ENTRY_MAX);
+	auto_wr buffer = {0};
+	char *command = (char *)wr_span(&buffer, len + 2 * (size_t)PATHS_ENTRY_MAX);
 
-	if (!path || !command)
+	if (!command)
 		return;
+	char *path = command + PATHS_ENTRY_MAX;
+
+	command[0] = 0;
 	while (len && a->path[len - 1] == '/')
 		len--;
 	memcpy(path, a->path, len);

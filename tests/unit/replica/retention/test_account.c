@@ -374,7 +374,7 @@ static void the_page_learns_what_a_third_keeper_lacks(void **state)
 
 	assert_true(r.knows_lacking && r.safety == CENSUS_SAFE);
 	assert_int_equal(r.lacking->len, sizeof(*lack));
-	assert_true(device_equal(&lack->device, id_of(laptop)));
+	assert_memory_equal(&lack->device, id_of(laptop), sizeof(lack->device));
 	assert_int_equal(lack->sum.files, 4);
 	meet(desk, laptop);
 	assert_true(describe().knows_lacking && !describe().lacking->len);
