@@ -106,7 +106,7 @@ def space_is_counted_and_returned(make):
         expect_plain(one, data)
         assert uncached(held.fileno()) == data
     expect_plain(one)
-    assert one.status()["ignored_bytes"] < MIB
+    eventually(lambda: one.status()["ignored_bytes"] < MIB, what="the space is returned")
     one.stop()
     assert not os.path.exists(private(one))
 

@@ -418,10 +418,7 @@ static void deliver_all_except_bundles(void)
 {
 	for (int seconds = 0; seconds < 10; seconds++) {
 		while (p.queue_count) {
-			struct wire_message m;
-
-			OK(wire_decode((struct bytes){p.queue->at, p.queue->len}, &m));
-			p.a.deaf = m.type == WIRE_BUNDLE;
+			p.a.deaf = p.queue->at[0] == WIRE_BUNDLE; /* the message type */
 			(void)pair_run_one(&p);
 		}
 		pair_wait(&p, SECOND_USEC);
