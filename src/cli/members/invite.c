@@ -146,7 +146,7 @@ static enum exits finish(const struct joining *j, struct ctl *c, const char *nam
 	struct setup setup = {.choice = j->given->choice, .folder = name, .dir = dir};
 	const enum exits x = catch_up_after_join(c, name);
 
-	if (x || (j->has_returned && !setup_is_due_again(&setup)))
+	if (x)
 		return x;
 	setup_note_old_store(name, &setup.choice);
 	setup_ask(&setup);

@@ -9,6 +9,7 @@
  *     parent, and is not hidden.  Sharing existing files needs its own confirmation.
  * I2  Mounting a folder, or noting that it stays unmounted, is its last step.  A later run finishes
  *     the folders that lack it, and leaves the user's choices for the others alone.
+ * I3  A removal ends a full copy, so a device that returns chooses again.  Its mount stays.
  */
 #include "cli/members/join_table.h"
 #include "base/cleanup.h"
@@ -196,10 +197,23 @@ static bool was_finished(const struct row *r)
 	return r->dir[0] || mount_state_load(&table.paths, r->name).origin == MOUNT_UNWANTED;
 }
 
+/* Return true if this device had been removed from the folder when the command began. */
+static bool is_returning(const struct row *r)
+{
+	return r->known && !join_request_is_member(r->known);
+}
+
+static bool needs_setup(const struct row *r)
+{
+	return !r->is_finished || is_returning(r);
+}
+
 static bool may_choose_copy(const struct row *r)
 {
 	if (r->invitation.role == ROLE_HELPER) /* An admin decides what a helper keeps. */
 		return false;
+	if (is_returning(r)) /* I3.  Its own roster may still call it a keeper. */
+		return true;
 	if (field_flag(r->known, "keeps")) /* Others may rely on its copy. */
 		return false;
 	if (r->is_finished) /* Only --keep overrides the user's earlier choice (I2). */
@@ -305,12 +319,18 @@ static void ask_dir(struct row *r)
 	}
 }
 
+static void edit_places(struct row *r)
+{
+	if (r->dir[0] && !confirm_or(true, "Mount it on %s?", r->dir))
+		ask_dir(r);
+	r->is_skipped = r->is_skipped || propose_store(r, true);
+}
+
 static void edit(struct row *r)
 {
 	r->is_skipped = !confirm_or(!r->is_skipped, "Join \"%s\"?", r->name);
-	if (!r->is_skipped && r->dir[0] && !confirm_or(true, "Mount it on %s?", r->dir))
-		ask_dir(r);
-	r->is_skipped = r->is_skipped || propose_store(r, true);
+	if (!r->is_skipped && !r->is_finished)
+		edit_places(r);
 	if (!r->is_skipped && r->choice != SETUP_NONE)
 		r->choice = confirm_or(r->choice != SETUP_ON_DEMAND, "Keep a full copy?")
 				    ? SETUP_KEEP
@@ -327,7 +347,7 @@ static bool confirm_table(void)
 		if (!confirm("Change the choices?"))
 			return false;
 		for (struct row *r = table.rows; r < table.end; r++)
-			if (!r->is_finished)
+			if (needs_setup(r))
 				edit(r);
 		table.autostart =
 			table.can_autostart && confirm_or(table.autostart, "Turn on autostart?");
@@ -385,12 +405,14 @@ static enum exits mount_row(const struct row *r, struct ctl *c)
 
 static enum exits finish(struct row *r, struct ctl *c)
 {
-	enum exits x = r->is_finished || r->invitation.role == ROLE_HELPER
+	enum exits x = !needs_setup(r) || r->invitation.role == ROLE_HELPER
 			       ? EXIT_DONE
 			       : catch_up_after_join(c, r->name);
 
 	if (x)
 		return x;
+	if (r->is_finished && is_returning(r))
+		output_say("joined \"%s\" again", r->name);
 	if (!r->is_finished)
 		setup_note_old_store(r->name, &r->choice);
 	if (r->choice == SETUP_UNDECIDED && setup_is_interactive() && !catch_up(c, r->name)) {
@@ -407,9 +429,11 @@ static enum exits finish(struct row *r, struct ctl *c)
 	x = setup_finish(&(struct setup){.choice = r->choice, .folder = r->name, .dir = r->name});
 	if (x || !r->is_finished)
 		return x ? x : mount_row(r, c);
-	if (!r->dir[0] ||
-	    !adopt_start_resume(&(struct adopt_resume){.dir = r->dir, .choice = SETUP_UNDECIDED},
-				&x))
+	const struct adopt_resume unfinished = {.dir = r->dir, .choice = SETUP_UNDECIDED};
+
+	if (r->dir[0] && adopt_start_resume(&unfinished, &x))
+		return x;
+	if (!is_returning(r))
 		output_say("\"%s\" is already set up", r->name);
 	return x;
 }

@@ -167,17 +167,6 @@ enum exits setup_confirm_keep(const char *path)
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }
 
-bool setup_is_due_again(const struct setup *s)
-{
-	if (s->choice != SETUP_UNDECIDED)
-		return s->choice == SETUP_KEEP;
-	if (!confirm_is_typed())
-		return false;
-	json_auto_t *folder = peek_status(s->folder);
-
-	return !field_flag(folder, "keeps");
-}
-
 void setup_ask(struct setup *s)
 {
 	struct ctl c;

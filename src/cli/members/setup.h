@@ -40,10 +40,6 @@ void setup_ask(struct setup *s);
 /* Before a typed "keep PATH all", ask the same question if its default would be no. */
 enum exits setup_confirm_keep(const char *path);
 
-/* Return true if a device that has joined again needs the setup.  It has its earlier settings, but
- * its removal may have ended its full copy. */
-bool setup_is_due_again(const struct setup *s);
-
 /* Carry out the choice.  On a terminal, also offer autostart and wait for the full copy. */
 enum exits setup_finish(const struct setup *s);
 

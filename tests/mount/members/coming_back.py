@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: MIT
+"""A removal ends a device's full copy, so it chooses again, in whichever way it comes back."""
+# Not in the default check: each cell of the table joins two folders twice.
+
+import pytest
+
+from devices import eventually
+from terminal import Terminal
+
+
+def folder(device, name="docs"):
+    return next(f for f in device.json("status")["folders"] if f["name"] == name)
+
+
+def invite_to_all(admin, file_name):
+    path = f"{admin.home}/{file_name}"
+    admin.run("invite", "--all", "--out", path)
+    return "--file", path
+
+
+def remove_keeper(admin, keeper, hears):
+    """A device that was offline gets only a notice, so its own roster still calls it a keeper."""
+    admin.create()
+    admin.run("create", "other", admin.dir + "-other")
+    admin.run("umount", "other")
+    keeper.run("join", *invite_to_all(admin, "first"), "--no-mount", "--keep")
+    eventually(lambda: folder(admin)["keepers"] == 1, what="the keeper")
+    if hears == "later":
+        keeper.run("pause", "docs")
+        eventually(lambda: not folder(admin)["connected"], what="the disconnection")
+    admin.run("revoke", keeper.name, "docs")
+    keeper.run("resume", "docs")
+    eventually(lambda: folder(keeper)["revoked"], what="the news")
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("choice", ["--keep", "--on-demand", "terminal", "script"])
+@pytest.mark.parametrize("invitation", ["one", "all"])
+@pytest.mark.parametrize("hears", ["at_once", "later"])
+def a_former_keeper(make, hears, invitation, choice):
+    admin, nas = make("admin"), make("nas")
+    remove_keeper(admin, nas, hears)
+    words = invite_to_all(admin, "second") if invitation == "all" else [admin.invite()]
+    command = "join", *words, "--no-mount"
+    if choice == "terminal":
+        text = Terminal(nas, *command).accept_defaults().finish()
+    elif choice == "script":
+        text = nas.run(*command) + nas.error
+    else:
+        text = nas.run(*command, choice)
+    keeps = choice in ("--keep", "terminal")
+    assert folder(nas)["keeps"] == keeps
+    assert ("peerfs keep docs all" in text) == (not keeps), text
+    assert "joined \"docs\"" in text, text
+    assert folder(nas, "other")["keeps"]
+    eventually(lambda: folder(admin)["keepers"] == int(keeps), what="the choice")
+
+
+@pytest.mark.slow(2)
+def the_proposed_copy_can_be_declined(make):
+    admin, nas = make("admin"), make("nas")
+    remove_keeper(admin, nas, "later")
+    joining = Terminal(nas, "join", *invite_to_all(admin, "second"), "--no-mount")
+    text = joining.answer("n", "y", "y", "n").accept_defaults().finish()
+    assert 'Join "docs"?' in text and 'Join "other"?' not in text, text
+    assert not folder(nas)["keeps"] and not folder(nas)["revoked"]
