@@ -56,12 +56,12 @@ static bool settle_invitations(const char *folder, const json_t *list, enum left
 }
 
 /* The default is to keep it: after the loss of a laptop, its owner needs that page. */
-static bool settle_recovery_key(const char *folder, const json_t *key, enum leftovers_choice choice)
+bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_choice choice)
 {
 	char id[sizeof("id/") + 16];
 
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
-	output_say("The revoked device made the recovery key %s. Anybody who has its words can "
+	output_say("A removed device made the recovery key %s. Anybody who has its words can "
 		   "become an admin of \"%s\".",
 		   field_text(key, "name"), folder);
 	if (choice != LEFTOVERS_ASK || !confirm("Revoke that key?")) {
@@ -97,7 +97,7 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		is_done &= settle_invitations(name, json_object_get(folder, "invitations"), choice);
 		json_array_foreach(json_object_get(folder, "recovery_keys"), i, key)
 		{
-			is_done &= settle_recovery_key(name, key, choice);
+			is_done &= leftovers_settle_key(name, key, choice);
 		}
 		invitations_warn_of_old_admins(folder);
 	}

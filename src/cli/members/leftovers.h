@@ -5,6 +5,7 @@
 
 #include "config/exits.h"
 #include <jansson.h>
+#include <stdbool.h>
 
 enum leftovers_choice {
 	LEFTOVERS_NAME, /* only name them */
@@ -14,6 +15,9 @@ enum leftovers_choice {
 
 /* Add the leftovers in an answer of "revoke" to an object that has an entry for each folder. */
 void leftovers_collect(json_t *by_folder, const json_t *answer);
+
+/* Name one recovery key, and offer to revoke it as chosen.  Returns false if that fails. */
+bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_choice choice);
 
 /* Name the leftovers, and end them as chosen.  Returns EXIT_PARTLY if that fails. */
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);

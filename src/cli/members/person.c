@@ -5,6 +5,8 @@
  * Labels belong to one folder, but a leaver's device may lack one in another.  It is revoked there
  * too if the label's author is an admin of that folder.  Otherwise it is only named, because a
  * label must not give one folder's admin power over another folder.
+ *
+ * A recovery key outlives the device that made it, so the person's former devices matter too.
  */
 #include "cli/members/person.h"
 #include "cli/client/client.h"
@@ -72,6 +74,7 @@ struct plan {
 	json_t *members; /* of all folders, from "peers" */
 	json_t *targets; /* the members to revoke */
 	json_t *invitations; /* each with its "folder" */
+	json_t *keys; /* the recovery keys that the person's former devices made */
 };
 
 struct device_word {
@@ -152,6 +155,28 @@ static enum exits plan_invitations(struct plan *p, const char *folder)
 	return x;
 }
 
+/* A device that has left by itself is not removed for good: it can still be revoked. */
+static bool is_removed(const json_t *member)
+{
+	return field_is(member, "role", "none") && !field_flag(member, "left");
+}
+
+/* A key is revoked only after a question, so an unsure owner is reason enough to name it. */
+static void plan_keys(struct plan *p, const json_t *former)
+{
+	json_t *key;
+	size_t i;
+
+	if (owner_of(p, former) == OWNER_OTHER)
+		return;
+	json_array_foreach(p->members, i, key)
+	{
+		if (field_is(key, "folder", field_text(former, "folder")) &&
+		    field_is(key, "made_by", field_text(former, "device")))
+			(void)json_array_append(p->keys, key);
+	}
+}
+
 static enum exits make_plan(struct plan *p)
 {
 	bool is_known = false;
@@ -164,8 +189,10 @@ static enum exits make_plan(struct plan *p)
 
 		if (!is_in_scope(p, member))
 			continue;
-		if (field_is(member, "role", "none") && !field_flag(member, "left"))
+		if (is_removed(member)) {
+			plan_keys(p, member);
 			continue;
+		}
 		const enum exits x =
 			field_flag(member, "self") ? plan_invitations(p, folder) : EXIT_DONE;
 		const enum owner owner = owner_of(p, member);
@@ -176,7 +203,7 @@ static enum exits make_plan(struct plan *p)
 		if (owner == OWNER_PERSON)
 			(void)json_array_append(p->targets, member);
 	}
-	if (is_known || json_array_size(p->invitations))
+	if (is_known || json_array_size(p->invitations) || json_array_size(p->keys))
 		return EXIT_DONE;
 	return client_fail(EXIT_NO_SUCH,
 			   "no member or invitation belongs to \"%s\". To list the members, run: "
@@ -243,6 +270,12 @@ static enum exits run_plan(const struct plan *p)
 	}
 	output_set_text("person", p->how->person);
 	output_set("devices", json_incref(results));
+	output_set("recovery_keys", json_incref(p->keys));
+	json_array_foreach(p->keys, i, entry)
+	{
+		if (!leftovers_settle_key(field_text(entry, "folder"), entry, p->how->leftovers))
+			failure = EXIT_PARTLY;
+	}
 	if (leftovers_settle(leftovers, p->how->leftovers))
 		return EXIT_PARTLY;
 	return failure && has_changed ? EXIT_PARTLY : failure;
@@ -276,6 +309,7 @@ static enum exits check_result(const struct plan *p)
 enum exits person_revoke(const struct person_removal *how)
 {
 	json_auto_t *peers = NULL, *targets = json_array(), *invitations = json_array();
+	json_auto_t *keys = json_array();
 	enum exits x = person_check_name(how->person);
 
 	if (x)
@@ -283,7 +317,7 @@ enum exits person_revoke(const struct person_removal *how)
 	x = client_once(false, "peers", NULL, &peers);
 	if (x)
 		return x;
-	struct plan plan = {how, json_object_get(peers, "peers"), targets, invitations};
+	struct plan plan = {how, json_object_get(peers, "peers"), targets, invitations, keys};
 
 	x = make_plan(&plan);
 	if (x)

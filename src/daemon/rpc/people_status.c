@@ -36,12 +36,15 @@ static json_t *append_member(json_t *list, const struct roster_member *m)
 	return json_array_append_new(list, o) == 0 ? o : NULL;
 }
 
-void people_status_add_label(const struct folder *f, const struct device_id *device, json_t *member)
+void people_status_add_owner(const struct folder *f, const struct device_id *device, json_t *member)
 {
 	const struct locked_folder l = lock_folder(f);
 	const struct people_label label = l.people ? roster_people_label_of(l.people, device)
 						   : (struct people_label){.person = ""};
+	const struct device_id *maker = l.people ? roster_people_key_maker(l.people, device) : NULL;
 
+	if (maker)
+		field_set(member, "made_by", hex_json(BYTES_OF(maker->b)));
 	host_unlock(f->host);
 	if (!label.person[0])
 		return;
@@ -100,9 +103,9 @@ static json_t *recovery_keys_json(const struct locked_folder *l, const struct de
 
 	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
 		const struct roster_member *m = roster_at(l->roster, k);
+		const struct device_id *admin = roster_people_key_maker(l->people, &m->device);
 
-		if (m->sheet && m->role != ROLE_NONE &&
-		    roster_people_was_added_by(l->people, &m->device, maker))
+		if (admin && device_equal(admin, maker))
 			(void)append_member(list, m);
 	}
 	return list;

@@ -564,7 +564,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_text(o, "role", role_text(m->role));
 	field_set_flag(o, "sheet", m->sheet);
 	field_set_flag(o, "left", m->left != ROLE_NONE);
-	people_status_add_label(f, &m->device, o);
+	people_status_add_owner(f, &m->device, o);
 	field_set_flag(o, "self", m->self);
 	field_set_flag(o, "keeper", m->keeps);
 	field_set_flag(o, "silent", m->is_silent);

@@ -420,13 +420,17 @@ struct people_label roster_people_label_of(const struct people *p, const struct 
 	return label;
 }
 
-bool roster_people_was_added_by(const struct people *p, const struct device_id *device,
-				const struct device_id *admin)
+const struct device_id *roster_people_key_maker(const struct people *p,
+						const struct device_id *member)
 {
 	const struct roster *r = p->roster;
+	const struct roster_member *m = roster_find(r, member);
 
-	return roster_find(r, device) &&
-	       device_equal(&r->at[r->now.at[roster_device(r, device)].named].m.author, admin);
+	if (!m || !m->sheet)
+		return NULL;
+	if (m->role == ROLE_NONE) /* The key has been revoked. */
+		return NULL;
+	return &r->at[r->now.at[roster_device(r, member)].named].m.author;
 }
 
 bool roster_people_is_supported_by(const struct people *p, const struct device_id *device)

@@ -73,9 +73,9 @@ bool roster_people_is_approved(const struct people *p, const struct hash *record
 
 struct people_label roster_people_label_of(const struct people *p, const struct device_id *device);
 
-/* Return true if admin wrote the latest admission of a device or recovery key. */
-bool roster_people_was_added_by(const struct people *p, const struct device_id *device,
-				const struct device_id *admin);
+/* Return the admin that made a valid recovery key, or NULL if the member is no such key. */
+const struct device_id *roster_people_key_maker(const struct people *p,
+						const struct device_id *member);
 
 /* Return true if a device has written a MEMBER_PEOPLE record since its admission. */
 bool roster_people_is_supported_by(const struct people *p, const struct device_id *device);

@@ -19,7 +19,7 @@ from terminal import Terminal
 from transcript import recipe
 
 SERVER = "198.51.100.10"
-USAGE, PARTLY, REFUSED = 2, 3, 9
+USAGE, PARTLY, REFUSED, NO_SUCH = 2, 3, 9, 10
 
 
 def members(device, folder="docs"):
@@ -79,6 +79,36 @@ def revoke_offers_to_cancel_what_is_left(make):
     assert "revoked after this invitation" in eve.error
     assert "ended with their issuer" in revoking.answer("y", "y").finish()
     assert not invitations(ann) and list(members(ann)) == ["ann"]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("has_new_device", [False, True])
+@pytest.mark.parametrize("fate", ["member", "demoted", "leave", "retire", "revoke"])
+def a_leaver_loses_the_recovery_key_of_every_device(make, fate, has_new_device):
+    ann, old = make("ann"), make("old")
+    ann.create()
+    ann.run("recovery", "--print", "docs")
+    staying = members(ann)
+    old.join(ann.invite("--for", "cat"))
+    promote(ann, old)
+    old.run("recovery", "--print", "docs")
+    eventually(lambda: len(members(ann)) == 4, what="her recovery key")
+    [key] = members(ann).keys() - staying.keys() - {"old"}
+    if fate == "demoted":
+        ann.run("role", "old", "writer")
+    elif fate == "leave":
+        old.run("leave", "docs")
+        eventually(lambda: "old" not in members(ann), what="the news")
+    elif fate != "member":
+        ann.run(fate, "old")
+    if has_new_device:
+        make("new").join(ann.invite("--for", "cat"))
+    assert ann.run("revoke", "--person", "cat").count(f"recovery key {key}.") == 1
+    assert [(k["folder"], k["name"]) for k in ann.json("revoke", "--person", "cat")[
+        "recovery_keys"]] == [("docs", key)]
+    Terminal(ann, "revoke", "--person", "cat").answer("y", "y").finish()
+    assert members(ann) == staying
+    ann.run("revoke", "--person", "cat", code=NO_SUCH)
 
 
 @pytest.mark.slow(5)
