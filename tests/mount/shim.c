@@ -21,6 +21,7 @@
  * SHIM_SOCKETS       listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
+ * SHIM_SLOW_REQUEST  a thread that has received this text loses a second between clock readings
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>
@@ -100,6 +101,20 @@ ssize_t writev(int fd, const struct iovec *parts, int count)
 	return syscall(SYS_writev, fd, parts, count);
 }
 
+static _Thread_local time_t lost_seconds;
+
+ssize_t recvmsg(int fd, struct msghdr *message, int flags)
+{
+	const ssize_t len = syscall(SYS_recvmsg, fd, message, flags);
+	const char *text = getenv("SHIM_SLOW_REQUEST");
+
+	if (!text || len <= 0 || (size_t)len > message->msg_iov[0].iov_len)
+		return len;
+	lost_seconds =
+		memmem(message->msg_iov[0].iov_base, (size_t)len, text, strlen(text)) != NULL;
+	return len;
+}
+
 int clock_gettime(clockid_t clock, struct timespec *ret)
 {
 	const int failed = (int)syscall(SYS_clock_gettime, clock, ret), saved = errno;
@@ -111,6 +126,8 @@ int clock_gettime(clockid_t clock, struct timespec *ret)
 	     getenv("SHIM_CLOCK_COMMAND")) &&
 	    readlink(link, seconds, sizeof(seconds) - 1) > 0)
 		ret->tv_sec += strtol(seconds, NULL, 10);
+	if (!failed && lost_seconds && clock == CLOCK_MONOTONIC)
+		ret->tv_sec += lost_seconds++;
 	errno = saved;
 	return failed;
 }

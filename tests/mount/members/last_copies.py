@@ -8,6 +8,7 @@ import pytest
 
 from devices import PEERFS, eventually, helper, pair, read, same, write
 from released import Released
+from shims import imitate
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
@@ -75,6 +76,19 @@ def the_warning_precedes_the_question(make):
     assert '"beta" may have the only copy of 1 file in "docs"' in question(a)
     read(a.path("absent"))
     assert "only copy" not in question(a)
+
+
+@pytest.mark.slow(3)
+def a_busy_machine_cuts_only_a_long_count_short(make):
+    a = with_one_file_only_on_beta(make)
+    a.stop()
+    imitate(a, slow_request='"stranded"').start()
+    assert 'the only copy of 1 file in "docs"' in question(a)
+    read(a.path("absent"))
+    assert "only copy" not in question(a)
+    for number in range(5000):
+        write(a.path(str(number)), b"small")
+    assert "not all files were checked" in question(a)
 
 
 def the_warning_says_how_to_save_the_files_of_a_person(make):

@@ -20,6 +20,7 @@
 #include "replica/parts/keeping/node_contact.h"
 
 #define PREVIEW_USEC 1000000 /* for the estimate before a revocation, which must not wait */
+#define PREVIEW_STEPS_MIN 4096 /* so that a busy machine still counts a small folder */
 
 struct member_change {
 	struct asked *a;
@@ -110,8 +111,12 @@ static bool put_estimate(const struct member_change *c, json_t *result)
 	json_t *paths = json_array();
 
 	host_lock(h);
-	for (; e == ERR_AGAIN && clock_usec() < c->deadline_usec; host_yield(h))
+	for (uint64_t steps = 0; e == ERR_AGAIN; steps++) {
+		if (steps >= PREVIEW_STEPS_MIN && clock_usec() >= c->deadline_usec)
+			break;
 		e = loss_estimate_step(estimate, host_node(h));
+		host_yield(h);
+	}
 	const uint64_t files = loss_estimate_files(estimate, &examples);
 
 	for (uint64_t i = 0; i < MIN(files, LOSS_EXAMPLES_MAX); i++) {
