@@ -73,6 +73,16 @@ def a_commit_in_a_journal_is_unsent(make):
         assert states(laptop, "work", "work/db") == ["unsent", "unsent"]
 
 
+def a_journal_that_cannot_be_shared_is_unsent(make):
+    laptop, _ = populate(*pair(make))
+    with contextlib.closing(sqlite3.connect(laptop.path("work/db"))) as database:
+        database.executescript("pragma journal_mode = wal; create table t (x)")
+    expect(laptop, "safe", "work", "work/db")
+    write(laptop.path("work/db-wal"), os.urandom(5000))
+    eventually(lambda: "latest SQLite commits" in laptop.run("status"), what="the attempt")
+    assert states(laptop, "", "work", "work/db", "photos") == ["unsent"] * 3 + ["safe"]
+
+
 @pytest.mark.slow(3)
 def contents_in_the_bucket_are_not_here(make):
     keeper, _ = populate(*keeper_and_laptop(make, start_server(make)))

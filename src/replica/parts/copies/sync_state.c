@@ -3,18 +3,10 @@
 #include "replica/parts/copies/sync_state.h"
 #include "replica/parts/keeping/node_downloads.h"
 
-/* Return true if a database has commits that are only in its journal. */
-static bool has_unshared_commits(struct node *n, struct inode_id file)
-{
-	const enum database_state state = node_database(n, file);
-
-	return state == DATABASE_PENDING || state == DATABASE_STUCK;
-}
-
 enum sync_state sync_state_of(struct node *n, struct verdict_file file, const struct verdict *v,
 			      uint64_t local)
 {
-	if (node_is_written(n, file.file) || has_unshared_commits(n, file.file))
+	if (node_is_written(n, file.file)) /* This includes commits in a SQLite journal. */
 		return SYNC_UNSENT;
 	if (local && v->needs_upload && v->best < COPY_LAPSED) /* The rest may be absent. */
 		return SYNC_UNSENT;
@@ -33,10 +25,8 @@ enum sync_state sync_state_bound(struct node *n)
 	struct node_keeping k;
 
 	node_keeping(n, &k);
+	/* No keeper is complete while a file or a SQLite journal has unpublished writes. */
 	if (k.complete <= grade_count_failing(n, GRADE_NOT_FAILING))
 		return SYNC_UNSENT;
-	for (struct inode_id file = {0, 0}; node_next_database(n, &file);)
-		if (has_unshared_commits(n, file))
-			return SYNC_UNSENT;
 	return node_downloads_has_everything(n) ? SYNC_SAFE : SYNC_ABSENT;
 }
