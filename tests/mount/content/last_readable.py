@@ -9,8 +9,9 @@ import pytest
 
 from buckets import MIB, check_files, lone_keeper, put, start_server
 from daemons import sync
-from devices import PEERFS, eventually, pair, read, write
+from devices import eventually, pair, read, write
 from freedesktop import meet
+from shims import imitate
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
@@ -115,11 +116,7 @@ def a_silent_keeper_needs_force(make):
     a.stop()
     shift = os.path.join(a.home, "data", "shift")
     os.symlink(str(8 * 86400), shift)
-    a.environ.update(
-        LD_PRELOAD=os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so"),
-        SHIM_CLOCK=shift,
-        ASAN_OPTIONS=a.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-    a.start()
+    imitate(a, clock=shift).start()
     a.run("evict", a.path("photo"), code=13)
     assert "silent for seven days" in a.error and "--force" not in a.error
     assert read(a.path("photo")) == files["photo"]

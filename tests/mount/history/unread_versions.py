@@ -11,10 +11,11 @@ import subprocess
 
 import pytest
 
-from devices import PEERFS, eventually, freeze, helper, read, write
+from devices import eventually, freeze, helper, read, write
 from freedesktop import files, meet, put, trash
 from git_workload import git, tips
 from released import Released040
+from shims import imitate
 
 pytestmark = pytest.mark.devices
 OLD, NEW, LATER = (random.Random(seed).randbytes(100_000) for seed in range(3))
@@ -82,11 +83,7 @@ def skip_days(days, *devices):
         device.stop()
         shift = os.path.join(device.home, "data", "shift")
         os.symlink(str(days * 86400), shift)
-        device.environ.update(
-            LD_PRELOAD=os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so"),
-            SHIM_CLOCK=shift,
-            ASAN_OPTIONS=device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        device.start()
+        imitate(device, clock=shift).start()
 
 
 def it_comes_back_once(make):
