@@ -13,7 +13,8 @@ const CAUSES = {
   outside: "A rule can only name something inside the folder.",
 };
 
-// Return the right form of one pattern as a list, which is empty if there is none. Add to causes.
+// Correct the common mistakes in one pattern, and add a description of each to causes.
+// Return a list with the corrected pattern, or an empty list if it cannot be corrected.
 function correct(typed, { home, mount }, causes) {
   const negation = typed.startsWith("!") ? "!" : "";
   const quoted = typed.slice(negation.length);

@@ -75,7 +75,9 @@ enum exits wait_command_run(const struct wait_command *a)
 	if (!x && !path)
 		x = check_all_open();
 	free(path);
-	if (output_is_json() && (!x || x == EXIT_TIME || x == EXIT_FALSE)) {
+	const bool has_answer = x == EXIT_DONE || x == EXIT_TIME || x == EXIT_FALSE;
+
+	if (output_is_json() && has_answer) {
 		json_t *o = json_pack("{s:b, s:b}", "done", !x, "pointless", x == EXIT_FALSE);
 
 		output_document(o);
