@@ -62,6 +62,17 @@ def only_another_keeper_makes_a_file_safe(make):
     laptop.run("events", "--changes", "docs", code=2)
 
 
+def a_change_without_local_bytes_is_unsent(make):
+    laptop, nas = populate(*pair(make))
+    laptop.run("evict", laptop.path("letter"))
+    nas.stop()
+    os.truncate(laptop.path("letter"), SIZE - 1)
+    assert states(laptop, "letter") == ["unsent"]
+    nas.start()
+    eventually(lambda: os.path.getsize(nas.path("letter")) == SIZE - 1, what="the new size")
+    eventually(lambda: states(laptop, "letter") != ["unsent"], what="the confirmation")
+
+
 def a_commit_in_a_journal_is_unsent(make):
     laptop, nas = populate(*pair(make))
     with contextlib.closing(sqlite3.connect(laptop.path("work/db"))) as database:
@@ -79,8 +90,11 @@ def a_journal_that_cannot_be_shared_is_unsent(make):
         database.executescript("pragma journal_mode = wal; create table t (x)")
     expect(laptop, "safe", "work", "work/db")
     write(laptop.path("work/db-wal"), os.urandom(5000))
-    eventually(lambda: "latest SQLite commits" in laptop.run("status"), what="the attempt")
+    eventually(lambda: "database stuck" in str(laptop.json("why", laptop.path("work/db"))),
+               what="the attempt")
     assert states(laptop, "", "work", "work/db", "photos") == ["unsent"] * 3 + ["safe"]
+    os.remove(laptop.path("work/db-wal"))
+    expect(laptop, "safe", "", "work/db")
 
 
 @pytest.mark.slow(3)
