@@ -526,6 +526,23 @@ static bool is_worth_waiting(struct host *folder, const struct hostspace_wait *w
 	       w->began_usec >= c->waits.futile_until_usec;
 }
 
+enum err hostspace_check_size(struct host *h, uint64_t size)
+{
+	struct files_space s;
+	const enum err e = host_space_left(h, &s);
+
+	if (e || size <= disk_free(&s))
+		return e;
+	host_lock(h);
+	const enum room_outlook outlook = node_evict_outlook(h->node);
+
+	host_unlock(h);
+	if (outlook == OUTLOOK_NEVER)
+		return fail(ERR_NOSPC);
+	/* This is an upper bound.  The writes find out how much of it is pinned. */
+	return size - disk_free(&s) <= s.pack_bytes + s.data_bytes ? ERR_OK : fail(ERR_NOSPC);
+}
+
 bool hostspace_wait_begin(struct host *h, struct inode_id inode, struct span range,
 			  struct hostspace_wait *ret)
 {

@@ -37,6 +37,9 @@ bool hostspace_wait_is_over(void *wait);
 void hostspace_wait_end(const struct hostspace_wait *wait);
 void hostspace_wake_waits(struct host *h); /* make host_wait() test again */
 
+/* Return ERR_NOSPC if a new file of this size would not fit, even after evictions.  No lock. */
+enum err hostspace_check_size(struct host *h, uint64_t size) MUST_USE;
+
 /* Call the rest under the lock. */
 void hostspace_look_soon(struct host *h); /* schedule JOB_SPACE, if it is idle */
 bool hostspace_is_evicting(const struct host *h); /* the replica works on an EV_EVICT */

@@ -11,6 +11,7 @@ import keeping
 from devices import PATIENCE, eventually, freeze, helper, read, write
 from released import Released040
 from small_disks import fill, free_bytes, small_store
+from webpage import Server
 
 MIB = 1 << 20
 
@@ -113,6 +114,46 @@ def an_import_is_larger_than_the_disk(make, kind):
         assert copy.communicate(timeout=3 * PATIENCE)[1] == b"" and copy.returncode == 0
         for name in os.listdir(card):
             assert keeping.uncached(laptop.path("card", name)) == read(f"{card}/{name}")
+
+
+@pytest.mark.slow(5)
+def uploads_from_the_page_are_larger_than_the_disk(make):
+    laptop, nas = make("laptop"), make("nas")
+    photos = {f"photo{k}": os.urandom(2 * MIB) for k in range(24)}
+    with small_store(laptop, "48m"):
+        connect(laptop, nas)
+        laptop.run("limit", "--lan-up", "1M")
+        with Server(laptop) as server:
+            for name, data in photos.items():
+                assert server.put(f"docs/{name}", data) == 201, name
+        laptop.run("limit", "--lan-up", "100M")
+        laptop.run("wait", "--copies", "1")
+        for name, data in photos.items():
+            assert read(nas.path(name)) == data
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("has_keeper", [True, False])
+def an_upload_may_need_the_space_of_the_cache(make, has_keeper):
+    """A file that cannot fit is refused before it is sent."""
+    laptop, nas = make("laptop"), make("nas")
+    video = os.urandom(12 * MIB)
+    with small_store(laptop, "128m") as disk:
+        connect(laptop, nas)
+        laptop.run("config", "set", "folder.docs.cache_size", "1G")
+        laptop.run("config", "set", "folder.docs.keep_free", "1M")
+        keeping.publish(nas, laptop, {f"f{k}": 4 * MIB for k in range(12)})
+        laptop.run("fetch", laptop.dir)
+        fill(disk, 10 * MIB)
+        with Server(laptop) as server:
+            assert server.put("docs/huge", None, {"Content-Length": str(100 * MIB)}) == 507
+            if has_keeper:
+                assert server.put("docs/video", video) == 201
+                eventually(lambda: read(nas.path("video")) == video, what="the video")
+            else:
+                nas.stop()
+                eventually(lambda: not laptop.connected(), what="the disconnection")
+                assert server.put("docs/video", None, {"Content-Length": str(len(video))}) == 507
 
 
 @pytest.mark.slow(5)

@@ -81,15 +81,12 @@ static enum if_taken if_taken_of(const struct asked *a)
 static enum err prepare(struct asked *a, const char *path, struct upload *u)
 {
 	struct host *h = a->folder->host;
-	struct files_space space;
 	enum err e = path ? edit_begin(a, path, false, &u->edit) : fail(ERR_NOMEM);
 
 	u->size = field_number(a->parameters, "size");
 	u->if_taken = if_taken_of(a);
-	if (e || (e = host_space_left(h, &space)))
+	if (e || (e = hostspace_check_size(h, u->size)))
 		return e;
-	if (u->size > space.avail * space.block)
-		return fail(ERR_NOSPC);
 	if (u->edit.lacks_parent && !field_flag(a->parameters, "parents"))
 		return edit_refuse(a, ERR_REFUSED, "there is no such directory");
 	if (u->if_taken == TAKEN_KEEP_BOTH) /* An existing entry is left alone. */
