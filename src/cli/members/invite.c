@@ -16,6 +16,7 @@
 #include "cli/members/pair.h"
 #include "cli/members/store_place.h"
 #include "cli/mounts/service.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
@@ -149,6 +150,12 @@ static enum exits finish(const struct joining *j, struct ctl *c, const char *nam
 	if (x)
 		return x;
 	setup_note_old_store(name, &setup.choice);
+	const bool is_on_demand =
+		setup.choice == SETUP_UNDECIDED || setup.choice == SETUP_ON_DEMAND;
+
+	/* Scripts for 0.4.0 expect no question here, even on a terminal. */
+	if (j->has_returned && is_on_demand && !confirm_is_typed())
+		return setup_apply_choice(&setup);
 	setup_ask(&setup);
 	return setup_finish(&setup);
 }

@@ -232,10 +232,11 @@ static enum exits find_command(const struct setup *s, const char **ret)
 	return EXIT_DONE;
 }
 
-static enum exits apply_choice(const struct setup *s)
+enum exits setup_apply_choice(const struct setup *s)
 {
 	const char *command = "keep";
 
+	assert(s->choice != SETUP_NONE);
 	if (find_command(s, &command))
 		return EXIT_PARTLY;
 	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
@@ -363,7 +364,7 @@ enum exits setup_finish(const struct setup *s)
 {
 	if (s->choice == SETUP_NONE)
 		return EXIT_DONE;
-	enum exits x = apply_choice(s);
+	enum exits x = setup_apply_choice(s);
 
 	if (x || is_list)
 		return x;

@@ -40,6 +40,9 @@ void setup_ask(struct setup *s);
 /* Before a typed "keep PATH all", ask the same question if its default would be no. */
 enum exits setup_confirm_keep(const char *path);
 
+/* Carry out the choice and say what it means.  It must not be SETUP_NONE. */
+enum exits setup_apply_choice(const struct setup *s);
+
 /* Carry out the choice.  On a terminal, also offer autostart and wait for the full copy. */
 enum exits setup_finish(const struct setup *s);
 

@@ -64,3 +64,13 @@ def the_proposed_copy_can_be_declined(make):
     text = joining.answer("n", "y", "y", "n").accept_defaults().finish()
     assert 'Join "docs"?' in text and 'Join "other"?' not in text, text
     assert not folder(nas)["keeps"] and not folder(nas)["revoked"]
+
+
+@pytest.mark.slow(2)
+def a_script_on_a_terminal_is_warned_but_not_asked(make):
+    admin, nas = make("admin"), make("nas")
+    remove_keeper(admin, nas, "at_once")
+    script = Terminal(nas, "-c", '"$@"; exit', "sh", nas.program, "join", admin.invite(),
+                      "--no-mount", program="sh")
+    text = script.accept_defaults().finish()
+    assert not script.answered and "peerfs keep docs all" in text, text
