@@ -288,27 +288,6 @@ enum err hostjournal_erase(struct host *h)
 	return e ? e : has_remains ? ERR_NOSPC : ERR_OK;
 }
 
-static enum err job(struct host *h)
-{
-	struct host_journal *state = jobs_state(h->jobs, JOB_COMPACT);
-
-	host_unlock(h);
-	(void)pthread_mutex_lock(&h->compacting);
-	const enum err e = h->stopping ? ERR_AGAIN : compact_journal(h, REVIEW_IF_DUE);
-
-	(void)pthread_mutex_unlock(&h->compacting);
-	if (e == ERR_DAMAGED)
-		(void)aside_set_found(h->store, true);
-	host_lock(h);
-	if (e && e != ERR_AGAIN && e != jobs_get(h->jobs, JOB_COMPACT)->error)
-		report(REPORT_WARN, "%s: cannot compact the journal: %s. It will be retried.",
-		       h->store, err_text(e));
-	if (e)
-		state->done_end = 0;
-	jobs_schedule(h->jobs, JOB_COMPACT, 0);
-	return e;
-}
-
 /* Return when the next compaction is due, or JOB_NEVER.  Call it under the folder lock. */
 static uint64_t next_compaction(struct host *h, uint64_t now)
 {
@@ -336,6 +315,39 @@ static uint64_t next_compaction(struct host *h, uint64_t now)
 	if (has_shrunk || appended >= MAX(REST_BYTES, (compacted.bytes + snapshot) / share))
 		return state->seen_usec + REST_USEC;
 	return JOB_NEVER;
+}
+
+/* A command may have compacted the journal while the job waited for its turn. */
+static enum err compact_if_still_due(struct host *h)
+{
+	const uint64_t now = clock_usec();
+
+	host_lock(h);
+	const bool is_due = next_compaction(h, now) <= now;
+
+	host_unlock(h);
+	return is_due ? compact_journal(h, REVIEW_IF_DUE) : ERR_OK;
+}
+
+static enum err job(struct host *h)
+{
+	struct host_journal *state = jobs_state(h->jobs, JOB_COMPACT);
+
+	host_unlock(h);
+	(void)pthread_mutex_lock(&h->compacting);
+	const enum err e = h->stopping ? ERR_AGAIN : compact_if_still_due(h);
+
+	(void)pthread_mutex_unlock(&h->compacting);
+	if (e == ERR_DAMAGED)
+		(void)aside_set_found(h->store, true);
+	host_lock(h);
+	if (e && e != ERR_AGAIN && e != jobs_get(h->jobs, JOB_COMPACT)->error)
+		report(REPORT_WARN, "%s: cannot compact the journal: %s. It will be retried.",
+		       h->store, err_text(e));
+	if (e)
+		state->done_end = 0;
+	jobs_schedule(h->jobs, JOB_COMPACT, 0);
+	return e;
 }
 
 /* The time before a retry is doubled by each failure, because each leaves a snapshot. */

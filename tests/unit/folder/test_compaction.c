@@ -632,6 +632,25 @@ static void flip_byte(const char *path, off_t at)
 }
 
 /* A step reserves several MiB while a bundle waits for an earlier one. */
+/* The job has started during the compaction of "peerfs gc", and gets its turn afterwards. */
+static void test_a_waiting_job_does_not_compact_again(void **state)
+{
+	(void)state;
+	begin(false, 1);
+	(void)make(INODE_ROOT, "dir", TYPE_DIR);
+	(void)compact();
+	struct segments *segments = journal_segments(files_journal(host->files));
+	const uint64_t horizon = segments_state(segments).horizon;
+
+	host_lock(host);
+	const enum err e = hostjournal_job.run(host);
+
+	host_unlock(host);
+	OK(e);
+	assert_int_equal(segments_state(segments).horizon, horizon);
+	host_close(host);
+}
+
 static void test_space_for_a_large_step_is_given_back(void **state)
 {
 	struct stat st;
@@ -757,6 +776,7 @@ int main(void)
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
 		cmocka_unit_test(test_a_manifest_node_can_be_read_from_its_pack),
+		cmocka_unit_test(test_a_waiting_job_does_not_compact_again),
 		cmocka_unit_test(test_space_for_a_large_step_is_given_back),
 		cmocka_unit_test(test_an_old_draft_is_still_verified),
 		cmocka_unit_test(test_damage_is_reported_and_nothing_is_cut),
