@@ -6,6 +6,7 @@
  * what it touched looks as it must, and nothing else has changed (peerfs-semantics(7), rule 8).
  */
 #include "users.h"
+#include "codec/manifest.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
@@ -110,6 +111,19 @@ static bool nonsense(const struct world *w)
 	return false;
 }
 
+static bool is_empty_file(const struct leaf *l)
+{
+	return l->s.type == TYPE_FILE && !manifest_size((struct bytes){l->content, l->content_len});
+}
+
+/* Compare two entries as programs see them.  A file is empty until it has a version. */
+static bool looks_same(const struct leaf *a, const struct leaf *b)
+{
+	if (is_empty_file(a) && is_empty_file(b))
+		return inode_equal(a->s.id, b->s.id) && a->mode == b->mode;
+	return memcmp(&a->sum, &b->sum, sizeof(a->sum)) == 0;
+}
+
 /* Nothing but what was touched has changed. */
 static void check_rest(struct act *a, const char *what)
 {
@@ -129,7 +143,7 @@ static void check_rest(struct act *a, const char *what)
 		const struct leaf *m = tree_find(old ? after : a->before, l->path);
 		if (touched(a, l) || (m && touched(a, m)))
 			continue;
-		if (!m || memcmp(&m->sum, &l->sum, sizeof(m->sum)) != 0)
+		if (!m || !looks_same(m, l))
 			world_fail(w, "node %u: %s of /%s and /%s: /%s %s", a->n->no, what,
 				   a->path[0], a->path[1], l->path,
 				   m     ? "has changed too"
