@@ -101,8 +101,8 @@ def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
     releases = (released.versions_among(parameters)
                 or released.versions_among(globals_used(item.function)))
-    # CI still builds 0.3.0, for the cases about a member that lacks a feature of 0.4.0.
-    if releases - {released.Released030.version, released.Released040.version}:
+    # CI also builds 0.3.0 and 0.4.0, for the cases about a member that lacks a later feature.
+    if releases & {released.Released.version, released.Released020.version}:
         item.add_marker("old_release")
     if not releases and is_basic(item):
         item.add_marker("basic")
