@@ -19,6 +19,8 @@ import subprocess
 import time
 import unittest
 
+from explain import describe_check
+
 PATIENCE = int(os.environ.get("PEERFS_PATIENCE", "120"))  # seconds: ends what hangs; a machine that is only busy may take its time
 KERNEL = [int(n) for n in re.findall(r"\d+", os.uname().release)[:2]]
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
@@ -61,24 +63,29 @@ def loopback_up():
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", IFF_UP))
 
 
-def eventually(check, seconds=PATIENCE, what="condition", pause=None):
+def eventually(check, seconds=PATIENCE, what=None, pause=None):
     """Wait until check() is true; its OSErrors count as not yet.
 
-    The pause between checks grows with the time waited, unless the caller sets it.
+    The pause between checks grows with the time waited, unless the caller sets it.  A failure
+    shows the check and the values that it saw.
     """
+    seconds = min(seconds, float(os.environ.get("PEERFS_WAIT", seconds)))
     started = time.monotonic()
-    error = None
     while True:
         try:
-            if check():
+            outcome = check()
+            if outcome:
                 return
         except OSError as e:
-            error = e
+            outcome = e
         waited = time.monotonic() - started
         if waited > seconds:
-            raise AssertionError(f"waited {seconds} s in vain for {what}"
-                                 + (f": {error}" if error else ""))
+            break
         time.sleep(min(0.005 + waited / 4, 0.5) if pause is None else pause)  # between two looks
+    source, *values = describe_check(check)
+    subject = f"{what}: {source}" if what else source
+    raise AssertionError("\n  ".join([f"waited {seconds:g} s in vain for {subject}",
+                                      f"last result: {outcome!r}", *values]))
 
 
 def thread_states(pid):
