@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/members/cards.c src/replica/members/cards.h \
+	src/replica/members/grants.c src/replica/members/grants.h \
 	src/replica/members/roster.c src/replica/members/roster.h \
 	src/replica/members/roster_addresses.c \
 	src/replica/members/roster_ask.c \
