@@ -47,8 +47,10 @@ void disk_find(const char *path, struct disk *ret)
 		ret->device = st.st_rdev;
 	else if (stat(existing, &st) == 0)
 		ret->device = st.st_dev;
-	if (statvfs(existing, &fs) == 0)
-		ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (statvfs(existing, &fs) < 0)
+		return;
+	ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	ret->total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 }
 
 static bool attribute_starts_with(const char *device, const char *name, const char *prefix)

@@ -10,7 +10,7 @@
 struct disk {
 	char dir[PATHS_MAX], type[32]; /* of its mount; "" if unknown */
 	dev_t device; /* the same for all subvolumes of a btrfs */
-	uint64_t free_bytes;
+	uint64_t free_bytes, total_bytes;
 };
 
 void disk_find(const char *path, struct disk *ret);

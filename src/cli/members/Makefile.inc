@@ -3,6 +3,7 @@ libcli_a_SOURCES += \
 	src/cli/members/address.c src/cli/members/address.h \
 	src/cli/members/adopt_start.c src/cli/members/adopt_start.h \
 	src/cli/members/bucket_recovery.c src/cli/members/bucket_recovery.h \
+	src/cli/members/full_copy.c src/cli/members/full_copy.h \
 	src/cli/members/invite.c src/cli/members/invite.h \
 	src/cli/members/inviting.c src/cli/members/inviting.h \
 	src/cli/members/join_input.c src/cli/members/join_input.h \

@@ -6,6 +6,7 @@
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/members/full_copy.h"
 #include "cli/members/pair.h"
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
@@ -164,7 +165,7 @@ static void describe(const char *name, struct offer *ret)
 	struct located folder;
 	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
 
-	ret->size = field_number(survey, "size");
+	ret->size = full_copy_size(survey);
 	ret->has_size = field_flag(survey, "whole");
 	if (slash && strlen(slash) <= sizeof(ret->place))
 		memcpy(ret->place, slash + 1, strlen(slash));

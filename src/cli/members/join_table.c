@@ -20,6 +20,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
 #include "cli/members/adopt_start.h"
+#include "cli/members/full_copy.h"
 #include "cli/members/pair.h"
 #include "cli/members/store_place.h"
 #include "cli/term/confirm.h"
@@ -37,6 +38,7 @@ struct row {
 	struct adopt_start adoption;
 	struct store_place store;
 	struct disk disk; /* of the store, at the start */
+	uint64_t pending_bytes; /* that the folders kept there still needed at the start */
 	uint64_t size;
 	enum setup_choice choice; /* on a terminal, SETUP_UNDECIDED is a full copy if it fits */
 	bool has_size, is_member, is_finished, is_skipped;
@@ -169,6 +171,8 @@ static enum exits propose_store(struct row *r, bool asks)
 	if (asks)
 		store_place_ask(&r->store);
 	disk_find(store_of(r), &r->disk);
+	if (setup_is_interactive())
+		r->pending_bytes = setup_pending_bytes(&r->disk, r->name);
 	return x;
 }
 
@@ -183,10 +187,15 @@ static uint64_t planned_bytes(const struct row *row)
 	return sum;
 }
 
-static void keep_if_it_fits(struct row *r)
+static void propose_copy(struct row *r, uint64_t keepers)
 {
-	r->choice =
-		planned_bytes(r) + r->size <= r->disk.free_bytes / 2 ? SETUP_KEEP : SETUP_ON_DEMAND;
+	const struct full_copy copy = {.bytes = r->size,
+				       .planned_bytes = planned_bytes(r) + r->pending_bytes,
+				       .free_bytes = r->disk.free_bytes,
+				       .disk_bytes = r->disk.total_bytes,
+				       .keepers = keepers};
+
+	r->choice = full_copy_is_proposed(&copy) ? SETUP_KEEP : SETUP_ON_DEMAND;
 }
 
 /* Return true if an earlier run has taken the last step for this folder (I2). */
@@ -247,7 +256,7 @@ static enum exits propose(struct row *r, const struct offer *offer)
 	if (!may_choose_copy(r))
 		r->choice = SETUP_NONE;
 	if (r->choice == SETUP_UNDECIDED && r->has_size && setup_is_interactive())
-		keep_if_it_fits(r);
+		propose_copy(r, 0); /* Only members know the keepers. */
 	return x;
 }
 
@@ -418,8 +427,8 @@ static enum exits finish(struct row *r, struct ctl *c)
 	if (r->choice == SETUP_UNDECIDED && setup_is_interactive() && !catch_up(c, r->name)) {
 		json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", r->name));
 
-		r->size = MIN(field_number(survey, "size"), UINT64_MAX / OFFERS_MAX);
-		keep_if_it_fits(r);
+		r->size = MIN(full_copy_size(survey), UINT64_MAX / OFFERS_MAX);
+		propose_copy(r, full_copy_keepers(survey));
 	}
 	if (r->adoption.has_files) {
 		r->adoption.record.keep = r->choice == SETUP_KEEP;

@@ -6,6 +6,7 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
+#include "cli/members/full_copy.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
 #include "cli/status/firewall.h"
@@ -102,7 +103,7 @@ static uint64_t folder_number(struct ctl *c, const struct setup *s, const char *
 static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
 {
 	json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", s->dir));
-	const uint64_t bytes = field_number(json_object_get(survey, "absent"), "bytes");
+	const uint64_t bytes = full_copy_absent(survey);
 
 	return bytes;
 }
@@ -133,16 +134,56 @@ void setup_note_old_store(const char *name, enum setup_choice *choice)
 			   ignored.text);
 }
 
-static bool fits_well(uint64_t size, uint64_t space)
+uint64_t setup_pending_bytes(const struct disk *disk, const char *except)
 {
-	return size <= space / 2;
+	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	const json_t *folders = json_object_get(status, "folders");
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *folder = json_array_get(folders, i);
+		const char *name = field_text(folder, "name");
+		struct disk other;
+
+		if (!field_flag(folder, "keeps") || strcmp(name, except) == 0)
+			continue;
+		if (json_object_get(folder, "bucket")) /* The contents do not stay on the disk. */
+			continue;
+		disk_find(field_text(folder, "store"), &other);
+		if (other.device != disk->device)
+			continue;
+		json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
+
+		sum += MIN(full_copy_absent(survey), INT64_MAX - sum);
+	}
+	return sum;
 }
 
-static bool ask_to_keep(uint64_t size, uint64_t space)
+/* Describe a full copy of the surveyed files.  folder is the status of their folder. */
+static struct full_copy measure_copy(const json_t *folder, const json_t *survey)
 {
-	return confirm_or(fits_well(size, space),
-			  "Keep a full copy on this device? It needs %s, and %s are free.",
-			  format_bytes(size).text, format_bytes(space).text);
+	struct disk disk;
+
+	disk_find(field_text(folder, "store"), &disk);
+	return (struct full_copy){.bytes = full_copy_absent(survey),
+				  .planned_bytes =
+					  setup_pending_bytes(&disk, field_text(folder, "name")),
+				  .free_bytes = field_number(folder, "store_free"),
+				  .disk_bytes = disk.total_bytes,
+				  .keepers = full_copy_keepers(survey)};
+}
+
+static bool ask_to_keep(const struct full_copy *copy)
+{
+	char planned[80] = "";
+
+	if (copy->planned_bytes)
+		(void)snprintf(planned, sizeof(planned), " Other folders still need %s.",
+			       format_bytes(copy->planned_bytes).text);
+	return confirm_or(full_copy_is_proposed(copy),
+			  "Keep a full copy on this device? It needs %s, and %s are free.%s",
+			  format_bytes(copy->bytes).text, format_bytes(copy->free_bytes).text,
+			  planned);
 }
 
 enum exits setup_confirm_keep(const char *path)
@@ -157,12 +198,12 @@ enum exits setup_confirm_keep(const char *path)
 	if (x)
 		return x;
 	json_auto_t *folder = peek_status(field_text(survey, "folder"));
-	const uint64_t size = field_number(json_object_get(survey, "absent"), "bytes");
-	const uint64_t space = field_number(folder, "store_free");
 
 	if (json_object_get(folder, "bucket")) /* The contents do not stay on the disk. */
 		return EXIT_DONE;
-	if (fits_well(size, space) || ask_to_keep(size, space))
+	const struct full_copy copy = measure_copy(folder, survey);
+
+	if (full_copy_is_proposed(&copy) || ask_to_keep(&copy))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }
@@ -174,16 +215,19 @@ void setup_ask(struct setup *s)
 	if (s->choice != SETUP_UNDECIDED || !setup_is_interactive() || !connect_daemon(&c))
 		return;
 	const bool has_tree = s->is_new || !catch_up(&c, s->folder);
-	const uint64_t absent = absent_bytes(&c, s);
-	/* The files that a joining device adopts are usually those of the folder. */
-	const uint64_t size = MAX(absent, s->adopted_bytes);
-	const uint64_t space =
-		folder_number(&c, s, "store_free") + (s->moves ? s->adopted_bytes : 0);
 
 	ctl_close(&c);
 	if (!has_tree)
 		return;
-	s->choice = ask_to_keep(size, space) ? SETUP_KEEP : SETUP_ON_DEMAND;
+	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", s->dir));
+	json_auto_t *folder = peek_status(s->folder);
+	struct full_copy copy = measure_copy(folder, survey);
+
+	/* The files that a joining device adopts are usually those of the folder. */
+	copy.bytes = MAX(copy.bytes, s->adopted_bytes);
+	if (s->moves)
+		copy.free_bytes += s->adopted_bytes;
+	s->choice = ask_to_keep(&copy) ? SETUP_KEEP : SETUP_ON_DEMAND;
 }
 
 void setup_offer_port_mapping(void)

@@ -4,6 +4,7 @@
 #define PEERFS_SETUP_H
 
 #include "config/exits.h"
+#include "os/disk.h"
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -33,6 +34,9 @@ const char *setup_choose_name(const char *typed);
 /* If the folder has taken over another device's store, say where its ignored files are.  If that
  * has made this device a keeper, update *choice. */
 void setup_note_old_store(const char *name, enum setup_choice *choice);
+
+/* Add up what the kept folders on a disk have yet to download, except for the named one. */
+uint64_t setup_pending_bytes(const struct disk *disk, const char *except);
 
 /* If the choice is open and questions can be asked, let the user make it. */
 void setup_ask(struct setup *s);

@@ -87,21 +87,78 @@ def without_a_terminal(make):
     eventually(lambda: os.getxattr(d.path("file"), "user.peerfs.local_bytes") == b"100000")
 
 
+@contextlib.contextmanager
+def with_disk(make, megabytes):
+    """Yield a new device whose disk has that size."""
+    device = make("beta")
+    with mounted(device.home + "-disk", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs"):
+        for name in "docs", "music":
+            device.run("config", "set", f"folder.{name}.store", f"{device.home}-disk/{name}")
+        yield device
+        device.stop()
+
+
+def create_large(device, folder="docs", megabytes=36):
+    place = device.dir + "-" + folder
+    device.run("create", folder, place, "--keep")
+    write(place + "/large", b"x" * (megabytes * MIB))
+    eventually(lambda: not device.status(folder)["files_unsealed"])
+
+
 def too_large_for_a_full_copy(make):
-    """The default is on demand if the folder needs more than half of the free space."""
-    a, b = make("alpha"), make("beta")
-    a.create()
-    write(a.path("large"), b"x" * (36 * MIB))
-    eventually(lambda: not a.status()["files_unsealed"])
-    with mounted(b.home + "-disk", "-t", "tmpfs", "-o", "size=70m", "tmpfs"):
-        b.run("config", "set", "folder.docs.store", b.home + "-disk/store")
+    """The default is on demand if less than a tenth of the disk would stay free."""
+    a = make("alpha")
+    create_large(a, megabytes=63)
+    with with_disk(make, 70) as b:
         text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
-        assert "needs 36.0 MiB" in text and "free. [y/N]" in text and "on demand" in text, text
+        assert "needs 63.0 MiB" in text and "free. [y/N]" in text and "on demand" in text, text
         assert not b.status()["keeps"]
         text = Terminal(b, "keep", "docs", "all").accept_defaults().finish(1)
-        assert "needs 36.0 MiB" in text and "and 0 bytes" not in text, text
+        assert "needs 63.0 MiB" in text and "and 0 bytes" not in text, text
         assert not b.status()["keeps"]
         b.run("keep", "docs", "all")  # A script is not asked.
+
+
+@pytest.mark.parametrize("keepers", [1, 2])
+def only_a_needed_copy_takes_most_of_the_disk(make, keepers):
+    a = make("alpha")
+    create_large(a)
+    if keepers == 2:
+        make("nas").run("join", a.invite(), "--no-mount", "--keep")
+        a.await_keeper()
+    with with_disk(make, 70) as b:
+        Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
+        assert b.status()["keeps"] == (keepers == 1)
+
+
+def an_unfinished_download_counts(make):
+    a = make("alpha")
+    for folder in "docs", "music":
+        create_large(a, folder)
+    with with_disk(make, 70) as b:
+        b.join(a.invite())
+        eventually(lambda: os.path.getsize(b.path("large")) == 36 * MIB)
+        b.run("pause", "docs")
+        b.run("keep", "docs", "all")
+        invitation = a.run("invite", "music", "--print").strip()
+        text = Terminal(b, "join", invitation, b.dir + "-music").accept_defaults().finish()
+        assert "Other folders still need 36.0 MiB. [y/N]" in text, text
+
+
+def a_sparse_file_counts_by_its_data(make):
+    a = make("alpha")
+    a.create()
+    a.run("create", "music", a.dir + "-music")
+    with open(a.path("image"), "wb") as image:
+        image.write(random.randbytes(3 * MIB))
+        image.truncate(8 << 30)
+    eventually(lambda: not a.status()["files_unsealed"])
+    with with_disk(make, 70) as b:
+        both = a.run("invite", "--all", "--print")
+        text = Terminal(b, "join", both, b.dir + "-all").answer("n", "n").finish(1)
+        assert re.search(r"docs +3\.\d MiB +yes", text), text
+        text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
+        assert re.search(r"needs 3\.\d MiB", text) and b.status()["keeps"], text
 
 
 def join_offers_adoption(make):

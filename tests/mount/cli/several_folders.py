@@ -110,9 +110,9 @@ def interrupted_and_changed(make):
 @pytest.mark.slow(4)
 def sizes_are_added_up(make):
     a = make("alpha")
-    create(a, one="one", two="two")
-    for name in "one", "two":
-        write(a.path(name, "file"), b"x" * (20 << 20))
+    create(a, one="one", two="two", zero="zero")
+    for name in "one", "two", "zero":
+        write(a.path(name, "file"), b"x" * (22 << 20))
         eventually(lambda name=name: not a.status(name)["files_unsealed"])
     home = os.path.dirname(a.home) + "/beta"
     with mounted(home, "-t", "tmpfs", "-o", "size=70m,mode=700", "tmpfs"):
@@ -121,8 +121,8 @@ def sizes_are_added_up(make):
         inviting, joining = start_pairing(a, b)
         text = joining.answer("n", "n").finish(1)
         inviting.finish()
-        assert re.search(r"one +20.0 MiB +yes.*\ntwo +20.0 MiB +no", text), text
-        assert f"Disk {home}: 20.0 MiB needed" in text
+        assert re.search(r"one +22.0 MiB +yes.*\ntwo +22.0 MiB +yes.*\nzero +22.0 MiB +no", text)
+        assert f"Disk {home}: 44.0 MiB needed" in text
         b.stop()
 
 

@@ -2,6 +2,7 @@
 UNIT_TESTS += \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_fix \
+	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_show_checkpoints \
@@ -12,6 +13,7 @@ UNIT_TESTS += \
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -220,6 +220,8 @@ json_t *survey_json(struct survey *s)
 		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
 		survey_unkept_json(t));
 
+	field_set_number(o, "data_size", t->data.bytes);
+	field_set_number(o, "absent_data", t->absent_data.bytes);
 	field_set(o, "single_copy", survey_sum_json(t->by_verdict[VERDICT_ONE_KEEPER]));
 	field_set(o, "deferred", survey_sum_json(s->deferred));
 	field_set_flag(o, "unverified", s->is_unverified);

@@ -135,7 +135,8 @@ static enum err leave(void *tally, void *dir)
 }
 
 /* Count some chunks of a version.  Returns ERR_AGAIN until the missing bytes are known. */
-static enum err count_missing(struct tally *t, struct kv *kv, struct bytes content, uint64_t *ret)
+static enum err count_missing(struct tally *t, struct kv *kv, struct bytes content, uint64_t *ret,
+			      uint64_t *ret_holes)
 {
 	const uint64_t reads_until = kv_disk_reads(kv) + KV_STEP_READS;
 	struct manifest m = {.is_inline = true};
@@ -147,6 +148,7 @@ static enum err count_missing(struct tally *t, struct kv *kv, struct bytes conte
 	for (int i = 0; e == ERR_AGAIN && i < STEP_CHUNKS && kv_disk_reads(kv) < reads_until; i++)
 		e = mapping_count(kv, &m, 1, &t->count);
 	*ret = m.size - MIN(t->count.here, m.size);
+	*ret_holes = m.holes;
 	return e == ERR_AGAIN && t->count.chunks >= FILE_CHUNKS_MAX ? ERR_OK : e;
 }
 
@@ -158,8 +160,12 @@ static void add_file(struct tally_totals *totals, const struct tally_file *f, ui
 	assert(f->local <= f->size && v->promised <= v->assigned);
 	tally_add(&totals->all, f->size);
 	tally_add(&totals->by_verdict[v->kind], f->size);
-	if (f->local < f->size)
+	tally_add(&totals->data, f->data);
+	if (f->local < f->size) {
 		tally_add(&totals->absent, f->size - f->local);
+		/* A hole counts as missing until the manifest node that lists it has arrived. */
+		tally_add(&totals->absent_data, MIN(f->size - f->local, f->data));
+	}
 	if (v->best < COPY_LAPSED && (f->local || !f->size))
 		tally_add(&totals->only_here, f->local);
 	totals->promised = MIN(totals->promised, v->promised);
@@ -175,12 +181,12 @@ static void add_file(struct tally_totals *totals, const struct tally_file *f, ui
 static enum err judge_file(struct tally *t, struct node *n, struct tally_file *ret)
 {
 	struct node_stat st;
-	uint64_t missing = 0;
+	uint64_t missing = 0, holes = 0;
 	enum err e = node_stat(n, t->shown, 0, &st);
 
 	if (e)
 		return e;
-	e = count_missing(t, n->kv, st.a.content, &missing);
+	e = count_missing(t, n->kv, st.a.content, &missing, &holes);
 	if (e == ERR_DAMAGED) /* An invalid manifest must not hide the other files. */
 		missing = st.size;
 	else if (e)
@@ -189,7 +195,8 @@ static enum err judge_file(struct tally *t, struct node *n, struct tally_file *r
 				   .file = t->file,
 				   .path = t->path.len ? (const char *)t->path.at : "",
 				   .size = st.size,
-				   .local = st.size - MIN(missing, st.size)};
+				   .local = st.size - MIN(missing, st.size),
+				   .data = st.size - MIN(holes, st.size)};
 	const struct verdict_file file = {t->shown, t->file, ret->local == ret->size};
 
 	ret->verdict = verdict_of(n, &t->scope, file);

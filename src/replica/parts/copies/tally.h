@@ -17,6 +17,8 @@ struct tally_sum {
 struct tally_totals {
 	struct tally_sum all, by_verdict[VERDICT_KINDS]; /* with their full sizes */
 	struct tally_sum absent; /* not completely here; the missing bytes */
+	struct tally_sum data,
+		absent_data; /* as all and absent, without the holes of sparse files */
 	struct tally_sum only_here; /* at least partly here, and on no keeper; the bytes here */
 	uint32_t promised, assigned; /* the fewest of any file, as in struct verdict */
 	int64_t lacking_since_ms; /* the oldest ctime of a file with too few copies, or 0 */
@@ -28,6 +30,7 @@ struct tally_file {
 	struct inode_id shown, file; /* id and file of struct shown */
 	const char *path; /* below the top; valid until the next call */
 	uint64_t size, local;
+	uint64_t data; /* the size without holes, as its author has stated it */
 	struct verdict verdict;
 	enum sync_state sync;
 };

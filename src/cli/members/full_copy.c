@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+/*
+ * full_copy.c - whether set-up proposes a full copy of a folder on this device
+ *
+ * Most users accept the proposal, so it decides whether their files survive the loss of a device.
+ */
+#include "cli/members/full_copy.h"
+#include "base/bytes.h"
+#include "os/field.h"
+
+#define SAFE_KEEPERS 2
+
+bool full_copy_is_proposed(const struct full_copy *copy)
+{
+	if (copy->planned_bytes > copy->free_bytes ||
+	    copy->bytes > copy->free_bytes - copy->planned_bytes)
+		return false;
+	const uint64_t needed = copy->planned_bytes + copy->bytes;
+
+	if (needed <= copy->free_bytes / 2) /* The copy is cheap, even on a disk that is low. */
+		return true;
+	if (copy->keepers >= SAFE_KEEPERS) /* The folder is safe without it. */
+		return false;
+	return copy->free_bytes - needed >= copy->disk_bytes / 10;
+}
+
+uint64_t full_copy_size(const json_t *survey)
+{
+	return field_number(survey, json_object_get(survey, "data_size") ? "data_size" : "size");
+}
+
+uint64_t full_copy_absent(const json_t *survey)
+{
+	if (json_object_get(survey, "absent_data"))
+		return field_number(survey, "absent_data");
+	return field_number(json_object_get(survey, "absent"), "bytes");
+}
+
+uint64_t full_copy_keepers(const json_t *survey)
+{
+	const uint64_t keepers = field_number(survey, "keepers");
+
+	return keepers - MIN(keepers, field_number(survey, "keepers_silent"));
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* full_copy.h - whether set-up proposes a full copy of a folder on this device */
+#ifndef PEERFS_FULL_COPY_H
+#define PEERFS_FULL_COPY_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct full_copy {
+	uint64_t bytes; /* that the copy still needs */
+	uint64_t planned_bytes; /* that the other full copies on its disk still need */
+	uint64_t free_bytes, disk_bytes;
+	uint64_t keepers; /* on other devices; 0 if that is unknown */
+};
+
+bool full_copy_is_proposed(const struct full_copy *copy);
+
+/* The next three functions read an answer to "survey", which may be NULL.  A sparse file counts by
+ * its data, unless the daemon is older than 0.6.0. */
+uint64_t full_copy_size(const json_t *survey);
+uint64_t full_copy_absent(const json_t *survey);
+/* Count the other keepers that are not silent. */
+uint64_t full_copy_keepers(const json_t *survey);
+
+#endif

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+/* test_full_copy.c - when set-up proposes a full copy */
+#include "base/bytes.h"
+#include "cli/members/full_copy.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+
+static void follows_the_table(void **state)
+{
+	static const struct {
+		struct full_copy copy;
+		bool is_proposed;
+	} rows[] = {
+		/* bytes, planned, free, disk, keepers */
+		{{500, 0, 600, 1000, 0}, true}, /* exactly a tenth stays free */
+		{{500, 0, 600, 1000, 1}, true},         {{501, 0, 600, 1000, 1}, false},
+		{{100, 400, 600, 1000, 1}, true},       {{101, 400, 600, 1000, 1}, false},
+		{{300, 0, 600, 1000, 2}, true}, /* a third copy may take half of the free space */
+		{{301, 0, 600, 1000, 2}, false},        {{1, 300, 600, 1000, 2}, false},
+		{{25, 0, 50, 1000, 1}, true}, /* less than a tenth was free before */
+		{{26, 0, 50, 1000, 1}, false},          {{0, 0, 0, 0, 0}, true},
+		{{601, 0, 600, 0, 0}, false},           {{0, 601, 600, 1000, 0}, false},
+		{{UINT64_MAX, 2, 600, 1000, 0}, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		if (full_copy_is_proposed(&rows[i].copy) != rows[i].is_proposed)
+			fail_msg("row %zu", i);
+}
+
+static void reads_new_and_old_surveys(void **state)
+{
+	json_auto_t *survey = json_pack("{s:i, s:{s:i}, s:i, s:i}", "size", 900, "absent", "bytes",
+					800, "keepers", 2, "keepers_silent", 1);
+
+	(void)state;
+	assert_int_equal(full_copy_keepers(survey), 1);
+	assert_int_equal(full_copy_size(survey), 900);
+	assert_int_equal(full_copy_absent(survey), 800);
+	assert_int_equal(json_object_set_new(survey, "data_size", json_integer(9)), 0);
+	assert_int_equal(json_object_set_new(survey, "absent_data", json_integer(0)), 0);
+	assert_int_equal(full_copy_size(survey), 9);
+	assert_int_equal(full_copy_absent(survey), 0);
+	assert_int_equal(full_copy_keepers(NULL), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(follows_the_table),
+		cmocka_unit_test(reads_new_and_old_surveys),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
