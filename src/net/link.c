@@ -580,6 +580,16 @@ void link_close(struct link *l, uint64_t session, enum err why)
 	(void)uv_async_send(&l->wake);
 }
 
+void link_ping(struct link *l, uint64_t session)
+{
+	assert(link_here(l));
+	pthread_mutex_lock(&l->lock);
+	struct conn *c = session_of(l, session);
+	pthread_mutex_unlock(&l->lock);
+	if (c && c->state == CONN_UP) /* Only this thread frees it. */
+		conn_probe(c);
+}
+
 bool link_stats(struct link *l, uint64_t session, struct link_stats *ret)
 {
 	pthread_mutex_lock(&l->lock);

@@ -152,6 +152,8 @@ enum err link_promise(struct link *l, uint64_t session, int64_t bytes) MUST_USE;
 void link_pause(struct link *l, uint64_t session, uint64_t ms);
 /* down(why) follows soon; what was queued before is still delivered, for up to a second. */
 void link_close(struct link *l, uint64_t session, enum err why);
+/* Send a PING, which the peer answers at once.  Loop thread only. */
+void link_ping(struct link *l, uint64_t session);
 struct link_stats {
 	uint64_t sent, received; /* bytes on the wire, of all its connections */
 	uint64_t rtt_usec; /* of the last keepalive or 0 */

@@ -3,6 +3,7 @@
 #include "cli/client/uploading.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/client/waiting.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
@@ -54,7 +55,10 @@ static struct backlog backlog_of(const json_t *folders)
 /* Return the last answer. */
 static json_t *follow(struct ctl *c, const char *path, json_t *period, uint64_t deadline_usec)
 {
-	json_t *folders = ask(c, path, period, false, FIRST_ANSWER_MS);
+	const int patience_ms = waiting_patience_ms(deadline_usec);
+	json_t *folders =
+		ask(c, path, period, false,
+		    patience_ms < 0 ? FIRST_ANSWER_MS : MIN(patience_ms, FIRST_ANSWER_MS));
 	struct backlog left = backlog_of(folders), mark = left;
 	struct progress bar = progress_start("Uploading");
 	uint64_t now = clock_usec(), marked_usec = now;

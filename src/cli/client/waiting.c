@@ -19,6 +19,7 @@
 
 #define COUNT_SHARE 25
 #define ANSWER_MS 50
+#define GRACE_USEC 3000000 /* after the deadline, for the answer to the last request */
 
 static const struct {
 	const char *name; /* in the control protocol */
@@ -33,6 +34,7 @@ struct waiting {
 	enum waiting_goal goal;
 	const char *path;
 	unsigned copies;
+	struct waiting_limit *limit;
 
 	struct progress bar;
 	struct ctl ctl; /* for "progress"; its descriptor is -1 until the first request */
@@ -110,23 +112,61 @@ static bool show_progress(struct waiting *w)
 	return answered;
 }
 
+/* Return the time until a deadline, rounded up. */
+static int ms_until(uint64_t deadline_usec)
+{
+	const uint64_t left = deadline_usec - MIN(deadline_usec, clock_usec());
+
+	return (int)MIN(left / 1000 + (left > 0), (uint64_t)INT32_MAX);
+}
+
+int waiting_patience_ms(uint64_t deadline_usec)
+{
+	return deadline_usec > UINT64_MAX - GRACE_USEC ? -1 : ms_until(deadline_usec + GRACE_USEC);
+}
+
+enum exits waiting_ask(const char *method, json_t *take_parameters, struct waiting_limit *limit,
+		       json_t **ret)
+{
+	json_auto_t *parameters = take_parameters;
+	json_t *answer = NULL;
+	struct paths paths;
+	struct ctl c;
+	enum exits x = client_paths(&paths);
+
+	if (!x)
+		x = client_connect(&paths, false, &c);
+	if (x)
+		return x;
+	enum err e = ctl_request(&c, method, json_incref(parameters), -1);
+
+	if (!e)
+		e = ctl_receive(&c, waiting_patience_ms(limit->deadline_usec), &answer);
+	ctl_close(&c);
+	limit->is_unanswered = e == ERR_TIMEDOUT;
+	return limit->is_unanswered ? EXIT_TIME : client_result(e, answer, ret);
+}
+
 /* Send one "wait" request.  Without checks, the keepers' promises are enough for "copies". */
 static enum exits ask(const struct waiting *w, bool checks, bool *done)
 {
-	json_t *parameters = parameters_of(w), *answer;
+	struct waiting_limit *limit = w->limit;
+	json_t *parameters = parameters_of(w);
+	json_auto_t *answer = NULL;
 
 	if (!checks)
 		field_set_flag(parameters, "check", false);
-	const enum exits x = client_once(false, "wait", parameters, &answer);
+	if (limit->deadline_usec != UINT64_MAX)
+		field_set_signed(parameters, "timeout_ms", ms_until(limit->deadline_usec));
+	const enum exits x = waiting_ask("wait", parameters, limit, &answer);
 
-	if (x)
-		return x;
 	*done = field_flag(answer, "done");
-	json_decref(answer);
-	return EXIT_DONE;
+	(void)snprintf(limit->checking, sizeof(limit->checking), "%s",
+		       field_text(answer, "checking"));
+	return x;
 }
 
-static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
+static enum exits wait_until(struct waiting *w)
 {
 	bool has_bar = w->bar.visible && w->bar.label;
 
@@ -141,7 +181,7 @@ static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
 		}
 		if (x || done)
 			return x;
-		if (clock_usec() >= deadline_usec)
+		if (clock_usec() >= w->limit->deadline_usec)
 			return EXIT_TIME;
 		if (has_bar && !show_progress(w)) {
 			has_bar = false;
@@ -150,17 +190,26 @@ static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
 	}
 }
 
-enum exits waiting_for(enum waiting_goal goal, const char *path, unsigned copies,
-		       uint64_t deadline_usec)
+enum exits waiting_within(enum waiting_goal goal, const char *path, unsigned copies,
+			  struct waiting_limit *limit)
 {
 	struct waiting w = {.goal = goal,
 			    .path = path,
 			    .copies = copies,
+			    .limit = limit,
 			    .bar = progress_start(goals[goal].label),
 			    .ctl = {.fd = -1, .passed = -1}};
-	const enum exits x = wait_until(&w, deadline_usec);
+	const enum exits x = wait_until(&w);
 
 	progress_end(&w.bar);
 	ctl_close(&w.ctl);
 	return x;
+}
+
+enum exits waiting_for(enum waiting_goal goal, const char *path, unsigned copies,
+		       uint64_t deadline_usec)
+{
+	struct waiting_limit limit = {.deadline_usec = deadline_usec};
+
+	return waiting_within(goal, path, copies, &limit);
 }

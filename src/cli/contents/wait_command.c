@@ -10,8 +10,26 @@
 #include "os/clock.h"
 #include <stdlib.h>
 
+static enum exits report_timeout(const struct waiting_limit *limit, const char *unmet,
+				 const char *path)
+{
+	if (limit->is_unanswered)
+		return client_fail(
+			EXIT_TIME,
+			"timed out: the daemon has not answered yet. Run: peerfs status");
+	if (limit->checking[0])
+		return client_fail(
+			EXIT_TIME,
+			"timed out: the keeper %s has confirmed the contents, but has not "
+			"finished checking its disk. Wait longer, or run on %s: peerfs "
+			"status",
+			limit->checking, limit->checking);
+	return client_fail(EXIT_TIME, "timed out: %s. Run: peerfs %s%s", unmet,
+			   path ? "why " : "status", path ? output_quote(path) : "");
+}
+
 static enum exits wait_for_goals(const struct wait_command *a, const char *path, unsigned copies,
-				 uint64_t deadline_usec)
+				 struct waiting_limit *limit)
 {
 	const bool is_plain = !a->pushed && !a->pulled && !a->copies && !a->helper;
 	const struct {
@@ -29,27 +47,29 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 	for (size_t k = 0; k < ARRAY_LEN(goals); k++) {
 		if (!goals[k].wanted)
 			continue;
-		const enum exits x = waiting_for(goals[k].goal, path, copies, deadline_usec);
+		const enum exits x = waiting_within(goals[k].goal, path, copies, limit);
 
+		if (goals[k].goal == WAITING_HELPER) /* The daemon itself waits for the helper. */
+			limit->is_unanswered = false;
 		if (x == EXIT_TIME)
-			return client_fail(x, "timed out: %s. Run: peerfs %s%s", goals[k].unmet,
-					   path ? "why " : "status",
-					   path ? output_quote(path) : "");
+			return report_timeout(limit, goals[k].unmet, path);
 		if (x)
 			return x;
 	}
 	if (is_plain)
-		uploading_finish(path, NULL, deadline_usec);
+		uploading_finish(path, NULL, limit->deadline_usec);
 	return EXIT_DONE;
 }
 
 /* A wait for all folders leaves out those that are not open. */
-static enum exits check_all_open(void)
+static enum exits check_all_open(struct waiting_limit *limit)
 {
 	json_auto_t *status = NULL;
 	const enum exits x =
-		client_once(false, "status", json_pack("{s:b}", "quick", true), &status);
+		waiting_ask("status", json_pack("{s:b}", "quick", true), limit, &status);
 
+	if (x == EXIT_TIME)
+		return report_timeout(limit, "", NULL);
 	if (x || !json_array_size(json_object_get(status, "unopened")))
 		return x;
 	return client_fail(EXIT_FALSE,
@@ -71,9 +91,12 @@ enum exits wait_command_run(const struct wait_command *a)
 
 	if (a->path && !path)
 		return x;
-	x = wait_for_goals(a, path, copies, a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX);
+	struct waiting_limit limit = {.deadline_usec =
+					      a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX};
+
+	x = wait_for_goals(a, path, copies, &limit);
 	if (!x && !path)
-		x = check_all_open();
+		x = check_all_open(&limit);
 	free(path);
 	const bool has_answer = x == EXIT_DONE || x == EXIT_TIME || x == EXIT_FALSE;
 

@@ -13,7 +13,6 @@
 #include "cli/term/progress.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/parts/copies/loss_policy.h"
 
 #define SILENT_WORK_USEC 4000000 /* in addition, for the work of this device */
 #define SILENT_WAIT_USEC 1000000 /* a longer wait for other devices is announced */
@@ -196,14 +195,6 @@ static void warn_of_undelivered(const json_t *result, const char *action)
 			    field_text(result, "name"));
 }
 
-static bool must_ask(void)
-{
-	if (!confirm_is_typed())
-		return false;
-	return loss_policy(LOSS_GC, LOSS_LAST_READABLE) == LOSS_ASK ||
-	       loss_policy(LOSS_GC, LOSS_HELD) == LOSS_ASK;
-}
-
 /* Set *ret_force if there are such versions, and the user gives them up. */
 static enum exits ask_before_erasing(const char *name, int64_t older_than_ms, bool *ret_force)
 {
@@ -266,7 +257,7 @@ static enum exits run_folder(json_t *result, json_t *list, int64_t older_than_ms
 	bool has_agreed = false;
 	enum exits x = EXIT_DONE;
 
-	if (has_age && !dry_run && !force && must_ask())
+	if (has_age && !dry_run && !force && confirm_is_typed())
 		x = ask_before_erasing(field_text(result, "name"), older_than_ms, &has_agreed);
 	if (!x)
 		x = collect(result, older_than_ms, dry_run, force || has_agreed);

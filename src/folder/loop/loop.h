@@ -143,6 +143,8 @@ struct loop_session {
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
+/* Call link_ping() from another thread. */
+void loop_ping(struct loop *l, uint64_t session);
 
 struct loop_traffic {
 	uint64_t sent, received; /* bytes on the wire */

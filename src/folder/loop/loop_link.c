@@ -456,6 +456,25 @@ bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 	return true;
 }
 
+struct ping_job {
+	struct link *link;
+	uint64_t session;
+};
+
+static enum err send_ping(void *arg)
+{
+	const struct ping_job *job = arg;
+
+	link_ping(job->link, job->session);
+	return ERR_OK;
+}
+
+void loop_ping(struct loop *l, uint64_t session)
+{
+	/* The call fails only when the loop has ended, and the session with it. */
+	(void)!loop_call(l, send_ping, &(struct ping_job){l->link, session});
+}
+
 struct link_ops loop_link_ops(struct loop *l)
 {
 	return (struct link_ops){.arg = l,

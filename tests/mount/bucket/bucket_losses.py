@@ -71,6 +71,6 @@ def a_lost_bucket_leaves_the_other_keeper(make):
 def wait_does_not_count_a_keeper_whose_bucket_fails(make):
     server, _, laptop, _ = household(make)
     server.script = [s3_mock.error(403, "InvalidAccessKeyId")] * 1000
-    laptop.run("wait", "docs", "--copies", "1", "--timeout", "1", code=7)
+    laptop.run("wait", "docs", "--copies", "1", "--timeout", "3", code=7)
     server.script = []
     laptop.run("wait", "docs", "--copies", "1")

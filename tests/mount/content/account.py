@@ -32,7 +32,7 @@ def problems(device):
 def wait_checks_a_connected_keeper(make, path):
     laptop, nas = laptop_and_keeper(make)
     os.unlink(max(glob.glob(nas.status()["store"] + "/packs/*"), key=os.path.getsize))
-    laptop.run("wait", laptop.path(path), "--copies", "1", "--timeout", "1", code=7)
+    laptop.run("wait", laptop.path(path), "--copies", "1", "--timeout", "3", code=7)
     assert "keeper_stopped" in problems(laptop)
 
 

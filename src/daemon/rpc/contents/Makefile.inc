@@ -10,6 +10,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/browse.c \
 	src/daemon/rpc/contents/space.c src/daemon/rpc/contents/space.h \
 	src/daemon/rpc/contents/deposit.c src/daemon/rpc/contents/deposit.h \
+	src/daemon/rpc/contents/lost_files.c src/daemon/rpc/contents/lost_files.h \
+	src/daemon/rpc/contents/silence.c src/daemon/rpc/contents/silence.h \
 	src/daemon/rpc/contents/uploads.c \
 	src/daemon/rpc/contents/pin_evict.c \
 	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \

@@ -8,16 +8,21 @@
  * A promise can be a day older than the loss of the keeper's disk.  Once the promises suffice,
  * "copies" therefore has the reachable keepers check their stores, and counts again.  The cost of
  * that check does not depend on the files.  It finds a dead disk and missing packs, but not every
- * bad sector: only the commands that delete data have each block read.
+ * bad sector: only the commands that delete data have each block read.  The check ends with
+ * the client's timeout.  A keeper that has sent nothing by then counts as an absent one does.
  */
 #include "base/cleanup.h"
 #include "base/format.h"
 #include "daemon/rpc/contents/deposit.h"
+#include "daemon/rpc/contents/lost_files.h"
+#include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/spot.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
+#include "daemon/rpc/tell.h"
 #include "folder/tour.h"
+#include "os/clock.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
@@ -26,14 +31,26 @@
 
 #define REQUEST_MS 500
 #define REST_MS 5 /* between two tests */
+#define SILENCE_MS UINT64_C(5000) /* without a byte from a keeper, before it counts as absent */
+#define CHECK_MIN_MS UINT64_C(1000) /* a keeper gets this long even if the time is up */
+#define CHECK_MAX_MS (NODE_STORES_ANSWER_USEC / 1000)
 #define HOLE_EDGES_BYTES (64U << 10) /* only a rewrite of the pack can free these */
 
-struct wait {
+struct wait { /* one request */
 	struct asked *asked;
 	const struct goal *goal;
-	struct spot_of *spot;
 	uint32_t copies;
+	uint64_t deadline_usec; /* of the client, or UINT64_MAX */
+	struct silence silence;
+	uint64_t awaited; /* blocks */
+	char checking[MEMBER_NAME_MAX + 1]; /* a keeper whose check has not finished, or "" */
+	struct folders_say lost; /* about the files that only a removed device had, or "" */
+
+	/* About the current folder: */
+	struct spot_of *spot;
 	enum grade_demand demand;
+	const struct grade_silent *silent; /* NULL before the check */
+	bool keepers_had_time; /* to answer a PING */
 	enum exits result; /* of the last test */
 };
 
@@ -42,6 +59,7 @@ struct goal {
 	enum exits (*test)(struct wait *w, struct folders_say *say);
 	enum exits (*confirm)(struct wait *w,
 			      struct folders_say *say); /* after the test; or NULL */
+	void (*stalled)(struct wait *w); /* after a request without success; or NULL */
 	bool needs_members;
 	bool sends; /* it is about the changes of this device */
 };
@@ -98,7 +116,7 @@ static enum exits refuse_undecided(const struct wait *w, struct folders_say *say
 		loss_has_undecided(host_node(p->f->host), &w->asked->d->device.pub);
 
 	host_unlock(p->f->host);
-	if (!has_undecided || loss_policy(LOSS_WAIT_COPIES, LOSS_QUARANTINED) != LOSS_REFUSE)
+	if (!has_undecided)
 		return EXIT_DONE;
 	return folders_failed(say, EXIT_FALSE,
 			      "cannot wait: this device may have the only copy of its "
@@ -117,10 +135,11 @@ struct shortage { /* the first file with too few copies */
 
 static void examine(struct shortage *s, struct inode_id file)
 {
-	struct host *h = s->wait->spot->f->host;
+	const struct wait *w = s->wait;
+	struct host *h = w->spot->f->host;
 
 	host_lock(h);
-	s->is_found = grade_count_meeting(host_node(h), file, s->wait->demand) < s->wait->copies;
+	s->is_found = grade_count_meeting(host_node(h), file, w->demand, w->silent) < w->copies;
 	if (s->is_found)
 		s->assigned = grade_count(host_node(h), file, COPY_ASSIGNED, NULL);
 	host_unlock(h);
@@ -173,7 +192,7 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 	/* Read both under one lock: a keeper that fails its check drops out of both counts. */
 	host_lock(p->f->host);
 	node_keeping(host_node(p->f->host), &k);
-	const uint32_t failing = grade_count_failing(host_node(p->f->host), w->demand);
+	const uint32_t failing = grade_count_failing(host_node(p->f->host), w->demand, w->silent);
 
 	host_unlock(p->f->host);
 	if (k.complete >= w->copies + failing) /* Enough sound keepers have every file. */
@@ -197,19 +216,50 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 	return refuse_undecided(w, say);
 }
 
+static bool has_passed(void *wait)
+{
+	struct wait *w = wait;
+
+	silence_update(&w->silence, w->asked->d->loop, w->keepers_had_time);
+	return is_over(w);
+}
+
 static bool is_check_over(void *wait)
 {
 	struct wait *w = wait;
 	struct host *h = w->spot->f->host;
 
 	host_lock(h);
-	const bool have_all_answered = node_contact_is_checked(host_node(h));
+	const bool have_all_answered = !grade_find_checking(host_node(h), w->silent);
 
 	host_unlock(h);
-	return is_over(w) || have_all_answered;
+	return has_passed(w) || have_all_answered;
 }
 
-/* The request lasts as long as the check, so a short timeout does not fail on a sleeping disk. */
+static uint64_t check_limit_ms(const struct wait *w)
+{
+	const uint64_t left_ms = (w->deadline_usec - MIN(w->deadline_usec, clock_usec())) / 1000;
+
+	return MIN(MAX(left_ms + 1, CHECK_MIN_MS), CHECK_MAX_MS);
+}
+
+/* Name a keeper whose check has not finished, if nothing else is missing. */
+static void note_unfinished_check(struct wait *w)
+{
+	const struct spot_of *p = w->spot;
+
+	w->demand = GRADE_USABLE;
+	if (test_copies(w, &w->asked->say))
+		return;
+	host_lock(p->f->host);
+	const struct device_id *keeper = grade_find_checking(host_node(p->f->host), w->silent);
+
+	for (const struct node_member *m = p->members; keeper && m < p->members + p->count; m++)
+		if (device_equal(&m->device, keeper))
+			memcpy(w->checking, m->name, sizeof(w->checking));
+	host_unlock(p->f->host);
+}
+
 static enum exits confirm_copies(struct wait *w, struct folders_say *say)
 {
 	struct folder *f = w->spot->f;
@@ -224,10 +274,20 @@ static enum exits confirm_copies(struct wait *w, struct folders_say *say)
 	if (e)
 		return folders_failed(say, exits_of(e), "cannot check the keepers of \"%s\": %s",
 				      f->name, err_text(e));
+	const uint64_t limit_ms = check_limit_ms(w), silence_ms = MIN(limit_ms, SILENCE_MS);
+
+	silence_begin(&w->silence, w->asked->d->loop, f);
 	w->demand = GRADE_PASSED;
-	(void)wait_until(w, is_check_over, NODE_STORES_ANSWER_USEC / 1000);
-	if (w->result == EXIT_TIME) /* A program may have written during the check. */
-		(void)wait_until(w, is_over, REQUEST_MS);
+	w->silent = &w->silence.keepers;
+	w->keepers_had_time = false;
+	if (!wait_until(w, is_check_over, silence_ms)) {
+		w->keepers_had_time = true;
+		(void)wait_until(w, is_check_over, limit_ms - silence_ms);
+	}
+	if (w->result == EXIT_TIME && clock_usec() < w->deadline_usec)
+		(void)wait_until(w, has_passed, REQUEST_MS); /* A program may have written. */
+	if (w->result == EXIT_TIME)
+		note_unfinished_check(w);
 	return w->result;
 }
 
@@ -326,6 +386,17 @@ static enum exits test_pushed(struct wait *w, struct folders_say *say)
 	return !x && is_pushed(p) ? EXIT_DONE : EXIT_TIME;
 }
 
+static bool has_all_changes(const struct spot_of *p)
+{
+	if (p->counts.waiting_bundles) /* Changes have arrived, but are not applied yet. */
+		return false;
+	if (!p->settled) /* The tree is being rebuilt. */
+		return false;
+	if (!p->connected) /* Nobody can say what is new. */
+		return false;
+	return p->heard == p->connected;
+}
+
 static enum exits test_pulled(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
@@ -337,15 +408,29 @@ static enum exits test_pulled(struct wait *w, struct folders_say *say)
 				      "has too little free space. Free some, lower "
 				      "keep_free, or run: peerfs store move %s DIR",
 				      p->f->store, p->f->name);
-	if (lacks_contents)
-		return EXIT_TIME;
-	if (p->counts.waiting_bundles) /* Changes have arrived, but are not applied yet. */
-		return EXIT_TIME;
-	if (!p->settled) /* The tree is being rebuilt. */
-		return EXIT_TIME;
-	if (!p->connected) /* Nobody can say what is new. */
-		return EXIT_TIME;
-	return p->heard == p->connected ? EXIT_DONE : EXIT_TIME;
+	return !lacks_contents && has_all_changes(p) ? EXIT_DONE : EXIT_TIME;
+}
+
+static bool has_removed_device(const struct spot_of *p)
+{
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->role == ROLE_NONE)
+			return true;
+	return false;
+}
+
+/* Give up on lost files, but only after all others have arrived: a backup may follow. */
+static void give_up_lost_files(struct wait *w)
+{
+	const struct spot_of *p = w->spot;
+
+	if (p->loading || p->keeping.fetching || !has_all_changes(p))
+		return;
+	if (!p->keeping.lacking || !has_removed_device(p)) /* This saves the walk. */
+		return;
+	if (!lost_files_find(w->asked->d, p->f, &w->lost))
+		return;
+	w->result = EXIT_DONE; /* The other folders are still awaited. */
 }
 
 /* ---- the method ---- */
@@ -354,7 +439,7 @@ static enum exits test_pulled(struct wait *w, struct folders_say *say)
 static const struct goal *find_goal(const char *name)
 {
 	static const struct goal goals[] = {
-		{"pulled", test_pulled, .needs_members = true},
+		{"pulled", test_pulled, .stalled = give_up_lost_files, .needs_members = true},
 		{"pushed", test_pushed, .needs_members = true, .sends = true},
 		{"copies", test_copies, confirm_copies, .needs_members = true, .sends = true},
 		{"helper", test_helper, confirm_helper, .needs_members = true, .sends = true},
@@ -374,30 +459,31 @@ static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
 
 	if (w->goal->sends && !w->spot->idle)
 		(void)host_settle(f->host, 0);
-	if (!wait_until(w, is_over, REQUEST_MS)) /* A folder that has stopped makes no progress. */
-		return health_require(f, say) ? EXIT_FALSE : EXIT_TIME;
-	if (w->result || !w->goal->confirm)
-		return w->result;
-	return w->goal->confirm(w, say);
+	if (wait_until(w, is_over, REQUEST_MS))
+		return w->result || !w->goal->confirm ? w->result : w->goal->confirm(w, say);
+	if (health_require(f, say)) /* A folder that has stopped makes no progress. */
+		return EXIT_FALSE;
+	w->result = EXIT_TIME;
+	if (w->goal->stalled)
+		w->goal->stalled(w);
+	return w->result;
 }
 
-static enum exits wait_for_folder(struct asked *a, struct folder *f, const struct goal *goal,
-				  uint64_t *awaited)
+static enum exits wait_for_folder(struct wait *w, struct folder *f)
 {
+	struct asked *a = w->asked;
 	auto_free struct spot_of *p = NULL;
 	enum exits x = spot_in(a->d, f, a->rest, &p, &a->say);
 
 	if (!p)
 		return x;
-	struct wait w = {.asked = a,
-			 .goal = goal,
-			 .spot = p,
-			 .copies = (uint8_t)method_integer(a, "copies"),
-			 .demand = GRADE_NOT_FAILING};
-
-	x = wait_for_goal(&w, &a->say);
-	*awaited = p->keeping.wants;
-	if (x == EXIT_TIME && goal->needs_members &&
+	w->spot = p;
+	w->demand = GRADE_USABLE;
+	w->silent = NULL;
+	x = wait_for_goal(w, &a->say);
+	w->spot = NULL;
+	w->awaited = p->keeping.wants;
+	if (x == EXIT_TIME && w->goal->needs_members &&
 	    loop_own_removal(a->d->loop, f) == REMOVAL_REVOKED)
 		return folders_failed(
 			&a->say, EXIT_FALSE,
@@ -406,22 +492,44 @@ static enum exits wait_for_folder(struct asked *a, struct folder *f, const struc
 	return x;
 }
 
+static uint64_t deadline_of(const struct asked *a)
+{
+	if (!json_is_integer(json_object_get(a->parameters, "timeout_ms")))
+		return UINT64_MAX;
+	const json_int_t ms = MAX(method_integer(a, "timeout_ms"), 0);
+
+	return clock_usec() + (uint64_t)MIN(ms, INT32_MAX) * 1000;
+}
+
 static enum exits on_wait(struct asked *a)
 {
 	const char *what = method_text(a, "what");
 	enum exits x = EXIT_DONE;
-	uint64_t awaited = 0;
 	struct folder *f;
 
 	if (!what)
 		return method_lacks(a, "what");
+	auto_free struct wait *w = calloc(1, sizeof(*w));
+
+	if (!w)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	w->asked = a;
+	w->goal = find_goal(what);
+	w->copies = (uint8_t)method_integer(a, "copies");
+	w->deadline_usec = deadline_of(a);
 	if (a->folder)
-		x = wait_for_folder(a, a->folder, find_goal(what), &awaited);
+		x = wait_for_folder(w, a->folder);
 	for (uint32_t k = 0; !x && !a->folder && (f = loop_at(a->d->loop, k)); k++) {
-		x = wait_for_folder(a, f, find_goal(what), &awaited);
+		x = wait_for_folder(w, f);
 		loop_put(a->d->loop, f);
 	}
-	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)awaited);
+	if (!x && w->lost.text[0])
+		return folders_failed(&a->say, EXIT_FALSE,
+				      "%sEverything else has arrived. Run: peerfs status",
+				      w->lost.text);
+	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)w->awaited);
+	if (w->checking[0])
+		tell_put(a->result, "checking", w->checking);
 	return x == EXIT_TIME ? EXIT_DONE : x;
 }
 

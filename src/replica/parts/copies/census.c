@@ -122,7 +122,7 @@ static uint64_t promises_mark(struct node *n)
 	}
 	for (uint32_t i = 0; i < spread_count(n->spread); i++)
 		unsent = MIN(unsent, log_lacks(n->log, spread_at(n->spread, i)->theirs));
-	return mix(mix(mark, unsent), grade_count_failing(n, GRADE_NOT_FAILING));
+	return mix(mix(mark, unsent), grade_count_failing(n, GRADE_NOT_FAILING, NULL));
 }
 
 static void compare_marks(struct census *c, struct node *n, uint64_t now)

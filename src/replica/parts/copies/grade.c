@@ -57,13 +57,31 @@ void grade_holders(struct node *n, struct inode_id file, char *buf, size_t size)
 	}
 }
 
-static bool meets(struct node *n, const struct device_id *keeper, enum grade_demand demand)
+const struct device_id *grade_next_keeper(struct node *n, uint32_t *position)
+{
+	return keepers_next(n->keepers, position);
+}
+
+bool grade_is_silent(const struct grade_silent *silent, const struct device_id *keeper)
+{
+	for (uint32_t i = 0; silent && i < silent->count; i++)
+		if (device_equal(&silent->keepers[i], keeper))
+			return true;
+	return false;
+}
+
+static bool meets(struct node *n, const struct device_id *keeper, enum grade_demand demand,
+		  const struct grade_silent *silent)
 {
 	const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
 
-	if (contact->check == CHECK_OVERDUE)
-		return false;
+	if (grade_is_silent(silent, keeper)) /* It will be absent once its session has ended. */
+		return true;
 	if (contact->is_online && contact->store == STORE_BUCKET_FAILS)
+		return false;
+	if (demand == GRADE_USABLE)
+		return true;
+	if (contact->check == CHECK_OVERDUE)
 		return false;
 	if (demand == GRADE_NOT_FAILING)
 		return true;
@@ -75,24 +93,42 @@ static bool meets(struct node *n, const struct device_id *keeper, enum grade_dem
 	return !node_contact_is_doubtful(n, keeper);
 }
 
-uint32_t grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand)
+uint32_t grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand,
+			     const struct grade_silent *silent)
 {
 	const struct device_id *keeper;
 	uint32_t count = 0;
 
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
-		count += meets(n, keeper, demand) && grade_of(n, file, keeper) >= COPY_PROMISED;
+		count += meets(n, keeper, demand, silent) &&
+			 grade_of(n, file, keeper) >= COPY_PROMISED;
 	return count;
 }
 
-uint32_t grade_count_failing(struct node *n, enum grade_demand demand)
+uint32_t grade_count_failing(struct node *n, enum grade_demand demand,
+			     const struct grade_silent *silent)
 {
 	const struct device_id *keeper;
 	uint32_t count = 0;
 
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
-		count += !meets(n, keeper, demand);
+		count += !meets(n, keeper, demand, silent);
 	return count;
+}
+
+const struct device_id *grade_find_checking(struct node *n, const struct grade_silent *silent)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
+		const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
+
+		if (grade_is_silent(silent, keeper))
+			continue;
+		if (contact->check == CHECK_ASKED || contact->check == CHECK_OVERDUE)
+			return keeper;
+	}
+	return NULL;
 }
 
 bool grade_is_reachable(struct node *n, const struct device_id *device)

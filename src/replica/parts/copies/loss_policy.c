@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* loss_policy.c - what each command does about each kind of loss */
+/* loss_policy.c - what the commands that end a membership or role do about each kind of loss */
 #include "replica/parts/copies/loss_policy.h"
 #include <assert.h>
 
@@ -30,8 +30,6 @@ static const enum loss_action table[LOSS_COMMANDS][LOSS_KINDS] = {
 	[LOSS_RETIRE_UNCHECKED] = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    WARN, GO,    GO},
 	[LOSS_REVOKE]           = {GO,   GO,   GO,   ASK,   GO,   GO,    GO,    WARN, GO,    GO},
 	[LOSS_ROLE]             = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    GO,   GO,    GO},
-	[LOSS_GC]               = {GO,   GO,   GO,   GO,    STOP, ASK,   ASK,   STOP, GO,    GO},
-	[LOSS_WAIT_COPIES]      = {GO,   WAIT, WAIT, WAIT,  GO,   GO,    GO,    STOP, GO,    GO},
 };
 /* clang-format on */
 

@@ -27,8 +27,6 @@ enum loss_command {
 	LOSS_RETIRE_UNCHECKED, /* of an absent device, or with --force */
 	LOSS_REVOKE,
 	LOSS_ROLE, /* a keeper becomes a reader */
-	LOSS_GC, /* with --older-than */
-	LOSS_WAIT_COPIES,
 	LOSS_COMMANDS
 };
 

@@ -15,9 +15,10 @@ enum sync_state sync_state_of(struct node *n, struct verdict_file file, const st
 	if (v->kind != VERDICT_SAFE)
 		return SYNC_UNSENT;
 	assert(v->promised > 0);
-	if (!grade_count_failing(n, GRADE_NOT_FAILING)) /* This saves grading the copies again. */
+	if (!grade_count_failing(n, GRADE_NOT_FAILING,
+				 NULL)) /* This saves grading the copies again. */
 		return SYNC_SAFE;
-	return grade_count_meeting(n, file.file, GRADE_NOT_FAILING) ? SYNC_SAFE : SYNC_UNSENT;
+	return grade_count_meeting(n, file.file, GRADE_NOT_FAILING, NULL) ? SYNC_SAFE : SYNC_UNSENT;
 }
 
 enum sync_state sync_state_bound(struct node *n)
@@ -26,7 +27,7 @@ enum sync_state sync_state_bound(struct node *n)
 
 	node_keeping(n, &k);
 	/* No keeper is complete while a file or a SQLite journal has unpublished writes. */
-	if (k.complete <= grade_count_failing(n, GRADE_NOT_FAILING))
+	if (k.complete <= grade_count_failing(n, GRADE_NOT_FAILING, NULL))
 		return SYNC_UNSENT;
 	return node_downloads_has_everything(n) ? SYNC_SAFE : SYNC_ABSENT;
 }

@@ -146,20 +146,28 @@ static void a_lost_store_is_a_loss(void **state)
 
 static void only_a_connected_keeper_must_pass(void **state)
 {
+	const struct grade_silent silent = {1, {*id_of(nas)}};
+
 	(void)state;
 	upload();
 	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
-	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_NOT_FAILING), 1);
-	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 0);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_NOT_FAILING, NULL), 1);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED, NULL), 0);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED, &silent), 1);
+	assert_true(device_equal(grade_find_checking(desk->node, NULL), id_of(nas)));
+	assert_null(grade_find_checking(desk->node, &silent));
 	seconds(25);
-	assert_int_equal(grade_count_failing(desk->node, GRADE_NOT_FAILING), 1);
+	assert_int_equal(grade_count_failing(desk->node, GRADE_NOT_FAILING, NULL), 1);
+	assert_int_equal(grade_count_failing(desk->node, GRADE_USABLE, NULL), 0);
+	assert_int_equal(grade_count_failing(desk->node, GRADE_PASSED, &silent), 0);
+	assert_true(device_equal(grade_find_checking(desk->node, NULL), id_of(nas)));
 	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 	seconds(1);
 	assert_int_equal(grade(), COPY_CHECKED);
-	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 1);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED, NULL), 1);
 	pair_unlink(&p);
 	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
-	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED), 1);
+	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED, NULL), 1);
 }
 
 /* ---- the census ---- */

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+/*
+ * silence.c - find the keepers that still have a session, but send nothing at all
+ *
+ * A session outlasts the loss of the network by LINK_DEAD_MS.  A daemon answers a PING without its
+ * disk, so the answer tells a keeper with a slow disk from one that is gone.  If a member forwards
+ * for the keeper, only the silence of that member can be seen.
+ */
+#include "daemon/rpc/contents/silence.h"
+#include "replica/parts/keeping/node_stores.h"
+
+static void add(struct grade_silent *set, const struct device_id *keeper)
+{
+	if (set->count < MEMBERS_MAX && !grade_is_silent(set, keeper))
+		set->keepers[set->count++] = *keeper;
+}
+
+static void find_sessions(struct silence *s, struct node *n)
+{
+	const struct device_id *keeper;
+
+	s->probe_count = 0;
+	for (uint32_t at = 0; (keeper = grade_next_keeper(n, &at));) {
+		const struct peer *route = node_stores_route(n, keeper);
+
+		assert(s->probe_count < MEMBERS_MAX);
+		if (route)
+			s->probes[s->probe_count++] =
+				(struct silence_probe){*keeper, route->session, 0};
+	}
+}
+
+void silence_begin(struct silence *s, struct loop *loop, struct folder *f)
+{
+	for (uint32_t i = 0; i < s->keepers.count; i++)
+		add(&s->earlier, &s->keepers.keepers[i]);
+	s->keepers.count = 0;
+	host_lock(f->host);
+	find_sessions(s, host_node(f->host));
+	host_unlock(f->host);
+	for (struct silence_probe *p = s->probes; p < s->probes + s->probe_count; p++) {
+		struct loop_session session;
+
+		if (!loop_session(loop, p->session, &session))
+			continue;
+		p->received = session.received;
+		loop_ping(loop, p->session);
+	}
+}
+
+void silence_update(struct silence *s, struct loop *loop, bool had_time)
+{
+	s->keepers.count = 0;
+	for (const struct silence_probe *p = s->probes; p < s->probes + s->probe_count; p++) {
+		struct loop_session session;
+
+		if (!had_time && !grade_is_silent(&s->earlier, &p->keeper))
+			continue;
+		/* Without its session, the keeper is absent or has connected again. */
+		if (loop_session(loop, p->session, &session) && session.received == p->received)
+			add(&s->keepers, &p->keeper);
+	}
+}
