@@ -29,7 +29,9 @@ const JOBS = {
 
 function verdict(folder) {
   const worst = folder.problems[0]?.severity ?? "note";
-  const tone = worst === "note" && folder.safety?.safe ? "good" : worst;
+  let tone = worst;
+  if (worst === "note" && folder.problems.some((p) => p.recent)) tone = "warning";
+  else if (worst === "note" && folder.safety?.safe) tone = "good";
   return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
 }
 

@@ -6,6 +6,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/digest.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
@@ -24,11 +25,13 @@ static bool print_verdict(const json_t *folder)
 {
 	const json_t *worst = json_array_get(json_object_get(folder, "problems"), 0);
 	const bool is_fine = !worst || field_is(worst, "severity", "note");
+	const enum colour at_best = show_alerts_has_recent(json_object_get(folder, "problems"))
+					    ? COLOUR_YELLOW
+					    : COLOUR_GREEN;
 
 	(void)fputs(terminal_colour(stdout, COLOUR_BOLD), stdout);
 	output_escaped(stdout, bytes_text(field_text(folder, "name")));
-	(void)printf(": %s",
-		     terminal_colour(stdout, is_fine ? COLOUR_GREEN : problem_colour(worst)));
+	(void)printf(": %s", terminal_colour(stdout, is_fine ? at_best : problem_colour(worst)));
 	output_escaped(stdout, bytes_text(field_text(folder, "verdict_text")));
 	(void)fputs(terminal_colour(stdout, COLOUR_NONE), stdout);
 	return is_fine;

@@ -12,6 +12,13 @@ from shims import SHIM
 HOUR, DAY = 3600, 86400
 
 
+def advance(device, seconds):
+    """Advance the clock of one device from pair_with_clock()."""
+    with open(device.environ["TIMESHIFT"], "r+b", buffering=0) as f:
+        [shift] = struct.unpack("q", f.read())
+        os.pwrite(f.fileno(), struct.pack("q", shift + seconds), 0)
+
+
 def pair_with_clock(make, **settings):
     """Also return a function that advances the clocks of both daemons."""
     devices = pair(make, **settings)
@@ -29,9 +36,7 @@ def pair_with_clock(make, **settings):
         for device in devices:
             device.run("pause")
         for device in devices:
-            with open(device.environ["TIMESHIFT"], "r+b", buffering=0) as f:
-                [shift] = struct.unpack("q", f.read())
-                os.pwrite(f.fileno(), struct.pack("q", shift + seconds), 0)
+            advance(device, seconds)
         for device in devices:
             device.run("resume")
         meet(*devices)

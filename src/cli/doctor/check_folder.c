@@ -4,12 +4,13 @@
  *
  * Each problem of diagnose_folder() belongs to one check.  A problem becomes a note if the user has
  * chosen it, or if it ends by itself when another device is switched on.  A note without a fix is
- * left out.
+ * left out.  The note about another device's recent accident becomes a warning.
  */
 #include "cli/doctor/check_folder.h"
 #include "cli/adopt/adoption.h"
 #include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/show_alerts.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
@@ -88,6 +89,8 @@ void check_folder_diagnose(struct check *c, enum problem_topic topic)
 			continue;
 		if (is_harmless(c, kind))
 			problem_make_note(problem);
+		if (show_alerts_fails_doctor(problem))
+			problem_make_warning(problem);
 		if (!field_is(problem, "severity", "note") ||
 		    json_array_size(json_object_get(problem, "fixes")))
 			(void)json_array_append(c->problems, problem);

@@ -427,6 +427,8 @@ static void check_adoption(json_t *problems, const json_t *adoption, const char 
 		p = problem_add(problems, PROBLEM_STRAY_FILES,
 				"files that were saved while the folder was not mounted are in %s",
 				source);
+		problem_explain(p, "If they come from a backup, merging leaves out the files that "
+				   "the history still has.");
 		offer_adoption(p, "To merge them", adoption, folder);
 		return;
 	}
@@ -908,6 +910,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 		field_set_flag(copies, "safe", false);
 	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
 	json_auto_t *single = safety_describe_single(folder);
+	const bool has_accident = show_alerts_has_recent(take_problems);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
 
 	if (field_is(folder, "copies_verdict", "not_safe") &&
@@ -921,13 +924,15 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 		safety = "too few keepers";
 	} else if (!worst && single) {
 		safety = json_string_value(single);
-	} else if (!worst && field_flag(copies, "safe")) {
+	} else if (!worst && field_flag(copies, "safe") && !has_accident) {
 		link = " and ";
 		safety = "safe";
 	}
 	field_set_text(folder, "verdict", id);
 	field_set(folder, "verdict_text",
 		  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
+	if (has_accident)
+		show_alerts_extend_verdict(folder);
 	field_set(folder, "problems", take_problems);
 }
 

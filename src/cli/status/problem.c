@@ -108,6 +108,11 @@ void problem_make_note(json_t *problem)
 	field_set_text(problem, "severity", severities[SEVERITY_NOTE].name);
 }
 
+void problem_make_warning(json_t *problem)
+{
+	field_set_text(problem, "severity", severities[SEVERITY_WARNING].name);
+}
+
 void problem_explain(json_t *problem, const char *format, ...)
 {
 	va_list args;

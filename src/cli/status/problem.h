@@ -59,6 +59,9 @@ json_t *problem_add_advice(json_t *list, enum problem_kind kind, const struct ad
 /* Lower the severity of a problem to "note". */
 void problem_make_note(json_t *problem);
 
+/* Raise the severity of a note to "warning". */
+void problem_make_warning(json_t *problem);
+
 /* Give the cause or the consequence of a problem, in full sentences. */
 void problem_explain(json_t *problem, const char *format, ...) OUTPUT_PRINTF(2, 3);
 

@@ -47,6 +47,8 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 	const struct phrase time = show_alerts_time_word(event);
 	json_t *p = add_headline(problems, alert, event);
 
+	field_set_flag(p, "recent", field_flag(event, "recent"));
+	field_set_flag(p, "own", field_flag(event, "own"));
 	problem_explain(
 		p, "It began at %s. %s can undo it until the history expires.",
 		wording_time(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
@@ -78,6 +80,32 @@ void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *fo
 		add_event(problems, alert, alert, folder, word);
 	for (size_t k = 0; k < json_array_size(events); k++)
 		add_event(problems, alert, json_array_get(events, k), folder, word);
+}
+
+bool show_alerts_has_recent(const json_t *problems)
+{
+	for (size_t i = 0; i < json_array_size(problems); i++)
+		if (field_flag(json_array_get(problems, i), "recent"))
+			return true;
+	return false;
+}
+
+void show_alerts_extend_verdict(json_t *folder)
+{
+	field_set(folder, "verdict_text",
+		  json_sprintf("%s, %s many files were deleted or overwritten",
+			       field_text(folder, "verdict_text"),
+			       field_is(folder, "verdict_text", "up to date") ? "but" : "and"));
+}
+
+bool show_alerts_fails_doctor(const json_t *problem)
+{
+	if (!field_flag(problem, "recent"))
+		return false;
+	if (field_flag(problem, "own")) /* its user has been told, and may have meant it */
+		return false;
+	/* A small part of a large folder is often deleted on purpose. */
+	return problem_kind_of(problem) != PROBLEM_MANY_DELETED;
 }
 
 static void print_list(const char *label, const json_t *list, size_t limit)

@@ -50,6 +50,9 @@ static const struct toolfile table[] = {
 	{".docusaurus", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Docusaurus */
 	{".turbo", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Turborepo */
 	{".vite", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Vite */
+	{".angular", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Angular */
+	{".astro", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Astro */
+	{"elm-stuff", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Elm */
 	{".vscode-test", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* downloads of VS Code */
 	{"__pycache__", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* Python */
 	{"site-packages", TOOLFILE_CACHE_DIR, ANY_SIZE}, /* pip */
@@ -79,6 +82,7 @@ static const struct toolfile table[] = {
 
 	{"build", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* many tools */
 	{"_build", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Sphinx, Dune, Mix */
+	{".build", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Swift */
 	{"builddir", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Meson */
 	{"cmake-build-debug", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* CLion */
 	{"cmake-build-release", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* CLion */
@@ -86,6 +90,10 @@ static const struct toolfile table[] = {
 	{"dist", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python and JavaScript packages */
 	{"out", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* many tools */
 	{"obj", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* .NET */
+	{"zig-out", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Zig */
+	{"Pods", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* CocoaPods */
+	{"deps", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Mix */
+	{"bundle", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Meteor, Bundler */
 	{"vendor", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Go, Composer, Bundler */
 	{"venv", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Python's virtual environment */
 	{"coverage", TOOLFILE_OUTPUT_DIR, ANY_SIZE}, /* Jest, SimpleCov */
@@ -97,6 +105,10 @@ static const struct toolfile table[] = {
 
 	{"*.o", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* C and C++ */
 	{"*.lo", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Libtool */
+	{"*.la", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Libtool */
+	{"*.so", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* shared libraries */
+	{"*.dll", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* .NET */
+	{"*.elc", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Emacs */
 	{"*.pyc", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Python */
 	{"*.class", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Java */
 	{"*.rlib", TOOLFILE_OUTPUT_FILE, ANY_SIZE}, /* Rust */

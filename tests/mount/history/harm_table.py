@@ -3,19 +3,18 @@
 
 import os
 import shutil
-import struct
 import subprocess
 
 import pytest
 
 from daemons import restart
-from devices import FULL, eventually, read, write
+from devices import FULL, eventually, write
 from freedesktop import files, meet, put, trash
 from mass_changes import names
-from shifts import DAY, HOUR, pair_with_clock
+from shifts import DAY, HOUR, advance, pair_with_clock
 from watching import Follower
 
-GITIGNORE = "node_modules/\n/{output}\n*.o\nphotos/\n"
+GITIGNORE = "node_modules/\n/{output}\n*.o\nphotos/\nscans/\n"
 
 # Each activity is a script, and the directory that its alert names, or None if it raises none.
 ACTIVITIES = {
@@ -32,6 +31,8 @@ ACTIVITIES = {
         " os.unlink('.git/index.lock'); shutil.rmtree('src')\"", "src"),
     "encrypt": ("fill src .c", "src"),
     "encrypt what git ignores": ("fill photos .jpg", "photos"),
+    "delete what git ignores": ("rm -r scans", "scans"),
+    "git clean": ("git clean -qfdx scans", "scans"),
     "encrypt below a catch-all": ("echo '*' >src/.gitignore; fill src .c", "src"),
     "delete the project": ('rm -rf .git .gitignore *; rmdir "$PWD" 2>&- || :', ""),
     "ignore apply": ('echo src/ >"$TOP/.peerfsignore.local"; $PEERFS ignore apply --yes', None),
@@ -51,21 +52,12 @@ def send(author, other):
     eventually(lambda: os.getxattr(other.dir, "user.mark") == mark)
 
 
-def advance(seconds, *devices):
-    for device in devices:
-        [shift] = struct.unpack("q", read(device.environ["TIMESHIFT"]))
-        with open(device.environ["TIMESHIFT"], "r+b", buffering=0) as f:
-            f.write(struct.pack("q", shift + seconds))
-
-
 @pytest.mark.slow(10)
-@pytest.mark.parametrize("project, output, padding", [
-    pytest.param("work/site", "generated", 0, id="a project"),
-    pytest.param("", "build", 2000, id="one repository with a long gitignore",
-                 marks=pytest.mark.full),
-    pytest.param("", "generated", 0, id="one repository", marks=pytest.mark.full),
+@pytest.mark.parametrize("project, output", [
+    pytest.param("work/site", "dist", id="a project"),
+    pytest.param("", "build", id="one repository", marks=pytest.mark.full),
 ])
-def only_harm_raises_an_alert(make, project, output, padding):
+def only_harm_raises_an_alert(make, project, output):
     a, b, _ = pair_with_clock(make)
 
     def shell(script):
@@ -75,28 +67,33 @@ def only_harm_raises_an_alert(make, project, output, padding):
             "EMAIL": "n@example.org", "OUTPUT": output, "TOP": a.dir, "PEERFS": a.program})
 
     def contents():
-        return {path: data for name in ("src", "photos")
+        return {path: data for name in ("src", "photos", "scans")
                 for path, data in files(a, os.path.join(project, name)).items()
-                if path.endswith((".c", ".jpg"))}
+                if path.endswith((".c", ".jpg", ".png"))}
 
     os.makedirs(a.path(project), exist_ok=True)
-    write(a.path(project, ".gitignore"), (GITIGNORE.format(output=output) + "#" * padding).encode())
+    write(a.path(project, ".gitignore"), GITIGNORE.format(output=output).encode())
+    write(a.path(project, "Makefile"), b"all:")
     shell("git init -qb other; fill src .c; git add .; git commit -qm 1; git switch -qc main")
-    shell("fill src .c; git commit -qam 2; fill src .o; fill photos .jpg")
+    shell("fill src .c; git commit -qam 2; fill src .o; fill photos .jpg; fill scans .png")
     shell("fill node_modules/m .js; fill $OUTPUT .bin; fill $OUTPUT/sub .bin")
     send(a, b)
+    deciders = [a, b]
     for activity, (script, harmed) in ACTIVITIES.items():
-        advance(2 * HOUR, a, b)
+        for device in a, b:
+            advance(device, 2 * HOUR)
         before = harmed is not None and contents()
         shell(script)
         send(a, b)
         if harmed is None:
-            assert not events(b), activity
+            assert not events(a) and not events(b), activity
             continue
-        assert events(b) == [("large change", f"{project}/{harmed}".strip("/"))], activity
-        b.run("reject", "alpha")
-        send(b, a)
-        assert contents() == before and not events(b), activity
+        expected = [("large change", f"{project}/{harmed}".strip("/"))]
+        assert events(a) == events(b) == expected, activity
+        deciders.reverse()
+        deciders[0].run("reject", "alpha")
+        send(*deciders)
+        assert contents() == before and not events(a) and not events(b), activity
     if FULL:  # a stall of a second would separate .git from the rest of the project
         shell("git fsck --no-progress")
     b.stop()
@@ -106,10 +103,9 @@ def only_harm_raises_an_alert(make, project, output, padding):
 
 
 @pytest.mark.slow(2)
-def usual_output_needs_no_readable_gitignore(make):
+def usual_output_needs_no_gitignore(make):
     a, b, later = pair_with_clock(make)
     output = "htmlcov", ".hypothesis", ".nyc_output", "site.egg-info"
-    put(a, ".gitignore", data="\n".join([*output, "#" * 2000]).encode())
     for directory in *output, "src":
         put(a, *names(directory, 22))
     later(2 * HOUR)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Other devices warn about large changes, and keepers delay large purges."""
+"""All devices warn about large changes, and keepers delay large purges."""
 
 import os
 import shutil
@@ -8,9 +8,16 @@ import pytest
 
 from daemons import restart
 from devices import eventually, read, write
+from findings import examine
 from freedesktop import empty, files, meet, put, trash
 from mass_changes import names
-from shifts import DAY, HOUR, pair_with_clock
+from shifts import DAY, HOUR, advance, pair_with_clock
+
+WARNING = "many files were deleted or overwritten"
+
+
+def first_line(device):
+    return device.run("status").splitlines()[0]
 
 
 def problem(device, kind):
@@ -50,7 +57,7 @@ def a_large_change_is_undone_after_a_checkpoint(make, how):
     else:
         trash(a, *(victims if how == "trash files" else ["d"]))
     later(60)
-    assert alerts(b) == [("large change", 24)] and not alerts(a)
+    assert alerts(a) == alerts(b) == [("large change", 24)]
     expected |= put(a, "rest/0", data=b"later")
     if how in ("remove", "rewrite", "replace"):
         expected |= put(b, "d/0", data=b"later")
@@ -95,6 +102,55 @@ def what_counts_and_how_a_warning_ends(make):
 
 
 @pytest.mark.slow(3)
+def an_accident_is_prominent_for_three_days(make):
+    """The days count from its arrival.  Its author is told too, and can undo it."""
+    a, b, later = pair_with_clock(make)
+    for device in a, b:
+        device.run("keep", device.dir, "all")
+    expected = put(a, *names("taxes", 30), *names("letters", 10))
+
+    def severities():
+        return [examine(device)["large_change"]["severity"] for device in (a, b)]
+
+    later(2 * HOUR)
+    a.run("pause")
+    shutil.rmtree(a.path("taxes"))
+    assert "deleted, trashed or rewrote 30 files in taxes" in a.run("status")
+    for device in a, b:
+        advance(device, 4 * DAY)
+    a.run("resume")
+    meet(a, b)
+    assert WARNING not in first_line(a) and WARNING in first_line(b)
+    later(3 * DAY - HOUR)
+    assert severities() == ["note", "warning"]
+    later(2 * HOUR)
+    assert severities() == ["note", "note"]
+    eventually(lambda: first_line(b) == "docs: up to date and safe", what="the usual verdict")
+    follow(a, "large_change", "reject")
+    later(2 * HOUR)
+    assert files(b) == expected and not alerts(a) and not alerts(b)
+
+    trash(a, "taxes")
+    meet(a, b)
+    for device in a, b:
+        eventually(lambda: first_line(device) == "docs: up to date, but " + WARNING)
+    assert severities() == ["note", "warning"]
+    a.run("accept", "alpha")
+    eventually(lambda: first_line(b) == "docs: up to date and safe", what="the decision")
+    assert "large_change" not in examine(b)
+
+
+@pytest.mark.slow(4)
+def the_author_counts_as_the_others_do(make):
+    a, b, later = pair_with_clock(make)
+    put(a, *names("d", 2100), data=b"")
+    later(2 * HOUR)
+    trash(a, "d")
+    meet(a, b)
+    assert alerts(a) == alerts(b) == [("large change", 2100)]
+
+
+@pytest.mark.slow(3)
 def many_deletions_are_a_note(make):
     a, b, later = pair_with_clock(make)
     put(a, *names("d", 999), *names("rest", 2400), data=b"")
@@ -106,6 +162,7 @@ def many_deletions_are_a_note(make):
     os.unlink(a.path("rest/1"))
     eventually(lambda: problem(b, "many_deleted"))
     assert problem(b, "many_deleted")["severity"] == "note"
+    assert examine(b)["many_deleted"]["severity"] == "note" and WARNING in first_line(b)
     follow(b, "many_deleted", "reject")
     assert len(os.listdir(b.path("d"))) == 999 and read(b.path("rest/0")) == b"no deletion"
 

@@ -158,7 +158,7 @@ class Household:
             self.shell(self.laptop, IGNORE[1])
 
     def have_accident(self, witnesses, undoes):
-        """If undoes is set, run the command that the notification on the NAS gives."""
+        """If undoes is set, run the command of the notification on the desktop or the NAS."""
         folder, directory, script = ACCIDENTS[self.day % len(ACCIDENTS)]
 
         def contents(device):
@@ -171,10 +171,11 @@ class Household:
             session.wait("alert")
         if not undoes:
             return
-        self.sync([self.desktop, *(session.device for session in witnesses)])
+        self.sync([session.device for session in witnesses])
         drain(witnesses)
         self.desktop.run("wait", folder, "--pushed")
-        self.nas.run(*witnesses[0].shown()[-1].partition("run: peerfs ")[2].split())
+        decider = witnesses[self.day % 2]
+        decider.device.run(*decider.shown()[-1].partition("run: peerfs ")[2].split())
         eventually(lambda: contents(self.desktop) == before, what="the files")
 
     def live(self, accident_days):
@@ -185,7 +186,7 @@ class Household:
                 if self.day not in TRIP:
                     self.work_on_laptop()
                 if self.day in accident_days:
-                    self.have_accident(sessions[1:], undoes=self.day + 1 in accident_days)
+                    self.have_accident(sessions, undoes=self.day + 1 in accident_days)
             if self.day in TRIP:
                 with self.switched_on(self.laptop):
                     self.work_on_laptop()
@@ -210,7 +211,8 @@ def check(shown, accident_days):
                for text in reminders for line in text.splitlines())
     expected = {"desktop": [], "nas": [], "laptop": []}
     for day in accident_days:
-        expected["nas"].append((day, accident_text(day)))
+        for name in "desktop", "nas":
+            expected[name].append((day, accident_text(day)))
         if day not in TRIP:
             expected["laptop"].append((day, accident_text(day)))
         elif day + 1 not in accident_days:

@@ -8,6 +8,7 @@
 #include "replica/parts/floor/node_floor.h"
 #include "replica/tree/query/past.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/harm.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
 #define HOUR (3600 * SECOND)
@@ -345,6 +346,69 @@ static void remove_in(struct side *s, struct inode_id dir, const char *name, enu
 	assert_int_equal(
 		pair_step(s, &(struct event){.kind = kind, .name = {dir, bytes_text(name)}}),
 		ERR_OK);
+}
+
+/* Each row is a directory with the file "beside", and a subdirectory with one file. */
+static void test_only_known_output_is_excused(void **state)
+{
+	static const struct {
+		const char *beside, *dir, *file;
+		bool counts;
+	} rows[] = {
+		{".gitignore", "data", "a.bin", true},
+		{".gitignore", "out", "a.bin", true},
+		{".gitignore", "node_modules", "a.png", false},
+		{".gitignore", "src", "a.o", false},
+		{"notes", "build", "a.bin", true},
+		{"Makefile", "data", "a.bin", true},
+		{"Makefile", "out", "a.bin", false},
+		{"Makefile", "out", "a.h5", true},
+		{"package.json", "dist", "a.png", false},
+		{"package.json", "dist", "a.PDF", true},
+		{"mix.exs", "deps", "a.ex", false},
+	};
+	char name[16];
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct harm_census census = {.rows = 100};
+
+		(void)snprintf(name, sizeof(name), "row%zu", k);
+		const struct inode_id top = make_in(&p.a, INODE_ROOT, name, TYPE_DIR);
+		const uint64_t file =
+			pair_open(&p.a, make_in(&p.a, top, rows[k].beside, TYPE_FILE), true);
+
+		assert_int_equal(pair_write(&p.a, file, 0, bytes_text("data/\nout/\n")), ERR_OK);
+		assert_int_equal(pair_close(&p.a, file, true), ERR_OK);
+		(void)make_in(&p.a, make_in(&p.a, top, rows[k].dir, TYPE_DIR), rows[k].file,
+			      TYPE_FILE);
+		assert_int_equal(harm_count_below(node_view(p.a.node), &census, top, MANY),
+				 1 + rows[k].counts);
+	}
+	pair_fini(&p);
+}
+
+static void test_an_event_is_recent_for_three_days(void **state)
+{
+	const int64_t day = DAY / 1000, now = 100 * day;
+	const struct {
+		int64_t arrived_ms, last_ms;
+		bool is_recent;
+	} rows[] = {
+		{now - 3 * day, 1, true}, {now - 3 * day - 1, now, false},
+		{now + day, 1, true},     {now + 4 * day, now, false},
+		{0, now - day, true},     {0, now - 4 * day, false},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct alert event = {
+			.latest = {.arrived_ms = rows[k].arrived_ms, .last_ms = rows[k].last_ms}};
+
+		assert_int_equal(node_guard_is_recent(&event, now), rows[k].is_recent);
+	}
 }
 
 static void test_work_without_a_long_pause_stays(void **state)
@@ -1146,6 +1210,8 @@ int main(void)
 		cmocka_unit_test(test_pending),
 		cmocka_unit_test(test_young_files),
 		cmocka_unit_test(test_other_work_stays),
+		cmocka_unit_test(test_only_known_output_is_excused),
+		cmocka_unit_test(test_an_event_is_recent_for_three_days),
 		cmocka_unit_test(test_work_without_a_long_pause_stays),
 		cmocka_unit_test(test_later_work_stays),
 		cmocka_unit_test(test_work_without_any_pause_stays),

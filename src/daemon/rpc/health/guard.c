@@ -11,13 +11,21 @@
 
 #define WORD_MAX (4 * MEMBER_NAME_MAX + 16)
 
-static const char *name_of(const struct node_member *members, uint32_t count,
-			   const struct device_id *d)
+static const struct node_member *find_member(const struct node_member *members, uint32_t count,
+					     const struct device_id *d)
 {
 	for (uint32_t k = 0; k < count; k++)
 		if (device_equal(&members[k].device, d))
-			return members[k].name;
-	return "";
+			return &members[k];
+	return NULL;
+}
+
+static const char *name_of(const struct node_member *members, uint32_t count,
+			   const struct device_id *d)
+{
+	const struct node_member *m = find_member(members, count, d);
+
+	return m ? m->name : "";
 }
 
 /* ---- status ---- */
@@ -26,7 +34,8 @@ static const char *const kinds[] = {[ALERT_MASS_CHANGE] = "mass change",
 				    [ALERT_LARGE_SHARE] = "large change",
 				    [ALERT_MANY_DELETED] = "many deleted"};
 
-static json_t *events_json(struct node *n, const struct device_id *author)
+static json_t *events_json(struct node *n, const struct device_id *author, bool is_own,
+			   int64_t now_ms)
 {
 	json_t *list = json_array();
 	struct alert event;
@@ -36,14 +45,18 @@ static json_t *events_json(struct node *n, const struct device_id *author)
 			json_pack("{s:s, s:I, s:I}", "why", kinds[event.kind], "files",
 				  (json_int_t)event.files, "began_ms", (json_int_t)event.since_ms);
 
+		field_set_flag(o, "recent", node_guard_is_recent(&event, now_ms));
+		field_set_flag(o, "own", is_own);
 		tell_put(o, "directory", node_guard_directory(n, &event));
 		(void)json_array_append_new(list, o);
 	}
 	return list;
 }
 
-static json_t *alert_json(struct node *n, const struct alert *a, const char *name, int64_t now_ms)
+static json_t *alert_json(struct node *n, const struct alert *a, const struct node_member *author,
+			  int64_t now_ms)
 {
+	const char *name = author ? author->name : "";
 	char id[2 * sizeof(a->device.b) + 1];
 
 	ids_hex(BYTES_OF(a->device.b), id);
@@ -52,7 +65,7 @@ static json_t *alert_json(struct node *n, const struct alert *a, const char *nam
 			 "time_ms", (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
 			 (json_int_t)a->changes, "total_files", (json_int_t)a->files, "since_ms",
 			 (json_int_t)MIN(a->since_ms, now_ms), "events",
-			 events_json(n, &a->device));
+			 events_json(n, &a->device, author && author->self, now_ms));
 }
 
 /* The changes of this device may wait for those of another, which is then the one to decide on. */
@@ -87,7 +100,7 @@ void guard_add_status(struct folder *f, json_t *status)
 	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);)
 		(void)json_array_append_new(
 			list,
-			alert_json(n, &alert, name_of(members, count, &alert.device), now_ms));
+			alert_json(n, &alert, find_member(members, count, &alert.device), now_ms));
 	for (size_t k = 0; k < json_array_size(holders); k++)
 		name_cause(n, members, count, json_array_get(holders, k));
 	host_unlock(f->host);

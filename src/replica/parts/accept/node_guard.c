@@ -26,6 +26,7 @@
 #define QUIET_USEC (UINT64_C(1000) * 1000) /* an event is described after such a pause */
 #define UNFOLDING_USEC (10 * QUIET_USEC) /* it is described after this time in any case */
 #define DIRECTORIES_CACHED 16
+#define RECENT_MS (UINT64_C(3) * 86400 * 1000)
 
 struct event_directory {
 	struct device_id device;
@@ -192,35 +193,29 @@ enum err node_guard_alert(struct node *n, const struct device_id *d, struct aler
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-/* A device shows its own accidents only beside its mass change, whose undoing leaves them out. */
-static bool is_shown(struct node *n, const struct alert *event)
-{
-	struct alert mass;
-
-	if (event->kind == ALERT_MASS_CHANGE || !is_same(&event->device, self(n)))
-		return true;
-	return !alerts_find(n->view, self(n), &mass) && event->latest.last >= mass.latest.first;
-}
-
 bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
 			   struct alert *ret)
 {
-	while (!alert_events_next(n->view, d, history_start_ms(n), cursor, ret))
-		if (is_shown(n, ret))
-			return true;
-	return false;
+	return !alert_events_next(n->view, d, history_start_ms(n), cursor, ret);
 }
 
 bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret)
 {
-	while (*cursor < roster_count(n->roster)) {
-		const struct device_id *d = &roster_at(n->roster, (*cursor)++)->device;
-		uint64_t newest = UINT64_MAX;
-
-		if (node_guard_next_event(n, d, &newest, ret) && !node_guard_alert(n, d, ret))
+	while (*cursor < roster_count(n->roster))
+		if (!node_guard_alert(n, &roster_at(n->roster, (*cursor)++)->device, ret))
 			return true;
-	}
 	return false;
+}
+
+bool node_guard_is_recent(const struct alert *event, int64_t now_ms)
+{
+	const struct alert_change *c = &event->latest;
+	/* Releases before 0.6.0 did not record the arrival of an accident. */
+	const int64_t arrived_ms = c->arrived_ms ? c->arrived_ms : c->last_ms;
+
+	if (arrived_ms > now_ms) /* the clock was set back */
+		return author_clock_within(now_ms, arrived_ms, RECENT_MS);
+	return author_clock_within(arrived_ms, now_ms, RECENT_MS);
 }
 
 const char *node_guard_directory(struct node *n, const struct alert *event)

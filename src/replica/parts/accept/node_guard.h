@@ -35,11 +35,14 @@ void node_guard_peer(struct node *n, const struct device_id *member, struct node
 
 /* Sum up the events of a device (alert_events.h).  Returns ERR_NOENT if it has none. */
 enum err node_guard_alert(struct node *n, const struct device_id *d, struct alert *ret) MUST_USE;
-/* Step through the alerts that the user is to see, with *cursor 0 at first. */
+/* Step through the alerts about all devices, with *cursor 0 at first. */
 bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret);
-/* Step through a device's events that the user is to see.  *cursor is UINT64_MAX at first. */
+/* Step through a device's events, newest first.  *cursor is UINT64_MAX at first. */
 bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *cursor,
 			   struct alert *ret);
+/* Return true during the three days after an event has arrived on this device.  The author's clock
+ * does not matter, and a device that was switched off gets the full time. */
+bool node_guard_is_recent(const struct alert *event, int64_t now_ms);
 /* Return the directory of an event, relative to the root.  It is valid until the next call. */
 const char *node_guard_directory(struct node *n, const struct alert *event);
 /* Return true while a new event may still be growing, so that it is too early to describe it. */

@@ -21,7 +21,6 @@
 #define LEAD_ROWS 20000 /* are searched for the start of an accident */
 #define FOLDER_ROWS 20000 /* a larger folder is measured by its number of names */
 #define TRASHED_ROWS 100000 /* are counted in one trashed directory */
-#define LOCAL_ROWS 2000 /* replaces both while a program waits; the author shows no accident */
 
 /* ---- which files count ---- */
 
@@ -119,7 +118,7 @@ void accidents_weigh(struct view *v, const struct alert_author *a, const struct 
 		     struct alert_entry *e)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census c = {counts, &now, is_local(r) ? LOCAL_ROWS : TRASHED_ROWS};
+	struct harm_census c = {counts, &now, TRASHED_ROWS};
 
 	assert(!e->weight && !e->deletes);
 	if (!has_weight(v, &now, r, e))
@@ -196,7 +195,7 @@ static void update_total(struct view *v, const struct alert_author *a, const str
 			 struct alert_window *w)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census census = {counts, &now, is_local(r) ? LOCAL_ROWS : FOLDER_ROWS};
+	struct harm_census census = {counts, &now, FOLDER_ROWS};
 
 	if (!is_share(w->files, w->total))
 		return;
@@ -355,6 +354,7 @@ bool accidents_add(struct view *v, const struct alert_author *a, const struct re
 	c.raised |= raises;
 	c.files += e->weight;
 	c.last_ms = MAX(e->wall_ms, local_ms);
+	c.arrived_ms = local_ms ? local_ms : e->wall_ms;
 	set_last(&c, e);
 	alert_rows_put_accident(v, &a->device, &c);
 	return is_new || raises;

@@ -2,19 +2,16 @@
 /* harm.c - see harm.h */
 #include "replica/tree/view/harm.h"
 #include "base/duration.h"
-#include "base/ignore.h"
 #include "base/text.h"
-#include "codec/manifest.h"
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
 
-#define PATH_BYTES 512 /* a .gitignore that is further from a file does not apply */
-#define GITIGNORES_MAX 4 /* the nearest ones are read */
-
-static const char document_suffixes[] = "pdf odt ods odp doc docx xls xlsx ppt pptx csv jpg jpeg "
-					"heic tif tiff dng cr2 cr3 nef arw psd mp3 wav mov mp4";
+/* Documents, recordings and measurements count even in a directory of build output. */
+static const char document_suffixes[] =
+	"pdf odt ods odp doc docx xls xlsx ppt pptx csv tsv jpg jpeg heic tif tiff dng cr2 cr3 nef "
+	"arw psd mp3 wav mov mp4 h5 hdf5 nc npy npz parquet fits dcm nii";
 
 /* ---- names ---- */
 
@@ -45,18 +42,23 @@ static bool find_dir(struct view *v, struct inode_id dir, const char *name, stru
 	return dirs_children_next(v, &w, ret, &born);
 }
 
+/* Return true if a directory has the files of a build tool.  A repository need not be software. */
 static bool is_project(struct view *v, struct inode_id dir)
 {
 	static const char *const files[] = {
-		"Makefile", "configure",    "CMakeLists.txt", "meson.build",      "Cargo.toml",
-		"go.mod",   "package.json", "composer.json",  "Gemfile",          "pyproject.toml",
-		"setup.py", "pom.xml",      "build.gradle",   "build.gradle.kts", ".gitignore"};
+		"Makefile",       "GNUmakefile",    "configure",        "configure.ac",
+		"CMakeLists.txt", "meson.build",    "SConstruct",       "Cargo.toml",
+		"go.mod",         "build.zig",      "package.json",     "composer.json",
+		"Gemfile",        "pyproject.toml", "setup.py",         "pom.xml",
+		"build.xml",      "build.gradle",   "build.gradle.kts", "build.sbt",
+		"Program.cs",     "mix.exs",        "dune-project",     "pubspec.yaml",
+		"Package.swift",  "Podfile",        "_config.yml"};
 	struct inode_id unused;
 
 	for (size_t k = 0; k < ARRAY_LEN(files); k++)
 		if (find_file(v, dir, files[k], &unused))
 			return true;
-	return false;
+	return find_dir(v, dir, "node_modules", &unused);
 }
 
 /* ---- git ---- */
@@ -81,68 +83,6 @@ static bool is_repacking(struct view *v, struct inode_id git, int64_t now_ms)
 	if (!find_dir(v, objects, "pack", &packs) || !cells_dir(v, packs, &d))
 		return false;
 	return author_clock_within(d.mtime_ms, now_ms, HOUR_MS);
-}
-
-/* Return false for a pattern such as "*", which says nothing about the files that it matches. */
-static bool is_specific(struct bytes pattern)
-{
-	for (size_t k = 0; k < pattern.len; k++)
-		if (!strchr("*?/.", pattern.at[k]))
-			return true;
-	return false;
-}
-
-enum gitignore_verdict { GITIGNORE_SILENT, GITIGNORE_IGNORES, GITIGNORE_INCLUDES };
-
-static enum gitignore_verdict ask_gitignore(struct view *v, struct inode_id file, struct bytes path,
-					    bool is_dir)
-{
-	enum gitignore_verdict verdict = GITIGNORE_SILENT;
-	struct ignore_match match;
-	struct manifest m;
-	auto_inode i = {0};
-
-	if (!cells_inode(v, file, &i) || !i.heads_count)
-		return verdict;
-	if (manifest_decode(i.heads[0].content, &m) || !m.is_inline)
-		return verdict;
-	struct ignore *list = ignore_parse(m.data);
-
-	if (!list)
-		rows_fail(v, fail(ERR_NOMEM));
-	rows_spend(v, m.data.len * path.len / 8);
-	if (ignore_match(&list, 1, path, is_dir, &match) && is_specific(match.pattern))
-		verdict = GITIGNORE_IGNORES;
-	else if (match.line)
-		verdict = GITIGNORE_INCLUDES;
-	ignore_free(list);
-	return verdict;
-}
-
-/* Return true if git ignores an entry.  The nearest .gitignore with a matching line decides. */
-static bool is_ignored(struct view *v, struct place at, bool is_dir)
-{
-	enum gitignore_verdict verdict = GITIGNORE_SILENT;
-	uint8_t path[PATH_BYTES]; /* filled from the end, as ignore_match() takes it */
-	size_t start = sizeof(path);
-	struct inode_id file;
-	auto_dir d = {0};
-
-	for (unsigned asked = 0; asked < GITIGNORES_MAX && at.name.len < start;) {
-		path[--start] = 0;
-		start -= at.name.len;
-		memcpy(path + start, at.name.at, at.name.len);
-		if (find_file(v, at.parent, ".gitignore", &file)) {
-			verdict = ask_gitignore(v, file, text_after(BYTES_OF(path), start), is_dir);
-			asked++;
-		}
-		if (verdict != GITIGNORE_SILENT)
-			break;
-		if (inode_equal(at.parent, INODE_ROOT) || !cells_dir(v, at.parent, &d))
-			break;
-		at = *dirs_effective(&d);
-	}
-	return verdict == GITIGNORE_IGNORES;
 }
 
 /* ---- the rule ---- */
@@ -203,8 +143,6 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 
 		return was_packed ? HARM_GENERATED : HARM_REPOSITORY;
 	}
-	if (area == AREA_PLAIN && is_ignored(v, at, is_dir))
-		area = AREA_OUTPUT;
 	if (is_dir)
 		return area == AREA_OUTPUT ? HARM_GENERATED : HARM_FILE;
 	return is_generated_file(area, at.name) ? HARM_GENERATED : HARM_FILE;
@@ -220,13 +158,12 @@ static enum area area_below(struct view *v, enum area outer, struct inode_id dir
 	if (!cells_dir(v, dir, &d))
 		return outer;
 	const struct place *at = dirs_effective(&d);
-	const enum area own = area_of(v, dir, at);
 
 	if (inode_equal(at->parent, INODE_ROOT) && trash_locate(v, dir, NULL))
 		return AREA_TRASH;
-	if (outer != AREA_PLAIN || own != AREA_PLAIN)
-		return MAX(outer, own);
-	return is_ignored(v, *at, true) ? AREA_OUTPUT : AREA_PLAIN;
+	const enum area own = area_of(v, dir, at);
+
+	return MAX(outer, own);
 }
 
 static bool is_counted(struct view *v, const struct harm_census *c, enum area area,

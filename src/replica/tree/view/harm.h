@@ -11,10 +11,8 @@
  *			count only towards the high limit of a mass change.
  * HARM_FILE		Everything else.  Being in a work tree excuses nothing.
  *
- * Build output has a well-known name, or git ignores it.  People also keep photos and documents out
- * of git, so those count all the same.  The replica cannot read chunks, so it knows a .gitignore
- * only if its manifest is inline.  The common templates are too long for that, so
- * special/toolfile.c lists their directories, except those that may hold work, such as "lib".
+ * Build output has a name that special/toolfile.c lists.  That git ignores a file excuses nothing,
+ * because people keep their irreplaceable data out of git.
  *
  * An author can arrange each of these excuses, so oplog/brake accepts none of them.
  *
@@ -34,8 +32,7 @@ struct harm_census {
 	const void *arg;
 	uint32_t rows; /* that may still be read */
 };
-/* Count up to max files below a directory whose loss would be HARM_FILE, without the trash.  To
- * save time, only directories are compared with a .gitignore. */
+/* Count up to max files below a directory whose loss would be HARM_FILE, without the trash. */
 uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id dir, uint64_t max);
 
 #endif
