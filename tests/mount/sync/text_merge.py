@@ -6,13 +6,14 @@ import contextlib
 import json
 import os
 import random
+import re
 import subprocess
 
 import pytest
 
 from devices import eventually, pair, read, same, write
 from saving import save_with_backup
-from watching import connect
+from watching import Follower, connect
 
 LINES = b"".join(b"line %d\n" % i for i in range(300))
 TOP, BOTTOM = LINES.replace(b"line 5\n", b"five\n"), LINES.replace(b"line 90\n", b"ninety\n")
@@ -129,6 +130,33 @@ def clean_merges_and_refusals(make):
         assert sorted(sizes) == sorted(map(len, clean[name])), (name, sizes)
     b.run("resolve", b.path("overlap"), "--keep", "alpha")
     assert read(b.path("overlap")) == b"a\n"
+
+
+@pytest.mark.slow(2)
+def two_saves_are_called_edited_twice(make):
+    """Each way of saving meets each other one.  Files without a common past are a name clash."""
+    saves = {**SAVES, "kept-backup": save_and_keep_backup}
+    documents = {f"{x}+{y}": (saves[x], saves[y]) for x in saves for y in saves}
+    a, b = pair(make)
+    for name in *documents, "rotated":
+        write(a.path(name), LINES)
+    with Follower(a, "events", "--json") as stream:
+        stream.wait("watching")
+        with apart(a, b):
+            for name, (first, second) in documents.items():
+                first(a.path(name), TOP)
+                second(b.path(name), BOTTOM)
+            os.rename(a.path("rotated"), a.path("rotated.1"))
+            for name in "unrelated", "rotated":
+                write(a.path(name), TOP)
+                write(b.path(name), BOTTOM)
+        eventually(lambda: {c["path"][1:] for c in a.json("conflicts")["conflicts"]} <=
+                   {event["path"] for event in stream.events("conflict")}, what="the events")
+        announced = {event["path"]: event["text"] for event in stream.events("conflict")}
+    paths = [c["path"][1:] for c in a.json("conflicts")["conflicts"]]
+    expected = {path: re.split("[ ~]", path)[0] in documents for path in paths}
+    assert {re.split("[ ~]", path)[0] for path in paths} == {*documents, "unrelated", "rotated.1"}
+    assert {path: "edited twice" in announced[path] for path in paths} == expected
 
 
 @pytest.mark.parametrize("first", ["--merge", "--keep=alpha"])

@@ -18,6 +18,7 @@
 #include "os/field.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/query/lineage.h"
 #include "store/aside.h"
 
 #define KEY_BYTES (LOCAL_TEXT_MAX + 64)
@@ -108,10 +109,13 @@ static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
 
 	if (!details)
 		return true;
+	const enum conflict_kind kind =
+		!in_git && lineage_is_edited_twice(node_view(n), c) ? CONFLICT_CONTENT : c->kind;
+
 	tell_path_of(node_view(n), entry, s->path, sizeof(s->path));
 	tell_put(details, "path", s->path + (s->path[0] == '/'));
 	tell_put(details, "what",
-		 in_git ? "git repository changed on two devices" : contend_kind_text(c->kind));
+		 in_git ? "git repository changed on two devices" : contend_kind_text(kind));
 	announce(s, details);
 	return true;
 }

@@ -16,6 +16,7 @@
  * other devices' versions, even if they had arrived.
  */
 #include "replica/tree/query/lineage.h"
+#include "base/text.h"
 #include "codec/manifest.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
@@ -181,4 +182,45 @@ bool lineage_check(struct view *v, struct lineage *c)
 	}
 	past_versions_fini(&list);
 	return !e;
+}
+
+/* Return true if an entry has the name that an editor gives to the backup of a file. */
+static bool is_backup_of(const struct shown *entry, const struct shown *file)
+{
+	const struct bytes name = {entry->name, entry->name_len};
+
+	return bytes_prefix(name, (struct bytes){file->name, file->name_len}) &&
+	       text_is_one_of(text_after(name, file->name_len), "~ .bak");
+}
+
+static bool are_saves(struct view *v, const struct conflict *c, const struct past_conflict *sides)
+{
+	struct lineage l = {.file = &sides->other, .sides = {sides->mine.dot, sides->theirs.dot}};
+
+	if (!sides->mine.content_len || !sides->theirs.content_len)
+		return false;
+	if (inode_equal(sides->other.id, c->s.id)) /* one file was given two places */
+		return false;
+	if (c->kind == CONFLICT_RENAMED && !is_backup_of(&c->s, &sides->other))
+		return false;
+	if (sides->base.content_len)
+		return true;
+	(void)lineage_check(v, &l); /* the base need not be safe for a merge */
+	return !inode_none(l.base_file);
+}
+
+bool lineage_is_edited_twice(struct view *v, const struct conflict *c)
+{
+	struct past_conflict sides;
+
+	if (c->kind == CONFLICT_CONTENT)
+		return true;
+	if (c->kind != CONFLICT_NAME && c->kind != CONFLICT_KEPT && c->kind != CONFLICT_RENAMED)
+		return false;
+	if (past_conflict(v, &c->s, &sides))
+		return false;
+	const bool is_edited_twice = are_saves(v, c, &sides);
+
+	past_conflict_fini(&sides);
+	return is_edited_twice;
 }

@@ -3,6 +3,7 @@
 #ifndef LINEAGE_H
 #define LINEAGE_H
 
+#include "replica/tree/query/conflicts.h"
 #include "replica/tree/query/past.h"
 
 struct lineage {
@@ -15,5 +16,9 @@ struct lineage {
 /* Return false if both sides may have had an edit that the base lacks.  If c has no base, it gets
  * the version that both sides replaced with a new file, if there is one. */
 bool lineage_check(struct view *v, struct lineage *c);
+
+/* Return true if both sides of a conflict are saves of one document, whether the programs wrote in
+ * place or put a new file under its name.  A failure returns false. */
+bool lineage_is_edited_twice(struct view *v, const struct conflict *c);
 
 #endif
