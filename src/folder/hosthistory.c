@@ -72,62 +72,26 @@ void hosthistory_note_retention(struct host *h, int64_t keep_ms)
 	host_unlock(h);
 }
 
-/* ---- thinning ---- */
+/* ---- searches of the replica ---- */
 
-bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret)
+static void yield(void *host)
 {
-	static const int64_t periods_ms[] = {1, HOUR_MS, DAY_MS};
-
-	if (failures >= ARRAY_LEN(periods_ms))
-		return false;
-	*ret = hlc_last_of_ms(thin_round_down(hlc_ms(asked), periods_ms[failures]));
-	return true;
+	host_yield(host);
 }
 
-struct gap_search {
-	struct host *host;
-	uint64_t moment;
-};
-
-/* Look at the next name of a directory.  Returns ERR_NODATA if its version was thinned. */
-static enum err gap_next(void *arg, struct treewalk *walk, void *dir)
+struct plan_context hosthistory_context(struct host *h)
 {
-	const struct gap_search *s = arg;
-	struct past_entry entry;
-
-	host_yield(s->host);
-	struct view *v = node_view(host_node(s->host));
-	const enum err e = past_step(v, dir, treewalk_position(walk), s->moment, &entry, NULL);
-
-	if (e)
-		return e;
-	treewalk_advance(walk, past_name(&entry));
-	if (entry.type == TYPE_DIR)
-		(void)treewalk_enter(walk, &entry.dir);
-	return entry.type == TYPE_FILE && past_is_thinned(v, entry.inode, s->moment) ? ERR_NODATA
-										     : ERR_OK;
+	return (struct plan_context){.node = host_node(h), .yield = yield, .arg = h};
 }
 
 enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment)
 {
-	struct gap_search s = {h, moment};
-	struct treewalk walk;
+	const struct plan_context cx = hosthistory_context(h);
 
 	host_lock(h);
-	const bool may_have_gaps = thin_may_affect(node_view(host_node(h)), hlc_ms(moment));
+	const enum err e = thinned_time_find_gap(&cx, dir, moment);
 
 	host_unlock(h);
-	if (!may_have_gaps)
-		return ERR_OK;
-	enum err e = treewalk_init(&walk, sizeof(*dir), HOSTHISTORY_DEPTH_MAX);
-
-	if (e)
-		return e;
-	(void)treewalk_enter(&walk, dir);
-	host_lock(h);
-	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = gap_next});
-	host_unlock(h);
-	treewalk_free(&walk);
 	return e;
 }
 
@@ -183,7 +147,7 @@ bool hosthistory_find_stored(struct host *h, struct inode_id dir, int64_t *ret_m
 	struct stored_search s = {.host = h, .moment = PAST_LATEST};
 	struct past_dir top = {0};
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(top), HOSTHISTORY_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(top), PLAN_DEPTH_MAX);
 
 	if (e)
 		return false;

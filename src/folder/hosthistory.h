@@ -12,9 +12,7 @@
 #define HOSTHISTORY_H
 
 #include "folder/host.h"
-#include "replica/tree/query/past.h"
-
-#define HOSTHISTORY_DEPTH_MAX 2048 /* levels of a walk through the history */
+#include "replica/plans/thinned_time.h"
 
 /* Return the earliest time, in ms since 1970, from which nothing has expired or is missing. */
 int64_t hosthistory_start_ms(struct host *h);
@@ -25,12 +23,10 @@ void hosthistory_note_erased(struct host *h, int64_t before_ms);
 /* Record the retention time.  A longer one does not bring back what a shorter one has removed. */
 void hosthistory_note_retention(struct host *h, int64_t keep_ms);
 
-/* Get the moment to try after this many moments had gaps: the time asked for, then the full hour
- * before it, then the UTC midnight before it.  Returns false if none is left. */
-bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret);
+/* Return a context whose searches yield the folder lock.  This call may also be made under it. */
+struct plan_context hosthistory_context(struct host *h);
 
-/* Return ERR_NODATA if a version that was current below a directory at a moment has been thinned.
- * This walks the whole tree below it, unless thinning cannot have affected the moment. */
+/* Call thinned_time_find_gap() under the lock. */
 enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment) MUST_USE;
 
 /* If a file below a directory is unreadable, find the newest time at which all of its files are on

@@ -108,7 +108,7 @@ static enum err choose_moment(const struct pasttree *t, struct pastnode *root)
 
 	for (unsigned failures = 0;
 	     e == ERR_NODATA &&
-	     hosthistory_fallback(hlc_last_of_ms(root->asked_ms), failures, &root->moment);
+	     thinned_time_fallback(hlc_last_of_ms(root->asked_ms), failures, &root->moment);
 	     failures++) {
 		e = check_retained(t, root->moment);
 		if (!e)

@@ -239,7 +239,7 @@ static enum err check_put_back(struct edit *edit)
 /* Run "restore" after the checks of an edit. */
 static enum exits on_put_back(struct asked *a)
 {
-	struct recall_choice old;
+	struct version_choice old;
 	struct edit edit;
 	enum err e = edit_begin(a, a->rest, false, &edit);
 
@@ -250,7 +250,7 @@ static enum exits on_put_back(struct asked *a)
 	if (edit.exists && edit.entry.type != TYPE_FILE) /* A version replaces only a file. */
 		return edit_end(a, ERR_EXIST);
 	field_set_flag(a->parameters, "exclusive", !edit.exists);
-	enum exits x = recall_choose(a, 0, false, &old);
+	enum exits x = version_request_choose(a, 0, false, &old);
 
 	if (x)
 		return x;

@@ -11,17 +11,18 @@
 #include "base/treewalk.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/history/change_list.h"
-#include "daemon/rpc/history/recall.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "os/ctl.h"
 #include "replica/parts/peers/node_people.h"
+#include "replica/plans/past_path.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
 
 #define RENAMED_MAX 256
 #define ANSWER_BYTES_MAX (CTL_BYTES_MAX - CTL_BYTES_MAX / 8)
-#define PATH_BYTES_MAX (PATHS_ENTRY_MAX + (HOSTHISTORY_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
+#define PATH_BYTES_MAX (PATHS_ENTRY_MAX + (PLAN_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
 
 struct change_walk_request {
 	const char *device; /* a DEVICE argument, or NULL for all */
@@ -181,7 +182,7 @@ static enum err start_walk(struct search *s, struct treewalk *walk, const char *
 	struct level top = {.path_len = (size_t)(rest - path)};
 	struct past_entry entry;
 	struct bytes name;
-	enum err e = recall_parent(v, rest, &top.dir, &name);
+	enum err e = past_path_parent(v, rest, &top.dir, &name);
 
 	if (!e && name.len)
 		e = past_lookup(v, &top.dir, name, PAST_NOW, &entry);
@@ -205,7 +206,7 @@ static enum exits walk_folder(struct search *s, struct folder *f, const char *pa
 {
 	const int64_t start_ms = hosthistory_start_ms(f->host);
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(struct level), HOSTHISTORY_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(struct level), PLAN_DEPTH_MAX);
 
 	s->host = f->host;
 	s->history_start_ms = MAX(s->history_start_ms, start_ms);

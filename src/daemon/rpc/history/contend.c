@@ -12,9 +12,9 @@
 #include "base/cleanup.h"
 #include "base/room.h"
 #include "daemon/rpc/history/gitconflict.h"
-#include "daemon/rpc/history/recall.h"
 #include "daemon/rpc/history/refill.h"
 #include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/ctl.h"
@@ -101,8 +101,8 @@ static void add_version(json_t *o, struct node *n, const struct past_version *v)
 	field_set(o, "device", tell_text(name));
 	field_set_signed(o, "time_ms", v->written_ms);
 	field_set_signed(o, "size", (json_int_t)manifest_size(past_bytes(v)));
-	field_set(o, "inode", recall_id(v->inode.inc, v->inode.op));
-	field_set(o, "version", recall_id(v->dot.inc, v->dot.op));
+	field_set(o, "inode", version_request_id(v->inode.inc, v->inode.op));
+	field_set(o, "version", version_request_id(v->dot.inc, v->dot.op));
 }
 
 /* A side that is no entry: who removed the file. */
@@ -690,7 +690,7 @@ static enum err settle(struct host *h, const struct group *g, int32_t keep,
 		what.mtime_ns = base->mtime_ns;
 		a.request.base = &what;
 	}
-	return host_wait(h, RECALL_WRITTEN_WAIT, try_settle, &a) ? a.result : fail(ERR_BUSY);
+	return host_wait(h, VERSION_REQUEST_WAIT, try_settle, &a) ? a.result : fail(ERR_BUSY);
 }
 
 static enum exits say_failed(const char *path, enum err e, struct reason *r)
@@ -1546,8 +1546,12 @@ static enum exits on_resolve(struct asked *a)
 	return x;
 }
 
-const struct method contend_methods[] = {
+const struct method conflicts_methods[] = {
 	{"conflicts", BY_NAME | OR_ALL | NAMES_SKIPPED, on_conflicts, KEEPS_DATA},
+	{0},
+};
+
+const struct method resolve_methods[] = {
 	{"resolve", 0, on_resolve, KEEPS_DATA},
 	{"resolve_plan", 0, on_resolve, KEEPS_DATA},
 	{"resolve_whole", 0, on_resolve, KEEPS_DATA},

@@ -7,11 +7,12 @@
  */
 #include "codec/manifest.h"
 #include "daemon/rpc/entry_stamp.h"
-#include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/plans/past_path.h"
 #include <fcntl.h>
 #include <poll.h>
 
@@ -40,8 +41,8 @@ static enum err describe_version(struct node *n, const struct file_read_request 
 	if (e)
 		return e;
 	*ret = info_json(TYPE_FILE, manifest_size(past_bytes(&v)));
-	field_set(*ret, "inode", recall_id(request->inode.inc, request->inode.op));
-	field_set(*ret, "version", recall_id(request->version.inc, request->version.op));
+	field_set(*ret, "inode", version_request_id(request->inode.inc, request->inode.op));
+	field_set(*ret, "version", version_request_id(request->version.inc, request->version.op));
 	past_version_fini(&v);
 	return ERR_OK;
 }
@@ -54,8 +55,9 @@ static void add_arrivals(struct view *v, const char *path, json_t *o)
 	struct past_entry x;
 
 	past_root(&x.dir);
-	for (struct bytes name = recall_part(&path);
-	     name.len && !past_lookup(v, &x.dir, name, PAST_NOW, &x); name = recall_part(&path)) {
+	for (struct bytes name = past_path_component(&path);
+	     name.len && !past_lookup(v, &x.dir, name, PAST_NOW, &x);
+	     name = past_path_component(&path)) {
 		parents = all;
 		all = MAX(all, x.from_t);
 	}
@@ -75,7 +77,7 @@ static enum err describe_entry(struct node *n, const char *path, bool with_arriv
 		return e;
 	*ret = info_json(s.type, st.size);
 	entry_stamp_describe(*ret, &s, &st);
-	field_set(*ret, "id", recall_id(s.id.inc, s.id.op));
+	field_set(*ret, "id", version_request_id(s.id.inc, s.id.op));
 	if (s.kind == SHOWN_LINK) /* a file that replaces this one inherits the name id */
 		field_set(*ret, "name_id",
 			  json_sprintf("%" PRIx64 ".%" PRIx64 ".%" PRIx64, s.n.t, s.n.inc, s.n.h));
@@ -86,8 +88,9 @@ static enum err describe_entry(struct node *n, const char *path, bool with_arriv
 
 static bool version_in(const struct asked *a, struct file_read_request *ret)
 {
-	return recall_parse_id(method_text(a, "inode"), &ret->inode.inc, &ret->inode.op) &&
-	       recall_parse_id(method_text(a, "version"), &ret->version.inc, &ret->version.op);
+	return version_request_parse_id(method_text(a, "inode"), &ret->inode.inc, &ret->inode.op) &&
+	       version_request_parse_id(method_text(a, "version"), &ret->version.inc,
+					&ret->version.op);
 }
 
 /* Answer the control method "file_info".  Without an inode, it describes the entry at the path. */

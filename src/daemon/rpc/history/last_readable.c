@@ -9,9 +9,7 @@
  *
  * replica/parts/fs/node_unread.c decides how the unreadable version is kept.
  */
-#include "daemon/rpc/history/last_readable.h"
 #include "base/cleanup.h"
-#include "base/room.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/regain.h"
 #include "daemon/rpc/method.h"
@@ -19,7 +17,7 @@
 #include "folder/tour.h"
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/fs/node_unread.h"
-#include "replica/retention/fallback.h"
+#include "replica/plans/readable_choice.h"
 #include "replica/tree/query/gitdir.h"
 
 struct job {
@@ -33,55 +31,6 @@ struct job {
 	enum err error;
 	bool stop;
 };
-
-/* Insert the version that a search has skipped.  The file's own versions stay first. */
-static enum err add_skipped(struct view *v, const struct fallback *search,
-			    struct past_versions *list)
-{
-	const struct history_version *tried = &search->tried;
-	struct past_version version = {0};
-
-	if (tried->end == HISTORY_DROPPED || tried->end == HISTORY_PROMOTED)
-		return ERR_OK;
-	struct past_version *at = room_for_one(list->at, list->count, &list->room, sizeof(*at));
-
-	if (!at)
-		return fail(ERR_NOMEM);
-	list->at = at;
-	const enum err e = past_content(v, tried->inode, tried->h.o.dot, &version);
-
-	if (e)
-		return e == ERR_NOENT ? ERR_OK : e;
-	uint32_t k = list->count++;
-
-	for (; k && at[k - 1].t < version.t && !inode_equal(at[k - 1].inode, search->file); k--)
-		at[k] = at[k - 1];
-	at[k] = version;
-	return ERR_OK;
-}
-
-enum err last_readable_find(struct host *h, struct inode_id file, struct past_version *ret,
-			    struct past_versions *ret_later)
-{
-	struct fallback search = {0};
-	enum err e = ERR_OK;
-
-	host_lock(h);
-	fallback_begin(&search, node_view(host_node(h)), file);
-	while (!e && !fallback_has_ended(&search)) {
-		host_unlock(h);
-		host_lock(h);
-		e = fallback_step(&search, node_view(host_node(h)));
-		if (!e && ret_later && search.has_skipped)
-			e = add_skipped(node_view(host_node(h)), &search, ret_later);
-	}
-	if (!e && !inode_none(search.found.inode))
-		e = past_content(node_view(host_node(h)), search.found.inode, search.found.h.o.dot,
-				 ret);
-	host_unlock(h);
-	fallback_fini(&search);
-	return e == ERR_NOENT ? ERR_OK : e;
-}
 
 /* Return ERR_UNREACHABLE only if a version is really unavailable.  A fetch also fails without
  * space. */
@@ -107,18 +56,12 @@ struct sources { /* struct verdict_sources, with names that outlast the lock; ""
 /* Restore the newest version that can be read.  If an absent keeper may have a newer one, set
  * from->absent_keeper and return ERR_UNREACHABLE. */
 static enum err put_newest(struct host *h, const struct shown *file,
-			   const struct past_versions *list, const struct past_version *fallback,
-			   struct sources *from)
+			   const struct past_versions *list, struct sources *from)
 {
 	enum err e = ERR_UNREACHABLE;
 
-	for (uint32_t k = 0; k <= list->count && e == ERR_UNREACHABLE; k++) {
-		const struct past_version *version = k < list->count ? &list->at[k] : fallback;
-
-		if (!version->content ||
-		    (version->t < fallback->t && !inode_equal(version->inode, file->file)))
-			continue;
-		e = classify(h, regain_put(h, file, version));
+	for (uint32_t k = 0; k < list->count && e == ERR_UNREACHABLE; k++) {
+		e = classify(h, regain_put(h, file, &list->at[k]));
 		if (e == ERR_UNREACHABLE && from->unasked_keeper[0]) {
 			memcpy(from->absent_keeper, from->unasked_keeper,
 			       sizeof(from->absent_keeper));
@@ -192,7 +135,6 @@ static void restore_file(struct job *job, struct inode_id id)
 {
 	struct host *h = job->host;
 	struct past_versions list = {0};
-	struct past_version fallback = {0};
 	struct shown file;
 	struct dot version = {0};
 
@@ -215,19 +157,21 @@ static void restore_file(struct job *job, struct inode_id id)
 	const bool is_in_git =
 		plan == UNREAD_REPORT && gitdir_enclosing(node_view(n), file.at, &repository);
 
+	const struct plan_context cx = hosthistory_context(h);
+	enum err e = readable_choice_list(&cx, id, &list);
+
 	host_unlock(h);
-	enum err e = last_readable_find(h, id, &fallback, &list);
 
 	/* A file without earlier versions is not downloaded only to see whether that is possible.
 	 */
-	if (!e && (has_no_source || list.count || fallback.content))
+	if (!e && (has_no_source || list.count))
 		e = classify(h, regain_fetch(h, file.file, version));
 	else
 		job->unchecked++;
 	job->has_author_failed |= e == ERR_UNREACHABLE && sources.has_author;
 	if (e == ERR_UNREACHABLE && !sources.absent_keeper[0] && plan != UNREAD_REPORT) {
 		e = plan == UNREAD_WITHDRAW ? withdraw(h, &file)
-					    : put_newest(h, &file, &list, &fallback, &sources);
+					    : put_newest(h, &file, &list, &sources);
 		job->restored += !e && plan != UNREAD_WITHDRAW;
 		job->removed_copies += !e && plan == UNREAD_WITHDRAW;
 		job->kept += !e && plan == UNREAD_COPY;
@@ -240,7 +184,6 @@ static void restore_file(struct job *job, struct inode_id id)
 	job->error = e == ERR_UNREACHABLE ? ERR_OK : e;
 	job->stop = job->error != ERR_OK;
 	past_versions_fini(&list);
-	past_version_fini(&fallback);
 }
 
 static void on_entry(void *job, const struct tour_item *item)
@@ -263,7 +206,8 @@ static enum err restore_path(struct job *job, const char *rest)
 	enum err e = ERR_OK;
 
 	host_lock(job->host);
-	for (struct bytes part = recall_part(&rest); part.len && !e; part = recall_part(&rest))
+	for (struct bytes part = past_path_component(&rest); part.len && !e;
+	     part = past_path_component(&rest))
 		e = view_lookup(node_view(host_node(job->host)), top.id, part, &top);
 	host_unlock(job->host);
 	visitor.below = top.id;
@@ -330,7 +274,7 @@ static enum exits on_restore_unreadable(struct asked *a)
 	return EXIT_DONE;
 }
 
-const struct method last_readable_methods[] = {
+const struct method restore_unreadable_methods[] = {
 	{"restore_unreadable", BY_PATH, on_restore_unreadable, MAY_DESTROY},
 	{0},
 };

@@ -60,26 +60,28 @@ static enum err count_next(void *arg, struct treewalk *walk, void *dir)
 	return ERR_OK;
 }
 
-static void count_tree(struct meter *m, const struct recall_choice *choice, uint64_t moment)
+static void count_tree(struct meter *m, struct host *h, const struct version_choice *choice,
+		       uint64_t moment)
 {
-	struct totals_walk t = {m, choice->folder->host, moment};
+	struct totals_walk t = {m, h, moment};
 	struct treewalk walk;
 
-	if (treewalk_init(&walk, sizeof(struct past_dir), HOSTHISTORY_DEPTH_MAX))
+	if (treewalk_init(&walk, sizeof(struct past_dir), PLAN_DEPTH_MAX))
 		return;
 	(void)treewalk_enter(&walk, &choice->entry.dir);
 	(void)!treewalk_run(&walk, &(struct treewalk_visitor){.arg = &t, .next = count_next});
 	treewalk_free(&walk);
 }
 
-struct meter meter_start(int fd, const struct recall_choice *choice, uint64_t moment)
+struct meter meter_start(struct host *h, int fd, const struct version_choice *choice,
+			 uint64_t moment)
 {
 	struct meter m = {.fd = fd};
 
 	if (fd < 0 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0)
 		return (struct meter){.fd = -1};
 	if (choice->entry.type == TYPE_DIR) {
-		count_tree(&m, choice, moment);
+		count_tree(&m, h, choice, moment);
 	} else if (choice->entry.type == TYPE_FILE) {
 		m.total_files = 1;
 		add_size(&m.total_bytes, past_bytes(&choice->version));

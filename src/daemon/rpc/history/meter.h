@@ -9,7 +9,8 @@
 #ifndef METER_H
 #define METER_H
 
-#include "daemon/rpc/history/recall.h"
+#include "folder/hosthistory.h"
+#include "replica/plans/version_choice.h"
 
 struct meter {
 	int fd; /* borrowed; with -1 the functions do nothing */
@@ -19,7 +20,8 @@ struct meter {
 };
 
 /* Count the regular files of a choice as they were at a moment, and send the totals to fd. */
-struct meter meter_start(int fd, const struct recall_choice *choice, uint64_t moment);
+struct meter meter_start(struct host *h, int fd, const struct version_choice *choice,
+			 uint64_t moment);
 
 /* Count one regular file, given by its manifest, as done. */
 void meter_add_file(struct meter *m, struct bytes manifest);

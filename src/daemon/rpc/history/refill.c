@@ -67,7 +67,7 @@ enum err refill_directory(struct host *h, const struct shown *dir, const struct 
 {
 	struct refill r = {.host = h, .sides = sides};
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(struct level), HOSTHISTORY_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(struct level), PLAN_DEPTH_MAX);
 
 	if (e)
 		return e;

@@ -3,7 +3,7 @@
 #ifndef REFILL_H
 #define REFILL_H
 
-#include "daemon/rpc/history/recall.h"
+#include "folder/hosthistory.h"
 #include "replica/tree/query/emptied.h"
 
 /*

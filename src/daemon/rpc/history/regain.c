@@ -212,7 +212,7 @@ static enum err put(struct host *h, const struct place *at, const struct thing *
 	enum err e = needs_load(h, at, t) ? load(h, t, &file) : ERR_OK;
 
 	if (!e)
-		e = host_wait(h, RECALL_WRITTEN_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
+		e = host_wait(h, VERSION_REQUEST_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
 	const enum err released = file ? host_release(h, file, false) : ERR_OK;
 
 	e = e ? e : released;
@@ -309,10 +309,10 @@ static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
-	enum err e = recall_next(v, &l->was, treewalk_position(walk), j->at, &x, &l->changed);
+	enum err e = past_path_next(v, &l->was, treewalk_position(walk), j->at, &x, &l->changed);
 
 	if (!e)
-		e = describe(v, &x, recall_moment(v, &l->was, past_name(&x), j->at), NULL, &t);
+		e = describe(v, &x, past_path_moment(v, &l->was, past_name(&x), j->at), NULL, &t);
 	host_unlock(h);
 	if (e && e != ERR_NODATA)
 		return e;
@@ -337,7 +337,7 @@ static enum err restore_tree(struct job *j, const struct past_entry *x, struct i
 {
 	const struct level root = {.was = x->dir, .from = x->inode, .dir = to, .made = made};
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(root), HOSTHISTORY_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(root), PLAN_DEPTH_MAX);
 
 	if (e)
 		return e;
@@ -358,8 +358,9 @@ static enum err restore_parents(struct job *j, const char *rest, struct inode_id
 
 	past_root(&was);
 	*dir = INODE_ROOT;
-	*name = recall_part(&rest);
-	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest)) {
+	*name = past_path_component(&rest);
+	for (struct bytes next = past_path_component(&rest); next.len;
+	     next = past_path_component(&rest)) {
 		struct thing t = {0};
 		struct past_entry x, then;
 		struct shown s;
@@ -404,7 +405,8 @@ static enum exits find_to(struct folder *f, const char *rest, struct bytes name,
 	host_lock(f->host);
 	struct view *v = node_view(host_node(f->host));
 
-	for (struct bytes part = recall_part(&rest); part.len && !e; part = recall_part(&rest)) {
+	for (struct bytes part = past_path_component(&rest); part.len && !e;
+	     part = past_path_component(&rest)) {
 		const struct inode_id at = s.id;
 
 		e = view_lookup(v, at, part, &s);
@@ -463,14 +465,14 @@ static enum exits say_failed(const char *path, const struct job *j, enum err e,
 	return j->restored || j->unchanged ? EXIT_PARTLY : exits_of(e);
 }
 
-static int64_t time_of(const struct recall_choice *c)
+static int64_t time_of(const struct version_choice *c)
 {
 	if (c->entry.type == TYPE_FILE)
 		return c->version.written_ms;
 	return c->at ? c->at_ms : c->entry.until_ms;
 }
 
-static json_t *told(const struct recall_choice *c, const struct job *j)
+static json_t *told(const struct version_choice *c, const struct job *j)
 {
 	json_t *o = json_object();
 
@@ -490,7 +492,7 @@ static json_t *told(const struct recall_choice *c, const struct job *j)
 	return o;
 }
 
-static enum err restore(struct job *j, const struct recall_choice *c, const struct place *at)
+static enum err restore(struct job *j, const struct version_choice *c, const struct place *at)
 {
 	struct host *h = j->folder->host;
 	struct thing t = {.is_exclusive = j->is_exclusive};
@@ -513,15 +515,6 @@ static enum err restore(struct job *j, const struct recall_choice *c, const stru
 	return e || c->entry.type != TYPE_DIR ? e : restore_tree(j, &c->entry, made, !same);
 }
 
-static struct bytes last_part(const char *rest)
-{
-	struct bytes name = recall_part(&rest);
-
-	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest))
-		name = next;
-	return name;
-}
-
 /* "to": a directory in the same folder; without it, where the entry was.  The descriptor is the
  * socket for meter.h.
  * {"outside": true}: to is not in that folder: the caller writes it there itself.  EXIT_PARTLY and
@@ -529,28 +522,28 @@ static struct bytes last_part(const char *rest)
 enum exits regain_answer(struct asked *a)
 {
 	const uint64_t moment = field_number(a->parameters, "at");
-	struct recall_choice c;
+	struct version_choice c;
 	const char *to = method_path(a, "to"), *to_rest = NULL;
 	struct place at;
 	enum err e = ERR_OK;
-	enum exits x = recall_choose(a, moment, past_is_time(moment), &c);
+	enum exits x = version_request_choose(a, moment, past_is_time(moment), &c);
 
 	if (x)
 		return x;
-	struct job j = {.folder = c.folder, .at = c.at ? c.at : PAST_NOW - 1};
+	struct job j = {.folder = a->folder, .at = c.at ? c.at : PAST_NOW - 1};
 	struct folder *there = to ? tell_folder_at(a->d, to, &to_rest, &a->say) : NULL;
-	bool outside = to && there != c.folder;
+	bool outside = to && there != a->folder;
 
 	j.is_exclusive = field_flag(a->parameters, "exclusive");
-	j.meter = meter_start(a->fd, &c, j.at);
-	at.name = last_part(c.rest);
+	j.meter = meter_start(a->folder->host, a->fd, &c, j.at);
+	at.name = past_path_last(a->rest);
 	if (outside)
 		a->result =
 			json_pack("{s:b, s:I}", "outside", 1, "time_ms", (json_int_t)time_of(&c));
 	else if (to)
-		x = find_to(c.folder, to_rest, at.name, &at.parent, &a->say);
+		x = find_to(a->folder, to_rest, at.name, &at.parent, &a->say);
 	else
-		e = restore_parents(&j, c.rest, &at.parent, &at.name);
+		e = restore_parents(&j, a->rest, &at.parent, &at.name);
 	if (!x && !e && !outside)
 		e = restore(&j, &c, &at);
 	e = e ? e : j.why;
@@ -559,7 +552,7 @@ enum exits regain_answer(struct asked *a)
 	else if (!x && !outside)
 		a->result = told(&c, &j);
 	if (!x)
-		recall_add_instant(a->result, &c);
+		version_request_add_instant(a, &c);
 	if (there)
 		loop_put(a->d->loop, there);
 	past_version_fini(&c.version);
@@ -921,7 +914,7 @@ enum err regain_side(struct host *h, struct regain_choice *c)
 	return e;
 }
 
-const struct method regain_methods[] = {
+const struct method restore_methods[] = {
 	{"restore", BY_PATH, regain_answer, KEEPS_DATA},
 	{0},
 };

@@ -3,7 +3,9 @@
 #ifndef REGAIN_H
 #define REGAIN_H
 
-#include "daemon/rpc/history/recall.h"
+#include "daemon/rpc/history/version_request.h"
+#include "folder/hosthistory.h"
+#include "replica/plans/past_path.h"
 
 /* Fetch a version's missing blocks.  Returns ERR_UNREACHABLE if no connected device has them. */
 enum err regain_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;

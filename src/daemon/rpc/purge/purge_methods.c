@@ -11,18 +11,19 @@
 #include "base/format.h"
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health/health.h"
-#include "daemon/rpc/history/recall.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
+#include "folder/hosthistory.h"
 #include "folder/jobs/hosterase.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_history_range.h"
 #include "replica/parts/load/node_backfill.h"
 #include "replica/parts/query/node_sides.h"
+#include "replica/plans/past_path.h"
 #include "replica/retention/purge_plan.h"
 #include "replica/tree/view/thin.h"
 #include "store/index_place.h"
@@ -229,7 +230,7 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 	node_purge_put_lists(n, &job->earlier);
 	config.earlier = wr_view(&job->earlier);
 	config.now_t = node_purge_now(n);
-	enum err e = recall_parent(node_view(n), job->path, &config.parent, &config.name);
+	enum err e = past_path_parent(node_view(n), job->path, &config.parent, &config.name);
 
 	if (e == ERR_NOENT || e == ERR_NOTDIR)
 		e = ERR_OK;

@@ -9,13 +9,14 @@
 #include <unistd.h>
 
 static const struct method *const tables[] = {
-	activity_methods,   backlog_methods, browse_methods, bucket_methods,  change_walk_methods,
-	claim_methods,      contend_methods, daemon_methods, decide_methods,  leave_methods,
-	file_read_methods,  folder_methods,  ignore_methods, invite_methods,  last_readable_methods,
-	merge_methods,      purge_methods,   recall_methods, regain_methods,  resident_methods,
-	seed_methods,       space_methods,   status_methods, uploads_methods, waiting_edits_methods,
-	file_store_methods, tidy_methods,    wait_methods,   retire_methods,  people_methods,
-	pin_evict_methods,
+	activity_methods,    backlog_methods,       browse_methods,     bucket_methods,
+	change_walk_methods, claim_methods,         conflicts_methods,  resolve_methods,
+	daemon_methods,      decide_methods,        leave_methods,      file_read_methods,
+	folder_methods,      ignore_methods,        invite_methods,     restore_unreadable_methods,
+	merge_methods,       purge_methods,         versions_methods,   restore_methods,
+	resident_methods,    seed_methods,          space_methods,      status_methods,
+	uploads_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
+	wait_methods,        retire_methods,        people_methods,     pin_evict_methods,
 };
 
 static const struct method *find_method(const char *name)
