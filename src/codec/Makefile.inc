@@ -19,6 +19,7 @@ libcore_a_SOURCES += \
 	src/codec/gitref.c src/codec/gitref.h \
 	src/codec/gossip.c src/codec/gossip.h \
 	src/codec/hlc.h \
+	src/codec/save_mark.h \
 	src/codec/decision.c src/codec/decision.h \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/people_record.c src/codec/people_record.h \

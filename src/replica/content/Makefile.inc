@@ -21,6 +21,7 @@ libcore_a_SOURCES += \
 	src/replica/content/pattern.c src/replica/content/pattern.h \
 	src/replica/content/quiet.h \
 	src/replica/content/reads.c src/replica/content/reads.h \
+	src/replica/content/saving.c src/replica/content/saving.h \
 	src/replica/content/sidecars.c src/replica/content/sidecars.h \
 	src/replica/content/streams.c src/replica/content/streams.h \
 	src/replica/content/open_files.c src/replica/content/open_files.h \

@@ -523,6 +523,7 @@ enum err content_write(struct content *c, struct step *s, struct event *ev)
 		ev->write.off = content_size(f);
 	if (ev->write.off > (uint64_t)FILE_BYTES_MAX - ev->write.len)
 		return fail(ERR_FBIG);
+	saving_note_write(&f->saving, ev->write.append);
 	return write_range(c, s, f, (struct extent){ev->write.off, ev->write.len, ev->write.addr},
 			   ev->write.sum);
 }
@@ -709,6 +710,8 @@ enum err content_release(struct content *c, struct step *s, struct event *ev)
 	streams_cancel(&f->streams, c->k.fetch);
 	f->opens--;
 	f->writers -= MIN(f->writers, (uint32_t)ev->file.write);
+	if (!f->writers && !f->active)
+		saving_note_close(&f->saving);
 	bool last = f->active && !f->writers && !f->active->delayed;
 	if (last && !ev->file.full)
 		return content_cut(c, s, f);
@@ -926,10 +929,14 @@ static void go_on(struct content *c, const struct step *s, struct file *f)
 enum err content_start(struct content *c, struct step *s)
 {
 	enum err e = ERR_OK;
+	uint64_t op;
 
+	outbox_clock(c->k.outbox, &op, &c->start_t);
 	for (struct file *f = content_after(c, NULL), *next; f && !e; f = next) {
 		bool news;
 		next = content_after(c, f);
+		if (f->active && !f->active->closed && !f->writers)
+			saving_note_crash(&f->saving);
 		e = content_changed(c, s, f->inode, &news);
 		if (!e && f->sealing && f->sealing->at.t)
 			e = content_cut_again(c, s, f->sealing);

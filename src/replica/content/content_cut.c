@@ -792,6 +792,19 @@ static bool vector_at_close(struct content *c, const struct file *f, const struc
 	       outbox_has(c->k.outbox, f->version);
 }
 
+static void mark_version(struct content *c, const struct step *s, struct file *f)
+{
+	saving_mark(&f->saving, &(struct saving_commit){.view = c->k.view,
+							.outbox = c->k.outbox,
+							.draft = f->active,
+							.version = f->version,
+							.base = wr_view(&f->manifest),
+							.has_writers = f->writers > 0,
+							.is_database = f->stays || f->active->held,
+							.now_usec = s->now,
+							.start_t = c->start_t});
+}
+
 /* Give the active draft its dot, clock and vector, and start its ingestion. */
 static enum err commit(struct content *c, struct step *s, struct file *f, bool gone)
 {
@@ -826,6 +839,7 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 		outbox_reserve(c->k.outbox, s, &w->at);
 	if (e)
 		return e;
+	mark_version(c, s, f);
 	if (w->changed_ms) /* closing changes no file's ctime */
 		w->at.wall_ms = MAX(w->changed_ms, MIN(ctime_ms(c, f->inode), s->wall_ms));
 	w->cut = true;

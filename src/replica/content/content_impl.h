@@ -7,6 +7,7 @@
 #include "replica/content/content.h"
 #include "replica/content/image.h"
 #include "replica/content/quiet.h"
+#include "replica/content/saving.h"
 
 /* Numbers of files and works are n * CONTENT_BUCKETS + bucket of their inode. */
 #define CONTENT_BUCKETS 1024
@@ -59,6 +60,7 @@ struct file { /* content_states.c says which combinations of its flags are legal
 	uint64_t opened; /* that of struct content, at its last commit */
 	uint64_t seal_usec; /* how long the last sealing took */
 	struct quiet quiet;
+	struct saving saving;
 	uint64_t program; /* that last wrote or flushed it, or 0 */
 	struct file *next_flushed, **flushed_link; /* the link to it; NULL: it is not in the list */
 	struct file *next_by_inode;
@@ -90,6 +92,7 @@ struct content {
 	uint64_t resting; /* drafts of held databases that have nothing more to publish */
 	uint32_t files;
 	uint64_t next_file, next_work, works;
+	uint64_t start_t; /* the clock at content_start() */
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */

@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
+#include "codec/save_mark.h"
 #include "replica/db/schema.h"
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
@@ -110,7 +111,7 @@ static uint64_t next_t(const struct outbox *o, const struct step *s)
 {
 	uint64_t wall = hlc_from_ms(MAX(s->wall_ms - s->stamp_lag_ms, 0));
 
-	return MAX(o->last_t + 1, wall);
+	return save_mark_skip(MAX(o->last_t + 1, wall));
 }
 
 /* ---- items ---- */

@@ -4,15 +4,18 @@
  *
  * Programs save in three ways:
  *
- *	in place	Truncate the file and write it.  A pause leaves an unfinished version.
+ *	in place	Truncate the file and write it.
  *	by rename	Write a temporary file and rename it over the old one.
  *	with a backup	Rename the old file, write a new one, and remove the old one.
+ *
+ * Each way leaves unfinished versions if the program pauses, or writes for half a minute.
  *
  * In doubt, a version counts as a save and a removal as a deletion.  A row too many hides nothing.
  */
 #include "replica/tree/query/saves.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
+#include "codec/save_mark.h"
 #include "replica/special/toolfile.h"
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/place.h"
@@ -24,6 +27,7 @@
 
 #define IDLE_MS 1900 /* an open file gets a version after two idle seconds */
 #define OUTPUT_BUFFER_BYTES 4096
+#define PAUSES_MAX 32 /* of a save without marks */
 
 static bool find_inode(struct view *v, struct inode_id id, struct inode_row *ret)
 {
@@ -52,41 +56,50 @@ static bool find_version(struct view *v, struct inode_id file, uint64_t t,
 
 /* ---- versions ---- */
 
-/* Return true if a version was committed because its program paused.  A close commits at once. */
-static bool was_left_open(struct view *v, const struct history_version *h)
+/* Return true if a version was committed a while after its last write.  A close commits at once. */
+static bool follows_pause(const struct history_version *h)
 {
 	const int64_t delay_ms = hlc_ms(h->h.o.t) - h->h.mtime_ns / 1000000;
+
+	return delay_ms >= IDLE_MS && delay_ms <= SAVES_STEP_MS;
+}
+
+/* Return true if a version was committed because its program paused. */
+static bool was_left_open(struct view *v, const struct history_version *h)
+{
 	auto_past previous = {0};
 
-	if (delay_ms < IDLE_MS || delay_ms > SAVES_STEP_MS)
+	if (!follows_pause(h))
 		return false;
 	/* A restored version has an old modification time too. */
 	return !find_version(v, h->inode, h->h.o.t - 1, &previous) ||
 	       previous.h.mtime_ns <= h->h.mtime_ns;
 }
 
-/* Return true if the manifests suggest that the second file is the first with bytes appended. */
-static bool may_extend(struct bytes first, struct bytes second)
+enum extension { EXTENDS_NOT, EXTENDS_MAYBE, EXTENDS };
+
+/* Tell from the manifests whether the second file is the first with bytes appended. */
+static enum extension extension_of(struct bytes first, struct bytes second)
 {
 	struct manifest a, b;
 
 	if (manifest_decode(first, &a) || manifest_decode(second, &b))
-		return false;
+		return EXTENDS_NOT;
 	if (a.size >= b.size)
-		return false;
+		return EXTENDS_NOT;
 	if (a.is_inline && b.is_inline)
-		return bytes_prefix(b.data, a.data);
+		return bytes_prefix(b.data, a.data) ? EXTENDS : EXTENDS_NOT;
 	/* A single chunk cannot be compared, but buffered output pauses after whole buffers. */
 	if (!a.is_inline && a.count == 1)
-		return a.size % OUTPUT_BUFFER_BYTES == 0;
+		return a.size % OUTPUT_BUFFER_BYTES == 0 ? EXTENDS_MAYBE : EXTENDS_NOT;
 	if (a.is_inline || b.is_inline) /* bytes cannot be compared with chunks */
-		return true;
+		return EXTENDS_MAYBE;
 	if (a.depth != b.depth) /* nor can different levels of the chunk trees */
-		return true;
+		return EXTENDS_MAYBE;
 	for (uint32_t k = 0; k + 1 < a.count; k++)
 		if (k == b.count || memcmp(&a.at[k].id, &b.at[k].id, sizeof(a.at[k].id)) != 0)
-			return false;
-	return true;
+			return EXTENDS_NOT;
+	return EXTENDS;
 }
 
 /* Return true if next has brought back the version before h, as "restore" does. */
@@ -101,25 +114,52 @@ static bool was_undone(struct view *v, const struct history_version *h, const st
 	return manifest_equal(previous.h.content, next->content);
 }
 
+static bool was_brief(const struct history_version *h)
+{
+	return h->until_ms - h->h.o.time_ms <= SAVES_STEP_MS;
+}
+
 /* Return true if the times of a version suggest that its program was still writing. */
 static bool looks_interrupted(struct view *v, const struct history_version *h)
 {
 	assert(h->end == HISTORY_REPLACED);
-	const bool is_brief = h->until_ms - h->h.o.time_ms <= SAVES_STEP_MS;
 
 	/* A command may take hours for its first byte, and some programs close the empty file. */
 	if (manifest_size(h->h.content) == 0)
-		return is_brief || was_left_open(v, h);
+		return was_brief(h) || was_left_open(v, h);
 	/* A program that keeps its document open also pauses after each complete save. */
-	return is_brief && was_left_open(v, h);
+	return was_brief(h) && was_left_open(v, h);
 }
 
-bool saves_is_unfinished(struct view *v, const struct history_version *h)
+/* Return true if a version seems to belong to a log: its program has only added to a finished
+ * file, or has paused too often for a save. */
+static bool looks_like_log(struct view *v, const struct history_version *h)
+{
+	struct walk w = history_versions(h->inode, h->h.o.t - 1);
+	auto_past even = {0};
+	auto_past odd = {0};
+
+	for (uint32_t pauses = 0; pauses < PAUSES_MAX; pauses++) {
+		struct history_version *earlier = pauses % 2 ? &odd : &even;
+
+		if (!history_versions_next(v, &w, earlier) || !manifest_size(earlier->h.content))
+			return false;
+		const enum extension extension = extension_of(earlier->h.content, h->h.content);
+
+		if (extension == EXTENDS_NOT) /* the program has truncated the file */
+			return false;
+		if (!follows_pause(earlier) || !was_brief(earlier))
+			return extension == EXTENDS;
+		h = earlier;
+	}
+	return true;
+}
+
+/* Judge a version without a mark by its times and sizes.  This finds only writers that pause. */
+static bool looks_unfinished(struct view *v, const struct history_version *h)
 {
 	auto_past next = {0};
 
-	if (h->end != HISTORY_REPLACED)
-		return false;
 	if (h->by != h->h.o.dot.inc) /* another device has replaced it */
 		return false;
 	if (!looks_interrupted(v, h))
@@ -128,7 +168,24 @@ bool saves_is_unfinished(struct view *v, const struct history_version *h)
 		return false;
 	if (dot_compare(next.h.o.dot, h->ender) != 0) /* its real successor is gone */
 		return false;
-	return may_extend(h->h.content, next.h.content) && !was_undone(v, h, &next.h);
+	if (extension_of(h->h.content, next.h.content) == EXTENDS_NOT)
+		return false;
+	return !was_undone(v, h, &next.h) && !looks_like_log(v, h);
+}
+
+bool saves_is_unfinished(struct view *v, const struct history_version *h)
+{
+	const uint64_t t = h->h.o.t;
+
+	if (save_mark_has(t, SAVE_MARK_OPEN | SAVE_MARK_INTERRUPTED))
+		return true;
+	if (h->end != HISTORY_REPLACED)
+		return false;
+	/* Releases before 0.6.0 set no marks, and an empty file may be closed before its save. */
+	if (!save_mark_is_present(t) || !manifest_size(h->h.content))
+		return looks_unfinished(v, h);
+	/* A writer may close the file without writing more.  Only the next version tells. */
+	return save_mark_has(t, SAVE_MARK_OPEN) && save_mark_has(h->until_t, SAVE_MARK_CONTINUES);
 }
 
 /* ---- names ---- */

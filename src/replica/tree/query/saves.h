@@ -2,9 +2,9 @@
 /*
  * saves.h - recognize the steps of a save in the history
  *
- * One save can leave several versions and names, and no record says that they belong together.
- * Every list of the history asks this module, so that all lists agree.  The answers decide only
- * what is listed and what "restore" chooses by default.  They never decide what is kept.
+ * One save can leave several versions and names.  The lists of the history, "restore" and expiry
+ * all ask this module, so that they agree.  An answer may keep a version longer, but never makes
+ * one expire.
  *
  * Failures are in v->bad.
  */
@@ -16,7 +16,12 @@
 #define SAVES_STEP_MS 60000 /* the longest time between two steps of a save */
 #define SAVES_MERGING "~merging-" /* the device in the name of a merge's temporary file */
 
-/* Return true if a version shows a file in the middle of a save, which the next one continues. */
+/*
+ * Return true if a version is a fragment: it was committed while the writer that had created or
+ * truncated the file still had it open, and that writer went on or was stopped by a crash.  The
+ * file's name does not matter.  The versions of logs, databases and disk images are finished
+ * (content/saving.h).
+ */
 bool saves_is_unfinished(struct view *v, const struct history_version *h);
 
 /* Return true for the lock, swap and probe files of editors, and for peerfs's own scratch files. */

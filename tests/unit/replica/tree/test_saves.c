@@ -84,6 +84,34 @@ static void test_unfinished_versions(void **state)
 	}
 }
 
+/* Older releases set no marks.  A program that only adds to a file writes a log. */
+static void test_a_log_without_marks(void **state)
+{
+	static const struct {
+		const char *old;
+		int64_t pauses;
+		bool is_unfinished;
+	} rows[] = {{"old", 3, true}, {"x", 3, false}, {"old", 32, true}, {"old", 33, false}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct fix *f = fix_new();
+		const struct inode_id file = fix_make(f, TYPE_FILE, INODE_ROOT, "f", NULL);
+		struct walk w = history_versions(file, UINT64_MAX);
+		auto_past h = {0};
+		char text[64] = "x";
+
+		commit(f, file, &(struct write){rows[k].old, 5, 5});
+		for (int64_t line = 1; line <= rows[k].pauses + 1; line++) {
+			text[line] = 'x';
+			commit(f, file, &(struct write){text, 10 * line, 10 * line + 2});
+		}
+		assert_true(history_versions_next(f->v, &w, &h));
+		assert_int_equal(saves_is_unfinished(f->v, &h), rows[k].is_unfinished);
+		fix_free(f);
+	}
+}
+
 static void move(struct fix *f, const char *from, const char *to)
 {
 	const struct place a = {INODE_ROOT, bytes_text(from)}, b = {INODE_ROOT, bytes_text(to)};
@@ -183,6 +211,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_unfinished_versions),
+		cmocka_unit_test(test_a_log_without_marks),
 		cmocka_unit_test(test_a_name_becomes_unused),
 		cmocka_unit_test(test_an_old_file_is_not_temporary),
 		cmocka_unit_test(test_after_a_collection),

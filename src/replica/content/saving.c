@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+/* saving.c - follow a program that fills a file: see saving.h */
+#include "replica/content/saving.h"
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "codec/save_mark.h"
+#include "replica/tree/query/past.h"
+
+enum draft_role { NO_SAVE, BEGINS_SAVE, CONTINUES_SAVE };
+
+void saving_note_write(struct saving *s, bool appends)
+{
+	s->appends = appends;
+	s->lost_writer = false;
+}
+
+void saving_note_close(struct saving *s)
+{
+	*s = (struct saving){0};
+}
+
+void saving_note_crash(struct saving *s)
+{
+	s->lost_writer = true;
+}
+
+/* Return true if a draft overwrites more bytes of its base than it adds at the end or in holes. */
+static bool mostly_overwrites(const struct work *draft, struct bytes base)
+{
+	struct manifest root;
+	const uint64_t holes = manifest_decode(base, &root) ? 0 : root.holes;
+	const uint64_t room = draft->size - MIN(draft->base_limit, draft->size) + holes;
+
+	return draft->sum.written / 2 > room;
+}
+
+/* Return true if the writer of the previous version has also written the draft, and in time. */
+static bool has_same_writer(const struct saving *s, const struct saving_commit *c,
+			    const struct past_version *previous)
+{
+	if (!save_mark_has(previous->t, SAVE_MARK_OPEN))
+		return false;
+	if (s->is_open)
+		return c->now_usec - s->begun_usec <= SAVING_MAX_MS * 1000 &&
+		       c->draft->first_usec <= s->committed_usec + SAVING_PAUSE_MAX_MS * 1000;
+	if (previous->t > c->start_t) /* that writer has closed the file */
+		return false;
+	/* Programs keep their files across a restart and a crash, but a close leaves no trace. */
+	return outbox_is_own(c->outbox, previous->dot.inc) &&
+	       c->draft->mtime_ns / 1000000 <= hlc_ms(previous->t) + SAVING_PAUSE_MAX_MS;
+}
+
+static enum draft_role role_after(const struct saving *s, const struct saving_commit *c,
+				  const struct past_version *previous)
+{
+	if (!manifest_equal(past_bytes(previous), c->base)) /* refilled by copy_file_range() */
+		return BEGINS_SAVE;
+	if (!has_same_writer(s, c, previous))
+		return NO_SAVE;
+	return mostly_overwrites(c->draft, c->base) ? NO_SAVE : CONTINUES_SAVE;
+}
+
+static enum draft_role role_of_draft(const struct saving *s, const struct saving_commit *c)
+{
+	struct past_version previous;
+
+	if (s->appends || c->is_database)
+		return NO_SAVE;
+	if (!c->draft->base_limit || !c->version.inc) /* truncated, empty or new */
+		return BEGINS_SAVE;
+	if (past_content(c->view, c->draft->inode, c->version, &previous))
+		return NO_SAVE;
+	const enum draft_role role = role_after(s, c, &previous);
+
+	past_version_fini(&previous);
+	return role;
+}
+
+static void set_mark(const struct saving_commit *c, unsigned flags)
+{
+	uint64_t op, t;
+
+	outbox_clock(c->outbox, &op, &t);
+	assert(t == c->draft->at.t);
+	c->draft->at.t = save_mark_next(t, flags);
+	outbox_set_clock(c->outbox, op, c->draft->at.t);
+}
+
+void saving_mark(struct saving *s, const struct saving_commit *c)
+{
+	const enum draft_role role = role_of_draft(s, c);
+	const bool stays_open = role != NO_SAVE && c->has_writers;
+	unsigned flags = SAVE_MARK_EDIT;
+
+	assert(!save_mark_is_present(c->draft->at.t));
+	if (role == CONTINUES_SAVE)
+		flags |= SAVE_MARK_CONTINUES;
+	if (stays_open)
+		flags |= SAVE_MARK_OPEN;
+	else if (role != NO_SAVE && s->lost_writer)
+		flags |= SAVE_MARK_OPEN | SAVE_MARK_INTERRUPTED;
+	if (flags || c->has_writers)
+		set_mark(c, flags);
+
+	if (role == BEGINS_SAVE || !s->is_open)
+		s->begun_usec = c->now_usec;
+	s->committed_usec = c->now_usec;
+	s->is_open = stays_open;
+	s->lost_writer = false;
+}
