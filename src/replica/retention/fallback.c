@@ -5,6 +5,7 @@
 #include "replica/transfer/mapping.h"
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/reg.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/rows.h"
 
 #define STEP_BLOCKS 16
@@ -13,6 +14,7 @@
 void fallback_fini(struct fallback *f)
 {
 	history_version_fini(&f->found);
+	history_version_fini(&f->fragment);
 	history_version_fini(&f->tried);
 	*f = (struct fallback){0};
 }
@@ -108,27 +110,60 @@ static uint64_t changed_t(struct view *v, struct inode_id file)
 	return cells_inode(v, file, &row) ? MAX(row.changed_t, renamed_t) : UINT64_MAX;
 }
 
+/* Return true if f->tried would improve the result, provided that it is complete here. */
+static bool is_candidate(struct fallback *f, struct view *v)
+{
+	const struct head *version = &f->tried.h;
+
+	if (!manifest_size(version->content))
+		return false;
+	if (f->stage == FALLBACK_CURRENT)
+		return true;
+	if (f->stage == FALLBACK_REPLACED && version->o.t > changed_t(v, f->file))
+		return false;
+	f->is_unfinished = saves_is_unfinished(v, &f->tried);
+	if (!f->is_unfinished)
+		return true;
+	return !inode_equal(f->fragment.inode, f->file) && version->o.t > f->fragment.h.o.t;
+}
+
+static void move_version(struct history_version *to, struct history_version *from)
+{
+	history_version_fini(to);
+	*to = *from;
+	*from = (struct history_version){0};
+}
+
+static void end_search(struct fallback *f)
+{
+	f->stage = FALLBACK_ENDED;
+	if (inode_none(f->found.inode))
+		move_version(&f->found, &f->fragment);
+	else if (!inode_equal(f->fragment.inode, f->file) && f->fragment.h.o.t < f->found.h.o.t)
+		move_version(&f->fragment, &(struct history_version){0});
+}
+
 static void choose_version(struct fallback *f, struct view *v)
 {
 	f->offset = f->blocks = 0;
 	if (read_version(f, v) && f->tried.h.o.t > f->found.h.o.t)
-		f->is_trying =
-			manifest_size(f->tried.h.content) > 0 &&
-			(f->stage != FALLBACK_REPLACED || f->tried.h.o.t <= changed_t(v, f->file));
+		f->is_trying = is_candidate(f, v);
 	else if (f->stage != FALLBACK_CURRENT && take_replaced_inode(f, v))
 		f->stage = FALLBACK_REPLACED;
 	else
-		f->stage = FALLBACK_ENDED;
+		end_search(f);
 }
 
 static void accept_version(struct fallback *f)
 {
-	history_version_fini(&f->found);
-	f->found = f->tried;
-	f->tried = (struct history_version){0};
+	if (f->is_unfinished) { /* the search goes on, for a finished version */
+		move_version(&f->fragment, &f->tried);
+		return;
+	}
+	move_version(&f->found, &f->tried);
 	f->inode = (struct inode_id){0, 0};
 	if (f->stage == FALLBACK_OWN)
-		f->stage = FALLBACK_ENDED;
+		end_search(f);
 }
 
 static enum err require_block(void *kv, const struct missing *block)

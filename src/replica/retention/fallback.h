@@ -5,8 +5,12 @@
  * The fallback is the newest earlier version that is complete on this device and is not empty.  The
  * file's own versions come first.  Then come those of the files that it has replaced by a rename,
  * which had its name id, or that were removed from its path, as by git checkout.  Their versions
- * count only up to the file's last change.  The search runs in bounded steps, and the tree may
- * change between them.
+ * count only up to the file's last change.
+ *
+ * A fragment (saves_is_unfinished()) is the fallback only if no finished version is here.  If one
+ * is, the search also reports the newest fragment after it, which has the only copy of newer bytes.
+ *
+ * The search runs in bounded steps, and the tree may change between them.
  */
 #ifndef PEERFS_FALLBACK_H
 #define PEERFS_FALLBACK_H
@@ -16,8 +20,10 @@
 struct fallback { /* a zeroed struct is a search that has ended */
 	struct inode_id file;
 	struct history_version found; /* the result; its inode is zeros if there is none */
+	struct history_version fragment; /* a second result, or zeros */
 	struct history_version tried;
 	bool has_skipped; /* after a step: "tried" is an earlier version, and is incomplete */
+	bool is_unfinished; /* with has_skipped: it is a fragment */
 	/* Private: */
 	enum { FALLBACK_ENDED, FALLBACK_CURRENT, FALLBACK_OWN, FALLBACK_REPLACED } stage;
 	struct walk names, replaced, removed, versions;

@@ -61,6 +61,7 @@ static enum err search_last_readable(struct loss_walk *w, struct view *v, struct
 		return e;
 	if (!fallback_has_ended(&w->search) || inode_none(w->search.found.inode))
 		return ERR_AGAIN;
+	w->has_fragment = !inode_none(w->search.fragment.inode);
 	return found(LOSS_LAST_READABLE, w->file, &w->search.found.h, ret);
 }
 
@@ -81,6 +82,10 @@ static enum err advance(struct loss_walk *w, struct view *v, struct loss_version
 		return found(w->heads_kind, w->file, &w->inode.heads[--w->heads_left], ret);
 	if (!fallback_has_ended(&w->search))
 		return search_last_readable(w, v, ret);
+	if (w->has_fragment) {
+		w->has_fragment = false;
+		return found(LOSS_LAST_READABLE, w->file, &w->search.fragment.h, ret);
+	}
 	if (w->stage == LOSS_WALK_HISTORY)
 		return read_history(w, v, ret);
 	return w->stage == LOSS_WALK_ENDED ? ERR_NOENT : read_inode(w, v);

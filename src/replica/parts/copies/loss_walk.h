@@ -2,7 +2,7 @@
 /*
  * loss_walk.h - list the versions whose contents can be lost, a few rows at a time
  *
- * The current files come first, each followed by its last readable version if it has one here.
+ * The current files come first, each followed by its last readable versions (fallback.h).
  * Deleted files come next, and the history last.  The tree may change between two calls.  A version
  * that ends meanwhile moves in the same direction, so it is still listed.
  */
@@ -30,6 +30,7 @@ struct loss_walk { /* it starts zeroed, except for the two options */
 	enum loss_kind heads_kind;
 	uint32_t heads_left;
 	struct fallback search;
+	bool has_fragment; /* the second result of the search comes next */
 	struct rkey row;
 	struct history_version past;
 };
