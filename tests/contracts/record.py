@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Record the answers of a release for tests/mount/cli/contracts.py.
 
-    PEERFS=build/released-0.4.0/peerfs tests/contracts/record.py [RUNS]
+    PEERFS=build/released-0.5.0/peerfs tests/contracts/record.py [RUNS]
 
 This writes VERSION.txt beside this file, and needs root.  It runs the scenario five times by
 default.  A fact that only some runs show is printed and left out.  Make the scenario wait for it.
