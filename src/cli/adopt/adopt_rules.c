@@ -18,17 +18,29 @@ void adopt_rules_fini(struct adopt_rules *r)
 	*r = (struct adopt_rules){0};
 }
 
-bool adopt_rules_read(int root, const char *name, struct wr *ret)
+bool adopt_rules_read_open(int fd, struct wr *ret)
 {
-	auto_free char *text = NULL;
+	uint64_t size;
 	size_t len = 0;
-	const enum err e = fdio_slurp(root, name, IGNORE_BYTES_MAX, &text, &len);
 
-	if (e || text_decode((struct bytes){(const uint8_t *)text, len}, ret))
-		return e == ERR_NOENT;
+	if (fdio_size(fd, &size) || size > IGNORE_BYTES_MAX)
+		return false;
+	auto_free uint8_t *text = malloc((size_t)size + 1);
+
+	if (!text || fdio_read_some(fd, text, (size_t)size, 0, &len))
+		return false;
+	if (text_decode((struct bytes){text, len}, ret))
+		return false;
 	if (ret->len && ret->at[ret->len - 1] != '\n')
 		wr_u8(ret, '\n');
 	return !ret->bad;
+}
+
+bool adopt_rules_read(int root, const char *name, struct wr *ret)
+{
+	auto_fd fd = openat(root, name, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 ? errno == ENOENT : adopt_rules_read_open(fd, ret);
 }
 
 bool adopt_rules_append(int root, const char *name, const struct wr *lines)

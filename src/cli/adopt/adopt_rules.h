@@ -18,6 +18,9 @@ void adopt_rules_fini(struct adopt_rules *r);
 /* Append the lines of a file of rules to *ret, as UTF-8.  A file that does not exist has none. */
 bool adopt_rules_read(int root, const char *name, struct wr *ret);
 
+/* The same for a file that is open. */
+bool adopt_rules_read_open(int fd, struct wr *ret);
+
 /* Add lines to a file of rules, durably. */
 bool adopt_rules_append(int root, const char *name, const struct wr *lines);
 

@@ -50,10 +50,15 @@ static json_t *read_rules(int root, const char *file)
 	auto_wr text = {0}, hex = {0};
 	struct stat st;
 
-	/* A member could make the name a link to a file outside the folder. */
-	if (fstatat(root, file, &st, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISREG(st.st_mode))
+	/* At any moment, a member can make the name a link to a file outside the folder. */
+	auto_fd fd = openat(root, file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	const int error = fd < 0 ? errno : 0;
+
+	if (error == ELOOP || (fd >= 0 && fstat(fd, &st) == 0 && !S_ISREG(st.st_mode)))
 		return web_backend_error(EXIT_REFUSED, "%s is not a regular file", file);
-	if (!adopt_rules_read(root, file, &text) || !wr_span(&hex, 2 * text.len + 1))
+	const bool has_read = fd < 0 ? error == ENOENT : adopt_rules_read_open(fd, &text);
+
+	if (!has_read || !wr_span(&hex, 2 * text.len + 1))
 		return web_backend_error(EXIT_FAILED, "cannot read %s", file);
 	json_auto_t *as_utf8 = json_stringn((const char *)text.at, text.len);
 
