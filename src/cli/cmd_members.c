@@ -17,6 +17,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -173,8 +174,13 @@ static void print_approval(const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
-		output_say("%s stays a member of \"%s\"", field_text(answer, "name"),
-			   json_string_value(folder));
+		const char *name = field_text(answer, "name"), *in = json_string_value(folder);
+		const char *role = field_text(json_object_get(answer, "roles"), in);
+
+		if (role[0])
+			output_say("%s is %s of \"%s\"", name, wording_role(role), in);
+		else
+			output_say("%s stays a member of \"%s\"", name, in);
 	}
 }
 
@@ -563,6 +569,8 @@ const struct command cmd_members_commands[] = {
 		.name = "approve",
 		.arguments = "DEVICE [FOLDER]",
 		.summary = "Dismiss a warning about a device's membership",
+		.details = "If the warning says that the device was denied a role or has lost one, "
+			   "the device gets that role.",
 		.example = "peerfs approve thinkpad docs",
 		.run = run_approve,
 	},

@@ -12,9 +12,17 @@
 #include "cli/term/output.h"
 #include "os/field.h"
 
+/* Forget a device that was listed before it was revoked itself. */
+static void remove_device(json_t *list, const char *device)
+{
+	for (size_t k = json_array_size(list); k-- > 0;)
+		if (field_is(json_array_get(list, k), "device", device))
+			(void)json_array_remove(list, k);
+}
+
 void leftovers_collect(json_t *by_folder, const json_t *answer)
 {
-	static const char *const per_device[] = {"recovery_keys", "ended_invitations"};
+	static const char *const per_device[] = {"recovery_keys", "ended_invitations", "admitted"};
 	const json_t *folder;
 	size_t i;
 
@@ -28,6 +36,7 @@ void leftovers_collect(json_t *by_folder, const json_t *answer)
 		for (size_t k = 0; earlier && k < ARRAY_LEN(per_device); k++)
 			(void)json_array_extend(json_object_get(merged, per_device[k]),
 						json_object_get(earlier, per_device[k]));
+		remove_device(json_object_get(merged, "admitted"), field_text(answer, "device"));
 		field_set(by_folder, field_text(folder, "name"), merged);
 	}
 }
@@ -76,6 +85,22 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
 	return true;
 }
 
+static void name_admitted(const char *folder, const json_t *list)
+{
+	const json_t *member;
+	size_t i;
+
+	if (!json_array_size(list))
+		return;
+	output_say("A removed device admitted or promoted these members of \"%s\":", folder);
+	json_array_foreach(list, i, member)
+	{
+		output_say("  %.16s  %-6s  %s", field_text(member, "device"),
+			   field_text(member, "role"), field_text(member, "name"));
+	}
+	output_say("If you do not know one, run: peerfs revoke DEVICE %s", output_quote(folder));
+}
+
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 {
 	const json_t *folder, *key;
@@ -90,6 +115,7 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		if (!json_object_get(folder, "invitations"))
 			output_warn("the running daemon cannot list the invitations to \"%s\"",
 				    name);
+		name_admitted(name, json_object_get(folder, "admitted"));
 		if (json_array_size(ended))
 			output_say("These invitations to \"%s\" have ended with their issuer:",
 				   name);

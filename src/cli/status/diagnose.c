@@ -142,6 +142,7 @@ static void check_store(json_t *problems, const json_t *facts)
 
 static void check_membership(json_t *problems, const json_t *facts, const char *folder)
 {
+	const char *remover = field_text(facts, "removed_by");
 	json_t *p;
 
 	if (field_flag(facts, "joining")) {
@@ -151,7 +152,11 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 		return;
 	}
 	if (field_flag(facts, "revoked"))
-		p = problem_add(problems, PROBLEM_REVOKED, "an admin has revoked this device");
+		p = problem_add(problems, PROBLEM_REVOKED, "%s has revoked this device",
+				remover[0] ? remover : "an admin");
+	else if (field_flag(facts, "retired") && remover[0])
+		p = problem_add(problems, PROBLEM_RETIRED,
+				"this device was retired from the folder by %s", remover);
 	else if (field_flag(facts, "retired"))
 		p = problem_add(problems, PROBLEM_RETIRED,
 				"this device was retired from the folder");

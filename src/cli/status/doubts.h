@@ -5,7 +5,8 @@
 
 #include <jansson.h>
 
-/* Add one problem for each device in a folder's "doubtful_members". */
+/* Add one problem for each device in a folder's "doubtful_members", and one for its "refused_by".
+ */
 void doubts_diagnose(json_t *problems, const json_t *folder);
 
 #endif

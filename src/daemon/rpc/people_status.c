@@ -2,11 +2,13 @@
 /* people_status.c - invitations, labels and doubtful members, as JSON */
 #include "daemon/rpc/people_status.h"
 #include "base/cleanup.h"
+#include "folder/loop/loop_members.h"
+#include "replica/members/roster_warning.h"
 #include "replica/parts/peers/node_people.h"
 
 struct locked_folder {
 	struct node *node;
-	const struct roster *roster;
+	struct roster *roster;
 	struct people *people; /* NULL if there is no memory */
 };
 
@@ -111,6 +113,18 @@ static json_t *recovery_keys_json(const struct locked_folder *l, const struct de
 	return list;
 }
 
+/* List the devices that an admin has admitted or promoted, except recovery keys. */
+static json_t *admitted_json(const struct locked_folder *l, const struct device_id *admin)
+{
+	const struct roster_member *m;
+	json_t *list = json_array();
+
+	for (uint32_t cursor = 0; (m = roster_warning_next_granted(l->roster, admin, &cursor));)
+		if (!m->sheet)
+			field_set_text(append_member(list, m), "role", role_text(m->role));
+	return list;
+}
+
 bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to)
 {
 	const int64_t now_ms = host_wall_ms(f->host);
@@ -123,6 +137,7 @@ bool people_status_add_access(const struct folder *f, const struct device_id *re
 	if (l.people && revoked) {
 		field_set(to, "ended_invitations", invitations_json(&l, now_ms, revoked));
 		field_set(to, "recovery_keys", recovery_keys_json(&l, revoked));
+		field_set(to, "admitted", admitted_json(&l, revoked));
 	}
 	host_unlock(f->host);
 	return l.people != NULL;
@@ -165,17 +180,40 @@ static json_t *append_doubt(json_t *list, const struct locked_folder *l,
 	return o;
 }
 
+static void append_warning(json_t *list, const struct roster_warning *w)
+{
+	static const char *const reasons[WARNING_KINDS] = {[WARNING_VOID] = "void",
+							   [WARNING_VOID_IN_FORCE] =
+								   "void_in_force",
+							   [WARNING_SKIPPED] = "skipped",
+							   [WARNING_REMOVED] = "removed",
+							   [WARNING_KEY_REMOVED] = "key_removed"};
+	json_t *o = json_object();
+
+	field_set_text(o, "name", w->name);
+	field_set(o, "device", hex_json(BYTES_OF(w->device.b)));
+	field_set_text(o, "why", reasons[w->kind]);
+	field_set(o, "record", hex_json(BYTES_OF(w->record.b)));
+	field_set_text(o, "by", w->author_name);
+	field_set_text(o, "role", role_text(w->role));
+	field_set_text(o, "present_role", role_text(w->present));
+	field_set_flag(o, "sheet", w->is_recovery_key);
+	(void)json_array_append_new(list, o);
+}
+
 static json_t *doubts_json(const struct locked_folder *l, const struct wr *revocations)
 {
-	static const char *const reasons[BARS] = {[BAR_USED_UP] = "used_up",
-						  [BAR_CANCELLED] = "cancelled",
-						  [BAR_USER_REMOVED] = "user_revoked",
-						  [BAR_ISSUER_DEMOTED] = "issuer_demoted",
-						  [BAR_KEY_REVOKED] = "revoked"};
+	static const char *const reasons[BARS] = {
+		[BAR_USED_UP] = "used_up",           [BAR_CANCELLED] = "cancelled",
+		[BAR_USER_REMOVED] = "user_revoked", [BAR_ISSUER_DEMOTED] = "issuer_demoted",
+		[BAR_KEY_REVOKED] = "revoked",       [BAR_ROLE_EXCEEDED] = "role_exceeded"};
 	const struct revocation *all = (const void *)revocations->at;
 	json_t *list = json_array();
+	struct roster_warning warning;
 	struct hash admission;
 
+	for (uint32_t cursor = 0; roster_warning_next(l->roster, &cursor, &warning);)
+		append_warning(list, &warning);
 	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
 		const struct roster_member *m = roster_find(l->roster, &all[k].device);
 
@@ -211,6 +249,26 @@ json_t *people_status_doubts(struct daemon *d)
 		host_unlock(f->host);
 	}
 	return by_folder;
+}
+
+bool people_status_is_revocable(const struct folder *f, const struct device_id *device)
+{
+	host_lock(f->host);
+	const bool is_revocable =
+		roster_warning_is_revocable(node_people_roster(host_node(f->host)), device);
+
+	host_unlock(f->host);
+	return is_revocable;
+}
+
+void people_status_add_removal(struct daemon *d, const struct folder *f, json_t *to)
+{
+	const struct removal_origin origin = loop_members_removal_origin(d->loop, f);
+
+	if (origin.author[0])
+		field_set_text(to, "removed_by", origin.author);
+	if (origin.refused_by[0])
+		field_set_text(to, "refused_by", origin.refused_by);
 }
 
 bool people_status_needs_admin(const struct node_member *author)

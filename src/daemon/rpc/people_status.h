@@ -13,9 +13,16 @@ void people_status_add_owner(const struct folder *f, const struct device_id *dev
 
 /*
  * Add the open "invitations" and the "other_admins".  If revoked is not NULL, also add that
- * device's "ended_invitations" and "recovery_keys".  Returns false if there is no memory.
+ * device's "ended_invitations", "recovery_keys" and "admitted".  Returns false if there is no
+ * memory.
  */
 bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to);
+
+/* Add "removed_by" if another device has removed this one, and "refused_by" if that is disputed. */
+void people_status_add_removal(struct daemon *d, const struct folder *f, json_t *to);
+
+/* Return true if "revoke" applies to a device that is not a member. */
+bool people_status_is_revocable(const struct folder *f, const struct device_id *device);
 
 /* Return true if only an admin may accept or reject the changes of this author. */
 bool people_status_needs_admin(const struct node_member *author);

@@ -443,6 +443,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 
 	field_set_flag(o, "revoked", removal == REMOVAL_REVOKED);
 	field_set_flag(o, "retired", removal == REMOVAL_RETIRED);
+	people_status_add_removal(d, f, o);
 	add_space(o, f->host);
 	rule_status_add(f, o);
 	json_t *checkpoints = checkpoint_status_json(f->host);

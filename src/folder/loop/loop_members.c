@@ -5,9 +5,12 @@
  * These are facts for "peerfs status".  They come from sessions and are kept in each folder's
  * presence.  None of them changes which changes are accepted.
  */
+#include "folder/loop/loop_members.h"
+#include "base/cleanup.h"
 #include "folder/loop/loop_impl.h"
 #include "folder/loop/presence.h"
 #include "os/clock.h"
+#include "replica/parts/peers/node_people.h"
 
 #define SEEN_EVERY_USEC (UINT64_C(600) * 1000 * 1000)
 
@@ -84,17 +87,60 @@ enum removal loop_own_removal(struct loop *l, struct folder *f)
 	return removal;
 }
 
+static struct removal_origin verify_origin(const struct folder *f, struct bytes notice)
+{
+	host_lock(f->host);
+	const struct removal_origin origin =
+		roster_removal_origin(node_people_roster(host_node(f->host)), notice);
+
+	host_unlock(f->host);
+	return origin;
+}
+
+struct removal_origin loop_members_removal_origin(struct loop *l, const struct folder *f)
+{
+	auto_wr notice = {0};
+
+	loop_lock(l);
+	wr_bytes(&notice, presence_notice(f->presence));
+	loop_unlock(l);
+	return verify_origin(f, wr_view(&notice));
+}
+
+static void keep_notice(struct loop *l, struct folder *f, struct bytes notice)
+{
+	loop_lock(l);
+	presence_set_notice(f->presence, notice);
+	loop_unlock(l);
+	presence_save_notice(f->presence);
+}
+
+/* Keep the notice of a member that obeys a removal which is not valid here. */
+static void take_refusal(struct loop *l, struct folder *f, struct bytes notice)
+{
+	if (loop_members_removal_origin(l, f).refused_by[0])
+		return;
+	const struct removal_origin origin = verify_origin(f, notice);
+
+	if (!origin.refused_by[0])
+		return;
+	keep_notice(l, f, notice);
+	report(REPORT_WARN,
+	       "%s: %s refuses this device, because %s has removed it. For what to do, run: "
+	       "peerfs status",
+	       f->name, origin.refused_by, origin.author);
+}
+
 static void take_removal_notice(struct loop *l, struct folder *f, struct bytes notice)
 {
 	const enum removal known = loop_own_removal(l, f);
 	const enum removal told = known == REMOVAL_REVOKED ? known : verify_removal(f, notice);
 
+	if (told == REMOVAL_NONE && known == REMOVAL_NONE)
+		take_refusal(l, f, notice);
 	if (told == REMOVAL_NONE || told == known)
 		return;
-	loop_lock(l);
-	presence_set_notice(f->presence, notice);
-	loop_unlock(l);
-	presence_save_notice(f->presence);
+	keep_notice(l, f, notice);
 	report(REPORT_WARN,
 	       "%s: this device was %s, so it no longer sends or receives changes. For what to "
 	       "do, run: peerfs status",

@@ -9,8 +9,11 @@ libcore_a_SOURCES += \
 	src/replica/members/roster_keys.c \
 	src/replica/members/roster_names.c \
 	src/replica/members/roster_quota.c \
-	src/replica/members/roster_removal.c \
+	src/replica/members/roster_removal.c src/replica/members/roster_removal.h \
 	src/replica/members/roster_people.c src/replica/members/roster_people.h \
 	src/replica/members/roster_rules.c \
+	src/replica/members/roster_undo.c src/replica/members/roster_undo.h \
+	src/replica/members/roster_void.c src/replica/members/roster_void.h \
+	src/replica/members/roster_warning.c src/replica/members/roster_warning.h \
 	src/replica/members/roster_write.c \
 	src/replica/members/seats.c src/replica/members/seats.h

@@ -64,6 +64,8 @@ void roster_free(struct roster *r)
 	free(r->part);
 	free(r->members);
 	free(r->member_of);
+	free(r->voids.grants);
+	free(r->voids.last);
 	explicit_bzero(r, sizeof(*r));
 	free(r);
 }
@@ -144,6 +146,7 @@ static bool room_for_record(struct roster *r)
 	    !grow(&r->epochs, room, sizeof(*r->epochs)) ||
 	    !grow(&r->decisions, room, sizeof(*r->decisions)) ||
 	    !grow(&r->admissions, room, sizeof(*r->admissions)) ||
+	    !grow(&r->voids.grants, room, sizeof(*r->voids.grants)) ||
 	    !grow(&r->missing, room, sizeof(*r->missing)) ||
 	    !grow(&r->ready, room, sizeof(*r->ready)) || !grow(&r->part, room, sizeof(*r->part)))
 		return false;
@@ -159,6 +162,7 @@ static bool room_for_device(struct roster *r)
 	if (!grow(&r->now.at, room, sizeof(*r->now.at)) ||
 	    !grow(&r->other.at, room, sizeof(*r->other.at)) ||
 	    !grow(&r->holds, room, sizeof(*r->holds)) ||
+	    !grow(&r->voids.last, room, sizeof(*r->voids.last)) ||
 	    !grow(&r->member_of, room, sizeof(*r->member_of)) ||
 	    !grow(&r->members, room, sizeof(*r->members)) ||
 	    hashtable_resize(&r->by_device, room, stored_hash))
@@ -517,6 +521,8 @@ static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 		parent->child = r->count * MEMBER_PARENTS_MAX + k;
 	}
 	r->heads++;
+	/* Only concurrent records void a grant, but any helper may be a placeholder. */
+	r->voids.may_have_suspects |= !*last || h->m.role == ROLE_HELPER;
 	r->at[r->count++] = *h;
 	r->head = r->head_writing = SEATS_NONE;
 	r->digest_known = r->lacking_known = false;

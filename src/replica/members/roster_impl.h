@@ -6,12 +6,30 @@
 #include "base/hashtable.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
+#include "replica/members/grants.h"
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 
 #define ROSTER_OPENED 32 /* boxes whose keys are kept at hand */
 
 static_assert(ROSTER_ADDR_MAX > MEMBER_TEXT_MAX, "an address and its NUL");
+
+struct void_facts { /* of one record: see roster_void.c */
+	uint32_t previous; /* ROSTER_VOID_EACH() */
+	bool was_accepted; /* it is a void grant that an older release has accepted */
+	bool follows_grant, voids_grant; /* while one grant is examined */
+	/* These depend only on the ancestors, and are computed when they are needed. */
+	bool knows_roles;
+	enum role author_before, subject_before;
+	uint32_t settled_by; /* roster_undo.c: a descendant that has undone it, or 0 */
+};
+
+struct voids { /* see roster_void.c */
+	struct grant_record *grants; /* by record number */
+	uint32_t *last; /* by device number: ROSTER_VOID_EACH() */
+	uint32_t records_judged, devices_judged;
+	bool may_have_suspects; /* if not, roster_undo.c has nothing to do */
+};
 
 struct record_held {
 	struct hash hash;
@@ -41,6 +59,7 @@ struct record_held {
 	/* Of a key link that has opened. */
 	bool is_false; /* its key differs from the one that this device had */
 	uint8_t masked_key[KEY_LEN];
+	struct void_facts voids;
 };
 
 struct epoch_records { /* the list of the records that name one epoch */
@@ -75,6 +94,7 @@ struct roster {
 	uint32_t epochs_count;
 	struct map *by_epoch; /* -> place in epochs, u32 */
 	uint32_t *holds; /* device number -> the last epoch that it was found to hold */
+	struct voids voids;
 	bool links_tried; /* no key and no key link has come since */
 	/* Worked out when they are asked for; until a record comes. */
 	uint32_t head, head_writing; /* SEATS_NONE: not known */

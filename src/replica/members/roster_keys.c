@@ -22,6 +22,7 @@
  *     for good
  */
 #include "replica/members/roster_impl.h"
+#include "replica/members/roster_undo.h"
 #include <stdlib.h>
 
 static const uint8_t link_prefix[28] = "holders of epoch";
@@ -382,7 +383,11 @@ bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch)
 	if (role < ROLE_READER)
 		return false;
 	for (uint32_t device = ROSTER_SELF + 1; device < r->devices; device++) {
-		if (r->now.at[device].role < (all.by_admin ? ROLE_READER : ROLE_ADMIN))
+		const enum role needed = all.by_admin ? ROLE_READER : ROLE_ADMIN;
+
+		if (r->now.at[device].role < needed)
+			continue;
+		if (roster_undo_takes(r, device, needed))
 			continue;
 		assert(all.count < MEMBERS_MAX);
 		all.devices[all.count++] = device;

@@ -14,7 +14,7 @@
  */
 #include "replica/members/roster_people.h"
 #include "base/room.h"
-#include "replica/members/roster_impl.h"
+#include "replica/members/roster_void.h"
 #include <stdlib.h>
 
 #define NO_RECORD 0 /* the number of the founding record, which no field below can mean */
@@ -42,6 +42,7 @@ struct people {
 	struct invitation_entry *invitations;
 	uint32_t invitations_count, invitations_room;
 	struct map *by_token; /* -> index of an invitation, u32 */
+	struct map *of_admins; /* the set of tokens that present admins have recorded */
 	struct map *approved; /* a set of record hashes */
 };
 
@@ -79,6 +80,21 @@ static struct invitation_entry *invitation_of(const struct people *p, uint32_t r
 
 /* ---- reading the roster ---- */
 
+static bool is_by_present_admin(const struct people *p, const struct record_held *h)
+{
+	return h->author_is_admin && p->roster->now.at[h->author].role == ROLE_ADMIN;
+}
+
+static enum err note_token(struct people *p, uint32_t record)
+{
+	const struct record_held *h = &p->roster->at[record];
+	struct people_record terms;
+
+	if (!is_by_present_admin(p, h) || !decode(h, &terms) || terms.action != PEOPLE_INVITE)
+		return ERR_OK;
+	return map_put(p->of_admins, BYTES_OF(terms.id.b), bytes_text(""));
+}
+
 static enum err add_invitation(struct people *p, uint32_t position)
 {
 	const uint32_t record = p->roster->order[position], index = p->invitations_count;
@@ -88,6 +104,10 @@ static enum err add_invitation(struct people *p, uint32_t position)
 	if (!decode(h, &terms) || terms.action != PEOPLE_INVITE)
 		return ERR_OK;
 	if (!h->author_is_admin && !p->devices[h->author].was_admin)
+		return ERR_OK;
+	/* A former admin can backdate a copy of any token that it has seen. */
+	if (!is_by_present_admin(p, h) &&
+	    map_get(p->of_admins, BYTES_OF(terms.id.b), &(struct bytes){0}))
 		return ERR_OK;
 	if (find_invitation(p, &terms.id)) /* The first record of a token sets its terms. */
 		return ERR_OK;
@@ -223,6 +243,9 @@ static bool read_roster(struct people *p)
 {
 	for (uint32_t k = 0; k < p->records_count; k++)
 		p->devices[p->roster->at[k].subject].was_admin |= p->roster->at[k].demotes_admin;
+	for (uint32_t k = 0; k < p->records_count; k++)
+		if (note_token(p, k))
+			return false;
 	/* The record of a late invitation may follow its first uses. */
 	for (uint32_t k = 0; k < p->records_count; k++)
 		if (add_invitation(p, k))
@@ -245,8 +268,10 @@ struct people *roster_people_new(struct roster *r)
 			     .devices = calloc(r->devices, sizeof(*p->devices)),
 			     .previous = calloc(MAX(r->count, 1U), sizeof(*p->previous)),
 			     .by_token = map_new(),
+			     .of_admins = map_new(),
 			     .approved = map_new()};
-	if (p->devices && p->previous && p->by_token && p->approved && read_roster(p))
+	if (p->devices && p->previous && p->by_token && p->of_admins && p->approved &&
+	    read_roster(p))
 		return p;
 	roster_people_free(p);
 	return NULL;
@@ -260,6 +285,7 @@ void roster_people_free(struct people *p)
 	free(p->previous);
 	free(p->invitations);
 	map_free(p->by_token);
+	map_free(p->of_admins);
 	map_free(p->approved);
 	free(p);
 }
@@ -362,6 +388,8 @@ static enum people_bar find_missed_bar(struct people *p, const struct device_ent
 		return BAR_NONE;
 	if (is_revoked_since(p, d, i))
 		return BAR_KEY_REVOKED;
+	if (p->roster->at[admission].m.role > i->shown.terms.role)
+		return BAR_ROLE_EXCEEDED;
 	for (enum people_bar bar = BAR_USED_UP; bar < BARS; bar++)
 		if (i->barred_by[bar] != NO_RECORD &&
 		    !precedes(p->roster, admission, i->barred_by[bar]))
@@ -395,6 +423,8 @@ bool roster_people_is_revoked(const struct people *p, const struct device_id *de
 	if (!d || d->latest == NO_RECORD) /* It was neither admitted nor revoked. */
 		return false;
 	if (roster_role(p->roster, device) != ROLE_NONE)
+		return false;
+	if (roster_void_is_undo(&p->roster->at[d->latest])) /* No user has decided that. */
 		return false;
 	*ret_record = p->roster->at[d->latest].hash;
 	return p->roster->at[d->latest].m.kind == MEMBER_REMOVE;

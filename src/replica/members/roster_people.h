@@ -18,6 +18,7 @@ enum people_bar {
 	BAR_USER_REMOVED, /* a device that used it was removed, and may have kept it */
 	BAR_ISSUER_DEMOTED, /* its issuer has lost the admin role since */
 	BAR_KEY_REVOKED, /* it was issued without knowledge of that device's revocation */
+	BAR_ROLE_EXCEEDED, /* an admission gives more than the invitation's role */
 	BARS
 };
 

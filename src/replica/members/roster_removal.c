@@ -13,8 +13,9 @@
  * I1  a notice is believed only if signatures lead to it from an admin in this device's roster
  * I2  a record that the roster holds proves nothing in a notice: the roster has already judged it
  */
+#include "replica/members/roster_removal.h"
 #include "codec/wire.h"
-#include "replica/members/roster_impl.h"
+#include "replica/members/roster_void.h"
 
 #define CHAIN_MAX 16 /* records after the first one */
 
@@ -73,9 +74,11 @@ uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const st
 static uint32_t collect_chain(struct roster *r, uint32_t position, uint32_t chain[CHAIN_MAX])
 {
 	const uint32_t device = r->at[r->order[position]].subject;
+	const uint32_t named = r->now.at[device].named;
+	const uint32_t joined = roster_void_is_placeholder(&r->at[named]) ? 0 : named;
 	uint32_t count = 0;
 
-	roster_part(r, &r->now.at[device].named, 1); /* the device has had these since it joined */
+	roster_part(r, &joined, 1); /* the device has had these since it joined */
 	while (count < CHAIN_MAX && position != SEATS_NONE && !r->part[r->order[position]]) {
 		const uint32_t author = r->at[r->order[position]].author;
 
@@ -153,41 +156,120 @@ bool roster_is_removal_notice(struct bytes message)
 	return open_notice(message, &chain);
 }
 
-/* Return true if a record is new, of this folder, and signed by a device that may write it.
- * promoted is the device that the previous record made an admin, or NULL. */
-static bool is_credible(const struct roster *r, struct bytes record, const struct member_record *m,
-			const struct device_id *promoted)
+static bool was_admin(const struct roster *r, const struct device_id *d)
 {
-	const bool leaves = m->kind == MEMBER_RETIRE && device_equal(&m->author, &m->subject);
-	const bool admin = roster_role(r, &m->author) == ROLE_ADMIN ||
-			   (promoted && device_equal(&m->author, promoted));
+	const uint32_t device = roster_device(r, d);
+
+	return device == r->at[0].subject ||
+	       find_last(r, r->count, device, makes_admin) != SEATS_NONE;
+}
+
+/* Return true if a record is new, of this folder, and signed by its author. */
+static bool is_authentic(const struct roster *r, struct bytes record, const struct member_record *m)
+{
 	struct hash hash;
 
-	if ((!admin && !leaves) || memcmp(&m->folder, &r->folder, sizeof(r->folder)) != 0) /* I1 */
+	if (memcmp(&m->folder, &r->folder, sizeof(r->folder)) != 0)
 		return false;
 	hash_blake(record, &hash);
 	return !roster_has(r, &hash) && member_verify(record, m); /* I2 */
 }
 
-enum removal roster_own_removal(const struct roster *r, struct bytes notice)
+struct proof {
+	enum removal removal;
+	struct device_id author; /* of the removal */
+	struct device_id admin; /* from which signatures lead to that author */
+};
+
+/* Follow the signatures of a notice from an admin (I1), or also from a former one. */
+static struct proof find_proof(const struct roster *r, struct bytes notice, bool or_former)
+{
+	struct proof proof = {.removal = REMOVAL_NONE};
+	struct bytes chain, record;
+	struct device_id promoted;
+	bool has_promoted = false;
+	struct member_record m;
+
+	if (!r->count || !open_notice(notice, &chain))
+		return proof;
+	while (wire_roster_next(&chain, &record) && decode(record, &m)) {
+		const bool leaves = m.kind == MEMBER_RETIRE && device_equal(&m.author, &m.subject);
+		const bool continues = has_promoted && device_equal(&m.author, &promoted);
+		const bool begins = roster_role(r, &m.author) == ROLE_ADMIN ||
+				    (or_former && was_admin(r, &m.author));
+		const bool credible =
+			(leaves || continues || begins) && is_authentic(r, record, &m);
+
+		if (!continues)
+			proof.admin = m.author;
+		if (credible && removes(&m) && device_equal(&m.subject, &r->device.pub)) {
+			proof.removal = removal_by(&m);
+			proof.author = m.author;
+			break;
+		}
+		promoted = m.subject;
+		has_promoted = credible && makes_admin(&m);
+	}
+	return proof;
+}
+
+static struct proof find_own_removal(const struct roster *r, struct bytes notice)
 {
 	const uint32_t position = find_removal(r, ROSTER_SELF);
-	const struct device_id *promoted = NULL;
-	struct bytes chain, record;
-	struct member_record m;
-	struct device_id subject;
 
-	if (position != SEATS_NONE)
-		return removal_by(&r->at[r->order[position]].m);
-	if (!open_notice(notice, &chain))
-		return REMOVAL_NONE;
-	while (wire_roster_next(&chain, &record) && decode(record, &m)) {
-		const bool credible = is_credible(r, record, &m, promoted);
+	if (position == SEATS_NONE)
+		return find_proof(r, notice, false);
+	const struct member_record *m = &r->at[r->order[position]].m;
 
-		if (credible && removes(&m) && device_equal(&m.subject, &r->device.pub))
-			return removal_by(&m);
-		subject = m.subject;
-		promoted = credible && makes_admin(&m) ? &subject : NULL;
+	return (struct proof){removal_by(m), m->author, m->author};
+}
+
+enum removal roster_own_removal(const struct roster *r, struct bytes notice)
+{
+	return find_own_removal(r, notice).removal;
+}
+
+/* Return the member that has signed a notice, or NULL. */
+static const struct roster_member *find_sender(const struct roster *r, struct bytes notice)
+{
+	struct wire_message message;
+	struct member_record first;
+	struct bytes record;
+
+	if (wire_decode(notice, &message) || !wire_roster_next(&message.roster.rest, &record) ||
+	    !decode(record, &first) || !is_authentic(r, record, &first))
+		return NULL;
+	return roster_role(r, &first.author) == ROLE_NONE ? NULL : roster_find(r, &first.author);
+}
+
+static void name_author(const struct roster *r, const struct proof *proof,
+			char ret[MEMBER_NAME_MAX + 1])
+{
+	const struct roster_member *author = roster_find(r, &proof->author);
+
+	if (author)
+		memcpy(ret, author->name, sizeof(author->name));
+	else /* It has joined since this device last heard from a member. */
+		ids_hex((struct bytes){proof->author.b, 8}, ret);
+}
+
+struct removal_origin roster_removal_origin(const struct roster *r, struct bytes notice)
+{
+	struct removal_origin origin = {.author = ""};
+	struct proof proof = find_own_removal(r, notice);
+
+	if (proof.removal != REMOVAL_NONE) {
+		if (!device_equal(&proof.author, &r->device.pub))
+			name_author(r, &proof, origin.author);
+		return origin;
 	}
-	return REMOVAL_NONE;
+	proof = find_proof(r, notice, true);
+	const struct roster_member *sender = proof.removal ? find_sender(r, notice) : NULL;
+
+	if (!sender)
+		return origin;
+	proof.author = proof.admin; /* The user knows that one as the lost device. */
+	name_author(r, &proof, origin.author);
+	memcpy(origin.refused_by, sender->name, sizeof(sender->name));
+	return origin;
 }

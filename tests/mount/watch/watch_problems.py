@@ -123,7 +123,7 @@ def muted_kinds(make):
         a.run("revoke", "beta", "--yes")
         eventually(lambda: not desktop.records(), what="an assessment after the revocation")
         b.run("config", "set", "device.mute", "conflicts")
-        assert desktop.wait(1) == "docs: an admin has revoked this device. Run: peerfs status"
+        assert desktop.wait(1) == "docs: alpha has revoked this device. Run: peerfs status"
 
 
 @pytest.mark.slow(2)

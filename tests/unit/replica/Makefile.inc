@@ -31,6 +31,7 @@ UNIT_TESTS += \
 	tests/unit/replica/members/test_cards \
 	tests/unit/replica/members/test_growth \
 	tests/unit/replica/members/test_people \
+	tests/unit/replica/members/test_void \
 	tests/unit/replica/members/test_identity \
 	tests/unit/replica/members/test_keys \
 	tests/unit/replica/members/test_leavers \

@@ -6,8 +6,8 @@
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/method.h"
 
-/* Find the request's "device" in its "folder", or in all folders.  With or_former, a device that
- * has left is found too.  The errors are EXIT_NO_SUCH and EXIT_USAGE. */
+/* Find the request's "device" in its "folder", or in all folders.  With or_former, a former
+ * member that can be revoked is found too.  The errors are EXIT_NO_SUCH and EXIT_USAGE. */
 enum exits decide_find_member(struct asked *a, bool or_former, struct candidate *ret);
 
 #endif

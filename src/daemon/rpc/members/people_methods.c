@@ -5,11 +5,11 @@
 #include "daemon/rpc/people_status.h"
 
 /* Find the request's device, and begin the answer. */
-static enum exits find_target(struct asked *a, struct device_id *ret)
+static enum exits find_target(struct asked *a, bool or_former, struct device_id *ret)
 {
 	char id[2 * sizeof(ret->b) + 1];
 	struct candidate target;
-	const enum exits x = decide_find_member(a, false, &target);
+	const enum exits x = decide_find_member(a, or_former, &target);
 
 	if (x)
 		return x;
@@ -63,7 +63,7 @@ static enum exits on_label(struct asked *a)
 	if (!person || (person[0] && !member_name_ok(bytes_text(person))))
 		return method_lacks(a, "person");
 	memcpy(label.person, person, strlen(person) + 1);
-	enum exits x = find_target(a, &label.device);
+	enum exits x = find_target(a, false, &label.device);
 
 	if (x)
 		return x;
@@ -84,6 +84,7 @@ static enum exits on_label(struct asked *a)
 static enum exits approve_in(struct asked *a, const char *folder, const json_t *doubts)
 {
 	struct people_record approval = {.action = PEOPLE_APPROVE};
+	json_t *roles = json_object_get(a->result, "roles");
 	const json_t *doubt;
 	size_t i;
 
@@ -97,6 +98,11 @@ static enum exits approve_in(struct asked *a, const char *folder, const json_t *
 
 		if (x)
 			return x;
+		if (field_is(doubt, "why", "key_removed"))
+			field_set_text(roles, folder, field_text(doubt, "present_role"));
+		else if (!field_is(doubt, "role", field_text(doubt, "present_role")) &&
+			 json_object_get(doubt, "role"))
+			field_set_text(roles, folder, field_text(doubt, "role"));
 	}
 	return EXIT_DONE;
 }
@@ -104,7 +110,7 @@ static enum exits approve_in(struct asked *a, const char *folder, const json_t *
 static enum exits on_approve(struct asked *a)
 {
 	struct device_id device;
-	enum exits x = find_target(a, &device);
+	enum exits x = find_target(a, true, &device);
 
 	if (x)
 		return x;
@@ -112,6 +118,7 @@ static enum exits on_approve(struct asked *a)
 	const json_t *doubts;
 	const char *folder;
 
+	field_set(a->result, "roles", json_object());
 	json_object_foreach(by_folder, folder, doubts)
 	{
 		x = is_selected(a, folder) ? approve_in(a, folder, doubts) : EXIT_DONE;

@@ -352,8 +352,9 @@ static bool applies_to_folder(const struct member_change *c)
 {
 	if (c->subject.role != ROLE_NONE)
 		return true;
-	/* A device that has left can still be revoked: a thief may have made it leave. */
-	return c->what == MEMBER_REMOVE && c->subject.left != ROLE_NONE;
+	/* A thief may have made the device leave, or may have stolen it after its retirement. */
+	return c->what == MEMBER_REMOVE &&
+	       people_status_is_revocable(c->f, &c->target.member.device);
 }
 
 static enum exits change_in_folder(const struct member_change *c, json_t **ret)

@@ -269,6 +269,25 @@ enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *s
 	return write_add(s, r, &m, record);
 }
 
+enum err admit_again(struct step *s, struct roster *r, const struct roster_warning *warning,
+		     const struct vector *applied, struct wr *record)
+{
+	struct member_record m = {
+		.kind = MEMBER_ROLE, .subject = warning->device, .role = (uint8_t)warning->role};
+
+	assert(warning->role != ROLE_NONE && warning->role >= roster_role(r, &warning->device));
+	if (roster_role(r, &warning->device) != ROLE_NONE)
+		return roster_write(r, &m, s->wall_ms, record);
+	m.name = bytes_text(warning->name);
+	if (warning->is_recovery_key)
+		m.token = ROSTER_SHEET;
+	m.vec = vector_ref(applied);
+	const enum err e = write_add(s, r, &m, record);
+
+	vector_unref(m.vec);
+	return e;
+}
+
 /* Get the terms of this device's own invitation.  Returns ERR_NOENT unless the proof is right. */
 static enum err check_proof(struct step *s, const struct peer *from, const struct wire_join *join,
 			    struct token *ret)
@@ -332,7 +351,7 @@ static enum err refuse_for(struct step *s, const struct peer *to, enum people_ba
 				     "the device was revoked after this invitation was made"},
 	};
 
-	assert(bar != BAR_NONE && bar < BARS);
+	assert(bar != BAR_NONE && bar < BAR_ROLE_EXCEEDED);
 	return refuse(s, to, refusals[bar].code, refusals[bar].text);
 }
 

@@ -9,6 +9,7 @@
 #define ADMIT_H
 
 #include "replica/members/roster_people.h"
+#include "replica/members/roster_warning.h"
 #include "replica/oplog/spread.h"
 
 /* Remember an invitation, or revoke those that are not in the roster (EV_INVITE).  ERR_REFUSED:
@@ -25,6 +26,10 @@ bool admit_find_unrecorded(struct step *s, const struct roster *r, const struct 
  * ERR_REFUSED; ERR_EXIST: that key is or was a member's; ERR_FULL; those of seal_box(). */
 enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,
 		     struct wr *record) MUST_USE;
+/* Append the record that gives a warning's device its role again, to be added by the caller.
+ * applied is borrowed.  ERR_REFUSED, ERR_FULL, and those of seal_box(). */
+enum err admit_again(struct step *s, struct roster *r, const struct roster_warning *warning,
+		     const struct vector *applied, struct wr *record) MUST_USE;
 struct admit_history { /* of the inviter */
 	const struct vector *applied; /* the newcomer takes this much without asking; borrowed */
 	uint32_t needed_rules; /* the tree rules on which it depends */

@@ -10,7 +10,9 @@
  * I3  only a member can deliver a new record of a former member, which can backdate its records
  */
 #include "replica/parts/peers/node_net.h"
+#include "base/cleanup.h"
 #include "replica/content/reads.h"
+#include "replica/members/roster_undo.h"
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/oplog/roster_sync.h"
@@ -63,7 +65,8 @@ static void tell_admins(struct node *n, struct bytes record)
 		return;
 	const struct roster_member *by = roster_find(n->roster, &m.author);
 	const struct roster_member *who = roster_find(n->roster, &m.subject);
-	if (m.kind == MEMBER_ADD && by && who && who->role != ROLE_NONE)
+	if (m.kind == MEMBER_ADD && by && who && who->role != ROLE_NONE &&
+	    !roster_undo_is_placeholder(&m))
 		step_report(&n->step, false, "%s has joined as %s, invited by %s", who->name,
 			    role_text(who->role), by->name);
 	vector_unref(m.vec);
@@ -112,7 +115,8 @@ static enum err part_with_strangers(struct node *n)
 }
 
 /* As many of the records as are due, up to most; whether any was written.  A failure does not undo
- * what made them due, and is tried again when the roster grows. */
+ * what made them due, and is tried again when the roster grows.  Void grants are undone first, and
+ * in the step that brings them: this device must not build on the changes that they let in. */
 static bool give_keys(struct node *n, uint32_t most)
 {
 	struct wr record = {0};
@@ -121,7 +125,9 @@ static bool give_keys(struct node *n, uint32_t most)
 
 	for (uint32_t k = 0; k < most && !e; k++) {
 		wr_reset(&record);
-		e = admit_key(&n->step, n->roster, &n->config.device.pub, &record);
+		e = roster_undo_write(n->roster, n->step.wall_ms, &record);
+		if (e == ERR_NOENT)
+			e = admit_key(&n->step, n->roster, &n->config.device.pub, &record);
 		if (!e)
 			e = take_record(n, wr_view(&record), &any);
 	}
@@ -155,7 +161,8 @@ static enum err end_rejoin(struct node *n, struct peer *inviter)
 enum err node_net_begin(struct node *n)
 {
 	if (!write_state_is_started(&n->write) && node_roster_admits(n))
-		n->net->keys_due = admit_keys_due(n->roster, &n->config.device.pub);
+		n->net->keys_due = roster_undo_is_due(n->roster) ||
+				   admit_keys_due(n->roster, &n->config.device.pub);
 	return node_begin(n);
 }
 
@@ -371,6 +378,28 @@ static enum err on_sheet(struct node *n, const struct device_id *sheet)
 	return e;
 }
 
+/* Prepare the revocation of a device that is not a member.  That follows in the same step. */
+static enum err add_placeholder(struct node *n, const struct device_id *device)
+{
+	auto_wr record = {0};
+	bool any = false;
+	const enum err e =
+		roster_undo_write_placeholder(n->roster, device, n->step.wall_ms, &record);
+
+	return e ? e : take_record(n, wr_view(&record), &any);
+}
+
+static bool needs_placeholder(struct node *n, const struct member_record *m)
+{
+	const struct roster_member *member = roster_find(n->roster, &m->subject);
+
+	if (m->kind != MEMBER_REMOVE)
+		return false;
+	if (member && member->left != ROLE_NONE) /* A device's own leaving blocks no revocation. */
+		return false;
+	return roster_warning_is_revocable(n->roster, &m->subject);
+}
+
 enum err node_net_on_admit(struct node *n, struct event *ev)
 {
 	struct member_record m = {.kind = (uint8_t)ev->member.what,
@@ -380,7 +409,9 @@ enum err node_net_on_admit(struct node *n, struct event *ev)
 
 	if (m.kind == MEMBER_ADD)
 		return on_sheet(n, &m.subject);
-	if (!roster_find(n->roster, &m.subject))
+	const bool is_outside = needs_placeholder(n, &m);
+
+	if (!is_outside && !roster_find(n->roster, &m.subject))
 		return fail(ERR_NOENT);
 	enum err e = m.kind == MEMBER_ACCEPT ? node_accept_here(n, &m.subject) : ERR_NODATA;
 	if (e != ERR_NODATA)
@@ -392,6 +423,10 @@ enum err node_net_on_admit(struct node *n, struct event *ev)
 	if (e)
 		return e;
 	e = log_meant_tell(n->log, &m.vec);
+	if (!e && (m.kind == MEMBER_REMOVE || m.kind == MEMBER_ROLE))
+		e = roster_undo_mark_final(&m.vec);
+	if (!e && is_outside)
+		e = add_placeholder(n, &m.subject);
 	if (!e)
 		e = roster_write(n->roster, &m, n->step.wall_ms, &record);
 	if (!e)
@@ -829,6 +864,25 @@ static void fini(struct node *n)
 	stand_in_end(&n->net->stand_in);
 }
 
+/* An older release has accepted the void grants that are left at a start.  A record that follows
+ * them tells that to every admin: see roster_void.c. */
+static enum err start(struct node *n)
+{
+	auto_wr body = {0}, record = {0};
+	bool any = false;
+
+	if (n->config.reader || n->config.is_read_only || !roster_undo_is_due(n->roster))
+		return ERR_OK;
+	people_record_encode(&body, &(struct people_record){.action = PEOPLE_SUPPORT});
+	if (body.bad)
+		return fail(ERR_NOMEM);
+	const struct member_record m = {
+		.kind = MEMBER_PEOPLE, .subject = n->config.device.pub, .unknown = wr_view(&body)};
+	const enum err e = roster_write(n->roster, &m, n->step.wall_ms, &record);
+
+	return e ? e : take_record(n, wr_view(&record), &any);
+}
+
 static enum err replay_roster(struct node *n, struct bytes body)
 {
 	bool fresh;
@@ -909,7 +963,7 @@ const struct part node_net_part = {
 	.replay = replay,     .end_step = send_bundles,
 	.deadline = deadline, .room = tick_room,
 	.tick = tick,         .full_tick = tick,
-	.check = check,
+	.check = check,       .start = start,
 };
 
 const struct part node_net_roster_part = {

@@ -33,7 +33,7 @@ struct people *node_people_get(struct node *n)
 	return state->cached;
 }
 
-const struct roster *node_people_roster(const struct node *n)
+struct roster *node_people_roster(const struct node *n)
 {
 	return n->roster;
 }
@@ -101,8 +101,37 @@ static enum err record_invitation(struct node *n, const struct event *ev)
 	return write_record(n, &record);
 }
 
+static enum err repeat_grant(struct node *n, const struct roster_warning *warning)
+{
+	const struct vector *applied = vector_unfold(log_applied(n->log));
+	auto_wr record = {0};
+
+	if (!applied && log_applied(n->log))
+		return fail(ERR_NOMEM);
+	const enum err e = admit_again(&n->step, n->roster, warning, applied, &record);
+
+	vector_unref(applied);
+	return e ? e : n->up->add_record(n, &record);
+}
+
+/* Repeat the grant that an approval is about, or else dismiss the warning. */
+static enum err approve(struct node *n, const struct people_record *approval)
+{
+	struct roster_warning warning;
+
+	for (uint32_t cursor = 0; roster_warning_next(n->roster, &cursor, &warning);) {
+		if (memcmp(&warning.record, &approval->approved, sizeof(warning.record)) != 0)
+			continue;
+		if (warning.kind != WARNING_KEY_REMOVED) /* Its words may have leaked. */
+			return repeat_grant(n, &warning);
+	}
+	return write_record(n, approval);
+}
+
 enum err node_people_on_invite(struct node *n, struct event *ev)
 {
+	if (ev->invite.record && ev->invite.record->action == PEOPLE_APPROVE)
+		return approve(n, ev->invite.record);
 	if (ev->invite.record)
 		return write_record(n, ev->invite.record);
 	if (n->config.shares_invitations && !ev->invite.revoke) {

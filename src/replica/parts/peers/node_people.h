@@ -10,7 +10,7 @@
 struct people *node_people_get(struct node *n);
 
 /* Return the roster that they come from. */
-const struct roster *node_people_roster(const struct node *n);
+struct roster *node_people_roster(const struct node *n);
 
 struct node_people_admin {
 	const struct roster_member *member;

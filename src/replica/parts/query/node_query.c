@@ -5,6 +5,7 @@
 #include "replica/content/content_sidecar.h"
 #include "replica/content/reads.h"
 #include "replica/content/waiting_drafts.h"
+#include "replica/members/roster_warning.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_collect.h"
@@ -304,6 +305,10 @@ uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
 		else
 			describe(n, m, &ret[count++]);
 	}
+	struct roster_member skipped;
+
+	for (uint32_t k = 0; count < max && roster_warning_next_skipped(n->roster, &k, &skipped);)
+		describe(n, &skipped, &ret[count++]);
 	return count;
 }
 

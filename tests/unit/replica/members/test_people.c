@@ -4,6 +4,7 @@
 #include "fake_suite.h"
 #include "members.h"
 #include "replica/node_impl.h"
+#include "replica/parts/peers/node_import.h"
 #include "replica/parts/peers/node_people.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -263,6 +264,24 @@ static void test_a_revoked_admin_cannot_deliver_a_backdated_record(void **state)
 	pair_fini(&t.pair);
 }
 
+static void import_roster(struct side *to, const struct side *from)
+{
+	auto_wr list = {0}, message = {0};
+	struct bytes record;
+	uint32_t count = 0;
+
+	for (; roster_record(from->node->roster, count, &record); count++) {
+		wr_u32(&list, (uint32_t)record.len);
+		wr_bytes(&list, record);
+	}
+	wire_encode(&message,
+		    &(struct wire_message){.type = WIRE_ROSTER, .roster = {count, wr_view(&list)}});
+	struct event ev = {
+		.kind = EV_ROSTER, .peer = NODE_IMPORT_PEER, .message.bytes = wr_view(&message)};
+
+	assert_int_equal(pair_step(to, &ev), ERR_OK);
+}
+
 /* A demoted admin appoints another.  That counts if its record happens to sort first. */
 static void test_the_issuer_must_vouch_for_a_stand_in(void **state)
 {
@@ -283,9 +302,11 @@ static void test_the_issuer_must_vouch_for_a_stand_in(void **state)
 		const struct ticket ticket = invite(ann, 9);
 
 		set_role(bob, third, ROLE_ADMIN);
-		meet_all(&t);
-		has_counted = node_role(ann->node, id_of(third)) == ROLE_ADMIN;
+		meet(bob, third);
+		import_roster(third, ann); /* If they met, ann would undo the appointment. */
+		has_counted = node_role(third->node, id_of(third)) == ROLE_ADMIN;
 		assert_int_equal(join(t.hires[0], third, &ticket), NO_VERDICT);
+		meet_all(&t);
 		set_role(ann, third, ROLE_ADMIN);
 		meet_all(&t);
 		assert_int_equal(join(t.hires[1], third, &ticket), ADMITTED);
