@@ -3,8 +3,10 @@
 
 The rule: what could be recovered before an action can be recovered after it.  Everything except
 ordinary history can still be recovered 35 days later.  excused() has the only exceptions.
+At the end each member is lost in turn, and the others must have every file that is called safe.
 """
 
+import json
 import os
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -91,6 +93,38 @@ def check_reads(folder, expected):
             assert is_restorable(folder, kind), f"stored, but no member restores it: {kind}"
 
 
+def called_safe(folder, device):
+    """Return the kinds of data that are current files, and in two places according to a device."""
+    def is_safe(kind):
+        text = device.run("du", f"docs/{kind}", "--json", code=None)
+        if device.code:
+            return False
+        usage = json.loads(text)
+        unsafe = usage["single_copy"], *usage["unkept"].values()
+        return (usage["size"] == len(folder.judge.contents[kind])
+                and not any(files["files"] for files in unsafe))
+
+    return set(filter(is_safe, set(folder.judge.contents) & set(os.listdir(device.dir))))
+
+
+def lose_each_member(folder, state):
+    """Check that each safe file survives the loss of any member's disk.  Return those files."""
+    members = [device for device in folder.devices if device.is_serving]
+    folder.await_members()
+    safe = set().union(*(called_safe(folder, device) for device in (folder.desk, folder.laptop)
+                         if device.is_serving))
+    # Until a scrub finds the damage, nobody can know of it.
+    if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
+        safe -= ON_BOTH
+    for lost in members:
+        others = [device for device in members if device is not lost]
+        missing = safe - folder.judge.whole(*others)
+        if missing:  # as in check_disks()
+            missing -= folder.judge.whole(*others)
+        assert not missing, f"called safe, but lost with the {lost.name}: {sorted(missing)}"
+    return safe
+
+
 def run_cell(make, actions, state, keeper):
     """Run the named actions at the same time, while a kind of keeper is in the named state."""
     folder = Folder(make, keeper)
@@ -118,6 +152,9 @@ def run_cell(make, actions, state, keeper):
     if state == "healthy" and actions == ["nothing"]:
         folder.until(lambda: HISTORY not in folder.judge.ranges(folder.laptop), "the expiry")
     check_disks(folder, expected, "after 35 days")
+    safe = lose_each_member(folder, state)  # before the reads below make new copies
+    if state == "healthy" and actions == ["nothing"]:
+        assert CURRENT in safe and EVICTED not in safe
     if folder.attempt(folder.desk, "accept", "laptop", "--yes")[0] == 0:
         folder.settle()
     check_reads(folder, expected)
