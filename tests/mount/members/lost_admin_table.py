@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: MIT
+"""What a lost admin does, against when each member hears of its revocation (lib/lost_admin.py).
+
+PEERFS_FULL=1 runs all cells.  Select some with -k, as in -k "admits-nas_late".
+"""
+
+import itertools
+
+import pytest
+
+from devices import eventually, read
+from findings import apply_fix, expect_problem
+from lost_admin import (DEEDS, HOMES, TIMINGS, Home, OldNas, await_problem, await_role, roles,
+                        run_cell, shares)
+from released import Released050
+
+NO_SUCH = 10
+
+# The cells that run without PEERFS_FULL.
+USUAL_CELLS = """
+    edits-nas_early-plain admits-nas_late-old_admin promotes-desk_last-old_nas
+    prints_key-nas_late-old_laptop removes_key-before-plain removes_member-nas_late-plain
+    removes_desk-nas_late-plain
+""".split()
+
+
+def cells():
+    for names in itertools.product(DEEDS, TIMINGS, HOMES):
+        deed, timing, kind = DEEDS[names[0]], TIMINGS[names[1]], HOMES[names[2]]
+        name = "-".join(names)
+        if deed.applies(timing, kind):
+            yield pytest.param(deed, timing, kind, id=name,
+                               marks=() if name in USUAL_CELLS else pytest.mark.full)
+
+
+CELLS = list(cells())
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("deed, timing, kind", CELLS)
+def the_laptop_gains_nothing(make, deed, timing, kind):
+    run_cell(make, deed, timing, kind)
+
+
+@pytest.mark.no_mount
+def the_usual_cells_cover_each_row_and_column():
+    assert set(USUAL_CELLS) <= {cell.id for cell in CELLS}
+    used = [set(names) for names in zip(*(name.split("-") for name in USUAL_CELLS))]
+    assert used == [set(DEEDS), set(TIMINGS), set(HOMES)]
+
+
+@pytest.mark.slow(3)
+def an_upgrade_only_reports_a_void_grant(make):
+    class OldHome(Home):
+        kinds = dict.fromkeys(("desk", "lap", "nas"), Released050)
+
+    home = OldHome(make)
+    home.desk.run("pause")
+    for number in range(20):  # The order of hashes now nearly always favours the laptop.
+        home.desk.run("label", "nas", f"p{number}")
+    home.revoke()
+    home.lap.run("role", "nas", "admin")
+    home.delivers("nas", "admin")
+    home.desk.run("resume")
+    await_role(home.nas, "lap", "none")
+    shares(home.nas, home.desk, "heard")
+    before = roles(home.desk)
+    home.desk.upgrade()
+    warning = await_problem(home.desk, "void_grant")
+    assert warning["text"] == "lap made nas an admin while it was losing the admin role"
+    shares(home.desk, home.nas, "upgraded")
+    assert roles(home.desk) == roles(home.nas) == before
+    apply_fix(home.desk, warning["fixes"][1])
+    home.expect_no_warning()
+    await_role(home.nas, "nas", "admin")
+
+
+@pytest.mark.slow(3)
+def an_invitation_gives_no_more_than_its_role(make):
+    home = Home(make)
+    line = home.desk.invite()
+    home.lap.run("pause")
+    home.revoke()
+    await_role(home.nas, "lap", "none")
+    home.nas.run("pause")
+    home.desk.run("pause")
+    home.lap.run("resume")
+    guest = home.admit(home.lap, "guest")
+    home.lap.run("role", "guest", "admin")
+    await_role(guest, "guest", "admin")
+    home.lap.run("pause")
+    home.desk.run("resume")
+    guest.run("join", line, code=None)
+    assert "guest an admin" in expect_problem(home.desk, "void_grant", False)["text"]
+    assert roles(home.desk)["guest"] == "writer"
+
+
+@pytest.mark.slow(2)
+def a_retired_device_can_be_revoked(make):
+    home = OldNas(make)
+    home.lap.run("pause")
+    home.desk.run("retire", "lap", "--force")
+    await_role(home.nas, "lap", "none")
+    assert "lap" in home.desk.run("revoke", "lap", "--yes")
+    home.desk.run("revoke", "lap", "--yes", code=NO_SUCH)
+    shares(home.desk, home.nas, "after")
+    assert roles(home.nas) == roles(home.desk)
+    home.desk.run("pause")
+    home.lap.run("resume")
+    eventually(lambda: home.lap.status()["revoked"], what="the word of the older release")
+    assert read(home.lap.path("invoice")) == b"invoice"
