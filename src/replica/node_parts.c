@@ -27,6 +27,7 @@
 #include "replica/parts/load/node_rescue.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/parts/peers/node_rules.h"
+#include "replica/parts/query/node_emptied.h"
 #include "replica/parts/replay/node_floor_start.h"
 #include "replica/parts/replay/node_rebuild.h"
 #include "replica/parts/time/node_thin.h"
@@ -70,4 +71,6 @@ const struct upcalls node_parts_upcalls = {
 	.keeper_state = node_cache_keeper_state,
 	.forget_damage = node_keep_stored,
 	.base_awaits_editors = node_base_awaits_editors,
+	.deficit = node_stores_deficit,
+	.find_lost = node_emptied_lost,
 };

@@ -374,6 +374,10 @@ static void offer_retirement(json_t *p, const json_t *folder, const json_t *memb
 	problem_mark_last_resort(p);
 }
 
+#define RELEASE_WARNING                                                                            \
+	"After a day, it may erase old versions that are past keep_versions, even if their "       \
+	"replacements have not arrived."
+
 /* Returns true if the keeper has stopped. */
 static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member,
 			       const json_t *members)
@@ -408,10 +412,12 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
-		if (states[i].kind == PROBLEM_KEEPER_FULL)
+		if (states[i].kind == PROBLEM_KEEPER_FULL) {
+			problem_explain(p, RELEASE_WARNING);
 			problem_fix(p, "To use a larger disk, run there",
 				    "peerfs store move %s DIR",
 				    output_quote(field_text(folder, "name")));
+		}
 		if (has_stopped)
 			offer_retirement(p, folder, member, members);
 		return has_stopped;
@@ -460,6 +466,7 @@ static void check_own_space(json_t *problems, const json_t *folder)
 	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
 				"this keeper has stopped copying for lack of space");
 
+	problem_explain(p, RELEASE_WARNING);
 	disk_pool_offer_fix(p, field_text(folder, "store"));
 	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE,
 		  field_text(folder, "name"));

@@ -105,7 +105,7 @@ static void print_emptied(const json_t *conflict, const char *mount)
 {
 	output_say("    moved by %s, emptied by %s", field_text(conflict, "moved_by"),
 		   field_text(conflict, "emptied_by"));
-	output_say("    To bring the files back before they expire: peerfs resolve %s --keep base",
+	output_say("    To bring the files back: peerfs resolve %s --keep base",
 		   quote_path(mount, conflict, "path"));
 	output_say("    To leave it as it is: peerfs resolve %s --keep both",
 		   quote_path(mount, conflict, "path"));

@@ -13,7 +13,9 @@
 #include "replica/content/content.h"
 #include "replica/retention/hold_survey.h"
 #include "replica/retention/lifetime.h"
+#include "replica/retention/offers.h"
 #include "replica/retention/reachable.h"
+#include "replica/retention/room_search.h"
 #include "replica/retention/unreadable.h"
 #include "replica/transfer/receipts.h"
 
@@ -31,15 +33,17 @@ struct collect_config {
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
 	bool force; /* last readable versions and held ones expire too */
+	enum hold_release release;
+	struct full_keeper full; /* for which a dry run with "release" tries to make room */
 	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
 	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
 	void *arg;
-	/* Return COLLECT_CACHE, COLLECT_KEPT or COLLECT_UNCOPIED for a file that has a name. */
+	/* Return one of the classes of current files, for a file that has a name. */
 	enum collect_class (*current)(void *arg, struct inode_id file);
-	/* Return true if a file's keepers lack it, and its author may never deliver it. */
-	bool (*is_stranded)(void *arg, struct inode_id file);
+	bool (*find_lost)(void *arg, const struct emptied *sides, const struct past_dir *dir,
+			  struct bytes name, struct past_entry *ret); /* struct offers_config */
 	enum author_state (*author_state)(void *arg, const struct device_id *author);
 	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
 	 * it, so that nothing can be found through it any more. */
@@ -72,6 +76,7 @@ struct collect_result {
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool has_held; /* a hold keeps an expired version, stored here or not */
+	bool makes_room; /* after a dry run: "release" would let the full keeper get a file */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */
 };

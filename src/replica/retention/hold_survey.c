@@ -35,14 +35,15 @@
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/merge/unread.h"
+#include "replica/tree/query/saves.h"
 #include "replica/tree/view/thin.h"
 #include <stdlib.h>
 
 #define STEP_BLOCKS 16
 #define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
-#define WRITING_MAX_MS DAY_MS /* from the creation of a file to its first version */
+#define WRITING_MAX_MS DAY_MS /* from the beginning of a save to its end */
 #define UPLOAD_MAX_MS DAY_MS /* a longer hold is no ordinary upload */
-#define EMPTY_VERSIONS_MAX 4 /* that may precede the first contents of a file */
+#define FRAGMENTS_MAX 4096 /* of one save */
 
 enum stage { CURRENT, SET_ASIDE, ENDED, CHAIN, VERSIONS, NAMES, COMPLETE };
 
@@ -76,6 +77,7 @@ struct finding {
 	struct hold_report report;
 	struct inode_id last_dir; /* that include_dir() has seen */
 	bool has_expired;
+	bool is_released; /* by config.release */
 };
 
 struct hold_survey {
@@ -240,6 +242,33 @@ static enum need need_of_ended(const struct hold_survey *s, const struct finding
 	return NEED_NONE;
 }
 
+bool hold_survey_is_stranded(const struct hold_survey *s, struct inode_id file)
+{
+	const struct lifetime *l = s->lifetime;
+	struct device_id author;
+	struct view_attr attr;
+
+	if (!keepers_count(l->keepers, file) &&
+	    s->config.current(s->config.arg, file) != COLLECT_KEPT)
+		return false;
+	if (keepers_copies(l->keepers, file, KEEPERS_LIVING) || view_stat(s->view, file, &attr))
+		return false;
+	/* A reachable author gets an hour, because the keepers always lag behind a file that is
+	 * saved constantly.  After that, assume that the author has lost its store. */
+	if (attr.mtime_ns / 1000000 < l->wall_ms - HOUR_MS)
+		return true;
+	if (!log_device(l->log, attr.version.inc, &author) || device_equal(&author, l->self))
+		return true;
+	return state_of(s, &author) != AUTHOR_REACHABLE;
+}
+
+static bool is_released(const struct hold_survey *s, const struct device_id *author)
+{
+	if (s->config.release == RELEASE_REACHABLE)
+		return state_of(s, author) == AUTHOR_REACHABLE;
+	return s->config.release == RELEASE_ALL;
+}
+
 /* ---- findings ---- */
 
 static struct finding *find(const struct hold_survey *s, const struct device_id *author)
@@ -281,7 +310,8 @@ static struct finding *find_or_add(struct hold_survey *s, const struct device_id
 	f += s->count++;
 	*f = (struct finding){.hold = {.author = *author, .from_ms = INT64_MAX},
 			      .from_t = UINT64_MAX,
-			      .report.author = *author};
+			      .report.author = *author,
+			      .is_released = is_released(s, author)};
 	if (holds_get(s->view, author, &stored))
 		f->hold.given_up_ms = stored.given_up_ms;
 	return f;
@@ -383,31 +413,47 @@ static void follow_chain(struct hold_survey *s)
 
 /* ---- looking up blocks ---- */
 
-static bool is_first_version(struct view *v, struct inode_id file, const struct origin *version)
+static void start_at(struct candidate *c, const struct origin *version)
 {
-	struct walk earlier = history_versions(file, version->t - 1);
-	auto_past old = {0};
-
-	for (int k = 0; k < EMPTY_VERSIONS_MAX && history_versions_next(v, &earlier, &old); k++)
-		if (manifest_size(old.h.content))
-			return false;
-	return true;
+	c->from = version->dot;
+	c->from_t = version->t;
+	c->from_ms = version->time_ms;
 }
 
-/* A new file counts from its creation, because "tar --remove-files" deletes before it closes. */
+/* Go back over the fragments of a version's save.  Returns true if no other version precedes. */
+static bool skip_fragments(struct view *v, struct candidate *c, const struct origin *version)
+{
+	struct walk earlier = history_versions(c->file, version->t - 1);
+	auto_past old = {0};
+
+	for (int k = 0; k < FRAGMENTS_MAX; k++) {
+		if (!history_versions_next(v, &earlier, &old))
+			return true;
+		if (old.h.o.dot.inc != version->dot.inc) /* Another writer saved it. */
+			return false;
+		if (old.h.o.time_ms < version->time_ms - WRITING_MAX_MS)
+			return false;
+		if (manifest_size(old.h.content) && !saves_is_unfinished(v, &old))
+			return false;
+		start_at(c, &old.h.o);
+	}
+	return false;
+}
+
+/* A version counts from the beginning of its save, because the fragments that arrived replace
+ * nothing.  A new file counts from its creation: "tar --remove-files" deletes before it closes. */
 static void set_start(struct view *v, struct candidate *c, const struct origin *version)
 {
 	auto_inode file = {0};
 
-	c->from = version->dot;
-	c->from_t = version->t;
-	c->from_ms = version->time_ms;
+	start_at(c, version);
+	if (!skip_fragments(v, c, version))
+		return;
 	if (c->file.inc != version->dot.inc || c->file.op > version->dot.op)
 		return;
 	if (!cells_inode(v, c->file, &file) && !history_inode(v, c->file, &file))
 		return;
-	if (file.made_ms < version->time_ms - WRITING_MAX_MS ||
-	    !is_first_version(v, c->file, version))
+	if (file.made_ms < version->time_ms - WRITING_MAX_MS)
 		return;
 	c->from.op = c->file.op;
 	c->from_t = MIN(c->from_t, file.born.t);
@@ -646,15 +692,17 @@ enum err hold_survey_touched(struct hold_survey *s, struct inode_id file)
 
 /* ---- results ---- */
 
-enum err hold_survey_store(const struct hold_survey *s, int64_t given_up_ms)
+enum err hold_survey_store(const struct hold_survey *s)
 {
+	const int64_t expired_ms = MIN(s->lifetime->cutoff_ms, s->lifetime->now_ms + 1);
 	auto_wr list = {0};
 
 	assert(s->stage == COMPLETE); /* I2 */
 	for (uint32_t k = 0; k < s->count; k++) {
 		struct hold hold = s->findings[k].hold;
 
-		hold.given_up_ms = MAX(hold.given_up_ms, given_up_ms);
+		if (s->config.force || s->findings[k].is_released)
+			hold.given_up_ms = MAX(hold.given_up_ms, expired_ms);
 		holds_encode(&list, &hold);
 	}
 	if (list.bad)
@@ -667,6 +715,15 @@ bool hold_survey_covers(const struct hold_survey *s, const struct history_versio
 {
 	assert(s->stage == COMPLETE); /* I2 */
 	return find_covering(s, ended->ender, ended->since_ms) != NULL;
+}
+
+bool hold_survey_gives_up(const struct hold_survey *s, const struct history_version *ended)
+{
+	if (ended->since_ms >= s->lifetime->cutoff_ms)
+		return false;
+	const struct finding *f = find_covering(s, ended->ender, ended->since_ms);
+
+	return s->config.force || (f && f->is_released);
 }
 
 bool hold_survey_is_cause(const struct hold_survey *s, struct dot version)

@@ -20,9 +20,17 @@ enum author_state {
 	AUTHOR_REMOVED
 };
 
+enum hold_release { /* whose expired history is given up, to make room on a full keeper */
+		    RELEASE_NONE,
+		    RELEASE_REACHABLE, /* of the authors that can still deliver its replacement */
+		    RELEASE_ALL
+};
+
 struct hold_survey_config {
 	const struct lifetime *lifetime; /* must outlive the survey */
 	struct stable *stable;
+	bool force; /* the user gives up all expired history */
+	enum hold_release release;
 	void *arg;
 	enum collect_class (*current)(void *arg, struct inode_id file); /* see collect_config */
 	enum author_state (*author_state)(void *arg, const struct device_id *author);
@@ -46,10 +54,15 @@ enum err hold_survey_step(struct hold_survey *s) MUST_USE;
 /* Report that a file may have other versions now. */
 enum err hold_survey_touched(struct hold_survey *s, struct inode_id file) MUST_USE;
 
+/* Return true if a file's keepers lack it, and its author may never deliver it. */
+bool hold_survey_is_stranded(const struct hold_survey *s, struct inode_id file);
+
 /* ---- for a complete survey ---- */
 
-/* Replace the stored holds.  From now on, they cover no row that is dated before given_up_ms. */
-enum err hold_survey_store(const struct hold_survey *s, int64_t given_up_ms) MUST_USE;
+/* Replace the stored holds.  From now on, they cover no row that this round gives up. */
+enum err hold_survey_store(const struct hold_survey *s) MUST_USE;
+/* Return true if a version has expired, and "force" or "release" takes its hold away. */
+bool hold_survey_gives_up(const struct hold_survey *s, const struct history_version *ended);
 /* Return true if a hold covers a version.  Only the fields about its end are used. */
 bool hold_survey_covers(const struct hold_survey *s, const struct history_version *ended);
 /* Return true if the next survey needs a version to find its hold again. */

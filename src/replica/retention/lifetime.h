@@ -32,6 +32,7 @@ enum collect_class {
 	COLLECT_ALERT, /* an undecided mass change replaced it */
 	/* current files */
 	COLLECT_CACHE, /* may be evicted */
+	COLLECT_EXEMPT, /* may be evicted, but not for the default limit of the cache */
 	COLLECT_KEPT, /* pinned, kept or open on this device */
 	COLLECT_UNCOPIED, /* stays only because too few keepers have it */
 	/* only in reports */

@@ -74,9 +74,39 @@ def only_the_lost_files_come_back(make, resolver):
     assert conflicts(device) == [("/e/sub/edited", "kept")]
 
 
+@helper
+def erase_history(device):
+    """Return the bytes of history that stay for conflicts."""
+    return device.json("gc", "docs", "--older-than", "0")["folders"][0]["retained"]["conflicts"]
+
+
+@pytest.mark.slow(3)
+def the_offered_files_do_not_expire(make):
+    a, b, moved = move_and_delete(make)
+    for device in a, b, a:
+        erase_history(device)
+    a.run("restore", a.path("inbox/other"), code=None)
+    assert os.listdir(a.dir) == ["tax"]
+    a.run("resolve", a.path("tax"), "--keep", "base")
+    meet(a, b)
+    assert files(b) == moved
+
+
+@pytest.mark.slow(2)
+def the_files_expire_once_the_conflict_has_ended(make):
+    a, b, _ = move_and_delete(make)
+    assert erase_history(a) >= len(LARGE)
+    a.run("resolve", a.path("tax"), "--keep", "both")
+    assert erase_history(a) == 0
+    a.run("restore", a.path("tax/one"), code=None)
+    assert os.listdir(a.path("tax")) == []
+
+
+@pytest.mark.slow(3)
 def the_conflict_stays_if_the_files_are_gone(make):
     a, _, _ = move_and_delete(make)
-    a.run("gc", "docs", "--older-than", "0")
+    for name in "one", "deep":
+        a.run("purge", a.path("tax", name), "--yes")
     a.run("resolve", a.path("tax"), "--keep", "base", code=None)
     assert "history has no files" in a.error and conflicts(a) == [("/tax", "emptied")]
 

@@ -34,6 +34,9 @@ struct upcalls {
 	/* Forget the damage of a block.  Its bytes are freed unless they are at this address. */
 	enum err (*forget_damage)(struct node *n, const struct hash *name, uint64_t addr);
 	bool (*base_awaits_editors)(const struct node *n); /* node_base.h */
+	uint64_t (*deficit)(const struct node *n); /* node_stores_deficit() */
+	bool (*find_lost)(struct node *n, const struct emptied *sides, const struct past_dir *dir,
+			  struct bytes name, struct past_entry *ret); /* node_emptied_lost() */
 };
 
 struct node {

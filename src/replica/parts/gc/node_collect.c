@@ -15,6 +15,11 @@
  * fetching.  A node is lost when its block is not here, and every other member has answered that it
  * does not have it.  A member may get it later, so each job asks again while versions stay for it.
  *
+ * Holds can keep a keeper full, and a full keeper keeps holds from ending.  After the warning
+ *period of node_full.c, a background round is therefore followed by trials, which are dry runs. The
+ *first releases the holds of reachable authors, and the second all holds.  If a trial would make
+ *room for a file, a real round releases the same holds.
+ *
  * I1  a job runs only on a trusted tree, and under the roster that it began with
  * I2  a job takes only applied bundles for stable
  * I3  every ticket has been served, is being served, or waits
@@ -28,6 +33,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
+#include "replica/parts/gc/node_full.h"
 #include "replica/parts/gc/node_heard.h"
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
@@ -54,12 +60,19 @@
 #define SILENT_MS (3 * DAY_MS) /* node_heard_ms() may be two days too early */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
-enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING };
+enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING, JOB_TRIAL };
+
+struct release { /* of holds; zeros: none */
+	enum hold_release holds;
+	struct full_keeper keeper;
+	bool makes_room; /* a trial has shown it */
+};
 
 struct job {
 	enum job_kind kind;
 	struct collect_request request;
 	struct collect_listener listener;
+	struct release release;
 	struct collect_config config; /* its vectors are owned */
 	struct hash roster; /* digest, when it began */
 	struct collect *round; /* NULL while it fetches */
@@ -86,7 +99,9 @@ struct node_collect {
 	bool may_journal; /* in the running tick */
 	bool touched; /* a file, in the running step */
 	bool has_held; /* node_collect_has_held() */
+	bool is_full; /* this keeper, after the last step */
 	/* Jobs that wait: */
+	struct release release;
 	bool has_request, has_listing;
 	struct collect_request request;
 	struct collect_listener listener;
@@ -472,7 +487,7 @@ enum err node_collect_on_event(struct node *n, struct event *ev)
 
 static bool has_waiting_job(const struct node_collect *c)
 {
-	return c->has_request || c->has_listing || c->reclaim_bytes;
+	return c->has_request || c->has_listing || c->reclaim_bytes || c->release.makes_room;
 }
 
 /* A background job that waits for the network must not delay the others. */
@@ -489,7 +504,9 @@ uint64_t node_collect_deadline(const struct node *n)
 		return collect_has_work(c->job.round) ? 0 : UINT64_MAX;
 	if (c->job.kind)
 		return is_fetching(&c->job) && !must_yield(c) ? UINT64_MAX : 0;
-	return has_waiting_job(c) ? 0 : MAX(c->due_usec, c->rested_usec);
+	if (has_waiting_job(c))
+		return 0;
+	return c->release.holds ? c->rested_usec : MAX(c->due_usec, c->rested_usec);
 }
 
 /* ---- jobs ---- */
@@ -601,21 +618,12 @@ static bool may_edit_purged(struct node *n)
 	return n->view->bad != ERR_OK;
 }
 
-static bool is_stranded(void *node, struct inode_id file)
+static bool find_lost(void *node, const struct emptied *sides, const struct past_dir *dir,
+		      struct bytes name, struct past_entry *ret)
 {
 	struct node *n = node;
-	struct device_id author;
-	struct view_attr attr;
 
-	if ((!keepers_count(n->keepers, file) && n->up->current(n, file) != COLLECT_KEPT) ||
-	    keepers_copies(n->keepers, file, KEEPERS_LIVING) || view_stat(n->view, file, &attr))
-		return false;
-	/* A reachable author gets an hour, because the keepers always lag behind a file that is
-	 * saved constantly.  After that, assume that the author has lost its store. */
-	if (attr.mtime_ns / 1000000 < n->step.wall_ms - HOUR_MS ||
-	    !log_device(n->log, attr.version.inc, &author))
-		return true;
-	return !is_reachable(n, &author);
+	return n->up->find_lost(n, sides, dir, name, ret);
 }
 
 static enum err begin_job(struct node *n)
@@ -633,13 +641,15 @@ static enum err begin_job(struct node *n)
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
 		.force = job->request.force,
+		.release = job->release.holds,
+		.full = job->release.keeper,
 		.keeper_state = n->up->keeper_state(n),
 		.is_purging = node_purge_is_collecting(n),
 		.may_edit_purged = may_edit_purged(n),
 		.reclaim_bytes = job->request.reclaim_bytes,
 		.arg = n,
 		.current = n->up->current,
-		.is_stranded = is_stranded,
+		.find_lost = find_lost,
 		.author_state = author_state,
 		.unread = on_unread,
 		.drop_damaged = drop_damaged,
@@ -664,6 +674,11 @@ static void choose_job(struct node *n)
 		job->kind = JOB_REQUEST;
 		job->request = c->request;
 		c->has_request = false;
+	} else if (c->release.makes_room || (c->release.holds && c->rested_usec <= n->step.now)) {
+		job->kind = c->release.makes_room ? JOB_BACKGROUND : JOB_TRIAL;
+		job->request.dry_run = job->kind == JOB_TRIAL;
+		job->release = c->release;
+		c->release = (struct release){0};
 	} else if (c->reclaim_bytes || MAX(c->due_usec, c->rested_usec) <= n->step.now) {
 		job->kind = JOB_BACKGROUND;
 		job->request.reclaim_bytes = c->reclaim_bytes;
@@ -688,7 +703,9 @@ static void set_outcome(struct outcome *outcome, const struct job *job, int64_t 
 /* Return true if a job has judged the store as a background round would. */
 static bool measures_state(const struct job *job)
 {
-	return job->kind != JOB_LISTING && job->request.older_than_ms < 0 && !job->request.force &&
+	if (job->kind == JOB_LISTING || job->kind == JOB_TRIAL)
+		return false;
+	return job->request.older_than_ms < 0 && !job->request.force &&
 	       (!job->request.trust_clock || !job->request.dry_run);
 }
 
@@ -706,6 +723,41 @@ static void note_range(struct node *n, const struct job *job)
 	range->keep_ms = range->start_ms < range->expired_ms - OVERDUE_MS ? 0 : keep_ms;
 	if (job->kind == JOB_REQUEST || range->requested_ms > range->start_ms)
 		range->requested_ms = range->start_ms;
+}
+
+/* Choose what follows a trial. */
+static void end_trial(struct node *n, const struct job *job)
+{
+	struct node_collect *c = n->collect;
+
+	c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
+	c->release = job->release;
+	if (job->result.makes_room)
+		c->release.makes_room = true;
+	else if (c->release.holds == RELEASE_REACHABLE)
+		c->release.holds = RELEASE_ALL;
+	else
+		c->release = (struct release){0};
+}
+
+/* After a background round, plan a trial if holds may be what keeps a keeper full. */
+static void plan_release(struct node *n, const struct job *job)
+{
+	struct node_collect *c = n->collect;
+	struct full_keeper keeper;
+
+	if (job->release.holds) {
+		node_full_restart(n, &job->release.keeper.device);
+		return;
+	}
+	const int64_t wait_ms = node_full_find(n, &keeper);
+
+	if (wait_ms < 0 || !job->result.has_held || c->release.holds)
+		return;
+	if (wait_ms)
+		schedule(n, MAX((uint64_t)MIN(wait_ms, DAY_MS) * 1000, DELAY_MIN_USEC));
+	else
+		c->release = (struct release){RELEASE_REACHABLE, keeper, false};
 }
 
 static void end_job(struct node *n, bool complete)
@@ -736,6 +788,10 @@ static void end_job(struct node *n, bool complete)
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
 	}
+	if (complete && kind == JOB_TRIAL)
+		end_trial(n, job);
+	if (complete && kind == JOB_BACKGROUND)
+		plan_release(n, job);
 	if (job->result.bytes[COLLECT_BASE] && job->result.expired_versions &&
 	    !job->request.dry_run)
 		schedule(n, delay_usec(n));
@@ -802,7 +858,7 @@ static enum err end_round(struct node *n)
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */
 	if (needs_nodes && job->kind == JOB_BACKGROUND && job->request.reclaim_bytes)
 		schedule(n, START_USEC);
-	else if (needs_nodes && !job->request.dry_run)
+	else if (needs_nodes && (!job->request.dry_run || job->kind == JOB_TRIAL))
 		return get_nodes(n);
 	end_job(n, true);
 	return ERR_OK;
@@ -913,6 +969,17 @@ static bool awaits_contents(const struct collect_result *result)
 	return result->has_fallbacks || result->has_held;
 }
 
+/* A round begins the warning period of a full keeper, and tries again when an author connects. */
+static void schedule_if_full(struct node *n, const struct event *ev)
+{
+	struct node_collect *c = n->collect;
+	const bool was_full = c->is_full;
+
+	c->is_full = n->up->deficit(n) > 0;
+	if (c->is_full && c->has_held && (!was_full || ev->kind == EV_UP))
+		schedule(n, MIN(delay_usec(n), START_USEC));
+}
+
 static void update_schedule(struct node *n, const struct event *ev)
 {
 	const uint64_t *bytes = n->collect->state.result.bytes;
@@ -957,6 +1024,7 @@ static void node_collect_end_step(struct node *n, const struct event *ev)
 	while (is_fetching(job) && !fetch_is_wanted(n->fetch, &job->wants[job->wants_settled].name))
 		job->wants_settled++;
 	update_schedule(n, ev);
+	schedule_if_full(n, ev);
 }
 
 /* ---- queries ---- */
@@ -1084,6 +1152,7 @@ static void check(struct node *n)
 
 	assert(c->tickets == c->served + c->has_request + (job->kind == JOB_REQUEST)); /* I3 */
 	assert(job->config.kv || !job->round);
+	assert(!job->release.holds || job->request.dry_run != job->release.makes_room);
 	if (!job->config.kv)
 		return;
 	roster_digest(n->roster, &roster);

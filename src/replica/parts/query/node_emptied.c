@@ -26,6 +26,9 @@ static bool is_part_of_removal(struct node *n, const struct emptied *sides,
 				.t = end->until.t};
 
 	(void)log_dots_find(n->log, record.dot, &record.in);
+	/* A checkpoint may name an earlier bundle than the true one.  In doubt, offer the entry. */
+	if (log_base_has(n->log, record.in))
+		record.in.seq = vector_get(log_base_cut(n->log), record.in.inc);
 	return !reg_saw(n->view, &sides->move, &record);
 }
 

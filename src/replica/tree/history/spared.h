@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * spared.h - the old versions that the collector keeps as the last readable ones of their files
+ * spared.h - the old versions that the collector keeps as the last readable ones of their files,
+ * and the removed entries that a conflict offers (retention/offers.c)
  *
  * Only the collector writes these rows.  Thinning, eviction and the expiry of names read them.
  * They are not journaled: each round finds them again.  Failures are in v->bad.

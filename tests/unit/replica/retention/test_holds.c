@@ -567,6 +567,122 @@ static void test_a_replacement_may_arrive_at_any_step_of_a_round(void **state)
 	}
 }
 
+/* ---- full keepers ---- */
+
+#define KEEP_FREE (UINT64_C(1) << 30)
+
+/* Tell a device that its free space is so far below keep_free. */
+static void fill_disk(struct side *s, uint64_t deficit, uint64_t backlog)
+{
+	const struct cache_policy policy = {
+		.keep_free = KEEP_FREE, .backlog = backlog, .usage.available = KEEP_FREE - deficit};
+
+	OK(pair_step(s, &(struct event){.kind = EV_POLICY, .policy.cache = policy}));
+}
+
+static void clear_disk(struct side *s)
+{
+	OK(pair_step(s, &(struct event){.kind = EV_POLICY}));
+}
+
+/* Let B write a file of one chunk, and then delete "loose", which has several. */
+static void replace_by_small_file(void)
+{
+	(void)pair_put(&p.b, "small", (struct bytes){fresh().at, PAIR_CHUNK});
+	OK(pair_unlink_name(&p.b, "loose"));
+}
+
+static void test_a_full_keeper_releases_a_hold_only_in_exchange_for_a_file(void **state)
+{
+	enum { FITS, OFFLINE, AUTHOR_LACKS_IT, NO_ROOM, BUCKET, NOT_EXPIRED, CASES };
+
+	(void)state;
+	for (int how = 0; how < CASES; how++) {
+		begin(true, false);
+		if (how == NOT_EXPIRED)
+			set_retention(&p.a, 30 * DAY_MS);
+		fill_disk(&p.a, how == NO_ROOM ? (CHUNKS - 1) * PAIR_CHUNK + 1000 : 0,
+			  how == BUCKET);
+		replace_by_small_file();
+		if (how == AUTHOR_LACKS_IT)
+			withhold();
+		settle();
+		if (how == OFFLINE)
+			pair_unlink(&p);
+		pass(3 * DAY_MS);
+		assert_int_equal(can_read(&p.a, "loose", whole), how != FITS);
+		pair_fini(&p);
+	}
+}
+
+static void test_a_full_keeper_warns_for_a_day_first(void **state)
+{
+	(void)state;
+	begin(true, false);
+	set_retention(&p.a, 2 * DAY_MS);
+	replace_without_upload();
+	pass(5 * DAY_MS);
+	for (int k = 0; k < 2; k++) { /* each lack of space has its own period */
+		clear_disk(&p.a);
+		pass(2 * DAY_MS);
+		fill_disk(&p.a, 0, 0);
+		(void)pair_put(&p.b, k ? "second" : "first",
+			       (struct bytes){fresh().at, PAIR_CHUNK});
+		settle();
+		pass(DAY_MS - HOUR_MS);
+		assert_held(&p.a, true);
+	}
+	pass(3 * HOUR_MS);
+	assert_held(&p.a, false);
+}
+
+static void test_a_full_keeper_never_releases_a_last_readable_version(void **state)
+{
+	(void)state;
+	begin(true, false);
+	fill_disk(&p.a, 0, 0);
+	pair_edit(&p.b, "archive", fresh());
+	replace_by_small_file();
+	pass(3 * DAY_MS);
+	assert_false(can_read(&p.a, "loose", whole));
+	assert_true(can_read(&p.a, "archive", whole));
+}
+
+static void test_members_release_holds_for_a_full_helper(void **state)
+{
+	const struct cache_policy tiny = {.size = 1, .usage.stored = 1 << 20};
+
+	(void)state;
+	for (int is_full = 0; is_full < 2; is_full++) {
+		begin(false, false);
+		struct side *helper = pair_add(&p, "helper");
+
+		p.a.features |= FEATURE_HELPER_KEEPS | FEATURE_STORE_STATES;
+		helper->features = p.a.features;
+		pair_let_in(&p.a, helper, ROLE_HELPER);
+		OK(pair_step(&p.a, &(struct event){.kind = EV_KEEP_HELPER,
+						   .hold = {.helper = helper->config.device.pub,
+							    .yes = true}}));
+		(void)pair_connect(&p.a, &p.b);
+		settle();
+		if (is_full)
+			OK(pair_step(helper,
+				     &(struct event){.kind = EV_POLICY, .policy.cache = tiny}));
+		else
+			pair_unlink(&p);
+		(void)pair_put(&p.a, "small", (struct bytes){fresh().at, PAIR_CHUNK});
+		OK(pair_unlink_name(&p.a, "loose"));
+		for (int k = 0; is_full && k < 2; k++) { /* it finds nothing to evict */
+			settle();
+			OK(pair_step(helper,
+				     &(struct event){.kind = EV_POLICY, .policy.cache = tiny}));
+		}
+		pass(3 * DAY_MS);
+		assert_int_equal(can_read(&p.a, "loose", whole), !is_full);
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -585,6 +701,10 @@ int main(void)
 		PAIR_STEPS_TEST(test_an_ordinary_upload_is_not_reported, &p),
 		PAIR_STEPS_TEST(test_the_reported_time_has_a_whole_state, &p),
 		cmocka_unit_test(test_a_replacement_may_arrive_at_any_step_of_a_round),
+		cmocka_unit_test(test_a_full_keeper_releases_a_hold_only_in_exchange_for_a_file),
+		PAIR_STEPS_TEST(test_a_full_keeper_warns_for_a_day_first, &p),
+		PAIR_STEPS_TEST(test_a_full_keeper_never_releases_a_last_readable_version, &p),
+		cmocka_unit_test(test_members_release_holds_for_a_full_helper),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
