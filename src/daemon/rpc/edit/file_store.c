@@ -10,7 +10,7 @@
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
-#include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/history/plan_runner.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "replica/tree/view/trash.h"
@@ -206,7 +206,7 @@ static bool is_duplicate(const struct upload *u, const struct edit *other)
 	if (host_step(h, &ev))
 		return false;
 	if (!other->st.unsealed && u->size)
-		(void)!regain_fetch(h, other->entry.file, other->st.a.version);
+		(void)!plan_runner_fetch(h, other->entry.file, other->st.a.version);
 	const bool is_same = has_same_bytes(u, ev.open.file);
 
 	return !host_release(h, ev.open.file, false) && is_same;

@@ -9,7 +9,8 @@
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
-#include "daemon/rpc/history/regain.h"
+#include "daemon/rpc/history/restore_method.h"
+#include "daemon/rpc/history/version_request.h"
 
 static enum exits on_mkdir(struct asked *a)
 {
@@ -264,7 +265,7 @@ static enum exits on_put_back(struct asked *a)
 	if (method_path(a, "to")) /* The checks do not cover another destination. */
 		return edit_end(a, ERR_INVAL);
 	field_set_number(a->parameters, "at", 0);
-	x = regain_answer(a);
+	x = restore_method_answer(a);
 	return x ? x : edit_end(a, ERR_OK);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* version_request.c - see version_request.h */
 #include "daemon/rpc/history/version_request.h"
+#include "daemon/rpc/history/plan_runner.h"
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "replica/tree/history/holds.h"
@@ -116,7 +117,7 @@ enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back
 				  .choice = ret,
 				  .verdict = VERSION_BEING_WRITTEN};
 
-	(void)host_wait(h, VERSION_REQUEST_WAIT, try_choose, &attempt);
+	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, try_choose, &attempt);
 	return version_request_refuse(a, attempt.verdict, ret->error);
 }
 

@@ -7,9 +7,6 @@
 #include "replica/plans/version_choice.h"
 #include <jansson.h>
 
-/* The wait for a file that is being written to become a version. */
-#define VERSION_REQUEST_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
-
 /* Choose by the parameters "inode" and "version", or else by the path and the arguments, which are
  * those of struct version_query.  *ret is overwritten.  Call it without the lock. */
 enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back,

@@ -9,7 +9,7 @@
 #include "daemon/rpc/watch/conditions.h"
 #include "base/hash.h"
 #include "daemon/rpc/claims/claim_list.h"
-#include "daemon/rpc/history/contend.h"
+#include "daemon/rpc/history/conflicts_method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
@@ -115,7 +115,8 @@ static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
 	tell_path_of(node_view(n), entry, s->path, sizeof(s->path));
 	tell_put(details, "path", s->path + (s->path[0] == '/'));
 	tell_put(details, "what",
-		 in_git ? "git repository changed on two devices" : contend_kind_text(kind));
+		 in_git ? "git repository changed on two devices"
+			: conflicts_method_kind_text(kind));
 	announce(s, details);
 	return true;
 }

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MIT
+/* restore_method.c - the control method "restore"; replica/plans/restore_plan.c decides */
+#include "daemon/rpc/history/restore_method.h"
+#include "base/format.h"
+#include "codec/manifest.h"
+#include "daemon/rpc/history/meter.h"
+#include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/history/version_request.h"
+#include "daemon/rpc/tell.h"
+#include "replica/plans/past_path.h"
+#include "replica/plans/restore_plan.h"
+
+static const char *reason_of(enum err e)
+{
+	if (e == ERR_NODATA)
+		return "the history has no version from that time";
+	if (e == ERR_UNREACHABLE)
+		return "the old contents could not be fetched";
+	if (e == ERR_STALE)
+		return "a program or another device changed it meanwhile";
+	return err_text(e);
+}
+
+static const char *advice_for(enum err e)
+{
+	if (e == ERR_ROFS)
+		return ". Restore it to a directory outside the folder with --to DIR.";
+	if (e == ERR_UNREACHABLE)
+		return ". No connected device has them, or this device is short of space. To see "
+		       "which, run: peerfs status";
+	if (e == ERR_REFUSED)
+		return ". Another device has claimed it. Run: peerfs claims";
+	if (e == ERR_BUSY)
+		return ". A program is writing to it: close the file and try again.";
+	if (e == ERR_STALE)
+		return ". To see that change, run: peerfs versions PATH";
+	if (e == ERR_EXIST || e == ERR_NOTDIR)
+		return ". Another file or directory is in the way: restore it elsewhere with --to "
+		       "DIR.";
+	return "";
+}
+
+static enum exits say_failed(struct asked *a, const struct restore_plan *plan)
+{
+	const enum err e = plan->error;
+
+	if (!plan->restored && !plan->unchanged)
+		return folders_failed(&a->say, exits_of(e), "cannot restore %s: %s%s", a->path,
+				      reason_of(e), advice_for(e));
+	return folders_failed(&a->say, EXIT_PARTLY,
+			      "cannot restore all of %s: %s restored, %s failed. The first "
+			      "failure was \"%s\": %s%s",
+			      a->path, format_count(plan->restored, "entry", "entries").text,
+			      format_number(MAX(plan->failed, 1u)).text, plan->first_failed,
+			      reason_of(e), advice_for(e));
+}
+
+static enum exits say_refused(struct asked *a, enum restore_refusal refusal, enum err e)
+{
+	const struct bytes name = past_path_last(a->rest);
+
+	if (refusal == RESTORE_NO_TARGET)
+		return folders_failed(
+			&a->say, exits_of(e) == EXIT_FAILED ? EXIT_NO_SUCH : exits_of(e),
+			"cannot restore into the directory given with --to: %s", err_text(e));
+	assert(refusal == RESTORE_TARGET_TAKEN);
+	return folders_failed(&a->say, EXIT_FAILED,
+			      "cannot restore \"%.*s\": that name already exists in the target "
+			      "directory. Choose another directory with --to DIR.",
+			      (int)name.len, (const char *)name.at);
+}
+
+static int64_t time_of(const struct version_choice *c)
+{
+	if (c->entry.type == TYPE_FILE)
+		return c->version.written_ms;
+	return c->at ? c->at_ms : c->entry.until_ms;
+}
+
+/* Return the number of bytes of a version that are not on this device. */
+static uint64_t bytes_elsewhere(struct host *h, struct bytes manifest)
+{
+	uint64_t local = 0;
+
+	host_lock(h);
+	const enum err e = node_local_bytes(host_node(h), manifest, &local);
+
+	host_unlock(h);
+	return e ? 0 : manifest_size(manifest) - MIN(local, manifest_size(manifest));
+}
+
+static enum exits run(struct asked *a, struct restore_plan *plan, struct meter *meter,
+		      const struct version_choice *choice)
+{
+	struct host *h = a->folder->host;
+	const struct make *source = &plan->staged.actions.source.what;
+
+	while (plan_runner_step(h, &plan->staged))
+		if (source->type == TYPE_FILE)
+			meter_add_file(meter, source->content);
+	if (plan->error)
+		return say_failed(a, plan);
+	a->result = json_object();
+	field_set_number(a->result, "restored", plan->restored);
+	field_set_number(a->result, "unchanged", plan->unchanged);
+	if (choice->entry.type == TYPE_FILE)
+		field_set_number(a->result, "elsewhere",
+				 bytes_elsewhere(h, past_bytes(&choice->version)));
+	return EXIT_DONE;
+}
+
+static enum exits restore(struct asked *a, const struct version_choice *choice, const char *target,
+			  struct meter *meter)
+{
+	const struct restore_request request = {
+		choice, a->rest, target, .is_exclusive = field_flag(a->parameters, "exclusive")};
+	struct host *h = a->folder->host;
+	struct restore_plan plan;
+
+	host_lock(h);
+	const enum restore_refusal refusal =
+		restore_plan_begin(&plan, node_view(host_node(h)), &request);
+
+	host_unlock(h);
+	const enum exits x =
+		refusal ? say_refused(a, refusal, plan.error) : run(a, &plan, meter, choice);
+
+	restore_plan_fini(&plan);
+	return x;
+}
+
+/* Return true if a directory is in the request's folder, and set *ret_rest to its path there. */
+static bool is_in_folder(struct asked *a, const char *dir, const char **ret_rest)
+{
+	struct folder *f = tell_folder_at(a->d, dir, ret_rest, &a->say);
+	const bool is_same = f == a->folder;
+
+	if (f)
+		loop_put(a->d->loop, f);
+	return is_same;
+}
+
+enum exits restore_method_answer(struct asked *a)
+{
+	const uint64_t at = field_number(a->parameters, "at");
+	const char *to = method_path(a, "to"), *target = NULL;
+	auto_version_choice choice = {.at = 0};
+	enum exits x = version_request_choose(a, at, past_is_time(at), &choice);
+
+	if (x)
+		return x;
+	struct meter meter =
+		meter_start(a->folder->host, a->fd, &choice, restore_plan_moment(&choice));
+
+	a->changes_tree = true;
+	if (to && !is_in_folder(a, to, &target)) /* The client writes it there itself. */
+		a->result = json_pack("{s:b}", "outside", 1);
+	else
+		x = restore(a, &choice, target, &meter);
+	if (x)
+		return x;
+	field_set_signed(a->result, "time_ms", time_of(&choice));
+	version_request_add_instant(a, &choice);
+	return EXIT_DONE;
+}
+
+const struct method restore_methods[] = {
+	{"restore", BY_PATH, restore_method_answer, KEEPS_DATA},
+	{0},
+};

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+/*
+ * restore_unreadable.c - the control method "restore_unreadable"
+ *
+ * It runs replica/plans/unreadable_plan.h for each file, and counts the outcomes.
+ */
+#include "base/cleanup.h"
+#include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/method.h"
+#include "daemon/rpc/tell.h"
+#include "folder/tour.h"
+#include "replica/plans/past_path.h"
+#include "replica/plans/unreadable_plan.h"
+
+struct job {
+	struct host *host;
+	uint64_t counts[UNREADABLE_FAILED + 1]; /* of each outcome */
+	bool has_author_failed;
+	struct inode_id repository; /* the git directory of the first git object, or zeros */
+	json_t *answer;
+	enum err error;
+	bool stop;
+};
+
+static uint64_t count_restored(const struct job *job)
+{
+	return job->counts[UNREADABLE_RESTORED_WITH_COPY] +
+	       job->counts[UNREADABLE_RESTORED_WITH_MARK];
+}
+
+static NOINLINE void put_path(struct job *job, const char *key, struct inode_id id)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	host_lock(job->host);
+	const enum err e = view_path(node_view(host_node(job->host)), id, path, sizeof(path));
+
+	host_unlock(job->host);
+	if (!e)
+		tell_put(job->answer, key, path + 1);
+}
+
+static void note_outcome(struct job *job, const struct unreadable_plan *plan, struct inode_id id)
+{
+	const bool is_first = job->counts[plan->outcome]++ == 0;
+
+	job->has_author_failed |= plan->has_author_failed;
+	if (plan->outcome == UNREADABLE_AWAITS_KEEPER)
+		tell_put(job->answer, "keeper", plan->keeper);
+	if (plan->outcome == UNREADABLE_LOST && is_first)
+		put_path(job, "first_failed", id);
+	if (plan->outcome == UNREADABLE_GIT_OBJECT && is_first) {
+		job->repository = plan->repository;
+		put_path(job, "first_git_object", id);
+		/* git objects get their own message, so any other file is the better example. */
+		if (!job->counts[UNREADABLE_LOST])
+			put_path(job, "first_failed", id);
+	}
+	job->error = plan->error;
+	job->stop = plan->outcome == UNREADABLE_FAILED;
+}
+
+static void restore_file(struct job *job, struct inode_id id)
+{
+	struct unreadable_plan plan;
+
+	unreadable_plan_begin(&plan, id);
+	plan_runner_run(job->host, &plan.staged);
+	note_outcome(job, &plan, id);
+	unreadable_plan_fini(&plan);
+}
+
+static void on_entry(void *job, const struct tour_item *item)
+{
+	if (item->a.type == TYPE_FILE)
+		restore_file(job, item->inode);
+}
+
+static void on_skipped(void *job, const char *path)
+{
+	(void)job, (void)path;
+}
+
+static enum err restore_path(struct job *job, const char *rest)
+{
+	struct tour_visitor visitor = {
+		.arg = job, .entry = on_entry, .skipped = on_skipped, .stop = &job->stop};
+	uint64_t skipped = 0;
+	struct shown top;
+
+	host_lock(job->host);
+	enum err e = past_path_lookup(node_view(host_node(job->host)), rest, &top);
+
+	host_unlock(job->host);
+	if (e)
+		return e;
+	visitor.below = top.id;
+	if (top.type == TYPE_FILE)
+		restore_file(job, top.id);
+	if (top.type == TYPE_DIR)
+		e = tour(job->host, &visitor, &skipped);
+	return e ? e : job->error;
+}
+
+/* Add the command that copies the last complete state of a git directory, if that state is here. */
+static void add_git_command(struct asked *a, struct inode_id repository)
+{
+	struct host *h = a->folder->host;
+	size_t len = (size_t)(a->rest - a->path);
+	auto_wr buffer = {0};
+	char *command = (char *)wr_span(&buffer, len + 2 * (size_t)PATHS_ENTRY_MAX);
+
+	if (!command)
+		return;
+	char *path = command + PATHS_ENTRY_MAX;
+
+	command[0] = 0;
+	while (len && a->path[len - 1] == '/')
+		len--;
+	memcpy(path, a->path, len);
+	host_lock(h);
+	const enum err e =
+		view_path(node_view(host_node(h)), repository, path + len, PATHS_ENTRY_MAX);
+
+	host_unlock(h);
+	if (e || !host_older_command(h, repository, path, command, PATHS_ENTRY_MAX))
+		return;
+	tell_put(a->result, "git_directory", path);
+	tell_put(a->result, "git_command", command);
+}
+
+/* Return the unreadable files at or below a path to their last readable version.  The answer counts
+ * them as "restored", as "failed" if they have none, or as "waiting" for a keeper. */
+static enum exits on_restore_unreadable(struct asked *a)
+{
+	struct job job = {.host = a->folder->host, .answer = json_object()};
+	const enum err e = job.answer ? restore_path(&job, a->rest) : fail(ERR_NOMEM);
+
+	tell_put(job.answer, "folder", a->folder->name);
+	a->result = job.answer;
+	a->changes_tree = true;
+	if (e)
+		return folders_failed(
+			&a->say, count_restored(&job) ? EXIT_PARTLY : exits_of(e),
+			"cannot restore all unreadable files in %s: %s", a->path,
+			e == ERR_STALE ? "a file was changed meanwhile. Run the command again."
+				       : err_text(e));
+	const uint64_t *counts = job.counts;
+
+	field_set_number(a->result, "conflicts", counts[UNREADABLE_RESTORED_WITH_COPY]);
+	field_set_number(a->result, "awaited",
+			 counts[UNREADABLE_RESTORED_WITH_MARK] + counts[UNREADABLE_COPY_REMOVED]);
+	field_set_number(a->result, "git_objects", counts[UNREADABLE_GIT_OBJECT]);
+	field_set_number(a->result, "removed_copies", counts[UNREADABLE_COPY_REMOVED]);
+	field_set_number(a->result, "unchecked", counts[UNREADABLE_UNCHECKED]);
+	field_set_flag(a->result, "author_failed", job.has_author_failed);
+	if (!inode_none(job.repository))
+		add_git_command(a, job.repository);
+	field_set_number(a->result, "restored", count_restored(&job));
+	field_set_number(a->result, "failed",
+			 counts[UNREADABLE_LOST] + counts[UNREADABLE_GIT_OBJECT]);
+	field_set_number(a->result, "waiting", counts[UNREADABLE_AWAITS_KEEPER]);
+	return EXIT_DONE;
+}
+
+const struct method restore_unreadable_methods[] = {
+	{"restore_unreadable", BY_PATH, on_restore_unreadable, MAY_DESTROY},
+	{0},
+};

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+/* conflict_group.c - see conflict_group.h */
+#include "replica/plans/conflict_group.h"
+#include "replica/claims.h"
+#include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/past.h"
+
+static struct conflict_author author_of(struct node *n, uint64_t writer)
+{
+	struct conflict_author author;
+
+	author.is_own = node_author(n, writer, author.name);
+	return author;
+}
+
+static void add_member(struct conflict_group *g, struct node *n, const struct shown *entry)
+{
+	const struct bytes name = {entry->name, entry->name_len};
+
+	/* The view lists an entry once for each reason. */
+	for (uint32_t k = 0; k < g->count; k++)
+		if (bytes_equal(plan_name_bytes(&g->members[k].seen.name), name))
+			return;
+	if (g->count == CONFLICT_GROUP_MAX)
+		return;
+	if (bytes_equal(name, plan_name_bytes(&g->listed.name)))
+		g->holder = (int32_t)g->count;
+	struct conflict_member *member = &g->members[g->count++];
+
+	member->entry = *entry;
+	member->seen = plan_actions_observe(n, entry);
+	const uint64_t writer = member->seen.version.inc ? member->seen.version.inc : entry->id.inc;
+
+	member->author.is_own = git_conflict_author(n, name, writer, member->author.name);
+}
+
+static void add_listed(struct conflict_group *g, struct node *n, const struct listed_conflict *c)
+{
+	struct shown now;
+
+	assert(inode_equal(c->entry.at, g->listed.entry.at));
+	if (view_lookup(node_view(n), c->entry.at, (struct bytes){c->entry.name, c->entry.name_len},
+			&now) ||
+	    !inode_equal(now.id, c->entry.id))
+		return;
+	g->has_survived |= c->kind == CONFLICT_SURVIVORS;
+	g->is_location |= c->kind == CONFLICT_SURVIVORS || c->kind == CONFLICT_RENAMED_TWICE ||
+			  c->kind == CONFLICT_EMPTIED || c->kind == CONFLICT_MOVE_SKIPPED;
+	add_member(g, n, &now);
+}
+
+static void add_holder(struct conflict_group *g, struct node *n)
+{
+	struct shown holder;
+
+	if (view_lookup(node_view(n), g->listed.entry.at, plan_name_bytes(&g->listed.name),
+			&holder))
+		return;
+	if (holder.type == TYPE_DIR)
+		g->is_beside_dir = true;
+	else
+		add_member(g, n, &holder);
+}
+
+static void find_removal(struct conflict_group *g, struct node *n)
+{
+	const struct shown *entry = &g->members[0].entry;
+	struct past_conflict sides;
+	struct origin pinned;
+
+	if (past_conflict(node_view(n), entry, &sides))
+		return;
+	/* Only this device's history has a removal that an open file has outlasted.  "conflicts"
+	 * does not list it, because all devices must show the same. */
+	if (ancestor_pinned_removal(node_view(n), entry, &pinned))
+		sides.removed = (struct stamp){pinned.t, pinned.dot.inc};
+	g->has_removal = sides.removed.t > 0;
+	g->remover = author_of(n, sides.removed.inc);
+	past_conflict_fini(&sides);
+}
+
+static void find_emptied(struct conflict_group *g, struct node *n)
+{
+	g->is_emptied = emptied_find(node_view(n), g->listed.entry.id, &g->emptied);
+	if (!g->is_emptied)
+		return;
+	g->mover = author_of(n, g->emptied.move.dot.inc);
+	g->emptier = author_of(n, g->emptied.removal.dot.inc);
+}
+
+void conflict_group_gather(struct conflict_group *g, struct node *n,
+			   const struct listed_conflict *listed, uint32_t count)
+{
+	assert(count > 0);
+
+	memset(g, 0, offsetof(struct conflict_group, members));
+	g->listed = listed[0];
+	g->holder = -1;
+	for (uint32_t k = 0; k < count; k++)
+		add_listed(g, n, &listed[k]);
+	if (!g->count)
+		return;
+	if (listed->entry.type == TYPE_DIR)
+		find_emptied(g, n);
+	else
+		add_holder(g, n);
+	if (g->count == 1)
+		find_removal(g, n);
+	if (listed->repo && g->holder >= 0 && g->count > 1)
+		g->is_refreshed_index =
+			git_conflict_is_refreshed_index(n, &g->members[g->holder].entry);
+	g->is_claimed =
+		claims_protect(n, (struct place){listed->entry.at, plan_name_bytes(&listed->name)});
+}
+
+void conflict_group_plan_accept(const struct conflict_group *g, struct plan_actions *list)
+{
+	assert(g->count > 0);
+
+	plan_actions_reset(list);
+	list->dir = g->listed.entry.at;
+	list->name = g->listed.name;
+	for (uint32_t k = 0; k < g->count; k++)
+		plan_actions_expect(list, (struct plan_entry){.name = g->members[k].seen.name,
+							      .match = PLAN_MATCH_ANYTHING});
+	plan_actions_add(list, (struct plan_action){.kind = PLAN_ACCEPT});
+}

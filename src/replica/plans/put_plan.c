@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+/*
+ * put_plan.c - the actions that bring back one entry
+ *
+ * A restore is an ordinary change of this device that carries an old manifest, so the version that
+ * it replaces becomes history in its turn.  Missing blocks are fetched first, because other devices
+ * may drop those of an old version at any time.
+ */
+#include "replica/plans/put_plan.h"
+#include "codec/manifest.h"
+#include "codec/xattr_list.h"
+
+#define XATTR_BYTES_MAX (128u << 10) /* in the step that creates an entry */
+
+static enum err describe_contents(struct view *v, struct inode_id file,
+				  const struct past_version *version, struct recreation *source)
+{
+	struct view_attr attr;
+	const enum err e = past_stat(v, file, &attr);
+
+	if (e)
+		return e;
+	if (version->content)
+		wr_bytes(&source->content, past_bytes(version));
+	else /* The file never had a version. */
+		manifest_inline(&source->content, (struct bytes){NULL, 0});
+	source->what.content = wr_view(&source->content);
+	source->what.mtime_ns = past_file_mtime(&attr, version);
+	return source->content.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static bool needs_fetch(struct node *n, const struct past_version *version)
+{
+	struct view_attr attr;
+
+	if (!version->content)
+		return false;
+	if (!node_may_write(n)) /* The step will fail anyway. */
+		return false;
+	/* No device drops the blocks of a current version. */
+	if (!view_is_shown(node_view(n), version->inode) ||
+	    view_stat(node_view(n), version->inode, &attr))
+		return true;
+	return dot_compare(attr.version, version->dot) != 0;
+}
+
+/* Add the attributes that do not fit into the step that creates the entry. */
+static void add_excess_xattrs(struct plan_actions *list)
+{
+	struct rd excess = rd_of(wr_view(&list->source.excess));
+
+	for (struct attr_value a; xattr_list_next(&excess, &a);)
+		plan_actions_add(list, (struct plan_action){.kind = PLAN_SET_XATTR,
+							    .xattr = {a.xattr.key, a.xattr.value}});
+}
+
+static void add_actions(struct plan_actions *list, struct node *n,
+			const struct put_request *request, const struct past_version *version)
+{
+	struct shown now;
+	const bool exists = !view_lookup(node_view(n), request->at.parent, request->at.name, &now);
+
+	if (exists && recreate_is_same(node_view(n), &now, &list->source.what)) {
+		list->inode = now.id;
+		list->is_unchanged = true;
+		return;
+	}
+	if (list->source.what.type == TYPE_FILE && needs_fetch(n, version))
+		plan_actions_fetch(list, version->inode, version->dot);
+	if (exists && !request->is_exclusive)
+		plan_actions_expect(list, plan_actions_observe(n, &now));
+	else
+		plan_actions_expect(list,
+				    (struct plan_entry){.name = plan_name_of(request->at.name)});
+	plan_actions_add(list, (struct plan_action){.kind = PLAN_PUT});
+	if (!exists || now.type == TYPE_SYMLINK) /* An existing file keeps its attributes. */
+		add_excess_xattrs(list);
+}
+
+static enum err fill(struct plan_actions *list, struct node *n, const struct put_request *request,
+		     struct past_version *at_moment)
+{
+	const struct past_version *version = request->version ? request->version : at_moment;
+	struct view *v = node_view(n);
+
+	if (request->at.name.len > NAME_BYTES_MAX)
+		return fail(ERR_NAMETOOLONG);
+	enum err e = recreate_describe(v, request->inode, XATTR_BYTES_MAX, &list->source);
+
+	if (e)
+		return e;
+	const bool is_file = list->source.what.type == TYPE_FILE;
+
+	if (is_file && !request->version)
+		e = past_version(v, request->inode, request->moment, at_moment);
+	if (e && e != ERR_NOENT)
+		return e;
+	e = is_file ? describe_contents(v, request->inode, version, &list->source) : ERR_OK;
+	if (e)
+		return e;
+	list->source.what.keeps_current = request->keeps_current;
+	list->dir = request->at.parent;
+	add_actions(list, n, request, version);
+	return list->error;
+}
+
+void put_plan_fill(struct plan_actions *list, struct node *n, const struct put_request *request)
+{
+	struct past_version at_moment = {0};
+
+	plan_actions_reset(list);
+	list->error = fill(list, n, request, &at_moment);
+	past_version_fini(&at_moment);
+}
