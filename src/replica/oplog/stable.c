@@ -694,6 +694,13 @@ static bool has_new_vectors(const struct stable *st, const struct ack *last,
 	return !vector_equal(last->acked, acked) || short_logs(last->held, acked) != short_now;
 }
 
+/* Return true if this device's last acknowledgement names an earlier roster.  It then counts on no
+ * member, so "peerfs gc" after a retirement waits for the next one. */
+static bool is_outdated(const struct stable *st, const struct said *mine)
+{
+	return mine && memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) != 0;
+}
+
 static enum err say(struct stable *st, const struct step *s, const struct vector *acked)
 {
 	struct said *mine = find(st, &st->c.device->pub);
@@ -709,9 +716,11 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	if (mine && same && mine->t > st->past_t && !has_new_vectors(st, &mine->latest, acked) &&
 	    vector_covers(held, mine->latest.held) &&
 	    (s->wall_ms - hlc_ms(mine->t) < DAY_MS || vector_covers(mine->latest.held, held)) &&
-	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
+	    !is_outdated(st, mine))
 		return ERR_OK;
-	const uint64_t soonest = earliest_turn(st, s, mine, !same || st->hurried);
+	/* In a large folder, all members would answer each new record at once. */
+	const bool renews = is_outdated(st, mine) && !long_interval(st);
+	const uint64_t soonest = earliest_turn(st, s, mine, !same || st->hurried || renews);
 	if (s->now < soonest) {
 		st->due = MIN(st->due, soonest);
 		return ERR_OK;

@@ -174,7 +174,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	n->net->shut_told = false;
 	if (give_keys(n, NODE_KEYS_AT_ONCE))
 		from = NULL; /* it lacks these */
-	stable_stir(n->stable, &n->step, false);
+	stable_stir(n->stable, &n->step, true);
 	log_judge_again(n->log);
 	n->net->waiting_due = log_waiting(n->log) > 0;
 	node_refresh_keys(n);

@@ -247,6 +247,42 @@ static void admit(struct trial *t, const struct member_record *m)
 	wr_fini(&w);
 }
 
+/* Run a tick, and count the acknowledgements of this device that it sends. */
+static uint32_t own_acks_sent(struct trial *t)
+{
+	uint32_t count = 0;
+	bool news;
+
+	(void)look(t, &news);
+	for (uint32_t k = 0; k < t->acts.count; k++)
+		count += t->acts.at[k].kind == ACT_SEND && t->acts.at[k].send.durable;
+	return count;
+}
+
+/* An acknowledgement of an earlier roster counts nowhere, so the next one does not wait. */
+static void test_a_new_roster_is_acknowledged_soon(void **state)
+{
+	struct trial t;
+
+	(void)state;
+	begin(&t);
+	stable_stir(t.st, &t.s, true);
+	assert_int_equal(own_acks_sent(&t), 1);
+	const uint64_t said = t.s.now;
+	const struct member_record out = {.kind = MEMBER_REMOVE,
+					  .subject = t.p.b.config.device.pub,
+					  .vec = as_far(&t, 1)};
+
+	admit(&t, &out);
+	stable_stir(t.st, &t.s, true);
+	assert_int_equal(own_acks_sent(&t), 0);
+	assert_int_equal(stable_deadline(t.st), said + STABLE_PROMISE_USEC);
+	t.s.now = said + STABLE_PROMISE_USEC;
+	assert_int_equal(own_acks_sent(&t), 1);
+	vector_unref(out.vec);
+	end(&t);
+}
+
 /* Of many only so many are passed on at a time, and the rest next. */
 static void test_many_are_told(void **state)
 {
@@ -335,6 +371,7 @@ int main(void)
 		cmocka_unit_test(test_what_counts),
 		cmocka_unit_test(test_what_is_taken),
 		cmocka_unit_test(test_what_is_told),
+		cmocka_unit_test(test_a_new_roster_is_acknowledged_soon),
 		cmocka_unit_test(test_many_are_told),
 		cmocka_unit_test(test_of_the_removed_nothing_is_told),
 		cmocka_unit_test(test_after_a_removal),
