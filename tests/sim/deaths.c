@@ -10,6 +10,9 @@
  * the same document.  A device counts as living for NOTICE_USEC after its death, because it has
  * answered, and nobody can know better before the sessions have timed out.  A save is the version
  * that it becomes, which differs from what was written if the power failed before it was synced.
+ *
+ * A slow save writes half of a temporary file, and leaves it open until the device's next save.
+ * That half is no save, so it never stands in for an earlier one.
  */
 #include "deaths.h"
 #include "base/duration.h"
@@ -23,6 +26,7 @@
 
 #define DOCUMENTS 4
 #define DOCUMENT_BYTES 6000 /* times its number, from 1 */
+#define SLOW DOCUMENTS /* added to the number of a document in ITEM_SAVE: begin a slow save */
 #define NOTICE_USEC (120 * SIM_SECOND)
 
 struct save {
@@ -31,6 +35,8 @@ struct save {
 	struct hash sum;
 	const struct block_list *blocks; /* NULL until it is a version */
 	uint32_t whole_in[SIM_NODES_MAX]; /* the life in which a node had all of them, or 0 */
+	uint64_t open_file; /* not 0 in the entry for the first half of a slow save */
+	struct dice dice; /* of the contents of that save */
 };
 
 /* ---- the plan ---- */
@@ -71,6 +77,14 @@ static void draw_work(struct draw *d)
 	}
 }
 
+static void draw_slow_start(struct draw *d, uint32_t node)
+{
+	add(d, ITEM_SAVE, node, SLOW + below(d, DOCUMENTS));
+	d->at += 2 * (uint64_t)CONTENT_QUIET_USEC;
+	for (uint32_t k = below(d, 8); k > 0; k--)
+		add(d, ITEM_READ, below(d, d->plan->count), 0);
+}
+
 void deaths_draw(struct plan *p)
 {
 	static const int64_t keep_ms[] = {1, DAY_MS, 30 * DAY_MS, 30 * DAY_MS};
@@ -94,6 +108,8 @@ void deaths_draw(struct plan *p)
 		const bool dies = below(&d, 2);
 
 		draw_work(&d);
+		if (below(&d, 2))
+			draw_slow_start(&d, victim);
 		add(&d, ITEM_SAVE, victim, below(&d, DOCUMENTS));
 		if (dies)
 			add(&d, ITEM_DIE, victim, 0);
@@ -108,36 +124,132 @@ void deaths_draw(struct plan *p)
 
 /* ---- users ---- */
 
-static void save_document(struct simnode *n, uint64_t document)
+/* Return the contents of a save.  They last until the next call. */
+static struct bytes contents_of(uint64_t document, struct dice *dice)
 {
 	static uint8_t buffer[DOCUMENTS * DOCUMENT_BYTES];
 	const struct bytes contents = {buffer, (document + 1) * DOCUMENT_BYTES};
-	const char name[] = {(char)('A' + document), '\0'};
-	struct save save = {.document = document, .node = n->no, .life = n->life};
-	struct event make = {.kind = EV_MAKE}, rename = {.kind = EV_RENAME};
-	struct shown old;
-	char temporary[32];
-	const bool exists = !view_lookup(node_view(n->node), INODE_ROOT, bytes_text(name), &old);
 
-	dice_bytes(&n->w->dice, buffer, contents.len);
+	dice_bytes(dice, buffer, contents.len);
+	return contents;
+}
+
+static size_t count_saves(const struct world *w)
+{
+	return w->saves.len / sizeof(struct save);
+}
+
+static void note_save(struct simnode *n, uint64_t document, struct bytes contents)
+{
+	struct save save = {.document = document, .node = n->no, .life = n->life};
+
 	oracle_sum(contents, &save.sum);
 	wr_raw(&n->w->saves, &save, sizeof(save));
-	world_say(n->w, "node %u: save %zu, of /%s", n->no, n->w->saves.len / sizeof(save), name);
+	world_say(n->w, "node %u: save %zu, of /%c", n->no, count_saves(n->w),
+		  (char)('A' + document));
 	simfile_prune(n);
 	simfile_removed(n);
+}
+
+static struct bytes temporary_name(size_t save, char ret[NAME_BYTES_MAX])
+{
+	(void)snprintf(ret, NAME_BYTES_MAX, "new%zu", save);
+	return bytes_text(ret);
+}
+
+static bool make_temporary(struct simnode *n, size_t save, struct inode_id *ret)
+{
+	struct event ev = {.kind = EV_MAKE};
+	char name[NAME_BYTES_MAX];
+
+	ev.make.dir = INODE_ROOT;
+	ev.make.name = temporary_name(save, name);
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	if (simnode_step(n, &ev))
+		return false;
+	*ret = ev.make.inode;
+	return true;
+}
+
+static void rename_temporary(struct simnode *n, size_t save, uint64_t document)
+{
+	const char name[] = {(char)('A' + document), '\0'};
+	struct event ev = {.kind = EV_RENAME};
+	char temporary[NAME_BYTES_MAX];
+
+	ev.rename.from_dir = ev.rename.to_dir = INODE_ROOT;
+	ev.rename.from = temporary_name(save, temporary);
+	ev.rename.to = bytes_text(name);
+	world_say(n->w, "node %u: renames it: %s", n->no, err_text(simnode_step(n, &ev)));
+}
+
+static void save_document(struct simnode *n, uint64_t document)
+{
+	const struct bytes contents = contents_of(document, &n->w->dice);
+	const char name[] = {(char)('A' + document), '\0'};
+	struct shown old;
+	struct inode_id temporary;
+	const bool exists = !view_lookup(node_view(n->node), INODE_ROOT, bytes_text(name), &old);
+
+	note_save(n, document, contents);
 	if (exists && world_chance(n->w, 2)) {
 		simfile_put(n, old.id, contents);
 		return;
 	}
-	(void)snprintf(temporary, sizeof(temporary), "new%zu", n->w->saves.len);
-	make.make.dir = rename.rename.from_dir = rename.rename.to_dir = INODE_ROOT;
-	make.make.name = rename.rename.from = bytes_text(temporary);
-	make.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
-	rename.rename.to = bytes_text(name);
-	if (simnode_step(n, &make))
+	if (!make_temporary(n, count_saves(n->w), &temporary))
 		return;
-	simfile_put(n, make.make.inode, contents);
-	world_say(n->w, "node %u: renames it: %s", n->no, err_text(simnode_step(n, &rename)));
+	simfile_put(n, temporary, contents);
+	rename_temporary(n, count_saves(n->w), document);
+}
+
+static void begin_slow_save(struct simnode *n, uint64_t document)
+{
+	struct save half = {.document = document,
+			    .node = n->no,
+			    .life = n->life,
+			    .dice = {dice_u64(&n->w->dice)}};
+	struct dice dice = half.dice;
+	const struct bytes contents = contents_of(document, &dice);
+	struct inode_id temporary;
+
+	if (!make_temporary(n, count_saves(n->w) + 1, &temporary))
+		return;
+	half.open_file = simfile_begin(n, temporary, (struct bytes){contents.at, contents.len / 2});
+	if (!half.open_file)
+		return;
+	wr_raw(&n->w->saves, &half, sizeof(half));
+	world_say(n->w, "node %u: begins a slow save of /%c", n->no, (char)('A' + document));
+}
+
+/* Return false if the node has no slow save. */
+static bool finish_slow_save(struct simnode *n)
+{
+	struct save *saves = (void *)n->w->saves.at;
+	size_t k = count_saves(n->w);
+
+	while (k > 0 && saves[k - 1].node != n->no)
+		k--;
+	if (k == 0 || !saves[k - 1].open_file || saves[k - 1].life != n->life)
+		return false;
+	struct save half = saves[k - 1];
+	const struct bytes contents = contents_of(half.document, &half.dice);
+	const size_t written = contents.len / 2;
+
+	note_save(n, half.document, contents);
+	simfile_finish(n, half.open_file, written,
+		       (struct bytes){contents.at + written, contents.len - written});
+	rename_temporary(n, k, half.document);
+	return true;
+}
+
+static void act_save(struct simnode *n, uint64_t what)
+{
+	if (finish_slow_save(n))
+		return;
+	if (what >= SLOW)
+		begin_slow_save(n, what % DOCUMENTS);
+	else
+		save_document(n, what);
 }
 
 void deaths_item(struct simnode *n, const struct item *item)
@@ -147,7 +259,7 @@ void deaths_item(struct simnode *n, const struct item *item)
 			       .member = {MEMBER_RETIRE, n->config.device.pub, ROLE_NONE}};
 
 	if (item->kind == ITEM_SAVE && n->node && !n->stopping && node_may_write(n->node))
-		save_document(n, item->len % DOCUMENTS);
+		act_save(n, item->len);
 	if (item->kind == ITEM_BURY && n->died_at && admin->node && !simnode_step(admin, &retire))
 		n->limited = true;
 	if (item->kind != ITEM_DIE || n->died_at)
@@ -174,6 +286,8 @@ void deaths_sealed(struct simnode *n, struct bytes manifest)
 		const bool is_equal = memcmp(&s->sum, &sum, sizeof(sum)) == 0;
 		const bool was_interrupted = s->node == n->no && s->life != n->life && !s->blocks;
 
+		if (s->open_file)
+			continue;
 		if (is_equal || (was_interrupted &&
 				 manifest_size(manifest) == (s->document + 1) * DOCUMENT_BYTES))
 			found = s;
@@ -207,7 +321,7 @@ static bool is_on_living_member(const struct world *w, const struct save *save)
 void deaths_step(struct simnode *n)
 {
 	struct save *saves = (void *)n->w->saves.at;
-	const size_t count = n->w->saves.len / sizeof(*saves);
+	const size_t count = count_saves(n->w);
 
 	for (size_t k = 0; k < count; k++) {
 		const bool is_whole = has_whole(n, &saves[k]);

@@ -520,21 +520,40 @@ void simfile_write(struct simnode *n, struct inode_id inode)
 		close_written(n, file); /* else it stays open */
 }
 
-void simfile_put(struct simnode *n, struct inode_id inode, struct bytes contents)
+static void write_at(struct simnode *n, uint64_t file, uint64_t off, struct bytes data)
 {
-	const struct shadow *s = open_file(n, inode, OPEN_WRITE);
 	struct event ev = {.kind = EV_WRITE};
 
-	if (!s)
-		return;
-	const uint64_t file = s->file;
-
 	ev.write.file = file;
-	ev.write.len = (uint32_t)contents.len;
-	ev.write.addr = simdisk_write(&n->disk, contents);
+	ev.write.off = off;
+	ev.write.len = (uint32_t)data.len;
+	ev.write.addr = simdisk_write(&n->disk, data);
 	if (simnode_step(n, &ev) == ERR_OK)
-		shadow_write(n, shadow_of(n, file), 0, contents);
+		shadow_write(n, shadow_of(n, file), off, data);
+}
+
+uint64_t simfile_begin(struct simnode *n, struct inode_id inode, struct bytes start)
+{
+	const struct shadow *s = open_file(n, inode, OPEN_WRITE);
+	const uint64_t file = s ? s->file : 0;
+
+	if (file)
+		write_at(n, file, 0, start);
+	return file;
+}
+
+void simfile_finish(struct simnode *n, uint64_t file, uint64_t off, struct bytes rest)
+{
+	write_at(n, file, off, rest);
 	close_written(n, file);
+}
+
+void simfile_put(struct simnode *n, struct inode_id inode, struct bytes contents)
+{
+	const uint64_t file = simfile_begin(n, inode, contents);
+
+	if (file)
+		close_written(n, file);
 }
 
 /* As cp does: the whole, in one piece or a few; what cannot be named once more is left out. */

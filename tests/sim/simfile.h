@@ -10,6 +10,10 @@
 
 void simfile_write(struct simnode *n, struct inode_id inode); /* open, write, perhaps close */
 void simfile_put(struct simnode *n, struct inode_id inode, struct bytes contents); /* and close */
+/* Write the start of a file, and leave it open.  Return the open file, or 0. */
+uint64_t simfile_begin(struct simnode *n, struct inode_id inode, struct bytes start);
+void simfile_finish(struct simnode *n, uint64_t file, uint64_t off,
+		    struct bytes rest); /* and close */
 void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to);
 /* Open a file for writing and leave it untouched, as an editor or a virtual machine does. */
 void simfile_hold(struct simnode *n, struct inode_id inode);
