@@ -50,7 +50,8 @@ function versionRow(version, path) {
   const when = time(version.time_ms, true);
   const restore = () => confirmAct({
     label: ["Restore ", name(baseName(path.text))],
-    effect: `The version of ${when} becomes the current one on every device. ` +
+    effect: (version.unfinished ? "This version is unfinished: its program was still writing. " : "") +
+      `The version of ${when} becomes the current one on every device. ` +
       "The version that it replaces stays in the history.",
     verb: "Restore",
   }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });

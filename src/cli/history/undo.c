@@ -436,6 +436,37 @@ static void report_instant(const json_t *answer, bool outside)
 			wording_time((uint64_t)start_ms).text);
 }
 
+static void report_passed_over(const json_t *fragment)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	if (!client_read_path(fragment, "path", path, sizeof(path)))
+		return;
+	output_say("  passed over a newer version that is unfinished (%s, %s). To restore it "
+		   "instead, run: peerfs restore %s --id %s:%s",
+		   format_bytes(field_number(fragment, "size")).text,
+		   wording_time(field_number(fragment, "time_ms")).text, output_quote(path),
+		   field_text(fragment, "inode"), field_text(fragment, "version"));
+}
+
+/* Report the fragments that were passed over or restored.  See report_instant() for outside. */
+static void report_fragments(const json_t *answer, bool outside)
+{
+	json_t *passed_over = json_object_get(answer, "passed_over");
+	const uint64_t unfinished = field_number(answer, "unfinished");
+
+	if (outside && passed_over)
+		output_set("passed_over", json_incref(passed_over));
+	if (outside && unfinished)
+		output_set("unfinished", json_integer((json_int_t)unfinished));
+	for (size_t k = 0; k < json_array_size(passed_over); k++)
+		report_passed_over(json_array_get(passed_over, k));
+	if (unfinished)
+		output_warn(
+			"%s still being written at that time, and may be incomplete",
+			format_count(unfinished, "restored file was", "restored files were").text);
+}
+
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
 {
 	struct progress bar = progress_start("Restoring");
@@ -462,6 +493,7 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 	if (outside && (!x || x == EXIT_PARTLY) && number(answer, "time_ms"))
 		output_say("  as of %s", wording_time(field_number(answer, "time_ms")).text);
 	report_instant(answer, outside);
+	report_fragments(answer, outside);
 	const json_int_t left_out = number(answer, "left_out");
 
 	if (left_out && outside)
@@ -609,6 +641,7 @@ enum exits undo_restore_unreadable(const char *path)
 	else if (restored || !removed)
 		output_say("returned %s to the last readable version",
 			   format_count(restored, "file", "files").text);
+	report_fragments(answer, false);
 	if (removed)
 		output_say("removed %s", format_count(removed, "unreadable conflict copy",
 						      "unreadable conflict copies")

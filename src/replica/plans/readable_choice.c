@@ -4,11 +4,13 @@
  *
  * retention/fallback.h finds the newest earlier version that is complete here.  The versions that
  * it skips come first in the list, because a connected device may have a later one than this
- * device.
+ * device.  Fragments come last, so that a finished version is preferred even if it must be fetched.
  */
 #include "replica/plans/readable_choice.h"
 #include "base/room.h"
+#include "codec/manifest.h"
 #include "replica/retention/fallback.h"
+#include "replica/tree/query/saves.h"
 
 /* Append a version.  Returns ERR_NOENT if it has expired meanwhile. */
 static enum err append(struct view *v, const struct history_version *version,
@@ -24,19 +26,26 @@ static enum err append(struct view *v, const struct history_version *version,
 
 	if (e)
 		return e;
-	list->count++;
+	at[list->count++].is_unfinished = saves_is_unfinished(v, version);
 	return ERR_OK;
 }
 
-/* Insert the version that a search has skipped.  The file's own versions stay first, and those of
- * the files that it has replaced follow, newest first. */
-static enum err add_skipped(struct view *v, const struct fallback *search,
-			    struct past_versions *list)
+/* Return true if a version is to be tried before another.  Within each kind, the file's own
+ * versions keep their order, and those of the files that it has replaced follow, newest first. */
+static bool precedes(const struct past_version *a, const struct past_version *b,
+		     struct inode_id file)
 {
-	/* The other side of a conflict is not this file's past. */
-	if (search->tried.end == HISTORY_DROPPED || search->tried.end == HISTORY_PROMOTED)
-		return ERR_OK;
-	const enum err e = append(v, &search->tried, list);
+	if (a->is_unfinished != b->is_unfinished)
+		return b->is_unfinished;
+	if (inode_equal(a->inode, file) != inode_equal(b->inode, file))
+		return inode_equal(a->inode, file);
+	return a->t > b->t;
+}
+
+static enum err insert(struct view *v, struct inode_id file, const struct history_version *version,
+		       struct past_versions *list)
+{
+	const enum err e = append(v, version, list);
 
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
@@ -44,31 +53,28 @@ static enum err add_skipped(struct view *v, const struct fallback *search,
 	uint32_t k = list->count - 1;
 	const struct past_version added = at[k];
 
-	for (; k && at[k - 1].t < added.t && !inode_equal(at[k - 1].inode, search->file); k--)
+	for (; k && precedes(&added, &at[k - 1], file); k--)
 		at[k] = at[k - 1];
 	at[k] = added;
 	return ERR_OK;
 }
 
-/* End the list with the version that a search has found, and drop the older ones of other files. */
+static enum err add_skipped(struct view *v, const struct fallback *search,
+			    struct past_versions *list)
+{
+	/* The other side of a conflict is not this file's past. */
+	if (search->tried.end == HISTORY_DROPPED || search->tried.end == HISTORY_PROMOTED)
+		return ERR_OK;
+	return insert(v, search->file, &search->tried, list);
+}
+
 static enum err add_found(struct view *v, const struct fallback *search, struct past_versions *list)
 {
-	const enum err e = append(v, &search->found, list);
-	uint32_t kept = 0;
+	const enum err e = insert(v, search->file, &search->found, list);
 
-	if (e)
-		return e == ERR_NOENT ? ERR_OK : e;
-	const uint64_t found_t = list->at[list->count - 1].t;
-
-	for (uint32_t k = 0; k < list->count; k++) {
-		if (list->at[k].t < found_t && !inode_equal(list->at[k].inode, search->file))
-			past_version_fini(&list->at[k]);
-		else
-			list->at[kept++] = list->at[k];
-	}
-	list->count = kept;
-	assert(kept > 0 && list->at[kept - 1].t == found_t);
-	return ERR_OK;
+	if (e || inode_none(search->fragment.inode))
+		return e;
+	return insert(v, search->file, &search->fragment, list);
 }
 
 enum err readable_choice_list(const struct plan_context *cx, struct inode_id file,
@@ -89,4 +95,31 @@ enum err readable_choice_list(const struct plan_context *cx, struct inode_id fil
 		e = add_found(plan_context_view(cx), &search, ret);
 	fallback_fini(&search);
 	return e;
+}
+
+static bool is_here(struct node *n, const struct past_version *version)
+{
+	uint64_t local;
+
+	return !node_local_bytes(n, past_bytes(version), &local) &&
+	       local == manifest_size(past_bytes(version));
+}
+
+struct passed_over readable_choice_passed_over(struct node *n, const struct past_versions *list,
+					       uint32_t restored)
+{
+	const struct past_version *newest = NULL;
+
+	assert(restored < list->count);
+	for (uint32_t k = restored + 1; k < list->count; k++) {
+		const struct past_version *version = &list->at[k];
+
+		if (!version->is_unfinished || version->t < list->at[restored].t)
+			continue;
+		if (is_here(n, version))
+			return version_choice_describe(version);
+		if (!newest) /* A keeper may have it. */
+			newest = version;
+	}
+	return version_choice_describe(newest);
 }

@@ -161,6 +161,15 @@ static bool after_withdrawal(struct unreadable_plan *p)
 	return e ? end_with_error(p, e) : end(p, UNREADABLE_COPY_REMOVED);
 }
 
+static bool end_restored(struct unreadable_plan *p, struct node *n)
+{
+	assert(p->tried > 0);
+	p->is_unfinished = p->candidates.at[p->tried - 1].is_unfinished;
+	p->passed_over = readable_choice_passed_over(n, &p->candidates, p->tried - 1);
+	return end(p, p->treatment == UNREAD_COPY ? UNREADABLE_RESTORED_WITH_COPY
+						  : UNREADABLE_RESTORED_WITH_MARK);
+}
+
 static bool after_put(struct unreadable_plan *p, struct node *n)
 {
 	/* Equal contents are no more readable than before. */
@@ -168,8 +177,7 @@ static bool after_put(struct unreadable_plan *p, struct node *n)
 
 	assert(p->treatment == UNREAD_COPY || p->treatment == UNREAD_AWAIT);
 	if (!e)
-		return end(p, p->treatment == UNREAD_COPY ? UNREADABLE_RESTORED_WITH_COPY
-							  : UNREADABLE_RESTORED_WITH_MARK);
+		return end_restored(p, n);
 	if (e != ERR_UNREACHABLE)
 		return end_with_error(p, e);
 	if (p->unasked_keeper[0]) { /* I2 */

@@ -5,7 +5,7 @@
 
 #include "replica/parts/fs/node_unread.h"
 #include "replica/plans/staged_plan.h"
-#include "replica/tree/query/past.h"
+#include "replica/plans/version_choice.h"
 
 enum unreadable_outcome {
 	UNREADABLE_READABLE, /* it is here, a reachable keeper has it, or it could be fetched */
@@ -27,6 +27,8 @@ struct unreadable_plan {
 	bool has_author_failed; /* the author seems reachable, but has not supplied the file */
 	char keeper[MEMBER_NAME_MAX + 1]; /* with UNREADABLE_AWAITS_KEEPER */
 	struct inode_id repository; /* of UNREADABLE_GIT_OBJECT: its git directory, or zeros */
+	bool is_unfinished; /* the restored version is a fragment: no finished one can be read */
+	struct passed_over passed_over; /* in favour of the restored version */
 	/* Private: */
 	enum { UNREADABLE_BEGUN, UNREADABLE_FETCH, UNREADABLE_WITHDRAW, UNREADABLE_PUT } stage;
 	struct inode_id inode;

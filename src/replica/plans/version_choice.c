@@ -29,6 +29,15 @@ void version_choice_fini(struct version_choice *c)
 	past_version_fini(&c->version);
 }
 
+struct passed_over version_choice_describe(const struct past_version *fragment)
+{
+	if (!fragment)
+		return (struct passed_over){.size = 0};
+	assert(fragment->is_unfinished);
+	return (struct passed_over){fragment->inode, fragment->dot,
+				    manifest_size(past_bytes(fragment)), fragment->written_ms};
+}
+
 /* ---- the versions of one name ---- */
 
 static const struct past_version *find_current(const struct past_versions *list)
@@ -60,17 +69,47 @@ const struct past_version *version_choice_default(const struct past_versions *li
 {
 	const struct past_version *current = find_current(list), *unfinished = NULL;
 
+	if (!current) /* A removed file returns as it was. */
+		return list->count ? &list->at[0] : NULL;
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct past_version *version = &list->at[k];
 
-		if (current && !is_earlier(version, current))
+		if (!is_earlier(version, current))
 			continue;
 		if (!version->is_unfinished)
 			return version;
 		if (!unfinished)
 			unfinished = version;
 	}
-	return unfinished; /* A log that stays open has no other kind. */
+	return unfinished; /* The file has had only one save. */
+}
+
+/* Return the newest fragment that the default has passed over, or NULL. */
+static const struct past_version *find_passed_over(const struct past_versions *list,
+						   const struct past_version *chosen)
+{
+	const struct past_version *current = find_current(list);
+
+	for (const struct past_version *version = list->at; version < chosen; version++)
+		if (is_earlier(version, current) && manifest_size(past_bytes(version)))
+			return version;
+	return NULL;
+}
+
+static enum err take_default(struct view *v, const struct past_versions *list,
+			     struct version_choice *c)
+{
+	const struct past_version *version = version_choice_default(list);
+
+	if (!version)
+		return ERR_NOENT;
+	const enum err e = past_content(v, version->inode, version->dot, &c->version);
+
+	if (e)
+		return e;
+	c->version.is_unfinished = version->is_unfinished;
+	c->passed_over = version_choice_describe(find_passed_over(list, version));
+	return ERR_OK;
 }
 
 /* Return the newest version that the name had shown by a moment, or NULL. */
@@ -95,10 +134,7 @@ static enum err choose_default_version(struct search *s)
 	enum err e = past_shown_versions(v, &s->parent, s->name, &list);
 
 	if (!e) {
-		const struct past_version *version = version_choice_default(&list);
-
-		e = version ? past_content(v, version->inode, version->dot, &c->version)
-			    : ERR_NOENT;
+		e = take_default(v, &list, c);
 	} else if (e == ERR_NOENT && c->entry.ended) {
 		/* The file lost the name before it had a version, as a temporary file may. */
 		e = past_version(v, c->entry.inode, past_just_before(c->entry.until.t),
@@ -217,6 +253,7 @@ static enum err choose_at(struct search *s, uint64_t at)
 
 	if (!at && has_moved_with_parent(s)) { /* The path is empty, so copy the present state. */
 		past_version_fini(&s->choice->version);
+		s->choice->passed_over = version_choice_describe(NULL);
 		at = PAST_LATEST;
 		e = choose_on_route(s, (struct past_route){at, .is_historic = false});
 	}

@@ -2,8 +2,8 @@
 /*
  * version_choice.h - decide which entry and version a path and a moment mean
  *
- * Without a moment, a file means the version before its current one, or its last one if it was
- * removed.  A removed directory then means its state before the deletion began.
+ * Without a moment, a file means the finished version before its current one, or its last one if it
+ * was removed.  A removed directory then means its state before the deletion began.
  */
 #ifndef PEERFS_VERSION_CHOICE_H
 #define PEERFS_VERSION_CHOICE_H
@@ -30,9 +30,17 @@ enum version_verdict {
 	VERSION_FAILED, /* see version_choice.error */
 };
 
+struct passed_over { /* a fragment that is newer than the finished version which was chosen */
+	struct inode_id inode;
+	struct dot version;
+	uint64_t size; /* 0: there is none */
+	int64_t written_ms;
+};
+
 struct version_choice {
 	struct past_entry entry;
 	struct past_version version; /* of a file; it has no contents if none was ever committed */
+	struct passed_over passed_over;
 	uint64_t at; /* the moment at which to look into a directory */
 	int64_t at_ms; /* its time */
 	bool is_thinned; /* it is earlier than the time asked for, whose versions were thinned */
@@ -43,6 +51,9 @@ struct version_choice {
 #define auto_version_choice __attribute__((cleanup(version_choice_fini))) struct version_choice
 
 void version_choice_fini(struct version_choice *c);
+
+/* Describe a fragment, which may be NULL. */
+struct passed_over version_choice_describe(const struct past_version *fragment);
 
 /* Choose by a path and a moment.  *ret is overwritten, and owns memory only with VERSION_CHOSEN. */
 enum version_verdict version_choice_by_path(const struct plan_context *cx,

@@ -23,13 +23,12 @@ struct fallback { /* a zeroed struct is a search that has ended */
 	struct history_version fragment; /* a second result, or zeros */
 	struct history_version tried;
 	bool has_skipped; /* after a step: "tried" is an earlier version, and is incomplete */
-	bool is_unfinished; /* with has_skipped: it is a fragment */
 	/* Private: */
 	enum { FALLBACK_ENDED, FALLBACK_CURRENT, FALLBACK_OWN, FALLBACK_REPLACED } stage;
 	struct walk names, replaced, removed, versions;
 	struct inode_id inode; /* whose versions are being tried, or zeros */
 	uint32_t head; /* the next of its heads */
-	bool is_trying;
+	bool is_trying, is_unfinished; /* of "tried" */
 	uint64_t offset, blocks; /* of that version, which are known to be here */
 };
 

@@ -161,6 +161,9 @@ enum exits restore_method_answer(struct asked *a)
 		return x;
 	field_set_signed(a->result, "time_ms", time_of(&choice));
 	version_request_add_instant(a, &choice);
+	version_request_add_passed_over(a->result, a->path, &choice.passed_over);
+	if (choice.version.is_unfinished)
+		field_set_number(a->result, "unfinished", 1);
 	return EXIT_DONE;
 }
 

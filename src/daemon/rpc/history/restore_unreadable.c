@@ -6,6 +6,7 @@
  */
 #include "base/cleanup.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
@@ -13,8 +14,10 @@
 #include "replica/plans/unreadable_plan.h"
 
 struct job {
+	const struct asked *asked;
 	struct host *host;
 	uint64_t counts[UNREADABLE_FAILED + 1]; /* of each outcome */
+	uint64_t unfinished; /* of the restored files */
 	bool has_author_failed;
 	struct inode_id repository; /* the git directory of the first git object, or zeros */
 	json_t *answer;
@@ -40,11 +43,40 @@ static NOINLINE void put_path(struct job *job, const char *key, struct inode_id 
 		tell_put(job->answer, key, path + 1);
 }
 
+/* Find the path of an entry, in the form of the request's path.  Returns false if it has none. */
+static bool find_full_path(const struct asked *a, struct inode_id id, char ret[PATHS_ENTRY_MAX])
+{
+	struct host *h = a->folder->host;
+	size_t len = (size_t)(a->rest - a->path);
+
+	while (len && a->path[len - 1] == '/')
+		len--;
+	if (len >= PATHS_ENTRY_MAX)
+		return false;
+	memcpy(ret, a->path, len);
+	host_lock(h);
+	const enum err e = view_path(node_view(host_node(h)), id, ret + len, PATHS_ENTRY_MAX - len);
+
+	host_unlock(h);
+	return e == ERR_OK;
+}
+
+static NOINLINE void note_passed_over(struct job *job, const struct passed_over *fragment,
+				      struct inode_id id)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	if (fragment->size && find_full_path(job->asked, id, path))
+		version_request_add_passed_over(job->answer, path, fragment);
+}
+
 static void note_outcome(struct job *job, const struct unreadable_plan *plan, struct inode_id id)
 {
 	const bool is_first = job->counts[plan->outcome]++ == 0;
 
 	job->has_author_failed |= plan->has_author_failed;
+	job->unfinished += plan->is_unfinished;
+	note_passed_over(job, &plan->passed_over, id);
 	if (plan->outcome == UNREADABLE_AWAITS_KEEPER)
 		tell_put(job->answer, "keeper", plan->keeper);
 	if (plan->outcome == UNREADABLE_LOST && is_first)
@@ -105,25 +137,17 @@ static enum err restore_path(struct job *job, const char *rest)
 /* Add the command that copies the last complete state of a git directory, if that state is here. */
 static void add_git_command(struct asked *a, struct inode_id repository)
 {
-	struct host *h = a->folder->host;
-	size_t len = (size_t)(a->rest - a->path);
 	auto_wr buffer = {0};
-	char *command = (char *)wr_span(&buffer, len + 2 * (size_t)PATHS_ENTRY_MAX);
+	char *command = (char *)wr_span(&buffer, 2 * (size_t)PATHS_ENTRY_MAX);
 
 	if (!command)
 		return;
 	char *path = command + PATHS_ENTRY_MAX;
 
 	command[0] = 0;
-	while (len && a->path[len - 1] == '/')
-		len--;
-	memcpy(path, a->path, len);
-	host_lock(h);
-	const enum err e =
-		view_path(node_view(host_node(h)), repository, path + len, PATHS_ENTRY_MAX);
-
-	host_unlock(h);
-	if (e || !host_older_command(h, repository, path, command, PATHS_ENTRY_MAX))
+	if (!find_full_path(a, repository, path))
+		return;
+	if (!host_older_command(a->folder->host, repository, path, command, PATHS_ENTRY_MAX))
 		return;
 	tell_put(a->result, "git_directory", path);
 	tell_put(a->result, "git_command", command);
@@ -133,7 +157,7 @@ static void add_git_command(struct asked *a, struct inode_id repository)
  * them as "restored", as "failed" if they have none, or as "waiting" for a keeper. */
 static enum exits on_restore_unreadable(struct asked *a)
 {
-	struct job job = {.host = a->folder->host, .answer = json_object()};
+	struct job job = {.asked = a, .host = a->folder->host, .answer = json_object()};
 	const enum err e = job.answer ? restore_path(&job, a->rest) : fail(ERR_NOMEM);
 
 	tell_put(job.answer, "folder", a->folder->name);
@@ -153,6 +177,8 @@ static enum exits on_restore_unreadable(struct asked *a)
 	field_set_number(a->result, "git_objects", counts[UNREADABLE_GIT_OBJECT]);
 	field_set_number(a->result, "removed_copies", counts[UNREADABLE_COPY_REMOVED]);
 	field_set_number(a->result, "unchecked", counts[UNREADABLE_UNCHECKED]);
+	if (job.unfinished)
+		field_set_number(a->result, "unfinished", job.unfinished);
 	field_set_flag(a->result, "author_failed", job.has_author_failed);
 	if (!inode_none(job.repository))
 		add_git_command(a, job.repository);

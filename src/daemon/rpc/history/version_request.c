@@ -2,10 +2,13 @@
 /* version_request.c - see version_request.h */
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "replica/tree/history/holds.h"
 #include <inttypes.h>
+
+#define PASSED_OVER_MAX 1000 /* in one answer */
 
 struct attempt {
 	struct host *host;
@@ -129,6 +132,27 @@ static bool is_held(struct host *h, int64_t at_ms)
 
 	host_unlock(h);
 	return held;
+}
+
+void version_request_add_passed_over(json_t *answer, const char *path,
+				     const struct passed_over *fragment)
+{
+	if (!fragment->size)
+		return;
+	if (!json_object_get(answer, "passed_over"))
+		field_set(answer, "passed_over", json_array());
+	json_t *list = json_object_get(answer, "passed_over");
+
+	if (json_array_size(list) == PASSED_OVER_MAX)
+		return;
+	json_t *item = json_object();
+
+	tell_put(item, "path", path);
+	field_set(item, "inode", version_request_id(fragment->inode.inc, fragment->inode.op));
+	field_set(item, "version", version_request_id(fragment->version.inc, fragment->version.op));
+	field_set_number(item, "size", fragment->size);
+	field_set_signed(item, "time_ms", fragment->written_ms);
+	(void)json_array_append_new(list, item);
 }
 
 void version_request_add_instant(struct asked *a, const struct version_choice *c)

@@ -23,4 +23,8 @@ void version_request_add_instant(struct asked *a, const struct version_choice *c
 json_t *version_request_id(uint64_t inc, uint64_t op);
 bool version_request_parse_id(const char *text, uint64_t *inc, uint64_t *op);
 
+/* Add a fragment of the file at a path to the answer's list "passed_over", if there is one. */
+void version_request_add_passed_over(json_t *answer, const char *path,
+				     const struct passed_over *fragment);
+
 #endif

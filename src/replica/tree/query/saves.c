@@ -69,6 +69,8 @@ static bool was_left_open(struct view *v, const struct history_version *h)
 {
 	auto_past previous = {0};
 
+	if (save_mark_has(h->h.o.t, SAVE_MARK_OPEN))
+		return true;
 	if (!follows_pause(h))
 		return false;
 	/* A restored version has an old modification time too. */
