@@ -205,8 +205,23 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 		show_space_offer_move(p, folder);
 }
 
+static void check_evicted_fetches(json_t *problems, const json_t *folder)
+{
+	if (!field_flag(folder, "evicted_fetched"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_EVICTED_FETCHED,
+				"to make room, this device has evicted recently fetched files");
+
+	problem_explain(p, "They cannot be read offline. %s Pinned files are never evicted.",
+			field_number(folder, "cache_size")
+				? "The store has reached cache_size or keep_free."
+				: "The disk had no free space beyond keep_free.");
+	fix_offer(p, "To see what takes the space", FIX_COUNT, field_text(folder, "name"));
+}
+
 void show_space_check_cache(json_t *problems, const json_t *folder)
 {
+	check_evicted_fetches(problems, folder);
 	if (!field_flag(folder, "cache_full") || field_is(folder, "role", "helper"))
 		return;
 	show_space_explain_cache(

@@ -5,10 +5,22 @@
 #define TOLERANCE 64 /* an error below this fraction of the free space is not corrected */
 #define MOVED_MIN (UINT64_C(512) << 10)
 
+uint64_t cache_share_counted(const struct cache_share *share)
+{
+	return share->evictable - MIN(share->evictable, share->second_copies);
+}
+
+uint64_t cache_share_reclaimable(const struct cache_share *share, uint64_t stored)
+{
+	const uint64_t unconfirmed = share->unconfirmed - MIN(share->unconfirmed, share->doubtful);
+
+	return stored - MIN(stored, share->held + unconfirmed);
+}
+
 uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy)
 {
 	const struct cache_disk *disk = &policy->disk;
-	const uint64_t own = MIN(share->evictable, policy->usage.stored);
+	const uint64_t own = MIN(cache_share_counted(share), policy->usage.stored);
 	const uint64_t otherwise_free = policy->usage.available + own + disk->others_evictable;
 	const uint64_t all = otherwise_free / 2 - otherwise_free / TOLERANCE;
 

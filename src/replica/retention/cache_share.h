@@ -12,11 +12,19 @@
 #include "replica/step/event.h"
 
 struct cache_share { /* bytes; zeroed at first */
-	uint64_t evictable;
+	uint64_t evictable; /* by the default limit */
+	uint64_t second_copies; /* the part of that which must stay because the folder is safe */
+	uint64_t held; /* these stay even on a full disk */
 	uint64_t unconfirmed; /* these become evictable with a keeper's promise */
 	uint64_t doubtful; /* so many more may be evictable by now */
 	uint64_t moved; /* stored, freed or recounted since the last EV_POLICY */
 };
+
+/* Return the bytes that count against the limit. */
+uint64_t cache_share_counted(const struct cache_share *share);
+
+/* Return how much of the stored bytes a full disk could evict.  In doubt it is more. */
+uint64_t cache_share_reclaimable(const struct cache_share *share, uint64_t stored);
 
 /* Return the cache_size that has the effect of the limit at present. */
 uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy);

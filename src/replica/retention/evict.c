@@ -63,7 +63,8 @@ struct victim {
 };
 struct doom { /* why a block may go */
 	uint64_t promisers; /* keepers_promisers() of its file */
-	struct inode_id second_copy_of; /* its file, if that has only one keeper; or zeros */
+	struct inode_id file;
+	bool is_second_copy;
 };
 struct evict {
 	struct evict_config c;
@@ -95,6 +96,7 @@ struct evict {
 	bool walks; /* this part looks at all inodes, not only at the watched ones */
 	bool full; /* this round had no room for all pieces of its last file */
 	bool dropped; /* something, in this round */
+	struct inode_id dropping; /* the file of the last block that went on receipts */
 	struct inode_id at;
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
@@ -252,6 +254,7 @@ enum err evict_begin(struct evict *x, const struct evict_request *request)
 	x->bytes = request->bytes;
 	x->everything = request->bytes == UINT64_MAX;
 	x->done = (struct victim){.used_ms = INT64_MIN};
+	x->dropping = (struct inode_id){0, 0};
 	x->has_surveyed = false;
 	x->is_surveyed &= is_path || (has_queue && is_for_space(x));
 	begin_round(x);
@@ -598,7 +601,8 @@ static enum err take_victim(struct evict *x, const struct victim *queued)
 	if (verdict != MAY_GO || victim_compare(&v, queued) > 0 || !is_below_asked(x, queued->id))
 		empty_hand(x);
 	x->doom.promisers = keepers_promisers(x->c.keepers, queued->id, KEEPERS_REACHABLE);
-	x->doom.second_copy_of = v.is_second_copy ? v.id : (struct inode_id){0, 0};
+	x->doom.file = v.id;
+	x->doom.is_second_copy = v.is_second_copy;
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -768,6 +772,19 @@ static enum err ask_for_receipts(struct evict *x)
 	return ERR_OK;
 }
 
+static void note_drop(struct evict *x, const struct doom *doom)
+{
+	if (inode_equal(doom->file, x->dropping))
+		return;
+	x->dropping = doom->file;
+	x->c.dropped(x->c.arg, doom->file);
+	if (x->is_unsafe || !doom->is_second_copy)
+		return;
+	x->is_unsafe = true;
+	if (x->cause != EVICT_FOR_DEFAULT) /* its caller has proved that the folder was not safe */
+		x->ended_safety = doom->file;
+}
+
 static enum err drop_on_receipts(struct evict *x, struct step *s)
 {
 	const uint32_t position = x->batch_done++;
@@ -781,10 +798,8 @@ static enum err drop_on_receipts(struct evict *x, struct step *s)
 
 	if (e == ERR_REFUSED)
 		x->c.refused(x->c.arg);
-	if (!e && !x->is_unsafe && !inode_none(doom.second_copy_of)) {
-		x->ended_safety = doom.second_copy_of;
-		x->is_unsafe = true;
-	}
+	if (!e)
+		note_drop(x, &doom);
 	return count_drop(x, name, e, stored);
 }
 

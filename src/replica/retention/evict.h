@@ -21,7 +21,8 @@
 #define EVICT_LOOKS 1024 /* at files and pieces, in one step */
 
 enum evict_cause {
-	EVICT_FOR_SPACE,
+	EVICT_FOR_SPACE, /* for cache_size or keep_free */
+	EVICT_FOR_DEFAULT, /* for the default limit */
 	EVICT_ASKED,
 	EVICT_DEFERRED, /* it was asked for while the keepers were away */
 	EVICT_FORCED /* promises replace receipts */
@@ -47,6 +48,7 @@ struct evict_config {
 	/* Called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
 	void (*refused)(void *arg); /* a chosen block stays, because it lacks receipts */
+	void (*dropped)(void *arg, struct inode_id file); /* the first of its blocks have gone */
 };
 struct evict *evict_new(const struct evict_config *c); /* NULL: no memory */
 void evict_free(struct evict *x); /* accepts NULL */

@@ -8,8 +8,8 @@
  * Rows TABLE_NOTE, 'a', inode -> access time i64, change time i64
  *                                [, no access time u8, arrival i64, late arrival i64, timestamp
  * u64] TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
- *      TABLE_NOTE, 'u', inode -> last opened i64
- *      TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
+ *      TABLE_NOTE, 'u', inode -> last opened i64 [, last fetched i64 [, dot of the version read
+ * back]] TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
  *      TABLE_NOTE, 'h', the root -> start of the history i64, retention time i64
  *      TABLE_NOTE, 'j', the root -> start of the history according to the journal i64
  */
@@ -71,7 +71,7 @@ enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_ti
 	return kv_put(kv, key_of(key, TIMES, i), wr_view(&w));
 }
 
-enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret)
+enum err notes_use(struct kv *kv, struct inode_id i, struct notes_use *ret)
 {
 	uint8_t key[NOTE_KEY];
 	struct bytes value;
@@ -80,17 +80,47 @@ enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret)
 	if (e)
 		return e;
 	struct rd r = rd_of(value);
-	*ret = (int64_t)rd_u64(&r);
+	ret->used_ms = (int64_t)rd_u64(&r);
+	/* Before 0.6.0 a fetch was recorded as a use, so any use may have been a fetch. */
+	ret->fetched_ms = rd_left(&r) ? (int64_t)rd_u64(&r) : ret->used_ms;
+	ret->read_back.inc = rd_u64(&r); /* a short row gives zeros */
+	ret->read_back.op = rd_u64(&r);
 	return ERR_OK;
+}
+
+enum err notes_set_use(struct kv *kv, struct inode_id i, const struct notes_use *use)
+{
+	uint8_t key[NOTE_KEY], value[4 * sizeof(uint64_t)];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, (uint64_t)use->used_ms);
+	wr_u64(&w, (uint64_t)use->fetched_ms);
+	if (use->read_back.inc) {
+		wr_u64(&w, use->read_back.inc);
+		wr_u64(&w, use->read_back.op);
+	}
+	return kv_put(kv, key_of(key, USED, i), wr_view(&w));
+}
+
+enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret)
+{
+	struct notes_use use;
+	const enum err e = notes_use(kv, i, &use);
+
+	if (!e)
+		*ret = use.used_ms;
+	return e;
 }
 
 enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms)
 {
-	uint8_t key[NOTE_KEY], value[8];
-	struct wr w = {.at = value, .room = sizeof(value)};
+	struct notes_use use = {0};
+	const enum err e = notes_use(kv, i, &use);
 
-	wr_u64(&w, (uint64_t)ms);
-	return kv_put(kv, key_of(key, USED, i), wr_view(&w));
+	if (e && e != ERR_NOENT)
+		return e;
+	use.used_ms = ms;
+	return notes_set_use(kv, i, &use);
 }
 
 static enum err forget(struct kv *kv, uint8_t kind, struct inode_id i)

@@ -41,7 +41,14 @@ struct notes_times { /* nanoseconds since 1970 */
 enum err notes_times(struct kv *kv, struct inode_id i,
 		     struct notes_times *ret) MUST_USE; /* NOENT */
 enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_times *t) MUST_USE;
-/* When it was last opened, in ms since 1970.  ERR_NOENT: *ret stays. */
+struct notes_use { /* of a file's contents; times are in ms since 1970 */
+	int64_t used_ms; /* when it was last opened or fetched */
+	int64_t fetched_ms; /* by "peerfs fetch", or 0 */
+	struct dot read_back; /* an own version that was opened after its eviction, or zeros */
+};
+enum err notes_use(struct kv *kv, struct inode_id i, struct notes_use *ret) MUST_USE; /* NOENT */
+enum err notes_set_use(struct kv *kv, struct inode_id i, const struct notes_use *use) MUST_USE;
+/* Read or change used_ms alone.  ERR_NOENT: *ret stays. */
 enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret) MUST_USE;
 enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms) MUST_USE;
 enum err notes_forget_times(struct kv *kv, struct inode_id i) MUST_USE; /* both; none is fine */

@@ -193,17 +193,23 @@ def a_waiting_write_ends(make, end):
 
 @pytest.mark.slow(5)
 def caches_leave_half_of_the_disk(make):
-    """Two folders share the limit, and a pinned file does not count."""
+    """Two folders share the limit, and a pinned file does not count.
+
+    Each has a file that is never read, or else it could become safe, and would then stay whole.
+    """
     nas, laptop = make("nas"), make("laptop")
     with small_store(laptop, "80m") as disk:
         nas.create()
         laptop.join(nas.invite())
-        keeping.publish(nas, laptop, {"pinned": 20 * MIB, **{f"f{k}": MIB for k in range(28)}})
+        keeping.publish(nas, laptop, {"other/unread": 4 * MIB, "pinned": 20 * MIB,
+                                      **{f"f{k}": MIB for k in range(28)}})
         nas.run("create", "films", nas.dir + "2", "--keep")
+        os.mkdir(nas.dir + "2/other")
+        write(nas.dir + "2/other/unread", os.urandom(4 * MIB))
         for k in range(20):
             write(f"{nas.dir}2/f{k}", os.urandom(MIB))
         laptop.run("join", nas.run("invite", "films", "--print").strip(), laptop.dir + "2")
-        eventually(lambda: laptop.json("du", laptop.dir + "2")["size"] == 20 * MIB, what="films")
+        eventually(lambda: laptop.json("du", laptop.dir + "2")["size"] == 24 * MIB, what="films")
         laptop.run("pin", laptop.path("pinned"))
         laptop.run("wait", "--pulled")
         room = free_bytes(disk)

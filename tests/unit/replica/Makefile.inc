@@ -86,6 +86,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_collect \
 	tests/unit/replica/retention/test_holds \
 	tests/unit/replica/retention/test_cache \
+	tests/unit/replica/retention/test_default_limit \
 	tests/unit/replica/retention/test_helper_cache \
 	tests/unit/replica/retention/test_helper_keeper \
 	tests/unit/replica/retention/test_account \

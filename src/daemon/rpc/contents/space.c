@@ -240,7 +240,7 @@ static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, ui
 	} parts[] = {
 		{"current", bytes[COLLECT_KEPT] + bytes[COLLECT_UNCOPIED] + bytes[COLLECT_OPEN]},
 		{"history", history_bytes(bytes)},
-		{"cache", bytes[COLLECT_CACHE]},
+		{"cache", bytes[COLLECT_CACHE] + bytes[COLLECT_EXEMPT]},
 	};
 	uint64_t left = stored;
 

@@ -4,6 +4,8 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
 	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
 	src/replica/parts/keeping/node_evict.c src/replica/parts/keeping/node_evict.h \
+	src/replica/parts/keeping/node_exempt.c src/replica/parts/keeping/node_exempt.h \
+	src/replica/parts/keeping/node_single.c src/replica/parts/keeping/node_single.h \
 	src/replica/parts/keeping/node_promise.c src/replica/parts/keeping/node_promise.h \
 	src/replica/parts/keeping/node_receipts.c src/replica/parts/keeping/node_receipts.h \
 	src/replica/parts/keeping/node_share.c src/replica/parts/keeping/node_share.h \

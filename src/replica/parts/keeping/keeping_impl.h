@@ -44,11 +44,38 @@ struct node_share { /* written by node_share.c */
 	bool may_have_missed_open; /* the last round may have taken an open file for a pinned one */
 };
 
+struct node_exempt { /* written by node_exempt.c, about the files that it was asked about */
+	int64_t first_end_ms; /* when the first of their fetches stops counting; 0: none */
+	bool has_originals;
+};
+
+struct node_single { /* written by node_single.c: the position of its search */
+	struct inode_id file; /* zeros: before the first */
+	uint64_t off;
+	uint32_t slices; /* that it has examined in this file */
+};
+
+/* Which files an eviction for space may take.  Each includes those before it. */
+enum cache_scope {
+	/* For the default limit: */
+	SCOPE_THIRD_COPIES, /* those that two keepers have, unless they are exempt */
+	SCOPE_UNSAFE, /* all that are not exempt, because the folder is known not to be safe */
+	/* For cache_size and keep_free: */
+	SCOPE_NOT_EXEMPT,
+	SCOPE_ALL
+};
+
 struct node_cache { /* written by node_cache.c */
 	struct cache limits;
 	struct node_share share;
-	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS } round;
+	struct node_exempt exempt;
+	struct node_single single;
+	enum { ROUND_IDLE, ROUND_COLLECTS, ROUND_EVICTS, ROUND_SEARCHES } round;
+	enum cache_scope scope; /* of the running or the last eviction */
+	bool has_spared_second_copy; /* that eviction has, only because the folder may be safe */
 	uint64_t goal; /* the bytes that the round is to free */
+	uint64_t firm_goal; /* the part of that which cache_size or keep_free demands */
+	bool is_exhausted; /* the last round has missed its firm goal */
 	uint64_t freed_before; /* the total of freed bytes when the round began */
 	uint64_t unused_bytes; /* for the working set, from files outside it; or a helper's reserve
 				*/
@@ -57,8 +84,7 @@ struct node_cache { /* written by node_cache.c */
 	bool evict_collects; /* the collector works for "peerfs evict" */
 	uint64_t collects_usec; /* when the round asked it */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
-	int64_t fetch_began_ms, fetch_ended_ms; /* of the running or the last "peerfs fetch" */
-	bool spares_fetched; /* the last round, soon after it, was only for the default limit */
+	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	bool no_room; /* the disk is too full for pinned and kept files */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
@@ -78,6 +104,8 @@ struct node_evict { /* written by node_evict.c */
 	bool lacked_copies; /* node_evict_lacked_copies() */
 	struct inode_id unconfirmed; /* a file that an eviction left for lack of a promise */
 	bool has_unconfirmed; /* the running eviction has found it */
+	/* The last exempt files (node_exempt.h) that cache_size or keep_free has evicted: */
+	struct inode_id evicted_original, evicted_fetched;
 	/* Deferred evictions: */
 	enum { DEFERRED_IDLE, DEFERRED_REVIEW, DEFERRED_READY, DEFERRED_EVICTING } phase;
 	bool has_deferred; /* false only if the list is empty */

@@ -9,13 +9,20 @@
  * those would fetch the same blocks again and again.
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ *	                       |  ^
+ *	                       v  |
+ *	                     SEARCHES
  *
- * Without cache_size, the default limit (retention/cache_share.h) takes its place.  That limit
- * makes no "peerfs fetch" fail, and evicts the files of the last one only after a day.
+ * Without cache_size, the default limit (retention/cache_share.h) takes its place.  A round then
+ * evicts several times, each time with a wider enum cache_scope.  It searches for a proof that
+ * the folder is not safe (node_single.h) only if it needs second copies.  That limit makes no
+ * "peerfs fetch" fail.
  *
  * Receipts are requested only for chosen blocks, so a round that finds nothing wakes no disk.
  *
  * I1  a helper evicts only within a round
+ * I2  the default limit evicts no exempt file (node_exempt.h)
+ * I3  it evicts a second copy only while the folder is known not to be safe
  */
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/content/reads.h"
@@ -26,7 +33,9 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_exempt.h"
 #include "replica/parts/keeping/node_share.h"
+#include "replica/parts/keeping/node_single.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/retention/deferred.h"
 #include "replica/retention/evict.h"
@@ -73,15 +82,15 @@ static void update_default_size(struct node *n)
 	policy->size = applies ? cache_share_size(&n->cache->share.estimate, policy) : 0;
 }
 
-static bool should_spare_fetched(const struct node *n)
+/* Return the bytes that must be freed even without the default limit. */
+static uint64_t firm_excess(const struct node *n)
 {
 	const struct cache_demand demand = demand_of(n);
-	struct cache disk_only = n->cache->limits;
+	struct cache firm = n->cache->limits;
 
-	if (!has_default_size(n) || n->cache->fetch_ended_ms < n->step.wall_ms - DAY_MS)
-		return false;
-	disk_only.policy.size = 0;
-	return !cache_excess(&disk_only, &demand);
+	if (has_default_size(n))
+		firm.policy.size = 0;
+	return cache_excess(&firm, &demand);
 }
 
 struct working_set_policy node_cache_limit_working_set(const struct node *n,
@@ -165,7 +174,10 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 
 static void on_read_ahead(void *node, struct inode_id file)
 {
-	evict_watch(((struct node *)node)->evict, file);
+	struct node *n = node;
+
+	(void)!node_exempt_note_use(n, file); /* without the note, an own file stays */
+	evict_watch(n->evict, file);
 }
 
 /* Returns false if there is no memory. */
@@ -284,13 +296,19 @@ static void refill_helper(struct node *n)
 
 /* ---- rounds ---- */
 
-/* A fetch is a use.  Otherwise the fetched files would be the first to be evicted. */
-bool node_cache_fetches(void *node, struct inode_id id)
+static bool is_file(struct node *n, struct inode_id id)
 {
-	struct node *n = node;
 	struct view_attr attr;
 
-	if (!keepers_others(n->keepers) || view_stat(n->view, id, &attr) || attr.type != TYPE_FILE)
+	return !view_stat(n->view, id, &attr) && attr.type == TYPE_FILE;
+}
+
+/* A fetch is a use.  Otherwise the fetched files would be the first to be evicted. */
+bool node_cache_daemon_fetches(void *node, struct inode_id id)
+{
+	struct node *n = node;
+
+	if (!keepers_others(n->keepers) || !is_file(n, id))
 		return true;
 	(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
 	(void)!deferred_remove(n->kv, id);
@@ -298,19 +316,47 @@ bool node_cache_fetches(void *node, struct inode_id id)
 	return true;
 }
 
+bool node_cache_fetches(void *node, struct inode_id id)
+{
+	struct node *n = node;
+
+	if (!is_file(n, id))
+		return true;
+	(void)!node_exempt_note_fetch(n, id); /* the duty meets the same error of the index */
+	(void)!deferred_remove(n->kv, id);
+	evict_watch(n->evict, id);
+	return true;
+}
+
+static bool is_in_running_fetch(struct node *n, struct inode_id file)
+{
+	int64_t used_ms;
+
+	if (!is_fetching(n) || notes_used(n->kv, file, &used_ms))
+		return false;
+	return used_ms >= n->cache->fetch_began_ms && used_ms <= n->step.wall_ms;
+}
+
 bool node_cache_spares(struct node *n, struct inode_id file)
 {
-	const struct node_cache *c = n->cache;
-	int64_t used_ms;
+	struct node_cache *c = n->cache;
 
 	if (c->round != ROUND_EVICTS)
 		return false;
 	if (c->spares_used && working_set_contains(n->working_set, file))
 		return true;
-	if (!is_fetching(n) && !c->spares_fetched)
+	if (is_in_running_fetch(n, file))
+		return true;
+	if (c->scope == SCOPE_ALL)
 		return false;
-	return !notes_used(n->kv, file, &used_ms) && used_ms >= c->fetch_began_ms &&
-	       used_ms <= c->fetch_ended_ms;
+	if (node_exempt_applies(n, file)) /* I2 */
+		return true;
+	if (c->scope != SCOPE_THIRD_COPIES || !is_file(n, file))
+		return false;
+	if (keepers_copies(n->keepers, file, KEEPERS_LIVING) >= 2)
+		return false;
+	c->has_spared_second_copy = true; /* I3 */
+	return true;
 }
 
 static uint64_t freed_total(const struct node *n)
@@ -397,7 +443,7 @@ static void begin_round(struct node *n)
 	c->spares_used = cache_deadline(&c->limits, &demand) > n->now;
 	c->goal = c->spares_used ? c->unused_bytes : cache_excess(&c->limits, &demand);
 	c->freed_before = freed_total(n);
-	c->spares_fetched = should_spare_fetched(n);
+	c->firm_goal = has_default_size(n) ? MIN(firm_excess(n), c->goal) : c->goal;
 	if (c->spares_used)
 		c->unused_bytes = 0;
 	else
@@ -430,6 +476,7 @@ static void end_round(struct node *n)
 
 	if (!c->spares_used)
 		cache_round_ended(&c->limits, freed < c->goal, n->now);
+	c->is_exhausted = freed < c->firm_goal;
 	if (c->helper.refused && keepers_others(n->keepers) && !reaches_keeper(n))
 		c->needs_reserve = true;
 	c->limits.is_stale |= freed > 0;
@@ -437,18 +484,70 @@ static void end_round(struct node *n)
 	c->round = ROUND_IDLE;
 }
 
-static enum err begin_eviction(struct node *n)
+static void set_scope(struct node *n, enum cache_scope scope)
 {
 	struct node_cache *c = n->cache;
-	const uint64_t freed = freed_by_round(n);
 
-	c->round = ROUND_EVICTS;
-	if (freed >= c->goal || !reaches_keeper(n))
-		return ERR_OK;
-	if (c->spares_used) /* fewer files may go than in other rounds */
+	if (scope < c->scope || c->spares_used) /* fewer files may go than in other rounds */
 		evict_doubt(n->evict);
-	return evict_begin(n->evict,
-			   &(struct evict_request){INODE_ROOT, c->goal - freed, EVICT_FOR_SPACE});
+	if (scope == SCOPE_UNSAFE)
+		node_share_set_safe(n, false);
+	c->scope = scope;
+	c->has_spared_second_copy = false;
+}
+
+/* Evict within a scope, or end the round if that is unnecessary or impossible. */
+static enum err begin_eviction(struct node *n, enum cache_scope scope)
+{
+	struct node_cache *c = n->cache;
+	const bool is_firm = scope >= SCOPE_NOT_EXEMPT;
+	const uint64_t goal = is_firm ? c->firm_goal : c->goal;
+	const uint64_t freed = freed_by_round(n);
+	const enum evict_cause cause = is_firm ? EVICT_FOR_SPACE : EVICT_FOR_DEFAULT;
+
+	if (freed >= goal || !reaches_keeper(n)) {
+		end_round(n);
+		return ERR_OK;
+	}
+	c->round = ROUND_EVICTS;
+	set_scope(n, scope);
+	return evict_begin(n->evict, &(struct evict_request){INODE_ROOT, goal - freed, cause});
+}
+
+static enum cache_scope first_scope(struct node *n)
+{
+	if (!has_default_size(n))
+		return SCOPE_ALL;
+	return node_single_is_known(n) ? SCOPE_UNSAFE : SCOPE_THIRD_COPIES; /* I3 */
+}
+
+static enum err end_eviction(struct node *n)
+{
+	struct node_cache *c = n->cache;
+
+	if (c->scope == SCOPE_ALL || mirror_is_helper(&n->mirror) || freed_by_round(n) >= c->goal) {
+		end_round(n);
+		return ERR_OK;
+	}
+	if (!c->has_spared_second_copy)
+		return begin_eviction(n, SCOPE_ALL);
+	c->round = ROUND_SEARCHES;
+	node_single_begin(n);
+	return ERR_OK;
+}
+
+static enum err search(struct node *n)
+{
+	const enum err e = node_single_search(n);
+
+	if (e == ERR_AGAIN)
+		return ERR_OK;
+	if (!e)
+		return begin_eviction(n, SCOPE_UNSAFE);
+	if (e != ERR_NOENT)
+		return e;
+	node_share_set_safe(n, true);
+	return begin_eviction(n, SCOPE_NOT_EXEMPT);
 }
 
 enum err node_cache_tick(struct node *n)
@@ -463,13 +562,18 @@ enum err node_cache_tick(struct node *n)
 		begin_freeing(n);
 	}
 	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
-		e = begin_eviction(n);
+		e = begin_eviction(n, first_scope(n));
+	else if (c->round == ROUND_SEARCHES && !evict_is_busy(evict))
+		e = search(n);
+	/* I3: a download may have made the folder safe. */
+	if (c->round == ROUND_EVICTS && c->scope == SCOPE_UNSAFE && !node_single_is_known(n))
+		set_scope(n, SCOPE_THIRD_COPIES);
 	if (!e)
 		e = evict_work(evict, &n->step);
 	if (!e)
 		e = helper_cache_work(&c->helper, &n->receipts, &n->step);
-	if (c->round == ROUND_EVICTS && !evict_is_busy(evict) && !c->helper.goal)
-		end_round(n);
+	if (!e && c->round == ROUND_EVICTS && !evict_is_busy(evict) && !c->helper.goal)
+		e = end_eviction(n);
 	return e;
 }
 
@@ -479,6 +583,8 @@ uint64_t node_cache_deadline(const struct node *n)
 
 	if (evict_is_busy(n->evict))
 		return evict_has_work(n->evict) ? 0 : stream_due;
+	if (n->cache->round == ROUND_SEARCHES)
+		return 0;
 	if (n->cache->round == ROUND_EVICTS)
 		return receipts_is_waiting(n->cache->helper.batch) ? stream_due : 0;
 	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
@@ -530,8 +636,10 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 
 	begin_helper_step(n, ev);
 	node_share_begin_step(n, ev);
-	if (is_fetching(n))
-		c->fetch_ended_ms = n->step.wall_ms;
+	if (node_exempt_has_lapsed(n, ev) && has_default_size(n)) {
+		node_share_doubt_all(n);
+		c->limits.changed = true;
+	}
 	if (c->waits_usec) /* the rest after a round is in proportion to its work */
 		c->limits.began_usec += n->now - c->waits_usec;
 	c->limits.changed |= may_release(ev->kind);
@@ -562,8 +670,9 @@ static void node_cache_end_step(struct node *n)
 	if (has_default_size(n))
 		limits->is_stale |=
 			cache_share_has_moved(&n->cache->share.estimate, &limits->policy);
-	if (n->cache->spares_fetched && limits->fell_short)
-		limits->changed |= !should_spare_fetched(n);
+	/* More may go for a low disk than the last round was allowed to take. */
+	if (limits->fell_short && !n->cache->is_exhausted && n->cache->round == ROUND_IDLE)
+		limits->changed |= firm_excess(n) > 0;
 	refill_helper(n);
 	n->cache->evict_collects = n->cache->evict_collects && node_collect_is_busy(n);
 	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAMBUF_WINDOW));
@@ -620,6 +729,7 @@ static void note_step(struct node *n, const struct event *ev)
 static void check(struct node *n)
 {
 	assert(!n->cache->helper.goal || n->cache->round == ROUND_EVICTS); /* I1 */
+	assert(n->cache->firm_goal <= n->cache->goal);
 }
 
 const struct part node_cache_part = {

@@ -40,6 +40,8 @@ enum cache_streaming node_cache_streaming(const struct node *n);
 
 /* Report that a file of "peerfs fetch" is examined.  Returns true.  For struct duty_config. */
 bool node_cache_fetches(void *node, struct inode_id id);
+/* Do the same for a file that the daemon needs itself.  It does not become exempt. */
+bool node_cache_daemon_fetches(void *node, struct inode_id id);
 
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);

@@ -17,8 +17,10 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_exempt.h"
 #include "replica/parts/keeping/node_keep.h"
 #include "replica/parts/keeping/node_share.h"
+#include "replica/parts/keeping/node_single.h"
 #include "replica/retention/deferred.h"
 #include "replica/retention/working_set.h"
 
@@ -113,14 +115,12 @@ static bool may_go(void *node, struct inode_id file)
 {
 	struct node *n = node;
 
-	if (node_cache_spares(n, file))
-		return false;
 	if (content_busy(n->content, file))
 		return false;
 	if (node_keep_is_held(n, file))
 		return false;
 	if (has_enough_promises(n, file, least_state(n)))
-		return true;
+		return !node_cache_spares(n, file);
 	if (!n->evictions->has_unconfirmed && awaits_promises(n, file)) {
 		n->evictions->unconfirmed = file;
 		n->evictions->has_unconfirmed = true;
@@ -193,23 +193,54 @@ static void on_refused(void *node)
 	n->evictions->is_attempt_complete = false;
 }
 
+static void on_dropped(void *node, struct inode_id file)
+{
+	struct node *n = node;
+	const enum evict_cause cause = evict_cause(n->evict);
+
+	if (cause != EVICT_FOR_SPACE && cause != EVICT_FOR_DEFAULT)
+		return;
+	node_single_suggest(n, file);
+	if (node_exempt_is_original(n, file))
+		n->evictions->evicted_original = file;
+	if (node_exempt_is_fetched(n, file))
+		n->evictions->evicted_fetched = file;
+}
+
 bool node_evict_lacked_copies(const struct node *n)
 {
 	return n->evictions->lacked_copies;
 }
 
-bool node_evict_has_ended_safety(struct node *n)
+static bool is_absent(struct node *n, struct inode_id file)
 {
-	const struct inode_id file = evict_ended_safety(n->evict);
 	struct view_attr attr;
 	struct manifest root;
 	uint64_t local = 0;
 
-	if (inode_none(file) || keepers_copies(n->keepers, file, KEEPERS_SILENT) != 1)
+	if (inode_none(file) || view_stat(n->view, file, &attr))
 		return false;
-	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &root))
+	if (!attr.nlink || manifest_decode(attr.content, &root))
 		return false;
 	return !mapping_local(n->kv, &root, &local) && local < root.size;
+}
+
+static bool is_only_on_keeper(struct node *n, struct inode_id file)
+{
+	return is_absent(n, file) && keepers_copies(n->keepers, file, KEEPERS_SILENT) == 1;
+}
+
+bool node_evict_has_ended_safety(struct node *n)
+{
+	return is_only_on_keeper(n, evict_ended_safety(n->evict)) ||
+	       is_only_on_keeper(n, n->evictions->evicted_original);
+}
+
+bool node_evict_has_undone_fetch(struct node *n)
+{
+	const struct inode_id file = n->evictions->evicted_fetched;
+
+	return is_absent(n, file) && node_exempt_is_fetched(n, file);
 }
 
 /* ---- requests ---- */
@@ -412,7 +443,8 @@ static bool init(struct node *n)
 						    .may_go = may_go,
 						    .is_wanted = is_wanted,
 						    .asked = on_asked,
-						    .refused = on_refused});
+						    .refused = on_refused,
+						    .dropped = on_dropped});
 	return n->evict;
 }
 

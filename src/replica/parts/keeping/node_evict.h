@@ -21,8 +21,13 @@ bool node_evict_is_waiting(const struct node *n);
 /* Return true if the last EV_EVICT left contents here for lack of promises or receipts. */
 bool node_evict_lacked_copies(const struct node *n);
 
-/* Return true if an eviction for space has made the folder unsafe, and its file still is. */
+/* Return true if an eviction for space has made the folder unsafe, or has taken the second copy of
+ * this device's own work, and that file still has one copy. */
 bool node_evict_has_ended_safety(struct node *n);
+
+/* Return true if an eviction for space has taken a file that was fetched within the last day, and
+ * that file is still absent. */
+bool node_evict_has_undone_fetch(struct node *n);
 
 enum room_outlook { /* for a write that lacks space */
 		    OUTLOOK_NEVER, /* this device keeps every file, or reaches too few keepers */

@@ -22,7 +22,20 @@ bool node_share_can_evict(const struct node *n)
 
 uint64_t node_share_evictable(const struct node *n)
 {
-	return n->cache->share.estimate.evictable;
+	return cache_share_counted(&n->cache->share.estimate);
+}
+
+uint64_t node_share_reclaimable(const struct node *n, uint64_t stored)
+{
+	return cache_share_reclaimable(&n->cache->share.estimate, stored);
+}
+
+void node_share_set_safe(struct node *n, bool is_safe)
+{
+	struct cache_share *estimate = &n->cache->share.estimate;
+
+	estimate->moved += is_safe ? cache_share_counted(estimate) : estimate->second_copies;
+	estimate->second_copies = is_safe ? estimate->evictable : 0;
 }
 
 static bool holds_files(const struct node *n)
@@ -33,9 +46,14 @@ static bool holds_files(const struct node *n)
 static void note_download(struct node *n, const struct event *ev)
 {
 	struct node_share *s = &n->cache->share;
+	const enum fetch_use use = fetch_use_of(n->fetch, &ev->piece.name);
 
 	s->estimate.moved += ev->piece.stored;
-	if (fetch_use_of(n->fetch, &ev->piece.name) > FETCH_TO_CACHE)
+	if (use == FETCH_TO_HOLD) {
+		s->estimate.held += ev->piece.stored;
+		s->since_round.held += ev->piece.stored;
+	}
+	if (use > FETCH_TO_READ) /* A fetched file is exempt. */
 		return;
 	s->estimate.evictable += ev->piece.stored;
 	s->since_round.evictable += ev->piece.stored;
@@ -59,6 +77,11 @@ static void doubt(struct node_share *s, uint64_t bytes)
 	s->since_round.doubtful = MAX(s->since_round.doubtful, bytes);
 }
 
+void node_share_doubt_all(struct node *n)
+{
+	doubt(&n->cache->share, UINT64_MAX);
+}
+
 void node_share_begin_step(struct node *n, const struct event *ev)
 {
 	struct node_share *s = &n->cache->share;
@@ -69,6 +92,8 @@ void node_share_begin_step(struct node *n, const struct event *ev)
 		note_written(s, ev);
 	if (ev->kind == EV_ACK)
 		doubt(s, s->estimate.unconfirmed);
+	if (ev->kind == EV_ACK && keepers_in_state(n->keepers, KEEPERS_REACHABLE) >= 2)
+		node_share_set_safe(n, false); /* They may be third copies now. */
 	if (ev->kind == EV_START)
 		doubt(s, UINT64_MAX);
 	if (ev->kind == EV_POLICY)
@@ -76,6 +101,8 @@ void node_share_begin_step(struct node *n, const struct event *ev)
 	if (ev->kind == EV_PIN || ev->kind == EV_KEEP) {
 		if (ev->hold.yes) /* It may be about any of the cached files. */
 			s->estimate.evictable = 0;
+		else
+			s->estimate.held = 0;
 		doubt(s, UINT64_MAX);
 	}
 	if (ev->kind == EV_RELEASE) {
@@ -83,6 +110,15 @@ void node_share_begin_step(struct node *n, const struct event *ev)
 			doubt(s, UINT64_MAX);
 		s->may_have_missed_open = s->has_read = false;
 	}
+}
+
+static uint64_t held_bytes(const struct node *n, const uint64_t bytes[COLLECT_CLASSES])
+{
+	uint64_t sum = bytes[COLLECT_UNREAD] + (holds_files(n) ? bytes[COLLECT_KEPT] : 0);
+
+	for (enum collect_class class = COLLECT_PREDECESSOR; class < COLLECT_CACHE; class ++)
+		sum += bytes[class];
+	return sum;
 }
 
 /* Replace the estimate with the result of a round, and what has happened since the round began. */
@@ -94,6 +130,8 @@ static void take_count(struct node *n, const uint64_t bytes[COLLECT_CLASSES])
 
 	*count = s->since_round;
 	count->evictable += bytes[COLLECT_CACHE] + bytes[COLLECT_SUPERSEDED];
+	count->second_copies = old.second_copies;
+	count->held += held_bytes(n, bytes);
 	count->unconfirmed += bytes[COLLECT_UNCOPIED];
 	/* The collector does not tell open files from pinned and kept ones. */
 	if (holds_files(n))
@@ -129,10 +167,13 @@ void node_share_end_step(struct node *n, const struct event *ev)
 
 	if (ev->kind == EV_TICK)
 		note_rounds(n);
+	s->estimate.second_copies = MIN(s->estimate.second_copies, s->estimate.evictable);
 	if (node_collect_is_running(n))
 		return;
 	s->since_round = (struct cache_share){0};
-	if (policy->disk.folders && cache_share_needs_count(&s->estimate, policy) &&
-	    node_share_can_evict(n))
+	/* Without the default limit, only statvfs() reads the estimate, and allows more error. */
+	if (!policy->disk.folders && s->estimate.doubtful != UINT64_MAX)
+		return;
+	if (cache_share_needs_count(&s->estimate, policy) && node_share_can_evict(n))
 		node_collect_count_soon(n);
 }
