@@ -305,7 +305,8 @@ class Scenario(Observer):
         self.do(nas, "daemon stop")
         eventually(lambda: not laptop.connected(), what="the end of the connection")
         self.ask(laptop, "status", "why mnt-laptop/remote")
-        self.do(laptop, "wait docs --copies 1", "evict mnt-laptop/big")
+        self.do(laptop, "wait docs --copies 1")
+        self.do(laptop, "evict mnt-laptop/big", fails=None)  # exit 0 until 0.5.0, now 3
         write("mnt-laptop/unsent", random.randbytes(300_000))
         await_versions(laptop)
         self.do(laptop, "evict mnt-laptop/unsent", "evict mnt-laptop/unsent --force",

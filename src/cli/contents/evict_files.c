@@ -117,28 +117,37 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 	return EXIT_DONE;
 }
 
+#define DEFERRAL                                                                                   \
+	"%s: %s on this device until a keeper has verified its copy. To free the space now, at "   \
+	"the risk of deleting the last copy, run: peerfs evict --force %s"
+
+/* Report deferred files.  If another failure has been reported, its exit status stays. */
+static enum exits report_deferral(const char *path, const json_t *deferred, enum exits failure)
+{
+	if (!failure)
+		return client_fail(EXIT_PARTLY, DEFERRAL, path,
+				   wording_files(deferred, "stays", "stay").text,
+				   output_quote(path));
+	output_warn(DEFERRAL, path, wording_files(deferred, "stays", "stay").text,
+		    output_quote(path));
+	return failure;
+}
+
 static enum exits report_outcome(const char *path, const json_t *before, const json_t *after,
 				 bool force)
 {
-	if (files(after, "deferred"))
-		output_warn("%s: %s on this device until a keeper has verified its copy. To free "
-			    "the space now, at the risk of deleting the last copy, run: peerfs "
-			    "evict --force %s",
-			    path,
-			    wording_files(json_object_get(after, "deferred"), "stays", "stay").text,
-			    output_quote(path));
-	const enum exits x = report_reason(path, after, force);
+	enum exits x = report_reason(path, after, force);
 
-	if (x || !evictable_bytes(after))
-		return x;
-	if (field_flag(after, "unverified"))
-		return client_fail(
+	if (!x && evictable_bytes(after) && field_flag(after, "unverified"))
+		x = client_fail(
 			EXIT_LAST_COPY,
 			"cannot evict all of %s: too few keepers could verify their copy. They "
 			"fetch damaged contents again. Try again after: peerfs wait %s --copies %u",
 			path, output_quote(path), (unsigned)field_number(after, "copies_wanted"));
-	if (files(after, "deferred") || evictable_bytes(after) != evictable_bytes(before))
-		return EXIT_DONE;
+	if (files(after, "deferred"))
+		return report_deferral(path, json_object_get(after, "deferred"), x);
+	if (x || !evictable_bytes(after) || evictable_bytes(after) != evictable_bytes(before))
+		return x;
 	return client_fail(EXIT_PARTLY,
 			   "cannot free any space in %s: what is left is holes, or also belongs to "
 			   "files or old versions that must stay on this device. Run: peerfs du %s",

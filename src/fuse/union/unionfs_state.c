@@ -15,6 +15,20 @@ static struct inode_id file_of(struct node *n, struct inode_id id)
 	return !view_find(node_view(n), id, &s) && s.kind == SHOWN_COPY ? s.file : id;
 }
 
+/* Return true if an eviction has to wait for a keeper, and leaves contents here until then. */
+static bool is_eviction_deferred(struct unionfs *u, struct inode_id inode)
+{
+	struct host_residency here;
+	struct node_keeping keeping;
+
+	host_lock(u->host);
+	node_keeping(host_node(u->host), &keeping);
+	host_unlock(u->host);
+	if (!keeping.unreachable || keeping.keepers - keeping.unreachable >= keeping.wanted)
+		return false;
+	return !residency_of(u->host, inode, false, &here) && here.local > INLINE_BYTES_MAX;
+}
+
 enum err unionfs_pin(struct unionfs *u, struct inode_id inode, struct bytes value)
 {
 	const bool evicts = bytes_equal(value, bytes_text("evict"));
@@ -34,6 +48,8 @@ enum err unionfs_pin(struct unionfs *u, struct inode_id inode, struct bytes valu
 	ev.kind = EV_EVICT;
 	if (!e && evicts)
 		e = host_step(u->host, &ev);
+	if (!e && evicts && is_eviction_deferred(u, inode))
+		return fail(ERR_UNREACHABLE);
 	return e == ERR_NODATA ? fail(ERR_PERM) : e;
 }
 

@@ -62,7 +62,8 @@ def a_lost_bucket_leaves_the_other_keeper(make):
     usb.stop()
     eventually(lambda: laptop.connected() == keeper.connected() == 1)
     server.script = [s3_mock.error(403, "InvalidAccessKeyId")] * 1000
-    assert laptop.json("evict", "docs")["deferred"]["files"] and "also on usb" in laptop.error
+    laptop.run("evict", "docs", code=3)
+    assert "also on usb" in laptop.error and laptop.json("du", "docs")["deferred"]["files"]
     usb.start()
     eventually(lambda: not laptop.json("du", "docs")["local"], what="the deferred eviction")
     server.script = []

@@ -13,7 +13,18 @@ import pytest
 from contract import Observer, json_facts, load_recordings
 from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, EXEMPT_OPERATIONS, Scenario
 from devices import PEERFS, SOURCE, read, skip
-from released import Released040
+from released import Released040, Released050
+
+# A recorded result that was wrong: (step, the recorded fact, the fact that replaces it).
+# NEWS lists each as a corrected result.
+DEFERRED_EVICTION = "keeper_away: laptop$ evict mnt-laptop/big"
+CORRECTED = [(DEFERRED_EVICTION, ("exit", "0"), ("exit", "3"))]  # it frees no space
+
+
+def correct(recorded):
+    for step, wrong, right in CORRECTED:
+        recorded[step][right] = recorded[step].pop(wrong)
+    return recorded
 
 
 def play(make, recorded):
@@ -39,7 +50,7 @@ def command_of(line, commands):
 @pytest.mark.slow(20)
 def answers_match_the_recordings(make):
     """Each command and operation is either run or exempt, and each attribute is read."""
-    scenario = play(make, load_recordings())
+    scenario = play(make, correct(load_recordings()))
     commands = {command["name"] for command in scenario.nas.json("help")["commands"]}
     used = {command_of(line, commands) for line in scenario.command_lines}
     assert commands - used == set(EXEMPT_COMMANDS)
@@ -50,16 +61,19 @@ def answers_match_the_recordings(make):
 
 
 @pytest.mark.slow(20)
-def the_released_command_works_with_this_daemon(make):
+@pytest.mark.parametrize("release", [Released050,
+                                     pytest.param(Released040, marks=pytest.mark.old_release)])
+def the_released_command_works_with_this_daemon(make, release):
     """The command uses the control methods as they were released."""
-    class Mixed(Released040):
+    class Mixed(release):
         def install(self, build):
             super().install(os.path.dirname(PEERFS))
             shutil.copy(os.path.join(build, "peerfs"), self.program)
 
-    recorded = load_recordings(Released040.version)
+    recorded = load_recordings(release.version)
     # That command cannot know that the blocks go later, and rightly says that no space was freed.
-    del recorded["keeper_away: laptop$ evict mnt-laptop/big"]["exit", "0"]
+    if release is Released040:
+        del recorded[DEFERRED_EVICTION]["exit", "0"]
     play(lambda name: make(name, Mixed), recorded)
 
 

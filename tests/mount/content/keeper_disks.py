@@ -2,6 +2,7 @@
 """A keeper counts only while its disk works, and the other devices name its trouble."""
 
 import contextlib
+import errno
 import glob
 import os
 import shutil
@@ -232,11 +233,12 @@ def evicting_waits_for_an_unreachable_keeper(make, user):
     laptop.run("evict", "docs", "--checked", code=6)
     assert not laptop.json("du", "docs")["deferred"]["files"]
     if user == "attribute":
-        os.setxattr(laptop.path("photo"), "user.peerfs.pin", b"evict")
+        with pytest.raises(OSError, match=os.strerror(errno.EHOSTUNREACH)):
+            os.setxattr(laptop.path("photo"), "user.peerfs.pin", b"evict")
     else:
         terminal = Terminal(laptop, "evict", "docs") if user == "person" else Terminal(
             laptop, "-c", '"$0" evict docs; exit', PEERFS, program="/bin/sh")
-        said = " ".join(terminal.finish().split())
+        said = " ".join(terminal.finish(code=3).split())
         assert warning in said and "until a keeper has verified" in said
     eventually(lambda: laptop.json("du", "docs")["deferred"] == {"files": 1, "bytes": len(PHOTO)})
     laptop.run("daemon", "restart")

@@ -126,7 +126,7 @@ def replace_the_keeper(make, address):
     north.run("wait", "docs", "--copies", "1")
     vps.stop()
     north.run("daemon", "restart")
-    north.run("evict", north.path("f"))
+    north.run("evict", north.path("f"), code=3)  # deferred, but no longer refused
 
 
 def a_replaced_keeper_does_not_count(make):

@@ -137,7 +137,7 @@ def a_deferred_eviction_is_named(make):
     nas.stop()
     eventually(lambda: not laptop.connected(), what="the disconnection")
     assert waits not in laptop.run("status")
-    laptop.run("evict", photo)
+    laptop.run("evict", photo, code=3)
     for words in ["status"], ["status", photo], ["why", photo]:
         assert waits in laptop.run(*words), words
     nas.start()
