@@ -11,10 +11,13 @@
 #include "folder/hostspace.h"
 #include "base/duration.h"
 #include "folder/host_impl.h"
+#include "folder/hostsleep.h"
 #include "os/clock.h"
+#include "os/machine.h"
 #include "os/watchers.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_evict.h"
+#include "replica/parts/keeping/node_share.h"
 
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)
@@ -190,8 +193,8 @@ static bool make_room(struct host *h, const struct files_space *s, uint64_t need
 	host_unlock(w.host);
 	if (!waits)
 		return false;
-	(void)host_wait(w.host, (struct eventcount_limits){.timeout_ms = MAKE_ROOM_MS},
-			room_wait_is_over, &w);
+	(void)hostsleep_wait(w.host, (struct eventcount_limits){.timeout_ms = MAKE_ROOM_MS},
+			     room_wait_is_over, &w);
 	host_lock(w.host);
 	c->write_bytes -= need;
 	host_unlock(w.host);
@@ -303,11 +306,18 @@ static void remove_plain_files(struct host *h)
 		files_update_space(h->files);
 }
 
+static void await_sealer(struct host *h)
+{
+	for (unsigned ms = 0; ms < SEALING_WAIT_MS; ms += HOSTSLEEP_CHECK_MS)
+		if (machine_is_suspending() || sealer_wait(h->sealer, HOSTSLEEP_CHECK_MS))
+			return;
+}
+
 void hostspace_await_data_log(struct host *h)
 {
 	remove_plain_files(h);
 	if (!h->health.no_space) /* only the first refusal is slow */
-		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
+		await_sealer(h);
 	if (data_log_bytes(h) > h->unsealed)
 		(void)host_trim_data_log(h);
 }

@@ -2,6 +2,7 @@
 /* loadwait.c - see loadwait.h */
 #include "fuse/loadwait.h"
 #include "folder/hostload.h"
+#include "folder/hostsleep.h"
 #include <linux/fuse.h>
 
 #define REST_MS 10
@@ -36,7 +37,9 @@ void loadwait_process(struct mount *m, const struct fuse_buf *request,
 		attempt.request = NULL;
 		if (!attempt.is_withheld)
 			return;
-		(void)host_wait(m->host, limits, is_wait_over, m->host);
+		/* After the deadline or before a suspend, the next attempt is answered. */
+		if (!hostsleep_wait(m->host, limits, is_wait_over, m->host))
+			loadwait_stop(m);
 	}
 }
 

@@ -6,7 +6,9 @@
  * is never called under the lock: it calls the interrupt function under locks of its own.
  */
 #include "fuse/paced.h"
+#include "folder/hostsleep.h"
 #include "os/clock.h"
+#include "os/machine.h"
 #include "store/suspect.h"
 
 struct held {
@@ -57,8 +59,9 @@ static void *paced_thread(void *arg)
 		struct held **at = first_due(p), *h = at ? *at : NULL;
 		if (!h) {
 			pthread_cond_wait(&p->cond, &p->lock);
-		} else if (!p->stop && h->due > clock_usec()) {
-			const struct timespec until = clock_at(h->due);
+		} else if (!p->stop && h->due > clock_usec() && !machine_is_suspending()) {
+			const struct timespec until = clock_at(
+				MIN(h->due, clock_usec() + HOSTSLEEP_CHECK_MS * UINT64_C(1000)));
 			(void)pthread_cond_timedwait(&p->cond, &p->lock, &until);
 		} else {
 			*at = h->next;

@@ -7,9 +7,11 @@
  *
  * I1  Only that thread removes a request from the list.
  * I2  libfuse is never called under the lock, because it calls on_interrupt() under its own locks.
+ * I3  No request waits while a suspend is announced (folder/hostsleep.h).
  */
 #include "fuse/spacewait.h"
 #include "folder/hostspace.h"
+#include "os/machine.h"
 #include "store/suspect.h"
 #include <errno.h>
 #include <linux/fuse.h>
@@ -68,10 +70,10 @@ static struct request *next_after(struct spacewait *s, const struct request *r)
 static bool find_over(void *spacewait)
 {
 	struct spacewait *s = spacewait;
+	const bool must_end = s->is_stopping || machine_is_suspending(); /* I3 */
 
 	for (s->over = next_after(s, NULL); s->over; s->over = next_after(s, s->over))
-		if (hostspace_wait_is_over(&s->over->wait) || s->over->is_interrupted ||
-		    s->is_stopping)
+		if (hostspace_wait_is_over(&s->over->wait) || s->over->is_interrupted || must_end)
 			return true;
 	return false;
 }

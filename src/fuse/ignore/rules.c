@@ -7,10 +7,12 @@
  * fetches each new version of the shared file at once, and what was read last is kept in the store.
  */
 #include "fuse/ignore/rules.h"
+#include "folder/hostsleep.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/repository.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/machine.h"
 #include "os/report.h"
 #include "replica/special/trash_path.h"
 #include "store/suspect.h"
@@ -240,9 +242,11 @@ static void begin_ruling(struct rules *r, struct ruling *ret)
 			.timeout_ms = (wait.until_usec - now) / 1000 + 1, .rest_ms = LOOK_MS};
 
 		pthread_mutex_unlock(&r->lock);
-		(void)host_wait(r->shared, limits, has_caught_up, &wait);
+		(void)hostsleep_wait(r->shared, limits, has_caught_up, &wait);
 		pthread_mutex_lock(&r->lock);
 		ret->behind = !refresh(r);
+		if (machine_is_suspending())
+			break;
 	}
 	ret->any = has_any(r);
 	ret->edition = r->sums[SHARED] ^ r->sums[LOCAL];

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""desktop - the Nautilus extension, notifications at login, and reads before a suspend"""
+"""desktop - the Nautilus extension, notifications at login, and requests before a suspend"""
 
 import contextlib
 import errno
@@ -19,6 +19,7 @@ from devices import PATIENCE, PEERFS, eventually, pair, read, skip, write
 from extension import load_extension
 from logins import login_with_folder
 from machine import tmpfs
+from small_disks import MIB, fill, small_store
 
 DATA = pathlib.Path(__file__).resolve().parents[3] / "data/desktop"
 
@@ -40,6 +41,41 @@ def no_read_waits_before_a_suspend(make):
         assert hangs.waiting(b) == 0
         os.rmdir(flag)
     assert [read(p) for p in paths] == [read(a.path(f"far{k}")) for k in range(3)]
+
+
+def no_open_waits_before_a_suspend(make):
+    """At one file a minute, the program would take four minutes."""
+    tmpfs("/run")
+    a, b = pair(make, mass_read="1")
+    with hangs.program("cat", *hangs.far(a, b, 6)[::-1]) as greedy:
+        eventually(lambda: b.status()["opens_waiting"] == 1, what="an open that waits")
+        os.mkdir("/run/peerfs-sleep")
+        greedy.communicate(timeout=30)
+    assert b.status()["opens_waiting"] == 0
+
+
+@pytest.mark.slow(3)
+def no_write_waits_before_a_suspend(make):
+    """The upload that would make room takes minutes."""
+    tmpfs("/run")
+    laptop, nas = make("laptop"), make("nas")
+    with small_store(laptop, "48m") as disk:
+        laptop.create()
+        nas.join(laptop.invite())
+        nas.run("keep", "docs", "all")
+        laptop.await_keeper()
+        laptop.run("limit", "--lan-up", "64K")
+        write(laptop.path("video"), os.urandom(12 * MIB))
+        laptop.run("wait", "--pushed")
+        fill(disk, 2 * MIB)
+        command = ["fallocate", "-l", "12M", laptop.path("new")]
+        with subprocess.Popen(command, stderr=subprocess.PIPE) as writer:
+            eventually(lambda: b" 0xc00000 " in read(f"/proc/{writer.pid}/syscall"),
+                       what="the call of fallocate")
+            assert laptop.status()["files"] == 2 and writer.poll() is None
+            os.mkdir("/run/peerfs-sleep")
+            assert b"No space" in writer.communicate(timeout=30)[1]
+        assert b"No space" in subprocess.run(command, capture_output=True, timeout=30).stderr
 
 
 @pytest.mark.slow(5)
@@ -119,7 +155,7 @@ def a_deferred_eviction_is_shown(make):
     file = mock.Mock(**{"get_location.return_value.get_path.return_value": "/f"})
     module["PeerfsExtension"]().activate(None, ["evict"], [file])
     process = mock.Mock(**{"communicate_utf8_finish.return_value": (True, "", "nas is away"),
-                           "get_successful.return_value": True})
+                           "get_successful.return_value": False})
     spawn.return_value.communicate_utf8_async.call_args.args[2](process, None)
     assert gtk.MessageDialog.call_args.kwargs["text"] == "nas is away"
     assert [" ".join(call.args[0]) for call in spawn.call_args_list] == ["peerfs evict -- /f"]
