@@ -27,6 +27,7 @@ enum err host_data(struct host *h, struct bytes data, struct event *ev)
 	enum err e = stage(h, data, &ev->write.addr);
 
 	if (e == ERR_NOSPC) { /* a quota, or btrfs: the free space has not shown it */
+		hostspace_await_quota(h, data.len);
 		hostspace_await_data_log(h);
 		e = stage(h, data, &ev->write.addr);
 	}
@@ -53,6 +54,8 @@ enum err host_write(struct host *h, struct inode_id inode, struct bytes data, st
 	if (e == ERR_NOSPC && h->plain && plaindir_has_discarded(files_plain(h->files)) &&
 	    !files_journal_is_deferred(h->files) && !files_sync(h->files))
 		e = plain_write(h->plain, inode, data, ev);
+	if (e == ERR_NOSPC && h->plain) /* for the next attempt of the program */
+		hostspace_await_quota(h, data.len);
 	hoststep_note_edit(h);
 	hosthealth_wrote(h, e);
 	if (e == ERR_NOSPC)

@@ -5,6 +5,10 @@
  * After a write was refused for lack of space, a job looks for space once a second.  It gives back
  * the data log and refills the reserve, and it ends the waits that the full disk has caused.
  *
+ * statvfs() does not show a quota.  So if a write is refused on a disk with free space, a device
+ * that can evict takes the size of its store for the size of the disk.  It drops that assumption
+ * after a day, and whenever the assumption itself would stop a write or a download.
+ *
  * I1  a data log segment is removed when no row needs it, no write to it still awaits its step, and
  *     the index has committed that: so neither memory nor a replay refers to it
  */
@@ -37,6 +41,8 @@
 #define WAIT_MAX_USEC (3600 * SECOND_USEC)
 #define FUTILE_USEC (5 * SECOND_USEC) /* the margin is open for so long after a futile wait */
 #define TRIM_USEC (SECOND_USEC / 2)
+#define QUOTA_SETTLE_USEC (10 * SECOND_USEC) /* freed space may take so long to become usable */
+#define QUOTA_LASTS_USEC (DAY_MS * UINT64_C(1000))
 
 struct spare_segment { /* of the data log: seen without use */
 	uint64_t no, since_usec;
@@ -51,6 +57,7 @@ struct space {
 		credit; /* bytes that writers may write before the disk is looked at again */
 	uint64_t write_bytes; /* that waiting writes need; this and the next are under the lock */
 	bool evicting; /* for EV_EVICT */
+	uint64_t quota_usec; /* when a refusal last limited the size of the disk */
 	struct { /* of struct hostspace_wait; under the lock */
 		uint32_t count;
 		uint64_t base_bytes; /* that they need together, besides write_bytes */
@@ -105,6 +112,40 @@ uint64_t host_cache_room(struct host *h)
 	return limit ? MIN(on_disk, limit - MIN(limit, usage.stored)) : on_disk;
 }
 
+/* ---- quotas ---- */
+
+/* Report that the file system has refused a write.  Call it under the lock. */
+static void assume_quota(struct host *folder)
+{
+	struct space *c = state_of(folder);
+	const uint64_t now = clock_usec();
+
+	if (!node_share_can_evict(folder->node))
+		return;
+	if (files_is_limited(folder->files) && now < c->quota_usec + QUOTA_SETTLE_USEC)
+		return;
+	if (!files_limit_to_store(folder->files))
+		return;
+	c->quota_usec = now;
+	c->credit = 0;
+	jobs_schedule(folder->jobs, JOB_CARE, 0);
+}
+
+void hostspace_review_quota(struct host *h)
+{
+	const uint64_t age_usec = clock_usec() - state_of(h)->quota_usec;
+	struct node_keeping keeping;
+
+	if (!files_is_limited(h->files) || age_usec < QUOTA_SETTLE_USEC)
+		return;
+	node_keeping(h->node, &keeping);
+	const bool is_stuck =
+		keeping.no_room && !node_cache_is_busy(h->node) && !reclaim_is_busy(h->reclaim);
+
+	if (is_stuck || age_usec >= QUOTA_LASTS_USEC)
+		files_end_limit(h->files);
+}
+
 /* ---- giving up bytes ---- */
 
 static void stepped(struct host *h, const struct event *ev, const struct actions *a)
@@ -118,6 +159,10 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
 		reclaim_add(h->reclaim, &p);
 	}
+	if (ev->kind == EV_STREAMED && ev->piece.refused)
+		assume_quota(h);
+	if (ev->kind == EV_SEALED && ev->sealed.err == ERR_NOSPC)
+		assume_quota(h);
 	if (c->evicting || ev->kind == EV_EVICT) {
 		struct node_keeping k;
 		node_keeping(h->node, &k);
@@ -199,6 +244,21 @@ static bool make_room(struct host *h, const struct files_space *s, uint64_t need
 	c->write_bytes -= need;
 	host_unlock(w.host);
 	return w.fits;
+}
+
+void hostspace_await_quota(struct host *h, size_t len)
+{
+	struct host *folder = h->parent ? h->parent : h;
+	struct files_space s;
+
+	host_lock(folder);
+	if (!folder->dead)
+		assume_quota(folder);
+	host_unlock(folder);
+	if (!files_is_limited(folder->files) || files_space(folder->files, &s))
+		return;
+	if (make_room(folder, &s, host_space_needed(folder, &s, len)))
+		files_update_space(folder->files);
 }
 
 /* ---- the data log ---- */
@@ -425,15 +485,41 @@ static uint64_t reserved_now(struct host *h)
 	return reserve(h, &ev) ? 0 : ev.reserve.unused;
 }
 
+/* Reduce the free space of a disk to that which programs can use. */
+static void deduct_commitments(struct host *h, struct files_space *s)
+{
+	if (!s->blocks)
+		return;
+	const uint64_t reserved = reserved_now(h), most = reservable(h, s);
+
+	s->free -= MIN(s->free, reserved / s->block);
+	s->avail = (most - MIN(most, reserved)) / s->block;
+}
+
+static uint64_t evictable_bytes(struct host *h, const struct files_space *s)
+{
+	const uint64_t stored = host_usage_of(h, s).stored;
+
+	host_lock(h);
+	const bool can_evict = node_evict_outlook(h->node) != OUTLOOK_NEVER;
+	const uint64_t bytes = can_evict ? node_share_reclaimable(h->node, stored) : 0;
+
+	host_unlock(h);
+	return bytes;
+}
+
+/* File managers refuse a copy that exceeds the available space, although a write would evict. */
 enum err host_space_left(struct host *h, struct files_space *ret)
 {
-	enum err e = files_space(h->files, ret);
+	const enum err e = files_space(h->files, ret);
 
 	if (e || !ret->blocks)
 		return e;
-	const uint64_t reserved = reserved_now(h), most = reservable(h, ret);
-	ret->free -= MIN(ret->free, reserved / ret->block);
-	ret->avail = (most - MIN(most, reserved)) / ret->block;
+	const uint64_t evictable = evictable_bytes(h, ret) / ret->block;
+
+	ret->free = MIN(ret->free + evictable, ret->blocks);
+	ret->avail = MIN(ret->avail + evictable, ret->blocks);
+	deduct_commitments(h, ret);
 	return ERR_OK;
 }
 
@@ -450,6 +536,9 @@ static bool has_reserved(struct host *h, struct inode_id inode)
 static enum err check_room(struct host *h, struct inode_id inode, size_t len)
 {
 	struct files_space s;
+
+	if (!reserve_fill(files_reserve(h->files)))
+		hostspace_await_quota(h, len);
 	enum err e =
 		reserve_fill(files_reserve(h->files)) ? files_space(h->files, &s) : fail(ERR_NOSPC);
 
@@ -483,6 +572,10 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 		return e;
 	hostspace_await_data_log(h);
 	e = check_room(h, inode, len);
+	if (e == ERR_NOSPC && files_is_limited(h->files)) { /* the quota may have been raised */
+		files_end_limit(h->files);
+		e = check_room(h, inode, len);
+	}
 	if (e == ERR_NOSPC)
 		hostspace_refused(h);
 	return e;
@@ -539,10 +632,13 @@ static bool is_worth_waiting(struct host *folder, const struct hostspace_wait *w
 enum err hostspace_check_size(struct host *h, uint64_t size)
 {
 	struct files_space s;
-	const enum err e = host_space_left(h, &s);
+	const enum err e = files_space(h->files, &s);
 
-	if (e || size <= disk_free(&s))
+	if (e)
 		return e;
+	deduct_commitments(h, &s);
+	if (size <= disk_free(&s))
+		return ERR_OK;
 	host_lock(h);
 	const enum room_outlook outlook = node_evict_outlook(h->node);
 
@@ -654,6 +750,8 @@ void hostspace_wake_waits(struct host *h)
 
 static enum err look_for_space(struct host *h)
 {
+	if (!h->dead && h->health.refused_usec > state_of(h)->quota_usec + QUOTA_SETTLE_USEC)
+		assume_quota(h);
 	host_unlock(h);
 	remove_plain_files(h);
 	const bool has_trimmed = host_trim_data_log(h) > 0;

@@ -40,7 +40,11 @@ void hostspace_wake_waits(struct host *h); /* make host_wait() test again */
 /* Return ERR_NOSPC if a new file of this size would not fit, even after evictions.  No lock. */
 enum err hostspace_check_size(struct host *h, uint64_t size) MUST_USE;
 
+/* After the file system has refused len bytes, evict if a quota may be the reason.  No lock. */
+void hostspace_await_quota(struct host *h, size_t len);
+
 /* Call the rest under the lock. */
+void hostspace_review_quota(struct host *h); /* before the disk is measured for the replica */
 void hostspace_look_soon(struct host *h); /* schedule JOB_SPACE, if it is idle */
 bool hostspace_is_evicting(const struct host *h); /* the replica works on an EV_EVICT */
 uint64_t hostspace_awaited_bytes(const struct host *h); /* by writes that wait for an eviction */

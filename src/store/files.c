@@ -30,6 +30,8 @@
 
 #define LOCAL_BYTES_MAX 65536
 
+#define UNEXPLAINED_FREE_BYTES (UINT64_C(64) << 20) /* with more, a refusal is due to a quota */
+
 struct files {
 	int dirfd, lock_fd;
 	int drafts_fd; /* files_look_apart() */
@@ -37,6 +39,7 @@ struct files {
 	bool in_pool;
 	bool on_btrfs; /* whose free space changes only at write-back and at a commit */
 	atomic_bool broken;
+	_Atomic uint64_t size_limit; /* files_limit_to_store(), in bytes; or 0 */
 	pthread_mutex_t sync_lock;
 	pthread_mutex_t local_lock;
 	struct local_db local;
@@ -724,7 +727,7 @@ void files_update_space(struct files *f)
 		(void)syncfs(f->dirfd);
 }
 
-enum err files_space(struct files *f, struct files_space *ret)
+static enum err measure_disk(struct files *f, struct files_space *ret)
 {
 	struct statvfs sv;
 
@@ -743,4 +746,44 @@ enum err files_space(struct files *f, struct files_space *ret)
 		.plain_bytes = plaindir_bytes(f->plain),
 	};
 	return ERR_OK;
+}
+
+static uint64_t store_bytes(const struct files_space *s)
+{
+	return s->journal_bytes + s->data_bytes + s->pack_bytes + s->plain_bytes;
+}
+
+enum err files_space(struct files *f, struct files_space *ret)
+{
+	const enum err e = measure_disk(f, ret);
+	const uint64_t limit = f->size_limit;
+
+	if (e || !limit || !ret->blocks)
+		return e;
+	const uint64_t left = (limit - MIN(limit, store_bytes(ret))) / ret->block;
+
+	ret->blocks = MIN(ret->blocks, limit / ret->block + 1);
+	ret->free = MIN(ret->free, left);
+	ret->avail = MIN(ret->avail, left);
+	return ERR_OK;
+}
+
+bool files_limit_to_store(struct files *f)
+{
+	struct files_space s = {0};
+
+	if (measure_disk(f, &s) || s.avail * s.block < UNEXPLAINED_FREE_BYTES)
+		return false;
+	f->size_limit = MAX(store_bytes(&s), (uint64_t)1);
+	return true;
+}
+
+bool files_is_limited(const struct files *f)
+{
+	return f->size_limit != 0;
+}
+
+void files_end_limit(struct files *f)
+{
+	f->size_limit = 0;
 }

@@ -170,6 +170,11 @@ struct files_space {
 	uint64_t journal_bytes, data_bytes, pack_bytes, plain_bytes;
 };
 enum err files_space(struct files *f, struct files_space *ret) MUST_USE;
+/* Make files_space() report a disk that the store fills as it is now, for a quota.  Returns false
+ * and does nothing if the disk itself is nearly full. */
+bool files_limit_to_store(struct files *f);
+bool files_is_limited(const struct files *f);
+void files_end_limit(struct files *f);
 /* Make recently freed space show in files_space().  btrfs shows it only after its next commit,
  * which this waits for. */
 void files_update_space(struct files *f);

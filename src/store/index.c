@@ -604,6 +604,15 @@ static bool is_nearly_full(int fd, uint64_t bytes)
 	return fstatvfs(fd, &sv) == 0 && (uint64_t)sv.f_bavail * sv.f_frsize < bytes + FULL_BELOW;
 }
 
+/* statvfs() does not show a quota, so try to allocate that much after the end of the file. */
+static bool is_at_quota(int fd, uint64_t bytes)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 &&
+	       fdio_ahead(fd, (uint64_t)st.st_size, bytes + FULL_BELOW) == ERR_NOSPC;
+}
+
 /*
  * LMDB says EIO when the kernel wrote less than it was given, which is how a disk fills up.  The
  * next transaction writes all its pages anew, so trying again hides nothing.
@@ -612,9 +621,12 @@ static enum err drain_err(struct index *x, int r)
 {
 	int fd;
 
-	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0 &&
-	    is_nearly_full(fd, map_bytes(x->frozen) + x->live_bytes))
-		return fail(ERR_NOSPC);
+	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0) {
+		const uint64_t bytes = map_bytes(x->frozen) + x->live_bytes;
+
+		if (is_nearly_full(fd, bytes) || is_at_quota(fd, bytes))
+			return fail(ERR_NOSPC);
+	}
 	const enum err e = lmdb_err(r);
 	return e == ERR_DAMAGED ? shelf_err(x, r) : e;
 }

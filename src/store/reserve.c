@@ -8,7 +8,8 @@
  * The file itself says how much is left, because commands shrink it too (reserve_lend()).
  *
  * I1  the file does not grow between reserve_begin() and reserve_end(), unless that leaves plenty
- *     of space: a long rewrite must not hold up writes that fit
+ *     of space: a long rewrite must not hold up writes that fit.  Under a quota, the free space of
+ *     the disk does not show that.
  */
 #include "store/reserve.h"
 #include "base/cleanup.h"
@@ -35,6 +36,7 @@ struct reserve {
 	uint64_t goal;
 	unsigned users;
 	atomic_bool is_short;
+	bool has_quota; /* a part was needed on a disk with plenty of space, and is not back yet */
 };
 
 struct reserve *reserve_open(int dirfd)
@@ -127,8 +129,9 @@ static bool adjust(struct reserve *r)
 /* Call with the lock held. */
 static void refill(struct reserve *r)
 {
-	if (!r->users || has_free(r, r->goal + PLENTY_BYTES)) /* I1 */
+	if (!r->users || (!r->has_quota && has_free(r, r->goal + PLENTY_BYTES))) /* I1 */
 		r->is_short = !adjust(r);
+	r->has_quota &= r->is_short;
 }
 
 void reserve_resize(struct reserve *r, uint64_t store_bytes)
@@ -181,7 +184,10 @@ static bool shrink(int dirfd, uint64_t bytes)
 		return false;
 	const uint64_t have = held_bytes(fd, &st);
 
-	return ftruncate(fd, (off_t)(have - MIN(have, bytes))) == 0;
+	if (ftruncate(fd, (off_t)(have - MIN(have, bytes))) == 0)
+		return true;
+	/* At its quota, btrfs refuses to truncate a file, but still removes it. */
+	return errno == EDQUOT && unlinkat(dirfd, RESERVE_FILE, 0) == 0;
 }
 
 bool reserve_lend(int dirfd)
@@ -194,6 +200,7 @@ bool reserve_release(struct reserve *r)
 	(void)pthread_mutex_lock(&r->lock);
 	assert(r->users > 0);
 	r->is_short = true;
+	r->has_quota |= has_free(r, r->goal + PLENTY_BYTES);
 	const bool released = shrink(r->dirfd, MAX(r->goal / RELEASE_SHARE / UNIT * UNIT, UNIT));
 
 	(void)pthread_mutex_unlock(&r->lock);

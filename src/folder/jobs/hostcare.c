@@ -162,6 +162,7 @@ static enum err look(struct host *h)
 
 	policy.policy.dial = c->dial;
 	c->dial = false;
+	hostspace_review_quota(h);
 	host_unlock(h);
 	if (is_limited(&p, &seconds)) {
 		memcpy(policy.policy.up, p.up, sizeof(p.up));

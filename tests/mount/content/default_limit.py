@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: MIT
+"""The cache of a device with default settings: what it keeps, and the space that it reports."""
+
+import os
+import shutil
+import subprocess
+
+import pytest
+
+import keeping
+from devices import Device, eventually, helper, read, write
+from findings import expect_problem
+from harness import Image
+from released import Released040, Released050
+from reports import problems
+from small_disks import MIB, fill, free_bytes, is_refused, small_store
+
+
+@helper
+def connect(nas, laptop, sizes):
+    nas.create()
+    laptop.join(nas.invite())
+    return keeping.publish(nas, laptop, sizes)
+
+
+@helper
+def sizes_in(directory, count):
+    return {f"{directory}/{k}": MIB for k in range(count)}
+
+
+@helper
+def press(nas, laptop, disk, name):
+    """Read a directory of 12 MiB, and wait until the limit has evicted its first file."""
+    for k in range(12):
+        read(laptop.path(f"{name}/{k}"))
+    keeping.publish(nas, laptop, {"unread": MIB})  # so that the folder is not safe
+    filler = fill(disk, 6 * MIB)
+    laptop.run("config", "set", "folder.docs.scrub", "0")  # any setting has the disk measured
+    laptop.run("config", "unset", "folder.docs.scrub")
+    eventually(lambda: not keeping.local(laptop, f"{name}/0"), what="the eviction of read files")
+    os.unlink(filler)
+
+
+@pytest.mark.parametrize("kind", [Device, pytest.param(Released050, marks=pytest.mark.slow(3)),
+                                  pytest.param(Released040, marks=pytest.mark.full)])
+def fetched_and_own_files_stay(make, kind):
+    """They outlast further fetches, and a restart or an upgrade."""
+    nas, laptop = make("nas"), make("laptop", kind)
+    with small_store(laptop, "64m") as disk:
+        connect(nas, laptop, {**sizes_in("work", 4), **sizes_in("films", 4), "ticket": MIB,
+                              **sizes_in("music", 12)})
+        write(laptop.path("thesis"), os.urandom(4 * MIB))
+        laptop.run("wait", "--copies", "1")
+        laptop.run("fetch", laptop.path("work"))
+        laptop.run("fetch", laptop.path("films"), laptop.path("ticket"))
+        if kind is Device:
+            laptop.stop()
+            laptop.start()
+        else:
+            laptop.upgrade()
+        eventually(laptop.connected, what="the session")
+        press(nas, laptop, disk, "music")
+        for name, size in ("work", 4), ("films", 4), ("ticket", 1), ("thesis", 4):
+            assert keeping.local(laptop, name) == size * MIB, name
+        assert not problems(laptop) & {"evicted_second_copy", "evicted_fetched"}
+
+
+@pytest.mark.slow(3)
+def a_full_disk_says_what_it_takes(make):
+    nas, laptop = make("nas"), make("laptop")
+    with small_store(laptop, "64m") as disk:
+        connect(nas, laptop, {"ticket": MIB, "unread": MIB})
+        write(laptop.path("thesis"), os.urandom(MIB))
+        laptop.run("wait", "--copies", "1")
+        laptop.run("fetch", laptop.path("ticket"))
+        laptop.run("config", "set", "folder.docs.keep_free", str(free_bytes(disk) + 8 * MIB))
+        eventually(lambda: not keeping.local(laptop), what="the eviction")
+        assert "evicted_second_copy" in problems(laptop)
+        expect_problem(laptop, "evicted_fetched")
+
+
+@pytest.mark.slow(4)
+def the_advice_after_an_upgrade_makes_the_folder_safe(make):
+    nas, laptop = make("nas"), make("laptop", Released050)
+    with small_store(laptop, "64m") as disk:
+        connect(nas, laptop, {})
+        files = keeping.put(laptop, nas, sizes_in("own", 12))
+        laptop.run("wait", "--copies", "1")
+        fill(disk, 8 * MIB)
+        laptop.run("daemon", "restart")
+        eventually(lambda: keeping.local(laptop) < 12 * MIB, what="that release's eviction")
+        laptop.upgrade()
+        advice = [fix["command"] for problem in laptop.status()["problems"]
+                  if problem["id"] == "single_copy" for fix in problem["fixes"]]
+        laptop.run(*advice[0].split()[1:])
+        eventually(lambda: laptop.status()["safety"]["safe"], what="the second copy")
+        nas.stop()
+        assert all(keeping.uncached(laptop.path(name)) == data for name, data in files.items())
+
+
+@pytest.mark.slow(3)
+def the_cache_counts_as_available(make):
+    """That holds while its keeper is there, and not for pinned files."""
+    nas, laptop = make("nas"), make("laptop")
+    with small_store(laptop, "64m"):
+        connect(nas, laptop, {**sizes_in("films", 12), **sizes_in("pinned", 12)})
+
+        def expect_loss(size):  # half of the free space is withheld for the data log
+            eventually(lambda: abs(2 * (empty - free_bytes(laptop.dir)) - size) < 4 * MIB,
+                       what=f"{size} bytes in use")
+
+        empty = free_bytes(laptop.dir)
+        laptop.run("fetch", laptop.path("films"))
+        expect_loss(0)
+        laptop.run("pin", laptop.path("pinned"))
+        laptop.run("wait", "--pulled")
+        expect_loss(12 * MIB)
+        nas.stop()
+        expect_loss(24 * MIB)
+
+
+def success_of_evict_means_free_space(make):
+    nas, laptop = make("nas"), make("laptop")
+    with small_store(laptop, "64m") as disk:
+        connect(nas, laptop, {"first": 4 * MIB, "second": 4 * MIB})
+        laptop.run("fetch", "docs")
+
+        def is_freed(*words, code):
+            before = free_bytes(disk)
+            laptop.run("evict", *words, code=code)
+            return free_bytes(disk) - before > 3 * MIB
+
+        assert is_freed(laptop.path("first"), code=0)
+        nas.stop()
+        eventually(lambda: not laptop.connected(), what="the disconnection")
+        assert not is_freed("docs", code=3) and "evict --force" in laptop.error
+        assert is_freed("docs", "--force", code=0)
+        laptop.run("evict", "docs")
+
+
+@helper
+def btrfs(*words):
+    return subprocess.check_output(["btrfs", *words], text=True)
+
+
+@pytest.mark.slow(8)
+@pytest.mark.parametrize("cause", ["reading", "other files"])
+def the_cache_yields_to_a_quota(make, cause):
+    Image.need("btrfs")
+    nas, laptop = make("nas"), make("laptop")
+    image = Image(os.path.dirname(laptop.home), "btrfs")
+    home = image.dir + "/home"
+    btrfs("quota", "enable", image.dir)
+    btrfs("subvolume", "create", home)
+    shutil.copytree(laptop.home, home, dirs_exist_ok=True)
+    subprocess.check_call(["mount", "--bind", home, laptop.home])
+    try:
+        films = connect(nas, laptop, {f"film{k}": 4 * MIB for k in range(14)})
+        if cause == "reading":
+            btrfs("qgroup", "limit", "48M", home)
+        for name, data in films.items():
+            assert read(laptop.path(name)) == data
+        if cause == "reading":
+            eventually(lambda: keeping.on_disk(laptop) < 32 * MIB, what="the eviction")
+        else:
+            used = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1].split()[1]
+            btrfs("qgroup", "limit", used, home)
+        report = os.urandom(4 * MIB)
+        eventually(lambda: not is_refused(write, laptop.path("report"), report), what="the save",
+                   pause=0.5)
+        eventually(lambda: read(nas.path("report")) == report, what="its upload")
+    finally:
+        laptop.close()
+        subprocess.call(["umount", "-l", laptop.home, image.dir])
