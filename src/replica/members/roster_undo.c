@@ -141,7 +141,7 @@ static struct undo undo_for(struct roster *r, uint32_t device)
 		return nothing;
 	if (has_placeholder(r, device)) /* I1 */
 		return (struct undo){MEMBER_REMOVE, ROLE_NONE};
-	s.sound = grants_role(&s.grants, device);
+	s.sound = roster_void_sound_role(r, device);
 	const enum role given = unsettled_role(&s);
 
 	if (given == ROLE_NONE && !has_evaded_revocation(&s) && !has_undone_too_little(&s))
@@ -149,12 +149,13 @@ static struct undo undo_for(struct roster *r, uint32_t device)
 	if (s.present > s.sound)
 		return (struct undo){s.sound == ROLE_NONE ? MEMBER_REMOVE : MEMBER_ROLE, s.sound};
 	/* The grant was skipped, or its subject has left since. */
-	if (s.present == ROLE_NONE)
-		return (struct undo){r->now.at[device].left ? MEMBER_REMOVE : MEMBER_ADD,
-				     ROLE_NONE};
-	if (given >= ROLE_WRITER && s.sound < ROLE_WRITER)
+	const bool needs_cutoff = given >= ROLE_WRITER && s.sound < ROLE_WRITER;
+
+	if (!needs_cutoff && s.sound != ROLE_NONE)
+		return nothing;
+	if (s.present != ROLE_NONE)
 		return (struct undo){MEMBER_REJECT, s.present};
-	return nothing; /* The device may write anyway, or the grant does not let it write. */
+	return (struct undo){r->now.at[device].left ? MEMBER_REMOVE : MEMBER_ADD, ROLE_NONE};
 }
 
 /* Return false if no undoing can be due for any device.  This keeps a large roster fast. */

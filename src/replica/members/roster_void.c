@@ -26,7 +26,7 @@ bool roster_void_is_undo(const struct record_held *h)
 	const bool can_undo = h->m.kind == MEMBER_REMOVE || h->m.kind == MEMBER_REJECT ||
 			      (h->m.kind == MEMBER_ROLE && h->m.role != ROLE_ADMIN);
 
-	return can_undo && vector_get(h->m.vec, ROSTER_VOID_MARK_UNDO);
+	return can_undo && h->author_is_admin && vector_get(h->m.vec, ROSTER_VOID_MARK_UNDO);
 }
 
 bool roster_void_is_final(const struct record_held *h)
@@ -64,20 +64,44 @@ static enum grant_kind kind_of_grant(struct roster *r, uint32_t record)
 	return GRANT_OTHER;
 }
 
+/* Return true if one of the records that are listed so far makes a device an admin. */
+static bool was_appointed(const struct roster *r, uint32_t device)
+{
+	ROSTER_VOID_EACH (r, device, n)
+		if (r->voids.grants[n].role == ROLE_ADMIN)
+			return true;
+	return false;
+}
+
+static enum grant_kind kind_of_role(struct roster *r, uint32_t record)
+{
+	const struct record_held *h = &r->at[record];
+	const enum role before = roster_void_role_before(r, record);
+
+	if (!h->counts && before == ROLE_NONE) /* It cannot admit a device. */
+		return GRANT_OTHER;
+	if (h->m.role >= before)
+		return kind_of_grant(r, record);
+	return h->counts ? GRANT_REVOKES : GRANT_OTHER;
+}
+
 static enum grant_kind kind_of(struct roster *r, uint32_t record)
 {
 	const struct record_held *h = &r->at[record];
 
 	if (roster_void_is_placeholder(h) || roster_void_is_undo(h)) /* I2 */
 		return GRANT_OTHER;
+	if (h->m.kind > MEMBER_RETIRE)
+		return GRANT_OTHER;
+	/* Any member can write thousands of these, and to examine one is expensive. */
+	if (!h->counts && !was_appointed(r, h->author))
+		return GRANT_OTHER;
 	switch (h->m.kind) {
 	case MEMBER_FOUND:
 	case MEMBER_ADD:
 		return kind_of_grant(r, record);
 	case MEMBER_ROLE:
-		if (h->m.role == ROLE_ADMIN || h->m.role >= roster_void_role_before(r, record))
-			return kind_of_grant(r, record);
-		return h->counts ? GRANT_REVOKES : GRANT_OTHER;
+		return kind_of_role(r, record);
 	case MEMBER_REMOVE:
 		if (h->counts)
 			return GRANT_REVOKES;
@@ -228,13 +252,31 @@ bool roster_void_is_void_admin(struct roster *r, uint32_t device)
 	return has_void_appointment(r, device) && grants_role(&g, device) != ROLE_ADMIN;
 }
 
+enum role roster_void_sound_role(const struct roster *r, uint32_t device)
+{
+	const struct grants g = {r->voids.grants, r->count};
+
+	ROSTER_VOID_EACH (r, device, n) {
+		const enum grant_kind kind = g.at[n].kind;
+
+		if (r->now.at[device].left == ROLE_NONE)
+			break;
+		if (g.at[n].author != device || g.at[n].role != ROLE_NONE || !r->at[n].counts)
+			continue;
+		g.at[n].kind = GRANT_OTHER;
+		const enum role role = grants_role(&g, device);
+
+		g.at[n].kind = kind;
+		return role;
+	}
+	return grants_role(&g, device);
+}
+
 bool roster_void_is_decision(const struct roster *r, uint32_t record)
 {
 	const struct record_held *h = &r->at[record];
 
 	if (!h->counts)
-		return false;
-	if (h->m.kind == MEMBER_RETIRE && h->author == h->subject)
 		return false;
 	return r->voids.grants[record].standing == STANDING_SOUND || h->author == ROSTER_SELF;
 }

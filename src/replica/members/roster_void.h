@@ -29,8 +29,11 @@ bool roster_void_is_void_grant(const struct roster *r, uint32_t record);
 /* Return true if a device has a void appointment as an admin, and no sound one. */
 bool roster_void_is_void_admin(struct roster *r, uint32_t device);
 /* Return true if a record has taken effect, and was written with a right that this device accepts.
- * A device can choose where its own leaving sorts, so that decides nothing. */
+ */
 bool roster_void_is_decision(const struct roster *r, uint32_t record);
+
+/* Return the role that a device's sound grants give it, or would if it had not left by itself. */
+enum role roster_void_sound_role(const struct roster *r, uint32_t device);
 
 /* Return the role of a record's subject according to the record's ancestors. */
 enum role roster_void_role_before(struct roster *r, uint32_t record);

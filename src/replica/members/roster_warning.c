@@ -91,7 +91,7 @@ static enum warning_kind judge_grant(const struct history *h, uint32_t grant)
 		return is_in_force ? WARNING_VOID_IN_FORCE : WARNING_VOID;
 	}
 	if (roster_void_is_void_grant(h->roster, grant)) {
-		if (grants_role(&h->grants, h->device) >= role) /* It was not needed. */
+		if (roster_void_sound_role(h->roster, h->device) >= role) /* It was not needed. */
 			return WARNING_KINDS;
 		return is_in_force ? WARNING_VOID_IN_FORCE : WARNING_VOID;
 	}
@@ -245,6 +245,8 @@ bool roster_warning_is_revocable(struct roster *r, const struct device_id *devic
 		return false;
 	if (!r->now.at[number].ever)
 		return r->now.at[number].admissions > 0;
+	if (r->now.at[number].left != ROLE_NONE)
+		return true;
 	const struct history h = history_of(r, number);
 
 	if (h.last != SEATS_NONE && r->at[h.last].m.kind == MEMBER_RETIRE)

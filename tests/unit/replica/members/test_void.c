@@ -5,6 +5,7 @@
 #include "members.h"
 #include "replica/members/roster_removal.h"
 #include "replica/members/roster_undo.h"
+#include "replica/members/roster_void.h"
 #include "replica/members/roster_warning.h"
 #include "replica/node_impl.h"
 #include "replica/parts/peers/node_import.h"
@@ -239,6 +240,8 @@ static bool admission(struct home *h)
 	}
 	assert_int_equal(warning_about(h->desk, id_of(h->guest)), WARNING_VOID);
 	assert_int_equal(warning_about(h->desk, id_of(h->nas)), NO_WARNING);
+	assert_false(roster_people_is_revoked(node_people_get(h->desk->node), id_of(h->guest),
+					      &(struct hash){{0}}));
 	approve(h->desk, id_of(h->guest));
 	put(h->desk, "welcome");
 	meet(h->desk, h->guest);
@@ -290,6 +293,21 @@ static bool chain_that_covers_its_tracks(struct home *h)
 	return has_taken_effect(h->desk, &grant);
 }
 
+/* No command writes this record, but every release takes it as leaving. */
+static bool guest_that_revokes_itself(struct home *h)
+{
+	(void)decide(h->desk, MEMBER_REMOVE, h->lap, ROLE_NONE);
+	const struct hash grant = admit_guest(h, h->lap, ROLE_ADMIN);
+
+	(void)decide(h->guest, MEMBER_REMOVE, h->guest, ROLE_NONE);
+	struct passive guest = passive_of(h->guest);
+
+	passive_end(&guest, h->desk);
+	assert_int_equal(roster_find(h->desk->node->roster, id_of(h->guest))->left, ROLE_NONE);
+	assert_int_equal(warning_about(h->desk, id_of(h->guest)), WARNING_VOID);
+	return has_taken_effect(h->desk, &grant);
+}
+
 static bool no_key_before_the_undoing(struct home *h)
 {
 	(void)decide(h->desk, MEMBER_REMOVE, h->lap, ROLE_NONE);
@@ -332,6 +350,29 @@ static bool two_admins_at_once(struct home *h)
 	assert_int_equal(warning_about(h->desk, id_of(h->guest)), NO_WARNING);
 	assert_true(could_read(h->guest, h->desk));
 	return is_member;
+}
+
+/* The NAS is an admin too, and has heard of the promotion, but not of the revocation. */
+static bool undoing_beside_a_demotion(struct home *h)
+{
+	(void)decide(h->desk, MEMBER_ROLE, h->nas, ROLE_ADMIN);
+	h->guest = add(h->desk, "guest", ROLE_WRITER);
+	meet(h->desk, h->lap);
+	(void)decide(h->desk, MEMBER_REMOVE, h->lap, ROLE_NONE);
+	(void)decide(h->lap, MEMBER_ROLE, h->guest, ROLE_ADMIN);
+	meet(h->lap, h->nas);
+	(void)decide(h->nas, MEMBER_ROLE, h->guest, ROLE_READER);
+	struct passive lap = passive_of(h->lap);
+
+	passive_end(&lap, h->desk);
+	struct passive both = passive_of(h->desk);
+
+	passive_take(&both, h->nas);
+	const bool has_overridden = roster_role(both.roster, id_of(h->guest)) == ROLE_WRITER;
+
+	passive_end(&both, h->desk);
+	assert_int_equal(role_at(h->desk, h->guest), ROLE_READER);
+	return has_overridden;
 }
 
 static bool void_admin_undoes_nothing(struct home *h)
@@ -399,6 +440,37 @@ static bool retirement(struct home *h)
 			 vector_get(log_applied(h->desk->node->log), log));
 	assert_true(has(h->desk, "by guest"));
 	return is_member;
+}
+
+static bool promotion_beside_a_demotion(struct home *h)
+{
+	(void)decide(h->desk, MEMBER_ROLE, h->nas, ROLE_READER);
+	(void)decide(h->lap, MEMBER_ROLE, h->nas, ROLE_ADMIN);
+	meet(h->desk, h->lap);
+	meet(h->desk, h->nas);
+	if (role_at(h->desk, h->nas) != ROLE_ADMIN)
+		return false;
+	(void)admit_guest(h, h->nas, ROLE_WRITER);
+	meet(h->desk, h->nas);
+	assert_int_equal(role_at(h->desk, h->guest), ROLE_WRITER);
+	assert_int_equal(warning_about(h->desk, id_of(h->guest)), NO_WARNING);
+	return true;
+}
+
+static bool leaving_after_a_void_promotion(struct home *h)
+{
+	(void)decide(h->desk, MEMBER_REMOVE, h->lap, ROLE_NONE);
+	const struct hash grant = decide(h->lap, MEMBER_ROLE, h->nas, ROLE_ADMIN);
+
+	meet(h->lap, h->nas);
+	meet(h->desk, h->nas);
+	(void)members_meet(h->desk, h->nas);
+	put(h->nas, "last work");
+	(void)decide(h->nas, MEMBER_RETIRE, h->nas, ROLE_NONE);
+	(void)members_settle(&h->pair);
+	assert_int_equal(roster_find(h->desk->node->roster, id_of(h->nas))->left, ROLE_WRITER);
+	assert_true(has(h->desk, "last work"));
+	return has_taken_effect(h->desk, &grant);
 }
 
 static bool mutual_revocation(struct home *h)
@@ -509,6 +581,32 @@ static void write_people(struct passive *p, const struct side *author,
 						 .unknown = wr_view(&body)});
 }
 
+/* Nothing is concurrent here.  The result is whether the key was revoked, or only demoted. */
+static bool disabled_recovery_key(struct home *h)
+{
+	static bool revokes;
+	struct side *key = pair_add(&h->pair, "key");
+
+	revokes = !revokes;
+	(void)decide(h->desk, MEMBER_ADD, key, ROLE_NONE);
+	meet(h->desk, h->lap);
+	const struct people_record dismissal = {
+		.action = PEOPLE_APPROVE,
+		.approved = revokes ? decide(h->lap, MEMBER_REMOVE, key, ROLE_NONE)
+				    : decide(h->lap, MEMBER_ROLE, key, ROLE_READER)};
+	struct passive lap = passive_of(h->lap);
+
+	write_people(&lap, h->lap, &dismissal);
+	passive_end(&lap, h->desk);
+	assert_int_equal(warning_about(h->lap, id_of(key)), NO_WARNING);
+	assert_int_equal(warning_about(h->desk, id_of(key)), WARNING_KEY_REMOVED);
+	assert_int_equal(warning_about(add(h->desk, "later", ROLE_ADMIN), id_of(key)), NO_WARNING);
+	approve(h->desk, id_of(key));
+	assert_int_equal(warning_about(h->desk, id_of(key)), NO_WARNING);
+	assert_int_equal(role_at(h->desk, key), revokes ? ROLE_NONE : ROLE_READER);
+	return revokes;
+}
+
 static bool copied_token(struct home *h)
 {
 	const struct people_record real = {
@@ -542,6 +640,81 @@ static bool copied_token(struct home *h)
 	return memcmp(&first, &removal, sizeof(first)) < 0;
 }
 
+/* ---- admins that act apart at random ---- */
+
+#define SIDES 5
+
+static void act_at_random(struct side *const sides[SIDES], struct rng *rng)
+{
+	static const enum member_kind kinds[] = {MEMBER_ROLE, MEMBER_ROLE, MEMBER_REMOVE,
+						 MEMBER_RETIRE};
+	struct side *by = sides[rng_below(rng, SIDES)], *whom = sides[rng_below(rng, SIDES)];
+	const enum member_kind kind = kinds[rng_below(rng, ARRAY_LEN(kinds))];
+	const enum role role =
+		rng_below(rng, 2) ? ROLE_ADMIN : (enum role)(ROLE_READER + rng_below(rng, 2));
+
+	if (rng_below(rng, 3) == 0) {
+		struct passive from = passive_of(by);
+
+		passive_end(&from, whom);
+	} else if (role_at(by, by) == ROLE_ADMIN && warning_about(by, id_of(whom)) != NO_WARNING) {
+		approve(by, id_of(whom));
+	} else {
+		(void)!members_decide(by, kind, whom, kind == MEMBER_ROLE ? role : ROLE_NONE);
+	}
+}
+
+/* Give every device every record, until none writes another. */
+static void exchange_all(struct side *const sides[SIDES])
+{
+	for (uint32_t round = 0, count = 0; count != members_records(sides[0]); round++) {
+		assert_true(round < 8);
+		count = members_records(sides[0]);
+		for (uint32_t k = 0; k < 2 * SIDES; k++) {
+			struct passive from = passive_of(sides[k % SIDES]);
+
+			passive_end(&from, sides[(k + 1) % SIDES]);
+		}
+	}
+}
+
+static void test_admins_come_to_rest(void **state)
+{
+	uint32_t undone = 0;
+
+	(void)state;
+	for (uint64_t seed = 0; seed < 60; seed++) {
+		struct pair pair;
+		struct side *sides[SIDES] = {&pair.a, &pair.b};
+		struct roster_warning w;
+		struct rng rng;
+
+		rng_init_number(&rng, seed);
+		members_init(&pair, MEMBERS_NEW);
+		pair_let_in(&pair.a, &pair.b, ROLE_ADMIN);
+		for (uint32_t k = 2; k < SIDES; k++)
+			sides[k] = add(&pair.a, "member", k == 2 ? ROLE_ADMIN : ROLE_READER);
+		exchange_all(sides);
+		for (uint32_t step = 0; step < 30; step++)
+			act_at_random(sides, &rng);
+		exchange_all(sides);
+		for (uint32_t k = 0; k < SIDES; k++) {
+			struct roster *r = sides[k]->node->roster;
+
+			assert_false(roster_undo_is_due(r));
+			if (role_at(sides[k], sides[k]) != ROLE_ADMIN ||
+			    roster_void_is_void_admin(r, ROSTER_SELF))
+				continue;
+			for (uint32_t cursor = 0; roster_warning_next(r, &cursor, &w);) {
+				assert_int_not_equal(w.kind, WARNING_VOID_IN_FORCE);
+				undone += w.kind == WARNING_VOID;
+			}
+		}
+		pair_fini(&pair);
+	}
+	assert_true(undone > 0);
+}
+
 static void run_scenario(void **state)
 {
 	in_both_orders(*(scenario **)*state);
@@ -561,17 +734,23 @@ int main(void)
 		SCENARIO(admission),
 		SCENARIO(promotion_of_a_reader),
 		SCENARIO(chain_that_covers_its_tracks),
+		SCENARIO(guest_that_revokes_itself),
 		SCENARIO(no_key_before_the_undoing),
 		SCENARIO(two_admins_at_once),
+		SCENARIO(undoing_beside_a_demotion),
 		SCENARIO(void_admin_undoes_nothing),
 		SCENARIO(readmission_beside_a_revocation),
 		SCENARIO(retirement),
+		SCENARIO(promotion_beside_a_demotion),
+		SCENARIO(leaving_after_a_void_promotion),
 		SCENARIO(mutual_revocation),
 		SCENARIO(accepted_before_the_upgrade),
 		SCENARIO(revoked_before_the_upgrade),
 		SCENARIO(accepted_after_the_upgrade),
 		SCENARIO(removal_by_a_revoked_admin),
+		SCENARIO(disabled_recovery_key),
 		SCENARIO(copied_token),
+		cmocka_unit_test(test_admins_come_to_rest),
 	};
 
 	seal_use_fake(true);
