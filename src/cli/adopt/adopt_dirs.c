@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "cli/adopt/adopt_git.h"
+#include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_remove.h"
 #include "codec/gitref.h"
 #include "os/clock.h"
@@ -87,7 +88,8 @@ int adopt_dirs_keep_ignored(struct adopt_job *job, const struct adopt_dir *dir, 
  * repository.  A copy that an interrupted run has begun is not compared. */
 static int merge(struct adopt_job *job, struct adopt_dir *dir)
 {
-	if (dir->item.created || !adopt_git_differs(dir->source, dir->copy))
+	if (dir->item.created || adopt_outdated_has_git_dir(job, dir->path) ||
+	    !adopt_git_differs(dir->source, dir->copy))
 		return save(job, dir, ADOPT_PLACED);
 	fdio_cleanup(&dir->copy);
 	dir->copy = -1;

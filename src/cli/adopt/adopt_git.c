@@ -124,15 +124,15 @@ static bool hash_state(int dir, const char *name, uint64_t *ret)
 	return !s.failed;
 }
 
-/* Return the name of the git directory in dir, or NULL. */
-static const char *find_git_dir(int dir)
+const char *adopt_git_find_dir(int dir)
 {
 	return repo_find_git_dir((struct repo_dir){.has = has, .source = &dir});
 }
 
 bool adopt_git_differs(int dir, int other_dir)
 {
-	const char *name = find_git_dir(dir), *other_name = name ? find_git_dir(other_dir) : NULL;
+	const char *name = adopt_git_find_dir(dir);
+	const char *other_name = name ? adopt_git_find_dir(other_dir) : NULL;
 	uint64_t state, other_state;
 
 	return other_name &&

@@ -9,6 +9,9 @@
  * differ or cannot be read.  Those of submodules and linked work trees count too. */
 bool adopt_git_differs(int dir, int other_dir);
 
+/* Return ".git" for a work tree, "." for a bare repository, and NULL for another directory. */
+const char *adopt_git_find_dir(int dir);
+
 /* Return true if a directory has a file named HEAD, as a git directory does. */
 bool adopt_git_has_head(int dir);
 

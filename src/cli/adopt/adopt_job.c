@@ -72,6 +72,7 @@ void adopt_job_free(struct adopt_job *job)
 {
 	restore_process();
 	adopt_log_close(job->log);
+	map_free(job->outdated);
 	adopt_rules_fini(&job->rules);
 	adopt_report_free(&job->report);
 	free(job);

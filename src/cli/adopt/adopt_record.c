@@ -86,6 +86,7 @@ static bool unpack(json_t *object, struct adopt_record *r)
 	(void)snprintf(r->source, sizeof(r->source), "%s", source);
 	r->move = move;
 	r->keep = field_flag(object, "keep");
+	r->has_outdated = field_flag(object, "has_outdated");
 	r->new_folder = new_folder;
 	for (size_t i = 0; i < ARRAY_LEN(state_names); i++) {
 		r->state = (enum adopt_state)i;
@@ -132,9 +133,10 @@ enum err adopt_record_save(struct adopt_record *r)
 		r->number++;
 		(void)unlinkat(dir, file_name(r->number, "log", name), 0);
 	}
-	json_auto_t *object = json_pack(
-		"{s:s, s:s, s:s, s:b, s:b, s:b}", "state", state_names[r->state], "dir", r->dir,
-		"source", r->source, "move", r->move, "new_folder", r->new_folder, "keep", r->keep);
+	json_auto_t *object =
+		json_pack("{s:s, s:s, s:s, s:b, s:b, s:b, s:b}", "state", state_names[r->state],
+			  "dir", r->dir, "source", r->source, "move", r->move, "new_folder",
+			  r->new_folder, "keep", r->keep, "has_outdated", r->has_outdated);
 	char *text = json_dumps(object, JSON_INDENT(2));
 
 	if (!text)

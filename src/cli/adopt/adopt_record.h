@@ -31,6 +31,7 @@ struct adopt_record {
 	bool move; /* remove the originals */
 	bool keep; /* become a keeper afterwards; earlier, it would download the same files */
 	bool new_folder; /* the root of the folder gets the attributes of source */
+	bool has_outdated; /* a run has left outdated files in source (adopt_outdated.h) */
 	bool ran_to_end; /* not saved: the last run tried every entry, even if some failed */
 };
 

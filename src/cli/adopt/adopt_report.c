@@ -88,6 +88,7 @@ static void add_json(const struct adopt_report *r, bool finished)
 		{"already_present", r->present},
 		{"renamed", r->renamed},
 		{"removed", r->removed},
+		{"outdated", r->outdated},
 		{"left_out", n[ADOPT_LEFT_OUT] + n[ADOPT_MOUNT_POINT]},
 		{"kept", n[ADOPT_KEPT] + n[ADOPT_KEPT_FOR_NOW]},
 		{"inexact", n[ADOPT_INEXACT]},

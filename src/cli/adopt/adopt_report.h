@@ -18,7 +18,7 @@ enum adopt_problem {
 /* Start with a struct in which only "source" is set. */
 struct adopt_report {
 	const char *source;
-	uint64_t copied, bytes, present, renamed, removed;
+	uint64_t copied, bytes, present, renamed, removed, outdated;
 	uint64_t problems[ADOPT_PROBLEM_KINDS];
 	struct map *paths; /* that have a problem */
 	json_t *list, *differing;

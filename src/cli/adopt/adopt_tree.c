@@ -10,6 +10,7 @@
  * repeated, to add the entries that a rename took to a place that the walk had passed.
  */
 #include "cli/adopt/adopt_tree.h"
+#include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_place.h"
 #include "cli/adopt/adopt_remove.h"
 #include "codec/sqlite.h"
@@ -179,6 +180,11 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 
 	if (!may_copy(s, e))
 		return;
+	if (adopt_outdated_has(job, e)) {
+		job->bar.bytes += adopt_file_data_bytes(&e->st);
+		job->bar.files++;
+		return;
+	}
 	if (sqlite_kind_of(bytes_text(e->name), NULL)) /* its database must have its name first */
 		flush(s);
 	int error = adopt_place_start(job, s->dir, e, &p);
@@ -204,6 +210,9 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 static bool enter_dir(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
+
+	if (adopt_outdated_has(s->job, e))
+		return false;
 	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
 
 	if (dir)
@@ -250,7 +259,7 @@ static void check_file(void *arg, const struct adopt_entry *e)
 	struct adopt_job *job = ((struct pass *)arg)->job;
 	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
 
-	if (adopt_report_has_problem(&job->report, e->path))
+	if (adopt_report_has_problem(&job->report, e->path) || adopt_outdated_has(job, e))
 		return;
 	if (job->move || item.stage != ADOPT_PLACED ||
 	    !adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &item))
@@ -264,6 +273,8 @@ static bool check_dir(void *arg, const struct adopt_entry *e)
 	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
 
 	if (item.stage >= ADOPT_PLACED && S_ISDIR(item.mode))
+		return true;
+	if (adopt_outdated_has(job, e))
 		return true;
 	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
 			     "it was created while files were being copied");
@@ -279,6 +290,8 @@ static void remove_dir(void *arg, const struct adopt_entry *e)
 		return;
 	adopt_remove_restore_dir(e->fd, item.mode);
 	if (job->keep_source && !e->path[0])
+		return;
+	if (adopt_outdated_keeps_dir(job, e->path))
 		return;
 	if (!adopt_job_is_stopped(job) && !adopt_report_has_problem(&job->report, e->path))
 		adopt_remove_dir(job, e);

@@ -12,9 +12,11 @@
  * The source is not changed unless --move is given.  adopt_remove.c has the rules for that.
  */
 #include "cli/adopt/adoption.h"
+#include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adopt_foreign.h"
 #include "cli/adopt/adopt_git.h"
+#include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
@@ -85,6 +87,17 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 			   reason, r->source, advice, r->folder);
 }
 
+/* The command removes nothing unless another run has found only outdated files left. */
+static void explain_outdated(const struct adopt_record *r, uint64_t count)
+{
+	output_say("left out %s that the folder had before, as after a restore from a backup. %s "
+		   "edited, moved or deleted since, and the folder still has the contents.",
+		   format_count(count, "file", "files").text, count == 1 ? "It was" : "They were");
+	if (r->move)
+		output_say("To delete %s, run: peerfs mount %s --adopt && rm -rf %s",
+			   count == 1 ? "it" : "them", r->folder, output_quote(r->source));
+}
+
 static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -93,6 +106,8 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	adopt_report_print(&job->report, s->device, finished);
 	if (job->stopped)
 		return explain_stop(r, job->stopped);
+	if (job->report.outdated)
+		explain_outdated(r, job->report.outdated);
 	if (r->keep &&
 	    client_ask(s->daemon, "hold",
 		       json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", "keep", "value", 1), -1,
@@ -123,9 +138,9 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "their copies are good enough.",
 				   r->source);
 	if (!r->move && s->is_repeat)
-		output_say("all originals have been adopted. When \"peerfs status\" calls the "
+		output_say("all %soriginals have been adopted. When \"peerfs status\" calls the "
 			   "folder safe, you can remove %s",
-			   r->source);
+			   job->report.outdated ? "other " : "", r->source);
 	else if (!r->move)
 		output_say("the originals are untouched in %s. A program that was working in the "
 			   "directory may still save files there, so before you remove it, run: "
@@ -135,12 +150,13 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 }
 
 /* Make the checks before the first entry is copied.  Prints nothing for EXIT_CONFLICT. */
-static enum exits check_start(const struct setting *s, int root, const struct adopt_size *measured)
+static enum exits check_start(const struct setting *s, const struct adopt_job *job,
+			      const struct adopt_size *measured)
 {
 	const struct adopt_record *r = s->record;
 	auto_fd source = open(r->source, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	if (adopt_git_differs(source, root))
+	if (!adopt_outdated_has_git_dir(job, "") && adopt_git_differs(source, job->target.root))
 		return EXIT_CONFLICT;
 	if (s->size) /* the caller has done the rest */
 		return EXIT_DONE;
@@ -157,20 +173,28 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	char boot_id[BOOT_ID_SIZE];
 
 	read_boot_id(boot_id);
-	const int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
+	int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
 
 	if (error)
 		return explain_stop(r, error);
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
 	const bool is_first = adopt_log_is_empty(job->log);
 
+	if (!r->new_folder)
+		adopt_outdated_find(job);
+	if (adopt_job_is_stopped(job))
+		return explain_stop(r, job->stopped);
 	if (!s->size && (is_first || job->bar.visible))
 		adopt_space_measure(r->source, &measured);
-	const enum exits x = is_first ? check_start(s, job->target.root, &measured) : EXIT_DONE;
+	const enum exits x = is_first ? check_start(s, job, &measured) : EXIT_DONE;
 
 	if (x)
 		return x;
+	error = adopt_outdated_save(job);
+	if (error)
+		return explain_stop(r, error);
 	r->state = ADOPT_STARTED;
+	r->has_outdated |= job->report.outdated > 0;
 	const enum err e = adopt_record_save(r);
 
 	if (e)

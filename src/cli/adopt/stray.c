@@ -209,8 +209,11 @@ enum exits stray_adopt(const char *folder, const char *dir)
 	enum exits result = EXIT_DONE;
 
 	while (adopt_record_next(folder, r.number, &r)) {
-		/* A finished copy is repeated, to add what has been saved among the originals. */
-		if ((r.state == ADOPT_DONE && r.move) || !adopt_record_has_source(&r))
+		/* A finished adoption that has left originals is repeated, to add what has been
+		 * saved among them. */
+		const bool has_ended = r.state == ADOPT_DONE && r.move && !r.has_outdated;
+
+		if (has_ended || !adopt_record_has_source(&r))
 			continue;
 		const enum exits x = adoption_run(&r, dir, NULL);
 

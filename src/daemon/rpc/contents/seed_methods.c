@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-/* seed_methods.c - the control methods with which an adoption avoids downloads */
+/* seed_methods.c - the control methods with which an adoption avoids downloads and old files */
 #include "daemon/rpc/file_load.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostseed.h"
+#include "replica/tree/query/former.h"
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 
 static enum err store(struct host *h, const char *path, struct hostseed_window *window)
@@ -58,7 +60,51 @@ static enum exits on_sync_blocks(struct asked *a)
 		 : EXIT_DONE;
 }
 
+static void add_match(void *list, const struct former_match *match)
+{
+	json_t *o = json_pack("{s:b}", "current", match->is_current);
+
+	if (match->version.inc) {
+		field_set(o, "inode",
+			  json_sprintf("%" PRIx64 ".%" PRIx64, match->inode.inc, match->inode.op));
+		field_set(o, "version",
+			  json_sprintf("%" PRIx64 ".%" PRIx64, match->version.inc,
+				       match->version.op));
+	}
+	(void)json_array_append_new(list, o);
+}
+
+/* List the entries that have or had a path, and may equal the one that the request describes. */
+static enum exits on_former_entries(struct asked *a)
+{
+	struct former_query query = {.path = a->rest, .type = TYPE_FILE};
+	const char *target = method_path(a, "target");
+
+	if (target) {
+		query.type = TYPE_SYMLINK;
+		query.target = bytes_text(target);
+	} else if (field_flag(a->parameters, "directory")) {
+		query.type = TYPE_DIR;
+	} else if (json_is_integer(json_object_get(a->parameters, "size")) &&
+		   method_integer(a, "size") >= 0) {
+		query.size = (uint64_t)method_integer(a, "size");
+	} else {
+		return method_lacks(a, "size");
+	}
+	a->result = json_pack("{s:[]}", "entries");
+	host_lock(a->folder->host);
+	const enum err e = former_find(node_view(host_node(a->folder->host)), &query, add_match,
+				       json_object_get(a->result, "entries"));
+
+	host_unlock(a->folder->host);
+	if (e)
+		return folders_failed(&a->say, exits_of(e), "cannot read the history of %s: %s",
+				      a->path, err_text(e));
+	return EXIT_DONE;
+}
+
 const struct method seed_methods[] = {
+	{"former_entries", BY_PATH, on_former_entries, KEEPS_DATA},
 	{"seed", BY_PATH, on_seed, KEEPS_DATA},
 	{"sync_blocks", BY_NAME, on_sync_blocks, KEEPS_DATA},
 	{0},
