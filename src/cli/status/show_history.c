@@ -41,9 +41,11 @@ const char *show_conflict_text(const json_t *conflict)
 	const char *device = field_text(conflict, "device");
 	const bool same_device =
 		device[0] && field_is(json_object_get(conflict, "with"), "device", device);
+	const char *kind =
+		field_flag(conflict, "edited_twice") ? "content" : field_text(conflict, "kind");
 
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-		if (field_is(conflict, "kind", texts[i][0]))
+		if (strcmp(kind, texts[i][0]) == 0)
 			return same_device && texts[i][2] ? texts[i][2] : texts[i][1];
 	return field_text(conflict, "what");
 }

@@ -157,6 +157,11 @@ def two_saves_are_called_edited_twice(make):
     expected = {path: re.split("[ ~]", path)[0] in documents for path in paths}
     assert {re.split("[ ~]", path)[0] for path in paths} == {*documents, "unrelated", "rotated.1"}
     assert {path: "edited twice" in announced[path] for path in paths} == expected
+    for device in a, b:
+        text = device.run("conflicts")
+        assert text.count(": edited twice, on different devices\n") == sum(expected.values()), text
+        assert expected == {c["path"][1:]: c.get("edited_twice", False)
+                            for c in device.json("conflicts")["conflicts"]}
 
 
 @pytest.mark.parametrize("first", ["--merge", "--keep=alpha"])
