@@ -25,7 +25,7 @@ EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packa
 CLEANFILES = tsan-suppressions
 dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
 	docs/performance.svg docs/troubleshooting.md docs/web.png docs/web-files.png docs/nautilus.png \
-	docs/install.md
+	docs/install.md docs/keeping.md
 
 include src/Makefile.inc
 include data/Makefile.inc
