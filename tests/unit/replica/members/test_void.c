@@ -233,7 +233,9 @@ static bool admission(struct home *h)
 	assert_true(has(h->nas, "forged") && has(h->nas, "by guest"));
 	meet(h->desk, h->nas);
 	assert_false(could_read(h->guest, h->desk));
-	for (struct side *s = h->desk; s; s = s == h->desk ? h->nas : NULL) {
+	for (int k = 0; k < 2; k++) {
+		struct side *s = k ? h->nas : h->desk;
+
 		assert_int_equal(role_at(s, h->guest), ROLE_NONE);
 		assert_true(is_listed(s, h->guest));
 		assert_false(has(s, "forged") || has(s, "by guest"));
@@ -331,7 +333,8 @@ static bool two_admins_at_once(struct home *h)
 	(void)decide(h->desk, MEMBER_REMOVE, h->lap, ROLE_NONE);
 	meet(h->desk, h->nas);
 	(void)admit_guest(h, h->lap, ROLE_WRITER);
-	for (struct side *s = h->desk; s; s = s == h->desk ? h->nas : NULL) {
+	for (int k = 0; k < 2; k++) {
+		struct side *s = k ? h->nas : h->desk;
 		struct passive lap = passive_of(h->lap);
 
 		passive_end(&lap, s);
