@@ -67,6 +67,7 @@ enum cache_scope {
 
 struct node_cache { /* written by node_cache.c */
 	struct cache limits;
+	uint64_t measured_usec; /* of the last EV_POLICY */
 	struct node_share share;
 	struct node_exempt exempt;
 	struct node_single single;

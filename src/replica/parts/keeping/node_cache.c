@@ -23,6 +23,7 @@
  * I1  a helper evicts only within a round
  * I2  the default limit evicts no exempt file (node_exempt.h)
  * I3  it evicts a second copy only while the folder is known not to be safe
+ * I4  a round goes beyond it only on a fresh measurement of the disk
  */
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/content/reads.h"
@@ -43,6 +44,7 @@
 #include "replica/tree/notes.h"
 
 #define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
+#define FRESH_USEC (UINT64_C(2) * 1000 * 1000) /* for a measurement of the disk */
 
 static bool reaches_keeper(const struct node *n)
 {
@@ -435,6 +437,16 @@ static uint64_t round_due(const struct node *n)
 	return n->cache->unused_bytes ? 0 : cache_deadline(&n->cache->limits, &demand);
 }
 
+/* An idle disk is measured only every few minutes, and the user may have made room since (I4). */
+static bool needs_measurement(const struct node *n)
+{
+	const struct node_cache *c = n->cache;
+
+	if (!has_default_size(n) || n->now <= c->measured_usec + FRESH_USEC)
+		return false;
+	return firm_excess(n) > 0;
+}
+
 static void begin_round(struct node *n)
 {
 	struct node_cache *c = n->cache;
@@ -557,6 +569,8 @@ enum err node_cache_tick(struct node *n)
 	enum err e = ERR_OK;
 
 	streambuf_tick(fetch_stream(n->fetch), n->now);
+	if (c->round == ROUND_IDLE && round_due(n) <= n->now && needs_measurement(n))
+		c->limits.is_stale = true; /* That postpones the round. */
 	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now) {
 		begin_round(n);
 		begin_freeing(n);
@@ -603,6 +617,7 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 	struct node_cache *c = n->cache;
 
 	cache_configure(&c->limits, policy, n->now);
+	c->measured_usec = n->now;
 	update_default_size(n);
 	if (c->round == ROUND_IDLE && !policy->usage.freeing)
 		c->spares_used = false;
