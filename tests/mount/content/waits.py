@@ -46,6 +46,10 @@ def try_each_form(device):
         return list(pool.map(wait, FORMS))
 
 
+def await_sizes(device, **sizes):
+    eventually(lambda: {name: os.path.getsize(device.path(name)) for name in sizes} == sizes)
+
+
 @helper
 def keep(laptop, nas, folder="docs"):
     """Give the NAS a file of the laptop, and wait until it has confirmed that."""
@@ -94,7 +98,7 @@ def a_silent_keeper_counts_as_an_absent_one(make):
         assert "too few keepers have the contents" in laptop.error
 
 
-@pytest.mark.slow(4)
+@pytest.mark.slow(9)
 def an_unfinished_check_is_named(make):
     laptop, nas = make("laptop"), make("nas")
     disk = Disk(nas.home + "-disk")
@@ -103,46 +107,46 @@ def an_unfinished_check_is_named(make):
     nas.join(laptop.invite())
     keep(laptop, nas)
     with frozen(disk.server):
-        laptop.run("wait", "--copies", "1", "--timeout", "4", code=TIMED_OUT, timeout=BOUND)
-    assert "nas has confirmed the contents, but has not finished checking" in laptop.error
+        for _ in range(2):  # The second time, the keeper has nothing to send by itself.
+            laptop.run("wait", "--copies", "1", "--timeout", "4", code=TIMED_OUT, timeout=BOUND)
+            assert "nas has confirmed the contents, but has not finished checking" in laptop.error
     laptop.run("wait", "--copies", "1", "--timeout", str(PATIENCE))
 
 
-@pytest.mark.slow(4)
+@pytest.mark.slow(9)
 def a_lost_upload_does_not_stop_the_backup(make):
-    nas, laptop, desk = make("nas"), make("laptop"), make("desk")
+    nas, laptop, desk, phone = map(make, ("nas", "laptop", "desk", "phone"))
     nas.create()
     nas.run("keep", "docs", "all")
-    for device in laptop, desk:
+    for device in laptop, desk, phone:
         device.join(nas.invite())
-    draft, thesis = os.urandom(100_000), os.urandom(300_000)
+    draft, thesis = os.urandom(100_000), os.urandom(1_000_000)
     write(laptop.path("draft"), draft)
     laptop.await_keeper()
     laptop.run("wait", "--copies", "1")
     nas.run("pause")
     for name in "draft", "video":
         write(laptop.path(name), os.urandom(200_000))
-    eventually(lambda: [os.path.getsize(desk.path(n)) for n in ("draft", "video")] == [200_000] * 2,
-               what="the laptop's changes")
-    laptop.kill()
-    laptop.unmount()
-    nas.run("resume")
-    eventually(lambda: os.path.exists(nas.path("video")), what="the name")
-    nas.run("wait", "--pulled", "--timeout", "1", code=TIMED_OUT)  # The laptop may return.
-
-    nas.run("retire", "laptop", "--force")
-    desk.run("limit", "docs", "--lan-up", "128K")
     write(desk.path("thesis"), thesis)
-    eventually(lambda: os.path.getsize(nas.path("thesis")) == len(thesis), what="the thesis")
+    await_sizes(phone, draft=200_000, video=200_000, thesis=len(thesis))
+    desk.run("limit", "docs", "--lan-up", "256K")
+    for device in laptop, desk:
+        device.kill()
+        device.unmount()
+    nas.run("resume")
+    await_sizes(nas, draft=200_000, video=200_000, thesis=len(thesis))
+    nas.run("retire", "laptop", "--force")
+    nas.run("wait", "--pulled", "--timeout", "2", code=TIMED_OUT)  # The desk may return.
+
+    desk.start()
     nas.run("wait", "--pulled", "--timeout", str(PATIENCE), code=POINTLESS)
     assert "2 files in \"docs\" that only a removed device had: \"draft\", \"video\"" in nas.error
-    desk.stop()  # The wait has ended only after the thesis had arrived.
+    desk.kill()  # The wait has ended only after the thesis had arrived.
     archive = nas.home + "/backup.tar"
     assert subprocess.call(["tar", "-cf", archive, "."], cwd=nas.dir, timeout=PATIENCE) != 0
     with tarfile.open(archive) as saved:
         assert saved.extractfile("./thesis").read() == thesis
 
-    desk.start()
     nas.run("restore", "--unreadable", "docs", code=None)
     assert read(nas.path("draft")) == draft
     nas.run("wait", "--pulled", "--timeout", str(PATIENCE), code=POINTLESS)

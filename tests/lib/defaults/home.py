@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: MIT
+"""The fixture: a desktop with documents, and a laptop.  Each has one small disk for everything."""
+
+import os
+import random
+import re
+import shutil
+import subprocess
+
+from devices import PEERFS, SOURCE, Device, eventually, read, skip, write
+from household.clock import DAY, STEP, Clock
+from small_disks import MIB, free_bytes
+from terminal import Terminal
+
+CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
+DOCUMENTS = 24  # of 1 MiB each
+# In MiB: the size of the disk, and its free space before the set-up, on the desktop and the laptop.
+# With "enough", a copy takes more than half of the free space, and leaves a tenth of the disk.
+# With "small" it leaves less.  The desktop can still adopt its files then, but they exceed the
+# laptop's free space.
+DISKS = {
+    "roomy": ((256, 200), (256, 200)),
+    "enough": ((80, 44), (64, 44)),
+    "small": ((200, 44), (32, 24)),
+}
+
+
+def readme_words(name):
+    """Return the arguments of a command in the README."""
+    readme = read(os.path.join(SOURCE, "README.md")).decode()
+    return re.search(rf"^    peerfs ({name} [^#\n]*)", readme, re.MULTILINE)[1].split()
+
+
+def take_space(path, size):
+    with open(path, "wb") as file:
+        if size > 0:
+            os.posix_fallocate(file.fileno(), 0, size)
+
+
+def computer(release, size):
+    """Return a class of devices with a disk of that many MiB, which run a release or this tree."""
+    class Computer(release or Device):
+        is_on = True
+
+        def init(self, listen):
+            os.mkdir(self.home)
+            subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=700", "tmpfs",
+                                   self.home])
+            self.dir = self.home + "/Documents"
+            super().init(listen)
+
+        def use_clock(self, clock):
+            library = os.path.abspath("bench/space/timeshift.so")
+            path = clock.path
+            if release:  # A restarting daemon is confined, but can read its program's directory.
+                library, path = shutil.copy(library, self.programs), self.programs + "/clock"
+                os.link(clock.path, path)
+            self.environ.update(LD_PRELOAD=library, TIMESHIFT=path, TIMESHIFT_WAKE="1")
+
+        def start_readme_command(self, name, code=None):
+            words = [self.dir if word == "~/Documents" else code if CODE.match(word + " ") else word
+                     for word in readme_words(name)]
+            return Terminal(self, *words, program=self.program)
+
+        def power_off(self):
+            """End the daemon at once.  "daemon stop" would finish the uploads first."""
+            if self.is_on:
+                self.kill()
+                self.unmount()
+            self.is_on = False
+
+        def power_on(self):
+            if not self.is_on:
+                self.run("daemon", "start")
+            self.is_on = True
+
+    return Computer
+
+
+class Home:
+    def __init__(self, make, disks, release=None):
+        if b"san_init" in read(PEERFS):
+            skip("a sanitizer must be the first library")
+        sizes = [DISKS[name][position] for position, name in enumerate(disks)]
+        self.desktop = make("desktop", computer(release, sizes[0][0]))
+        self.laptop = make("laptop", computer(release, sizes[1][0]))
+        self.computers = self.desktop, self.laptop
+        self.fits_twice = "small" not in disks
+        self.clock = Clock(self.desktop.home + "-clock")
+        self.files, self.authors = {}, {}  # by name
+        self.said = {}  # by computer: the output of its set-up
+        self.was_full = set()  # the computers whose disks have reached keep_free
+        os.mkdir(self.desktop.dir)
+        for number in range(DOCUMENTS):
+            self.write(self.desktop, f"document-{number}")
+        for device, (_, free) in zip(self.computers, sizes):
+            take_space(device.home + "/programs", free_bytes(device.home) - free * MIB)
+            device.use_clock(self.clock)
+
+    def set_up(self):
+        """Follow the README, and press Enter wherever it says so."""
+        desktop, laptop = self.computers
+        self.said[desktop] = desktop.start_readme_command("create").accept_defaults().finish()
+        inviting = desktop.start_readme_command("invite").expect(CODE.search)
+        joining = laptop.start_readme_command("join", CODE.search(inviting.text)[0])
+        inviting.answer("y", "y")
+        self.said[laptop] = joining.accept_defaults().finish()
+        inviting.finish()
+        print(*self.said.values(), sep="\n")
+        self.write(laptop, "letter")
+        self.settle()
+        shutil.rmtree(desktop.dir + ".before-peerfs")
+        self.clock.run(STEP)
+
+    def write(self, device, name):
+        self.files[name], self.authors[name] = random.randbytes(MIB), device
+        write(device.path(name), self.files[name])
+
+    def running(self):
+        return [device for device in self.computers if device.is_on]
+
+    def until(self, check, what):
+        """Let time pass until a condition holds."""
+        def step():
+            if check():
+                return True
+            self.clock.jump(STEP)
+            return False
+
+        eventually(step, what=what)
+
+    def settle(self):
+        """Let the computers meet, and give them time for downloads and evictions."""
+        running = self.running()
+        for device in running if len(running) > 1 else ():
+            self.until(device.connected, f"a connection of the {device.name}")
+            self.until(lambda d=device: set(os.listdir(d.dir)) >= set(self.files), "all names")
+        self.clock.run(8 * STEP)
+
+    def pass_days(self, days):
+        self.clock.jump(days * DAY)
+        self.clock.run(2 * STEP)  # The old connections end.
+        self.settle()

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: MIT
+"""The columns of the table: what happens after the set-up.
+
+A life may yield while a trouble lasts.  Each computer is then lost once more, at that moment.
+"""
+
+import os
+from typing import Callable, NamedTuple, Optional
+
+from buckets import check_files
+from defaults.home import take_space
+from released import Released040, Released050
+from small_disks import MIB, free_bytes
+
+LIVES = {}
+
+
+class Life(NamedTuple):
+    run: Callable
+    release: Optional[type]  # that sets the folder up
+
+
+def life(function):
+    LIVES[function.__name__] = Life(function, None)
+    return function
+
+
+def keep_free(device):
+    disk = os.statvfs(device.home)
+    return disk.f_blocks * disk.f_frsize // 20
+
+
+@life
+def quiet(_):
+    yield from ()
+
+
+@life
+def reading(home):
+    """Reading must leave room, even on a disk that is smaller than the folder."""
+    for device in home.computers:
+        check_files(device, home.files)
+    home.settle()
+    # Without a keeper nothing can be evicted, and only keep_free limits the cache.
+    spare = 2 * MIB if any(device.status()["keeps"] for device in home.computers) else 0
+    for device in home.computers:
+        assert free_bytes(device.home) >= keep_free(device) + spare, device.name
+    yield from ()
+
+
+@life
+def download(home):
+    """Other programs take most of the free space for two days, but do not fill the disks."""
+    for device in home.computers:
+        take_space(device.home + "/film", free_bytes(device.home) - keep_free(device) - 4 * MIB)
+    home.pass_days(2)
+    for device in home.computers:
+        os.unlink(device.home + "/film")
+    yield from ()
+
+
+@life
+def laptop_off(home):
+    home.laptop.power_off()
+    home.write(home.desktop, "new")
+    home.pass_days(8)
+    yield
+    home.laptop.power_on()
+
+
+@life
+def desktop_off(home):
+    home.desktop.power_off()
+    home.write(home.laptop, "new")
+    home.pass_days(8)
+    yield
+    home.desktop.power_on()
+
+
+@life
+def laptop_full(home):
+    laptop = home.laptop
+    take_space(laptop.home + "/film", free_bytes(laptop.home) - keep_free(laptop) // 2)
+    home.was_full.add(laptop)
+    home.write(home.desktop, "new")
+    home.pass_days(2)
+    yield
+    os.unlink(laptop.home + "/film")
+
+
+def upgrade(home):
+    for device in home.computers:
+        device.upgrade()
+    yield from ()
+
+
+LIVES["from_0.4.0"] = Life(upgrade, Released040)
+LIVES["from_0.5.0"] = Life(upgrade, Released050)

@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: MIT
+"""Whoever accepts every default survives the loss of either computer (lib/defaults).
+
+A cell is named after the desktop's disk, the laptop's disk and the life.  PEERFS_FULL=1 runs all.
+"""
+
+import itertools
+
+import pytest
+
+from defaults.cell import run_cell
+from defaults.home import DISKS
+from defaults.lives import LIVES
+
+# Not in the default check: each cell takes several seconds.
+
+# The cells that run without PEERFS_FULL.
+USUAL_CELLS = """
+    enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
+    small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
+    enough-enough-from_0.5.0 enough-small-quiet small-roomy-reading
+""".split()
+
+
+def cells():
+    for desktop, laptop, life in itertools.product(DISKS, DISKS, LIVES):
+        name = f"{desktop}-{laptop}-{life}"
+        marks = [pytest.mark.slow(6), *(() if name in USUAL_CELLS else [pytest.mark.full])]
+        yield pytest.param((desktop, laptop), life, id=name, marks=marks)
+
+
+@pytest.mark.parametrize("disks, life", cells())
+def nothing_safe_is_lost(make, disks, life):
+    run_cell(make, disks, life)
+
+
+@pytest.mark.no_mount
+def the_usual_cells_cover_each_row_and_column():
+    cells = [name.split("-") for name in USUAL_CELLS]
+    assert {tuple(cell[:2]) for cell in cells} == set(itertools.product(DISKS, DISKS))
+    assert {cell[2] for cell in cells} == set(LIVES)
