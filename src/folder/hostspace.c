@@ -496,30 +496,31 @@ static void deduct_commitments(struct host *h, struct files_space *s)
 	s->avail = (most - MIN(most, reserved)) / s->block;
 }
 
-static uint64_t evictable_bytes(struct host *h, const struct files_space *s)
-{
-	const uint64_t stored = host_usage_of(h, s).stored;
-
-	host_lock(h);
-	const bool can_evict = node_evict_outlook(h->node) != OUTLOOK_NEVER;
-	const uint64_t bytes = can_evict ? node_share_reclaimable(h->node, stored) : 0;
-
-	host_unlock(h);
-	return bytes;
-}
-
-/* File managers refuse a copy that exceeds the available space, although a write would evict. */
+/* File managers refuse a copy that exceeds the available space.  While keepers take contents, a
+ * write evicts the cache or waits for the data log, so neither of those is deducted. */
 enum err host_space_left(struct host *h, struct files_space *ret)
 {
 	const enum err e = files_space(h->files, ret);
 
 	if (e || !ret->blocks)
 		return e;
-	const uint64_t evictable = evictable_bytes(h, ret) / ret->block;
+	const uint64_t stored = host_usage_of(h, ret).stored;
+
+	host_lock(h);
+	const bool can_evict = node_evict_outlook(h->node) != OUTLOOK_NEVER;
+	const uint64_t evictable = node_share_reclaimable(h->node, stored) / ret->block;
+
+	host_unlock(h);
+	if (!can_evict) {
+		deduct_commitments(h, ret);
+		return ERR_OK;
+	}
+	const uint64_t committed = (h->unsealed + room_for(reserved_now(h))) / ret->block;
 
 	ret->free = MIN(ret->free + evictable, ret->blocks);
-	ret->avail = MIN(ret->avail + evictable, ret->blocks);
-	deduct_commitments(h, ret);
+	ret->avail = MIN(ret->avail + evictable, ret->free);
+	ret->free -= MIN(ret->free, committed);
+	ret->avail -= MIN(ret->avail, committed);
 	return ERR_OK;
 }
 

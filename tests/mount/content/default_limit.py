@@ -102,21 +102,21 @@ def the_advice_after_an_upgrade_makes_the_folder_safe(make):
 def the_cache_counts_as_available(make):
     """That holds while its keeper is there, and not for pinned files."""
     nas, laptop = make("nas"), make("laptop")
-    with small_store(laptop, "64m"):
+    with small_store(laptop, "64m") as disk:
         connect(nas, laptop, {**sizes_in("films", 12), **sizes_in("pinned", 12)})
 
-        def expect_loss(size):  # half of the free space is withheld for the data log
-            eventually(lambda: abs(2 * (empty - free_bytes(laptop.dir)) - size) < 4 * MIB,
-                       what=f"{size} bytes in use")
+        def expect_extra(size):
+            eventually(lambda: abs(free_bytes(laptop.dir) - free_bytes(disk) - size) < 2 * MIB,
+                       what=f"{size} bytes more than the disk has free")
 
-        empty = free_bytes(laptop.dir)
+        expect_extra(0)
         laptop.run("fetch", laptop.path("films"))
-        expect_loss(0)
+        expect_extra(12 * MIB)
         laptop.run("pin", laptop.path("pinned"))
         laptop.run("wait", "--pulled")
-        expect_loss(12 * MIB)
+        expect_extra(12 * MIB)
         nas.stop()
-        expect_loss(24 * MIB)
+        eventually(lambda: free_bytes(laptop.dir) <= free_bytes(disk), what="the end of the credit")
 
 
 def success_of_evict_means_free_space(make):
