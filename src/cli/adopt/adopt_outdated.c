@@ -86,8 +86,10 @@ static void drop_below(struct adopt_job *job, const char *dir)
 	auto_free char *prefix = adopt_walk_join(dir, "");
 	struct adopt_item unused;
 
-	if (!adopt_job_require(job, prefix ? 0 : ENOMEM))
+	if (!prefix) {
+		(void)adopt_job_require(job, ENOMEM);
 		return;
+	}
 	for (struct bytes key = bytes_text(prefix); next_with_prefix(job, prefix, &key, &unused);
 	     key = bytes_text(prefix))
 		(void)map_del(job->outdated, key);
@@ -126,10 +128,12 @@ static bool has_journal_with_changes(const struct adopt_entry *e)
 static bool follows_outdated_database(struct adopt_job *job, const struct adopt_entry *e,
 				      struct bytes database)
 {
-	auto_free char *path = strndup(e->path, strlen(e->path) - strlen(e->name) + database.len);
+	char *path = strndup(e->path, strlen(e->path) - strlen(e->name) + database.len);
 	struct adopt_item item;
+	const bool follows = find(job, path, &item) && S_ISREG(item.mode);
 
-	return find(job, path, &item) && S_ISREG(item.mode);
+	free(path);
+	return follows;
 }
 
 static bool is_outdated_file(struct adopt_job *job, const struct adopt_entry *e, bool is_in_unit)
