@@ -52,6 +52,8 @@ function lackOf(member, { lacking, lacking_known: isKnown } = {}) {
   return muted(isKnown ? "Up to date" : "Checking…");
 }
 
+const keyKindOf = (member) => (member.owner_key ? "The owner key" : "A recovery key");
+
 function row(member, folder, isAdmin) {
   const isFormer = member.role === "none";
   const isDevice = !isFormer && !member.sheet;
@@ -65,9 +67,9 @@ function row(member, folder, isAdmin) {
         member.keeper && (member.silent ? badge("silent keeper", "warning") : badge("keeper", "good")),
       ],
       folder.role !== "helper" && lackOf(member, folder.safety),
-      isDevice ? connectionOf(member) : muted(member.sheet ? "A recovery key" : ""),
+      isDevice ? connectionOf(member) : muted(member.sheet ? keyKindOf(member) : ""),
       !member.sheet && el("span", { class: "seen muted" }, lastSeenOf(member)),
-      isAdmin && !member.self && !isFormer && actions(member),
+      isAdmin && !member.self && !isFormer && !member.owner_key && actions(member),
     ],
   };
 }

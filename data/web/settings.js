@@ -100,13 +100,39 @@ function openRules({ name: folder, mount_hex: mount }, local) {
   });
 }
 
+const OWNER_WORDS = [[10, 2], [13, 4], [16, 1]]; // line and column, in the key's secret half
+
+// Offer to make a printed key the owner key. The user shows that the words are on paper.
+function ownerProposal(folder, lines) {
+  const key = lines[0].match(/sheet-[0-9a-f]{4}/)[0];
+  const rows = lines.filter((line) => !line.startsWith("#")).map((line) => line.trim().split(/\s+/));
+  let isWrong, result;
+  async function submit(typed) {
+    isWrong = OWNER_WORDS.some(([line, column]) => rows[line - 1][column] !== typed[`line${line}`].trim().toLowerCase());
+    if (!isWrong) result = await call("owner_key", { folder: hex(folder), key: hex(key) });
+    redraw();
+  }
+  return () => {
+    if (result) return errorsOf(result)?.map(failure) ?? el("p", { role: "status" }, `${key} is now the owner key.`);
+    return [
+      form("Make it the owner key", submit,
+        el("p", {}, "A stolen admin device can revoke this key, unless you make it the folder's owner key. ",
+          "Devices with peerfs 0.5.0 or older then cannot join. To do so, type three words from your paper."),
+        OWNER_WORDS.map(([line, column]) => el("label", { class: "field" }, `Line ${line}, word ${column}`,
+          el("input", { name: `line${line}`, required: true, autocomplete: "off", spellcheck: "false" })))),
+      isWrong && failure("Those are not the words on the paper."),
+    ];
+  };
+}
+
 // The key is not in the store of answers, so it ends with the dialog.
-export function openRecovery({ name }) {
-  let result, isRequested;
+export function openRecovery({ name, owner_key_possible: canBeOwner }) {
+  let result, isRequested, proposal;
   async function create() {
     isRequested = true;
     redraw();
     result = await call("recovery", { folder: hex(name) });
+    if (canBeOwner && !errorsOf(result)) proposal = ownerProposal(name, result.output);
     redraw();
   }
   openDialog(`Recovery key of ${name}`, () => {
@@ -121,6 +147,7 @@ export function openRecovery({ name }) {
       el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under Devices."),
       buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
       el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
+      proposal?.(),
     ];
   }, "wide");
 }

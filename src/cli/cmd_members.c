@@ -460,6 +460,38 @@ static bool has_bucket_options(const struct call *call)
 	       command_flag(call, "force");
 }
 
+/* Run "recovery --trust" or "recovery --make-owner". */
+static enum exits run_owner_decision(const struct call *call)
+{
+	const char *id = command_value(call, "trust"), *key = command_value(call, "make-owner");
+	struct located folder;
+
+	if ((id && key) || command_flag(call, "print") || command_flag(call, "restore"))
+		return command_misuse(
+			call->command,
+			"give only one of --print, --restore, --make-owner and --trust");
+	if (call->count == 0)
+		return command_misuse(call->command, "--make-owner and --trust need a folder");
+	const char *name = locate_folder(call->args[0], &folder) ? folder.name : call->args[0];
+
+	return id ? owner_key_trust(name, id) : owner_key_promote(name, key);
+}
+
+static enum exits check_owner_options(const struct call *call)
+{
+	const bool chooses = command_value(call, "with") || command_value(call, "without");
+
+	if (command_flag(call, "owner") &&
+	    (command_flag(call, "restore") || command_flag(call, "all")))
+		return command_misuse(call->command, "--owner needs --print and one folder");
+	if (command_flag(call, "replace") && !command_flag(call, "owner"))
+		return command_misuse(call->command, "--replace needs --owner");
+	if (chooses && (command_flag(call, "print") || command_value(call, "bucket")))
+		return command_misuse(call->command,
+				      "--with and --without need --restore and --at");
+	return EXIT_DONE;
+}
+
 static enum exits run_recovery(const struct call *call)
 {
 	const bool all = command_flag(call, "all"), keep = command_flag(call, "keep");
@@ -471,10 +503,18 @@ static enum exits run_recovery(const struct call *call)
 				      .store = command_value(call, "store"),
 				      .choice = keep ? SETUP_KEEP : otherwise,
 				      .at = command_value(call, "at")};
+	const struct owner_options owner = {command_flag(call, "owner"),
+					    command_flag(call, "replace"), j.file};
+	const struct owner_choice choice = {command_value(call, "with"),
+					    command_value(call, "without")};
 	struct located folder;
 
+	if (command_value(call, "trust") || command_value(call, "make-owner"))
+		return run_owner_decision(call);
 	if (command_flag(call, "print") == command_flag(call, "restore"))
 		return command_misuse(call->command, "give either --print or --restore");
+	if (check_owner_options(call))
+		return EXIT_USAGE;
 	if (all && (call->count || command_flag(call, "restore")))
 		return command_misuse(call->command, "--all needs --print, and takes no folder");
 	if (keep && otherwise == SETUP_ON_DEMAND)
@@ -484,7 +524,7 @@ static enum exits run_recovery(const struct call *call)
 	if (has_bucket_options(call))
 		return command_misuse(call->command, "these options need --bucket");
 	if (command_flag(call, "restore"))
-		return j.at ? sheet_restore(&j)
+		return j.at ? sheet_restore(&j, &choice)
 			    : command_misuse(call->command, "--restore needs --at or --bucket");
 	if (all)
 		return sheet_print_all();
@@ -494,7 +534,8 @@ static enum exits run_recovery(const struct call *call)
 
 	if (x)
 		return x;
-	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
+	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0],
+			   &owner);
 }
 
 static const struct command_option reject_options[] = {
@@ -534,9 +575,15 @@ static const struct command_option recovery_options[] = {
 	{"print", NULL, "Create a recovery key for FOLDER and print it"},
 	{"all", NULL,
 	 "With --print: one page with a key for each folder of which this device is an admin"},
+	{"owner", NULL, "With --print: make it the owner key, which no device can revoke"},
+	{"replace", NULL, "With --owner: replace an owner key whose words are lost"},
+	{"make-owner", "KEY", "Make a recovery key, such as sheet-1a2b, the owner key of FOLDER"},
+	{"trust", "ID", "Trust another owner key of FOLDER on this device"},
 	{"restore", NULL, "Join with a recovery key, and mount the folder on DIR"},
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
-	{"file", "FILE", "With --restore: read the key from FILE instead of standard input"},
+	{"file", "FILE", "Read the key from FILE instead of standard input"},
+	{"without", "DEVICE,...", "With --restore and the owner key: revoke these members"},
+	{"with", "DEVICE,...", "With --restore and the owner key: bring these former members back"},
 	{"name", "NAME", "With --restore: give the folder another name on this device"},
 	{"store", "DIR", "With --restore: put the folder's data into DIR"},
 	{"keep", NULL, "With --restore: keep a full copy on this device"},
@@ -650,7 +697,7 @@ const struct command cmd_members_commands[] = {
 			   "all admins' devices are lost. With a bucket, it restores the folder "
 			   "even if "
 			   "no device is left.",
-		.example = "peerfs recovery --print docs\n"
+		.example = "peerfs recovery --print --owner docs\n"
 			   "peerfs recovery --restore ~/Documents --at nas.example.org\n"
 			   "peerfs recovery --restore ~/Documents --bucket s3://files/docs "
 			   "--take-over",

@@ -22,8 +22,13 @@
  * WIRE_HISTORY.  This rule also concerns helpers. */
 #define RULE_CHECKPOINTS 0x0004u
 
+/* The device obeys an owner key (members/owner_rule.c).  This rule also concerns helpers. */
+#define RULE_OWNER_KEY 0x0008u
+
 #define RULES_MASK 0xffffu /* every bit that is or may become a tree rule */
-#define RULES_SUPPORTED (RULE_SEEN_REMOVAL | RULE_LARGE_ROSTER | RULE_CHECKPOINTS)
+#define RULES_SUPPORTED (RULE_SEEN_REMOVAL | RULE_LARGE_ROSTER | RULE_CHECKPOINTS | RULE_OWNER_KEY)
+#define RULES_OF_HELPERS                                                                           \
+	(RULE_LARGE_ROSTER | RULE_CHECKPOINTS | RULE_OWNER_KEY) /* no merge rules */
 
 /* The device skips messages of unknown types.  The first release bans their sender. */
 #define FEATURE_SKIPS_UNKNOWN 0x00010000u

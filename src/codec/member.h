@@ -37,7 +37,11 @@ enum member_kind {
 	MEMBER_ALLOW = 15, /* subject: itself; rules: those that the folder may start to use */
 	MEMBER_NEEDS = 16, /* subject: itself; rules: some on which the history depends */
 	MEMBER_HELPER_KEEP = 20, /* subject: a helper, or zeros if the body is invalid; keeps */
-	MEMBER_PEOPLE = 21 /* unknown: an invitation or a label; see people_record.h */
+	MEMBER_PEOPLE = 21, /* unknown: an invitation or a label; see people_record.h */
+	/* See owner_record.h for these three. */
+	MEMBER_OWNER = 22, /* unknown: an owner key, and all members */
+	MEMBER_RECOVER = 23, /* unknown: all members, signed by the owner key */
+	MEMBER_PIN = 24 /* unknown: the OWNER record that its author trusts */
 };
 #define MEMBER_PARENTS_MAX 16
 #define MEMBER_NAME_MAX 64 /* a device's or folder's name: 1..64 bytes UTF-8, no control, '/' */

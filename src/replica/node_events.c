@@ -35,6 +35,7 @@
 #include "replica/parts/load/node_floor_raise.h"
 #include "replica/parts/load/node_purge_run.h"
 #include "replica/parts/peers/node_import.h"
+#include "replica/parts/peers/node_owner.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/parts/peers/node_rules.h"
 #include "replica/parts/replay/node_tree.h"
@@ -372,6 +373,7 @@ static const struct event_type types[] = {
 	[EV_REMIND] = {on_remind, .room = NEVER_WRITES},
 	[EV_INVITE] = {node_people_on_invite, .room = ROOM_ROSTER},
 	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},
+	[EV_OWNER] = {node_owner_on_request, .room = 2 * ROOM_ROSTER + MEMBER_BYTES_MAX},
 	[EV_ADDR] = {node_cards_on_addr, .room = ROOM_ROSTER},
 	[EV_LOAD_CARDS] = {node_cards_on_load, .room = NEVER_WRITES},
 	[EV_FETCH] = {node_keep_on_hold, .room = NEVER_WRITES},

@@ -380,6 +380,9 @@ class Scenario(Observer):
         self.act("cache_set", folder="own", size="1G")
         for name in "cache_get", "cache_unset", "recovery":
             self.act(name, folder="own")
+        if self.since("0.6.0"):
+            key = laptop.json("recovery", "--print", "own")["name"]
+            self.act("owner_key", folder="own", key=key)
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]

@@ -11,6 +11,8 @@ from devices import Device, eventually, read, same, write
 from findings import apply_fix, problems_in
 from released import Released050
 
+REFUSED = 9
+
 
 def roles(device):
     return {p["name"]: p["role"] for p in device.json("devices")["peers"]}
@@ -44,6 +46,7 @@ class Home:
 
     kinds = {}  # the class of each device that runs a release
     nas_role = "writer"
+    has_owner = False
 
     def __init__(self, make):
         self.make = make
@@ -122,7 +125,25 @@ class OldLaptop(Home):
     kinds = {"lap": Released050, "guest": Released050}
 
 
-HOMES = {"plain": Home, "old_nas": OldNas, "old_admin": OldSecondAdmin, "old_laptop": OldLaptop}
+class Owned(Home):
+    """The paper is the owner key."""
+
+    has_owner = True
+
+    def print_paper(self):
+        paper = self.desk.run("recovery", "--print", "--owner", "docs")
+        for device in self.lap, self.nas:
+            eventually(lambda device=device: "owner_key" in device.status(), what="the owner key")
+        return paper
+
+    def recover(self):
+        """Use the paper on the desktop, with the address of the NAS."""
+        self.desk.run("recovery", "--restore", "--at", f"127.0.0.1:{self.nas.port}",
+                      "--without", "lap", typed=self.paper)
+
+
+HOMES = {"plain": Home, "old_nas": OldNas, "old_admin": OldSecondAdmin, "old_laptop": OldLaptop,
+         "owner": Owned}
 
 
 # ---- when each member hears of the revocation ----
@@ -296,12 +317,14 @@ def await_records(home):
 
 class RemovesKey(Deed):
     def act(self, home):
-        home.lap.run("revoke", home.key, "--yes")
-        home.delivers(home.key, "none")
+        home.lap.run("revoke", home.key, "--yes", code=REFUSED if home.has_owner else 0)
+        home.delivers(home.key, "admin" if home.has_owner else "none")
         home.forge(home.lap, "notes")
 
     def check(self, home):
-        if home.is_seen_first:
+        if home.has_owner:
+            assert all(roles(device)[home.key] == "admin" for device in home.members)
+        elif home.is_seen_first:
             warning = await_problem(home.desk, "recovery_key_removed")
             assert warning["text"] == f"lap has disabled the recovery key {home.key}"
             apply_fix(home.desk, warning["fixes"][1])
@@ -341,7 +364,8 @@ class RemovesMember(Deed):
 
 class RemovesDesk(Deed):
     def applies(self, timing, home):
-        return timing is not desk_last  # Then the order of hashes decides which admin stays.
+        """With desk_last, the order of hashes decides which admin stays, or else the paper."""
+        return timing is not desk_last or home.has_owner
 
     def act(self, home):
         home.lap.run("revoke", "desk", "--yes")
@@ -353,10 +377,15 @@ class RemovesDesk(Deed):
     def check(self, home):
         if home.is_seen_first:
             assert await_problem(home.desk, "revoked")["text"] == "lap has revoked this device"
+        elif home.reaches_nas and len(home.members) > 2:  # The PC has brought the revocation.
+            assert roles(home.nas)["desk"] == roles(home.nas)["lap"] == "none"
+            await_problem(home.nas, "doubtful_removal")
         elif home.reaches_nas:
             assert (await_problem(home.desk, "refused")["text"]
                     == "nas refuses this device, because lap has removed it")
-        else:
+        if home.reaches_nas and home.has_owner:
+            home.recover()
+        if home.has_owner or not home.reaches_nas:
             home.expect_final()
             home.expect_no_warning()
 

@@ -12,11 +12,15 @@ TESTS += tests/model/arrivals
 # Whole nodes, whose members come and go.
 check_PROGRAMS += tests/model/members
 tests_model_members_SOURCES = tests/model/members.c tests/model/replay_show.c tests/model/replay.h
-TESTS += tests/model/trial.sh tests/model/matrix.py tests/model/members.py
+# The membership rule against its model.
+check_PROGRAMS += tests/model/rosters
+tests_model_rosters_SOURCES = tests/model/rosters.c
+TESTS += tests/model/trial.sh tests/model/matrix.py tests/model/members.py tests/model/rosters.py
 EXTRA_DIST += tests/model/trial.sh tests/model/compare.py tests/model/check.py \
 	tests/model/peerfs_model.py tests/model/matrix.py tests/model/cases.py tests/model/rows.py \
 	tests/model/checkpoints.py tests/model/directed.py tests/model/members.py \
-	tests/model/script.py tests/model/lives.py tests/model/peerfs_log.py
+	tests/model/script.py tests/model/lives.py tests/model/peerfs_log.py \
+	tests/model/rosters.py tests/model/roster_model.py
 # Hours rather than seconds: make model SECONDS=3600 SEED=1
 .PHONY: model
 model: tests/model/replay

@@ -24,7 +24,7 @@
 #include "base/bytes.h"
 #include "config/exits.h"
 
-#define COMMAND_OPTIONS_MAX 20
+#define COMMAND_OPTIONS_MAX 32
 
 struct command_option {
 	const char *name; /* without the dashes; NULL ends a table */

@@ -18,6 +18,8 @@ libcli_a_SOURCES += \
 	src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \
 	src/cli/members/setup.c src/cli/members/setup.h \
+	src/cli/members/owner_key.c src/cli/members/owner_key.h \
+	src/cli/members/owner_recovery.c src/cli/members/owner_recovery.h \
 	src/cli/members/sheet.c src/cli/members/sheet.h \
 	src/cli/members/sheet_words.c src/cli/members/sheet_words.h \
 	src/cli/members/store_place.c src/cli/members/store_place.h \

@@ -4,8 +4,8 @@
  *
  * There is one way into a folder, the invitation.  So to restore, this program is for a moment the
  * device that the sheet stands for: it gets the roster from whoever has survived, and invites the
- * daemon, on loopback.  It writes nothing into the folder but that admission, and its store is
- * removed.  The daemon never sees the sheet's key.
+ * daemon, on loopback.  An owner key first signs the list of members.  Its store is removed
+ * afterwards.  The daemon never sees the sheet's key.
  *
  * It does so twice: first to learn the folder's name, and again after the questions of "join".
  */
@@ -22,12 +22,15 @@
 #include "os/disk.h"
 #include "os/fdio.h"
 #include "os/rand.h"
+#include "replica/parts/peers/node_owner.h"
+#include "replica/parts/peers/node_people.h"
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
+#define WORDS_PER_LINE 4
 
 /* ---- printing ---- */
 
@@ -62,21 +65,36 @@ static void print_compact(const uint8_t sheet[SHEET_BYTES], const char *folder, 
 	print_words(sheet, 8);
 }
 
-static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+static void print_head(const char *folder, const char *name)
 {
 	(void)printf(
 		"# Recovery key %s of the peerfs folder \"%s\"\n"
 		"# Anybody who has these words can become an admin. Keep them on paper, in a\n"
 		"# safe place. They hold no files, so a member or helper must still be at HOST:\n"
 		"#     peerfs recovery --restore DIR --at HOST\n"
-		"# If only a bucket is left, replace --at HOST with --bucket URL --take-over\n"
-		"# If they are lost or seen by others, run: peerfs revoke %s\n",
-		name, folder, name);
-	print_words(sheet, 4);
+		"# If only a bucket is left, replace --at HOST with --bucket URL --take-over\n",
+		name, folder);
 }
 
-static enum exits create_key(const char *folder, printer *print_text)
+static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
 {
+	print_head(folder, name);
+	(void)printf("# If they are lost or seen by others, run: peerfs revoke %s\n", name);
+	print_words(sheet, WORDS_PER_LINE);
+}
+
+static void print_owner(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+{
+	print_head(folder, name);
+	(void)puts(
+		"# An owner key cannot be revoked. If its words are lost or seen by others, run:\n"
+		"#     peerfs recovery --print --owner FOLDER");
+	print_words(sheet, WORDS_PER_LINE);
+}
+
+static enum exits create_key(const struct owner_plan *plan, printer *print_text)
+{
+	const char *folder = plan->folder;
 	uint8_t sheet[SHEET_BYTES];
 	char pub[2 * HASH_LEN + 1];
 	const char *id = "", *name = "";
@@ -85,7 +103,9 @@ static enum exits create_key(const char *folder, printer *print_text)
 
 	rand_seed(sheet + HASH_LEN);
 	sign_pair_init(&pair, sheet + HASH_LEN);
-	ids_hex(BYTES_OF(pair.pub.b), pub);
+	const struct device_id key = pair.pub;
+
+	ids_hex(BYTES_OF(key.b), pub);
 	explicit_bzero(&pair, sizeof(pair));
 	enum exits x = client_once(true, "sheet",
 				   json_pack("{s:s, s:s}", "name", folder, "key", pub), &answer);
@@ -103,6 +123,8 @@ static enum exits create_key(const char *folder, printer *print_text)
 		x = client_fail(EXIT_FAILED, "cannot print the recovery key. %s %s",
 				x ? "Run: peerfs revoke" : "Revoked:", name);
 	}
+	if (!x && plan->action)
+		x = owner_key_finish(plan, &key, sheet, WORDS_PER_LINE);
 	explicit_bzero(sheet, sizeof(sheet));
 	json_decref(answer);
 	return x;
@@ -115,9 +137,15 @@ static enum exits finish_printing(enum exits x)
 	return x;
 }
 
-enum exits sheet_print(const char *folder)
+enum exits sheet_print(const char *folder, const struct owner_options *options)
 {
-	return finish_printing(create_key(folder, print));
+	struct owner_plan plan;
+	enum exits x = owner_key_plan(folder, options, &plan);
+
+	if (!x)
+		x = finish_printing(create_key(&plan, plan.action ? print_owner : print));
+	explicit_bzero(&plan, sizeof(plan));
+	return x;
 }
 
 enum exits sheet_print_all(void)
@@ -136,9 +164,13 @@ enum exits sheet_print_all(void)
 			   "# If only a bucket is left, use its key with --bucket URL --take-over\n"
 			   "# If they are lost or seen by others, run for each: peerfs revoke "
 			   "sheet-XXXX");
-	for (size_t k = 0; k < json_array_size(folders); k++)
-		if (create_key(json_string_value(json_array_get(folders, k)), print_compact))
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const struct owner_plan plan = {
+			.folder = json_string_value(json_array_get(folders, k))};
+
+		if (create_key(&plan, print_compact))
 			x = EXIT_PARTLY;
+	}
 	return finish_printing(x);
 }
 
@@ -182,6 +214,7 @@ static struct restoring {
 	bool is_admin; /* this device has become one */
 	char invitation[INVITATION_TEXT_MAX];
 	const char *name; /* for the folder on this device, or NULL */
+	struct owner_choice choice;
 	struct joined *joined; /* NULL in the first round */
 	char at[WIRE_ADDR_MAX], scratch[PATHS_MAX + 32], store[PATHS_MAX + 48];
 	struct folder_id id;
@@ -299,6 +332,42 @@ static enum exits promote(struct restoring *r, const struct device_id *device, e
 					 r->at);
 }
 
+static bool is_in_step(struct restoring *r)
+{
+	host_lock(r->f->host);
+	const bool is = node_owner_is_in_step(host_node(r->f->host));
+
+	host_unlock(r->f->host);
+	return is;
+}
+
+/* Sign the list of members if this is the owner key.  Only the whole roster tells that. */
+static enum exits recover(struct restoring *r, const struct device_id *device)
+{
+	const bool has_roster = await(r, is_in_step);
+
+	host_lock(r->f->host);
+	const bool is_owner =
+		roster_owner_is(node_people_roster(host_node(r->f->host)), &r->pair.pub);
+
+	host_unlock(r->f->host);
+	if (!is_owner && (r->choice.with || r->choice.without))
+		return client_fail(EXIT_USAGE,
+				   "--with and --without need the folder's owner key. Restore "
+				   "without them, and then run: peerfs revoke DEVICE");
+	if (!is_owner)
+		return EXIT_DONE;
+	if (!has_roster)
+		return client_fail(EXIT_TIME, "%s has not sent its list of members. Try again",
+				   r->at);
+	const enum exits x = owner_recovery_run(&(struct owner_recovery){
+		r->f->host, r->pair.pub, *device, r->choice, page.count > 1, &r->interrupted});
+
+	if (x || await(r, is_in_step))
+		return x;
+	return client_fail(EXIT_TIME, "%s has not confirmed the list of members. Try again", r->at);
+}
+
 static enum exits let_in(struct restoring *r)
 {
 	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1, NULL};
@@ -312,7 +381,10 @@ static enum exits let_in(struct restoring *r)
 			"of the folder is running there, and that the key was not revoked.",
 			r->at);
 	const struct device_id device = standing(r).device;
+	const enum exits recovered = e || r->joined ? EXIT_DONE : recover(r, &device);
 
+	if (recovered)
+		return recovered;
 	host_lock(r->f->host);
 	const enum role role = node_role(host_node(r->f->host), &device);
 
@@ -468,10 +540,11 @@ static enum exits restore(struct restoring *r, struct invite_join j)
 	return found.count ? EXIT_PARTLY : missed;
 }
 
-enum exits sheet_restore(const struct invite_join *j)
+enum exits sheet_restore(const struct invite_join *j, const struct owner_choice *choice)
 {
 	enum exits x = address_normalize(j->at, restoring.at);
 
+	restoring.choice = *choice;
 	if (!x)
 		x = sheet_words_read(j->file, true, &page);
 	if (!x)

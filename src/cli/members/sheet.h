@@ -3,14 +3,18 @@
  * sheet.h - "peerfs recovery": an admin whose key is on paper
  *
  * It is in the roster like any other, so it is given every later key of the folder, and is revoked
- * like any other.  It opens what a member or a helper still holds; it holds nothing itself.
+ * like any other, unless it is the owner key.  It opens what a member or a helper still holds; it
+ * holds nothing itself.
  */
 #ifndef SHEET_H
 #define SHEET_H
 
 #include "cli/members/invite.h"
+#include "cli/members/owner_key.h"
+#include "cli/members/owner_recovery.h"
 
-enum exits sheet_print(const char *folder); /* a new one, on standard output */
+/* Print a new one on standard output. */
+enum exits sheet_print(const char *folder, const struct owner_options *options);
 /* Print one page with a new key for each folder that this device administers. */
 enum exits sheet_print_all(void);
 /* Read the words of a recovery key from a file, or from standard input if path is NULL.  From a
@@ -18,6 +22,6 @@ enum exits sheet_print_all(void);
 enum exits sheet_read(const char *path, struct folder_id *folder, struct sign_pair *ret_key);
 /* Become an admin of the folder of each key, by way of the device at j->at.  j->file: with its
  * words; NULL: standard input. */
-enum exits sheet_restore(const struct invite_join *j);
+enum exits sheet_restore(const struct invite_join *j, const struct owner_choice *choice);
 
 #endif

@@ -22,6 +22,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_contents.c \
 	src/cli/status/show_history.c \
 	src/cli/status/show_members.c \
+	src/cli/status/show_owner.c src/cli/status/show_owner.h \
 	src/cli/status/doubts.c src/cli/status/doubts.h \
 	src/cli/status/versions.c src/cli/status/versions.h \
 	src/cli/status/wording.c src/cli/status/wording.h

@@ -8,6 +8,11 @@
 #include "codec/wire.h"
 #include "os/field.h"
 
+static const char *name_key(const json_t *member)
+{
+	return field_flag(member, "owner_key") ? "the owner key" : "a recovery key";
+}
+
 static struct phrase whole_seconds(uint64_t ms)
 {
 	return format_duration((ms + 999) / 1000);
@@ -67,7 +72,7 @@ static void print_peer(const json_t *member)
 	else if (field_flag(member, "self"))
 		output_say("%s, this device", role);
 	else if (field_flag(member, "sheet"))
-		output_say("%s, a recovery key", role);
+		output_say("%s, %s", role, name_key(member));
 	else if (field_is(member, "route", "relayed"))
 		output_say("%s, %s through %s", role, connected ? "connected" : "reachable",
 			   field_text(member, "through"));
@@ -88,9 +93,11 @@ static void print_peer(const json_t *member)
 
 static void print_device(const json_t *member)
 {
-	const char *remark = field_flag(member, "sheet") ? " (a recovery key)" : "";
+	char remark[32] = "";
 	const char *person = field_text(member, "person");
 
+	if (field_flag(member, "sheet"))
+		(void)snprintf(remark, sizeof(remark), " (%s)", name_key(member));
 	output_say("  %.16s  %-7s %s%s%s%s%s", field_text(member, "device"),
 		   field_is(member, "role", "none") ? "former" : field_text(member, "role"),
 		   field_text(member, "name"),

@@ -63,7 +63,7 @@ extern const struct method activity_methods[], backlog_methods[], browse_methods
 	merge_methods[], purge_methods[], versions_methods[], restore_methods[], resident_methods[],
 	seed_methods[], space_methods[], status_methods[], uploads_methods[],
 	waiting_edits_methods[], file_store_methods[], tidy_methods[], wait_methods[],
-	retire_methods[], people_methods[], pin_evict_methods[];
+	retire_methods[], people_methods[], owner_methods[], pin_evict_methods[];
 
 /* Return a string parameter, or NULL. */
 const char *method_text(const struct asked *a, const char *key);

@@ -3,6 +3,7 @@
 #include "daemon/rpc/people_status.h"
 #include "base/cleanup.h"
 #include "folder/loop/loop_members.h"
+#include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -201,6 +202,16 @@ static void append_warning(json_t *list, const struct roster_warning *w)
 	(void)json_array_append_new(list, o);
 }
 
+static json_t *warnings_json(const struct locked_folder *l)
+{
+	struct roster_warning warning;
+	json_t *list = json_array();
+
+	for (uint32_t cursor = 0; roster_warning_next(l->roster, &cursor, &warning);)
+		append_warning(list, &warning);
+	return list;
+}
+
 static json_t *doubts_json(const struct locked_folder *l, const struct wr *revocations)
 {
 	static const char *const reasons[BARS] = {
@@ -208,12 +219,9 @@ static json_t *doubts_json(const struct locked_folder *l, const struct wr *revoc
 		[BAR_USER_REMOVED] = "user_revoked", [BAR_ISSUER_DEMOTED] = "issuer_demoted",
 		[BAR_KEY_REVOKED] = "revoked",       [BAR_ROLE_EXCEEDED] = "role_exceeded"};
 	const struct revocation *all = (const void *)revocations->at;
-	json_t *list = json_array();
-	struct roster_warning warning;
+	json_t *list = warnings_json(l);
 	struct hash admission;
 
-	for (uint32_t cursor = 0; roster_warning_next(l->roster, &cursor, &warning);)
-		append_warning(list, &warning);
 	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
 		const struct roster_member *m = roster_find(l->roster, &all[k].device);
 
@@ -246,6 +254,9 @@ json_t *people_status_doubts(struct daemon *d)
 
 		if (l.people && roster_role(l.roster, &d->device.pub) == ROLE_ADMIN)
 			field_set(by_folder, f->name, doubts_json(&l, &revocations));
+		else if (roster_owner_key(l.roster, &(struct owner_key){.key = NULL}))
+			field_set(by_folder, f->name,
+				  warnings_json(&l)); /* No admin may be left. */
 		host_unlock(f->host);
 	}
 	return by_folder;

@@ -15,7 +15,7 @@ static json_t *rule_names(uint32_t rules)
 
 		if (rule == RULE_SEEN_REMOVAL)
 			(void)json_array_append_new(list, json_string("seen_removal"));
-		else if (rule & ~(RULE_LARGE_ROSTER | RULE_CHECKPOINTS)) /* no merge rules */
+		else if (rule & ~RULES_OF_HELPERS)
 			(void)json_array_append_new(list, json_sprintf("rule_%u", bit));
 	}
 	return list;

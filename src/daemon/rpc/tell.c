@@ -10,6 +10,7 @@
 #include "daemon/port.h"
 #include "daemon/port_mapping.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
@@ -446,6 +447,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	people_status_add_removal(d, f, o);
 	add_space(o, f->host);
 	rule_status_add(f, o);
+	owner_status_add(f, o);
 	json_t *checkpoints = checkpoint_status_json(f->host);
 
 	/* A full disk may refuse even the announcement of a checkpoint. */
@@ -564,6 +566,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set(o, "device", hex(m->device.b, sizeof(m->device.b)));
 	field_set_text(o, "role", role_text(m->role));
 	field_set_flag(o, "sheet", m->sheet);
+	field_set_flag(o, "owner_key", m->sheet && owner_status_is_key(f, &m->device));
 	field_set_flag(o, "left", m->left != ROLE_NONE);
 	people_status_add_owner(f, &m->device, o);
 	field_set_flag(o, "self", m->self);

@@ -201,13 +201,14 @@ static bool is_still_proposed(const struct agreement *a, const struct checkpoint
 /*
  * The word of a member that is no admin counts if this device has approved the checkpoint, or if it
  * is a newcomer that has no better source, as after the loss of all admins.  It also counts for a
- * checkpoint that is older than a lost base.  It does not count
- * while the author waits for approvals: nobody sends the bundles within an adopted checkpoint, so a
- * member that lacked some could never verify it.
+ * checkpoint that is older than a lost base, and for an admin after a recovery with the owner key:
+ * the members may have adopted a checkpoint of an admin that the owner has omitted.  It does not
+ * count while the author waits for approvals: nobody sends the bundles within an adopted
+ * checkpoint, so a member that lacked some could never verify it.
  */
 struct checkpoint_id agreement_adopted(const struct agreement *a, const struct agreement_choice *c)
 {
-	const bool trusts_all = c->is_newcomer && !has_admin_with_base(a);
+	const bool trusts_all = c->follows_recovery || (c->is_newcomer && !has_admin_with_base(a));
 	struct checkpoint_id best = {.number = 0};
 	const struct roster_member *m;
 

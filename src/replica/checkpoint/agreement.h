@@ -51,6 +51,7 @@ struct agreement_choice {
 	bool (*is_usable)(void *arg, const struct checkpoint_id *id);
 	struct checkpoint_id base; /* of this device */
 	bool is_newcomer;
+	bool follows_recovery; /* adopter_follows_recovery() */
 	uint64_t lost; /* the number of a base that this device has given up, or 0 */
 };
 /* Return the newest usable checkpoint after the base that others have adopted, or number 0. */

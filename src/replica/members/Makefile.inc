@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/members/ancestry.c src/replica/members/ancestry.h \
+	src/replica/members/owner_pin.c src/replica/members/owner_pin.h \
+	src/replica/members/owner_rule.c src/replica/members/owner_rule.h \
 	src/replica/members/cards.c src/replica/members/cards.h \
 	src/replica/members/grants.c src/replica/members/grants.h \
 	src/replica/members/roster.c src/replica/members/roster.h \
@@ -8,6 +11,7 @@ libcore_a_SOURCES += \
 	src/replica/members/roster_impl.h \
 	src/replica/members/roster_keys.c \
 	src/replica/members/roster_names.c \
+	src/replica/members/roster_owner.c src/replica/members/roster_owner.h \
 	src/replica/members/roster_quota.c \
 	src/replica/members/roster_removal.c src/replica/members/roster_removal.h \
 	src/replica/members/roster_people.c src/replica/members/roster_people.h \

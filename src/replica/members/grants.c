@@ -49,7 +49,9 @@ static uint32_t list_appointments(const struct grants *g)
 	uint32_t first = GRANTS_NONE;
 
 	for (uint32_t k = g->count; k-- > 0;) {
-		if (g->at[k].kind != GRANT_GIVES || g->at[k].role != ROLE_ADMIN)
+		const bool appoints = g->at[k].kind == GRANT_GIVES && g->at[k].role == ROLE_ADMIN;
+
+		if (!appoints && g->at[k].kind != GRANT_LISTS)
 			continue;
 		g->at[k].next_appointment = first;
 		first = k;
@@ -60,7 +62,8 @@ static uint32_t list_appointments(const struct grants *g)
 static bool was_appointed(const struct grants *g, uint32_t first, uint32_t device)
 {
 	for (uint32_t k = first; k != GRANTS_NONE; k = g->at[k].next_appointment)
-		if (g->at[k].subject == device)
+		if (g->at[k].kind == GRANT_LISTS ? g->lists_admin(g->arg, k, device)
+						 : g->at[k].subject == device)
 			return true;
 	return false;
 }
@@ -82,9 +85,8 @@ static void mark_late(const struct grants *g, uint32_t removal)
 }
 
 /* Pass the standing of an appointment on to the records that it supports. */
-static void support(const struct grants *g, uint32_t appointment)
+static void support(const struct grants *g, uint32_t appointment, uint32_t admin)
 {
-	const uint32_t admin = g->at[appointment].subject;
 	const bool is_sound = g->at[appointment].standing == STANDING_SOUND; /* I2 */
 
 	grants_relate(g, appointment);
@@ -117,8 +119,13 @@ void grants_judge(const struct grants *g)
 	for (uint32_t k = 0; k < g->count; k++)
 		if (g->at[k].kind == GRANT_REVOKES && was_appointed(g, first, g->at[k].subject))
 			mark_late(g, k);
-	for (uint32_t k = first; k != GRANTS_NONE; k = g->at[k].next_appointment)
-		support(g, k);
+	for (uint32_t k = first; k != GRANTS_NONE; k = g->at[k].next_appointment) {
+		if (g->at[k].kind == GRANT_GIVES)
+			support(g, k, g->at[k].subject);
+		for (uint32_t d = 0; g->at[k].kind == GRANT_LISTS && d < g->devices; d++)
+			if (g->lists_admin(g->arg, k, d))
+				support(g, k, d);
+	}
 }
 
 /* Return the role that the removals leave of one grant. */

@@ -20,6 +20,7 @@ enum grant_kind {
 	GRANT_GIVES, /* its subject gets the role */
 	GRANT_REVOKES, /* a revocation or demotion: its subject keeps at most the role */
 	GRANT_RETIRES, /* the same, but it voids nothing */
+	GRANT_LISTS, /* it appoints each device for which grants.lists_admin() is true */
 };
 
 /* The right of a record's author to act as an admin.  A grant is void unless this is SOUND. */
@@ -56,6 +57,11 @@ struct grant_record {
 struct grants {
 	struct grant_record *at;
 	uint32_t count;
+
+	/* Only GRANT_LISTS needs these.  grants_role() ignores such records. */
+	uint32_t devices;
+	bool (*lists_admin)(const void *arg, uint32_t position, uint32_t device);
+	const void *arg;
 };
 
 /*

@@ -11,6 +11,11 @@
  * is a function of the record alone, so all honest devices refuse it, and strangers cannot fill
  * the table.  No other valid record is refused; roster_quota.c limits what members write.
  *
+ * In a folder with an owner key, only the ancestors of its first record are taken like that.  The
+ * others follow owner_rule.c, and the result also depends on this device's pin (owner_pin.c).
+ * Devices with different pins must still accept the same records.  So after an OWNER record, an
+ * author need only have been admitted once.
+ *
  * The usual record has all heads as parents, is thus the last of the one order, and costs a step;
  * any other makes all be worked out anew.
  *
@@ -21,6 +26,7 @@
  * Rows: TABLE_ROSTER number u64 -> record.
  */
 #include "base/hash.h"
+#include "replica/members/owner_pin.h"
 #include "replica/members/roster_impl.h"
 #include <stdlib.h>
 
@@ -57,6 +63,9 @@ void roster_free(struct roster *r)
 	free(r->now.at);
 	free(r->other.at);
 	free(r->order);
+	free(r->part_order);
+	owner_rule_fini(&r->rule);
+	ancestry_fini(&r->ancestry);
 	free(r->decisions);
 	free(r->admissions);
 	free(r->missing);
@@ -137,6 +146,12 @@ static bool grow(void *array, uint32_t room, size_t each) /* array: address of t
 	return true;
 }
 
+static bool room_for_owner_rule(struct roster *r, uint32_t records, uint32_t devices)
+{
+	return ancestry_reserve(&r->ancestry, records, devices) &&
+	       owner_rule_reserve(&r->rule, records, devices);
+}
+
 static bool room_for_record(struct roster *r)
 {
 	if (r->count < r->room)
@@ -149,6 +164,9 @@ static bool room_for_record(struct roster *r)
 	    !grow(&r->voids.grants, room, sizeof(*r->voids.grants)) ||
 	    !grow(&r->missing, room, sizeof(*r->missing)) ||
 	    !grow(&r->ready, room, sizeof(*r->ready)) || !grow(&r->part, room, sizeof(*r->part)))
+		return false;
+	if (!grow(&r->part_order, room, sizeof(*r->part_order)) ||
+	    !room_for_owner_rule(r, room, r->devices_room))
 		return false;
 	r->room = room;
 	return true;
@@ -165,6 +183,7 @@ static bool room_for_device(struct roster *r)
 	    !grow(&r->voids.last, room, sizeof(*r->voids.last)) ||
 	    !grow(&r->member_of, room, sizeof(*r->member_of)) ||
 	    !grow(&r->members, room, sizeof(*r->members)) ||
+	    !room_for_owner_rule(r, r->room, room) ||
 	    hashtable_resize(&r->by_device, room, stored_hash))
 		return false;
 	r->devices_room = room;
@@ -186,6 +205,7 @@ enum err roster_number_device(struct roster *r, const struct device_id *d, uint3
 		r->now.at[n] = r->other.at[n] = SEAT_EMPTY;
 		r->member_of[n] = SEATS_NONE;
 		r->holds[n] = 0;
+		ancestry_add_device(&r->ancestry, d);
 		r->devices++;
 	}
 	*ret = n;
@@ -203,6 +223,8 @@ struct roster *roster_new(struct kv *kv, const struct folder_id *folder,
 	r->folder = *folder;
 	r->device = *device;
 	r->other_of = SEATS_NONE;
+	r->ancestry = ANCESTRY_EMPTY;
+	owner_rule_init(&r->rule, &r->ancestry);
 	r->by_hash = map_new();
 	struct hash seed;
 
@@ -275,24 +297,25 @@ static void list_vector(struct roster *r, uint32_t n)
 	r->admissions[r->admissions_count++] = n;
 }
 
-/* for_good: s is the state of all records, and what this one does in it is noted. */
-static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
+static struct seats_act act_of(const struct record_held *h)
+{
+	return (struct seats_act){.m = &h->m, .author = h->author, .subject = h->subject};
+}
+
+/* Note what record n has done in the state of all records. */
+static void note_outcome(struct roster *r, uint32_t n, struct seats_outcome outcome)
 {
 	struct record_held *h = &r->at[n];
-	const struct seats_act act = {.m = &h->m, .author = h->author, .subject = h->subject};
-	const bool limits = seats_limits(s, &act), vouches = seats_vouches(s, &act);
-	const bool by_admin = s->at[h->author].role == ROLE_ADMIN;
-	const bool of_admin = s->at[h->subject].role == ROLE_ADMIN;
-	const bool counts = seats_apply(s, &act, n);
+	struct seats *s = &r->now;
+	const bool counts = outcome.counts, by_admin = outcome.by_admin;
 
-	if (!for_good)
-		return;
+	owner_rule_note(&r->rule, n, &outcome);
 	s->at[h->subject].admissions += h->m.kind == MEMBER_FOUND || h->m.kind == MEMBER_ADD;
 	h->counts = counts;
 	h->author_is_admin = by_admin;
-	h->demotes_admin = of_admin && s->at[h->subject].role != ROLE_ADMIN;
-	h->limits = counts && limits;
-	h->vouches = h->limits && vouches;
+	h->demotes_admin = outcome.demotes_admin;
+	h->limits = outcome.limits;
+	h->vouches = outcome.vouches;
 	if (counts && h->m.vec)
 		list_vector(r, n);
 	if (h->limits || (counts && h->m.kind == MEMBER_REJECT))
@@ -302,24 +325,56 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 		s->at[h->author].quota_used += 1 + (uint32_t)(h->len / ROSTER_QUOTA_BYTES);
 }
 
+/* whole: s is the state of all records. */
+static void take(struct roster *r, struct seats *s, uint32_t n, bool whole)
+{
+	const struct seats_act act = act_of(&r->at[n]);
+	const struct seats_outcome outcome = seats_take(s, &act, n);
+
+	if (whole)
+		note_outcome(r, n, outcome);
+}
+
+/* Take the count records of r->part that are not ancestors of the first OWNER record. */
+static void take_under_owner(struct roster *r, struct seats *s, uint32_t count, bool whole)
+{
+	const enum rule_view view = whole ? VIEW_WHOLE : VIEW_PART;
+	const uint32_t *order = whole ? r->order : r->part_order;
+
+	owner_rule_begin(&r->rule, view, r->part, s);
+	for (uint32_t k = 0; k < count; k++) {
+		const struct seats_act act = act_of(&r->at[order[k]]);
+
+		if (!owner_rule_covers(&r->rule, order[k]))
+			continue;
+		const struct seats_outcome outcome =
+			owner_rule_take(&r->rule, view, s, &act, order[k]);
+
+		if (whole)
+			note_outcome(r, order[k], outcome);
+	}
+	owner_rule_end(&r->rule, view, s, order, count);
+}
+
 /* Work out a state from the records in r->part (closed under ancestors); whole: of all, and note
  * their order and whether each counts. */
 void roster_work_out(struct roster *r, struct seats *s, bool whole)
 {
+	const bool has_owner = r->rule.pin != ANCESTRY_NONE && r->part[r->rule.root];
+	uint32_t *order = whole ? r->order : r->part_order;
 	uint32_t ready = 0, done = 0;
 
 	for (uint32_t k = 0; k < r->devices; k++)
 		s->at[k] = SEAT_EMPTY;
-	s->admins = s->members = s->present = s->forbidden = s->needed = 0;
+	*s = (struct seats){.at = s->at};
 	for (uint32_t k = 0; k < r->count; k++)
 		r->missing[k] = r->at[k].m.parents_count;
 	heap_put(r, &ready, 0); /* I1 */
 	while (ready) {
 		uint32_t n = heap_take(r, &ready);
-		take(r, s, n, whole);
-		if (whole)
-			r->order[done] = n;
-		done++;
+		if (!has_owner || !owner_rule_covers(&r->rule, n))
+			take(r, s, n, whole);
+		order[done++] = n;
 		for (uint32_t at = r->at[n].child; at != SEATS_NONE;) {
 			uint32_t child = at / MEMBER_PARENTS_MAX;
 			if (r->part[child] && --r->missing[child] == 0)
@@ -328,6 +383,8 @@ void roster_work_out(struct roster *r, struct seats *s, bool whole)
 		}
 	}
 	assert(!whole || done == r->count); /* I2 */
+	if (has_owner)
+		take_under_owner(r, s, done, whole);
 	assert(s->admins > 0);
 }
 
@@ -417,18 +474,26 @@ static bool follows_all(const struct roster *r, const struct record_held *h)
 	return h->m.parents_count == r->heads;
 }
 
-enum role roster_author_role(struct roster *r, const struct record_held *h)
+/* Return the state of a record's ancestors.  The parents of a record that is held are no heads. */
+static const struct seats *seats_before(struct roster *r, const struct record_held *h)
 {
-	uint32_t author = roster_device(r, &h->m.author);
-
-	if (author == SEATS_NONE)
-		return ROLE_NONE;
 	if (follows_all(r, h))
-		return r->now.at[author].role;
+		return &r->now;
 	roster_part(r, h->parents, h->m.parents_count);
 	roster_work_out(r, &r->other, false);
 	r->other_of = SEATS_NONE;
-	return r->other.at[author].role;
+	return &r->other;
+}
+
+enum role roster_author_role(struct roster *r, const struct record_held *h)
+{
+	const uint32_t author = roster_device(r, &h->m.author), count = h->m.parents_count;
+
+	if (author == SEATS_NONE)
+		return ROLE_NONE;
+	if (ancestry_follows_owner(&r->ancestry, h->parents, count))
+		return ancestry_highest_role(&r->ancestry, h->parents, count, author);
+	return seats_before(r, h)->at[author].role;
 }
 
 static bool find_parents(const struct roster *r, struct record_held *h)
@@ -529,14 +594,173 @@ static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 	return ERR_OK;
 }
 
+/* ---- the owner key ---- */
+
+static bool is_device(const struct roster *r, const struct seat *seat)
+{
+	return seat->role != ROLE_NONE && !r->ancestry.at[seat->named].admits_sheet;
+}
+
+uint32_t roster_find_senior(const struct roster *r)
+{
+	uint32_t senior = SEATS_NONE;
+
+	for (uint32_t k = 0; k < r->devices; k++) {
+		const struct seat *seat = &r->now.at[k];
+
+		if (seat->role != ROLE_ADMIN || !is_device(r, seat))
+			continue;
+		if (senior == SEATS_NONE || seat->admin_since < r->now.at[senior].admin_since)
+			senior = k;
+	}
+	return senior;
+}
+
+uint32_t roster_find_without_owner_rule(const struct roster *r, const struct seats *s)
+{
+	for (uint32_t k = 0; k < r->devices; k++)
+		if (is_device(r, &s->at[k]) && !(s->at[k].rules & RULE_OWNER_KEY))
+			return k;
+	return SEATS_NONE;
+}
+
+/* Return true if the state of its ancestors permits a folder's first OWNER record. */
+static bool is_sound_owner(const struct roster *r, const struct ancestry_record *owner,
+			   const struct seats *before)
+{
+	const struct seat *key = &before->at[owner->subject];
+
+	if (before->has_owner || before->at[owner->author].role != ROLE_ADMIN)
+		return false;
+	if (key->role != ROLE_ADMIN || is_device(r, key))
+		return false;
+	if (before->forbidden & RULE_OWNER_KEY) /* The folder is in compatible mode. */
+		return false;
+	return roster_find_without_owner_rule(r, before) == SEATS_NONE;
+}
+
+/* Read an OWNER, RECOVER or PIN record.  Returns false if it can have no effect. */
+static bool read_owner_record(const struct roster *r, const struct record_held *h,
+			      const struct seats *before, struct ancestry_record *ret)
+{
+	static const struct hash none;
+	struct owner_record body;
+
+	if (owner_record_decode(h->m.kind, h->m.unknown, &body))
+		return false;
+	const uint32_t under = roster_number(r->by_hash, body.under.b);
+	const uint32_t key = h->m.kind == MEMBER_OWNER ? roster_device(r, &body.key) : h->author;
+
+	if (key == SEATS_NONE)
+		return false;
+	ret->subject = key;
+	ret->members = body.members;
+	if (memcmp(&body.under, &none, sizeof(none)) == 0) {
+		ret->is_sound = h->m.kind == MEMBER_OWNER && is_sound_owner(r, ret, before);
+		return true;
+	}
+	if (under == SEATS_NONE)
+		return false;
+	const struct device_id *previous = &r->ancestry.devices[r->ancestry.at[under].subject].id;
+
+	ret->under = under;
+	ret->is_appointed = h->m.kind == MEMBER_OWNER &&
+			    owner_record_is_appointed(&body, &h->m.author, previous);
+	return true;
+}
+
+/* before is needed only for an OWNER record. */
+static void add_ancestry(struct roster *r, const struct seats *before, bool last)
+{
+	const struct record_held *h = &r->at[r->count - 1];
+	struct ancestry_record facts = {
+		.parents_count = h->m.parents_count,
+		.author = h->author,
+		.subject = h->subject,
+		.kind = h->m.kind,
+		.role = h->m.kind == MEMBER_FOUND ? ROLE_ADMIN : (enum role)h->m.role,
+		.admits_sheet = memcmp(h->m.token.b, ROSTER_SHEET.b, HASH_LEN) == 0,
+		.under = ANCESTRY_NONE};
+
+	memcpy(facts.parents, h->parents, sizeof(facts.parents));
+	if (h->m.kind >= MEMBER_OWNER && !read_owner_record(r, h, before, &facts))
+		facts.kind = 0;
+	ancestry_add(&r->ancestry, &facts, last);
+	owner_rule_add(&r->rule);
+}
+
+/* Trust another OWNER record, and judge the decisions again that it affects. */
+static void change_pin(struct roster *r, uint32_t pin)
+{
+	for (uint32_t n = owner_rule_set_pin(&r->rule, pin); n < r->count; n++) {
+		struct record_held *h = &r->at[n];
+		const struct seats_act act = act_of(h);
+
+		h->role_of = SEATS_NONE;
+		if (ancestry_is_decision(h->m.kind) && owner_rule_covers(&r->rule, n))
+			owner_rule_judge(&r->rule, n, seats_before(r, h), &act);
+	}
+	r->other_of = SEATS_NONE;
+}
+
+/* ---- adding records ---- */
+
+static void refresh(struct roster *r)
+{
+	if (!r->is_stale)
+		return;
+	work_out_whole(r);
+	members_renew(r);
+	r->is_stale = false;
+}
+
 static void take_last(struct roster *r)
 {
-	uint32_t n = r->count - 1, members = r->now.members;
+	const uint32_t n = r->count - 1;
+	const struct seats_act act = act_of(&r->at[n]);
+	uint32_t members = r->now.members;
 
 	r->order[n] = n;
-	take(r, &r->now, n, true);
-	if (r->at[n].counts)
+	if (owner_rule_covers(&r->rule, n))
+		note_outcome(r, n, owner_rule_append(&r->rule, &r->now, &act));
+	else
+		take(r, &r->now, n, true);
+	if (r->at[n].counts || members != r->now.members)
 		member_renew(r, n, &members);
+}
+
+/* Add a record whose parents are held.  The caller must refresh() before the next query. */
+static enum err append(struct roster *r, struct record_held *h)
+{
+	const bool is_judged = r->rule.pin != ANCESTRY_NONE && ancestry_is_decision(h->m.kind);
+	struct owner_pin_facts facts = {ROSTER_SELF, r->rule.pin, SEATS_NONE};
+	const struct seats *before = NULL;
+	bool last = false;
+
+	if (is_judged || h->m.kind == MEMBER_OWNER) {
+		refresh(r);
+		before = seats_before(r, h);
+	}
+	if (h->m.kind == MEMBER_OWNER)
+		facts.senior = roster_find_senior(r);
+	const enum err e = link_in(r, h, &last);
+
+	if (e)
+		return e;
+	const struct seats_act act = act_of(h);
+
+	add_ancestry(r, before, last);
+	if (is_judged)
+		owner_rule_judge(&r->rule, r->count - 1, before, &act);
+	const uint32_t pin = owner_pin_next(&r->ancestry, &facts);
+
+	if (pin != facts.pin)
+		change_pin(r, pin);
+	r->is_stale |= !last || pin != facts.pin;
+	r->is_stale |= pin != ANCESTRY_NONE && !owner_rule_can_append(&r->rule, &r->now);
+	if (!r->is_stale)
+		take_last(r);
+	return ERR_OK;
 }
 
 static enum err held_init(struct record_held *h, struct bytes record)
@@ -557,7 +781,6 @@ enum err roster_add(struct roster *r, struct bytes record, bool *fresh)
 {
 	struct record_held h;
 	struct hash hash;
-	bool last = false;
 
 	hash_blake(record, &hash);
 	if (roster_has(r, &hash)) {
@@ -573,17 +796,12 @@ enum err roster_add(struct roster *r, struct bytes record, bool *fresh)
 	if (!e)
 		e = row_put(r, &h);
 	if (!e)
-		e = link_in(r, &h, &last);
+		e = append(r, &h);
 	if (e) {
 		held_fini(&h);
 		return e;
 	}
-	if (last) {
-		take_last(r);
-	} else {
-		work_out_whole(r);
-		members_renew(r);
-	}
+	refresh(r);
 	*fresh = true;
 	return ERR_OK;
 }
@@ -593,7 +811,6 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 {
 	struct roster *r = arg;
 	struct record_held h;
-	bool last;
 	enum err e = held_init(&h, value);
 
 	(void)key;
@@ -601,7 +818,7 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 	if (!e && !find_parents(r, &h))
 		e = fail(ERR_DAMAGED);
 	if (!e)
-		e = link_in(r, &h, &last);
+		e = append(r, &h);
 	if (e)
 		held_fini(&h);
 	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
@@ -612,9 +829,7 @@ enum err roster_load(struct roster *r)
 	static const uint8_t rows[] = {TABLE_ROSTER};
 	enum err e = kv_each(r->kv, BYTES_OF(rows), load, r);
 
-	if (!e && r->count) {
-		work_out_whole(r);
-		members_renew(r);
-	}
+	if (!e)
+		refresh(r);
 	return e;
 }

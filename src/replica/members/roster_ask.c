@@ -243,6 +243,19 @@ static bool knew(struct roster *r, uint32_t born, uint32_t n)
 	return r->part[n];
 }
 
+/* Return true if the owner rule accepts nothing of a log, although its head lets it write. */
+static bool is_cut_off(struct roster *r, const struct device_id *d, const struct hash *born)
+{
+	if (r->rule.pin == ANCESTRY_NONE)
+		return false;
+	const uint32_t device = roster_device(r, d), first = roster_number(r->by_hash, born->b);
+
+	if (device == SEATS_NONE || first == SEATS_NONE)
+		return false;
+	return owner_rule_cuts_off(&r->rule, device, first, &r->now) &&
+	       roster_role_at(r, born, d) >= ROLE_WRITER;
+}
+
 /* ignored is the number of a record that sets no limit, or SEATS_NONE. */
 static uint64_t limit_of(struct roster *r, const struct device_id *d, const struct hash *born,
 			 uint64_t inc, bool own_too, uint32_t ignored)
@@ -264,18 +277,23 @@ static uint64_t limit_of(struct roster *r, const struct device_id *d, const stru
 uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
 		      uint64_t inc)
 {
-	return limit_of(r, d, born, inc, true, SEATS_NONE);
+	return is_cut_off(r, d, born) ? 0 : limit_of(r, d, born, inc, true, SEATS_NONE);
 }
 
 uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 				const struct hash *born, uint64_t inc)
 {
-	return limit_of(r, d, born, inc, false, SEATS_NONE);
+	return is_cut_off(r, d, born) ? 0 : limit_of(r, d, born, inc, false, SEATS_NONE);
 }
 
 uint64_t roster_limit_except(struct roster *r, const struct device_id *d, const struct hash *born,
 			     uint64_t inc, uint32_t record)
 {
+	const bool is_own_and_out =
+		device_equal(d, &r->device.pub) && r->now.at[ROSTER_SELF].role == ROLE_NONE;
+
+	if (!is_own_and_out && is_cut_off(r, d, born))
+		return 0;
 	return limit_of(r, d, born, inc, true, record);
 }
 
@@ -297,7 +315,7 @@ uint64_t roster_limit_without_retirement(struct roster *r, const struct device_i
 					 const struct hash *born, uint64_t inc)
 {
 	const uint32_t device = roster_device(r, d), first = roster_number(r->by_hash, born->b);
-	uint64_t limit = UINT64_MAX;
+	uint64_t limit = is_cut_off(r, d, born) ? 0 : UINT64_MAX;
 
 	for (uint32_t k = 0; k < r->decisions_count; k++) {
 		const struct record_held *h = &r->at[r->decisions[k]];

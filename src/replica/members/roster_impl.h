@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "replica/db/schema.h"
 #include "replica/members/grants.h"
+#include "replica/members/owner_rule.h"
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 
@@ -80,6 +81,10 @@ struct roster {
 	struct seats now, other; /* other: of a part, for one question */
 	uint32_t other_of; /* if that was a record with its ancestors; else SEATS_NONE */
 	uint32_t *order; /* of all records, the one order */
+	uint32_t *part_order; /* of the records of other */
+	bool is_stale; /* now lacks the last records; only while records are added */
+	struct ancestry ancestry;
+	struct owner_rule rule;
 	/* The records that count and carry a vector, in the one order.  An admission is left out if
 	 * the next one's vector covers its own, so neither list grows with the number of members.
 	 */
@@ -117,7 +122,8 @@ static inline uint32_t epoch_of(const struct record_held *h)
 }
 
 /* roster_ask.c */
-/* The same as roster_limit(), as if the record with this number set no limit. */
+/* The same as roster_limit(), as if the record with this number set no limit.  While this
+ * device is not a member, void grants do not limit its own logs either. */
 uint64_t roster_limit_except(struct roster *r, const struct device_id *d, const struct hash *born,
 			     uint64_t inc, uint32_t record);
 
@@ -129,7 +135,12 @@ enum err roster_number_device(struct roster *r, const struct device_id *d, uint3
 void roster_describe_member(struct roster *r, uint32_t device, const struct device_id *id);
 void roster_part(struct roster *r, const uint32_t *of, uint32_t count); /* and their ancestors */
 void roster_work_out(struct roster *r, struct seats *s, bool whole); /* of part */
-enum role roster_author_role(struct roster *r, const struct record_held *h); /* by its ancestors */
+/* Return the role of a record's author by its ancestors; after an OWNER record, the highest one. */
+enum role roster_author_role(struct roster *r, const struct record_held *h);
+/* Return the device that has been an admin for longest, or SEATS_NONE.  It is no recovery key. */
+uint32_t roster_find_senior(const struct roster *r);
+/* Return a member that has not stated RULE_OWNER_KEY, or SEATS_NONE. */
+uint32_t roster_find_without_owner_rule(const struct roster *r, const struct seats *s);
 void roster_text_copy(char *to, struct bytes from); /* the decoder saw to its length */
 /* roster_quota.c */
 bool roster_has_room_for(const struct roster *r, uint8_t kind); /* a record of this device */

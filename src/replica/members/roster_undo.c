@@ -203,6 +203,8 @@ static bool make_placeholder(const struct roster *r, uint32_t device, struct mem
 
 static bool find_next(struct roster *r, struct member_record *ret)
 {
+	if (r->now.has_owner) /* A void grant has no effect that needs undoing. */
+		return false;
 	if (r->now.at[ROSTER_SELF].role != ROLE_ADMIN || !has_suspects(r))
 		return false;
 	if (roster_void_is_void_admin(r, ROSTER_SELF)) /* I2 */
@@ -246,7 +248,7 @@ enum err roster_undo_write(struct roster *r, int64_t wall_ms, struct wr *record)
 
 bool roster_undo_takes(struct roster *r, uint32_t device, enum role role)
 {
-	if (!r->voids.may_have_suspects)
+	if (r->now.has_owner || !r->voids.may_have_suspects)
 		return false;
 	const struct undo undo = undo_for(r, device);
 

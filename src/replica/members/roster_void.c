@@ -225,7 +225,7 @@ static bool exempt_more(struct roster *r, const struct grants *g)
 
 struct grants roster_void_judge(struct roster *r)
 {
-	const struct grants g = {r->voids.grants, r->count};
+	const struct grants g = {.at = r->voids.grants, .count = r->count};
 
 	if (r->voids.records_judged == r->count && r->voids.devices_judged == r->devices)
 		return g;
@@ -254,7 +254,7 @@ bool roster_void_is_void_admin(struct roster *r, uint32_t device)
 
 enum role roster_void_sound_role(const struct roster *r, uint32_t device)
 {
-	const struct grants g = {r->voids.grants, r->count};
+	const struct grants g = {.at = r->voids.grants, .count = r->count};
 
 	ROSTER_VOID_EACH (r, device, n) {
 		const enum grant_kind kind = g.at[n].kind;

@@ -169,10 +169,31 @@ static void describe(const struct history *h, enum warning_kind kind, uint32_t r
 	copy_name(r, held->author, ret->author_name);
 }
 
+/* With an owner key, the rule itself says which records are in doubt. */
+static bool find_under_owner(const struct history *h, struct roster_warning *ret)
+{
+	const struct owner_rule *rule = &h->roster->rule;
+	const uint32_t record = owner_rule_find_doubt(rule, h->device, h->present);
+
+	if (record != ANCESTRY_NONE) {
+		const bool is_void = rule->at[record].effect[VIEW_WHOLE] == EFFECT_VOID;
+
+		describe(h, is_void ? WARNING_VOID : WARNING_REMOVED, record, ret);
+		ret->role = is_void ? rule->ancestry->at[record].role : rule->at[record].had;
+		return true;
+	}
+	if (h->last == SEATS_NONE || judge_removal(h) != WARNING_KEY_REMOVED)
+		return false;
+	describe(h, WARNING_KEY_REMOVED, h->last, ret);
+	return true;
+}
+
 static bool find(struct roster *r, uint32_t device, struct roster_warning *ret)
 {
 	const struct history h = history_of(r, device);
 
+	if (r->now.has_owner)
+		return find_under_owner(&h, ret);
 	ROSTER_VOID_EACH (r, device, n) {
 		const enum warning_kind kind =
 			h.grants.at[n].kind == GRANT_GIVES ? judge_grant(&h, n) : WARNING_KINDS;

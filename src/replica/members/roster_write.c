@@ -16,6 +16,8 @@ static enum err may_write(struct roster *r, const struct member_record *m)
 		return ERR_OK; /* it changes no seat, and yet may hand on a key: roster_keys.c */
 	if (m->kind == MEMBER_PEOPLE && r->now.at[ROSTER_SELF].role == ROLE_ADMIN)
 		return ERR_OK; /* it changes no seat either: roster_people.c */
+	if (m->kind >= MEMBER_OWNER && m->kind <= MEMBER_PIN && r->now.at[ROSTER_SELF].ever)
+		return ERR_OK; /* roster_owner.c has checked it */
 	const enum role role = r->now.at[ROSTER_SELF].role;
 	bool full = (m->kind == MEMBER_ADD && role == ROLE_ADMIN) ||
 		    (m->kind == MEMBER_RENAME && role != ROLE_NONE);

@@ -38,6 +38,10 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 	const struct seat *seat = &s->at[a->subject];
 	const enum role role = a->author == a->subject ? seat->role : role_for_others(seat);
 
+	if (seat->is_owner && a->m->kind >= MEMBER_ROLE && a->m->kind <= MEMBER_RETIRE)
+		return false;
+	if (s->has_owner && a->m->kind == MEMBER_ROLE && seat->role == ROLE_NONE)
+		return false;
 	switch (a->m->kind) {
 	case MEMBER_FOUND:
 		return s->members == 0;
@@ -107,6 +111,8 @@ static void set_role(struct seats *s, uint32_t device, enum role role)
 {
 	struct seat *seat = &s->at[device];
 
+	if (role == ROLE_ADMIN && seat->role != ROLE_ADMIN)
+		seat->admin_since = ++s->appointments;
 	s->admins -= seat->role == ROLE_ADMIN;
 	s->admins += role == ROLE_ADMIN;
 	s->present -= seat->role != ROLE_NONE;
@@ -114,13 +120,10 @@ static void set_role(struct seats *s, uint32_t device, enum role role)
 	seat->role = role;
 }
 
-/* A second ADD of a present member says no more than its keys. */
-static void join(struct seats *s, const struct seats_act *a, uint32_t number)
+void seats_name(struct seats *s, uint32_t device, uint32_t number)
 {
-	struct seat *seat = &s->at[a->subject];
+	struct seat *seat = &s->at[device];
 
-	if (seat->role != ROLE_NONE)
-		return;
 	s->members += !seat->ever;
 	seat->ever = true;
 	seat->left = ROLE_NONE;
@@ -128,6 +131,14 @@ static void join(struct seats *s, const struct seats_act *a, uint32_t number)
 	seat->renamed = SEATS_NONE;
 	seat->renames = 0;
 	seat->rules = 0;
+}
+
+/* A second ADD of a present member says no more than its keys. */
+static void join(struct seats *s, const struct seats_act *a, uint32_t number)
+{
+	if (s->at[a->subject].role != ROLE_NONE)
+		return;
+	seats_name(s, a->subject, number);
 	set_role(s, a->subject, a->m->kind == MEMBER_FOUND ? ROLE_ADMIN : (enum role)a->m->role);
 }
 
@@ -171,6 +182,19 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 	default:
 		return true;
 	}
+}
+
+struct seats_outcome seats_take(struct seats *s, const struct seats_act *a, uint32_t number)
+{
+	const bool limits = seats_limits(s, a), vouches = seats_vouches(s, a);
+	const bool of_admin = s->at[a->subject].role == ROLE_ADMIN;
+	struct seats_outcome outcome = {.by_admin = by_admin(s, a)};
+
+	outcome.counts = seats_apply(s, a, number);
+	outcome.limits = outcome.counts && limits;
+	outcome.vouches = outcome.limits && vouches;
+	outcome.demotes_admin = of_admin && s->at[a->subject].role != ROLE_ADMIN;
+	return outcome;
 }
 
 enum err seats_key_box(uint32_t epoch, const uint8_t key[KEY_LEN], const struct device_id *to,

@@ -18,6 +18,8 @@ struct seat { /* what is known of one device */
 	enum role left; /* it has retired by its own word: the role that it would have had else */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
 	uint32_t renamed, renames; /* since its admission: the last rename record, and the count */
+	uint32_t admin_since; /* seats.appointments when it last became an admin */
+	bool is_owner; /* it is the owner key */
 	uint32_t rules; /* the tree rules in the last statement since its admission */
 	uint32_t admissions; /* records that admit it, valid or not; members/roster counts them */
 	/* members/roster also keeps these, and only in the state of all records. */
@@ -29,6 +31,8 @@ struct seat { /* what is known of one device */
 struct seats {
 	struct seat *at; /* by device number; the owner's */
 	uint32_t admins, members; /* members: ever */
+	uint32_t appointments; /* how often a device has become an admin */
+	bool has_owner;
 	uint32_t present; /* members that have not left */
 	uint32_t forbidden; /* the tree rules that the last MEMBER_ALLOW record does not allow */
 	uint32_t needed; /* the tree rules in all MEMBER_NEEDS records */
@@ -46,6 +50,18 @@ bool seats_vouches(const struct seats *s, const struct seats_act *a);
 bool seats_allowed(const struct seats *s, const struct seats_act *a);
 /* One record, in its turn; false: it is skipped. */
 bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number);
+
+struct seats_outcome { /* of one record */
+	bool counts; /* its author had the right to write it */
+	bool limits; /* it also limits what is accepted of its subject */
+	bool vouches; /* its vector also counts for the bundles of others */
+	bool by_admin;
+	bool demotes_admin; /* it ends its subject's admin role */
+};
+/* Call seats_apply(), and describe the result. */
+struct seats_outcome seats_take(struct seats *s, const struct seats_act *a, uint32_t number);
+/* Begin a device's membership with the admission of this number, but give it no role. */
+void seats_name(struct seats *s, uint32_t device, uint32_t number);
 
 /* Append a box with the key of an epoch for a device.  seed: fresh random bytes.  ERR_NOMEM, and
  * those of seal_box(). */

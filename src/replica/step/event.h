@@ -146,6 +146,7 @@ enum event_kind {
 	EV_REMIND, /* send each peer a message, so that it soon notices the loss of this device */
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
+	EV_OWNER, /* owner: make, use or trust an owner key: node_owner.h */
 	EV_ADDR, /* addr: announce this device's addresses if they changed */
 	EV_LOAD_CARDS, /* message: from node_cards_save() */
 	EV_FETCH, /* hold.inode: all contents of that file or below that directory, once; by_daemon:
@@ -415,6 +416,7 @@ struct event {
 			struct device_id subject;
 			enum role role;
 		} member;
+		struct owner_request *owner;
 		struct {
 			struct bytes text; /* "host:port,..." */
 		} addr;

@@ -20,7 +20,7 @@ NO_SUCH = 10
 USUAL_CELLS = """
     edits-nas_early-plain admits-nas_late-old_admin promotes-desk_last-old_nas
     prints_key-nas_late-old_laptop removes_key-before-plain removes_member-nas_late-plain
-    removes_desk-nas_late-plain
+    removes_desk-nas_late-plain admits-desk_last-owner removes_desk-desk_last-owner
 """.split()
 
 

@@ -30,6 +30,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_view_trial \
 	tests/unit/replica/members/test_cards \
 	tests/unit/replica/members/test_growth \
+	tests/unit/replica/members/test_owner \
 	tests/unit/replica/members/test_people \
 	tests/unit/replica/members/test_void \
 	tests/unit/replica/members/test_identity \

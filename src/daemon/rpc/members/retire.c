@@ -11,6 +11,7 @@
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
@@ -283,6 +284,13 @@ static enum exits check_rights(const struct member_change *c)
 			"create the new key. Run the command on another admin's device. "
 			"To appoint one, run: peerfs role DEVICE admin",
 			c->f->name);
+	if (owner_status_is_key(c->f, &c->subject.device))
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"%s is the owner key of \"%s\", which no device can remove or "
+			"demote. To replace it, run: peerfs recovery --print --owner "
+			"FOLDER",
+			c->subject.name, c->f->name);
 	if (c->subject.role == ROLE_HELPER && c->what == MEMBER_ROLE)
 		return folders_failed(
 			say, EXIT_REFUSED,

@@ -16,7 +16,8 @@ static const struct method *const tables[] = {
 	merge_methods,       purge_methods,         versions_methods,   restore_methods,
 	resident_methods,    seed_methods,          space_methods,      status_methods,
 	uploads_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
-	wait_methods,        retire_methods,        people_methods,     pin_evict_methods,
+	wait_methods,        retire_methods,        people_methods,     owner_methods,
+	pin_evict_methods,
 };
 
 static const struct method *find_method(const char *name)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* adopter.c - verify, adopt or load the checkpoints of other devices */
 #include "replica/parts/agree/adopter.h"
+#include "replica/members/roster_owner.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/agree/agenda.h"
 #include "replica/parts/agree/checkpoint_job.h"
@@ -31,6 +32,16 @@ bool adopter_is_newcomer(struct node *n)
 
 	vector_unref(held);
 	return lacks;
+}
+
+bool adopter_follows_recovery(struct node *n)
+{
+	const struct checkpoint_id id = node_base_id(n);
+	const struct checkpoint *base = id.number ? checkpoints_find(n->checkpoints, &id) : NULL;
+
+	if (roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN)
+		return false;
+	return roster_owner_has_recovered_since(n->roster, base ? &base->head.roster : NULL);
 }
 
 /* Return true if a checkpoint's author is an admin with a report, and no admin has adopted it.  The

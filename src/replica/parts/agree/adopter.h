@@ -9,6 +9,9 @@ enum holding { LACKS_SOME, HAS_OTHERS, HOLDS_ALL, APPLIES_ALL };
 
 /* Return true if this device lacks changes that the members had when they last admitted it. */
 bool adopter_is_newcomer(struct node *n);
+/* Return true if this device is an admin, and the owner key has recovered the folder since its
+ * base. */
+bool adopter_follows_recovery(struct node *n);
 /* A restored device may report a later base than it has.  Its report cannot approve an older
  * checkpoint (I2 of planner.c), so it must first load that base or give it up. */
 bool adopter_may_follow(void *node, const struct checkpoint_id *id);

@@ -257,8 +257,12 @@ static enum err plan(struct node *n)
 		return e;
 	if (is_needed(n))
 		log_ended_set_common_floor(n->log, agreement_common_floor(&c->agreement));
-	struct agreement_choice choice = {n, adopter_may_follow, node_base_id(n),
-					  adopter_is_newcomer(n), reports_lost(c->reports)};
+	struct agreement_choice choice = {.arg = n,
+					  .is_usable = adopter_may_follow,
+					  .base = node_base_id(n),
+					  .is_newcomer = adopter_is_newcomer(n),
+					  .follows_recovery = adopter_follows_recovery(n),
+					  .lost = reports_lost(c->reports)};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 
 	if (adopted.number)

@@ -209,8 +209,7 @@ static enum err check_rules(struct step *s, const struct peer *joiner, enum role
 				   "this device, then join again";
 	const struct wire_message m = {.type = WIRE_REFUSE,
 				       .refuse = {REFUSE_VERSION, bytes_text(text)}};
-	const uint32_t relevant =
-		role == ROLE_HELPER ? RULE_LARGE_ROSTER | RULE_CHECKPOINTS : RULES_MASK;
+	const uint32_t relevant = role == ROLE_HELPER ? RULES_OF_HELPERS : RULES_MASK;
 
 	if (!(history->needed_rules & relevant & ~joiner->features))
 		return ERR_OK;

@@ -5,13 +5,14 @@
  * Only a member's session may say anything but "let me in"; what a
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  *
- * I1  a former member has no session in which it is treated as a member
+ * I1  a former member has no session in which it is treated as a member, except with the owner key
  * I2  until a stand-in is verified, it is treated as a stranger, and none of its records is taken
  * I3  only a member can deliver a new record of a former member, which can backdate its records
  */
 #include "replica/parts/peers/node_net.h"
 #include "base/cleanup.h"
 #include "replica/content/reads.h"
+#include "replica/members/roster_owner.h"
 #include "replica/members/roster_undo.h"
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
@@ -34,6 +35,8 @@
 struct node_net {
 	struct roster_sync roster_sync;
 	struct stand_in stand_in;
+	uint64_t
+		first_session; /* it has supplied the roster of a device that started without one */
 	bool shut_told; /* of a bundle without a key, since the roster grew */
 	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
 	bool waiting_due; /* bundles that waited may be ready: the next tick looks */
@@ -51,6 +54,22 @@ static bool is_former_member(const struct node *n, const struct device_id *d)
 	const struct roster_member *m = roster_find(n->roster, d);
 
 	return m && m->role == ROLE_NONE;
+}
+
+/* The owner key may have been sent to a device that a thief has revoked. */
+static bool is_owners_source(const struct node *n, const struct peer *p)
+{
+	return p->session == n->net->first_session &&
+	       roster_owner_is(n->roster, &n->config.device.pub);
+}
+
+bool node_net_first_peer(struct node *n, struct device_id *ret)
+{
+	const struct peer *p = spread_find(n->spread, n->net->first_session);
+
+	if (p)
+		*ret = p->device;
+	return p != NULL;
 }
 
 /* ---- roster ---- */
@@ -108,6 +127,8 @@ static enum err part_with_strangers(struct node *n)
 
 	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
 		struct peer *p = spread_at(n->spread, k);
+		if (is_owners_source(n, p)) /* I1 */
+			continue;
 		if (!p->joining && !p->we_join && roster_role(n->roster, &p->device) == ROLE_NONE)
 			e = node_net_part_with(n, p, ERR_REFUSED);
 	}
@@ -513,6 +534,8 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 		e = spread_up(n->spread, &new, &p);
 	if (e)
 		return e;
+	if (!roster_records(n->roster))
+		n->net->first_session = p->session;
 	if (p->we_join)
 		return ev->up.issuer ? ask_stand_in(n, p, ev->up.issuer) : ask_to_join(n, p);
 	if (p->joining)
@@ -952,7 +975,8 @@ static void check(struct node *n)
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		assert(p->joining || p->we_join || !is_former_member(n, &p->device)); /* I1 */
+		assert(p->joining || p->we_join || !is_former_member(n, &p->device) ||
+		       is_owners_source(n, p)); /* I1 */
 		assert(!p->is_unverified || (p->joining && !p->we_join)); /* I2 */
 	}
 }

@@ -46,4 +46,8 @@ bool node_net_has_backlog(const struct node *n);
 extern const struct part node_net_part;
 extern const struct part node_net_roster_part;
 
+/* Get the device that has supplied the first roster records.  Returns false if its session has
+ * ended. */
+bool node_net_first_peer(struct node *n, struct device_id *ret);
+
 #endif

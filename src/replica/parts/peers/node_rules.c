@@ -13,6 +13,8 @@
  *     keys, which have no tree to ask.
  *  5. An admin records that the roster has outgrown the first release, once no member runs it.
  *
+ * A device also states which owner key it trusts (node_owner.c).
+ *
  * Two copies of one store that run different versions would contradict each other for ever, so a
  * device makes only a few statements about itself after each start.  A correction only removes
  * rules, so there are never more corrections by one device than statements that add rules.
@@ -24,6 +26,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/peers/node_net.h"
+#include "replica/parts/peers/node_owner.h"
 
 #define STATEMENTS_PER_START 4
 #define REFUSAL_SHOWN_USEC (UINT64_C(24) * 3600 * 1000 * 1000)
@@ -55,8 +58,8 @@ static uint32_t needed_rules(struct node *n)
 	const struct roster_member *self = find_self(n);
 
 	if (self && roster_has_tree(self))
-		return needed_by_tree(n) | (roster_rules_needed(n->roster) & n->config.rules &
-					    (RULE_LARGE_ROSTER | RULE_CHECKPOINTS));
+		return needed_by_tree(n) |
+		       (roster_rules_needed(n->roster) & n->config.rules & RULES_OF_HELPERS);
 	return roster_rules_needed(n->roster) & n->config.rules;
 }
 
@@ -88,7 +91,9 @@ static uint32_t rules_of_any(const struct node *n)
 bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outdated *ret)
 {
 	const struct roster_member *self = find_self(n);
-	const uint32_t wanted = rules_of_any(n);
+	/* Nothing changes for lack of this rule, until the folder has an owner key. */
+	const uint32_t unused = RULE_OWNER_KEY & ~roster_rules_needed(n->roster);
+	const uint32_t wanted = rules_of_any(n) & ~unused;
 
 	while (*cursor < roster_count(n->roster)) {
 		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
@@ -208,6 +213,8 @@ static enum err write_statements(struct node *n)
 	const bool is_writer = self->role >= ROLE_WRITER;
 	enum err e = state_own_rules(n, self);
 
+	if (!e)
+		e = node_owner_state_pin(n);
 	if (e || !is_writer)
 		return e;
 	e = record_large_roster(n, find_self(n));

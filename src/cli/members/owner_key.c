@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: MIT
+/*
+ * owner_key.c - make a recovery key the folder's owner key, or trust one on this device
+ *
+ * An owner key cannot be revoked, so it must not exist unless somebody has its words.  The key is
+ * therefore an ordinary one until its words are flushed and, on a terminal, typed back.
+ */
+#include "cli/members/owner_key.h"
+#include "cli/client/client.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "codec/words.h"
+#include "os/field.h"
+#include "os/rand.h"
+#include <strings.h>
+#include <unistd.h>
+
+#define WORDS_ASKED 3
+#define ATTEMPTS 3 /* for each word */
+
+static bool unhex_field(const json_t *answer, const char *key, uint8_t ret[HASH_LEN])
+{
+	return ids_unhex(field_text(answer, key), ret, HASH_LEN);
+}
+
+static enum exits ask_daemon(const char *folder, const char *action, json_t **ret)
+{
+	return client_once(true, "owner_key",
+			   json_pack("{s:s, s:s}", "name", folder, "action", action), ret);
+}
+
+/* Return a folder's object in the answer to "status", or NULL.  The caller owns the reference. */
+static json_t *status_of(const char *folder)
+{
+	json_auto_t *status = NULL;
+	json_t *each;
+	size_t i;
+
+	if (client_once(true, "status", NULL, &status))
+		return NULL;
+	json_array_foreach(json_object_get(status, "folders"), i, each)
+	{
+		if (field_is(each, "name", folder))
+			return json_incref(each);
+	}
+	return NULL;
+}
+
+/* Words that go to a file need no typing, but then only --owner makes an owner key. */
+static bool shows_words(void)
+{
+	return confirm_is_typed() && isatty(STDOUT_FILENO);
+}
+
+static bool accepts_proposal(const char *folder)
+{
+	json_auto_t *status = shows_words() ? status_of(folder) : NULL;
+
+	if (!field_flag(status, "owner_key_possible"))
+		return false;
+	confirm_explain(
+		"A stolen admin device can revoke an ordinary recovery key. It cannot revoke\n"
+		"the owner key, so those words always get the folder back. Devices with peerfs\n"
+		"0.5.0 or older cannot join a folder that has an owner key.");
+	return confirm_or(true, "Make the new key the folder's owner key?");
+}
+
+/* Read the words of the owner key that the daemon's answer names. */
+static enum exits read_previous(const char *file, const json_t *answer, struct owner_plan *plan)
+{
+	static struct recovery_page page;
+	struct device_id expected;
+
+	if (!unhex_field(answer, "key", expected.b) || !unhex_field(answer, "id", plan->under.b) ||
+	    !unhex_field(answer, "device", plan->device.b))
+		return client_fail(EXIT_FAILED, "the daemon has not named the owner key");
+	if (!file && confirm_is_possible())
+		confirm_explain(
+			"The folder has an owner key, which must appoint its successor. If its\n"
+			"words are lost, run the command again with --replace.");
+	const enum exits x = sheet_words_read(file, false, &page);
+
+	for (size_t k = 0; !x && k < page.count && !plan->has_previous; k++) {
+		sign_pair_init(&plan->previous, page.keys[k].bytes + HASH_LEN);
+		plan->has_previous = device_equal(&plan->previous.pub, &expected);
+	}
+	explicit_bzero(&page, sizeof(page));
+	if (plan->has_previous)
+		return EXIT_DONE;
+	return client_fail(x ? x : EXIT_REFUSED,
+			   "cannot make an owner key: that needs the words of the present one, %s. "
+			   "Give them with --file. If they are lost, add --replace",
+			   field_text(answer, "name"));
+}
+
+enum exits owner_key_plan(const char *folder, const struct owner_options *options,
+			  struct owner_plan *ret)
+{
+	json_auto_t *answer = NULL;
+
+	*ret = (struct owner_plan){.folder = folder, .is_required = options->owner};
+	if (!options->owner) {
+		ret->action = accepts_proposal(folder) ? "first" : NULL;
+		return EXIT_DONE;
+	}
+	ret->action = "replace";
+	const enum exits x = ask_daemon(folder, ret->action, &answer);
+
+	if (x || options->replace)
+		return x;
+	if (json_object_get(answer, "id")) {
+		ret->action = "succeed";
+		return read_previous(options->file, answer, ret);
+	}
+	ret->action = "first";
+	return ask_daemon(folder, ret->action, NULL);
+}
+
+static bool types_word(const char *word, size_t line, size_t column)
+{
+	char typed[64];
+	bool matches = false;
+
+	for (int attempt = 0; attempt < ATTEMPTS && !matches; attempt++) {
+		(void)fprintf(stderr,
+			      "%sLine %zu, word %zu: ", attempt ? "That is not the word. " : "",
+			      line, column);
+		if (!fgets(typed, sizeof(typed), stdin) || typed[0] == '\n')
+			break;
+		char *start = typed + strspn(typed, " \t");
+
+		start[strcspn(start, " \t\r\n")] = '\0';
+		matches = strcasecmp(start, word) == 0;
+	}
+	explicit_bzero(typed, sizeof(typed));
+	return matches;
+}
+
+/* Ask for one word from each part of the secret half.  The first half is the folder's ID. */
+static bool types_words(const uint8_t words[SHEET_BYTES], size_t per_line)
+{
+	const size_t part = (SHEET_BYTES - HASH_LEN) / WORDS_ASKED;
+	uint8_t chance[32];
+
+	rand_seed(chance);
+	confirm_explain("Put the words on paper now. Then type three of them from that paper.");
+	for (size_t k = 0; k < WORDS_ASKED; k++) {
+		const size_t at = HASH_LEN + k * part + chance[k] % part;
+
+		if (!types_word(words_at(words[at]), at / per_line + 1, at % per_line + 1))
+			return false;
+	}
+	return true;
+}
+
+static json_t *request_for(const struct owner_plan *plan, const struct device_id *key)
+{
+	struct owner_record record = {.under = plan->under, .key = *key};
+	char digits[2 * SIG_LEN + 1];
+	json_t *request = json_pack("{s:s, s:s}", "name", plan->folder, "action", plan->action);
+
+	ids_hex(BYTES_OF(key->b), digits);
+	field_set_text(request, "key", digits);
+	if (!plan->has_previous)
+		return request;
+	owner_record_appoint(&record, &plan->device, &plan->previous);
+	ids_hex(BYTES_OF(record.appointment), digits);
+	field_set_text(request, "appointment", digits);
+	return request;
+}
+
+/* Standard output may be the file with the words, so the messages go to standard error. */
+enum exits owner_key_finish(const struct owner_plan *plan, const struct device_id *key,
+			    const uint8_t words[SHEET_BYTES], size_t words_per_line)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	json_auto_t *answer = NULL;
+
+	member_sheet_name(key, name);
+	if (shows_words() && !types_words(words, words_per_line))
+		return client_fail(
+			plan->is_required ? EXIT_PARTLY : EXIT_DONE,
+			"%s is only an ordinary recovery key, because its words were not "
+			"confirmed. If you do not have them, run: peerfs revoke %s",
+			name, name);
+	if (client_once(false, "owner_key", request_for(plan, key), &answer))
+		return client_fail(EXIT_PARTLY, "%s is only an ordinary recovery key", name);
+	output_set("owner_key", json_incref(json_object_get(answer, "id")));
+	if (output_is_json())
+		return EXIT_DONE;
+	(void)fprintf(stderr, "%s is now the folder's owner key.\n", name);
+	if (strcmp(plan->action, "replace") == 0)
+		(void)fprintf(
+			stderr,
+			"Only this device trusts it so far. On every other device, run: peerfs "
+			"recovery --trust %.16s FOLDER\n",
+			field_text(answer, "id"));
+	return EXIT_DONE;
+}
+
+enum exits owner_key_promote(const char *folder, const char *key)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(
+		true, "owner_key",
+		json_pack("{s:s, s:s, s:s}", "name", folder, "action", "first", "key", key),
+		&answer);
+
+	if (x)
+		return x;
+	output_set("owner_key", json_incref(json_object_get(answer, "id")));
+	output_say("%s is now the folder's owner key", field_text(answer, "name"));
+	return EXIT_DONE;
+}
+
+enum exits owner_key_trust(const char *folder, const char *id)
+{
+	const enum exits x = client_once(true, "trust_owner_key",
+					 json_pack("{s:s, s:s}", "name", folder, "id", id), NULL);
+
+	if (!x)
+		output_say("this device now trusts the owner key %s", id);
+	return x;
+}

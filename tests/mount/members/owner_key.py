@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: MIT
+"""The owner key: making it, recovering with it, and replacing it."""
+
+import json
+import os
+import re
+
+import pytest
+
+from devices import eventually, helper, read, same, write
+from findings import apply_fix, expect_problem, problems_in
+from released import Released050
+from terminal import Terminal
+from webpage import Server
+
+REFUSED, NO_SUCH = 9, 10
+
+
+@helper
+def roles(device):
+    return {p["name"]: p["role"] for p in device.json("devices")["peers"]}
+
+
+@helper
+def await_role(device, name, role):
+    eventually(lambda: roles(device).get(name) == role, what=f"{name} as {role} on {device.name}")
+
+
+@helper
+def owner_of(device):
+    return device.status().get("owner_key", {}).get("name")
+
+
+@helper
+def name_of(paper):
+    return re.search(r"sheet-[0-9a-f]{4}", paper)[0]
+
+
+@helper
+def await_owner(paper, *devices):
+    for device in devices:
+        eventually(lambda d=device: owner_of(d) == name_of(paper), what=f"the key on {device.name}")
+
+
+@helper
+def shares(source, reader, name):
+    write(source.path(name), name.encode())
+    eventually(lambda: read(reader.path(name)) == name.encode(), what=f"{name} on {reader.name}")
+
+
+@helper
+def household(make, nas_role="writer"):
+    """Return the admins desk and lap, a NAS, and the words of the owner key."""
+    desk, lap, nas = make("desk"), make("lap"), make("nas")
+    desk.create()
+    lap.join(desk.invite())
+    if nas_role == "helper":
+        nas.run("join", desk.invite("--role", "helper"))
+    else:
+        nas.join(desk.invite())
+    desk.run("role", "lap", "admin")
+    paper = desk.run("recovery", "--print", "--owner", "docs")
+    await_owner(paper, lap, nas)
+    return desk, lap, nas, paper
+
+
+@helper
+def restore(device, at, paper, *options, code=0):
+    return device.run("recovery", "--restore", "--at", f"127.0.0.1:{at.port}", *options,
+                      typed=paper, code=code)
+
+
+@helper
+def word_at(text, line, column):
+    return re.search(rf"^ ?{line} (.*)", text, re.MULTILINE)[1].split()[column - 1]
+
+
+def no_device_removes_the_owner_key(make):
+    desk = make("desk")
+    desk.create()
+    assert desk.status()["owner_key_possible"] and not owner_of(desk)
+    ordinary = desk.run("recovery", "--print", "docs")
+    assert not owner_of(desk)
+    key = json.loads(desk.run("recovery", "--print", "--owner", "docs", "--json"))
+    assert key["owner_key"] == desk.status()["owner_key"]["id"]
+    assert f"admin   {key['name']} (the owner key)" in desk.run("devices")
+    for words in ("revoke", key["name"]), ("retire", key["name"]), ("role", key["name"], "reader"):
+        desk.run(*words, code=REFUSED)
+        assert "is the owner key" in desk.error
+    desk.run("recovery", "--make-owner", name_of(ordinary), "docs", code=REFUSED)
+    desk.run("compatible", "docs", "yes", code=12)
+    desk.run("daemon", "restart")
+    assert owner_of(desk) == key["name"] and roles(desk)[name_of(ordinary)] == "admin"
+
+
+@pytest.mark.slow(3)
+def the_paper_undoes_a_takeover(make):
+    desk, lap, nas, paper = household(make)
+    nas.run("keep", "docs", "all")
+    shares(desk, nas, "thesis")
+    lap.run("revoke", "desk", "--yes")
+    await_role(nas, "desk", "none")
+    lap.run("revoke", "nas", "--yes")
+    await_role(nas, "nas", "none")
+    spare = make("spare")
+    restore(spare, nas, paper, spare.dir, "--without", "nobody", code=NO_SUCH)
+    assert roles(nas)["nas"] == "none"
+    said = restore(spare, nas, paper, spare.dir, "--without", "lap", "--with", "desk")
+    assert "revoked lap" in said and "brought back nas" in said
+    assert roles(nas) == {"desk": "admin", "lap": "none", "nas": "writer", "spare": "admin",
+                          name_of(paper): "admin"}
+    assert nas.status()["keeps"]
+    eventually(lambda: read(spare.path("thesis")) == b"thesis", what="the old file")
+    shares(spare, desk, "secret")
+    shares(desk, spare, "more")
+    shares(nas, spare, "last")
+    same(desk, nas, spare)
+    assert not os.path.exists(lap.path("secret"))
+    assert not spare.status()["doubtful_members"]
+
+
+@pytest.mark.slow(3)
+def a_revoked_helper_answers_the_paper(make):
+    desk, lap, nas, paper = household(make, "helper")
+    shares(desk, lap, "thesis")
+    lap.run("revoke", "desk", "--yes")
+    await_role(nas, "desk", "none")
+    lap.run("revoke", "nas", "--yes", "--force")
+    await_role(nas, "nas", "none")
+    write(desk.home + "/key", paper.encode())
+    run = Terminal(desk, "recovery", "--restore", "--at", f"127.0.0.1:{nas.port}", "--file",
+                   desk.home + "/key")
+    run.expect("Keep lap (").type("n\n").finish()
+    for device in desk, nas:
+        assert roles(device) == {"desk": "admin", "lap": "none", "nas": "helper",
+                                 name_of(paper): "admin"}
+    write(desk.path("after"), b"after")
+    desk.run("wait", "docs", "--helper")
+
+
+@pytest.mark.slow(3)
+def the_words_are_typed_back(make):
+    desk, nas = make("desk"), make("nas")
+    desk.create()
+    nas.join(desk.invite())
+    run = Terminal(desk, "recovery", "--print", "docs").answer("")
+    assert "0.5.0 or older cannot join" in run.text
+    assert "only an ordinary recovery key" in run.expect("word ").expect(": ").type("\n").finish()
+    assert not owner_of(desk)
+
+    run = Terminal(desk, "recovery", "--print", "docs").answer("")
+    asked = re.compile(r"Line (\d+), word (\d): ")
+    run.expect(asked.search).type("wrong\n")
+    for count in 2, 3, 4:
+        run.expect(lambda text, count=count: len(asked.findall(text)) == count)
+        assert not owner_of(desk)
+        run.type(word_at(run.text, *map(int, asked.findall(run.text)[-1])) + "\n")
+    key = name_of(run.finish())
+    assert owner_of(desk) == key
+    assert expect_problem(nas, "new_owner_key")["text"] == f"desk has made {key} the folder's owner key"
+    assert "owner key?" not in Terminal(desk, "recovery", "--print", "docs").finish()
+
+
+@pytest.mark.slow(3)
+def the_paper_appoints_its_successor(make):
+    desk, lap, nas, paper = household(make)
+    other = lap.run("recovery", "--print", "docs")
+    before = roles(lap)
+    for words in "", other:
+        lap.run("recovery", "--print", "--owner", "docs", typed=words, code=None)
+        assert "--replace" in lap.error and roles(lap) == before
+    successor = lap.run("recovery", "--print", "--owner", "docs", typed=paper)
+    await_owner(successor, desk, lap, nas)
+    assert roles(nas) == before | {name_of(paper): "none", name_of(successor): "admin"}
+    assert not any(device.status()["other_owner_keys"] for device in (desk, lap, nas))
+    restore(nas, desk, successor, "--without", "lap")
+    await_role(desk, "nas", "admin")
+    shares(desk, nas, "after")
+
+
+@pytest.mark.slow(3)
+def each_device_replaces_a_lost_key(make):
+    desk, lap, nas, lost = household(make)
+    paper = desk.run("recovery", "--print", "--owner", "--replace", "docs")
+    advice = desk.error
+    assert f"--trust {desk.status()['owner_key']['id'][:16]}" in advice
+    problem = expect_problem(nas, "other_owner_key", notifications=False)
+    assert problem["text"] == (f"desk trusts the owner key {name_of(paper)}, "
+                               f"and this device trusts {name_of(lost)}")
+    assert "other_owner_key" in problems_in(desk.json("status"))
+    tablet = make("tablet")
+    tablet.join(desk.invite())
+    assert owner_of(tablet) == name_of(paper)
+    shares(tablet, nas, "meanwhile")
+    nas.run("recovery", "--trust", "0" * 16, "docs", code=NO_SUCH)
+    for device in lap, nas:
+        eventually(lambda d=device: d.status()["other_owner_keys"], what="the disagreement")
+        apply_fix(device, problem["fixes"][0])
+    nas.run("daemon", "restart")
+    for device in desk, lap, nas:
+        eventually(lambda d=device: not d.status()["other_owner_keys"], what="agreement")
+        assert owner_of(device) == name_of(paper) and roles(device)[name_of(lost)] == "none"
+
+
+@pytest.mark.slow(3)
+def older_releases_and_an_owner_key_exclude_each_other(make):
+    desk, lap, old = make("desk"), make("lap"), make("old", Released050)
+    desk.create()
+    lap.join(desk.invite())
+    old.join(desk.invite())
+    desk.run("role", "lap", "admin")
+    assert not desk.status()["needs_upgrade"] and not desk.status()["owner_key_possible"]
+    desk.run("recovery", "--print", "--owner", "docs", code=REFUSED)
+    assert "old runs an older version" in desk.error and len(roles(desk)) == 3
+    desk.run("revoke", "old", "--yes")
+    await_role(lap, "old", "none")
+    lap.run("recovery", "--print", "--owner", "docs", code=REFUSED)
+    assert "Run the command on desk" in lap.error
+    desk.run("recovery", "--print", "--owner", "docs")
+    late = make("late", Released050)
+    for role in "writer", "helper":
+        late.run("join", desk.invite("--role", role), code=None)
+        assert "newer version" in late.error and "late" not in roles(desk)
+
+
+@pytest.mark.slow(3)
+def the_page_makes_a_printed_key_the_owner_key(make):
+    desk = make("desk")
+    desk.create()
+    with Server(desk) as page:
+        key = name_of(page.act("recovery", folder="docs")["output"][0])
+        assert not owner_of(desk)
+        page.act("owner_key", folder="docs", key=key)
+    assert owner_of(desk) == key
