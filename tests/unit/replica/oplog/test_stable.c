@@ -269,9 +269,8 @@ static void test_a_new_roster_is_acknowledged_soon(void **state)
 	stable_stir(t.st, &t.s, true);
 	assert_int_equal(own_acks_sent(&t), 1);
 	const uint64_t said = t.s.now;
-	const struct member_record out = {.kind = MEMBER_REMOVE,
-					  .subject = t.p.b.config.device.pub,
-					  .vec = as_far(&t, 1)};
+	const struct member_record out = {
+		.kind = MEMBER_REMOVE, .subject = t.p.b.config.device.pub, .vec = as_far(&t, 1)};
 
 	admit(&t, &out);
 	stable_stir(t.st, &t.s, true);
