@@ -13,6 +13,7 @@ endif
 include tests/unit/base/Makefile.inc
 include tests/unit/codec/Makefile.inc
 include tests/unit/replica/Makefile.inc
+include tests/unit/replica/plans/Makefile.inc
 include tests/unit/os/Makefile.inc
 include tests/unit/s3/Makefile.inc
 include tests/unit/store/Makefile.inc
@@ -21,4 +22,5 @@ include tests/unit/net/Makefile.inc
 include tests/unit/folder/Makefile.inc
 include tests/unit/mount/Makefile.inc
 include tests/unit/fuse/Makefile.inc
+include tests/unit/daemon/Makefile.inc
 include tests/unit/cli/Makefile.inc
