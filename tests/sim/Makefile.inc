@@ -6,6 +6,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/blob.h \
 	tests/sim/blocks.c tests/sim/blocks.h \
 	tests/sim/checkpointing.c tests/sim/checkpointing.h \
+	tests/sim/commands.c tests/sim/commands.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
 	tests/sim/deaths.c tests/sim/deaths.h \
 	tests/sim/deciding.c tests/sim/deciding.h \

@@ -8,19 +8,17 @@
 #include "aging.h"
 #include "base/duration.h"
 #include "blocks.h"
+#include "commands.h"
 #include "helping.h"
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/transfer/mapping.h"
-#include "returning.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "timing.h"
 #include "users.h"
-
-#define UNDO_TRIES 5
 
 static bool is_ready(const struct simnode *n)
 {
@@ -71,105 +69,6 @@ void aging_step(struct simnode *n)
 		n->collecting.ticket = 0;
 }
 
-/* ---- peerfs restore ---- */
-
-struct undo { /* the bytes of a TIMER_UNDO */
-	struct event load; /* its file is 0 if the version need not be fetched */
-	bool ended; /* only the release is left */
-	uint32_t tries;
-	uint16_t name_len;
-	uint8_t name[NAME_BYTES_MAX];
-	size_t manifest_len;
-	uint8_t manifest[MANIFEST_BYTES_MAX];
-};
-
-/* Fetch the version and restore it, as the daemon does.  ERR_AGAIN: wait. */
-static enum err load_and_restore(struct simnode *n, struct undo *undo)
-{
-	const struct bytes manifest = {undo->manifest, undo->manifest_len};
-	struct event ev = {.kind = EV_RESTORE};
-	enum err e = undo->load.load.file ? ERR_BUSY : ERR_OK;
-
-	while (e == ERR_BUSY)
-		e = simnode_step(n, &undo->load);
-	if (e)
-		return e;
-	simdisk_sync_packs(&n->disk);
-	ev.restore.dir = INODE_ROOT;
-	ev.restore.name = (struct bytes){undo->name, undo->name_len};
-	ev.restore.what = (struct make){.type = TYPE_FILE, .mode = 0644, .content = manifest};
-	simfile_removed(n);
-	returning_restores(n, ev.restore.name);
-	e = simnode_step(n, &ev);
-	if (!e)
-		needed_sealed(n, manifest);
-	return e;
-}
-
-static void try_undo(struct simnode *n, struct undo *undo)
-{
-	struct event release = {.kind = EV_RELEASE, .file.file = undo->load.load.file};
-
-	if (!undo->ended) {
-		const enum err e = n->stopping ? ERR_BUSY : load_and_restore(n, undo);
-
-		world_say(n->w, "node %u: restores /%.*s: %s", n->no, (int)undo->name_len,
-			  (const char *)undo->name, err_text(e));
-		undo->ended = e != ERR_AGAIN || ++undo->tries == UNDO_TRIES || !release.file.file;
-	}
-	if (undo->ended && (!release.file.file || simnode_step(n, &release) != ERR_NOSPC))
-		return;
-	struct undo *again = malloc(sizeof(*again));
-
-	assert(again);
-	*again = *undo;
-	world_timer_of(n, TIMER_UNDO, world_about(n->w, SIM_SECOND / 2))->bytes = (uint8_t *)again;
-}
-
-void aging_undo_again(struct simnode *n, const struct timer *t)
-{
-	struct undo undo;
-
-	memcpy(&undo, t->bytes, sizeof(undo));
-	undo.ended |= n->w->quiet;
-	if (!n->dying)
-		try_undo(n, &undo);
-}
-
-static void begin_undo(struct simnode *n, struct bytes name, const struct past_version *version)
-{
-	struct event open = {.kind = EV_OPEN,
-			     .open = {.inode = version->inode, .version = version->dot}};
-	struct undo undo = {.load.kind = EV_LOAD,
-			    .name_len = (uint16_t)name.len,
-			    .manifest_len = version->content_len};
-
-	if (!version->content_len || (version->state != PAST_CURRENT && simnode_step(n, &open)))
-		return;
-	undo.load.load.file = open.open.file;
-	memcpy(undo.name, name.at, name.len);
-	memcpy(undo.manifest, version->content, version->content_len);
-	try_undo(n, &undo);
-}
-
-/* Restore any version that the history lists for a name in the root directory. */
-static void undo_any(struct simnode *n)
-{
-	struct past_versions versions = {0};
-	struct bytes name = {NULL, 0};
-	struct past_dir root;
-
-	past_root(&root);
-	for (uint32_t k = 0; k < 8 && !versions.count; k++) {
-		name = users_any_name(n->w);
-		if (past_versions(node_view(n->node), &root, name, &versions) || !versions.count)
-			past_versions_fini(&versions);
-	}
-	if (versions.count)
-		begin_undo(n, name, &versions.at[world_below(n->w, versions.count)]);
-	past_versions_fini(&versions);
-}
-
 void aging_item(struct simnode *n, const struct item *item)
 {
 	if (item->kind == ITEM_SKIP)
@@ -181,7 +80,7 @@ void aging_item(struct simnode *n, const struct item *item)
 	else if (item->kind == ITEM_COLLECT && is_ready(n))
 		collect(n);
 	else if (item->kind == ITEM_UNDO && is_ready(n))
-		undo_any(n);
+		commands_restore(n);
 }
 
 /* ---- the end ---- */

@@ -6,7 +6,6 @@
 #include "world.h"
 
 void aging_item(struct simnode *n, const struct item *item); /* ITEM_SKIP and later kinds */
-void aging_undo_again(struct simnode *n, const struct timer *t); /* TIMER_UNDO */
 void aging_step(struct simnode *n); /* Call it after every step. */
 
 /* Let more than the longest retention time pass.  In round 0, only a little less than the shortest

@@ -706,6 +706,7 @@ void plan_draw(struct plan *p, const struct options *order)
 		deaths_draw(p);
 		return;
 	}
+	p->races = true;
 	p->unsynced = o->unsynced;
 	p->forks = o->forks;
 	p->real = o->seed % 100 == 99;
@@ -752,8 +753,9 @@ void plan_write(const struct plan *p, FILE *to)
 			p->resaves ? "resaves\n" : "");
 	if (p->checkpoint_bytes)
 		fprintf(to, "checkpoints %u\n", p->checkpoint_bytes);
-	fprintf(to, "%s%s%s%s", p->tiny ? "tiny\n" : "", p->real ? "real\n" : "",
-		p->unsynced ? "unsynced\n" : "", p->forks ? "forks\n" : "");
+	fprintf(to, "%s%s%s%s%s", p->tiny ? "tiny\n" : "", p->real ? "real\n" : "",
+		p->unsynced ? "unsynced\n" : "", p->forks ? "forks\n" : "",
+		p->races ? "races\n" : "");
 	for (uint32_t k = 0; k < p->items_count; k++) {
 		const struct item *i = &p->items[k];
 		fprintf(to, "%s %" PRIu64 " %s %u %" PRIx64 " %" PRIu64 "\n",
@@ -805,7 +807,7 @@ static bool read_flag(struct plan *p, const char *word)
 	} flags[] = {{"tiny", &p->tiny},         {"real", &p->real},
 		     {"unsynced", &p->unsynced}, {"forks", &p->forks},
 		     {"collects", &p->collects}, {"erases", &p->erases},
-		     {"resaves", &p->resaves}};
+		     {"resaves", &p->resaves},   {"races", &p->races}};
 
 	for (size_t k = 0; k < ARRAY_LEN(flags); k++)
 		if (strcmp(flags[k].word, word) == 0)

@@ -84,7 +84,7 @@ enum item_kind {
 	ITEM_AWAY, /* for len, a device is cut off from all others */
 	ITEM_SKIP, /* len passes at once, for all devices */
 	ITEM_COLLECT, /* peerfs gc */
-	ITEM_UNDO, /* peerfs restore, of an old version of a file */
+	ITEM_UNDO, /* peerfs restore */
 	ITEM_HOLD, /* a file is opened for writing and stays open */
 	ITEM_EDIT_HELD, /* a part of such a file is written */
 	/* worlds with a helper */
@@ -139,6 +139,7 @@ struct plan {
 	uint32_t chunk; /* files are cut into chunks of this size; 0: as in the daemon */
 	uint32_t checkpoint_bytes; /* of struct node_config; 0: there are no checkpoints */
 	bool collects; /* history may expire */
+	bool races; /* restore and resolve take time, meet rivals, and have all their forms */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */
 	bool erases; /* freed pieces leave the disk when the index commits */
 	bool tiny; /* contents that ride in the record: nobody need meet the author */

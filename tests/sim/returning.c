@@ -187,14 +187,14 @@ static struct bytes key_of_dot(const struct dot *dot)
 	return (struct bytes){(const uint8_t *)dot, sizeof(*dot)};
 }
 
-void returning_restores(struct simnode *n, struct bytes name)
+void returning_restores(struct simnode *n, struct place at)
 {
 	struct view *v = node_view(n->node);
 	struct view_attr attr;
 	struct shown file;
 	uint64_t local;
 
-	if (view_lookup(v, INODE_ROOT, name, &file) || view_stat(v, file.id, &attr))
+	if (view_lookup(v, at.parent, at.name, &file) || view_stat(v, file.id, &attr))
 		return;
 	if (node_local_bytes(n->node, attr.content, &local) || local == manifest_size(attr.content))
 		return;

@@ -7,7 +7,7 @@
 #include "replica/parts/replay/node_compact.h"
 
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
-void returning_restores(struct simnode *n, struct bytes name); /* before EV_RESTORE in the root */
+void returning_restores(struct simnode *n, struct place at); /* before EV_RESTORE */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
 /* Note that a node has searched its tree for the edits that a load could lose. */
 void returning_searched(struct simnode *n);

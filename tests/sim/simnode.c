@@ -12,6 +12,7 @@
 #include "simnode.h"
 #include "aging.h"
 #include "checkpointing.h"
+#include "commands.h"
 #include "compacting.h"
 #include "deaths.h"
 #include "drafts.h"
@@ -629,6 +630,7 @@ static void free_node(struct simnode *n)
 static void end_daemon(struct simnode *n)
 {
 	oracle_cut_off(n);
+	commands_forget(n);
 	free_node(n);
 	kv_free_map(n->kv);
 	n->kv = NULL;
@@ -658,20 +660,13 @@ void simnode_end(struct simnode *n, enum simnode_end how)
 	simfile_forget(n);
 }
 
-/* Return true if "peerfs restore" is running.  A daemon waits for commands before it hands over. */
-static bool runs_command(const struct simnode *n)
-{
-	for (const struct timer *t = n->w->heap; t < n->w->heap + n->w->heap_count; t++)
-		if (t->kind == TIMER_UNDO && t->node == n->no && t->life == n->life)
-			return true;
-	return false;
-}
-
 void simnode_hand_over(struct simnode *n)
 {
 	auto_wr files = {0};
 
-	if (!n->node || n->dying || n->stopping || n->full_until || runs_command(n))
+	if (!n->node || n->dying || n->stopping || n->full_until)
+		return;
+	if (n->commands) /* A daemon waits for commands before it hands over. */
 		return;
 	world_say(n->w, "node %u hands over", n->no);
 	oracle_ends(n, false);
@@ -819,6 +814,7 @@ void simnode_space(struct simnode *n)
 void simnode_free(struct simnode *n)
 {
 	simnode_repair(n);
+	commands_forget(n);
 	free_node(n);
 	kv_free_map(n->kv);
 	kv_free_map(n->snap.kv);
@@ -921,8 +917,8 @@ void simnode_timer(struct simnode *n, struct timer *t)
 	case TIMER_SUPPLY:
 		needed_supply(n, t);
 		break;
-	case TIMER_UNDO:
-		aging_undo_again(n, t);
+	case TIMER_COMMAND:
+		commands_continue(n, t);
 		break;
 	case TIMER_ERASE:
 		purging_erase(n);

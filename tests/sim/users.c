@@ -7,6 +7,7 @@
  */
 #include "users.h"
 #include "codec/manifest.h"
+#include "commands.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
@@ -19,7 +20,6 @@
 
 #define TREE_CHECKED_MAX 200 /* larger trees are not compared entry by entry */
 #define LEAVES_MAX 400
-#define GROUP_MAX 8
 
 static const char *const names[] = {"a", "b", "c", "d.txt", "e.txt", "f", "g", ".h"};
 
@@ -374,39 +374,6 @@ static void act_xattr(struct act *a)
 			   a->leaf->path);
 }
 
-/* All that contend with the leaf for one name, as `peerfs resolve` gathers them: one of them stays,
- * or all do. */
-static void act_resolve(struct act *a)
-{
-	struct event ev = {.kind = EV_SETTLE};
-	struct bytes group[GROUP_MAX];
-
-	for (uint32_t k = 0; k < a->before->count && !a->leaf; k++)
-		if (a->before->at[k].s.kind == SHOWN_COPY || a->before->at[k].s.suffixed)
-			a->leaf = &a->before->at[k];
-	if (!a->leaf)
-		return;
-	a->dir = dir_of(a, a->leaf);
-	const struct bytes name = {a->leaf->s.nominal, a->leaf->s.nominal_len};
-	for (uint32_t k = 0; k < a->before->count && ev.settle.count < GROUP_MAX; k++) {
-		const struct shown *s = &a->before->at[k].s;
-		if (s->type != TYPE_DIR && inode_equal(s->at, a->leaf->s.at) &&
-		    bytes_equal((struct bytes){s->nominal, s->nominal_len}, name))
-			group[ev.settle.count++] = name_of(&a->before->at[k]);
-	}
-	ev.settle.dir = a->dir->s.id;
-	ev.settle.file = name;
-	ev.settle.names = group;
-	ev.settle.keep = world_chance(a->n->w, 2) ? -1 : (int32_t)below(a->n->w, ev.settle.count);
-	simfile_removed(a->n);
-	enum err e = simnode_step(a->n, &ev);
-	world_say(a->n->w, "node %u: resolve /%s: %s", a->n->no, a->leaf->path, err_text(e));
-	bool may =
-		(e == ERR_ROFS && simnode_may_lack(a->n)) || (e == ERR_NOSPC && a->n->full_until);
-	if (!a->n->w->failed && !allowed(e) && !needed_may_refuse(a->n, e) && !may)
-		world_fail(a->n->w, "node %u: resolve says %s", a->n->no, err_text(e));
-}
-
 static void act_on_file(struct act *a, bool write)
 {
 	a->leaf = any_leaf(a, TYPE_FILE);
@@ -463,7 +430,7 @@ static void act(struct act *a, enum item_kind kind)
 		act_xattr(a);
 		break;
 	default:
-		act_resolve(a);
+		commands_resolve(a->n);
 		break;
 	}
 }

@@ -263,7 +263,7 @@ static void next(struct world *w)
 	case TIMER_MEASURE:
 	case TIMER_SEALED:
 	case TIMER_SUPPLY:
-	case TIMER_UNDO:
+	case TIMER_COMMAND:
 	case TIMER_LOSE:
 	case TIMER_REBUILD:
 	case TIMER_ERASE:

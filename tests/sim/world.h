@@ -35,7 +35,7 @@ enum timer_kind {
 	TIMER_MEASURE, /* a node has asked for its disk usage */
 	TIMER_SEALED, /* a: work, whose blocks are stored */
 	TIMER_SUPPLY, /* bytes: the name of a block that a draft waits for */
-	TIMER_UNDO, /* bytes: a version that is being restored */
+	TIMER_COMMAND, /* a: the number of a command of commands.c */
 	TIMER_REBUILD, /* the next slice of a rebuild */
 	TIMER_ERASE, /* the owner compacts the journal and erases unused bytes */
 	TIMER_LOSE, /* bytes: a command of losing.c */
@@ -133,6 +133,7 @@ struct simnode {
 		size_t cursor; /* of compacting_next() */
 		uint32_t stale; /* rebuilds in a row that were given up */
 	} rebuilding;
+	struct user_command *commands; /* of commands.c, which wait for TIMER_COMMAND */
 	struct job *jobs; /* of simpool.c, which wait for TIMER_SEALED */
 	uint8_t secret[32];
 	enum role role; /* at first */
