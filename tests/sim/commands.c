@@ -6,9 +6,9 @@
  * actions, so that other users, other devices and power failures come between any two of them.
  * Besides the oracles that judge every step, two rules are checked here:
  *
- * C1  A step replaces or removes only what the tree showed when its actions were planned, or a
- * later version that this device wrote. C2  A version that was fetched is durable on this device
- * before it becomes current.
+ * C1  A step replaces or removes only what the tree showed when its actions were planned.  If a
+ *     file had uncommitted writes then, a later version of this device also counts.
+ * C2  A version that was fetched is durable on this device before it becomes current.
  */
 #include "commands.h"
 #include "blocks.h"
@@ -40,6 +40,7 @@ struct user_command {
 	uint32_t waits;
 	struct event load; /* its file is the open version, or 0 */
 	struct tree *seen; /* when the actions were planned */
+	struct wr written; /* the struct inode_id of each file that had uncommitted writes then */
 	struct version_choice choice;
 	struct conflict_set set;
 	union {
@@ -82,6 +83,7 @@ static void command_free(struct simnode *n, struct user_command *c)
 	version_choice_fini(&c->choice);
 	conflict_set_fini(&c->set);
 	tree_drop(c->seen);
+	wr_fini(&c->written);
 	free(c);
 }
 
@@ -103,6 +105,14 @@ static const struct leaf *find_seen(const struct user_command *c, struct inode_i
 	return NULL;
 }
 
+static bool was_written(const struct user_command *c, struct inode_id file)
+{
+	for (size_t off = 0; off < c->written.len; off += sizeof(file))
+		if (memcmp(c->written.at + off, &file, sizeof(file)) == 0)
+			return true;
+	return false;
+}
+
 static void check_replaced(struct simnode *n, const struct user_command *c, struct inode_id dir,
 			   struct bytes name)
 {
@@ -116,7 +126,7 @@ static void check_replaced(struct simnode *n, const struct user_command *c, stru
 		return;
 	if (seen && inode_equal(seen->s.id, now.id) &&
 	    (bytes_equal(attr.content, (struct bytes){seen->content, seen->content_len}) ||
-	     node_author(n->node, attr.version.inc, author)))
+	     (was_written(c, now.id) && node_author(n->node, attr.version.inc, author))))
 		return;
 	world_fail(n->w, "node %u: a command replaces %.*s, which has changed since it was planned",
 		   n->no, (int)name.len, (const char *)name.at); /* C1 */
@@ -252,6 +262,10 @@ static void advance(struct simnode *n, struct user_command *c)
 	c->seen = tree_of(n, why, sizeof(why));
 	if (!c->seen)
 		world_fail(n->w, "node %u: %s", n->no, why);
+	wr_reset(&c->written);
+	for (uint32_t k = 0; c->seen && k < c->seen->count; k++)
+		if (node_is_written(n->node, c->seen->at[k].s.id))
+			wr_raw(&c->written, &c->seen->at[k].s.id, sizeof(struct inode_id));
 	c->has_ended = !staged_plan_advance(&c->staged, &(struct plan_context){.node = n->node});
 }
 
