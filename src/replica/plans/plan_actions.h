@@ -16,8 +16,9 @@
  * A step that returns ERR_AGAIN waits for a file that is being written.  Prepare it again later.
  *
  * I1  An action that replaces or removes an entry names its inode and version.  It is refused,
- *under the lock of its step, if the entry has changed. I2  No action runs after one has failed. I3
- *A fetched version is flushed before the next action, and stays open until the list ends.
+ *     under the lock of its step, if the entry has changed.
+ * I2  No action runs after one has failed.
+ * I3  A fetched version is flushed before the next action, and stays open until the list ends.
  */
 #ifndef PEERFS_PLAN_ACTIONS_H
 #define PEERFS_PLAN_ACTIONS_H
@@ -30,8 +31,7 @@ enum plan_kind {
 	PLAN_FETCH = 1, /* open .version, and store its missing blocks */
 	PLAN_FLUSH, /* make the stored blocks durable */
 	PLAN_READ, /* append the bytes of .version to the list's data */
-	PLAN_SAVE, /* create the entry with .save as its version, and set the list's inode at once
-		    */
+	PLAN_SAVE, /* create the entry from .save; the list's inode is set as soon as it exists */
 	/* Each of these is one step of the replica. */
 	PLAN_PUT, /* make the entry the list's source, and set the list's inode */
 	PLAN_WITHDRAW, /* remove an unreadable conflict copy (parts/fs/node_unread.h) */

@@ -4,8 +4,9 @@
  *
  * I1  The name of an entry takes precedence over the name of a device.
  * I2  A file is removed only if --keep names the side that removed it, and cannot also mean the
- * side that edited it. I3  If --keep matches several members, none is chosen.  Only a whole git
- * repository has a rule for that, because its files must all come from one side.
+ *     side that edited it.
+ * I3  If --keep matches several members, none is chosen.  Only a whole git repository has a rule
+ *     for that, because its files must all come from one side.
  */
 #include "replica/plans/resolve_choice.h"
 

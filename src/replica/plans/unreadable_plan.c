@@ -84,8 +84,7 @@ static bool plan_fetch(struct unreadable_plan *p, const struct plan_context *cx)
 
 	if (e)
 		return end_with_error(p, e);
-	/* A file without earlier versions is not downloaded only to see whether that is possible.
-	 */
+	/* A file without earlier versions is not downloaded just to test that it can be. */
 	if (!p->candidates.count && p->has_author &&
 	    !node_last_failure(n, p->inode, &read_error, &read_ms))
 		return end(p, UNREADABLE_UNCHECKED);

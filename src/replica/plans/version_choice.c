@@ -127,8 +127,7 @@ static enum err choose_default_version(struct search *s)
 	struct version_choice *c = s->choice;
 	struct past_versions list = {0};
 
-	/* The pending writes will become the current version, and so decide which one is earlier.
-	 */
+	/* Pending writes will become the current version, which decides what is earlier. */
 	if (!c->entry.ended && node_is_written(s->cx->node, c->entry.inode))
 		return ERR_AGAIN;
 	enum err e = past_shown_versions(v, &s->parent, s->name, &list);

@@ -29,8 +29,7 @@ struct request {
 	bool is_recursive;
 	bool is_whole; /* each path is a directory of which one side stays */
 	bool is_repeated, is_dry_run, may_undo_later; /* see struct side_request */
-	bool asks; /* the client wants the plan instead of an error if it lacks the user's consent
-		    */
+	bool asks; /* without the user's consent, the client wants the plan and no error */
 	bool runs_git; /* the client finishes the "repositories" of the answer */
 	bool has_run_git; /* it has merged reftables, so a path may have no conflict left */
 };
@@ -193,7 +192,7 @@ static json_t *planned_entries_json(const struct side_plan *plan)
 		bytes += path.len + 64;
 		if (bytes >= PLAN_BYTES_MAX)
 			break;
-		auto_free char *text = strndup((const char *)path.at + 1, path.len - 1);
+		char *text = strndup((const char *)path.at + 1, path.len - 1);
 
 		if (!text)
 			break;
@@ -202,6 +201,7 @@ static json_t *planned_entries_json(const struct side_plan *plan)
 				  "later", item.is_later);
 
 		tell_put(o, "path", text);
+		free(text);
 		(void)json_array_append_new(list, o);
 	}
 	return list;
@@ -509,7 +509,7 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 
 static enum exits resolve(struct asked *a, const struct request *request)
 {
-	auto_free struct job *job = calloc(1, sizeof(*job));
+	struct job *job = calloc(1, sizeof(*job));
 
 	if (!job)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
@@ -529,7 +529,10 @@ static enum exits resolve(struct asked *a, const struct request *request)
 		a->result = answer_json(job);
 	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
 		json_decref(*lists[k]);
-	return job->exit;
+	const enum exits x = job->exit;
+
+	free(job);
+	return x;
 }
 
 static enum exits on_resolve(struct asked *a)
@@ -538,8 +541,8 @@ static enum exits on_resolve(struct asked *a)
 	const size_t count = json_array_size(list);
 	const bool is_whole = strcmp(a->method, "resolve") != 0;
 	const char *keep = method_path(a, "keep");
-	auto_free const char **paths = calloc(count + 1, sizeof(*paths));
-	auto_free char **decoded = calloc(count + 1, sizeof(*decoded));
+	const char **paths = calloc(count + 1, sizeof(*paths));
+	char **decoded = calloc(count + 1, sizeof(*decoded));
 	struct request request = {.paths = paths,
 				  .keep = keep_option_parse(keep ? keep : ""),
 				  .is_recursive = field_flag(a->parameters, "all"),
@@ -551,9 +554,7 @@ static enum exits on_resolve(struct asked *a)
 				  .runs_git = field_flag(a->parameters, "runs_git"),
 				  .has_run_git = field_flag(a->parameters, "has_run_git")};
 
-	if (!paths || !decoded)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	for (uint32_t k = 0; k < count && k == request.count; k++) {
+	for (uint32_t k = 0; paths && decoded && k < count && k == request.count; k++) {
 		paths[k] = method_path_of(json_array_get(list, k), "path", &decoded[k]);
 		request.count += paths[k] != NULL;
 	}
@@ -561,8 +562,10 @@ static enum exits on_resolve(struct asked *a)
 	const enum exits x = has_paths && keep ? resolve(a, &request)
 					       : method_lacks(a, has_paths ? "keep" : "path");
 
-	for (size_t k = 0; k < count; k++)
+	for (size_t k = 0; decoded && k < count; k++)
 		free(decoded[k]);
+	free(decoded);
+	free(paths);
 	a->changes_tree = true;
 	return x;
 }
