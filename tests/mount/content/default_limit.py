@@ -163,8 +163,8 @@ def the_cache_yields_to_a_quota(make, cause):
         if cause == "reading":
             eventually(lambda: keeping.on_disk(laptop) < 32 * MIB, what="the eviction")
         else:
-            used = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1].split()[1]
-            btrfs("qgroup", "limit", used, home)
+            row = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1]
+            btrfs("qgroup", "limit", row.split()[1], home)  # the bytes in use
         report = os.urandom(4 * MIB)
         eventually(lambda: not is_refused(write, laptop.path("report"), report), what="the save",
                    pause=0.5)
