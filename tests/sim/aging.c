@@ -142,6 +142,21 @@ static void mark_earlier_versions(struct simnode *n, uint64_t t)
 				mark_live(n->w, file.heads[k].content);
 }
 
+/* The conflict of an emptied directory offers files that were deleted before the directory. */
+static void mark_emptied(struct simnode *n)
+{
+	struct view *v = node_view(n->node);
+	struct conflicts *all = conflicts_new();
+	struct conflict c;
+	struct emptied sides;
+
+	assert(all);
+	for (enum err e; (e = conflicts_next(v, all, &c)) == ERR_OK || e == ERR_AGAIN;)
+		if (!e && c.s.type == TYPE_DIR && emptied_find(v, c.s.id, &sides))
+			mark_earlier_versions(n, sides.removal.t);
+	conflicts_free(all);
+}
+
 /* Return the timestamp of a file's last change.  By a rename, it may have replaced a newer file. */
 static uint64_t written_t(struct view *v, struct inode_id id)
 {
@@ -192,6 +207,15 @@ static bool has_unreadable_version(struct simnode *n)
 	return false;
 }
 
+/* Its last deletions never expire by themselves. */
+static bool has_former_member(const struct simnode *n)
+{
+	for (uint32_t k = 0; k < roster_count(n->node->roster); k++)
+		if (roster_at(n->node->roster, k)->role == ROLE_NONE)
+			return true;
+	return false;
+}
+
 void aging_give_up_held(struct world *w)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
@@ -200,7 +224,8 @@ void aging_give_up_held(struct world *w)
 
 		if (!n->node || !world_counts(w, n->no))
 			continue;
-		if (!helping_may_never_promise(n) && !has_unreadable_version(n))
+		if (!helping_may_never_promise(n) && !has_unreadable_version(n) &&
+		    !has_former_member(n))
 			continue;
 		const enum err e = simnode_step(n, &ev);
 
@@ -239,6 +264,7 @@ static void describe_garbage(struct simnode *n, const struct block *block, char 
 		[COLLECT_CLOCK] = "its clock",
 		[COLLECT_RETAINED] = "retention",
 		[COLLECT_UNDELIVERED] = "an undelivered file",
+		[COLLECT_LAST_DELETED] = "an absent device's last days",
 		[COLLECT_BASE] = "a conflict",
 		[COLLECT_HELD] = "a held change",
 		[COLLECT_ALERT] = "an alert",
@@ -267,6 +293,7 @@ bool aging_is_clean(struct world *w, char *why, size_t size)
 		if (!n->node || !world_counts(w, n->no))
 			continue;
 		mark_files(n);
+		mark_emptied(n);
 		(void)oracle_each_conflict(n, mark_base, w);
 	}
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {

@@ -300,6 +300,22 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 	problem_mark_last_resort(p);
 }
 
+static void report_last_deletions(json_t *problems, const json_t *space, const char *folder)
+{
+	const uint64_t bytes = field_number(json_object_get(space, "retained"), "last_deletions");
+
+	if (!bytes)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_UNDELIVERED,
+				"%s of files that an absent or removed device deleted in its last "
+				"days have not expired",
+				format_bytes(bytes).text);
+
+	problem_explain(p, "Their replacements may have been lost with that device.");
+	fix_offer(p, "To erase them for good, run", FIX_ERASE_UNDELIVERED, folder);
+	problem_mark_last_resort(p);
+}
+
 void show_space_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *space = json_object_get(folder, "space");
@@ -310,6 +326,8 @@ void show_space_diagnose(json_t *problems, const json_t *folder)
 
 	for (size_t i = 0; i < json_array_size(holds); i++)
 		report_hold(problems, json_array_get(holds, i), folder);
+	if (is_full || field_flag(folder, "no_room"))
+		report_last_deletions(problems, space, field_text(folder, "name"));
 	check_streaming(problems, folder);
 	/* A connected member normally confirms within seconds. */
 	add_blockers(problems, json_object_get(space, key), field_text(folder, "name"), false);
@@ -341,6 +359,8 @@ static void print_retained(const json_t *retained, const char *folder)
 		{"retention", "of history is too recent", "To free all history", "gc",
 		 " --older-than 0"},
 		{"undelivered", "stays until the files that replace it have arrived",
+		 "To erase it with all other history", "gc", " --older-than 0 --force"},
+		{"last_deletions", "was deleted or replaced by an absent device in its last days",
 		 "To erase it with all other history", "gc", " --older-than 0 --force"},
 		{"mass_changes", "can undo a mass change", "To decide about it", "status", ""},
 		{"held_changes", "stays in case held, quarantined or rejected changes are accepted",

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/cache.c src/replica/retention/cache.h \
 	src/replica/retention/collect.c src/replica/retention/collect.h \
 	src/replica/retention/deferred.c src/replica/retention/deferred.h \
+	src/replica/retention/departure.c src/replica/retention/departure.h \
 	src/replica/retention/history_gap.c src/replica/retention/history_gap.h \
 	src/replica/retention/rescue_list.c src/replica/retention/rescue_list.h \
 	src/replica/retention/lifetime.c src/replica/retention/lifetime.h \

@@ -33,6 +33,7 @@ struct collect_config {
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
 	bool force; /* last readable versions and held ones expire too */
+	bool has_age; /* the user has chosen the cutoff */
 	enum hold_release release;
 	struct full_keeper full; /* for which a dry run with "release" tries to make room */
 	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
@@ -45,6 +46,7 @@ struct collect_config {
 	bool (*find_lost)(void *arg, const struct emptied *sides, const struct past_dir *dir,
 			  struct bytes name, struct past_entry *ret); /* struct offers_config */
 	enum author_state (*author_state)(void *arg, const struct device_id *author);
+	bool (*is_absent)(void *arg, const struct device_id *author, int64_t *ret_contact_ms);
 	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
 	 * it, so that nothing can be found through it any more. */
 	enum err (*unread)(void *arg, const struct missing *node, bool *ret_lost);

@@ -12,6 +12,14 @@
  * need_of() defines "undelivered".  A version that nobody is going to fetch is excluded while its
  * author is active, because the history would otherwise grow for ever.
  *
+ * A replacement may also be in another folder, or may have been begun just after the deletion.
+ * This device cannot see that, so there is a second rule:
+ *
+ *	While a device is absent, nothing expires that it ended in the last three days of contact.
+ *
+ * It replaces no part of the first rule, because an upload may take longer than three days.
+ *
+ *	ABSENT     begin a hold for each absent device
  *	CURRENT    begin a hold at each author's oldest undelivered version
  *	SET_ASIDE  add the undelivered versions that another device has replaced or deleted
  *	ENDED      list the undelivered versions that their own author has ended
@@ -23,7 +31,7 @@
  * One pass from the newest version to the oldest finds the whole chain: once a hold has moved back
  * to a version, the later ones cannot move it further.
  *
- * I1  an author has at most one hold, and during a survey that hold only grows
+ * I1  an author has at most one hold of each kind, and during a survey that hold only grows
  * I2  the holds are used only when the survey is complete
  */
 #include "replica/retention/hold_survey.h"
@@ -45,7 +53,7 @@
 #define UPLOAD_MAX_MS DAY_MS /* a longer hold is no ordinary upload */
 #define FRAGMENTS_MAX 4096 /* of one save */
 
-enum stage { CURRENT, SET_ASIDE, ENDED, CHAIN, VERSIONS, NAMES, COMPLETE };
+enum stage { ABSENT, CURRENT, SET_ASIDE, ENDED, CHAIN, VERSIONS, NAMES, COMPLETE };
 
 enum need { /* why a version matters to this device */
 	    NEED_NONE,
@@ -80,6 +88,11 @@ struct finding {
 	bool is_released; /* by config.release */
 };
 
+struct absence {
+	struct hold hold;
+	bool is_released;
+};
+
 struct hold_survey {
 	struct hold_survey_config config;
 	const struct lifetime *lifetime;
@@ -87,10 +100,13 @@ struct hold_survey {
 	enum stage stage;
 	struct finding *findings;
 	uint32_t count, capacity;
+	struct absence *absences;
+	uint32_t absences_count, absences_capacity;
 	struct map *touched; /* the files to look at again, by ids_key() */
 	struct map *chain; /* ~from_t, file -> struct candidate */
 	struct wr removed; /* the ids of the files that have no name */
 	/* Where the stage goes on: */
+	uint32_t member;
 	struct inode_id file;
 	size_t removed_done; /* bytes */
 	struct rkey row;
@@ -126,6 +142,7 @@ void hold_survey_free(struct hold_survey *s)
 	wr_fini(&s->removed);
 	wr_fini(&s->queue);
 	free(s->findings);
+	free(s->absences);
 	free(s);
 }
 
@@ -140,7 +157,8 @@ static enum author_state state_of(const struct hold_survey *s, const struct devi
 static bool was_in_hold(const struct hold_survey *s, const struct head *version,
 			const struct device_id *author, struct hold *ret)
 {
-	return holds_get(s->view, author, ret) && ret->from_ms <= version->o.time_ms;
+	return holds_get(s->view, author, HOLD_UNDELIVERED, ret) &&
+	       ret->from_ms <= version->o.time_ms;
 }
 
 static bool has_reached(const struct hold_survey *s, const struct device_id *keeper,
@@ -312,7 +330,7 @@ static struct finding *find_or_add(struct hold_survey *s, const struct device_id
 			      .from_t = UINT64_MAX,
 			      .report.author = *author,
 			      .is_released = is_released(s, author)};
-	if (holds_get(s->view, author, &stored))
+	if (holds_get(s->view, author, HOLD_UNDELIVERED, &stored))
 		f->hold.given_up_ms = stored.given_up_ms;
 	return f;
 }
@@ -409,6 +427,55 @@ static void follow_chain(struct hold_survey *s)
 
 	if (f)
 		move_back(f, &c);
+}
+
+/* ---- absent devices ---- */
+
+static enum err visit_next_member(struct hold_survey *s)
+{
+	int64_t contact_ms;
+	struct hold stored;
+
+	if (s->member >= roster_count(s->lifetime->roster)) {
+		s->stage = CURRENT;
+		return ERR_OK;
+	}
+	const struct roster_member *m = roster_at(s->lifetime->roster, s->member++);
+
+	if (m->sheet || m->role == ROLE_HELPER) /* It writes nothing. */
+		return ERR_OK;
+	if (!s->config.is_absent(s->config.arg, &m->device, &contact_ms))
+		return ERR_OK;
+	struct absence *a =
+		room_for_one(s->absences, s->absences_count, &s->absences_capacity, sizeof(*a));
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	s->absences = a;
+	a += s->absences_count++;
+	*a = (struct absence){.hold = {.author = m->device,
+				       .from_ms = MAX(contact_ms, 0) - HOLDS_LAST_DAYS_MS,
+				       .until_ms = INT64_MAX},
+			      .is_released = is_released(s, &m->device)};
+	/* A user who erases recent history need not wait for every laptop to wake up. */
+	if (s->config.has_age && state_of(s, &m->device) == AUTHOR_OFFLINE)
+		a->is_released = true;
+	if (holds_get(s->view, &m->device, HOLD_LAST_DAYS, &stored))
+		a->hold.given_up_ms = stored.given_up_ms;
+	return ERR_OK;
+}
+
+static const struct absence *find_absence(const struct hold_survey *s,
+					  const struct history_version *ended)
+{
+	struct device_id author;
+
+	if (!s->absences_count || !log_device(s->lifetime->log, ended->ender.inc, &author))
+		return NULL;
+	for (const struct absence *a = s->absences; a < s->absences + s->absences_count; a++)
+		if (device_equal(&a->hold.author, &author))
+			return holds_includes(&a->hold, ended->ender, ended->since_ms) ? a : NULL;
+	return NULL;
 }
 
 /* ---- looking up blocks ---- */
@@ -670,6 +737,8 @@ enum err hold_survey_step(struct hold_survey *s)
 		return ERR_NOENT;
 	if (s->queue.len)
 		e = check_queued(s);
+	else if (s->stage == ABSENT)
+		e = visit_next_member(s);
 	else if (s->stage == CURRENT)
 		e = visit_next_file(s);
 	else if (s->stage == CHAIN)
@@ -692,38 +761,49 @@ enum err hold_survey_touched(struct hold_survey *s, struct inode_id file)
 
 /* ---- results ---- */
 
-enum err hold_survey_store(const struct hold_survey *s)
+static void encode_hold(const struct hold_survey *s, struct wr *list, struct hold hold,
+			bool is_released)
 {
 	const int64_t expired_ms = MIN(s->lifetime->cutoff_ms, s->lifetime->now_ms + 1);
+
+	if (s->config.force || is_released)
+		hold.given_up_ms = MAX(hold.given_up_ms, expired_ms);
+	holds_encode(list, &hold);
+}
+
+enum err hold_survey_store(const struct hold_survey *s)
+{
 	auto_wr list = {0};
 
 	assert(s->stage == COMPLETE); /* I2 */
-	for (uint32_t k = 0; k < s->count; k++) {
-		struct hold hold = s->findings[k].hold;
-
-		if (s->config.force || s->findings[k].is_released)
-			hold.given_up_ms = MAX(hold.given_up_ms, expired_ms);
-		holds_encode(&list, &hold);
-	}
+	for (uint32_t k = 0; k < s->count; k++)
+		encode_hold(s, &list, s->findings[k].hold, s->findings[k].is_released);
+	for (uint32_t k = 0; k < s->absences_count; k++)
+		encode_hold(s, &list, s->absences[k].hold, s->absences[k].is_released);
 	if (list.bad)
 		return fail(ERR_NOMEM);
 	holds_store(s->view, wr_view(&list));
 	return s->view->bad;
 }
 
-bool hold_survey_covers(const struct hold_survey *s, const struct history_version *ended)
+enum hold_kind hold_survey_covers(const struct hold_survey *s, const struct history_version *ended)
 {
 	assert(s->stage == COMPLETE); /* I2 */
-	return find_covering(s, ended->ender, ended->since_ms) != NULL;
+	if (find_covering(s, ended->ender, ended->since_ms))
+		return HOLD_UNDELIVERED;
+	return find_absence(s, ended) ? HOLD_LAST_DAYS : HOLD_NONE;
 }
 
 bool hold_survey_gives_up(const struct hold_survey *s, const struct history_version *ended)
 {
 	if (ended->since_ms >= s->lifetime->cutoff_ms)
 		return false;
+	if (s->config.force)
+		return true;
 	const struct finding *f = find_covering(s, ended->ender, ended->since_ms);
+	const struct absence *a = find_absence(s, ended);
 
-	return s->config.force || (f && f->is_released);
+	return (f || a) && (!f || f->is_released) && (!a || a->is_released);
 }
 
 bool hold_survey_is_cause(const struct hold_survey *s, struct dot version)

@@ -30,10 +30,13 @@ struct hold_survey_config {
 	const struct lifetime *lifetime; /* must outlive the survey */
 	struct stable *stable;
 	bool force; /* the user gives up all expired history */
+	bool has_age; /* the user has chosen the cutoff of this round */
 	enum hold_release release;
 	void *arg;
 	enum collect_class (*current)(void *arg, struct inode_id file); /* see collect_config */
 	enum author_state (*author_state)(void *arg, const struct device_id *author);
+	/* Return true if a device is absent or was lost, and get the time of its last contact. */
+	bool (*is_absent)(void *arg, const struct device_id *author, int64_t *ret_contact_ms);
 };
 
 struct hold_report { /* a hold that the user should know about */
@@ -61,15 +64,15 @@ bool hold_survey_is_stranded(const struct hold_survey *s, struct inode_id file);
 
 /* Replace the stored holds.  From now on, they cover no row that this round gives up. */
 enum err hold_survey_store(const struct hold_survey *s) MUST_USE;
-/* Return true if a version has expired, and "force" or "release" takes its hold away. */
+/* Return true if a version has expired, and this round takes its holds away. */
 bool hold_survey_gives_up(const struct hold_survey *s, const struct history_version *ended);
-/* Return true if a hold covers a version.  Only the fields about its end are used. */
-bool hold_survey_covers(const struct hold_survey *s, const struct history_version *ended);
+/* Return the strongest hold that covers a version.  Only the fields about its end are used. */
+enum hold_kind hold_survey_covers(const struct hold_survey *s, const struct history_version *ended);
 /* Return true if the next survey needs a version to find its hold again. */
 bool hold_survey_is_cause(const struct hold_survey *s, struct dot version);
-/* Return true if the author of a record has a hold. */
+/* Return true if the author of a record has a HOLD_UNDELIVERED. */
 bool hold_survey_has_author(const struct hold_survey *s, struct dot record);
-/* Count a covered version that is stored here, for the reports. */
+/* Count a version of a HOLD_UNDELIVERED that is stored here, for the reports. */
 void hold_survey_count(struct hold_survey *s, const struct history_version *ended, bool is_expired);
 /* Describe the holds that are not part of an ordinary upload, and return their number. */
 uint32_t hold_survey_report(const struct hold_survey *s, struct hold_report ret[HOLD_REPORTS_MAX]);

@@ -26,6 +26,7 @@ enum collect_class {
 	COLLECT_UNSTABLE, /* expired, but a member has not acknowledged the change that ended it */
 	COLLECT_CLOCK, /* expired by the local clock, which is not trusted yet */
 	COLLECT_RETAINED, /* within its retention time */
+	COLLECT_LAST_DELETED, /* expired, but an absent device ended it in its last days */
 	COLLECT_UNDELIVERED, /* expired, but its replacement has not arrived */
 	COLLECT_BASE, /* the base of an unresolved conflict */
 	COLLECT_HELD, /* a change that is held back or quarantined refers to it */

@@ -117,7 +117,7 @@ def a_recovered_folder_goes_on(make):
     before = spare.bucket()["live_bytes"]
     spare.run("revoke", "keeper", "--yes")
     spare.run("revoke", "laptop", "--yes")
-    spare.run("gc", "docs", "--older-than", "0")
+    spare.run("gc", "docs", "--older-than", "0", "--force")  # The lost device deleted it.
     eventually(lambda: spare.bucket()["live_bytes"] < before - 19 * MIB, what="the collection")
     later = make("later", Keeper)
     later.join(spare.invite())

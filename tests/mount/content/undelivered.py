@@ -4,6 +4,7 @@
 import base64
 import os
 import shlex
+import shutil
 import subprocess
 
 import pytest
@@ -99,8 +100,8 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
     desk.start()
     desk.run(*ERASE, code=3)
     assert follow_advice(desk) == files["work/photos/large"]
-    desk.run("restore", desk.path("older"), code=None)
-    assert not os.path.exists(desk.path("older"))
+    desk.run("restore", desk.path("older"))  # It is one of the laptop's last deletions.
+    assert os.path.getsize(desk.path("older")) == 5000
     assert desk.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
     desk.run(*ERASE)
     assert not advice(desk)
@@ -127,8 +128,8 @@ def a_typed_gc_asks(make, answer):
     lose(laptop, desk)
     desk.run("retire", "beta")
     text = Terminal(desk, *ERASE).answer(answer).finish(0 if answer else 13)
-    assert "2 deleted or replaced versions" in text
-    assert desk.json(*ERASE, "--dry-run")["folders"][0]["held_versions"] == (0 if answer else 2)
+    assert "3 deleted or replaced versions" in text
+    assert desk.json(*ERASE, "--dry-run")["folders"][0]["held_versions"] == (0 if answer else 3)
 
 
 @pytest.mark.slow(4)
@@ -159,6 +160,55 @@ def a_full_keeper_can_give_the_held_versions_up(make):
     replace(laptop, nas, "gzip")
     assert "--older-than 0 --force" in nas.run(*ERASE, code=3)
     assert nas.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
+
+
+@helper
+def move_to_other_folder(make, is_sent):
+    """Let a laptop move a photo from docs to pics.  The desk keeps both."""
+    desk, laptop = pair(make)
+    desk.run("keep", "docs", "all")
+    desk.run("create", "pics", desk.dir + "-pics", "--keep")
+    laptop.run("join", desk.run("invite", "pics", "--print").strip(), laptop.dir + "-pics")
+    files = put(laptop, photo=4 * MIB)
+    laptop.await_keeper()
+    laptop.run("wait", "docs", "--copies", "1")
+    if not is_sent:
+        laptop.run("pause", "pics")
+    shutil.move(laptop.path("photo"), laptop.dir + "-pics")
+    if is_sent:
+        laptop.run("wait", "pics", "--copies", "1")
+    eventually(lambda: not os.listdir(desk.dir), what="the deletion")
+    return desk, laptop, files
+
+
+@pytest.mark.slow(4)
+def a_file_that_was_moved_to_another_folder_outlives_the_laptop(make):
+    desk, laptop, files = move_to_other_folder(make, is_sent=False)
+    laptop.stop()
+    eventually(lambda: not desk.connected(), what="the disconnection")
+    desk.run("retire", "beta")
+    assert "by an absent device in its last days" in desk.run(*ERASE, code=3)
+    desk.run("config", "set", "folder.docs.keep_versions", "0")
+    assert "in its last days" not in desk.run("status", "docs", code=None)
+    desk.run("config", "set", "folder.docs.keep_free", "1000T")
+    eventually(lambda: "in its last days" in desk.run("status", "docs", code=None),
+               what="the note about the space")
+    desk.run("config", "unset", "folder.docs.keep_free")
+    desk.run("restore", desk.path("photo"))
+    check_files(desk, files)
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("command", ["leave", "retire"])
+@pytest.mark.parametrize("is_sent", [True, False])
+def the_last_deletions_expire_if_the_device_has_sent_everything(make, command, is_sent):
+    desk, laptop, _ = move_to_other_folder(make, is_sent)
+    if command == "leave":
+        laptop.run("leave", "docs")
+    else:
+        desk.run("retire", "beta", "docs")
+    result = desk.json(*ERASE, "--dry-run")["folders"][0]
+    assert result["held_versions"] == (0 if is_sent else 1)
 
 
 @pytest.mark.slow(3)

@@ -74,6 +74,8 @@ static void test_kept_so_long(void **state)
 	pair_stop(&p.b);
 	p.b.config.keep_ms = 30 * DAY_MS;
 	pair_start(&p.b);
+	pair_link(&p); /* an absent device's last deletions would stay */
+	pair_run(&p);
 	assert_int_equal(versions(&p.b, "f"), 2);
 	assert_int_equal(versions(&p.b, "g"), 1);
 	pair_wait(&p, 29 * DAY_USEC);

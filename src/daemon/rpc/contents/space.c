@@ -172,6 +172,7 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	field_set_number(object, "retention", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED]);
 	field_set_number(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
 	field_set_number(object, "undelivered", bytes[COLLECT_UNDELIVERED]);
+	field_set_number(object, "last_deletions", bytes[COLLECT_LAST_DELETED]);
 	field_set_number(object, "clock", bytes[COLLECT_CLOCK]);
 	field_set_number(object, "conflicts", bytes[COLLECT_BASE]);
 	field_set_number(object, "held_changes", bytes[COLLECT_HELD]);
@@ -227,7 +228,8 @@ static uint64_t history_bytes(const uint64_t *bytes)
 {
 	return bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_UNSTABLE] +
 	       bytes[COLLECT_CLOCK] + bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
-	       bytes[COLLECT_ALERT] + bytes[COLLECT_UNDELIVERED] + bytes[COLLECT_PREDECESSOR];
+	       bytes[COLLECT_ALERT] + bytes[COLLECT_UNDELIVERED] + bytes[COLLECT_PREDECESSOR] +
+	       bytes[COLLECT_LAST_DELETED];
 }
 
 /* Divide the packs among the classes.  A class can have shrunk since it was measured, the cache

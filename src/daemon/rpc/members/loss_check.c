@@ -4,8 +4,12 @@
 #include "daemon/rpc/cancel.h"
 #include "os/clock.h"
 #include "os/rand.h"
+#include "replica/parts/copies/grade.h"
+#include "replica/parts/copies/loss_estimate.h"
+#include "replica/parts/copies/tally.h"
 
 #define PREVIEW_USEC 500000
+#define OTHER_FOLDERS_USEC 10000000 /* after that, they count as having unsent files */
 #define WAIT_MS 100
 
 struct attempt {
@@ -99,6 +103,75 @@ static bool stop_receipts(void *host)
 	return is_first;
 }
 
+/* Return true if a keeper has each file that is on this device.  Call it under the folder lock. */
+static bool has_self_sent_all(struct host *h, uint64_t until_usec)
+{
+	struct tally *tally = tally_new(host_node(h), NULL);
+	enum err e = tally ? ERR_AGAIN : ERR_NOMEM;
+	struct tally_file file;
+
+	while ((!e || e == ERR_AGAIN) && clock_usec() < until_usec) {
+		e = tally_next(tally, host_node(h), &file);
+		host_yield(h);
+	}
+	const bool is_kept = e == ERR_NOENT && !tally_totals(tally)->only_here.files;
+
+	tally_free(tally);
+	return is_kept && node_idle(host_node(h));
+}
+
+/* Return true if another device's files are here or on a keeper.  Call it under the folder lock. */
+static bool has_other_sent_all(struct host *h, const struct device_id *device, uint64_t until_usec)
+{
+	struct loss_estimate *estimate = loss_estimate_new(device);
+	enum err e = ERR_AGAIN;
+
+	if (!estimate)
+		return false;
+	while (e == ERR_AGAIN && clock_usec() < until_usec) {
+		e = loss_estimate_step(estimate, host_node(h));
+		host_yield(h);
+	}
+	const bool is_kept = !e && !loss_estimate_has_own_file(estimate);
+
+	loss_estimate_free(estimate);
+	return is_kept;
+}
+
+static bool has_sent_all_in(const struct daemon *d, struct host *h, const struct device_id *device,
+			    uint64_t until_usec)
+{
+	const enum role role = node_role(host_node(h), device);
+
+	if (role == ROLE_READER || role == ROLE_HELPER) /* It writes nothing. */
+		return true;
+	if (device_equal(device, &d->device.pub))
+		return has_self_sent_all(h, until_usec);
+	/* It has paused the folder, so its latest changes may be unknown here. */
+	if (role != ROLE_NONE && !grade_is_reachable(host_node(h), device))
+		return false;
+	return has_other_sent_all(h, device, until_usec);
+}
+
+/* Return true if a device has nothing unsent in the other folders that this daemon has. */
+static bool has_sent_all_elsewhere(struct daemon *d, const struct folder *except,
+				   const struct device_id *device)
+{
+	const uint64_t until_usec = clock_usec() + OTHER_FOLDERS_USEC;
+	bool has_sent_all = true;
+	struct folder *f;
+
+	for (uint32_t i = 0; has_sent_all && (f = loop_at(d->loop, i)); i++) {
+		if (f != except) {
+			host_lock(f->host);
+			has_sent_all = has_sent_all_in(d, f->host, device, until_usec);
+			host_unlock(f->host);
+		}
+		loop_put(d->loop, f);
+	}
+	return has_sent_all;
+}
+
 enum err loss_check_finish(const struct asked *a, struct folder *f, struct loss_call *call)
 {
 	const struct eventcount_limits turn = {.timeout_ms = 10000, .rest_ms = 10};
@@ -109,6 +182,7 @@ enum err loss_check_finish(const struct asked *a, struct folder *f, struct loss_
 		loss_check_forget(f, call);
 		return e;
 	}
+	call->has_sent_all = has_sent_all_elsewhere(a->d, f, &call->subject);
 	if (!host_wait(f->host, turn, stop_receipts, f->host)) {
 		loss_check_forget(f, call);
 		return fail(ERR_FULL);

@@ -15,7 +15,7 @@ static enum err found(enum loss_kind kind, struct inode_id file, const struct he
 
 static enum loss_kind kind_of_past(struct view *v, const struct history_version *past)
 {
-	if (holds_cover_stored(v, past->ender, past->since_ms))
+	if (holds_cover_stored(v, past->ender, past->since_ms) == HOLD_UNDELIVERED)
 		return LOSS_HELD;
 	return LOSS_HISTORY;
 }

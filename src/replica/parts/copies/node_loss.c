@@ -427,6 +427,7 @@ enum err node_loss_on_event(struct node *n, struct event *ev)
 		return e;
 	c->used_usec = n->now;
 	c->call.has_ignored = ev->loss->has_ignored;
+	c->call.has_sent_all = ev->loss->has_sent_all;
 	c->call.room = ev->loss->room;
 	take_attendance(n, &c->keepers);
 	e = advance(n, c);
@@ -456,6 +457,19 @@ enum loss_permit node_loss_permit(struct node *n, const struct loss_call *call, 
 	if (is_self(n, c) && has_unpublished(n)) /* A program has written since the run. */
 		return PERMIT_NONE;
 	return PERMIT_CHECKED;
+}
+
+bool node_loss_confirms(struct node *n, const struct device_id *subject)
+{
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++) {
+		if (!c->scan || !device_equal(&c->call.subject, subject))
+			continue;
+		if (c->call.command != LOSS_LEAVE && c->call.command != LOSS_RETIRE)
+			continue; /* The device has not been asked. */
+		if (c->call.has_sent_all && node_loss_permit(n, &c->call, false) == PERMIT_CHECKED)
+			return true;
+	}
+	return false;
 }
 
 void node_loss_end(struct node *n, const struct loss_call *call)

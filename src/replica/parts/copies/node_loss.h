@@ -36,6 +36,7 @@ struct loss_call {
 	enum loss_command command;
 	struct device_id subject;
 	bool has_ignored; /* files that the command would delete; they are in another replica */
+	bool has_sent_all; /* the subject has nothing unsent in its other folders */
 	uint64_t room; /* free bytes in the cache */
 	struct loss_report report; /* the result */
 };
@@ -49,6 +50,9 @@ enum err node_loss_on_event(struct node *n, struct event *ev) MUST_USE;
 
 /* Decide whether the subject's store may be given up now. */
 enum loss_permit node_loss_permit(struct node *n, const struct loss_call *call, bool is_forced);
+
+/* Return true if a check has just shown that a device goes with nothing unsent in any folder. */
+bool node_loss_confirms(struct node *n, const struct device_id *subject);
 
 /* End a check, if there is one.  One that is not stepped for a day ends by itself. */
 void node_loss_end(struct node *n, const struct loss_call *call);

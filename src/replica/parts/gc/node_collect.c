@@ -38,6 +38,7 @@
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/retention/departure.h"
 #include "replica/transfer/relay.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/rows.h"
@@ -189,6 +190,19 @@ static enum author_state author_state(void *node, const struct device_id *author
 		return AUTHOR_REACHABLE;
 	return node_heard_ms(n, author) < n->step.wall_ms - SILENT_MS ? AUTHOR_SILENT
 								      : AUTHOR_OFFLINE;
+}
+
+static bool is_absent(void *node, const struct device_id *author, int64_t *ret_contact_ms)
+{
+	struct node *n = node;
+	const struct departure departure = departure_of(n->roster, author);
+
+	if (author_state(n, author) == AUTHOR_REACHABLE)
+		return false;
+	if (departure.is_confirmed)
+		return false;
+	*ret_contact_ms = node_heard_last_ms(n, author, MIN(departure.ms, n->step.wall_ms));
+	return true;
 }
 
 /* ---- missing manifest nodes ---- */
@@ -641,6 +655,7 @@ static enum err begin_job(struct node *n)
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
 		.force = job->request.force,
+		.has_age = job->request.older_than_ms >= 0,
 		.release = job->release.holds,
 		.full = job->release.keeper,
 		.keeper_state = n->up->keeper_state(n),
@@ -651,6 +666,7 @@ static enum err begin_job(struct node *n)
 		.current = n->up->current,
 		.find_lost = find_lost,
 		.author_state = author_state,
+		.is_absent = is_absent,
 		.unread = on_unread,
 		.drop_damaged = drop_damaged,
 		.block = job->kind == JOB_LISTING ? on_block : NULL};

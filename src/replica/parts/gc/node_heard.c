@@ -14,6 +14,7 @@
  */
 #include "replica/parts/gc/node_heard.h"
 #include "base/duration.h"
+#include "codec/hlc.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/time/node_clock.h"
 
@@ -68,6 +69,21 @@ int64_t node_heard_ms(struct node *n, const struct device_id *device)
 		if (record->kind <= MEMBER_ADD && device_equal(&record->subject, device))
 			ms = record->wall_ms;
 	return ms;
+}
+
+int64_t node_heard_last_ms(struct node *n, const struct device_id *device, int64_t limit_ms)
+{
+	int64_t ms = node_heard_ms(n, device);
+
+	if (node_heard_get_row(n, device, CONTACT_HEARD) || stable_signed_ms(n->stable, device))
+		return MIN(ms, limit_ms);
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *inc = log_inc_at(n->log, k);
+
+		if (device_equal(&inc->device, device) && hlc_ms(inc->most_t) <= limit_ms)
+			ms = MAX(ms, hlc_ms(inc->most_t));
+	}
+	return MIN(ms, limit_ms);
 }
 
 static bool is_guarded(struct node *n, const struct device_id *device)

@@ -24,6 +24,10 @@ void node_heard_set_row(struct node *n, const struct device_id *device, enum con
 /* Return the time of the last known contact with a member.  It may be two days too early. */
 int64_t node_heard_ms(struct node *n, const struct device_id *device);
 
+/* The same, but if no contact is known, as for a device that was removed before this one joined,
+ * take the time of its last record.  A time after limit_ms comes from a wrong clock. */
+int64_t node_heard_last_ms(struct node *n, const struct device_id *device, int64_t limit_ms);
+
 /* Fill in l->members if a member is absent.  acked is what this device acknowledges.  Without
  * memory the list stays empty, so versions wait for all members. */
 void node_heard_list_members(struct node *n, const struct vector *acked, struct lifetime *l);

@@ -19,6 +19,7 @@
 #include "replica/oplog/roster_sync.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_start.h"
+#include "replica/parts/copies/node_loss.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/keeping/node_dial.h"
@@ -28,6 +29,7 @@
 #include "replica/parts/peers/node_import.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/parts/peers/stand_in.h"
+#include "replica/retention/departure.h"
 #include "replica/transfer/relay.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
@@ -446,6 +448,8 @@ enum err node_net_on_admit(struct node *n, struct event *ev)
 	e = log_meant_tell(n->log, &m.vec);
 	if (!e && (m.kind == MEMBER_REMOVE || m.kind == MEMBER_ROLE))
 		e = roster_undo_mark_final(&m.vec);
+	if (!e && m.kind == MEMBER_RETIRE && node_loss_confirms(n, &m.subject))
+		e = departure_confirm(&m.vec);
 	if (!e && is_outside)
 		e = add_placeholder(n, &m.subject);
 	if (!e)

@@ -1010,10 +1010,10 @@ static bool is_on_hold(struct view *v, const struct rkey *k, struct bytes value)
 	if (!holds_begin_between(v, INT64_MIN, since_ms))
 		return false;
 	if (k->b[1] == ROW_NAME && history_read_name(v, k, value, &name))
-		return name.type == TYPE_DIR && holds_begin_between(v, name.from_ms, since_ms);
+		return name.type == TYPE_DIR && holds_need_directory(v, name.from_ms, since_ms);
 	if (k->b[1] == ROW_INODE &&
 	    history_inode(v, rows_key_inode_at(k, HISTORY_KEY_HEAD), &inode))
-		return inode.type == TYPE_DIR && holds_begin_between(v, inode.made_ms, since_ms);
+		return inode.type == TYPE_DIR && holds_need_directory(v, inode.made_ms, since_ms);
 	return false;
 }
 

@@ -7,9 +7,15 @@
 #include "replica/tree/history/holds.h"
 #include "replica/tree/rows.h"
 
+#define CONTACT_PRECISION_MS (2 * DAY_MS) /* the last contact may have been this much later */
 #define ROUNDING_MS 1000 /* times_of_record() may be this much later than a row's date */
 
 static const uint8_t key[] = {TABLE_STATE, STATE_HOLDS};
+
+enum hold_kind holds_kind(const struct hold *hold)
+{
+	return hold->from.inc ? HOLD_UNDELIVERED : HOLD_LAST_DAYS;
+}
 
 void holds_encode(struct wr *list, const struct hold *hold)
 {
@@ -54,10 +60,11 @@ void holds_store(struct view *v, struct bytes list)
 	rows_fail(v, list.len ? kv_put(v->kv, BYTES_OF(key), list) : kv_del(v->kv, BYTES_OF(key)));
 }
 
-bool holds_get(struct view *v, const struct device_id *author, struct hold *ret)
+bool holds_get(struct view *v, const struct device_id *author, enum hold_kind kind,
+	       struct hold *ret)
 {
 	for (struct rd list = rd_of(stored_list(v)); decode_next(v, &list, ret);)
-		if (device_equal(&ret->author, author))
+		if (device_equal(&ret->author, author) && holds_kind(ret) == kind)
 			return true;
 	return false;
 }
@@ -68,36 +75,39 @@ bool holds_includes(const struct hold *hold, struct dot writer, int64_t since_ms
 		return false;
 	if (since_ms > hold->until_ms) /* The hold had ended. */
 		return false;
-	if (writer.inc == hold->from.inc)
+	if (holds_kind(hold) == HOLD_UNDELIVERED && writer.inc == hold->from.inc)
 		return writer.op >= hold->from.op;
-	/* The author has restarted.  A row is dated no earlier than its record, so comparing the
-	 * dates errs towards keeping it. */
+	/* The hold has no record, or the author has restarted.  A row is dated no earlier than its
+	 * record, so comparing the dates errs towards keeping it. */
 	return since_ms >= hold->from_ms - ROUNDING_MS;
 }
 
-static bool get_of_writer(struct view *v, struct dot writer, struct hold *ret)
+static bool find_author(struct view *v, struct dot writer, struct device_id *ret)
 {
-	struct device_id author;
-
-	if (!stored_list(v).len || !v->hooks.author)
-		return false;
-	return v->hooks.author(v->hooks.arg, writer.inc, &author) && holds_get(v, &author, ret);
+	return stored_list(v).len && v->hooks.author &&
+	       v->hooks.author(v->hooks.arg, writer.inc, ret);
 }
 
-bool holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms)
+enum hold_kind holds_cover_stored(struct view *v, struct dot writer, int64_t since_ms)
 {
+	enum hold_kind found = HOLD_NONE;
+	struct device_id author;
 	struct hold hold;
 
-	if (!get_of_writer(v, writer, &hold))
-		return v->bad != ERR_OK;
-	return holds_includes(&hold, writer, since_ms);
+	if (find_author(v, writer, &author))
+		for (struct rd list = rd_of(stored_list(v)); decode_next(v, &list, &hold);)
+			if (device_equal(&hold.author, &author) &&
+			    holds_includes(&hold, writer, since_ms))
+				found = MAX(found, holds_kind(&hold));
+	return v->bad ? HOLD_UNDELIVERED : found;
 }
 
 bool holds_cover_time(struct view *v, struct dot writer, int64_t time_ms)
 {
+	struct device_id author;
 	struct hold hold;
 
-	if (!get_of_writer(v, writer, &hold))
+	if (!find_author(v, writer, &author) || !holds_get(v, &author, HOLD_UNDELIVERED, &hold))
 		return false;
 	return time_ms >= MAX(hold.from_ms, hold.given_up_ms) && time_ms <= hold.until_ms;
 }
@@ -109,5 +119,22 @@ bool holds_begin_between(struct view *v, int64_t first_ms, int64_t last_ms)
 	for (struct rd list = rd_of(stored_list(v)); decode_next(v, &list, &hold);)
 		if (first_ms <= hold.from_ms && last_ms >= MAX(hold.from_ms, hold.given_up_ms))
 			return true;
+	return v->bad != ERR_OK;
+}
+
+bool holds_need_directory(struct view *v, int64_t made_ms, int64_t ended_ms)
+{
+	struct hold hold;
+
+	for (struct rd list = rd_of(stored_list(v)); decode_next(v, &list, &hold);) {
+		/* An undelivered version replaces only what existed before it. */
+		const int64_t span_ms = holds_kind(&hold) == HOLD_LAST_DAYS
+						? HOLDS_LAST_DAYS_MS + CONTACT_PRECISION_MS
+						: 0;
+
+		if (made_ms <= hold.from_ms + span_ms &&
+		    ended_ms >= MAX(hold.from_ms, hold.given_up_ms))
+			return true;
+	}
 	return v->bad != ERR_OK;
 }

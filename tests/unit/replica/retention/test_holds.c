@@ -4,9 +4,13 @@
 #include "codec/hlc.h"
 #include "pair_steps.h"
 #include "replica/node_impl.h"
+#include "replica/parts/copies/node_loss.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/keeping/node_vouch.h"
+#include "replica/parts/peers/node_import.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/retention/departure.h"
 #include "replica/tree/query/past.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -198,10 +202,27 @@ static void replace_without_upload(void)
 	settle();
 }
 
+/* Retire B as if it had confirmed that nothing is unsent, so that only its undelivered files can
+ * cause a hold.  That is also so if its upload has lasted for more than three days. */
 static void retire_author(void)
 {
+	struct member_record m = {.kind = MEMBER_RETIRE,
+				  .subject = p.b.config.device.pub,
+				  .vec = vector_unfold(log_applied(p.a.node->log))};
+	auto_wr record = {0}, list = {0}, message = {0};
+
 	pair_unlink(&p);
-	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	OK(log_meant_tell(p.a.node->log, &m.vec));
+	OK(departure_confirm(&m.vec));
+	OK(roster_write(p.a.node->roster, &m, node_clock_wall_ms(p.a.node), &record));
+	vector_unref(m.vec);
+	wr_u32(&list, (uint32_t)record.len);
+	wr_bytes(&list, wr_view(&record));
+	wire_encode(&message,
+		    &(struct wire_message){.type = WIRE_ROSTER, .roster = {1, wr_view(&list)}});
+	OK(pair_step(&p.a, &(struct event){.kind = EV_ROSTER,
+					   .peer = NODE_IMPORT_PEER,
+					   .message.bytes = wr_view(&message)}));
 }
 
 /* Add so many files that each walk of the collector takes more than one step. */
@@ -285,7 +306,8 @@ static void test_the_hourly_sweep_deletes_nothing_before_the_hold_is_found(void 
 	begin(true, false);
 	lengthen_rounds();
 	replace_without_upload();
-	assert_false(holds_get(p.a.node->view, &p.b.config.device.pub, &(struct hold){0}));
+	assert_false(holds_get(p.a.node->view, &p.b.config.device.pub, HOLD_UNDELIVERED,
+			       &(struct hold){0}));
 	pair_wait(&p, 2 * KEEP_MS * 1000);
 	expire();
 	assert_held(&p.a, true);
@@ -410,6 +432,7 @@ static void test_a_cache_holds_until_a_keeper_has_the_file(void **state)
 	expire();
 	assert_held(&p.a, true);
 	(void)pair_connect(&p.b, keeper);
+	(void)pair_connect(&p.b, &p.a); /* or its last deletions would stay */
 	expire();
 	assert_held(&p.a, false);
 }
@@ -567,6 +590,152 @@ static void test_a_replacement_may_arrive_at_any_step_of_a_round(void **state)
 	}
 }
 
+static void test_a_hold_begins_with_the_first_fragment_of_a_save(void **state)
+{
+	struct shown archive;
+
+	(void)state;
+	begin(true, false);
+	OK(pair_lookup(&p.b, "archive", &archive));
+	const uint64_t file = pair_open(&p.b, archive.id, true);
+
+	OK(pair_truncate(&p.b, file, 0));
+	OK(pair_write(&p.b, file, 0, fresh()));
+	settle();
+	OK(pair_unlink_name(&p.b, "loose"));
+	OK(pair_unlink_name(&p.b, "note"));
+	settle();
+	pair_unlink(&p);
+	OK(pair_write(&p.b, file, sizeof(uint8_t[CHUNKS][PAIR_CHUNK]), fresh()));
+	OK(pair_close(&p.b, file, true));
+	settle();
+	withhold();
+	pair_meet(&p.a, &p.b);
+	settle();
+	expire();
+	assert_held(&p.a, true);
+}
+
+/* ---- the last days of an absent device ---- */
+
+/* Let B delete "older", and six days later "loose" and "note".  No file is undelivered. */
+static void delete_in_last_days(void)
+{
+	begin(true, false);
+	set_retention(&p.a, 30 * DAY_MS);
+	OK(pair_unlink_name(&p.b, "older"));
+	pass(6 * DAY_MS);
+	OK(pair_unlink_name(&p.b, "loose"));
+	OK(pair_unlink_name(&p.b, "note"));
+	pass(2 * DAY_MS);
+}
+
+/* Run the check of "leave" or "retire" on a device, and then let it retire B. */
+static void retire_after_check(struct side *by, bool has_sent_all)
+{
+	struct loss_call call = {.ticket = 1,
+				 .command = by == &p.b ? LOSS_LEAVE : LOSS_RETIRE,
+				 .subject = p.b.config.device.pub,
+				 .has_sent_all = has_sent_all,
+				 .room = UINT64_MAX};
+
+	p.a.features |= FEATURE_STORE_STATES;
+	p.b.features |= FEATURE_STORE_STATES;
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 20);
+	node_vouch_set_leaving(by->node, true);
+	for (int k = 0; pair_step(by, &(struct event){.kind = EV_LOSS, .loss = &call}); k++) {
+		assert_true(k < 10000);
+		pair_run(&p);
+		pair_wait(&p, SECOND_USEC / 100);
+	}
+	assert_int_equal(call.report.outcome, LOSS_ACCEPTABLE);
+	pair_steps_admit(by, MEMBER_RETIRE, &p.b);
+	pair_run(&p);
+}
+
+static void test_the_last_deletions_stay_unless_the_device_confirms(void **state)
+{
+	enum {
+		PRESENT,
+		RETURNED,
+		LEFT,
+		RETIRED_AFTER_CHECK, /* they stay from here on: */
+		ABSENT,
+		RETIRED,
+		REVOKED,
+		LEFT_WITH_UNSENT,
+		LEFT_AND_REVOKED,
+		CASES
+	};
+
+	(void)state;
+	for (int how = 0; how < CASES; how++) {
+		delete_in_last_days();
+		if (how == LEFT || how == LEFT_WITH_UNSENT || how == LEFT_AND_REVOKED)
+			retire_after_check(&p.b, how != LEFT_WITH_UNSENT);
+		if (how == RETIRED_AFTER_CHECK)
+			retire_after_check(&p.a, true);
+		if (how != PRESENT)
+			pair_unlink(&p);
+		pass(10 * DAY_MS);
+		if (how == RETIRED)
+			pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+		if (how == REVOKED || how == LEFT_AND_REVOKED)
+			pair_steps_admit(&p.a, MEMBER_REMOVE, &p.b);
+		pass(30 * DAY_MS);
+		if (how == RETURNED)
+			pair_link(&p);
+		expire();
+		assert_held(&p.a, how >= ABSENT);
+		assert_false(can_read(&p.a, "older", whole));
+		pair_fini(&p);
+	}
+}
+
+static void test_the_last_deletions_outlast_the_index_the_log_and_the_keeper(void **state)
+{
+	(void)state;
+	delete_in_last_days();
+	pair_unlink(&p);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	restart(&p.a);
+	pass(40 * DAY_MS);
+	pair_steps_checkpoint(&p);
+	restart(&p.a);
+	expire();
+	assert_held(&p.a, true);
+	assert_false(can_read(&p.a, "older", whole));
+
+	struct side *successor = pair_add(&p, "successor");
+
+	set_retention(successor, KEEP_MS);
+	pair_let_in(&p.a, successor, ROLE_WRITER);
+	pair_steps_pass(&p, 5);
+	on_root(successor, EV_KEEP);
+	expire();
+	assert_held(successor, true);
+}
+
+static void test_only_force_erases_the_last_deletions_of_a_lost_device(void **state)
+{
+	(void)state;
+	for (int is_lost = 0; is_lost < 2; is_lost++) {
+		delete_in_last_days();
+		pair_unlink(&p);
+		if (is_lost)
+			pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+		const struct collect_result result = collect(&p.a, (struct collect_request){0});
+
+		assert_int_equal(result.expired_held, is_lost ? 2 : 0);
+		assert_int_equal(result.bytes[COLLECT_LAST_DELETED] / PAIR_CHUNK, is_lost * CHUNKS);
+		assert_held(&p.a, is_lost);
+		(void)collect(&p.a, (struct collect_request){.force = true});
+		assert_held(&p.a, false);
+		pair_fini(&p);
+	}
+}
+
 /* ---- full keepers ---- */
 
 #define KEEP_FREE (UINT64_C(1) << 30)
@@ -648,6 +817,31 @@ static void test_a_full_keeper_never_releases_a_last_readable_version(void **sta
 	assert_true(can_read(&p.a, "archive", whole));
 }
 
+static void test_a_full_keeper_releases_a_lost_device_s_deletions_last(void **state)
+{
+	(void)state;
+	begin(true, false);
+	struct side *other = pair_add(&p, "other");
+
+	other->features = p.a.features;
+	OK(pair_unlink_name(&p.b, "loose"));
+	OK(pair_unlink_name(&p.b, "note"));
+	settle();
+	pair_let_in(&p.a, other, ROLE_WRITER);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	expire();
+	fill_disk(&p.a, 0, 0);
+	(void)pair_put(other, "small", (struct bytes){fresh().at, PAIR_CHUNK});
+	OK(pair_unlink_name(other, "archive"));
+	for (int k = 0; can_read(&p.a, "archive", whole); k++) {
+		assert_true(k < 10);
+		pass(HOUR_MS);
+	}
+	assert_held(&p.a, true);
+	expire(); /* it is still full */
+	assert_held(&p.a, false);
+}
+
 static void test_members_release_holds_for_a_full_helper(void **state)
 {
 	const struct cache_policy tiny = {.size = 1, .usage.stored = 1 << 20};
@@ -701,6 +895,12 @@ int main(void)
 		PAIR_STEPS_TEST(test_an_ordinary_upload_is_not_reported, &p),
 		PAIR_STEPS_TEST(test_the_reported_time_has_a_whole_state, &p),
 		cmocka_unit_test(test_a_replacement_may_arrive_at_any_step_of_a_round),
+		PAIR_STEPS_TEST(test_a_hold_begins_with_the_first_fragment_of_a_save, &p),
+		cmocka_unit_test(test_the_last_deletions_stay_unless_the_device_confirms),
+		PAIR_STEPS_TEST(test_the_last_deletions_outlast_the_index_the_log_and_the_keeper,
+				&p),
+		cmocka_unit_test(test_only_force_erases_the_last_deletions_of_a_lost_device),
+		PAIR_STEPS_TEST(test_a_full_keeper_releases_a_lost_device_s_deletions_last, &p),
 		cmocka_unit_test(test_a_full_keeper_releases_a_hold_only_in_exchange_for_a_file),
 		PAIR_STEPS_TEST(test_a_full_keeper_warns_for_a_day_first, &p),
 		PAIR_STEPS_TEST(test_a_full_keeper_never_releases_a_last_readable_version, &p),
