@@ -9,6 +9,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/commands.c tests/sim/commands.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
 	tests/sim/deaths.c tests/sim/deaths.h \
+	tests/sim/theft.c tests/sim/theft.h \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/drafts.c tests/sim/drafts.h \
 	tests/sim/dice.h \

@@ -19,6 +19,7 @@
 #include "simfile.h"
 #include "simnet.h"
 #include "simnode.h"
+#include "theft.h"
 
 #define CRASH_STEPS 12 /* a crash comes within so many steps */
 #define ASIDE_MAX 256
@@ -245,7 +246,9 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 
 static void dispatch_by_range(struct simnode *n, const struct item *i)
 {
-	if (i->kind >= ITEM_SAVE)
+	if (i->kind >= ITEM_OWN)
+		theft_item(n, i);
+	else if (i->kind >= ITEM_SAVE)
 		deaths_item(n, i);
 	else if (i->kind == ITEM_HAND_OVER)
 		simnode_hand_over(n);

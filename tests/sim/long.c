@@ -29,7 +29,7 @@ struct kind {
 	uint32_t batch;
 };
 static const struct kind kinds[] = {
-	{"small", {.small = true}, 35, 512},
+	{"small", {.small = true}, 30, 512},
 	{"roles", {.small = true, .roles = true}, 9, 256},
 	{"forks", {.small = true, .forks = true}, 9, 256},
 	{"unsynced", {.small = true, .unsynced = true}, 9, 256},
@@ -37,6 +37,7 @@ static const struct kind kinds[] = {
 	{"helper", {.small = true, .mixed = true, .helper = true}, 5, 256},
 	{"checkpoints", {.small = true, .mixed = true, .checkpoints = true}, 15, 128},
 	{"deaths", {.deaths = true}, 5, 128},
+	{"theft", {.theft = true}, 5, 128},
 	{"large", {.mixed = true}, 4, 16}};
 #define KINDS ARRAY_LEN(kinds)
 

@@ -9,6 +9,7 @@
 #include "losing.h"
 #include "plan_checkpoints.h"
 #include "replica/retention/cache.h"
+#include "theft.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -73,7 +74,11 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_HAND_OVER] = "hand-over",
 					      [ITEM_SAVE] = "save",
 					      [ITEM_DIE] = "die",
-					      [ITEM_BURY] = "bury"};
+					      [ITEM_BURY] = "bury",
+					      [ITEM_OWN] = "own",
+					      [ITEM_USURP] = "usurp",
+					      [ITEM_DISOWN] = "disown",
+					      [ITEM_RECOVER] = "recover"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -704,6 +709,10 @@ void plan_draw(struct plan *p, const struct options *order)
 	*p = (struct plan){.seed = o->seed};
 	if (o->deaths) {
 		deaths_draw(p);
+		return;
+	}
+	if (o->theft) {
+		theft_draw(p);
 		return;
 	}
 	p->races = true;

@@ -31,6 +31,7 @@ struct options {
 		      */
 	bool checkpoints; /* devices make checkpoints and truncate their logs */
 	bool deaths; /* devices die for good: deaths.h */
+	bool theft; /* an admin's device is stolen from a folder with an owner key: theft.h */
 	bool hands_over; /* daemons restart while files stay open */
 };
 
@@ -105,6 +106,11 @@ enum item_kind {
 	ITEM_SAVE, /* the document with the number len is saved, in place or by a rename */
 	ITEM_DIE, /* the device never starts again */
 	ITEM_BURY, /* the first device retires it */
+	/* worlds with a theft */
+	ITEM_OWN, /* the first device makes the owner key */
+	ITEM_USURP, /* the thief or its guest signs the deed with the number len */
+	ITEM_DISOWN, /* an admin revokes both */
+	ITEM_RECOVER, /* the owner key is used at this device */
 	ITEM_KINDS
 };
 struct item {

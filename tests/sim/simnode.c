@@ -35,6 +35,7 @@
 #include "simio.h"
 #include "simnet.h"
 #include "simpool.h"
+#include "theft.h"
 #include "timing.h"
 #include "tree.h"
 #include <stdlib.h>
@@ -334,6 +335,7 @@ static void after(struct simnode *n)
 	keeping_step(n);
 	aging_step(n);
 	deaths_step(n);
+	theft_step(n);
 	needed_step(n);
 	purging_step(n);
 	simnode_wake(n);
@@ -695,7 +697,7 @@ void simnode_lose_index(struct simnode *n)
 
 void simnode_upgrade(struct simnode *n, uint64_t len)
 {
-	if (n->config.rules == RULES_SUPPORTED || n->dying)
+	if ((n->config.rules & RULE_CHECKPOINTS) || n->dying)
 		return;
 	if (n->node) {
 		simnode_end(n, SIMNODE_KILL);

@@ -29,6 +29,7 @@
 #include "simnet.h"
 #include "simnode.h"
 #include "simpool.h"
+#include "theft.h"
 #include "timing.h"
 #include "users.h"
 #include <stdarg.h>
@@ -455,7 +456,7 @@ static void node_setup(struct world *w, uint32_t k)
 	n->config.read_timeout_ms = 20000;
 	n->config.keep_ms = p->keep_ms ? p->keep_ms : TIMING_KEEP_MS;
 	n->config.rules = p->rules;
-	n->config.shares_invitations = p->rules == RULES_SUPPORTED;
+	n->config.shares_invitations = p->rules & RULE_CHECKPOINTS;
 	n->config.checkpoint_bytes = w->p->checkpoint_bytes;
 	const bool warns = p->brake > DECIDING_WARNS;
 	const uint32_t limit = warns ? p->brake - DECIDING_WARNS : p->brake;
@@ -901,6 +902,8 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		safety(w);
 	if (plan_has(p, ITEM_SAVE, ITEM_BURY)) /* such a world cannot heal */
 		(void)run(w, EXPIRY_WORK, NULL);
+	else if (plan_has(p, ITEM_OWN, ITEM_OWN))
+		theft_finale(w, run_until);
 	else
 		heal_and_judge(w);
 	end(w);

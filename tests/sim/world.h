@@ -100,6 +100,7 @@ struct simnode {
 	bool left; /* by its own word, which nobody may have heard */
 	bool limited; /* an admin changed its role, or sent it away, at some time */
 	bool rejected; /* some of what it did was, by a member */
+	bool knows_theft; /* it has seen the stolen device of theft.c as a former member */
 	bool has_kept; /* it was made a keeper at some time */
 	bool has_forced; /* an eviction */
 	bool ran_first_release;
