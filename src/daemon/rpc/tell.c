@@ -21,6 +21,7 @@
 #include "os/nets.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/plans/past_path.h"
 #include "replica/rescue/salvage.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
@@ -678,25 +679,7 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 
 enum err tell_walk(struct view *v, const char *rest, struct shown *s)
 {
-	enum err e = ERR_OK;
-
-	memset(s, 0, sizeof(*s));
-	s->kind = SHOWN_ROOT;
-	s->type = TYPE_DIR;
-	s->id = s->file = INODE_ROOT;
-	while (!e) {
-		while (*rest == '/')
-			rest++;
-		size_t n = strcspn(rest, "/");
-
-		if (n == 0)
-			break;
-		struct inode_id dir = s->id;
-
-		e = view_lookup(v, dir, (struct bytes){(const uint8_t *)rest, n}, s);
-		rest += n;
-	}
-	return e;
+	return past_path_lookup(v, rest, s);
 }
 
 struct looking { /* for one entry among the conflicts */
