@@ -85,6 +85,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_reads \
 	tests/unit/replica/content/test_work \
 	tests/unit/replica/retention/test_collect \
+	tests/unit/replica/retention/test_fragments \
 	tests/unit/replica/retention/test_holds \
 	tests/unit/replica/retention/test_cache \
 	tests/unit/replica/retention/test_default_limit \
