@@ -111,6 +111,7 @@ def only_temporary_files_are_left_out(device):
     os.rename(device.path("renamed"), device.path("then removed"))
     for name in "short-lived", "then removed", "4913", "lu1234.tmp", ".report.swp":
         os.unlink(device.path(name))
+    mark(device)  # a removal and a creation in one millisecond count as a replacement
     office(device, GOOD)  # through a name from which a file was deleted
     with open(device.path("temporary"), "wb", buffering=0) as file:
         file.write(MISTAKE)
