@@ -501,22 +501,12 @@ static uint64_t deadline_of(const struct asked *a)
 	return clock_usec() + (uint64_t)MIN(ms, INT32_MAX) * 1000;
 }
 
-static enum exits on_wait(struct asked *a)
+static enum exits wait_for_folders(struct wait *w)
 {
-	const char *what = method_text(a, "what");
+	struct asked *a = w->asked;
 	enum exits x = EXIT_DONE;
 	struct folder *f;
 
-	if (!what)
-		return method_lacks(a, "what");
-	auto_free struct wait *w = calloc(1, sizeof(*w));
-
-	if (!w)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	w->asked = a;
-	w->goal = find_goal(what);
-	w->copies = (uint8_t)method_integer(a, "copies");
-	w->deadline_usec = deadline_of(a);
 	if (a->folder)
 		x = wait_for_folder(w, a->folder);
 	for (uint32_t k = 0; !x && !a->folder && (f = loop_at(a->d->loop, k)); k++) {
@@ -531,6 +521,26 @@ static enum exits on_wait(struct asked *a)
 	if (w->checking[0])
 		tell_put(a->result, "checking", w->checking);
 	return x == EXIT_TIME ? EXIT_DONE : x;
+}
+
+static enum exits on_wait(struct asked *a)
+{
+	const char *what = method_text(a, "what");
+
+	if (!what)
+		return method_lacks(a, "what");
+	struct wait *w = calloc(1, sizeof(*w)); /* too large for the stack */
+
+	if (!w)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	w->asked = a;
+	w->goal = find_goal(what);
+	w->copies = (uint8_t)method_integer(a, "copies");
+	w->deadline_usec = deadline_of(a);
+	const enum exits x = wait_for_folders(w);
+
+	free(w);
+	return x;
 }
 
 const struct method wait_methods[] = {
