@@ -10,6 +10,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/compacting.c tests/sim/compacting.h \
 	tests/sim/deaths.c tests/sim/deaths.h \
 	tests/sim/theft.c tests/sim/theft.h \
+	tests/sim/last_days.c tests/sim/last_days.h \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/drafts.c tests/sim/drafts.h \
 	tests/sim/dice.h \

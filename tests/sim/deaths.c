@@ -19,6 +19,7 @@
 #include "blocks.h"
 #include "codec/features.h"
 #include "codec/manifest.h"
+#include "last_days.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "simfile.h"
@@ -180,6 +181,7 @@ static void rename_temporary(struct simnode *n, size_t save, uint64_t document)
 	ev.rename.from_dir = ev.rename.to_dir = INODE_ROOT;
 	ev.rename.from = temporary_name(save, temporary);
 	ev.rename.to = bytes_text(name);
+	last_days_replaces(n, name);
 	world_say(n->w, "node %u: renames it: %s", n->no, err_text(simnode_step(n, &ev)));
 }
 
@@ -193,6 +195,7 @@ static void save_document(struct simnode *n, uint64_t document)
 
 	note_save(n, document, contents);
 	if (exists && world_chance(n->w, 2)) {
+		last_days_replaces(n, name);
 		simfile_put(n, old.id, contents);
 		return;
 	}
@@ -323,6 +326,7 @@ void deaths_step(struct simnode *n)
 	struct save *saves = (void *)n->w->saves.at;
 	const size_t count = count_saves(n->w);
 
+	last_days_step(n, NOTICE_USEC);
 	for (size_t k = 0; k < count; k++) {
 		const bool is_whole = has_whole(n, &saves[k]);
 		bool is_lost = !is_whole && saves[k].whole_in[n->no] == n->life;

@@ -539,6 +539,7 @@ static void end(struct world *w)
 	wr_fini(&w->scratch);
 	wr_fini(&w->purged);
 	wr_fini(&w->saves);
+	wr_fini(&w->replaced);
 	oracle_fini(w);
 	blocks_fini(w);
 	needed_fini(w);

@@ -232,6 +232,7 @@ struct world {
 	uint64_t counts[WORLD_COUNTS];
 	struct inode_id secret; /* the marked file of purging.h; or {0, 0} */
 	struct wr saves; /* of deaths.c */
+	struct wr replaced; /* of last_days.c */
 	struct wr purged; /* struct inode_id */
 	struct wr scratch; /* what is read, to be compared */
 	struct cutter cutter; /* of the folder */

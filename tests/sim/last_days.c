@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+/*
+ * last_days.c - the oracle for holds: what a dead device replaced in its last days stays
+ *
+ * The check knows only what each user saw when saving, the true time, and the blocks on each disk.
+ * Once the death of a device can have been noticed, no device deletes the last living copy of a
+ * block of a version that only the dead device replaced, if it did so in its last three days.
+ */
+#include "last_days.h"
+#include "base/duration.h"
+#include "blocks.h"
+#include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/cells.h"
+
+#define LAST_DAYS_USEC (3 * (uint64_t)DAY_MS * 1000)
+#define BLOCKS_MAX 64 /* that are watched in each version */
+
+struct replaced {
+	struct dot version;
+	const struct block_list *blocks;
+	uint32_t node;
+	uint64_t at;
+	bool is_shared; /* another device has replaced it too, and that end may count */
+	struct {
+		uint32_t life;
+		uint64_t blocks; /* a bit for each that the node had after its last step */
+	} on[SIM_NODES_MAX];
+};
+
+static struct replaced *end_of(const struct world *w)
+{
+	return (struct replaced *)(void *)(w->replaced.at + w->replaced.len);
+}
+
+static void add(struct simnode *n, const struct head *version)
+{
+	struct world *w = n->w;
+	struct replaced added = {.version = version->o.dot,
+				 .blocks = blocks_of(w, version->content),
+				 .node = n->no,
+				 .at = w->now};
+
+	for (struct replaced *r = (void *)w->replaced.at; r && r < end_of(w); r++)
+		if (dot_compare(r->version, added.version) == 0 && r->node != n->no)
+			r->is_shared = added.is_shared = true;
+	wr_raw(&w->replaced, &added, sizeof(added));
+}
+
+void last_days_replaces(struct simnode *n, const char *name)
+{
+	struct view *v = node_view(n->node);
+	auto_inode file = {0};
+	struct shown old;
+
+	if (view_lookup(v, INODE_ROOT, bytes_text(name), &old) || !cells_inode(v, old.file, &file))
+		return;
+	for (uint32_t k = 0; k < file.heads_count; k++)
+		add(n, &file.heads[k]);
+}
+
+static bool has_block(const struct simnode *n, const struct block *block)
+{
+	return n->node ? mapping_has(n->node->kv, &block->name) == ERR_OK
+		       : blocks_is_durable_on(n, block);
+}
+
+static bool is_living(const struct simnode *n, uint64_t notice_usec)
+{
+	return !n->died_at || n->w->now < n->died_at + notice_usec;
+}
+
+static bool has_living_copy(const struct world *w, const struct block *block, uint64_t notice_usec)
+{
+	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (is_living(n, notice_usec) && has_block(n, block))
+			return true;
+	return false;
+}
+
+static bool must_stay(const struct world *w, const struct replaced *r, uint64_t notice_usec)
+{
+	const struct simnode *by = &w->nodes[r->node];
+
+	return !r->is_shared && !is_living(by, notice_usec) && r->at + LAST_DAYS_USEC > by->died_at;
+}
+
+static void judge(struct simnode *n, struct replaced *r, uint64_t notice_usec)
+{
+	const uint64_t before = r->on[n->no].life == n->life ? r->on[n->no].blocks : 0;
+	uint64_t now = 0;
+
+	for (uint32_t k = 0; k < MIN(r->blocks->count, BLOCKS_MAX); k++) {
+		if (has_block(n, r->blocks->at[k]))
+			now |= UINT64_C(1) << k;
+		else if (before >> k & 1 && !has_living_copy(n->w, r->blocks->at[k], notice_usec))
+			world_fail(
+				n->w,
+				"node %u: deletes a version that node %u replaced in its last days",
+				n->no, r->node);
+	}
+	r->on[n->no].life = n->life;
+	r->on[n->no].blocks = now;
+}
+
+void last_days_step(struct simnode *n, uint64_t notice_usec)
+{
+	for (struct replaced *r = (void *)n->w->replaced.at; r && r < end_of(n->w); r++)
+		if (must_stay(n->w, r, notice_usec))
+			judge(n, r, notice_usec);
+}
