@@ -6,10 +6,11 @@
 
 ROSTERS names the program, and PEERFS_FULL=1 makes the histories longer.
 
-A folder starts with the admins desk and lap, the writer nas, and two recovery keys.  Any admin may write
-any record on any earlier state, so backdating is included, also to before the owner key.  Devices that
-are admitted later run an older release, unless the folder has an owner key by then.
+A folder starts with the admins desk and lap, the writer nas, and two recovery keys.  Any admin may
+write any record on any earlier state, so backdating is included, also to before the owner key.
+Devices that are admitted later run an older release, unless the folder has an owner key by then.
 """
+
 import itertools
 import os
 import random
@@ -19,9 +20,28 @@ from functools import cache
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from roster_model import (ADMIN, DECISIONS, LISTS, OUT, READER, UNLIMITED, WRITER, Record, chain_of,  # noqa: E402
-                          concurrent, cutoff, evaluate, follows_owner, in_hash_order, is_exposed, is_key, is_sound,
-                          pin_after, rule_for, without_owner)
+from roster_model import (  # noqa: E402
+    ADMIN,
+    DECISIONS,
+    LISTS,
+    OUT,
+    READER,
+    UNLIMITED,
+    WRITER,
+    Record,
+    chain_of,
+    concurrent,
+    cutoff,
+    evaluate,
+    follows_owner,
+    in_hash_order,
+    is_exposed,
+    is_key,
+    is_sound,
+    pin_after,
+    rule_for,
+    without_owner,
+)
 
 DEVICES = ("desk", "lap", "nas", "key1", "key2", "guest", "friend")  # as rosters.c numbers them
 OBSERVER = "nas"
@@ -45,18 +65,28 @@ OWNER = make("owner", "desk", "key1", OUT, FOUNDING, members_of(without_owner(FO
 
 # ---- histories ----
 
+
 def decisions(past, s, kinds):
     present = {r.subject for r in past}
     devices = [d for d in DEVICES if not is_key(d) and (d != "friend" or "guest" in present)]
     for author, subject in itertools.product([d for d in devices if s.role(d) == ADMIN], devices):
         had = s.role(subject)
-        options = {"admit": ("admit", WRITER, not had), "appoint": ("role" if had else "admit", ADMIN, had < ADMIN),
-                   "revoke": ("revoke", OUT, (had or s.left.get(subject)) and author != subject),
-                   "retire": ("retire", OUT, had), "demote": ("role", READER, had > READER),
-                   "unseat": ("role", WRITER, had == ADMIN), "repeat": ("admit", READER, had and author != subject),
-                   "accept": ("accept", OUT, subject in s.roles and author != subject), "key": ("key", OUT, had)}
-        yield from (make(kind, author, subject, role, past) for name, (kind, role, applies) in options.items()
-                    if applies and name in kinds)
+        options = {
+            "admit": ("admit", WRITER, not had),
+            "appoint": ("role" if had else "admit", ADMIN, had < ADMIN),
+            "revoke": ("revoke", OUT, (had or s.left.get(subject)) and author != subject),
+            "retire": ("retire", OUT, had),
+            "demote": ("role", READER, had > READER),
+            "unseat": ("role", WRITER, had == ADMIN),
+            "repeat": ("admit", READER, had and author != subject),
+            "accept": ("accept", OUT, subject in s.roles and author != subject),
+            "key": ("key", OUT, had),
+        }
+        yield from (
+            make(kind, author, subject, role, past)
+            for name, (kind, role, applies) in options.items()
+            if applies and name in kinds
+        )
         if "shred" in kinds and author == subject and s.role("key1"):
             yield make("revoke", author, "key1", OUT, past)
     if "purge" in kinds and s.owner:
@@ -69,10 +99,14 @@ def lists(past, s, pin, kinds):
     if "recover" in kinds and s.owner:
         last = rule_for(past, pin, "").restorable_roles()
         former = [d for d in sorted(last) if d not in present and not is_key(d)]
-        for omitted, restored in itertools.product([None, *(d for d in present if not is_key(d))], [None, *former]):
+        for omitted, restored in itertools.product(
+            [None, *(d for d in present if not is_key(d))], [None, *former]
+        ):
             roles = present | {omitted: OUT} | ({restored: last[restored]} if restored else {})
             yield make("recover", s.owner, s.owner, OUT, past, members_of(roles), pin)
-    for author in [d for d in ("desk", "lap") if s.role(d) == ADMIN and s.role("key2") and s.owner != "key2"]:
+    for author in [
+        d for d in ("desk", "lap") if s.role(d) == ADMIN and s.role("key2") and s.owner != "key2"
+    ]:
         members = members_of(present | {s.owner: OUT})
         if "succeed" in kinds and pin:
             yield make("owner", author, "key2", OUT, past, members, pin, True)
@@ -87,13 +121,18 @@ def next_records(past, kinds):
     s = evaluate(past, pin)
     found = [*decisions(past, s, kinds), *lists(past, s, pin, kinds)]
     if "pin" in kinds:
-        found += [make("pin", d, d, OUT, past, (), o) for d in ("desk", OBSERVER) for o in in_hash_order(past)
-                  if o.kind == "owner" and s.role(d) and (is_sound(o) or follows_owner(o))]
+        found += [
+            make("pin", d, d, OUT, past, (), o)
+            for d in ("desk", OBSERVER)
+            for o in in_hash_order(past)
+            if o.kind == "owner" and s.role(d) and (is_sound(o) or follows_owner(o))
+        ]
     return found
 
 
 def all_histories(kinds, length, start, pasts):
     """Yield each graph once, by always adding the head with the highest number last."""
+
     def extend(history, pasts):
         yield history
         if len(history) == len(start) + length:
@@ -109,7 +148,7 @@ def all_histories(kinds, length, start, pasts):
 
 
 def sampled_histories(kinds, length, count, owner_at):
-    """The first owner record is the one with the index owner_at, unless a rival has come earlier."""
+    """The owner record has the index owner_at, unless a rival has come earlier."""
     chance = random.Random(length + owner_at)
     for _ in range(count):
         history = FOUNDING | ({OWNER} if owner_at == 0 else set())
@@ -117,7 +156,9 @@ def sampled_histories(kinds, length, count, owner_at):
             heads = [r for r in in_hash_order(history) if chance.random() < 0.45]
             past = FOUNDING.union(*(r.with_past for r in heads))
             by_kind = {}
-            for r in next_records(past, ("replace",) if len(history - FOUNDING) == owner_at else kinds):
+            for r in next_records(
+                past, ("replace",) if len(history - FOUNDING) == owner_at else kinds
+            ):
                 by_kind.setdefault((r.kind, r.role), []).append(r)
             history |= {chance.choice(chance.choice(list(by_kind.values())))} if by_kind else set()
             if not by_kind and len(history - FOUNDING) == owner_at:
@@ -127,10 +168,16 @@ def sampled_histories(kinds, length, count, owner_at):
 
 # ---- properties ----
 
+
 def logs(history, pin):
     """List the logs that devices can have begun."""
-    return [(r.subject, r) for r in history if r.kind in DECISIONS and not is_key(r.subject)
-            and evaluate(r.with_past, pin).role(r.subject) >= WRITER]
+    return [
+        (r.subject, r)
+        for r in history
+        if r.kind in DECISIONS
+        and not is_key(r.subject)
+        and evaluate(r.with_past, pin).role(r.subject) >= WRITER
+    ]
 
 
 def gains(history, r, pin, omit):
@@ -139,28 +186,47 @@ def gains(history, r, pin, omit):
     s, before = evaluate(history, pin, omit), evaluate(rest, pin, omit)
     if r in s.vouching or any(role > before.role(d) for d, role in s.roles.items()):
         return True
-    if (r.subject, r) in logs(history, pin) and evaluate(r.past, pin, omit).role(r.subject) < WRITER:
+    if (r.subject, r) in logs(history, pin) and evaluate(r.past, pin, omit).role(
+        r.subject
+    ) < WRITER:
         is_restored = any(p.kind == "recover" and p.lists(r.subject) for p in history)
         return not is_restored and cutoff(history, pin, r.subject, r, omit) > 0
-    return any(cutoff(history, pin, *log, omit) > cutoff(rest, pin, *log, omit) for log in logs(rest, pin))
+    return any(
+        cutoff(history, pin, *log, omit) > cutoff(rest, pin, *log, omit) for log in logs(rest, pin)
+    )
 
 
 def broken_by_removal(history, pin, omit, x):
     s, valid = evaluate(history, pin, omit), rule_for(history, pin, omit).lists
     if not evaluate(x.past, pin, omit).allows(x) or is_key(x.subject):
         return
-    if any(concurrent(x, p) and p.lists(x.author) < ADMIN or x in p.past and p.lists(x.subject) for p in valid):
+    if any(
+        concurrent(x, p) and p.lists(x.author) < ADMIN or x in p.past and p.lists(x.subject)
+        for p in valid
+    ):
         return  # The owner has overruled its author, or brought its subject back.
-    if s.role(x.subject) and not any(g.subject == x.subject and g.kind == "admit" and x in g.past for g in history):
+    if s.role(x.subject) and not any(
+        g.subject == x.subject and g.kind == "admit" and x in g.past for g in history
+    ):
         yield "a revocation is final"
     heads = history.difference(*(r.past for r in history))
-    if any(r.author == x.subject and r.kind not in LISTS and concurrent(r, x) and gains(history, r, pin, omit)
-           for r in heads):
+    if any(
+        r.author == x.subject
+        and r.kind not in LISTS
+        and concurrent(r, x)
+        and gains(history, r, pin, omit)
+        for r in heads
+    ):
         yield "a revoked admin's concurrent records gain nothing"
     for g in history:
-        if (g.kind == "admit" and g.author == x.subject and concurrent(g, x) and s.role(g.subject)
-                and sum(a.kind == "admit" and a.subject == g.subject for a in history) == 1
-                and not any(p.lists(g.subject) for p in valid)):
+        if (
+            g.kind == "admit"
+            and g.author == x.subject
+            and concurrent(g, x)
+            and s.role(g.subject)
+            and sum(a.kind == "admit" and a.subject == g.subject for a in history) == 1
+            and not any(p.lists(g.subject) for p in valid)
+        ):
             yield "a revoked admin's guest stays out"
 
 
@@ -174,8 +240,15 @@ def broken_by_list(history, pin, omit, p):
     for d, born in logs(p.past, pin):
         removals = [x for x in p.past if x.subject == d and x.kind in DECISIONS and born in x.past]
         is_restored = all(x.kind == "revoke" and pin in x.past for x in removals) and pin in p.past
-        is_only_log = sum(r.subject == d and r.kind in ("found", "admit", "role") for r in p.past) == 1
-        if p.lists(d) >= born.role and is_restored and is_only_log and cutoff(history, pin, d, born, omit) < UNLIMITED:
+        is_only_log = (
+            sum(r.subject == d and r.kind in ("found", "admit", "role") for r in p.past) == 1
+        )
+        if (
+            p.lists(d) >= born.role
+            and is_restored
+            and is_only_log
+            and cutoff(history, pin, d, born, omit) < UNLIMITED
+        ):
             yield "a recovery accepts the changes of the devices that it lists"
 
 
@@ -186,7 +259,10 @@ def broken_properties(history, pin, omit):
     s, new = rule.roster, history - rule.root.past
     if s.role(pin.subject) != ADMIN:
         yield "the owner key is an admin"
-    if any(s.role(d) < WRITER and cutoff(history, pin, d, born, omit) == UNLIMITED for d, born in logs(history, pin)):
+    if any(
+        s.role(d) < WRITER and cutoff(history, pin, d, born, omit) == UNLIMITED
+        for d, born in logs(history, pin)
+    ):
         yield "a device that may not write has a cutoff"
     for r in new:
         if r.kind == "revoke":
@@ -195,21 +271,29 @@ def broken_properties(history, pin, omit):
             yield from broken_by_list(history, pin, omit, r)
     if len(rule.lists) == 1 and not any(concurrent(a, b) for a in new for b in history):
         today = without_owner(history)
-        if all(r in today.counting or r.kind not in DECISIONS for r in new) and today.role(pin.subject) == ADMIN:
+        if (
+            all(r in today.counting or r.kind not in DECISIONS for r in new)
+            and today.role(pin.subject) == ADMIN
+        ):
             if members_of(s.roles) != members_of(today.roles) or s.limiting != today.limiting:
                 yield "without concurrency, an owner key changes nothing"
 
 
 def describe(history):
     order = [r for r in in_hash_order(history) if r not in FOUNDING]
-    return "; ".join(f"{n}. {r.author}: {r.kind} {r.subject} {r.role or r.members or ''}"
-                     + "".join(f" >{order.index(a) + 1}" for a in order if a in r.past) for n, r in enumerate(order, 1))
+    return "; ".join(
+        f"{n}. {r.author}: {r.kind} {r.subject} {r.role or r.members or ''}"
+        + "".join(f" >{order.index(a) + 1}" for a in order if a in r.past)
+        for n, r in enumerate(order, 1)
+    )
 
 
 def first_failures(histories, omit=""):
     failures = {}
     for history in histories:
-        for name in broken_properties(history, pin_after(list(in_hash_order(history)), OBSERVER), omit):
+        for name in broken_properties(
+            history, pin_after(list(in_hash_order(history)), OBSERVER), omit
+        ):
             failures[name] = min(failures.get(name, history), history, key=len)
         if failures and omit:
             break
@@ -218,15 +302,18 @@ def first_failures(histories, omit=""):
 
 # ---- the C code ----
 
+
 def script(arrivals, ranks):
-    """Describe the records that follow the founding ones.  rosters.c gives their hashes this order."""
+    """Describe the records after the founding ones.  rosters.c orders their hashes by rank."""
     index = {r: k for k, r in enumerate(arrivals)}
     for r in arrivals[len(FOUNDING):]:
         parents = r.past.difference(*(a.past for a in r.past))
         roles = "".join(str(dict(r.members).get(d, OUT)) for d in DEVICES)
-        yield (f"{r.kind} {DEVICES.index(r.author)} {DEVICES.index(r.subject)} {r.role} "
-               f"{sum(1 << index[a] for a in parents)} {ranks[r]} {r.number} {index.get(r.under, 0)} "
-               f"{int(r.signed)} {roles}")
+        yield (
+            f"{r.kind} {DEVICES.index(r.author)} {DEVICES.index(r.subject)} {r.role} "
+            f"{sum(1 << index[a] for a in parents)} {ranks[r]} {r.number} {index.get(r.under, 0)} "
+            f"{int(r.signed)} {roles}"
+        )
 
 
 def expected(arrivals):
@@ -249,48 +336,77 @@ def is_acceptable(history):
 
 
 def compare(program, histories):
-    """Records arrive in a random order.  So do the hashes, if nothing before the owner key depends on them."""
+    """Records arrive in a random order.  The hashes get one too, where it must not matter."""
     chance, cases, lines = random.Random(1), [], []
     for history in filter(is_acceptable, histories):
         arrivals = list(in_hash_order(FOUNDING | (history & {OWNER})))
         while len(arrivals) < len(history):
-            arrivals.append(chance.choice([r for r in in_hash_order(history)
-                                           if r not in arrivals and r.past.issubset(arrivals)]))
+            arrivals.append(
+                chance.choice(
+                    [
+                        r
+                        for r in in_hash_order(history)
+                        if r not in arrivals and r.past.issubset(arrivals)
+                    ]
+                )
+            )
         by_hash = sorted(history - FOUNDING, key=lambda r: r.number)
         pin = pin_after(arrivals, OBSERVER)
         if OWNER in chain_of(pin) and all(OWNER in r.past or r.past == FOUNDING for r in by_hash):
             chance.shuffle(by_hash)
         cases.append(arrivals)
         lines += [*script(arrivals, {r: k for k, r in enumerate(by_hash)}), "end"]
-    run = subprocess.run([program], input="\n".join(lines) + "\n", stdout=subprocess.PIPE, text=True, check=False)
+    run = subprocess.run(
+        [program], input="\n".join(lines) + "\n", stdout=subprocess.PIPE, text=True, check=False
+    )
     answers = run.stdout.splitlines()
     answers += [f"ended with {run.returncode}"] * (len(cases) - len(answers))
-    wrong = [(arrivals, answer) for arrivals, answer in zip(cases, answers) if answer != expected(arrivals)]
+    wrong = [
+        (arrivals, answer)
+        for arrivals, answer in zip(cases, answers)
+        if answer != expected(arrivals)
+    ]
     if wrong:
         arrivals, answer = wrong[0] if run.returncode else min(wrong, key=lambda w: len(w[0]))
-        print(f"  FAILS {len(wrong):,} times: the C code agrees with the model\n    {describe(frozenset(arrivals))}")
-        print(*script(arrivals, dict.fromkeys(arrivals, 0)), f"C:     {answer}", f"model: {expected(arrivals)}", sep="\n")
+        print(f"  FAILS {len(wrong):,} times: the C code agrees with the model")
+        print(f"    {describe(frozenset(arrivals))}")
+        print(
+            *script(arrivals, dict.fromkeys(arrivals, 0)),
+            f"C:     {answer}",
+            f"model: {expected(arrivals)}",
+            sep="\n",
+        )
     return not wrong and bool(cases)
 
 
 def main():
     full = int(os.environ.get("PEERFS_FULL") == "1")
-    program = None if "--model-only" in sys.argv else os.environ.get("ROSTERS", "tests/model/rosters")
+    program = (
+        None if "--model-only" in sys.argv else os.environ.get("ROSTERS", "tests/model/rosters")
+    )
     words = [word for word in sys.argv[1:] if word != "--model-only"]
     owned = FOUNDING | {OWNER}
     core = ("appoint", "revoke", "recover")
     most = (*core, "admit", "retire", "demote", "unseat", "shred", "succeed", "replace")
     every = (*most, "repeat", "accept", "key", "purge", "pin")
     runs = {
-        "all kinds, also from before the owner key": all_histories(every, 2, owned, [FOUNDING, owned]),
+        "all kinds, also from before the owner key": all_histories(
+            every, 2, owned, [FOUNDING, owned]
+        ),
         "appoint, revoke and recover": all_histories(core, 3 + full, owned, [owned]),
         "sampled, long": sampled_histories(every, 10, 600 + 10000 * full, 0),
-        "sampled, with few kinds": sampled_histories((*core, "admit", "demote"), 8, 600 + 10000 * full, 0),
+        "sampled, with few kinds": sampled_histories(
+            (*core, "admit", "demote"), 8, 600 + 10000 * full, 0
+        ),
         "sampled, with a late owner key": sampled_histories(every, 8, 600 + 10000 * full, 3),
     }
     if full:
         runs["most kinds"] = all_histories(most, 3, owned, [FOUNDING, owned])
-    runs = {title: histories for title, histories in runs.items() if all(word in title for word in words)}
+    runs = {
+        title: histories
+        for title, histories in runs.items()
+        if all(word in title for word in words)
+    }
     passed, seen = True, []
     for title, histories in runs.items():
         histories = list(histories)
@@ -300,7 +416,16 @@ def main():
             print(f"  FAILS: {name}\n    {describe(history)}")
             passed = False
         passed &= not program or compare(program, histories)
-    for clause in ("void", "promotion", "vouching", "cutoff", "immunity", "overruling", "undoing", "confirming"):
+    for clause in (
+        "void",
+        "promotion",
+        "vouching",
+        "cutoff",
+        "immunity",
+        "overruling",
+        "undoing",
+        "confirming",
+    ):
         if not words and not first_failures(seen, clause):
             print(f'FAILS: no property needs the clause "{clause}"')
             passed = False

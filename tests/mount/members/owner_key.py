@@ -157,7 +157,8 @@ def the_words_are_typed_back(make):
         run.type(word_at(run.text, *map(int, asked.findall(run.text)[-1])) + "\n")
     key = name_of(run.finish())
     assert owner_of(desk) == key
-    assert expect_problem(nas, "new_owner_key")["text"] == f"desk has made {key} the folder's owner key"
+    announcement = expect_problem(nas, "new_owner_key")
+    assert announcement["text"] == f"desk has made {key} the folder's owner key"
     assert "owner key?" not in Terminal(desk, "recovery", "--print", "docs").finish()
 
 
