@@ -173,19 +173,28 @@ static enum exits sign(const struct owner_recovery *r, const struct candidates *
 	return EXIT_DONE;
 }
 
+static enum exits decide(const struct owner_recovery *r, const struct candidates *all)
+{
+	enum exits x = decide_listed(r, all, r->choice.with, true);
+
+	if (!x)
+		x = decide_listed(r, all, r->choice.without, false);
+	if (x)
+		return x;
+	if (confirm_is_possible() && !r->choice.with && !r->choice.without)
+		ask(r, all);
+	return *r->is_interrupted ? EXIT_FAILED : EXIT_DONE;
+}
+
 enum exits owner_recovery_run(const struct owner_recovery *r)
 {
 	struct candidates all = {NULL, 0};
 	enum exits x = list_candidates(r, &all);
-	auto_free struct candidate *memory = all.at;
 
 	if (!x)
-		x = decide_listed(r, &all, r->choice.with, true);
+		x = decide(r, &all);
 	if (!x)
-		x = decide_listed(r, &all, r->choice.without, false);
-	if (x)
-		return x;
-	if (confirm_is_possible() && !r->choice.with && !r->choice.without)
-		ask(r, &all);
-	return *r->is_interrupted ? EXIT_FAILED : sign(r, &all);
+		x = sign(r, &all);
+	free(all.at);
+	return x;
 }
