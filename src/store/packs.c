@@ -51,6 +51,7 @@ struct packs {
 	int fd; /* of the last pack, or -1 */
 	uint64_t used;
 	bool dirty, dir_dirty, look;
+	bool has_torn_tail; /* the last pack may be longer than used */
 	struct usage *usage;
 	struct offload *offload;
 	_Atomic uint32_t limit; /* packs_limit() */
@@ -151,9 +152,34 @@ void packs_close(struct packs *p)
 	free(p);
 }
 
+/* Remove what a refused append has left after the last block.  At its quota, btrfs refuses that
+ * too.  The pack then stays as after a crash, and is neither continued nor ended until it works. */
+static enum err cut_torn_tail(struct packs *p)
+{
+	uint64_t size;
+
+	if (!p->has_torn_tail)
+		return ERR_OK;
+	if (fdio_size(p->fd, &size) || size != p->used) {
+		if (ftruncate(p->fd, (off_t)p->used) < 0) {
+			if (fdio_errno(errno) == ERR_NOSPC)
+				return fail(ERR_NOSPC);
+			atomic_store(p->broken, true);
+			return report_sys("truncate the last pack file", NULL);
+		}
+		p->dirty = true;
+	}
+	p->has_torn_tail = false;
+	return ERR_OK;
+}
+
 /* Leave the last pack, durable (I1), and begin the next; under the lock. */
 static enum err roll(struct packs *p, uint32_t skipped)
 {
+	const enum err torn = cut_torn_tail(p);
+
+	if (torn)
+		return torn;
 	char name[FDIO_NUMBER_LEN];
 
 	if (UINT32_MAX - p->no <= skipped)
@@ -210,10 +236,14 @@ static enum err append(struct packs *p, const uint8_t *head, struct bytes sealed
 	const struct iovec parts[2] = {
 		{.iov_base = (void *)(uintptr_t)head, .iov_len = PACK_HEAD},
 		{.iov_base = (void *)(uintptr_t)sealed.at, .iov_len = sealed.len}};
-	enum err e = fdio_write(p->fd, parts, 2, at);
+	enum err e = cut_torn_tail(p);
 
+	if (e)
+		return e;
+	e = fdio_write(p->fd, parts, 2, at);
 	if (e == ERR_NOSPC) {
-		enum err undo = cut_at(p, at);
+		p->has_torn_tail = true;
+		enum err undo = cut_torn_tail(p);
 		return undo ? undo : e;
 	}
 	if (e && at % BLOCK && fdio_read(p->fd, &(uint8_t){0}, 1, at - 1) == ERR_DAMAGED)
