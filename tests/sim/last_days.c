@@ -5,6 +5,7 @@
  * The check knows only what each user saw when saving, the true time, and the blocks on each disk.
  * Once the death of a device can have been noticed, no device deletes the last living copy of a
  * block of a version that only the dead device replaced, if it did so in its last three days.
+ * A device whose power failed before it had synced the version's record does not know the version.
  */
 #include "last_days.h"
 #include "base/duration.h"
@@ -90,6 +91,8 @@ static void judge(struct simnode *n, struct replaced *r, uint64_t notice_usec)
 	const uint64_t before = r->on[n->no].life == n->life ? r->on[n->no].blocks : 0;
 	uint64_t now = 0;
 
+	if (n->node && !log_applied_dot(n->node->log, r->version))
+		return;
 	for (uint32_t k = 0; k < MIN(r->blocks->count, BLOCKS_MAX); k++) {
 		if (has_block(n, r->blocks->at[k]))
 			now |= UINT64_C(1) << k;
