@@ -604,13 +604,18 @@ static bool is_nearly_full(int fd, uint64_t bytes)
 	return fstatvfs(fd, &sv) == 0 && (uint64_t)sv.f_bavail * sv.f_frsize < bytes + FULL_BELOW;
 }
 
-/* statvfs() does not show a quota, so try to allocate that much after the end of the file. */
-static bool is_at_quota(int fd, uint64_t bytes)
+/* statvfs() does not show a quota, so try to allocate that much after all blocks of the file. */
+static bool is_at_quota(struct index *x, int fd, uint64_t bytes)
 {
 	struct stat st;
 
-	return fstat(fd, &st) == 0 &&
-	       fdio_ahead(fd, (uint64_t)st.st_size, bytes + FULL_BELOW) == ERR_NOSPC;
+	if (x->reserve && !reserve_fill(x->reserve))
+		return true;
+	if (fstat(fd, &st) < 0)
+		return false;
+	const uint64_t end = MAX((uint64_t)st.st_size, (uint64_t)st.st_blocks * 512);
+
+	return fdio_ahead(fd, end, bytes + FULL_BELOW) == ERR_NOSPC;
 }
 
 /*
@@ -624,7 +629,7 @@ static enum err drain_err(struct index *x, int r)
 	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0) {
 		const uint64_t bytes = map_bytes(x->frozen) + x->live_bytes;
 
-		if (is_nearly_full(fd, bytes) || is_at_quota(fd, bytes))
+		if (is_nearly_full(fd, bytes) || is_at_quota(x, fd, bytes))
 			return fail(ERR_NOSPC);
 	}
 	const enum err e = lmdb_err(r);
