@@ -175,7 +175,7 @@ static struct full_copy measure_copy(const json_t *folder, const json_t *survey)
 
 static bool ask_to_keep(const struct full_copy *copy)
 {
-	char planned[80] = "";
+	char planned[128] = "";
 
 	if (copy->planned_bytes)
 		(void)snprintf(planned, sizeof(planned), " Other folders still need %s.",

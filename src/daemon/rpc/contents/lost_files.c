@@ -57,7 +57,7 @@ static bool walk(struct host *h, const struct device_id *self, struct lost *lost
 bool lost_files_find(struct daemon *d, struct folder *f, struct folders_say *say)
 {
 	struct lost lost = {0};
-	char more[64] = "";
+	char more[96] = "";
 
 	if (!walk(f->host, &d->device.pub, &lost) || !lost.files)
 		return false;
