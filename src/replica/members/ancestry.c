@@ -5,6 +5,10 @@
  * Most records follow all earlier ones.  Each record therefore notes how many of the first records
  * are its ancestors, which answers nearly every question without a walk.
  *
+ * A member can write thousands of concurrent records, and each is compared with the same few
+ * decisions.  Such a decision becomes a landmark: every record has a bit that says whether it comes
+ * before, and one that says whether it comes after.
+ *
  * I1  parents have lower numbers than their children
  * I2  a list or pin that keeps its kind names a usable OWNER record among its ancestors, or is a
  *     sound first OWNER record
@@ -12,8 +16,11 @@
 #include "replica/members/ancestry.h"
 #include <stdlib.h>
 
+#define WALK_MAX 64 /* records; between those that are further apart, a landmark is made */
+
 void ancestry_fini(struct ancestry *a)
 {
+	free(a->landmarks_made);
 	free(a->at);
 	free(a->devices);
 }
@@ -30,7 +37,9 @@ bool ancestry_reserve(struct ancestry *a, uint32_t records, uint32_t devices)
 	if (!all)
 		return false;
 	a->devices = all;
-	return true;
+	if (!a->landmarks_made)
+		a->landmarks_made = calloc(1, sizeof(*a->landmarks_made));
+	return a->landmarks_made != NULL;
 }
 
 void ancestry_add_device(struct ancestry *a, const struct device_id *id)
@@ -43,12 +52,8 @@ bool ancestry_is_decision(uint8_t kind)
 	return kind >= MEMBER_FOUND && kind <= MEMBER_RETIRE;
 }
 
-bool ancestry_precedes(const struct ancestry *a, uint32_t earlier, uint32_t later)
+static bool walk(const struct ancestry *a, uint32_t earlier, uint32_t later)
 {
-	if (earlier >= later) /* I1 */
-		return false;
-	if (earlier < a->at[later].covers)
-		return true;
 	for (uint32_t k = earlier; k <= later; k++)
 		a->at[k].is_marked = k == later;
 	for (uint32_t k = later; k > earlier; k--) {
@@ -60,6 +65,70 @@ bool ancestry_precedes(const struct ancestry *a, uint32_t earlier, uint32_t late
 			a->at[r->parents[p]].is_marked = true;
 	}
 	return a->at[earlier].is_marked;
+}
+
+/* Return the bit of a landmark, or 0 for any other record. */
+static uint64_t landmark_of(const struct ancestry *a, uint32_t record)
+{
+	return a->at[record].landmarks_before & a->at[record].landmarks_after;
+}
+
+static uint64_t landmarks_before_parents(const struct ancestry *a, const struct ancestry_record *r)
+{
+	uint64_t mask = 0;
+
+	for (uint32_t p = 0; p < r->parents_count; p++)
+		mask |= a->at[r->parents[p]].landmarks_before;
+	return mask;
+}
+
+/* Make a record a landmark, in place of the oldest one. */
+static void make_landmark(const struct ancestry *a, uint32_t record)
+{
+	const uint64_t bit = UINT64_C(1) << (*a->landmarks_made)++ % ANCESTRY_LANDMARKS;
+
+	for (struct ancestry_record *r = a->at; r < a->at + a->count; r++) {
+		r->landmarks_before &= ~bit;
+		r->landmarks_after &= ~bit;
+	}
+	a->at[record].landmarks_before |= bit;
+	a->at[record].landmarks_after |= bit;
+	for (struct ancestry_record *r = a->at + record + 1; r < a->at + a->count; r++)
+		r->landmarks_before |= landmarks_before_parents(a, r) & bit;
+	for (uint32_t k = record; k > 0; k--)
+		for (uint32_t p = 0; p < a->at[k].parents_count; p++)
+			a->at[a->at[k].parents[p]].landmarks_after |=
+				a->at[k].landmarks_after & bit;
+}
+
+static bool is_list(uint8_t kind)
+{
+	return kind == MEMBER_OWNER || kind == MEMBER_RECOVER;
+}
+
+/* Return true if a record is a decision that its ancestors may allow, under some owner key. */
+static bool is_possible_decision(const struct ancestry_record *r)
+{
+	if (r->kind == MEMBER_RETIRE && r->author == r->subject)
+		return true;
+	return ancestry_is_decision(r->kind) && r->by_possible_admin;
+}
+
+bool ancestry_precedes(const struct ancestry *a, uint32_t earlier, uint32_t later)
+{
+	if (earlier >= later) /* I1 */
+		return false;
+	if (earlier < a->at[later].covers)
+		return true;
+	const struct ancestry_record *first = &a->at[earlier];
+
+	if (!landmark_of(a, earlier) && !landmark_of(a, later)) {
+		if (later - earlier <= WALK_MAX)
+			return walk(a, earlier, later);
+		make_landmark(a, is_list(first->kind) || is_possible_decision(first) ? earlier
+										     : later);
+	}
+	return (first->landmarks_after & a->at[later].landmarks_before) != 0;
 }
 
 bool ancestry_is_concurrent(const struct ancestry *a, uint32_t one, uint32_t other)
@@ -150,20 +219,21 @@ void ancestry_add(struct ancestry *a, const struct ancestry_record *record, bool
 {
 	const uint32_t number = a->count++;
 	struct ancestry_record *r = &a->at[number];
-	const bool is_list = record->kind == MEMBER_OWNER || record->kind == MEMBER_RECOVER;
 
 	*r = *record;
+	r->landmarks_before = landmarks_before_parents(a, r);
+	r->landmarks_after = 0;
 	r->covers = follows_all ? number : covered_by_parents(a, r);
 	r->follows_owner = ancestry_follows_owner(a, r->parents, r->parents_count);
 	r->by_possible_admin =
 		r->kind == MEMBER_FOUND ||
 		ancestry_highest_role(a, r->parents, r->parents_count, r->author) == ROLE_ADMIN;
-	if ((is_list || r->kind == MEMBER_PIN) && !is_usable(a, number)) {
+	if ((is_list(r->kind) || r->kind == MEMBER_PIN) && !is_usable(a, number)) {
 		r->kind = 0;
-	} else if (is_list) {
+	} else if (is_list(r->kind)) {
 		r->earlier = a->last_list;
 		a->last_list = number;
-	} else if (ancestry_is_decision(r->kind)) {
+	} else if (is_possible_decision(r)) {
 		r->earlier = a->devices[r->subject].last_decision;
 		a->devices[r->subject].last_decision = number;
 	}

@@ -14,6 +14,7 @@
 #include "codec/owner_record.h"
 
 #define ANCESTRY_NONE UINT32_MAX
+#define ANCESTRY_LANDMARKS 64 /* the bits of a mask */
 
 struct ancestry_record {
 	/* The caller of ancestry_add() sets these. */
@@ -31,12 +32,15 @@ struct ancestry_record {
 	uint32_t covers; /* all records with lower numbers are ancestors */
 	bool follows_owner; /* an ancestor is a sound OWNER record */
 	bool by_possible_admin; /* ancestry_highest_role() of its author is ROLE_ADMIN */
-	bool is_marked; /* during ancestry_precedes() */
+
+	/* These belong to ancestry_precedes().  A landmark is in both of its own masks. */
+	bool is_marked;
+	uint64_t landmarks_before, landmarks_after;
 };
 
 struct ancestry_device {
 	struct device_id id;
-	uint32_t last_decision;
+	uint32_t last_decision; /* of those that some owner key could allow */
 };
 
 struct ancestry {
@@ -44,6 +48,7 @@ struct ancestry {
 	struct ancestry_device *devices;
 	uint32_t count, devices_count;
 	uint32_t last_list;
+	uint32_t *landmarks_made; /* on the heap, because queries change it */
 };
 #define ANCESTRY_EMPTY ((struct ancestry){.last_list = ANCESTRY_NONE})
 
