@@ -281,17 +281,28 @@ def follows_owner(r):
     return any(o.kind == "owner" and is_sound(o) for o in r.past)
 
 
+def pin_of_paper(arrivals, paper, pin):
+    """A paper trusts the first owner record that names it, and comes from the admin that printed it."""
+    if not is_key(paper) or (pin and pin.subject == paper):
+        return pin
+    printer = next(a.author for a in arrivals if a.kind == "admit" and a.subject == paper)
+    return next((o for o in arrivals if o.kind == "owner" and (o.author, o.subject) == (printer, paper)), pin)
+
+
 def pin_after(arrivals, device):
     """Return the owner record that a device trusts after it has received records in this order."""
     pin = None
     for k, r in enumerate(arrivals):
         if r.kind == "owner" and not pin and is_sound(r):
             pin = r if r.author == senior(frozenset(arrivals[:k])) else None
+        if r.kind == "owner" and r.subject == device and pin_of_paper(arrivals[:k + 1], device, pin) is r:
+            pin = r
         if r.kind == "pin" and r.author == device:
             pin = r.under
         if r.kind == "admit" and r.subject == device and not any(
                 a.kind == "admit" and a.subject == device for a in arrivals[:k]):
-            pin = next((a.under for a in reversed(arrivals[:k]) if a.kind == "pin" and a.author == r.author), pin)
+            stated = [a.under for a in arrivals[:k] if a.kind == "pin" and a.author == r.author]
+            pin = stated[-1] if stated else pin_of_paper(arrivals[:k], r.author, pin)
         while pin and (heir := next((o for o in arrivals[:k + 1] if o.signed and o.under is pin), None)):
             pin = heir
     return pin

@@ -167,8 +167,9 @@ static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch
 	if (e == ERR_PERM)
 		return client_fail(
 			EXIT_REFUSED,
-			"cannot make this device an admin: it is a helper. Use the recovery "
-			"key on another device or with another PEERFS_HOME.");
+			"cannot make this device an admin: it is a helper, or was once admitted "
+			"under another owner key. Use the recovery key on another device or with "
+			"another PEERFS_HOME.");
 	if (e == ERR_VERSION)
 		return client_fail(EXIT_VERSION, "cannot recover: the folder needs a newer version "
 						 "of peerfs. Upgrade peerfs on this device.");

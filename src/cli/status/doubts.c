@@ -92,7 +92,9 @@ static void add_skipped(json_t *problems, const struct doubt *d)
 {
 	json_t *p = add_grant(problems, d, "without effect");
 
-	problem_explain(p, "Another admin retired or revoked one of the two at the same time.");
+	problem_explain(
+		p, "At the same time, another admin retired or revoked one of the two, or made "
+		   "or used an owner key.");
 	offer_to_repeat(p, d);
 }
 

@@ -13,6 +13,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
+#include "replica/members/roster_owner.h"
 #include "replica/parts/peers/admit.h"
 #include <stdlib.h>
 
@@ -273,6 +274,8 @@ static enum err make_admin(struct recovery_fetch *f, const struct device_id *dev
 						.vec = known_bundles(f)};
 	const enum role role = roster_role(f->roster, device);
 
+	if (roster_owner_would_mislead(f->roster, device))
+		return fail(ERR_PERM);
 	if (role == ROLE_ADMIN)
 		return ERR_OK;
 	if (role == ROLE_HELPER)

@@ -17,6 +17,9 @@ uint32_t owner_pin_next(const struct ancestry *a, const struct owner_pin_facts *
 /* Return the OWNER record that a device's last PIN record names, or ANCESTRY_NONE. */
 uint32_t owner_pin_stated_by(const struct ancestry *a, uint32_t device);
 
+/* Return true if an earlier admission would make a joiner trust another OWNER record than pin. */
+bool owner_pin_is_preset(const struct ancestry *a, uint32_t device, uint32_t pin);
+
 /* Return the last successor that an OWNER record's key has appointed, or else that record. */
 uint32_t owner_pin_heir(const struct ancestry *a, uint32_t owner);
 

@@ -579,6 +579,13 @@ uint32_t owner_rule_find_doubt(const struct owner_rule *o, uint32_t device, enum
 	return ANCESTRY_NONE;
 }
 
+bool owner_rule_is_by_admin(const struct owner_rule *o, uint32_t record)
+{
+	const struct scope all = all_of(o, VIEW_WHOLE);
+
+	return standing(&all, record) == ROLE_ADMIN;
+}
+
 enum role owner_rule_role_at(const struct owner_rule *o, uint32_t head, uint32_t device)
 {
 	assert(owner_rule_covers(o, head));

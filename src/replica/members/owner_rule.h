@@ -85,6 +85,9 @@ struct seats_outcome owner_rule_append(struct owner_rule *o, struct seats *whole
  */
 uint32_t owner_rule_find_doubt(const struct owner_rule *o, uint32_t device, enum role present);
 
+/* Return true if a record's author was an admin, and was not losing that role. */
+bool owner_rule_is_by_admin(const struct owner_rule *o, uint32_t record);
+
 /* Return a device's role by the records that count among head and its ancestors. */
 enum role owner_rule_role_at(const struct owner_rule *o, uint32_t head, uint32_t device);
 

@@ -90,6 +90,13 @@ bool roster_owner_find(const struct roster *r, struct bytes prefix, struct hash 
 	return matches == 1;
 }
 
+bool roster_owner_would_mislead(const struct roster *r, const struct device_id *device)
+{
+	const uint32_t number = roster_device(r, device);
+
+	return number != SEATS_NONE && owner_pin_is_preset(&r->ancestry, number, r->rule.pin);
+}
+
 enum role roster_owner_restorable_role(const struct roster *r, const struct device_id *device)
 {
 	const uint32_t number = roster_device(r, device);

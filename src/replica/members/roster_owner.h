@@ -28,6 +28,12 @@ const struct roster_member *roster_owner_next_rival(const struct roster *r, uint
 /* Find the only OWNER record whose hash starts with these bytes. */
 bool roster_owner_find(const struct roster *r, struct bytes prefix, struct hash *ret);
 
+/*
+ * Return true if a device would trust another owner key than this one if it joined.  A thief that
+ * knows the device's ID can admit it in advance, and a joiner inherits from its first admission.
+ */
+bool roster_owner_would_mislead(const struct roster *r, const struct device_id *device);
+
 /* Return the role with which a recovery can bring a former member back, or ROLE_NONE. */
 enum role roster_owner_restorable_role(const struct roster *r, const struct device_id *device);
 

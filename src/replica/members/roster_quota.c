@@ -12,6 +12,7 @@
  *  1. A device that is not an admin has a quota.  It stops writing before it has used it up.
  *  2. Once it is used up, members refuse that device's records in their sessions with that device.
  *     They still take them from any other member, so they all end up with the same records.
+ *     The same goes for a second retirement, because concurrent ones are expensive to evaluate.
  *  3. The first release refuses records beyond a fixed size.  While the folder has to work with it,
  *     devices stop at that size, except for the records that revoke, give keys or state features.
  */
@@ -52,6 +53,9 @@ bool roster_keeps_old_limits(const struct roster *r)
 {
 	if (r->now.needed & RULE_LARGE_ROSTER)
 		return false;
+	if (r->now.has_owner) /* Otherwise a thief could leave the paper no room to admit a device.
+			       */
+		return false;
 	return (r->now.forbidden & RULE_LARGE_ROSTER) || roster_has_old_member(r);
 }
 
@@ -83,12 +87,30 @@ static bool has_used_quota(const struct roster *r, const struct device_id *d)
 	return device != SEATS_NONE && r->now.at[device].ever && !quota_left(r, device);
 }
 
+static bool leaves_again(const struct roster *r, struct bytes record,
+			 const struct device_id *sender)
+{
+	struct member_record m;
+	struct hash hash;
+
+	if (!r->now.has_owner || roster_role(r, sender) != ROLE_NONE || member_decode(record, &m))
+		return false;
+	vector_unref(m.vec);
+	if (m.kind != MEMBER_RETIRE || !device_equal(&m.author, sender) ||
+	    !device_equal(&m.subject, sender))
+		return false;
+	hash_blake(record, &hash);
+	return !roster_has(r, &hash);
+}
+
 bool roster_exceeds_quota(const struct roster *r, struct bytes record,
 			  const struct device_id *sender)
 {
 	struct member_record m;
 	struct hash hash;
 
+	if (sender && leaves_again(r, record, sender))
+		return true;
 	if ((sender && !has_used_quota(r, sender)) || member_decode(record, &m))
 		return false;
 	vector_unref(m.vec);

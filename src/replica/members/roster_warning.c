@@ -177,8 +177,10 @@ static bool find_under_owner(const struct history *h, struct roster_warning *ret
 
 	if (record != ANCESTRY_NONE) {
 		const bool is_void = rule->at[record].effect[VIEW_WHOLE] == EFFECT_VOID;
+		const enum warning_kind of_grant = /* A list also voids those of honest admins. */
+			owner_rule_is_by_admin(rule, record) ? WARNING_SKIPPED : WARNING_VOID;
 
-		describe(h, is_void ? WARNING_VOID : WARNING_REMOVED, record, ret);
+		describe(h, is_void ? of_grant : WARNING_REMOVED, record, ret);
 		ret->role = is_void ? rule->ancestry->at[record].role : rule->at[record].had;
 		return true;
 	}

@@ -28,7 +28,7 @@ static enum role role_for_others(const struct seat *seat)
 /* The first release counts former members too, and all members must judge an admission alike. */
 static bool has_place_for(const struct seats *s, const struct seat *seat)
 {
-	if (s->needed & RULE_LARGE_ROSTER)
+	if (s->has_owner || (s->needed & RULE_LARGE_ROSTER))
 		return seat->role != ROLE_NONE || s->present < MEMBERS_MAX;
 	return seat->ever || s->members < MEMBERS_MAX;
 }

@@ -201,6 +201,9 @@ def each_device_replaces_a_lost_key(make):
     for device in desk, lap, nas:
         eventually(lambda d=device: not d.status()["other_owner_keys"], what="agreement")
         assert owner_of(device) == name_of(paper) and roles(device)[name_of(lost)] == "none"
+    spare = make("spare")
+    restore(spare, nas, paper)
+    assert owner_of(spare) == name_of(paper)
 
 
 @pytest.mark.slow(3)

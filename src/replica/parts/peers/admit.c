@@ -9,6 +9,7 @@
  */
 #include "replica/parts/peers/admit.h"
 #include "replica/db/schema.h"
+#include "replica/members/roster_owner.h"
 #include "replica/members/seats.h"
 
 static void token_key(struct step_key *k, const struct hash *token)
@@ -365,6 +366,10 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 		return e;
 	if (e || !device_equal(&ev->join.device, &from->device))
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
+	if (roster_owner_would_mislead(r, &ev->join.device))
+		return refuse(s, from, REFUSE_REVOKED,
+			      "the device was once admitted under another owner key, and would "
+			      "trust that key. Join with another PEERFS_HOME");
 	const enum role present = roster_role(r, &ev->join.device);
 	if (present != ROLE_NONE) {
 		e = check_rules(s, from, present, history);

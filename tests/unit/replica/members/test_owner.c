@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 /* test_owner.c - the records of an owner key, and each device's pin; tests/model has the rule */
 #include "base/cleanup.h"
+#include "base/rng.h"
 #include "fake_suite.h"
+#include "replica/members/ancestry.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
 
@@ -279,7 +282,135 @@ static void a_device_is_not_its_own_pin(void **state)
 	assert_int_equal(pin_of(NAS), KEY);
 }
 
+static void a_device_gets_the_pin_of_the_paper_that_admits_it(void **state)
+{
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	const struct hash second = make_key(DESK, OWNER_REPLACE, SECOND_KEY);
+
+	trust(DESK, &second);
+	tell(DESK, SECOND_KEY);
+	(void)decide(SECOND_KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	tell(SECOND_KEY, GUEST);
+	assert_int_equal(pin_of(GUEST), SECOND_KEY);
+	assert_int_equal(roster_role(all[GUEST].roster, id(KEY)), ROLE_NONE);
+}
+
+/* In the thief's line, the paper would take the thief for an admin, and give it every key. */
+static void a_thief_cannot_capture_an_ordinary_paper(void **state)
+{
+	(void)state;
+	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
+	(void)decide(LAP, MEMBER_REMOVE, DESK, ROLE_NONE);
+	(void)make_key(LAP, OWNER_REPLACE, SECOND_KEY);
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(LAP, DESK);
+	tell(DESK, SECOND_KEY);
+	assert_int_equal(pin_of(SECOND_KEY), KEY);
+	assert_int_equal(roster_role(all[SECOND_KEY].roster, id(LAP)), ROLE_NONE);
+}
+
+/* LAP knows the ID of GUEST, and admits it in advance: as a device, and as its own owner key. */
+static void an_inviter_knows_which_joiner_a_thief_has_prepared(void **state)
+{
+	for (int as_paper = 0; as_paper <= 1; as_paper++) {
+		(void)make_key(DESK, OWNER_FIRST, KEY);
+		tell(DESK, LAP);
+		(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
+		if (!as_paper) {
+			const struct hash forged = make_key(LAP, OWNER_REPLACE, SECOND_KEY);
+
+			trust(LAP, &forged);
+		}
+		(void)say(LAP, (struct member_record){.kind = MEMBER_ADD,
+						      .subject = *id(GUEST),
+						      .role = ROLE_ADMIN,
+						      .name = bytes_text("name"),
+						      .token = as_paper ? ROSTER_SHEET
+									: (struct hash){{0}}});
+		if (as_paper)
+			(void)make_key(LAP, OWNER_REPLACE, GUEST);
+		assert_false(roster_owner_would_mislead(all[DESK].roster, id(GUEST)));
+		tell(LAP, DESK);
+		assert_true(roster_owner_would_mislead(all[DESK].roster, id(GUEST)));
+		assert_false(roster_owner_would_mislead(all[DESK].roster, id(NAS)));
+		tell(DESK, GUEST);
+		assert_int_equal(pin_of(GUEST), as_paper ? GUEST : SECOND_KEY);
+		assert_int_equal(tear_down(state), 0);
+		assert_int_equal(set_up(state), 0);
+	}
+}
+
+static void a_former_member_can_return_after_the_key_was_replaced(void **state)
+{
+	const struct hash first = make_key(DESK, OWNER_FIRST, KEY);
+
+	(void)state;
+	trust(DESK, &first);
+	(void)decide(DESK, MEMBER_ADD, GUEST, ROLE_WRITER);
+	tell(DESK, GUEST);
+	trust(GUEST, &first);
+	(void)decide(GUEST, MEMBER_RETIRE, GUEST, ROLE_NONE);
+	tell(GUEST, DESK);
+	const struct hash second = make_key(DESK, OWNER_REPLACE, SECOND_KEY);
+
+	trust(DESK, &second);
+	assert_false(roster_owner_would_mislead(all[DESK].roster, id(GUEST)));
+}
+
 /* ---- the rule ---- */
+
+static void a_thief_cannot_use_up_the_places_of_the_folder(void **state)
+{
+	struct member_record m = {
+		.kind = MEMBER_ADD, .role = ROLE_READER, .name = bytes_text("guest")};
+
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, LAP);
+	(void)say(LAP, (struct member_record){.kind = MEMBER_ALLOW, .subject = *id(LAP)});
+	for (uint32_t k = roster_count(all[LAP].roster); k < MEMBERS_MAX; k++) {
+		m.subject = (struct device_id){{(uint8_t)(k >> 8), (uint8_t)k}};
+		(void)say(LAP, m);
+		(void)say(LAP, (struct member_record){.kind = MEMBER_REMOVE, .subject = m.subject});
+	}
+	tell(LAP, KEY);
+	(void)decide(KEY, MEMBER_REMOVE, LAP, ROLE_NONE);
+	(void)decide(KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	assert_int_equal(roster_role(all[KEY].roster, id(GUEST)), ROLE_ADMIN);
+	assert_false(roster_keeps_old_limits(all[KEY].roster));
+}
+
+static void an_honest_admin_is_not_blamed_for_a_grant_beside_the_key(void **state)
+{
+	struct roster_warning warning;
+
+	(void)state;
+	(void)decide(LAP, MEMBER_ADD, GUEST, ROLE_WRITER);
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(LAP, DESK);
+	assert_true(roster_warning_find(all[DESK].roster, id(GUEST), &warning));
+	assert_int_equal(warning.kind, WARNING_SKIPPED);
+	assert_int_equal(warning.role, ROLE_WRITER);
+}
+
+static void a_session_may_bring_one_retirement_of_its_device(void **state)
+{
+	const struct member_record leaving = {.kind = MEMBER_RETIRE, .subject = *id(NAS)};
+	auto_wr first = {0}, second = {0};
+	struct roster *desk = all[DESK].roster;
+
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, NAS);
+	assert_int_equal(roster_write(all[NAS].roster, &leaving, 1, &first), ERR_OK);
+	assert_int_equal(roster_write(all[NAS].roster, &leaving, 2, &second), ERR_OK);
+	assert_false(roster_exceeds_quota(desk, wr_view(&first), id(NAS)));
+	(void)add(DESK, wr_view(&first));
+	assert_false(roster_exceeds_quota(desk, wr_view(&first), id(NAS)));
+	assert_true(roster_exceeds_quota(desk, wr_view(&second), id(NAS)));
+	assert_false(roster_exceeds_quota(desk, wr_view(&second), id(LAP)));
+}
 
 static void no_statement_switches_the_rule_off(void **state)
 {
@@ -326,6 +457,173 @@ static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
 	assert_int_equal(roster_limit(nas, id(GUEST), &head, 7), 0);
 }
 
+/* ---- arbitrary records ---- */
+
+static struct hash hash_at(enum name device, uint32_t number)
+{
+	struct bytes record;
+	struct hash hash;
+
+	assert_true(roster_record(all[device].roster, number, &record));
+	hash_blake(record, &hash);
+	return hash;
+}
+
+/* Sign a record without any check, and offer it to NAS. */
+static enum err forge(enum name author, struct member_record m)
+{
+	auto_wr record = {0};
+	bool is_new;
+
+	memcpy(m.folder.b, hash_at(NAS, 0).b, HASH_LEN);
+	m.author = *id(author);
+	member_encode(&record, &m, &all[author].pair);
+	return roster_add(all[NAS].roster, wr_view(&record), &is_new);
+}
+
+/* Nearly all questions are about distant records here, and landmarks are replaced often. */
+static void landmarks_tell_the_ancestors(void **state)
+{
+	enum { COUNT = 400 };
+	static bool precedes[COUNT][COUNT];
+	struct ancestry a = ANCESTRY_EMPTY;
+	struct rng rng;
+
+	(void)state;
+	rng_init_number(&rng, 1);
+	assert_true(ancestry_reserve(&a, COUNT, 1));
+	ancestry_add_device(&a, id(DESK));
+	for (uint32_t n = 0; n < COUNT; n++) {
+		struct ancestry_record r = {.kind = n % 2 ? MEMBER_RETIRE : MEMBER_ADDR};
+
+		for (; r.parents_count < MIN(n, 2U); r.parents_count++) {
+			const uint32_t parent = (uint32_t)rng_below(&rng, n);
+
+			r.parents[r.parents_count] = parent;
+			for (uint32_t k = 0; k <= parent; k++)
+				precedes[k][n] |= k == parent || precedes[k][parent];
+		}
+		ancestry_add(&a, &r, n == 0);
+		for (int k = 0; k < 20; k++) {
+			const uint32_t one = (uint32_t)rng_below(&rng, n + 1);
+			const uint32_t other = k % 2 ? n : (uint32_t)rng_below(&rng, n + 1);
+
+			assert_int_equal(ancestry_precedes(&a, one, other), precedes[one][other]);
+		}
+	}
+	assert_true(*a.landmarks_made > 2 * ANCESTRY_LANDMARKS);
+	ancestry_fini(&a);
+}
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, HASH_LEN);
+}
+
+static void choose_parents(struct rng *rng, struct member_record *m)
+{
+	const uint32_t count = roster_records(all[NAS].roster);
+
+	for (uint32_t k = count; k-- > 0 && m->parents_count < MEMBER_PARENTS_MAX;)
+		if (rng_below(rng, 3) == 0 || (k == 0 && !m->parents_count))
+			m->parents[m->parents_count++] = hash_at(NAS, k);
+	qsort(m->parents, m->parents_count, sizeof(m->parents[0]), compare_hashes);
+}
+
+/* Return a record about the owner key that names one of these OWNER records, or none. */
+static struct owner_record choose_body(struct rng *rng, const struct wr *owners, enum name author,
+				       struct wr *members)
+{
+	const size_t under = rng_below(rng, owners->len / HASH_LEN + 1) * HASH_LEN;
+	struct owner_record o = {.key = *id((enum name)rng_below(rng, NAMES))};
+
+	if (under < owners->len)
+		memcpy(o.under.b, owners->at + under, HASH_LEN);
+	for (enum name k = DESK; k < NAMES; k++)
+		if (k == author || rng_below(rng, 3))
+			owner_record_add_member(members, id(k),
+						(enum role)(ROLE_ADMIN - rng_below(rng, 4)));
+	owner_record_sort(members);
+	o.members = wr_view(members);
+	owner_record_appoint(&o, id(author), &all[KEY + rng_below(rng, 2)].pair);
+	return o;
+}
+
+static void forge_any(struct rng *rng, struct wr *owners)
+{
+	static const uint8_t kinds[] = {MEMBER_ADD,    MEMBER_ADD,     MEMBER_ROLE,
+					MEMBER_REMOVE, MEMBER_RETIRE,  MEMBER_REJECT,
+					MEMBER_RULES,  MEMBER_OWNER,   MEMBER_OWNER,
+					MEMBER_PIN,    MEMBER_RECOVER, MEMBER_RECOVER};
+	const enum name author = (enum name)rng_below(rng, NAMES);
+	struct member_record m = {.kind = kinds[rng_below(rng, ARRAY_LEN(kinds))],
+				  .subject = *id((enum name)rng_below(rng, NAMES)),
+				  .role = (uint8_t)(ROLE_ADMIN - rng_below(rng, 4)),
+				  .name = bytes_text("name"),
+				  .rules = RULES_SUPPORTED,
+				  .token = rng_below(rng, 3) ? (struct hash){{0}} : ROSTER_SHEET};
+	auto_wr members = {0}, body = {0};
+
+	choose_parents(rng, &m);
+	if (m.kind >= MEMBER_OWNER) {
+		const struct owner_record o = choose_body(rng, owners, author, &members);
+
+		owner_record_encode(&body, m.kind, &o);
+		m.unknown = wr_view(&body);
+	}
+	const enum err e = forge(author, m);
+
+	assert_true(e == ERR_OK || e == ERR_MALFORMED);
+	if (!e && m.kind == MEMBER_OWNER)
+		wr_raw(owners, hash_at(NAS, roster_records(all[NAS].roster) - 1).b, HASH_LEN);
+}
+
+static void expect_same_after_restart(void)
+{
+	struct roster *before = all[NAS].roster;
+	struct roster_warning warning;
+	struct folder_id folder;
+
+	memcpy(folder.b, hash_at(NAS, 0).b, HASH_LEN);
+	struct roster *after = roster_new(all[NAS].kv, &folder, &all[NAS].pair);
+
+	assert_int_equal(roster_load(after), ERR_OK);
+	for (enum name k = DESK; k < NAMES; k++) {
+		assert_int_equal(roster_role(after, id(k)), roster_role(before, id(k)));
+		assert_int_equal(roster_owner_is(after, id(k)), roster_owner_is(before, id(k)));
+		assert_int_equal(roster_warning_find(after, id(k), &warning),
+				 roster_warning_find(before, id(k), &warning));
+		for (uint32_t n = 0; n < roster_records(before); n++) {
+			const struct hash born = hash_at(NAS, n);
+
+			assert_int_equal(roster_limit(after, id(k), &born, 7),
+					 roster_limit(before, id(k), &born, 7));
+		}
+	}
+	roster_free(after);
+}
+
+/* The model's authors write only what they are allowed to.  These write anything. */
+static void any_records_are_accepted_by_all_and_survive_a_restart(void **state)
+{
+	for (uint64_t seed = 0; seed < 40; seed++) {
+		auto_wr owners = {0};
+		struct rng rng;
+
+		rng_init_number(&rng, seed);
+		if (seed % 4)
+			wr_raw(&owners, make_key(DESK, OWNER_FIRST, KEY).b, HASH_LEN);
+		tell(DESK, NAS);
+		for (int k = 0; k < 30; k++)
+			forge_any(&rng, &owners);
+		expect_same_after_restart();
+		for (enum name k = DESK; k < NAMES; k++)
+			tell(NAS, k);
+		assert_int_equal(tear_down(state), 0);
+		assert_int_equal(set_up(state), 0);
+	}
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -337,8 +635,17 @@ int main(void)
 		CASE(a_stolen_founder_cannot_backdate_another_key),
 		CASE(a_joiner_and_a_paper_get_the_key_that_has_replaced_another),
 		CASE(a_device_is_not_its_own_pin),
+		CASE(a_device_gets_the_pin_of_the_paper_that_admits_it),
+		CASE(a_thief_cannot_capture_an_ordinary_paper),
+		CASE(an_inviter_knows_which_joiner_a_thief_has_prepared),
+		CASE(a_former_member_can_return_after_the_key_was_replaced),
+		CASE(a_thief_cannot_use_up_the_places_of_the_folder),
+		CASE(an_honest_admin_is_not_blamed_for_a_grant_beside_the_key),
+		CASE(a_session_may_bring_one_retirement_of_its_device),
 		CASE(no_statement_switches_the_rule_off),
 		CASE(a_void_admin_is_reported_and_signs_no_checkpoint),
+		CASE(landmarks_tell_the_ancestors),
+		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
