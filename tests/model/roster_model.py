@@ -4,6 +4,7 @@
 The model works on sets and uses no order, except for folders and records from before an owner key.
 rosters.py checks its properties, and compares it with src/replica/members.
 """
+
 import itertools
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
@@ -18,6 +19,7 @@ LISTS = ("owner", "recover")
 @dataclass(frozen=True, eq=False)
 class Record:
     """Besides decisions and lists, there are the kinds "accept", "key" (a new epoch) and "pin"."""
+
     kind: str
     author: str
     subject: str
@@ -27,7 +29,8 @@ class Record:
     under: object = None  # of a list or pin: the owner record that it follows or names
     signed: bool = False  # of an owner record: the previous key has appointed this one
     supports: bool = False  # of an admission: its subject has stated the rule
-    number: int = field(default_factory=itertools.count(1).__next__)  # stands for the hash, and for its cutoff
+    # This stands for the hash, and for the cutoff.
+    number: int = field(default_factory=itertools.count(1).__next__)
 
     def lists(self, device):
         return ADMIN if device == self.subject else dict(self.members).get(device, OUT)
@@ -74,7 +77,9 @@ class Roster:
 
     def role_for(self, r):
         """Return the subject's role.  A device that retired itself can still be revoked."""
-        return self.role(r.subject) or (self.left.get(r.subject, OUT) if r.author != r.subject else OUT)
+        return self.role(r.subject) or (
+            self.left.get(r.subject, OUT) if r.author != r.subject else OUT
+        )
 
     def allows(self, r):
         by_admin = self.role(r.author) == ADMIN
@@ -100,7 +105,9 @@ def without_owner(history):
         if r.kind not in DECISIONS or not s.allows(r):
             continue
         s.counting.add(r)
-        if r.kind in ("revoke", "retire") or (r.kind == "role" and r.role < WRITER <= s.role_for(r)):
+        if r.kind in ("revoke", "retire") or (
+            r.kind == "role" and r.role < WRITER <= s.role_for(r)
+        ):
             s.limiting.add(r)
             if s.role(r.author) >= WRITER:
                 s.vouching.add(r)
@@ -111,21 +118,26 @@ def without_owner(history):
             s.left[r.subject] = r.role
         elif r.kind == "role" or not s.role(r.subject):
             if r.kind != "role":
-                s.supporters = s.supporters | {r.subject} if r.supports else s.supporters - {r.subject}
+                s.supporters = (
+                    s.supporters | {r.subject} if r.supports else s.supporters - {r.subject}
+                )
             s.left[r.subject], s.roles[r.subject] = OUT, r.role
         s.admins = [d for d in dict.fromkeys([*s.admins, r.subject]) if s.role(d) == ADMIN]
     return s
 
 
 class Rule:
-    """The rule of a folder with an owner key.  omit names a clause to leave out, to show that it is needed."""
+    """The rule with an owner key.  omit names a clause to leave out, to show that it is needed."""
 
     def __init__(self, history, chain, omit):
         self.omit, self.root = omit, chain[0]
         old = self.old = without_owner(self.root.past)
         self.keys = {o.subject for o in chain}
         records = sorted(history - self.root.past, key=lambda r: len(r.past))
-        self.lists = [*chain, *(p for p in records if p.kind == "recover" and self.is_signed(p, chain))]
+        self.lists = [
+            *chain,
+            *(p for p in records if p.kind == "recover" and self.is_signed(p, chain)),
+        ]
 
         # Rule 1: a decision is judged by its own ancestors.
         self.before = {r: evaluate(r.past, chain[-1], omit) for r in records if r.kind in DECISIONS}
@@ -133,34 +145,59 @@ class Rule:
         self.all_grants = [r for r in allowed if self.is_grant(r)]
 
         # Rule 2: a removal counts, unless the owner has overruled or undone it.
-        self.removals = [x for x in allowed if self.is_removal(x)
-                         and (x.subject not in self.keys or omit == "immunity")
-                         and not self.is_overruled(x) and not self.is_undone(x)]
+        self.removals = [
+            x
+            for x in allowed
+            if self.is_removal(x)
+            and (x.subject not in self.keys or omit == "immunity")
+            and not self.is_overruled(x)
+            and not self.is_undone(x)
+        ]
 
-        # Rule 3: a grant counts if its author has the standing of an admin, or the owner has confirmed it.
+        # Rule 3: a grant counts if its author acts as an admin, or the owner has confirmed it.
         self.grants = []
         for g in self.all_grants:
             if not self.is_void(g) or self.is_confirmed(g):
                 self.grants.append(g)
 
         devices = {*old.roles, *(r.subject for r in allowed)}
-        s = self.roster = Roster({d: self.role_in(history, d) for d in devices}, owner=chain[-1].subject)
+        s = self.roster = Roster(
+            {d: self.role_in(history, d) for d in devices}, owner=chain[-1].subject
+        )
         s.counting = {*old.counting, *self.grants, *self.removals}
-        s.counting |= {r for r in allowed if r.kind == "admit" and not self.is_grant(r) and self.standing(r) == ADMIN}
+        s.counting |= {
+            r
+            for r in allowed
+            if r.kind == "admit" and not self.is_grant(r) and self.standing(r) == ADMIN
+        }
         accepts = {r for r in records if r.kind == "accept" and self.standing(r) >= WRITER}
         s.counting |= accepts
-        limiting = {x for x in self.removals
-                    if x.kind != "role" or x.role < WRITER <= self.before[x].role_for(x)}
+        limiting = {
+            x
+            for x in self.removals
+            if x.kind != "role" or x.role < WRITER <= self.before[x].role_for(x)
+        }
         s.limiting = old.limiting | limiting
-        s.vouching = old.vouching | accepts | {x for x in limiting if x.author not in self.keys
-                                               and (self.standing(x) >= WRITER or omit == "vouching")}
+        s.vouching = (
+            old.vouching
+            | accepts
+            | {
+                x
+                for x in limiting
+                if x.author not in self.keys and (self.standing(x) >= WRITER or omit == "vouching")
+            }
+        )
         for d in devices:
             s.left[d] = self.left_role(d) if not s.role(d) else OUT
 
     @staticmethod
     def is_signed(p, chain):
         """A key's recovery counts unless its successor was appointed without knowledge of it."""
-        if p.under not in chain or p.under not in p.past or not p.author == p.subject == p.under.subject:
+        if (
+            p.under not in chain
+            or p.under not in p.past
+            or not p.author == p.subject == p.under.subject
+        ):
             return False
         return all(p in later.past for later in chain[chain.index(p.under) + 1:])
 
@@ -169,17 +206,25 @@ class Rule:
         return not had if r.kind == "admit" else r.kind == "role" and 0 < had <= r.role
 
     def is_removal(self, r):
-        return r.kind in ("revoke", "retire") or (r.kind == "role" and r.role < self.before[r].role(r.subject))
+        return r.kind in ("revoke", "retire") or (
+            r.kind == "role" and r.role < self.before[r].role(r.subject)
+        )
 
     def is_overruled(self, x):
         needs = HELPER if x.author == x.subject and x.kind == "retire" else ADMIN
-        return self.omit != "overruling" and any(concurrent(x, p) and p.lists(x.author) < needs for p in self.lists)
+        return self.omit != "overruling" and any(
+            concurrent(x, p) and p.lists(x.author) < needs for p in self.lists
+        )
 
     def is_undone(self, x):
         return self.omit != "undoing" and any(
-            x in p.past and all(q.lists(x.subject) > x.role for q in self.lists if q is p or concurrent(p, q))
-            and not any(g.subject == x.subject and x in g.past and g in p.past for g in self.all_grants)
-            for p in self.lists)
+            x in p.past
+            and all(q.lists(x.subject) > x.role for q in self.lists if q is p or concurrent(p, q))
+            and not any(
+                g.subject == x.subject and x in g.past and g in p.past for g in self.all_grants
+            )
+            for p in self.lists
+        )
 
     def is_void(self, g):
         if any(concurrent(g, p) for p in self.lists):
@@ -189,12 +234,25 @@ class Rule:
         return self.standing(g) < ADMIN and self.omit != "void"
 
     def is_confirmed(self, g):
+        """A list confirms only the present membership.  Earlier ones keep their quarantine."""
         needs = HELPER if g.kind == "admit" else g.role
-        return self.omit != "confirming" and any(g in p.past and p.lists(g.subject) >= needs for p in self.lists)
+        again = [
+            h
+            for h in self.all_grants
+            if h.kind == "admit" and h.subject == g.subject and g in h.past
+        ]
+        return self.omit != "confirming" and any(
+            g in p.past and p.lists(g.subject) >= needs and p.past.isdisjoint(again)
+            for p in self.lists
+        )
 
     def standing(self, r):
         """Return the role by which a record's author acts."""
-        limits = [x.role for x in self.removals if x.subject == r.author and x.kind != "retire" and concurrent(x, r)]
+        limits = [
+            x.role
+            for x in self.removals
+            if x.subject == r.author and x.kind != "retire" and concurrent(x, r)
+        ]
         limits += [p.lists(r.author) for p in self.lists if concurrent(p, r)]
         return min([self.role_in(r.past, r.author), *limits])
 
@@ -204,36 +262,50 @@ class Rule:
         grants = [(self.root, self.root.lists(device)), *lists]
         grants += [(g, g.role) for g in self.grants if g.subject == device and g in scope]
         limits = lists + [(x, x.role) for x in self.removals if x.subject == device and x in scope]
-        return max(min([role, *(rest for x, rest in limits if x not in g.with_past)]) for g, role in grants)
+        return max(
+            min([role, *(rest for x, rest in limits if x not in g.with_past)]) for g, role in grants
+        )
 
     def left_role(self, device):
         """A device has left if only its own retirements keep it out."""
-        last = [x for x in self.removals if x.subject == device and x.role == OUT
-                and not any(g.subject == device and x in g.past for g in self.grants)]
+        last = [
+            x
+            for x in self.removals
+            if x.subject == device
+            and x.role == OUT
+            and not any(g.subject == device and x in g.past for g in self.grants)
+        ]
         if any(x.author != device for x in last):
             return OUT
-        return max((self.before[x].role(device) for x in last), default=self.old.left.get(device, OUT))
+        return max(
+            (self.before[x].role(device) for x in last), default=self.old.left.get(device, OUT)
+        )
 
     def restorable_roles(self):
-        """Return the roles with which a recovery can bring devices back: those after their last grants."""
+        """Return the roles with which a recovery can bring devices back."""
         roles = {}
         for d in self.roster.roles:
             grants = [g for g in self.all_grants if g.subject == d]
             last = max(grants, key=lambda g: len(g.past), default=self.root)
-            demotions = [x.role for x in self.removals if x.subject == d and x.role and x not in last.past]
+            demotions = [
+                x.role for x in self.removals if x.subject == d and x.role and x not in last.past
+            ]
             roles[d] = min([last.role if grants else self.old.role(d), *demotions])
         return {d: role for d, role in roles.items() if role}
 
     def cuts_off(self, device, born):
-        """Return true if nothing is accepted of a log that began at born with the right to write."""
+        """Return true if nothing is accepted of a log that a writer began at born."""
         if self.omit == "cutoff":
             return False
         if born not in self.root.past and self.role_in(born.with_past, device) < WRITER:
             return True
         known = [x for x in self.roster.limiting if x.subject == device and x not in born.with_past]
         return self.roster.role(device) < WRITER and any(
-            p.lists(device) < WRITER and p not in born.with_past and not any(x in p.past for x in known)
-            for p in self.lists)
+            p.lists(device) < WRITER
+            and p not in born.with_past
+            and not any(x in p.past for x in known)
+            for p in self.lists
+        )
 
 
 @lru_cache(maxsize=50_000)
@@ -254,10 +326,17 @@ def evaluate(history, pin, omit=""):
 def cutoff(history, pin, device, born, omit=""):
     """Return how much is accepted of a log of a device whose first bundle names the record born."""
     rule = rule_for(history, pin, omit)
-    if rule and rule.cuts_off(device, born) and evaluate(born.with_past, pin, omit).role(device) >= WRITER:
+    if (
+        rule
+        and rule.cuts_off(device, born)
+        and evaluate(born.with_past, pin, omit).role(device) >= WRITER
+    ):
         return 0
     limits = evaluate(history, pin, omit).limiting
-    return min((x.number for x in limits if x.subject == device and x not in born.with_past), default=UNLIMITED)
+    return min(
+        (x.number for x in limits if x.subject == device and x not in born.with_past),
+        default=UNLIMITED,
+    )
 
 
 def is_exposed(history, pin, key):
@@ -273,8 +352,11 @@ def senior(history):
 def is_sound(o):
     """Return true if its ancestors permit a folder's first owner record."""
     s = without_owner(o.past)
-    return (not o.under and s.role(o.author) == s.role(o.subject) == ADMIN
-            and all(d in s.supporters for d in s.roles if s.role(d)))
+    return (
+        not o.under
+        and s.role(o.author) == s.role(o.subject) == ADMIN
+        and all(d in s.supporters for d in s.roles if s.role(d))
+    )
 
 
 def follows_owner(r):
@@ -282,11 +364,12 @@ def follows_owner(r):
 
 
 def pin_of_paper(arrivals, paper, pin):
-    """A paper trusts the first owner record that names it, and comes from the admin that printed it."""
+    """A paper trusts the first owner record that names it, from the admin that printed it."""
     if not is_key(paper) or (pin and pin.subject == paper):
         return pin
     printer = next(a.author for a in arrivals if a.kind == "admit" and a.subject == paper)
-    return next((o for o in arrivals if o.kind == "owner" and (o.author, o.subject) == (printer, paper)), pin)
+    owners = (o for o in arrivals if o.kind == "owner")
+    return next((o for o in owners if (o.author, o.subject) == (printer, paper)), pin)
 
 
 def pin_after(arrivals, device):
@@ -295,14 +378,19 @@ def pin_after(arrivals, device):
     for k, r in enumerate(arrivals):
         if r.kind == "owner" and not pin and is_sound(r):
             pin = r if r.author == senior(frozenset(arrivals[:k])) else None
-        if r.kind == "owner" and r.subject == device and pin_of_paper(arrivals[:k + 1], device, pin) is r:
+        if r.kind == "owner" and pin_of_paper([*arrivals[:k], r], device, pin) is r:
             pin = r
         if r.kind == "pin" and r.author == device:
             pin = r.under
-        if r.kind == "admit" and r.subject == device and not any(
-                a.kind == "admit" and a.subject == device for a in arrivals[:k]):
+        if (
+            r.kind == "admit"
+            and r.subject == device
+            and not any(a.kind == "admit" and a.subject == device for a in arrivals[:k])
+        ):
             stated = [a.under for a in arrivals[:k] if a.kind == "pin" and a.author == r.author]
             pin = stated[-1] if stated else pin_of_paper(arrivals[:k], r.author, pin)
-        while pin and (heir := next((o for o in arrivals[:k + 1] if o.signed and o.under is pin), None)):
+        while pin and (
+            heir := next((o for o in arrivals[: k + 1] if o.signed and o.under is pin), None)
+        ):
             pin = heir
     return pin

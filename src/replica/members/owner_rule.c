@@ -317,6 +317,20 @@ static bool removal_counts(const struct scope *all, uint32_t removal)
 
 /* ---- grants ---- */
 
+/* Return true if a list has seen a later admission of a grant's subject. */
+static bool is_of_earlier_membership(const struct owner_rule *o, uint32_t grant, uint32_t list)
+{
+	const struct ancestry *a = o->ancestry;
+
+	EACH_DECISION (g, o, a->at[grant].subject) {
+		if (a->at[g].kind == MEMBER_ADD && intended_effect(o, g) == EFFECT_GRANT &&
+		    ancestry_precedes(a, grant, g) && ancestry_precedes(a, g, list))
+			return true;
+	}
+	return false;
+}
+
+/* An approval admits a device again, and a later list must not release its quarantined changes. */
 static bool is_confirmed(const struct scope *all, uint32_t grant)
 {
 	const struct ancestry *a = all->o->ancestry;
@@ -325,7 +339,8 @@ static bool is_confirmed(const struct scope *all, uint32_t grant)
 
 	EACH_LIST (p, all->o) {
 		if (has(all, p, EFFECT_LIST) && ancestry_precedes(a, grant, p) &&
-		    ancestry_listed_role(a, p, g->subject) >= needed)
+		    ancestry_listed_role(a, p, g->subject) >= needed &&
+		    !is_of_earlier_membership(all->o, grant, p))
 			return true;
 	}
 	return false;

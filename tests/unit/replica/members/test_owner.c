@@ -457,6 +457,27 @@ static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
 	assert_int_equal(roster_limit(nas, id(GUEST), &head, 7), 0);
 }
 
+static void a_later_list_keeps_the_quarantine_of_an_approved_guest(void **state)
+{
+	struct owner_record o = {.under = make_key(DESK, OWNER_FIRST, KEY), .key = *id(SECOND_KEY)};
+	auto_wr record = {0};
+
+	(void)state;
+	tell(DESK, LAP);
+	const struct hash first = decide(LAP, MEMBER_ADD, GUEST, ROLE_WRITER);
+
+	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
+	tell(LAP, DESK);
+	const struct hash approval = decide(DESK, MEMBER_ADD, GUEST, ROLE_WRITER);
+
+	owner_record_appoint(&o, id(DESK), &all[KEY].pair);
+	assert_int_equal(roster_owner_write_key(all[DESK].roster, OWNER_SUCCEED, &o, 1, &record),
+			 ERR_OK);
+	(void)add(DESK, wr_view(&record));
+	assert_int_equal(roster_limit(all[DESK].roster, id(GUEST), &first, 7), 0);
+	assert_int_equal(roster_limit(all[DESK].roster, id(GUEST), &approval, 8), UINT64_MAX);
+}
+
 /* ---- arbitrary records ---- */
 
 static struct hash hash_at(enum name device, uint32_t number)
@@ -644,6 +665,7 @@ int main(void)
 		CASE(a_session_may_bring_one_retirement_of_its_device),
 		CASE(no_statement_switches_the_rule_off),
 		CASE(a_void_admin_is_reported_and_signs_no_checkpoint),
+		CASE(a_later_list_keeps_the_quarantine_of_an_approved_guest),
 		CASE(landmarks_tell_the_ancestors),
 		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
 	};
