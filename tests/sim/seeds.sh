@@ -23,6 +23,7 @@ varied --runs $((seeds / 50)) --twice || exit 1
 "$sim" --seed 1 --runs $((seeds / 50)) --small --mixed --checkpoints --hand-over || exit 1
 "$sim" --seed 1 --runs $((seeds / 5)) --deaths || exit 1
 "$sim" --seed 101 --runs $((seeds / 10)) --theft || exit 1
+"$sim" --seed 247 --runs 1 --theft || exit 1 # members adopt the checkpoint of a void admin
 if [ -n "$PEERFS_FULL" ]; then
 	"$sim" --seed 1000000 --runs 40000 --small --shrink || exit 1
 	"$sim" --seed 1000000 --runs 3000 --small --mixed --checkpoints --shrink || exit 1

@@ -113,6 +113,9 @@ bool roster_owner_was_admin_at(struct roster *r, const struct hash *head,
 
 	if (roster_role_at(r, head, author) != ROLE_ADMIN)
 		return false;
+	/* The members that the owner has kept may have adopted it, and have no other history. */
+	if (roster_owner_has_recovered_since(r, head))
+		return true;
 	return !owner_rule_covers(&r->rule, record) ||
 	       owner_rule_role_at(&r->rule, record, roster_device(r, author)) == ROLE_ADMIN;
 }

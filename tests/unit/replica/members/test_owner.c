@@ -457,6 +457,29 @@ static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
 	assert_int_equal(roster_limit(nas, id(GUEST), &head, 7), 0);
 }
 
+/* NAS may have adopted that checkpoint, and then no device could join or catch up without it. */
+static void a_recovery_makes_the_checkpoint_of_a_void_admin_loadable(void **state)
+{
+	auto_wr members = {0}, record = {0};
+	struct roster *paper = all[KEY].roster;
+
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, LAP);
+	const struct hash head = decide(LAP, MEMBER_ADD, GUEST, ROLE_ADMIN);
+
+	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
+	tell(DESK, KEY);
+	tell(LAP, KEY);
+	assert_false(roster_owner_was_admin_at(paper, &head, id(GUEST)));
+	owner_record_add_member(&members, id(NAS), ROLE_WRITER);
+	assert_int_equal(roster_owner_write_recovery(paper, wr_view(&members), 1, &record), ERR_OK);
+	const struct hash recovery = add(KEY, wr_view(&record));
+
+	assert_true(roster_owner_was_admin_at(paper, &head, id(GUEST)));
+	assert_false(roster_owner_was_admin_at(paper, &recovery, id(GUEST)));
+}
+
 static void a_later_list_keeps_the_quarantine_of_an_approved_guest(void **state)
 {
 	struct owner_record o = {.under = make_key(DESK, OWNER_FIRST, KEY), .key = *id(SECOND_KEY)};
@@ -665,6 +688,7 @@ int main(void)
 		CASE(a_session_may_bring_one_retirement_of_its_device),
 		CASE(no_statement_switches_the_rule_off),
 		CASE(a_void_admin_is_reported_and_signs_no_checkpoint),
+		CASE(a_recovery_makes_the_checkpoint_of_a_void_admin_loadable),
 		CASE(a_later_list_keeps_the_quarantine_of_an_approved_guest),
 		CASE(landmarks_tell_the_ancestors),
 		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
