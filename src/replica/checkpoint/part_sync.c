@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* part_sync.c - see part_sync.h */
 #include "replica/checkpoint/part_sync.h"
-#include "replica/members/roster_owner.h"
 
 #define WINDOW 6 /* parts */
 #define ANSWER_USEC UINT64_C(30000000)
@@ -195,7 +194,7 @@ static enum err store_head(struct part_sync *p, struct step *s, struct bytes raw
 	const bool is_valid = memcmp(&h.folder, p->folder, sizeof(h.folder)) == 0 &&
 			      checkpoint_format_is_signed(raw, &h.author) &&
 			      roster_has(p->roster, &h.roster) &&
-			      roster_owner_was_admin_at(p->roster, &h.roster, &h.author);
+			      roster_role_at(p->roster, &h.roster, &h.author) == ROLE_ADMIN;
 
 	checkpoint_format_head_fini(&h);
 	return is_valid ? checkpoints_add_head(p->checkpoints, s, raw, ret) : ERR_REFUSED;

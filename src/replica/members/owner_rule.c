@@ -601,7 +601,8 @@ bool owner_rule_is_by_admin(const struct owner_rule *o, uint32_t record)
 	return standing(&all, record) == ROLE_ADMIN;
 }
 
-enum role owner_rule_role_at(const struct owner_rule *o, uint32_t head, uint32_t device)
+/* Return a device's role by the records that count among head and its ancestors. */
+static enum role role_at(const struct owner_rule *o, uint32_t head, uint32_t device)
 {
 	assert(owner_rule_covers(o, head));
 	return role_in(&(struct scope){o, VIEW_WHOLE, head, true}, device);
@@ -627,7 +628,7 @@ bool owner_rule_cuts_off(const struct owner_rule *o, uint32_t device, uint32_t b
 	const struct scope all = all_of(o, VIEW_WHOLE);
 
 	/* Only void grants have let it write. */
-	if (owner_rule_covers(o, born) && owner_rule_role_at(o, born, device) < ROLE_WRITER)
+	if (owner_rule_covers(o, born) && role_at(o, born, device) < ROLE_WRITER)
 		return true;
 	if (whole->at[device].role >= ROLE_WRITER)
 		return false;

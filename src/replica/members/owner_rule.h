@@ -88,9 +88,6 @@ uint32_t owner_rule_find_doubt(const struct owner_rule *o, uint32_t device, enum
 /* Return true if a record's author was an admin, and was not losing that role. */
 bool owner_rule_is_by_admin(const struct owner_rule *o, uint32_t record);
 
-/* Return a device's role by the records that count among head and its ancestors. */
-enum role owner_rule_role_at(const struct owner_rule *o, uint32_t head, uint32_t device);
-
 /* Return true if nothing is accepted of a log that a device began at born as a writer. */
 bool owner_rule_cuts_off(const struct owner_rule *o, uint32_t device, uint32_t born,
 			 const struct seats *whole);

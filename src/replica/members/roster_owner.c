@@ -106,20 +106,6 @@ enum role roster_owner_restorable_role(const struct roster *r, const struct devi
 	return owner_rule_restorable_role(&r->rule, number);
 }
 
-bool roster_owner_was_admin_at(struct roster *r, const struct hash *head,
-			       const struct device_id *author)
-{
-	const uint32_t record = roster_number(r->by_hash, head->b);
-
-	if (roster_role_at(r, head, author) != ROLE_ADMIN)
-		return false;
-	/* The members that the owner has kept may have adopted it, and have no other history. */
-	if (roster_owner_has_recovered_since(r, head))
-		return true;
-	return !owner_rule_covers(&r->rule, record) ||
-	       owner_rule_role_at(&r->rule, record, roster_device(r, author)) == ROLE_ADMIN;
-}
-
 bool roster_owner_has_recovered_since(const struct roster *r, const struct hash *head)
 {
 	const struct ancestry *a = &r->ancestry;

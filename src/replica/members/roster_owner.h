@@ -37,10 +37,6 @@ bool roster_owner_would_mislead(const struct roster *r, const struct device_id *
 /* Return the role with which a recovery can bring a former member back, or ROLE_NONE. */
 enum role roster_owner_restorable_role(const struct roster *r, const struct device_id *device);
 
-/* Return true if a checkpoint counts whose author names this record, which the roster holds. */
-bool roster_owner_was_admin_at(struct roster *r, const struct hash *head,
-			       const struct device_id *author);
-
 /* Return true if a recovery counts that is not among the ancestors of head, which may be NULL. */
 bool roster_owner_has_recovered_since(const struct roster *r, const struct hash *head);
 

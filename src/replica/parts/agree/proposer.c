@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* proposer.c - make this device's checkpoints, and adopt them once all have approved */
 #include "replica/parts/agree/proposer.h"
-#include "replica/members/roster_owner.h"
 #include "replica/oplog/log_ended.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/agree/adopter.h"
@@ -41,7 +40,7 @@ static void choose_roster_record(struct node *n, struct hash *ret)
 	roster_head(n->roster, ret);
 	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
 		if (roster_role(n->roster, &record->author) == ROLE_ADMIN &&
-		    roster_owner_was_admin_at(n->roster, &hash, &n->config.device.pub))
+		    roster_role_at(n->roster, &hash, &n->config.device.pub) == ROLE_ADMIN)
 			*ret = hash;
 }
 
@@ -94,7 +93,7 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 	if (config.purge.len)
 		config.head.purged = config.head.number;
 	choose_roster_record(n, &config.head.roster);
-	if (!roster_owner_was_admin_at(n->roster, &config.head.roster, &config.head.author))
+	if (roster_role_at(n->roster, &config.head.roster, &config.head.author) != ROLE_ADMIN)
 		return ERR_OK; /* node_accept_go_on() or the next record joins the roster's heads */
 	agenda_set_activity(n->checkpoint, CHECKPOINT_MAKING);
 	enum err e = choose_vectors(n, seen, &config.scratch);

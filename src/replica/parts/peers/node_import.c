@@ -2,7 +2,6 @@
 /* node_import.c - which roster records and bundles the replica holds: see node_import.h */
 #include "replica/parts/peers/node_import.h"
 #include "replica/checkpoint/checkpoints.h"
-#include "replica/members/roster_owner.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -83,7 +82,7 @@ bool node_import_trusts(const struct node *n, struct bytes raw, const struct che
 {
 	return memcmp(&head->folder, &n->config.folder, sizeof(head->folder)) == 0 &&
 	       roster_has(n->roster, &head->roster) &&
-	       roster_owner_was_admin_at(n->roster, &head->roster, &head->author) &&
+	       roster_role_at(n->roster, &head->roster, &head->author) == ROLE_ADMIN &&
 	       checkpoint_format_is_signed(raw, &head->author);
 }
 

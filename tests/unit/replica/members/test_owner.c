@@ -430,7 +430,7 @@ static void no_statement_switches_the_rule_off(void **state)
 		ERR_REFUSED);
 }
 
-static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
+static void a_void_admin_is_reported(void **state)
 {
 	struct roster *nas = all[NAS].roster;
 	struct roster_warning warning;
@@ -441,10 +441,12 @@ static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
 	const struct hash head = decide(LAP, MEMBER_ADD, GUEST, ROLE_ADMIN);
 
 	tell(LAP, NAS);
-	assert_true(roster_owner_was_admin_at(nas, &head, id(GUEST)));
+	assert_int_equal(roster_role(nas, id(GUEST)), ROLE_ADMIN);
 	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
 	tell(DESK, NAS);
-	assert_false(roster_owner_was_admin_at(nas, &head, id(GUEST)));
+	assert_int_equal(roster_role(nas, id(GUEST)), ROLE_NONE);
+	/* Members may have adopted its checkpoint, which the others must then be able to load. */
+	assert_int_equal(roster_role_at(nas, &head, id(GUEST)), ROLE_ADMIN);
 	assert_true(roster_warning_find(nas, id(GUEST), &warning));
 	assert_int_equal(warning.kind, WARNING_VOID);
 	assert_int_equal(warning.role, ROLE_ADMIN);
@@ -455,29 +457,6 @@ static void a_void_admin_is_reported_and_signs_no_checkpoint(void **state)
 	tell(DESK, NAS);
 	assert_false(roster_warning_find(nas, id(GUEST), &warning));
 	assert_int_equal(roster_limit(nas, id(GUEST), &head, 7), 0);
-}
-
-/* NAS may have adopted that checkpoint, and then no device could join or catch up without it. */
-static void a_recovery_makes_the_checkpoint_of_a_void_admin_loadable(void **state)
-{
-	auto_wr members = {0}, record = {0};
-	struct roster *paper = all[KEY].roster;
-
-	(void)state;
-	(void)make_key(DESK, OWNER_FIRST, KEY);
-	tell(DESK, LAP);
-	const struct hash head = decide(LAP, MEMBER_ADD, GUEST, ROLE_ADMIN);
-
-	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
-	tell(DESK, KEY);
-	tell(LAP, KEY);
-	assert_false(roster_owner_was_admin_at(paper, &head, id(GUEST)));
-	owner_record_add_member(&members, id(NAS), ROLE_WRITER);
-	assert_int_equal(roster_owner_write_recovery(paper, wr_view(&members), 1, &record), ERR_OK);
-	const struct hash recovery = add(KEY, wr_view(&record));
-
-	assert_true(roster_owner_was_admin_at(paper, &head, id(GUEST)));
-	assert_false(roster_owner_was_admin_at(paper, &recovery, id(GUEST)));
 }
 
 static void a_later_list_keeps_the_quarantine_of_an_approved_guest(void **state)
@@ -687,8 +666,7 @@ int main(void)
 		CASE(an_honest_admin_is_not_blamed_for_a_grant_beside_the_key),
 		CASE(a_session_may_bring_one_retirement_of_its_device),
 		CASE(no_statement_switches_the_rule_off),
-		CASE(a_void_admin_is_reported_and_signs_no_checkpoint),
-		CASE(a_recovery_makes_the_checkpoint_of_a_void_admin_loadable),
+		CASE(a_void_admin_is_reported),
 		CASE(a_later_list_keeps_the_quarantine_of_an_approved_guest),
 		CASE(landmarks_tell_the_ancestors),
 		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
