@@ -12,8 +12,6 @@ from defaults.cell import run_cell
 from defaults.home import DISKS
 from defaults.lives import LIVES
 
-# Not in the default check: each cell takes several seconds.
-
 # The cells that run without PEERFS_FULL.
 USUAL_CELLS = """
     enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
