@@ -804,7 +804,7 @@ static void a_cache_drops_superseded_versions_when_it_needs_space(void **state)
 	(void)state;
 	cache_versions(&p);
 	assert_int_equal(measure(&p.b, COLLECT_SUPERSEDED), 4);
-	assert_int_equal(measure(&p.b, COLLECT_CACHE), 2);
+	assert_int_equal(measure(&p.b, COLLECT_EXEMPT), 2); /* It has just been fetched. */
 	assert_int_equal(after_reclaim(&p.b, 1), 4);
 	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 2);
 	assert_complete(&p.b, "f");
