@@ -187,7 +187,7 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len) MUST_USE;
 /* Keep room for a range of an open file, which host_room() then gives to no other file; likewise
  * without the lock.  ERR_NOSPC, ERR_FBIG. */
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len) MUST_USE;
-/* host_space() as programs see it: available is what could be reserved now. */
+/* host_space() as programs see it.  While keepers take contents, the cache counts as free. */
 enum err host_space_left(struct host *h, struct files_space *ret) MUST_USE;
 /* Write to an open file as the fields file, off and append of an EV_WRITE say; without the lock. */
 enum err host_write(struct host *h, struct inode_id inode, struct bytes data,

@@ -69,6 +69,12 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
 {
 	char id[sizeof("id/") + 16];
 
+	if (field_flag(key, "owner_key")) {
+		output_say("A removed device made the owner key %s. If its words were saved there, "
+			   "replace it: peerfs recovery --print --owner %s",
+			   field_text(key, "name"), output_quote(folder));
+		return true;
+	}
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
 	output_say("A removed device made the recovery key %s. Anybody who has its words can "
 		   "become an admin of \"%s\".",

@@ -109,7 +109,8 @@ static json_t *recovery_keys_json(const struct locked_folder *l, const struct de
 		const struct device_id *admin = roster_people_key_maker(l->people, &m->device);
 
 		if (admin && device_equal(admin, maker))
-			(void)append_member(list, m);
+			field_set_flag(append_member(list, m), "owner_key",
+				       roster_owner_is(l->roster, &m->device));
 	}
 	return list;
 }

@@ -194,6 +194,9 @@ bool roster_has_tree(const struct roster_member *m);
 /* Return the rules that at least one member lacks, including those that no version has yet. */
 uint32_t roster_rules_lacking(struct roster *r);
 
+/* Return the rules of the last statement about a device, even one that does not count, or 0. */
+uint32_t roster_rules_last_stated(const struct roster *r, const struct device_id *device);
+
 /* Return the rules that the admins allow: RULES_MASK, or none in a compatible folder. */
 uint32_t roster_rules_allowed(const struct roster *r);
 

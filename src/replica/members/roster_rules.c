@@ -29,6 +29,17 @@ uint32_t roster_rules_lacking(struct roster *r)
 	return r->lacking;
 }
 
+uint32_t roster_rules_last_stated(const struct roster *r, const struct device_id *device)
+{
+	for (uint32_t k = r->count; k-- > 0;) {
+		const struct member_record *m = &r->at[r->order[k]].m;
+
+		if (m->kind == MEMBER_RULES && m->has_rules && device_equal(&m->subject, device))
+			return m->rules & RULES_MASK;
+	}
+	return 0;
+}
+
 uint32_t roster_rules_allowed(const struct roster *r)
 {
 	return RULES_MASK & ~r->now.forbidden;

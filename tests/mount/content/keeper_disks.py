@@ -425,6 +425,7 @@ def a_full_keeper_is_named(make):
     for device, key in (laptop, "keeper_full"), (nas, "not_copying"):
         [problem] = [p for p in device.status()["problems"] if p["id"] == key]
         assert "peerfs store move docs DIR" in str(problem)
+        assert "After a day, it may erase old versions" in problem["detail"]
     nas.run("config", "set", "folder.docs.keep_free", "1M")
     eventually(lambda: "keeper_full" not in problems(laptop), what="the end of the warning")
     laptop.run("wait", "docs", "--copies", "1")

@@ -236,3 +236,44 @@ def the_page_makes_a_printed_key_the_owner_key(make):
         assert not owner_of(desk)
         page.act("owner_key", folder="docs", key=key)
     assert owner_of(desk) == key
+
+
+@pytest.mark.slow(4)
+def a_recovery_keeps_rejected_changes_out(make):
+    desk, lap, nas, paper = household(make)
+    nas.stop()
+    shares(desk, lap, "thesis")
+    desk.run("pause")
+    desk.run("revoke", "lap", "--yes")
+    guest = make("guest")
+    guest.join(lap.invite())
+    eventually(lambda: read(guest.path("thesis")) == b"thesis", what="the guest's copy")
+    os.unlink(lap.path("thesis"))
+    eventually(lambda: not os.listdir(guest.dir), what="the deletion")
+    shares(guest, lap, "work")
+    guest.stop()
+    desk.run("resume")
+    lap.run("join", desk.invite())
+    eventually(lambda: desk.status()["doubtful_members"], what="the void admission")
+    desk.run("approve", "guest", "docs")
+    assert "upgrade" not in desk.run("status", code=None)
+    eventually(lambda: desk.run("accept", "guest", "docs", code=None) is not None and not desk.code,
+               what="the guest's changes")
+    desk.run("reject", "lap", "docs", "--yes")
+    spare = make("spare")
+    restore(spare, desk, paper, spare.dir)
+    shares(spare, desk, "later")
+    shares(desk, spare, "last")
+    for device in desk, spare:
+        assert sorted(os.listdir(device.dir)) == ["last", "later", "thesis"]
+
+
+@pytest.mark.slow(3)
+def a_revoked_device_is_told_to_use_the_paper(make):
+    desk, lap, nas, paper = household(make)
+    nas.stop()
+    said = lap.run("revoke", "desk", "--yes")
+    assert "recovery --print --owner docs" in said and "To cancel it" not in said
+    assert "recovery --restore --at" in expect_problem(desk, "revoked")["fixes"][0]["command"]
+    restore(desk, desk, paper, "--without", "lap")
+    assert roles(desk)["desk"] == "admin" and roles(desk)["lap"] == "none"

@@ -101,6 +101,23 @@ static enum err record_invitation(struct node *n, const struct event *ev)
 	return write_record(n, &record);
 }
 
+/* An admission resets a member's rules, and the folder would return to those of the first release
+ * until that member connects.  A wrong statement is corrected then too. */
+static enum err restate_rules(struct node *n, const struct device_id *device)
+{
+	const struct roster_member *m = roster_find(n->roster, device);
+	const struct member_record statement = {
+		.kind = MEMBER_RULES,
+		.subject = *device,
+		.rules = roster_rules_last_stated(n->roster, device)};
+
+	if (!m || m->role == ROLE_NONE || m->rules || !statement.rules)
+		return ERR_OK;
+	const enum err e = node_roster_write(n, &statement);
+
+	return e == ERR_FULL ? ERR_OK : e;
+}
+
 static enum err repeat_grant(struct node *n, const struct roster_warning *warning)
 {
 	const struct vector *applied = vector_unfold(log_applied(n->log));
@@ -108,10 +125,12 @@ static enum err repeat_grant(struct node *n, const struct roster_warning *warnin
 
 	if (!applied && log_applied(n->log))
 		return fail(ERR_NOMEM);
-	const enum err e = admit_again(&n->step, n->roster, warning, applied, &record);
+	enum err e = admit_again(&n->step, n->roster, warning, applied, &record);
 
 	vector_unref(applied);
-	return e ? e : n->up->add_record(n, &record);
+	if (!e)
+		e = n->up->add_record(n, &record);
+	return e ? e : restate_rules(n, &warning->device);
 }
 
 /* Repeat the grant that an approval is about, or else dismiss the warning. */
