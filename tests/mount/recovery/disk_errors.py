@@ -60,7 +60,9 @@ def a_keeper_confirms_only_what_its_disk_has(make, cache):
     data = save(a, "file", 3_000_000)
     eventually(lambda: "cannot flush" in keeper.log_text(), what="the failure")
     if cache == "dropped":
-        drop_pages(store_of(keeper) + "/packs/00000001")
+        # There is none if the journal's flush failed before the first block arrived.
+        for pack in glob.glob(store_of(keeper) + "/packs/0*"):
+            drop_pages(pack)
     disk.accept_writes()
     keeper.run("daemon", "restart")
     a.run("wait", "docs", "--copies", "1")
