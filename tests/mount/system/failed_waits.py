@@ -25,7 +25,7 @@ def test_a_lambda_shows_its_text_and_operands():
 
 
 def test_lambdas_on_one_line_are_told_apart():
-    checks = lambda n=4: n < 3, lambda: all(len(name) > 2 for name in ("nas", "pi"))
+    checks = [lambda n=4: n < 3, lambda: all(len(name) > 2 for name in ("nas", "pi"))]
     assert failure_of(checks[0])[2:] == ["n = 4"]
     assert "len(name) = 2" in failure_of(checks[1])
 
