@@ -156,7 +156,7 @@ static void only_a_connected_keeper_must_pass(void **state)
 	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_PASSED, &silent), 1);
 	const struct device_id *checking = grade_find_checking(desk->node, NULL);
 
-	assert_true(checking && device_equal(checking, id_of(nas)));
+	assert_true(checking && device_equal(checking, &nas->config.device.pub));
 	assert_null(grade_find_checking(desk->node, &silent));
 	seconds(25);
 	assert_int_equal(grade_count_failing(desk->node, GRADE_NOT_FAILING, NULL), 1);
