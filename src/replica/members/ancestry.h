@@ -54,7 +54,7 @@ struct ancestry {
 
 void ancestry_fini(struct ancestry *a);
 
-/* Make room for so many records and devices in all.  Nothing else here allocates. */
+/* Set the capacity, in records and devices.  Nothing else here allocates. */
 bool ancestry_reserve(struct ancestry *a, uint32_t records, uint32_t devices) MUST_USE;
 void ancestry_add_device(struct ancestry *a, const struct device_id *id);
 

@@ -43,7 +43,7 @@ struct owner_rule {
 void owner_rule_init(struct owner_rule *o, const struct ancestry *a);
 void owner_rule_fini(struct owner_rule *o);
 
-/* Make room for so many records and devices in all.  Nothing else here allocates. */
+/* Set the capacity, in records and devices.  Nothing else here allocates. */
 bool owner_rule_reserve(struct owner_rule *o, uint32_t records, uint32_t devices) MUST_USE;
 void owner_rule_add(struct owner_rule *o); /* after each ancestry_add() */
 

@@ -162,7 +162,7 @@ static void only_a_connected_keeper_must_pass(void **state)
 	assert_int_equal(grade_count_failing(desk->node, GRADE_NOT_FAILING, NULL), 1);
 	assert_int_equal(grade_count_failing(desk->node, GRADE_USABLE, NULL), 0);
 	assert_int_equal(grade_count_failing(desk->node, GRADE_PASSED, &silent), 0);
-	assert_true(device_equal(grade_find_checking(desk->node, NULL), id_of(nas)));
+	assert_true(device_equal(grade_find_checking(desk->node, NULL), &nas->config.device.pub));
 	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 	seconds(1);
 	assert_int_equal(grade(), COPY_CHECKED);
