@@ -14,10 +14,11 @@
 #define DEVICE_LEN sizeof(struct device_id)
 
 /* A signature by a member's key over these bytes is neither a roster record nor a bundle. */
-static const uint8_t appointment_label[16] = "peerfs successor";
+static const char appointment_label[] = "peerfs successor";
+#define LABEL_LEN (sizeof(appointment_label) - 1) /* without the NUL */
 
 struct appointment {
-	uint8_t bytes[sizeof(appointment_label) + HASH_LEN + 2 * DEVICE_LEN];
+	uint8_t bytes[LABEL_LEN + HASH_LEN + 2 * DEVICE_LEN];
 };
 
 static int compare_entries(const void *a, const void *b)
@@ -111,7 +112,7 @@ static struct appointment appointment_of(const struct owner_record *o,
 	struct appointment text;
 	struct wr w = {.at = text.bytes, .room = sizeof(text.bytes)};
 
-	wr_bytes(&w, BYTES_OF(appointment_label));
+	wr_raw(&w, appointment_label, LABEL_LEN);
 	wr_bytes(&w, BYTES_OF(o->under.b));
 	wr_bytes(&w, BYTES_OF(o->key.b));
 	wr_bytes(&w, BYTES_OF(author->b));

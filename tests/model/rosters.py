@@ -95,7 +95,7 @@ def decisions(past, s, kinds):
 
 def lists(past, s, pin, kinds):
     """A recovery may omit one member, and bring back one former member."""
-    present = {d: role for d, role in s.roles.items() if role}
+    present = dict(members_of(s.roles))  # sorted, so that each run samples alike
     if "recover" in kinds and s.owner:
         last = rule_for(past, pin, "").restorable_roles()
         former = [d for d in sorted(last) if d not in present and not is_key(d)]
@@ -164,6 +164,14 @@ def sampled_histories(kinds, length, count, owner_at):
             if not by_kind and len(history - FOUNDING) == owner_at:
                 break
         yield history
+
+
+def promoted_guest():
+    """An admin that has not heard of lap's revocation promotes lap's guest.  Samples miss this."""
+    owned = FOUNDING | {OWNER}
+    admission = make("admit", "lap", "guest", WRITER, owned)
+    promotion = make("role", "desk", "guest", ADMIN, admission.with_past)
+    yield promotion.with_past | {make("revoke", "desk", "lap", OUT, owned)}
 
 
 # ---- properties ----
@@ -394,6 +402,7 @@ def main():
             every, 2, owned, [FOUNDING, owned]
         ),
         "appoint, revoke and recover": all_histories(core, 3 + full, owned, [owned]),
+        "a promoted guest": promoted_guest(),
         "sampled, long": sampled_histories(every, 10, 600 + 10000 * full, 0),
         "sampled, with few kinds": sampled_histories(
             (*core, "admit", "demote"), 8, 600 + 10000 * full, 0
