@@ -82,8 +82,8 @@ void plan_actions_add(struct plan_actions *list, struct plan_action action)
 
 void plan_actions_fetch(struct plan_actions *list, struct inode_id file, struct dot version)
 {
-	plan_actions_add(list,
-			 (struct plan_action){.kind = PLAN_FETCH, .version = {file, version}});
+	plan_actions_add(list, (struct plan_action){.kind = PLAN_FETCH,
+						    .version = {.file = file, .dot = version}});
 	/* The others may drop their copies, so these must outlive a power failure (I3). */
 	plan_actions_add(list, (struct plan_action){.kind = PLAN_FLUSH});
 }
