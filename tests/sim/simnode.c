@@ -177,6 +177,7 @@ static void reports(struct simnode *n, const char *text)
 	/* Only a restored, returning or still joining device writes below the stable line. */
 	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
 	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) &&
+	    !plan_has(n->w->p, ITEM_USURP, ITEM_USURP) && /* The owner brings its victims back. */
 	    !plan_has(n->w->p, ITEM_DISMISS, ITEM_DISMISS) && !oracle_joiner_wrote_early(n->w))
 		world_fail(n->w, "node %u: forgot too early", n->no);
 }
