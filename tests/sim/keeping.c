@@ -83,6 +83,11 @@ static struct cache_policy measure(const struct simnode *n)
 	return cache;
 }
 
+bool keeping_may_be_full(const struct simnode *n)
+{
+	return n->has_kept && cache_limit(n) && n->no % 2 == 0;
+}
+
 /* The working set is on, as in the daemon.  Every third node soon has no space for it. */
 void keeping_set_policy(struct simnode *n)
 {

@@ -7,6 +7,7 @@
 
 void keeping_item(struct simnode *n, enum item_kind kind); /* ITEM_KEEP to ITEM_EVICT */
 void keeping_set_policy(struct simnode *n); /* after EV_START, and for TIMER_MEASURE */
+bool keeping_may_be_full(const struct simnode *n); /* it is a keeper with a small disk */
 void keeping_step(struct simnode *n); /* Call it after every step. */
 /* Return true if a block that has arrived is to be stored, and false if it is streamed. */
 bool keeping_stores(struct simnode *n, const struct hash *name, uint32_t bytes);

@@ -6,10 +6,12 @@
  * Once the death of a device can have been noticed, no device deletes the last living copy of a
  * block of a version that only the dead device replaced, if it did so in its last three days.
  * A device whose power failed before it had synced the version's record does not know the version.
+ * A full keeper may release its holds; tests/unit/replica/retention/test_holds.c checks when.
  */
 #include "last_days.h"
 #include "base/duration.h"
 #include "blocks.h"
+#include "keeping.h"
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/cells.h"
@@ -108,6 +110,8 @@ static void judge(struct simnode *n, struct replaced *r, uint64_t notice_usec)
 
 void last_days_step(struct simnode *n, uint64_t notice_usec)
 {
+	if (keeping_may_be_full(n))
+		return;
 	for (struct replaced *r = (void *)n->w->replaced.at; r && r < end_of(n->w); r++)
 		if (must_stay(n->w, r, notice_usec))
 			judge(n, r, notice_usec);
