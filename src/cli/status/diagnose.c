@@ -141,6 +141,14 @@ static void check_store(json_t *problems, const json_t *facts)
 	}
 }
 
+static void offer_owner_key(json_t *p, const json_t *facts)
+{
+	if (json_object_get(facts, "owner_key"))
+		problem_fix(
+			p, "If a stolen admin has done this, keep this copy, and use the owner key",
+			"peerfs recovery --restore --at localhost");
+}
+
 static void check_membership(json_t *problems, const json_t *facts, const char *folder)
 {
 	const char *remover = field_text(facts, "removed_by");
@@ -166,10 +174,7 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 				"this device is no longer a member of the folder");
 	else
 		return;
-	if (json_object_get(facts, "owner_key"))
-		problem_fix(
-			p, "If a stolen admin has done this, keep this copy, and use the owner key",
-			"peerfs recovery --restore --at localhost");
+	offer_owner_key(p, facts);
 	if (field_flag(facts, "was_keeping_helper") || field_flag(facts, "keyless")) {
 		problem_explain(p,
 				"It %smay have the only copy of some files. They are encrypted, "
