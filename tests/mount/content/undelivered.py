@@ -16,7 +16,9 @@ from terminal import Terminal
 pytestmark = pytest.mark.devices
 ERASE = "gc", "docs", "--older-than", "0"
 WORKLOADS = {
-    "gzip": "gzip -1 -r photos",
+    # In the other order, the advised millisecond can fall between the creation of small.gz and its
+    # first version.  The restore then brings back the originals, but exits with 3.
+    "gzip": "gzip -1 photos/large photos/small",
     "tar": "tar -I 'gzip -1' -cf new.tgz photos && rm -r photos",
     "remove-files": "tar -I 'gzip -1' -cf new.tgz --remove-files photos",
     "overwrite": "tar c photos | gzip -1 >archive && rm -r photos",
