@@ -25,6 +25,7 @@
 #include "replica/members/roster.h"
 #include "replica/oplog/brake.h"
 #include "replica/retention/cache.h"
+#include "replica/retention/copy_grade.h"
 #include "replica/step/event.h"
 #include "replica/step/node_io.h"
 
@@ -306,8 +307,7 @@ struct node_holding { /* of a file; or, but for copies, of a directory */
 	bool busy; /* open, or being written */
 };
 void node_holding(struct node *n, struct inode_id id, struct node_holding *ret);
-enum node_holds { HOLDS_NOT, HOLDS_SHALL, HOLDS_COMPLETE };
-enum node_holds node_holds(struct node *n, struct inode_id id, const struct device_id *other);
+enum copy_grade node_holds(struct node *n, struct inode_id id, const struct device_id *other);
 /* Return true if a device cannot fetch a file: this one, which pins or keeps it, or a keeper. */
 bool node_misses(struct node *n, struct inode_id file, const struct device_id *d);
 /* List up to max such files, and return their number. */

@@ -165,7 +165,7 @@ static void check_files(struct simnode *n, struct simnode *helper, bool at_end)
 
 	for (struct inode_id id = {0, 0}; next_file(n, &id, &file);) {
 		const bool counts =
-			node_holds(n->node, id, &helper->config.device.pub) == HOLDS_COMPLETE;
+			node_holds(n->node, id, &helper->config.device.pub) == COPY_PROMISED;
 		bool available = file.count > 0;
 
 		for (uint32_t k = 0; k < file.count; k++) {

@@ -375,7 +375,7 @@ struct device_id hostrepair_inherit_duty(struct host *h, const char *store)
 
 	host_lock(h);
 	const bool was_keeper =
-		is_unknown || node_holds(h->node, INODE_ROOT, &local.device) != HOLDS_NOT;
+		is_unknown || node_holds(h->node, INODE_ROOT, &local.device) != COPY_NONE;
 
 	host_unlock(h);
 	if (was_keeper && host_step(h, &keep))

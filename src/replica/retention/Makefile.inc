@@ -5,6 +5,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/supplier.c src/replica/retention/supplier.h \
 	src/replica/retention/cache.c src/replica/retention/cache.h \
 	src/replica/retention/collect.c src/replica/retention/collect.h \
+	src/replica/retention/copy_grade.h \
 	src/replica/retention/deferred.c src/replica/retention/deferred.h \
 	src/replica/retention/departure.c src/replica/retention/departure.h \
 	src/replica/retention/history_gap.c src/replica/retention/history_gap.h \

@@ -200,7 +200,7 @@ static enum need need_of(const struct hold_survey *s, const struct candidate *c,
 			return NEED_NONE;
 		if (keepers_is_helper(keepers, keeper))
 			need = NEED_HELPER;
-		else if (!need && keepers_holds(keepers, keeper, file) != KEEPERS_NOT)
+		else if (!need && keepers_holds(keepers, keeper, file) != COPY_NONE)
 			need = NEED_KEEPER;
 	}
 	if (need == NEED_HELPER)

@@ -434,24 +434,24 @@ static enum backlog_cover cover_of(struct keepers *k, struct keeper *one,
 	return BACKLOG_UNCOVERED;
 }
 
-static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enum keepers_hold how)
+static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enum copy_grade how)
 {
 	const struct holding_rule rule = rule_of(one);
-	const struct ack_promise *p = how == KEEPERS_HAS ? promised(k, one) : NULL;
+	const struct ack_promise *p = how == COPY_PROMISED ? promised(k, one) : NULL;
 
-	if (how == KEEPERS_HAS)
+	if (how == COPY_PROMISED)
 		return p && one->contact.store < STORE_STOPPED &&
 		       one->contact.check != CHECK_OVERDUE && cover_of(k, one, p, id);
 	return !device_equal(&one->device, k->c.self) && holding_is_under(k->c.view, id, &rule);
 }
 
-enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id)
+enum copy_grade keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id)
 {
 	struct keeper *one = find(k, d);
 
-	if (!one || !holds(k, one, id, KEEPERS_SHALL))
-		return KEEPERS_NOT;
-	return is_living(one) && holds(k, one, id, KEEPERS_HAS) ? KEEPERS_HAS : KEEPERS_SHALL;
+	if (!one || !holds(k, one, id, COPY_ASSIGNED))
+		return COPY_NONE;
+	return is_living(one) && holds(k, one, id, COPY_PROMISED) ? COPY_PROMISED : COPY_ASSIGNED;
 }
 
 bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d, struct inode_id file)
@@ -459,7 +459,7 @@ bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d, s
 	struct keeper *one = find(k, d);
 	const struct ack_promise *p = stable_promise_of(k->c.stable, d);
 
-	if (!one || !p || !holds(k, one, file, KEEPERS_SHALL) || !check_promise(k, one, p))
+	if (!one || !p || !holds(k, one, file, COPY_ASSIGNED) || !check_promise(k, one, p))
 		return false;
 	return cover_of(k, one, p, file) ||
 	       (!one->is_interim_applied && interim_covers(k, one, file));
@@ -481,7 +481,7 @@ uint32_t keepers_count(struct keepers *k, struct inode_id id)
 	uint32_t count = 0;
 
 	for (uint32_t n = 0; n < k->count; n++)
-		count += holds(k, &k->at[n], id, KEEPERS_SHALL);
+		count += holds(k, &k->at[n], id, COPY_ASSIGNED);
 	return count;
 }
 
@@ -490,7 +490,7 @@ uint32_t keepers_copies(struct keepers *k, struct inode_id file, enum keepers_st
 	uint32_t count = 0;
 
 	for (uint32_t n = 0; n < k->count; n++)
-		count += k->at[n].contact.state >= min && holds(k, &k->at[n], file, KEEPERS_HAS);
+		count += k->at[n].contact.state >= min && holds(k, &k->at[n], file, COPY_PROMISED);
 	return count;
 }
 
@@ -506,7 +506,7 @@ uint64_t keepers_promisers(struct keepers *k, struct inode_id file, enum keepers
 	uint64_t set = 0;
 
 	for (uint32_t n = 0; n < k->count; n++)
-		if (k->at[n].contact.state >= min && holds(k, &k->at[n], file, KEEPERS_HAS))
+		if (k->at[n].contact.state >= min && holds(k, &k->at[n], file, COPY_PROMISED))
 			set |= keepers_bit(k, &k->at[n].device);
 	return set;
 }

@@ -19,6 +19,7 @@
 #define KEEPERS_H
 
 #include "replica/oplog/stable.h"
+#include "replica/retention/copy_grade.h"
 #include "replica/retention/duty.h"
 
 /* A promise names at most this many files.  If more are missing, it names their writer ids. */
@@ -75,10 +76,9 @@ uint64_t keepers_bit(const struct keepers *k, const struct device_id *d);
 
 /* ---- promises; those of silent keepers do not count ---- */
 
-enum keepers_hold { KEEPERS_NOT, KEEPERS_SHALL, KEEPERS_HAS };
 /* Whether a file is another device's to keep, and whether it has promised that it has it as it is
  * here.  Of a directory only the first means anything. */
-enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
+enum copy_grade keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
 /* Return true if a keeper's last promise covers a file, even if the promise is void or the keeper
  * is silent.  This is no reason to give up a copy. */
 bool keepers_last_promise_covers(struct keepers *k, const struct device_id *d,

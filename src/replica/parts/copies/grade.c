@@ -8,11 +8,11 @@
 
 enum copy_grade grade_of(struct node *n, struct inode_id file, const struct device_id *device)
 {
-	const enum node_holds holds = node_holds(n, file, device);
+	const enum copy_grade by_promise = node_holds(n, file, device);
 
-	if (holds == HOLDS_NOT)
+	if (by_promise == COPY_NONE)
 		return COPY_NONE;
-	if (holds == HOLDS_COMPLETE)
+	if (by_promise == COPY_PROMISED)
 		return node_contact_is_doubtful(n, device) ? COPY_PROMISED : COPY_CHECKED;
 	const struct keepers_contact *contact = keepers_contact(n->keepers, device);
 

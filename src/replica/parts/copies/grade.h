@@ -10,17 +10,6 @@
 
 #include "replica/node.h"
 
-/* The grades, in rising order.  A copy counts from COPY_PROMISED on. */
-enum copy_grade {
-	COPY_NONE,
-	COPY_ASSIGNED, /* the keeper should have the file, but has not confirmed it or lost it */
-	COPY_LAPSED, /* it confirmed the file, but has been silent for a week or more */
-	COPY_PROBABLE, /* it confirmed the file, but must renew that, as after a change of keepers
-			*/
-	COPY_PROMISED, /* its promise is valid */
-	COPY_CHECKED, /* it is also reachable, and its store has passed since EV_CHECK_KEEPERS */
-};
-
 /* Grade a device's copy of a file as it is here.  This device has COPY_NONE.  For a directory, only
  * the difference between COPY_NONE and the other grades has a meaning. */
 enum copy_grade grade_of(struct node *n, struct inode_id file, const struct device_id *device);

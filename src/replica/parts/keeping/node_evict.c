@@ -66,10 +66,10 @@ static bool will_promise(struct node *n, const struct device_id *keeper, struct 
 
 	if (contact->state != KEEPERS_REACHABLE)
 		return false;
-	const enum keepers_hold hold = keepers_holds(n->keepers, keeper, file);
+	const enum copy_grade grade = keepers_holds(n->keepers, keeper, file);
 
-	if (hold != KEEPERS_SHALL)
-		return hold == KEEPERS_HAS;
+	if (grade != COPY_ASSIGNED)
+		return grade == COPY_PROMISED;
 	return contact->store < STORE_FULL && !keepers_misses(n->keepers, keeper, file);
 }
 

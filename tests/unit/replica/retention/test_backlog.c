@@ -108,7 +108,7 @@ static bool has_arrived(const struct file *file)
 
 static bool is_confirmed(const struct file *file)
 {
-	return node_holds(laptop->node, file->id, &keeper->config.device.pub) == HOLDS_COMPLETE;
+	return node_holds(laptop->node, file->id, &keeper->config.device.pub) == COPY_PROMISED;
 }
 
 /* Check that the promise is true, also as release 0.4.0 reads it, and has taken nothing back.

@@ -150,14 +150,14 @@ static void streamed_blocks_are_not_held(void **state)
 	read_on_b(&p, f, 1);
 	assert_int_equal(stored_bytes(&p.b), 0);
 	assert_int_equal(keeping(&p.b).streaming, CACHE_STREAMS_DISK);
-	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), HOLDS_SHALL);
+	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), COPY_ASSIGNED);
 	assert_true(streambuf_bytes(fetch_stream(p.b.node->fetch)) >= FILE_BYTES);
 	pair_wait(&p, STREAMBUF_IDLE_USEC);
 	assert_int_equal(streambuf_bytes(fetch_stream(p.b.node->fetch)), 0);
 
 	configure(&p.b, 1, 100 * MIB); /* cache_size does not limit a keeper */
 	rest(&p);
-	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), HOLDS_COMPLETE);
+	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), COPY_PROMISED);
 	pair_fini(&p);
 }
 

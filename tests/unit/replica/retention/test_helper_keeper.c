@@ -68,7 +68,7 @@ static struct inode_id put(struct side *s, const char *name, uint32_t chunks)
 
 static bool counts(const struct team *t, struct side *on, struct inode_id file)
 {
-	return node_holds(on->node, file, &t->helper->config.device.pub) == HOLDS_COMPLETE;
+	return node_holds(on->node, file, &t->helper->config.device.pub) == COPY_PROMISED;
 }
 
 static bool has_all_blocks_of(const struct side *s, const struct side *author)

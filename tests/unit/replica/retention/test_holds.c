@@ -488,7 +488,7 @@ static void test_confirming_a_later_save_ends_no_hold(void **state)
 	const struct inode_id thesis = pair_put(&p.b, "thesis", fresh());
 
 	pair_link(&p);
-	while (node_holds(p.b.node, thesis, &p.a.config.device.pub) != HOLDS_COMPLETE)
+	while (node_holds(p.b.node, thesis, &p.a.config.device.pub) != COPY_PROMISED)
 		deliver_one_message();
 	pair_unlink(&p);
 	assert_false(can_read(&p.a, "pack", PAST_LATEST));

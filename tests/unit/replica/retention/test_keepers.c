@@ -610,7 +610,7 @@ static void upload(struct side *s, uint64_t ticket)
 
 static bool is_promised(struct pair *p, struct inode_id file)
 {
-	return node_holds(p->a.node, file, &p->b.config.device.pub) == HOLDS_COMPLETE;
+	return node_holds(p->a.node, file, &p->b.config.device.pub) == COPY_PROMISED;
 }
 
 static void test_a_promise_waits_for_the_bucket(void **state)
