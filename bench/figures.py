@@ -61,10 +61,12 @@ class Row(NamedTuple):
     against: str
     headline: bool = False
     disk: str = ""
+    also: dict[str, str] = {}
 
     def references(self) -> dict[str, str]:
         """Return the names of the references' output lines, by their descriptions."""
-        return ({"plain disk": self.disk} if self.disk else {}) | {self.against: self.reference}
+        disk = {"plain disk": self.disk} if self.disk else {}
+        return disk | {self.against: self.reference} | self.also
 
 
 class Series(NamedTuple):

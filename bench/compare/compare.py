@@ -12,6 +12,7 @@ The parts are:
   ignored-file   a write and a cold read of a large ignored file, against the passthrough
   remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
   workstation    everyday programs with a connected keeper, against a plain disk and gocryptfs
+  whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
 describes the method.  It needs root and /dev/fuse.  Everything runs in private mount, network and
@@ -35,6 +36,7 @@ import large_files  # noqa: E402
 import sandbox  # noqa: E402
 import small_files  # noqa: E402
 import transfers  # noqa: E402
+import whole_job  # noqa: E402
 import workstation  # noqa: E402
 from results import Results  # noqa: E402
 
@@ -44,11 +46,12 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
-PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, "workstation"]
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, "workstation", "whole-job"]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "workstation": {name: name for name in ("gcc", "git", "gocryptfs", "make", "npm")},
+            "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
 
@@ -83,6 +86,10 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
     if "workstation" in options.parts:
         workstation.measure(options.build, home, options.files, options.mib or 256,
                             options.rounds or 3)
+    if "whole-job" in options.parts:
+        (home / "job").mkdir()
+        whole_job.measure(options.build, home / "job", options.files, options.mib or 256,
+                          options.rounds or 3)
     if results.costs:
         results.summarize()
     print(f"# the run took {time.monotonic() - started:.0f} s")
@@ -91,7 +98,8 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
 def check_requirements(options: argparse.Namespace) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         sys.exit("compare: this benchmark needs root and /dev/fuse")
-    references = [] if options.parts == ["workstation"] else ["bench/local/passthrough"]
+    needs_passthrough = set(options.parts) - {"workstation", "whole-job"}
+    references = ["bench/local/passthrough"] if needs_passthrough else []
     for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():
             sys.exit(f"compare: {options.build} has no {program}. Run make there.")

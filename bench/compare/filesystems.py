@@ -19,6 +19,32 @@ def run(*words: str | Path) -> None:
     subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
 
 
+class Disk:
+    """An ext4 on a loop device of its own, whose requests the kernel counts."""
+
+    def __init__(self, path: Path) -> None:
+        self.path, image = path, path.with_suffix(".img")
+        path.mkdir()
+        run("truncate", "-s", "20G", image)
+        run("mkfs.ext4", "-q", "-N", "50000", "-E", "lazy_journal_init=1", image)
+        run("mount", "-o", "loop,noinit_itable", image, path)
+        image.unlink()
+
+    def counter(self, field: int) -> int:
+        """Write everything back, and return a field of the device's statistics."""
+        run("sync", "--file-system", self.path)
+        device = self.path.stat().st_dev
+        counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        return int(counters.read_text("ascii").split()[field])
+
+    def flushes(self) -> int:
+        return self.counter(15)
+
+    def written(self) -> float:
+        """Return the MiB that were written so far."""
+        return self.counter(6) * 512 / MIB
+
+
 class FileSystem:
     """A mount point, the directory that stores its files, and its daemons."""
 

@@ -17,11 +17,13 @@ class Server:
     host = "root@127.0.0.1"
 
     def __init__(self, home: Path) -> None:
-        self.port, key = next(devices.ports), home / "key"
+        self.port = next(devices.ports)
+        self.key = key = home / "key"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         (home / "sshd_config").write_text(
             f"ListenAddress 127.0.0.1:{self.port}\nHostKey {key}\nAuthorizedKeysFile {key}.pub\n"
             "StrictModes no\nPidFile none\nPasswordAuthentication no\nPermitUserRC no\n"
+            f"SetEnv HOME={home}\n"  # so that a remote command runs no start-up files of root
             "LogLevel QUIET\nSubsystem sftp internal-sftp\n")
         self.client_config = home / "ssh_config"
         self.client_config.write_text(

@@ -20,30 +20,13 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from filesystems import FOLDER, IGNORED, FileSystem, Gocryptfs, Peerfs, run
+from filesystems import FOLDER, IGNORED, Disk, FileSystem, Gocryptfs, Peerfs, run
 from large_files import random_blocks, read_exactly, touch_memory, write_file
 from meter import Turn, rotated, run_round, settle, wait_until
 
 PAGE = 4096
 STATUS_RUNS = 10
 Job = Callable[[Path], object]
-
-
-class Disk:
-    def __init__(self, path: Path) -> None:
-        self.path, image = path, path.with_suffix(".img")
-        path.mkdir()
-        run("truncate", "-s", "20G", image)
-        run("mkfs.ext4", "-q", "-N", "50000", "-E", "lazy_journal_init=1", image)
-        run("mount", "-o", "loop,noinit_itable", image, path)
-        image.unlink()
-
-    def flushes(self) -> int:
-        """Write everything back, and return the number of flushes so far."""
-        run("sync", "--file-system", self.path)
-        device = self.path.stat().st_dev
-        counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
-        return int(counters.read_text("ascii").split()[15])
 
 
 class Plain(FileSystem):

@@ -136,6 +136,14 @@ class Tool(unittest.TestCase):
                                          "&: 4 s (4–4) | 2× slower<br>2× faster |")
         self.assertRegex(self.read(figures.CHART), r"plain disk</text>\n<rect .*slower")
 
+    def test_further_references_follow_the_first(self):
+        self.write(figures.TABLES, TABLES.replace("headline=true", 'headline=true, also={x="c"}'))
+        self.assert_fails("did not finish", figures.record, ["two"])
+        self.program("two", "a 2 MiB\nb 4 MiB\nc 1 MiB\n" * 3)
+        figures.record(self.top, ["two"])
+        self.assertEqual(self.rows()[2], "| Read | 2 MiB (2–2) | &: 4 MiB (4–4)<br>"
+                                         "x: 1 MiB (1–1) | 2× less<br>2× more |")
+
     def test_a_value_without_its_reference_is_not_recorded(self):
         self.program("two", "a 1 /s\n" * 3)
         self.assert_fails("did not finish", figures.record, ["two"])
