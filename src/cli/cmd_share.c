@@ -13,6 +13,7 @@
 #include "cli/members/join_input.h"
 #include "cli/members/join_table.h"
 #include "cli/members/store_place.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 
 #define MOVE_HELP                                                                                  \
@@ -147,10 +148,23 @@ static enum exits manage_invitations(const struct call *call, const json_t *fold
 	return lists ? invitations_list(folders) : invitations_cancel(folders, id);
 }
 
-static enum exits invite(const struct call *call, const json_t *folders)
+/* Return true unless an option selects another job than showing a code. */
+static bool shows_code(const struct call *call)
+{
+	static const char *const others[] = {"print", "out", "qr", "list", "cancel", "revoke"};
+
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		if (command_flag(call, others[i]))
+			return false;
+	return true;
+}
+
+static enum exits invite(const struct call *call, const json_t *folders, enum inviting_owner owner)
 {
 	const struct inviting i = {.folders = folders,
-				   .is_list = call->count > 1 || command_flag(call, "all"),
+				   .is_list = json_array_size(folders) > 1 ||
+					      command_flag(call, "all"),
+				   .owner = owner,
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
 				   .uses = command_value(call, "uses"),
@@ -178,7 +192,8 @@ static enum exits invite(const struct call *call, const json_t *folders)
 	return inviting_pair(&i);
 }
 
-static enum exits select_folders(const struct call *call, json_t **ret)
+/* Several folders are selected without being named only for the user's own computer. */
+static enum exits select_folders(const struct call *call, enum inviting_owner *owner, json_t **ret)
 {
 	const bool all = command_flag(call, "all");
 	struct located only;
@@ -187,16 +202,26 @@ static enum exits select_folders(const struct call *call, json_t **ret)
 		return command_misuse(call->command, "FOLDER and --all cannot be combined");
 	if (all || call->count)
 		return inviting_select(call->args, call->count, ret);
-	if (!locate_only(&only))
+	if (locate_only(&only))
+		return inviting_select((char *[]){only.name}, 1, ret);
+	if (*owner == INVITING_OWNER_SELF)
+		return inviting_select(NULL, 0, ret);
+	if (!shows_code(call) || !confirm_is_typed())
 		return command_misuse(call->command, "give either FOLDER or --all");
-	return inviting_select((char *[]){only.name}, 1, ret);
+	return inviting_ask_for_folders(command_flag(call, "role") ? NULL : owner, ret);
 }
 
 static enum exits run_invite(const struct call *call)
 {
 	json_auto_t *folders = NULL;
-	const enum exits x = select_folders(call, &folders);
-	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders);
+	const bool is_own = command_flag(call, "own");
+	enum inviting_owner owner = is_own ? INVITING_OWNER_SELF : INVITING_OWNER_UNKNOWN;
+
+	if (is_own && (command_flag(call, "role") || !shows_code(call)))
+		return command_misuse(call->command,
+				      "--own makes an admin, so it needs a code and no --role");
+	const enum exits x = select_folders(call, &owner, &folders);
+	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders, owner);
 
 	return invited ? invited : x;
 }
@@ -253,6 +278,7 @@ static const struct command_option create_options[] = {
 
 static const struct command_option invite_options[] = {
 	{"all", NULL, "Invite to every folder of which this device is an admin"},
+	{"own", NULL, "It is your own computer: make it an admin, by default of every folder"},
 	{"role", "reader|writer|admin|helper",
 	 "What the new device may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},

@@ -12,6 +12,7 @@
 #include "cli/members/qr.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/pasted.h"
 #include "config/conf.h"
@@ -84,6 +85,35 @@ enum exits inviting_select(char *const *names, int count, json_t **ret)
 	if (json_array_size(*ret) > OFFERS_MAX)
 		return client_fail(EXIT_USAGE, "too many folders: the limit is %d at a time",
 				   OFFERS_MAX);
+	return x;
+}
+
+static enum inviting_owner ask_for_owner(void)
+{
+	confirm_explain("Your own computer gets all your folders, and becomes an admin, so it can\n"
+			"take over if this one is lost. For any other, you choose the folders.");
+	return confirm_ask(CONFIRM_NO_DEFAULT, "Is it your own computer?") ? INVITING_OWNER_SELF
+									   : INVITING_OWNER_OTHER;
+}
+
+enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret)
+{
+	const enum exits x = inviting_select(NULL, 0, ret);
+
+	if (x && x != EXIT_PARTLY)
+		return x;
+	if (ret_owner)
+		*ret_owner = ask_for_owner();
+	if (ret_owner && *ret_owner == INVITING_OWNER_SELF)
+		return x;
+	for (size_t k = 0; k < json_array_size(*ret);) {
+		if (confirm("Share \"%s\" with it?", name_at(*ret, k)))
+			k++;
+		else
+			(void)json_array_remove(*ret, k);
+	}
+	if (!json_array_size(*ret))
+		return client_fail(EXIT_FAILED, "nobody was invited: no folder was chosen");
 	return x;
 }
 
@@ -380,13 +410,16 @@ enum exits inviting_pair(const struct inviting *options)
 	}
 	if (x)
 		return x;
+	const bool is_role_open = !options->role && options->owner == INVITING_OWNER_UNKNOWN;
+
 	terms.before = first;
 	x = pair_invite(&(struct pair_offer){.folder = words,
 					     .role = role_text(terms.role),
 					     .quoted = quoted,
 					     .count = json_array_size(terms.folders),
 					     .offers = options->is_list ? &issued : NULL,
-					     .asks_owner = !options->role && setup_is_interactive(),
+					     .asks_owner = is_role_open && setup_is_interactive(),
+					     .is_own = options->owner == INVITING_OWNER_SELF,
 					     .make = issue_for_pairing,
 					     .joining = report_joining,
 					     .arg = &terms});

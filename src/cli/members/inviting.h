@@ -12,17 +12,26 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Whose computer the new device is.  Pairing asks if that is unknown. */
+enum inviting_owner { INVITING_OWNER_UNKNOWN, INVITING_OWNER_SELF, INVITING_OWNER_OTHER };
+
 struct inviting { /* options as typed; NULL if not given */
 	const json_t *folders; /* from inviting_select() */
 	bool is_list; /* several folders, or --all */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
+	enum inviting_owner owner;
 };
 
 /* Make an array of the given folder names or, if count is 0, of the folders that this device
  * administers.  The caller releases *ret, also after an error.  EXIT_PARTLY: some are closed. */
 enum exits inviting_select(char *const *names, int count, json_t **ret);
+
+/* Make an array of folders by asking.  The user's own computer gets all that this device
+ * administers, and any other only those that the user says yes to.  If ret_owner is NULL, the
+ * device counts as another person's.  The results are as for inviting_select(). */
+enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret);
 
 /* Issue an invitation that works for anybody who has its text. */
 enum exits inviting_issue(const struct inviting *options);

@@ -258,7 +258,10 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 	output_set_text("device", e->p.name);
 	output_set_text("address", where);
 	output_flush();
-	int answer = o->asks_owner ? ask_owner(e, until_ms) : 'n';
+	int answer = o->is_own ? 'y' : 'n';
+
+	if (o->asks_owner)
+		answer = ask_owner(e, until_ms);
 	const bool as_admin = answer == 'y';
 
 	if (answer > 0)

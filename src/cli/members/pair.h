@@ -19,6 +19,7 @@ struct pair_offer {
 	size_t count; /* of the folders */
 	struct offers *offers; /* for a list of folders, which make() fills; otherwise NULL */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
+	bool is_own; /* the user has said so already */
 	/* Called for each folder when a person has said yes; it says what goes wrong. */
 	enum exits (*make)(const void *arg, bool as_admin, char ret[INVITATION_TEXT_MAX]);
 	/* Called when the device has the invitation.  It prints the result of the command.  If
