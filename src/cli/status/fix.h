@@ -25,7 +25,13 @@ struct fix_row {
 	const char *loss; /* what the user must agree to before a button runs it, or NULL */
 	bool asks; /* it is destructive, and the command itself asks first */
 	bool has_subject; /* the button also shows the first operand */
-	bool needs_admin, needs_keeper; /* otherwise it is advice for another device */
+	bool acts_on_device; /* the first operand is a member */
+	/* Without these, it is advice for another device. */
+	bool needs_admin, needs_writer, needs_keeper;
+	/* Without these, it would fail or wait in vain on this device. */
+	bool needs_files; /* a helper has none */
+	bool needs_cache; /* a keeper evicts nothing */
+	bool needs_connection;
 };
 
 /* Add a fix to a problem, as problem_fix() does, and give it an "action".  The kind is followed by

@@ -18,6 +18,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_settings.c src/cli/web/web_settings.h \
 	src/cli/web/web_stale.c src/cli/web/web_stale.h \
 	src/cli/web/web_state.c src/cli/web/web_state.h \
+	src/cli/web/web_summary.c src/cli/web/web_summary.h \
 	src/cli/web/web_text.c src/cli/web/web_text.h \
 	src/cli/web/web_upload.c src/cli/web/web_upload.h \
 	src/cli/web/web_zip.c src/cli/web/web_zip.h

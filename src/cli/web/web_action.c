@@ -7,6 +7,7 @@
  * parameter can become only the value of a fixed option, or an argument after "--".
  */
 #include "cli/web/web_action.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "cli/members/qr.h"
 #include "cli/web/web_job.h"
@@ -19,7 +20,8 @@
 #define JOBS "create join pair" /* the actions that run as in web_job.h */
 
 /* A word may contain "$NAME", which stands for that parameter.  Its value is in hexadecimal.
- * A word that starts with "?--NAME" is left out unless the request has that parameter. */
+ * A word that starts with "?" is left out unless the request has its parameter, or the flag that
+ * the option names.  For "$folder...", the parameter may also be a list. */
 static const struct action {
 	const char *name;
 	const char *words[WORDS_MAX + 1];
@@ -33,8 +35,8 @@ static const struct action {
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
 	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},
-	{"invite", {"invite", "--print", "--role=$role", "--", "$folder"}, NULL},
-	{"uninvite", {"invite", "--revoke", "--", "$folder"}, NULL},
+	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
+	{"uninvite", {"invite", "--revoke", "--", "$folder..."}, NULL},
 	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},
 	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
@@ -64,12 +66,13 @@ static const struct action {
 /* The actions that ask as on a terminal.  None has an option that answers a question. */
 static const struct action dialogs[] = {
 	{"create", {"create", "--", "$folder", "$path"}, NULL},
-	{"join", {"join", "--file=-", "?--at=$at", "--", "$path"}, NULL},
+	{"join", {"join", "--file=-", "?--at=$at", "--", "?$path"}, NULL},
 	{"recover", {"recovery", "--restore", "--at=$at", "--", "$path"}, NULL},
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
-	{"pair", {"invite", "?--role=$role", "--", "$folder"}, NULL},
+	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
-	{"revoke", {"revoke", "--", "$device", "$folder"}, NULL},
+	{"revoke", {"revoke", "--", "$device", "?$folder"}, NULL},
+	{"retire", {"retire", "--", "$device"}, NULL},
 	{"leave", {"leave", "?--keep-files", "?--force", "--", "$folder"}, NULL},
 };
 
@@ -114,11 +117,41 @@ static json_t *expand(const char *word, const json_t *request)
 	return result;
 }
 
-static bool has_option(const json_t *request, const char *option)
+/* Append one folder or a list of them.  Returns false unless there is one, and all are valid. */
+static bool append_folders(json_t *arguments, const json_t *request)
 {
-	const char *mark = strchr(option, '$');
+	json_t *list = json_object_get(request, "folder");
+	json_auto_t *values = json_is_array(list) ? json_incref(list) : json_pack("[O]", list);
 
-	return mark ? field_text(request, mark + 1)[0] != 0 : field_flag(request, option);
+	for (size_t i = 0; i < json_array_size(values); i++) {
+		auto_free char *value = web_text_from_hex(json_array_get(values, i));
+
+		if (!value || !value[0])
+			return false;
+		if (json_array_append_new(arguments, json_string_nocheck(value)) < 0)
+			return false;
+	}
+	return json_array_size(values) > 0;
+}
+
+static bool is_requested(const json_t *request, const char *word)
+{
+	const char *mark = strchr(word, '$');
+
+	return mark ? field_text(request, mark + 1)[0] != 0
+		    : field_flag(request, word + strlen("--"));
+}
+
+static bool append_word(json_t *arguments, const char *word, const json_t *request)
+{
+	const bool is_optional = word[0] == '?';
+
+	word += is_optional;
+	if (is_optional && !is_requested(request, word))
+		return true;
+	if (strcmp(word, "$folder...") == 0)
+		return append_folders(arguments, request);
+	return json_array_append_new(arguments, expand(word, request)) == 0;
 }
 
 json_t *web_action_arguments(const char *name, const json_t *request)
@@ -129,14 +162,9 @@ json_t *web_action_arguments(const char *name, const json_t *request)
 		return NULL;
 	json_auto_t *arguments = json_array();
 
-	for (const char *const *word = action->words; *word; word++) {
-		const bool is_optional = **word == '?';
-
-		if (is_optional && !has_option(request, *word + strlen("?--")))
-			continue;
-		if (json_array_append_new(arguments, expand(*word + is_optional, request)) < 0)
+	for (const char *const *word = action->words; *word; word++)
+		if (!append_word(arguments, *word, request))
 			return NULL;
-	}
 	return json_incref(arguments);
 }
 

@@ -6,12 +6,15 @@
  *     the click, so a fix whose problem has gone does not run.
  * I2  The id of a destructive fix covers the words of its problem, which the user has agreed to.
  * I3  A destructive fix runs only after a question, from here or from its command.
+ * I4  A fix has either a button or an obstacle.  So the page neither offers a button that must
+ * fail, nor shows a command that it could run itself.
  */
 #include "cli/web/web_fix.h"
 #include "base/cleanup.h"
 #include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/wording.h"
 #include "cli/web/web_job.h"
 #include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
@@ -19,24 +22,63 @@
 #include "store/files.h"
 #include <assert.h>
 
-static bool can_run_here(const struct fix_row *row, const json_t *folder)
+static bool may_write(const json_t *folder)
 {
-	if (!row)
-		return false;
+	return field_is(folder, "role", "writer") || field_is(folder, "role", "admin");
+}
+
+/* Return who else must run a fix, "pointless" if nobody can now, or NULL if this device can. */
+static const char *obstacle_of(const struct fix_row *row, const json_t *folder,
+			       const json_t *problem)
+{
+	/* Every device may release the changes that its own limits hold back. */
+	const bool is_own_limit = problem_kind_of(problem) == PROBLEM_QUARANTINE;
+
 	if (row->needs_admin && !field_is(folder, "role", "admin"))
-		return false;
+		return "admin";
+	if (row->needs_writer && !may_write(folder) && !is_own_limit)
+		return "writer";
 	if (row->needs_keeper && !field_flag(folder, "keeps"))
-		return false;
-	return true;
+		return "keeper";
+	if (row->needs_files && field_is(folder, "role", "helper"))
+		return "pointless";
+	if (row->needs_cache && field_flag(folder, "keeps"))
+		return "pointless";
+	if (row->needs_connection && !field_number(folder, "connected"))
+		return "pointless";
+	return NULL;
+}
+
+/* Return the ID of the member that a fix names by its name or its ID, or NULL. */
+static json_t *device_named(const json_t *folder, const json_t *word)
+{
+	const json_t *members = json_object_get(folder, "other_members");
+	const char *text = json_string_value(word);
+
+	for (size_t i = 0; text && i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_is(member, "device", text) ||
+		    strcmp(wording_member_word(member, members).text, text) == 0)
+			return json_object_get(member, "device");
+	}
+	return NULL;
 }
 
 static void add_button(json_t *all, const json_t *folder, const json_t *problem, json_t *fix)
 {
 	json_t *action = json_object_get(fix, "action");
+	json_t *operand = json_array_get(json_object_get(action, "operands"), 0);
 	const struct fix_row *row = fix_row_of(action);
 
-	if (!can_run_here(row, folder))
+	if (!row) /* It needs another device, root or a shell. */
 		return;
+	const char *obstacle = obstacle_of(row, folder, problem);
+
+	if (obstacle) { /* I4 */
+		field_set_text(fix, "obstacle", obstacle);
+		return;
+	}
 	const bool is_destructive = row->loss || row->asks;
 	json_t *id = web_stale_fingerprint(
 		json_pack("[s, s, s, O]", field_text(folder, "id"), field_text(problem, "id"),
@@ -46,8 +88,9 @@ static void add_button(json_t *all, const json_t *folder, const json_t *problem,
 					row->view, "dangerous", is_destructive, "action", action);
 
 	if (row->has_subject)
-		(void)json_object_set(button, "subject",
-				      json_array_get(json_object_get(action, "operands"), 0));
+		(void)json_object_set(button, "subject", operand);
+	if (row->acts_on_device)
+		(void)json_object_set(button, "device", device_named(folder, operand));
 	field_set(fix, "buttons", json_pack("[O]", button));
 	(void)json_array_append(all, button);
 }
@@ -88,12 +131,11 @@ static void offer_for_missing_stores(const json_t *unopened)
 	}
 }
 
-/* A note that is worth a notification, such as a mass change, stays in view. */
-static bool is_folded(const json_t *message)
+void web_fix_mark(const json_t *folder, const json_t *problems)
 {
-	if (!field_is(message, "severity", "note"))
-		return false;
-	return problem_row(problem_kind_of(message))->notify != ANNOUNCE_EACH;
+	json_auto_t *unused = json_array();
+
+	add_to_problems(unused, folder, problems);
 }
 
 void web_fix_add_buttons(json_t *status, bool lacks_autostart)
@@ -111,12 +153,7 @@ void web_fix_add_buttons(json_t *status, bool lacks_autostart)
 	add_to_problems(all, NULL, device_problems);
 	add_to_folders(all, json_object_get(copy, "unopened"));
 	add_to_folders(all, json_object_get(copy, "folders"));
-	json_t *digest = digest_of_status(copy);
-
-	for (size_t i = 0; i < json_array_size(digest); i++)
-		field_set_flag(json_array_get(digest, i), "folded",
-			       is_folded(json_array_get(digest, i)));
-	field_set(status, "digest", digest);
+	field_set(status, "digest", digest_of_status(copy));
 	field_set(status, "device_problems", device_problems);
 	field_set(status, "buttons", all);
 }

@@ -5,7 +5,11 @@
 
 #include "cli/web/web_backend.h"
 
-/* Add the "digest" to an assessed status, with "buttons" in each fix that can run here.  The status
+/* Give each fix of a folder's problems that has an "action" either "buttons" or an "obstacle". That
+ * is "admin", "writer" or "keeper" if such a device must run it, and otherwise "pointless". */
+void web_fix_mark(const json_t *folder, const json_t *problems);
+
+/* Add the "digest" to an assessed status, with its fixes marked in that way.  The status
  * gets the list of all "buttons", and the "device_problems", which concern no single folder. */
 void web_fix_add_buttons(json_t *status, bool lacks_autostart);
 

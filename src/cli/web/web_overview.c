@@ -18,6 +18,7 @@
 #include "cli/status/wording.h"
 #include "cli/web/web_fix.h"
 #include "cli/web/web_stale.h"
+#include "cli/web/web_summary.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include <pthread.h>
@@ -210,6 +211,7 @@ static void add_decision(json_t *decisions, const json_t *folder, const json_t *
 	json_t *fingerprints =
 		web_stale_decision_fingerprints(folder, device, state.quick_asked_ms);
 
+	web_fix_mark(folder, take_problems);
 	(void)json_array_append_new(
 		decisions,
 		json_pack("{s:s, s:b, s:s, s:O, s:o}", "device", device, "saved",
@@ -259,6 +261,7 @@ static json_t *make_answer(void)
 	digest_sort_folders(json_object_get(answer, "folders"));
 	digest_sort_folders(json_object_get(answer, "unopened"));
 	web_fix_add_buttons(answer, state.lacks_autostart);
+	web_summary_add(answer);
 	field_set(answer, "home", json_string(getenv("HOME")));
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{

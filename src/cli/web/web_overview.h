@@ -9,7 +9,7 @@
  * Return the keys of "peerfs status --json", the "peers", and "sampled_ms", the monotonic time at
  * which those were read.  Each folder also has "decisions": the "device", "name", "problem" and
  * "fingerprints" of each alert or quarantine.  A folder has "checking" instead of "safety" while
- * that is not known.  web_fix_add_buttons() adds further keys.
+ * that is not known.  web_fix_add_buttons() and web_summary_add() add further keys.
  *
  * With first_paint, no files are examined.  Failures are as in web_backend.h.
  */

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* web_summary.h - the headline of the first screen, and the line of each folder */
+#ifndef WEB_SUMMARY_H
+#define WEB_SUMMARY_H
+
+#include <jansson.h>
+
+/*
+ * Add labels to an assessed status that has its "digest".  A label has a "text" and a "tone", which
+ * is "good" or a severity.  The status gets a "headline", and each folder a "safety_label" and a
+ * "state_label".  A message of the digest is marked as "folded" if it need not be in view.
+ */
+void web_summary_add(json_t *status);
+
+#endif
