@@ -22,6 +22,7 @@ libcore_a_SOURCES += \
 	src/codec/save_mark.h \
 	src/codec/decision.c src/codec/decision.h \
 	src/codec/manifest.c src/codec/manifest.h \
+	src/codec/offer_wire.c src/codec/offer_wire.h \
 	src/codec/owner_record.c src/codec/owner_record.h \
 	src/codec/people_record.c src/codec/people_record.h \
 	src/codec/member.c src/codec/member.h \

@@ -2,8 +2,8 @@
 /*
  * features.h - what a version of peerfs supports beyond the first release
  *
- * A feature is one of 32 bits.  The lower 16 are tree rules, on which all members must agree, so
- * devices state them in the roster (members/roster_rules.c).  The upper 16 are for wire messages,
+ * A feature is one of 64 bits.  The lowest 16 are tree rules, on which all members must agree, so
+ * devices state them in the roster (members/roster_rules.c).  The others are for wire messages,
  * which concern only one session.  A bit never changes its meaning.  The first release has none.
  */
 #ifndef PEERFS_FEATURES_H
@@ -84,5 +84,16 @@
 	 FEATURE_RELAY | FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS |           \
 	 FEATURE_HEADERS | FEATURE_STORE_STATES | FEATURE_RECEIPTS | FEATURE_CLAIMS |              \
 	 FEATURE_BLOCK_STATES)
+
+/*
+ * Bits 32 to 63 travel in a PONG of their own, which has this tag.  Releases up to 0.5.0 ignore
+ * it.  The replica gets only the lower 32 bits so far.
+ */
+#define FEATURES_UPPER_TAG 0xfea70002u
+
+/* The device sends and understands the message of codec/offer_wire.h. */
+#define FEATURE_FOLDER_OFFERS (1ULL << 32)
+
+#define FEATURES_ANNOUNCED (FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS)
 
 #endif

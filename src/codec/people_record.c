@@ -4,7 +4,7 @@
  *
  * The first byte is the action.  The person's name takes the rest of the body.
  *
- *	INVITE		token 32, key 32, role u8, expiry u64, further uses u16, late u8, person
+ *	INVITE		token 32, key 32, role u8, expiry u64, further uses u16, kind u8, person
  *	CANCEL		token 32
  *	LABEL		device 32, person
  *	APPROVE		hash of a record 32
@@ -12,6 +12,9 @@
  */
 #include "codec/people_record.h"
 #include "base/hash.h"
+
+/* Release 0.5.0 ignores a record with KIND_OFFER, so it admits nobody with that invitation. */
+enum invitation_kind { KIND_PLAIN, KIND_LATE, KIND_OFFER };
 
 static void read_person(struct rd *r, struct people_record *p)
 {
@@ -32,14 +35,15 @@ static void read_invitation(struct rd *r, struct people_record *p)
 	p->role = (enum role)rd_u8(r);
 	p->expires_ms = (int64_t)rd_u64(r);
 	p->uses = 1U + rd_u16(r);
-	const uint8_t late = rd_u8(r);
+	const uint8_t kind = rd_u8(r);
 
-	p->is_late = late;
+	p->is_late = kind == KIND_LATE;
+	p->is_offer = kind == KIND_OFFER;
 	if (p->role < ROLE_HELPER || p->role > ROLE_ADMIN)
 		r->bad = true;
 	if (p->expires_ms < 0)
 		r->bad = true;
-	if (late > 1)
+	if (kind > KIND_OFFER)
 		r->bad = true;
 	read_person(r, p);
 }
@@ -86,7 +90,7 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 		wr_u8(w, (uint8_t)p->role);
 		wr_u64(w, (uint64_t)p->expires_ms);
 		wr_u16(w, (uint16_t)(p->uses - 1));
-		wr_u8(w, p->is_late);
+		wr_u8(w, p->is_offer ? KIND_OFFER : p->is_late ? KIND_LATE : KIND_PLAIN);
 		wr_bytes(w, bytes_text(p->person));
 		break;
 	case PEOPLE_CANCEL:

@@ -27,11 +27,12 @@ struct people_record {
 	struct device_id device; /* LABEL */
 	char person[MEMBER_NAME_MAX + 1]; /* INVITE, LABEL; it may be empty */
 	/* INVITE: */
-	struct device_id key; /* people_record_key() */
+	struct device_id key; /* people_record_key(), or the device of an offer */
 	enum role role;
 	int64_t expires_ms;
 	uint32_t uses; /* 1 to 65,536 */
 	bool is_late; /* an older version issued it, at an unknown point before this record */
+	bool is_offer; /* only the device with that key can use it, and only at the issuer */
 };
 
 /* Decode a body.  Returns ERR_MALFORMED if it is invalid or has an unknown action. */

@@ -511,7 +511,7 @@ static void ask_for_roster(struct conn *c)
 {
 	struct wr w = {0};
 
-	introduction_request(&w, c->features);
+	introduction_request(&w, (uint32_t)c->features);
 	struct flow_item *item = w.bad ? NULL : malloc(sizeof(*item));
 
 	if (!item) {
@@ -538,7 +538,7 @@ static enum err hear_introduction(struct conn *c, struct bytes message)
 }
 
 /* A peer sends its features before any message, so the first report is final. */
-static void report_features(struct conn *c, uint32_t features)
+static void report_features(struct conn *c, uint64_t features)
 {
 	const struct link_ops *ops = &c->link->ops;
 
@@ -571,8 +571,10 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 		c->out.pong = m.number;
 		c->out.pong_due = true;
 		c->pings++;
+	} else if (m.number >> 32 == FEATURES_UPPER_TAG) {
+		c->upper_features = (uint32_t)m.number;
 	} else if (m.number >> 32 == WIRE_FEATURES_TAG) {
-		report_features(c, (uint32_t)m.number);
+		report_features(c, (uint64_t)c->upper_features << 32 | (uint32_t)m.number);
 	} else if (c->ping_open && m.number == c->out.ping) {
 		uint64_t took = clock_usec() - c->ping_usec;
 		c->ping_open = false;

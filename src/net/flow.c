@@ -17,6 +17,7 @@
  * Loop thread only, but for the queue calls, which work under their owner's lock.
  */
 #include "net/flow.h"
+#include "codec/features.h"
 #include <stdlib.h>
 
 #define FLAG_MORE 1
@@ -106,6 +107,19 @@ static size_t fill_number(struct flow_out *f, uint8_t type, uint64_t number, uin
 	return 2 + sizeof(plain) + NOISE_TAG;
 }
 
+/* The upper half goes first, because the lower half tells the peer that it has all features. */
+static size_t fill_features(struct flow_out *f, uint8_t *out)
+{
+	const uint32_t upper = (uint32_t)(f->features >> 32), lower = (uint32_t)f->features;
+	size_t at = 0;
+
+	if (upper)
+		at += fill_number(f, WIRE_PONG, (uint64_t)FEATURES_UPPER_TAG << 32 | upper, out);
+	at += fill_number(f, WIRE_PONG, (uint64_t)WIRE_FEATURES_TAG << 32 | lower, out + at);
+	f->features = 0;
+	return at;
+}
+
 /* One frame of the first message of a class; 0 if it would be cut to a sliver. */
 static size_t fill_frame(struct flow_out *f, uint8_t class, uint8_t *out, size_t room)
 {
@@ -140,12 +154,8 @@ size_t flow_fill(struct flow_out *f, uint8_t *out, size_t room, size_t *freed)
 			at += fill_number(f, WIRE_PONG, f->pong, out + at);
 		if (f->ping_due)
 			at += fill_number(f, WIRE_PING, f->ping, out + at);
-		if (f->ping_due && f->features) {
-			at += fill_number(f, WIRE_PONG,
-					  (uint64_t)WIRE_FEATURES_TAG << 32 | f->features,
-					  out + at);
-			f->features = 0;
-		}
+		if (f->ping_due && f->features)
+			at += fill_features(f, out + at);
 		f->ping_due = f->pong_due = false;
 	}
 	for (uint8_t class = 0; class < FLOW_CLASSES; class ++) {

@@ -38,7 +38,7 @@ struct flow_out {
 	struct flow_queue queue[FLOW_CLASSES];
 	bool ping_due, pong_due; /* at most one of each waits, so a peer cannot heap them up */
 	uint64_t ping, pong;
-	uint32_t features; /* to be sent once, after the next PING; 0: none */
+	uint64_t features; /* to be sent once, after the next PING; 0: none */
 };
 /*
  * Seal frames into out, class 0 first, as many as fit; returns the bytes written, 0: nothing to

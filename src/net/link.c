@@ -205,7 +205,7 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	explicit_bzero(seed, sizeof(seed));
 	rand_keep_secret(&l->self, sizeof(l->self));
 	rand_keep_secret(&l->rng, sizeof(l->rng));
-	l->features = FEATURES_SUPPORTED;
+	l->features = FEATURES_ANNOUNCED;
 	l->instance = ((uint32_t)rng_u64(&l->rng) & ~LINK_INSTANCE_MASK) | LINK_INSTANCE_TAG;
 	l->handshakes.burst = LINK_HANDSHAKES_BURST;
 	l->handshakes.each_ms = LINK_HANDSHAKE_EVERY_MS;

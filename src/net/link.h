@@ -96,7 +96,7 @@ struct link_ops {
 	void (*instance)(void *arg, uint64_t session, uint32_t instance);
 	/* Report the peer's features (codec/features.h) once for a session, after up() and before
 	 * its first CONTROL message.  The first release has none.  May be NULL. */
-	void (*features)(void *arg, uint64_t session, uint32_t features);
+	void (*features)(void *arg, uint64_t session, uint64_t features);
 	/* Report a device that has proved its identity but speaks another version of the protocol.
 	 * It need not be a member.  May be NULL. */
 	void (*other_version)(void *arg, uint32_t folder, const struct device_id *who,

@@ -79,7 +79,7 @@ static void on_message(void *arg, uint64_t session, struct bytes m)
 	}
 }
 
-static void on_features(void *arg, uint64_t session, uint32_t features)
+static void on_features(void *arg, uint64_t session, uint64_t features)
 {
 	struct side *s = arg;
 

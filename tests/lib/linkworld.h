@@ -36,7 +36,7 @@ struct side { /* one device: what its owner has been told */
 	uint8_t first[4096]; /* first byte of each message, in order */
 	size_t last_len;
 	int feature_reports;
-	uint32_t features; /* of the peer, as last reported */
+	uint64_t features; /* of the peer, as last reported */
 	uint64_t messages_before_features;
 	struct device_id other_who; /* of other_version(), like the next */
 	uint8_t other_version;

@@ -370,7 +370,7 @@ static enum exits recover(struct restoring *r, const struct device_id *device)
 
 static enum exits let_in(struct restoring *r)
 {
-	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1, NULL};
+	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1, NULL, NULL};
 	struct invitation invitation;
 	enum err e = link_keep(host_link(r->f->host), r->f->no, &LINK_ANYBODY, r->at, false);
 

@@ -7,6 +7,7 @@ libcli_a_SOURCES += \
 	src/cli/mounts/idle_mount.c src/cli/mounts/idle_mount.h \
 	src/cli/mounts/late_disk.c src/cli/mounts/late_disk.h \
 	src/cli/mounts/mounting.c src/cli/mounts/mounting.h \
+	src/cli/mounts/offer_hook.c src/cli/mounts/offer_hook.h \
 	src/cli/mounts/service.c src/cli/mounts/service.h \
 	src/cli/mounts/system_unit.c src/cli/mounts/system_unit.h \
 	src/cli/mounts/systemctl.c src/cli/mounts/systemctl.h \

@@ -46,6 +46,7 @@ struct folder {
 		uint64_t due_usec; /* when the times of connected members are next saved */
 	} seen;
 	struct map *traffic; /* device -> struct loop_traffic of its ended sessions */
+	uint32_t roster_records; /* loop_offers.c: when it last looked */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */
 	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/contents/space.c */
@@ -120,11 +121,16 @@ struct loop_terms {
 	int64_t seconds; /* from now */
 	uint32_t uses; /* 1..MEMBERS_MAX */
 	const char *person; /* a valid name, or NULL */
+	const struct device_id *only_for; /* the one device that can use it, or NULL */
 };
 /* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
  * listen and knows no relay; and those of host_step(). */
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
 		     char text[INVITATION_TEXT_MAX]) MUST_USE;
+/* Fill in the fields of an invitation that say where to join: folder, folder_name, admin and addr.
+ * with_admins adds the addresses of the other admins.  The errors are those of loop_invite(). */
+enum err loop_invite_address(struct loop *l, struct folder *f, bool with_admins,
+			     struct invitation *i) MUST_USE;
 
 /* Tell the members of a folder our name and addresses; also done at opening and when they change.
  */

@@ -24,7 +24,8 @@ struct session {
 	uint64_t burst_count,
 		burst_bytes; /* refused without a pause or a repetition of the first */
 	bool missed; /* another message was refused, which the peer does not repeat */
-	uint32_t features;
+	uint64_t features;
+	bool has_sent_offers; /* loop_offers.c: the peer has sent that message; under the lock */
 	bool knows_features, knows_stop; /* the latter: it was told that the folder has stopped */
 	struct link_up withheld; /* from the replica of a stopped folder; otherwise zeros */
 };
@@ -50,6 +51,7 @@ struct loop {
 	struct job *jobs, **jobs_last;
 	struct folder *folders[LOOP_FOLDERS_MAX];
 	uint32_t next_no;
+	const struct loop_offers_ops *offers; /* or NULL */
 };
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
@@ -84,5 +86,16 @@ void loop_note_instance(struct loop *l, const struct session *s, uint32_t instan
 void loop_note_seen(struct loop *l, const struct session *s, int64_t ago_ms);
 /* Save the last-seen times of connected members, if that is due.  It sets no timer. */
 void loop_refresh_seen(struct loop *l, struct folder *f);
+
+/* ---- loop_offers.c ---- */
+
+/* Report that a session with a member has begun or ended. */
+void loop_offers_note_session(struct loop *l);
+/* Report if the folder's roster has grown since the last call. */
+void loop_offers_note_roster(struct loop *l, struct folder *f);
+/* Return true if a message is a JOIN with an offer that must not be honoured. */
+bool loop_offers_bars(struct loop *l, const struct session *s, struct bytes message);
+/* Act on a member's message if it is a list of offers. */
+void loop_offers_take(struct loop *l, struct session *s, struct bytes message);
 
 #endif

@@ -84,7 +84,7 @@ static void add_admin(struct relays *r, const struct node_member *m)
 		r->count++;
 }
 
-static enum err find_relays(struct loop *l, struct folder *f, enum role role, struct relays *ret)
+static enum err find_relays(struct loop *l, struct folder *f, bool with_admins, struct relays *ret)
 {
 	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	char address[WIRE_ADDR_MAX];
@@ -101,7 +101,7 @@ static enum err find_relays(struct loop *l, struct folder *f, enum role role, st
 			if ((m->connected ? m->role != ROLE_HELPER : 2) == rank &&
 			    find_address(l, m, address))
 				add_relay(l, ret, address);
-	for (int connected = 1; connected >= 0 && role != ROLE_ADMIN; connected--)
+	for (int connected = 1; connected >= 0 && with_admins; connected--)
 		for (const struct node_member *m = members; m < members + count; m++)
 			if (m->connected == connected)
 				add_admin(ret, m);
@@ -128,32 +128,41 @@ static void insert_relays(char list[WIRE_ADDR_MAX], const struct relays *r)
 		list[kept + added - 1] = '\0';
 }
 
+enum err loop_invite_address(struct loop *l, struct folder *f, bool with_admins,
+			     struct invitation *i)
+{
+	struct relays relays = {.count = 0};
+
+	i->folder = f->id;
+	i->admin = l->c.device->pub;
+	host_lock(f->host);
+	const bool named = node_folder_name(host_node(f->host), i->folder_name);
+
+	host_unlock(f->host);
+	const enum err e = named ? find_relays(l, f, with_admins, &relays) : fail(ERR_REFUSED);
+
+	if (e)
+		return e;
+	loop_addrs(l, i->addr);
+	insert_relays(i->addr, &relays);
+	return i->addr[0] ? ERR_OK : fail(ERR_UNREACHABLE);
+}
+
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
 		     char text[INVITATION_TEXT_MAX])
 {
-	struct invitation i = {.folder = f->id,
-			       .admin = l->c.device->pub,
-			       .expires_ms = host_wall_ms(f->host) + t->seconds * 1000,
+	struct invitation i = {.expires_ms = host_wall_ms(f->host) + t->seconds * 1000,
 			       .role = (uint8_t)t->role};
 	struct event ev = {.kind = EV_INVITE,
 			   .invite = {.role = t->role,
 				      .expires_ms = i.expires_ms,
 				      .more = (uint16_t)(t->uses - 1),
-				      .person = t->person}};
-	struct relays relays = {.count = 0};
-
-	host_lock(f->host);
-	const bool named = node_folder_name(host_node(f->host), i.folder_name);
-
-	host_unlock(f->host);
-	enum err e = named ? find_relays(l, f, t->role, &relays) : fail(ERR_REFUSED);
+				      .person = t->person,
+				      .only_for = t->only_for}};
+	enum err e = loop_invite_address(l, f, t->role != ROLE_ADMIN && !t->only_for, &i);
 
 	if (e)
 		return e;
-	loop_addrs(l, i.addr);
-	insert_relays(i.addr, &relays);
-	if (!i.addr[0])
-		return fail(ERR_UNREACHABLE);
 	rand_seed(i.secret);
 	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
 	e = host_step(f->host, &ev);

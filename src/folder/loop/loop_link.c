@@ -336,6 +336,10 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	s->knows_features = true;
 	if (!tell_stop(l, s))
 		return;
+	if (loop_offers_bars(l, s, message)) {
+		link_close(l->link, id, ERR_REFUSED);
+		return;
+	}
 	const struct inbox_told t = inbox_message(s->folder->host, id, message);
 
 	if (t.no_space)
@@ -349,7 +353,10 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 		return;
 	}
 	if (!s->member && is_member(s->folder, &s->who)) {
+		loop_lock(l);
 		s->member = true;
+		loop_unlock(l);
+		loop_offers_note_session(l);
 		if (s->is_unnamed)
 			report(s->log_level, "%s: the device at %s is %s", s->folder->name,
 			       s->shown.addr, name_of(s->folder, &s->who).text);
@@ -358,6 +365,7 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	if (!s->member)
 		return;
 	loop_take_notice(l, s, message);
+	loop_offers_take(l, s, message);
 	struct conduct c = loop_conduct(l, s->folder, &s->who);
 	const uint64_t wait = conduct_charge(&c, &t.bill, clock_usec());
 
@@ -387,10 +395,14 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		loop_note_seen(l, s, why == ERR_TIMEDOUT ? LINK_DEAD_MS : 0);
 	inbox_down(f->host, id);
 	wr_fini(&s->refused);
+	const bool was_member = s->member;
+
 	loop_lock(l);
 	loop_traffic_end(l, s);
 	*s = l->sessions[--l->session_count];
 	loop_unlock(l);
+	if (was_member)
+		loop_offers_note_session(l);
 	loop_put(l, f);
 }
 
@@ -403,7 +415,7 @@ static void on_instance(void *arg, uint64_t id, uint32_t instance)
 		loop_note_instance(l, s, instance);
 }
 
-static void on_features(void *arg, uint64_t id, uint32_t features)
+static void on_features(void *arg, uint64_t id, uint64_t features)
 {
 	struct session *s = session_of(arg, id);
 
@@ -416,7 +428,7 @@ static void on_features(void *arg, uint64_t id, uint32_t features)
 	s->withheld.addr = s->shown.addr;
 	if (s->withheld.session)
 		inbox_up(s->folder->host, &s->withheld);
-	inbox_features(s->folder->host, id, features);
+	inbox_features(s->folder->host, id, (uint32_t)features);
 }
 
 static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)

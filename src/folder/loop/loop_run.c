@@ -32,6 +32,7 @@ static void on_beat(uv_timer_t *t)
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
 		host_tick(f->host);
 		loop_refresh_seen(l, f);
+		loop_offers_note_roster(l, f);
 		loop_link_tell_stop(l, f);
 		loop_link_catch_up(l, f);
 		int due = host_timeout(f->host);

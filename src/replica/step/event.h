@@ -409,6 +409,7 @@ struct event {
 			bool revoke; /* instead: all that this device gave out end */
 			uint32_t revoked; /* result: so many could still be used */
 			const char *person; /* the label for its users, or NULL */
+			const struct device_id *only_for; /* makes it an offer; or NULL */
 			const struct people_record *record; /* instead: write this record */
 		} invite;
 		struct {

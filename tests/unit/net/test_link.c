@@ -42,7 +42,7 @@ static void test_up_both_ways(void **state)
 	up_one_way(true, true);
 }
 
-static void exchange_features(uint32_t of_a, uint32_t of_b)
+static void exchange_features(uint64_t of_a, uint64_t of_b)
 {
 	struct world *w = world_new();
 
@@ -68,7 +68,9 @@ static void test_features_precede_messages(void **state)
 {
 	(void)state;
 	exchange_features(FEATURES_SUPPORTED, UINT32_MAX);
-	exchange_features(0, FEATURES_SUPPORTED);
+	exchange_features(FEATURES_ANNOUNCED, UINT64_MAX);
+	exchange_features(FEATURES_ANNOUNCED, FEATURES_SUPPORTED); /* as with release 0.5.0 */
+	exchange_features(0, FEATURES_ANNOUNCED);
 	exchange_features(FEATURES_SUPPORTED, 0);
 }
 

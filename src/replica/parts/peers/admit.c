@@ -219,14 +219,24 @@ static enum err check_rules(struct step *s, const struct peer *joiner, enum role
 	return e ? e : fail(ERR_VERSION);
 }
 
-static enum err look_up(struct step *s, const struct hash *token, struct token *ret)
+static enum err look_up(struct kv *kv, const struct hash *token, struct token *ret)
 {
 	struct step_key k;
 	struct bytes value;
 
 	token_key(&k, token);
-	enum err e = kv_get(s->kv, step_key_view(&k), &value);
+	enum err e = kv_get(kv, step_key_view(&k), &value);
 	return e ? e : token_decode(value, ret);
+}
+
+bool admit_find_secret(struct kv *kv, const struct hash *token, uint8_t ret[KEY_LEN])
+{
+	struct token t;
+
+	if (look_up(kv, token, &t) || t.role == ROLE_NONE)
+		return false;
+	memcpy(ret, t.secret, KEY_LEN);
+	return true;
 }
 
 /* A box with a key that this device holds. */
@@ -292,7 +302,7 @@ enum err admit_again(struct step *s, struct roster *r, const struct roster_warni
 static enum err check_proof(struct step *s, const struct peer *from, const struct wire_join *join,
 			    struct token *ret)
 {
-	const enum err e = look_up(s, &join->token, ret);
+	const enum err e = look_up(s->kv, &join->token, ret);
 	struct hash proof;
 
 	if (e)
@@ -312,6 +322,8 @@ static enum err check_signature(const struct admit_history *history, const struc
 
 	if (!i || i->terms.role == ROLE_ADMIN) /* those are never printed */
 		return ERR_NOENT;
+	if (i->terms.is_offer) /* Its issuer checks the device's standing in other folders. */
+		return ERR_NOENT;
 	if (!people_record_verify(&i->terms.key, from->hash, &from->device, join->signature))
 		return ERR_NOENT;
 	*ret = (struct token){.role = i->terms.role,
@@ -319,6 +331,14 @@ static enum err check_signature(const struct admit_history *history, const struc
 			      .expires_ms = i->terms.expires_ms,
 			      .uses = i->terms.uses};
 	return ERR_OK;
+}
+
+static bool is_offered_to_another(const struct people *people, const struct wire_join *join)
+{
+	const struct people_invitation *i =
+		people ? roster_people_find_invitation(people, &join->token) : NULL;
+
+	return i && i->terms.is_offer && !device_equal(&i->terms.key, &join->device);
 }
 
 static enum people_bar find_bar(const struct roster *r, struct people *people,
@@ -366,6 +386,8 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 		return e;
 	if (e || !device_equal(&ev->join.device, &from->device))
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
+	if (is_offered_to_another(history->people, &ev->join))
+		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is for another device");
 	if (roster_owner_would_mislead(r, &ev->join.device))
 		return refuse(s, from, REFUSE_REVOKED,
 			      "the device was once admitted under another owner key, and would "

@@ -22,6 +22,8 @@ bool admit_has_open_invitation(struct kv *kv, const struct roster *r, const stru
 /* Find such an invitation that is not in the roster, and make its record. */
 bool admit_find_unrecorded(struct step *s, const struct roster *r, const struct people *people,
 			   struct people_record *ret);
+/* Get the secret of an invitation that this device has issued and not revoked. */
+bool admit_find_secret(struct kv *kv, const struct hash *token, uint8_t ret[KEY_LEN]);
 /* The record that makes the key of a recovery sheet an admin, to be added by the caller.
  * ERR_REFUSED; ERR_EXIST: that key is or was a member's; ERR_FULL; those of seal_box(). */
 enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,

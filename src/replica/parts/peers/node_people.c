@@ -66,6 +66,24 @@ bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people
 	return false;
 }
 
+bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
+			    struct node_people_offer *ret)
+{
+	const struct people *people = node_people_get(n);
+	const struct people_invitation *i;
+
+	while (people && (i = roster_people_invitation_at(people, (*cursor)++))) {
+		if (!i->terms.is_offer || !device_equal(&i->issuer, &n->config.device.pub))
+			continue;
+		if (i->bar != BAR_NONE || wall_ms > i->terms.expires_ms)
+			continue;
+		ret->terms = i->terms;
+		if (admit_find_secret(n->kv, &i->terms.id, ret->secret))
+			return true;
+	}
+	return false;
+}
+
 static enum err write_record(struct node *n, const struct people_record *record)
 {
 	auto_wr body = {0};
@@ -94,6 +112,10 @@ static enum err record_invitation(struct node *n, const struct event *ev)
 				       .uses = 1U + ev->invite.more};
 
 	hash_blake(BYTES_OF(ev->invite.secret), &record.id);
+	if (ev->invite.only_for) {
+		record.key = *ev->invite.only_for;
+		record.is_offer = true;
+	}
 	if (ev->invite.person) {
 		assert(member_name_ok(bytes_text(ev->invite.person)));
 		memcpy(record.person, ev->invite.person, strlen(ev->invite.person) + 1);
@@ -153,6 +175,7 @@ enum err node_people_on_invite(struct node *n, struct event *ev)
 		return approve(n, ev->invite.record);
 	if (ev->invite.record)
 		return write_record(n, ev->invite.record);
+	assert(n->config.shares_invitations || !ev->invite.only_for); /* the record binds it */
 	if (n->config.shares_invitations && !ev->invite.revoke) {
 		const enum err e = record_invitation(n, ev);
 

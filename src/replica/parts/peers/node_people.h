@@ -20,6 +20,14 @@ struct node_people_admin {
 /* Get the next admin, except this device and recovery keys.  *cursor starts at 0. */
 bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret);
 
+struct node_people_offer {
+	struct people_record terms;
+	uint8_t secret[KEY_LEN];
+};
+/* Get the next offer that this device has made, and that is still open.  *cursor starts at 0. */
+bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
+			    struct node_people_offer *ret);
+
 /* Handle EV_INVITE.  Returns ERR_REFUSED unless this device is an admin, ERR_FULL or ERR_NOMEM. */
 enum err node_people_on_invite(struct node *n, struct event *ev) MUST_USE;
 

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: MIT
+/* offering.c - the user's own computers, and offers of folders */
+#include "cli/members/offering.h"
+#include "base/cleanup.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/client/settings.h"
+#include "cli/mounts/offer_hook.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+#include <sys/stat.h>
+
+static struct paths paths; /* too large for the stack */
+
+/* Return one list of the answer to "offers" as a new array. */
+static json_t *ask_for_list(const char *key)
+{
+	json_auto_t *answer = locate_ask_daemon("offers");
+	json_t *list = json_object_get(answer, key);
+
+	return list ? json_incref(list) : json_array();
+}
+
+/* ---- the user's own computers ---- */
+
+json_t *offering_own_computers(void)
+{
+	return ask_for_list("own");
+}
+
+bool offering_is_own(const struct device_id *device)
+{
+	json_auto_t *own = offering_own_computers();
+	char id[2 * sizeof(device->b) + 1];
+
+	ids_hex(BYTES_OF(device->b), id);
+	for (size_t i = 0; i < json_array_size(own); i++)
+		if (field_is(json_array_get(own, i), "device", id))
+			return true;
+	return false;
+}
+
+/* The pairing has worked even if this fails. */
+static void note_own(const char *key, const char *value)
+{
+	struct ctl c;
+
+	if (client_paths(&paths) || client_connect(&paths, false, &c))
+		return;
+	json_auto_t *answer = client_peek(&c, "own", json_pack("{s:s}", key, value));
+
+	ctl_close(&c);
+	if (!answer)
+		output_warn("cannot record that the other computer is yours. After it has joined, "
+			    "run: peerfs own DEVICE yes");
+}
+
+void offering_note_own_joiner(const char *invitation)
+{
+	note_own("invitation", invitation);
+}
+
+void offering_note_own_inviter(const struct invitation *invitation)
+{
+	char id[2 * sizeof(invitation->admin.b) + 1];
+
+	ids_hex(BYTES_OF(invitation->admin.b), id);
+	note_own("inviter", id);
+}
+
+/* ---- making offers ---- */
+
+static enum exits ask_for_computer(const char *typed, json_t **ret)
+{
+	return client_once(true, "computer", json_pack("{s:o}", "device", output_text(typed)), ret);
+}
+
+enum exits offering_find(const char *typed, const char *role, json_t *computers)
+{
+	auto_free char *list = strdup(typed);
+	enum role parsed = ROLE_NONE;
+	char *rest = list;
+
+	if (role && (!role_parse(role, &parsed) || parsed == ROLE_NONE))
+		return client_fail(EXIT_USAGE,
+				   "invalid role \"%s\": use reader, writer, admin or helper",
+				   role);
+	if (!list)
+		return client_fail(EXIT_FAILED, "out of memory");
+	for (const char *one; (one = strsep(&rest, ","));) {
+		json_auto_t *computer = NULL;
+		const enum exits x = ask_for_computer(one + strspn(one, " "), &computer);
+
+		if (x)
+			return x;
+		if (role)
+			field_set_text(computer, "role", role);
+		(void)json_array_append(computers, computer);
+	}
+	return EXIT_DONE;
+}
+
+enum exits offering_send(const char *folder, const json_t *computers)
+{
+	json_auto_t *offered = json_array();
+	enum exits failure = EXIT_DONE;
+	const json_t *computer;
+	size_t i;
+
+	json_array_foreach(computers, i, computer)
+	{
+		json_auto_t *answer = NULL;
+		const enum exits x = client_once(true, "offer",
+						 json_pack("{s:s, s:s, s:s}", "name", folder,
+							   "device", field_text(computer, "device"),
+							   "role", field_text(computer, "role")),
+						 &answer);
+
+		if (x) {
+			failure = x;
+			continue;
+		}
+		output_say("offered \"%s\" to %s as %s%s", folder, field_text(answer, "name"),
+			   field_text(answer, "role"),
+			   field_flag(answer, "connected")
+				   ? ""
+				   : "; it gets the offer when it connects");
+		(void)json_array_append(offered, answer);
+	}
+	output_set("offered", json_incref(offered));
+	return failure && json_array_size(offered) ? EXIT_PARTLY : failure;
+}
+
+/* ---- taking offers ---- */
+
+json_t *offering_received(void)
+{
+	return ask_for_list("received");
+}
+
+static void print_offers(const json_t *offers)
+{
+	const json_t *offer;
+	size_t i;
+
+	json_array_foreach(offers, i, offer)
+	{
+		output_say("%s offers \"%s\" (%s, as %s; offer %s)", field_text(offer, "from"),
+			   field_text(offer, "folder"),
+			   json_object_get(offer, "size")
+				   ? format_bytes(field_number(offer, "size")).text
+				   : "size unknown",
+			   field_text(offer, "role"), field_text(offer, "id"));
+	}
+}
+
+static json_t *select_offers(const json_t *offers, const char *key, const char *value)
+{
+	json_t *selected = json_array(), *offer;
+	size_t i;
+
+	json_array_foreach(offers, i, offer)
+	{
+		if (field_is(offer, key, value))
+			(void)json_array_append(selected, offer);
+	}
+	return selected;
+}
+
+/* Find the one offer that has an ID or a folder name.  Senders choose the names, so an ID takes
+ * precedence.  The caller releases *ret, an array. */
+static enum exits find_offer(const char *which, json_t **ret)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(true, "offers", NULL, &answer);
+	const json_t *all = json_object_get(answer, "received");
+
+	if (x)
+		return x;
+	*ret = select_offers(all, "id", which);
+	if (!json_array_size(*ret)) {
+		json_decref(*ret);
+		*ret = select_offers(all, "folder", which);
+	}
+	if (!json_array_size(*ret))
+		return client_fail(
+			EXIT_NO_SUCH,
+			"there is no offer \"%s\". To see the offers, run: peerfs status", which);
+	if (json_array_size(*ret) == 1)
+		return EXIT_DONE;
+	print_offers(*ret);
+	return client_fail(EXIT_USAGE, "\"%s\" is ambiguous. Give the offer's ID instead.", which);
+}
+
+/* List all offers, and return those of one sender.  The daemon puts the likeliest one first. */
+static json_t *list_offers(void)
+{
+	json_auto_t *all = offering_received();
+	json_t *chosen = select_offers(all, "device", field_text(json_array_get(all, 0), "device"));
+
+	print_offers(all);
+	if (json_array_size(all) > 1)
+		output_say("To join only one of them, run: peerfs join --offer ID");
+	if (json_array_size(all))
+		output_say("To use a code instead, run: peerfs join CODE");
+	return chosen;
+}
+
+enum exits offering_choose(const char *which, struct offers *ret,
+			   char ret_sender[MEMBER_NAME_MAX + 1])
+{
+	json_auto_t *chosen = which ? NULL : list_offers();
+	const enum exits x = which ? find_offer(which, &chosen) : EXIT_DONE;
+
+	if (x)
+		return x;
+	ret->count = MIN(json_array_size(chosen), (size_t)OFFERS_MAX);
+	for (size_t i = 0; i < ret->count; i++) {
+		const json_t *offer = json_array_get(chosen, i);
+		struct offer *o = &ret->at[i];
+
+		(void)snprintf(o->invitation, sizeof(o->invitation), "%s",
+			       field_text(offer, "invitation"));
+		(void)snprintf(o->place, sizeof(o->place), "%s", field_text(offer, "place"));
+		o->size = field_number(offer, "size");
+		o->has_size = json_object_get(offer, "size") != NULL;
+	}
+	(void)snprintf(ret_sender, MEMBER_NAME_MAX + 1, "%s",
+		       field_text(json_array_get(chosen, 0), "from"));
+	return EXIT_DONE;
+}
+
+enum exits offering_decline(const char *which)
+{
+	json_auto_t *found = NULL;
+	enum exits x = find_offer(which, &found);
+	const json_t *offer = json_array_get(found, 0);
+
+	if (!x)
+		x = client_once(true, "decline", json_pack("{s:s}", "id", field_text(offer, "id")),
+				NULL);
+	if (x)
+		return x;
+	output_set_text("declined", field_text(offer, "id"));
+	output_say("declined \"%s\" from %s", field_text(offer, "folder"),
+		   field_text(offer, "from"));
+	return EXIT_DONE;
+}
+
+enum exits offering_keep_in(const char *dir)
+{
+	char absolute[PATHS_MAX];
+	enum exits x = client_paths(&paths);
+
+	if (!x)
+		x = client_absolute(dir, absolute);
+	if (x)
+		return x;
+	if (mkdir(absolute, 0755) < 0 && errno != EEXIST)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", absolute, strerror(errno));
+	x = settings_set(&paths, OFFER_HOOK_KEY, absolute);
+	if (!x)
+		offer_hook_start(&paths);
+	return x;
+}
+
+bool offering_keeps(void)
+{
+	char dir[PATHS_MAX];
+
+	return !client_paths(&paths) && offer_hook_dir(&paths, dir);
+}

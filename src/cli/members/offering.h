@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * offering.h - the user's own computers, and offers of folders
+ *
+ * An offer is an invitation that only one device can use, and that the daemon delivers
+ * (daemon/rpc/offers).  A "computer" below is a JSON object with "device", "name" and "role".
+ * These functions report their errors.  With an older daemon, the queries find nothing.
+ */
+#ifndef PEERFS_OFFERING_H
+#define PEERFS_OFFERING_H
+
+#include "codec/pairing.h"
+#include "config/exits.h"
+#include <jansson.h>
+
+/* ---- the user's own computers ---- */
+
+/* Return them as a new array, each with the role that it gets in a new folder. */
+json_t *offering_own_computers(void);
+
+bool offering_is_own(const struct device_id *device);
+
+/* Record that the device which uses an invitation of this device is the user's own. */
+void offering_note_own_joiner(const char *invitation);
+
+/* Record that the issuer of an invitation is the user's own computer.  Call it after the join. */
+void offering_note_own_inviter(const struct invitation *invitation);
+
+/* ---- making offers ---- */
+
+/* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
+enum exits offering_find(const char *typed, const char *role, json_t *computers);
+
+/* Offer a folder to each of the computers, and say so.  An offer states the folder's size, so an
+ * adoption must come first. */
+enum exits offering_send(const char *folder, const json_t *computers);
+
+/* ---- taking offers ---- */
+
+/* Return the offers that this device has received as a new array; see peerfs-control(5). */
+json_t *offering_received(void);
+
+/*
+ * Get the invitation of the offer that has an ID or a folder name.  If which is NULL, list all
+ * offers, and get those of one sender; there may be none.  The caller erases *ret.
+ */
+enum exits offering_choose(const char *which, struct offers *ret,
+			   char ret_sender[MEMBER_NAME_MAX + 1]);
+
+enum exits offering_decline(const char *which);
+
+/* Keep the new folders of the user's own computers in a directory from now on, unasked. */
+enum exits offering_keep_in(const char *dir);
+
+/* Return true if this device does that. */
+bool offering_keeps(void);
+
+#endif

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * offer_hook.h - start the process that keeps offered folders unasked
+ *
+ * The confined daemon can neither mount a folder nor change the configuration, so "peerfs daemon
+ * hook offers" runs beside it (cli/members/offer_keeper.h).
+ */
+#ifndef PEERFS_OFFER_HOOK_H
+#define PEERFS_OFFER_HOOK_H
+
+#include "os/paths.h"
+
+#define OFFER_HOOK_KEY "device.keep_offers"
+
+/* Read that setting.  Returns false if it is empty. */
+bool offer_hook_dir(const struct paths *p, char ret[PATHS_MAX]);
+
+/* Start the process if the setting asks for it.  It ends soon if another one is running. */
+void offer_hook_start(const struct paths *p);
+
+#endif

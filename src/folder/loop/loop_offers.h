@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * loop_offers.h - carry offers of folders in the sessions of all folders
+ *
+ * An offer concerns two devices, and not the folder in whose session it travels.  It therefore
+ * bypasses the replica, and the daemon decides about it (daemon/rpc/offers).
+ */
+#ifndef PEERFS_LOOP_OFFERS_H
+#define PEERFS_LOOP_OFFERS_H
+
+#include "folder/loop/loop.h"
+
+/* These are called on the loop's thread, without a lock. */
+struct loop_offers_ops {
+	/* The sessions with members have changed, or a roster has. */
+	void (*changed)(void);
+	/* A member has sent a valid message of codec/offer_wire.h. */
+	void (*received)(const struct device_id *from, struct bytes message);
+	/* Return true if a device must not join with a token, whatever the folder says. */
+	bool (*bars)(struct folder *f, const struct device_id *joiner, const struct hash *token);
+};
+
+struct loop_offers_session {
+	uint64_t id;
+	struct device_id device;
+	bool takes_offers; /* its version knows the message */
+	bool has_sent; /* one in this session, so it takes this device for a member */
+};
+
+/* Set the callbacks before loop_run().  They must outlive the loop. */
+void loop_offers_start(struct loop *l, const struct loop_offers_ops *ops);
+
+/* Append a struct loop_offers_session for each session with a member.  Any thread may call it. */
+void loop_offers_sessions(struct loop *l, struct wr *list);
+
+/* Send a message in a session that takes offers.  Any thread may call it. */
+void loop_offers_send(struct loop *l, uint64_t session, struct bytes message);
+
+#endif
