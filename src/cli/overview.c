@@ -41,22 +41,18 @@ static void print_files(const json_t *folder)
 {
 	const struct phrase files = format_count(field_number(folder, "files"), "file", "files");
 	const uint64_t ignored = field_number(folder, "ignored_files");
-	const uint64_t unsealed = field_number(folder, "files_unsealed");
+	const json_t *unsent = json_object_get(folder, "unsent");
+	const char *here = field_text(json_object_get(folder, "here"), "text");
 
 	print_label("Files");
 	if (field_is(folder, "role", "helper"))
 		output_say("stored encrypted; this device cannot read them");
-	else if (field_number(folder, "size"))
-		output_say("%s, %s; %s on this device", files.text,
-			   format_bytes(field_number(folder, "size")).text,
-			   format_bytes(field_number(folder, "local")).text);
+	else if (field_number(folder, "files") && here[0])
+		output_say("%s, %s%s%s", files.text, here, field_flag(unsent, "any") ? "; " : "",
+			   field_text(unsent, "text"));
 	else
-		output_say("%s", files.text);
-	if (unsealed) {
-		print_label("");
-		output_say("%s changes that are not sent yet",
-			   format_count(unsealed, "file has", "files have").text);
-	}
+		output_say("%s%s%s", files.text, field_flag(unsent, "any") ? "; " : "",
+			   field_text(unsent, "text"));
 	if (ignored) {
 		print_label("Ignored");
 		output_say("%s (%s), never shared", format_count(ignored, "file", "files").text,
@@ -181,10 +177,10 @@ static void print_members(const json_t *folder)
 }
 
 /* Print one line, unless a healthy folder would then take more than eight. */
-static void print_member_count(const json_t *folder)
+static void print_member_count(const json_t *folder, const json_t *problems, bool has_outside)
 {
 	const json_t *members = json_object_get(folder, "other_members"), *member;
-	const size_t optional_lines = 2 * json_array_size(json_object_get(folder, "problems")) +
+	const size_t optional_lines = 2 * json_array_size(problems) + has_outside +
 				      (json_object_get(folder, "bucket") != NULL) +
 				      (field_number(folder, "ignored_files") > 0);
 	size_t i, reachable = 0;
@@ -197,7 +193,15 @@ static void print_member_count(const json_t *folder)
 		   format_count(json_array_size(members), "other device", "other devices").text);
 }
 
-static void print_facts(const json_t *folder, bool verbose)
+static void print_outside(const char *sentence)
+{
+	if (!sentence[0])
+		return;
+	print_label("");
+	output_say("%s", sentence);
+}
+
+static void print_facts(const json_t *folder, const char *outside, bool verbose)
 {
 	if (field_text(folder, "mount")[0]) {
 		print_label("Mount");
@@ -205,6 +209,7 @@ static void print_facts(const json_t *folder, bool verbose)
 	}
 	print_files(folder);
 	print_copies(folder, verbose);
+	print_outside(outside);
 	if (verbose)
 		print_store(folder);
 	print_bucket(json_object_get(folder, "bucket"));
@@ -222,7 +227,17 @@ static void drop_verbose_notes(json_t *problems)
 	}
 }
 
-static void print_folder(const json_t *folder, const json_t *problems, bool verbose)
+/* Return the sentence about reaching the keepers from outside, or "" if a message has it. */
+static const char *outside_sentence(const json_t *status, const json_t *messages)
+{
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		if (problem_kind_of(json_array_get(messages, i)) == PROBLEM_OUT_OF_REACH)
+			return "";
+	return field_text(json_object_get(status, "outside"), "text");
+}
+
+static void print_folder(const json_t *folder, const json_t *problems, const char *outside,
+			 bool verbose)
 {
 	const bool is_fine = print_verdict(folder);
 
@@ -232,35 +247,57 @@ static void print_folder(const json_t *folder, const json_t *problems, bool verb
 		return;
 	if (!is_fine)
 		(void)putchar('\n');
-	print_facts(folder, verbose);
+	print_facts(folder, outside, verbose);
 	if (verbose || !is_fine)
 		print_members(folder);
 	else
-		print_member_count(folder);
+		print_member_count(folder, problems, outside[0] != 0);
 }
 
 /* ---- several folders ---- */
 
 static size_t verdict_width(const json_t *folder)
 {
-	return strlen(field_text(folder, "name")) + strlen(field_text(folder, "verdict_text"));
+	return strlen(field_text(folder, "name")) + strlen(": ") +
+	       strlen(field_text(folder, "verdict_text"));
 }
 
+/* Return "all 3.7 GiB here, 2 files unsent", or the parts of it that apply. */
+static struct phrase contents_of(const json_t *folder)
+{
+	const char *here = field_text(json_object_get(folder, "here"), "text");
+	const char *unsent = field_text(json_object_get(folder, "unsent"), "text");
+	struct phrase ret;
+
+	(void)snprintf(ret.text, sizeof(ret.text), "%.38s%s%.38s", here,
+		       here[0] && unsent[0] ? ", " : "", unsent);
+	return ret;
+}
+
+/* Print one line for each folder.  A narrow terminal gets no mount points. */
 static void print_rows(const json_t *folders)
 {
+	size_t i, verdicts = 0, contents = 0, mounts = 0;
 	const json_t *folder;
-	size_t i, width = 0;
 
-	json_array_foreach(folders, i, folder) width = MAX(width, verdict_width(folder));
 	json_array_foreach(folders, i, folder)
 	{
-		const char *mount = field_text(folder, "mount");
-		const uint64_t size = field_number(folder, "size");
+		verdicts = MAX(verdicts, verdict_width(folder));
+		contents = MAX(contents, strlen(contents_of(folder).text));
+		mounts = MAX(mounts, strlen(field_text(folder, "mount")));
+	}
+	const bool has_room = !terminal_is_smart(stdout) ||
+			      verdicts + 2 + contents + 2 + mounts <= terminal_width(stdout);
+
+	json_array_foreach(folders, i, folder)
+	{
+		const char *mount = has_room ? field_text(folder, "mount") : "";
+		const struct phrase text = contents_of(folder);
 
 		(void)print_verdict(folder);
-		if (size || mount[0])
-			(void)printf("%*s %10s", (int)(width - verdict_width(folder)), "",
-				     size ? format_bytes(size).text : "");
+		if (text.text[0] || mount[0])
+			(void)printf("%*s  %-*s", (int)(verdicts - verdict_width(folder)), "",
+				     mount[0] ? (int)contents : 0, text.text);
 		output_say("%s%s", mount[0] ? "  " : "", mount);
 	}
 }
@@ -328,20 +365,22 @@ static void print_folders(const json_t *status, bool verbose)
 		json_array_foreach(all, i, folder)
 		{
 			(void)fputs(i ? "\n" : "", stdout);
-			print_folder(folder, json_object_get(folder, "problems"), true);
+			print_folder(folder, json_object_get(folder, "problems"), "", true);
 		}
 		return;
 	}
 	json_array_foreach(open, i, folder) drop_verbose_notes(json_object_get(folder, "problems"));
 	json_auto_t *messages = digest_of_status(status);
+	const char *outside = outside_sentence(status, messages);
 
 	if (json_array_size(all) == 1) {
-		print_folder(json_array_get(all, 0), messages, false);
+		print_folder(json_array_get(all, 0), messages, outside, false);
 	} else if (json_array_size(all) > 1) {
 		print_rows(all);
 		(void)putchar('\n');
 		digest_print(messages, json_array_size(all));
 		print_shared_keepers(open);
+		print_outside(outside);
 	}
 }
 

@@ -23,6 +23,7 @@ TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
 SIZE = r"[\d.]+ [KMGT]iB"
 VARYING = {
     "time": TIME,
+    "moment": r"(?:today|yesterday) at \d\d:\d\d",
     "copy_time": r"\d{4}-\d\d-\d\d \d{6}(?=\))",
     "code": r"(?<=peerfs join )\d+-[a-z]+-[a-z]+(?=\n| --at)",
     "words": r"(?<=shows:\n\n    )[a-z]+(?: [a-z]+){3}$",

@@ -3,6 +3,7 @@
 #include "cli/health/assess.h"
 #include "cli/adopt/adoption.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/reach.h"
 #include "os/field.h"
 
 static void assess(json_t *status, const json_t *peers,
@@ -20,6 +21,7 @@ static void assess(json_t *status, const json_t *peers,
 		field_set(folder, "adoptions", list_adoptions(name));
 		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}
+	field_set(status, "outside", reach_sum_up(json_object_get(status, "folders")));
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
 		(void)json_object_set(folder, "logs_to_journal",

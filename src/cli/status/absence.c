@@ -46,13 +46,10 @@ bool absence_any_lapsed(const json_t *members)
 
 static struct phrase minute_of(const json_t *contact)
 {
-	struct phrase time = wording_time(field_number(contact, "contact_ms"));
-
-	time.text[strlen("YYYY-MM-DD hh:mm")] = 0;
-	return field_number(contact, "contact_ms") ? time : (struct phrase){"an unknown time"};
+	return wording_moment(field_number(contact, "contact_ms"));
 }
 
-/* Append "a, b and c" to a string, or with times "a at TIME, b and c at TIME". */
+/* Append "a, b and c" to a string, or with times "a TIME, b and c TIME". */
 static void append_keepers(json_t *text, const json_t *keepers, bool with_times)
 {
 	const size_t count = json_array_size(keepers);
@@ -67,7 +64,7 @@ static void append_keepers(json_t *text, const json_t *keepers, bool with_times)
 		if (!with_times)
 			continue;
 		if (!next || strcmp(minute_of(keeper).text, minute_of(next).text) != 0)
-			wording_append(text, " at %s", minute_of(keeper).text);
+			wording_append(text, " %s", minute_of(keeper).text);
 	}
 }
 
@@ -110,7 +107,7 @@ static void word_offline(json_t *problem)
 	json_t *text = json_string(OFFLINE_TEXT), *detail = json_string("");
 
 	if (field_number(problem, "contact_ms"))
-		wording_append(text, "; last contact at %s", minute_of(problem).text);
+		wording_append(text, "; last contact %s", minute_of(problem).text);
 	append_confirmed(detail, problem);
 	wording_append(detail, "Only the contents on this device%s can be read.",
 		       field_flag(problem, "has_bucket") ? " and in its bucket" : "");

@@ -18,6 +18,7 @@
 #include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
 #include "cli/status/skew.h"
+#include "cli/status/summary.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -843,113 +844,7 @@ static void check_eviction(json_t *problems, const json_t *folder, const json_t 
 	}
 }
 
-/* ---- the verdict ---- */
-
-static bool is_syncing(const json_t *folder, const json_t *members)
-{
-	static const char *const counts[] = {"behind", "bundles_waiting", "records_held",
-					     "files_unsealed"};
-	const json_t *member;
-	size_t i;
-
-	for (i = 0; i < ARRAY_LEN(counts); i++)
-		if (field_number(folder, counts[i]))
-			return true;
-	json_array_foreach(members, i, member)
-	{
-		if (field_flag(member, "connected") && field_number(member, "lacks_bundles"))
-			return true;
-	}
-	return field_flag(folder, "fetching") ||
-	       bucket_facts_is_busy(json_object_get(folder, "bucket"));
-}
-
-static bool has_problem(const json_t *problems, enum problem_kind kind)
-{
-	for (size_t i = 0; i < json_array_size(problems); i++) {
-		const json_t *problem = json_array_get(problems, i);
-
-		if (problem_kind_of(problem) == kind && !field_flag(problem, "lapsed"))
-			return true;
-	}
-	return false;
-}
-
-/* Sum up the copies of a folder, for its verdict and for the page. */
-static const char *judge_copies(const json_t *safety, const json_t *problems)
-{
-	if (has_problem(problems, PROBLEM_NO_HOLDER))
-		return "not_safe";
-	if (has_problem(problems, PROBLEM_THIS_DEVICE_ONLY))
-		return "not_safe";
-	if (has_problem(problems, PROBLEM_NO_KEEPER))
-		return "not_safe";
-	for (size_t i = 0; i < json_array_size(problems); i++)
-		if (field_flag(json_array_get(problems, i), "lapsed"))
-			return "unconfirmed";
-	if (has_problem(problems, PROBLEM_FEW_KEEPERS))
-		return "few_keepers";
-	if (!safety)
-		return "unknown";
-	if (field_flag(safety, "safe"))
-		return "safe";
-	return field_number(safety, "copies") ? "one_keeper" : "kept_here";
-}
-
-/* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
- * every file is in two places. */
-static void set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
-{
-	const char *id = "up_to_date", *text = "up to date", *safety = "";
-	const json_t *problem, *worst = NULL;
-	size_t i;
-
-	json_array_foreach(take_problems, i, problem)
-	{
-		if (!worst && problem_verdict(problem))
-			worst = problem;
-	}
-	if (worst) {
-		id = field_text(worst, "id");
-		text = problem_verdict(worst);
-	} else if (field_number(folder, "members") < 2) {
-		id = "not_shared";
-		text = "not shared yet";
-	} else if (is_syncing(folder, members)) {
-		id = text = "syncing";
-	}
-	json_t *copies = json_object_get(folder, "safety");
-
-	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
-	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
-		field_set_flag(copies, "safe", false);
-	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
-	json_auto_t *single = safety_describe_single(folder);
-	const bool has_accident = show_alerts_has_recent(take_problems);
-	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
-
-	if (field_is(folder, "copies_verdict", "not_safe") &&
-	    !field_is(worst, "severity", "error")) {
-		safety = "not safe";
-	} else if (field_is(folder, "copies_verdict", "unconfirmed") &&
-		   !field_is(worst, "severity", "error")) {
-		safety = "not confirmed lately";
-	} else if (!worst && field_is(folder, "copies_verdict", "few_keepers")) {
-		link = ", with ";
-		safety = "too few keepers";
-	} else if (!worst && single) {
-		safety = json_string_value(single);
-	} else if (!worst && field_flag(copies, "safe") && !has_accident) {
-		link = " and ";
-		safety = "safe";
-	}
-	field_set_text(folder, "verdict", id);
-	field_set(folder, "verdict_text",
-		  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
-	if (has_accident)
-		show_alerts_extend_verdict(folder);
-	field_set(folder, "problems", take_problems);
-}
+/* ---- the whole folder ---- */
 
 json_t *diagnose_other_members(const json_t *peers, const char *folder)
 {
@@ -1007,7 +902,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	causes_mark(problems);
 	if (absence_is_total(folder))
 		causes_withhold_last_resorts(problems);
-	set_verdict(folder, problems, members);
+	summary_set_verdict(folder, problems, members);
+	summary_set_contents(folder);
 }
 
 void diagnose_unopened(json_t *folder)
@@ -1020,5 +916,5 @@ void diagnose_unopened(json_t *folder)
 		refer_to_log(p, folder);
 		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
 	}
-	set_verdict(folder, problems, NULL);
+	summary_set_verdict(folder, problems, NULL);
 }

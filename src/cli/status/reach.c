@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 /* reach.c - see reach.h */
 #include "cli/status/reach.h"
+#include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/addresses.h"
 #include "os/field.h"
+
+#define ONLY_LOCAL_FILES "you can use only the files that are on this computer"
 
 /* From worst to best.  Most routers block connections to an IPv6 address. */
 enum scope { SCOPE_NONE, SCOPE_LOCAL, SCOPE_IPV6, SCOPE_VPN, SCOPE_PUBLIC };
@@ -76,16 +79,14 @@ static void check_removal(json_t *problems, const json_t *mapping)
 static void report_local(json_t *problems, const struct best *best, bool is_cut_off)
 {
 	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
-				"no keeper announces a public%s, mapped or VPN address",
-				best->scope == SCOPE_IPV6 ? " IPv4" : "");
+				"away from home, " ONLY_LOCAL_FILES);
 
-	problem_explain(
-		p, "%s%s",
-		is_cut_off ? "If this device is on another network, that is why it finds none."
-			   : "A device that leaves this network may not reach any.",
-		best->scope == SCOPE_IPV6 ? " Their IPv6 addresses work only from networks with "
-					    "IPv6, and if the router lets connections in."
-					  : "");
+	problem_explain(p, "No keeper has a public%s, mapped or VPN address.%s",
+			best->scope == SCOPE_IPV6 ? " IPv4" : "",
+			best->scope == SCOPE_IPV6
+				? " Their IPv6 addresses work only from networks with "
+				  "IPv6, and if the router lets connections in."
+				: "");
 	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
 }
 
@@ -110,12 +111,33 @@ static void report_remote(json_t *problems, const struct best *best, bool is_cut
 	fix_offer(p, "If it has a new address", FIX_ADD_PORT);
 }
 
-void reach_diagnose(json_t *problems, const json_t *folder, const json_t *members)
+static bool has_outside_address(const json_t *device)
+{
+	struct best best = {0};
+
+	consider(&best, NULL, field_text(device, "addresses"));
+	consider(&best, NULL, field_text(device, "address")); /* of a working connection */
+	return best.scope >= SCOPE_VPN;
+}
+
+static void mark_devices(json_t *folder, const json_t *members)
+{
+	field_set_flag(folder, "self_outside", has_outside_address(folder));
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		json_t *member = json_array_get(members, i);
+
+		field_set_flag(member, "outside", has_outside_address(member));
+	}
+}
+
+void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 {
 	bool is_cut_off = !field_flag(folder, "paused"), has_keeper = field_flag(folder, "keeps");
 	bool spans_networks = false;
 	struct best best = {0};
 
+	mark_devices(folder, members);
+	field_set_text(folder, "outside", "unknown");
 	check_mapping(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
 	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
 	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv6"));
@@ -134,8 +156,47 @@ void reach_diagnose(json_t *problems, const json_t *folder, const json_t *member
 		consider(&best, NULL, field_text(folder, "addresses"));
 	if (!has_keeper || !json_array_size(members))
 		return;
-	if (best.scope >= SCOPE_VPN)
-		report_remote(problems, &best, is_cut_off && best.member);
-	else if (best.scope != SCOPE_NONE && !spans_networks)
+	if (best.scope >= SCOPE_VPN) {
+		const bool is_silent = is_cut_off && best.member;
+
+		report_remote(problems, &best, is_silent);
+		field_set_text(folder, "outside", is_silent ? "unknown" : "yes");
+	} else if (spans_networks) {
+		field_set_text(folder, "outside", "yes");
+	} else if (best.scope != SCOPE_NONE) {
 		report_local(problems, &best, is_cut_off);
+		field_set_text(folder, "outside", "no");
+	}
+}
+
+/* ---- all folders ---- */
+
+static json_t *outside(const char *state, json_t *take_text)
+{
+	return json_pack("{s:s, s:o}", "state", state, "text", take_text);
+}
+
+json_t *reach_sum_up(const json_t *folders)
+{
+	json_auto_t *cut_off = json_pack("{s:[]}", "folders");
+	json_t *names = json_object_get(cut_off, "folders");
+	size_t reachable = 0;
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *folder = json_array_get(folders, i);
+
+		reachable += field_is(folder, "outside", "yes");
+		if (field_is(folder, "outside", "no"))
+			(void)json_array_append(names, json_object_get(folder, "name"));
+	}
+	if (!json_array_size(names) && !reachable)
+		return outside("unknown", json_string(""));
+	if (!json_array_size(names))
+		return outside("yes", json_string("Away from home, a keeper can be reached"));
+	if (!reachable)
+		return outside("no", json_string("Away from home, " ONLY_LOCAL_FILES));
+	json_t *text = digest_prefix(cut_off);
+
+	wording_append(text, "away from home, " ONLY_LOCAL_FILES);
+	return outside("some", text);
 }

@@ -5,7 +5,13 @@
 
 #include <jansson.h>
 
-/* Add notes about the addresses of keepers and helpers, and about this device's port mapping. */
-void reach_diagnose(json_t *problems, const json_t *folder, const json_t *members);
+/*
+ * Add notes about the addresses of keepers and helpers, and about this device's port mapping.  Set
+ * "outside" and "self_outside" of the folder, and "outside" of each member.
+ */
+void reach_diagnose(json_t *problems, json_t *folder, const json_t *members);
+
+/* Return a new object "outside" for a list of diagnosed folders: see peerfs-json(5). */
+json_t *reach_sum_up(const json_t *folders);
 
 #endif

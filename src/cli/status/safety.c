@@ -27,7 +27,8 @@ static const struct {
 	{"no_holder", PROBLEM_NO_HOLDER, "not on this device, and its author has left",
 	 "not on this device, and their authors have left",
 	 "No member is known to have the contents, unless it has read or pinned them."},
-	{"this_device_only", PROBLEM_THIS_DEVICE_ONLY, "on this device only", "on this device only",
+	{"this_device_only", PROBLEM_THIS_DEVICE_ONLY, "only on this computer",
+	 "only on this computer",
 	 "No other copy is known. Devices do not report what they have read or pinned."},
 	{"also_elsewhere", PROBLEM_NO_KEEPER, "also on other devices, but no keeper has it",
 	 "also on other devices, but no keeper has them",
@@ -59,8 +60,12 @@ static bool may_keep(const json_t *device)
 
 static bool fits_here(const json_t *folder)
 {
-	return field_number(folder, "size") <=
-	       field_number(folder, "local") + field_number(folder, "store_free");
+	const json_t *safety = json_object_get(folder, "safety");
+	const uint64_t free_bytes = field_number(folder, "store_free");
+
+	if (json_object_get(safety, "missing_bytes")) /* Holes take no space. */
+		return field_number(safety, "missing_bytes") <= free_bytes;
+	return field_number(folder, "size") <= field_number(folder, "local") + free_bytes;
 }
 
 static void offer_copy_here(json_t *problem, const json_t *folder)
@@ -69,28 +74,52 @@ static void offer_copy_here(json_t *problem, const json_t *folder)
 		  may_keep(folder) ? FIX_KEEP_ALL : FIX_PIN, field_text(folder, "name"));
 }
 
-static void offer_other_keeper(json_t *problem, const json_t *folder, const json_t *members)
+static void offer_new_device(json_t *problem, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
+
+	if (field_number(folder, "members") < 2)
+		fix_offer(problem, "To add a second device", FIX_INVITE, name);
+	else if (field_is(folder, "role", "admin"))
+		fix_offer(problem, "To add another device", FIX_INVITE, name);
+	else
+		fix_offer(problem, "To add another device, run on an admin", FIX_INVITE, name);
+	problem_fix(problem, "Then run on that device", "peerfs keep %s all", output_quote(name));
+}
+
+/* Advise one more keeper.  A device that is a keeper already is no candidate. */
+static void offer_other_keeper(json_t *problem, const json_t *folder, const json_t *members)
+{
 	const json_t *member, *candidate = NULL;
 	char label[160] = "On another device with enough space, run";
 	size_t i, count = 0;
 
 	json_array_foreach(members, i, member)
 	{
-		if (!may_keep(member) || field_flag(member, "silent"))
+		if (!may_keep(member) || field_flag(member, "keeper"))
 			continue;
 		count++;
 		candidate = member;
 	}
-	if (field_number(folder, "members") < 2) {
-		fix_offer(problem, "To add a second device", FIX_INVITE, name);
-		(void)snprintf(label, sizeof(label), "Then run on that device");
-	} else if (count == 1 && !field_flag(candidate, "keeper")) {
+	if (!count && absence_any_lapsed(members)) {
+		fix_offer(problem, "A keeper must be reached. To see who is connected",
+			  FIX_DEVICES);
+		return;
+	}
+	if (!count) {
+		offer_new_device(problem, folder);
+		return;
+	}
+	if (count == 1)
 		(void)snprintf(label, sizeof(label), "For a second copy, run on %s",
 			       wording_member(candidate));
-	}
-	problem_fix(problem, label, "peerfs keep %s all", output_quote(name));
+	problem_fix(problem, label, "peerfs keep %s all", output_quote(field_text(folder, "name")));
+}
+
+static void offer_all_directories(json_t *problem, const json_t *folder)
+{
+	problem_fix(problem, "If a keeper keeps only some directories, run there",
+		    "peerfs keep %s all", output_quote(field_text(folder, "name")));
 }
 
 static void offer_keeper(json_t *problem, const json_t *folder, const json_t *members)
@@ -112,14 +141,37 @@ void safety_offer_restore(json_t *problem, const char *path)
 	problem_mark_last_resort(problem);
 }
 
+/* Count the other keepers that can take files. */
 static uint64_t count_living_keepers(const json_t *folder, const json_t *members)
 {
-	uint64_t count = field_number(json_object_get(folder, "safety"), "keepers");
+	uint64_t count = MAX(field_number(folder, "keepers"),
+			     field_number(json_object_get(folder, "safety"), "keepers"));
 
 	for (size_t i = 0; count && i < json_array_size(members); i++)
 		count -= field_flag(json_array_get(members, i), "silent") ||
 			 field_flag(json_array_get(members, i), "full");
 	return count;
+}
+
+/* Return true if a keeper has been unreachable for a week, and the others cannot do without it.
+ * This does not ask whether the folder is safe, which changes with every save. */
+static bool needs_lapsed_keeper(const json_t *folder, const json_t *members)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const json_t *unconfirmed =
+		json_object_get(json_object_get(safety, "unkept"), "unconfirmed");
+	const uint64_t others = count_living_keepers(folder, members);
+	const uint64_t keepers = others + field_flag(folder, "keeps");
+
+	if (!absence_any_lapsed(members))
+		return false;
+	if (!others) /* New work gets no second copy. */
+		return true;
+	if (keepers < field_number(folder, "copies_wanted"))
+		return true;
+	if (field_number(unconfirmed, "files")) /* No other keeper has them. */
+		return true;
+	return keepers < 2 && json_array_size(json_object_get(safety, "only_on")) > 0;
 }
 
 static void offer_fixes(json_t *problem, const json_t *folder, const json_t *members)
@@ -137,8 +189,10 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 		fix_offer(problem, "To check every file", FIX_COUNT, name);
 	if (keepers)
 		fix_offer(problem, "To wait for a keeper", FIX_WAIT_COPY, name);
-	if (!keepers || field_flag(safety, "needs_keeper"))
+	if (!keepers)
 		offer_keeper(problem, folder, members);
+	else if (field_flag(safety, "needs_keeper"))
+		offer_all_directories(problem, folder);
 }
 
 json_t *safety_describe_lost(const json_t *paths, uint64_t count)
@@ -318,8 +372,7 @@ static void offer_second_keeper(json_t *problem, const json_t *folder, const jso
 		return;
 	}
 	fix_offer(problem, "To wait for the second keeper", FIX_WAIT_TWO_COPIES, name);
-	problem_fix(problem, "If it keeps only some directories, run there", "peerfs keep %s all",
-		    output_quote(name));
+	offer_all_directories(problem, folder);
 }
 
 static void check_single_copies(json_t *problems, const json_t *folder, const json_t *members)
@@ -336,7 +389,7 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 				wording_files(sum, "is", "are").text, wording_member(sum));
 		problem_group(p, "only on %s", wording_member(sum));
 		set_sum(p, sum, field_flag(safety, "counted"));
-		if (absence_any_lapsed(members)) /* It probably has the files too. */
+		if (needs_lapsed_keeper(folder, members)) /* It probably has the files too. */
 			field_set_flag(p, "lapsed", true);
 		if (!fits_here(folder) || field_flag(folder, "no_room"))
 			offer_second_keeper(p, folder, members);
@@ -425,17 +478,28 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 	return false;
 }
 
+static void note_absent_keeper(json_t *problems, const json_t *keeper)
+{
+	json_t *p = problem_add(problems, PROBLEM_ABSENT_KEEPER,
+				"%s has been away for a week or more; other devices keep the files",
+				wording_member(keeper));
+
+	problem_group(p, "%s", field_text(p, "text"));
+	fix_offer(p, "To see when it was last connected", FIX_DEVICES);
+}
+
 static void check_member(json_t *problems, const json_t *folder, const json_t *member,
 			 const json_t *members)
 {
 	const uint64_t heard_ms = field_number(member, "heard_ms");
+	const bool has_lapsed = absence_has_lapsed(member);
 	json_t *p;
 
 	if (check_keeper_store(problems, folder, member, members))
 		return;
-	if (absence_has_lapsed(member)) {
+	if (has_lapsed && needs_lapsed_keeper(folder, members)) {
 		p = absence_add_silent(problems, folder, member);
-	} else if (field_flag(member, "silent")) {
+	} else if (field_flag(member, "silent") && !has_lapsed) {
 		p = problem_add(problems, PROBLEM_SILENT_KEEPER,
 				"the keeper %s has lost its address to another device, so its "
 				"copies do not count",
@@ -449,6 +513,8 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 		problem_explain(p, "Old versions are kept for it. Retiring it frees them, but can "
 				   "cost the edits that it has not sent.");
 	} else {
+		if (has_lapsed)
+			note_absent_keeper(problems, member);
 		return;
 	}
 	fix_offer(p, "Switch it on. If it has a new address", FIX_ADD_ADDRESS);
@@ -560,7 +626,10 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 			"the folder should have %s, but only %s everything",
 			format_count(wanted, "keeper", "keepers").text,
 			format_count(copies + field_flag(folder, "keeps"), "has", "have").text);
-		offer_keeper(p, folder, members);
+		if (count_living_keepers(folder, members) + field_flag(folder, "keeps") < wanted)
+			offer_keeper(p, folder, members);
+		else
+			offer_all_directories(p, folder);
 		return;
 	}
 	if (check_classes(problems, folder, members))
@@ -569,7 +638,7 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	if (!p)
 		return;
 	offer_fixes(p, folder, members);
-	if (absence_any_lapsed(members) && !field_number(safety, "only_here_files"))
+	if (needs_lapsed_keeper(folder, members) && !field_number(safety, "only_here_files"))
 		field_set_flag(p, "lapsed", true);
 }
 

@@ -23,19 +23,25 @@ struct phrase show_alerts_time_word(const json_t *event)
 
 static json_t *add_headline(json_t *problems, const json_t *alert, const json_t *event)
 {
-	const char *dir = field_text(event, "directory"), *in = dir[0] ? " in " : "";
-	const struct phrase files = format_count(field_number(event, "files"), "file", "files");
+	const char *dir = field_text(event, "directory");
+	json_auto_t *what =
+		json_string(format_count(field_number(event, "files"), "file", "files").text);
+
+	if (dir[0])
+		wording_append(what, " in \"%s\"", dir);
+	const char *files = what ? json_string_value(what) : "files";
 
 	if (field_is(event, "why", "mass change"))
 		return problem_add(problems, PROBLEM_MASS_CHANGE,
-				   "mass change: %s removed or rewrote %s%s%s",
-				   wording_member(alert), files.text, in, dir);
+				   "mass change: %s removed or rewrote %s", wording_member(alert),
+				   files);
 	if (field_is(event, "why", "large change"))
-		return problem_add(problems, PROBLEM_LARGE_CHANGE,
-				   "%s deleted, trashed or rewrote %s%s%s", wording_member(alert),
-				   files.text, in, dir);
-	return problem_add(problems, PROBLEM_MANY_DELETED, "%s deleted or trashed %s%s%s",
-			   wording_member(alert), files.text, in, dir);
+		return problem_add(
+			problems, PROBLEM_LARGE_CHANGE, "%s %s %s", wording_member(alert),
+			field_flag(event, "only_deletes") ? "deleted" : "deleted or overwrote",
+			files);
+	return problem_add(problems, PROBLEM_MANY_DELETED, "%s deleted %s", wording_member(alert),
+			   files);
 }
 
 static void add_event(json_t *problems, const json_t *alert, const json_t *event,
@@ -50,8 +56,8 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 	field_set_flag(p, "recent", field_flag(event, "recent"));
 	field_set_flag(p, "own", field_flag(event, "own"));
 	problem_explain(
-		p, "It began at %s. %s can undo it until the history expires.",
-		wording_time(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
+		p, "It began %s. %s can undo it until the history expires.",
+		wording_moment(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
 		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
 	fix_offer(p, has_several ? "To keep all changes of that device" : "To keep it", FIX_ACCEPT,
 		  word, name);

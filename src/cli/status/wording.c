@@ -38,6 +38,35 @@ struct phrase wording_time(uint64_t wall_ms)
 	return ret;
 }
 
+static bool is_days_ago(const struct tm *day, int days)
+{
+	const time_t now = (time_t)(clock_wall_ms() / 1000);
+	struct tm then;
+
+	if (!localtime_r(&now, &then))
+		return false;
+	then.tm_mday -= days;
+	(void)timegm(&then); /* It only normalizes the date. */
+	return then.tm_year == day->tm_year && then.tm_yday == day->tm_yday;
+}
+
+struct phrase wording_moment(uint64_t wall_ms)
+{
+	const time_t seconds = (time_t)(wall_ms / 1000);
+	struct phrase ret = {"at an unknown time"};
+	struct tm local;
+
+	if (!wall_ms || !localtime_r(&seconds, &local))
+		return ret;
+	if (is_days_ago(&local, 0))
+		(void)strftime(ret.text, sizeof(ret.text), "today at %R", &local);
+	else if (is_days_ago(&local, 1))
+		(void)strftime(ret.text, sizeof(ret.text), "yesterday at %R", &local);
+	else
+		(void)strftime(ret.text, sizeof(ret.text), "on %F at %R", &local);
+	return ret;
+}
+
 struct phrase wording_age(uint64_t wall_ms)
 {
 	const uint64_t now = (uint64_t)clock_wall_ms();

@@ -13,6 +13,9 @@ void wording_append(json_t *text, const char *format, ...) __attribute__((format
 /* Format a time in the local zone, as "peerfs restore --at" accepts it. */
 struct phrase wording_time(uint64_t wall_ms);
 
+/* Format a time for reading: "today at 06:08", "yesterday at 06:08", "on 2027-02-03 at 06:08". */
+struct phrase wording_moment(uint64_t wall_ms);
+
 /* Format the time since a moment: "3 days ago". */
 struct phrase wording_age(uint64_t wall_ms);
 

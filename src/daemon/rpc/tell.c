@@ -400,10 +400,11 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	struct folders_where where;
 	struct picture *p = picture_take(d, f);
 	json_t *o = json_object();
-	uint64_t connected = 0, members = 0, behind = 0, traffic = 0, conflicts = 0;
+	uint64_t connected = 0, members = 0, former = 0, behind = 0, traffic = 0, conflicts = 0;
 
 	for (uint32_t i = 0; p && i < p->members_count; i++) {
 		members += p->members[i].role != ROLE_NONE && !p->members[i].sheet;
+		former += p->members[i].role == ROLE_NONE && !p->members[i].sheet;
 		behind += p->members[i].connected && !p->members[i].heard;
 		connected += p->members[i].connected;
 		traffic += p->members[i].fetched;
@@ -428,6 +429,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	if (p) {
 		field_set_text(o, "role", role_text(p->role));
 		field_set_number(o, "members", members);
+		field_set_number(o, "former_members", former);
 		field_set_number(o, "connected", connected);
 		field_set_flag(o, "freshness_unknown", meets_only_helpers(p));
 		field_set_number(o, "behind", behind);

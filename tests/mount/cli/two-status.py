@@ -90,7 +90,7 @@ def a_folder_alone(make):
     a.run("umount", a.dir + "2")
     expect(a, "not shared yet", "0 files", "this device, an admin")
     write(a.path("f"), b"x")
-    text = expect(a, "not shared yet, and not safe", "1 file (1 byte) is on this device only",
+    text = expect(a, "not shared yet, and not safe", "1 file (1 byte) is only on this computer",
                   "peerfs invite docs", "peerfs keep docs all")
     assert "other:" not in text and "\033" not in text
     assert [f["name"] for f in a.json("status", "docs")["folders"]] == ["docs"]
@@ -110,16 +110,16 @@ def where_the_copies_are(make):
     a, b = pair(make)
     share(a, b, "large", MIB)
     share(a, b, "small", 10)
-    expect(a, "up to date, but not safe", "1 file (1.0 MiB) is on this device only",
+    expect(a, "up to date, but not safe", "1 file (1.0 MiB) is only on this computer",
            "1 file (10 bytes) is also on other devices, but no keeper has it")
     assert unkept(a) == {"this_device_only": (1, MIB), "also_elsewhere": (1, 10)}
     assert a.status()["safety"]["only_here_files"] == 2
-    assert "it is on this device only" in a.run("status", a.path("large"))
+    assert "it is only on this computer" in a.run("status", a.path("large"))
     expect(b, "up to date, but not safe", "is not on this device, and no keeper has it")
     b.run("fetch", b.dir)
     text = expect(b, "up to date, but not safe",
                   "2 files (1.0 MiB) are also on other devices, but no keeper has them")
-    assert "device only" not in text and "device only" not in b.run("du", b.dir)
+    assert "only on this" not in text + b.run("du", b.dir)
     fix(a, "no_keeper", on=b)
     expect(a, "up to date and safe", "1 other device keeps everything")
     assert a.status()["verdict"] == "up_to_date" and not unkept(a)

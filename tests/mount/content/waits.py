@@ -153,3 +153,15 @@ def a_lost_upload_does_not_stop_the_backup(make):
     assert "1 file in" in nas.error and "draft" not in nas.error
     os.unlink(nas.path("video"))
     nas.run("wait", "--pulled", "--timeout", str(PATIENCE))
+
+
+def the_last_member_names_the_lost_files(make):
+    a, b = pair(make)
+    write(b.path("report"), os.urandom(100_000))
+    eventually(lambda: os.path.getsize(a.path("report")), what="the file")
+    b.stop()
+    a.run("retire", "beta", "--force")
+    a.run("wait", "--pulled", code=4)
+    assert 'that only a removed device had: "report". No other member' in a.error, a.error
+    os.unlink(a.path("report"))
+    eventually(lambda: a.status()["verdict_text"] == "no longer shared", what="the verdict")

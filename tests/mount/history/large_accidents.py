@@ -115,7 +115,7 @@ def an_accident_is_prominent_for_three_days(make):
     later(2 * HOUR)
     a.run("pause")
     shutil.rmtree(a.path("taxes"))
-    assert "deleted, trashed or rewrote 30 files in taxes" in a.run("status")
+    assert 'deleted 30 files in "taxes"' in a.run("status")
     for device in a, b:
         advance(device, 4 * DAY)
     a.run("resume")

@@ -67,14 +67,15 @@ def laptop_leaves(make, protocol):
     home.boot(protocol)
     laptop.run("config", "set", "folder.docs.read_timeout", "10s" if FULL else "60s")
     share(nas, laptop)
-    warning = "no keeper announces a public, mapped or VPN address"
+    warning = "away from home, you can use only the files that are on this computer"
     assert warning in laptop.run("doctor") and warning in laptop.run("status", "--verbose")
-    assert warning not in laptop.run("status")
+    assert laptop.run("status").lower().count(warning) == 1
     assert "192.168.1.10" not in home.log.read_text(), "the router was asked by default"
     turn(nas, "yes")
     assert await_state(nas, "mapped")["protocol"] == protocol
     eventually(lambda: note(laptop, "remote_address")
                == "nas announces the public address 11.0.0.1:27182")
+    assert "Away from home, a keeper can be reached" in laptop.run("status")
     contents = os.urandom(300000)
     write(nas.path("file"), contents)
     eventually(lambda: os.stat(laptop.path("file")).st_size == len(contents))
@@ -84,7 +85,8 @@ def laptop_leaves(make, protocol):
     turn(nas, "no")
     eventually(lambda: not home.forwarded() and "11.0.0.1:27182" not in known(laptop, "nas"))
     laptop.run("daemon", "restart")
-    assert note(laptop, "out_of_reach") == warning and warning in laptop.run("status")
+    assert note(laptop, "out_of_reach") == warning
+    assert laptop.run("status").lower().count(warning) == 1
 
 
 @pytest.mark.slow(2)

@@ -19,9 +19,9 @@ pytestmark = pytest.mark.devices
 DAY = 24 * shifts.HOUR
 FOLDERS = ["docs", "pics", "code", "notes", "music"]
 ALL = ", ".join(sorted(FOLDERS))
-TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d"
-CONFIRMED = rf"last confirmed by desk( at {TIME})? and nas at {TIME}"
-ALARMING = "no keeper has|no other keeper|device only|not safe|peerfs retire|revoke|--unreadable"
+TIME = r"(today|yesterday|on \d{4}-\d\d-\d\d) at \d\d:\d\d"
+CONFIRMED = rf"last confirmed by desk( {TIME})? and nas {TIME}"
+ALARMING = "no keeper has|no other keeper|only on this|not safe|peerfs retire|revoke|--unreadable"
 DOCTOR = ("doctor", "--timeout", str(PATIENCE))
 
 
@@ -75,6 +75,9 @@ def five_folders_at_home_and_away(make):
     laptop.run("evict", laptop.path("pics/photo"))
     for text in screen(laptop, "status"), screen(laptop, *DOCTOR):
         assert text.count("only admin") == 1 and "peerfs recovery --print FOLDER" in text
+    rows = " ".join(laptop.run("status").split())
+    assert f"docs: up to date and safe all 97.6 KiB here {laptop.path('docs')} " in rows
+    assert "pics: up to date and safe 0 of 97.6 KiB here" in rows and "unsent" not in rows
     assert re.findall(r"Folder (\w+)", laptop.run(*DOCTOR, "--verbose")) == sorted(FOLDERS)
     assert re.findall(r"Folder (\w+)", laptop.run(*DOCTOR, "pics")) == ["pics"]
     laptop.run(*DOCTOR, "films", code=10)
@@ -82,7 +85,7 @@ def five_folders_at_home_and_away(make):
     leave_home(laptop, desk, nas)
     status, doctor = screen(laptop, "status"), screen(laptop, *DOCTOR, code=4)
     assert re.findall(r"(\w+): offline", status) == sorted(FOLDERS)
-    assert re.search(f"last contact at {TIME} Keepers had every file", status)
+    assert re.search(f"last contact {TIME} Keepers had every file", status)
     assert status.count("warning:") == doctor.count("warning:") == 1
     assert "is not connected" not in doctor and "peerfs help retire" in status
     desktop = notifications.Desktop(laptop)
@@ -100,7 +103,13 @@ def five_folders_at_home_and_away(make):
 
     for name in FOLDERS[:2]:
         write(laptop.path(name + "/unsent"), os.urandom(100 << 10))
-    assert "docs, pics: 2 files (200 KiB) are on this device only" in screen(laptop, "status")
+    os.unlink(laptop.path("code/photo"))
+    status = screen(laptop, "status")
+    assert "docs, pics: 2 files (200 KiB) are only on this computer" in status
+    for row in ("empty, changes unsent docs:", "all 197 KiB here, 1 file unsent music:",
+                "all 97.6 KiB here notes:", "100 of 197 KiB here, 1 file unsent"):
+        assert row in status
+    assert "peerfs keep" not in status
     farewell = laptop.run("daemon", "stop") + laptop.error
     assert "unsent" in farewell and "photo" not in farewell, farewell
 
@@ -118,13 +127,27 @@ def the_page_on_a_trip(make):
 
 
 @pytest.mark.slow(2)
+def a_keeper_that_the_others_can_spare_is_a_note(make):
+    laptop, desk, nas = household(make, ["docs"])
+    desk.stop()
+    nas.run("mount", "docs", nas.dir)
+    for device in nas, laptop:
+        shifts.boot(device, 8 * DAY)
+    eventually(lambda: [p["id"] for p in laptop.status()["problems"]]
+               == ["absent_keeper", "single_admin"], what="two notes", pause=0.2)
+    text = laptop.run("status")
+    assert "up to date and safe" in text and "desk has been away for a week" in text
+    assert "retire" not in text + laptop.run(*DOCTOR)
+
+
+@pytest.mark.slow(2)
 def retiring_a_keeper_leaves_the_copy_of_another(make):
     laptop, desk, nas = household(make, ["docs"])
     nas.stop()
     desk.stop()
     laptop.run("retire", "desk", "--force")
     text = laptop.run("status")
-    assert "has yet to confirm it again" in text and "device only" not in text, text
+    assert "has yet to confirm it again" in text and "only on this" not in text, text
 
 
 def a_deferred_eviction_is_named(make):

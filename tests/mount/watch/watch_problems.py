@@ -105,7 +105,8 @@ def old_problem_and_late_desktop(make):
         assert "notified_ms" not in desktop.records()[ALONE]
         desktop.absent.unlink()
         desktop.await_record(ALONE)
-    assert desktop.shown() == ["docs: 1 file (4 bytes) is on this device only. Run: peerfs status"]
+    assert desktop.shown() == [
+        "docs: 1 file (4 bytes) is only on this computer. Run: peerfs status"]
 
 
 def muted_kinds(make):

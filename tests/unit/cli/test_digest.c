@@ -56,7 +56,7 @@ static const struct {
 } cases[] = {
 	{AWAY(NAS) FILES("unconfirmed"), AWAY(NAS "," DESK) FILES("unconfirmed"),
 	 "a, nas: offline;",
-	 "every file, last confirmed by desk at 1970-01-01 00:02 and nas at 1970-01-01 00:01",
+	 "every file, last confirmed by desk on 1970-01-01 at 00:02 and nas on 1970-01-01 at 00:01",
 	 "peerfs retire"},
 	{AWAY(NAS) FILES("unconfirmed"), AWAY(NAS), "a, nas: offline;", "Files were last", "every"},
 	{AWAY(NAS) FILES("not_here"), AWAY(NAS) FILES("not_here"),
@@ -69,7 +69,7 @@ static const struct {
 	{AWAY(REPLACED), HOME(""), "a: offline;a: silent_keeper;", "lost its address",
 	 "peerfs retire"},
 	{HOME("") FILES("this_device_only"), HOME("") FILES("this_device_only"),
-	 "a, nas: this_device_only;", "2 files (10 bytes) are on this device only", "1 file"},
+	 "a, nas: this_device_only;", "2 files (10 bytes) are only on this computer", "1 file"},
 	{HOME("") ",'conflicts':1", HOME("") ",'conflicts':1", "a: conflicts;nas: conflicts;",
 	 "1 conflict", "FOLDER"},
 	{HOME("") ",'eviction_verifying':true",
@@ -81,9 +81,8 @@ static const struct {
 	 "a: unavailable;", "x and at least 29 more files:", "bucket"},
 	{HOME("") ",'unavailable_files':[" NO_ROOM("x") "," NO_ROOM("y") "]", HOME(""),
 	 "a: unavailable;", "keeper nas cannot store x and y:", "--unreadable"},
-	{HOME("") ONLY_ON_NAS(1), HOME(""), "a: single_copy;", "On another device", "wait"},
-	{HOME("") ONLY_ON_NAS(2), HOME(""), "a: single_copy;", "wait a --copies",
-	 "On another device"},
+	{HOME("") ONLY_ON_NAS(1), HOME(""), "a: single_copy;", "another device", "wait"},
+	{HOME("") ONLY_ON_NAS(2), HOME(""), "a: single_copy;", "wait a --copies", "another device"},
 };
 
 static void messages(void **state)

@@ -10,6 +10,7 @@
 struct lost {
 	uint64_t files, named;
 	char names[1024];
+	bool is_alone; /* no other member is left, so every missing file is lost */
 	bool is_awaited; /* a member may still supply a missing file */
 };
 
@@ -25,7 +26,7 @@ static void add_name(struct lost *lost, const char *path)
 
 static void examine(struct lost *lost, const struct tally_file *file)
 {
-	if (file->verdict.kind != VERDICT_NO_HOLDER) {
+	if (!lost->is_alone && file->verdict.kind != VERDICT_NO_HOLDER) {
 		lost->is_awaited = true;
 		return;
 	}
@@ -45,7 +46,8 @@ static bool walk(struct host *h, const struct device_id *self, struct lost *lost
 		struct tally_file file;
 
 		e = tally_next(t, host_node(h), &file);
-		if (!e && file.local < file.size && node_misses(host_node(h), file.file, self))
+		if (!e && file.local < file.size &&
+		    (lost->is_alone || node_misses(host_node(h), file.file, self)))
 			examine(lost, &file);
 		host_yield(h);
 	}
@@ -54,9 +56,9 @@ static bool walk(struct host *h, const struct device_id *self, struct lost *lost
 	return e == ERR_NOENT;
 }
 
-bool lost_files_find(struct daemon *d, struct folder *f, struct folders_say *say)
+bool lost_files_find(struct daemon *d, struct folder *f, bool is_alone, struct folders_say *say)
 {
-	struct lost lost = {0};
+	struct lost lost = {.is_alone = is_alone};
 	char more[96] = "";
 
 	if (!walk(f->host, &d->device.pub, &lost) || !lost.files)

@@ -5,9 +5,11 @@
 
 #include "daemon/folders.h"
 
-/* Examine the pinned and kept files whose download has failed.  If there are some, and no member is
- * known to have any of them, return true, and append a sentence that names them and a space to
- * *say. This may walk the whole tree.  Call it without the lock. */
-bool lost_files_find(struct daemon *d, struct folder *f, struct folders_say *say);
+/*
+ * Examine the pinned and kept files whose download has failed, or with is_alone all missing files.
+ * If there are some, and no member is known to have any of them, return true, and append a sentence
+ * that names them and a space to *say.  This may walk the whole tree.  Call it without the lock.
+ */
+bool lost_files_find(struct daemon *d, struct folder *f, bool is_alone, struct folders_say *say);
 
 #endif

@@ -66,6 +66,29 @@ struct goal {
 
 /* ---- waiting ---- */
 
+static bool has_removed_device(const struct spot_of *p)
+{
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->role == ROLE_NONE)
+			return true;
+	return false;
+}
+
+static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+	struct folders_say lost = {0};
+
+	if (!w->goal->sends && has_removed_device(p) &&
+	    lost_files_find(w->asked->d, p->f, true, &lost))
+		return folders_failed(say, EXIT_FALSE,
+				      "%sNo other member is left. Run: peerfs status", lost.text);
+	return folders_failed(
+		say, EXIT_FALSE,
+		"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
+		p->f->name, p->f->name);
+}
+
 static enum exits test_goal(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
@@ -74,10 +97,7 @@ static enum exits test_goal(struct wait *w, struct folders_say *say)
 	if (!w->goal->needs_members)
 		return w->goal->test(w, say);
 	if (!p->others)
-		return folders_failed(
-			say, EXIT_FALSE,
-			"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
-			p->f->name, p->f->name);
+		return refuse_alone(w, say);
 	if (w->goal->sends && databases_are_stuck(p->f->host, file, "wait", say))
 		return EXIT_FALSE;
 	const enum exits x = p->loading ? EXIT_TIME : w->goal->test(w, say);
@@ -411,14 +431,6 @@ static enum exits test_pulled(struct wait *w, struct folders_say *say)
 	return !lacks_contents && has_all_changes(p) ? EXIT_DONE : EXIT_TIME;
 }
 
-static bool has_removed_device(const struct spot_of *p)
-{
-	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
-		if (m->role == ROLE_NONE)
-			return true;
-	return false;
-}
-
 /* Give up on lost files, but only after all others have arrived: a backup may follow. */
 static void give_up_lost_files(struct wait *w)
 {
@@ -428,7 +440,7 @@ static void give_up_lost_files(struct wait *w)
 		return;
 	if (!p->keeping.lacking || !has_removed_device(p)) /* This saves the walk. */
 		return;
-	if (!lost_files_find(w->asked->d, p->f, &w->lost))
+	if (!lost_files_find(w->asked->d, p->f, false, &w->lost))
 		return;
 	w->result = EXIT_DONE; /* The other folders are still awaited. */
 }

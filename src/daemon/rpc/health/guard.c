@@ -47,6 +47,7 @@ static json_t *events_json(struct node *n, const struct device_id *author, bool 
 
 		field_set_flag(o, "recent", node_guard_is_recent(&event, now_ms));
 		field_set_flag(o, "own", is_own);
+		field_set_flag(o, "only_deletes", node_guard_only_deletes(n, &event));
 		tell_put(o, "directory", node_guard_directory(n, &event));
 		(void)json_array_append_new(list, o);
 	}

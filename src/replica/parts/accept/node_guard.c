@@ -31,7 +31,7 @@
 struct event_directory {
 	struct device_id device;
 	uint64_t first, last;
-	char path[ALERT_EVENTS_PATH_MAX];
+	struct alert_description description;
 };
 
 struct node_guard {
@@ -218,7 +218,7 @@ bool node_guard_is_recent(const struct alert *event, int64_t now_ms)
 	return author_clock_within(arrived_ms, now_ms, RECENT_MS);
 }
 
-const char *node_guard_directory(struct node *n, const struct alert *event)
+static const struct alert_description *describe(struct node *n, const struct alert *event)
 {
 	struct node_guard *g = n->guard;
 	struct event_directory *d = g->directories;
@@ -226,13 +226,23 @@ const char *node_guard_directory(struct node *n, const struct alert *event)
 	for (; d < g->directories + DIRECTORIES_CACHED; d++)
 		if (is_same(&d->device, &event->device) && d->first == event->latest.first &&
 		    d->last == event->latest.last)
-			return d->path;
+			return &d->description;
 	d = &g->directories[g->directories_found++ % DIRECTORIES_CACHED];
 	d->device = event->device;
 	d->first = event->latest.first;
 	d->last = event->latest.last;
-	alert_events_directory(n->view, event, d->path);
-	return d->path;
+	alert_events_describe(n->view, event, &d->description);
+	return &d->description;
+}
+
+const char *node_guard_directory(struct node *n, const struct alert *event)
+{
+	return describe(n, event)->directory;
+}
+
+bool node_guard_only_deletes(struct node *n, const struct alert *event)
+{
+	return describe(n, event)->only_deletes;
 }
 
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec)

@@ -45,6 +45,8 @@ bool node_guard_next_event(struct node *n, const struct device_id *d, uint64_t *
 bool node_guard_is_recent(const struct alert *event, int64_t now_ms);
 /* Return the directory of an event, relative to the root.  It is valid until the next call. */
 const char *node_guard_directory(struct node *n, const struct alert *event);
+/* Return true if an event is an accident that has rewritten no file. */
+bool node_guard_only_deletes(struct node *n, const struct alert *event);
 /* Return true while a new event may still be growing, so that it is too early to describe it. */
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec);
 

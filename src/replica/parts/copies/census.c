@@ -403,6 +403,35 @@ static enum census_safety safety_of(struct node *n, const struct census_report *
 	return t->by_verdict[VERDICT_SAFE].files == t->all.files ? CENSUS_SAFE : CENSUS_UNKNOWN;
 }
 
+/* Return true if another member is known to have all applied bundles of a log. */
+static bool is_delivered(struct node *n, const struct log_inc *own)
+{
+	for (uint32_t i = 0; i < spread_count(n->spread); i++)
+		if (vector_get(spread_at(n->spread, i)->theirs, own->inc) >= own->applied)
+			return true;
+	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
+		const struct roster_member *m = roster_at(n->roster, i);
+
+		if (core_is_other_member(n, m) &&
+		    vector_get(stable_known(n->stable, &m->device), own->inc) >= own->applied)
+			return true;
+	}
+	return false;
+}
+
+static bool has_unsent_changes(struct node *n)
+{
+	if (content_works(n->content) || outbox_count(n->outbox)) /* These are in no bundle yet. */
+		return true;
+	for (uint32_t i = 0; i < log_incs(n->log); i++) {
+		const struct log_inc *inc = log_inc_at(n->log, i);
+
+		if (device_equal(&inc->device, &n->config.device.pub) && !is_delivered(n, inc))
+			return true;
+	}
+	return false;
+}
+
 struct census_report census_report(struct census *c, struct node *n, bool is_fresh)
 {
 	struct census_result *result = c->has_last ? &c->last : &c->partial;
@@ -432,5 +461,7 @@ struct census_report census_report(struct census *c, struct node *n, bool is_fre
 		r.knows_lacking = true;
 	}
 	r.needs_keeper = t->all.files && !t->assigned;
+	r.has_everything = node_downloads_has_everything(n);
+	r.has_unsent_changes = has_unsent_changes(n);
 	return r;
 }

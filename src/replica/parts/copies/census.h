@@ -100,6 +100,8 @@ struct census_report {
 	bool needs_keeper; /* some file is assigned to no other keeper */
 	bool is_outdated; /* the result is missing, or older than a change */
 	bool is_large;
+	bool has_everything; /* this device keeps or pins every file, and has fetched them */
+	bool has_unsent_changes; /* no other member is known to have a change of this device */
 	uint64_t edition; /* of the folder now */
 	uint64_t progress; /* the files that the running pass has judged */
 };

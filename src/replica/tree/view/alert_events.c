@@ -97,6 +97,7 @@ struct tally {
 	const struct alert *event;
 	struct map *below; /* directory -> struct share */
 	uint64_t files;
+	uint64_t deleted; /* of those files */
 };
 
 /* Find where a directory is, or was before its removal or trashing.  Returns false for the root. */
@@ -183,6 +184,7 @@ static void add_entries(struct tally *t)
 		}
 		dir = in;
 		files += files_of(t->event, &e);
+		t->deleted += e.deletes ? e.weight : 0;
 		at = e.position + 1;
 	}
 	add_files(t, dir, files);
@@ -225,18 +227,19 @@ static void write_path(const struct tally *t, struct inode_id dir, char ret[ALER
 	}
 }
 
-void alert_events_directory(struct view *v, const struct alert *event,
-			    char ret[ALERT_EVENTS_PATH_MAX])
+void alert_events_describe(struct view *v, const struct alert *event, struct alert_description *ret)
 {
 	struct tally t = {.v = v, .event = event, .below = map_new()};
 
-	ret[0] = 0;
+	*ret = (struct alert_description){0};
 	v->bad = ERR_OK;
 	if (!t.below)
 		return;
 	add_entries(&t);
-	write_path(&t, choose(&t), ret);
+	write_path(&t, choose(&t), ret->directory);
+	ret->only_deletes =
+		event->kind != ALERT_MASS_CHANGE && t.deleted == t.files && t.files >= event->files;
 	if (v->bad)
-		ret[0] = 0;
+		*ret = (struct alert_description){0};
 	map_free(t.below);
 }

@@ -21,9 +21,16 @@
 enum err alert_events_next(struct view *v, const struct device_id *d, int64_t cutoff_ms,
 			   uint64_t *cursor, struct alert *ret) MUST_USE;
 
-/* Write the path of the directory in which most of an event happened, even if it was removed.  The
- * path is "" for the root, and after a failure.  This reads the event's entries. */
-void alert_events_directory(struct view *v, const struct alert *event,
-			    char ret[ALERT_EVENTS_PATH_MAX]);
+struct alert_description {
+	/* The directory in which most of the event happened, even if it was removed.  It is "" for
+	 * the root, and after a failure. */
+	char directory[ALERT_EVENTS_PATH_MAX];
+	bool only_deletes; /* it is an accident that has deleted or trashed files, and rewritten
+			      none */
+};
+
+/* Describe an event.  This reads its entries. */
+void alert_events_describe(struct view *v, const struct alert *event,
+			   struct alert_description *ret);
 
 #endif

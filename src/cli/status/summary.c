@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: MIT
+/*
+ * summary.c - see summary.h
+ *
+ * The text of "status" and the page both print these decisions, and make none of their own.
+ *
+ * I1  "all here" needs a current count, or a finished download of the whole folder.
+ */
+#include "cli/status/summary.h"
+#include "cli/status/bucket_facts.h"
+#include "cli/status/problem.h"
+#include "cli/status/safety.h"
+#include "cli/status/show_alerts.h"
+#include "os/field.h"
+
+/* ---- the verdict ---- */
+
+static bool is_syncing(const json_t *folder, const json_t *members)
+{
+	static const char *const counts[] = {"behind", "bundles_waiting", "records_held",
+					     "files_unsealed"};
+	const json_t *member;
+	size_t i;
+
+	for (i = 0; i < ARRAY_LEN(counts); i++)
+		if (field_number(folder, counts[i]))
+			return true;
+	json_array_foreach(members, i, member)
+	{
+		if (field_flag(member, "connected") && field_number(member, "lacks_bundles"))
+			return true;
+	}
+	return field_flag(folder, "fetching") ||
+	       bucket_facts_is_busy(json_object_get(folder, "bucket"));
+}
+
+static bool has_problem(const json_t *problems, enum problem_kind kind)
+{
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		const json_t *problem = json_array_get(problems, i);
+
+		if (problem_kind_of(problem) == kind && !field_flag(problem, "lapsed"))
+			return true;
+	}
+	return false;
+}
+
+/* Sum up the copies of a folder, for its verdict and for the page. */
+static const char *judge_copies(const json_t *safety, const json_t *problems)
+{
+	if (has_problem(problems, PROBLEM_NO_HOLDER))
+		return "not_safe";
+	if (has_problem(problems, PROBLEM_THIS_DEVICE_ONLY))
+		return "not_safe";
+	if (has_problem(problems, PROBLEM_NO_KEEPER))
+		return "not_safe";
+	for (size_t i = 0; i < json_array_size(problems); i++)
+		if (field_flag(json_array_get(problems, i), "lapsed"))
+			return "unconfirmed";
+	if (has_problem(problems, PROBLEM_FEW_KEEPERS))
+		return "few_keepers";
+	if (!safety)
+		return "unknown";
+	if (field_flag(safety, "safe"))
+		return "safe";
+	return field_number(safety, "copies") ? "one_keeper" : "kept_here";
+}
+
+/* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
+ * every file is in two places. */
+void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
+{
+	const char *id = "up_to_date", *text = "up to date", *safety = "";
+	const json_t *problem, *worst = NULL;
+	size_t i;
+
+	json_array_foreach(take_problems, i, problem)
+	{
+		if (!worst && problem_verdict(problem))
+			worst = problem;
+	}
+	if (worst) {
+		id = field_text(worst, "id");
+		text = problem_verdict(worst);
+	} else if (field_number(folder, "members") < 2) {
+		id = "not_shared";
+		text = field_number(folder, "former_members") ? "no longer shared"
+							      : "not shared yet";
+	} else if (is_syncing(folder, members)) {
+		id = text = "syncing";
+	}
+	json_t *copies = json_object_get(folder, "safety");
+
+	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
+	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
+		field_set_flag(copies, "safe", false);
+	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
+	json_auto_t *single = safety_describe_single(folder);
+	const bool has_accident = show_alerts_has_recent(take_problems);
+	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
+
+	if (field_is(folder, "copies_verdict", "not_safe") &&
+	    !field_is(worst, "severity", "error")) {
+		safety = "not safe";
+	} else if (field_is(folder, "copies_verdict", "unconfirmed") &&
+		   !field_is(worst, "severity", "error")) {
+		safety = "not confirmed lately";
+	} else if (!worst && field_is(folder, "copies_verdict", "few_keepers")) {
+		link = ", with ";
+		safety = "too few keepers";
+	} else if (!worst && single) {
+		safety = json_string_value(single);
+	} else if (!worst && field_flag(copies, "safe") && !has_accident) {
+		link = " and ";
+		safety = "safe";
+	}
+	field_set_text(folder, "verdict", id);
+	field_set(folder, "verdict_text",
+		  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
+	if (has_accident)
+		show_alerts_extend_verdict(folder);
+	field_set(folder, "problems", take_problems);
+}
+
+/* ---- what is here ---- */
+
+static json_t *here(const char *state, json_t *take_text)
+{
+	return json_pack("{s:s, s:o}", "state", state, "text", take_text);
+}
+
+/* Return "12.0 of 39.1 MiB here", or "512 KiB of 39.1 MiB here" if the units differ. */
+static json_t *part_text(uint64_t local, uint64_t size)
+{
+	const struct phrase whole = format_bytes(size);
+	struct phrase part = format_bytes(local);
+	char *unit = strchr(part.text, ' ');
+
+	if (!local || strcmp(unit, strchr(whole.text, ' ')) == 0)
+		*unit = 0;
+	return json_sprintf("%s of %s here", part.text, whole.text);
+}
+
+static json_t *judge_here(const json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const bool has_count = json_object_get(folder, "size") != NULL;
+	const bool is_current = has_count && safety && !field_flag(safety, "outdated");
+	const uint64_t size = field_number(folder, "size"), local = field_number(folder, "local");
+
+	if (field_is(folder, "role", "helper")) /* A helper has no tree. */
+		return here("unknown", json_string(""));
+	if (!field_number(folder, "files"))
+		return here("empty", json_string("empty"));
+	if (has_count && local < size && (is_current || !field_flag(folder, "has_everything")))
+		return here(local ? "some" : "none", part_text(local, size));
+	if (is_current) /* I1 */
+		return here("all", json_sprintf("all %s here", format_bytes(size).text));
+	if (json_object_get(folder, "bucket")) /* Only a count tells the disk from the bucket. */
+		return here("unknown", json_string(""));
+	if (field_flag(folder, "has_everything")) /* I1 */
+		return here("all", json_string("all here"));
+	/* A large folder with two full copies is never counted.  The store has old versions too. */
+	const uint64_t estimate = has_count ? local : field_number(folder, "piece_bytes");
+
+	return here("unknown", json_sprintf("about %s here", format_bytes(estimate).text));
+}
+
+/* ---- what is unsent ---- */
+
+static json_t *unsent(uint64_t files, uint64_t bytes, const char *text)
+{
+	return json_pack("{s:b, s:I, s:I, s:s}", "any", text[0] != 0, "files", (json_int_t)files,
+			 "bytes", (json_int_t)bytes, "text", text);
+}
+
+static json_t *judge_unsent(const json_t *folder)
+{
+	const json_t *classes = json_object_get(json_object_get(folder, "safety"), "unkept");
+	const json_t *only_here = json_object_get(classes, "this_device_only");
+	const uint64_t files = field_number(only_here, "files");
+
+	if (field_number(folder, "members") < 2) /* The verdict says that there is no receiver. */
+		return unsent(0, 0, "");
+	if (files)
+		return unsent(files, field_number(only_here, "bytes"),
+			      format_count(files, "file unsent", "files unsent").text);
+	if (field_flag(folder, "has_unsent_changes")) /* They may be deletions or renames. */
+		return unsent(0, 0, "changes unsent");
+	return unsent(0, 0, "");
+}
+
+void summary_set_contents(json_t *folder)
+{
+	field_set(folder, "here", judge_here(folder));
+	field_set(folder, "unsent", judge_unsent(folder));
+}
