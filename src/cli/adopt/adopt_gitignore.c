@@ -2,16 +2,23 @@
 /*
  * adopt_gitignore.c - see adopt_gitignore.h
  *
+ * An ignored directory gets no second copy, so a rule is proposed only if a tool has made the
+ * directory.  A name such as "build" or "env" does not prove that, and neither does a line in
+ * .gitignore: people keep results there.  classify() decides.
+ *
+ * A name that only tools use gets a rule for that name, which also covers a renamed or a later
+ * project.  Other directories get a rule for their path.
+ *
  * git itself is asked, because only it knows the global rules, and which directories have tracked
- * files in spite of a rule.  An ignored directory gets no second copy, so the default answer is yes
- * only if all of them look like build output.
+ * files in spite of a rule.
  *
  * A new folder gets shared rules, so that other devices do not share their builds.  An existing one
  * gets local rules, because its members may rely on the sharing of these directories.
  */
 #include "cli/adopt/adopt_gitignore.h"
 #include "base/cleanup.h"
-#include "base/format.h"
+#include "base/ignore.h"
+#include "base/map.h"
 #include "cli/adopt/adopt_rules.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
@@ -23,20 +30,60 @@
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
 #include <assert.h>
+#include <dirent.h>
 #include <fcntl.h>
-
-#define OUTPUT_SHOWN 10 /* directories of build output; all others are shown */
 
 /* A repository's configuration must not make git run a program. */
 #define GIT_IN(dir) "git", "-c", "core.fsmonitor=", "-C", (dir)
+
+#define CACHE_TAG_SIGNATURE "Signature: 8a477f597d28d172789f06886806bc55"
 
 struct search {
 	const char *dir;
 	int root;
 	struct adopt_rules rules;
-	struct wr lines;
-	uint64_t found, output; /* directories, and those that look like build output */
+	struct map *untracked; /* paths of the directories in which git ignores everything */
+	struct map *names; /* those that get a rule */
+	struct adopt_paths namesakes; /* shared directories that have a tool's name */
+	unsigned work_trees; /* how many contain the directory that is being visited */
+	const struct adopt_entry *listed; /* the listed directory that is being visited, or NULL */
+	struct adopt_proposal *found;
 };
+
+/* ---- lists ---- */
+
+static void add_entry(struct adopt_paths *to, const char *prefix, const char *text)
+{
+	wr_bytes(&to->text, bytes_text(prefix));
+	wr_raw(&to->text, text, strlen(text) + 1);
+	to->count++;
+}
+
+/* Return the entry after previous, the first one for NULL, or NULL at the end. */
+static const char *next_entry(const struct wr *list, const char *previous)
+{
+	const char *first = (const char *)list->at;
+	const size_t at = previous ? (size_t)(previous - first) + strlen(previous) + 1 : 0;
+
+	return !list->bad && at < list->len ? first + at : NULL;
+}
+
+static bool contains(const struct map *set, const char *key)
+{
+	struct bytes unused;
+
+	return map_get(set, bytes_text(key), &unused);
+}
+
+static bool is_one_of(const char *name, const char *const *names, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* ---- what git says ---- */
 
 static bool run_git(const char *const argv[], struct wr *output)
 {
@@ -45,32 +92,8 @@ static bool run_git(const char *const argv[], struct wr *output)
 	return program_run(argv, NULL, output, message, sizeof(message)) == 0;
 }
 
-/* git also lists a directory that no rule matches, if all its present files are ignored. */
-static bool has_rule(const char *work_tree, const char *path)
-{
-	return run_git((const char *[]){GIT_IN(work_tree), "check-ignore", "-q", "--", path, NULL},
-		       NULL);
-}
-
-static bool is_output_name(const char *name)
-{
-	return toolfile_is(bytes_text(name), TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR);
-}
-
-static void add_dir(struct search *s, const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	const bool is_output = is_output_name(slash ? slash + 1 : path);
-
-	if (!s->found++)
-		output_say("git ignores these directories in %s:", s->dir);
-	s->output += is_output;
-	if (!is_output || s->output <= OUTPUT_SHOWN)
-		output_say("  %s", path);
-	adopt_rules_put_dir(&s->lines, path);
-}
-
-static void search_work_tree(struct search *s, const char *path)
+/* Add the directories of a work tree in which git ignores everything to s->untracked. */
+static void ask_git(struct search *s, const char *path)
 {
 	auto_free char *work_tree = adopt_walk_join(s->dir, path);
 	const char *const argv[] = {GIT_IN(work_tree), "ls-files",  "-z",
@@ -81,34 +104,271 @@ static void search_work_tree(struct search *s, const char *path)
 	if (!work_tree || !run_git(argv, &listed))
 		return;
 	wr_u8(&listed, 0);
-	for (size_t at = 0; !listed.bad && at < listed.len;) {
-		char *entry = (char *)listed.at + at;
-		const size_t len = strlen(entry);
-
-		at += len + 1;
-		if (!len || entry[len - 1] != '/')
-			continue;
-		entry[len - 1] = 0;
+	for (const char *entry = NULL; (entry = next_entry(&listed, entry));) {
 		auto_free char *dir = adopt_walk_join(path, entry);
+		const size_t len = dir ? strlen(dir) : 0;
 
-		if (!dir || adopt_rules_ignore_dir(&s->rules, s->root, dir))
-			continue;
-		if (has_rule(work_tree, entry))
-			add_dir(s, dir);
+		if (entry[0] && len && dir[len - 1] == '/')
+			(void)!map_put(s->untracked, (struct bytes){(const uint8_t *)dir, len - 1},
+				       bytes_text(""));
 	}
 }
 
-static bool on_dir(void *search, const struct adopt_entry *dir)
+/* git also lists a directory that no rule matches, if all its present files are ignored. */
+static bool has_git_rule(const struct search *s, const struct adopt_entry *dir)
 {
-	if (faccessat(dir->fd, REPO_DOT_GIT, F_OK, 0) == 0)
-		search_work_tree(search, dir->path);
-	return strcmp(dir->name, REPO_DOT_GIT) != 0 && !is_output_name(dir->name);
+	auto_free char *path = adopt_walk_join(s->dir, dir->path);
+	auto_free char *parent = path ? adopt_walk_join(path, "..") : NULL;
+	auto_free char *name = adopt_walk_join(".", dir->name);
+
+	if (!parent || !name || !contains(s->untracked, dir->path))
+		return false;
+	return run_git((const char *[]){GIT_IN(parent), "check-ignore", "-q", "--", name, NULL},
+		       NULL);
+}
+
+/* Return true if git tracks a file in a directory, or if git cannot tell. */
+static bool may_be_tracked(const struct search *s, const struct adopt_entry *dir)
+{
+	auto_free char *path = adopt_walk_join(s->dir, dir->path);
+	auto_wr tracked = {0};
+
+	if (!s->work_trees || contains(s->untracked, dir->path))
+		return false;
+	if (!path || !run_git((const char *[]){GIT_IN(path), "ls-files", NULL}, &tracked))
+		return true;
+	return tracked.len > 0 || tracked.bad;
+}
+
+/* ---- what a directory says about itself ---- */
+
+static bool has_entry(const struct adopt_entry *dir, const char *name)
+{
+	return faccessat(dir->fd, name, F_OK, 0) == 0;
+}
+
+/* Open a regular file in a directory.  Return -1 for any other type, which might block. */
+static int open_file(const struct adopt_entry *dir, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(dir->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
+		return -1;
+	return adopt_walk_open(dir->fd, name, 0);
+}
+
+/* Return true if a directory's .gitignore matches any name, and that file too. */
+static bool ignores_itself(const struct adopt_entry *dir)
+{
+	static const char own[] = ".gitignore", any[] = "any";
+	auto_fd fd = open_file(dir, own);
+	auto_wr text = {0};
+	struct ignore_match unused;
+
+	if (fd < 0 || !adopt_rules_read_open(fd, &text))
+		return false;
+	struct ignore *list = ignore_parse(wr_view(&text));
+	const struct bytes own_path = {(const uint8_t *)own, sizeof(own)};
+	const struct bytes any_path = {(const uint8_t *)any, sizeof(any)};
+	const bool ignores = ignore_match(&list, 1, own_path, false, &unused) &&
+			     ignore_match(&list, 1, any_path, false, &unused);
+
+	ignore_free(list);
+	return ignores;
+}
+
+/* Cargo, uv and others mark their directories by the Cache Directory Tagging Specification. */
+static bool has_cache_tag(const struct adopt_entry *dir)
+{
+	auto_fd fd = open_file(dir, "CACHEDIR.TAG");
+	uint8_t start[sizeof(CACHE_TAG_SIGNATURE) - 1];
+	size_t len = 0;
+
+	if (fd < 0 || fdio_read_some(fd, start, sizeof(start), 0, &len))
+		return false;
+	return bytes_equal((struct bytes){start, len}, bytes_text(CACHE_TAG_SIGNATURE));
+}
+
+/* After "python -m venv project", people put their own files beside the environment's. */
+static bool has_only_environment(const struct adopt_entry *dir)
+{
+	static const char *const parts[] = {
+		".",     "..",      ".gitignore", ".lock",      "CACHEDIR.TAG", "Include",
+		"Lib",   "Scripts", "bin",        "etc",        "include",      "lib",
+		"lib64", "man",     "share",      "pyvenv.cfg",
+	};
+	const int fd = adopt_walk_open(dir->fd, ".", O_DIRECTORY);
+	DIR *listing = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry = NULL;
+
+	if (!listing) {
+		if (fd >= 0)
+			close(fd);
+		return false;
+	}
+	do
+		entry = readdir(listing);
+	while (entry && is_one_of(entry->d_name, parts, ARRAY_LEN(parts)));
+	const bool is_at_end = entry == NULL;
+
+	closedir(listing);
+	return is_at_end;
+}
+
+static bool has_marker(const struct adopt_entry *dir)
+{
+	if (has_entry(dir, "pyvenv.cfg"))
+		return has_only_environment(dir);
+	return has_cache_tag(dir) || has_entry(dir, "meson-private");
+}
+
+/* ---- the decision ---- */
+
+enum verdict { SHARED, LISTED, IGNORED_BY_NAME, IGNORED_BY_PATH };
+
+static bool has_tool_name(const struct adopt_entry *dir)
+{
+	return toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR);
+}
+
+static enum verdict classify(const struct search *s, const struct adopt_entry *dir)
+{
+	/* These need no further evidence.  Others do: ~/.gradle, for example, has settings. */
+	static const char *const certain[] = {"node_modules", "__pycache__", ".venv"};
+
+	if (has_entry(dir, REPO_DOT_GIT)) /* A repository is work, whatever its name. */
+		return SHARED;
+	if (is_one_of(dir->name, certain, ARRAY_LEN(certain)))
+		return may_be_tracked(s, dir) ? SHARED : IGNORED_BY_NAME;
+	if (!ignores_itself(dir) && !has_git_rule(s, dir))
+		return SHARED;
+	if (may_be_tracked(s, dir))
+		return SHARED;
+	if (has_tool_name(dir))
+		return IGNORED_BY_NAME;
+	if (has_marker(dir))
+		return IGNORED_BY_PATH;
+	return LISTED;
+}
+
+/* ---- the search ---- */
+
+static void add_name(struct search *s, const char *name)
+{
+	if (!contains(s->names, name) && !map_put(s->names, bytes_text(name), bytes_text("")))
+		add_entry(&s->found->ignored, "", name);
+}
+
+/* Record the verdict on a directory below the top.  Return true if its entries are shared. */
+static bool examine(struct search *s, const struct adopt_entry *dir)
+{
+	if (strcmp(dir->name, REPO_DOT_GIT) == 0)
+		return false;
+	if (adopt_rules_ignore_dir(&s->rules, s->root, dir->path))
+		return false;
+	switch (classify(s, dir)) {
+	case IGNORED_BY_NAME:
+		add_name(s, dir->name);
+		return false;
+	case IGNORED_BY_PATH:
+		add_entry(&s->found->ignored, "/", dir->path);
+		return false;
+	case LISTED:
+		if (!s->listed) {
+			add_entry(&s->found->listed, "/", dir->path);
+			s->listed = dir;
+		}
+		return true;
+	case SHARED:
+		/* In a directory that git ignores, a tool's name is evidence enough. */
+		if (has_tool_name(dir) && (!s->listed || has_entry(dir, REPO_DOT_GIT)))
+			add_entry(&s->namesakes, "/", dir->path);
+		return true;
+	}
+	return true;
+}
+
+static bool on_enter(void *search, const struct adopt_entry *dir)
+{
+	struct search *s = search;
+
+	if (dir->path[0] && !examine(s, dir))
+		return false;
+	if (has_entry(dir, REPO_DOT_GIT)) {
+		s->work_trees++;
+		ask_git(s, dir->path);
+	}
+	return true;
+}
+
+static void on_leave(void *search, const struct adopt_entry *dir)
+{
+	struct search *s = search;
+
+	if (s->work_trees && has_entry(dir, REPO_DOT_GIT))
+		s->work_trees--;
+	if (s->listed == dir)
+		s->listed = NULL;
 }
 
 static void on_file(void *search, const struct adopt_entry *file)
 {
 	(void)search;
 	(void)file;
+}
+
+void adopt_gitignore_find(const char *dir, struct adopt_proposal *ret)
+{
+	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct search s = {
+		.dir = dir, .root = root, .untracked = map_new(), .names = map_new(), .found = ret};
+	const struct adopt_visitor visitor = {
+		.arg = &s, .enter = on_enter, .leave = on_leave, .file = on_file};
+
+	*ret = (struct adopt_proposal){0};
+	if (s.untracked && s.names)
+		adopt_walk(dir, &visitor);
+	for (const char *path = NULL; (path = next_entry(&s.namesakes.text, path));)
+		if (contains(s.names, strrchr(path, '/') + 1))
+			add_entry(&ret->kept, "", path);
+	/* Without all exceptions, a rule could hide work. */
+	if (s.namesakes.text.bad || ret->kept.text.bad)
+		adopt_gitignore_fini(ret);
+	wr_fini(&s.namesakes.text);
+	map_free(s.names);
+	map_free(s.untracked);
+	adopt_rules_fini(&s.rules);
+}
+
+void adopt_gitignore_fini(struct adopt_proposal *p)
+{
+	wr_fini(&p->ignored.text);
+	wr_fini(&p->listed.text);
+	wr_fini(&p->kept.text);
+	*p = (struct adopt_proposal){0};
+}
+
+/* ---- writing the rules ---- */
+
+static void put_rules(int root, const struct adopt_proposal *p, enum adopt_ignoring what,
+		      struct wr *lines)
+{
+	struct adopt_rules rules = {0};
+
+	for (const char *entry = NULL; (entry = next_entry(&p->ignored.text, entry));)
+		adopt_rules_put_dir(lines, entry);
+	/* An exception must not cancel a rule that was added since the search. */
+	for (const char *path = NULL; (path = next_entry(&p->kept.text, path));) {
+		if (adopt_rules_ignore_dir(&rules, root, path + 1))
+			continue;
+		wr_u8(lines, '!');
+		adopt_rules_put_dir(lines, path);
+	}
+	adopt_rules_fini(&rules);
+	if (what != ADOPT_IGNORE_LISTED)
+		return;
+	for (const char *path = NULL; (path = next_entry(&p->listed.text, path));)
+		adopt_rules_put_dir(lines, path);
 }
 
 /* Return true if a local rule may cancel a shared one. */
@@ -121,58 +381,71 @@ static bool has_local_exceptions(int root)
 	return text.len && memchr(text.at, '!', text.len);
 }
 
-static enum exits add_rules(const struct search *s, const char *name)
+static enum exits fail_to_add(const char *dir, const char *name)
 {
-	if (adopt_rules_append(s->root, name, &s->lines))
-		return EXIT_DONE;
 	return client_fail(EXIT_FAILED,
 			   "cannot add the directories to %s/%s, so nothing was adopted. Write the "
 			   "rules yourself, then run the command again.",
-			   s->dir, name);
+			   dir, name);
 }
 
-static enum exits offer_shared_rules(const struct search *s, bool by_default)
+enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p,
+				 enum adopt_ignoring what, bool is_new_folder)
 {
-	if (!confirm_or(
-		    by_default,
-		    "Ignore them too? Each device then has its own, and they get no second copy."))
+	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	auto_wr lines = {0};
+
+	assert(p->ignored.count || !p->kept.count);
+	if (what == ADOPT_IGNORE_NONE)
 		return EXIT_DONE;
-	const enum exits x = has_local_exceptions(s->root) ? add_rules(s, RULES_LOCAL) : EXIT_DONE;
-
-	return x ? x : add_rules(s, RULES_SHARED);
-}
-
-static enum exits offer_local_rules(const struct search *s, bool by_default)
-{
-	if (!confirm_or(by_default,
-			"Ignore them too? They then stay on this device, and get no second copy."))
+	put_rules(root, p, what, &lines);
+	if (!lines.len && !lines.bad)
 		return EXIT_DONE;
-	const enum exits x = add_rules(s, RULES_LOCAL);
+	const bool needs_local = !is_new_folder || has_local_exceptions(root);
 
-	if (!x)
+	if (needs_local && !adopt_rules_append(root, RULES_LOCAL, &lines))
+		return fail_to_add(dir, RULES_LOCAL);
+	if (is_new_folder && !adopt_rules_append(root, RULES_SHARED, &lines))
+		return fail_to_add(dir, RULES_SHARED);
+	if (!is_new_folder)
 		output_say("to ignore them on every device, copy the new lines of %s to %s",
 			   RULES_LOCAL, RULES_SHARED);
-	return x;
+	return EXIT_DONE;
+}
+
+/* ---- asking ---- */
+
+static void show(const struct adopt_paths *paths)
+{
+	for (const char *entry = NULL; (entry = next_entry(&paths->text, entry));)
+		output_say("  %s", entry);
+}
+
+static enum adopt_ignoring ask(const char *dir, const struct adopt_proposal *p)
+{
+	if (p->ignored.count) {
+		output_say("Tools can make these directories in %s again:", dir);
+		show(&p->ignored);
+		if (!confirm_or(true, "Ignore them? They then stay on this device, and get no "
+				      "second copy."))
+			return ADOPT_IGNORE_NONE;
+	}
+	if (!p->listed.count)
+		return ADOPT_IGNORE_TOOLS;
+	output_say("git ignores these directories in %s, but they may hold results:", dir);
+	show(&p->listed);
+	return confirm_or(false, "Ignore them too? They then get no second copy.")
+		       ? ADOPT_IGNORE_LISTED
+		       : ADOPT_IGNORE_TOOLS;
 }
 
 enum exits adopt_gitignore_offer(const char *dir, bool is_new_folder)
 {
-	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	struct search s = {.dir = dir, .root = root};
+	struct adopt_proposal p;
 
-	adopt_walk(dir, &(struct adopt_visitor){.arg = &s, .enter = on_dir, .file = on_file});
-	adopt_rules_fini(&s.rules);
-	const bool is_all_output = s.output == s.found;
+	adopt_gitignore_find(dir, &p);
+	const enum exits x = adopt_gitignore_apply(dir, &p, ask(dir, &p), is_new_folder);
 
-	assert(s.output <= s.found);
-	if (!s.found)
-		return EXIT_DONE;
-	if (s.output > OUTPUT_SHOWN)
-		output_say("  and %s more with packages or build output",
-			   format_number(s.output - OUTPUT_SHOWN).text);
-	const enum exits x = is_new_folder ? offer_shared_rules(&s, is_all_output)
-					   : offer_local_rules(&s, is_all_output);
-
-	wr_fini(&s.lines);
+	adopt_gitignore_fini(&p);
 	return x;
 }

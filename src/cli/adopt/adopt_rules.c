@@ -66,17 +66,23 @@ bool adopt_rules_append(int root, const char *name, const struct wr *lines)
 	return fsync(fd) == 0;
 }
 
-/* Write a pattern for one path.  "?" stands for a byte that a line cannot have. */
-static void put_pattern(struct wr *to, const char *path)
+/* Escape a path for use in a pattern.  "?" stands for a byte that a line cannot have. */
+static void put_escaped(struct wr *to, const char *path)
 {
 	const bool is_utf8 = client_is_utf8(path);
 
-	wr_u8(to, '/');
 	for (const uint8_t *c = (const uint8_t *)path; *c; c++) {
 		if (strchr("\\*?[{", *c) || (*c == ' ' && !c[1]))
 			wr_u8(to, '\\');
 		wr_u8(to, *c < ' ' || (*c >= 0x80 && !is_utf8) ? '?' : *c);
 	}
+}
+
+/* Write a pattern for one path. */
+static void put_pattern(struct wr *to, const char *path)
+{
+	wr_u8(to, '/');
+	put_escaped(to, path);
 }
 
 static bool take_prefix(struct bytes *text, const char *prefix)
@@ -139,7 +145,9 @@ static int match(struct adopt_rules *r, int root, const char *path, bool is_dir)
 
 void adopt_rules_put_dir(struct wr *lines, const char *path)
 {
-	put_pattern(lines, path);
+	if (strchr("!#( ", path[0])) /* These have a meaning at the start of a line. */
+		wr_u8(lines, '\\');
+	put_escaped(lines, path);
 	wr_bytes(lines, bytes_text("/\n"));
 }
 

@@ -24,7 +24,7 @@ bool adopt_rules_read_open(int fd, struct wr *ret);
 /* Add lines to a file of rules, durably. */
 bool adopt_rules_append(int root, const char *name, const struct wr *lines);
 
-/* Append a line that matches one directory to *lines. */
+/* Append a line to *lines that matches the directory at "/PATH", or all that are called "NAME". */
 void adopt_rules_put_dir(struct wr *lines, const char *path);
 
 /* Return true if the rules ignore a directory. */

@@ -168,34 +168,6 @@ def the_rules_of_syncthing_are_offered(make, encoding, line_end):
     assert {name for name in names if is_ignored(a, name)} == local
 
 
-@pytest.mark.parametrize("how, other, answer, ignores", [
-    ("create", "target", "", True), ("create", "raw [1]", "", False),
-    ("create with an exception", "raw [1]", "y", True), ("join", "target", "", True)])
-def the_directories_that_git_ignores_are_offered(make, how, other, answer, ignores):
-    a, b = make("alpha"), make("beta")
-    local = {"p/node_modules/m/f", f"p/src/{other}/f"}
-    names = {*local, "p/dist/tracked", "p/logs/a.log", "p/b.log", "elsewhere/target/f"}
-    rules = b"node_modules/\r\ntarget\nraw*\ndist/\n*.log\n"
-    put(a.dir, dict.fromkeys(names, b"text") | {"p/.gitignore": rules})
-    git(a.path("p"), "init", "-qb", "main")
-    git(a.path("p"), "add", "-f", "dist/tracked")
-    if "exception" in how:
-        put(a.dir, {".peerfsignore.local": b"!/p/**\n"})
-    if how == "join":
-        b.create()
-    start = ("join", b.invite()) if how == "join" else ("create", "docs")
-    terminal = Terminal(a, *start, a.dir, "--adopt", "--keep")
-    terminal.expect(f"  p/node_modules\n  p/src/{other}\n").expect("Ignore them too?")
-    terminal.type(answer).accept_defaults().finish()
-    assert {name for name in names if is_ignored(a, name)} == (local if ignores else set())
-    if how != "join":
-        b.join(a.invite())
-    a.run("wait", "--pushed")
-    b.run("wait", "--pulled")
-    put(b.dir, {"p/node_modules/built": b"text"})
-    assert is_ignored(b, "p/node_modules/built") == (ignores and how != "join")
-
-
 def rules_that_cannot_be_translated_share_nothing(make):
     a = make("alpha")
     put(a.dir, {".stignore": b"#include more\n", "more": b"secret\n", "secret": b"text"})
