@@ -254,6 +254,9 @@ static void print_rule(const char *before, const json_t *ignored, const char *af
 		output_say("  %s line %llu of %s: %s%s", before,
 			   (unsigned long long)field_number(ignored, "line"),
 			   field_text(ignored, "file"), field_text(ignored, "pattern"), after);
+	else if (field_text(ignored, "builtin")[0])
+		output_say("  %s the built-in rule for %s%s", before,
+			   field_text(ignored, "builtin"), after);
 	else
 		output_say("  %s the rule that .peerfsignore.local is never shared%s", before,
 			   after);

@@ -65,3 +65,33 @@ const char *builtin_rule(struct trees *t, struct inode_id dir, struct bytes name
 		return "git's lock files";
 	return NULL;
 }
+
+/* Return true if the top directory has a shared entry of this name, without an ignored twin. */
+static bool is_only_shared(struct trees *t, struct bytes name)
+{
+	struct twins in;
+	struct shown s;
+
+	if (trees_lookup(t, INODE_ROOT, name, &s) || trees_is_private(t, s.id))
+		return false;
+	return s.type != TYPE_DIR || trees_twins(t, s.id, &in) || inode_none(in.private);
+}
+
+/*
+ * pnpm keeps a store at the top of each file system.  One that is shared already stays so.  This
+ * device's own store remains ignored when an older member shares one of the same name.
+ */
+const char *builtin_tree_rule(struct trees *t, struct bytes path, bool is_dir)
+{
+	static const char store[] = ".pnpm-store";
+
+	if (!bytes_prefix(path, (struct bytes){(const uint8_t *)store, sizeof(store)}))
+		return NULL;
+	if (path.len == sizeof(store) && !is_dir)
+		return NULL;
+	trees_lock(t);
+	const bool is_shared = is_only_shared(t, bytes_text(store));
+
+	trees_unlock(t);
+	return is_shared ? NULL : "pnpm's store";
+}

@@ -286,8 +286,8 @@ static bool is_in_whole_repository(struct rules *r, struct bytes path, enum subj
 	return !repository_is_split(r->trees, repo, path, r->lists, LISTS);
 }
 
-static void match(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
-		  struct ruling *ret)
+static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
+			struct ruling *ret)
 {
 	struct repository repo;
 	struct ignore_match m;
@@ -309,6 +309,20 @@ static void match(struct rules *r, struct bytes path, bool is_dir, enum subject 
 	ret->line = m.line;
 	(void)snprintf(ret->pattern, sizeof(ret->pattern), "%.*s", (int)m.pattern.len,
 		       (const char *)m.pattern.at);
+}
+
+/* The lists come first, so that "peerfs ignore apply" can unshare a tree that a line names. */
+static void match(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
+		  struct ruling *ret)
+{
+	match_lists(r, path, is_dir, subject, ret);
+	if (ret->ignored)
+		return;
+	ret->builtin = builtin_tree_rule(r->trees, path, is_dir);
+	if (!ret->builtin)
+		return;
+	ret->ignored = ret->fixed = true;
+	ret->file = NULL;
 }
 
 /* Such a directory keeps its new entries ignored even if no rule matches it any more. */

@@ -31,7 +31,7 @@ void rules_error(struct rules *r, char ret[RULES_ERROR_MAX]);
 struct ruling {
 	bool ignored;
 	bool fixed; /* it is one of the two files or a built-in name, whatever the rules say */
-	const char *builtin; /* builtin_rule(); only rules_judge() sets it */
+	const char *builtin; /* builtin_tree_rule(), or in rules_judge() also builtin_rule() */
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
 	uint64_t edition; /* a hash of both files */
 	bool any; /* there are rules at all */

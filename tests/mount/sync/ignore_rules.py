@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from devices import Device, eventually, freeze, pair, read, same, tree, write
-from released import Released
+from released import Released, Released050
 from reports import is_ignored
 from terminal import Terminal
 
@@ -375,3 +375,40 @@ def syncthing_classes_match_characters(make):
     one = alone(make("one"), "(?d)[ぁ-ん].txt", "(?d)é?", "build/out")
     put(one, "の.txt", "ノ.txt", "éß", "ũß")
     assert ignored(one) == {"の.txt", "éß"} and "ignore_error" not in one.status()
+
+
+def a_new_pnpm_store_stays_on_its_device(make):
+    a, b = pair(make)
+    for device in a, b:
+        put(device, ".pnpm-store/v10/index", f".pnpm-store/v10/{device.name}")
+    put(a, "site/.pnpm-store/f", ".pnpm-store2/f")
+    shows(b, ".pnpm-store/v10/index", f".pnpm-store/v10/{b.name}", "site/.pnpm-store/f",
+          ".pnpm-store2/f")
+    assert ignored(a) == {".pnpm-store/v10/index", f".pnpm-store/v10/{a.name}"}
+    assert "ignored by the built-in rule for pnpm's store" in a.run("why", a.path(".pnpm-store"))
+    assert not a.json("ignore", "apply", "--dry-run")["entries"]
+
+
+@pytest.mark.parametrize("has_own", [False, True])
+def an_older_member_shares_its_pnpm_store(make, has_own):
+    old, new = make("old", Released050), make("new")
+    old.create()
+    new.join(old.invite())
+    own = {".pnpm-store/v10/both", ".pnpm-store/v10/own"} if has_own else set()
+    theirs = {".pnpm-store/v10/both", ".pnpm-store/v10/theirs"}
+    put(new, *own)
+    put(old, *theirs)
+    shows(new, *own, *theirs)
+    put(new, ".pnpm-store/v10/later", "last")
+    shows(old, *theirs, "last", *([] if has_own else [".pnpm-store/v10/later"]))
+    assert ignored(new) == (own | {".pnpm-store/v10/later"} if has_own else set())
+    assert not new.json("ignore", "apply", "--dry-run")["entries"]
+    assert not new.json("conflicts", "docs")["conflicts"]
+    if not has_own:  # A rule still unshares all of it.
+        rules(new, "/.pnpm-store/")
+        new.run("wait", "--pulled")
+        for name in theirs:
+            read(new.path(name))
+        new.run("ignore", "apply", new.path(".pnpm-store"), "--yes")
+        shows(old, "last")
+        assert ignored(new) == theirs | {".pnpm-store/v10/later"}

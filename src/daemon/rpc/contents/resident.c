@@ -279,6 +279,8 @@ static json_t *ignored_json(const struct mount_why *w)
 		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
 	}
+	if (r->builtin)
+		tell_put(o, "builtin", r->builtin);
 	return o;
 }
 
