@@ -29,6 +29,7 @@ dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/per
 
 include src/Makefile.inc
 include data/Makefile.inc
+include data/dav/Makefile.inc
 include data/desktop/Makefile.inc
 include data/web/Makefile.inc
 include tests/lib/Makefile.inc

@@ -15,9 +15,10 @@ import re
 
 from devices import SOURCE
 
-# system/gateways.py, system/helper_unit.py, cli/web_listen.py and members/people.py run these.
+# These run in system/ (gateways.py, webdav.py, helper_unit.py), cli/web_listen.py and
+# members/people.py.
 RECIPE = re.compile(r"```\w+\n((?:\[team]|\[Service]|restrict,|location "
-                    r"|socat |peerfs (?:create|join|wait) )[^`]*)```")
+                    r"|Listen |mkdir |socat |peerfs (?:create|join|wait) )[^`]*)```")
 PROMPT = re.compile(r"([a-z]+)\$ (.+)")
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
 SIZE = r"[\d.]+ [KMGT]iB"

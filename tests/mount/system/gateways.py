@@ -2,16 +2,18 @@
 """The recipes for Samba and SFTP in docs/servers.md, with real servers on loopback."""
 # Not in the default check: it needs Samba and an SSH server, which only --full installs.
 
-import contextlib
 import os
+import re
 import shutil
-import socket
 import subprocess
 
 import pytest
 
 from devices import eventually, helper, read, skip, write
-from machine import User, sh, tmpfs
+from gateway import SMBD, running_samba, server
+from machine import User, sh
+from shifts import DAY
+from shims import SHIM
 from transcript import recipe
 
 pytestmark = [pytest.mark.full, pytest.mark.machine]
@@ -37,16 +39,6 @@ def settings(text, user):
     return text.replace("/home/alice/team", user.dir).replace("= alice", "= " + user.name)
 
 
-@contextlib.contextmanager
-def server(port, *command):
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True) as process:
-        try:
-            eventually(lambda: not socket.create_connection(("127.0.0.1", port)).close())
-            yield
-        finally:
-            process.terminate()
-
-
 def exchange(client, other):
     """Create, overwrite and rename a file, then read another device's edit."""
     for command in "mkdir dir", "put first dir/a", "put second dir/a", "rename dir/a b":
@@ -56,33 +48,67 @@ def exchange(client, other):
     eventually(lambda: client("get b got") and read("got") == b"second, and longer")
 
 
-def samba(make):
-    alice, bob = office(make, "/usr/sbin/smbd", "smbclient")
+@helper
+def share(alice):
+    """Follow the manual for Samba.  Return a context that runs the server."""
     write("/etc/fuse.conf", b"user_allow_other\n")
-    alice.run("config", "set", "folder.docs.others", "yes")
-    alice.run("umount", "docs")
+    alice.run("config", "set", f"folder.{alice.folder_name}.others", "yes")
+    alice.run("umount", alice.folder_name)
     alice.start()
-    tmpfs("/var/log")
-    os.mkdir("/var/log/samba")
-    places = ("private dir", "lock dir", "state directory", "cache directory", "pid directory",
-              "ncalrpc dir")
-    write("smb.conf", "\n".join(["[global]", "interfaces = 127.0.0.1", "bind interfaces only = yes",
-                                 *(place + " = /run/gateway" for place in places),
-                                 settings(SAMBA, alice)]).encode())
-    conf = os.path.abspath("smb.conf")
-    subprocess.run(["smbpasswd", "-c", conf, "-sa", bob.name],
-                   input=b"secret\nsecret\n", check=True)
+    return running_samba("/run/gateway", alice.name, settings(SAMBA, alice))
 
-    def client(command):
-        return not subprocess.call(["smbclient", "-s", conf, "-U", bob.name + "%secret",
-                                    "//127.0.0.1/team", "-c", command])
 
-    with server(445, "/usr/sbin/smbd", "--foreground", "--no-process-group", "-s", conf):
+def samba(make):
+    alice, bob = office(make, SMBD, "smbclient")
+    with share(alice) as client:
         exchange(client, bob)
         assert client("put first b:tag") and client("get b:tag got") and read("got") == b"first"
-        assert not client("put first .DS_Store")
         alice.run("umount", "docs", "--lazy")
         assert not client("put first stray") and not os.listdir(alice.dir)
+
+
+def names_from_a_mac(make):
+    alice, bob = office(make, SMBD, "smbclient")
+    alice.shell("echo .DS_Store >docs/.peerfsignore; touch 'docs/office/at 10:30'")
+    with share(alice) as client:
+        assert client("ls") and "at 10\uf02230" in client.output
+        assert client("put first .DS_Store") and client("put first why\uf025")
+    eventually(lambda: bob.shell("ls -A docs/office || true") == "at 10:30\nwhy?")
+
+
+def an_open_document_is_protected(make):
+    alice, bob = office(make, SMBD, "smbclient")
+
+    def can_write():
+        return bob.shell("if true >>docs/office/plan; then echo yes; fi") == "yes"
+
+    with share(alice) as client:
+        assert client("put first plan")
+        eventually(lambda: bob.shell("cat docs/office/plan || true") == "first" and can_write())
+        with client.holding("plan"):
+            eventually(lambda: not can_write())
+        eventually(can_write)
+
+
+def previous_versions(make):
+    alice, _ = office(make, SMBD, "smbclient")
+    alice.stop()
+    os.symlink(str(-2 * DAY), alice.data + "/shift")
+    environ = alice.environ
+    alice.environ = dict(environ, LD_PRELOAD=shutil.copy(SHIM, "/run/gateway"),
+                         SHIM_CLOCK=alice.data + "/shift",
+                         ASAN_OPTIONS=environ["ASAN_OPTIONS"] + ":verify_asan_link_order=0")
+    alice.folder_name, alice.dir = "early", alice.home + "/early"
+    alice.create()
+    alice.shell("mkdir early/office; printf good >early/office/plan")
+    alice.stop()
+    alice.environ = environ
+    alice.start()
+    with share(alice) as client:
+        assert client("put second plan") and client("allinfo plan")
+        oldest = min(re.findall(r"(?m)^@GMT\S+", client.output))
+        assert client(f"get {oldest}/plan got") and read("got") == b"good"
+        assert not client(f"put second {oldest}/plan")
 
 
 def sftp(make):
