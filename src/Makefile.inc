@@ -78,6 +78,7 @@ include src/daemon/rpc/health/Makefile.inc
 include src/daemon/rpc/claims/Makefile.inc
 include src/daemon/rpc/contents/Makefile.inc
 include src/daemon/rpc/members/Makefile.inc
+include src/daemon/rpc/offers/Makefile.inc
 include src/daemon/rpc/history/Makefile.inc
 include src/daemon/rpc/edit/Makefile.inc
 include src/daemon/rpc/purge/Makefile.inc

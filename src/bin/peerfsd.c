@@ -17,6 +17,7 @@
 #include "daemon/port_mapping.h"
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/claims/claim_store.h"
+#include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/server/serve.h"
 #include "daemon/rpc/watch/events.h"
 #include "daemon/transfer.h"
@@ -112,6 +113,7 @@ static void *stop_thread(void *arg)
 	if (s->left >= 0 && s->next[0])
 		keep_socket_if_full(s);
 	cancel_all();
+	offer_exchange_stop();
 	ctl_stop(s->ctl);
 	claim_store_stop();
 	port_mapping_stop();
@@ -567,6 +569,8 @@ static enum exits start(struct serving *s)
 	handover_free(s->had);
 	s->had = NULL;
 	claim_store_start(&s->d);
+	if (offer_exchange_start(&s->d))
+		return give_up(s, EXIT_FAILED, "out of memory");
 	e = serve_socket(s, &ops);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot listen on %s: %s", s->d.paths.socket,
@@ -587,6 +591,7 @@ static int run(struct serving *s)
 	(void)pthread_mutex_unlock(&s->mutex);
 	if (stopping)
 		(void)pthread_join(s->stopper, NULL);
+	offer_exchange_free();
 	loop_free(s->d.loop);
 	map_free(s->d.unopened);
 	conf_free(&s->d.conf);

@@ -5,6 +5,7 @@
 #include "cli/client/client.h"
 #include "cli/client/unlock.h"
 #include "cli/families.h"
+#include "cli/members/offer_keeper.h"
 #include "cli/members/unattended.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
@@ -156,7 +157,9 @@ static enum exits run_foreground(const struct call *call)
 static enum exits run_hook(const struct call *call)
 {
 	const char *user = command_value(call, "user");
-	hook *run = hooks_find(call->args[0]);
+	/* That one joins folders, so it is in a higher layer than the others. */
+	hook *run = strcmp(call->args[0], "offers") == 0 ? offer_keeper_hook
+							 : hooks_find(call->args[0]);
 	struct paths p;
 
 	if (!run)
@@ -222,6 +225,8 @@ static const struct command_option hook_options[] = {
 static const struct command_option serve_options[] = {
 	{"file", "FILE", "Join the folder of the invitation in FILE, and keep a full copy"},
 	{"at", "HOST[:PORT]", "The address of the inviting device or of a helper"},
+	{"keep-offers", NULL,
+	 "Also keep the new folders that your own computers offer. The inviting device is one."},
 	{"check", NULL, "Only check that the daemon has folders, and that none has an error"},
 	{0},
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* cmd_device.c - the commands for this device's identity and key */
+#include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
 #include "cli/client/unlock.h"
 #include "cli/families.h"
+#include "cli/members/offering.h"
 #include "cli/members/rename.h"
 #include "cli/term/output.h"
 #include "config/device.h"
@@ -52,6 +54,17 @@ static enum exits run_rename(const struct call *call)
 	return rename_device(call->args[0]);
 }
 
+static enum exits run_own(const struct call *call)
+{
+	bool is_own = false;
+
+	if (!call->count)
+		return offering_list_own();
+	if (call->count < 2 || !values_boolean(call->args[1], &is_own, NULL))
+		return command_misuse(call->command, "the second argument must be yes or no");
+	return offering_set_own(call->args[0], is_own);
+}
+
 static enum exits run_passphrase(const struct call *call)
 {
 	(void)call;
@@ -81,6 +94,17 @@ const struct command cmd_device_commands[] = {
 			   "an older version, keep the name under which this device joined.",
 		.example = "peerfs rename work-laptop",
 		.run = run_rename,
+	},
+	{
+		.name = "own",
+		.arguments = "[DEVICE] [yes|no]",
+		.summary = "List your own computers, or say whether a device is one",
+		.details =
+			"New folders are offered to your own computers, and a NAS can keep theirs "
+			"by itself. Pairing records them. Use this command for computers that "
+			"were paired in another way, or with peerfs 0.5.0 or earlier.",
+		.example = "peerfs own nas yes",
+		.run = run_own,
 	},
 	{
 		.name = "passphrase",

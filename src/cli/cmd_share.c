@@ -12,6 +12,7 @@
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
 #include "cli/members/join_table.h"
+#include "cli/members/offering.h"
 #include "cli/members/store_place.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -151,12 +152,34 @@ static enum exits manage_invitations(const struct call *call, const json_t *fold
 /* Return true unless an option selects another job than showing a code. */
 static bool shows_code(const struct call *call)
 {
-	static const char *const others[] = {"print", "out", "qr", "list", "cancel", "revoke"};
+	static const char *const others[] = {"print",  "out",    "qr", "list",
+					     "cancel", "revoke", "to"};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
 		if (command_flag(call, others[i]))
 			return false;
 	return true;
+}
+
+static enum exits offer(const struct call *call, const json_t *folders)
+{
+	json_auto_t *computers = json_array();
+	const enum exits x =
+		offering_find(command_value(call, "to"), command_value(call, "role"), computers);
+
+	return x ? x : offering_send_all(folders, computers);
+}
+
+/* Return an option that makes no sense beside --to, or NULL. */
+static const char *find_conflict_with_offer(const struct call *call)
+{
+	static const char *const others[] = {"print",  "out", "qr",   "list",   "cancel",
+					     "revoke", "for", "uses", "expires"};
+
+	for (size_t i = 0; command_flag(call, "to") && i < ARRAY_LEN(others); i++)
+		if (command_flag(call, others[i]))
+			return others[i];
+	return NULL;
 }
 
 static enum exits invite(const struct call *call, const json_t *folders, enum inviting_owner owner)
@@ -182,6 +205,8 @@ static enum exits invite(const struct call *call, const json_t *folders, enum in
 		if (x)
 			return x;
 	}
+	if (command_flag(call, "to"))
+		return offer(call, folders);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
@@ -220,6 +245,9 @@ static enum exits run_invite(const struct call *call)
 	if (is_own && (command_flag(call, "role") || !shows_code(call)))
 		return command_misuse(call->command,
 				      "--own makes an admin, so it needs a code and no --role");
+	if (find_conflict_with_offer(call))
+		return command_misuse(call->command, "--to and --%s cannot be combined",
+				      find_conflict_with_offer(call));
 	const enum exits x = select_folders(call, &owner, &folders);
 	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders, owner);
 
@@ -251,12 +279,19 @@ static enum exits join(const struct call *call, const struct join_input *input)
 static enum exits run_join(const struct call *call)
 {
 	static struct join_input input; /* too large for the stack */
+	const char *offered = command_value(call, "offer");
+	const char *declined = command_value(call, "decline");
 
+	if (declined && (call->count || offered || command_flag(call, "file")))
+		return command_misuse(call->command, "--decline takes no invitation or directory");
+	if (declined)
+		return offering_decline(declined);
 	if (command_flag(call, "adopt") && !call->count)
 		return command_misuse(call->command, "--adopt needs a directory");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
-	enum exits x = join_input_read(call, &input);
+	enum exits x = offered ? join_input_read_offer(call, offered, &input)
+			       : join_input_read(call, &input);
 
 	if (!x)
 		x = join(call, &input);
@@ -282,6 +317,8 @@ static const struct command_option invite_options[] = {
 	{"role", "reader|writer|admin|helper",
 	 "What the new device may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},
+	{"to", "DEVICE",
+	 "Offer the folder to a device that shares another one. It accepts without a code."},
 	{"print", NULL,
 	 "Print an invitation instead of showing a code. Anybody who has it can "
 	 "join without confirmation, so keep it secret."},
@@ -298,6 +335,8 @@ static const struct command_option invite_options[] = {
 
 static const struct command_option join_options[] = {
 	{"file", "FILE", "Read the invitation from FILE, or from standard input for -"},
+	{"offer", "ID|NAME", "Accept an offer from another device"},
+	{"decline", "ID|NAME", "Decline an offer"},
 	{"name", "NAME", "Give the folder another name on this device"},
 	{"at", "HOST[:PORT]",
 	 "The address of the inviting device or of a helper, if neither is found"},
@@ -338,6 +377,7 @@ const struct command cmd_share_commands[] = {
 			   "the server join as a helper.",
 		.example = "peerfs invite docs\n"
 			   "peerfs invite --all\n"
+			   "peerfs invite pics --to nas\n"
 			   "peerfs invite docs --print --role reader --expires 1w",
 		.options = invite_options,
 		.run = run_invite,
@@ -346,10 +386,10 @@ const struct command cmd_share_commands[] = {
 		.name = "join",
 		.arguments = "[CODE|INVITATION] [DIR]",
 		.summary = "Join a folder and mount it",
-		.details =
-			"Without arguments, join asks for the code. DIR defaults to the folder's "
-			"name in the current directory. With several folders, each gets a "
-			"directory in DIR, and one in that of --store.",
+		.details = "Without arguments, join takes a waiting offer, or else asks for the "
+			   "code. DIR defaults to the folder's "
+			   "name in the current directory. With several folders, each gets a "
+			   "directory in DIR, and one in that of --store.",
 		.example = "peerfs join 7-apple-zebra ~/Documents\n"
 			   "peerfs join --file invitation.txt ~/Documents",
 		.options = join_options,

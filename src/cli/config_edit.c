@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
 #include "cli/members/rename.h"
+#include "cli/mounts/offer_hook.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "store/files.h"
@@ -119,6 +120,8 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 			(void)rename_check(&daemon, after->name, EXIT_DONE);
 	}
 	ctl_close(&daemon);
+	if (!x && strcmp(c->key, OFFER_HOOK_KEY) == 0)
+		offer_hook_start(c->paths);
 	/* An older daemon cannot even restart while the file has a key that it does not know. */
 	if (x == EXIT_USAGE && c->value && !c->old.is_given &&
 	    !settings_set(c->paths, c->key, NULL))

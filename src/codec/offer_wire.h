@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * offer_wire.h - the message with which a device offers folders to another: OFFERS in
+ * offer_wire.h - the message with which a device offers folders to another: FOLDERS in
  * peerfs-wire(5)
  *
  * The message is all that its sender has to tell the receiver, and replaces the previous one.  It

@@ -3,6 +3,7 @@
 #include "codec/block_filter.h"
 #include "codec/circuit_wire.h"
 #include "codec/introduction.h"
+#include "codec/offer_wire.h"
 #include "codec/wire.h"
 #include <stdlib.h>
 
@@ -46,6 +47,29 @@ static void try_circuit(struct bytes input)
 	wr_fini(&w);
 }
 
+/* Try the input as the message that offers folders, and encode each entry again. */
+static void try_offers(struct bytes input)
+{
+	struct wr offers = {0}, computers = {0}, w = {0};
+	struct offer_wire_message m;
+	struct offer_wire_offer offer;
+	struct offer_wire_own own;
+
+	if (offer_wire_decode(input, &m))
+		return;
+	while (offer_wire_next_offer(&m.offers, &offer))
+		offer_wire_put_offer(&offers, &offer);
+	while (offer_wire_next_own(&m.own, &own))
+		offer_wire_put_own(&computers, &own);
+	m.offers = wr_view(&offers);
+	m.own = wr_view(&computers);
+	offer_wire_encode(&w, &m);
+	assert(bytes_equal(wr_view(&w), input));
+	wr_fini(&offers);
+	wr_fini(&computers);
+	wr_fini(&w);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct wire_message m;
@@ -53,6 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const enum introduction_verdict verdict = introduction_judge((struct bytes){data, size});
 
 	try_circuit((struct bytes){data, size});
+	try_offers((struct bytes){data, size});
 	if (wire_decode((struct bytes){data, size}, &m))
 		return 0;
 	wire_encode(&w, &m);

@@ -14,6 +14,7 @@ libcli_a_SOURCES += \
 	src/cli/members/person.c src/cli/members/person.h \
 	src/cli/members/leftovers.c src/cli/members/leftovers.h \
 	src/cli/members/invitations.c src/cli/members/invitations.h \
+	src/cli/members/offer_keeper.c src/cli/members/offer_keeper.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/qr.h \

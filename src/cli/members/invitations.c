@@ -16,6 +16,12 @@ void invitations_print(const json_t *list)
 		const uint64_t left = field_number(entry, "uses") - field_number(entry, "used");
 		const char *person = field_text(entry, "person");
 
+		if (field_text(entry, "only_for")[0]) {
+			output_say("  %s  %s, offered to id/%.16s, from %s",
+				   field_text(entry, "id"), field_text(entry, "role"),
+				   field_text(entry, "only_for"), field_text(entry, "issuer"));
+			continue;
+		}
 		output_say("  %s  %s%s%s, from %s, %s left, until %s", field_text(entry, "id"),
 			   field_text(entry, "role"), person[0] ? ", for " : "", person,
 			   field_text(entry, "issuer"), format_count(left, "use", "uses").text,

@@ -7,6 +7,7 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/full_copy.h"
+#include "cli/members/offering.h"
 #include "cli/members/pair.h"
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
@@ -366,6 +367,8 @@ static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[I
 	const struct terms *t = terms;
 	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role);
 
+	if (!x && as_admin)
+		offering_note_own_joiner(issued.at[issued.count - 1].invitation);
 	memcpy(ret, issued.at[0].invitation, INVITATION_TEXT_MAX);
 	return x;
 }

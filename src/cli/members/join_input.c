@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
+#include "cli/members/offering.h"
 #include "cli/members/setup.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/pasted.h"
 #include <sys/stat.h>
@@ -207,6 +209,25 @@ static enum exits from_arguments(const struct call *call, struct wr *text, struc
 	return take_dir(call, used, ret);
 }
 
+/* ---- offers ---- */
+
+static enum exits from_offers(const char *which, struct join_input *ret)
+{
+	const enum exits x = offering_choose(which, &ret->list, ret->sender);
+
+	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
+	return x;
+}
+
+static enum exits from_nothing(struct join_input *ret)
+{
+	const enum exits x = confirm_is_typed() ? from_offers(NULL, ret) : EXIT_DONE;
+
+	if (x || ret->list.count)
+		return x;
+	return isatty(STDIN_FILENO) ? prompt_code(judge_typed, ret) : from_file("-", true, ret);
+}
+
 enum exits join_input_read(const struct call *call, struct join_input *ret)
 {
 	const char *file = command_value(call, "file");
@@ -220,10 +241,23 @@ enum exits join_input_read(const struct call *call, struct join_input *ret)
 	if (file)
 		return from_file(file, false, ret);
 	if (!call->count)
-		return isatty(STDIN_FILENO) ? prompt_code(judge_typed, ret)
-					    : from_file("-", true, ret);
+		return from_nothing(ret);
 	const enum exits x = from_arguments(call, &text, ret);
 
 	prompt_erase(&text);
+	return x;
+}
+
+enum exits join_input_read_offer(const struct call *call, const char *which, struct join_input *ret)
+{
+	memset(ret, 0, sizeof(*ret));
+	if (call->count > 1 || command_flag(call, "file"))
+		return command_misuse(call->command,
+				      "give either an invitation or --offer, not both");
+	ret->dir = command_arg(call, 0);
+	const enum exits x = from_offers(which, ret);
+
+	if (!setup_is_interactive()) /* as for a pasted invitation */
+		ret->list.at[0].place[0] = 0;
 	return x;
 }

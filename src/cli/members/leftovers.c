@@ -20,6 +20,14 @@ static void remove_device(json_t *list, const char *device)
 			(void)json_array_remove(list, k);
 }
 
+/* An offer works only with its device's key, and ends by itself if that device is revoked. */
+static void remove_offers(json_t *invitations)
+{
+	for (size_t k = json_array_size(invitations); k-- > 0;)
+		if (field_text(json_array_get(invitations, k), "only_for")[0])
+			(void)json_array_remove(invitations, k);
+}
+
 void leftovers_collect(json_t *by_folder, const json_t *answer)
 {
 	static const char *const per_device[] = {"recovery_keys", "ended_invitations", "admitted"};
@@ -37,6 +45,7 @@ void leftovers_collect(json_t *by_folder, const json_t *answer)
 			(void)json_array_extend(json_object_get(merged, per_device[k]),
 						json_object_get(earlier, per_device[k]));
 		remove_device(json_object_get(merged, "admitted"), field_text(answer, "device"));
+		remove_offers(json_object_get(merged, "invitations"));
 		field_set(by_folder, field_text(folder, "name"), merged);
 	}
 }

@@ -2,11 +2,12 @@
 /* offering.c - the user's own computers, and offers of folders */
 #include "cli/members/offering.h"
 #include "base/cleanup.h"
-#include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/settings.h"
 #include "cli/mounts/offer_hook.h"
+#include "cli/status/show_offers.h"
+#include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 #include <sys/stat.h>
@@ -69,6 +70,48 @@ void offering_note_own_inviter(const struct invitation *invitation)
 	note_own("inviter", id);
 }
 
+enum exits offering_list_own(void)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(true, "offers", NULL, &answer);
+	json_t *own = json_object_get(answer, "own"), *computer;
+	size_t i;
+
+	if (x)
+		return x;
+	output_set("computers", json_incref(own));
+	if (!json_array_size(own))
+		output_say("no other computer is known as yours. To add one, run: peerfs own "
+			   "DEVICE yes");
+	json_array_foreach(own, i, computer)
+	{
+		output_say("%s (id/%.16s) is offered new folders as %s",
+			   field_text(computer, "name"), field_text(computer, "device"),
+			   wording_role(field_text(computer, "role")));
+	}
+	return EXIT_DONE;
+}
+
+enum exits offering_set_own(const char *device, bool is_own)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(
+		true, "own",
+		json_pack("{s:o, s:b}", "device", output_text(device), "value", is_own), &answer);
+
+	if (x)
+		return x;
+	output_document(answer);
+	if (is_own)
+		output_say(
+			"%s is your own computer. \"peerfs create\" proposes to make it %s of new "
+			"folders.",
+			field_text(answer, "name"), wording_role(field_text(answer, "role")));
+	else
+		output_say("%s is not your own computer", field_text(answer, "name"));
+	return EXIT_DONE;
+}
+
 /* ---- making offers ---- */
 
 static enum exits ask_for_computer(const char *typed, json_t **ret)
@@ -101,9 +144,22 @@ enum exits offering_find(const char *typed, const char *role, json_t *computers)
 	return EXIT_DONE;
 }
 
-enum exits offering_send(const char *folder, const json_t *computers)
+static void say_offered(const json_t *answer)
 {
-	json_auto_t *offered = json_array();
+	const char *name = field_text(answer, "name"), *folder = field_text(answer, "folder");
+	const char *role = wording_role(field_text(answer, "role"));
+
+	if (field_flag(answer, "member"))
+		output_say("%s is already %s of \"%s\"", name, role, folder);
+	else
+		output_say("offered \"%s\" to %s as %s%s", folder, name, role,
+			   field_flag(answer, "connected") ? ""
+							   : "; the offer waits until it connects");
+}
+
+/* Offer one folder, and append the answers to a list.  Returns the last error. */
+static enum exits send_folder(const char *folder, const json_t *computers, json_t *offered)
+{
 	enum exits failure = EXIT_DONE;
 	const json_t *computer;
 	size_t i;
@@ -121,23 +177,35 @@ enum exits offering_send(const char *folder, const json_t *computers)
 			failure = x;
 			continue;
 		}
-		output_say("offered \"%s\" to %s as %s%s", folder, field_text(answer, "name"),
-			   field_text(answer, "role"),
-			   field_flag(answer, "connected")
-				   ? ""
-				   : "; it gets the offer when it connects");
+		say_offered(answer);
 		(void)json_array_append(offered, answer);
+	}
+	return failure;
+}
+
+enum exits offering_send(const char *folder, const json_t *computers)
+{
+	json_auto_t *folders = json_pack("[s]", folder);
+
+	return offering_send_all(folders, computers);
+}
+
+enum exits offering_send_all(const json_t *folders, const json_t *computers)
+{
+	json_auto_t *offered = json_array();
+	enum exits failure = EXIT_DONE;
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const enum exits x = send_folder(json_string_value(json_array_get(folders, i)),
+						 computers, offered);
+
+		failure = x ? x : failure;
 	}
 	output_set("offered", json_incref(offered));
 	return failure && json_array_size(offered) ? EXIT_PARTLY : failure;
 }
 
 /* ---- taking offers ---- */
-
-json_t *offering_received(void)
-{
-	return ask_for_list("received");
-}
 
 static void print_offers(const json_t *offers)
 {
@@ -146,12 +214,10 @@ static void print_offers(const json_t *offers)
 
 	json_array_foreach(offers, i, offer)
 	{
-		output_say("%s offers \"%s\" (%s, as %s; offer %s)", field_text(offer, "from"),
-			   field_text(offer, "folder"),
-			   json_object_get(offer, "size")
-				   ? format_bytes(field_number(offer, "size")).text
-				   : "size unknown",
-			   field_text(offer, "role"), field_text(offer, "id"));
+		json_auto_t *text = show_offers_describe(offer);
+
+		output_say("%s  %s%s", field_text(offer, "id"), text ? json_string_value(text) : "",
+			   field_flag(offer, "own") ? "" : "; it is not one of your own computers");
 	}
 }
 
@@ -196,7 +262,7 @@ static enum exits find_offer(const char *which, json_t **ret)
 /* List all offers, and return those of one sender.  The daemon puts the likeliest one first. */
 static json_t *list_offers(void)
 {
-	json_auto_t *all = offering_received();
+	json_auto_t *all = ask_for_list("received");
 	json_t *chosen = select_offers(all, "device", field_text(json_array_get(all, 0), "device"));
 
 	print_offers(all);

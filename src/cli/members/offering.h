@@ -26,6 +26,10 @@ void offering_note_own_joiner(const char *invitation);
 /* Record that the issuer of an invitation is the user's own computer.  Call it after the join. */
 void offering_note_own_inviter(const struct invitation *invitation);
 
+/* Run "own" without arguments, and with them. */
+enum exits offering_list_own(void);
+enum exits offering_set_own(const char *device, bool is_own);
+
 /* ---- making offers ---- */
 
 /* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
@@ -35,10 +39,10 @@ enum exits offering_find(const char *typed, const char *role, json_t *computers)
  * adoption must come first. */
 enum exits offering_send(const char *folder, const json_t *computers);
 
-/* ---- taking offers ---- */
+/* Do the same for an array of folder names. */
+enum exits offering_send_all(const json_t *folders, const json_t *computers);
 
-/* Return the offers that this device has received as a new array; see peerfs-control(5). */
-json_t *offering_received(void);
+/* ---- taking offers ---- */
 
 /*
  * Get the invitation of the offer that has an ID or a folder name.  If which is NULL, list all

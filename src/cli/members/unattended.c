@@ -7,10 +7,13 @@
  * each of those steps, so it completes a first start that was interrupted.
  */
 #include "cli/members/unattended.h"
+#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "cli/health/assess.h"
 #include "cli/members/invite.h"
 #include "cli/members/join_input.h"
+#include "cli/members/offer_keeper.h"
+#include "cli/members/offering.h"
 #include "cli/mounts/service.h"
 #include "cli/status/problem.h"
 #include "cli/term/output.h"
@@ -66,6 +69,8 @@ static enum exits join_and_keep(const struct call *call, const char *key)
 						      .no_mount = true,
 						      .wait = true});
 		folder = find_folder(&invitation);
+		if (folder && command_flag(call, "keep-offers"))
+			offering_note_own_inviter(&invitation);
 	}
 	if (!folder || field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
 		return x;
@@ -128,6 +133,11 @@ static enum exits set_up(const struct call *call)
 	if (parent && mount_is_possible())
 		mount_new_folders(parent);
 	output_say("serving until stopped");
+	if (command_flag(call, "keep-offers")) {
+		auto_free char *dir = parent && mount_is_possible() ? realpath(parent, NULL) : NULL;
+
+		offer_keeper_serve(&paths, dir);
+	}
 	return EXIT_DONE;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/client/point.h"
 #include "cli/mounts/idle_mount.h"
 #include "cli/mounts/late_disk.h"
+#include "cli/mounts/offer_hook.h"
 #include "cli/mounts/volume.h"
 #include "cli/term/output.h"
 #include "codec/member.h"
@@ -411,8 +412,10 @@ enum exits mounting_restore(const struct paths *p, const struct mount_selection 
 	const struct outcome outcome = {json_array(), json_array()};
 	enum exits x = restore_locked(p, selection, &outcome);
 
-	if (!x && !selection->only)
+	if (!x && !selection->only) {
 		late_disk_watch(p);
+		offer_hook_start(p);
+	}
 	if (!x && selection->adopt)
 		x = adopt_all(outcome.mounted);
 	if (!x && json_array_size(outcome.failed))

@@ -23,6 +23,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_contents.c \
 	src/cli/status/show_history.c \
 	src/cli/status/show_members.c \
+	src/cli/status/show_offers.c src/cli/status/show_offers.h \
 	src/cli/status/show_owner.c src/cli/status/show_owner.h \
 	src/cli/status/doubts.c src/cli/status/doubts.h \
 	src/cli/status/versions.c src/cli/status/versions.h \

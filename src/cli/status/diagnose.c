@@ -14,6 +14,7 @@
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_ignore.h"
+#include "cli/status/show_offers.h"
 #include "cli/status/show_owner.h"
 #include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
@@ -890,6 +891,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
 		doubts_diagnose(problems, folder);
+		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder);
 		show_ignore_diagnose(problems, folder);

@@ -81,6 +81,8 @@ static json_t *invitations_json(const struct locked_folder *l, int64_t now_ms,
 		field_set_number(o, "uses", i->terms.uses);
 		field_set_number(o, "used", i->used);
 		field_set_signed(o, "expires_ms", i->terms.expires_ms);
+		if (i->terms.is_offer)
+			field_set(o, "only_for", hex_json(BYTES_OF(i->terms.key.b)));
 		(void)json_array_append_new(list, o);
 	}
 	return list;

@@ -67,13 +67,14 @@ static void team_init(struct team *t, bool third_is_new)
 	meet_all(t);
 }
 
-static struct ticket invite(struct side *by, uint32_t uses)
+static struct ticket invite_only(struct side *by, uint32_t uses, const struct device_id *only_for)
 {
 	struct ticket ticket = {.issuer = by, .secret = "....the secret"};
 	struct event ev = {.kind = EV_INVITE,
 			   .invite = {.role = ROLE_WRITER,
 				      .expires_ms = INT64_MAX,
-				      .more = (uint16_t)(uses - 1)}};
+				      .more = (uint16_t)(uses - 1),
+				      .only_for = only_for}};
 	const uint32_t number = ++by->pair->seeds;
 
 	memcpy(ticket.secret, &number, sizeof(number));
@@ -81,6 +82,11 @@ static struct ticket invite(struct side *by, uint32_t uses)
 	hash_blake(BYTES_OF(ticket.secret), &ticket.token);
 	assert_int_equal(pair_step(by, &ev), ERR_OK);
 	return ticket;
+}
+
+static struct ticket invite(struct side *by, uint32_t uses)
+{
+	return invite_only(by, uses, NULL);
 }
 
 static void write_record(struct side *by, const struct people_record *record)
@@ -164,6 +170,32 @@ static void test_only_a_later_invitation_readmits(void **state)
 	assert_int_equal(join(eve, bob, &later), ADMITTED);
 	assert_int_equal(missed_bar(bob, eve), BAR_NONE);
 	assert_null(memmem(bob->journal.at, bob->journal.len, later.secret, KEY_LEN));
+	pair_fini(&t.pair);
+}
+
+static void test_an_offer_admits_one_device_at_its_issuer(void **state)
+{
+	struct node_people_offer listed;
+	struct team t;
+
+	(void)state;
+	team_init(&t, false);
+	struct side *ann = t.admins[0], *bob = t.admins[1], *laptop = t.hires[0];
+	const struct ticket offer = invite_only(ann, 1, id_of(laptop));
+
+	(void)invite(ann, 1);
+	meet_all(&t);
+	install(ann, true);
+	assert_true(node_people_next_offer(ann->node, 0, &(uint32_t){0}, &listed));
+	assert_memory_equal(listed.secret, offer.secret, KEY_LEN);
+	assert_false(node_people_next_offer(bob->node, 0, &(uint32_t){0}, &listed));
+	assert_int_equal(join(t.hires[1], ann, &offer), REFUSE_UNKNOWN);
+	for (int k = 1; k < ADMINS; k++) {
+		assert_int_equal(join(t.hires[1], t.admins[k], &offer), NO_VERDICT);
+		assert_int_equal(join(laptop, t.admins[k], &offer), NO_VERDICT);
+	}
+	assert_int_equal(join(laptop, ann, &offer), ADMITTED);
+	assert_false(node_people_next_offer(ann->node, 0, &(uint32_t){0}, &listed));
 	pair_fini(&t.pair);
 }
 
@@ -493,6 +525,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_a_later_invitation_readmits),
+		cmocka_unit_test(test_an_offer_admits_one_device_at_its_issuer),
 		cmocka_unit_test(test_invitations_end_with_the_role),
 		cmocka_unit_test(test_a_signature_fits_one_session),
 		cmocka_unit_test(test_the_joiner_verifies_the_issuer),

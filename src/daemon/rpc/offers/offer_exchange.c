@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: MIT
+/*
+ * offer_exchange.c - review the offers after each change, and tell the connected devices
+ *
+ * A review writes to the disk and may walk a folder, so it has a thread, which ends when it is
+ * idle. It rests after each review, which limits what a member can cause by sending many messages.
+ *
+ * I1  Each session with a member has been sent the present message for that device, unless a review
+ *     is due.  A change of a folder's size alone does not count.
+ */
+#include "daemon/rpc/offers/offer_exchange.h"
+#include "base/cleanup.h"
+#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offers/own_computers.h"
+#include "daemon/rpc/offers/received_offers.h"
+#include "daemon/rpc/offers/sent_offers.h"
+#include "folder/loop/loop_offers.h"
+#include "os/clock.h"
+#include "os/watchers.h"
+#include "store/suspect.h"
+
+#define REST_MS 250
+
+struct review {
+	struct own_computers *own;
+	struct sent_offers sent;
+	struct map *told; /* becomes the next value of the static one */
+};
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed;
+static struct daemon *this_daemon;
+static bool is_running, is_due, has_thread;
+static uint64_t reviews = 1;
+static struct map *told; /* session -> a hash of what it was sent; only for the thread */
+
+/* ---- a review ---- */
+
+static void write_message(struct review *r, const struct device_id *to, bool with_sizes,
+			  struct wr *w)
+{
+	auto_wr offers = {0};
+	auto_wr declined = {0};
+	auto_wr own = {0};
+
+	sent_offers_write(this_daemon, &r->sent, to, with_sizes, &offers);
+	received_offers_write_declined(to, &declined);
+	own_computers_write(r->own, to, &own);
+	offer_wire_encode(w, &(struct offer_wire_message){wr_view(&offers), wr_view(&declined),
+							  wr_view(&own)});
+	w->bad |= offers.bad || declined.bad || own.bad;
+}
+
+static void tell(struct review *r, const struct loop_offers_session *s)
+{
+	const struct bytes key = {(const uint8_t *)&s->id, sizeof(s->id)};
+	auto_wr message = {0};
+	struct bytes before;
+	struct hash now;
+
+	if (!s->takes_offers)
+		return;
+	if (computers_find(this_daemon, &s->device).standing != STANDING_MEMBER)
+		return;
+	write_message(r, &s->device, false, &message);
+	/* A device that is still joining drops the message, so it gets it again after its own. */
+	wr_u8(&message, s->has_sent);
+	hash_blake(wr_view(&message), &now);
+	if (!told || !map_get(told, key, &before) || !bytes_equal(before, BYTES_OF(now.b))) {
+		wr_reset(&message);
+		write_message(r, &s->device, true, &message);
+		loop_offers_send(this_daemon->loop, s->id, wr_view(&message));
+	}
+	(void)!map_put(r->told, key, BYTES_OF(now.b)); /* A failure only repeats the message. */
+}
+
+static void tell_all(struct review *r)
+{
+	auto_wr list = {0};
+
+	loop_offers_sessions(this_daemon->loop, &list);
+	const struct loop_offers_session *sessions = (const void *)list.at;
+
+	for (size_t k = 0; k < list.len / sizeof(*sessions); k++)
+		tell(r, &sessions[k]);
+}
+
+static void review(void)
+{
+	struct review r = {.own = own_computers_list(this_daemon), .told = map_new()};
+
+	received_offers_review(this_daemon);
+	/* On a full disk the state stays in memory, and a later review saves it. */
+	(void)!offer_state_save();
+	if (r.own && r.told && !sent_offers_list(this_daemon, &r.sent)) {
+		sent_offers_cancel_ended(this_daemon, &r.sent);
+		tell_all(&r);
+	}
+	map_free(told);
+	told = r.told;
+	free(r.sent.at);
+	free(r.own);
+	watchers_signal();
+}
+
+/* ---- the thread ---- */
+
+static void *run(void *unused)
+{
+	(void)unused;
+	(void)pthread_mutex_lock(&mutex);
+	while (is_running && is_due) {
+		is_due = false;
+		(void)pthread_mutex_unlock(&mutex);
+		review();
+		const struct timespec rested = clock_in_ms(REST_MS);
+
+		(void)pthread_mutex_lock(&mutex);
+		reviews++;
+		(void)pthread_cond_broadcast(&changed);
+		while (is_running && pthread_cond_timedwait(&changed, &mutex, &rested) == 0)
+			continue;
+	}
+	has_thread = false;
+	(void)pthread_cond_broadcast(&changed);
+	(void)pthread_mutex_unlock(&mutex);
+	return NULL;
+}
+
+void offer_exchange_wake(void)
+{
+	pthread_t thread;
+
+	(void)pthread_mutex_lock(&mutex);
+	is_due = true;
+	if (is_running && !has_thread && suspect_thread(&thread, run, NULL)) {
+		has_thread = true;
+		(void)pthread_detach(thread);
+	}
+	(void)pthread_mutex_unlock(&mutex);
+}
+
+uint64_t offer_exchange_await(uint64_t known_reviews, uint64_t timeout_ms)
+{
+	const struct timespec deadline = clock_in_ms(timeout_ms);
+
+	(void)pthread_mutex_lock(&mutex);
+	while (is_running && reviews == known_reviews &&
+	       pthread_cond_timedwait(&changed, &mutex, &deadline) == 0)
+		continue;
+	const uint64_t count = reviews;
+
+	(void)pthread_mutex_unlock(&mutex);
+	return count;
+}
+
+static void on_received(const struct device_id *from, struct bytes message)
+{
+	received_offers_take(from, message);
+	offer_exchange_wake();
+}
+
+static bool on_join(struct folder *f, const struct device_id *joiner, const struct hash *token)
+{
+	return sent_offers_bars(this_daemon, f, joiner, token);
+}
+
+enum err offer_exchange_start(struct daemon *d)
+{
+	static const struct loop_offers_ops ops = {offer_exchange_wake, on_received, on_join};
+	const enum err e = offer_state_open(d->paths.data);
+
+	if (e)
+		return e;
+	clock_cond_init(&changed);
+	this_daemon = d;
+	is_running = true;
+	loop_offers_start(d->loop, &ops);
+	return ERR_OK;
+}
+
+void offer_exchange_stop(void)
+{
+	(void)pthread_mutex_lock(&mutex);
+	is_running = false;
+	(void)pthread_cond_broadcast(&changed);
+	while (has_thread)
+		(void)pthread_cond_wait(&changed, &mutex);
+	(void)pthread_mutex_unlock(&mutex);
+}
+
+void offer_exchange_free(void)
+{
+	assert(!is_running && !has_thread);
+	(void)!offer_state_save();
+	offer_state_close();
+	map_free(told);
+	told = NULL;
+}

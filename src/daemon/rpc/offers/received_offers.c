@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: MIT
+/*
+ * received_offers.c - keep, list and decline the offers of other devices
+ *
+ * I1  The state is bounded: one message for each of a limited number of senders, and answers only
+ *     to the offers in those messages.
+ */
+#include "daemon/rpc/offers/received_offers.h"
+#include "base/cleanup.h"
+#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/unopened.h"
+#include "os/clock.h"
+
+static bool has_room_for(const struct device_id *sender)
+{
+	if (offer_state_get(OFFERS_MESSAGES, sender->b, NULL))
+		return true;
+	if (offer_state_get(OFFERS_OWN, sender->b, NULL)) /* Other members cannot crowd it out. */
+		return true;
+	return offer_state_count(OFFERS_MESSAGES) < RECEIVED_OFFERS_SENDERS_MAX;
+}
+
+void received_offers_take(const struct device_id *from, struct bytes message)
+{
+	struct offer_wire_message m;
+
+	if (offer_wire_decode(message, &m))
+		return;
+	if (!m.offers.len && !m.declined.len && !m.own.len)
+		offer_state_remove(OFFERS_MESSAGES, from->b);
+	else if (has_room_for(from)) /* The next session brings the message again. */
+		(void)!offer_state_put(OFFERS_MESSAGES, from->b, message);
+}
+
+/* Return the list of offers in a stored message, which is empty if that is damaged. */
+static struct bytes offers_in(const struct wr *message)
+{
+	struct offer_wire_message m;
+
+	return offer_wire_decode(wr_view(message), &m) ? bytes_text("") : m.offers;
+}
+
+static bool next_offer(struct bytes *list, struct received_offer *ret)
+{
+	if (!offer_wire_next_offer(list, &ret->entry))
+		return false;
+	ret->entry.invitation.admin = ret->from.device;
+	hash_blake(BYTES_OF(ret->entry.invitation.secret), &ret->token);
+	return true;
+}
+
+static struct computer sender_at(struct daemon *d, const struct offer_state_cursor *cursor)
+{
+	struct device_id device;
+
+	memcpy(device.b, cursor->key, sizeof(device.b));
+	return computers_find(d, &device);
+}
+
+static bool is_open(struct daemon *d, const struct received_offer *offer)
+{
+	if (offer->from.standing != STANDING_MEMBER)
+		return false;
+	if (offer_state_get(OFFERS_DECLINED, offer->token.b, NULL))
+		return false;
+	if (offer->entry.invitation.expires_ms < clock_wall_ms())
+		return false;
+	return !computers_has_joined(d, &offer->entry.invitation.folder);
+}
+
+void received_offers_each(struct daemon *d,
+			  void (*visit)(void *arg, const struct received_offer *offer), void *arg)
+{
+	struct offer_state_cursor cursor = {0};
+	auto_wr message = {0};
+
+	while (offer_state_next(OFFERS_MESSAGES, &cursor, &message)) {
+		struct received_offer offer = {.from = sender_at(d, &cursor)};
+
+		for (struct bytes list = offers_in(&message); next_offer(&list, &offer);)
+			if (is_open(d, &offer))
+				visit(arg, &offer);
+	}
+}
+
+enum err received_offers_decline(const struct hash *token)
+{
+	return offer_state_put(OFFERS_DECLINED, token->b, bytes_text(""));
+}
+
+static bool is_gone(struct daemon *d, const struct computer *sender)
+{
+	if (sender->standing == STANDING_UNKNOWN) /* It may be in a folder whose disk is missing. */
+		return unopened_count(d->unopened) == 0;
+	return sender->standing != STANDING_MEMBER;
+}
+
+static void remove_others(enum offer_table table, const struct map *tokens)
+{
+	struct offer_state_cursor cursor = {0};
+
+	while (offer_state_next(table, &cursor, NULL))
+		if (!map_get(tokens, BYTES_OF(cursor.key), &(struct bytes){0}))
+			offer_state_remove(table, cursor.key);
+}
+
+/* Review the offers in one message, and add their tokens to a set. */
+static enum err review_message(struct daemon *d, const struct wr *message, struct map *tokens)
+{
+	struct received_offer offer = {.token = {{0}}};
+	enum err e = message->bad ? ERR_NOMEM : ERR_OK;
+
+	for (struct bytes list = offers_in(message); !e && next_offer(&list, &offer);) {
+		e = map_put(tokens, BYTES_OF(offer.token.b), bytes_text(""));
+		if (!e && computers_has_joined(d, &offer.entry.invitation.folder))
+			e = received_offers_decline(&offer.token);
+	}
+	return e;
+}
+
+void received_offers_review(struct daemon *d)
+{
+	struct offer_state_cursor cursor = {0};
+	struct map *tokens = map_new();
+	enum err e = tokens ? ERR_OK : ERR_NOMEM;
+	auto_wr message = {0};
+
+	while (!e && offer_state_next(OFFERS_MESSAGES, &cursor, &message)) {
+		const struct computer sender = sender_at(d, &cursor);
+
+		if (is_gone(d, &sender))
+			offer_state_remove(OFFERS_MESSAGES, cursor.key);
+		else
+			e = review_message(d, &message, tokens);
+	}
+	if (!e) { /* I1 */
+		remove_others(OFFERS_DECLINED, tokens);
+		remove_others(OFFERS_OBSTACLES, tokens);
+	}
+	map_free(tokens);
+}
+
+void received_offers_write_declined(const struct device_id *from, struct wr *w)
+{
+	struct received_offer offer = {.token = {{0}}};
+	auto_wr message = {0};
+
+	if (!offer_state_get(OFFERS_MESSAGES, from->b, &message))
+		return;
+	for (struct bytes list = offers_in(&message); next_offer(&list, &offer);)
+		if (offer_state_get(OFFERS_DECLINED, offer.token.b, NULL))
+			wr_bytes(w, BYTES_OF(offer.token.b));
+}

@@ -1,0 +1,338 @@
+# SPDX-License-Identifier: MIT
+"""Offers of folders, the user's own computers, and a NAS that keeps their folders by itself."""
+
+import base64
+import hashlib
+import json
+import os
+import socket
+import struct
+import subprocess
+import threading
+
+import pytest
+
+from devices import PATIENCE, eventually, helper, mounted, read, write
+from findings import apply_fix, expect_problem
+from released import Released050
+
+USAGE, REFUSED, NO_SUCH, VERSION = 2, 9, 10, 12
+
+
+def folders(device):
+    return {f["name"]: f for f in device.json("status")["folders"]}
+
+
+def received(device):
+    return [offer for folder in folders(device).values() for offer in folder["offers"]]
+
+
+def await_offer(device, folder):
+    eventually(lambda: folder in [o["folder"] for o in received(device) if o["connected"]],
+               what="the offer")
+    return next(o for o in received(device) if o["folder"] == folder)
+
+
+def sent(device, folder):
+    return [offer["to"] for offer in folders(device)[folder]["offers_sent"]]
+
+
+def own(device):
+    return {c["name"]: c["role"] for c in device.json("own")["computers"]}
+
+
+def invitation_of(device, offer):
+    """Return the text of an offer, as anybody who has the device can get it."""
+    with socket.socket(socket.AF_UNIX) as s:
+        s.connect(device.json("daemon", "status")["socket"])
+        s.sendall(b'{"method": "offers"}\0')
+        answer = b""
+        while not answer.endswith(b"\0"):
+            answer += s.recv(65536)
+    offers = json.loads(answer[:-1])["parameters"]["received"]
+    return next(o["invitation"] for o in offers if o["id"] == offer["id"])
+
+
+def create(device, name, *options):
+    directory = f"{device.dir}-{name}"
+    device.run("create", name, directory, *options)
+    return directory
+
+
+@helper
+def team(make, *names, role="writer"):
+    """Return devices that share "docs", which the first one has created."""
+    first, *others = [make(name) for name in names]
+    first.create()
+    for device in others:
+        device.join(first.invite())
+        if role != "writer":
+            first.run("role", device.name, role, "docs")
+            eventually(lambda d=device: d.status()["role"] == role, what="the role")
+    for device in others:
+        eventually(lambda d=device: d.status()["members"] == len(names), what="all members")
+    return first, *others
+
+
+def confirm_each_other(a, b):
+    a.run("own", b.name, "yes")
+    b.run("own", a.name, "yes")
+
+
+def await_kept(nas, name):
+    eventually(lambda: folders(nas).get(name, {}).get("keeps"), what=f"{name} on the NAS")
+
+
+def an_offer_waits_for_its_device_and_admits_no_other(make):
+    desktop, laptop, other = team(make, "desktop", "laptop", "other")
+    write(create(desktop, "pics") + "/photo", b"x" * 5000)
+    laptop.stop()
+    eventually(lambda: desktop.connected() == 1, what="the laptop's absence")
+    assert "waits until" in desktop.run("invite", "pics", "--to", "laptop")
+    desktop.stop()
+    desktop.run("daemon", "start")
+    laptop.start()
+    offer = await_offer(laptop, "pics")
+    assert (offer["from"], offer["role"], offer["size"]) == ("desktop", "writer", 5000)
+    assert not offer["own"] and "invitation" not in offer and not received(other)
+    other.run("join", invitation_of(laptop, offer), "--no-mount", code=REFUSED)
+
+    desktop.stop()
+    laptop.stop()
+    laptop.start()
+    assert [(o["id"], o["connected"]) for o in received(laptop)] == [(offer["id"], False)]
+    desktop.run("daemon", "start")
+    await_offer(laptop, "pics")
+    laptop.run("join", "--offer", "pics", laptop.dir + "-pics")
+    eventually(lambda: read(laptop.dir + "-pics/photo") == b"x" * 5000, what="the photo")
+    assert not received(laptop) and not sent(desktop, "pics")
+    assert "already a writer" in desktop.run("invite", "pics", "--to", "laptop")
+
+
+@pytest.mark.slow(12)
+def an_offer_is_announced_and_can_be_declined(make):
+    desktop, laptop = team(make, "desktop", "laptop")
+    create(desktop, "pics")
+    desktop.run("invite", "pics", "--to", "laptop")
+    problem = expect_problem(laptop, "offer")
+    assert problem["text"] == 'desktop offers the folder "pics"'
+    assert "not one of your own" in problem["detail"]
+    assert problem["fixes"][0]["command"] in laptop.run("status")
+    desktop.stop()
+    apply_fix(laptop, problem["fixes"][1])
+    laptop.stop()
+    laptop.start()
+    assert not received(laptop)
+    desktop.run("daemon", "start")
+    eventually(lambda: not sent(desktop, "pics"), what="the sender to cancel it")
+    assert not received(laptop)
+    laptop.run("join", "--offer", "pics", code=NO_SUCH)
+
+    desktop.run("invite", "pics", "--to", "laptop")
+    desktop.run("invite", "pics", "--cancel", await_offer(laptop, "pics")["id"])
+    eventually(lambda: not received(laptop), what="the end of the cancelled offer")
+
+
+def a_revocation_ends_offers_in_both_directions(make):
+    """The laptop stays a member of "work", so its sessions go on."""
+    desktop, laptop = team(make, "desktop", "laptop", role="admin")
+    create(desktop, "work")
+    laptop.run("join", desktop.run("invite", "work", "--print").strip(), "--no-mount")
+    desktop.run("own", "laptop", "yes")
+    create(desktop, "pics")
+    create(laptop, "bait")
+    desktop.run("invite", "pics", "--to", "laptop")
+    laptop.run("invite", "bait", "--to", "desktop")
+    stolen = invitation_of(laptop, await_offer(laptop, "pics"))
+    await_offer(desktop, "bait")
+
+    assert "Anybody who has" not in desktop.run("revoke", "laptop", "docs")
+    assert not received(desktop) and not own(desktop)
+    laptop.run("join", stolen, "--no-mount", code=None)
+    assert laptop.code and folders(desktop)["pics"]["members"] == 1
+    eventually(lambda: not sent(desktop, "pics"), what="the cancellation")
+    desktop.run("invite", "pics", "--to", "laptop", code=REFUSED)
+
+    desktop.run("own", "laptop", "yes")
+    laptop.run("join", stolen, "--no-mount", code=REFUSED)
+    desktop.run("invite", "pics", "--to", "laptop")
+    await_offer(laptop, "pics")
+
+
+def own_computers_know_each_other_through_a_confirmed_one(make):
+    desktop, laptop, nas, colleague = team(make, "desktop", "laptop", "nas", "colleague",
+                                           role="admin")
+    colleague.run("label", "colleague", "alice")
+    colleague.run("label", "laptop", "alice")
+    for name in ("laptop", "nas"):
+        colleague.run("own", name, "yes")
+    confirm_each_other(desktop, laptop)
+    confirm_each_other(desktop, nas)
+    eventually(lambda: own(laptop) == {"desktop": "admin", "nas": "admin"}, what="the NAS")
+    eventually(lambda: own(nas) == {"desktop": "admin", "laptop": "admin"}, what="the laptop")
+
+    create(laptop, "pics")
+    offered = laptop.json("invite", "pics", "--to", "nas,colleague")["offered"]
+    assert [o["role"] for o in offered] == ["admin", "writer"]
+    nas.run("own", "laptop", "no")
+    assert own(nas) == {"desktop": "admin"}
+    laptop.run("role", "desktop", "reader", "docs")
+    assert own(laptop) == {"desktop": "reader"}
+
+
+@pytest.mark.slow(4)
+def a_nas_keeps_only_the_folders_of_its_owner(make):
+    desktop, nas, colleague = team(make, "desktop", "nas", "colleague", role="admin")
+    confirm_each_other(desktop, nas)
+    shares = nas.dir + "-shares"
+    os.makedirs(shares + "/pics")
+    write(shares + "/pics/private", b"on the NAS")
+    nas.run("config", "set", "device.keep_offers", shares)
+    create(colleague, "films")
+    colleague.run("own", "nas", "yes")
+    colleague.run("invite", "films", "--to", "nas")
+    await_offer(nas, "films")
+
+    pics = create(desktop, "pics", "--keep")
+    write(pics + "/photo", b"x" * 5000)
+    assert not sent(desktop, "pics")  # A script offers nothing by itself.
+    desktop.run("invite", "pics", "--to", "nas")
+    await_kept(nas, "pics-2")
+    eventually(lambda: read(shares + "/pics-2/photo") == b"x" * 5000, what="the mount")
+    eventually(lambda: folders(desktop)["pics"]["safety"]["safe"], what="a safe folder")
+    assert os.listdir(pics) == ["photo"] and os.listdir(shares + "/pics") == ["private"]
+    assert folders(nas)["pics-2"]["role"] == "admin"
+
+    nas.stop()
+    create(desktop, "music")
+    desktop.run("invite", "music", "--to", "nas")
+    nas.run("daemon", "start")
+    await_kept(nas, "music")
+    assert [o["folder"] for o in received(nas)] == ["films"]
+
+
+@pytest.mark.slow(4)
+def a_nas_uses_the_chosen_disk_if_the_folder_fits(make):
+    desktop, nas = team(make, "desktop", "nas", role="admin")
+    confirm_each_other(desktop, nas)
+    disk = nas.dir + "-disk"
+    os.mkdir(disk)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", disk])
+    nas.run("config", "set", "device.keep_offers", disk)
+    with open(create(desktop, "films") + "/film", "wb") as f:
+        f.write(b"film" * (25 << 20))
+    write(create(desktop, "pics") + "/photo", b"x" * 5000)
+    eventually(lambda: not folders(desktop)["films"]["files_unsealed"], what="the film")
+    desktop.run("invite", "films", "pics", "--to", "nas")
+    await_kept(nas, "pics")
+    eventually(lambda: read(disk + "/pics/photo") == b"x" * 5000, what="the mount")
+    assert folders(nas)["pics"]["store"] == disk + "/.peerfs-pics" and mounted(nas.dir)
+    eventually(lambda: "it needs 100 MiB" in received(nas)[0].get("obstacle", ""), what="why")
+    assert sorted(os.listdir(disk)) == [".peerfs-pics", "pics"]
+    assert "not kept automatically" in nas.run("status")
+
+
+@pytest.mark.slow(4)
+def two_computers_offer_one_folder_and_one_name_to_serve(make):
+    desktop, laptop = team(make, "desktop", "laptop", role="admin")
+    nas = make("nas")
+    confirm_each_other(desktop, laptop)
+    write(nas.home + "/invitation", desktop.invite().encode())
+    serve = nas.command(nas.program, "serve", "--keep-offers", "--file", nas.home + "/invitation",
+                        nas.dir)
+
+    def serve_until(condition):
+        with subprocess.Popen(serve, env=nas.environ) as process:
+            try:
+                eventually(lambda: nas.run("daemon", "status", code=None) and not nas.code)
+                eventually(condition)
+            finally:
+                process.terminate()
+
+    serve_until(lambda: own(nas))
+    desktop.run("own", "nas", "yes")
+    create(desktop, "music")
+    desktop.run("invite", "music", "--to", "laptop")
+    await_offer(laptop, "music")
+    laptop.run("join", "--offer", "music", "--no-mount")
+    for device in (desktop, laptop):
+        write(create(device, "pics") + "/" + device.name, b"")
+        device.run("invite", "music", "pics", "--to", "nas")
+    serve_until(lambda: [f["keeps"] and bool(f["mount"]) for f in folders(nas).values()]
+                == [True] * 4 and not sent(desktop, "music") + sent(laptop, "music"))
+    assert sorted(os.listdir(nas.dir)) == ["docs", "music", "pics", "pics-2"]
+
+
+def hostile_invitation(name):
+    body = (b"\1" + os.urandom(64) + struct.pack("<QB", 1 << 50, 4) + os.urandom(32)
+            + struct.pack("<H", 11) + b"127.0.0.1:1" + bytes([len(name)]) + name.encode())
+    checked = body + hashlib.blake2b(body, digest_size=32).digest()[:4]
+    return "peerfs1:" + base64.urlsafe_b64encode(checked).decode().rstrip("=")
+
+
+def a_name_cannot_leave_the_directory(make):
+    """No daemon of ours can create such folders, so a mock takes the NAS's socket."""
+    nas = make("nas")
+    os.mkdir(nas.dir)
+    nas.run("config", "set", "device.keep_offers", nas.dir)
+    names, obstacles, methods = ["..", ".", ".ssh", "a b", "$(id)"], [], set()
+    offers = [{"id": name, "folder": name, "own": True, "connected": True, "size": 1,
+               "invitation": hostile_invitation(name)} for name in names]
+
+    def answer(listener):
+        while len(obstacles) < len(names):
+            with listener.accept()[0] as client:
+                request = json.loads(client.recv(65536)[:-1] or "{}")
+                methods.add(request.get("method"))
+                if request.get("method") == "offer_obstacle":
+                    obstacles.append(request["parameters"]["text"])
+                if request:
+                    client.sendall(json.dumps({"parameters": {"received": offers}}).encode() + b"\0")
+        listener.close()
+
+    path = json.loads(nas.run("daemon", "status", "--json", code=None))["socket"]
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(path)
+        listener.listen()
+        listener.settimeout(PATIENCE)
+        threading.Thread(target=answer, args=[listener], daemon=True).start()
+        nas.run("daemon", "hook", "offers")
+    assert obstacles == ["its name is not valid on this device"] * len(names)
+    assert "join" not in methods and not os.listdir(nas.dir)
+
+
+def an_older_device_is_told_nothing(make):
+    desktop, old = make("desktop"), make("old", Released050)
+    desktop.create()
+    old.join(desktop.invite())
+    create(desktop, "pics")
+    eventually(lambda: desktop.connected() == 1, what="a connection")
+    desktop.run("invite", "pics", "--to", "old", code=VERSION)
+    assert "use a code" in desktop.error and not sent(desktop, "pics")
+
+    old.stop()
+    eventually(lambda: desktop.connected() == 0, what="its absence")
+    desktop.run("invite", "pics", "--to", "old")
+    old.start()
+    expect_problem(desktop, "offer_too_old", notifications=False)
+    write(desktop.path("file"), b"text")
+    eventually(lambda: read(old.path("file")) == b"text", what="the file")
+    old.upgrade()
+    await_offer(old, "pics")
+
+
+def mistakes_are_refused(make):
+    desktop, laptop = team(make, "desktop", "laptop")
+    create(desktop, "pics")
+    desktop.run("invite", "pics", "--to", "nobody", code=NO_SUCH)
+    desktop.run("invite", "pics", "--to", "desktop", code=NO_SUCH)
+    desktop.run("invite", "pics", "--to", "laptop", "--print", code=USAGE)
+    desktop.run("invite", "pics", "--to", "laptop", "--role", "boss", code=USAGE)
+    desktop.run("own", "laptop", code=USAGE)
+    laptop.run("join", "--decline", "pics", code=NO_SUCH)
+    assert not sent(desktop, "pics")
+    desktop.stop()
+    write(desktop.home + "/data/offers.json", b'{"own": ')
+    desktop.start()
+    assert not own(desktop) and "offers.json" in desktop.log_text()
