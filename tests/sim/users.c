@@ -11,8 +11,10 @@
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
+#include "replica/content/overtaken.h"
 #include "replica/node_impl.h"
 #include "replica/parts/fs/node_absent.h"
+#include "replica/tree/names.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "tree.h"
@@ -29,6 +31,7 @@ struct act { /* what is being done, and to what */
 	const struct leaf *leaf, *dir, *other; /* a file or directory, a directory, a second leaf */
 	char name[NAME_BYTES_MAX + 1];
 	struct inode_id inode; /* touched, under whatever name */
+	struct inode_id spared[2]; /* other devices' files, which may get a conflict name */
 	char path[2][TREE_PATH_MAX]; /* touched: they and all below may change */
 };
 
@@ -124,6 +127,13 @@ static bool looks_same(const struct leaf *a, const struct leaf *b)
 	return memcmp(&a->sum, &b->sum, sizeof(a->sum)) == 0;
 }
 
+static bool is_spared(const struct act *a, const struct leaf *l)
+{
+	if (!names_is_dated(name_of(l)))
+		return false;
+	return inode_equal(l->s.file, a->spared[0]) || inode_equal(l->s.file, a->spared[1]);
+}
+
 /* Nothing but what was touched has changed. */
 static void check_rest(struct act *a, const char *what)
 {
@@ -141,7 +151,7 @@ static void check_rest(struct act *a, const char *what)
 		bool old = k < a->before->count;
 		const struct leaf *l = old ? &a->before->at[k] : &after->at[k - a->before->count];
 		const struct leaf *m = tree_find(old ? after : a->before, l->path);
-		if (touched(a, l) || (m && touched(a, m)))
+		if (touched(a, l) || (m && touched(a, m)) || (!old && !m && is_spared(a, l)))
 			continue;
 		if (!m || !looks_same(m, l))
 			world_fail(w, "node %u: %s of /%s and /%s: /%s %s", a->n->no, what,
@@ -193,7 +203,7 @@ static bool do_names(struct act *a, struct event *ev, const char *what)
 	}
 	if (e) { /* nothing at all has changed */
 		a->path[0][0] = a->path[1][0] = '\0';
-		a->inode = (struct inode_id){0, 0};
+		a->inode = a->spared[0] = a->spared[1] = (struct inode_id){0, 0};
 	}
 	/* The first step after a rebuild also turns the drafts from before a crash into versions.
 	 */
@@ -217,11 +227,27 @@ static void must_show(struct act *a, const char *what, const struct leaf *dir, s
 			   err_text(e));
 }
 
-/* A file that is replaced although this device cannot read it may get a conflict name. */
-static void allow_copy_if_unreadable(struct act *a, const struct leaf *replaced)
+/* A file that is replaced although this device cannot read it may get a conflict name.  So may
+ * another device's version, which a program may have missed while it had the file open. */
+static void allow_copy_if_unseen(struct act *a, const struct leaf *replaced)
 {
-	if (replaced && node_absent_is_unreadable(a->n->node, replaced->s.id))
+	struct node *node = a->n->node;
+	struct view_attr attr;
+
+	if (!replaced)
+		return;
+	if (node_absent_is_unreadable(node, replaced->s.id))
 		a->inode = replaced->s.id;
+	if (!view_stat(node_view(node), replaced->s.id, &attr) &&
+	    !outbox_is_own(node->outbox, attr.version.inc))
+		a->spared[0] = replaced->s.id;
+}
+
+/* The same holds for a file that has just left the name which an act fills. */
+static void allow_copy_of_departed(struct act *a, struct bytes name)
+{
+	(void)overtaken_find_vacancy(a->n->node->content, &(struct place){a->dir->s.id, name},
+				     &a->spared[1]);
 }
 
 /* ---- acts ---- */
@@ -242,6 +268,7 @@ static void act_make(struct act *a, enum inode_type type)
 		ev.make.what.mode = 0700;
 	touch(a, 0, a->dir, ev.make.name);
 	struct bytes name = ev.make.name;
+	allow_copy_of_departed(a, name);
 	if (!do_names(a, &ev, "make"))
 		return;
 	must_show(a, "make", a->dir, name, ev.make.inode);
@@ -263,7 +290,7 @@ static void act_remove(struct act *a)
 	ev.name.name = name_of(a->leaf);
 	touch(a, 0, a->dir, ev.name.name);
 	simfile_removed(a->n);
-	allow_copy_if_unreadable(a, a->leaf); /* an editor's save ends with an unlink */
+	allow_copy_if_unseen(a, a->leaf); /* an editor's save ends with an unlink */
 	if (do_names(a, &ev, ev.kind == EV_RMDIR ? "rmdir" : "unlink"))
 		must_show(a, "removal", a->dir, name_of(a->leaf), (struct inode_id){0, 0});
 }
@@ -298,7 +325,8 @@ static void act_rename(struct act *a)
 	const struct tree *t = a->before;
 	const struct leaf *over = tree_find(t, a->path[1]);
 	itself |= over && inode_equal(over->s.id, a->leaf->s.id);
-	allow_copy_if_unreadable(a, over);
+	allow_copy_if_unseen(a, over);
+	allow_copy_of_departed(a, ev.rename.to);
 	if (!do_names(a, &ev, "rename") || itself)
 		return;
 	if (ev.rename.flags != LOCAL_EXCHANGE)
@@ -319,6 +347,7 @@ static void act_link(struct act *a)
 	ev.link.dir = a->dir->s.id;
 	ev.link.name = bytes_text(a->name);
 	touch(a, 0, a->dir, ev.link.name);
+	allow_copy_of_departed(a, ev.link.name);
 	if (do_names(a, &ev, "link"))
 		must_show(a, "link", a->dir, bytes_text(a->name), a->leaf->s.id);
 }

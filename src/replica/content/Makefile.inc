@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/replica/content/extents.c src/replica/content/extents.h \
 	src/replica/content/follow.c src/replica/content/follow.h \
 	src/replica/content/image.c src/replica/content/image.h \
+	src/replica/content/overtaken.c src/replica/content/overtaken.h \
 	src/replica/content/pattern.c src/replica/content/pattern.h \
 	src/replica/content/quiet.h \
 	src/replica/content/reads.c src/replica/content/reads.h \

@@ -356,6 +356,8 @@ enum err content_put_sidecar(struct content *c, struct file *f, const struct sid
 
 static uint64_t hold(struct file *f, bool write)
 {
+	if (write && !f->writers)
+		f->was_read = f->was_relinked = false;
 	f->opens++;
 	f->writers += write;
 	return f->no;

@@ -48,7 +48,7 @@ void content_set_base_hook(struct content *c, content_base_hook *hook, void *arg
 enum err content_load(struct content *c) MUST_USE;
 enum err content_start(struct content *c, struct step *s) MUST_USE; /* cut what a crash left */
 /* node_hand_over(), node_take_over() */
-void content_hand_over(const struct content *c, struct wr *to);
+void content_hand_over(struct content *c, struct wr *to);
 enum err content_take_over(struct content *c, struct bytes files) MUST_USE;
 /* After a replay: what was written over other versions of inode than that is not for new opens. */
 void content_shown_is(struct content *c, struct inode_id inode, struct dot version);
@@ -197,6 +197,7 @@ bool content_seals_since(const struct content *c, uint64_t usec);
 bool content_has_stalled_seal(const struct content *c);
 /* Return true if a version may yet be published that takes over blocks which are not here, and
  * which no current version of its file needs.  Other members must then keep old versions.
+ * The same holds while a removed file may come back as a conflict copy (overtaken.h).
  * *ret_edits_replaced is set if a replaced version is edited at all, even with all blocks here. */
 bool content_borrows(struct content *c, bool *ret_edits_replaced);
 /* Return true if an open file is such a version, so that no copy may take over its blocks. */

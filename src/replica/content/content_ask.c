@@ -7,6 +7,7 @@
  */
 #include "replica/content/content_impl.h"
 #include "replica/content/follow.h"
+#include "replica/content/overtaken.h"
 
 #define SEEK_LOOKS 1024 /* stretches in one step */
 #define LOAD_LOOKS 512 /* blocks in one step */
@@ -521,7 +522,9 @@ bool content_edits_replaced(struct content *c, const struct file *f)
 
 bool content_borrows(struct content *c, bool *ret_edits_replaced)
 {
-	*ret_edits_replaced = false;
+	*ret_edits_replaced = overtaken_has_vacancies(c);
+	if (*ret_edits_replaced)
+		return true;
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
 		if (!content_edits_replaced(c, f))
 			continue;

@@ -10,6 +10,7 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/outdated.h"
+#include "replica/content/overtaken.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/write/recreate.h"
 
@@ -637,6 +638,15 @@ static bool overwrites_all(const struct file *f, const struct view_attr *visible
 	       !manifest_equal(visible->content, wr_view(&f->manifest));
 }
 
+/* Return true if nobody here has seen the visible version, which then stays as a conflict copy. */
+static bool spares_base(struct content *c, const struct file *f, bool is_whole,
+			struct dot *ret_base)
+{
+	if (overtaken_spares_base(c, f, is_whole, ret_base))
+		return true;
+	return is_whole && c->spares_base && c->spares_base(c->spares_base_arg, f->inode, ret_base);
+}
+
 /* What the new version replaces: the version the file stands on, and what hides behind it. */
 static enum err find_bases(struct content *c, struct file *f)
 {
@@ -650,8 +660,7 @@ static enum err find_bases(struct content *c, struct file *f)
 		return e == ERR_NOENT ? ERR_OK : e;
 	if (dot_compare(a.version, f->version) != 0)
 		return ERR_OK;
-	if (f->version.inc && !w->held && c->spares_base && overwrites_all(f, &a) &&
-	    c->spares_base(c->spares_base_arg, f->inode, &w->bases[0])) {
+	if (f->version.inc && !w->held && spares_base(c, f, overwrites_all(f, &a), &w->bases[0])) {
 		w->bases_count = w->bases[0].inc != 0;
 		return ERR_OK;
 	}
@@ -965,7 +974,10 @@ enum err content_cut_before(struct content *c, struct step *s, const struct bund
 
 	for (uint32_t k = 0; k < b->count && c->files && !e; k++) {
 		const struct record *r = &b->records[k];
-		if (r->kind != REC_LINK || r->link.has_place)
+		if (r->kind != REC_LINK)
+			continue;
+		overtaken_note_link(c, r->inode);
+		if (r->link.has_place)
 			continue;
 		e = may_commit ? cut_inode(c, s, r->inode) : ERR_OK;
 		if (!e)

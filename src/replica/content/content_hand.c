@@ -15,8 +15,14 @@
  * Since format 7, each file is preceded by EXTENDED u64, and followed by the facts that the tree
  * loses when a checkpoint drops the inode: flags u8, with HAS_ATTRIBUTES what put_attributes()
  * writes, and with HAS_OLD_PLACE a directory's inode, a name length u8 and the name.
+ *
+ * The entries of overtaken.h come first, as stale files that nobody has open, with IS_CLOSED or
+ * IS_VACANCY.  The ctime of the former is the clock at the close.  Daemons before 0.6.0 ignore
+ * those flags, and free such files when they start.
  */
+#include "base/cleanup.h"
 #include "replica/content/content_impl.h"
+#include "replica/content/overtaken.h"
 
 enum {
 	IS_STALE = 1,
@@ -30,7 +36,16 @@ enum {
 };
 
 #define EXTENDED 0 /* no file has this number */
-enum { WAS_REMOVED = 1, HAS_ATTRIBUTES = 2, HAS_OLD_PLACE = 4 };
+enum {
+	WAS_REMOVED = 1,
+	HAS_ATTRIBUTES = 2,
+	HAS_OLD_PLACE = 4,
+	WAS_READ = 8,
+	WAS_RELINKED = 16,
+	IS_CLOSED = 32,
+	WAS_OUTDATED = 64,
+	IS_VACANCY = 128
+};
 
 static void put_attributes(const struct file *f, struct wr *to)
 {
@@ -61,11 +76,12 @@ static void put_copy(const struct file *f, struct wr *to)
 	put_attributes(f, to);
 }
 
-static void put_extension(const struct file *f, struct wr *to)
+static void put_extension(const struct file *f, unsigned flags, struct wr *to)
 {
 	const struct shown *place = f->old_place;
 
-	wr_u8(to, (uint8_t)((f->was_removed ? WAS_REMOVED : 0) |
+	flags |= (f->was_read ? WAS_READ : 0) | (f->was_relinked ? WAS_RELINKED : 0);
+	wr_u8(to, (uint8_t)(flags | (f->was_removed ? WAS_REMOVED : 0) |
 			    (f->was.type ? HAS_ATTRIBUTES : 0) | (place ? HAS_OLD_PLACE : 0)));
 	if (f->was.type)
 		put_attributes(f, to);
@@ -76,33 +92,85 @@ static void put_extension(const struct file *f, struct wr *to)
 	wr_raw(to, place->name, place->name_len);
 }
 
-void content_hand_over(const struct content *c, struct wr *to)
+static void put_file(const struct file *f, unsigned extension_flags, struct wr *to)
 {
+	wr_u64(to, EXTENDED);
+	wr_u64(to, f->no);
+	ids_key_inode(to, f->inode);
+	wr_u32(to, f->opens);
+	wr_u32(to, f->writers);
+	wr_u8(to, (uint8_t)((f->stale ? IS_STALE : 0) | (f->named ? IS_NAMED : 0) |
+			    (f->robbed ? IS_ROBBED : 0) | (f->owed ? IS_OWED : 0) |
+			    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0) |
+			    (f->copy ? IS_COPY : 0) | (f->kept ? IS_KEPT : 0)));
+	wr_u64(to, f->version.inc);
+	wr_u64(to, f->version.op);
+	wr_u64(to, f->active ? f->active->no : 0);
+	wr_u64(to, f->sealing ? f->sealing->no : 0);
+	wr_u32(to, (uint32_t)f->manifest.len);
+	wr_bytes(to, wr_view(&f->manifest));
+	if (f->seen)
+		vector_encode(to, f->seen);
+	if (f->copy)
+		put_copy(f, to);
+	put_extension(f, extension_flags, to);
+}
+
+/* Return a file that nobody has open, under a number that no handle has. */
+static struct file unused_file(struct content *c, struct inode_id inode)
+{
+	const uint64_t bucket = (uint64_t)(content_bucket(c, inode) - c->by_inode);
+
+	return (struct file){
+		.no = ++c->next_file * CONTENT_BUCKETS + bucket, .inode = inode, .stale = true};
+}
+
+static void put_close(struct content *c, const struct overtaken_editor *editor, struct wr *to)
+{
+	struct file f = unused_file(c, editor->inode);
+
+	f.version = editor->version;
+	f.was = (struct view_attr){.type = TYPE_FILE, .ctime_ns = (int64_t)editor->closed_t};
+	f.was_read = editor->was_read;
+	f.was_relinked = editor->is_displaced;
+	put_file(&f, IS_CLOSED | (editor->was_outdated ? WAS_OUTDATED : 0), to);
+}
+
+static void put_vacancy(struct content *c, const struct overtaken_vacancy *vacancy, struct wr *to)
+{
+	struct shown place = {.at = vacancy->dir, .name_len = vacancy->name_len};
+	struct file f = unused_file(c, vacancy->file);
+
+	memcpy(place.name, vacancy->name, vacancy->name_len);
+	f.old_place = &place;
+	put_file(&f, IS_VACANCY, to);
+}
+
+static void put_overtaken(struct content *c, struct wr *to)
+{
+	const struct overtaken *o = &c->overtaken;
+	const uint64_t horizon = overtaken_horizon(c);
+
+	if (!content_has_room(c)) /* The successor needs one free file to read an entry. */
+		return;
+	for (uint32_t i = 0; i < o->closed_count; i++)
+		if (o->closed[i].until_usec >= horizon)
+			put_close(c, &o->closed[i], to);
+	for (uint32_t i = 0; i < o->vacancies_count; i++)
+		put_vacancy(c, &o->vacancies[i], to);
+}
+
+void content_hand_over(struct content *c, struct wr *to)
+{
+	auto_wr entries = {0};
+
+	put_overtaken(c, &entries);
+	to->bad |= entries.bad;
 	wr_u64(to, c->next_file);
-	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
-		if (f->image) /* the successor makes a new one */
-			continue;
-		wr_u64(to, EXTENDED);
-		wr_u64(to, f->no);
-		ids_key_inode(to, f->inode);
-		wr_u32(to, f->opens);
-		wr_u32(to, f->writers);
-		wr_u8(to, (uint8_t)((f->stale ? IS_STALE : 0) | (f->named ? IS_NAMED : 0) |
-				    (f->robbed ? IS_ROBBED : 0) | (f->owed ? IS_OWED : 0) |
-				    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0) |
-				    (f->copy ? IS_COPY : 0) | (f->kept ? IS_KEPT : 0)));
-		wr_u64(to, f->version.inc);
-		wr_u64(to, f->version.op);
-		wr_u64(to, f->active ? f->active->no : 0);
-		wr_u64(to, f->sealing ? f->sealing->no : 0);
-		wr_u32(to, (uint32_t)f->manifest.len);
-		wr_bytes(to, wr_view(&f->manifest));
-		if (f->seen)
-			vector_encode(to, f->seen);
-		if (f->copy)
-			put_copy(f, to);
-		put_extension(f, to);
-	}
+	wr_bytes(to, wr_view(&entries));
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (!f->image) /* the successor makes a new one */
+			put_file(f, 0, to);
 }
 
 /* The file that the rows have made for its works, or a new one. */
@@ -161,11 +229,11 @@ static enum err take_copy(struct file *f, struct rd *r)
 	return ERR_OK;
 }
 
-static enum err take_extension(struct file *f, struct rd *r)
+static enum err take_extension(struct file *f, uint8_t flags, struct rd *r)
 {
-	const uint8_t flags = rd_u8(r);
-
 	f->was_removed = flags & WAS_REMOVED;
+	f->was_read = flags & WAS_READ;
+	f->was_relinked = flags & WAS_RELINKED;
 	if (flags & HAS_ATTRIBUTES)
 		take_attributes(f, r);
 	if (!(flags & HAS_OLD_PLACE))
@@ -177,6 +245,28 @@ static enum err take_extension(struct file *f, struct rd *r)
 	f->old_place->at = ids_rd_key_inode(r);
 	f->old_place->name_len = rd_u8(r);
 	rd_copy(r, f->old_place->name, f->old_place->name_len);
+	return ERR_OK;
+}
+
+/* Turn a file that put_overtaken() has written back into its entry, and free it. */
+static enum err take_overtaken(struct content *c, struct file *f, uint8_t flags)
+{
+	const struct shown *place = f->old_place;
+	const struct overtaken_editor editor = {.inode = f->inode,
+						.version = f->version,
+						.was_read = f->was_read,
+						.is_displaced = f->was_relinked,
+						.was_outdated = flags & WAS_OUTDATED,
+						.closed_t = (uint64_t)f->was.ctime_ns};
+
+	if (f->opens || ((flags & IS_VACANCY) && !place))
+		return fail(ERR_DAMAGED);
+	if (flags & IS_VACANCY)
+		overtaken_take_vacancy(c, f->inode,
+				       &(struct place){place->at, {place->name, place->name_len}});
+	else
+		overtaken_take_close(c, &editor);
+	content_settle(c, f);
 	return ERR_OK;
 }
 
@@ -224,9 +314,13 @@ static enum err take_one(struct content *c, struct rd *r)
 	e = content_remember(c, f, &a);
 	if (!e && flags & IS_COPY)
 		e = take_copy(f, r);
-	if (!e && first == EXTENDED)
-		e = take_extension(f, r);
-	return e ? e : content_file_base(f, manifest, version);
+	const uint8_t extension = first == EXTENDED ? rd_u8(r) : 0;
+
+	if (!e)
+		e = take_extension(f, extension, r);
+	if (!e)
+		e = content_file_base(f, manifest, version);
+	return e || !(extension & (IS_CLOSED | IS_VACANCY)) ? e : take_overtaken(c, f, extension);
 }
 
 enum err content_take_over(struct content *c, struct bytes files)

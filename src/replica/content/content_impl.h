@@ -14,6 +14,8 @@
 
 #define CONTENT_IMAGES ((struct inode_id){SIDECARS_WRITER, 0}) /* the inode of every image */
 #define CONTENT_RECENT 512
+#define OVERTAKEN_CLOSES_MAX 256
+#define OVERTAKEN_VACANCIES_MAX 32
 
 struct import { /* content_ingest.c */
 	uint64_t no, begun_usec, until_usec; /* until_usec is 0 unless it is running */
@@ -43,6 +45,9 @@ struct file { /* content_states.c says which combinations of its flags are legal
 	bool kept; /* when it last had a name, that was by an edit alone, or as a conflict copy */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
 	bool was_removed; /* it had an inode but no name before a rebuild, and got no name by it */
+	/* Since it was opened for writing (overtaken.c): */
+	bool was_read; /* a program has read its version */
+	bool was_relinked; /* another device has changed one of its names */
 	struct sidecar *sidecar; /* it is a SQLite journal file; owned */
 	struct image *image; /* it only gives the sealer an image of a database; owned */
 	/* A database; content_database.c sets these. */
@@ -76,6 +81,27 @@ struct flushed { /* flushed.c */
 	enum err (*before_commit)(struct content *c, struct step *s, struct file *f,
 				  bool *ret_later);
 };
+struct overtaken_editor { /* a file that is open for writing, or was */
+	struct inode_id inode;
+	struct dot version;
+	bool was_read; /* through the open file, before anything was written */
+	bool is_displaced; /* it has lost its name, or another device has changed a name of it */
+	bool was_outdated; /* at the close, it was displaced or another version was visible */
+	uint64_t closed_t; /* the clock at the close */
+	uint64_t until_usec; /* the end of its grace period */
+};
+struct overtaken_vacancy { /* a name that a program has taken from an overtaken version */
+	struct inode_id file, dir;
+	uint8_t name_len, name[NAME_BYTES_MAX];
+	uint64_t until_usec;
+};
+struct overtaken { /* overtaken.c */
+	struct overtaken_editor closed[OVERTAKEN_CLOSES_MAX]; /* in the order of their closes */
+	struct overtaken_vacancy vacancies[OVERTAKEN_VACANCIES_MAX];
+	uint32_t closed_count, vacancies_count;
+	uint64_t now_usec; /* of the last step */
+	bool was_taken_over; /* the grace periods start again with the next step */
+};
 struct content {
 	struct content_config k;
 	content_base_hook *spares_base; /* or NULL */
@@ -83,6 +109,7 @@ struct content {
 	struct extents *extents;
 	struct barriers barriers;
 	struct flushed flushed;
+	struct overtaken overtaken;
 	struct wr recent[CONTENT_RECENT]; /* a ring of the manifests that were opened last */
 	uint64_t recent_sizes[CONTENT_RECENT], opened; /* their files' sizes; their count */
 	struct file *by_inode[CONTENT_BUCKETS];

@@ -64,7 +64,7 @@ static bool has_whole_pages(const struct file *f)
 	return content_size(f) % PAGE_MIN == 0;
 }
 
-static bool is_database(const struct file *f)
+bool outdated_is_database(const struct file *f)
 {
 	if (f->stays) /* it is in use with a journal */
 		return true;
@@ -78,7 +78,7 @@ bool outdated_would_displace(struct content *c, const struct file *f, struct byt
 	struct shown entry;
 
 	assert(!f->image);
-	if (!is_database(f)) /* the merge resolves conflicts of other files */
+	if (!outdated_is_database(f)) /* the merge resolves conflicts of other files */
 		return false;
 	if (!is_outdated(c, f, manifest))
 		return false;

@@ -14,6 +14,9 @@ struct file;
  * open since before that removal. */
 enum err outdated_edit(struct content *c, const struct emitter *em, const struct file *f) MUST_USE;
 
+/* Return true if a program is known to use a file as a SQLite database. */
+bool outdated_is_database(const struct file *f);
+
 /* Return true if publishing these contents would take the name from a newer database. */
 bool outdated_would_displace(struct content *c, const struct file *f, struct bytes manifest);
 

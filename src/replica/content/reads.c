@@ -7,6 +7,7 @@
  * first but for those parked while nobody was connected, so all deadlines are looked at
  */
 #include "replica/content/reads.h"
+#include "replica/content/overtaken.h"
 
 #define SCAN_NEAR_BYTES (8u << 20)
 
@@ -21,7 +22,6 @@ struct failure {
 	struct inode_id inode;
 	enum err err;
 	int64_t wall_ms;
-	bool waited; /* false for an indexer, whose read asks nobody */
 };
 struct reads {
 	struct content *content;
@@ -102,11 +102,9 @@ static void unpark(struct reads *r, struct parked *p)
 	r->count--;
 }
 
-static void note_failure(struct reads *r, const struct step *s, struct inode_id inode, enum err e,
-			 bool waited)
+static void note_failure(struct reads *r, const struct step *s, struct inode_id inode, enum err e)
 {
-	r->failures[r->failures_next++ % READS_FAILURES] =
-		(struct failure){inode, e, s->wall_ms, waited};
+	r->failures[r->failures_next++ % READS_FAILURES] = (struct failure){inode, e, s->wall_ms};
 }
 
 bool reads_failed_since(const struct reads *r, struct inode_id inode, int64_t wall_ms)
@@ -114,7 +112,7 @@ bool reads_failed_since(const struct reads *r, struct inode_id inode, int64_t wa
 	for (uint32_t k = 0; k < MIN(r->failures_next, (uint32_t)READS_FAILURES); k++) {
 		const struct failure *f = &r->failures[k];
 
-		if (f->waited && f->wall_ms >= wall_ms && inode_equal(f->inode, inode))
+		if (f->wall_ms >= wall_ms && inode_equal(f->inode, inode))
 			return true;
 	}
 	return false;
@@ -168,7 +166,7 @@ static void wake(struct reads *r, struct step *s, struct parked *p, enum err err
 		a->read.err = err;
 	}
 	if (err) {
-		note_failure(r, s, p->inode, err, true);
+		note_failure(r, s, p->inode, err);
 		say_failure(r, s, p->inode, err);
 		fetch_leave(r->fetch, (struct waiter){WAITER_READ, p->tag});
 	}
@@ -322,10 +320,8 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 	if (e)
 		return e;
 	if (sink.missing_count) {
-		if (ev->read.polite) {
-			note_failure(r, s, range.inode, ERR_UNREACHABLE, false);
+		if (ev->read.polite) /* No device was asked, so none has failed. */
 			return fail(ERR_UNREACHABLE);
-		}
 		if (!ev->read.tag || find(r, ev->read.tag))
 			return ERR_AGAIN;
 		if (!fetch_is_wanted(r->fetch, &sink.missing[0].name))
@@ -336,6 +332,9 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 		ev->read.len = (uint32_t)sink.len;
 		ev->read.more = sink.full;
 		note_streamed(&sink, s->now);
+		if (ev->read.polite) /* It must not start a download of what follows. */
+			return ERR_OK;
+		overtaken_note_read(r->content, ev->read.file);
 	}
 	enum err e2 = fetch_ahead(r, s, ev, range.inode, sink.missing_count > 0);
 	return e ? e : e2;

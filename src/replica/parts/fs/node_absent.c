@@ -12,15 +12,22 @@
  *  - A version that overwrites the whole file does not name the unread one as its base.  That one
  *    stays a head of the register, and is shown as a conflict copy.
  *
+ * A version that is here can be just as unseen, if it has arrived while a program had an earlier
+ * one open for writing (content/overtaken.c).  It is preserved in the same ways, and also when a
+ * program removes the file or moves it aside, and then puts another at its name.
+ *
  * The decision depends on what this device stores and who is connected.  Only its records travel.
  */
 #include "replica/parts/fs/node_absent.h"
 #include "base/cleanup.h"
 #include "codec/hlc.h"
+#include "replica/content/overtaken.h"
 #include "replica/content/reads.h"
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/core/core.h"
 #include "replica/retention/working_set.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/holding.h"
@@ -87,7 +94,6 @@ bool node_absent_is_unreadable(struct node *n, struct inode_id file)
 
 struct older {
 	bool is_selectable; /* no newer version has an earlier time, as by a clock that is behind */
-	uint64_t visible_t; /* the timestamp of the file's visible version */
 	int64_t shown_ms; /* when the older version came to the name */
 	struct dot base; /* the older version, if it is one of the same inode */
 };
@@ -114,7 +120,6 @@ static bool find_older(struct node *n, struct inode_id file, const struct place 
 		earliest_ms = MIN(earliest_ms, v->shown_ms);
 		if (dot_compare(v->dot, attr.version) == 0) {
 			passed = true;
-			ret->visible_t = v->t;
 			continue;
 		}
 		found = passed && v->state != PAST_COPY &&
@@ -248,10 +253,19 @@ static bool find_heir(struct node *n, const struct emitter *emitter, const struc
 	return true;
 }
 
-/* Give the file a further name beside a location.  The link is a pin, so it counts as a conflict.
- */
+/* Return the timestamp of a version, or 0 if the tree does not have it. */
+static uint64_t timestamp_of(struct node *n, struct inode_id file, struct dot dot)
+{
+	struct past_version version = {0};
+	const uint64_t t = past_content(n->view, file, dot, &version) ? 0 : version.t;
+
+	past_version_fini(&version);
+	return t;
+}
+
+/* Give the file a name beside a location.  The link is a pin, so it counts as a conflict. */
 static enum err link_as_copy(struct node *n, const struct emitter *emitter, struct inode_id file,
-			     const struct place *beside, uint64_t version_t)
+			     const struct place *beside)
 {
 	char author[MEMBER_NAME_MAX + 1];
 	auto_showing entry = {0};
@@ -262,12 +276,14 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 
 	if (e)
 		return e;
+	const uint64_t version_t = timestamp_of(n, file, attr.version);
 	struct op op = pin_begin(n->view, emitter);
 
 	e = place_find(n->view, file, &entry);
-	if (e)
+	if (e && e != ERR_NOENT) /* The first step of the save may have removed the file. */
 		return e;
-	pin_own_name(&op, &entry);
+	if (!e)
+		pin_own_name(&op, &entry);
 	n->view->hooks.device(n->view->hooks.arg, attr.version.inc, author);
 	struct recreate_name name = {*beside, author, version_t, .salt = file};
 	struct place at;
@@ -280,34 +296,142 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	return pin_ok(&op) ? ERR_OK : op.bad;
 }
 
-/* Return true if a rename will succeed in replacing the file. */
-static bool replaces(struct node *n, const struct event *ev, struct inode_id file)
+bool node_absent_is_overtaken(struct node *n, struct inode_id file)
 {
-	struct shown source;
+	struct shown entry;
 
-	return !view_lookup(n->view, ev->rename.from_dir, ev->rename.from, &source) &&
-	       source.type != TYPE_DIR && !inode_equal(source.file, file);
+	if (view_find(n->view, file, &entry))
+		return false;
+	const struct place at = place_of(&entry);
+
+	return overtaken_is_at(n->content, file, &at, (struct inode_id){0, 0});
+}
+
+/* Return true if an earlier step of the save has already made a copy of the entry's file. */
+static bool has_copy(struct node *n, const struct shown *entry)
+{
+	struct walk links = cells_links(entry->id);
+	auto_inode inode = {0};
+	struct place_row row;
+
+	if (!cells_inode(n->view, entry->id, &inode))
+		return false;
+	while (reg_next_place(n->view, &links, &inode, &row))
+		if (name_id_compare(row.n, entry->n) != 0 &&
+		    names_is_dated((struct bytes){row.name, row.name_len}))
+			return true;
+	return false;
+}
+
+/* Note that a program moves or removes an entry, which may be the first step of a save. */
+static void note_departure(struct node *n, const struct shown *entry)
+{
+	const struct place at = place_of(entry);
+
+	if (entry->kind != SHOWN_LINK)
+		return;
+	if (overtaken_is_at(n->content, entry->id, &at, (struct inode_id){0, 0}))
+		overtaken_note_vacancy(n->content, entry->id, &at);
+}
+
+/* Preserve the overtaken version that has just left a free location.  incoming is the file that is
+ * about to be put there, or {0, 0} for a new one. */
+static enum err preserve_departed(struct node *n, const struct emitter *emitter,
+				  const struct place *at, struct inode_id incoming)
+{
+	struct inode_id departed;
+	struct view_attr attr;
+	struct shown entry;
+
+	if (!overtaken_find_vacancy(n->content, at, &departed))
+		return ERR_OK;
+	if (view_lookup(n->view, at->parent, at->name, &entry) != ERR_NOENT ||
+	    !view_is_shown(n->view, at->parent))
+		return ERR_OK; /* The operation will fail. */
+	overtaken_end_vacancy(n->content, at);
+	if (inode_equal(departed, incoming)) /* The program has put it back. */
+		return ERR_OK;
+	if (view_stat(n->view, departed, &attr) ||
+	    !attr.version.inc) /* A rebuild has dropped it. */
+		return ERR_OK;
+	return link_as_copy(n, emitter, departed, at);
+}
+
+static enum err before_rename(struct node *n, const struct emitter *emitter, const struct event *ev)
+{
+	const struct place to = {ev->rename.to_dir, ev->rename.to};
+	struct shown source, target;
+	struct older older;
+
+	if (view_lookup(n->view, ev->rename.from_dir, ev->rename.from, &source))
+		return ERR_OK;
+	if (source.type == TYPE_DIR || (ev->rename.flags & LOCAL_EXCHANGE))
+		return ERR_OK;
+	if (view_lookup(n->view, to.parent, to.name, &target)) {
+		if (ev->by_daemon)
+			return ERR_OK;
+		note_departure(n, &source);
+		return preserve_departed(n, emitter, &to, source.id);
+	}
+	if (ev->rename.flags || target.type == TYPE_DIR) /* The rename will fail. */
+		return ERR_OK;
+	if (inode_equal(source.file, target.id)) /* It will change nothing. */
+		return ERR_OK;
+	if (!ev->by_daemon)
+		note_departure(n, &source);
+	if (target.kind != SHOWN_LINK)
+		return ERR_OK;
+	const struct place at = place_of(&target);
+
+	if (is_unread(n, target.id, &at, &older))
+		return link_as_copy(n, emitter, target.id, &at);
+	if (ev->by_daemon || !overtaken_is_at(n->content, target.id, &at, source.id))
+		return ERR_OK;
+	return has_copy(n, &target) ? ERR_OK : link_as_copy(n, emitter, target.id, &at);
+}
+
+static enum err before_unlink(struct node *n, const struct emitter *emitter, const struct event *ev)
+{
+	const struct place removed = {ev->name.dir, ev->name.name};
+	struct shown entry, heir;
+	struct view_attr attr;
+	struct older older;
+
+	if (view_lookup(n->view, removed.parent, removed.name, &entry) || entry.kind != SHOWN_LINK)
+		return ERR_OK;
+	if (view_stat(n->view, entry.id, &attr) || attr.type != TYPE_FILE)
+		return ERR_OK;
+	if (log_is_own(n->log, attr.version.inc, &n->config.device.pub))
+		return ERR_OK;
+	if (!find_heir(n, emitter, &removed, &heir)) {
+		note_departure(n, &entry);
+		return ERR_OK;
+	}
+	if (has_copy(n, &entry))
+		return ERR_OK;
+	const struct place at = place_of(&heir);
+
+	if (is_unread(n, entry.id, &at, &older) ||
+	    overtaken_is_at(n->content, entry.id, &at, heir.id))
+		return link_as_copy(n, emitter, entry.id, &at);
+	return ERR_OK;
 }
 
 enum err node_absent_preserve(struct node *n, const struct emitter *emitter, const struct event *ev)
 {
-	const bool renames = ev->kind == EV_RENAME;
-	struct place at = renames ? (struct place){ev->rename.to_dir, ev->rename.to}
-				  : (struct place){ev->name.dir, ev->name.name};
-	struct shown entry, heir;
-	struct older older;
-
-	if (renames ? ev->rename.flags != 0 : ev->by_daemon)
+	if (ev->kind == EV_RENAME)
+		return before_rename(n, emitter, ev);
+	if (ev->by_daemon)
 		return ERR_OK;
-	if (view_lookup(n->view, at.parent, at.name, &entry) || entry.kind != SHOWN_LINK ||
-	    !node_absent_is_unreadable(n, entry.id))
-		return ERR_OK;
-	if (renames ? !replaces(n, ev, entry.id) : !find_heir(n, emitter, &at, &heir))
-		return ERR_OK;
-	at = place_of(renames ? &entry : &heir);
-	if (!is_unread(n, entry.id, &at, &older))
-		return ERR_OK;
-	return link_as_copy(n, emitter, entry.id, &at, older.visible_t);
+	if (ev->kind == EV_UNLINK)
+		return before_unlink(n, emitter, ev);
+	if (ev->kind == EV_LINK)
+		return preserve_departed(n, emitter, &(struct place){ev->link.dir, ev->link.name},
+					 ev->link.inode);
+	if (ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE && !ev->make.what.unnamed)
+		return preserve_departed(n, emitter, &(struct place){ev->make.dir, ev->make.name},
+					 (struct inode_id){0, 0});
+	return ERR_OK;
 }
 
 bool node_absent_was_prefetched(struct node *n, struct inode_id file)

@@ -34,9 +34,12 @@ int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms)
 /* Return true if the file was prefetched, and has had no EV_USE since. */
 bool node_absent_was_prefetched(struct node *n, struct inode_id file);
 
+/* Return true if a save would now keep the file's visible version (content/overtaken.h). */
+bool node_absent_is_overtaken(struct node *n, struct inode_id file);
+
 bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base);
-/* Call this before the records of EV_RENAME or EV_UNLINK.  It may link the file that they replace.
- */
+/* Call this before the records of an operation on the tree.  If that saves over a version which
+ * nobody here has seen, link its file under a conflict name. */
 enum err node_absent_preserve(struct node *n, const struct emitter *emitter,
 			      const struct event *ev) MUST_USE;
 

@@ -10,6 +10,7 @@
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
 #include "replica/content/flushed.h"
+#include "replica/content/overtaken.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_notes.h"
 #include "replica/parts/accept/node_start.h"
@@ -260,8 +261,7 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em =
 		ev->is_intended ? node_guard_intending_emitter(n) : outbox_emitter(n->outbox);
-	e = ev->kind == EV_RENAME || ev->kind == EV_UNLINK ? node_absent_preserve(n, &em, ev)
-							   : ERR_OK;
+	e = node_absent_preserve(n, &em, ev);
 	if (!e)
 		e = emitters[ev->kind](n, &em, ev);
 	enum err e2 = outbox_end(n->outbox);
@@ -352,6 +352,7 @@ enum err node_local_on_release(struct node *n, struct event *ev)
 	bool is_sidecar = false;
 	enum err e = content_database_before(n->databases, ev, true, &is_sidecar);
 
+	overtaken_note_close(n->content, ev);
 	appends_closing(n->appends, n->content, &n->step, ev);
 	if (!e)
 		e = barrier_closing(n->content, &n->step, ev);
@@ -397,6 +398,7 @@ static enum err start(struct node *n)
 static void begin_step(struct node *n, const struct event *ev)
 {
 	flushed_begin_step(n->content, ev->program);
+	overtaken_begin_step(n->content, ev->now_usec);
 }
 
 static enum err rebuilt(struct node *n)

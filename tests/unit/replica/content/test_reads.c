@@ -252,7 +252,7 @@ static void test_who_does_not_wait(void **state)
 	ev.read.polite = true;
 	ev.read.pieces = pieces;
 	assert_int_equal(pair_step(&p.b, &ev), ERR_UNREACHABLE);
-	assert_true(failed_with(&p, i, ERR_UNREACHABLE));
+	assert_false(failed_with(&p, i, ERR_UNREACHABLE)); /* no device was asked */
 	assert_int_equal(read_chunk(&p, f, 0, 0), ERR_AGAIN);
 	assert_int_equal(parked(&p), 0);
 	assert_int_equal(p.queue_count, 0);

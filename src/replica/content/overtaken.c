@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: MIT
+/*
+ * overtaken.c - versions that arrive while a program has an earlier one open for writing
+ *
+ * Word and similar programs keep a document open, but save it through another descriptor or by
+ * rename.  The records of that save have seen every version that has arrived, although the user has
+ * not.  Such a version is *overtaken*.  This module recognizes it, and parts/fs/node_absent.c and
+ * content_cut.c keep it as a conflict copy.
+ *
+ * An *editor* is a file that is open for writing, or was closed within the grace period.  Another
+ * device's visible version is overtaken if an editor has other contents of the same document, and:
+ *
+ *  - that editor is still open; or
+ *  - it was closed after the version had arrived, or after the save had begun, and the document has
+ *    not been reloaded since.
+ *
+ * A document is *reloaded* when the visible version is opened for writing and read.  An open alone
+ * proves nothing, and neither does a read-only one: previews and scanners do that, too.
+ *
+ * Some saves take two steps: they remove the document or move it aside, and then put a new file at
+ * its name.  The first step leaves a *vacancy*, and only the second one makes a copy.
+ *
+ * I1  The tables have a fixed size.  A full table drops its least important entry.
+ * I2  The state is only in memory.  A hand-over carries it, and a crash loses it.
+ */
+#include "replica/content/overtaken.h"
+#include "replica/content/content_impl.h"
+#include "replica/content/outdated.h"
+#include "replica/special/toolfile.h"
+#include "replica/tree/query/gitdir.h"
+
+struct save { /* over the visible version of a file */
+	struct inode_id file, replacement;
+	struct place at;
+	uint64_t begun_usec;
+	struct dot version; /* the visible one */
+	struct wr manifest; /* of that version */
+	struct past_versions history; /* of the location */
+};
+
+static void save_fini(struct save *save)
+{
+	wr_fini(&save->manifest);
+	past_versions_fini(&save->history);
+}
+#define auto_save __attribute__((cleanup(save_fini))) struct save
+
+/* ---- editors ---- */
+
+void overtaken_note_read(struct content *c, uint64_t file)
+{
+	struct file *f = content_file(c, file);
+
+	if (f && f->writers && !f->active)
+		f->was_read = true;
+}
+
+void overtaken_note_link(struct content *c, struct inode_id inode)
+{
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (f->writers && inode_equal(f->inode, inode))
+			f->was_relinked = true;
+}
+
+/* Return true if a file can hold a document that a program has loaded. */
+static bool is_document(const struct file *f)
+{
+	if (!f->version.inc) /* It is new, or a sidecar. */
+		return false;
+	return !outdated_is_database(f); /* outdated.c has the rules for databases. */
+}
+
+static struct overtaken_editor editor_of(struct content *c, const struct file *f)
+{
+	return (struct overtaken_editor){.inode = f->inode,
+					 .version = f->version,
+					 .was_read = f->was_read,
+					 .is_displaced = f->was_relinked ||
+							 content_is_unnamed(c, f->inode)};
+}
+
+/* Return the oldest entry that has expired or was up to date, or else the oldest of all. */
+static uint32_t least_important_close(const struct overtaken *o)
+{
+	for (uint32_t i = 0; i < o->closed_count; i++)
+		if (!o->closed[i].was_outdated || o->closed[i].until_usec < o->now_usec)
+			return i;
+	return 0;
+}
+
+static void add_close(struct overtaken *o, const struct overtaken_editor *editor)
+{
+	if (o->closed_count == OVERTAKEN_CLOSES_MAX) { /* I1 */
+		const uint32_t i = least_important_close(o);
+
+		o->closed_count--;
+		memmove(&o->closed[i], &o->closed[i + 1], (o->closed_count - i) * sizeof(*editor));
+	}
+	assert(o->closed_count < OVERTAKEN_CLOSES_MAX);
+	o->closed[o->closed_count++] = *editor;
+}
+
+void overtaken_note_close(struct content *c, const struct event *ev)
+{
+	const struct file *f = content_file(c, ev->file.file);
+
+	if (!f || !ev->file.write || f->writers != 1 || !is_document(f))
+		return;
+	struct overtaken_editor editor = editor_of(c, f);
+	uint64_t op;
+
+	editor.was_outdated = f->stale || editor.is_displaced;
+	outbox_clock(c->k.outbox, &op, &editor.closed_t);
+	editor.until_usec = c->overtaken.now_usec + OVERTAKEN_GRACE_USEC;
+	add_close(&c->overtaken, &editor);
+}
+
+/* ---- the decision ---- */
+
+static bool has_editors(const struct content *c, uint64_t begun_usec)
+{
+	const struct overtaken *o = &c->overtaken;
+
+	if (o->closed_count && o->closed[o->closed_count - 1].until_usec >= begun_usec)
+		return true;
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->writers && is_document(f))
+			return true;
+	return false;
+}
+
+static bool is_tool_file(struct bytes name, uint64_t size)
+{
+	const struct toolfile *row = toolfile_find(name, TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK);
+
+	return row && size <= row->max_size;
+}
+
+/* Fill in the visible version and the history.  Return false if that version needs no copy. */
+static bool load_save(struct content *c, struct save *save)
+{
+	const struct past_dir dir = {.count = 1, .at = {save->at.parent}};
+	struct inode_id repository;
+	struct view_attr attr;
+
+	if (view_stat(c->k.view, save->file, &attr) || attr.type != TYPE_FILE || !attr.version.inc)
+		return false;
+	if (outbox_is_own(c->k.outbox, attr.version.inc)) /* It has not arrived from elsewhere. */
+		return false;
+	const uint64_t size = manifest_size(attr.content);
+
+	if (size == 0 || is_tool_file(save->at.name, size)) /* It holds nobody's work. */
+		return false;
+	if (!has_editors(c, save->begun_usec))
+		return false;
+	save->version = attr.version;
+	wr_bytes(&save->manifest, attr.content);
+	if (gitdir_enclosing(c->k.view, save->at.parent, &repository)) /* git merges its files. */
+		return false;
+	/* Without the history, only the editors of the same inode are found. */
+	if (past_versions(c->k.view, &dir, save->at.name, &save->history))
+		past_versions_fini(&save->history);
+	return true;
+}
+
+static bool has_same_document(const struct save *save, const struct overtaken_editor *editor)
+{
+	if (inode_equal(editor->inode, save->file))
+		return true;
+	if (!editor->is_displaced) /* It was opened under its present name. */
+		return false;
+	for (uint32_t i = 0; i < save->history.count; i++)
+		if (inode_equal(save->history.at[i].inode, editor->inode))
+			return true;
+	return false;
+}
+
+static bool has_same_contents(struct content *c, const struct save *save,
+			      const struct overtaken_editor *editor)
+{
+	struct past_version loaded = {0};
+
+	if (dot_compare(editor->version, save->version) == 0)
+		return true;
+	if (past_content(c->k.view, editor->inode, editor->version, &loaded))
+		return false;
+	const bool same = manifest_equal(past_bytes(&loaded), wr_view(&save->manifest));
+
+	past_version_fini(&loaded);
+	return same;
+}
+
+/* Return true if the replacement was created before an editor was closed.  Word writes the new
+ * file, closes the document and then renames, and a version can arrive just before that rename. */
+static bool had_begun_at_close(struct content *c, const struct save *save,
+			       const struct overtaken_editor *editor)
+{
+	struct stamp born;
+
+	if (inode_none(save->replacement) || view_born(c->k.view, save->replacement, &born))
+		return false;
+	return born.t <= editor->closed_t;
+}
+
+/* Find a closed editor that has missed the visible version, unless a later one has loaded it. */
+static bool find_closed_editor(struct content *c, const struct save *save,
+			       struct overtaken_editor *ret)
+{
+	const struct overtaken *o = &c->overtaken;
+
+	for (uint32_t i = o->closed_count; i-- > 0;) {
+		*ret = o->closed[i];
+		if (ret->until_usec < save->begun_usec) /* The earlier ones have expired, too. */
+			return false;
+		if (!ret->was_outdated && had_begun_at_close(c, save, ret)) {
+			/* A rename of another device may have displaced it since the close. */
+			ret->was_outdated = ret->is_displaced = true;
+		}
+		if (!has_same_document(save, ret))
+			continue;
+		const bool is_current = has_same_contents(c, save, ret);
+
+		if (is_current && ret->was_read)
+			return false;
+		if (!is_current && ret->was_outdated)
+			return true;
+	}
+	return false;
+}
+
+/* Find the editor whose save would replace a version that it has not seen. */
+static bool find_editor(struct content *c, struct save *save, struct overtaken_editor *ret)
+{
+	bool is_reloaded = false;
+
+	if (!load_save(c, save))
+		return false;
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		if (!f->writers || !is_document(f))
+			continue;
+		*ret = editor_of(c, f);
+		if (!has_same_document(save, ret))
+			continue;
+		if (!has_same_contents(c, save, ret))
+			return true; /* Whatever others have read, the save may be this editor's. */
+		is_reloaded |= ret->was_read;
+	}
+	return !is_reloaded && find_closed_editor(c, save, ret);
+}
+
+bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
+		     struct inode_id replacement)
+{
+	auto_save save = {.file = file,
+			  .replacement = replacement,
+			  .at = *at,
+			  .begun_usec = c->overtaken.now_usec};
+	struct overtaken_editor editor;
+
+	return find_editor(c, &save, &editor);
+}
+
+/* Return true if the active draft leaves every byte of its base as it is. */
+static bool only_appends(struct content *c, const struct file *f)
+{
+	const struct work *draft = f->active;
+	struct extent first;
+
+	if (draft->base_limit < manifest_size(wr_view(&f->manifest)))
+		return false;
+	const enum err e = extents_find(c->extents, draft->no, 0, &first);
+
+	return e == ERR_NOENT || (!e && first.off >= draft->base_limit);
+}
+
+bool overtaken_spares_base(struct content *c, const struct file *f, bool overwrites_all,
+			   struct dot *ret_base)
+{
+	struct overtaken_editor editor;
+	struct shown entry;
+
+	assert(f->active);
+	if (!is_document(f) || outbox_is_own(c->k.outbox, f->version.inc))
+		return false;
+	if (!overwrites_all && only_appends(c, f)) /* A log loses nothing. */
+		return false;
+	if (!overwrites_all && f->was_read) /* It edits what it has read, as any database does. */
+		return false;
+	if (view_find(c->k.view, f->inode, &entry))
+		return false;
+	auto_save save = {.file = f->inode,
+			  .at = {entry.at, {entry.name, entry.name_len}},
+			  .begun_usec = f->active->first_usec};
+
+	if (!find_editor(c, &save, &editor))
+		return false;
+	*ret_base = inode_equal(editor.inode, f->inode) ? editor.version : (struct dot){0};
+	return true;
+}
+
+/* ---- vacancies ---- */
+
+static bool is_vacancy_at(const struct overtaken_vacancy *v, const struct place *at)
+{
+	return inode_equal(v->dir, at->parent) &&
+	       bytes_equal((struct bytes){v->name, v->name_len}, at->name);
+}
+
+static void remove_vacancy(struct overtaken *o, uint32_t i)
+{
+	assert(i < o->vacancies_count);
+	o->vacancies_count--;
+	memmove(&o->vacancies[i], &o->vacancies[i + 1],
+		(o->vacancies_count - i) * sizeof(o->vacancies[0]));
+}
+
+void overtaken_end_vacancy(struct content *c, const struct place *at)
+{
+	struct overtaken *o = &c->overtaken;
+
+	for (uint32_t i = o->vacancies_count; i-- > 0;)
+		if (is_vacancy_at(&o->vacancies[i], at))
+			remove_vacancy(o, i);
+}
+
+void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at)
+{
+	struct overtaken *o = &c->overtaken;
+
+	assert(at->name.len <= NAME_BYTES_MAX);
+	overtaken_end_vacancy(c, at);
+	if (o->vacancies_count == OVERTAKEN_VACANCIES_MAX) /* I1 */
+		remove_vacancy(o, 0);
+	struct overtaken_vacancy *v = &o->vacancies[o->vacancies_count++];
+
+	*v = (struct overtaken_vacancy){.file = file,
+					.dir = at->parent,
+					.name_len = (uint8_t)at->name.len,
+					.until_usec = o->now_usec + OVERTAKEN_GRACE_USEC};
+	memcpy(v->name, at->name.at, at->name.len);
+}
+
+bool overtaken_find_vacancy(struct content *c, const struct place *at, struct inode_id *ret)
+{
+	const struct overtaken *o = &c->overtaken;
+
+	for (uint32_t i = 0; i < o->vacancies_count; i++) {
+		if (is_vacancy_at(&o->vacancies[i], at)) {
+			*ret = o->vacancies[i].file;
+			return true;
+		}
+	}
+	return false;
+}
+
+bool overtaken_has_vacancies(const struct content *c)
+{
+	return c->overtaken.vacancies_count > 0;
+}
+
+/* ---- time and hand-over ---- */
+
+/* Programs have waited for the restart, however long it took, so that time does not count. */
+static void restart_grace_periods(struct overtaken *o)
+{
+	for (uint32_t i = 0; i < o->closed_count; i++)
+		o->closed[i].until_usec = o->now_usec + OVERTAKEN_GRACE_USEC;
+	for (uint32_t i = 0; i < o->vacancies_count; i++)
+		o->vacancies[i].until_usec = o->now_usec + OVERTAKEN_GRACE_USEC;
+	o->was_taken_over = false;
+}
+
+void overtaken_begin_step(struct content *c, uint64_t now_usec)
+{
+	struct overtaken *o = &c->overtaken;
+
+	o->now_usec = now_usec;
+	if (o->was_taken_over)
+		restart_grace_periods(o);
+	/* Expired closes stay, because a long save in place is judged only when it is committed. */
+	while (o->vacancies_count && o->vacancies[0].until_usec < now_usec)
+		remove_vacancy(o, 0);
+}
+
+uint64_t overtaken_horizon(const struct content *c)
+{
+	uint64_t horizon = c->overtaken.now_usec;
+
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->active && is_document(f) && !outbox_is_own(c->k.outbox, f->version.inc))
+			horizon = MIN(horizon, f->active->first_usec);
+	return horizon;
+}
+
+void overtaken_take_close(struct content *c, const struct overtaken_editor *editor)
+{
+	add_close(&c->overtaken, editor);
+	c->overtaken.was_taken_over = true;
+}
+
+void overtaken_take_vacancy(struct content *c, struct inode_id file, const struct place *at)
+{
+	overtaken_note_vacancy(c, file, at);
+	c->overtaken.was_taken_over = true;
+}

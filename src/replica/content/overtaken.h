@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/* overtaken.h - versions that arrive while a program has an earlier one open for writing */
+#ifndef PEERFS_OVERTAKEN_H
+#define PEERFS_OVERTAKEN_H
+
+#include "replica/content/content.h"
+
+#define OVERTAKEN_GRACE_USEC (UINT64_C(10) * 1000 * 1000)
+
+struct file;
+struct overtaken_editor;
+
+void overtaken_begin_step(struct content *c, uint64_t now_usec);
+/* Note that a program has read from an open file. */
+void overtaken_note_read(struct content *c, uint64_t file);
+/* Note that a record of another device is about to change a name of an inode. */
+void overtaken_note_link(struct content *c, struct inode_id inode);
+/* Note an EV_RELEASE, before it commits the file's draft. */
+void overtaken_note_close(struct content *c, const struct event *ev);
+
+/*
+ * Return true if a save at this location would now replace an overtaken version of the file.
+ * replacement is the file that takes its place, or {0, 0} if that is not known.
+ */
+bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
+		     struct inode_id replacement);
+/*
+ * Return true if the active draft of f is a save over an overtaken version.  *ret_base receives the
+ * version that the editor had, or zeros if that was one of another inode.
+ */
+bool overtaken_spares_base(struct content *c, const struct file *f, bool overwrites_all,
+			   struct dot *ret_base);
+
+/* Note that a file with an overtaken version is about to leave a location. */
+void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at);
+/* Find the file that has left a location within the grace period.  Return false if there is none.
+ */
+bool overtaken_find_vacancy(struct content *c, const struct place *at, struct inode_id *ret);
+void overtaken_end_vacancy(struct content *c, const struct place *at);
+/* Return true if a file may still get a name back, so that other devices must not collect it. */
+bool overtaken_has_vacancies(const struct content *c);
+
+/* Return the earliest start of a save that may still be judged.  A hand-over needs no entry whose
+ * grace period has ended before that. */
+uint64_t overtaken_horizon(const struct content *c);
+/* Add an entry of the previous daemon.  Its grace period starts again. */
+void overtaken_take_close(struct content *c, const struct overtaken_editor *editor);
+void overtaken_take_vacancy(struct content *c, struct inode_id file, const struct place *at);
+
+#endif

@@ -1,0 +1,633 @@
+// SPDX-License-Identifier: MIT
+/*
+ * test_overtaken.c - a save does not hide a version that arrived while the document was open
+ *
+ * The editor runs on A, and other versions come from B.  Each test ends by comparing the contents
+ * of all visible files, on both devices.
+ */
+#include "base/cleanup.h"
+#include "pair_steps.h"
+#include "replica/content/content_impl.h"
+#include "replica/content/overtaken.h"
+#include "replica/node_impl.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define LATE_USEC (OVERTAKEN_GRACE_USEC + 1)
+#define SQLITE_PAGE 512
+
+/* The saved text is the shortest, so a save without truncation leaves the end of the other. */
+#define START "start"
+#define THEIRS "theirs"
+#define MINE "mine"
+
+enum way {
+	TRUNCATE,
+	OVERWRITE, /* and then truncate */
+	RENAME_OVER,
+	TWO_RENAMES, /* Word */
+	UNLINK_CREATE,
+	BACKUP_RENAME, /* vim */
+	UNLINK_LINK, /* a rename from an ignored name */
+	WAYS
+};
+enum timing {
+	BEFORE_OPEN,
+	STILL_OPEN, /* it arrives while the document is open, and so does the save */
+	JUST_CLOSED, /* it arrives while the document is open, and the save follows the close */
+	LONG_CLOSED, /* the same, but the save comes after the grace period */
+	AFTER_CLOSE,
+	TIMINGS
+};
+enum look { NO_LOOK, PREVIEW, OPEN_UNREAD, RELOAD, LOOKS };
+
+static struct pair p;
+static struct inode_id dir; /* of the document */
+static const char *doc;
+static bool restarts; /* A is restarted between the steps */
+static char label[80];
+
+static void step(struct side *s, struct event ev)
+{
+	OK(pair_step(s, &ev));
+}
+
+static struct inode_id id_of(struct side *s, const char *name)
+{
+	struct shown entry;
+
+	OK(view_lookup(node_view(s->node), dir, bytes_text(name), &entry));
+	return entry.id;
+}
+
+static void write_and_close(struct side *s, uint64_t file, const char *text)
+{
+	OK(pair_write(s, file, 0, bytes_text(text)));
+	OK(pair_truncate(s, file, strlen(text)));
+	OK(pair_close(s, file, true));
+}
+
+static void create(struct side *s, const char *name, const char *text)
+{
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {dir,
+				    bytes_text(name),
+				    {.type = TYPE_FILE, .mode = 0644},
+				    .open = true,
+				    .write = true}};
+
+	OK(pair_step(s, &ev));
+	write_and_close(s, ev.make.file, text);
+}
+
+static void move(struct side *s, const char *from, const char *to)
+{
+	step(s, (struct event){.kind = EV_RENAME,
+			       .rename = {dir, dir, bytes_text(from), bytes_text(to), 0}});
+}
+
+static void erase(struct side *s, const char *name)
+{
+	step(s, (struct event){.kind = EV_UNLINK, .name = {dir, bytes_text(name)}});
+}
+
+/* A restart takes longer than the grace period. */
+static void pause_between_steps(struct side *s)
+{
+	if (!restarts || s != &p.a)
+		return;
+	auto_wr files = {0};
+
+	pair_unlink(&p);
+	node_hand_over(s->node, &files);
+	s->files = wr_view(&files);
+	pair_stop(s);
+	p.now += LATE_USEC;
+	pair_start(s);
+	pair_link(&p);
+}
+
+static void save_in_place(struct side *s, bool truncates, const char *text)
+{
+	const uint64_t file = pair_open(s, id_of(s, doc), true);
+
+	if (truncates)
+		OK(pair_truncate(s, file, 0));
+	pause_between_steps(s);
+	write_and_close(s, file, text);
+}
+
+static void save(struct side *s, enum way way, const char *text)
+{
+	if (way == TRUNCATE || way == OVERWRITE) {
+		save_in_place(s, way == TRUNCATE, text);
+		return;
+	}
+	const bool has_backup = way == TWO_RENAMES || way == BACKUP_RENAME;
+
+	if (way != UNLINK_CREATE && way != BACKUP_RENAME)
+		create(s, "new", text);
+	if (has_backup)
+		move(s, doc, "old");
+	else if (way != RENAME_OVER)
+		erase(s, doc);
+	pause_between_steps(s);
+	if (way == UNLINK_CREATE || way == BACKUP_RENAME) {
+		create(s, doc, text);
+	} else if (way == UNLINK_LINK) {
+		step(s, (struct event){.kind = EV_LINK,
+				       .link = {id_of(s, "new"), dir, bytes_text(doc)}});
+		erase(s, "new");
+	} else {
+		move(s, "new", doc);
+	}
+	if (has_backup)
+		erase(s, "old");
+}
+
+static void arrive(enum way way, const char *text)
+{
+	save(&p.b, way, text);
+	step(&p.b, (struct event){.kind = EV_CUT}); /* B may have the document open, too. */
+	pair_run(&p);
+}
+
+static void read_start(struct side *s, uint64_t file, struct wr *ret)
+{
+	OK(pair_read(s, file, 0, 20, 0, ret));
+}
+
+/* Open the document and read it. */
+static uint64_t load(struct side *s, bool write)
+{
+	const uint64_t file = pair_open(s, id_of(s, doc), write);
+	auto_wr text = {0};
+
+	read_start(s, file, &text);
+	return file;
+}
+
+static void begin_in(const char *dir_name, const char *name)
+{
+	pair_fini(&p);
+	pair_init(&p, ROLE_WRITER);
+	OK(pair_mkdir(&p.a, dir_name, &dir));
+	doc = name;
+	create(&p.a, doc, START);
+	pair_run(&p);
+}
+
+static void begin(void)
+{
+	begin_in("office", "plan");
+}
+
+/* Describe the files in the order of their names, as "TEXT" or, for conflict copies, "(TEXT)". */
+static void describe(struct side *s, struct wr *ret)
+{
+	struct shown entry = {0};
+
+	for (struct shown last = entry;
+	     !view_next(node_view(s->node), dir, (struct bytes){last.name, last.name_len}, &entry);
+	     last = entry) {
+		const bool is_copy = strstr((const char *)entry.name, "(conflict ") != NULL;
+		const uint64_t file = pair_open(s, entry.id, false);
+
+		wr_bytes(ret, bytes_text(is_copy ? "(" : last.name_len ? " " : ""));
+		read_start(s, file, ret);
+		wr_bytes(ret, bytes_text(is_copy ? ")" : ""));
+		OK(pair_close(s, file, false));
+	}
+	wr_u8(ret, 0);
+}
+
+static void expect(const char *wanted)
+{
+	auto_wr found = {0};
+	uint32_t copies = 0;
+
+	pair_run(&p);
+	pair_same(&p);
+	describe(&p.a, &found);
+	if (strcmp((const char *)found.at, wanted) != 0)
+		print_error("%s\n", label);
+	assert_string_equal((const char *)found.at, wanted);
+	for (const char *c = wanted; *c; c++)
+		copies += *c == '(';
+	assert_int_equal(pair_conflicts(&p.b), copies);
+}
+
+static void take_a_look(enum look look)
+{
+	if (look == PREVIEW)
+		OK(pair_close(&p.a, load(&p.a, false), false));
+	if (look == OPEN_UNREAD)
+		OK(pair_close(&p.a, pair_open(&p.a, id_of(&p.a, doc), true), true));
+	if (look == RELOAD)
+		OK(pair_close(&p.a, load(&p.a, true), true));
+}
+
+static void run_cell(enum way theirs, enum way mine, enum timing timing, enum look look)
+{
+	(void)snprintf(label, sizeof(label), "theirs %d, mine %d, timing %d, look %d, restarts %d",
+		       theirs, mine, timing, look, restarts);
+	begin();
+	if (timing == BEFORE_OPEN)
+		arrive(theirs, THEIRS);
+	const uint64_t editor = load(&p.a, true);
+
+	if (timing != BEFORE_OPEN && timing != AFTER_CLOSE)
+		arrive(theirs, THEIRS);
+	pause_between_steps(&p.a);
+	if (timing != STILL_OPEN)
+		OK(pair_close(&p.a, editor, true));
+	if (timing == AFTER_CLOSE)
+		arrive(theirs, THEIRS);
+	pair_wait(&p, timing == LONG_CLOSED ? LATE_USEC : OVERTAKEN_GRACE_USEC);
+	take_a_look(look);
+	step(&p.a, (struct event){.kind = EV_TICK});
+	pause_between_steps(&p.a);
+	save(&p.a, mine, MINE);
+	if (timing == STILL_OPEN)
+		OK(pair_close(&p.a, editor, true));
+	const bool is_overtaken = timing == STILL_OPEN || (timing == JUST_CLOSED && look != RELOAD);
+
+	expect(is_overtaken ? MINE "(" THEIRS ")" : MINE);
+}
+
+static void test_each_way_against_each_way(void **state)
+{
+	(void)state;
+	for (enum way theirs = 0; theirs < WAYS; theirs++)
+		for (enum way mine = 0; mine < WAYS; mine++)
+			run_cell(theirs, mine, JUST_CLOSED, NO_LOOK);
+}
+
+static void run_table(void)
+{
+	unsigned cell = 0;
+
+	for (enum way mine = 0; mine < WAYS; mine++)
+		for (enum timing timing = 0; timing < TIMINGS; timing++)
+			for (enum look look = 0; look < LOOKS; look++)
+				run_cell(cell++ % WAYS, mine, timing, look);
+}
+
+static void test_timings_and_looks(void **state)
+{
+	(void)state;
+	run_table();
+}
+
+static void test_the_same_with_live_restarts(void **state)
+{
+	(void)state;
+	restarts = true;
+	run_table();
+}
+
+static void test_a_write_through_the_old_descriptor(void **state)
+{
+	(void)state;
+	begin();
+	const uint64_t editor = load(&p.a, true);
+
+	arrive(TRUNCATE, THEIRS);
+	write_and_close(&p.a, editor, MINE);
+	expect(MINE "(" THEIRS ")");
+}
+
+static void test_a_reader_is_no_editor(void **state)
+{
+	(void)state;
+	begin();
+	(void)load(&p.a, false);
+	arrive(TRUNCATE, THEIRS);
+	save(&p.a, RENAME_OVER, MINE);
+	expect(MINE);
+}
+
+static void test_an_arrival_in_the_middle_of_a_save(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 4; cell++) {
+		const bool moves_aside = cell & 1;
+
+		begin();
+		const uint64_t editor = load(&p.a, true);
+
+		create(&p.a, "temporary", MINE);
+		OK(pair_close(&p.a, editor, true));
+		arrive(cell & 2 ? RENAME_OVER : TRUNCATE, THEIRS);
+		if (moves_aside)
+			move(&p.a, doc, "old");
+		move(&p.a, "temporary", doc);
+		if (moves_aside)
+			erase(&p.a, "old");
+		expect(MINE "(" THEIRS ")");
+	}
+}
+
+static void test_a_reload_before_the_close(void **state)
+{
+	(void)state;
+	for (int stays_open = 0; stays_open < 2; stays_open++) {
+		begin();
+		const uint64_t editor = load(&p.a, true);
+
+		arrive(TRUNCATE, THEIRS);
+		const uint64_t second = load(&p.a, true);
+
+		if (!stays_open) /* It was another program. */
+			OK(pair_close(&p.a, second, true));
+		OK(pair_close(&p.a, editor, true));
+		save(&p.a, RENAME_OVER, MINE);
+		expect(stays_open ? MINE : MINE "(" THEIRS ")");
+	}
+}
+
+static void test_several_versions(void **state)
+{
+	(void)state;
+	for (enum way way = 0; way < WAYS; way++) {
+		begin();
+		const uint64_t editor = load(&p.a, true);
+
+		arrive(way, "first");
+		OK(pair_close(&p.a, editor, true));
+		(void)load(&p.a, true);
+		arrive(RENAME_OVER, "second");
+		arrive(way, THEIRS);
+		save(&p.a, way, "draft");
+		pair_run(&p);
+		save(&p.a, way, MINE); /* It replaces only this device's version. */
+		expect(MINE "(" THEIRS ")");
+	}
+}
+
+static void test_two_editors_take_turns(void **state)
+{
+	(void)state;
+	for (enum way way = 0; way < WAYS; way++) {
+		begin();
+		(void)load(&p.a, true);
+		(void)load(&p.b, true);
+		arrive(way, THEIRS);
+		save(&p.a, way, MINE);
+		expect(MINE "(" THEIRS ")");
+	}
+}
+
+static bool shows(struct side *s, const char *text)
+{
+	auto_wr found = {0};
+
+	describe(s, &found);
+	return strstr((const char *)found.at, text) != NULL;
+}
+
+static void test_two_devices_save_over_a_third(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < WAYS * WAYS; cell++) {
+		begin();
+		struct side *third = pair_add(&p, "third");
+
+		pair_let_in(&p.a, third, ROLE_WRITER);
+		(void)load(&p.a, true);
+		(void)load(&p.b, true);
+		save(third, cell % 2 ? TRUNCATE : RENAME_OVER, THEIRS);
+		pair_run(&p);
+		pair_meet(&p.a, &p.b);
+		pair_run(&p);
+		pair_unlink(&p);
+		save(&p.a, cell / WAYS, MINE);
+		save(&p.b, cell % WAYS, "other");
+		pair_link(&p);
+		pair_run(&p);
+		pair_same(&p);
+		assert_true(shows(&p.a, MINE));
+		assert_true(shows(&p.a, "other"));
+		assert_true(shows(&p.a, "(" THEIRS ")"));
+	}
+}
+
+static void test_backups_that_stay(void **state)
+{
+	(void)state;
+	begin();
+	const uint64_t editor = load(&p.a, true);
+
+	move(&p.b, doc, "plan~");
+	create(&p.b, doc, THEIRS);
+	pair_run(&p);
+	OK(pair_close(&p.a, editor, true));
+	move(&p.a, doc, "plan~");
+	create(&p.a, doc, "draft");
+	move(&p.a, doc, "plan~");
+	create(&p.a, doc, MINE);
+	expect(MINE "(" THEIRS ") draft");
+}
+
+static void test_a_removal_or_a_move_is_no_save(void **state)
+{
+	(void)state;
+	begin();
+	(void)load(&p.a, true);
+	arrive(TRUNCATE, THEIRS);
+	move(&p.a, doc, "aside");
+	move(&p.a, "aside", doc);
+	expect(THEIRS);
+	erase(&p.a, doc);
+	expect("");
+	pair_wait(&p, LATE_USEC);
+	create(&p.a, doc, MINE);
+	expect(MINE);
+}
+
+static void test_a_removed_file_is_not_acknowledged_while_it_may_return(void **state)
+{
+	(void)state;
+	begin();
+	const uint64_t editor = load(&p.a, true);
+
+	arrive(TRUNCATE, THEIRS);
+	OK(pair_close(&p.a, editor, true));
+	erase(&p.a, doc);
+	pair_run(&p);
+	assert_false(node_tidy_has_seen(p.a.node, node_vector(p.a.node)));
+	pair_wait(&p, LATE_USEC);
+	step(&p.a, (struct event){.kind = EV_TICK});
+	assert_true(node_tidy_has_seen(p.a.node, node_vector(p.a.node)));
+}
+
+static void test_an_archived_document_is_another_one(void **state)
+{
+	(void)state;
+	begin();
+	move(&p.a, doc, "archive");
+	pair_run(&p);
+	(void)pair_open(&p.a, id_of(&p.a, "archive"), true);
+	create(&p.b, doc, THEIRS);
+	pair_run(&p);
+	save(&p.a, RENAME_OVER, MINE);
+	expect(START " " MINE);
+}
+
+static void test_an_unchanged_or_empty_version_needs_no_copy(void **state)
+{
+	(void)state;
+	begin();
+	(void)load(&p.a, true);
+	arrive(RENAME_OVER, START);
+	save(&p.a, RENAME_OVER, MINE);
+	expect(MINE);
+	const uint64_t file = pair_open(&p.b, id_of(&p.b, doc), true);
+
+	OK(pair_truncate(&p.b, file, 0));
+	OK(pair_close(&p.b, file, true));
+	pair_run(&p);
+	save(&p.a, RENAME_OVER, MINE);
+	expect(MINE);
+}
+
+static void test_a_long_save_in_place(void **state)
+{
+	(void)state;
+	begin();
+	const uint64_t editor = load(&p.a, true);
+
+	arrive(TRUNCATE, THEIRS);
+	OK(pair_close(&p.a, editor, true));
+	const uint64_t file = pair_open(&p.a, id_of(&p.a, doc), true);
+
+	for (int second = 0; second < 15; second++) {
+		OK(pair_write(&p.a, file, 0, bytes_text("x")));
+		pair_wait(&p, 1000 * 1000);
+	}
+	restarts = true;
+	pause_between_steps(&p.a);
+	write_and_close(&p.a, file, MINE);
+	expect(MINE "(" THEIRS ")");
+}
+
+static void write_at(struct side *s, uint64_t file, uint64_t off, const char *text)
+{
+	OK(pair_write(s, file, off, bytes_text(text)));
+	OK(pair_close(s, file, true));
+	pair_run(&p);
+}
+
+static void test_a_partial_write_is_a_save_unless_it_has_read(void **state)
+{
+	(void)state;
+	for (int reads = 0; reads < 2; reads++) {
+		begin();
+		(void)load(&p.a, true);
+		arrive(TRUNCATE, THEIRS);
+		write_at(&p.a, reads ? load(&p.a, true) : pair_open(&p.a, id_of(&p.a, doc), true),
+			 0, MINE);
+		expect(reads ? "miners" : "miners(" THEIRS ")");
+	}
+}
+
+static void test_appends_make_no_copies(void **state)
+{
+	(void)state;
+	begin();
+	(void)load(&p.a, true);
+	for (size_t size = strlen(START); size < strlen(START) + 6; size += 2) {
+		write_at(&p.b, pair_open(&p.b, id_of(&p.b, doc), true), size, "b");
+		write_at(&p.a, pair_open(&p.a, id_of(&p.a, doc), true), size + 1, "a");
+	}
+	expect(START "bababa");
+}
+
+static void test_git_and_lock_files_get_no_copies(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
+		begin_in(cell % 2 ? ".git" : "office", cell % 2 ? "config" : "~$plan");
+		(void)load(&p.a, true);
+		arrive(TRUNCATE, THEIRS);
+		save(&p.a, cell / 2, MINE);
+		expect(MINE);
+	}
+}
+
+static void test_a_database_is_no_editor(void **state)
+{
+	static const uint8_t page[SQLITE_PAGE] = "SQLite format 3";
+
+	(void)state;
+	begin();
+	const uint64_t connection = load(&p.a, true);
+
+	OK(pair_write(&p.a, connection, 0, (struct bytes){page, sizeof(page)}));
+	content_file(p.a.node->content, connection)->wrote_header = true; /* as the host would */
+	step(&p.a, (struct event){.kind = EV_CUT});
+	pair_run(&p);
+	arrive(TRUNCATE, THEIRS);
+	save(&p.a, RENAME_OVER, MINE);
+	expect(MINE);
+}
+
+static void test_other_closes_do_not_push_an_editor_out(void **state)
+{
+	(void)state;
+	begin();
+	create(&p.a, "z", "z");
+	const uint64_t editor = load(&p.a, true);
+
+	arrive(TRUNCATE, THEIRS);
+	OK(pair_close(&p.a, editor, true));
+	for (unsigned i = 0; i < 2 * OVERTAKEN_CLOSES_MAX; i++)
+		OK(pair_close(&p.a, pair_open(&p.a, id_of(&p.a, "z"), true), true));
+	save(&p.a, RENAME_OVER, MINE);
+	expect(MINE "(" THEIRS ") z");
+}
+
+static int reset(void **state)
+{
+	(void)state;
+	restarts = false;
+	label[0] = 0;
+	pair_init(&p, ROLE_NONE);
+	return 0;
+}
+
+#define TEST(name) cmocka_unit_test_prestate_setup_teardown(name, reset, pair_steps_teardown, &p)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_each_way_against_each_way),
+		TEST(test_timings_and_looks),
+		TEST(test_the_same_with_live_restarts),
+		TEST(test_a_write_through_the_old_descriptor),
+		TEST(test_a_reader_is_no_editor),
+		TEST(test_an_arrival_in_the_middle_of_a_save),
+		TEST(test_a_reload_before_the_close),
+		TEST(test_several_versions),
+		TEST(test_two_editors_take_turns),
+		TEST(test_two_devices_save_over_a_third),
+		TEST(test_backups_that_stay),
+		TEST(test_a_removal_or_a_move_is_no_save),
+		TEST(test_a_removed_file_is_not_acknowledged_while_it_may_return),
+		TEST(test_an_archived_document_is_another_one),
+		TEST(test_an_unchanged_or_empty_version_needs_no_copy),
+		TEST(test_a_long_save_in_place),
+		TEST(test_a_partial_write_is_a_save_unless_it_has_read),
+		TEST(test_appends_make_no_copies),
+		TEST(test_git_and_lock_files_get_no_copies),
+		TEST(test_a_database_is_no_editor),
+		TEST(test_other_closes_do_not_push_an_editor_out),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
