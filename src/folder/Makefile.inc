@@ -10,6 +10,7 @@ libsys_a_SOURCES += \
 	src/folder/hosthealth.c \
 	src/folder/hosthistory.c src/folder/hosthistory.h \
 	src/folder/hostload.c src/folder/hostload.h \
+	src/folder/hostlocal.c src/folder/hostlocal.h \
 	src/folder/hostio.c src/folder/hostio.h \
 	src/folder/hostrebuild.c src/folder/hostrebuild.h \
 	src/folder/hostreceipts.c src/folder/hostreceipts.h \

@@ -10,11 +10,13 @@
 #include "base/hash.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 /*
@@ -23,8 +25,16 @@
 static const char built_in[] =
 	"updatedb,updatedb.plocate,updatedb.mlocate,baloo_file,baloo_file_extractor,recollindex,"
 	"tracker-extract-3,tracker-miner-fs-3,localsearch-3,localsearch-extractor-3,"
-	"tumblerd,ffmpegthumbnailer,"
-	"clamscan,clamd,clamdscan,clamonacc";
+	"tumblerd,ffmpegthumbnailer";
+
+/*
+ * ClamAV ignores a failed read, and calls the file clean.  A scanner is therefore refused when it
+ * opens an absent file.  Its reads may download, in case it was given the descriptor or a block has
+ * turned out to be damaged.
+ */
+static const char scanners[] = "clamscan,clamd,clamdscan,clamonacc";
+
+#define KDE_THUMBNAILER_NICE 5 /* which it adds to its nice value */
 
 #define NAME_CACHE_USEC UINT64_C(1000000)
 
@@ -33,9 +43,10 @@ struct counted {
 	uint64_t until; /* the row is free from then on */
 	uint64_t turn; /* of its next open */
 };
-struct named { /* a cached result of callers_program() */
+struct named { /* a cached result of callers_find() */
 	pid_t thread;
 	uint64_t name_hash, since, until;
+	bool is_scanner;
 };
 struct callers {
 	char *polite;
@@ -113,15 +124,30 @@ static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 	ret->parent = number ? (pid_t)strtol(number + strlen(parent), NULL, 10) : 0;
 	text[strcspn(text, "\n")] = 0;
 	(void)snprintf(ret->name, sizeof(ret->name), "%.*s", CALLERS_NAME - 1, text + strlen(name));
-	ret->polite |= is_thumbnailer(ret->name) || is_listed(built_in, ret->name) ||
-		       is_listed(c->polite, ret->name);
+	const bool is_configured = is_listed(c->polite, ret->name); /* It may be a scanner. */
+
+	ret->polite |= is_configured || is_thumbnailer(ret->name) || is_listed(built_in, ret->name);
+	ret->is_scanner |= is_configured || is_listed(scanners, ret->name);
 	return true;
+}
+
+/* Return true if a process has lowered its priority by this amount, compared with its parent. */
+static bool is_nicer_by(const struct caller *who, int increment)
+{
+	if (!who->parent)
+		return false;
+	errno = 0;
+	const int own = getpriority(PRIO_PROCESS, (id_t)who->pid);
+	const int parent = getpriority(PRIO_PROCESS, (id_t)who->parent);
+
+	return errno == 0 && own > parent && own == MIN(parent + increment, PRIO_MAX - 1);
 }
 
 /*
  * Return true for KDE's thumbnailer.  It has the same name as the workers that copy files to
  * servers, phones and the trash, which must be able to download.  Unlike them it connects to the
- * display, for which Qt starts a thread.
+ * display, for which Qt starts a thread, or since KDE Gear 25.04 it lowers its priority.  Only the
+ * exact difference counts, because a desktop's scheduler may favour the parent.
  */
 static bool is_kde_thumbnailer(const struct callers *c, const struct caller *who)
 {
@@ -129,6 +155,8 @@ static bool is_kde_thumbnailer(const struct callers *c, const struct caller *who
 
 	if (!is_listed("kioslave5,kioworker", who->name))
 		return false;
+	if (is_nicer_by(who, KDE_THUMBNAILER_NICE))
+		return true;
 	(void)snprintf(path, sizeof(path), "/proc/%d/task", (int)who->pid);
 	auto_dirlist threads = dirlist_open(AT_FDCWD, path);
 
@@ -151,7 +179,8 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret)
 	ret->polite |= is_kde_thumbnailer(c, ret);
 }
 
-uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now)
+/* Return what is known about a thread's program, from the cache if that is recent. */
+static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 {
 	struct named *slot = &c->names[(unsigned)thread % CALLERS_MAX];
 	struct caller who;
@@ -162,13 +191,26 @@ uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t n
 	if (now >= slot->until) {
 		callers_find(c, thread, &who);
 		slot->name_hash = hash_xxh(bytes_text(who.name), 0);
+		slot->is_scanner = who.is_scanner;
 		/* A new process may be about to execute another program. */
 		slot->until = now + MIN((now - slot->since) / 4, NAME_CACHE_USEC);
 	}
-	const uint64_t program = slot->name_hash + user;
+	const struct named result = *slot;
 
 	pthread_mutex_unlock(&c->lock);
+	return result;
+}
+
+uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now)
+{
+	const uint64_t program = name_of(c, thread, now).name_hash + user;
+
 	return program ? program : UINT64_MAX;
+}
+
+bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now)
+{
+	return name_of(c, thread, now).is_scanner;
 }
 
 bool callers_is_tar(uint64_t program, uid_t user)

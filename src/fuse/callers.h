@@ -22,6 +22,7 @@ struct caller {
 	pid_t parent; /* 0: unknown */
 	char name[CALLERS_NAME];
 	bool polite; /* its reads of absent bytes fail at once instead of fetching */
+	bool is_scanner; /* it cannot open a file that has absent bytes */
 	uint64_t files; /* callers_slowed(): since the minute began in which it read too many */
 };
 
@@ -49,6 +50,8 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
 /* Return a number, never 0, for the program that a thread belongs to.  The sandbox hides the
  * executable, so a program is a user's processes of one name. */
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now);
+/* Return is_scanner of a thread's process.  This is cheaper than callers_find(). */
+bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now);
 /* Return true if such a number stands for tar. */
 bool callers_is_tar(uint64_t program, uid_t user);
 /* It has met one more absent file.  With too many it is slowed, until it has met none for a minute.

@@ -139,7 +139,10 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
-	e = join_version(m, k, ev.open.file, &opened, &keep, &h);
+	if (!write && unionfs_is_shared(m->fs, k->inode))
+		e = parked_admit(m, ev.open.file);
+	if (!e)
+		e = join_version(m, k, ev.open.file, &opened, &keep, &h);
 	if (!e) {
 		e = numbers_give(&m->open, h, &h->number);
 		if (e)

@@ -28,6 +28,7 @@
  */
 #include "fuse/parked.h"
 #include "base/hashtable.h"
+#include "folder/hostlocal.h"
 #include "fuse/answer.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -357,6 +358,27 @@ static bool needs_exact_reads(const struct mount *m, const struct event *open, i
 	return mixed;
 }
 
+/* Return true if the replica must see this open's reads, to learn that a document is reloaded. */
+static bool may_reload(const struct mount *m, const struct event *open, int flags)
+{
+	if ((flags & O_ACCMODE) != O_RDWR || !unionfs_is_shared(m->fs, open->open.inode))
+		return false;
+	host_lock(m->host);
+	const bool is_overtaken = node_absent_is_overtaken(host_node(m->host), open->open.inode);
+
+	host_unlock(m->host);
+	return is_overtaken;
+}
+
+enum err parked_admit(struct mount *m, uint64_t file)
+{
+	const struct fuse_in_header *request = context_request();
+
+	if (!callers_is_scanner(m->callers, (pid_t)request->pid, clock_usec()))
+		return ERR_OK;
+	return hostlocal_check(m->host, file);
+}
+
 void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 		   struct fuse_file_info *fi)
 {
@@ -364,10 +386,12 @@ void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 	struct caller who;
 
 	fi->direct_io = needs_exact_reads(m, open, fi->flags);
+	if (fi->keep_cache && may_reload(m, open, fi->flags))
+		fi->keep_cache = false;
 	if (!open->open.needs_use)
 		return;
 	callers_find(m->callers, (pid_t)request->pid, &who);
-	if (who.polite)
+	if (who.polite || who.is_scanner)
 		return;
 	host_lock(m->host);
 	h->absent = node_absent_was_prefetched(host_node(m->host), open->open.inode);

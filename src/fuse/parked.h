@@ -32,9 +32,14 @@ void parked_rest(struct parked *p); /* the buffers that it keeps at hand go */
 uint64_t parked_count(struct parked *p);
 void parked_list(struct parked *p, struct caller_reads *ret);
 
+/* Check that the caller of the request in progress may have a shared file that was just opened for
+ * reading.  ERR_UNREACHABLE: it is a scanner, and would need a download. */
+enum err parked_admit(struct mount *m, uint64_t file) MUST_USE;
+
 /*
  * Finish a successful EV_OPEN of the request in progress.  Record the use of the file, unless the
- * caller is an indexer, and set fi->direct_io if the kernel must not read whole pages.
+ * caller is an indexer, and set fi->direct_io if the kernel must not read whole pages.  Clear
+ * fi->keep_cache if the replica must see the reads.
  */
 void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 		   struct fuse_file_info *fi);

@@ -121,7 +121,7 @@ static enum err open_version(struct mount *m, struct open_node *o)
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_NODATA) : e;
 	o->handle.file = ev.open.file;
-	return ERR_OK;
+	return parked_admit(m, ev.open.file);
 }
 
 void pastopen_open(fuse_req_t req, uint64_t id, const struct pastnode *node)

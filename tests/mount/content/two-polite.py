@@ -59,6 +59,68 @@ def kde_workers(make):
             assert hangs.errors(p) == [error], names
 
 
+def kde_offscreen_thumbnailer(make):
+    """It has no display thread, but is nicer than its parent by 5."""
+    a, b = pair(make)
+    rows = [("kioworker", 5, errno.EHOSTUNREACH), ("kioworker", 0, 0), ("kioworker", 10, 0),
+            ("dolphin", 5, 0)]
+    for path, (name, nice, error) in zip(hangs.far(a, b, len(rows), 100_000), rows):
+        with hangs.program("nice", f"-n{nice}", sys.executable, "-c", THREADED, name, name, path) as p:
+            assert hangs.errors(p) == [error], (name, nice)
+
+
+SCANNER = """
+import os, sys
+with open("/proc/self/comm", "w") as f:
+    f.write(sys.argv[1])
+try:
+    fd = 0 if sys.argv[2] == "-" else os.open(sys.argv[2], os.O_RDONLY)
+except OSError as e:
+    print(-e.errno)
+else:
+    print(len(open(fd, "rb").read()))
+"""
+
+
+def scan(path, name="clamscan", stdin=None):
+    """Return the number of bytes that a scanner has read, or the negated error of its open()."""
+    return int(subprocess.check_output([sys.executable, "-c", SCANNER, name, path], stdin=stdin,
+                                       timeout=PATIENCE))
+
+
+def a_scanner_reads_all_or_cannot_open(make):
+    size, refused = 4 << 20, -errno.EHOSTUNREACH
+    a, b = pair(make, polite="my-scanner")
+    a.run("keep", "docs", "all")
+    path, inherited = hangs.far(a, b, 2, size)
+    assert scan(path) == scan(path, "my-scanner") == refused
+    assert scan(b.path(".peerfs/at/now/far0")) == refused
+    assert fetched(b) == 0
+    assert scan(b.path("near")) == len(hangs.NEAR)
+    with open(path, "rb", buffering=0) as f:
+        f.read(1)
+    assert scan(path) == refused  # only its start is here
+    read(path)
+    assert scan(path) == scan(path, "my-scanner") == size
+    with open(path, "rb"):  # An open file is not evicted.
+        b.run("evict", path, code=None)
+        assert scan(path) == size
+    eventually(lambda: b.run("evict", path, code=None) and b.about("far0")["local"] == 0)
+    assert scan(path) == refused  # whatever the kernel has cached
+    with open(inherited, "rb") as f:
+        assert scan("-", stdin=f) == size
+
+
+def a_refusal_is_no_failed_read(make):
+    a, b = pair(make)
+    a.run("keep", "docs", "all")
+    path, = hangs.far(a, b, 1, 200_000)
+    before = b.run("why", path)
+    for name in "tumblerd", "clamscan":
+        assert b"No route to host" in cat_as(b, name, path).stderr, name
+        assert b.run("why", path) == before, name
+
+
 def header_read(make):
     """A look at the first bytes of a large file fetches about a chunk."""
     a, b = pair(make)
