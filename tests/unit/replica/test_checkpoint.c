@@ -16,6 +16,7 @@
 #define TICK_USEC 100000
 #define TICKS 1500
 #define TOMBSTONES 500
+#define ADOPTED 1000
 
 static struct pair p;
 
@@ -165,6 +166,57 @@ static void test_tombstones_do_not_count_as_tree(void **state)
 	assert_int_equal(status(&p.a).base, 2);
 	assert_int_equal(status(&p.a).log_bytes, 0);
 	assert_int_equal(node_base_get(p.a.node)->head.inodes, 2);
+}
+
+/* An adoption writes each file before it gives it a name.  The removal of the temporary name puts
+ * the file on the same list as the tombstones. */
+static void adopt_files(struct side *s, unsigned count)
+{
+	for (unsigned k = 0; k < count; k++) {
+		char name[16];
+		struct event make = {.kind = EV_MAKE,
+				     .make = {.dir = INODE_ROOT,
+					      .name = bytes_text(NAME_UNNAMED_PREFIX "0"),
+					      .what = {.type = TYPE_FILE, .unnamed = true},
+					      .open = true,
+					      .write = true}};
+
+		(void)snprintf(name, sizeof(name), "%u", k);
+		OK(pair_step(s, &make));
+		OK(pair_write(s, make.make.file, 0, bytes_text(name)));
+		OK(pair_step(s, &(struct event){.kind = EV_LINK,
+						.link = {.inode = make.make.inode,
+							 .dir = INODE_ROOT,
+							 .name = bytes_text(name)}}));
+		OK(pair_close(s, make.make.file, true));
+	}
+}
+
+static void test_an_adoption_causes_none(void **state)
+{
+	(void)state;
+	begin_with_default_rule();
+	adopt_files(&p.a, ADOPTED);
+	go_on();
+	assert_true(status(&p.a).log_bytes > 256 << 10); /* enough for one of an empty tree */
+	assert_int_equal(status(&p.a).base, 0);
+}
+
+static void test_a_steady_writer_gets_checkpoints(void **state)
+{
+	static const uint8_t text[512];
+
+	(void)state;
+	begin_with_default_rule();
+	request(&p.a);
+	for (unsigned second = 0; second < 150; second++) {
+		pair_edit(&p.a, "kept", (struct bytes){text, sizeof(text) - second});
+		for (unsigned k = 0; k < 1000000 / TICK_USEC; k++) {
+			pair_wait(&p, TICK_USEC);
+			pair_run(&p);
+		}
+	}
+	assert_true(status(&p.a).base >= 2);
 }
 
 static void test_a_base_full_of_tombstones_is_replaced(void **state)
@@ -463,6 +515,8 @@ int main(void)
 		TEST(test_all_roles_adopt_without_a_rebuild),
 		TEST(test_a_long_log_causes_one),
 		TEST(test_tombstones_do_not_count_as_tree),
+		TEST(test_an_adoption_causes_none),
+		TEST(test_a_steady_writer_gets_checkpoints),
 		TEST(test_a_base_full_of_tombstones_is_replaced),
 		TEST(test_an_absent_member_is_waited_for),
 		TEST(test_a_restart_keeps_the_base),

@@ -37,14 +37,22 @@ void node_trigger_request(struct node_trigger *t, struct node *n)
 	want(t, n);
 }
 
-/* Estimate the inodes of a new checkpoint.  It has none of the tombstones that the view collects.
+/*
+ * Estimate the inodes of a new checkpoint.  It has none of the tombstones that the view collects.
+ * The list for that collection also has live files that have lost a name, such as every file of an
+ * adoption, so the files that have a name are a second lower bound.
  */
 static uint64_t live_inodes(struct view *v)
 {
-	const uint64_t inodes = view_inodes(v);
+	const uint64_t inodes = view_inodes(v), names = view_names(v);
 	struct forgetting listed;
 
-	return view_forgetting(v, &listed) ? inodes : inodes - MIN(listed.inodes, inodes);
+	if (view_forgetting(v, &listed))
+		return inodes;
+	const uint64_t unlisted = inodes - MIN(listed.inodes, inodes);
+	const uint64_t named = MIN(names, inodes); /* A file can have many names. */
+
+	return MAX(unlisted, named);
 }
 
 /* Count the tombstones that a base has kept only because some member had not seen them. */
