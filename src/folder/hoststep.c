@@ -20,6 +20,7 @@
 #include "folder/hostrebuild.h"
 #include "os/clock.h"
 #include "os/watchers.h"
+#include "replica/parts/accept/node_publish.h"
 
 #define REBUILD_REST_MS 10
 
@@ -262,6 +263,9 @@ enum err host_step(struct host *h, struct event *ev)
 	if (ev->kind == EV_BUNDLE && h->sealer)
 		sealer_remote_change(h->sealer);
 	e = host_begin(h, ev, &a);
+	/* A writer that has gone on without waiting for the reader stays batched. */
+	if (!e && h->sealer && !h->unsealed && node_publish_has_reader(h->node, ev))
+		sealer_hurry(h->sealer);
 	host_end(h, &a);
 	if (!e && ev->kind == EV_ADMIT) /* a decision has taken effect when its command returns */
 		(void)host_wait(

@@ -36,6 +36,15 @@ enum err node_publish_all(struct node *n)
 	return e;
 }
 
+bool node_publish_has_reader(const struct node *n, const struct event *ev)
+{
+	const bool is_urgent = ev->kind == EV_NEED || (ev->kind == EV_FORWARD && ev->names.number);
+	const struct peer *from = is_urgent ? spread_find(n->spread, ev->peer) : NULL;
+
+	/* A helper marks all requests that it passes on as urgent, also those of keepers. */
+	return from && roster_role(n->roster, &from->device) != ROLE_HELPER;
+}
+
 static bool is_hurry_over(struct node *n, const struct outbox_policy *p)
 {
 	if (node_idle(n)) /* all that was asked for has left */
@@ -55,6 +64,9 @@ static enum err publish(struct node *n, const struct event *ev)
 
 	if (!write_state_is_active(&n->write) || node_trust_waits(n, &node_publish_part))
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
+	/* A writer that has gone on without waiting for the reader stays batched. */
+	if (!outbox_count(n->outbox) && node_publish_has_reader(n, ev))
+		outbox_refill(n->outbox);
 	p.all |= node_accept_is_limited(n) || roster_role(n->roster, &p.device) == ROLE_NONE;
 	node_accept_head(n, &p.roster);
 	p.epoch = node_roster_epoch(n);

@@ -6,6 +6,7 @@
 #include "logfix.h"
 #include "pair.h"
 #include "replica/oplog/outbox.h"
+#include "replica/parts/accept/node_publish.h"
 #include "replica/tree/write/local.h"
 #undef fail
 
@@ -673,6 +674,86 @@ static void test_two_writers(void **state)
 	pair_fini(&p);
 }
 
+/* Save a new file on A, and return true if B gets its version while the clock stands still. */
+static bool save_arrives_at_once(struct pair *p, struct inode_id *ret)
+{
+	static uint8_t data[2 * INLINE_BYTES_MAX];
+	static unsigned number;
+	struct node_stat st;
+	char name[16];
+
+	(void)snprintf(name, sizeof(name), "file%u", ++number);
+	memcpy(data, &number, sizeof(number));
+	*ret = pair_put(&p->a, name, BYTES_OF(data));
+	pair_run(p);
+	return !node_stat(p->b.node, *ret, 0, &st) && st.size == sizeof(data);
+}
+
+static void read_from_peer(struct side *s, struct inode_id inode)
+{
+	const uint64_t file = pair_open(s, inode, false);
+	struct wr got = {0};
+
+	assert_int_equal(pair_read(s, file, 0, 1, 1, &got), ERR_AGAIN);
+	pair_run(s->pair);
+	assert_int_equal(pair_read(s, file, 0, 1, 1, &got), ERR_OK);
+	assert_int_equal(pair_close(s, file, false), ERR_OK);
+	wr_fini(&got);
+}
+
+static void test_a_writer_and_a_reader(void **state)
+{
+	static struct pair p;
+	struct inode_id file, unread;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	p.has_budget = true;
+	for (int k = 0; k < 3 * BATCHING_CREDIT; k++) { /* they take turns */
+		assert_true(save_arrives_at_once(&p, &file));
+		read_from_peer(&p.b, file);
+	}
+	assert_true(save_arrives_at_once(&p, &unread));
+	for (int k = 0; arrives_at_once(&p.a); k++) /* A does not wait for the reader */
+		assert_true(k < BATCHING_CREDIT);
+	read_from_peer(&p.b, unread);
+	assert_false(arrives_at_once(&p.a));
+	pair_fini(&p);
+}
+
+static void test_a_keeper_does_not_refill_the_budget(void **state)
+{
+	static struct pair p;
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct inode_id file;
+	uint32_t saves = 0;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	assert_int_equal(pair_step(&p.b, &keep), ERR_OK);
+	pair_run(&p);
+	p.has_budget = true;
+	while (save_arrives_at_once(&p, &file))
+		assert_true(++saves <= BATCHING_CREDIT);
+	assert_true(saves > 0);
+	assert_int_equal(p.b.pieces_count, saves);
+	pair_fini(&p);
+}
+
+static void test_a_helper_does_not_refill_the_budget(void **state)
+{
+	static struct pair p;
+	struct event need = {.kind = EV_NEED};
+
+	(void)state;
+	for (enum role role = ROLE_HELPER; role <= ROLE_READER; role++) {
+		pair_init(&p, role);
+		need.peer = p.session;
+		assert_int_equal(node_publish_has_reader(p.a.node, &need), role == ROLE_READER);
+		pair_fini(&p);
+	}
+}
+
 static void test_batching_resumes_after_a_wait(void **state)
 {
 	static struct pair p;
@@ -827,6 +908,9 @@ int main(void)
 		cmocka_unit_test(test_a_failed_bundle),
 		cmocka_unit_test(test_policy),
 		cmocka_unit_test(test_two_writers),
+		cmocka_unit_test(test_a_writer_and_a_reader),
+		cmocka_unit_test(test_a_keeper_does_not_refill_the_budget),
+		cmocka_unit_test(test_a_helper_does_not_refill_the_budget),
 		cmocka_unit_test(test_batching_resumes_after_a_wait),
 		cmocka_unit_test(test_sustained_writing_is_batched),
 		cmocka_unit_test(test_sustained_writing_ends),
