@@ -18,12 +18,13 @@
  * chunks that have arrived for other files.
  *
  * The eviction of a path also uses the last survey.  It lists the files below the path and watches
- * them, so that they are judged like changed files.
+ * them, so that they are judged like changed files.  If only open files must stay, a survey would
+ * find nothing to watch, so the eviction of a path begins with an empty one.
  *
  * I1  each survey of an eviction takes only files that come later in the queue than those that the
  *     eviction has taken: it ends
  * I2  while is_surveyed is set, a file that must stay is watched, or is below a watched directory
- *     that must stay
+ *     that must stay, or is open; spare() takes the manifests of all open files
  * I3  the queue only orders files; may_go() decides when their chunks are gathered
  */
 #include "replica/retention/evict.h"
@@ -89,6 +90,7 @@ struct evict {
 	struct victim done; /* I1 */
 	bool everything; /* no number of bytes was given */
 	bool has_surveyed;
+	bool may_skip_survey; /* only once, or a listing that fails would begin again for ever */
 	bool lists; /* this round has begun with LIST */
 	struct wr dirs; /* for LIST: inode ids */
 	size_t dirs_done; /* bytes of them */
@@ -256,6 +258,7 @@ enum err evict_begin(struct evict *x, const struct evict_request *request)
 	x->done = (struct victim){.used_ms = INT64_MIN};
 	x->dropping = (struct inode_id){0, 0};
 	x->has_surveyed = false;
+	x->may_skip_survey = is_path && x->everything;
 	x->is_surveyed &= is_path || (has_queue && is_for_space(x));
 	begin_round(x);
 	if (is_path && !x->walks)
@@ -471,13 +474,16 @@ static enum err take(struct evict *x, struct inode_id id, enum verdict *ret)
 	if (e == ERR_ISDIR && !x->walks &&
 	    (!x->c.may_go(x->c.arg, id) || (x->lists && is_below_asked(x, id))))
 		*ret = UNKNOWN_BELOW;
-	if (e)
-		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
+	if (e && e != ERR_ISDIR)
+		return e == ERR_NOENT ? ERR_OK : e;
 	if (x->file.versions.len)
 		*ret = x->c.may_go(x->c.arg, id) ? MAY_GO : STAYS;
-	if (x->part == CHOOSE && (x->walks || x->lists) && x->everything && is_below_asked(x, id))
-		return x->c.asked(x->c.arg, id);
-	return ERR_OK;
+	if (x->part != CHOOSE || !(x->walks || x->lists) || !x->everything)
+		return ERR_OK;
+	if (!is_below_asked(x, id))
+		return ERR_OK;
+	x->c.reached(x->c.arg, id);
+	return e == ERR_ISDIR ? ERR_OK : x->c.asked(x->c.arg, id);
 }
 
 /* Take the versions of a file if it must stay. */
@@ -511,7 +517,11 @@ static enum err list_next(struct evict *x)
 	if (x->part != LIST)
 		return ERR_OK;
 	(void)rd_span(&dirs, x->dirs_done);
-	const enum err e = holding_child(x->c.view, ids_rd_key_inode(&dirs), &x->entry, &child);
+	const struct inode_id dir = ids_rd_key_inode(&dirs);
+
+	if (!x->entry.len && x->everything)
+		x->c.reached(x->c.arg, dir);
+	const enum err e = holding_child(x->c.view, dir, &x->entry, &child);
 
 	if (e)
 		x->dirs_done += INODE_ID_LEN;
@@ -571,12 +581,26 @@ static enum err choose_inode(struct evict *x, struct inode_id id)
 	return ERR_OK;
 }
 
+static bool can_skip_survey(const struct evict *x)
+{
+	if (!x->may_skip_survey)
+		return false;
+	if (!x->walks || !inode_none(x->at)) /* none is about to begin */
+		return false;
+	return x->c.only_open_files_stay(x->c.arg);
+}
+
 static enum err choose(struct evict *x, uint64_t now)
 {
+	if (!x->walks && now - x->surveyed_usec > SURVEY_USEC)
+		evict_doubt(x);
 	if (x->walks)
 		x->surveyed_usec = now;
-	else if (now - x->surveyed_usec > SURVEY_USEC)
-		evict_doubt(x);
+	if (can_skip_survey(x)) {
+		x->may_skip_survey = x->walks = false;
+		begin_listing(x);
+		return ERR_OK;
+	}
 	const enum err e = next_inode(x);
 
 	if (e != ERR_NOENT)

@@ -44,9 +44,12 @@ struct evict_config {
 	/* Also asked about directories.  The answer may turn to false only with evict_touched(),
 	 * evict_watch() or evict_doubt(). */
 	bool (*may_go)(void *arg, struct inode_id id);
+	/* Return true if may_go() is known to hold for every file that is not open. */
+	bool (*only_open_files_stay)(void *arg);
 	bool (*is_wanted)(void *arg, struct inode_id file); /* narrows the request further */
 	/* Called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
+	void (*reached)(void *arg, struct inode_id id); /* the same, but also for directories */
 	void (*refused)(void *arg); /* a chosen block stays, because it lacks receipts */
 	void (*dropped)(void *arg, struct inode_id file); /* the first of its blocks have gone */
 };

@@ -107,6 +107,7 @@ struct node_collect {
 	struct collect_request request;
 	struct collect_listener listener;
 	uint64_t reclaim_bytes;
+	bool reclaims_later; /* node_collect_reclaim_later() */
 	uint64_t due_usec, rested_usec; /* of a background round */
 	uint64_t tickets, served;
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
@@ -443,6 +444,12 @@ void node_collect_reclaim(struct node *n, uint64_t bytes)
 		n->collect->reclaim_bytes = MAX(bytes, 1u);
 }
 
+void node_collect_reclaim_later(struct node *n)
+{
+	n->collect->reclaims_later = true;
+	schedule(n, delay_usec(n));
+}
+
 void node_collect_set_retention(struct node *n, int64_t keep_ms)
 {
 	if (!keep_ms || keep_ms == n->config.keep_ms)
@@ -697,8 +704,9 @@ static void choose_job(struct node *n)
 		c->release = (struct release){0};
 	} else if (c->reclaim_bytes || MAX(c->due_usec, c->rested_usec) <= n->step.now) {
 		job->kind = JOB_BACKGROUND;
-		job->request.reclaim_bytes = c->reclaim_bytes;
+		job->request.reclaim_bytes = c->reclaims_later ? UINT64_MAX : c->reclaim_bytes;
 		c->reclaim_bytes = 0;
+		c->reclaims_later = false;
 		c->due_usec = UINT64_MAX;
 		c->has_changed = false;
 	} else if (c->has_listing) {

@@ -70,6 +70,8 @@ uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_bl
 /* Start a round that frees all garbage.  If that is less than bytes, it also drops superseded
  * versions for which no other device relies on this one, the oldest first. */
 void node_collect_reclaim(struct node *n, uint64_t bytes);
+/* Schedule a background round, and let it drop all such versions. */
+void node_collect_reclaim_later(struct node *n);
 /* Start the next background round now, if one is scheduled. */
 void node_collect_hurry(struct node *n);
 /* Schedule a background round for the end of the collector's rest. */

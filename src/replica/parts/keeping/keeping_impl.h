@@ -105,6 +105,7 @@ struct node_evict { /* written by node_evict.c */
 	bool lacked_copies; /* node_evict_lacked_copies() */
 	struct inode_id unconfirmed; /* a file that an eviction left for lack of a promise */
 	bool has_unconfirmed; /* the running eviction has found it */
+	bool seeks_history; /* it starts the collector if it finds old versions below its path */
 	/* The last exempt files (node_exempt.h) that cache_size or keep_free has evicted: */
 	struct inode_id evicted_original, evicted_fetched;
 	/* Deferred evictions: */

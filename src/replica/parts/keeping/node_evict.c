@@ -9,12 +9,17 @@
  *
  *	IDLE --> REVIEW --> READY --> EVICTING --> REVIEW --> IDLE
  *
+ * A request also drops old versions, which takes a round of the collector over the whole folder.
+ * In a large folder, that round begins at once only if the path has old versions.  Otherwise the
+ * next background round drops those of other paths.
+ *
  * I1  a file is chosen only if enough other keepers have promised it as it is here
  * I2  a deferred file is tried again only after a change, so an idle keeper can sleep
  */
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_exempt.h"
@@ -25,6 +30,7 @@
 #include "replica/retention/working_set.h"
 
 #define WAITING_MAX 65536 /* requests */
+#define SMALL_FOLDER_INODES 1024 /* a round of the collector takes milliseconds */
 #define REVIEW_FILES 256 /* in one step */
 #define REST_USEC SECOND_USEC /* between two reviews, and in addition for each file: */
 #define REST_USEC_PER_FILE 200
@@ -128,6 +134,21 @@ static bool may_go(void *node, struct inode_id file)
 	return false;
 }
 
+static bool only_open_files_stay(void *node)
+{
+	struct node *n = node;
+	struct node_keeping keeping;
+
+	node_keeping(n, &keeping);
+	if (keeping.pins || keeping.keeps)
+		return false;
+	/* A keeper must have all files, and its promises must count for this eviction. */
+	const uint32_t incomplete = keeping.keepers - keeping.complete;
+	const uint32_t counting = keepers_copies(n->keepers, INODE_ROOT, least_state(n));
+
+	return counting >= keeping.wanted + incomplete;
+}
+
 bool node_evict_is_deferred(struct node *n, struct inode_id file)
 {
 	struct view_attr attr;
@@ -182,6 +203,16 @@ static enum err on_asked(void *node, struct inode_id file)
 	}
 	n->evictions->has_deferred = true;
 	return deferred_add(n->kv, file, version);
+}
+
+static void on_reached(void *node, struct inode_id id)
+{
+	struct node *n = node;
+
+	if (!n->evictions->seeks_history || !holding_has_history(n->view, id))
+		return;
+	n->evictions->seeks_history = false;
+	node_cache_drop_superseded(n);
 }
 
 static void on_refused(void *node)
@@ -245,6 +276,21 @@ bool node_evict_has_undone_fetch(struct node *n)
 
 /* ---- requests ---- */
 
+static void drop_old_versions(struct node *n, struct inode_id path)
+{
+	struct inode_id parent;
+
+	if (inode_equal(path, INODE_ROOT) || view_inodes(n->view) <= SMALL_FOLDER_INODES) {
+		node_cache_drop_superseded(n);
+		return;
+	}
+	node_collect_reclaim_later(n);
+	n->evictions->seeks_history = true;
+	/* An editor saves a file by replacing it, so its old versions belong to removed files. */
+	if (holding_place(n->view, path, 0, &parent, &(struct hash){{0}}))
+		on_reached(n, parent);
+}
+
 static enum err begin_request(struct node *n)
 {
 	struct node_evict *x = n->evictions;
@@ -257,7 +303,7 @@ static enum err begin_request(struct node *n)
 
 	if (e || request.bytes != UINT64_MAX)
 		return e;
-	node_cache_drop_superseded(n);
+	drop_old_versions(n, request.under);
 	if (duty_state(working_set_duty(n->working_set)).awaited) /* perhaps for these files */
 		fetch_drop_duties(n->fetch, &n->step);
 	return ERR_OK;
@@ -405,6 +451,7 @@ static void note_step(struct node *n, const struct event *ev)
 	struct node_evict *x = n->evictions;
 
 	x->has_unconfirmed &= evict_is_busy(n->evict);
+	x->seeks_history &= evict_is_busy(n->evict);
 	if (!x->has_deferred && ev->kind != EV_ACK)
 		return;
 	const uint32_t reachable = keepers_in_state(n->keepers, KEEPERS_REACHABLE);
@@ -441,8 +488,10 @@ static bool init(struct node *n)
 						    .receipts = &n->receipts,
 						    .arg = n,
 						    .may_go = may_go,
+						    .only_open_files_stay = only_open_files_stay,
 						    .is_wanted = is_wanted,
 						    .asked = on_asked,
+						    .reached = on_reached,
 						    .refused = on_refused,
 						    .dropped = on_dropped});
 	return n->evict;

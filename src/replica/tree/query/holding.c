@@ -9,11 +9,13 @@
 #include "replica/tree/query/holding.h"
 #include "codec/manifest.h"
 #include "replica/tree/history/history.h"
+#include "replica/tree/history/history_rows.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/rows.h"
 
 #define FORMERS_MAX 16 /* earlier directories at one path */
+#define HISTORY_ROWS_MAX 1024 /* that holding_has_history() reads */
 
 static bool has_name(struct view *v, const struct inode_row *i)
 {
@@ -111,6 +113,52 @@ bool holding_place(struct view *v, struct inode_id file, uint32_t k, struct inod
 	*dir = p.parent;
 	hash_blake((struct bytes){p.name, p.name_len}, name);
 	return true;
+}
+
+/* ---- history ---- */
+
+static bool has_old_chunks(struct view *v, struct inode_id file)
+{
+	struct walk versions = history_versions(file, UINT64_MAX);
+	auto_past version = {0};
+	struct manifest root;
+
+	for (uint32_t rows = 0; history_versions_next(v, &versions, &version); rows++) {
+		if (rows == HISTORY_ROWS_MAX)
+			return true;
+		if (!manifest_decode(version.h.content, &root) && !root.is_inline)
+			return true;
+	}
+	return false;
+}
+
+static bool has_removed_entry(struct view *v, struct inode_id dir)
+{
+	struct walk names = {.prefix = rows_key(TABLE_HISTORY)};
+	struct history_name row;
+
+	rows_key_part(&names.prefix, (struct bytes){&(uint8_t){ROW_NAME}, 1});
+	rows_key_inode(&names.prefix, dir);
+	for (uint32_t rows = 0; history_names_next(v, &names, &row); rows++) {
+		const struct bytes name = {row.name, row.name_len};
+
+		if (rows == HISTORY_ROWS_MAX)
+			return true;
+		if (row.moved)
+			continue;
+		if (!bytes_prefix(name, bytes_text(NAME_UNNAMED_PREFIX)))
+			return true;
+		/* Each adopted file has had such a name, so skip all of them. */
+		names.at = names.prefix;
+		rows_key_part(&names.at, bytes_text(NAME_UNNAMED_PREFIX "\xff"));
+	}
+	return false;
+}
+
+bool holding_has_history(struct view *v, struct inode_id id)
+{
+	v->bad = ERR_OK;
+	return has_old_chunks(v, id) || has_removed_entry(v, id) || v->bad;
 }
 
 /* ---- under a rule ---- */

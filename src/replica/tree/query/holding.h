@@ -34,6 +34,10 @@ bool holding_part(struct view *v, struct inode_id dir, uint32_t k, struct inode_
 bool holding_place(struct view *v, struct inode_id file, uint32_t k, struct inode_id *dir,
 		   struct hash *name);
 
+/* Return true if the history has a version of a file that is not inline, or an entry that was
+ * removed from a directory.  In doubt it has. */
+bool holding_has_history(struct view *v, struct inode_id id);
+
 enum holding_word { HOLDING_SILENT, HOLDING_YES, HOLDING_NO };
 struct holding_rule { /* what is said of files and directories: the nearest word counts */
 	enum holding_word (*of)(void *arg, struct inode_id id); /* NULL: yes, of the root alone */

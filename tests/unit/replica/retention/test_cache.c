@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_cache.c - the limits of the cache, streamed reads, and what an eviction must spare */
+#include "base/duration.h"
 #include "brakefix.h"
 #include "replica/node_impl.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/retention/rescue_list.h"
@@ -615,6 +617,70 @@ static void later_evictions_of_paths_do_not_walk_the_tree(void **state)
 	pair_fini(&p);
 }
 
+/* Give a folder more inodes than a small one has. */
+static void add_empty_files(struct pair *p)
+{
+	for (uint32_t k = 0; k < 1100; k++) {
+		char name[16];
+
+		(void)snprintf(name, sizeof(name), "empty%u", k);
+		assert_int_equal(pair_make(&p->a, name, &(struct inode_id){0}), ERR_OK);
+	}
+	rest(p);
+}
+
+static void the_first_eviction_of_a_path_does_not_walk_the_tree(void **state)
+{
+	struct inode_id f[3], dir;
+	struct pair p;
+
+	(void)state;
+	put_and_read(&p, &p.a, f, ARRAY_LEN(f), ARRAY_LEN(f));
+	assert_int_equal(pair_mkdir(&p.b, "dir", &dir), ERR_OK);
+	move(&p.b, "0", dir);
+	add_empty_files(&p);
+	const uint64_t work = evict_path(&p, dir);
+
+	assert_int_equal(local_bytes(&p.b, f[0]), 0);
+	assert_int_equal(local_bytes(&p.b, f[1]), FILE_BYTES);
+	assert_in_range(work, 1, evict_path(&p, INODE_ROOT) / 100);
+	pair_fini(&p);
+}
+
+/* B stores the file "0", which it evicts, and an old version of the file "1". */
+static void old_versions_outside_the_path_go_later(void **state)
+{
+	enum { OUTSIDE, REPLACED, REMOVED, REMOVED_BESIDE, CASES };
+	struct inode_id f[2], dir;
+	struct pair p;
+
+	(void)state;
+	for (int k = 0; k < CASES; k++) {
+		put_and_read(&p, &p.a, f, ARRAY_LEN(f), ARRAY_LEN(f));
+		node_collect_set_retention(p.b.node, 30 * DAY_MS);
+		rest(&p); /* for the round that this causes */
+		assert_int_equal(pair_mkdir(&p.a, "dir", &dir), ERR_OK);
+		add_empty_files(&p);
+		struct event unlink = {.kind = EV_UNLINK, .name = {dir, bytes_text("1")}};
+
+		move(&p.a, "0", dir);
+		if (k < REMOVED)
+			pair_edit(&p.a, "1", contents(2));
+		if (k != OUTSIDE)
+			move(&p.a, "1", dir);
+		if (k >= REMOVED)
+			assert_int_equal(pair_step(&p.a, &unlink), ERR_OK);
+		rest(&p);
+		hold(&p.b, EV_EVICT, k == REMOVED_BESIDE ? f[0] : dir);
+		rest(&p);
+		assert_int_equal(stored_bytes(&p.b) > 0, k == OUTSIDE);
+		pair_wait(&p, 3600 * SECOND);
+		rest(&p);
+		assert_int_equal(stored_bytes(&p.b), 0);
+		pair_fini(&p);
+	}
+}
+
 /* A copy outside the path must stay, for a reason that is older or newer than the survey. */
 static void the_eviction_of_a_path_spares_shared_blocks(void **state)
 {
@@ -744,6 +810,8 @@ int main(void)
 		cmocka_unit_test(eviction_and_collection_spare_a_rescued_edit),
 		cmocka_unit_test(later_evictions_do_not_walk_the_tree),
 		cmocka_unit_test(later_evictions_of_paths_do_not_walk_the_tree),
+		cmocka_unit_test(the_first_eviction_of_a_path_does_not_walk_the_tree),
+		cmocka_unit_test(old_versions_outside_the_path_go_later),
 		cmocka_unit_test(the_eviction_of_a_path_spares_shared_blocks),
 		cmocka_unit_test(a_queued_file_is_judged_again),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
