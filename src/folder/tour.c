@@ -17,7 +17,41 @@ struct walk {
 	const struct tour_visitor *v;
 	struct tour_item e;
 	uint64_t skipped;
+	const char *from; /* the names of v->from that the walk has not reached yet */
 };
+
+/* Look up the next name of the starting path.  If it is gone, the walk continues after it. */
+static enum err find_start(struct walk *w, struct treewalk *tree, const struct level *l,
+			   struct shown *ret)
+{
+	const struct bytes name = {(const uint8_t *)w->from, strcspn(w->from, "/")};
+	const char *rest = w->from + name.len;
+
+	w->from = "";
+	if (!name.len || name.len > NAME_BYTES_MAX)
+		return ERR_NOENT;
+	treewalk_advance(tree, name);
+	const enum err e = view_lookup(node_view(host_node(w->host)), l->inode, name, ret);
+
+	if (!e && ret->type == TYPE_DIR && *rest)
+		w->from = rest + 1;
+	return e;
+}
+
+/* The lock is held. */
+static enum err find_next(struct walk *w, struct treewalk *tree, const struct level *l,
+			  struct shown *ret)
+{
+	struct node *n = host_node(w->host);
+	const enum err e = *w->from ? find_start(w, tree, l, ret) : ERR_NOENT;
+
+	if (e != ERR_NOENT)
+		return e;
+	const struct bytes after = treewalk_position(tree);
+
+	return w->v->with_journals ? node_next(n, l->inode, after, ret)
+				   : view_next(node_view(n), l->inode, after, ret);
+}
 
 /* The next entry of the deepest directory. */
 static enum err next(struct walk *w, struct treewalk *tree, const struct level *l)
@@ -27,9 +61,7 @@ static enum err next(struct walk *w, struct treewalk *tree, const struct level *
 	struct shown s;
 
 	host_lock(w->host);
-	const struct bytes after = treewalk_position(tree);
-	enum err e = w->v->with_journals ? node_next(n, l->inode, after, &s)
-					 : view_next(node_view(n), l->inode, after, &s);
+	enum err e = find_next(w, tree, l, &s);
 	if (!e)
 		e = node_stat(n, s.id, 0, &st);
 	if (!e) {
@@ -106,7 +138,9 @@ enum err tour(struct host *h, const struct tour_visitor *v, uint64_t *skipped)
 		return fail(ERR_NOMEM);
 	}
 	w->host = h;
+	assert(!v->from || !v->only);
 	w->v = v;
+	w->from = v->from ? v->from : "";
 	enter(w, &tree, inode_none(v->below) ? INODE_ROOT : v->below, &root);
 	const enum err e = treewalk_run(&tree, &(struct treewalk_visitor){w, visit, leave});
 

@@ -20,6 +20,7 @@ struct tour_visitor { /* called without the lock */
 		     const struct view_attr *a); /* it is done; or NULL */
 	void (*skipped)(void *arg, const char *path); /* the beginning of one that is too long */
 	struct inode_id below; /* the directory that is taken for the root; {0, 0}: the root */
+	const char *from; /* skip the entries before this path, which need not exist; or NULL */
 	bool with_journals; /* also the journal files of SQLite databases: node_next() */
 	const struct map *only; /* the directories to enter, by ids_key(); NULL: all */
 	const bool *stop; /* it ends when this is set; or NULL */

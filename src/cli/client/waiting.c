@@ -35,6 +35,7 @@ struct waiting {
 	const char *path;
 	unsigned copies;
 	struct waiting_limit *limit;
+	json_t *resume; /* from the previous answer, for the next request; or NULL */
 
 	struct progress bar;
 	struct ctl ctl; /* for "progress"; its descriptor is -1 until the first request */
@@ -148,7 +149,7 @@ enum exits waiting_ask(const char *method, json_t *take_parameters, struct waiti
 }
 
 /* Send one "wait" request.  Without checks, the keepers' promises are enough for "copies". */
-static enum exits ask(const struct waiting *w, bool checks, bool *done)
+static enum exits ask(struct waiting *w, bool checks, bool *done)
 {
 	struct waiting_limit *limit = w->limit;
 	json_t *parameters = parameters_of(w);
@@ -158,8 +159,11 @@ static enum exits ask(const struct waiting *w, bool checks, bool *done)
 		field_set_flag(parameters, "check", false);
 	if (limit->deadline_usec != UINT64_MAX)
 		field_set_signed(parameters, "timeout_ms", ms_until(limit->deadline_usec));
+	if (w->resume)
+		field_set(parameters, "resume", w->resume);
 	const enum exits x = waiting_ask("wait", parameters, limit, &answer);
 
+	w->resume = json_incref(json_object_get(answer, "resume"));
 	*done = field_flag(answer, "done");
 	(void)snprintf(limit->checking, sizeof(limit->checking), "%s",
 		       field_text(answer, "checking"));
@@ -203,6 +207,7 @@ enum exits waiting_within(enum waiting_goal goal, const char *path, unsigned cop
 
 	progress_end(&w.bar);
 	ctl_close(&w.ctl);
+	json_decref(w.resume);
 	return x;
 }
 

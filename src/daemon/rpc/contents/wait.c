@@ -13,16 +13,18 @@
  */
 #include "base/cleanup.h"
 #include "base/format.h"
+#include "codec/base64.h"
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/contents/lost_files.h"
+#include "daemon/rpc/contents/shortage.h"
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/spot.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/tell.h"
-#include "folder/tour.h"
 #include "os/clock.h"
+#include "os/field.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
@@ -45,6 +47,9 @@ struct wait { /* one request */
 	uint64_t awaited; /* blocks */
 	char checking[MEMBER_NAME_MAX + 1]; /* a keeper whose check has not finished, or "" */
 	struct folders_say lost; /* about the files that only a removed device had, or "" */
+	/* The last search for a file with too few copies, also one of the previous request: */
+	bool has_searched;
+	struct shortage shortage;
 
 	/* About the current folder: */
 	struct spot_of *spot;
@@ -147,35 +152,6 @@ static enum exits refuse_undecided(const struct wait *w, struct folders_say *say
 
 /* ---- copies ---- */
 
-struct shortage { /* the first file with too few copies */
-	const struct wait *wait;
-	bool is_found;
-	uint32_t assigned; /* its keepers */
-};
-
-static void examine(struct shortage *s, struct inode_id file)
-{
-	const struct wait *w = s->wait;
-	struct host *h = w->spot->f->host;
-
-	host_lock(h);
-	s->is_found = grade_count_meeting(host_node(h), file, w->demand, w->silent) < w->copies;
-	if (s->is_found)
-		s->assigned = grade_count(host_node(h), file, COPY_ASSIGNED, NULL);
-	host_unlock(h);
-}
-
-static void on_entry(void *shortage, const struct tour_item *item)
-{
-	if (item->a.type == TYPE_FILE)
-		examine(shortage, item->file);
-}
-
-static void on_skipped(void *shortage, const char *path)
-{
-	(void)shortage, (void)path;
-}
-
 static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
@@ -197,43 +173,50 @@ static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struc
 	return EXIT_TIME;
 }
 
+static bool has_enough_names(const struct wait *w, const struct node_keeping *k)
+{
+	const struct shown *top = &w->spot->s;
+
+	if (top->type == TYPE_FILE)
+		return true;
+	/* A directory does not wait for the contents of the rest of the folder. */
+	return (inode_equal(top->id, INODE_ROOT) ? k->current : k->with_names) >= w->copies;
+}
+
+/* Return true if a search may show that waiting is pointless, while names are missing anyway. */
+static bool may_find_obstacle(const struct wait *w)
+{
+	const struct spot_of *p = w->spot;
+
+	if (!w->has_searched || w->shortage.path[0])
+		return true;
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_full)
+			return true;
+	return false;
+}
+
 static enum exits test_copies(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
-	struct shortage s = {.wait = w};
-	const struct tour_visitor visitor = {.arg = &s,
-					     .entry = on_entry,
-					     .skipped = on_skipped,
-					     .below = p->s.id,
-					     .stop = &s.is_found};
+	const struct shortage_query query = {p->f->host, w->copies, w->demand, w->silent};
 	struct node_keeping k;
-	uint64_t skipped = 0;
 
-	/* Read both under one lock: a keeper that fails its check drops out of both counts. */
-	host_lock(p->f->host);
-	node_keeping(host_node(p->f->host), &k);
-	const uint32_t failing = grade_count_failing(host_node(p->f->host), w->demand, w->silent);
-
-	host_unlock(p->f->host);
-	if (k.complete >= w->copies + failing) /* Enough sound keepers have every file. */
+	if (shortage_is_ruled_out(&query, &k))
 		return refuse_undecided(w, say);
 	if (k.keepers < w->copies)
 		return explain_shortage(w, k.keepers, say);
-	if (p->s.type == TYPE_FILE)
-		examine(&s, p->s.file);
-	const enum err e = p->s.type == TYPE_DIR ? tour(p->f->host, &visitor, &skipped) : ERR_OK;
+	if (!has_enough_names(w, &k) && !may_find_obstacle(w))
+		return EXIT_TIME;
+	const enum err e = shortage_find(&query, &p->s, &w->shortage);
 
+	w->has_searched = true;
 	if (e)
 		return folders_failed(say, EXIT_FAILED, "cannot count the copies of \"%s\": %s",
 				      p->f->name, err_text(e));
-	if (s.is_found)
-		return explain_shortage(w, s.assigned, say);
-	/* A directory does not wait for the contents of the rest of the folder. */
-	const uint32_t current = inode_equal(p->s.id, INODE_ROOT) ? k.current : k.with_names;
-
-	if (p->s.type != TYPE_FILE && current < w->copies) /* The names count too. */
-		return EXIT_TIME;
-	return refuse_undecided(w, say);
+	if (w->shortage.is_found)
+		return explain_shortage(w, w->shortage.assigned, say);
+	return has_enough_names(w, &k) ? refuse_undecided(w, say) : EXIT_TIME;
 }
 
 static bool has_passed(void *wait)
@@ -513,6 +496,26 @@ static uint64_t deadline_of(const struct asked *a)
 	return clock_usec() + (uint64_t)MIN(ms, INT32_MAX) * 1000;
 }
 
+/* The client passes "resume" from each reply to its next request.  It affects only the cost. */
+static void read_resume(struct wait *w)
+{
+	const char *text = method_text(w->asked, "resume");
+	char *path = w->shortage.path;
+	size_t len = 0;
+
+	w->has_searched = text && base64_decode(bytes_text(text), (uint8_t *)path,
+						sizeof(w->shortage.path) - 1, &len);
+	path[w->has_searched ? len : 0] = 0;
+}
+
+static void write_resume(const struct wait *w, json_t *reply)
+{
+	char text[sizeof(w->shortage.path) / 3 * 4 + 4];
+
+	base64_encode(bytes_text(w->shortage.path), text, sizeof(text));
+	field_set_text(reply, "resume", text);
+}
+
 static enum exits wait_for_folders(struct wait *w)
 {
 	struct asked *a = w->asked;
@@ -532,6 +535,8 @@ static enum exits wait_for_folders(struct wait *w)
 	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)w->awaited);
 	if (w->checking[0])
 		tell_put(a->result, "checking", w->checking);
+	if (x == EXIT_TIME && w->has_searched)
+		write_resume(w, a->result);
 	return x == EXIT_TIME ? EXIT_DONE : x;
 }
 
@@ -549,6 +554,7 @@ static enum exits on_wait(struct asked *a)
 	w->goal = find_goal(what);
 	w->copies = (uint8_t)method_integer(a, "copies");
 	w->deadline_usec = deadline_of(a);
+	read_resume(w);
 	const enum exits x = wait_for_folders(w);
 
 	free(w);
