@@ -341,6 +341,19 @@ static enum err go_on_in_file(struct duty *d, struct lane *l, struct step *s, ui
 	return ERR_OK;
 }
 
+static bool is_walking(const struct duty *d)
+{
+	return !inode_none(d->dir) || map_count(d->dirs);
+}
+
+/* Return true if a directory may contain covered files that have not been examined. */
+static bool must_enter_directory(const struct duty *d)
+{
+	if (is_walking(d)) /* It may have moved to a place that the walk has passed. */
+		return true;
+	return !d->c.covers_all || !d->c.covers_all(d->c.arg);
+}
+
 /* Read the versions that are to be here, which may be none.  A directory is queued. */
 static enum err read_versions(struct duty *d, struct inode_id id, struct holding_file *ret)
 {
@@ -352,7 +365,7 @@ static enum err read_versions(struct duty *d, struct inode_id id, struct holding
 	if (e)
 		wr_reset(&ret->versions);
 	if (e == ERR_ISDIR)
-		return set_add(d->dirs, id);
+		return must_enter_directory(d) ? set_add(d->dirs, id) : ERR_OK;
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -408,11 +421,6 @@ static enum err go_on_in_lane(struct duty *d, uint32_t k, struct step *s, uint32
 	if (!e && !has_file(l)) /* it is no longer pinned or kept */
 		backlog_remove(d->backlog, ticket.file);
 	return e;
-}
-
-static bool is_walking(const struct duty *d)
-{
-	return !inode_none(d->dir) || map_count(d->dirs);
 }
 
 static bool may_look(const struct duty *d)

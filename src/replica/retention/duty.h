@@ -32,6 +32,9 @@ struct duty_config {
 	void *arg;
 	bool (*covers)(void *arg, struct inode_id id); /* it is part of it; NULL: all is */
 	void (*relies)(void *arg, const struct hash *name); /* on a piece that is here */
+	/* Optional: return true if every file is covered, wherever it is.  duty_add() then reads no
+	 * directory, except during a walk, so the first walk must begin with duty_add_below(). */
+	bool (*covers_all)(void *arg);
 	/* For a keeper, with has_lanes.  A file that its promise covers is skipped. */
 	enum backlog_cover (*cover)(void *arg, struct inode_id file);
 	/* Optional: list the versions to fetch, in place of holding_file(). */

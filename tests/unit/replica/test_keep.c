@@ -283,6 +283,121 @@ static void test_pins_are_walked_only_in_doubt(void **state)
 	walks_only_in_doubt(EV_PIN);
 }
 
+static void move_entry(struct side *s, struct inode_id from, const char *name, struct inode_id to)
+{
+	struct event ev = {.kind = EV_RENAME,
+			   .rename = {from, to, bytes_text(name), bytes_text(name), 0}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+/* Make a directory in the root, with files of one block each. */
+static struct inode_id make_dir(struct side *s, const char *name, unsigned files)
+{
+	static uint8_t photo[2 * INLINE_BYTES_MAX];
+	static unsigned number;
+	struct inode_id dir;
+
+	assert_int_equal(pair_mkdir(s, name, &dir), ERR_OK);
+	for (unsigned k = 0; k < files; k++) {
+		char file[16];
+
+		(void)snprintf(file, sizeof(file), "%u", ++number);
+		memcpy(photo, &number, sizeof(number));
+		(void)pair_put(s, file, BYTES_OF(photo));
+		move_entry(s, INODE_ROOT, file, dir);
+	}
+	return dir;
+}
+
+static void hold(struct side *s, enum event_kind kind, struct inode_id id, bool yes)
+{
+	assert_int_equal(pair_step(s, &(struct event){.kind = kind, .hold = {id, .yes = yes}}),
+			 ERR_OK);
+}
+
+/* Return the work of the tree on a keeper of the whole folder when a directory is renamed. */
+static uint64_t work_of_rename(unsigned files)
+{
+	struct node_keeping keeping;
+	struct pair p;
+
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	(void)make_dir(&p.a, "old", files);
+	pair_run(&p);
+	assert_int_equal(p.b.pieces_count, files);
+	const uint64_t before = view_work(node_view(p.b.node));
+
+	assert_int_equal(pair_rename(&p.a, "old", "new"), ERR_OK);
+	pair_run(&p);
+	const uint64_t work = view_work(node_view(p.b.node)) - before;
+
+	pair_wait(&p, SECOND_USEC);
+	pair_run(&p);
+	node_keeping(p.a.node, &keeping);
+	assert_int_equal(keeping.complete, 1);
+	pair_fini(&p);
+	return work;
+}
+
+static void test_a_rename_makes_a_keeper_examine_no_file(void **state)
+{
+	(void)state;
+	const uint64_t small = work_of_rename(10);
+
+	assert_in_range(work_of_rename(100), 1, small + small / 10);
+}
+
+static void test_a_directory_that_moves_in_is_fetched(void **state)
+{
+	enum { KEPT, PINNED, NOT_EXCLUDED, CASES };
+	struct pair p;
+
+	(void)state;
+	for (int k = 0; k < CASES; k++) {
+		pair_init(&p, ROLE_WRITER);
+		const struct inode_id in = make_dir(&p.a, "in", 0), out = make_dir(&p.a, "out", 0);
+
+		pair_run(&p);
+		hold(&p.b, k == PINNED ? EV_PIN : EV_KEEP, k == NOT_EXCLUDED ? INODE_ROOT : in,
+		     true);
+		if (k == NOT_EXCLUDED)
+			hold(&p.b, EV_KEEP, out, false);
+		pair_unlink(&p);
+		(void)make_dir(&p.a, "photos", 3);
+		move_entry(&p.a, INODE_ROOT, "photos", out);
+		pair_link(&p);
+		pair_run(&p);
+		assert_int_equal(p.b.pieces_count, 0);
+		move_entry(&p.a, out, "photos", in);
+		pair_run(&p);
+		assert_int_equal(p.b.pieces_count, 3);
+		pair_fini(&p);
+	}
+}
+
+/* The walk of a new keeper reads the root first, and "large" takes it more than one step. */
+static void test_a_directory_that_moves_during_the_walk_is_fetched(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	(void)make_dir(&p.a, "large", 300);
+	const struct inode_id last = make_dir(&p.a, "last", 0);
+
+	(void)make_dir(&p.a, "photos", 3);
+	move_entry(&p.a, INODE_ROOT, "photos", last);
+	pair_run(&p);
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_TICK}), ERR_OK);
+	move_entry(&p.b, last, "photos", INODE_ROOT);
+	pair_run(&p);
+	assert_int_equal(p.b.pieces_count, 303);
+	pair_fini(&p);
+}
+
 static enum err clear_value(void *kv, struct bytes key, struct bytes value)
 {
 	(void)value;
@@ -351,6 +466,9 @@ int main(void)
 		cmocka_unit_test(test_past_is_read),
 		cmocka_unit_test(test_a_keeper_walks_only_in_doubt),
 		cmocka_unit_test(test_pins_are_walked_only_in_doubt),
+		cmocka_unit_test(test_a_rename_makes_a_keeper_examine_no_file),
+		cmocka_unit_test(test_a_directory_that_moves_in_is_fetched),
+		cmocka_unit_test(test_a_directory_that_moves_during_the_walk_is_fetched),
 		cmocka_unit_test(test_a_pin_of_an_older_release_is_walked_once),
 		cmocka_unit_test(test_a_keeper_asks_again_for_a_removed_file),
 	};
