@@ -186,7 +186,8 @@ static enum err on_bundle_sealed(struct node *n, struct event *ev)
 
 static enum err on_start(struct node *n, struct event *ev)
 {
-	node_tree_track_changes(n);
+	if (!node_tree_load_changes(n))
+		node_tree_track_changes(n);
 	const enum err e = part_start_all(n);
 
 	write_state_set_moved(&n->write, ev->start.moved);

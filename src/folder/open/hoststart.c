@@ -37,6 +37,7 @@
 #include "replica/db/schema.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/replay/node_floor_start.h"
+#include "replica/parts/replay/node_tree.h"
 #include "store/aside.h"
 #include "store/index_place.h"
 #include "store/journal.h"
@@ -1005,6 +1006,10 @@ static void close_all(struct host *h, struct wr *files)
 		node_hand_over(h->node, files);
 		host_unlock(h);
 	}
+	host_lock(h);
+	if (!h->dead) /* a failure only makes the next "peerfs changes" slower */
+		(void)!node_tree_save_changes(h->node);
+	host_unlock(h);
 	enum err e = h->dead ? ERR_OK : index_flush(h->index);
 	if (!e)
 		e = files_sync(h->files);

@@ -102,6 +102,7 @@
 	X(STATE_HELD,       'h') /* helper_cache: blocks that this helper has acknowledged */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
 	X(STATE_COMPLETE,   'C') /* node_complete: the kept and pinned files that were here */ \
+	X(STATE_RECENT,     'r') /* node_tree: the recently changed directories at the last stop */ \
 	X(STATE_REPLAYED,   'n') /* node_manifest: nodes that may lack their plaintext */ \
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
 	X(STATE_FORK,       'f') /* log_fork: known forks */ \

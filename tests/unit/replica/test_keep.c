@@ -3,6 +3,8 @@
 #include "base/duration.h"
 #include "fake_suite.h"
 #include "pair.h"
+#include "replica/parts/replay/node_tree.h"
+#include "replica/tree/merge/recent.h"
 #include "replica/tree/query/past.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -398,6 +400,57 @@ static void test_a_directory_that_moves_during_the_walk_is_fetched(void **state)
 	pair_fini(&p);
 }
 
+/* Restart a side on its rows, as the daemon does. */
+static void restart(struct side *s, bool is_clean)
+{
+	if (is_clean)
+		assert_int_equal(node_tree_save_changes(s->node), ERR_OK);
+	node_free(s->node);
+	s->node = node_new(s->kv, &s->config);
+	assert_int_equal(node_load(s->node), ERR_OK);
+	assert_int_equal(pair_step(s, &(struct event){.kind = EV_START}), ERR_OK);
+}
+
+/* Return the number of directories that "peerfs changes" would read, or -1 for all. */
+static int changed_dirs(struct side *s, int64_t since_ms)
+{
+	struct map *dirs = recent_dirs(node_view(s->node), since_ms);
+	const int count = dirs ? (int)map_count(dirs) : -1;
+
+	map_free(dirs);
+	return count;
+}
+
+static void test_recent_changes_are_known_after_a_restart(void **state)
+{
+	struct event tick = {.kind = EV_TICK};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	(void)make_dir(&p.a, "old", 1);
+	pair_run(&p);
+	pair_wait(&p, DAY_USEC);
+	assert_int_equal(pair_step(&p.a, &tick), ERR_OK);
+	(void)make_dir(&p.a, "new", 1);
+	pair_run(&p);
+	pair_unlink(&p);
+	for (int k = 0; k < 2; k++) {
+		restart(&p.b, true);
+		assert_int_equal(changed_dirs(&p.b, tick.wall_ms), 2); /* with the root */
+		assert_int_equal(changed_dirs(&p.b, tick.wall_ms - 2 * DAY_MS), 3);
+	}
+	(void)make_dir(&p.b, "unpublished", 1);
+	restart(&p.b, false);
+	assert_int_equal(changed_dirs(&p.b, tick.wall_ms), -1);
+	pair_link(&p);
+	pair_run(&p);
+	pair_unlink(&p);
+	restart(&p.b, false);
+	assert_int_equal(changed_dirs(&p.b, tick.wall_ms), -1);
+	pair_fini(&p);
+}
+
 static enum err clear_value(void *kv, struct bytes key, struct bytes value)
 {
 	(void)value;
@@ -469,6 +522,7 @@ int main(void)
 		cmocka_unit_test(test_a_rename_makes_a_keeper_examine_no_file),
 		cmocka_unit_test(test_a_directory_that_moves_in_is_fetched),
 		cmocka_unit_test(test_a_directory_that_moves_during_the_walk_is_fetched),
+		cmocka_unit_test(test_recent_changes_are_known_after_a_restart),
 		cmocka_unit_test(test_a_pin_of_an_older_release_is_walked_once),
 		cmocka_unit_test(test_a_keeper_asks_again_for_a_removed_file),
 	};

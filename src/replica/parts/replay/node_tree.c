@@ -245,6 +245,47 @@ enum err node_tree_replay(struct tree_state *tree, const struct compact_entry *e
 	}
 }
 
+/* ---- recent changes ---- */
+
+/* The row has identify_tree() and recent_encode().  Any change makes it invalid, so it does no harm
+ * after a crash, or after a release that does not know it has used the index. */
+static const uint8_t recent_key[] = {TABLE_STATE, STATE_RECENT};
+
+/* Append a hash of the bundles that the tree consists of.  Returns false if it has more. */
+static bool identify_tree(struct node *n, struct wr *to)
+{
+	auto_wr applied = {0};
+	struct hash digest;
+
+	if (n->config.is_private || outbox_count(n->outbox))
+		return false;
+	vector_encode(&applied, log_applied(n->log));
+	hash_blake(wr_view(&applied), &digest);
+	wr_raw(to, digest.b, HASH_LEN);
+	return !applied.bad && !to->bad;
+}
+
+enum err node_tree_save_changes(struct node *n)
+{
+	auto_wr row = {0};
+
+	if (!identify_tree(n, &row) || !recent_encode(n->view, &row))
+		return ERR_OK;
+	return kv_put(n->kv, BYTES_OF(recent_key), wr_view(&row));
+}
+
+bool node_tree_load_changes(struct node *n)
+{
+	auto_wr tree = {0};
+	struct bytes row;
+
+	if (!identify_tree(n, &tree) || kv_get(n->kv, BYTES_OF(recent_key), &row))
+		return false;
+	if (!bytes_prefix(row, wr_view(&tree)))
+		return false;
+	return recent_decode(n->view, (struct bytes){row.at + tree.len, row.len - tree.len});
+}
+
 /* A change is dated no later than its arrival, plus the tolerance.  The logical clock covers a wall
  * clock that has gone back since. */
 void node_tree_track_changes(struct node *n)

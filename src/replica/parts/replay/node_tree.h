@@ -24,6 +24,10 @@ enum err node_tree_replay(struct tree_state *tree, const struct compact_entry *e
 			  const struct bundle_opener *opener) MUST_USE;
 /* Begin to track recent changes (tree/recent.h), after a start or a rebuild. */
 void node_tree_track_changes(struct node *n);
+/* Store the tracked changes in the index.  Call it after the last step before a stop. */
+enum err node_tree_save_changes(struct node *n) MUST_USE;
+/* Continue with the stored ones at a start.  Returns false if none are stored for this tree. */
+bool node_tree_load_changes(struct node *n);
 
 /* Make a tree on these tables, which changes in *step.  Returns NULL without memory. */
 struct tree_state *node_tree_new(struct node *n, struct kv *kv, struct step *step);

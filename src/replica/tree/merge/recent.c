@@ -2,8 +2,9 @@
 /*
  * recent.c - which directories have changed recently: see recent.h
  *
- * The table is only in memory.  A record may move a file with later versions into a directory, so
- * the directory gets the latest time of all records so far, not that of the record.
+ * The table is in memory, so that a record writes no row for it.  A record may move a file with
+ * later versions into a directory, so the directory gets the latest time of all records so far, not
+ * that of the record.
  *
  * I1  no change of a name in a directory, or of the file under it, is dated after the directory's
  *     time in the table, or after start_ms if it has none
@@ -28,14 +29,19 @@ void recent_start(struct view *v, int64_t latest_ms)
 	v->recent.start_ms = v->recent.latest_ms = latest_ms;
 }
 
-static void note_dir(struct view *v, struct inode_id dir)
+static void set_time(struct view *v, struct inode_id dir, int64_t time_ms)
 {
 	uint8_t key[INODE_ID_LEN], value[8];
 
-	memcpy(value, &v->recent.latest_ms, sizeof(value));
+	memcpy(value, &time_ms, sizeof(value));
 	if (v->recent.dirs && (map_count(v->recent.dirs) == RECENT_DIRS_MAX ||
 			       map_put(v->recent.dirs, ids_key(key, dir), BYTES_OF(value))))
 		recent_start(v, v->recent.latest_ms);
+}
+
+static void note_dir(struct view *v, struct inode_id dir)
+{
+	set_time(v, dir, v->recent.latest_ms);
 }
 
 void recent_note(struct view *v, const struct record *r)
@@ -92,4 +98,39 @@ struct map *recent_dirs(struct view *v, int64_t since_ms)
 		return set;
 	map_free(set);
 	return NULL;
+}
+
+/* The bytes are start_ms and latest_ms, and then the key and the time of each directory. */
+bool recent_encode(const struct view *v, struct wr *to)
+{
+	struct bytes key = bytes_text(""), value;
+
+	if (!v->recent.dirs)
+		return false;
+	wr_u64(to, (uint64_t)v->recent.start_ms);
+	wr_u64(to, (uint64_t)v->recent.latest_ms);
+	while (map_next(v->recent.dirs, key, true, &key, &value)) {
+		uint64_t time_ms;
+
+		memcpy(&time_ms, value.at, sizeof(time_ms));
+		wr_bytes(to, key);
+		wr_u64(to, time_ms);
+	}
+	return !to->bad;
+}
+
+bool recent_decode(struct view *v, struct bytes from)
+{
+	struct rd r = rd_of(from);
+
+	recent_start(v, (int64_t)rd_u64(&r));
+	v->recent.latest_ms = (int64_t)rd_u64(&r);
+	while (!r.bad && rd_left(&r)) {
+		const struct inode_id dir = ids_rd_key_inode(&r);
+
+		set_time(v, dir, (int64_t)rd_u64(&r));
+	}
+	if (r.bad)
+		recent_stop(v);
+	return v->recent.dirs != NULL;
 }

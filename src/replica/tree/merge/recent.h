@@ -20,4 +20,9 @@ void recent_note(struct view *v, const struct record *r);
  * ids_key().  The caller frees the map.  NULL means that any directory may have some. */
 struct map *recent_dirs(struct view *v, int64_t since_ms);
 
+/* Append the table.  Returns false if changes are not tracked, or without memory. */
+bool recent_encode(const struct view *v, struct wr *to);
+/* Track changes with a table that was encoded for this very tree.  Returns false on failure. */
+bool recent_decode(struct view *v, struct bytes from);
+
 #endif
