@@ -113,21 +113,48 @@ static enum exits run_changes(const struct call *call)
 				command_value(call, "device"));
 }
 
+static bool is_repeated(const struct call *call, int index)
+{
+	for (int i = 0; i < index; i++)
+		if (strcmp(call->args[i], call->args[index]) == 0)
+			return true;
+	return false;
+}
+
+static enum exits restore_path(const struct call *call, const char *path)
+{
+	if (command_flag(call, "unreadable"))
+		return undo_restore_unreadable(path);
+	return undo_restore(path, command_value(call, "at"), command_value(call, "to"));
+}
+
 static enum exits run_restore(const struct call *call)
 {
 	const char *at = command_value(call, "at"), *to = command_value(call, "to");
 	const char *id = command_value(call, "id");
+	enum exits first_failure = EXIT_DONE;
+	bool has_restored = false;
 
 	if (id && (at || to || command_flag(call, "unreadable")))
 		return client_fail(EXIT_USAGE,
 				   "--id cannot be combined with --at, --to or --unreadable");
+	if (id && call->count > 1)
+		return client_fail(EXIT_USAGE, "--id names one version, so it takes only one PATH");
 	if (id)
 		return undo_restore_version(call->args[0], id);
-	if (!command_flag(call, "unreadable"))
-		return undo_restore(call->args[0], at, to);
-	if (at || to)
+	if (command_flag(call, "unreadable") && (at || to))
 		return client_fail(EXIT_USAGE, "--unreadable cannot be combined with --at or --to");
-	return undo_restore_unreadable(call->args[0]);
+	for (int i = 0; i < call->count; i++) {
+		if (is_repeated(call, i)) /* A second restore would undo the first. */
+			continue;
+		if (i > 0)
+			output_flush();
+		const enum exits x = restore_path(call, call->args[i]);
+
+		first_failure = first_failure ? first_failure : x;
+		has_restored |= x == EXIT_DONE;
+	}
+	return first_failure && has_restored ? EXIT_PARTLY : first_failure;
 }
 
 static enum exits run_purge(const struct call *call)
@@ -227,13 +254,13 @@ const struct command cmd_history_commands[] = {
 	},
 	{
 		.name = "restore",
-		.arguments = "PATH",
+		.arguments = "PATH...",
 		.summary = "Bring back an earlier version or a removed file",
 		.details =
 			"Without --at, the previous version is restored. A directory is restored "
 			"with everything below it. To look before you restore, open "
 			".peerfs/at/TIME in the root of the folder.",
-		.example = "peerfs restore notes.txt\n"
+		.example = "peerfs restore notes.txt budget.ods\n"
 			   "peerfs restore thesis --at yesterday --to /tmp",
 		.options = restore_options,
 		.accepts_bytes = true,

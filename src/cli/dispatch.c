@@ -191,7 +191,7 @@ enum exits dispatch_parse(int count, char **words, struct call *ret)
 		word = "version";
 	if (!word) {
 		wants_help |= count > 0 && is_help_option(words[0]);
-		if (count)
+		if (output_is_json())
 			help_overview();
 		else
 			help_everyday();

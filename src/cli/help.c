@@ -204,12 +204,24 @@ static const char *const synonyms[][2] = {
 	{"pair", "invite"},  {"sync", "wait"},      {"history", "versions"},
 };
 
+/* Words that users try, and that need more than one command as an answer. */
+static const char *const hints[][2] = {
+	{"undo", "To get a file back, run: peerfs restore PATH. To undo a large change that "
+		 "status reports, run: peerfs reject DEVICE"},
+	{"trash", "To list the deleted files, run: peerfs versions DIR. To get one back, run: "
+		  "peerfs restore PATH"},
+};
+
 enum exits help_unknown(const char *word, const char *subword)
 {
 	struct suggestion s = {.typed = word};
 
 	if (has_subcommands(word))
 		return unknown_subcommand(word, subword);
+	for (size_t i = 0; i < ARRAY_LEN(hints); i++)
+		if (strcmp(word, hints[i][0]) == 0)
+			return client_fail(EXIT_USAGE, "unknown command \"%s\". %s", word,
+					   hints[i][1]);
 	for (const struct command *c = commands_next(NULL); c; c = commands_next(c)) {
 		const size_t len = strcspn(c->name, " ");
 

@@ -89,6 +89,22 @@ def refused_options_change_nothing(make):
     unmount_other(a, b)
 
 
+def restore_takes_several_paths(make):
+    a = make("alpha")
+    a.create()
+    paths = [a.path(name) for name in ("f", "g")]
+    for path in paths:
+        write(path, path.encode())
+        eventually(lambda: not a.status()["files_unsealed"], what="the version")
+        os.unlink(path)
+    first, second = objects(a.run("restore", *paths, "--to", a.home, "--json"))
+    assert [first["path"], second["path"]] == paths
+    a.run("restore", paths[0], a.path("typo"), paths[1], paths[1], code=3)
+    assert a.error.count("peerfs:") == 1 and "typo" in a.error
+    assert [read(path).decode() for path in paths] == paths
+    a.run("restore", a.path("typo"), a.path("other"), code=10)
+
+
 def mistakes_are_explained(make):
     a = make("alpha")
     for words, message in [
@@ -96,6 +112,9 @@ def mistakes_are_explained(make):
             ("unmount docs", 'Did you mean "peerfs umount"?'),
             ("stop", 'Did you mean "peerfs daemon stop"?'),
             ("daemon starrt", 'Did you mean "peerfs daemon start"?'),
+            ("undo", "To get a file back, run: peerfs restore PATH"),
+            ("trash", "run: peerfs versions DIR"),
+            ("restore a b --id 1.1:1.1", "only one PATH"),
             ("frobnicate", 'Run "peerfs help"'),
             ("config", "needs a subcommand: "),
             ("wait --timeuot 5", "Did you mean --timeout?"),
@@ -115,8 +134,9 @@ def help_covers_every_command(make):
     """One line each in the overview; options and an example that parses in each command's help."""
     a = make("alpha")
     overview = a.run("help")
-    assert overview == a.run("--help")
     everyday = a.run(code=2)
+    assert everyday == a.run("--help") and len(everyday.splitlines()) < 24
+    assert a.json("--help") == a.json("help")
     assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 13 and '"peerfs help"' in everyday
     assert "\n  keep " in everyday
     assert overview.index("\n  doctor ") < overview.index("\n  daemon hook ")
