@@ -215,7 +215,8 @@ def check_upgrade(system):
 def check_removal(system):
     """Removing stops the units and unmounts.  After a purge, a new installation has every file."""
     checksums = "find /home /var/lib/peerfs -type f -exec sha256sum {} + | sort | sha256sum"
-    assert "keeps running" not in system.run("alice", "sudo apt-get remove peerfs")
+    said = system.run("alice", "sudo apt-get remove peerfs")
+    assert "keeps running" not in said and "To get the files back" in said
     assert not is_mounted(system, "alice") and not is_mounted(system, "bob")
     assert not system.succeeds("root", "grep -sqx peerfsd /proc/[0-9]*/comm")
     before = system.run("root", checksums)
