@@ -24,7 +24,7 @@ class Desktop:
         self.device, self.absent = device, pathlib.Path(device.home, "absent")
         write(device.home + "/shown", b"")
         script(device, "notify-send", f"#!/bin/sh\ncd '{device.home}'\n"
-               "[ ! -e absent ] && printf '%s\\0' \"$4\" >>shown\n")
+               "for body; do :; done\n[ ! -e absent ] && printf '%s\\0' \"$body\" >>shown\n")
 
     def login(self):
         return Follower(self.device, "events", "--notify", environ={"PATH": self.device.home})

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
+	src/cli/watch/desktop.c src/cli/watch/desktop.h \
 	src/cli/watch/dir_watch.c src/cli/watch/dir_watch.h \
 	src/cli/watch/event_stream.c src/cli/watch/event_stream.h \
 	src/cli/watch/event_text.c src/cli/watch/event_text.h \

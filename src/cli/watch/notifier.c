@@ -16,6 +16,7 @@
 #include "cli/client/client.h"
 #include "cli/status/digest.h"
 #include "cli/term/output.h"
+#include "cli/watch/desktop.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/program.h"
@@ -202,10 +203,10 @@ static void set_locale(void)
 static pid_t start_program(const struct notifier *n, const struct notification *out)
 {
 	const char *summary = (const char *)out->summary.at, *body = (const char *)out->body.at;
-	const char *argv[] = {n->program, "--app-name=peerfs", "--", summary, body, NULL};
-	const char *plain[] = {n->program, summary, body, NULL};
 
-	return program_start(n->is_desktop ? argv : plain,
+	if (n->is_desktop)
+		return desktop_notify(n->program, summary, body);
+	return program_start((const char *[]){n->program, summary, body, NULL},
 			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, set_locale);
 }
 

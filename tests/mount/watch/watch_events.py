@@ -16,7 +16,9 @@ import termios
 import pytest
 
 from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, write
+from findings import reminder_files
 from mass_changes import FILES, share
+from notifications import script
 from processes import falls_asleep
 from released import Released
 from syscalls import fails
@@ -265,9 +267,39 @@ def notifications(make):
         stream.process.send_signal(signal.SIGCONT)
         eventually(lambda: read(calls).endswith(b"\n"), what="a notification")
     *options, summary, body = json.loads(read(calls))
-    assert (options, summary) == (["--app-name=peerfs", "--"], "peerfs: 9 conflicts")
+    assert options == ["--app-name=peerfs", "--icon=peerfs", "--print-id", "--action=default=Open",
+                       "--"]
+    assert summary == "peerfs: 9 conflicts"
     assert body.count("\n") == 4 and body.endswith("\nand 5 more")
     assert body.count(" &lt;i&gt;&amp;\\\\074\\\\u000a$(id)") == 4
+
+
+def a_click_opens_the_page(make):
+    """The notification is delivered long before the click, and the link is printed nowhere."""
+    a, b = pair(make)
+    os.mkfifo(a.home + "/click")
+    script(a, "notify-send", f"#!/bin/sh\necho 7\nread -r action <'{a.home}/click'\n"
+           'echo "$action"\n')
+    browser = script(a, "browser", '#!/bin/sh\nprintf %s "$1" >"$0.target"\n')
+    a.run("revoke", "beta", "--yes")
+    b.environ.pop("INVOCATION_ID", None)
+    with Follower(b, "events", "--notify", environ={"PATH": a.home, "BROWSER": browser}):
+        eventually(lambda: any("notified_ms" in path.read_text() for path in reminder_files(b)),
+                   what="the delivery")
+        assert not os.path.exists(browser + ".target")
+        write(a.home + "/click", b"default\n")
+        eventually(lambda: read(browser + ".target"), what="the browser")
+    assert "/web-" in read(browser + ".target").decode()
+
+
+def an_old_notify_send_gets_no_action(make):
+    a, b = pair(make)
+    script(a, "notify-send", '#!/bin/sh\ncase "$*" in *--action*) exit 1 ;; esac\n'
+           'echo "$2" >"$0.icon"\n')
+    a.run("revoke", "beta", "--yes")
+    with Follower(b, "events", "--notify", environ={"PATH": a.home}):
+        eventually(lambda: read(a.home + "/notify-send.icon") == b"--icon=peerfs\n",
+                   what="the notification")
 
 
 @pytest.mark.full

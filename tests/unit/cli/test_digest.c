@@ -8,11 +8,10 @@
 #include "cli/watch/reminders.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include <fcntl.h>
+#include "os/program.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 /* cmocka wants the above first */
@@ -236,35 +235,35 @@ static void add_events(struct notifier *n, const char *type, const char *text)
 	}
 }
 
+static char shown[4096];
+
+pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body);
+pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body)
+{
+	(void)snprintf(shown, sizeof(shown), "%s\n%s", summary, body);
+	return program_start((const char *[]){program, NULL}, (int[]){-1, -1, -1}, NULL);
+}
+
 static void alerts_come_first_and_whole(void **state)
 {
 	static struct notifier n;
 	json_auto_t *alert = json_sprintf("%500s", "undo");
-	json_auto_t *expected =
-		json_string("--app-name=peerfs -- peerfs: 5 alerts, 5 conflicts, 1 new device ");
-	const int saved = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
-	char text[4096] = "";
-	int ends[2];
+	json_auto_t *expected = json_string("peerfs: 5 alerts, 5 conflicts, 1 new device\n");
 
 	(void)state;
-	assert_int_equal(notifier_init(&n, "echo"), EXIT_DONE);
+	assert_int_equal(notifier_init(&n, "true"), EXIT_DONE);
 	n.is_desktop = true;
 	add_events(&n, "conflict", "f");
 	add_events(&n, "joined", "laptop has joined");
 	add_events(&n, "alert", json_string_value(alert));
 	a_minute_passes();
-	assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
-	(void)dup2(ends[1], STDERR_FILENO);
 	(void)notifier_work(&n, false);
-	(void)dup2(saved, STDERR_FILENO);
-	assert_true(n.child > 0 && waitpid(n.child, NULL, 0) > 0);
-	assert_true(read(ends[0], text, sizeof(text) - 1) > 0);
+	assert_int_equal(program_wait(n.child), 0);
 	for (const char *name = "abcde"; *name; name++)
 		wording_append(expected, "%c: %s\n", *name, json_string_value(alert));
-	wording_append(expected, "and 6 more\n");
-	assert_string_equal(text, json_string_value(expected));
+	wording_append(expected, "and 6 more");
+	assert_string_equal(shown, json_string_value(expected));
 	notifier_fini(&n);
-	assert_false(close(saved) || close(ends[0]) || close(ends[1]));
 }
 
 int main(void)

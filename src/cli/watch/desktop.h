@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* desktop.h - show a desktop notification that opens the page when it is clicked */
+#ifndef DESKTOP_H
+#define DESKTOP_H
+
+#include <sys/types.h>
+
+/*
+ * Start a child that shows a notification with the notify-send at `program`.  The child exits as
+ * soon as the outcome is known, with 0 if the notification was delivered.  Returns -1 and sets
+ * errno on failure.  The caller must have no other threads.
+ */
+pid_t desktop_notify(const char *program, const char *summary, const char *body);
+
+#endif
