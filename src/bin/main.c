@@ -8,6 +8,7 @@
 #include "cli/client/client.h"
 #include "cli/complete.h"
 #include "cli/dispatch.h"
+#include "cli/mounts/account.h"
 #include "cli/mounts/fstab.h"
 #include "cli/mounts/service.h"
 #include "cli/term/dialog.h"
@@ -15,6 +16,16 @@
 #include "os/rand.h"
 #include "os/report.h"
 #include <sys/resource.h>
+
+/* Return true if a command names the user or the unit that it is about. */
+static bool stays_root(const struct call *call)
+{
+	if (strcmp(call->command->name, "daemon hook") == 0)
+		return command_flag(call, "user");
+	if (strcmp(call->command->name, "log") == 0)
+		return command_flag(call, "unit");
+	return false;
+}
 
 static enum exits run(int count, char **words)
 {
@@ -25,7 +36,8 @@ static enum exits run(int count, char **words)
 	(void)getrlimit(RLIMIT_CORE, &core);
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, core.rlim_max});
 	if (count > 0 && strcmp(words[0], COMPLETE_OPTION) == 0) {
-		complete_words(count - 1, words + 1);
+		if (!account_become_owner())
+			complete_words(count - 1, words + 1);
 		return EXIT_DONE;
 	}
 	if (count > 0 && fstab_is_source(words[0]))
@@ -36,11 +48,14 @@ static enum exits run(int count, char **words)
 		count--;
 		words++;
 	}
-	const enum exits x = dispatch_parse(count, words, &call);
+	enum exits x = dispatch_parse(count, words, &call);
 
-	if (call.command && strcmp(call.command->name, "claim") == 0)
+	if (!call.command)
+		return x;
+	if (strcmp(call.command->name, "claim") == 0)
 		(void)setrlimit(RLIMIT_CORE, &core);
-	return call.command ? dispatch_run(&call) : x;
+	x = stays_root(&call) ? EXIT_DONE : account_become_owner();
+	return x ? x : dispatch_run(&call);
 }
 
 int main(int argc, char **argv)

@@ -26,6 +26,7 @@
 #include "os/confine.h"
 #include "os/ctl.h"
 #include "os/fdio.h"
+#include "os/owner.h"
 #include "os/rand.h"
 #include <fcntl.h>
 #include <getopt.h>
@@ -420,11 +421,18 @@ static enum exits succeed(struct serving *s)
 static enum exits configure(struct serving *s)
 {
 	char why[CONF_WHY];
+	struct owner owner;
 	bool made;
 	enum err e = paths_find(&s->d.paths, why, sizeof(why));
 
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);
+	/* A daemon that has just been restarted must keep its mounts. */
+	if (!s->had && owner_is_other(&s->d.paths, &owner))
+		return give_up(
+			s, EXIT_REFUSED,
+			"cannot run as root in %s: it belongs to user %u. Run: peerfs daemon start",
+			s->d.paths.data, (unsigned)owner.uid);
 	e = conf_load(s->d.paths.config, &s->d.conf, why, sizeof(why));
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
-/* account.c - act for a user when mount(8) or a system unit has run this command */
+/* account.c - act for a user when mount(8), a system unit or root has run this command */
 #include "cli/mounts/account.h"
 #include "cli/client/client.h"
+#include "os/owner.h"
 #include <grp.h>
+#include <limits.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -58,6 +60,51 @@ enum exits account_become_named(const char *name)
 	return user ? become(user) : client_fail(EXIT_NO_SUCH, "there is no user \"%s\"", name);
 }
 
+/* Describe a user in the environment, but keep the variables that have selected the device. */
+static void set_owner_environment(uid_t uid, const struct passwd *user)
+{
+	const char *device = getenv("PEERFS_HOME"), *runtime = getenv("XDG_RUNTIME_DIR");
+	struct stat st;
+
+	if (!runtime || stat(runtime, &st) < 0 || st.st_uid != uid)
+		(void)unsetenv("XDG_RUNTIME_DIR");
+	(void)unsetenv("DBUS_SESSION_BUS_ADDRESS");
+	(void)unsetenv("USER");
+	(void)unsetenv("LOGNAME");
+	if (!device || !device[0])
+		return;
+	(void)setenv("HOME", user ? user->pw_dir : "/", 1);
+	(void)unsetenv("XDG_CONFIG_HOME");
+	(void)unsetenv("XDG_DATA_HOME");
+}
+
+enum exits account_become_owner(void)
+{
+	static struct paths p; /* too large for the stack */
+	struct owner owner;
+	char why[512];
+
+	if (geteuid() != 0 || paths_find(&p, why, sizeof(why)) || !owner_is_other(&p, &owner))
+		return EXIT_DONE;
+	const struct passwd *user = getpwuid(owner.uid);
+	/* An ID without an account, as in a container, must not get root's group. */
+	const gid_t gid = user ? user->pw_gid : owner.gid ? owner.gid : owner.uid;
+
+	account_trim_environment();
+	set_owner_environment(owner.uid, user);
+	/* The user's daemon must not inherit root's files.  This command may still need them. */
+	if (close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC) < 0)
+		closefrom(STDERR_FILENO + 1);
+	if ((user ? initgroups(user->pw_name, gid) : setgroups(0, NULL)) < 0 ||
+	    setresgid(gid, gid, gid) < 0 || setresuid(owner.uid, owner.uid, owner.uid) < 0)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot switch to user %u, who owns %s: %s. Run the command as that "
+			"user.",
+			(unsigned)owner.uid, p.data, strerror(errno));
+	return EXIT_DONE;
+}
+
 void account_correct_home(void)
 {
 	const struct passwd *user = getpwuid(geteuid());
@@ -74,7 +121,8 @@ void account_correct_home(void)
 
 void account_trim_environment(void)
 {
-	static const char *const used[] = {"HOME",
+	static const char *const used[] = {"PEERFS_HOME",
+					   "HOME",
 					   "USER",
 					   "LOGNAME",
 					   "PATH",
@@ -82,6 +130,7 @@ void account_trim_environment(void)
 					   "NO_COLOR",
 					   "LANG",
 					   "TZ",
+					   "TMPDIR",
 					   "XDG_CONFIG_HOME",
 					   "XDG_DATA_HOME",
 					   "XDG_RUNTIME_DIR",

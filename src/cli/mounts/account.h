@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* account.h - act for a user when mount(8) or a system unit has run this command */
+/* account.h - act for a user when mount(8), a system unit or root has run this command */
 #ifndef ACCOUNT_H
 #define ACCOUNT_H
 
@@ -12,6 +12,13 @@ const char *account_name(void);
 /* Take on a user's ids, groups and home directory for good.  Only root can become another user. */
 enum exits account_become(uid_t uid);
 enum exits account_become_named(const char *name);
+
+/*
+ * If root runs this command in another user's device, become that user for good.  Everything that
+ * the command creates or starts is then the user's, and the user's links lead only where the user
+ * may go.  Call it before any file of the device is opened.
+ */
+enum exits account_become_owner(void);
 
 /* Set HOME to the current user's home directory, unless it names a directory of that user. */
 void account_correct_home(void);

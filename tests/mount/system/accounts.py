@@ -39,6 +39,58 @@ def one_daemon(make):
     assert user.pid() == pid
 
 
+def as_root(*words, **environ):
+    return subprocess.run([machine.INSTALLED, *words], capture_output=True, text=True, check=False,
+                          stdin=subprocess.DEVNULL, timeout=PATIENCE,
+                          env={"PATH": machine.PATH, "ASAN_OPTIONS": machine.SANITIZERS, **environ})
+
+
+def foreign_entries(user):
+    return subprocess.check_output(["find", user.home, "!", "-uid", str(user.uid)], text=True)
+
+
+@pytest.mark.parametrize("variable", ["HOME", "PEERFS_HOME"])
+def root_acts_as_the_owner(make, variable):
+    """The first command even finds no device yet."""
+    user = make("user", User)
+    if variable == "PEERFS_HOME":
+        user.environ[variable] = user.home + "/device"
+    environ = {"HOME": "/root", variable: user.environ[variable], "SECRET": "of root",
+               "TMPDIR": user.home}
+    for command in (f"create docs {user.dir}", "config set device.total_cache_size 10G", "pause",
+                    "daemon stop", "fsck docs --rebuild", "daemon start"):
+        result = as_root(*command.split(), **environ)
+        assert result.returncode == 0, result
+    assert f"Uid:\t{user.uid}\t" in read(f"/proc/{user.pid()}/status").decode()
+    assert b"SECRET" not in read(f"/proc/{user.pid()}/environ")
+    user.run("daemon", "stop")
+    store = (user.data if variable == "HOME" else user.home + "/device/data") + "/folders/docs"
+    assert as_root("init", HOME="/root", PEERFS_HOME="/run/own").returncode == 0
+    for option in "--rebuild", "--repair":
+        result = as_root("fsck", store, option, PEERFS_HOME="/run/own", TMPDIR="/run")
+        assert "belongs to another device" in result.stderr, result
+    daemon = subprocess.run([shutil.which("peerfsd", path=machine.PATH)], env=environ, text=True,
+                            stderr=subprocess.PIPE, timeout=PATIENCE, check=False)
+    assert daemon.returncode == 9 and f"belongs to user {user.uid}" in daemon.stderr, daemon
+    assert foreign_entries(user) == ""
+    user.run("daemon", "start")
+
+
+@pytest.mark.parametrize("link", ["device", "device/data", "device/peerfs.conf", "device/run"])
+def root_does_not_follow_a_users_link(make, link):
+    """The link leads into a device of root's own."""
+    user = make("user", User)
+    own = f"/run/own{user.uid}"
+    assert as_root("init", PEERFS_HOME=own).returncode == 0
+    os.makedirs(own + "/run", exist_ok=True)
+    user.shell(f"mkdir -p ./{os.path.dirname(link)}; ln -s {link.replace('device', own)} {link}")
+    listing = ["find", own, "-printf", "%p %U %s %T@\n"]
+    before = subprocess.check_output(listing)
+    for command in "config set device.total_cache_size 10G", "daemon start", "daemon stop":
+        as_root(*command.split(), PEERFS_HOME=user.home + "/device")
+    assert subprocess.check_output(listing) == before and foreign_entries(user) == ""
+
+
 def earlier_daemon(make):
     """A daemon that listens in the runtime directory is found, and stopped if that is gone."""
     user = with_folder(make)
