@@ -21,6 +21,7 @@
 #include "fuse/pokewire.h"
 #include "os/ctl.h"
 #include "os/fdio.h"
+#include "os/mountinfo.h"
 #include "os/paths.h"
 #include <fcntl.h>
 #include <linux/landlock.h>
@@ -45,7 +46,7 @@ struct root { /* by what it is known again */
 	uint64_t mount;
 };
 struct poking {
-	const char *dir;
+	char dir[PATHS_MAX];
 	struct root root;
 	int orders; /* the socket */
 	char nonce[NAME_BYTES_MAX + 1];
@@ -79,10 +80,10 @@ static int open_dir(const char *dir)
 }
 
 /* I1 */
-static int open_root(const struct poking *p)
+static int open_if_root(const struct poking *p, const char *dir)
 {
 	struct root now;
-	int fd = open_dir(p->dir);
+	int fd = open_dir(dir);
 
 	if (fd < 0)
 		return -1;
@@ -92,6 +93,37 @@ static int open_root(const struct poking *p)
 	(void)close(fd);
 	errno = ENODEV;
 	return -1;
+}
+
+static void follow_mount(void *poking, const struct mountinfo *mount)
+{
+	struct poking *p = poking;
+
+	if (!mount->ours || mount->number != p->root.minor || strlen(mount->on) >= sizeof(p->dir))
+		return;
+	auto_fd root = open_if_root(p, mount->on);
+
+	if (root >= 0)
+		(void)snprintf(p->dir, sizeof(p->dir), "%s", mount->on);
+}
+
+static int open_root(struct poking *p)
+{
+	const int fd = open_if_root(p, p->dir);
+
+	if (fd >= 0)
+		return fd;
+	mountinfo_each(follow_mount, p); /* A directory above the mount may have been renamed. */
+	return open_if_root(p, p->dir);
+}
+
+/* If this fails, a mount that has moved is not found again. */
+static void allow_mount_table(int rules)
+{
+	auto_fd table = open(MOUNTINFO_PATH, O_PATH | O_CLOEXEC);
+	const struct landlock_path_beneath_attr rule = {LANDLOCK_ACCESS_FS_READ_FILE, table};
+
+	(void)syscall(SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
 }
 
 /* I2; false: this kernel has no such rules. */
@@ -113,6 +145,8 @@ static bool bind_to(int root)
 				? -1
 				: (int)syscall(SYS_landlock_create_ruleset, &attr, sizeof(attr), 0);
 
+	if (rules >= 0)
+		allow_mount_table(rules);
 	if (version == 1) /* the first version lets nothing be renamed from folder to folder */
 		errno = EOPNOTSUPP;
 	return rules >= 0 &&
@@ -212,7 +246,7 @@ static int carry_out(int root, const struct pokewire_order *o)
 }
 
 /* The errno it came to; nothing is held afterwards. */
-static uint32_t obey(const struct poking *p, const struct pokewire_order *o)
+static uint32_t obey(struct poking *p, const struct pokewire_order *o)
 {
 	auto_fd root = open_root(p);
 	uint32_t came_to = 0;
@@ -222,7 +256,7 @@ static uint32_t obey(const struct poking *p, const struct pokewire_order *o)
 	return came_to;
 }
 
-static enum exits serve(const struct poking *p)
+static enum exits serve(struct poking *p)
 {
 	static uint8_t in[POKEWIRE_BYTES_MAX];
 	struct pokewire_order o;
@@ -330,7 +364,7 @@ int main(int argc, char **argv)
 		return argc == 2 && strcmp(argv[1], "--help") == 0 ? EXIT_DONE : EXIT_USAGE;
 	}
 	confine();
-	p.dir = argv[2];
+	(void)snprintf(p.dir, sizeof(p.dir), "%s", argv[2]);
 	enum exits x = offer(&p, argv[1]);
 
 	if (!x)

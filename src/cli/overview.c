@@ -2,6 +2,7 @@
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
 #include "cli/client/client.h"
+#include "cli/client/point.h"
 #include "cli/health/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/digest.h"
@@ -454,6 +455,7 @@ enum exits overview_show(const char *name, bool verbose)
 
 	if (x)
 		return x;
+	point_save_moved(status);
 	x = complete_and_print(status, name, verbose);
 	json_decref(status);
 	return x;

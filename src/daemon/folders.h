@@ -98,6 +98,7 @@ enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 struct folders_where {
 	unsigned connection; /* of the mount, or 0 */
 	char dir[PATHS_MAX], remembered[PATHS_MAX];
+	bool has_moved; /* a directory above the mount was renamed */
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);

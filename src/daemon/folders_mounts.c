@@ -9,6 +9,7 @@
 #include "daemon/folders_impl.h"
 #include "mount/letgo.h"
 #include "os/clock.h"
+#include "os/mountinfo.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -20,6 +21,9 @@ struct mounted {
 	struct ledger *ledger; /* the service manager holds it, and the mount; or NULL */
 	unsigned connection; /* its number */
 	bool gone; /* unmounted: to be stopped */
+	unsigned id; /* in the mount table; 0: it is not in this mount namespace */
+	char dir[PATHS_MAX]; /* where it was last seen */
+	bool has_moved; /* since this daemon began to serve it */
 };
 
 struct mounting {
@@ -38,6 +42,52 @@ static struct mounted *mounted_take(struct daemon *d, struct folder *f)
 	f->mount = NULL; /* I2 */
 	loop_unlock(d->loop);
 	return m;
+}
+
+struct mount_search {
+	unsigned id, connection;
+	char dir[PATHS_MAX]; /* the result, or "" */
+};
+
+static void match_mount(void *search, const struct mountinfo *mount)
+{
+	struct mount_search *s = search;
+
+	if (mount->ours && mount->id == s->id && mount->number == s->connection &&
+	    strlen(mount->on) < sizeof(s->dir))
+		(void)snprintf(s->dir, sizeof(s->dir), "%s", mount->on);
+}
+
+/* Notice that a directory above a folder's mount was renamed.  The kernel does not report that. */
+static void follow_mount(struct daemon *d, const struct folder *f)
+{
+	struct mount_search s = {0};
+
+	loop_lock(d->loop);
+	struct mounted *m = f->mount;
+
+	if (m)
+		s = (struct mount_search){.id = m->id, .connection = m->connection};
+	loop_unlock(d->loop);
+	if (!s.id)
+		return;
+	mountinfo_each(match_mount, &s);
+	loop_lock(d->loop);
+	m = f->mount;
+	if (m && m->id == s.id && s.dir[0] && strcmp(m->dir, s.dir) != 0) {
+		memcpy(m->dir, s.dir, sizeof(m->dir));
+		m->has_moved = true;
+		if (m->ledger)
+			(void)snprintf(ledger_head(m->ledger)->dir, LEDGER_DIR_MAX, "%s", s.dir);
+	}
+	loop_unlock(d->loop);
+}
+
+static unsigned find_mount_id(const struct mounting *how)
+{
+	struct mountinfo top;
+
+	return mountinfo_find(how->dir, &top) && top.number == how->connection ? top.id : 0;
 }
 
 /* Under the mutex: what there is to end should this process be killed and unable to end. */
@@ -200,6 +250,8 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 	m->d = d;
 	m->f = f;
 	m->connection = how->connection;
+	m->id = find_mount_id(how);
+	(void)snprintf(m->dir, sizeof(m->dir), "%s", dir);
 	loop_lock(d->loop);
 	f->users++; /* the mount's */
 	f->mount = m;
@@ -421,11 +473,13 @@ void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret
 	char key[LOCAL_TEXT_MAX + 32], why[CONF_WHY];
 
 	*ret = (struct folders_where){.dir = ""};
+	follow_mount(d, f);
 	loop_lock(d->loop);
 	struct mounted *m = f->mount;
 
 	if (m && m->m) {
-		(void)snprintf(ret->dir, PATHS_MAX, "%s", mount_dir(m->m));
+		(void)snprintf(ret->dir, PATHS_MAX, "%s", m->dir);
+		ret->has_moved = m->has_moved;
 		ret->connection = m->connection;
 		mount_counts(m->m, &ret->counts);
 	}
@@ -488,6 +542,8 @@ void folders_go_on(struct daemon *d, struct folder *f, const struct folders_had 
 static void hand_over(struct daemon *d, struct folder *f, int to)
 {
 	struct handover_folder h = {.name = bytes_text(f->name), .fd = -1};
+
+	follow_mount(d, f);
 	struct mounted *m = mounted_take(d, f);
 	struct wr files = {0}, mount = {0};
 	char name[LOCAL_TEXT_MAX + 1], dir[PATHS_MAX];
@@ -500,7 +556,7 @@ static void hand_over(struct daemon *d, struct folder *f, int to)
 	if (gone) {
 		mounted_end(m);
 	} else if (m) {
-		(void)snprintf(dir, sizeof(dir), "%s", mount_dir(m->m));
+		(void)snprintf(dir, sizeof(dir), "%s", m->dir);
 		h.dir = bytes_text(dir);
 		h.connection = m->connection;
 		e = mount_hand_over(m->m, &mount, &h.fd);

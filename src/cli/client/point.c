@@ -13,6 +13,7 @@
 #include "mount/attach.h"
 #include "mount/bare.h"
 #include "mount/virtual.h"
+#include "os/field.h"
 #include "os/mountinfo.h"
 #include <errno.h>
 #include <libgen.h>
@@ -61,6 +62,12 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 	if (mount_is_dead(dir))
 		return EXIT_DONE; /* mount_attach() replaces it */
 	*made = mkdir(dir, 0755) == 0;
+	if (!*made && errno == ENOENT)
+		return client_fail(
+			EXIT_FAILED,
+			"cannot create %s: %s. If a folder's directory has moved, run: peerfs "
+			"mount FOLDER DIR",
+			dir, strerror(errno));
 	if (!*made && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", dir, strerror(errno));
 	const enum err e = mount_check_dir(dir, text, sizeof(text));
@@ -118,6 +125,39 @@ static void remember(const struct paths *p, const char *name, const char *dir)
 			    name, why);
 	else if (is_known)
 		point_release(old.dir);
+}
+
+static bool has_moved(const json_t *folder)
+{
+	char last[PATHS_MAX];
+
+	(void)snprintf(last, sizeof(last), "%s", field_text(folder, "last_mount"));
+	if (!field_text(folder, "mount")[0] || field_is(folder, "mount", last))
+		return false;
+	if (field_flag(folder, "mount_moved"))
+		return true;
+	/* The move was before a restart of the daemon, or the user has set a new mount point. */
+	return access(dirname(last), F_OK) < 0 && errno == ENOENT;
+}
+
+void point_save_moved(const json_t *status)
+{
+	static struct paths p; /* too large for the stack */
+	const json_t *folder;
+	char why[CONF_WHY];
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		const char *dir = field_text(folder, "mount");
+
+		if (!has_moved(folder))
+			continue;
+		if (!mount_connection(dir)) /* It is in another namespace, or not UTF-8. */
+			continue;
+		if (!paths_find(&p, why, sizeof(why)))
+			remember(&p, field_text(folder, "name"), dir);
+	}
 }
 
 struct claim {

@@ -27,6 +27,9 @@ enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *nam
 void point_protect_all(void);
 /* Make a former mount point an ordinary directory, unless a folder should be mounted there. */
 void point_release(const char *dir);
+/* Save the new mount points of those folders in an answer of "status" whose mounts have moved,
+ * because a directory above them was renamed.  status may be NULL. */
+void point_save_moved(const json_t *status);
 /* Say what was done ("created"), and by x of point_attach() whether it is mounted, too. */
 enum exits point_tell(enum exits x, const char *did, const char *name, const char *dir);
 

@@ -45,7 +45,9 @@ static bool find_mount(const struct paths *p, const struct located *folder, char
 		return false;
 	json_auto_t *answer = client_peek(&ctl, "folder", json_pack("{s:s}", "name", folder->name));
 	const bool found = has_our_mount(field_text(answer, "mount"));
+	json_auto_t *status = json_pack("{s:[O]}", "folders", answer);
 
+	point_save_moved(status);
 	if (found)
 		(void)snprintf(ret, PATHS_MAX, "%s", field_text(answer, "mount"));
 	ctl_close(&ctl);
@@ -102,8 +104,12 @@ enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy
 				   "path inside one. Run: peerfs status",
 				   what);
 	}
-	if (locate_by_path(dir, &folder) && strcmp(folder.dir, dir) == 0)
+	if (locate_by_path(dir, &folder) && strcmp(folder.dir, dir) == 0) {
+		json_auto_t *status = locate_ask_daemon("status");
+
+		point_save_moved(status);
 		return unmount_folder(p, &folder, lazy);
+	}
 	output_set_text("mount", dir);
 	return detach(dir, lazy); /* a second mount of a folder, or that of another device */
 }
@@ -193,6 +199,7 @@ enum exits unmounting_all(const json_t *status, bool lazy)
 	enum exits result = EXIT_DONE;
 	size_t i;
 
+	point_save_moved(status);
 	json_array_foreach(mounts, i, mount)
 	{
 		const enum exits x = unmount_for_stop(mount, lazy);

@@ -629,7 +629,8 @@ static void offer_choice(json_t *problem, const json_t *entry, const char *label
 		fix_offer(problem, label, kind, device, folder);
 		return;
 	}
-	(void)snprintf(text, sizeof(text), "%s, run on an admin", label);
+	(void)snprintf(text, sizeof(text), "%s, run on %s admin", label,
+		       field_flag(entry, "own") ? "another" : "an");
 	problem_fix(problem, text, "peerfs %s %s %s", kind == FIX_REJECT ? "reject" : "accept",
 		    output_quote(device), output_quote(folder));
 }

@@ -249,9 +249,19 @@ static bool is_saved(struct host *h, const struct picture *p, uint64_t inc)
 	return saved;
 }
 
+static bool is_own(const struct picture *p, const struct node_aside *a)
+{
+	for (const struct node_member *m = p->members; m < p->members + p->members_count; m++)
+		if (m->self)
+			return device_equal(&m->device, &a->device);
+	return false;
+}
+
 /* Return true if the role of this device lets it decide about a quarantined log. */
 static bool role_can_decide(const struct picture *p, const struct node_aside *a)
 {
+	if (is_own(p, a)) /* Only another device can release an author's changes. */
+		return false;
 	if (p->role == ROLE_ADMIN)
 		return true;
 	for (const struct node_member *m = p->members; m < p->members + p->members_count; m++)
@@ -274,6 +284,7 @@ static json_t *aside_json(struct host *h, const struct picture *p, bool open)
 		json_t *o = json_object();
 		field_set_flag(o, "decided", is_decided(a));
 		field_set_flag(o, "cannot_decide", !role_can_decide(p, a));
+		field_set_flag(o, "own", is_own(p, a));
 		field_set_flag(o, "retired", a->is_retired);
 		field_set_flag(o, "saved", a->why == ASIDE_LIMIT && is_saved(h, p, a->inc));
 		add_device(o, p, &a->device);
@@ -415,6 +426,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	field_set(o, "id", hex(f->id.b, HASH_LEN));
 	field_set(o, "mount", tell_text(where.dir));
 	field_set(o, "last_mount", tell_text(where.remembered));
+	field_set_flag(o, "mount_moved", where.has_moved);
 	field_set_number(o, "nodes", where.counts.nodes);
 	field_set_number(o, "ignored_files", where.counts.ignored_files);
 	field_set_number(o, "ignored_bytes", where.counts.ignored_bytes);

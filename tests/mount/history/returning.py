@@ -330,6 +330,12 @@ def quarantine_advice(make):
     return_with_file(a, b, "revoke", "first")
     text = a.run("status", code=None)
     assert "only version" in text and "peerfs conflicts" not in text, text
+    a.run("role", "beta", "admin")
+    eventually(lambda: b.status()["role"] == "admin", what="the role")
+    own, = [p for p in b.status()["problems"] if p["id"] == "quarantine"]
+    assert [(fix["text"], "action" in fix) for fix in own["fixes"]] == [
+        (f"To {verb} them, run on another admin", False) for verb in ("apply", "discard")]
+    a.run("role", "beta", "writer")
     return_with_file(a, b, "retire", "second")
     text = a.run("status", code=None)
     assert text.count("are quarantined") == 1 and "only version" in text, text

@@ -9,8 +9,11 @@ import socket
 import subprocess
 import sys
 
+import pytest
+
 from buckets import processes
 from devices import eventually, helper, mounted, read, skip, write
+from inotify import Watch
 from storage import store_on_disk
 
 
@@ -24,6 +27,32 @@ def two_folders(make):
     write(a.path("f"), b"docs")
     write(notes + "/f", b"notes")
     return a, notes
+
+
+@pytest.mark.parametrize("first", ["daemon stop", "daemon restart", "umount docs", "status"])
+def a_mount_follows_its_parent(make, first):
+    a, b = make("alpha"), make("beta")
+    old, new = a.dir + "-old", a.dir + "-new"
+    os.mkdir(old)
+    a.dir = old + "/docs"
+    a.create()
+    b.join(a.invite())
+    a.poke()
+    os.rename(old, new)
+    a.dir = new + "/docs"
+    watch = Watch(a.dir)
+    write(b.path("f"), b"text")
+    watch.until([("CREATE", a.dir, "f")])
+    watch.close()
+    eventually(lambda: read(a.path("f")) == b"text", what="the file")
+    a.run("why", a.path("f"))
+    a.run(*first.split())
+    if first == "status":  # After a power failure, only the configuration is left.
+        a.kill()
+        a.unmount()
+    a.stop()
+    a.run("mount", "docs")
+    assert read(a.path("f")) == b"text" and a.status()["last_mount"] == a.dir
 
 
 def start_and_stop(make):
