@@ -290,8 +290,15 @@ static void report_hold(json_t *problems, const json_t *hold, const json_t *fold
 				field_text(hold, "name"), deleted ? "deleted" : "replaced",
 				deleted ? format_count(deleted, "file", "files").text : "files");
 
-	problem_explain(p, "The old versions do not expire until a keeper has the new files%s%s.",
-			example[0] ? ", such as " : "", example);
+	if (example[0])
+		problem_explain(p,
+				"The old versions do not expire until a keeper has the new files, "
+				"such as %s.",
+				example);
+	else
+		problem_explain(
+			p, "\"restore --unreadable\" does not bring deleted files back. They do "
+			   "not expire, and this note ends when they are back in their place.");
 	offer_whole_state(p, hold, folder);
 	if (!field_flag(hold, "overdue"))
 		return;

@@ -232,7 +232,13 @@ static enum err choose_on_route(struct search *s, struct past_route route)
 		e = ERR_OK;
 	if (e || c->entry.type != TYPE_FILE)
 		return e;
-	return at ? choose_version_at(s, at) : choose_default_version(s);
+	if (!at)
+		return choose_default_version(s);
+	e = choose_version_at(s, at);
+	/* The name existed at that time, but its file was still open for its first version. */
+	if (e == ERR_NOENT && route.is_historic && past_is_time(at) && !s->query->may_go_back)
+		return ERR_OK;
+	return e;
 }
 
 /* Return true if the entry exists, but a directory above it was moved away from the path. */

@@ -85,6 +85,7 @@ struct finding {
 	struct hold_report report;
 	struct inode_id last_dir; /* that include_dir() has seen */
 	bool has_expired;
+	bool has_missing_name; /* nobody has put back an entry that the author has removed */
 	bool is_released; /* by config.release */
 };
 
@@ -685,6 +686,19 @@ static void align(struct hold_survey *s, struct dot record, int64_t time_ms)
 		f->hold.from.op = MIN(f->hold.from.op, record.op);
 }
 
+/* Return true if another device than the author has made an entry in the place of a removed one. */
+static bool is_put_back(const struct hold_survey *s, const struct finding *f,
+			const struct history_name *name)
+{
+	struct shown now;
+
+	if (s->view->bad) /* The lookup would clear that. */
+		return false;
+	if (view_lookup(s->view, name->parent, (struct bytes){name->name, name->name_len}, &now))
+		return false;
+	return !log_is_own(s->lifetime->log, now.file.inc, &f->hold.author);
+}
+
 static void visit_name(struct hold_survey *s, struct bytes value)
 {
 	struct history_name name;
@@ -696,8 +710,12 @@ static void visit_name(struct hold_survey *s, struct bytes value)
 	align(s, writer, name.until_ms);
 	struct finding *f = find_covering(s, writer, name.since_ms);
 
-	if (f)
-		include_dir(s->view, f, name.parent);
+	if (!f)
+		return;
+	include_dir(s->view, f, name.parent);
+	/* The entries of a removed directory return with it. */
+	if (!name.moved && dirs_live(s->view, name.parent) && !is_put_back(s, f, &name))
+		f->has_missing_name = true;
 }
 
 /* Begin a walk at the first history row of a kind. */
@@ -854,6 +872,9 @@ static bool is_reported(const struct hold_survey *s, const struct finding *f)
 		return false;
 	if (f->has_expired && is_old(s, f))
 		return true;
+	if (inode_none(f->report.example) &&
+	    !f->has_missing_name) /* The user has repaired it all. */
+		return false;
 	if (f->needs == 1u << NEED_AUTHOR_GONE) /* no upload was interrupted */
 		return state == AUTHOR_REMOVED;
 	return state != AUTHOR_REACHABLE;

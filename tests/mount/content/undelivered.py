@@ -16,9 +16,9 @@ from terminal import Terminal
 pytestmark = pytest.mark.devices
 ERASE = "gc", "docs", "--older-than", "0"
 WORKLOADS = {
-    # In the other order, the advised millisecond can fall between the creation of small.gz and its
-    # first version.  The restore then brings back the originals, but exits with 3.
-    "gzip": "gzip -1 photos/large photos/small",
+    "gzip": "gzip -1 -r photos",
+    # At the advised time, the log has a name but no version yet.
+    "logged": "{ gzip -1 photos/large photos/small && echo done; } >photos/log",
     "tar": "tar -I 'gzip -1' -cf new.tgz photos && rm -r photos",
     "remove-files": "tar -I 'gzip -1' -cf new.tgz --remove-files photos",
     "overwrite": "tar c photos | gzip -1 >archive && rm -r photos",
@@ -107,6 +107,17 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
     assert desk.json(*ERASE, "--force")["folders"][0]["erased"] >= 4 * MIB
     desk.run(*ERASE)
     assert not advice(desk)
+
+
+@pytest.mark.slow(4)
+def the_note_ends_when_the_deleted_files_are_back(make):
+    desk, laptop, _ = begin_upload(make, "overwrite")
+    lose(laptop, desk)
+    desk.run("retire", "beta")
+    desk.run("restore", "--unreadable", "docs")
+    eventually(lambda: "does not bring deleted files back" in desk.run("status"), what="the note")
+    desk.run("restore", desk.path("work/photos"), desk.path("older"))
+    eventually(lambda: not advice(desk), what="the end of the note")
 
 
 @pytest.mark.slow(4)
