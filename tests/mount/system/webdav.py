@@ -29,10 +29,11 @@ def install():
     for directory in "share/peerfs", "lib/systemd/user":
         os.makedirs("/usr/local/" + directory)
     shutil.copy(CONFIGURATION, "/usr/local/share/peerfs")
-    unit = read(BUILD + "/data/dav/peerfs-dav@.service")
+    text = re.sub(rb'"[^"]*/dav.conf"', b'"/usr/local/share/peerfs/dav.conf"',
+                  read(BUILD + "/data/dav/peerfs-dav@.service"))
+    output = b"StandardOutput=append:%h/.local/share/peerfs/daemon.log"  # a failed test shows it
     write("/usr/local/lib/systemd/user/peerfs-dav@.service",
-          re.sub(rb'"[^"]*/dav.conf"', b'"/usr/local/share/peerfs/dav.conf"', unit)
-          .replace(b"[Service]", b"[Service]\nStandardOutput=append:%h/.local/share/peerfs/daemon.log"))
+          text.replace(b"[Service]", b"[Service]\n" + output))
 
 
 @helper
