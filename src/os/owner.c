@@ -47,7 +47,7 @@ static bool expand_link(char path[PATH_MAX], size_t len)
 /* Follow an absolute path, and root's links in it.  *ret is the owner of the last entry reached. */
 static enum ending follow(const char *start, struct owner *ret)
 {
-	char path[PATH_MAX], head[PATH_MAX];
+	static char path[PATH_MAX], head[PATH_MAX]; /* too large for the stack */
 	unsigned links = 0;
 	struct stat st;
 
