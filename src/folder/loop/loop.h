@@ -151,6 +151,8 @@ struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
 /* Call link_ping() from another thread. */
 void loop_ping(struct loop *l, uint64_t session);
+/* End a session whose peer does not answer.  Any thread. */
+void loop_time_out(struct loop *l, uint64_t session);
 
 struct loop_traffic {
 	uint64_t sent, received; /* bytes on the wire */

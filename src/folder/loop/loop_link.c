@@ -468,14 +468,14 @@ bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 	return true;
 }
 
-struct ping_job {
+struct session_job {
 	struct link *link;
 	uint64_t session;
 };
 
 static enum err send_ping(void *arg)
 {
-	const struct ping_job *job = arg;
+	const struct session_job *job = arg;
 
 	link_ping(job->link, job->session);
 	return ERR_OK;
@@ -484,7 +484,20 @@ static enum err send_ping(void *arg)
 void loop_ping(struct loop *l, uint64_t session)
 {
 	/* The call fails only when the loop has ended, and the session with it. */
-	(void)!loop_call(l, send_ping, &(struct ping_job){l->link, session});
+	(void)!loop_call(l, send_ping, &(struct session_job){l->link, session});
+}
+
+static enum err close_session(void *arg)
+{
+	const struct session_job *job = arg;
+
+	link_close(job->link, job->session, ERR_TIMEDOUT);
+	return ERR_OK;
+}
+
+void loop_time_out(struct loop *l, uint64_t session)
+{
+	(void)!loop_call(l, close_session, &(struct session_job){l->link, session});
 }
 
 struct link_ops loop_link_ops(struct loop *l)

@@ -98,6 +98,17 @@ def a_silent_keeper_counts_as_an_absent_one(make):
         assert "too few keepers have the contents" in laptop.error
 
 
+@pytest.mark.slow(2)
+def evict_finds_that_a_keeper_has_just_gone(make):
+    laptop, nas = pair(make)
+    keep(laptop, nas)
+    with frozen(nas.pid()):
+        laptop.run("evict", "docs", code=3, timeout=BOUND)
+        assert "also on beta, but it has been unreachable since" in laptop.error
+        assert laptop.about("report")["state"] == "local"
+    eventually(lambda: laptop.about("report")["state"] == "remote", what="the deferred eviction")
+
+
 @pytest.mark.slow(9)
 def an_unfinished_check_is_named(make):
     laptop, nas = make("laptop"), make("nas")

@@ -3,6 +3,7 @@
 #include "daemon/rpc/contents/resident.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/space.h"
 #include "daemon/rpc/contents/spot.h"
 #include "daemon/rpc/contents/survey.h"
@@ -24,10 +25,12 @@
 /* ---- du, holders, why ---- */
 
 /* unchecked is NULL, or as in struct survey.  In that case the keepers check their stores first. */
-static enum exits survey_of(struct spot_of *p, const char *path, struct tally_sum *unchecked,
-			    json_t **ret, struct folders_say *say)
+static enum exits survey_of(struct asked *a, struct spot_of *p, struct tally_sum *unchecked,
+			    json_t **ret)
 {
-	enum err e = unchecked ? survey_check_keepers(p->f->host) : ERR_OK;
+	const char *path = a->path;
+	struct folders_say *say = &a->say;
+	enum err e = unchecked ? silence_check_keepers(a->d->loop, p->f) : ERR_OK;
 
 	if (unchecked) /* the check may have changed their states */
 		spot_refresh(p);
@@ -67,7 +70,7 @@ static enum exits on_survey(struct asked *a)
 
 	if (checks && !unchecked)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	x = survey_of(p, a->path, unchecked, &a->result, &a->say);
+	x = survey_of(a, p, unchecked, &a->result);
 	if (!x && field_flag(a->parameters, "space") && inode_equal(p->s.id, INODE_ROOT))
 		field_set(a->result, "space", space_json(a->d, p->f));
 	return x;
@@ -301,7 +304,7 @@ static enum exits on_why(struct asked *a)
 		x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 	}
 	if (p)
-		x = survey_of(p, a->path, NULL, &a->result, &a->say);
+		x = survey_of(a, p, NULL, &a->result);
 	if (p && !x) {
 		add_why(p, a->result);
 		add_cache_limit(a->d, p, a->result);
@@ -385,7 +388,7 @@ enum exits resident_status(struct asked *a)
 	if (!p)
 		return x == EXIT_FALSE ? EXIT_NO_SUCH
 				       : x; /* an ignored path is not in the folder */
-	x = survey_of(p, a->path, NULL, &sums, &a->say);
+	x = survey_of(a, p, NULL, &sums);
 	if (!x)
 		x = tell_path(a);
 	if (!x) {

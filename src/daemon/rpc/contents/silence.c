@@ -7,7 +7,11 @@
  * for the keeper, only the silence of that member can be seen.
  */
 #include "daemon/rpc/contents/silence.h"
+#include "base/cleanup.h"
+#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
+
+#define PING_MS 5000 /* for the answer to a PING */
 
 static void add(struct grade_silent *set, const struct device_id *keeper)
 {
@@ -60,4 +64,37 @@ void silence_update(struct silence *s, struct loop *loop, bool had_time)
 		if (loop_session(loop, p->session, &session) && session.received == p->received)
 			add(&s->keepers, &p->keeper);
 	}
+}
+
+static bool is_checked(void *host)
+{
+	host_lock(host);
+	const bool is = node_contact_is_checked(host_node(host));
+
+	host_unlock(host);
+	return is;
+}
+
+static bool await_checks(struct host *h, uint64_t timeout_ms)
+{
+	return host_wait(h, (struct eventcount_limits){.timeout_ms = timeout_ms}, is_checked, h);
+}
+
+enum err silence_check_keepers(struct loop *loop, struct folder *f)
+{
+	auto_free struct silence *s = calloc(1, sizeof(*s));
+	const enum err e =
+		s ? host_step(f->host, &(struct event){.kind = EV_CHECK_KEEPERS}) : fail(ERR_NOMEM);
+
+	if (e || !s)
+		return e;
+	silence_begin(s, loop, f);
+	if (await_checks(f->host, PING_MS))
+		return ERR_OK;
+	silence_update(s, loop, true);
+	for (const struct silence_probe *p = s->probes; p < s->probes + s->probe_count; p++)
+		if (grade_is_silent(&s->keepers, &p->keeper))
+			loop_time_out(loop, p->session);
+	(void)await_checks(f->host, NODE_STORES_ANSWER_USEC / 1000 - PING_MS);
+	return ERR_OK;
 }

@@ -25,4 +25,10 @@ void silence_begin(struct silence *s, struct loop *loop, struct folder *f);
  * enough time to answer, list only those that were also silent in an earlier folder. */
 void silence_update(struct silence *s, struct loop *loop, bool had_time);
 
+/*
+ * Ask the reachable keepers to check their disks, and wait a while for their answers.  End the
+ * sessions of those that send nothing at all, so that the replica treats them as unreachable.
+ */
+enum err silence_check_keepers(struct loop *loop, struct folder *f) MUST_USE;
+
 #endif

@@ -5,7 +5,6 @@
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
 #include "os/field.h"
-#include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/repair/node_salvage.h"
@@ -135,25 +134,6 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	s->totals = *tally_totals(t);
 	tally_free(t);
 	return e == ERR_NOENT ? ERR_OK : e;
-}
-
-static bool is_checked(void *host)
-{
-	host_lock(host);
-	const bool is = node_contact_is_checked(host_node(host));
-
-	host_unlock(host);
-	return is;
-}
-
-enum err survey_check_keepers(struct host *h)
-{
-	const struct eventcount_limits limits = {.timeout_ms = NODE_STORES_ANSWER_USEC / 1000};
-	const enum err e = host_step(h, &(struct event){.kind = EV_CHECK_KEEPERS});
-
-	if (!e)
-		(void)host_wait(h, limits, is_checked, h);
-	return e;
 }
 
 uint64_t survey_local(const struct survey *s)

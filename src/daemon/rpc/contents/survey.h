@@ -15,7 +15,7 @@ struct survey { /* zeroed, except for the request */
 	uint64_t until_usec; /* monotonic; 0: no limit */
 	uint64_t files_max; /* stop after more files than this; 0: no limit */
 	/* NULL, or a zeroed sum for each member.  It gets the evictable files that depend on that
-	 * member although it has not passed the last survey_check_keepers(). */
+	 * member although it has not passed the last silence_check_keepers(). */
 	struct tally_sum *unchecked;
 	const struct node_member *members;
 	uint32_t member_count;
@@ -33,9 +33,6 @@ struct survey { /* zeroed, except for the request */
 /* from: an entry that is shown.  Errors of tally_next(). */
 enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
 json_t *survey_json(struct survey *take_s);
-
-/* Ask the reachable keepers to check their disks, and wait a while for their answers. */
-enum err survey_check_keepers(struct host *h) MUST_USE;
 
 /* Return the bytes that are on this device's own disk. */
 uint64_t survey_local(const struct survey *s);

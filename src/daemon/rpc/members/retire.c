@@ -8,6 +8,7 @@
  */
 #include "base/cleanup.h"
 #include "base/format.h"
+#include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/members/loss_check.h"
@@ -143,7 +144,7 @@ static bool has_unchecked_keeper(const struct member_change *c)
 		return false;
 	if (c->force || !has_store(c))
 		return false;
-	if (survey_check_keepers(c->f->host))
+	if (silence_check_keepers(c->a->d->loop, c->f))
 		return true;
 	host_lock(c->f->host);
 	const uint32_t doubts =
