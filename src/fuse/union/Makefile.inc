@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
+	src/fuse/union/clutter.c src/fuse/union/clutter.h \
 	src/fuse/union/cross.c src/fuse/union/cross.h src/fuse/union/cross_impl.h \
 	src/fuse/union/cross_in_place.c \
 	src/fuse/union/relocate.c src/fuse/union/relocate.h \

@@ -205,6 +205,26 @@ def deleting_a_directory_with_conflicts(make):
         assert not delete(server, "d") and not os.listdir(a.dir)
 
 
+@pytest.mark.slow(2)
+def a_file_managers_leftovers_go_with_their_directory(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b".DS_Store\nThumbs.db\n*.key\nbuild/\n")
+    kept = ["keys/.DS_Store", "keys/below/id.key", "project/build/.DS_Store", "odd/.DS_Store/f",
+            "top/.DS_Store"]
+    fill(a, "top/bare/.DS_Store", "album/photo", "album/.DS_Store", "album/2026/Thumbs.db", *kept)
+    with Server(a) as server:
+        assert ask(server, "delete", "album", dry_run=True)["files"] == 1
+        assert read(a.path("album/.DS_Store"))
+        assert [delete(server, path) for path in ("keys", "project", "odd")] == [REFUSED] * 3
+        assert not delete(server, "top/bare") and not delete(server, "album")
+        assert sorted(os.listdir(a.dir)) == [".peerfsignore", "keys", "odd", "project", "top"]
+        assert os.listdir(a.path("top")) == [".DS_Store"]
+        assert not code(server, "put_back", "album")
+    assert read(a.path("album/photo")) and not os.path.exists(a.path("album/.DS_Store"))
+    assert all(read(a.path(path)) == path.encode() for path in kept)
+
+
 @pytest.mark.slow(3)
 def every_write_is_guarded(make):
     a, b = pair(make)

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "codec/xattr_list.h"
 #include "fuse/acl.h"
+#include "fuse/union/clutter.h"
 #include "fuse/union/unionfs_probe.h"
 #include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
@@ -170,21 +171,62 @@ static enum err follow_path(struct edit *edit)
 	return e;
 }
 
-static enum err probe(struct edit *edit, bool is_dir, struct unionfs_probe *ret)
+/* Keep the folder mounted or unmounted until release_files().  *ret is NULL without a mount. */
+static enum err hold_files(const struct edit *edit, struct unionfs **ret)
 {
 	const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + MUTEX_SECONDS};
 	struct daemon *d = edit->a->d;
 
 	if (pthread_mutex_timedlock(&d->mutex, &until) != 0)
 		return fail(ERR_AGAIN);
-	struct unionfs *files = folders_hold_files(d, loop_get(d->loop, edit->a->folder->name));
-	const enum err e = !files && edit->a->folder->mount
-				   ? fail(ERR_AGAIN)
-				   : unionfs_probe(files, edit->host, edit->path, is_dir, ret);
+	*ret = folders_hold_files(d, loop_get(d->loop, edit->a->folder->name));
+	if (*ret || !edit->a->folder->mount)
+		return ERR_OK;
+	(void)pthread_mutex_unlock(&d->mutex);
+	return fail(ERR_AGAIN);
+}
 
+static void release_files(const struct edit *edit, struct unionfs *files)
+{
 	if (files)
 		unionfs_rules_end(files);
-	(void)pthread_mutex_unlock(&d->mutex);
+	(void)pthread_mutex_unlock(&edit->a->d->mutex);
+}
+
+static enum err probe(struct edit *edit, bool is_dir, struct unionfs_probe *ret)
+{
+	struct unionfs *files = NULL;
+	enum err e = hold_files(edit, &files);
+
+	if (e)
+		return e;
+	e = unionfs_probe(files, edit->host, edit->path, is_dir, ret);
+	release_files(edit, files);
+	return e;
+}
+
+/* Without a mount, ignored entries do not follow renames, so they are left alone. */
+bool edit_holds_only_clutter(struct edit *edit)
+{
+	struct unionfs *files = NULL;
+
+	if (!edit->exists || hold_files(edit, &files))
+		return false;
+	const bool is_all = files && clutter_is_all(files, edit->entry.id);
+
+	release_files(edit, files);
+	return is_all;
+}
+
+enum err edit_remove_clutter(struct edit *edit, struct inode_id dir)
+{
+	struct unionfs *files = NULL;
+	enum err e = hold_files(edit, &files);
+
+	if (e)
+		return e;
+	e = files ? clutter_remove(files, dir) : fail(ERR_AGAIN);
+	release_files(edit, files);
 	return e;
 }
 

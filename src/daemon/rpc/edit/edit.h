@@ -23,6 +23,12 @@ struct edit { /* a name that a request changes */
  * protected setting.  is_dir counts only if nothing is there. */
 enum err edit_begin(struct asked *a, const char *path, bool is_dir, struct edit *ret) MUST_USE;
 
+/* Return true if the directory holds no ignored entries except those of clutter.h. */
+bool edit_holds_only_clutter(struct edit *edit);
+
+/* Remove those below a directory.  Returns ERR_NOTEMPTY if it holds others by now. */
+enum err edit_remove_clutter(struct edit *edit, struct inode_id dir) MUST_USE;
+
 /* Return true if the request has "protect_settings", and a name configures peerfs or git. */
 bool edit_is_protected(const struct asked *a, struct bytes name);
 

@@ -118,7 +118,7 @@ static enum err list_tree(struct deletion *d)
 {
 	struct node *n = host_node(d->edit.host);
 
-	if (d->edit.holds_ignored)
+	if (d->edit.holds_ignored && !edit_holds_only_clutter(&d->edit))
 		return edit_refuse(d->edit.a, ERR_REFUSED,
 				   "it holds ignored files, which have no history");
 	if (!d->edit.exists)
@@ -183,13 +183,15 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 	const struct bytes shown = bytes_text(field_text(a->parameters, "stamp"));
 	enum err e = ERR_OK;
 
-	assert(!d->edit.holds_ignored); /* Everything that goes can be restored. */
+	assert(d->count > 0);
 	if (shown.len < ENTRY_STAMP_MIN) /* A short prefix would match other trees. */
 		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
 	if (!bytes_prefix(bytes_text(field_text(a->result, "stamp")), shown))
 		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
 	if (!host_wait(d->edit.host, EDIT_WRITTEN_WAIT, is_saved, d))
 		return edit_refuse(a, ERR_STALE, EDIT_WRITTEN);
+	if (d->edit.holds_ignored) /* Everything else that goes can be restored. */
+		e = edit_remove_clutter(&d->edit, d->items[0].id);
 	a->changes_tree = true;
 	for (; !e && d->count; d->count--) {
 		const struct item *item = &d->items[d->count - 1];
