@@ -28,7 +28,7 @@ ROUNDS = 5
 WATCH = """
     window.drawn = {};
     new MutationObserver(() => {
-        for (const selector of [".verdict", ".facts .warning", ".files tbody tr", "pre"]) {
+        for (const selector of [".verdict", ".safety.warning", ".files tbody tr", "pre"]) {
             if (!document.querySelector(selector)) continue;
             requestAnimationFrame(() => setTimeout(() => drawn[selector] ??= performance.now()));
         }
@@ -77,7 +77,7 @@ def opening(device: Device, browser: Browser) -> None:
             browser.open(server.url)
             show("overview", drawn_after(browser, ".verdict"), "s")
             show("overview-answer", browser.run(FIRST_ANSWER) / 1000, "s")
-            show("safety", drawn_after(browser, ".facts .warning"), "s")
+            show("safety", drawn_after(browser, ".safety.warning"), "s")
             browser.open("about:blank")
             browser.open(f"http://127.0.0.1:{server.port}/#files?dir={hexed('/large')}")
             show("directory", drawn_after(browser, ".files tbody tr"), "s")

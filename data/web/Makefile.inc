@@ -4,10 +4,14 @@ WEB_FILES = \
 	data/web/views.css \
 	data/web/index.html \
 	data/web/actions.js \
+	data/web/activity.js \
+	data/web/advice.js \
 	data/web/api.js \
 	data/web/batch.js \
 	data/web/compare.js \
+	data/web/computers.js \
 	data/web/conflicts.js \
+	data/web/decisions.js \
 	data/web/details.js \
 	data/web/devices.js \
 	data/web/dialog.js \
@@ -15,6 +19,7 @@ WEB_FILES = \
 	data/web/dom.js \
 	data/web/exif.js \
 	data/web/files.js \
+	data/web/folder.js \
 	data/web/format.js \
 	data/web/formats.js \
 	data/web/invite.js \
@@ -29,6 +34,7 @@ WEB_FILES = \
 	data/web/questions.js \
 	data/web/rates.js \
 	data/web/recent.js \
+	data/web/removal.js \
 	data/web/residency.js \
 	data/web/route.js \
 	data/web/rules.js \

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Confirm an action, run it, and show what its command has printed.
 
+import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
@@ -18,7 +19,7 @@ export function showNotice(tone, title, lines = [], control) {
     icon(tone),
     el("div", {},
       el("p", { class: "summary" }, title),
-      lines.map((line) => el("p", { class: "line" }, line))),
+      lines.map((line) => el("p", { class: "line" }, typeof line === "string" ? withoutCommands(line) : line))),
     control,
     button("×", clearNotice, { class: "plain", "aria-label": "Dismiss" })));
 }
@@ -29,6 +30,10 @@ export function errorsOf(result) {
   return result.exit ? result.errors : undefined;
 }
 
+// The commands call "Keep" and "Undo" by their own names.
+const inPageWords = (line) =>
+  line.replace(/^accepted(?= the changes)/, "kept").replace(/^rejected(?= the changes)/, "undid");
+
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 // Return whether it succeeded.
 export async function act(label, operation, parameters) {
@@ -38,7 +43,7 @@ export async function act(label, operation, parameters) {
   const errors = errorsOf(result);
   if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
-  else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []]);
+  else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []].map(inPageWords));
   refresh({ afterAction: true });
   return !errors;
 }

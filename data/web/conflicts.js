@@ -1,45 +1,25 @@
 // SPDX-License-Identifier: MIT
-// The conflicts of a folder, and the mass changes that wait for a decision.
+// The conflicts of all folders.
 
 import { act, confirmAct, errorsOf } from "./actions.js";
 import { comparison } from "./compare.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
-import { notMounted } from "./files.js";
 import { bytes, capital, number, time } from "./format.js";
 import { baseName, hex } from "./paths.js";
 import { openPreview, picture } from "./preview.js";
 import { link } from "./route.js";
 import { query, redraw } from "./store.js";
-import { button, empty, failure, forScreenReaders, loading, muted, name, problem } from "./widgets.js";
+import { button, empty, failure, forScreenReaders, loading, muted, name } from "./widgets.js";
 
 const PAGE = 50; // as in the server
 // In the other kinds of conflict, only the location of one entry is in question.
 const KINDS_WITH_SIDES = ["content", "name", "copy", "kept", "renamed"];
 
-let opened; // the path of the expanded conflict; undefined for the first, and null for none
+let opened; // the key of the expanded conflict; undefined for the first, and null for none
 let chosenPair = 0;
 
-function decision(folder, { device, name: author, problem: alert, fingerprints, saved }) {
-  const target = (verb) =>
-    ({ device: hex(device), folder: hex(folder.name), fingerprint: fingerprints[verb] });
-  const accept = () => {
-    const label = ["Accept the changes of ", name(author)];
-    if (!saved) return act(label, "accept", target("accept"));
-    return confirmAct({ label, effect: alert.detail, verb: "Accept", dangerous: true }, "accept", target("accept"));
-  };
-  const reject = () => confirmAct({
-    label: ["Reject the changes of ", name(author)],
-    effect: saved ? alert.detail :
-      "Rejecting undoes the device's latest mass change, on every member. If its changes " +
-      "are held back, all of them are set aside, including later work.",
-    verb: "Reject",
-    dangerous: true,
-  }, "reject", target("reject"));
-  return el("ul", { class: "problems decision", "data-key": `${device} ${alert.id} ${fingerprints.reject}` },
-    problem(alert, el("div", { class: "buttons" },
-      button("Accept", accept), button("Reject", reject, { class: "danger" }))));
-}
+const keyOf = (folder, conflict) => `${folder.name} ${conflict.path_hex}`;
 
 // List the versions in a conflict. "keep" is the argument of "resolve --keep", if there is one.
 function sidesOf(conflict, ownName) {
@@ -78,7 +58,7 @@ function sideCard(side, path, resolve) {
     muted(side.isBase ? "Both sides started from this." : name(side.path?.slice(1))),
     side.version && picture(path, side),
     el("div", { class: "buttons" },
-      side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],
+      resolve && side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],
         keep, { class: "small" }),
       side.version && button(["Open", forScreenReaders([" ", side.title()])],
         () => openPreview(path, side, side.title), { class: "small" })));
@@ -120,7 +100,7 @@ function differences(folder, sides) {
 const repository = ({ tips = [] }, resolve) => [
   el("div", { class: "sides" }, tips.map((tip) => el("div", { class: "side" },
     el("strong", {}, name(tip.device)), muted(name(tip.ref)), el("code", {}, tip.commit)))),
-  el("div", { class: "buttons" },
+  resolve && el("div", { class: "buttons" },
     button("Keep every tip as a branch", () => resolve(hex("both"), "every tip"), { class: "primary" }),
     button("Keep this device's", () => resolve(hex("mine"), "this device's tips")),
     button("Keep the other device's", () => resolve(hex("theirs"), "the other device's tips"))),
@@ -132,17 +112,18 @@ const titleOf = (conflict) =>
 function conflictBody(folder, conflict, ownName) {
   const pathTo = (side) => ({ text: folder.mount + side.path, hex: folder.mount_hex + side.path_hex });
   const merge = () => openMerge(pathTo(conflict), baseName(titleOf(conflict)), conflict.fingerprint);
-  const resolve = (keep, what) => confirmAct({
+  const confirm = (keep, what) => confirmAct({
     label: ["Resolve ", name(baseName(titleOf(conflict)))],
     effect: ["This keeps ", what, " on every device. Replaced versions stay in the history."],
     verb: "Resolve",
   }, "resolve", { path: pathTo(conflict).hex, keep, fingerprint: conflict.fingerprint });
+  const resolve = folder.allowed.edits && confirm; // a reader can only compare
   if (conflict.kind === "git") return repository(conflict, resolve);
   const sides = sidesOf(conflict, ownName);
   const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
   return [
     el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
-    (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
+    resolve && (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
       conflict.version && conflict.with?.version && !conflict.repository &&
         button("Merge…", merge, { class: "small" }),
       conflict.emptied_by &&
@@ -154,15 +135,17 @@ function conflictBody(folder, conflict, ownName) {
   ];
 }
 
-function conflictCard(folder, conflict, isOpen, ownName) {
+function conflictCard(overview, folder, conflict, isOpen) {
+  const ownName = overview.peers.find((peer) => peer.self && peer.folder === folder.name)?.name;
   const toggle = () => {
-    opened = isOpen ? null : conflict.path_hex;
+    opened = isOpen ? null : keyOf(folder, conflict);
     chosenPair = 0;
     redraw();
   };
-  return el("article", { class: "card conflict", "data-key": conflict.path_hex },
+  return el("article", { class: "card conflict", "data-key": keyOf(folder, conflict) },
     el("h2", {}, button(
-      [el("strong", {}, name(titleOf(conflict).slice(1))), muted(capital(conflict.what))],
+      [el("strong", {}, name(titleOf(conflict).slice(1))), muted(capital(conflict.what)),
+        overview.folders.length > 1 && el("span", { class: "muted scope" }, `Folder: ${folder.name}`)],
       toggle, { class: "plain", "aria-expanded": String(isOpen) })),
     isOpen && conflictBody(folder, conflict, ownName));
 }
@@ -177,26 +160,34 @@ function pager(folder, skip, total) {
     step("Previous", skip - PAGE), step("Next", skip + PAGE));
 }
 
-function conflictList({ overview, folder, route }) {
-  if (!folder.conflicts) return el("div", { class: "card" }, empty("good", "No conflicts",
-    muted("If two devices change the same file at once, both versions appear here.")));
-  if (!folder.mount) return notMounted(folder);
-  const skip = Number(route.skip) < folder.conflicts ? Number(route.skip) : 0;
+// The address selects the page of one folder. The others show their first.
+function pageOf(folder, route) {
+  const skip = route.folder === folder.name && Number(route.skip) < folder.conflicts ? Number(route.skip) : 0;
   // Any change in the folder may be one to a side.
   const stamp = [folder.conflicts, folder.bundles, folder.records_held].join();
-  const answer = query("conflicts", { folder: folder.name, skip }, { stamp });
+  return { folder, skip, answer: folder.mount && query("conflicts", { folder: folder.name, skip }, { stamp }) };
+}
+
+function pageView(overview, { folder, skip, answer }, openKey) {
+  if (!folder.mount) {
+    return el("div", { class: "card" }, empty("dir", `${folder.name} has conflicts, but is not mounted`,
+      el("a", { class: "button", href: link("overview") }, "Go to the overview")));
+  }
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
-  const ownName = overview.peers.find((peer) => peer.self && peer.folder === folder.name)?.name;
-  const open = opened !== null &&
-    (answer.conflicts.find((conflict) => conflict.path_hex === opened) ?? answer.conflicts[0]);
   return [
-    answer.conflicts.map((conflict) => conflictCard(folder, conflict, conflict === open, ownName)),
+    answer.conflicts.map((conflict) => conflictCard(overview, folder, conflict, keyOf(folder, conflict) === openKey)),
     pager(folder, skip, answer.total),
   ];
 }
 
-export const conflictsView = (context) => [
-  context.folder.decisions.map((one) => decision(context.folder, one)),
-  conflictList(context),
-];
+export function conflictsView({ overview, route }) {
+  const pages = overview.folders.filter((folder) => folder.conflicts).map((folder) => pageOf(folder, route));
+  if (!pages.length) {
+    return el("div", { class: "card" }, empty("good", "No conflicts",
+      muted("If two computers change the same file at once, both versions appear here.")));
+  }
+  const keys = pages.flatMap(({ folder, answer }) => answer?.conflicts?.map((conflict) => keyOf(folder, conflict)) ?? []);
+  const openKey = opened === null || keys.includes(opened) ? opened : keys[0];
+  return [el("h2", { class: "page-title" }, "Conflicts"), pages.map((page) => pageView(overview, page, openKey))];
+}

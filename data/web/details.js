@@ -8,7 +8,7 @@ import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
 import { baseName, childOf, isMounted } from "./paths.js";
 import { openPreview } from "./preview.js";
-import { claimOf, copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
+import { claimOf, copiesOf, residencyButtons, residencyRemark, sizeOf, whereOf } from "./residency.js";
 import { shareButton, zipButton } from "./share.js";
 import { query } from "./store.js";
 import { deleteButton, moveButton, renameButton } from "./tidy.js";
@@ -40,6 +40,7 @@ function summary(entry, path) {
     entry.type === "file" && isMounted(path) && holders(path),
     el("div", { class: "buttons" }, entry.type === "dir" && zipButton(path), shareButton(path, entry.type),
       residencyButtons(entry, path), renameButton(path), moveButton([{ path }]), deleteButton([{ path, entry }])),
+    residencyRemark(entry, path),
   ];
 }
 

@@ -1,33 +1,38 @@
 // SPDX-License-Identifier: MIT
-// The members of a folder: their map, their roles, and revoking them.
+// The computers, each with its folders; the recovery keys; and the map of connections.
 
 import { act } from "./actions.js";
+import {
+  administered, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, presenceOf, shortId,
+} from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, capital, count } from "./format.js";
-import { openInvite } from "./invite.js";
-import { connectionOf, deviceMap, lastSeenOf } from "./map.js";
+import { offerButton, offeredTo } from "./invite.js";
+import { deviceMap } from "./map.js";
+import { addComputerButton } from "./overview.js";
 import { hex } from "./paths.js";
 import { runJob } from "./questions.js";
+import { retire, revoke } from "./removal.js";
+import { link } from "./route.js";
 import { badge, button, forScreenReaders, muted, name, table } from "./widgets.js";
 
-const SHORT_ID = 16;
 const ROLES = {
   reader: "only reads files",
   writer: "reads and changes files",
-  admin: "also invites and revokes devices",
+  admin: "also adds and removes computers",
 };
-const COLUMNS = [
-  ["Device", "title"], ["Role"], ["Copy"], ["Connection"], ["Last seen"],
-  [forScreenReaders("Actions"), "actions"],
-];
+const ACTIONS = [forScreenReaders("Actions"), "actions"];
+const FOLDER_COLUMNS = [["Folder", "title"], ["Role"], ["Copy"], ACTIONS];
+const KEY_COLUMNS = [["Key", "title"], ["Folder"], ["Kind"], ACTIONS];
 
 const target = (member) => ({ device: hex(member.device), folder: hex(member.folder) });
 
-const revoke = (member) => runJob("Revoke a device", "revoke", target(member));
+const canManage = (overview, member) =>
+  !member.self && administered(overview).some((folder) => folder.name === member.folder);
 
 function chooseRole(member) {
-  const title = ["Change the role of ", name(member.name)];
+  const title = ["Change the role of ", name(member.name), " in ", name(member.folder)];
   openDialog(title, () => Object.entries(ROLES).map(([role, meaning]) =>
     el("p", { class: "choice" },
       button(capital(role), () => act(title, "role", { ...target(member), role: hex(role) }),
@@ -35,64 +40,112 @@ function chooseRole(member) {
       muted(meaning))));
 }
 
-function actions(member) {
-  const labelled = (verb) => ({ "aria-label": `${verb} ${member.name}` });
-  return el("div", { class: "buttons end" },
-    member.role !== "helper" && !member.sheet &&
-      button("Role", () => chooseRole(member), { class: "small", ...labelled("Role of") }),
-    button("Revoke", () => revoke(member), { class: "small danger", ...labelled("Revoke") }));
-}
-
 // Say what a keeper lacks, as the daemon has counted it.
 function lackOf(member, { lacking, lacking_known: isKnown } = {}) {
-  if (!member.keeper || !lacking) return undefined;
+  if (!lacking || member.self) return undefined;
   const lack = lacking.find(({ device }) => device === member.device);
-  if (lack) return el("span", { class: "lack" }, `Lacks ${bytes(lack.bytes)}`, muted(` (${count(lack.files, "file")})`));
-  if (member.silent) return muted("Not confirmed lately");
-  return muted(isKnown ? "Up to date" : "Checking…");
+  if (lack) return `Lacks ${bytes(lack.bytes)} (${count(lack.files, "file")})`;
+  if (member.silent) return "Not confirmed lately";
+  return isKnown ? "Up to date" : "Checking…";
 }
 
-const keyKindOf = (member) => (member.owner_key ? "The owner key" : "A recovery key");
+function copyOf(member, folder) {
+  if (!member.keeper) return muted(member.role === "helper" ? "Encrypted data" : "Files on demand");
+  const lack = folder.role !== "helper" && lackOf(member, folder.safety);
+  return ["Keeps a full copy", lack && muted(` · ${lack}`)];
+}
 
-function row(member, folder, isAdmin) {
-  const isFormer = member.role === "none";
-  const isDevice = !isFormer && !member.sheet;
+function folderRow(overview, member) {
+  const folder = overview.folders.find((one) => one.name === member.folder) ?? {};
   return {
-    key: member.device,
+    key: member.folder,
     cells: [
-      [el("strong", {}, name(member.name)), el("code", { class: "id" }, member.device.slice(0, SHORT_ID))],
-      [
-        badge(isFormer ? "former member" : member.role, member.role === "admin" ? "accent" : ""),
-        member.person && badge(["belongs to ", name(member.person)]),
-        member.keeper && (member.silent ? badge("silent keeper", "warning") : badge("keeper", "good")),
-      ],
-      folder.role !== "helper" && lackOf(member, folder.safety),
-      isDevice ? connectionOf(member) : muted(member.sheet ? keyKindOf(member) : ""),
-      !member.sheet && el("span", { class: "seen muted" }, lastSeenOf(member)),
-      isAdmin && !member.self && !isFormer && !member.owner_key && actions(member),
+      el("a", { href: link("files", { folder: member.folder }) }, name(member.folder)),
+      el("span", { title: ROLES[member.role] }, capital(member.role)),
+      copyOf(member, folder),
+      canManage(overview, member) && member.role !== "helper" && button("Change role", () => chooseRole(member),
+        { class: "link quiet", "aria-label": `Change role of ${member.name} in ${member.folder}` }),
     ],
   };
 }
 
-export function devicesView({ overview, folder }) {
-  const rank = (member) => (member.self ? 0 : 1 + (member.role === "none"));
-  const members = overview.peers
-    .filter((member) => member.folder === folder.name)
-    .sort((a, b) => rank(a) - rank(b) || (a.name > b.name) - (a.name < b.name));
-  const self = members.find((member) => member.self);
-  const others = members.filter((member) => rank(member) === 1 && !member.sheet);
-  const isAdmin = folder.role === "admin";
+const offerRow = (folder) => ({ key: folder.name, cells: [name(folder.name), "", muted("Offered, and not accepted yet"), ""] });
 
+const removalButtons = (overview, computer) => computer.members.some((member) => canManage(overview, member)) && [
+  button("No longer used", () => retire(overview, computer.device),
+    { class: "small", "aria-label": `Retire ${computer.name}: no longer used` }),
+  button("Lost or stolen", () => revoke(computer),
+    { class: "small danger", "aria-label": `Revoke ${computer.name}: lost or stolen` }),
+];
+
+function rolesOf({ members }) {
+  const roles = [...new Set(members.map(({ role }) => role))];
+  return `${capital(roles.join(" or "))} in ${members.length === 1 ? members[0].folder : count(members.length, "folder")}`;
+}
+
+const computerHead = (overview, computer, title) => el("div", { class: "computer-head" },
+  computerIcon(computer),
+  el("div", {},
+    el("div", { class: "tags" }, el("h2", {}, title), presenceOf(computer),
+      computer.person && badge(["belongs to ", name(computer.person)])),
+    muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview))),
+  el("div", { class: "buttons" }, offerButton(overview, computer), removalButtons(overview, computer)));
+
+const computerRow = (overview, computer, all) => el("li", { class: "computer", "data-key": computer.device },
+  computerHead(overview, computer, el("a", { href: link("devices", { device: computer.device }) }, computerName(computer, all))));
+
+function computerPage(overview, computer, all) {
+  const foreign = computer.self ? [] : computer.members.filter((member) => !canManage(overview, member));
   return [
-    el("section", { class: "card" },
-      el("div", { class: "card-head" },
-        el("h2", {}, "Connections"),
-        isAdmin
-          ? button("Invite a device", () => openInvite(folder), { class: "primary" })
-          : muted("Only an admin can invite and revoke.")),
-      self && deviceMap(self, others),
-      !others.length && el("p", { class: "muted centred" }, "No other device shares this folder.")),
-    el("section", { class: "card flush" },
-      table("devices", COLUMNS, members.map((member) => row(member, folder, isAdmin)))),
+    el("a", { href: link("devices") }, "‹ All computers"),
+    el("article", { class: "card flush computer", "data-key": computer.device },
+      computerHead(overview, computer, computerName(computer, all)),
+      table("devices", FOLDER_COLUMNS, [
+        ...computer.members.map((member) => folderRow(overview, member)),
+        ...offeredTo(overview, computer).map(offerRow),
+      ])),
+    el("p", { class: "muted remark" }, `Its ID starts with ${shortId(computer)}.`,
+      foreign.length > 0 && [" Only an admin can remove it from ", name(foreign.map(({ folder }) => folder).join(", ")), "."]),
+  ];
+}
+
+const keyRow = (overview, key) => ({
+  key: `${key.folder} ${key.device}`,
+  cells: [
+    name(key.name),
+    name(key.folder),
+    muted(key.owner_key ? "The owner key" : "A recovery key"),
+    canManage(overview, key) && !key.owner_key && button("Revoke", () => runJob("Revoke a recovery key", "revoke", target(key)),
+      { class: "small danger", "aria-label": `Revoke ${key.name}` }),
+  ],
+});
+
+const titled = (title, ...children) => el("section", { class: "group" }, el("h2", {}, title), children);
+
+function keys(overview) {
+  const list = overview.peers.filter((peer) => peer.sheet && peer.role !== "none");
+  return list.length > 0 && titled("Recovery keys",
+    el("div", { class: "card flush" }, table("keys", KEY_COLUMNS, list.map((key) => keyRow(overview, key)))));
+}
+
+function former(overview) {
+  const list = formerComputersOf(overview);
+  return list.length > 0 && titled("Removed computers", el("ul", { class: "card former" }, list.map((computer) =>
+    el("li", {}, el("strong", {}, computerName(computer, list)), " ",
+      muted("is a former member of ", name(computer.members.map(({ folder }) => folder).join(", ")))))));
+}
+
+export function devicesView({ overview, route }) {
+  const all = computersOf(overview);
+  const chosen = all.find(({ device }) => device === route.device);
+  if (chosen) return computerPage(overview, chosen, all);
+  return [
+    el("div", { class: "card-head" },
+      el("h2", { class: "page-title" }, "Computers"),
+      addComputerButton(overview, "primary") || muted("Only an admin can add and remove computers.")),
+    el("ul", { class: "card flush" }, all.map((computer) => computerRow(overview, computer, all))),
+    keys(overview),
+    former(overview),
+    all.length > 1 && all[0].self && titled("Connections", el("div", { class: "card" }, deviceMap(all[0], all.slice(1)))),
   ];
 }

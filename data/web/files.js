@@ -4,6 +4,7 @@
 import { openDetails } from "./details.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { folderPage, folderTabs } from "./folder.js";
 import { number, time } from "./format.js";
 import { baseName, childOf, hex, isHidden, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
 import { recentChanges, removedFiles } from "./recent.js";
@@ -23,7 +24,6 @@ import {
 
 const JUMPS_MAX = 100; // pages in each direction that the pager offers
 const SORTS = { name: "Name", size: "Size", modified: "Modified" };
-const LISTS = [["", "Browse"], ["changes", "Recent changes"], ["removed", "Removed files"], ["links", "Links"]];
 
 let last; // the page that stays while another one of the same directory is loading
 
@@ -68,10 +68,6 @@ function toolbar(context, dir, uploadDir) {
       uploadDir && uploadButton(uploadDir),
       iconButton("more", "More actions", () => openMenu(route, dir, uploadDir))));
 }
-
-const tabs = (route, { folder }) => el("nav", { class: "tabs", "aria-label": "Lists" }, LISTS.map(([list, title]) =>
-  (list !== "links" || folder.links) &&
-  el("a", { href: linkTo(route, { list }), "aria-current": list === (route.list ?? "") && "page" }, title)));
 
 function sorter(route, sort) {
   const isChosen = sort === (route.sort ?? "name");
@@ -127,7 +123,7 @@ function entryList(context, dir, entries) {
   const isGrid = route.layout ? route.layout === "grid" : isAlbum && !route.search;
   const other = isGrid ? "rows" : "grid";
   const columns = [["Name", "title"], ["Size", "number"], ["Modified"],
-    ...filesOnly ? [] : [["On this device"], ["Copies"]], [forScreenReaders("Actions"), "actions"]];
+    ...filesOnly ? [] : [["On this computer"], ["Copies"]], [forScreenReaders("Actions"), "actions"]];
   const shown = { ...context, selectable: isSelecting(dir) && entries };
   return [
     shown.selectable ? selectionBar(dir, entries) : el("div", { class: "arrange" },
@@ -191,13 +187,6 @@ function searchResults(context, root) {
   ];
 }
 
-export function notMounted(folder) {
-  const advice = folder.problems.find((problem) => ["not_mounted", "no_mount_point"].includes(problem.id));
-  return el("div", { class: "card" }, advice
-    ? empty("dir", "This folder is not mounted", el("a", { class: "button", href: link("overview") }, "Go to the overview"))
-    : empty("helper", "A helper cannot read the files that it stores"));
-}
-
 function directory(context, root) {
   const { folder, route } = context;
   const path = root.hex + (route.dir ?? "");
@@ -229,7 +218,7 @@ function chosenList(context, root) {
 
 export function filesView(context) {
   const { overview, folder } = context;
-  if (folder.role === "helper") return notMounted(folder);
+  if (folder.role === "helper") return folderPage(context, empty("helper", "This computer stores the files encrypted, and cannot read them"));
   const root = rootOf(folder, folder.allowed ?? overview);
   const { dir = root, body, uploadDir } = chosenList(context, root);
   const ondrop = (event) => {
@@ -237,5 +226,5 @@ export function filesView(context) {
     if (uploadDir) uploadDropped(uploadDir, event.dataTransfer);
   };
   return el("section", { class: "card flush browser", ondrop, ondragover: (event) => event.preventDefault() },
-    toolbar(context, dir, uploadDir), tabs(context.route, root), body);
+    toolbar(context, dir, uploadDir), folderTabs(context, (list) => linkTo(context.route, { list })), body);
 }

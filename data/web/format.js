@@ -2,6 +2,7 @@
 // Numbers, sizes and times as text, in the forms that the peerfs command uses.
 
 const SIZE_UNITS = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+const NEAR_DAYS = ["today", "yesterday"];
 const TIME_UNITS = [[86400, "day"], [3600, "hour"], [60, "minute"]];
 
 export const number = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
@@ -26,10 +27,14 @@ export function exactBytes(n) {
 
 export const rate = (n) => (n < 1024 ? `${Math.round(n)} B/s` : `${bytes(n)}/s`);
 
-// Format a time in the local zone, to the minute or the second.
+// Format a time in the local zone, to the minute or the second: "today at 06:08".
 export function time(ms, withSeconds = false) {
-  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60000);
-  return local.toISOString().replace("T", " ").slice(0, withSeconds ? 19 : 16);
+  const date = new Date(ms);
+  const local = new Date(ms - date.getTimezoneOffset() * 60000).toISOString();
+  const clock = local.slice(11, withSeconds ? 19 : 16);
+  const midnight = (when) => new Date(when).setHours(0, 0, 0, 0);
+  const day = NEAR_DAYS[Math.round((midnight(Date.now()) - midnight(ms)) / 86400000)];
+  return day ? `${day} at ${clock}` : `${local.slice(0, 10)} ${clock}`;
 }
 
 export function age(ms) {

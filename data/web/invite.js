@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: MIT
-// The dialog that creates an invitation and shows it as text and as a QR code.
+// Add a computer to folders, with a code, an invitation or an offer.
 
 import { act, errorsOf } from "./actions.js";
 import { call } from "./api.js";
+import { administered } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el, svg } from "./dom.js";
 import { hex } from "./paths.js";
 import { runJob } from "./questions.js";
 import { redraw } from "./store.js";
-import { button, copyable, failure, muted, problem } from "./widgets.js";
+import { button, copyable, failure, muted, name, problem } from "./widgets.js";
 
 const QUIET_ZONE = 4; // modules
-const ROLES = {
-  writer: "reads and changes files",
-  reader: "only reads files",
-  helper: "stores and relays encrypted data, and cannot read it",
+// Pairing makes the user's own computer an admin. An invitation cannot, so it gives this role.
+const KINDS = {
+  own: { title: "My own computer", meaning: "It can take over if this one is lost.", role: "writer" },
+  writer: { title: "Somebody else's", meaning: "It reads and changes files.", role: "writer" },
+  reader: { title: "Somebody else's, read-only", meaning: "It only reads files.", role: "reader" },
+  helper: { title: "A rented server", meaning: "It stores and passes on encrypted data, and cannot read it.", role: "helper" },
 };
 
 function qrCode(rows) {
@@ -26,12 +29,12 @@ function qrCode(rows) {
     svg("path", { d: squares.join("") }));
 }
 
-function invitation(folder, { output: [text], errors: warnings, qr }) {
-  const cancel = () => act("Cancel the invitations", "uninvite", { folder: hex(folder.name) });
+function invitation(folders, { output: [text], errors: warnings, qr }) {
+  const cancel = () => act("Cancel the invitations", "uninvite", { folder: folders });
   return el("div", { class: "invitation", "data-key": text },
     qr && qrCode(qr),
-    el("p", {}, "On the new device, run:"),
-    copyable(`peerfs join ${text} ~/${folder.name}`),
+    el("p", {}, "On the new computer, choose “Join a folder”, and paste this:"),
+    copyable(text),
     el("p", { class: "muted" },
       "It works once, within 24 hours, for anybody who has it. Send it privately."),
     el("ul", { class: "problems" },
@@ -39,30 +42,76 @@ function invitation(folder, { output: [text], errors: warnings, qr }) {
     el("div", { class: "buttons end" }, button("Cancel all invitations", cancel)));
 }
 
-export function openInvite(folder) {
-  let role = "writer";
-  let result;
+// Show a checkbox for each folder. They are made anew when key changes.
+function folderChoices(folders, chosen, key) {
+  const toggle = (folder) => ({ target }) => {
+    if (target.checked) chosen.add(folder);
+    else chosen.delete(folder);
+    redraw();
+  };
+  return el("fieldset", { "data-key": key }, el("legend", {}, "Which folders should it get?"), folders.map((folder) =>
+    el("label", { class: "choice" },
+      el("input", { type: "checkbox", name: "folder", value: folder, checked: chosen.has(folder), onchange: toggle(folder) }),
+      name(folder))));
+}
 
-  async function create() {
-    result = await call("invite", { folder: hex(folder.name), role: hex(role) });
+const isOffered = (folder, { device }) => folder.offers_sent?.some((offer) => offer.device === device);
+
+export const offeredTo = (overview, computer) => overview.folders.filter((folder) => isOffered(folder, computer));
+
+// Make the button that offers further folders to a computer. That needs no code.
+export function offerButton(overview, computer) {
+  const folders = administered(overview)
+    .filter((folder) => !isOffered(folder, computer) && !computer.members.some((member) => member.folder === folder.name))
+    .map((folder) => folder.name);
+  function open() {
+    const title = ["Share folders with ", name(computer.name)], chosen = new Set();
+    const offer = () => act(title, "offer", { device: hex(computer.device), folder: [...chosen].map(hex) });
+    openDialog(title, () => [
+      folderChoices(folders, chosen, "folders"),
+      el("p", { class: "muted" }, "It gets an offer, which waits until it is accepted there."),
+      el("div", { class: "buttons end" }, button("Send the offer", offer, { class: "primary", disabled: !chosen.size })),
+    ]);
+  }
+  return !computer.self && folders.length > 0 &&
+    button("Share a folder", open, { class: "small", "aria-label": `Share a folder with ${computer.name}` });
+}
+
+// about is the folder that needs another computer, if there is one.
+export function openInvite(overview, about) {
+  const folders = administered(overview).map((folder) => folder.name);
+  let kind, chosen, result;
+
+  function choose(value) {
+    const single = folders.length === 1 ? folders[0] : about?.name;
+    kind = value;
+    // Only the user's own computer gets several folders without a click on each.
+    chosen = new Set(folders.filter((folder) => kind === "own" || folder === single));
     redraw();
   }
-  // Without a role, the command asks whether the device is the user's own.
-  const pair = () => runJob(`Invite a device to ${folder.name}`, "pair",
-    { folder: hex(folder.name), role: role === "writer" ? "" : hex(role) });
-  const choice = ([value, meaning]) => el("label", { class: "choice" },
-    el("input", { type: "radio", name: "role", checked: value === role, onchange: () => { role = value; } }),
-    el("span", {}, el("strong", {}, value), " ", muted(meaning)));
+  const selected = () => [...chosen].map(hex);
+  async function create() {
+    result = await call("invite", { folder: selected(), role: hex(KINDS[kind].role) });
+    redraw();
+  }
+  const pair = () => runJob("Add a computer", "pair",
+    { folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
+  const choice = ([value, { title, meaning }]) => el("label", { class: "choice" },
+    el("input", { type: "radio", name: "kind", value, checked: value === kind, onchange: () => choose(value) }),
+    el("span", { class: "stacked" }, el("strong", {}, title), muted(meaning)));
 
-  openDialog(`Invite a device to ${folder.name}`, () => {
-    if (result && !errorsOf(result)) return invitation(folder, result);
+  openDialog("Add a computer", () => {
+    if (result && !errorsOf(result)) return invitation(selected(), result);
+    const disabled = !chosen?.size;
     return [
-      el("fieldset", {}, el("legend", {}, "Its role"), Object.entries(ROLES).map(choice)),
+      el("fieldset", {}, el("legend", {}, "Whose computer is it?"), Object.entries(KINDS).map(choice)),
+      kind && folderChoices(folders, chosen, kind),
       result && errorsOf(result).map(failure),
-      el("p", {}, muted("A code works on this network. An invitation is longer, and can be sent in a message.")),
+      el("p", {}, muted("A code works on this network. An invitation can be sent in a message",
+        kind === "own" ? ", but the computer can then take over only after you make it an admin." : ".")),
       el("div", { class: "buttons end" },
-        button("Create invitation", create),
-        button("Show a code", pair, { class: "primary" })),
+        button("Create invitation", create, { disabled }),
+        button("Show a code", pair, { class: "primary", disabled })),
     ];
   });
 }

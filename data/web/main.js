@@ -18,11 +18,28 @@ const POLL_MS = 1000;
 const FILES_ONLY_POLL_MS = 10000;
 const HEARTBEAT_MS = 60000;
 // The other views are loaded when they are first shown, so that the overview appears sooner.
+// A view has a tab, unless it is "under" another. "waiting" counts what a folder has for the user
+// there. A view "ofFolder" shows one folder.
 const VIEWS = new Map([
   ["overview", { title: "Overview", render: overviewView }],
-  ["devices", { title: "Devices", load: async () => (await import("./devices.js")).devicesView }],
-  ["files", { title: "Files", load: async () => (await import("./files.js")).filesView }],
-  ["conflicts", { title: "Conflicts", load: async () => (await import("./conflicts.js")).conflictsView }],
+  ["files", { title: "Files", ofFolder: true, load: async () => (await import("./files.js")).filesView }],
+  ["space", { title: "Space", under: "files", ofFolder: true, load: async () => (await import("./space.js")).spaceView }],
+  ["settings", { title: "Settings", under: "files", ofFolder: true, load: async () => (await import("./settings.js")).settingsView }],
+  ["devices", {
+    title: "Computers",
+    label: "Devices: computers and recovery keys",
+    load: async () => (await import("./devices.js")).devicesView,
+  }],
+  ["activity", {
+    title: "Activity",
+    waiting: (folder) => folder.decisions.length,
+    load: async () => (await import("./activity.js")).activityView,
+  }],
+  ["conflicts", {
+    title: "Conflicts",
+    waiting: (folder) => folder.conflicts ?? 0,
+    load: async () => (await import("./conflicts.js")).conflictsView,
+  }],
 ]);
 
 const header = document.getElementById("header");
@@ -34,30 +51,32 @@ function latestOverview() {
   return first && (query("overview", {}, { everyMs: first.files_only ? FILES_ONLY_POLL_MS : POLL_MS }) ?? first);
 }
 
-const undecided = (folder) => (folder.conflicts ?? 0) + folder.decisions.length;
+function tab(folders, route, [view, { title, label, ofFolder, waiting }]) {
+  const total = waiting ? folders.reduce((sum, folder) => sum + waiting(folder), 0) : 0;
+  const isCurrent = view === (VIEWS.get(route.view).under ?? route.view);
+  return el("a", { href: link(view, { folder: ofFolder && route.folder }), "aria-label": label, "aria-current": isCurrent && "page" },
+    title, total > 0 && badge(number(total), "warning"));
+}
 
 function navigation(overview, route) {
   if (location.protocol === "https:") {
     return el("div", { class: "top bare" }, el("span", { class: "brand" }, "peerfs"),
       overview?.files_only && button("Log out", logOut, { class: "small" }));
   }
-  const waiting = (overview?.folders ?? []).reduce((sum, folder) => sum + undecided(folder), 0);
-  const tab = ([view, { title }]) =>
-    el("a", { href: link(view, { folder: route.folder }), "aria-current": view === route.view && "page" },
-      title, view === "conflicts" && waiting > 0 && badge(number(waiting), "warning"));
+  const folders = overview?.folders ?? [];
+  const tabs = [...VIEWS].filter(([view, { under }]) => !under && (folders.length > 0 || view === "overview"));
   return el("div", { class: "top" },
     el("span", { class: "brand" }, "peerfs"),
-    el("nav", { "aria-label": "Views" }, [...VIEWS].map(tab)),
+    el("nav", { "aria-label": "Views" }, tabs.map((one) => tab(folders, route, one))),
     overview?.name && el("span", { class: "this-device muted" }, icon("device"), name(overview.name)));
 }
 
 function folderChoice(folders, route) {
   const choice = (folder) => el("a", {
     class: "button small",
-    href: link(route.view, { folder: folder.name }),
+    href: link(route.view, { folder: folder.name, list: route.list }),
     "aria-current": folder.name === route.folder && "true",
-  }, folder.name, route.view === "conflicts" && undecided(folder) > 0 &&
-    badge(number(undecided(folder)), "warning"));
+  }, folder.name);
   return folders.length > 1 &&
     el("nav", { class: "buttons", "aria-label": "Folders" }, folders.map(choice));
 }
@@ -85,10 +104,11 @@ function body(overview, route) {
   if (!overview.files_only) recordRates(overview);
   const { folders } = overview;
   if (route.view === "overview" || !folders.length) return overviewView({ overview });
-  const folder = folders.find((one) => one.name === route.folder) ??
-    (route.view === "conflicts" ? folders.find(undecided) : undefined) ?? folders[0];
+  const view = VIEWS.get(route.view);
+  if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
+  const folder = folders.find((one) => one.name === route.folder) ?? folders[0];
   const context = { overview, folder, route: { ...route, folder: folder.name } };
-  return [folderChoice(folders, context.route), renderView(VIEWS.get(route.view), context)];
+  return [folderChoice(folders, context.route), renderView(view, context)];
 }
 
 function draw() {
@@ -102,7 +122,7 @@ function draw() {
   document.title = `${title} – peerfs`;
   patch(header, navigation(overview, route));
   patch(main, el("h1", { class: "unseen" }, title),
-    el("div", { class: "view", "data-key": route.view }, body(overview, route)));
+    el("div", { class: `view view-${route.view}`, "data-key": route.view }, body(overview, route)));
   drawDialog();
   patch(document.getElementById("outage"), outage() && failure(`this page may be out of date: ${outage()}`));
   restoreScroll();

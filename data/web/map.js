@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The map of devices: a tree from this device, in which a relayed member follows its relay.
 
+import { isReachable } from "./computers.js";
 import { el } from "./dom.js";
 import { age, count } from "./format.js";
 import { icon, muted, name } from "./widgets.js";
@@ -8,10 +9,9 @@ import { icon, muted, name } from "./widgets.js";
 const ABSENT_MAX = 6;
 
 const isRelayed = (member) => member.route === "relayed";
-const isReachable = (member) => member.self || member.connected || isRelayed(member);
 
-export function connectionOf(member) {
-  if (member.self) return "This device";
+function connectionOf(member) {
+  if (member.self) return "This computer";
   if (isRelayed(member)) {
     return [member.connected ? "Connected through " : "Reachable through ", name(member.through)];
   }
@@ -19,7 +19,7 @@ export function connectionOf(member) {
   return member.lan ? "Direct, local network" : "Direct";
 }
 
-export function lastSeenOf(member) {
+function lastSeenOf(member) {
   if (member.self || member.connected) return "now";
   return member.last_seen_ms ? age(member.last_seen_ms) : "never";
 }
@@ -53,7 +53,7 @@ export function deviceMap(self, others) {
     ...direct.map((relay) => branch(relay, leaves(behind(relay)))),
     ...leaves([...behind(undefined), ...absent.slice(0, ABSENT_MAX)]),
     ...(more > 0
-      ? [el("li", { class: "absent" }, box("device", count(more, "more device"), "Not connected"))]
+      ? [el("li", { class: "absent" }, box("device", count(more, "more computer"), "Not connected"))]
       : []),
   ]));
 }

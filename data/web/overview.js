@@ -1,39 +1,22 @@
 // SPDX-License-Identifier: MIT
-// The overview: for each folder, whether it is safe, its problems, its space and its transfers.
+// The first screen: what needs attention, then one line for each folder and each computer.
 
-import { act, confirmAct } from "./actions.js";
+import {
+  administered, computerIcon, computerName, computersOf, copiesKeptBy, isReachableFromOutside, presenceOf,
+} from "./computers.js";
 import { el } from "./dom.js";
-import { bytes, capital, number } from "./format.js";
-import { hex } from "./paths.js";
-import { problemList } from "./problems.js";
-import { ratesPanel } from "./rates.js";
-import { spacePanel } from "./space.js";
-import { button, empty, icon, muted, name, problem } from "./widgets.js";
+import { count } from "./format.js";
+import { noteList, problemList } from "./problems.js";
+import { link } from "./route.js";
+import { button, icon, labelled, muted, name, problem } from "./widgets.js";
 
-// The tone and the words for a folder's "copies_verdict". Without a remark, the keepers are named.
-const COPIES = {
-  unknown: ["note", "Checking…", ""],
-  not_safe: ["warning", "Not safe", "some of it is not known to be on a keeper"],
-  unconfirmed: ["warning", "Not confirmed lately", "a keeper is away"],
-  kept_here: ["note", "Kept here", "no other device keeps everything"],
-  few_keepers: ["warning", "Too few keepers"],
-  one_keeper: ["note", "One full copy"],
-  safe: ["good", "Safe"],
-};
+const COMPUTERS_MAX = 8; // a team has the rest in its own view
 const JOBS = {
   asking: ["warning", "waiting for your answer", "Continue"],
   running: ["note", "working…", "Show"],
   done: ["good", "finished", "Show"],
   failed: ["error", "did not finish", "Show"],
 };
-
-function verdict(folder) {
-  const worst = folder.problems[0]?.severity ?? "note";
-  let tone = worst;
-  if (worst === "note" && folder.problems.some((p) => p.recent)) tone = "warning";
-  else if (worst === "note" && folder.safety?.safe) tone = "good";
-  return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
-}
 
 // Show a command whose dialog was closed, or is in another tab.
 function pendingJob({ job, title, state }) {
@@ -43,79 +26,77 @@ function pendingJob({ job, title, state }) {
     el("div", { class: "fixes" }, button(label, open, { class: "small", "data-key": job })));
 }
 
-const fact = (label, value, remark) =>
-  el("div", {}, el("dt", {}, label), el("dd", {}, el("strong", {}, value), muted(remark)));
+const createButton = ({ home }, style) =>
+  button("Create a folder", async () => (await import("./setup.js")).openCreate(home), { class: style });
 
-function filesFact({ role, files, size, local }) {
-  if (role === "helper") return fact("Files", "Encrypted", "this device cannot read them");
-  return fact("Files", number(files), size ? `${bytes(size)}; ${bytes(local)} here` : "");
+const joinButton = ({ home }, style) =>
+  button("Join a folder", async () => (await import("./setup.js")).openJoin(home), { class: style });
+
+export const addComputerButton = (overview, style) => administered(overview).length > 0 &&
+  button("Add a computer", async () => (await import("./invite.js")).openInvite(overview), { class: style });
+
+const start = (kind, title, text, control) =>
+  el("div", { class: "card start" }, icon(kind), el("h3", {}, title), el("p", { class: "muted" }, text), control);
+
+const welcome = (overview) => el("section", { class: "welcome" },
+  el("h2", {}, "The same folders on all your computers"),
+  el("p", { class: "muted" },
+    "peerfs copies your files directly between your computers, with no account and no server. ",
+    "It keeps earlier versions, and once two computers keep a folder, you can lose either one."),
+  el("div", { class: "starts" },
+    start("dir", "This is my first computer",
+      "Choose a directory, such as Documents. Then add your other computers to it.", createButton(overview, "primary")),
+    start("device", "I already use peerfs",
+      "Choose “Add a computer” on the other computer. It shows a code, which you enter here.", joinButton(overview))),
+  el("p", { class: "muted" }, "To use a printed recovery key, choose “Join a folder”."));
+
+// The link in the title covers the whole line.
+const line = (key, kind, href, title, ...cells) => el("li", { class: "line", "data-key": key },
+  kind, el("a", { class: "title", href }, title), cells.map((cell) => el("span", { class: "cell" }, cell)), href && icon("next"));
+
+function folderLine(folder, isOpen) {
+  const place = { folder: folder.name };
+  const here = folder.here?.text || "Space";
+  return line(folder.name, icon("dir"), isOpen && link(folder.role === "helper" ? "space" : "files", place),
+    name(folder.name),
+    labelled(folder.safety_label, "safety"),
+    isOpen && el("a", { href: link("space", place), title: `Space and transfers of ${folder.name}` }, here),
+    labelled(folder.state_label, "verdict"));
 }
 
-function safetyFact({ role, files, keeps, safety, other_members: others, copies_verdict: copies }) {
-  if (role === "helper" || role === "none" || !files) return undefined;
-  const [tone, text, remark] = COPIES[copies];
-  const lacks = (member) => safety?.lacking?.some(({ device }) => device === member.device);
-  const names = others.filter((member) => member.keeper && !member.silent && !lacks(member)).map((member) => member.name);
-  const keepers = ["kept by ", name([...(keeps ? ["this device"] : []), ...names].join(", "))];
-  const reason = keeps && copies === "not_safe" ? "some of it is not known to be on another keeper" : remark;
-  return fact("Your data", el("span", { class: tone }, text), reason ?? keepers);
+function computerLines(overview) {
+  const all = computersOf(overview), more = all.length - COMPUTERS_MAX;
+  return [
+    all.slice(0, COMPUTERS_MAX).map((computer) =>
+      line(computer.device, computerIcon(computer), link("devices", { device: computer.device }),
+        computerName(computer, all), presenceOf(computer), copiesKeptBy(computer, overview),
+        isReachableFromOutside(computer, overview) && muted("reachable from outside"))),
+    more > 0 && line("more", icon("device"), link("devices"), count(more, "more computer"), "", "", ""),
+  ];
 }
 
-function devicesFact({ other_members: others }) {
-  const connected = others.filter((member) => member.connected).length;
-  return others.length
-    ? fact("Other devices", `${connected} of ${others.length}`, "connected")
-    : fact("Other devices", "None", "");
-}
-
-const heading = (folder) =>
-  el("div", { class: "folder-head" },
-    el("div", {}, el("h2", {}, folder.name), el("p", { class: "muted" }, name(folder.mount))),
-    verdict(folder));
-
-function settings(folder) {
-  const { name: title, paused, keeps, mount, mount_hex: path, role } = folder;
-  const verb = paused ? "Resume" : "Pause";
-  const keep = async () => (await import("./questions.js")).runJob(`Keep all of ${title} here`, "keep", { path, what: hex("all") });
-  const onDemand = () => confirmAct({
-    label: `Store ${title} on demand`,
-    effect: "This device stops being a keeper, so the folder has one full copy less.",
-    verb: "Stop keeping",
-    dangerous: true,
-  }, "keep", { path, what: hex("none") });
-  return el("div", { class: "buttons" },
-    button(verb, () => act(`${verb} ${title}`, verb.toLowerCase(), { folder: hex(title) }), { class: "small" }),
-    Boolean(mount) && role !== "reader" &&
-      button(keeps ? "Store on demand" : "Keep everything here", keeps ? onDemand : keep, { class: "small" }),
-    button("Settings", async () => (await import("./settings.js")).openSettings(folder), { class: "small" }));
-}
-
-const folderCard = (folder, overview, isOpen) =>
-  el("article", { class: "card folder", "data-key": folder.name },
-    heading(folder),
-    problemList(overview, overview.digest.filter(({ folders }) => folders.length === 1 && folders[0] === folder.name), folder.name),
-    isOpen && [
-      el("dl", { class: "facts" }, safetyFact(folder), filesFact(folder), devicesFact(folder)),
-      el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
-      settings(folder),
-    ]);
-
-const addFolder = (home) => el("div", { class: "buttons" },
-  button("Create a folder", async () => (await import("./setup.js")).openCreate(home)),
-  button("Join a folder", async () => (await import("./setup.js")).openJoin(home)));
+const section = (kind, title, controls, lines, remark) => el("section", { class: `group ${kind}` },
+  el("div", { class: "card-head" }, el("h2", {}, title), el("div", { class: "buttons" }, controls)),
+  el("ul", { class: "card flush lines" }, lines),
+  remark && el("p", { class: "muted remark" }, remark));
 
 export function overviewView({ overview }) {
-  const { folders, digest, home, jobs, unopened = [] } = overview;
+  const { folders, digest, headline, jobs, outside, unopened = [] } = overview;
   const pending = el("ul", { class: "problems jobs" }, jobs.map(pendingJob));
-  if (!folders.length && !unopened.length) {
-    return [pending, el("div", { class: "card" }, empty("dir", "No folders yet", addFolder(home)))];
-  }
-  const shared = [...digest.filter((message) => message.folders.length > 1), ...overview.device_problems];
+  if (!folders.length && !unopened.length) return [pending, welcome(overview)];
+  const messages = [...digest, ...overview.device_problems];
+  const isAlone = computersOf(overview).length === 1;
   return [
+    el("h2", { class: `headline ${headline.tone}` }, icon(headline.tone), headline.text),
     pending,
-    shared.length > 0 && el("div", { class: "card", "data-key": "shared" }, problemList(overview, shared, "")),
-    unopened.map((folder) => folderCard(folder, overview, false)),
-    folders.map((folder) => folderCard(folder, overview, true)),
-    addFolder(home),
+    problemList(overview, messages.filter((message) => !message.folded)),
+    section("folders", "Folders",
+      [folders.length > 0 && el("a", { class: "quiet", href: link("space") }, "Space and transfers"),
+        createButton(overview, "small"), joinButton(overview, "small")],
+      [unopened.map((folder) => folderLine(folder, false)), folders.map((folder) => folderLine(folder, true))]),
+    overview.peers.length > 0 &&
+      section("computers", "Computers", addComputerButton(overview, isAlone ? "small primary" : "small"), computerLines(overview),
+        isAlone ? "Add a second computer, so that your files survive the loss of this one." : outside?.text || undefined),
+    noteList(overview, messages.filter((message) => message.folded)),
   ];
 }

@@ -1,71 +1,115 @@
 // SPDX-License-Identifier: MIT
 // Lists of problems. The server says which fixes are buttons, and which notes are folded away.
 
+import { instruction } from "./advice.js";
 import { el } from "./dom.js";
 import { link } from "./route.js";
 import { redraw } from "./store.js";
 import { button, copyable, muted, problem } from "./widgets.js";
 
-// The fixes that open a dialog of their own. Any other view is a tab.
-const DIALOGS = {
-  invite: async (folder) => (await import("./invite.js")).openInvite(folder),
-  join: async (folder, home) => (await import("./setup.js")).openJoin(home),
-  leave: async (folder) => (await import("./settings.js")).openLeave(folder),
-  recovery: async (folder) => (await import("./settings.js")).openRecovery(folder),
+const decide = (verb) => async ({ folder, fix, message }) =>
+  (await import("./decisions.js")).decideOn(folder, fix.device, message, verb);
+
+// Every "view" of fixes.def. It is a dialog, or a place in the page. A dialog or a place for all
+// folders needs only one button in a message.
+export const FIX_VIEWS = {
+  invite: { isShared: true, open: async ({ overview, folder }) => (await import("./invite.js")).openInvite(overview, folder) },
+  join: { isShared: true, open: async ({ overview }) => (await import("./setup.js")).openJoin(overview.home) },
+  leave: { open: async ({ folder }) => (await import("./settings.js")).openLeave(folder) },
+  recovery: { open: async ({ folder }) => (await import("./settings.js")).openRecovery(folder) },
+  keep: { open: decide("accept") },
+  undo: { open: decide("reject") },
+  conflicts: { isShared: true },
+  devices: { isShared: true },
+  files: {},
+  space: {},
+  overview: { isShared: true },
+};
+// The command of such a fix names one folder, but a computer is lost in all of them.
+const REMOVALS = {
+  REVOKE: async ({ fix }) => (await import("./removal.js")).revoke(fix),
+  RETIRE: async ({ overview, fix }) => (await import("./removal.js")).retire(overview, fix.device),
 };
 
-const unfolded = new Set();
+const revealed = new Set(); // the commands that the user has asked for
+let showsNotes = false;
 
-function control(overview, message, one) {
-  const { view, folder } = one;
-  const task = one.subject ? `${one.label}: ${one.subject}` : one.label;
-  const label = message.folders?.length > 1 ? `${task} (${folder})` : task;
-  if (view && !DIALOGS[view]) return el("a", { class: "button small", href: link(view, { folder }) }, label);
-  const run = async () => (view
-    ? DIALOGS[view](overview.folders.find(({ name }) => name === folder), overview.home)
-    : (await import("./questions.js")).runFix({ ...one, label: task }, message.text));
-  return button(label, run, { class: one.dangerous ? "small danger" : "small", "data-key": one.id });
+// An offer is listed in the folder that carries it, which does not concern the user.
+const isOffer = (message) => message.id === "offer";
+
+const removalOf = (fix) => fix.device && REMOVALS[fix.action.kind];
+
+// Buttons with the same purpose do the same.
+function purposeOf(fix) {
+  if (removalOf(fix)) return `${fix.action.kind} ${fix.device}`;
+  return FIX_VIEWS[fix.view]?.isShared ? fix.view : fix.id;
+}
+
+function control(overview, message, fix) {
+  const { view, folder } = fix;
+  const task = fix.subject ? `${fix.label}: ${fix.subject}` : fix.label;
+  const isForOneFolder = purposeOf(fix) === fix.id;
+  const label = isForOneFolder && message.folders?.length > 1 ? `${task} (${folder})` : task;
+  const open = removalOf(fix) || FIX_VIEWS[view]?.open;
+  if (view === "overview") return undefined; // that is where the problem is shown
+  if (view && !open) return el("a", { class: "button small", href: link(view, { folder: isForOneFolder && folder }) }, label);
+  const run = async () => (open
+    ? open({ overview, message, fix, folder: overview.folders.find(({ name }) => name === folder) })
+    : (await import("./questions.js")).runFix({ ...fix, label: task, ...isOffer(message) && { folder: "", label: message.text } },
+      message.text));
+  return button(label, run, { class: fix.dangerous && fix.label !== "Undo" ? "small danger" : "small", "data-key": fix.id });
 }
 
 // A fix's text introduces a command. Before a button, only a condition is worth showing.
 function leadIn({ text }) {
-  const words = text.replace(/(^|,? )(run( here)?|with|read)$/i, "").replace(/(^| )To [^,]*$/, "");
+  const words = text.replace(/(^|,? )(run( here| on a keeper)?|with|read)$/i, "").replace(/(^| )To [^,]*$/, "");
   return words ? muted(words.replace(/[^.]$/, "$&:")) : undefined;
 }
 
-function fixesOf(overview, message) {
-  const purpose = ({ command, buttons: [first] = [] }) => (first ? first.view ?? first.id : command);
-  const rows = [], seen = new Set();
-  for (const fix of message.fixes) {
-    const controls = fix.buttons?.map((one) => control(overview, message, one));
-    if (!controls) rows.push([muted(`${fix.text}:`), copyable(fix.command)]);
-    else if (!seen.has(purpose(fix))) rows.push([leadIn(fix), controls]);
-    seen.add(purpose(fix));
-  }
-  return rows.map((row) => el("p", { class: "fix" }, row));
-}
-
-function listOf(overview, messages) {
-  // As in "peerfs status", fixes that several problems share follow the last of them.
-  const advice = (i) => JSON.stringify([messages[i]?.folders, messages[i]?.fixes.map((fix) => fix.command)]);
-  return messages.length > 0 && el("ul", { class: "problems" }, messages.map((message, i) =>
-    problem(message, el("div", { class: "fixes" },
-      message.folders?.length > 1 && muted(`Folders: ${message.folders.join(", ")}`),
-      advice(i) !== advice(i + 1) && fixesOf(overview, message)))));
-}
-
-// key names the list, so that it stays unfolded.
-export function problemList(overview, messages, key) {
-  const notes = messages.filter((message) => message.folded);
-  function toggle() {
-    if (!unfolded.delete(key)) unfolded.add(key);
+// Show a fix that needs another device or a terminal. Not every device has the page, so the command
+// of a button is available too.
+function advice({ text, command, obstacle }) {
+  const introduction = obstacle && !text.includes(obstacle) ? `${text}, on ${obstacle === "admin" ? "an" : "a"} ${obstacle}` : text;
+  const words = instruction(introduction, command);
+  if (!words) return [muted(`${introduction}:`), copyable(command)];
+  function reveal() {
+    revealed.add(command);
     redraw();
   }
-  return [
-    listOf(overview, messages.filter((message) => !message.folded)),
-    notes.length > 0 && el("div", { class: "notes", "data-key": "notes" },
-      button(notes.length === 1 ? "1 note" : `${notes.length} notes`, toggle,
-        { class: "link", "aria-expanded": String(unfolded.has(key)) }),
-      unfolded.has(key) && listOf(overview, notes)),
-  ];
+  return [muted(words), revealed.has(command) ? copyable(command) : button("In a terminal", reveal, { class: "link quiet" })];
+}
+
+function fixesOf(overview, message) {
+  const seen = new Set();
+  const isNew = (fix) => !seen.has(purposeOf(fix)) && seen.add(purposeOf(fix));
+  return message.fixes.map((fix) => {
+    if (!fix.buttons) return fix.obstacle !== "pointless" && el("p", { class: "fix advice" }, advice(fix));
+    const controls = fix.buttons.filter(isNew).map((one) => control(overview, message, one));
+    return controls.length > 0 && el("p", { class: "fix" }, leadIn(fix), controls);
+  });
+}
+
+function foldersOf({ folders: all, unopened = [] }, message) {
+  const { folders = [] } = message;
+  return !isOffer(message) && all.length + unopened.length > 1 && folders.length > 0 &&
+    el("span", { class: "muted scope" }, `${folders.length > 1 ? "Folders" : "Folder"}: ${folders.join(", ")}`);
+}
+
+export function problemList(overview, messages) {
+  // As in "peerfs status", fixes that several problems share follow the last of them.
+  const fixesAt = (i) => JSON.stringify([messages[i]?.folders, messages[i]?.fixes.map((fix) => fix.command)]);
+  return messages.length > 0 && el("ul", { class: "problems" }, messages.map((message, i) =>
+    problem({ ...message, severity: message.recent ? "warning" : message.severity, scope: foldersOf(overview, message) },
+      el("div", { class: "fixes" }, fixesAt(i) !== fixesAt(i + 1) && fixesOf(overview, message)))));
+}
+
+export function noteList(overview, notes) {
+  function toggle() {
+    showsNotes = !showsNotes;
+    redraw();
+  }
+  return notes.length > 0 && el("div", { class: "notes", "data-key": "notes" },
+    button(notes.length === 1 ? "1 note" : `${notes.length} notes`, toggle,
+      { class: "link", "aria-expanded": String(showsNotes) }),
+    showsNotes && problemList(overview, notes));
 }

@@ -66,5 +66,5 @@ export function ratesPanel(folder) {
       svg("path", { class: "grid", d: [0, HEIGHT / 2, HEIGHT].map((y) => `M0 ${y}H${WIDTH}`).join("") }),
       curve(list, "up", scale), curve(list, "down", scale)),
     el("div", { class: "axis muted" },
-      el("span", {}, "Last minute"), el("span", {}, `Top line: ${rate(scale)}`)));
+      el("span", {}, "Last minute"), el("span", {}, `Scale: ${rate(scale)}`)));
 }

@@ -8,14 +8,14 @@ import { isHidden, pathOf } from "./paths.js";
 import { query } from "./store.js";
 import { badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
 
-const DAYS = 7;
+export const DAYS = 7;
 const DAY_MS = 86400000;
-const CHANGE_COLUMNS = [["Name", "title"], ["Change"], ["When"], ["By"]];
+export const CHANGE_COLUMNS = [["Name", "title"], ["Change"], ["When"], ["By"]];
 
 const incomplete = (command) =>
   el("p", { class: "muted centred" }, `The list is incomplete. For one directory, run: peerfs ${command} DIR`);
 
-function changeRow(change, root) {
+export function changeRow(change, root) {
   const path = { ...root, ...pathOf(change, change.to ? "to" : "path") };
   const relative = (text) => name(text.slice(root.text.length + 1));
   return {
@@ -30,14 +30,21 @@ function changeRow(change, root) {
   };
 }
 
-// paged(items, render) shows one page of a list.
-export function recentChanges(root, paged, showsHidden) {
+// Return the "changes" that are worth showing, an "error", or undefined while they load.
+export function changesIn(root, showsHidden) {
   const since = (Math.floor(Date.now() / DAY_MS) - DAYS) * DAY_MS;
   const answer = query("changes", { path_hex: root.hex, since_ms: since });
+  if (!answer || answer.error) return answer;
+  const isShown = (text) => text && (showsHidden || !isHidden(text.slice(root.text.length)));
+  return { ...answer, changes: answer.changes.filter(({ path, to, auxiliary }) => !auxiliary && (isShown(path) || isShown(to))) };
+}
+
+// paged(items, render) shows one page of a list.
+export function recentChanges(root, paged, showsHidden) {
+  const answer = changesIn(root, showsHidden);
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
-  const isShown = (text) => text && (showsHidden || !isHidden(text.slice(root.text.length)));
-  const changes = answer.changes.filter(({ path, to, auxiliary }) => !auxiliary && (isShown(path) || isShown(to)));
+  const { changes } = answer;
   if (!changes.length && !answer.truncated) return empty("file", `No changes in the last ${DAYS} days`);
   return [
     paged(changes, (page) => table("changes", CHANGE_COLUMNS, page.map((one) => changeRow(one, root)))),

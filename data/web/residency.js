@@ -5,6 +5,7 @@ import { act } from "./actions.js";
 import { el } from "./dom.js";
 import { age, bytes, count, number } from "./format.js";
 import { baseName, isMounted } from "./paths.js";
+import { link } from "./route.js";
 import { badge, button, muted, name } from "./widgets.js";
 
 const hasContents = ({ type }) => type === "file" || type === "dir";
@@ -33,7 +34,6 @@ export function whereOf(entry) {
   return [
     localPart(entry),
     entry.pin !== "auto" && badge("pinned", "accent"),
-    entry.kept_here && badge("kept", "accent"),
   ];
 }
 
@@ -43,27 +43,39 @@ export function copiesOf(entry) {
   if (!hasContents(entry) || !whole || !files || !unkept) return undefined;
   const isHere = local >= size;
   if (copies) {
-    const keepers = count(copies + (isHere && entry.kept_here), "keeper");
-    return [count(copies + isHere, "copy", "copies"), muted(` (${keepers})`)];
+    const kept = copies + (isHere && entry.kept_here), all = copies + isHere;
+    return [count(all, "copy", "copies"), kept < all && muted(` (${kept} permanent)`)];
   }
   if (unkept.no_holder.files) return badge("no known copy", "error");
   if (unkept.this_device_only.files) return badge("only here", "warning");
   if (unkept.unconfirmed?.files || unkept.renewing?.files) return badge("not confirmed lately", "warning");
   if (unkept.kept_here.files === files) return muted("kept here only");
   return unkept.also_elsewhere.files === files
-    ? ["2+ copies", muted(" (no keeper)")]
-    : muted("no keeper");
+    ? ["2+ copies", muted(" (none permanent)")]
+    : muted("no permanent copy");
+}
+
+// Return true unless "peerfs evict" would refuse every file.
+function canFree({ whole, files, local, pin, unkept = {} }) {
+  if (pin !== "auto") return false;
+  if (!whole) return true; // the sums are not known
+  if (local === 0) return false;
+  return Object.values(unkept).reduce((sum, part) => sum + part.files, 0) < files;
 }
 
 export function residencyButtons(entry, path) {
   if (!hasContents(entry) || !isMounted(path)) return undefined;
   const title = baseName(path.text);
-  const action = (verb, operation, disabled) =>
-    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex }),
-      { disabled, "aria-label": `${verb}: ${title}` });
+  const action = (verb, operation) =>
+    button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex }), { "aria-label": `${verb}: ${title}` });
   return [
-    entry.pin === "keep" ? action("Stop Keeping Here", "unpin")
-      : action("Always Keep Here", "pin", entry.pin === "inherited"),
-    action("Free Space", "evict", entry.whole && entry.local === 0),
+    entry.pin === "keep" && action("Stop Keeping Here", "unpin"),
+    entry.pin === "auto" && !entry.kept_here && action("Always Keep Here", "pin"),
+    !entry.kept_here && canFree(entry) && action("Free Space", "evict"),
   ];
 }
+
+// Say why a keeper has no such buttons.
+export const residencyRemark = (entry, path) => entry.kept_here && isMounted(path) && el("p", { class: "muted" },
+  "This computer keeps a full copy. To free space, store the folder on demand in its ",
+  el("a", { href: link("settings", { folder: path.folder.name }) }, "settings"), ".");

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The settings of a folder: its cache size, ignore rules and recovery key, and leaving it.
+// The settings of a folder: its full copy, cache size, ignore rules and recovery key, and leaving it.
 
-import { errorsOf, showNotice } from "./actions.js";
+import { act, confirmAct, errorsOf, showNotice } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { folderPage } from "./folder.js";
 import { exactBytes } from "./format.js";
 import { hex, unhex } from "./paths.js";
-import { jobView, startJob, stateOf } from "./questions.js";
+import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
@@ -37,7 +38,7 @@ function openCache({ name }) {
     return [
       form("Save", save,
         field("Size, such as 500M or 20G", { name: "size", required: false, placeholder: "automatic", value }),
-        muted("Above this size, files that a keeper has are freed. Pinned and kept files always stay.")),
+        muted("Above this size, files that another computer keeps are freed. Pinned and kept files always stay.")),
       errors?.map(failure),
     ];
   });
@@ -47,7 +48,7 @@ const mistakeView = ({ line, cause, patterns }) => problem({ severity: "warning"
   patterns.length > 0 && [muted("Write instead:"), el("pre", { class: "output" }, patterns.join("\n"))]);
 
 function openRules({ name: folder, mount_hex: mount }, local) {
-  const title = `Ignore rules of ${folder}, for ${local ? "this device" : "all devices"}`;
+  const title = `Ignore rules of ${folder}, for ${local ? "this computer" : "all computers"}`;
   let shown, theirs, error, doubted;
   function check({ text }) {
     const { home } = query("overview", { first_paint: true }, { once: true });
@@ -144,7 +145,7 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
     }
     if (!result) return loading();
     return errorsOf(result)?.map(failure) ?? [
-      el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under Devices."),
+      el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under “Computers”."),
       buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
       el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
       proposal?.(),
@@ -176,7 +177,7 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
     return [
       jobView(started),
       [EXIT_REFUSED, EXIT_LAST_COPY].includes(stateOf(started).exit) && [
-        keeps && canRead && others.length > 0 && el("p", {}, "To stop being a keeper, choose “Store on demand” in the overview."),
+        keeps && canRead && others.length > 0 && el("p", {}, "To stop keeping a full copy, choose “Store on demand” in the folder's settings."),
         buttons(button("Leave anyway…", () => leave(true), { class: "danger", "data-key": "force" }),
           button("Stay", closeDialog, { class: "primary", "data-focus": true, "data-key": "stay" })),
       ],
@@ -184,11 +185,40 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
   });
 }
 
-export const openSettings = (folder) => openDialog(`Settings of ${folder.name}`, () => el("div", { class: "menu" },
-  button("Cache size", () => openCache(folder)),
-  Boolean(folder.mount) && [
-    folder.role !== "reader" && button("Ignore rules for all devices", () => openRules(folder, false)),
-    button("Ignore rules for this device", () => openRules(folder, true)),
-  ],
-  folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)),
-  button("Leave the folder", () => openLeave(folder), { class: "danger" })), "narrow");
+const setting = (title, meaning, ...controls) =>
+  el("li", {}, el("div", {}, el("strong", {}, title), el("p", { class: "muted" }, meaning)), buttons(controls));
+
+function copySetting({ name, keeps, mount_hex: path }) {
+  const parameters = (what) => ({ path, what: hex(what) });
+  const keep = () => runJob(`Keep all of ${name} here`, "keep", parameters("all"));
+  const onDemand = () => confirmAct({
+    label: `Store ${name} on demand`,
+    effect: "The folder then has one full copy less. Files that are not here can be opened only while another computer is connected.",
+    verb: "Stop keeping",
+    dangerous: true,
+  }, "keep", parameters("none"));
+  return keeps
+    ? setting("This computer keeps a full copy", "Every file is here, also without a network.", button("Store on demand", onDemand))
+    : setting("This computer stores files on demand", "A file is downloaded when you open it.", button("Keep a full copy", keep));
+}
+
+function pauseSetting({ name, paused }) {
+  const verb = paused ? "Resume" : "Pause";
+  return setting(paused ? "Syncing is paused" : "Syncing is on", "While it is paused, nothing is sent or received.",
+    button(verb, () => act(`${verb} ${name}`, verb.toLowerCase(), { folder: hex(name) })));
+}
+
+export function settingsView(context) {
+  const { folder } = context, mayWrite = folder.allowed.edits;
+  return folderPage(context, el("ul", { class: "settings" },
+    mayWrite && Boolean(folder.mount) && copySetting(folder),
+    pauseSetting(folder),
+    setting("Cache", "How much space the files that you have opened may take.", button("Cache size", () => openCache(folder))),
+    Boolean(folder.mount) && setting("Ignored files", "Files that match a rule are not shared.",
+      mayWrite && button("Rules for all computers", () => openRules(folder, false)),
+      button("Rules for this computer", () => openRules(folder, true))),
+    folder.role === "admin" && setting("Recovery key", "A printed key gets the folder back if your computers are lost.",
+      button("Print a recovery key", () => openRecovery(folder))),
+    setting("Membership", "Stop sharing this folder on this computer. You can keep its files.",
+      button("Leave the folder", () => openLeave(folder), { class: "danger" }))));
+}

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: MIT
-// The bar of where the space of a folder's store goes.
+// Where the space of a folder's store goes, and its transfers.
 
 import { el, svg } from "./dom.js";
+import { folderHead, folderPage } from "./folder.js";
 import { bytes } from "./format.js";
+import { ratesPanel } from "./rates.js";
 import { muted } from "./widgets.js";
 
 const PARTS = {
   current: "Current files",
-  history: "History",
+  history: "Earlier versions",
   cache: "Cache",
-  garbage: "Garbage",
-  metadata: "Metadata",
+  garbage: "To be freed",
+  metadata: "Index and log",
   recent_writes: "Recent writes",
   ignored: "Ignored files",
-  reserve: "Reserve",
+  reserve: "Kept for a full disk",
   unclassified: "Not measured yet",
 };
 
@@ -34,14 +36,26 @@ function bar(parts) {
   }));
 }
 
-export function spacePanel({ space, store_free: free }) {
+function spacePanel({ space, store_free: free }) {
   if (!space) return undefined;
   const parts = partsOf(space);
   return el("section", { class: "space" },
     el("div", { class: "panel-head" },
-      el("h3", {}, "Space on this device"),
+      el("h3", {}, "Space on this computer"),
       el("span", {}, bytes(space.total), muted(` used, ${bytes(free ?? 0)} free`))),
     bar(parts),
     el("ul", { class: "legend" }, parts.map(({ key, label, size }) =>
       el("li", {}, el("span", { class: `swatch part-${key}` }), label, muted(bytes(size))))));
+}
+
+const panels = (folder) => el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder));
+
+// Without a folder, show all of them.
+export function spaceView(context) {
+  if (context.folder) return folderPage(context, panels(context.folder));
+  return [
+    el("h2", { class: "page-title" }, "Space and transfers"),
+    context.overview.folders.map((folder) =>
+      el("section", { class: "card flush", "data-key": folder.name }, folderHead(folder), panels(folder))),
+  ];
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Small parts that several views share.
 
+import { withoutCommands } from "./advice.js";
 import { el, svg } from "./dom.js";
 import { capital } from "./format.js";
 
@@ -46,6 +47,10 @@ export const muted = (...children) => el("span", { class: "muted" }, children);
 
 export const badge = (text, tone = "") => el("span", { class: `badge ${tone}` }, text);
 
+// Show a label from the server, which has a text and a tone.
+export const labelled = ({ tone, text }, kind) =>
+  el("span", { class: `label ${kind} ${tone}` }, text && tone !== "note" && icon(tone), text);
+
 export const forScreenReaders = (text) => el("span", { class: "unseen" }, text);
 
 export const loading = () => el("p", { class: "loading muted" }, "Loading…");
@@ -54,7 +59,7 @@ export const empty = (kind, title, ...children) =>
   el("div", { class: "empty" }, icon(kind), el("h2", {}, title), children);
 
 export const failure = (text) =>
-  el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, capital(text)));
+  el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, capital(withoutCommands(text))));
 
 // Show a command or an invitation with a button that copies it.
 export function copyable(text) {
@@ -66,13 +71,14 @@ export function copyable(text) {
     el("code", {}, text), button("Copy", copy, { class: "small", "aria-label": `Copy: ${text}` }));
 }
 
-// Show a problem as "peerfs status" has diagnosed it, followed by any controls.
-export const problem = ({ severity, text, detail }, ...controls) =>
+// Show a problem as "peerfs status" has diagnosed it, followed by any controls. scope is an element
+// that names its folders.
+export const problem = ({ severity, text, detail, scope }, ...controls) =>
   el("li", { class: `problem ${severity}` },
     icon(severity),
     el("div", {},
-      el("p", { class: "summary" }, forScreenReaders(`${severity}: `), text),
-      detail && el("p", { class: "muted" }, detail),
+      el("p", { class: "summary" }, forScreenReaders(`${severity}: `), withoutCommands(text), scope && [" ", scope]),
+      detail && el("p", { class: "muted" }, withoutCommands(detail)),
       controls));
 
 // Make a table. A column is [heading, class]; a row is {key, cells}.

@@ -37,6 +37,7 @@ static const struct action {
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},
 	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
 	{"uninvite", {"invite", "--revoke", "--", "$folder..."}, NULL},
+	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},
 	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},

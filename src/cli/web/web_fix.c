@@ -6,8 +6,8 @@
  *     the click, so a fix whose problem has gone does not run.
  * I2  The id of a destructive fix covers the words of its problem, which the user has agreed to.
  * I3  A destructive fix runs only after a question, from here or from its command.
- * I4  A fix has either a button or an obstacle.  So the page neither offers a button that must
- * fail, nor shows a command that it could run itself.
+ * I4  A fix has either a button or an obstacle.  So the page offers no button that must fail, and
+ *     shows no command that it could run itself.
  */
 #include "cli/web/web_fix.h"
 #include "base/cleanup.h"

@@ -133,6 +133,8 @@ static bool is_folded(const json_t *message, const json_t *folders)
 		return false;
 	if (problem_kind_of(message) == PROBLEM_OFFLINE) /* It says why files cannot be opened. */
 		return !covers_any(message, folders, lacks_files);
+	if (problem_kind_of(message) == PROBLEM_OFFER) /* It waits for an answer. */
+		return false;
 	/* A note that is worth a notification, such as a mass change, stays in view. */
 	return problem_row(problem_kind_of(message))->notify != ANNOUNCE_EACH;
 }

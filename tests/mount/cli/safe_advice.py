@@ -201,11 +201,12 @@ def the_page_asks_before_it_accepts_a_retired_device(make):
     b.join(a.invite())
     with Server(a) as server, Browser() as browser:
         browser.open(server.url)
-        browser.activate("Conflicts")
-        browser.activate("Accept")
+        browser.activate("Activity")
+        browser.wait_for("Undo", ".decision")
+        browser.activate("Keep")
         browser.wait_for("applies them twice", "dialog")
         assert not os.path.exists(a.path("offline"))
-        browser.activate("Accept")
+        browser.activate("Keep")
         eventually(lambda: os.path.exists(a.path("offline")), what="the accepted file")
 
 

@@ -70,11 +70,14 @@ def overview(browser, server):
     assert all("403" in complaint for complaint in browser.complaints())
     browser.open("about:blank")
     browser.open(server.url)
-    browser.wait_for("One full copy", ".facts")
-    browser.wait_for(f"kept by {DEVICE}", ".facts")
-    browser.wait_for(f"are only on {DEVICE}", ".verdict")
+    browser.wait_for("One full copy", ".safety")
+    browser.wait_for(f"{DEVICE}\nconnected\nkeeps a full copy", ".computers .line")
+    browser.run("document.querySelector('.notes button').click()")
+    browser.wait_for(f"only on {DEVICE}", ".problem")
+    check_layout(browser)
     assert server.token not in browser.run("return location.href + document.cookie")
-    browser.wait_for("Metadata", ".legend")
+    browser.activate("Space and transfers")
+    browser.wait_for("Index and log", ".legend")
     check_layout(browser)
     colours = set()
     for scheme in ("dark", "light"):
@@ -85,7 +88,8 @@ def overview(browser, server):
 
 @helper
 def files(browser, a, b):
-    browser.press(TAB * 3 + ENTER)
+    browser.run("document.querySelector('header a').focus()")
+    browser.press(TAB + ENTER)
     browser.activate(MARKUP)
     browser.wait_for(FILE_SHOWN, ".files")
     assert browser.texts(".crumbs a") == ["docs", MARKUP]
@@ -156,8 +160,9 @@ def conflicts(browser, a, b):
     finish(browser, f"Keep this version from {DEVICE} ({FILE_SHOWN})", confirm="Resolve")
     assert read(a.path(FILE)) == kept and not a.status()["conflicts"]
 
+    browser.activate("Activity")
     browser.wait_for(f"mass change: {DEVICE} removed", ".decision")
-    finish(browser, "Reject", confirm="Reject")
+    finish(browser, "Undo", confirm="Undo")
     assert len(os.listdir(a.path("many"))) == 1100
     assert browser.run(CHECK_DIFF)
 
@@ -166,20 +171,22 @@ def conflicts(browser, a, b):
 def devices(browser, a, c):
     browser.activate("Devices")
     browser.wait_for(DEVICE, ".map .direct")
-    browser.wait_for("keeper", ".devices")
-    browser.activate("Invite")
+    browser.wait_for("keeps a full copy", ".computer")
+    browser.activate("Add a computer")
+    browser.until("$('[name=kind][value=writer]')?.click() ?? $('[name=folder]:checked')")
     browser.activate("Create")
-    browser.wait_for("peerfs join", "dialog code")
+    browser.wait_for("peerfs1:", "dialog code")
     assert len(browser.texts(".qr")) == 1
     check_layout(browser)
-    c.join(browser.texts("dialog code")[0].split()[2])
+    c.join(browser.texts("dialog code")[0])
     browser.press(ESCAPE)
-    finish(browser, "Role of gamma", "Reader")
+    finish(browser, "gamma", "Change role of gamma", "Reader")
     eventually(lambda: c.status()["role"] == "reader")
+    browser.activate("Devices")
     browser.activate(f"Revoke {DEVICE}")
     browser.answer(f'Revoke "{DEVICE}" in', "Yes")
     browser.activate("Done")
-    browser.wait_for("former member", ".devices")
+    browser.wait_for(f"{DEVICE} is a former member", ".former")
     assert {p["name"]: p["role"] for p in a.json("peers")["peers"]}[DEVICE] == "none"
 
 
@@ -227,7 +234,8 @@ def relayed_member_and_rates(make):
         browser.open(server.url)
         eventually(lambda: os.path.exists(a.path("large")))
         a.run("pin", a.path("large"))
+        browser.activate("Space and transfers")
         browser.wait_for("KiB/s in", ".rates .now")
         browser.activate("Devices")
         browser.wait_for("through middle", ".map .direct .relayed")
-        browser.wait_for("Only an admin can invite")
+        browser.wait_for("Only an admin can add")

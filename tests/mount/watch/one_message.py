@@ -120,7 +120,7 @@ def the_page_on_a_trip(make):
     leave_home(laptop, *keepers)
     with Server(laptop) as server, Browser() as browser:
         browser.open(server.url)
-        eventually(lambda: "".join(browser.texts(".facts")).count("Not confirmed lately") == 2,
+        eventually(lambda: "".join(browser.texts(".safety")).count("Not confirmed lately") == 2,
                    what="both folders", pause=0.2)
         warning, = browser.texts(".problem.warning")
         assert re.search(CONFIRMED, warning) and "Folders: docs, pics" in warning, warning

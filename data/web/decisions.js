@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Keep or undo a mass change, or changes that are held back.
+
+import { act, confirmAct } from "./actions.js";
+import { el } from "./dom.js";
+import { hex } from "./paths.js";
+import { link } from "./route.js";
+import { button, muted, name, problem } from "./widgets.js";
+
+const target = (folder, { device, fingerprints }, verb) =>
+  ({ device: hex(device), folder: hex(folder.name), fingerprint: fingerprints[verb] });
+
+function keep(folder, decision) {
+  const label = ["Keep the changes of ", name(decision.name)];
+  const parameters = target(folder, decision, "accept");
+  if (!decision.saved) return act(label, "accept", parameters);
+  return confirmAct({ label, effect: decision.problem.detail, verb: "Keep", dangerous: true }, "accept", parameters);
+}
+
+const undo = (folder, decision) => confirmAct({
+  label: ["Undo the changes of ", name(decision.name)],
+  effect: decision.saved ? decision.problem.detail
+    : "This undoes that computer's latest large change, on every computer. If its changes " +
+      "are held back, all of them are set aside, including later work.",
+  verb: "Undo",
+  dangerous: true,
+}, "reject", target(folder, decision, "reject"));
+
+// Run the button of a message in the overview. verb is "accept" or "reject".
+export function decideOn(folder, device, message, verb) {
+  const own = folder.decisions.filter((one) => (device ? one.device === device : one.problem.text === message.text));
+  const decision = own.find((one) => one.problem.id === message.id) ?? own[0];
+  if (!decision) return location.assign(link("activity"));
+  return verb === "accept" ? keep(folder, decision) : undo(folder, decision);
+}
+
+export function decisionView(folder, decision, scope) {
+  const { device, problem: alert, fingerprints } = decision;
+  const canDecide = alert.fixes.some((fix) => fix.buttons);
+  return el("ul", { class: "problems decision", "data-key": `${folder.name} ${device} ${alert.id} ${fingerprints.reject}` },
+    problem({ ...alert, severity: alert.recent ? "warning" : alert.severity, scope }, el("div", { class: "buttons" }, canDecide
+      ? [button("Keep", () => keep(folder, decision)), button("Undo", () => undo(folder, decision))]
+      : muted("This computer's role does not allow a decision."))));
+}

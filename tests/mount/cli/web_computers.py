@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: MIT
+"""The local page of a household: its first screen, and what it does across folders.
+
+If PEERFS_SCREENSHOTS names a directory, each screen leaves a picture there.  1280-overview.png is
+the one in the manual.
+"""
+# Not in the default check: each case needs Chromium, which only CI installs.
+
+import os
+import re
+import shutil
+
+import pytest
+
+from devices import SOURCE, eventually, helper, read, write
+from web_layout import PHONE, close, look, shows
+from webpage import Browser, Server
+
+SCREEN = 1280, 800
+MEBIBYTES = {"Documents": 3, "Music": 5, "Pictures": 8, "Projects": 2, "Taxes": 1}
+# A message for a terminal, and what the page makes of it.
+ADVICE = [
+    ("too few copies. Run: peerfs status 'a. b'", "too few copies. See the overview."),
+    ('"b" is joining. To see the members, run: peerfs devices',
+     '"b" is joining. To see the members, open “Computers”.'),
+    ("it is a keeper. Run: peerfs keep /a.b none. Then wait.",
+     "it is a keeper. Choose “Store on demand” in the folder's settings. Then wait."),
+    *((text, text) for text in ["To free it now, run: peerfs evict --force a",
+                                "On an admin, run: peerfs role a writer",
+                                "Run: peerfs daemon start && peerfs fsck docs",
+                                "Run: peerfs peers add HOST", "Run: peerfs doctor"])]
+# The arguments of the commands whose buttons cover only one form.
+FORMS = {"keep": "docs all", "recovery": "--print docs", "autostart": "on", "daemon": "start",
+         "config": "set folder.docs.cache_size 1G"}
+
+
+@helper
+def see(browser, screen):
+    for size in (PHONE, 800), SCREEN:
+        browser.resize(*size)
+        look(browser, screen)
+    assert not re.search(r"(?i)run: peerfs", browser.texts("body")[0])
+
+
+@helper
+def go(browser, *labels):
+    for label in labels:
+        browser.activate(label)
+
+
+@helper
+def share(make, folders, *others):
+    """Return a desktop with the folders, and other computers that keep them all."""
+    desktop = make("desktop")
+    os.mkdir(desktop.dir)
+    for name in folders:
+        desktop.run("create", name, desktop.path(name), "--keep")
+        os.mkdir(desktop.path(name, "2026"))
+        write(desktop.path(name, "2026", "large.zip"), os.urandom(MEBIBYTES[name] << 20))
+        write(desktop.path(name, "notes.txt"), b"first\n")
+    devices = [make(name) for name in others]
+    for device in devices:
+        device.run("join", "--file", "-", device.dir, "--keep",
+                   typed=desktop.run("invite", "--all", "--print"))
+    desktop.run("wait", "--copies", str(len(devices)))
+    return desktop, *devices
+
+
+@helper
+def roles_of(admin, name):
+    return {peer["folder"]: peer["role"] for peer in admin.json("peers")["peers"]
+            if peer["name"] == name}
+
+
+@helper
+def fits_on_the_screen(browser):
+    return browser.run("return document.documentElement.scrollHeight <= innerHeight")
+
+
+@helper
+def first_screen(browser, others):
+    shows(browser, ".folders .line .title", list(MEBIBYTES))
+    shows(browser, ".folders .safety.good", ["Safe"] * 5)
+    shows(browser, ".computers .line .title", ["desktop", "laptop", "nas", "studio"])
+    others[-1].stop()
+    browser.wait_for("last seen", ".computers")
+    shows(browser, ".headline", ["Everything is safe."])
+    see(browser, "overview")
+    assert fits_on_the_screen(browser)
+    browser.prefer("dark")
+    look(browser, "overview-dark")
+    browser.prefer("light")
+
+    for device in others[:-1]:
+        device.stop()
+    shows(browser, ".folders .verdict", ["no other computer connected"] * 5)
+    assert not browser.texts(":is(main, header) :is(.warning, .error)")
+    see(browser, "overview-others-off")
+    assert fits_on_the_screen(browser)
+
+
+@helper
+def one_click_away(browser):
+    browser.activate("all 8.0 MiB here")
+    browser.wait_for("Current files", ".legend")
+    assert browser.texts(".folder-head h2") == ["Pictures"] and len(browser.texts(".graph")) == 1
+    see(browser, "folder-space")
+    browser.activate("Settings")
+    browser.wait_for("keeps a full copy", ".settings")
+    see(browser, "folder-settings")
+    go(browser, "Overview", "Space and transfers")
+    shows(browser, ".folder-head h2", list(MEBIBYTES))
+    see(browser, "space-and-transfers")
+    go(browser, "Overview", "Pictures")
+    shows(browser, ".entry", ["2026", "notes.txt"])
+    see(browser, "folder-files")
+    browser.activate("Details of 2026")
+    browser.wait_for("keeps a full copy", "dialog")
+    assert not {"Free Space", "Always Keep Here"} & set(browser.texts("dialog button"))
+    see(browser, "details-of-a-kept-directory")
+    close(browser)
+    go(browser, "Overview", "nas")
+    shows(browser, ".computer h2", ["nas"])
+    see(browser, "one-computer")
+
+
+@helper
+def choose_folders(browser):
+    def chosen_for(kind):
+        browser.run(f"document.querySelector('[name=kind][value={kind}]').click()")
+        return browser.run("return [...document.querySelectorAll('[name=folder]:checked')]"
+                           ".map((box) => box.value)")
+
+    go(browser, "Overview", "Add a computer")
+    browser.wait_for("Whose computer", "dialog")
+    assert browser.texts("dialog .buttons :enabled") == []
+    assert chosen_for("own") == list(MEBIBYTES)
+    see(browser, "add-own-computer")
+    assert [chosen_for(kind) for kind in ("helper", "reader", "writer")] == [[]] * 3
+    assert browser.texts("dialog .buttons :enabled") == []
+    for name in "Music", "Taxes":
+        browser.run(f"document.querySelector('[name=folder][value={name}]').click()")
+    see(browser, "add-other-computer")
+    browser.activate("Create invitation")
+    browser.wait_for("paste this", "dialog")
+    see(browser, "invitation")
+    invitation, = browser.texts("dialog code")
+    close(browser)
+    return invitation
+
+
+@pytest.mark.slow(20)
+def five_folders_and_four_computers(make):
+    desktop, *others = share(make, MEBIBYTES, "nas", "studio", "laptop")
+    for name in MEBIBYTES:
+        desktop.run("role", "laptop", "admin", name)
+    with Server(desktop) as server, Browser() as browser:
+        browser.resize(*SCREEN)
+        browser.open(server.url)
+        first_screen(browser, others)
+        one_click_away(browser)
+        guest = make("guest")
+        guest.run("join", "--file", "-", guest.dir, typed=choose_folders(browser))
+        assert roles_of(desktop, "guest") == {"Music": "writer", "Taxes": "writer"}
+
+        go(browser, "Devices", "Revoke laptop")
+        browser.wait_for("Revoke", ".question")
+        see(browser, "lost-or-stolen")
+        question, _ = browser.answer('Revoke "laptop"', "Yes")
+        assert all(name in question for name in MEBIBYTES)
+        browser.wait_for("no longer a member of " + ", ".join(MEBIBYTES), "dialog")
+        assert browser.texts("dialog")[0].count("change any secrets") == 1
+        see(browser, "revoked")
+        go(browser, "Done", "Retire guest")
+        see(browser, "no-longer-used")
+        go(browser, "Remove it", "Done")
+        assert roles_of(desktop, "laptop") == dict.fromkeys(MEBIBYTES, "none")
+        assert roles_of(desktop, "guest") == {"Music": "none", "Taxes": "none"}
+        shows(browser, ".computer h2", ["desktop", "nas", "studio"])
+        browser.run("scrollTo(0, 0)")
+        see(browser, "computers")
+        assert not (complaints := browser.complaints()), complaints
+
+
+@helper
+def commands_become_buttons(browser):
+    """Every command that the page runs has words, and every view of a fix exists."""
+    def rewritten(texts):
+        return browser.run("""return import("/advice.js").then(({ withoutCommands }) =>
+            arguments[0].map((text) => withoutCommands(text)))""", texts)
+
+    assert rewritten([text for text, _ in ADVICE]) == [text for _, text in ADVICE]
+    actions = read(f"{SOURCE}/src/cli/web/web_action.c").decode()
+    commands = set(re.findall(r'\{"\w+",\s+\{"(\w+)"', actions))
+    assert {"revoke", "retire", "evict"} <= commands
+    advice = [f"Run: peerfs {command} {FORMS.get(command, 'docs')}" for command in commands]
+    assert [text for text in rewritten(advice) if "peerfs" in text] == []
+    views = re.findall(r'\.view = "(\w+)"', read(f"{SOURCE}/src/cli/status/fixes.def").decode())
+    assert set(views) == set(browser.run(
+        'return import("/problems.js").then(({ FIX_VIEWS }) => Object.keys(FIX_VIEWS))'))
+
+
+@pytest.mark.slow(12)
+def conflicts_and_activity_cover_all_folders(make):
+    folders = ["Documents", "Projects", "Taxes"]
+    desktop, nas = share(make, folders, "nas")
+    os.mkdir(desktop.path("Taxes", "Receipts"))
+    for k in range(1100):  # Removing them is a mass change.
+        write(desktop.path("Taxes", "Receipts", f"{k}.txt"), b"paid")
+    desktop.run("wait", "--copies", "1")
+    nas.run("pause")
+    for name in folders[1:]:
+        write(nas.path(name, "notes.txt"), b"from the nas\n")
+        write(desktop.path(name, "notes.txt"), b"from the desktop\n")
+    shutil.rmtree(nas.path("Taxes", "Receipts"))
+    eventually(lambda: not any(device.status(name)["files_unsealed"]
+                               for device in (desktop, nas) for name in folders))
+    nas.run("resume")
+    eventually(lambda: not os.path.exists(desktop.path("Taxes", "Receipts")), what="the removal")
+    with Server(desktop) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.wait_for("1,101 files", ".problem")
+        shows(browser, "header .badge", ["1", "2"])
+        see(browser, "overview-with-problems")
+        go(browser, "Documents", "Conflicts")  # That folder has none.
+        shows(browser, ".conflict .scope", ["Folder: Projects", "Folder: Taxes"])
+        browser.wait_for("from the nas", ".diff")
+        see(browser, "conflicts")
+        browser.activate("Activity")
+        browser.wait_for("1,101 files", ".decision")
+        eventually(lambda: set(browser.texts(".changes td:nth-child(2)")) == set(folders),
+                   what="the changes of each folder")
+        see(browser, "activity")
+        go(browser, "Overview", "Undo")
+        browser.wait_for("Undo the changes of nas", "dialog")
+        see(browser, "undo")
+        browser.activate("Undo")
+        browser.wait_for(": done", "#notice")
+        assert "reject" not in browser.texts("body")[0].lower()
+        assert len(os.listdir(desktop.path("Taxes", "Receipts"))) == 1100
+        commands_become_buttons(browser)
+        assert not (complaints := browser.complaints()), complaints
+
+
+@pytest.mark.slow(8)
+def a_new_user_and_a_reader(make):
+    a, b = make("desktop"), make("laptop")
+    a.run("daemon", "start")
+    with Browser() as browser:
+        with Server(a) as server:
+            browser.open(server.url)
+            shows(browser, ".welcome button", ["Create a folder", "Join a folder"])
+            see(browser, "welcome")
+            a.create()
+            write(a.path("letter.odt"), os.urandom(1 << 20))
+            shows(browser, ".folders .safety", ["Not safe"])
+            see(browser, "overview-one-computer")
+            assert not browser.texts("main code")
+            go(browser, "docs", "Details of letter.odt")
+            browser.wait_for("Always Keep Here", "dialog")
+            assert "Free Space" not in browser.texts("dialog button")  # It is the only copy.
+        b.join(a.invite("--role", "reader"))
+        with Server(b) as server:
+            browser.open(server.url)
+            go(browser, "docs", "Settings")
+            shows(browser, ".settings button",
+                  ["Pause", "Cache size", "Rules for this computer", "Leave the folder"])
+            browser.activate("Devices")
+            shows(browser, ".computer h2", ["laptop", "desktop"])
+            assert not browser.texts("main button")
+            see(browser, "computers-as-a-reader")
