@@ -5,6 +5,7 @@
  * Each request gets one answer, of the form that os/ctl.h gives.  The daemon stays from one input
  * to the next, for it takes long to start; its mount is a socket on which no kernel ever speaks.
  */
+#include "daemon/rpc/offers/offer_state.h"
 #include "daemon/rpc/server/serve.h"
 #include "os/ctl.h"
 #include "site.h"
@@ -90,6 +91,8 @@ static void start(void)
 	site_path("home", home);
 	(void)setenv("PEERFS_HOME", home, 1);
 	OK(paths_find(&d.paths, why, sizeof(why)));
+	OK(paths_make(d.paths.data));
+	OK(offer_state_open(d.paths.data));
 	d.device = site_device(1);
 	d.unopened = map_new();
 	d.stop = stop;

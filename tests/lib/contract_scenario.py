@@ -329,6 +329,8 @@ class Scenario(Observer):
         if self.since("0.5.0"):
             self.do(nas, "label spare cat", "invite docs --list")
             self.do(nas, "approve spare", fails=True)
+        if self.since("0.6.0"):
+            self.do(nas, "own spare yes", "own")
         self.do(nas, "role spare writer")
         self.settle()
         self.act("role", device="spare", role="reader", folder="docs")

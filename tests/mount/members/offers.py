@@ -14,7 +14,7 @@ import pytest
 
 from devices import PATIENCE, eventually, helper, mounted, read, write
 from findings import apply_fix, expect_problem
-from released import Released050
+from released import Released, Released050
 
 USAGE, REFUSED, NO_SUCH, VERSION = 2, 9, 10, 12
 
@@ -320,6 +320,44 @@ def an_older_device_is_told_nothing(make):
     eventually(lambda: read(old.path("file")) == b"text", what="the file")
     old.upgrade()
     await_offer(old, "pics")
+
+
+def the_first_release_is_not_sent_the_message(make):
+    """It would ban the sender."""
+    desktop, old = make("desktop"), make("old", Released)
+    desktop.create()
+    old.join(desktop.invite())
+    laptop = make("laptop")
+    laptop.join(desktop.invite())
+    create(desktop, "pics")
+    desktop.run("invite", "pics", "--to", "laptop")
+    await_offer(laptop, "pics")
+    write(desktop.path("file"), b"text")
+    eventually(lambda: read(old.path("file")) == b"text", what="the file")
+    assert "(old) ended" not in desktop.log_text()
+
+
+def a_full_disk_delays_only_the_saving(make):
+    desktop, laptop = make("desktop"), make("laptop")
+    data = laptop.home + "/data"
+    key = {name: read(f"{data}/{name}") for name in os.listdir(data)}
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=1m,mode=700", "tmpfs", data])
+    for name, contents in key.items():
+        write(f"{data}/{name}", contents)
+        os.chmod(f"{data}/{name}", 0o600)
+    desktop.create()
+    laptop.run("join", desktop.invite(), laptop.dir, "--store", laptop.home + "/store")
+    subprocess.call(["dd", "if=/dev/zero", f"of={data}/filler", "bs=4k"], stderr=subprocess.DEVNULL)
+    create(desktop, "pics")
+    desktop.run("invite", "pics", "--to", "laptop")
+    await_offer(laptop, "pics")
+    laptop.run("own", "desktop", "yes", code=None)
+    assert laptop.code and "cannot save" in laptop.error
+    os.unlink(data + "/filler")
+    desktop.stop()
+    laptop.stop()
+    laptop.start()
+    assert [(o["folder"], o["own"]) for o in received(laptop)] == [("pics", True)]
 
 
 def mistakes_are_refused(make):

@@ -60,7 +60,8 @@ static void tell(struct review *r, const struct loop_offers_session *s)
 
 	if (!s->takes_offers)
 		return;
-	if (computers_find(this_daemon, &s->device).standing != STANDING_MEMBER)
+	/* A device that was revoked in another folder is told that its offers have ended. */
+	if (computers_find(this_daemon, &s->device).standing < STANDING_MEMBER)
 		return;
 	write_message(r, &s->device, false, &message);
 	/* A device that is still joining drops the message, so it gets it again after its own. */

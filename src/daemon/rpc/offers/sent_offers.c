@@ -10,7 +10,7 @@
 #include "os/clock.h"
 #include "replica/parts/peers/node_people.h"
 
-#define VALID_SECONDS (365 * (int64_t)VALUES_DAY / (int64_t)VALUES_SECOND)
+#define VALID_SECONDS (90 * (int64_t)VALUES_DAY / (int64_t)VALUES_SECOND)
 #define MEASURE_USEC UINT64_C(20000000)
 
 /* ---- the list ---- */
