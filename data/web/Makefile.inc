@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 WEB_FILES = \
 	data/web/base.css \
+	data/web/setup.css \
 	data/web/views.css \
 	data/web/index.html \
 	data/web/actions.js \
@@ -29,6 +30,7 @@ WEB_FILES = \
 	data/web/overview.js \
 	data/web/paths.js \
 	data/web/picker.js \
+	data/web/plan.js \
 	data/web/preview.js \
 	data/web/problems.js \
 	data/web/questions.js \

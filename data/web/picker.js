@@ -13,8 +13,8 @@ export function absolute(text, home) {
 }
 
 // The field draws itself, so it must be in a form().
-export function directoryField(label, key, home) {
-  const typed = field(label, { name: key, placeholder: "~/Documents" });
+export function directoryField(label, key, home, attributes) {
+  const typed = field(label, { name: key, placeholder: "~/Documents", ...attributes });
   const input = typed.querySelector("input");
   const list = el("div", { class: "picker" });
   let requests = 0;

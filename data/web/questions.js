@@ -8,6 +8,7 @@ import { el } from "./dom.js";
 import { capital } from "./format.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
+import { planView, sheetView } from "./plan.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
 
@@ -59,7 +60,7 @@ export function stateOf(started) {
 
 export function jobView(started) {
   const { job } = started;
-  const { error, exit, hasFailed, cancelled, output = [], code, progress, question } = stateOf(started);
+  const { error, exit, hasFailed, cancelled, output = [], code, progress, fraction, question } = stateOf(started);
   if (error) return failure(error);
   if (!job) return loading();
   const lines = el("div", { class: "transcript" }, outputView(output, hasFailed && !cancelled));
@@ -73,11 +74,17 @@ export function jobView(started) {
     closeDialog();
   }, { class: "aside", "data-key": "cancel" });
   const answer = (value) => call("job", { job, question: question.number, answer: value }).then(() => refresh());
+  // A plan stays in view while the command applies a change to it.
+  const view = started.view ??= {};
+  if (question && question.number !== view.waiting?.number) view.waiting = undefined;
+  const asked = view.waiting ?? question;
+  if (asked?.lines) return [lines, planView(asked, view, answer, cancel)];
+  if (asked?.sheet) return [lines, sheetView(asked, answer)];
   return [
     code && [el("p", {}, code.caption), el("p", { class: "words" }, code.words)],
     lines,
     question ? questionView(question, answer, cancel) : [
-      progress && el("pre", { class: "output" }, progress),
+      progress && el("label", { class: "job-progress" }, el("progress", { value: fraction }), muted(progress)),
       buttons(cancel, !code && muted("Working… This continues if you close the page.")),
     ],
   ];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Create, join or recover a folder. The form has only the arguments; the command asks for the rest.
+// Create, join or recover a folder. The form has only the arguments; the command then shows its plan.
 
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -12,30 +12,35 @@ import { button, field, form } from "./widgets.js";
 function openSetup(verb, home, fields) {
   const title = `${verb} a folder`;
   let started;
-  function submit({ folder = "", code, at = "", path }) {
-    started = startJob(title, verb.toLowerCase(),
-      { path: hex(absolute(path, home)), folder: hex(folder.trim()), code, at: hex(at.trim()) });
+  function submit({ folder, code, at = "", path }) {
+    const directory = path.trim() && absolute(path, home);
+    const name = folder?.trim() || directory.split("/").findLast(Boolean);
+    started = startJob(title, verb.toLowerCase(), { path: hex(directory), folder: hex(name ?? ""), code, at: hex(at.trim()) });
     redraw();
   }
   openDialog(title, () => [
     el("div", { "data-key": "form", hidden: Boolean(started && !stateOf(started).hasFailed) },
-      form(verb, submit, fields(), directoryField("Directory on this device", "path", home))),
+      form("Continue", submit, fields())),
     started && jobView(started),
   ]);
 }
 
-export const openCreate = (home) => openSetup("Create", home,
-  () => field("Name", { name: "folder", placeholder: "docs" }));
+export const openCreate = (home) => openSetup("Create", home, () => [
+  directoryField("Directory to share. It may already have files.", "path", home),
+  field("Name, if not that of the directory", { name: "folder", required: false }),
+]);
 
 const openRecover = (home) => openSetup("Recover", home, () => [
   el("label", { class: "field" }, "The words of the recovery key",
     el("textarea", { name: "code", rows: 6, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "none" })),
   field("Address of a device that still has the folder", { name: "at" }),
+  directoryField("Directory on this computer", "path", home),
 ]);
 
 export const openJoin = (home) => openSetup("Join", home, () => [
-  field("Code or invitation from the other device",
+  field("Code or invitation from the other computer",
     { name: "code", placeholder: "7-apple-zebra", autocomplete: "off" }),
   field("Its address, if it is on another network", { name: "at", required: false }),
+  directoryField("Directory, if not the same as there", "path", home, { required: false, placeholder: "" }),
   el("p", {}, button("Use a recovery key instead", () => openRecover(home), { type: "button", class: "link" })),
 ]);

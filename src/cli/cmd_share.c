@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
 #include "base/values.h"
+#include "cli/client/client.h"
 #include "cli/client/locate.h"
-#include "cli/client/point.h"
-#include "cli/client/settings.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
-#include "cli/members/adopt_start.h"
 #include "cli/members/invitations.h"
 #include "cli/members/invite.h"
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
-#include "cli/members/join_table.h"
 #include "cli/members/offering.h"
-#include "cli/members/store_place.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 
@@ -32,87 +28,22 @@ static enum setup_choice choice_of(const struct call *call)
 	return command_flag(call, "on-demand") ? SETUP_ON_DEMAND : SETUP_UNDECIDED;
 }
 
-/* Create the folder, and mount it on dir or adopt that. */
-static enum exits create_folder(const struct call *call, const char *name, const char *dir,
-				struct adopt_start *adoption, bool *created)
-{
-	const char *method = command_flag(call, "compatible") ? "create_compatible" : "create";
-	static struct paths p; /* too large for the stack */
-	json_t *answer = NULL;
-	struct ctl c;
-	enum exits x = client_paths(&p);
-
-	if (!x)
-		x = client_connect(&p, true, &c);
-	if (x)
-		return x;
-	if (adoption->has_files)
-		x = adopt_start_plan(adoption, &c, name);
-	if (!x)
-		x = client_ask(&c, method, json_pack("{s:s}", "name", name), -1, &answer);
-	*created = !x;
-	if (*created) {
-		settings_new_folder(&p, name, answer);
-		json_decref(answer);
-		adopt_start_forget_others(adoption, name);
-		x = adoption->has_files
-			    ? adopt_start_run(adoption, &c, &p, choice_of(call))
-			    : point_tell(point_attach(&c, &p, name, dir), "created", name, dir);
-	} else if (x != EXIT_NO_DAEMON) { /* it may have created the folder before it ended */
-		adopt_start_cancel(adoption);
-	}
-	ctl_close(&c);
-	return x;
-}
-
 static enum exits run_create(const struct call *call)
 {
-	const char *arg = call->args[1];
-	const bool adopt = command_flag(call, "adopt"), move = command_flag(call, "move");
-	static struct store_place store; /* too large for the stack */
-	struct adopt_start adoption = {0};
-	char dir[PATHS_MAX] = "";
-	bool made = false, created = false;
-	enum exits x = EXIT_DONE;
+	const struct invite_join given = {.name = call->args[0],
+					  .dir = call->args[1],
+					  .store = command_value(call, "store"),
+					  .choice = choice_of(call),
+					  .adopt = command_flag(call, "adopt"),
+					  .move = command_flag(call, "move"),
+					  .compatible = command_flag(call, "compatible"),
+					  .offer_to = command_value(call, "to")};
 
-	if (move && !adopt)
+	if (given.move && !given.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
-	const char *name = setup_choose_name(call->args[0]);
-
-	if (!name)
-		return client_fail(EXIT_USAGE, "no folder was created. Choose a name of letters, "
-					       "digits, dots, dashes and underscores.");
-	if (adopt && adopt_start_resume(&(struct adopt_resume){.dir = arg,
-							       .folder = name,
-							       .move = move,
-							       .choice = choice_of(call)},
-					&x))
-		return x;
-	if (adopt)
-		x = adopt_start_check(arg, move, &adoption);
-	else
-		x = adopt_start_offer(arg, CONFIRM_NO, &adoption);
-	if (!x && !adoption.has_files)
-		x = point_prepare(arg, dir, &made);
-	if (x)
-		return x;
-	adoption.record.new_folder = true;
-	x = store_place_choose(&store, name, adoption.has_files ? adoption.record.dir : dir,
-			       command_value(call, "store"));
-	if (!x)
-		x = create_folder(call, name, dir, &adoption, &created);
-	if (!created)
-		store_place_undo(&store);
-	point_unmake(dir, made && !created);
-	if (x || adoption.has_files)
-		return x;
-	struct setup setup = {
-		.choice = choice_of(call), .folder = name, .dir = dir, .is_new = true};
-
-	setup_ask(&setup);
-	return setup_finish(&setup);
+	return invite_create(&given);
 }
 
 static enum exits run_compatible(const struct call *call)
@@ -261,6 +192,8 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .name = command_value(call, "name"),
 				      .store = command_value(call, "store"),
 				      .at = command_value(call, "at"),
+				      .inviter = input->sender[0] ? input->sender : NULL,
+				      .hint = input->list.count ? input->list.at : NULL,
 				      .choice = choice_of(call),
 				      .no_mount = command_flag(call, "no-mount"),
 				      .wait = command_flag(call, "wait"),
@@ -273,7 +206,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 		return command_misuse(call->command, "--no-mount takes no directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
-	return input->list.count > 1 ? join_table_run(&j, &input->list) : invite_join(&j);
+	return input->list.count > 1 ? invite_join_list(&j, &input->list) : invite_join(&j);
 }
 
 static enum exits run_join(const struct call *call)
@@ -306,6 +239,8 @@ static const struct command_option create_options[] = {
 	{"keep", NULL, KEEP_HELP},
 	{"on-demand", NULL, ON_DEMAND_HELP},
 	{"store", "DIR", STORE_HELP},
+	{"to", "DEVICE,...|none",
+	 "Offer the folder to these devices (default: on a terminal, your own computers)"},
 	{"compatible", NULL,
 	 "Keep the merge rules of peerfs 0.1.0, so that a device that runs it can always join"},
 	{0},
@@ -358,10 +293,11 @@ const struct command cmd_share_commands[] = {
 		.name = "create",
 		.arguments = "NAME DIR",
 		.summary = "Create a folder and mount it",
-		.details = "If DIR has files, create offers on a terminal to adopt them. To "
+		.details = "On a terminal, create shows its plan, which adopts the files in DIR, "
+			   "and asks once. To "
 			   "continue an adoption that was interrupted, run the same command again.",
 		.example = "peerfs create notes ~/notes\n"
-			   "peerfs create docs ~/Documents --adopt",
+			   "peerfs create docs ~/Documents --adopt --keep",
 		.options = create_options,
 		.run = run_create,
 	},
@@ -387,8 +323,9 @@ const struct command cmd_share_commands[] = {
 		.arguments = "[CODE|INVITATION] [DIR]",
 		.summary = "Join a folder and mount it",
 		.details = "Without arguments, join takes a waiting offer, or else asks for the "
-			   "code. DIR defaults to the folder's "
-			   "name in the current directory. With several folders, each gets a "
+			   "code. On a terminal, it shows its plan and asks once. DIR defaults to "
+			   "the inviter's name for the directory or, in a script, to the folder's "
+			   "name. With several folders, each gets a "
 			   "directory in DIR, and one in that of --store.",
 		.example = "peerfs join 7-apple-zebra ~/Documents\n"
 			   "peerfs join --file invitation.txt ~/Documents",

@@ -34,6 +34,10 @@ enum type {
 #define SIZE_AT 1 /* in OFFER, after has_size */
 #define PLACE_AT (SIZE_AT + 8)
 #define INVITATION_AT (PLACE_AT + sizeof(((struct offer *)0)->place))
+/* The hint is before the count in YES: the start of an OFFER, is_own, and the inviter's name. */
+#define HINT_OWN_AT INVITATION_AT
+#define HINT_NAME_AT (HINT_OWN_AT + 1)
+#define HINT_AT (COUNT_AT - HINT_NAME_AT - MEMBER_NAME_MAX)
 
 static_assert(PAIRING_HEAD <= SEAL_NONCE, "the head is the nonce");
 
@@ -109,23 +113,54 @@ static size_t length_of(unsigned type)
 							      : PAIRING_HEAD + SEAL_TAG;
 }
 
-static void encode_offer(const struct offer *o, uint8_t text[INVITATION_TEXT_MAX])
+static void encode_folder(const struct offer *o, uint8_t *text)
 {
-	assert(INVITATION_AT + strlen(o->invitation) < INVITATION_TEXT_MAX);
 	text[0] = o->has_size;
 	for (size_t k = 0; k < sizeof(o->size); k++)
 		text[SIZE_AT + k] = (uint8_t)(o->size >> 8 * k);
 	memcpy(text + PLACE_AT, o->place, strlen(o->place) + 1);
-	memcpy(text + INVITATION_AT, o->invitation, strlen(o->invitation) + 1);
 }
 
-static void decode_offer(const char text[INVITATION_TEXT_MAX], struct offer *ret)
+static void decode_folder(const char *text, struct offer *ret)
 {
 	*ret = (struct offer){.has_size = text[0] != 0};
 	for (size_t k = 0; k < sizeof(ret->size); k++)
 		ret->size |= (uint64_t)(uint8_t)text[SIZE_AT + k] << 8 * k;
 	memcpy(ret->place, text + PLACE_AT, sizeof(ret->place) - 1);
+}
+
+static void encode_offer(const struct offer *o, uint8_t text[INVITATION_TEXT_MAX])
+{
+	assert(INVITATION_AT + strlen(o->invitation) < INVITATION_TEXT_MAX);
+	encode_folder(o, text);
+	memcpy(text + INVITATION_AT, o->invitation, strlen(o->invitation) + 1);
+}
+
+static void decode_offer(const char text[INVITATION_TEXT_MAX], struct offer *ret)
+{
+	decode_folder(text, ret);
 	memcpy(ret->invitation, text + INVITATION_AT, INVITATION_TEXT_MAX - INVITATION_AT);
+}
+
+static void encode_hint(const struct pairing *p, uint8_t text[INVITATION_TEXT_MAX])
+{
+	if (strlen(p->invitation) >= HINT_AT || !p->hint->inviter[0])
+		return;
+	encode_folder(&p->hint->folder, text + HINT_AT);
+	text[HINT_AT + HINT_OWN_AT] = p->hint->is_own;
+	memcpy(text + HINT_AT + HINT_NAME_AT, p->hint->inviter, strlen(p->hint->inviter));
+}
+
+static void decode_hint(const char text[INVITATION_TEXT_MAX], struct pairing_hint *ret)
+{
+	struct pairing_hint hint = {.is_own = text[HINT_AT + HINT_OWN_AT] != 0};
+
+	if (strlen(text) >= HINT_AT) /* A long invitation leaves no room. */
+		return;
+	memcpy(hint.inviter, text + HINT_AT + HINT_NAME_AT, MEMBER_NAME_MAX);
+	decode_folder(text + HINT_AT, &hint.folder);
+	if (member_name_ok(bytes_text(hint.inviter)))
+		*ret = hint;
 }
 
 static size_t put(const struct pairing *p, unsigned type, uint8_t to[PAIRING_BYTES_MAX])
@@ -140,6 +175,8 @@ static size_t put(const struct pairing *p, unsigned type, uint8_t to[PAIRING_BYT
 	memcpy(to + 7, p->sid, PAIRING_SID);
 	memcpy(nonce, to, PAIRING_HEAD);
 	memcpy(text, says, strlen(says) + 1);
+	if (type == YES && p->hint)
+		encode_hint(p, text);
 	if (type == YES && p->offers)
 		text[COUNT_AT] = (uint8_t)p->offers->count;
 	if (type >= OFFER && p->offers)
@@ -222,6 +259,8 @@ static bool joiner_hears(struct pairing *p, unsigned type, struct bytes came)
 		p->announced = (uint8_t)text[COUNT_AT];
 		p->state = PAIRING_ASKED;
 	}
+	if (type == YES && p->hint)
+		decode_hint(text, p->hint);
 	memcpy(p->invitation, text, sizeof(text));
 	explicit_bzero(text, sizeof(text));
 	return true;

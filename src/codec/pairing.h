@@ -32,6 +32,13 @@ struct offers {
 	} at[OFFERS_MAX];
 };
 
+/* What an inviter tells with its yes, for the joiner's plan.  Older versions tell nothing. */
+struct pairing_hint {
+	char inviter[MEMBER_NAME_MAX + 1]; /* its name, or "" if there is no hint */
+	bool is_own; /* its user has called the joiner their own computer */
+	struct offer folder; /* the place and size of the first folder, without its invitation */
+};
+
 enum pairing_state {
 	PAIRING_ALONE,
 	PAIRING_MET, /* somebody takes part */
@@ -47,6 +54,7 @@ struct pairing { /* wipe it when done */
 	uint8_t fingerprint[PAIRING_WORDS]; /* from ASKED on: the same on both sides */
 	char name[MEMBER_NAME_MAX + 1]; /* the joiner's; the inviter has it from ASKED on */
 	char invitation[INVITATION_TEXT_MAX]; /* with YES */
+	struct pairing_hint *hint; /* to be sent or filled in with YES; may be NULL */
 	/* Set by an inviter of a list of folders, and by a joiner that accepts one.  The joiner's
 	 * is empty at first, and complete with YES. */
 	struct offers *offers;

@@ -13,6 +13,8 @@ import time
 from devices import PATIENCE, PEERFS
 
 QUESTION = re.compile(r"\[[yY]/[nN]\] ")
+PLAN_LINE = re.compile(r"(?m)^ +(\d+) (.*)")
+RECOVERY_OFFER = "Show the recovery page now?"
 
 
 class Terminal:
@@ -67,20 +69,51 @@ class Terminal:
             self.answered += 1
         return self
 
-    def accept_defaults(self, autostart="n"):
-        """Press Enter at every question, except the one that would change the user's systemd."""
+    def question(self):
+        """Wait for the next question, and return its line.  Returns None if the command ends."""
         deadline = time.monotonic() + PATIENCE
-        while True:
-            if len(QUESTION.findall(self.text)) > self.answered:
-                self.answer(autostart if "autostart" in self.text.split("\n")[-1] else "")
+        while len(found := list(QUESTION.finditer(self.text))) <= self.answered:
             if not self._read(deadline):
-                return self
+                return None
+        return self.text[:found[self.answered].end()].split("\n")[-1]
+
+    def plan(self):
+        """Wait for a plan of create or join, and return its text with single spaces."""
+        assert "Go ahead" in (self.question() or ""), self.text
+        start = [*re.finditer(r"(?m)(Create|Join) (the folder|\d+ folders).*:$", self.text)][-1]
+        return re.sub(r"(?<=\S)  +(?=\S)", " ", self.text[start.start():])
+
+    def change(self, line, value=None, nth=0):
+        """Switch the line of a plan that has this text, or type a new value for it."""
+        numbers = [number for number, text in PLAN_LINE.findall(self.plan()) if line in text]
+        assert numbers, f"{line!r} cannot be changed in {self.plan()}"
+        self.answer(numbers[nth])
+        return self if value is None else self.type(value + "\n")
+
+    def accept_defaults(self, autostart="n"):
+        """Press Enter at every question, but leave the user's systemd alone unless autostart is "".
+        Where Enter does not count, confirm one's own computer and share no existing files."""
+        while question := self.question():
+            if "Go ahead" in question and autostart and "starts automatically" in self.plan():
+                self.change("peerfs starts")
+            elif "Go ahead, and" in question:
+                self.answer("n" if "share your files" in question else "y")
+            elif RECOVERY_OFFER in question:
+                self.answer("n")
+            else:
+                self.answer(autostart if "autostart" in question else "")
+        return self
 
     def finish(self, code=0):
-        """Wait for the command to end with this exit code (None: any), and return its output."""
+        """Wait for the command to end with this exit code (None: any), and return its output.
+        The recovery page that ends a first pairing is declined."""
         deadline = time.monotonic() + PATIENCE
-        while self._read(deadline):
-            pass
+        while True:
+            if self.text.endswith(RECOVERY_OFFER + " [Y/n] ") and (
+                    len(QUESTION.findall(self.text)) > self.answered):
+                self.answer("n")
+            if not self._read(deadline):
+                break
         os.close(self.master)
         status = self.process.wait(PATIENCE)
         assert code is None or status == code, f"exit {status}, not {code}: {self.text!r}"

@@ -30,9 +30,10 @@ VARYING = {
     "words": r"(?<=shows:\n\n    )[a-z]+(?: [a-z]+){3}$",
     "invitation": r"peerfs1:\S+",
     "device_id": r"\b[0-9a-f]{16}\b",
+    "offer_id": r"^[0-9a-f]{12}(?=  \S+ offers )",
     "recovery_id": r"(?<=sheet-)[0-9a-f]{4}",
     "process": r"(?<=, process )\d+",
-    "free_space": SIZE + r"(?= free$| are free)",
+    "free_space": SIZE + r"(?= free$| free[);]| are free)",
     # Each folder has its own chunk boundaries, and changes are batched by time.
     "store_size": rf"(?:(?<=Store    )|(?<=store of \"docs\" \()|(?<=journal: intact, )){SIZE}",
     # The parts of a store depend on when background work ran.

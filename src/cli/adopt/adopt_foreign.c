@@ -156,22 +156,34 @@ static bool take_over(int root)
 	return adopt_rules_append(root, RULES_LOCAL, &rules);
 }
 
-enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder)
+bool adopt_foreign_has_rules(const char *dir)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	if (!confirm_is_possible() || output_is_json())
-		return EXIT_DONE;
-	const bool has_rules = faccessat(root, ".stignore", F_OK, 0) == 0;
-	const bool wants_rules =
-		has_rules && confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
-					      ", so that those files stay on this device?");
+	return faccessat(root, ".stignore", F_OK, 0) == 0;
+}
 
-	if (!wants_rules || take_over(root))
-		return adopt_gitignore_offer(dir, is_new_folder);
+enum exits adopt_foreign_copy_rules(const char *dir)
+{
+	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (take_over(root))
+		return EXIT_DONE;
 	return client_fail(
 		EXIT_FAILED,
 		"cannot copy the rules of %s/.stignore, so nothing was adopted. Write them "
 		"into " RULES_LOCAL " yourself, then run the command again.",
 		dir);
+}
+
+enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder)
+{
+	if (!confirm_is_possible() || output_is_json())
+		return EXIT_DONE;
+	const bool wants_rules = adopt_foreign_has_rules(dir) &&
+				 confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
+						  ", so that those files stay on this device?");
+	const enum exits x = wants_rules ? adopt_foreign_copy_rules(dir) : EXIT_DONE;
+
+	return x ? x : adopt_gitignore_offer(dir, is_new_folder);
 }

@@ -13,8 +13,13 @@ void adopt_foreign_warn(const char *dir);
  * ignore more. */
 bool adopt_foreign_translate(struct bytes text, struct wr *to);
 
-/* On a terminal, offer to add the directory's .stignore to its rules for this device.  Then call
- * adopt_gitignore_offer(). */
+/* Return true if a directory has a .stignore. */
+bool adopt_foreign_has_rules(const char *dir);
+
+/* Add that to the directory's rules for this device.  A failure is reported. */
+enum exits adopt_foreign_copy_rules(const char *dir);
+
+/* For "mount --adopt" on a terminal, offer to do so.  Then call adopt_gitignore_offer(). */
 enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder);
 
 #endif

@@ -22,6 +22,7 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
+#include "cli/term/dialog.h"
 #include "fuse/ignore/rules.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
@@ -141,6 +142,11 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 		output_say("all %soriginals have been adopted. When \"peerfs status\" calls the "
 			   "folder safe, you can remove %s",
 			   job->report.outdated ? "other " : "", r->source);
+	else if (!r->move && dialog_is_open())
+		output_say(
+			"the originals are untouched in %s. Before you remove them, check that no "
+			"open program has saved files there.",
+			r->source);
 	else if (!r->move)
 		output_say("the originals are untouched in %s. A program that was working in the "
 			   "directory may still save files there, so before you remove it, run: "

@@ -8,7 +8,6 @@ libcli_a_SOURCES += \
 	src/cli/members/inviting.c src/cli/members/inviting.h \
 	src/cli/members/join_input.c src/cli/members/join_input.h \
 	src/cli/members/join_request.c src/cli/members/join_request.h \
-	src/cli/members/join_table.c src/cli/members/join_table.h \
 	src/cli/members/last_copies.c src/cli/members/last_copies.h \
 	src/cli/members/leaving.c src/cli/members/leaving.h \
 	src/cli/members/person.c src/cli/members/person.h \
@@ -17,6 +16,10 @@ libcli_a_SOURCES += \
 	src/cli/members/offer_keeper.c src/cli/members/offer_keeper.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
+	src/cli/members/plan.c src/cli/members/plan.h \
+	src/cli/members/plan_form.c src/cli/members/plan_form.h \
+	src/cli/members/plan_run.c src/cli/members/plan_run.h \
+	src/cli/members/recovery_offer.c src/cli/members/recovery_offer.h \
 	src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \
 	src/cli/members/setup.c src/cli/members/setup.h \

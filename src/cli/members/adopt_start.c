@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* adopt_start.c - the steps that "create --adopt" and "join --adopt" share */
 #include "cli/members/adopt_start.h"
-#include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adopt_foreign.h"
 #include "cli/adopt/adoption.h"
@@ -9,7 +8,7 @@
 #include "cli/client/nesting.h"
 #include "cli/client/point.h"
 #include "cli/mounts/mounting.h"
-#include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
@@ -178,23 +177,18 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 	return EXIT_DONE;
 }
 
-enum exits adopt_start_offer(const char *arg, enum confirm_default by_default,
-			     struct adopt_start *ret)
+void adopt_start_propose_rules(struct adopt_start *s)
 {
-	char dir[PATHS_MAX];
-	enum exits x = client_absolute(arg, dir);
+	if (!s->has_files)
+		return;
+	s->copies_stignore = s->has_stignore = adopt_foreign_has_rules(s->record.dir);
+	adopt_gitignore_find(s->record.dir, &s->proposal);
+	s->ignoring = ADOPT_IGNORE_TOOLS;
+}
 
-	if (x || !setup_is_interactive() || adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES)
-		return x;
-	x = adopt_start_check(dir, false, ret);
-	if (x || !ret->has_files)
-		return x;
-	ret->has_files = confirm_ask(by_default,
-				     "%s has %s, %s. Adopt them into the folder, for all its "
-				     "members? The originals are kept in %s.",
-				     dir, format_count(ret->size.files, "file", "files").text,
-				     format_bytes(ret->size.bytes).text, ret->record.source);
-	return EXIT_DONE;
+void adopt_start_fini(struct adopt_start *s)
+{
+	adopt_gitignore_fini(&s->proposal);
 }
 
 enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *folder)
@@ -212,8 +206,10 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 	(void)snprintf(r->folder, sizeof(r->folder), "%s", folder);
 	enum exits x = adopt_space_check(r, r->dir, &s->size);
 
-	if (!x)
-		x = adopt_foreign_offer_rules(r->dir, r->new_folder);
+	if (!x && s->copies_stignore)
+		x = adopt_foreign_copy_rules(r->dir);
+	if (!x && s->ignoring != ADOPT_IGNORE_NONE)
+		x = adopt_gitignore_apply(r->dir, &s->proposal, s->ignoring, r->new_folder);
 	return x ? x : save(r);
 }
 
@@ -258,12 +254,10 @@ static enum exits replace_by_mount(const struct adopt_record *r, struct ctl *c,
 	return x;
 }
 
-enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct paths *p,
-			   enum setup_choice choice)
+enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct paths *p, bool keeps)
 {
 	struct adopt_record *r = &s->record;
 	const char *did = r->new_folder ? "created" : "joined";
-	struct setup setup = {choice, r->folder, r->dir, r->new_folder, s->size.bytes, r->move};
 
 	if (!r->number || replace_by_mount(r, c, p))
 		return client_fail(
@@ -271,20 +265,14 @@ enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct pa
 			"%s \"%s\", but could not mount it. Run: peerfs mount %s %s --adopt", did,
 			r->folder, r->folder, output_quote(r->dir));
 	(void)point_tell(EXIT_DONE, did, r->folder, r->dir);
-	output_say("your files are in %s, and are being %s from there", r->source,
-		   r->move ? "moved" : "copied");
-	output_say("backups that run as root or with --one-file-system now miss %s. Add it to your "
-		   "backup by name, and run that as this user.",
-		   r->dir);
+	s->is_mounted = true;
+	if (!dialog_is_open()) /* The page keeps its lines until the end. */
+		output_say("your files are in %s, and are being %s from there", r->source,
+			   r->move ? "moved" : "copied");
 	(void)fflush(stdout);
 	adopt_aside_warn_cwd(r);
-	setup_ask(&setup);
-	r->keep = setup.choice == SETUP_KEEP;
-	enum exits x = r->keep ? save(r) : EXIT_DONE;
+	r->keep = keeps;
+	const enum exits x = keeps ? save(r) : EXIT_DONE;
 
-	if (!x)
-		x = adoption_run(r, r->dir, &s->size);
-	const enum exits finished = r->ran_to_end ? setup_finish(&setup) : EXIT_DONE;
-
-	return x ? x : finished;
+	return x ? x : adoption_run(r, r->dir, &s->size);
 }

@@ -11,9 +11,11 @@
 #include "cli/members/pair.h"
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
+#include "cli/members/recovery_offer.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "codec/pasted.h"
 #include "config/conf.h"
@@ -29,6 +31,7 @@
 #define JOIN_WAIT_USEC (UINT64_C(20) * 1000 * 1000)
 #define JOIN_POLL_MS 50
 #define COUNT_TEXT_MAX 24
+#define SEE_MEMBERS ". To see the members, run: peerfs devices"
 
 struct terms {
 	const json_t *folders;
@@ -341,8 +344,9 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1);
 
 	if (took_list) {
-		output_say("\"%s\" has used %zu of %s. To see the members, run: peerfs devices",
-			   device, used, format_count(offered, "invitation", "invitations").text);
+		output_say("\"%s\" has used %zu of %s%s", device, used,
+			   format_count(offered, "invitation", "invitations").text,
+			   dialog_advice(SEE_MEMBERS));
 		return EXIT_DONE;
 	}
 	if (offered > 1)
@@ -358,7 +362,7 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 			"that its version of peerfs lacks. Upgrade peerfs on that device, "
 			"then run: peerfs invite %s",
 			device, output_quote(name_at(t->folders, 0)));
-	output_say("\"%s\" is joining. To see the members, run: peerfs devices", device);
+	output_say("\"%s\" is joining%s", device, dialog_advice(SEE_MEMBERS));
 	return EXIT_DONE;
 }
 
@@ -392,6 +396,16 @@ static enum exits check_folder(const char *name, json_t **ret)
 	return EXIT_DONE;
 }
 
+static void make_hint(const struct terms *t, struct pairing_hint *ret)
+{
+	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+
+	*ret = (struct pairing_hint){0};
+	(void)snprintf(ret->inviter, sizeof(ret->inviter), "%s", field_text(status, "name"));
+	if (t->role != ROLE_HELPER)
+		describe(name_at(t->folders, 0), &ret->folder);
+}
+
 enum exits inviting_pair(const struct inviting *options)
 {
 	static char words[OFFERS_MAX * (CONF_FOLDER_NAME_MAX + 4)], quoted[sizeof(words)];
@@ -415,17 +429,24 @@ enum exits inviting_pair(const struct inviting *options)
 		return x;
 	const bool is_role_open = !options->role && options->owner == INVITING_OWNER_UNKNOWN;
 
+	const bool is_first_pairing = recovery_offer_is_alone();
+	struct pairing_hint hint;
+
+	make_hint(&terms, &hint);
 	terms.before = first;
 	x = pair_invite(&(struct pair_offer){.folder = words,
 					     .role = role_text(terms.role),
 					     .quoted = quoted,
 					     .count = json_array_size(terms.folders),
 					     .offers = options->is_list ? &issued : NULL,
+					     .hint = &hint,
 					     .asks_owner = is_role_open && setup_is_interactive(),
 					     .is_own = options->owner == INVITING_OWNER_SELF,
 					     .make = issue_for_pairing,
 					     .joining = report_joining,
 					     .arg = &terms});
 	(void)cancel_unused(&terms, 0); /* none are left after report_joining() */
+	if (!x && is_first_pairing)
+		recovery_offer(NULL);
 	return x;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* join_request.h - the options of a join, and the step that makes this device a member */
+/* join_request.h - the options of create and join, and the step that makes this device a member */
 #ifndef PEERFS_JOIN_REQUEST_H
 #define PEERFS_JOIN_REQUEST_H
 
@@ -21,6 +21,11 @@ struct invite_join { /* texts are as typed, or NULL */
 	bool no_mount; /* implied if dir is NULL and this device cannot mount */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
+	bool compatible; /* this and offer_to are for create */
+	const char *offer_to; /* devices, separated by commas, or "none" */
+	const char *inviter; /* the device's name, if a pairing or an offer has told it */
+	const struct offer *hint; /* the place and size of a single folder, or NULL */
+	bool is_by_code, is_paired_as_own; /* these two are set by invite_join() */
 	/* If set, it replaces join_request(), and an invitation only describes its folder. */
 	enum exits (*admit)(const struct folder_id *folder, const char *name, struct joined *ret);
 };

@@ -281,6 +281,7 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 		x = o->make(o->arg, as_admin, invitation);
 		hear(e); /* each may take seconds, and the joiner gives up on silence */
 	}
+	o->hint->is_own = as_admin;
 	pairing_decide(&e->p, x ? NULL : invitation);
 	explicit_bzero(invitation, sizeof(invitation));
 	e->heard_ms = now_ms();
@@ -325,8 +326,8 @@ static enum exits invite(struct end *e, const struct pair_offer *o)
 
 	words_code_print(&e->p.code, code);
 	if (dialog_is_open()) {
-		dialog_show_code("On the other device, choose \"Join a folder\" or run peerfs "
-				 "join. Enter this within ten minutes:",
+		dialog_show_code("On the other computer, choose \"Join a folder\". Enter this "
+				 "within ten minutes:",
 				 code);
 	} else {
 		(void)fprintf(screen(),
@@ -372,6 +373,7 @@ enum exits pair_invite(const struct pair_offer *o)
 	enum exits x = end_open(&e, &code, NULL);
 
 	e.p.offers = o->offers;
+	e.p.hint = o->hint;
 	if (!x)
 		x = invite(&e, o);
 	end_close(&e);
@@ -526,12 +528,14 @@ static enum exits join(struct end *e, const char *host)
 }
 
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,
-		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list)
+		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list,
+		     struct pairing_hint *ret_hint)
 {
 	struct end e = {.fd = -1};
 	enum exits x = end_open(&e, code, name);
 
 	e.p.offers = ret_list;
+	e.p.hint = ret_hint;
 	if (!x)
 		x = join(&e, host);
 	if (x == EXIT_TIME && e.p.state == PAIRING_ALONE)

@@ -18,6 +18,7 @@ struct pair_offer {
 	const char *quoted; /* the names of the folders, for the question */
 	size_t count; /* of the folders */
 	struct offers *offers; /* for a list of folders, which make() fills; otherwise NULL */
+	struct pairing_hint *hint; /* pairing adds is_own */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
 	bool is_own; /* the user has said so already */
 	/* Called for each folder when a person has said yes; it says what goes wrong. */
@@ -35,7 +36,8 @@ enum exits pair_invite(const struct pair_offer *o);
  * pair_release() or the end of this process.
  */
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,
-		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list);
+		     char ret[INVITATION_TEXT_MAX], struct offers *ret_list,
+		     struct pairing_hint *ret_hint);
 void pair_release(void);
 /* Return true if the inviter says that it offers a list.  This does not use up the code, and the
  * answer is not authenticated. */

@@ -3,7 +3,6 @@
 #include "cli/members/setup.h"
 #include "base/format.h"
 #include "base/text.h"
-#include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
 #include "cli/members/full_copy.h"
@@ -25,7 +24,6 @@
 #define STALL_USEC 20000000
 
 static struct paths paths; /* too large for the stack */
-static bool is_list;
 
 bool setup_is_interactive(void)
 {
@@ -72,24 +70,13 @@ static void propose_name(struct bytes rest, char ret[CONF_FOLDER_NAME_MAX + 1])
 	}
 }
 
-const char *setup_choose_name(const char *typed)
+bool setup_correct_name(const char *typed, char ret[CONF_FOLDER_NAME_MAX + 1])
 {
-	static char proposal[CONF_FOLDER_NAME_MAX + 1];
-
-	if (conf_folder_name_ok(typed) || !confirm_is_typed())
-		return typed;
-	propose_name(bytes_text(typed), proposal);
-	if (!proposal[0])
-		return typed;
-	assert(conf_folder_name_ok(proposal));
-	if (!confirm_or(true, "A folder cannot be named \"%s\". Name it \"%s\"?", typed, proposal))
-		return NULL;
-	return proposal;
-}
-
-void setup_begin_list(void)
-{
-	is_list = true;
+	if (conf_folder_name_ok(typed))
+		return false;
+	propose_name(bytes_text(typed), ret);
+	assert(!ret[0] || conf_folder_name_ok(ret));
+	return ret[0] != 0;
 }
 
 static uint64_t folder_number(struct ctl *c, const struct setup *s, const char *key)
@@ -208,58 +195,49 @@ enum exits setup_confirm_keep(const char *path)
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }
 
-void setup_ask(struct setup *s)
+#define PORT_KEY "device.port_mapping"
+
+bool setup_can_open_port(void)
 {
-	struct ctl c;
-
-	if (s->choice != SETUP_UNDECIDED || !setup_is_interactive() || !connect_daemon(&c))
-		return;
-	const bool has_tree = s->is_new || !catch_up(&c, s->folder);
-
-	ctl_close(&c);
-	if (!has_tree)
-		return;
-	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", s->dir));
-	json_auto_t *folder = peek_status(s->folder);
-	struct full_copy copy = measure_copy(folder, survey);
-
-	/* The files that a joining device adopts are usually those of the folder. */
-	copy.bytes = MAX(copy.bytes, s->adopted_bytes);
-	if (s->moves)
-		copy.free_bytes += s->adopted_bytes;
-	s->choice = ask_to_keep(&copy) ? SETUP_KEEP : SETUP_ON_DEMAND;
-}
-
-void setup_offer_port_mapping(void)
-{
-	static const char key[] = "device.port_mapping";
 	char why[CONF_WHY], address[NETS_ADDR_TEXT];
 	union nets_addr gateway, own;
 	struct conf_setting setting;
 	struct conf conf = {0};
 
-	if (!setup_is_interactive() || machine_has_battery() ||
-	    !addresses_gateway(AF_INET, &gateway, &own))
-		return;
+	if (machine_has_battery()) /* It does not stay at home. */
+		return false;
+	if (!addresses_gateway(AF_INET, &gateway, &own))
+		return false;
+	nets_name(&own.any, address);
+	if (!nets_is_private(address))
+		return false;
 	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
 
-	nets_name(&own.any, address);
-	/* An older daemon would refuse the key. */
-	const bool asks = nets_is_private(address) && json_object_get(status, "port_mapping") &&
-			  !conf_load(paths.config, &conf, why, sizeof(why)) &&
-			  conf_lookup(&conf, key, &setting, why, sizeof(why)) && !setting.is_given;
+	if (!json_object_get(status, "port_mapping")) /* An older daemon would refuse the key. */
+		return false;
+	const bool is_undecided = !conf_load(paths.config, &conf, why, sizeof(why)) &&
+				  conf_lookup(&conf, PORT_KEY, &setting, why, sizeof(why)) &&
+				  !setting.is_given;
 
 	conf_free(&conf);
-	if (!asks)
-		return;
-	const bool wanted = confirm("Open a port on the router for devices away from home? "
-				    "This exposes peerfs to the internet.");
+	return is_undecided;
+}
 
-	if (settings_set(&paths, key, wanted ? "yes" : "no") || !wanted ||
-	    client_once(false, "reload", NULL, NULL))
+void setup_open_port(bool wanted)
+{
+	if (client_paths(&paths) || settings_set(&paths, PORT_KEY, wanted ? "yes" : "no"))
 		return;
-	output_say("asking the router. To see the result, run: peerfs doctor");
+	if (!wanted || client_once(false, "reload", NULL, NULL))
+		return;
+	output_say("asking the router%s", dialog_advice(". To see the result, run: peerfs doctor"));
 	firewall_warn();
+}
+
+void setup_offer_port_mapping(void)
+{
+	if (!setup_is_interactive() || !setup_can_open_port())
+		return;
+	setup_open_port(confirm("Open a port on the router? " SETUP_PORT_EFFECTS));
 }
 
 /* Set *ret to the command that stores all files here.  A reader cannot be a keeper, so it pins. */
@@ -292,15 +270,13 @@ enum exits setup_apply_choice(const struct setup *s)
 		return client_fail(EXIT_PARTLY,
 				   "this device does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
-	if (s->choice == SETUP_KEEP && all[0])
-		setup_offer_port_mapping();
-	if (is_list && s->choice == SETUP_KEEP) /* the table has said so */
+	if (s->is_listed && s->choice == SETUP_KEEP) /* one line for each folder is enough */
 		return EXIT_DONE;
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
 	if (dialog_is_open()) /* The overview has buttons for the commands below. */
 		output_say("this device %s", s->choice == SETUP_KEEP ? "keeps a full copy"
 								     : "stores files on demand");
-	else if (s->choice == SETUP_KEEP && s->is_new)
+	else if (s->choice == SETUP_KEEP && s->is_new && !s->is_offered)
 		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
 			   s->folder);
 	else if (s->choice == SETUP_KEEP)
@@ -330,32 +306,40 @@ static bool starts_by_itself(struct autostart_state *ret)
 	return ret->on || system_unit_enabled(unit);
 }
 
-bool setup_can_autostart(void)
+bool setup_can_autostart(bool *ret_can_linger)
 {
 	struct autostart_state state;
+	const bool can = !starts_by_itself(&state) && state.has_manager && !state.taken;
 
-	return !starts_by_itself(&state) && state.has_manager && !state.taken;
+	*ret_can_linger = can && !state.lingering;
+	return can;
 }
 
-enum exits setup_autostart(bool wanted)
+enum exits setup_autostart(bool wanted, bool lingers)
 {
 	struct autostart_state state;
 
 	if (starts_by_itself(&state))
 		return EXIT_DONE;
 	if (wanted)
-		return autostart_enable(&paths) ? EXIT_PARTLY : EXIT_DONE;
-	output_say("autostart is off. After each boot, run: peerfs daemon start");
+		return autostart_enable_as(&paths, lingers ? AUTOSTART_LINGER : AUTOSTART_AT_LOGIN)
+			       ? EXIT_PARTLY
+			       : EXIT_DONE;
+	output_say("autostart is off%s",
+		   dialog_advice(". After each boot, run: peerfs daemon start"));
 	return EXIT_DONE;
 }
 
 enum exits setup_offer_autostart(void)
 {
+	bool can_linger;
+
 	if (!setup_is_interactive())
 		return EXIT_DONE;
-	return setup_autostart(
-		setup_can_autostart() &&
-		confirm_or(true, "Turn on autostart, to mount the folder at every login?"));
+	if (setup_can_autostart(&can_linger) &&
+	    confirm_or(true, "Turn on autostart, to mount the folder at every login?"))
+		return autostart_enable(&paths) ? EXIT_PARTLY : EXIT_DONE;
+	return setup_autostart(false, false);
 }
 
 /* Wait while the download makes progress.  Return true if it has finished. */
@@ -396,10 +380,10 @@ void setup_download(const struct setup *s)
 	if (s->is_new || s->choice != SETUP_KEEP || !setup_is_interactive() || !connect_daemon(&c))
 		return;
 	output_say("downloading %s; after Ctrl-C this continues in the background",
-		   is_list ? s->folder : "the files");
+		   s->is_listed ? s->folder : "the files");
 	if (!await_download(&c, s))
 		output_warn("some files have not arrived yet. Run: peerfs status %s", s->folder);
-	else if (!is_list)
+	else if (!s->is_listed)
 		output_say("all files are on this device");
 	ctl_close(&c);
 }
@@ -410,7 +394,7 @@ enum exits setup_finish(const struct setup *s)
 		return EXIT_DONE;
 	enum exits x = setup_apply_choice(s);
 
-	if (x || is_list)
+	if (x)
 		return x;
 	x = setup_offer_autostart();
 	setup_download(s);

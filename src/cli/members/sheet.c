@@ -13,7 +13,6 @@
 #include "cli/client/client.h"
 #include "cli/members/address.h"
 #include "cli/members/inviting.h"
-#include "cli/members/join_table.h"
 #include "cli/members/sheet_words.h"
 #include "cli/term/output.h"
 #include "codec/words.h"
@@ -48,21 +47,11 @@ static void print_json(const uint8_t sheet[SHEET_BYTES], const char *folder, con
 	output_document(key);
 }
 
-static void print_words(const uint8_t sheet[SHEET_BYTES], size_t per_line)
-{
-	for (size_t k = 0; k < SHEET_BYTES; k++) {
-		if (k % per_line == 0)
-			(void)printf("%2zu ", k / per_line + 1);
-		(void)printf((k + 1) % per_line && k + 1 < SHEET_BYTES ? " %-8s" : " %s\n",
-			     words_at(sheet[k]));
-	}
-}
-
 /* Five keys fit on a page of 60 lines. */
 static void print_compact(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
 {
-	(void)printf("# Recovery key %s of the peerfs folder \"%s\"\n", name, folder);
-	print_words(sheet, 8);
+	sheet_words_print_title(stdout, name, folder);
+	sheet_words_print(stdout, sheet, 8);
 }
 
 static void print_head(const char *folder, const char *name)
@@ -80,7 +69,7 @@ static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const ch
 {
 	print_head(folder, name);
 	(void)printf("# If they are lost or seen by others, run: peerfs revoke %s\n", name);
-	print_words(sheet, WORDS_PER_LINE);
+	sheet_words_print(stdout, sheet, WORDS_PER_LINE);
 }
 
 static void print_owner(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
@@ -89,7 +78,7 @@ static void print_owner(const uint8_t sheet[SHEET_BYTES], const char *folder, co
 	(void)puts(
 		"# An owner key cannot be revoked. If its words are lost or seen by others, run:\n"
 		"#     peerfs recovery --print --owner FOLDER");
-	print_words(sheet, WORDS_PER_LINE);
+	sheet_words_print(stdout, sheet, WORDS_PER_LINE);
 }
 
 static enum exits create_key(const struct owner_plan *plan, printer *print_text)
@@ -156,14 +145,8 @@ enum exits sheet_print_all(void)
 	if (x && x != EXIT_PARTLY)
 		return x;
 	if (!output_is_json())
-		(void)puts("# Anybody who has these words can become an admin. Keep them on paper, "
-			   "in a\n"
-			   "# safe place. They hold no files, so a member or helper must still be "
-			   "at HOST:\n"
-			   "#     peerfs recovery --restore --at HOST\n"
-			   "# If only a bucket is left, use its key with --bucket URL --take-over\n"
-			   "# If they are lost or seen by others, run for each: peerfs revoke "
-			   "sheet-XXXX");
+		(void)puts(SHEET_PAGE_HEAD "# If they are lost or seen by others, run for each: "
+					   "peerfs revoke sheet-XXXX");
 	for (size_t k = 0; k < json_array_size(folders); k++) {
 		const struct owner_plan plan = {
 			.folder = json_string_value(json_array_get(folders, k))};
@@ -527,7 +510,7 @@ static enum exits restore(struct restoring *r, struct invite_join j)
 	j.key = found.at[0].invitation;
 	j.admit = admit;
 	if (found.count && page.count > 1)
-		x = join_table_run(&j, &found);
+		x = invite_join_list(&j, &found);
 	else if (found.count && !r->is_admin)
 		x = invite_join(&j);
 	if (r->is_admin)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* sheet_words.c - read the words of a recovery key, as typed or as saved in a file */
+/* sheet_words.c - print the words of a recovery key, and read them as typed or saved */
 #include "cli/members/sheet_words.h"
 #include "base/format.h"
 #include "cli/client/client.h"
@@ -7,6 +7,21 @@
 #include <unistd.h>
 
 #define LINE_BYTES 1024
+
+void sheet_words_print_title(FILE *to, const char *name, const char *folder)
+{
+	(void)fprintf(to, "# Recovery key %s of the peerfs folder \"%s\"\n", name, folder);
+}
+
+void sheet_words_print(FILE *to, const uint8_t words[SHEET_BYTES], size_t per_line)
+{
+	for (size_t k = 0; k < SHEET_BYTES; k++) {
+		if (k % per_line == 0)
+			(void)fprintf(to, "%2zu ", k / per_line + 1);
+		(void)fprintf(to, (k + 1) % per_line && k + 1 < SHEET_BYTES ? " %-8s" : " %s\n",
+			      words_at(words[k]));
+	}
+}
 
 static enum exits parse(struct bytes text, struct recovery_page *ret)
 {

@@ -259,7 +259,12 @@ void store_place_propose_on(struct store_place *s, const char *disk, const char 
 	s->is_open = s->is_chosen = len < PATHS_MAX && !find_obstacle(s, dir);
 }
 
-void store_place_ask(struct store_place *s)
+const char *store_place_path(const struct store_place *s)
+{
+	return s->is_chosen ? s->path : s->usual;
+}
+
+static void ask(struct store_place *s)
 {
 	struct disk usual, other;
 
@@ -325,7 +330,7 @@ enum exits store_place_choose(struct store_place *ret, const char *folder, const
 
 	if (x)
 		return x;
-	store_place_ask(ret);
+	ask(ret);
 	x = store_place_set(ret);
 	return x || !ret->is_set ? x : store_place_apply();
 }

@@ -30,8 +30,8 @@ void store_place_find_data_disk(char ret[PATHS_MAX]);
 /* Choose a place on that disk, unless store_place_propose() has found one. */
 void store_place_propose_on(struct store_place *s, const char *disk, const char *dir);
 
-/* Let the user decide, if there is a choice. */
-void store_place_ask(struct store_place *s);
+/* Return the place that is chosen now. */
+const char *store_place_path(const struct store_place *s);
 
 /* Create and configure the chosen place.  If s->is_set afterwards, call store_place_apply(). */
 enum exits store_place_set(struct store_place *s);
@@ -39,7 +39,7 @@ enum exits store_place_set(struct store_place *s);
 /* Make a running daemon use the configured places.  This ends all connections to it. */
 enum exits store_place_apply(void);
 
-/* Take all of the above steps for one folder. */
+/* Take all of the above steps for a command that has no plan, and ask if there is a choice. */
 enum exits store_place_choose(struct store_place *ret, const char *folder, const char *dir,
 			      const char *given);
 

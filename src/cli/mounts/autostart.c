@@ -8,6 +8,7 @@
 #include "cli/mounts/systemctl.h"
 #include "cli/mounts/unit_file.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/device.h"
 #include "os/field.h"
@@ -110,9 +111,11 @@ static void explain_on(const struct paths *p)
 	} else {
 		output_say("autostart is on: peerfs starts when you log in and stops when you log "
 			   "out");
-		output_say("To start it at boot and keep it running, enable lingering. Run: "
-			   "loginctl enable-linger %s",
-			   account_name());
+		if (!dialog_is_open())
+			output_say(
+				"To start it at boot and keep it running, enable lingering. Run: "
+				"loginctl enable-linger %s",
+				account_name());
 	}
 	if (device_has_passphrase(p))
 		output_say(
@@ -206,8 +209,10 @@ static bool enable_notifications(const struct paths *p)
 		output_warn("cannot enable " UNIT_NOTIFY ": %s", output.text);
 		return false;
 	}
-	output_say("Desktop notifications are on. To turn them off, run: systemctl --user disable "
-		   "--now peerfs-notify");
+	output_say(
+		"Desktop notifications are on%s",
+		dialog_advice(
+			". To turn them off, run: systemctl --user disable --now peerfs-notify"));
 	return true;
 }
 
@@ -237,25 +242,35 @@ bool autostart_serves_others(const json_t *folders)
 	return false;
 }
 
-static void offer_lingering(const struct paths *p)
+static void enable_lingering(const struct paths *p, enum autostart_start start)
 {
 	const char *argv[] = {"loginctl", "--no-ask-password", "enable-linger", account_name(),
 			      NULL};
 	char said[256];
 
-	if (is_lingering() || !confirm_is_possible() || output_is_json())
+	if (start == AUTOSTART_AT_LOGIN || is_lingering())
+		return;
+	if (start == AUTOSTART_ASK && (!confirm_is_possible() || output_is_json()))
 		return;
 	json_auto_t *status = client_status(p);
 
-	if (autostart_serves_others(json_object_get(status, "folders")) &&
-	    confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?") &&
-	    program_run(argv, NULL, NULL, said, sizeof(said)) != 0)
+	if (!autostart_serves_others(json_object_get(status, "folders")))
+		return;
+	if (start == AUTOSTART_ASK &&
+	    !confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?"))
+		return;
+	if (program_run(argv, NULL, NULL, said, sizeof(said)) != 0)
 		output_warn(
 			"cannot run without a login: %s. Run as root: loginctl enable-linger %s",
 			said, account_name());
 }
 
 enum exits autostart_enable(const struct paths *p)
+{
+	return autostart_enable_as(p, AUTOSTART_ASK);
+}
+
+enum exits autostart_enable_as(const struct paths *p, enum autostart_start start)
 {
 	struct unit unit;
 
@@ -282,7 +297,7 @@ enum exits autostart_enable(const struct paths *p)
 			EXIT_PARTLY,
 			"autostart is on, but " UNIT_NAME
 			" did not start this device's daemon. Run: journalctl --user -u peerfs");
-	offer_lingering(p);
+	enable_lingering(p, start);
 	explain_on(p);
 	output_set("notifications", json_boolean(enable_notifications(p)));
 	return EXIT_DONE;

@@ -11,6 +11,10 @@
  * terminal, a keeper or helper is offered to run without a login. */
 enum exits autostart_enable(const struct paths *p);
 
+/* Do the same, with that question answered unless start is AUTOSTART_ASK. */
+enum autostart_start { AUTOSTART_ASK, AUTOSTART_AT_LOGIN, AUTOSTART_LINGER };
+enum exits autostart_enable_as(const struct paths *p, enum autostart_start start);
+
 /* Disable the unit.  A running daemon moves out of it and keeps its mounts. */
 enum exits autostart_disable(const struct paths *p);
 

@@ -2,6 +2,7 @@
 libcli_a_SOURCES += \
 	src/cli/term/confirm.c src/cli/term/confirm.h \
 	src/cli/term/dialog.c src/cli/term/dialog.h \
+	src/cli/term/form.c src/cli/term/form.h \
 	src/cli/term/interrupt.c src/cli/term/interrupt.h \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/progress.c src/cli/term/progress.h \

@@ -77,20 +77,6 @@ bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 	return is_yes;
 }
 
-bool confirm_directory(char *ret, size_t size)
-{
-	if (dialog_is_open()) {
-		(void)dialog_ask(json_pack("{s:s, s:s}", "text", "Directory", "input", "DIR"));
-		dialog_read_answer(ret, size);
-		return true;
-	}
-	(void)fputs("Directory: ", stderr);
-	if (!fgets(ret, (int)size, stdin))
-		return false;
-	ret[strcspn(ret, "\n")] = 0;
-	return true;
-}
-
 void confirm_explain(const char *text)
 {
 	for (const char *c = text; *c; c++)

@@ -23,9 +23,6 @@ bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 #define confirm_or(is_yes, ...) confirm_ask((is_yes) ? CONFIRM_YES : CONFIRM_NO, __VA_ARGS__)
 #define confirm(...) confirm_or(false, __VA_ARGS__)
 
-/* Ask for a directory.  Returns false at the end of the input. */
-bool confirm_directory(char *ret, size_t size);
-
 /* Print a paragraph that explains the next question.  Its line breaks are for a terminal. */
 void confirm_explain(const char *text);
 

@@ -61,10 +61,18 @@ void dialog_show_code(const char *caption, const char *words)
 	(void)show("code", code, 0);
 }
 
-void dialog_show_progress(const char *line)
+void dialog_show_progress(const char *line, double fraction)
 {
+	(void)json_object_del(shown, "fraction");
+	if (fraction >= 0)
+		field_set(shown, "fraction", json_real(fraction));
 	/* The server reads only while a page is open. */
 	(void)show("progress", json_string(line), MSG_DONTWAIT);
+}
+
+const char *dialog_advice(const char *advice)
+{
+	return dialog_is_open() ? "" : advice;
 }
 
 static _Noreturn void hang_up(void)

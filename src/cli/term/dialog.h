@@ -9,6 +9,9 @@
  *	question	"number", "text", and either "input" or perhaps a boolean "default"
  *	code		"caption" and "words", which a person compares or types on another device
  *	progress	a line of text
+ *	fraction	of the work that is done, if that is known
+ *
+ * The input "FORM" comes with "verb" and "lines" (form.c), and "WORDS" with the "sheet" to print.
  *
  * Each packet from the server is the answer to one question, as a user would type it.
  */
@@ -29,8 +32,12 @@ bool dialog_is_open(void);
 /* Show a code or a fingerprint, or remove it if words is NULL. */
 void dialog_show_code(const char *caption, const char *words);
 
-/* Show a line of progress, or remove it if line is NULL.  This never waits. */
-void dialog_show_progress(const char *line);
+/* Show a line of progress, or remove it if line is NULL.  fraction is negative if it is unknown.
+ * This never waits. */
+void dialog_show_progress(const char *line, double fraction);
+
+/* Return advice about a command to type, or "" on the page, which has buttons for that. */
+const char *dialog_advice(const char *advice);
 
 /* Show a question.  Returns a descriptor that becomes readable with the answer. */
 int dialog_ask(json_t *take_question);

@@ -75,7 +75,7 @@ void progress_format(const struct progress *p, uint64_t elapsed_usec, char *ret,
 	}
 	const size_t used = strlen(p->label) + strlen(figures) + sizeof(" [] ");
 
-	if (fraction(p) >= 0 && size >= used + BAR_MIN) {
+	if (fraction(p) >= 0 && !dialog_is_open() && size >= used + BAR_MIN) {
 		const size_t width = MIN(size - used, (size_t)BAR_MAX);
 
 		bar[0] = '[';
@@ -107,7 +107,7 @@ void progress_draw(struct progress *p)
 	p->drawn_usec = now;
 	progress_format(p, now - p->first_usec, line, MIN(sizeof(line), terminal_width(stderr)));
 	if (dialog_is_open())
-		dialog_show_progress(line);
+		dialog_show_progress(line, fraction(p));
 	else
 		terminal_show_line(line);
 }
@@ -115,7 +115,7 @@ void progress_draw(struct progress *p)
 void progress_end(struct progress *p)
 {
 	if (dialog_is_open())
-		dialog_show_progress(NULL);
+		dialog_show_progress(NULL, -1);
 	else if (p->visible)
 		terminal_erase_line();
 }

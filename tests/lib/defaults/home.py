@@ -98,7 +98,7 @@ class Home:
             device.use_clock(self.clock)
 
     def set_up(self):
-        """Follow the README, and press Enter wherever it says so."""
+        """Follow the README, and give the answers that it recommends."""
         desktop, laptop = self.computers
         self.said[desktop] = desktop.start_readme_command("create").accept_defaults().finish()
         inviting = desktop.start_readme_command("invite").expect(CODE.search)

@@ -77,11 +77,11 @@ def on_a_terminal(make):
     a, b = make("alpha"), make("beta")
     put(a.dir, {"one": b"1", "two": b"22"})
     a.run("create", "docs", a.dir, code=1, typed="y\n")
-    assert "--adopt" in a.error and "[y/N]" not in a.error
-    Terminal(a, "create", "docs", a.dir).expect("[y/N]").type("n\n").finish(1)
+    assert "--adopt" in a.error and "Go ahead" not in a.error
+    Terminal(a, "create", "docs", a.dir).answer("n").finish(1)
     assert not os.path.exists(aside(a)) and not os.path.ismount(a.dir)
-    text = Terminal(a, "create", "docs", ".", cwd=a.dir).expect("2 files, 3 bytes").answer(
-        "y").accept_defaults().finish()
+    text = Terminal(a, "create", "docs", ".", cwd=a.dir).expect(
+        "2 files, 3 bytes").accept_defaults().finish()
     assert "Adopting [" in text and "2/2 files" in text and f"cd {a.dir}\n" in text, text
     assert os.path.ismount(a.dir) and read(a.path("two")) == b"22"
     assert "Catching up" in Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()

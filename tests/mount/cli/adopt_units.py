@@ -162,7 +162,7 @@ def the_rules_of_syncthing_are_offered(make, encoding, line_end):
     names = {*local, "keep.log", "deep/top"}
     put(a.dir, dict.fromkeys(names, b"text") | {".stignore": line_end.join(rules).encode(encoding)})
     terminal = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep")
-    terminal.expect("has .stignore from Syncthing").expect("Copy the rules")
+    terminal.expect("has .stignore from Syncthing").expect("the files that .stignore lists")
     assert not os.path.exists(aside(a))
     terminal.accept_defaults().finish()
     assert {name for name in names if is_ignored(a, name)} == local

@@ -35,14 +35,14 @@ NOT_RUN = {
     "sudo apt-get remove peerfs": "it needs that build; tests/install/run.py runs it",
 }
 EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
-               "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}
+               "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team < /dev/null": 7}
 REPEATABLE = re.compile(r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|evict|fetch|keep|pin|"
                         r"status|versions|wait|why))\b")
 # These changes must reach so many other keepers before a later command, which runs only once.
 COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory changes
                 "rm -r ~/Documents/mail": 2,  # reject counts the removals
                 "peerfs reject laptop --yes | head -n 3": 1}  # fsck counts the files
-WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs", "peerfs invite --all"}
+WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs"}
 # Sections of the guide that run on computers of their own.
 MORE_FOLDERS, LEAVING_HOME = "### More folders", "## Connect over a VPN or the internet"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
@@ -77,6 +77,9 @@ class Reader:
         return self.finish(step, terminal)
 
     def run(self, step):
+        if step.command == "peerfs join":  # It takes an offer, which must have arrived.
+            computer = self.machines[step.computer]
+            eventually(lambda: "--offer" in computer.start("peerfs status").finish(code=None))
         difference = self.attempt(step)
 
         def matches():

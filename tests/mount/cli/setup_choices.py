@@ -11,7 +11,7 @@ import tempfile
 import pytest
 
 import machine
-from adopting import Ordinary, aside, can_be_ordinary, mounted, put
+from adopting import Ordinary, can_be_ordinary, mounted, put
 from computers import HOME, UID, Computer
 from devices import SOURCE, eventually, read, skip, write
 from stepped import Stepped
@@ -30,9 +30,9 @@ def readme_command(name):
 def pair_as_in_readme(inviter, joiner):
     inviting = inviter.start(readme_command("invite")).expect(CODE.search)
     joining = joiner.start(CODE.sub(CODE.search(inviting.text)[0], readme_command("join")))
-    inviting.answer("y", "y").finish()
-    assert "your own computer? [y/n] y" in inviting.text and "as admin?" in inviting.text
+    inviting.answer("y", "y")
     assert "autostart is on" in joining.accept_defaults(autostart="").finish()
+    assert "your own computer? [y/n] y" in inviting.finish() and "as admin?" in inviting.text
 
 
 def lose_one_of_two(lost, survivor):
@@ -111,7 +111,7 @@ def too_large_for_a_full_copy(make):
     create_large(a, megabytes=63)
     with with_disk(make, 70) as b:
         text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
-        assert "needs 63.0 MiB" in text and "free. [y/N]" in text and "on demand" in text, text
+        assert "needs 63.0 MiB" in text and "too much" in text and "on demand" in text, text
         assert not b.status()["keeps"]
         text = Terminal(b, "keep", "docs", "all").accept_defaults().finish(1)
         assert "needs 63.0 MiB" in text and "and 0 bytes" not in text, text
@@ -142,7 +142,7 @@ def an_unfinished_download_counts(make):
         b.run("keep", "docs", "all")
         invitation = a.run("invite", "music", "--print").strip()
         text = Terminal(b, "join", invitation, b.dir + "-music").accept_defaults().finish()
-        assert "Other folders still need 36.0 MiB. [y/N]" in text, text
+        assert "other folders need 36.0 MiB" in text and not b.status("music")["keeps"], text
 
 
 def a_sparse_file_counts_by_its_data(make):
@@ -155,22 +155,10 @@ def a_sparse_file_counts_by_its_data(make):
     eventually(lambda: not a.status()["files_unsealed"])
     with with_disk(make, 70) as b:
         both = a.run("invite", "--all", "--print")
-        text = Terminal(b, "join", both, b.dir + "-all").answer("n", "n").finish(1)
-        assert re.search(r"docs +3\.\d MiB +yes", text), text
+        text = Terminal(b, "join", both, b.dir + "-all").answer("n").finish(1)
+        assert re.search(r"keeps a full copy \(3\.\d MiB needed", text), text
         text = Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
-        assert re.search(r"needs 3\.\d MiB", text) and b.status()["keeps"], text
-
-
-def join_offers_adoption(make):
-    a, b = make("alpha"), make("beta")
-    a.create()
-    put(b.dir, {"mine": b"mine"})
-    invitation = a.invite()
-    Terminal(b, "join", invitation, b.dir).answer("n").finish(1)
-    assert os.listdir(b.dir) == ["mine"] and not os.path.exists(aside(b))
-    Terminal(b, "join", invitation, b.dir).accept_defaults().finish()
-    assert b.status()["keeps"]
-    eventually(lambda: read(a.path("mine")) == b"mine")
+        assert b.status()["keeps"], text
 
 
 def the_choice_survives_an_interrupted_adoption(make):
@@ -201,8 +189,9 @@ def a_partial_adoption_still_sets_up(make):
 def role_after_pairing(inviter, joiner, options, answers):
     inviting = Terminal(inviter, "invite", "docs", *options).expect(CODE.search)
     joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], joiner.dir)
-    assert inviting.answer(*answers).finish().count("your own computer?") == len(answers) - 1
+    inviting.answer(*answers)
     joining.accept_defaults().finish()
+    assert inviting.finish().count("your own computer?") == len(answers) - 1
     return joiner.status()["role"]
 
 

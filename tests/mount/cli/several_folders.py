@@ -72,7 +72,9 @@ def existing_files_need_their_own_yes(make):
     put(b.dir, {"Documents/private": b"1", "Music/song": b"2"})
     create(b, keys="Mine")
     inviting, joining = start_pairing(a, b)
-    joining.answer("").expect("Answer yes or no").answer("n", "y").accept_defaults().finish()
+    assert "Documents with" in (question := joining.answer("").question()) and "Music" in question
+    assert "Documents with" not in joining.change("are shared with").question()
+    joining.answer("y").accept_defaults().finish()
     assert '"docs", "keys", "music" as admin?' in inviting.finish()
     assert folders_of(b) == {"docs": ("Documents-2", True), "keys": ("Mine", True),
                              "keys-2": ("keys-2", True), "music": ("Music", True)}
@@ -87,16 +89,16 @@ def interrupted_and_changed(make):
     create(a, docs="Documents", music="Music")
     a.invite()
     inviting, joining = start_pairing(a, b)
-    joining.expect("like this?").type("\x03").finish(-signal.SIGINT)
+    joining.expect("Go ahead").type("\x03").finish(-signal.SIGINT)
     assert inviting.finish().count("cancelled the unused") == 2
     inviting, joining = start_pairing(a, b)
-    joining.expect("like this?")
+    joining.expect("Go ahead")
     assert inviting.type("\x03").finish(7).count("cancelled the unused") == 2
-    assert "revoked" in joining.answer("").finish(9)
+    assert "revoked" in joining.accept_defaults().finish(9)
     assert a.json("invite", "--all", "--revoke")["revoked"] == 1
     inviting, joining = start_pairing(a, b)
-    joining.answer("n", "y", "y", "n").expect("Directory: ").type(b.path("Other") + "\n")
-    joining.answer("n", "n").accept_defaults().finish()
+    joining.change("Place", b.path("Other")).change("full copy").change('"music"')
+    joining.accept_defaults().finish()
     assert "has used 1 of 2" in inviting.finish()
     assert folders_of(b) == {"docs": ("Other", False)}
     b.run("join", a.run("invite", "music", "--print"), "--no-mount", "--name", "songs")
@@ -119,10 +121,13 @@ def sizes_are_added_up(make):
         b = make("beta")
         b.dir = b.home + "/folders"
         inviting, joining = start_pairing(a, b)
-        text = joining.answer("n", "n").finish(1)
+        text = joining.plan()
+        joining.answer("n", "n").finish(1)
         inviting.finish()
-        assert re.search(r"one +22.0 MiB +yes.*\ntwo +22.0 MiB +yes.*\nzero +22.0 MiB +no", text)
-        assert f"Disk {home}: 44.0 MiB needed" in text
+        assert re.findall(r"This computer (.*) \(22.0 MiB needed", text) == [
+            "keeps a full copy", "keeps a full copy unless two other devices do",
+            "stores files on demand, and is no full copy"], text
+        assert "other folders need 44.0 MiB" in text
         b.stop()
 
 
@@ -164,7 +169,7 @@ def a_list_is_pasted_at_the_prompt(make):
     joining.type(line[:70] + "\n\n").expect("incomplete or damaged")
     middle = line.index(" ") + 30
     joining.type(f"> {line[:70]}\n> {line[70:middle]}\n> {line[middle:]}\n")
-    assert "9 bytes needed" in joining.accept_defaults().finish()
+    assert "5 bytes needed" in joining.accept_defaults().finish()
     assert folders_of(b) == {"docs": ("My Documents", True), "music": ("Music", True)}
     for device in make("script"), make("old", Released040):
         device.run("join", *line.split(), device.dir)
@@ -183,8 +188,8 @@ def a_keeper_is_offered_its_data_disk(make):
     with mounted(top + "/nas", "-t", "tmpfs", "-o", "size=70m,mode=700", "tmpfs"):
         nas = make("nas")
         words = "join", a.run("invite", "--all", "--print"), "--no-mount"
-        assert disk.dir not in Terminal(nas, *words).answer("n", "n").finish(1)
-        Terminal(nas, *words, "--keep").expect(f"Disk {disk.dir}: ").accept_defaults().finish()
+        assert disk.dir not in Terminal(nas, *words).answer("n").finish(1)
+        Terminal(nas, *words, "--keep").expect(f"stored in {disk.dir}/").accept_defaults().finish()
         assert nas.status("music")["store"] == disk.dir + "/.peerfs-music"
         nas.stop()
     disk.unmount()
@@ -217,8 +222,9 @@ def pairing_with_a_release(make, kind):
         store = ["--store", a.dir + "store"] if joiner is a else []
         joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], joiner.dir, *store,
                            program=joiner.program)
-        inviting.answer("y").finish(code)
+        inviting.answer("y")
         joining.accept_defaults().finish()
+        inviting.finish(code)
     assert old.status("docs")["members"] == a.status("theirs")["members"] == 2
     assert a.json("invite", "music", "--revoke")["revoked"] == 0
     Terminal(old, "create", "new", old.dir + "new",

@@ -175,8 +175,9 @@ def an_unquoted_code(make):
     number, first, second = code.search(inviting.text).groups()
     joining = Terminal(b, "join", number, "\u2013", first.upper(), second + ".", b.dir,
                        "--at", "127.0.0.1")
-    inviting.answer("n", "y").finish()
+    inviting.answer("n", "y")
     joining.accept_defaults().finish()
+    inviting.finish()
     assert b.status()["mount"] == b.dir
 
 

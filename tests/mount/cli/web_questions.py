@@ -4,14 +4,14 @@
 import glob
 import json
 import os
-import re
 import subprocess
 
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
+from setting_up import switch
 from storage import store_on_disk
-from terminal import Terminal
+from terminal import PLAN_LINE, Terminal
 from web_layout import DESKTOP, PHONE, close, look
 from webpage import ENTER, Browser, Listener, Server, hexed
 
@@ -93,6 +93,25 @@ def reply(server, job, text, answer):
 
 
 @helper
+def plan_of(server, job):
+    """Return the text or the state of each line of a job's plan, by name."""
+    return {line["name"]: line.get("on", line["text"])
+            for line in pause_of(server, job)["question"]["lines"]}
+
+
+@helper
+def change(server, job, name, value="", nth=0):
+    lines = [line for line in pause_of(server, job)["question"]["lines"] if line["name"] == name]
+    return reply(server, job, "folder", hexed(f"{lines[nth]['number']} {value}".strip()))
+
+
+@helper
+def confirm_plan(server, job):
+    reply(server, job, "folder", hexed("yes"))
+    assert pause_of(server, job).get("exit") == 0, pause_of(server, job)
+
+
+@helper
 def output_of(server, job):
     return "\n".join(line["text"] for line in pause_of(server, job)["output"])
 
@@ -122,17 +141,13 @@ def look_twice(browser, step):
 @pytest.mark.slow(12)
 def the_same_answers_give_the_same_setup(make):
     """The page is also reloaded during a question."""
-    answers = [("Team-Files", ""), ("Adopt them", "Yes"), (".stignore", ""),
-               ("Keep a full copy", "No"), ("autostart", "")]
     typist, clicker = devices = desktop(make, "one"), desktop(make, "two")
     for device in devices:
         device.dir, device.folder_name = f"{device.user}/{MARKUP}", "Team-Files"
         fill_like_syncthing(device)
     terminal = Terminal(typist, "create", "Team Files", typist.dir, environ={"TERM": "dumb"})
-    text = terminal.answer(*(answer for _, answer in answers)).finish()
-    typed = [(question, {"Y/n": "Yes", "y/N": "No"}[default])
-             for question, default in re.findall(r"(?m)^(.*) \[(./.)\] ", text)]
-    clicked = []
+    typed = terminal.plan()
+    terminal.change("full copy").answer("").finish()
     with Server(clicker) as server, Browser() as browser:
         browser.open(server.url)
         browser.activate("Create a folder")
@@ -141,27 +156,28 @@ def the_same_answers_give_the_same_setup(make):
         browser.activate(MARKUP)
         browser.wait_for("private", ".picker")
         look_twice(browser, "picker")
-        browser.activate("Create")
-        for question, answer in answers:
-            browser.wait_for(question, ".question")
-            if question == "Adopt them":
-                look_twice(browser, "question")
-                browser.send("/refresh")
-                browser.activate("Continue")
-            clicked.append(browser.answer(question, answer))
+        browser.activate("Continue")
+        browser.wait_for("Team-Files", ".question")
+        look_twice(browser, "plan")
+        browser.send("/refresh")
+        browser.activate("Continue")
+        browser.wait_for("Team-Files", ".question")
+        assert all(f" {label} " in typed for label in browser.texts(".plan dt"))
+        assert len(browser.texts(".plan :is(input, .value)")) == len(PLAN_LINE.findall(typed))
+        switch(browser, "keep", False)
+        browser.answer("Create the folder")
         browser.wait_for("Done", "dialog")
         look_twice(browser, "done")
+        assert "run:" not in browser.texts("dialog[open]")[0].lower()
         assert not (complaints := browser.complaints()), complaints
 
-    def outcome(device, questions):
-        return {"questions": [(re.sub(r"and .* are free", "", text.replace(device.user, "~")), yes)
-                              for text, yes in questions],
-                "keeps": device.status()["keeps"], "autostart": starts_at_login(device),
+    def outcome(device):
+        return {"keeps": device.status()["keeps"], "autostart": starts_at_login(device),
                 "mount": device.status()["mount"].replace(device.user, "~"),
                 "files": sorted(os.listdir(device.dir)),
                 "rules": read(device.path(".peerfsignore.local"))}
 
-    assert outcome(typist, typed) == outcome(clicker, clicked)
+    assert outcome(typist) == outcome(clicker)
     assert starts_at_login(clicker) and not clicker.status()["keeps"]
     assert "ignored by" in clicker.run("why", clicker.path("private", "tax"))
 
@@ -172,13 +188,10 @@ def only_a_person_answers(make):
     fill_like_syncthing(a)
     with Server(a) as server:
         job = start(server, "create", folder="docs", path=a.dir)
-        reply(server, job, "Adopt them", False)
-        assert "not empty" in (text := output_of(server, job)) and "--adopt" not in text
-        job = start(server, "create", folder="docs", path=a.dir)
-        first = reply(server, job, "Adopt them", True)
+        first = change(server, job, "keep")
         second = pause_of(server, job)["question"]
         assert start(server, "create", folder="docs", path=a.dir) == job
-        for late in ({"question": first["number"], "answer": False}, {"answer": False},
+        for late in ({"question": first["number"], "answer": hexed("yes")}, {"answer": hexed("y")},
                      {"question": second["number"]}, {"question": second["number"], "answer": 0}):
             assert server.call("job", **job, **late).get("question") == second
         assert [one["state"] for one in server.call("overview")["jobs"]] == ["asking"]
@@ -202,8 +215,9 @@ def names_get_a_proposal_only_with_questions(make):
         for typed, proposed in [("Team Files", "Team-Files"), (" .a  &/b! ", "a-b"),
                                 ("<b>Büro</b>", "b-Büro-b"), ("--keep it", "--keep-it")]:
             job = start(server, "create", folder=typed, path=a.dir)
-            assert reply(server, job, f'Name it "{proposed}"?', False)["default"]
-            assert pause_of(server, job)["exit"] == USAGE
+            assert plan_of(server, job)["name"] == proposed
+            reply(server, job, proposed, hexed("no"))
+            assert pause_of(server, job)["exit"] == 1
         assert pause_of(server, server.act("create", folder="Team Files", path=a.dir))["exit"]
         assert pause_of(server, server.act("create", folder="docs", path=a.dir))["exit"] == 0
     assert not a.status()["keeps"] and not starts_at_login(a)
@@ -216,12 +230,26 @@ def joining_several_folders(make):
     a.run("create", "pics", a.dir + "-pics")
     with Server(b) as server:
         job = start(server, "join", {"code": a.run("invite", "--all", "--print")}, path=b.user)
-        for text, answer in [("like this", False), ("Change", True), ('Join "docs"', True),
-                             ("Mount it", False), ("Directory", hexed(b.dir)), ("full copy", True),
-                             ('Join "pics"', False), ("autostart", False), ("like this", True)]:
-            reply(server, job, text, answer)
-        assert pause_of(server, job)["exit"] == 0
+        change(server, job, "place", b.dir)
+        change(server, job, "join", nth=1)
+        change(server, job, "autostart")
+        confirm_plan(server, job)
+    assert not starts_at_login(b)
     assert [(f["mount"], f["keeps"]) for f in b.json("status")["folders"]] == [(b.dir, True)]
+
+
+def joining_adopts_only_through_its_checkbox(make):
+    a, b = make("alpha"), desktop(make, "beta")
+    a.create()
+    os.mkdir(b.dir)
+    write(b.path("diary"), b"private")
+    with Server(b) as server:
+        job = start(server, "join", {"code": a.invite()}, path=b.dir)
+        assert [plan_of(server, job)[name] for name in ("adopt", "place")] == [False, b.dir + "-2"]
+        change(server, job, "adopt")
+        assert [plan_of(server, job)[name] for name in ("adopt", "place")] == [True, b.dir]
+        confirm_plan(server, job)
+    eventually(lambda: read(a.path("diary")) == b"private")
 
 
 def a_fix_runs_only_while_its_problem_lasts(make):
@@ -352,9 +380,8 @@ def a_folder_whose_disk_is_gone_can_be_joined_again(make):
         reply(server, job, 'Leave "docs"?', True)
         assert pause_of(server, job)["exit"] == 0
         job = start(server, "join", {"code": b.invite()}, path=a.dir)
-        reply(server, job, "full copy", True)
-        reply(server, job, "autostart", False)
-        assert pause_of(server, job)["exit"] == 0
+        change(server, job, "autostart")
+        confirm_plan(server, job)
     assert read(a.path("f")) == b"kept" and not os.listdir(at)
 
 
@@ -377,7 +404,8 @@ def a_revoked_keeper_is_asked_when_it_joins_again(make):
     same(a, b)
     a.run("revoke", "beta")
     eventually(lambda: "revoked" in b.run("status", code=None), what="the revocation")
-    assert "Keep a full copy" in Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
+    joining = Terminal(b, "join", a.invite(), b.dir)
+    assert "keeps a full copy if it fits" in joining.accept_defaults().finish()
     assert b.status()["keeps"]
 
 
@@ -430,9 +458,8 @@ def the_recovery_key_is_only_in_one_reply(make):
     with Server(c) as server:
         job = start(server, "recover", {"code": "\n".join(lines)}, path=c.dir,
                     at=f"127.0.0.1:{a.port}")
-        reply(server, job, "full copy", False)
-        reply(server, job, "autostart", False)
-        assert pause_of(server, job)["exit"] == 0 and lines[-2] not in output_of(server, job)
+        confirm_plan(server, job)
+        assert lines[-2] not in output_of(server, job)
     assert c.status()["role"] == "admin"
 
 
@@ -541,7 +568,7 @@ def buttons_and_settings_in_the_browser(make):
         go("Start peerfs", "Done", "Join a folder", "Use a recovery key")
         for name, text in [("code", "apple"), ("at", f"127.0.0.1:{b.port}"), ("path", "~/new")]:
             browser.fill(f"[name={name}]", text)
-        go("Recover")
+        go("Continue")
         browser.wait_for("Invalid recovery key", "dialog")
         look_twice(browser, "recover")
         assert not (complaints := browser.complaints()), complaints

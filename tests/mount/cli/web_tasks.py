@@ -12,6 +12,7 @@ import wave
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
+from setting_up import switch
 from web_layout import DESKTOP, PHONE, close, look, shows
 from webpage import ENTER, PASSWORD, Browser, Listener, Server
 
@@ -245,12 +246,10 @@ def set_up(first, second, a, b):
     first.activate("Create a folder")
     first.fill("[name=folder]", "docs")
     first.fill("[name=path]", a.dir + ENTER)
-    first.answer("Adopt them")
-    first.wait_for("--adopt", "dialog .failure")
+    first.wait_for("go into the folder", ".question")
     look(first, "create")
-    first.activate("Create")
-    first.answer("Adopt them", "Yes")
-    first.answer("Keep a full copy")
+    first.answer("Create the folder")
+    first.wait_for("Done", "dialog")
     first.wait_for("keeps a full copy", "dialog")
     look(first, "created")
     for label in ("Done", "Devices"):
@@ -260,7 +259,7 @@ def set_up(first, second, a, b):
     second.activate("Join a folder")
     second.fill("[name=at]", "127.0.0.1")
     second.fill("[name=path]", b.dir)
-    for answer, result in (("No", "declined"), ("Yes", "Joined")):
+    for answer, result in (("No", "declined"), ("Yes", "Join the folder")):
         first.activate("Invite")
         first.activate("Show a code")
         first.wait_for("-", ".words")
@@ -272,7 +271,8 @@ def set_up(first, second, a, b):
         first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
-    second.answer("Keep a full copy", "No")
+    switch(second, "keep", False)
+    second.answer("Join the folder")
     second.activate("Done")
     eventually(lambda: read(b.path("mine")) == b"adopted")
     assert not b.status()["keeps"]

@@ -61,8 +61,8 @@ def the_proposed_copy_can_be_declined(make):
     admin, nas = make("admin"), make("nas")
     remove_keeper(admin, nas, "later")
     joining = Terminal(nas, "join", *invite_to_all(admin, "second"), "--no-mount")
-    text = joining.answer("n", "y", "y", "n").accept_defaults().finish()
-    assert 'Join "docs"?' in text and 'Join "other"?' not in text, text
+    assert '"docs" is joined' in (text := joining.plan()) and '"other" is set up' in text, text
+    joining.change("full copy").accept_defaults().finish()
     assert not folder(nas)["keeps"] and not folder(nas)["revoked"]
 
 

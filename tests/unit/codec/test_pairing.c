@@ -151,6 +151,33 @@ static void test_yes_and_no(void **state)
 }
 
 /* The longest list arrives whole although each answer is lost once.  A query is no guess. */
+/* The longest hint arrives beside the longest invitation that leaves room for it. */
+static void test_hint(void **state)
+{
+	static struct pairing i, j;
+	static struct pairing_hint sent, got;
+	char invitation[INVITATION_TEXT_MAX] = "";
+
+	(void)state;
+	for (size_t len = 883; len <= 885; len++) {
+		i = side(&right, NULL, 1);
+		j = side(&right, "laptop", 2);
+		assert_true(round_trip(&j, &i) && round_trip(&j, &i));
+		i.hint = &sent;
+		j.hint = memset(&got, 0, sizeof(got));
+		sent = (struct pairing_hint){.is_own = true,
+					     .folder = {"", "Documents", UINT64_MAX, true}};
+		memset(sent.inviter, 'n', MEMBER_NAME_MAX);
+		pairing_decide(&i, memset(invitation, 'i', len));
+		assert_true(round_trip(&j, &i));
+		assert_string_equal(j.invitation, invitation);
+		assert_string_equal(got.inviter, len == 883 ? sent.inviter : "");
+		assert_string_equal(got.folder.place, len == 883 ? "Documents" : "");
+		assert_int_equal(got.folder.size, len == 883 ? UINT64_MAX : 0);
+		assert_int_equal(got.is_own, len == 883);
+	}
+}
+
 static void test_list(void **state)
 {
 	static struct offers sent = {.count = OFFERS_MAX}, got;
@@ -286,6 +313,7 @@ int main(void)
 		cmocka_unit_test(test_codes_as_typed),
 		cmocka_unit_test(test_published_vectors),
 		cmocka_unit_test(test_yes_and_no),
+		cmocka_unit_test(test_hint),
 		cmocka_unit_test(test_list),
 		cmocka_unit_test(threat_09_one_guess),
 		cmocka_unit_test(threat_09_two_at_once),

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// The questions of set-up: the plan of create or join as a form, and the recovery page.
+// The command owns the plan. Each change is an answer, and the command then sends the new plan.
+
+import { el } from "./dom.js";
+import { capital } from "./format.js";
+import { hex } from "./paths.js";
+import { absolute, directoryField } from "./picker.js";
+import { query, redraw } from "./store.js";
+import { button, field, form, muted } from "./widgets.js";
+
+const hint = (text) => text && el("p", { class: "muted" }, text);
+
+function editor(line, change) {
+  if (line.kind === "text") {
+    return form("Use this name", ({ name }) => change(line, name.trim()), field("New name", { name: "name", value: line.text }));
+  }
+  const { home } = query("overview", { first_paint: true }, { once: true }) ?? {};
+  return home && form("Use this directory", ({ place }) => change(line, absolute(place, home)),
+    directoryField("Another directory", "place", home, { value: line.text }));
+}
+
+function control(line, view, change) {
+  const hasFocus = view.changed === `${line.name} ${line.number}`;
+  if (line.kind === "fixed") return el("p", {}, line.text);
+  if (line.kind === "switch") {
+    return [
+      el("label", { class: "choice" },
+        el("input", { type: "checkbox", name: line.name, checked: line.on, "data-focus": hasFocus, onchange: () => change(line) }),
+        el("span", {}, line.text)),
+      !line.on && hint(`Not selected: ${line.off_text}.`),
+    ];
+  }
+  const isEdited = view.edited === line.number;
+  const toggle = () => {
+    view.edited = isEdited ? undefined : line.number;
+    redraw();
+  };
+  return [
+    el("p", { class: "value" }, el("span", {}, line.text),
+      button(isEdited ? "Keep" : "Change…", toggle, { class: "small", "data-focus": hasFocus })),
+    isEdited && editor(line, change),
+  ];
+}
+
+// Show a plan. view keeps the state of the form between drawings.
+export function planView(question, view, answer, cancel) {
+  function change(line, value) {
+    Object.assign(view, { waiting: question, edited: undefined, changed: `${line.name} ${line.number}` });
+    answer(hex(value === undefined ? `${line.number}` : `${line.number} ${value}`));
+    redraw();
+  }
+  const confirm = ({ detail }) => detail > 1 || answer(hex("yes")); // not the end of a double click
+  const rows = question.lines.map((line) => el("div", { class: line.starts_group ? "row group" : "row" },
+    el("dt", {}, line.label), el("dd", {}, control(line, view, change), hint(line.note))));
+  return el("div", { class: "question plan", "data-key": `plan ${question.number}`, inert: view.waiting === question },
+    el("p", { class: "summary" }, question.text),
+    el("dl", {}, rows),
+    el("div", { class: "buttons end" }, cancel,
+      view.edited === undefined && button(question.verb, confirm, { class: "primary", "data-focus": true })));
+}
+
+// Show a recovery page. Its keys count only after the user has typed some of the words.
+export const sheetView = (question, answer) => [
+  el("pre", { class: "output sheet", translate: "no" }, question.sheet),
+  el("div", { class: "question", "data-key": `sheet ${question.number}` },
+    el("div", { class: "buttons" },
+      button("Print", () => window.print(), { "data-focus": true }), muted("Print it or write it down. It is shown only now.")),
+    form("Confirm", ({ words }) => answer(hex(words)), field(capital(question.text), { name: "words", autocomplete: "off" })),
+    el("div", { class: "buttons" }, button("Make no keys", () => answer(hex("-")), { class: "link" }))),
+];

@@ -1,0 +1,662 @@
+// SPDX-License-Identifier: MIT
+/* plan.c - work out what "create" and "join" are going to do: see plan.h */
+#include "cli/members/plan.h"
+#include "base/cleanup.h"
+#include "base/escape.h"
+#include "cli/adopt/adopt_aside.h"
+#include "cli/client/locate.h"
+#include "cli/client/point.h"
+#include "cli/members/full_copy.h"
+#include "cli/members/offering.h"
+#include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
+#include "cli/term/output.h"
+#include "mount/attach.h"
+#include "os/field.h"
+#include <sys/stat.h>
+
+#define NEW_STORE_BYTES (256u << 10) /* about what a store without files takes */
+#define SIZE_MAX_BYTES (UINT64_MAX / OFFERS_MAX / 2) /* so that no sum overflows */
+
+enum exits plan_init(struct plan *p, enum plan_kind kind, const struct invite_join *given)
+{
+	memset(p, 0, sizeof(*p));
+	p->kind = kind;
+	p->given = given;
+	p->asks = setup_is_interactive() && given->choice != SETUP_NONE;
+	p->is_typed = p->asks && confirm_is_typed();
+	p->end = p->folders;
+	return client_paths(&p->paths);
+}
+
+void plan_fini(struct plan *p)
+{
+	for (struct plan_folder *f = p->folders; f < p->folders + OFFERS_MAX; f++) {
+		point_unmake(f->dir, f->made_dir);
+		adopt_start_fini(&f->adoption);
+	}
+	json_decref(p->status);
+	json_decref(p->computers);
+	explicit_bzero(p, sizeof(*p));
+}
+
+bool plan_is_returning(const struct plan_folder *f)
+{
+	return f->known && !join_request_is_member(f->known);
+}
+
+static bool is_helper(const struct plan_folder *f)
+{
+	return f->invitation.role == ROLE_HELPER;
+}
+
+/* ---- names ---- */
+
+static bool is_name_taken(const struct plan *p, const struct plan_folder *folder, const char *name)
+{
+	const json_t *folders = json_object_get(p->status, "folders");
+	bool taken = false;
+
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		taken |= field_is(json_array_get(folders, k), "name", name);
+	for (const struct plan_folder *f = p->folders; f < folder; f++)
+		taken |= strcmp(f->name, name) == 0;
+	return taken;
+}
+
+static enum exits refuse_name(const char *name)
+{
+	return client_fail(EXIT_FAILED,
+			   "this device already has a folder \"%s\". Choose another name.", name);
+}
+
+/* Choose a valid name that no other folder has. */
+static void propose_free_name(const struct plan *p, struct plan_folder *f)
+{
+	const char *name = f->known ? field_text(f->known, "name") : f->invitation.folder_name;
+
+	if (!conf_folder_name_ok(name))
+		name = "folder";
+	(void)snprintf(f->own_name, sizeof(f->own_name), "%.*s", CONF_FOLDER_NAME_MAX, name);
+	for (unsigned n = 2; !f->known && is_name_taken(p, f, f->own_name); n++)
+		(void)snprintf(f->own_name, sizeof(f->own_name), "%.*s-%u",
+			       CONF_FOLDER_NAME_MAX - 11, name, n);
+	f->name = f->own_name;
+}
+
+static void propose_name(const struct plan *p, struct plan_folder *f)
+{
+	f->name = p->given->name ? p->given->name : f->invitation.folder_name;
+	if (p->kind == PLAN_JOIN_LIST)
+		propose_free_name(p, f);
+	if (!p->is_typed)
+		return;
+	if (p->kind == PLAN_JOIN && !p->given->name && !f->known)
+		propose_free_name(p, f);
+	if (p->kind == PLAN_CREATE && setup_correct_name(f->name, f->own_name))
+		f->name = f->own_name;
+}
+
+/* ---- directories ---- */
+
+enum occupancy { PLACE_VACANT, PLACE_HAS_FILES, PLACE_UNUSABLE };
+
+static bool overlaps_other_folder(const struct plan *p, const struct plan_folder *folder,
+				  const char *dir)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f == folder || !f->dir[0])
+			continue;
+		if (paths_is_within(dir, f->dir) || paths_is_within(f->dir, dir))
+			return true;
+	}
+	return false;
+}
+
+static enum occupancy inspect(const struct plan *p, const struct plan_folder *f, const char *dir)
+{
+	struct located other;
+	struct stat st;
+
+	if (overlaps_other_folder(p, f, dir))
+		return PLACE_UNUSABLE;
+	if (locate_by_path(dir, &other) && strcmp(other.name, f->name) != 0)
+		return PLACE_UNUSABLE;
+	if (lstat(dir, &st) < 0)
+		return errno == ENOENT ? PLACE_VACANT : PLACE_UNUSABLE;
+	if (!S_ISDIR(st.st_mode))
+		return PLACE_UNUSABLE;
+	const enum adopt_occupant occupant = adopt_aside_inspect(dir);
+
+	if (occupant == ADOPT_DIR_HAS_FILES)
+		return PLACE_HAS_FILES;
+	return occupant == ADOPT_DIR_VACANT ? PLACE_VACANT : PLACE_UNUSABLE;
+}
+
+static enum plan_consent propose_adoption(const struct plan *p)
+{
+	if (p->given->adopt)
+		return PLAN_ON;
+	if (p->kind == PLAN_CREATE) /* The folder has no other member yet. */
+		return PLAN_ON;
+	return dialog_is_open() ? PLAN_OFF : PLAN_PROPOSED; /* I1 */
+}
+
+/* Make an absolute path the wanted directory.  Returns false if it cannot be mounted on. */
+static bool want_dir(const struct plan *p, struct plan_folder *f, const char *dir)
+{
+	const enum occupancy place = inspect(p, f, dir);
+	const bool can_write = p->kind == PLAN_CREATE || f->invitation.role >= ROLE_WRITER;
+	struct adopt_start found = {0};
+
+	if (place == PLACE_UNUSABLE)
+		return false;
+	if (place == PLACE_HAS_FILES) {
+		if (!p->asks || !can_write || adopt_start_check(dir, p->given->move, &found))
+			return false;
+		adopt_start_propose_rules(&found);
+	}
+	adopt_start_fini(&f->adoption);
+	f->adoption = found;
+	f->adopts = found.has_files ? propose_adoption(p) : PLAN_OFF;
+	(void)snprintf(f->wanted_dir, sizeof(f->wanted_dir), "%s", dir);
+	return true;
+}
+
+/* Find a vacant directory whose name is that of another, with a number. */
+static enum exits find_dir_beside(const struct plan *p, const struct plan_folder *f,
+				  const char *other, char ret[PATHS_MAX])
+{
+	for (int n = 2; n <= 2 * OFFERS_MAX; n++)
+		if (snprintf(ret, PATHS_MAX, "%s-%d", other, n) < PATHS_MAX &&
+		    inspect(p, f, ret) == PLACE_VACANT)
+			return EXIT_DONE;
+	return client_fail(EXIT_FAILED,
+			   "cannot find a place for \"%s\" beside %s. Name another directory.",
+			   f->name, other);
+}
+
+/* Return true if a name from the inviter may become a directory (I1). */
+static bool is_safe_place(const char *place)
+{
+	char escaped[sizeof(((struct offer *)0)->place) * ESCAPE_CHAR_MAX];
+
+	if (!place[0])
+		return false;
+	if (place[0] == '.') /* It could be "..", or configure a program, as ".ssh" does. */
+		return false;
+	if (strchr(place, '/')) /* It would not be directly in the parent. */
+		return false;
+	/* The plan must show the name as it is. */
+	return escape_text(bytes_text(place), escaped, sizeof(escaped)) == strlen(place);
+}
+
+static const char *default_parent(const struct plan *p)
+{
+	const char *home = getenv("HOME");
+	struct located folder;
+
+	if (!home || !p->is_typed)
+		return ".";
+	if (dialog_is_open()) /* The page has no current directory. */
+		return home;
+	return locate_by_path(".", &folder) || access(".", W_OK) < 0 ? home : ".";
+}
+
+static enum exits find_parent(struct plan *p)
+{
+	const char *dir = p->given->dir ? p->given->dir : default_parent(p);
+	struct located folder;
+
+	if (locate_by_path(dir, &folder))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot put folders inside the folder \"%s\". Name another directory.",
+			folder.name);
+	auto_free char *real =
+		mkdir(dir, 0755) == 0 || errno == EEXIST ? realpath(dir, NULL) : NULL;
+
+	if (!real)
+		return client_fail(EXIT_FAILED, "cannot use %s: %s", dir, strerror(errno));
+	(void)snprintf(p->parent, sizeof(p->parent), "%s", real[1] ? real : "");
+	return EXIT_DONE;
+}
+
+/* Propose the directory that the folder has on the inviting device. */
+static enum exits propose_dir(struct plan *p, struct plan_folder *f, const char *place)
+{
+	char dir[PATHS_MAX];
+
+	assert(!f->is_finished); /* I2 */
+	if (!is_safe_place(place))
+		place = conf_folder_name_ok(f->name) ? f->name : "folder";
+	const enum exits x = find_parent(p);
+
+	if (x)
+		return x;
+	if (snprintf(dir, sizeof(dir), "%s/%s", p->parent, place) < PATHS_MAX &&
+	    want_dir(p, f, dir))
+		return EXIT_DONE;
+	return find_dir_beside(p, f, dir, f->wanted_dir);
+}
+
+/* Find the status of a mounted folder.  *status holds the result, and must be released. */
+static const json_t *find_mounted(const char *key, const char *value, json_t **status)
+{
+	*status = setup_peek("status", NULL);
+	const json_t *folders = json_object_get(*status, "folders");
+
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const json_t *folder = json_array_get(folders, k);
+
+		if (field_text(folder, "mount")[0] && field_is(folder, key, value))
+			return folder;
+	}
+	return NULL;
+}
+
+bool plan_find_mount(const char *name, char ret[PATHS_MAX])
+{
+	json_auto_t *status = NULL;
+	const json_t *folder = find_mounted("name", name, &status);
+
+	(void)snprintf(ret, PATHS_MAX, "%s", field_text(folder, "mount"));
+	return folder != NULL;
+}
+
+/* Return true if dir is the mount of a folder that this device may be joining again. */
+static bool may_return_to(const struct plan_folder *f, const char *dir)
+{
+	char id[2 * sizeof(f->invitation.folder.b) + 1];
+	json_auto_t *status = NULL;
+
+	if (!mount_connection(dir) || mount_is_dead(dir))
+		return false;
+	const json_t *folder = find_mounted("mount", dir, &status);
+
+	ids_hex(BYTES_OF(f->invitation.folder.b), id);
+	return field_flag(folder, "retired") || field_flag(folder, "revoked") ||
+	       field_is(folder, "id", id);
+}
+
+/* Take a directory that must be new or empty, and create it. */
+static enum exits prepare_dir(const struct plan *p, struct plan_folder *f, const char *arg)
+{
+	enum exits x = client_absolute(arg, f->dir);
+	bool made = false;
+
+	if (!x && (p->kind == PLAN_CREATE || !may_return_to(f, f->dir)))
+		x = point_prepare(arg, f->dir, &made);
+	if (x) {
+		f->dir[0] = 0;
+		return x;
+	}
+	f->is_prepared = true;
+	f->made_dir = made;
+	memcpy(f->wanted_dir, f->dir, sizeof(f->dir));
+	return EXIT_DONE;
+}
+
+enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
+{
+	const bool can_write = !invitation || invitation->role >= ROLE_WRITER;
+	const struct invite_join *given = p->given;
+	struct plan_folder *f = p->folders;
+	char dir[PATHS_MAX];
+
+	assert(p->kind != PLAN_JOIN_LIST && given->dir);
+	enum exits x = client_absolute(given->dir, dir);
+
+	if (x)
+		return x;
+	if (invitation)
+		f->invitation = *invitation;
+	if (given->adopt ||
+	    (p->asks && can_write && adopt_aside_inspect(dir) == ADOPT_DIR_HAS_FILES))
+		x = adopt_start_check(dir, given->move, &f->adoption);
+	if (x || !f->adoption.has_files)
+		return x ? x : prepare_dir(p, f, given->dir);
+	if (p->asks)
+		adopt_start_propose_rules(&f->adoption);
+	f->adopts = propose_adoption(p);
+	memcpy(f->wanted_dir, dir, sizeof(dir));
+	return EXIT_DONE;
+}
+
+/* Scripts rely on a directory with the folder's name, and on an error if that is in use. */
+static enum exits take_named_dir(const struct plan *p, struct plan_folder *f)
+{
+	/* The name is the inviter's choice, and must make nothing hidden. */
+	if (conf_folder_name_ok(f->name))
+		f->dir_error = prepare_dir(p, f, f->name);
+	else
+		f->dir_error = client_fail(EXIT_USAGE, "cannot join: the folder's name is not "
+						       "valid on this device. Add --name NAME.");
+	return p->given->is_by_code ? EXIT_DONE : f->dir_error; /* a code works only once */
+}
+
+static enum exits choose_dir(struct plan *p, struct plan_folder *f, const char *place)
+{
+	const struct invite_join *given = p->given;
+
+	if (is_helper(f) || f->is_finished)
+		return EXIT_DONE;
+	if (p->kind != PLAN_JOIN_LIST && given->dir) /* plan_check_dir() has taken it */
+		return EXIT_DONE;
+	if (!given->dir && (given->no_mount || !mount_is_possible()))
+		return EXIT_DONE;
+	if (p->kind == PLAN_JOIN && !p->is_typed)
+		return take_named_dir(p, f);
+	return propose_dir(p, f, given->name ? given->name : place);
+}
+
+/* ---- stores ---- */
+
+static enum exits propose_store(struct plan *p, struct plan_folder *f)
+{
+	const char *name = f->known ? field_text(f->known, "name") : f->name;
+	const char *dir = f->dir[0] ? f->dir : NULL, *given = p->given->store;
+	char in_parent[PATHS_MAX + 1]; /* a truncated path is still refused as too long */
+
+	if (p->kind == PLAN_JOIN_LIST && given) {
+		(void)snprintf(in_parent, sizeof(in_parent), "%s/%s", given, name);
+		given = f->known ? NULL : in_parent;
+	}
+	const enum exits x = store_place_propose(&f->store, name, dir, given);
+
+	if (!x && !f->known && p->data_disk[0])
+		store_place_propose_on(&f->store, p->data_disk, dir);
+	return x;
+}
+
+/* Derive the directory from the wanted one.  The store follows if that has changed, or if forced.
+ */
+static enum exits update_place(struct plan *p, struct plan_folder *f, bool is_forced)
+{
+	char dir[PATHS_MAX];
+	enum exits x = EXIT_DONE;
+
+	memcpy(dir, f->wanted_dir, sizeof(dir));
+	if (f->adoption.has_files && f->adopts == PLAN_OFF)
+		x = find_dir_beside(p, f, f->wanted_dir, dir);
+	if (x || (strcmp(dir, f->dir) == 0 && !is_forced))
+		return x;
+	if (strcmp(dir, f->dir) != 0) {
+		point_unmake(f->dir, f->made_dir);
+		f->is_prepared = f->made_dir = false;
+		memcpy(f->dir, dir, sizeof(dir));
+	}
+	return propose_store(p, f);
+}
+
+/* ---- full copies ---- */
+
+static uint64_t adopted_bytes(const struct plan_folder *f)
+{
+	return f->adopts == PLAN_OFF ? 0 : f->adoption.size.bytes;
+}
+
+uint64_t plan_copy_bytes(const struct plan_folder *f)
+{
+	/* The files that a joining device adopts are usually those of the folder. */
+	return MAX(f->size, adopted_bytes(f));
+}
+
+uint64_t plan_other_bytes(const struct plan *p, const struct plan_folder *folder)
+{
+	uint64_t sum = folder->pending_bytes;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f == folder || f->is_skipped || f->disk.device != folder->disk.device)
+			continue;
+		if (f > folder && !f->is_choice_final) /* Earlier folders get the space first. */
+			continue;
+		if (f->choice == SETUP_KEEP || f->choice == SETUP_UNDECIDED)
+			sum += plan_copy_bytes(f);
+	}
+	return sum;
+}
+
+static bool is_copy_proposed(const struct plan *p, const struct plan_folder *f, uint64_t keepers)
+{
+	const uint64_t freed = f->adoption.record.move ? adopted_bytes(f) : 0;
+
+	return full_copy_is_proposed(
+		&(struct full_copy){.bytes = plan_copy_bytes(f) + NEW_STORE_BYTES,
+				    .planned_bytes = plan_other_bytes(p, f),
+				    .free_bytes = f->disk.free_bytes + freed,
+				    .disk_bytes = f->disk.total_bytes,
+				    .keepers = keepers});
+}
+
+static enum setup_choice propose_copy(const struct plan *p, const struct plan_folder *f)
+{
+	if (!f->has_size)
+		return SETUP_UNDECIDED;
+	if (!is_copy_proposed(p, f, 0))
+		return SETUP_ON_DEMAND;
+	if (p->kind == PLAN_CREATE) /* There is no other keeper. */
+		return SETUP_KEEP;
+	/* Only members know the keepers. */
+	return is_copy_proposed(p, f, UINT64_MAX) ? SETUP_KEEP : SETUP_UNDECIDED;
+}
+
+void plan_decide_copy(const struct plan *p, struct plan_folder *f, const json_t *survey)
+{
+	assert(p->asks && f->choice == SETUP_UNDECIDED);
+	f->size = MIN(full_copy_absent(survey), SIZE_MAX_BYTES);
+	f->has_size = true;
+	f->choice =
+		is_copy_proposed(p, f, full_copy_keepers(survey)) ? SETUP_KEEP : SETUP_ON_DEMAND;
+}
+
+/* Return false if a list leaves the full copy of this folder as it is. */
+static bool may_choose_copy(const struct plan *p, const struct plan_folder *f)
+{
+	if (is_helper(f)) /* An admin decides what a helper keeps. */
+		return false;
+	if (plan_is_returning(f)) /* I3.  Its own roster may still call it a keeper. */
+		return true;
+	if (field_flag(f->known, "keeps")) /* Others may rely on its copy. */
+		return false;
+	if (f->is_finished) /* Only --keep overrides the user's earlier choice (I2). */
+		return p->given->choice == SETUP_KEEP;
+	return true;
+}
+
+bool plan_makes_keeper(const struct plan *p)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f->is_skipped || f->invitation.role == ROLE_READER) /* A reader only pins. */
+			continue;
+		if (f->choice == SETUP_KEEP || f->choice == SETUP_UNDECIDED)
+			return true;
+	}
+	return false;
+}
+
+/* ---- the whole plan ---- */
+
+/* Put later folders beside the first one, or beside its store if that has a place of its own. */
+static void propose_new_folders_dir(struct plan *p)
+{
+	const struct plan_folder *f = p->folders;
+	const char *beside =
+		f->store.is_chosen || !f->dir[0] ? store_place_path(&f->store) : f->dir;
+	const char *home = getenv("HOME"), *slash = strrchr(beside, '/');
+
+	if (!f->store.is_chosen && !f->dir[0] && home)
+		(void)snprintf(p->new_folders_dir, PATHS_MAX, "%s", home);
+	else if (slash)
+		(void)snprintf(p->new_folders_dir, PATHS_MAX, "%.*s", (int)(slash - beside),
+			       beside);
+}
+
+enum exits plan_update(struct plan *p)
+{
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		const enum exits x = update_place(p, f, false);
+
+		if (x)
+			return x;
+		if (!p->asks)
+			continue;
+		disk_find(store_place_path(&f->store), &f->disk);
+		f->pending_bytes = setup_pending_bytes(&f->disk, f->name);
+	}
+	for (struct plan_folder *f = p->folders; p->asks && f < p->end; f++)
+		if (!f->is_choice_final)
+			f->choice = propose_copy(p, f);
+	propose_new_folders_dir(p);
+	return EXIT_DONE;
+}
+
+enum exits plan_set_name(struct plan *p, struct plan_folder *f, const char *name)
+{
+	if (!conf_folder_name_ok(name))
+		return client_fail(EXIT_USAGE, "a folder's name has letters, digits, dots, dashes "
+					       "and underscores, and does not start with a dot");
+	if (is_name_taken(p, f, name))
+		return refuse_name(name);
+	(void)snprintf(f->own_name, sizeof(f->own_name), "%s", name);
+	f->name = f->own_name;
+	return propose_store(p, f);
+}
+
+enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed)
+{
+	const char *home = getenv("HOME");
+	const bool in_home = home && strncmp(typed, "~/", 2) == 0;
+	char path[2 * PATHS_MAX], dir[PATHS_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s%s", in_home ? home : "", typed + in_home);
+	const enum exits x = client_absolute(path, dir);
+
+	if (x || want_dir(p, f, dir))
+		return x;
+	return client_fail(
+		EXIT_USAGE,
+		"cannot use %s. Name a new or empty directory outside the other folders.", dir);
+}
+
+/* Note what an earlier command has done for a folder that this device has (I2, I3). */
+static void recall(const struct plan *p, struct plan_folder *f)
+{
+	struct located folder;
+
+	f->known = join_request_find(p->status, &f->invitation.folder);
+	f->is_member = p->kind == PLAN_JOIN_LIST && join_request_is_member(f->known);
+	if (!f->known)
+		return;
+	const char *name = field_text(f->known, "name");
+
+	if (p->kind == PLAN_JOIN) {
+		f->is_finished = field_text(f->known, "mount")[0] != 0;
+		return;
+	}
+	if (locate_by_name(name, &folder))
+		memcpy(f->wanted_dir, folder.dir, sizeof(f->wanted_dir));
+	f->is_finished =
+		f->wanted_dir[0] || mount_state_load(&p->paths, name).origin == MOUNT_UNWANTED;
+}
+
+/* Add the next folder.  offer is NULL for PLAN_CREATE. */
+static enum exits propose_folder(struct plan *p, const struct offer *offer)
+{
+	struct plan_folder *f = p->end++;
+
+	if (offer && invitation_parse(offer->invitation, &f->invitation))
+		return client_fail(EXIT_VERSION,
+				   "cannot read an invitation. Upgrade peerfs on this device.");
+	if (offer)
+		recall(p, f);
+	if (p->kind == PLAN_JOIN && is_helper(f)) /* It has nothing to choose. */
+		p->asks = p->is_typed = false;
+	if (p->kind == PLAN_JOIN && f->known && !p->is_typed) /* 0.4.0 asked a script nothing. */
+		p->asks = false;
+	propose_name(p, f);
+	if (p->kind == PLAN_CREATE && is_name_taken(p, f, f->name)) /* Say so before asking. */
+		return refuse_name(f->name);
+	f->has_size = !offer || offer->has_size;
+	f->size = offer ? MIN(offer->size, SIZE_MAX_BYTES) : 0;
+	f->choice = p->given->choice;
+	if (p->kind == PLAN_JOIN_LIST && !may_choose_copy(p, f))
+		f->choice = SETUP_NONE;
+	f->is_choice_final = f->choice != SETUP_UNDECIDED;
+	const enum exits x = choose_dir(p, f, offer ? offer->place : "");
+
+	return x ? x : update_place(p, f, true);
+}
+
+/* ---- the user's other computers ---- */
+
+static enum exits propose_offers(struct plan *p)
+{
+	const char *to = p->given->offer_to;
+	enum exits x = EXIT_DONE;
+
+	/* A script offers nothing unless it is told to. */
+	p->computers = !to && p->is_typed ? offering_own_computers() : json_array();
+	if (to && strcmp(to, "none") != 0)
+		x = offering_find(to, NULL, p->computers);
+	if (!x && to && json_array_size(p->computers) > PLAN_COMPUTERS_MAX)
+		x = client_fail(EXIT_USAGE, "--to takes at most %d devices", PLAN_COMPUTERS_MAX);
+	while (json_array_size(p->computers) > PLAN_COMPUTERS_MAX)
+		(void)json_array_remove(p->computers, PLAN_COMPUTERS_MAX);
+	for (size_t k = 0; k < json_array_size(p->computers); k++)
+		p->is_offered[k] = true;
+	return x;
+}
+
+bool plan_offers(const struct plan *p, const char *role)
+{
+	for (size_t k = 0; k < json_array_size(p->computers); k++)
+		if (p->is_offered[k] &&
+		    (!role || field_is(json_array_get(p->computers, k), "role", role)))
+			return true;
+	return false;
+}
+
+static void propose_trust(struct plan *p)
+{
+	/* The inviter's word counts for nothing by itself: it is only a reason to ask (I4). */
+	p->can_trust_inviter =
+		p->given->is_paired_as_own && !offering_is_own(&p->folders->invitation.admin);
+	if (p->can_trust_inviter && !dialog_is_open())
+		p->trusts_inviter = PLAN_PROPOSED;
+	p->can_keep_new = p->can_trust_inviter && !offering_keeps();
+	p->keeps_new = p->given->choice == SETUP_KEEP; /* as on a NAS */
+}
+
+enum exits plan_propose(struct plan *p, const struct offers *offers)
+{
+	const struct invite_join *given = p->given;
+	const bool is_list = p->kind == PLAN_JOIN_LIST;
+	enum exits x = EXIT_DONE;
+
+	assert((p->kind == PLAN_CREATE) == !offers);
+	assert(is_list || !offers || offers->count == 1);
+	if (p->asks || is_list)
+		x = client_once(true, "status", json_pack("{s:b}", "quick", true), &p->status);
+	else if (offers)
+		p->status = client_status(&p->paths);
+	if (!x && is_list && given->store)
+		(void)mkdir(given->store, 0700); /* a failure is reported for the first store */
+	if (given->choice == SETUP_KEEP && !given->store && !given->dir &&
+	    (is_list ? p->asks : p->is_typed))
+		store_place_find_data_disk(p->data_disk);
+	for (size_t k = 0; !x && k < (offers ? offers->count : 1); k++)
+		x = propose_folder(p, offers ? &offers->at[k] : NULL);
+	if (!x && !offers)
+		x = propose_offers(p);
+	if (x)
+		return x;
+	if (offers && p->is_typed)
+		propose_trust(p);
+	if (p->asks) {
+		p->autostart = p->can_autostart = setup_can_autostart(&p->can_linger);
+		p->lingers = p->can_linger;
+		p->can_open_port = setup_can_open_port();
+	}
+	return plan_update(p);
+}

@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: MIT
+/*
+ * plan_run.c - carry out the plan of "create" or "join"
+ *
+ * All folders are created or joined first, because an inviter may be waiting.  Each is then set up,
+ * and the choices for the whole computer come last.  A folder that fails does not stop the others.
+ */
+#include "cli/members/plan_run.h"
+#include "base/format.h"
+#include "cli/client/catch_up.h"
+#include "cli/client/point.h"
+#include "cli/client/settings.h"
+#include "cli/members/offering.h"
+#include "cli/members/pair.h"
+#include "cli/members/recovery_offer.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+
+static bool adopts(const struct plan_folder *f)
+{
+	assert(f->adopts != PLAN_PROPOSED); /* I1 in plan.h */
+	return f->adopts == PLAN_ON;
+}
+
+/* ---- becoming a member ---- */
+
+/* A store of one folder must not end up below the mount point of another. */
+static enum exits check_stores(const struct plan *p)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
+		for (const struct plan_folder *other = p->folders; other < p->end; other++)
+			if (!other->is_skipped && other->dir[0] &&
+			    paths_is_within(store_place_path(&f->store), other->dir))
+				return client_fail(
+					EXIT_USAGE,
+					"cannot store \"%s\" in %s: it is inside a folder", f->name,
+					store_place_path(&f->store));
+	return EXIT_DONE;
+}
+
+static enum exits prepare_dir(struct plan_folder *f)
+{
+	char dir[PATHS_MAX];
+
+	if (f->is_prepared)
+		return EXIT_DONE;
+	f->is_prepared = true;
+	return point_prepare(f->dir, dir, &f->made_dir);
+}
+
+static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_ask(c, p->given->compatible ? "create_compatible" : "create",
+					json_pack("{s:s}", "name", f->name), -1, &answer);
+
+	f->is_member = !x;
+	if (f->is_member)
+		settings_new_folder(&p->paths, f->name, answer);
+	return x;
+}
+
+static enum exits join(const struct plan *p, struct plan_folder *f)
+{
+	const bool is_own_name = f->name == f->invitation.folder_name;
+	struct joined joined = {0};
+	const enum exits x =
+		join_request(p->given, &f->invitation, is_own_name ? NULL : f->name, &joined);
+
+	if (p->kind == PLAN_JOIN_LIST) {
+		f->is_member = strcmp(joined.name, f->name) == 0;
+		if (f->is_member && !f->known) /* an earlier folder may have had the name */
+			(void)mount_state_save(&p->paths, f->name,
+					       &(struct mount_state){.origin = MOUNT_REQUESTED});
+		return x;
+	}
+	f->is_member = joined.name[0] != 0;
+	if (!f->is_member)
+		return x;
+	/* A device that returns keeps the name that the folder has there. */
+	static_assert(sizeof(f->own_name) == sizeof(joined.name), "a name is copied whole");
+	f->name = memcpy(f->own_name, joined.name, sizeof(f->own_name));
+	f->has_returned = joined.has_returned;
+	if (f->has_returned)
+		output_set("returned", json_true());
+	return x;
+}
+
+/* Create or join a folder.  It may have f->is_member despite an error. */
+static enum exits enter(const struct plan *p, struct plan_folder *f)
+{
+	const bool is_list = p->kind == PLAN_JOIN_LIST;
+	struct ctl c;
+	enum exits x = client_connect(&p->paths, true, &c);
+
+	if (x)
+		return x;
+	f->adoption.record.new_folder = p->kind == PLAN_CREATE;
+	if (adopts(f))
+		x = adopt_start_plan(&f->adoption, is_list ? NULL : &c, f->name);
+	if (!x && !f->is_member)
+		x = p->kind == PLAN_CREATE ? create(p, f, &c) : join(p, f);
+	ctl_close(&c);
+	if (f->is_member && !(is_list && f->known))
+		adopt_start_forget_others(&f->adoption, f->name);
+	/* A daemon that has ended may have made this device a member before. */
+	if (!f->is_member && x != EXIT_NO_DAEMON)
+		adopt_start_cancel(&f->adoption);
+	return x;
+}
+
+static void enter_all(struct plan *p)
+{
+	bool has_new_places = false;
+
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f->is_skipped)
+			continue;
+		if (p->kind != PLAN_JOIN_LIST && f->dir[0] && !adopts(f))
+			f->exit = prepare_dir(f);
+		if (!f->exit)
+			f->exit = store_place_set(&f->store);
+		has_new_places |= f->store.is_set;
+	}
+	const enum exits applied = has_new_places ? store_place_apply() : EXIT_DONE;
+
+	for (struct plan_folder *f = p->folders; f < p->end; f++)
+		if (!f->is_skipped && !f->exit)
+			f->exit = applied ? applied : enter(p, f);
+	pair_release();
+	for (struct plan_folder *f = p->folders; f < p->end; f++)
+		if (!f->is_member || strcmp(f->store.folder, f->name) != 0)
+			store_place_undo(&f->store);
+}
+
+/* ---- setting up a folder ---- */
+
+static struct setup setup_of(const struct plan *p, const struct plan_folder *f)
+{
+	/* A daemon of 0.1.0 finds a folder only by a path. */
+	const bool has_path = p->kind != PLAN_JOIN_LIST && f->dir[0] && !f->has_returned;
+
+	return (struct setup){.choice = f->choice,
+			      .folder = f->name,
+			      .dir = has_path ? f->dir : f->name,
+			      .is_new = p->kind == PLAN_CREATE,
+			      .is_offered = plan_offers(p, NULL),
+			      .is_listed = p->kind == PLAN_JOIN_LIST};
+}
+
+/* Make the choice that the plan has left open, now that the folder's size and keepers are known. */
+static void decide_copy(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	if (f->choice != SETUP_UNDECIDED || !p->asks || catch_up(c, f->name))
+		return;
+	json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", f->name));
+
+	plan_decide_copy(p, f, survey);
+	if (f->choice == SETUP_ON_DEMAND)
+		output_say("a full copy of \"%s\" needs %s, which is too much of the free %s",
+			   f->name, format_bytes(plan_copy_bytes(f)).text,
+			   format_bytes(f->disk.free_bytes).text);
+}
+
+static enum exits apply_copy(const struct plan *p, struct plan_folder *f)
+{
+	const struct setup setup = setup_of(p, f);
+	const enum exits x = f->choice == SETUP_NONE ? EXIT_DONE : setup_apply_choice(&setup);
+
+	f->is_ready = !x;
+	return x;
+}
+
+static enum exits adopt(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	decide_copy(p, f, c);
+	const enum exits x = adopt_start_run(&f->adoption, c, &p->paths, f->choice == SETUP_KEEP);
+	const enum exits applied = f->adoption.record.ran_to_end ? apply_copy(p, f) : EXIT_DONE;
+
+	return x ? x : applied;
+}
+
+static enum exits mount_folder(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	const bool lacks_fuse = p->kind == PLAN_JOIN && !p->given->no_mount;
+
+	if (f->dir_error)
+		return point_tell(f->dir_error, "joined", f->name, "DIR");
+	if (!f->dir[0]) {
+		(void)mount_state_save(&p->paths, f->name,
+				       &(struct mount_state){.origin = MOUNT_UNWANTED});
+		if (p->kind == PLAN_JOIN)
+			output_set_text("folder", f->name);
+		output_say("joined \"%s\" without mounting it%s", f->name,
+			   lacks_fuse ? ", because this device cannot use FUSE" : "");
+		return EXIT_DONE;
+	}
+	const enum exits x = prepare_dir(f);
+
+	f->made_dir = false; /* it stays, because the message names it */
+	return point_tell(x ? x : point_attach(c, &p->paths, f->name, f->dir),
+			  p->kind == PLAN_CREATE ? "created" : "joined", f->name, f->dir);
+}
+
+static enum exits report_helper(const struct plan *p, const struct plan_folder *f)
+{
+	output_set_text("folder", f->name);
+	output_say("joined \"%s\" as a helper, which has nothing to mount", f->name);
+	if (p->given->choice != SETUP_KEEP)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY, "only an admin can make a helper a keeper. On an admin, "
+					"run: peerfs keep FOLDER all --helper DEVICE");
+}
+
+/* A single folder is mounted first, so that it can be used while its list of files arrives. */
+static enum exits set_up_single(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	char mounted[PATHS_MAX];
+	enum exits x = EXIT_DONE;
+
+	if (f->invitation.role == ROLE_HELPER)
+		return report_helper(p, f);
+	if (adopts(f))
+		return adopt(p, f, c);
+	if ((f->has_returned || (f->is_finished && !f->dir[0])) &&
+	    plan_find_mount(f->name, mounted)) {
+		output_set_text("folder", f->name);
+		output_set_text("mount", mounted);
+		output_say("joined \"%s\" again; it is mounted on %s", f->name, mounted);
+	} else {
+		x = mount_folder(p, f, c);
+	}
+	if (!x && p->kind == PLAN_JOIN)
+		x = catch_up_after_join(c, f->name);
+	if (x)
+		return x;
+	if (p->kind == PLAN_JOIN)
+		setup_note_old_store(f->name, &f->choice);
+	decide_copy(p, f, c);
+	return apply_copy(p, f);
+}
+
+/* A folder of a list is mounted last (I2 in plan.h). */
+static enum exits set_up_listed(const struct plan *p, struct plan_folder *f, struct ctl *c)
+{
+	const bool is_returning = plan_is_returning(f);
+	const bool needs_tree =
+		(!f->is_finished || is_returning) && f->invitation.role != ROLE_HELPER;
+	enum exits x = needs_tree ? catch_up_after_join(c, f->name) : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (f->is_finished && is_returning)
+		output_say("joined \"%s\" again", f->name);
+	if (!f->is_finished)
+		setup_note_old_store(f->name, &f->choice);
+	if (adopts(f))
+		return adopt(p, f, c);
+	decide_copy(p, f, c);
+	x = apply_copy(p, f);
+	if (x || !f->is_finished)
+		return x ? x : mount_folder(p, f, c);
+	const struct adopt_resume unfinished = {.dir = f->dir, .choice = SETUP_UNDECIDED};
+
+	if (f->dir[0] && adopt_start_resume(&unfinished, &x))
+		return x;
+	if (!is_returning)
+		output_say("\"%s\" is already set up", f->name);
+	return x;
+}
+
+static void set_up(const struct plan *p, struct plan_folder *f)
+{
+	struct ctl c;
+	enum exits x = client_connect(&p->paths, true, &c);
+
+	if (!x) {
+		x = p->kind == PLAN_JOIN_LIST ? set_up_listed(p, f, &c) : set_up_single(p, f, &c);
+		ctl_close(&c);
+	}
+	f->exit = f->exit ? f->exit : x;
+}
+
+/* ---- the whole computer ---- */
+
+static enum exits send_offers(const struct plan *p)
+{
+	json_auto_t *chosen = json_array();
+
+	for (size_t k = 0; k < json_array_size(p->computers); k++)
+		if (p->is_offered[k])
+			(void)json_array_append(chosen, json_array_get(p->computers, k));
+	const enum exits x = offering_send(p->folders->name, chosen);
+
+	if (p->is_typed && !plan_offers(p, role_text(ROLE_ADMIN)))
+		recovery_offer("This computer is the folder's only admin.");
+	return x;
+}
+
+/* ready is one of the folders that have been set up. */
+static enum exits set_up_computer(const struct plan *p, const struct plan_folder *ready)
+{
+	bool has_failed = false, is_keeper = false;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
+		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
+	if (p->can_open_port && plan_makes_keeper(p) && (is_keeper || p->opens_port))
+		setup_open_port(p->opens_port);
+	assert(p->trusts_inviter != PLAN_PROPOSED); /* I4 in plan.h */
+	if (p->trusts_inviter == PLAN_ON)
+		offering_note_own_inviter(&ready->invitation);
+	if (p->trusts_inviter == PLAN_ON && p->can_keep_new && p->keeps_new)
+		has_failed |= offering_keep_in(p->new_folders_dir) != EXIT_DONE;
+	if (p->asks)
+		has_failed |= setup_autostart(p->autostart, p->lingers) != EXIT_DONE;
+	if (plan_offers(p, NULL))
+		has_failed |= send_offers(p) != EXIT_DONE;
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		const struct setup setup = setup_of(p, f);
+
+		if (p->asks && f->is_ready && !f->exit)
+			setup_download(&setup);
+	}
+	return has_failed ? EXIT_PARTLY : EXIT_DONE;
+}
+
+static void advise_backups(const struct plan *p)
+{
+	const struct plan_folder *first = NULL;
+	size_t count = 0;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
+		if (f->adoption.is_mounted && !count++)
+			first = f;
+	if (first)
+		output_say(
+			"backups that run as root or with --one-file-system now miss %s%s. Add %s "
+			"to your backup by name, and run that as this user.",
+			first->dir, count > 1 ? " and the other folders" : "",
+			count > 1 ? "them" : "it");
+}
+
+/* Report the result for each folder of a list, and return that of the command. */
+static enum exits report_list(const struct plan *p)
+{
+	json_t *results = json_array();
+	enum exits x = EXIT_DONE;
+	bool has_member = false;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		has_member |= f->is_member;
+		if (f->exit)
+			x = client_fail(f->exit,
+					"\"%s\" is not set up. To finish, repeat the same steps.",
+					f->name);
+		(void)json_array_append_new(results,
+					    json_pack("{s:s, s:s, s:i}", "name", f->name, "mount",
+						      f->exit ? "" : f->dir, "exit", (int)f->exit));
+	}
+	output_set("folders", results);
+	return x && has_member ? EXIT_PARTLY : x;
+}
+
+enum exits plan_run(struct plan *p)
+{
+	const bool is_list = p->kind == PLAN_JOIN_LIST;
+	const struct plan_folder *ready = NULL;
+	enum exits x = is_list ? check_stores(p) : EXIT_DONE;
+
+	if (x)
+		return x;
+	enter_all(p);
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f->is_member && !f->is_skipped)
+			set_up(p, f);
+		if (f->is_ready)
+			ready = f;
+	}
+	x = is_list ? report_list(p) : p->folders->exit;
+	const enum exits finished = ready ? set_up_computer(p, ready) : EXIT_DONE;
+
+	advise_backups(p);
+	return x ? x : finished;
+}

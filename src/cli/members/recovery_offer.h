@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* recovery_offer.h - offer a recovery page during set-up */
+#ifndef PEERFS_RECOVERY_OFFER_H
+#define PEERFS_RECOVERY_OFFER_H
+
+#include <stdbool.h>
+
+/* Return true if this device has folders, and shares none of them with another device. */
+bool recovery_offer_is_alone(void);
+
+/* If a person has typed the command, offer one page with a key for each administered folder that
+ * has none.  reason is a sentence, or NULL.  A failure is a warning. */
+void recovery_offer(const char *reason);
+
+#endif
