@@ -87,7 +87,8 @@ def keeper_coverage(make):
     await_problem(a, "this_device_only", "note")
     shifts.boot(a, 8 * 24 * shifts.HOUR)  # the keeper has been away for more than a week
     a.environ["SHIM_CLOCK_COMMAND"] = "1"
-    assert "keep docs" in await_problem(a, "this_device_only", "warning")["fixes"][-1]["command"]
+    fixes = await_problem(a, "this_device_only", "warning")["fixes"]
+    assert [fix["command"] for fix in fixes] == ["peerfs peers"], "beta is a keeper already"
 
 
 def a_helper_as_keeper(make):
