@@ -278,6 +278,7 @@ def a_name_cannot_leave_the_directory(make):
     names, obstacles, methods = ["..", ".", ".ssh", "a b", "$(id)"], [], set()
     offers = [{"id": name, "folder": name, "own": True, "connected": True, "size": 1,
                "invitation": hostile_invitation(name)} for name in names]
+    reply = json.dumps({"parameters": {"received": offers}}).encode() + b"\0"
 
     def answer(listener):
         while len(obstacles) < len(names):
@@ -287,7 +288,7 @@ def a_name_cannot_leave_the_directory(make):
                 if request.get("method") == "offer_obstacle":
                     obstacles.append(request["parameters"]["text"])
                 if request:
-                    client.sendall(json.dumps({"parameters": {"received": offers}}).encode() + b"\0")
+                    client.sendall(reply)
         listener.close()
 
     path = json.loads(nas.run("daemon", "status", "--json", code=None))["socket"]
@@ -358,6 +359,17 @@ def a_full_disk_delays_only_the_saving(make):
     laptop.stop()
     laptop.start()
     assert [(o["folder"], o["own"]) for o in received(laptop)] == [("pics", True)]
+
+
+def a_helper_stays_a_helper(make):
+    desktop, vps = make("desktop"), make("vps")
+    desktop.create()
+    vps.run("join", desktop.invite("--role", "helper"))
+    create(desktop, "pics")
+    desktop.run("invite", "pics", "--to", "vps")
+    await_offer(vps, "pics")
+    vps.run("join", "--offer", "pics")
+    assert folders(vps)["pics"]["role"] == "helper"
 
 
 def mistakes_are_refused(make):
