@@ -3,6 +3,7 @@
 
 import contextlib
 import copy
+import json
 import os
 import signal
 import subprocess
@@ -14,6 +15,7 @@ import pytest
 from devices import PATIENCE, eventually, freeze, helper, pair, read, write
 from disks import Disk
 from terminal import Terminal
+from watching import connect
 
 # Not in the default check: each case waits for seconds.
 
@@ -176,3 +178,37 @@ def the_last_member_names_the_lost_files(make):
     assert 'that only a removed device had: "report". No other member' in a.error, a.error
     os.unlink(a.path("report"))
     eventually(lambda: a.status()["verdict_text"] == "no longer shared", what="the verdict")
+
+
+@helper
+def poll_copies(device, **more):
+    """Make one of the requests of "peerfs wait DIR --copies 1"."""
+    parameters = {"what": "copies", "copies": 1, "path": device.path("dir"), **more}
+    with contextlib.closing(connect(device)) as control:
+        control.sendall(json.dumps({"method": "wait", "parameters": parameters}).encode() + b"\0")
+        reply = b""
+        while not reply.endswith(b"\0"):
+            reply += control.recv(1 << 16)
+    return json.loads(reply[:-1])["parameters"]
+
+
+def a_resumed_wait_sees_earlier_files(make):
+    a, nas = pair(make)
+    nas.run("keep", "docs", "all")
+    os.mkdir(a.path("dir"))
+    for name in "early", "middle", "z":
+        write(a.path("dir", name), os.urandom(5000))
+    a.await_keeper()
+    a.run("wait", "--copies", "1")
+    nas.stop()
+    write(a.path("dir", "z"), os.urandom(5000))
+    late = poll_copies(a)
+    write(a.path("dir", "early"), os.urandom(5000))
+    assert not late["done"] and poll_copies(a, resume=late["resume"]) == late
+    early = poll_copies(a)
+    assert not early["done"] and early["resume"] != late["resume"]
+    os.unlink(a.path("dir", "z"))
+    for resume in late["resume"], "not base64!", "A" * 9000, 7:
+        assert poll_copies(a, resume=resume) == early
+    nas.start()
+    eventually(lambda: poll_copies(a, resume="")["done"], what="the copies")

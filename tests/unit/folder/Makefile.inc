@@ -32,7 +32,7 @@ tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=batching_ready_usec,--wrap=batching_spend \
-	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write
+	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write,--wrap=node_publish_has_reader
 tests_unit_folder_test_jobs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec
 tests_unit_folder_test_outgoing_LDADD = $(TEST_SYS_LIBS)

@@ -3,6 +3,7 @@
 #include "base/batching.h"
 #include "hostfix.h"
 #include "os/clock.h"
+#include "replica/parts/accept/node_publish.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 
 static atomic_bool is_spent;
 static atomic_uint flushes, chunks, waits, batches;
+static _Thread_local bool is_reader; /* the next step stands for a request from a reader */
 static _Thread_local bool is_sealer; /* the index thread also flushes, whenever its timer ends */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
@@ -22,6 +24,13 @@ __typeof__(batching_ready_usec) __real_batching_ready_usec, __wrap_batching_read
 __typeof__(batching_spend) __real_batching_spend, __wrap_batching_spend;
 __typeof__(files_pack_sync) __real_files_pack_sync, __wrap_files_pack_sync;
 __typeof__(files_pack_write) __real_files_pack_write, __wrap_files_pack_write;
+__typeof__(node_publish_has_reader) __wrap_node_publish_has_reader;
+
+bool __wrap_node_publish_has_reader(const struct node *n, const struct event *ev)
+{
+	(void)n, (void)ev;
+	return is_reader;
+}
 
 uint64_t __wrap_batching_ready_usec(const struct batching *b)
 {
@@ -112,6 +121,37 @@ static void test_single_saves_and_answers_do_not_wait(void **state)
 	assert_int_equal(waits, 0);
 }
 
+static void request_as_reader(void)
+{
+	is_reader = true;
+	assert_int_equal(host_step(host, &(struct event){.kind = EV_TICK}), ERR_OK);
+	is_reader = false;
+}
+
+static void test_turns_with_a_reader_do_not_wait(void **state)
+{
+	(void)state;
+	begin(false);
+	for (unsigned k = 0; k < 3 * BATCHING_CREDIT; k++) {
+		request_as_reader();
+		put_file(SMALL, false);
+		await_ingestion();
+	}
+	assert_int_equal(waits, 0);
+}
+
+static void test_a_reader_does_not_end_a_batch(void **state)
+{
+	(void)state;
+	begin(true);
+	for (unsigned k = 0; k < 20; k++) {
+		put_file(SMALL, false);
+		request_as_reader();
+	}
+	assert_true(host_settle(host, PATIENCE_MS));
+	assert_int_equal(flushes, 1);
+}
+
 /* host_settle() also has to end the wait. */
 static void test_a_batch_is_flushed_once(void **state)
 {
@@ -164,6 +204,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_single_saves_and_answers_do_not_wait),
+		cmocka_unit_test(test_turns_with_a_reader_do_not_wait),
+		cmocka_unit_test(test_a_reader_does_not_end_a_batch),
 		cmocka_unit_test(test_a_batch_is_flushed_once),
 		cmocka_unit_test(test_a_full_round_does_not_wait),
 		cmocka_unit_test(test_copies_in_a_batch_are_stored_once),
