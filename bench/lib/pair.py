@@ -28,6 +28,9 @@ class Device(devices.Device):
         """Run a command without a time limit."""
         return self.run(*words, timeout=None)
 
+    def daemon_pid(self) -> int:
+        return self.pid()
+
     def stop(self):
         self.run("umount", self.dir, "--lazy", code=None)
         super().stop()

@@ -5,6 +5,9 @@
 Each turn starts a new daemon with an empty store.  Adoption includes creating the folder, verifying
 and syncing; "cp -a" does none of these.  The contents do not compress.  Prints lines "name value
 unit" for bench/report.py, then the ratio of the medians.  Needs /dev/fuse and root.
+
+The daemon's CPU time lasts until --settle seconds after the command, and includes any checkpoint
+that it makes by then.  For each file, it should not depend on --size.
 """
 
 import argparse
@@ -59,7 +62,7 @@ def measure(command: list[str]) -> tuple[float, float]:
     return time.monotonic() - started, peak
 
 
-def turn(peerfs: str, work: Path, adopt: bool) -> dict[str, float]:
+def turn(peerfs: str, work: Path, adopt: bool, settle: float) -> dict[str, float]:
     """Bring work/tree into a new folder, and leave the tree as it was."""
     def run(*args: str) -> str:
         return subprocess.run([peerfs, *args], check=True, capture_output=True, text=True).stdout
@@ -74,22 +77,24 @@ def turn(peerfs: str, work: Path, adopt: bool) -> dict[str, float]:
         os.sync()
         seconds, memory = measure([peerfs, "create", "docs", str(tree), "--adopt"] if adopt
                                   else ["cp", "-a", f"{tree}/.", str(mount)])
-        daemon = peak_mib(json.loads(run("status", "--json"))["pid"])
+        time.sleep(settle)
+        pid = json.loads(run("status", "--json"))["pid"]
+        daemon, cpu = peak_mib(pid), time.clock_gettime((~pid << 3) | 2)  # clock_getcpuclockid(3)
     finally:
         run("daemon", "stop")
     if adopt:
         (work / "tree.before-peerfs").rename(tree)
     shutil.rmtree(work / "home")
-    return {"time": seconds, "memory": memory, "daemon-memory": daemon}
+    return {"time": seconds, "memory": memory, "daemon-memory": daemon, "daemon-time": cpu}
 
 
-def compare(peerfs: str, work: Path, rounds: int) -> None:
+def compare(peerfs: str, work: Path, rounds: int, settle: float) -> None:
     results: dict[str, list[float]] = {}
     for number in range(rounds):
         for name in ("cp", "adopt") if number % 2 else ("adopt", "cp"):
-            for figure, value in turn(peerfs, work, name == "adopt").items():
+            for figure, value in turn(peerfs, work, name == "adopt", settle).items():
                 results.setdefault(f"{name}-{figure}", []).append(value)
-                print(f"{name}-{figure} {value:.3f} {'s' if figure == 'time' else 'MiB'}",
+                print(f"{name}-{figure} {value:.3f} {'s' if 'time' in figure else 'MiB'}",
                       flush=True)
     ratio = statistics.median(results["adopt-time"]) / statistics.median(results["cp-time"])
     print(f"# adoption takes {ratio:.2f} times as long as cp -a (aim: {AIM_RATIO}), "
@@ -103,6 +108,7 @@ def main() -> None:
     parser.add_argument("--size", type=float, default=1,
                         help="the fraction of 100,000 files and 2 GiB (default: 1)")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--settle", type=float, default=0, help="seconds (default: 0)")
     parser.add_argument("--dir", help="where the tree and the store go (default: $TMPDIR)")
     options = parser.parse_args()
     if not os.environ.get("PEERFS_BENCH_NS"):  # no mount or beacon leaves these namespaces
@@ -111,7 +117,7 @@ def main() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     with tempfile.TemporaryDirectory(prefix="peerfs-bench-", dir=options.dir) as work:
         make_tree(Path(work, "tree"), round(FILES * options.size), round(BYTES * options.size))
-        compare(str(options.build.resolve() / "peerfs"), Path(work), options.rounds)
+        compare(str(options.build.resolve() / "peerfs"), Path(work), options.rounds, options.settle)
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ from pair import Device, scratch, show, two  # noqa: E402
 
 FILE_BYTES, FILES_PER_DIRECTORY, ADDED_FILES = 1200, 500, 5000
 IDLE_BYTES = 4096
+SAVES = 10
 
 
 @contextlib.contextmanager
@@ -59,20 +60,68 @@ def measure_links(device: Device, pid: int, count: int) -> None:
             path.unlink()
 
 
-def measure_size(device: Device, keeper: Device, pid: int, files: int) -> None:
-    top = device.mount / f"added-{files}"
+def await_copies(device: Device, path: Path) -> None:
+    device.cli("wait", str(path), "--copies", "1")
+
+
+def measure_changes(device: Device, name: str, changed: Path) -> None:
+    pid = device.daemon_pid()
+    written_at_rest(pid)
+    changed.write_bytes(os.urandom(FILE_BYTES))
+    await_copies(device, device.mount)
+    with cpu_time(name, pid):
+        device.cli("changes", "--since", "4s")
+
+
+def measure_evictions(device: Device, pid: int, top: Path, files: int) -> None:
+    for name, directory in ("first", "1"), ("next", "2"), ("after-save", "3"):
+        if name == "after-save":
+            (top / "0/0").write_bytes(os.urandom(FILE_BYTES))
+            await_copies(device, device.mount)
+        with cpu_time(f"evict-{name}-{files}", pid):
+            device.cli("evict", str(top / directory))
+
+
+def measure_renames(device: Device, keeper: Device, directory: Path, files: int) -> None:
+    pid = keeper.daemon_pid()
+    written_at_rest(pid)
+    renamed = directory.with_name("renamed")
+    with cpu_time(f"renames-on-keeper-{files}", pid):
+        for old, new in (directory, renamed), (renamed, directory):
+            old.rename(new)
+            await_copies(device, device.mount)
+
+
+def measure_waits(device: Device, keeper: Device, directory: Path, files: int) -> None:
+    """Wait for the last file of a directory, first with the keeper and then without it."""
+    pid = device.daemon_pid()
+    written_at_rest(pid)
+    with cpu_time(f"saves-with-wait-{files}", pid):
+        for _ in range(SAVES):
+            (directory / "last").write_bytes(os.urandom(FILE_BYTES))
+            await_copies(device, directory)
+    keeper.cli("daemon", "stop")
+    (directory / "last").write_bytes(os.urandom(FILE_BYTES))
+    with cpu_time(f"wait-in-vain-{files}", pid), contextlib.suppress(SystemExit):
+        device.cli("wait", directory, "--copies", "1", "--timeout", "10")
+    keeper.cli("daemon", "start")
+
+
+def measure_size(device: Device, keeper: Device, files: int) -> None:
+    top, filler = device.mount / f"added-{files}", device.mount / "filler"
+    pid = device.daemon_pid()
     before = written_at_rest(pid)
     add_files(top, ADDED_FILES)
     show(f"add-written-{files}", (written_at_rest(pid) - before) / 2**20, "MiB")
     keeper.cli("daemon", "start")
-    device.cli("wait", str(device.mount), "--copies", "1")
-    (top / "0/0").write_bytes(b"changed")
-    device.cli("wait", str(device.mount), "--copies", "1")
-    with cpu_time(f"changes-{files}", pid):
-        device.cli("changes", "--since", "4s")
-    for name, directory in ("first", "1"), ("next", "2"):
-        with cpu_time(f"evict-{name}-{files}", pid):
-            device.cli("evict", str(top / directory))
+    await_copies(device, device.mount)
+    measure_changes(device, f"changes-{files}", top / "0/0")
+    measure_evictions(device, pid, top, files)
+    measure_renames(device, keeper, filler, files)
+    measure_waits(device, keeper, filler, files)
+    device.cli("daemon", "stop")
+    device.cli("mount", device.folder_name)
+    measure_changes(device, f"changes-after-start-{files}", top / "0/0")
 
 
 def main() -> None:
@@ -84,14 +133,14 @@ def main() -> None:
     with scratch("peerfs-bench-") as top, two(options.build.resolve(), top) as (device, keeper):
         keeper.cli("keep", str(keeper.mount), "all")
         device.cli("wait", str(device.mount))
-        pid, present = device.json("status")["pid"], 0
+        present = 0
         for files in sorted(options.files):
             keeper.cli("daemon", "stop")  # its traffic would count as written
-            add_files(device.mount / f"filler-{files}", files - present)
-            measure_size(device, keeper, pid, files)
+            add_files(device.mount / "filler" / str(files), files - present)
+            measure_size(device, keeper, files)
             present = files + ADDED_FILES
         for count in options.links:
-            measure_links(device, pid, count)
+            measure_links(device, device.daemon_pid(), count)
 
 
 if __name__ == "__main__":
