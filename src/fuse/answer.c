@@ -196,6 +196,17 @@ static bool adjust_for_tar(struct mount *m, struct inode_id inode, struct stat *
 	return true;
 }
 
+/* Return the time for which the kernel may cache st_blocks.  That of a sparse draft is an estimate,
+ * and its ingestion invalidates nothing. */
+static double blocks_timeout(struct mount *m, struct inode_id inode, const struct stat *st)
+{
+	struct node_stat s;
+
+	if (!S_ISREG(st->st_mode) || st->st_blocks >= st->st_size / 512)
+		return MOUNT_TIMEOUT;
+	return !unionfs_stat(m->fs, inode, 0, &s) && s.unsealed ? 1.0 : MOUNT_TIMEOUT;
+}
+
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)
 {
 	const bool depends_on_caller = adjust_for_tar(m, inode, st);
@@ -203,7 +214,7 @@ double answer_protect(struct mount *m, struct inode_id inode, struct stat *st)
 	if (S_ISREG(st->st_mode))
 		nodes_size_told(m->nodes, inode);
 	if (!S_ISREG(st->st_mode) || !unionfs_is_protected(m->fs, inode))
-		return depends_on_caller ? 0 : MOUNT_TIMEOUT;
+		return depends_on_caller ? 0 : blocks_timeout(m, inode, st);
 	st->st_mode &= ~(mode_t)0222;
 	return 0;
 }

@@ -35,6 +35,7 @@
 #include "os/eventcount.h"
 #include "os/rand.h"
 #include "replica/parts/query/node_query.h"
+#include "store/holes.h"
 #include "store/pool.h"
 #include <stdatomic.h>
 
@@ -90,6 +91,7 @@ struct seal_job {
 	bool base, careful; /* base: there is something to take over; careful: parts are absent */
 	uint64_t zero_from, zero_to; /* a run of zeros met last */
 	struct level level, nodes; /* nodes: over what has left level */
+	struct holes_tally holes;
 	struct desk *desk;
 	uint32_t batch_count;
 	struct map *seen; /* id -> index in fresh */
@@ -140,6 +142,7 @@ static void free_buffers(struct seal_job *j)
 	free(j->buf);
 	free(j->desk);
 	map_free(j->search.by_id);
+	holes_fini(&j->holes);
 	wr_fini(&j->scratch);
 }
 
@@ -486,6 +489,7 @@ static enum err job_reuse(struct seal_job *j)
 		if (node_work_reuse(c->node, j->work, j->off, &e) || e.len > j->size - j->off)
 			break;
 		err = level_add(&j->level, &e);
+		holes_add_reused(&j->holes, &e, j->off);
 		advance(j, e.len);
 		j->base = true;
 	}
@@ -539,6 +543,7 @@ static enum err job_chunk(struct seal_job *j)
 
 	if (err)
 		return err;
+	holes_add_new(&j->holes, &(struct holes_chunk){have, j->off});
 	j->desk->batch[j->batch_count] = j->level.count - 1;
 	j->desk->plain[j->batch_count++] = have;
 	j->search.off = j->off;
@@ -629,6 +634,8 @@ static enum err job_fold(struct seal_job *j, uint8_t depth, bool all)
 
 static enum err job_manifest(struct seal_job *j)
 {
+	const struct sealer_config *c = &j->s->c;
+	const struct holes_base base = {c->node, c->reader, j->work, c->arg, c->lock, c->unlock};
 	struct manifest m = {.size = j->size, .holes = j->level.holes};
 	enum err e = ERR_OK;
 
@@ -642,6 +649,8 @@ static enum err job_manifest(struct seal_job *j)
 	}
 	if (e)
 		return e;
+	if (m.depth) /* otherwise the format allows only the sum of the hole entries */
+		holes_complete(&j->holes, &base, &m);
 	m.count = j->level.count;
 	memcpy(m.at, j->level.at, m.count * sizeof(m.at[0]));
 	manifest_encode(&j->manifest, &m);

@@ -6,6 +6,7 @@
  * operations on names in route.c and cross.c.
  */
 #include "fuse/union/unionfs.h"
+#include "folder/hostseek.h"
 #include "folder/hostspace.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
@@ -315,7 +316,7 @@ enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off, u
 
 enum err unionfs_seek(struct unionfs *u, struct nodes_file f, bool hole, uint64_t *at)
 {
-	return host_seek(trees_host(u->trees, f.inode), f.file, hole, at);
+	return hostseek_find(trees_host(u->trees, f.inode), f.inode, f.file, hole, at);
 }
 
 enum err unionfs_sync(struct unionfs *u, struct nodes_file f, uint64_t program)

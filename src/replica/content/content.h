@@ -223,6 +223,9 @@ struct reuse_search { /* of one ingestion; zeroed at first */
 /* Find a stored chunk of a draft's sources that claims the id, length and epoch of ret->entry. */
 bool content_ingest_candidate(struct content *c, uint64_t work, struct reuse_search *search,
 			      struct piece *ret);
+/* Return the encoded manifest whose chunks the ingestion of a draft takes over.  It may be empty.
+ */
+struct bytes content_ingest_base(struct content *c, uint64_t work);
 /* Begin an import into a new, empty file without a name.  Return its number, or 0. */
 uint64_t content_ingest_import(struct content *c, uint64_t file, uint64_t now);
 /* Handle EV_SEALED.  Returns ERR_NOENT if it is not of an import, and ERR_STALE if that was

@@ -53,7 +53,11 @@ static uint64_t allocated(const struct file *f)
 			continue;
 		const uint64_t written = w->sum.written, zeros = w->sum.zeros;
 		bytes = MIN(bytes, w->base_limit);
-		bytes = MIN(bytes - MIN(bytes, zeros) + written, w->size - MIN(w->size, zeros));
+		/* tar(1) takes a file without blocks for one hole, but the zeros may have missed.
+		 */
+		const uint64_t least = zeros < w->base_limit ? MIN(bytes, 1u) : 0;
+		const uint64_t left = MAX(bytes - MIN(bytes, zeros), least);
+		bytes = MIN(left + written, w->size - MIN(w->size, zeros));
 	}
 	return bytes;
 }

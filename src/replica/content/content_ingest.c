@@ -154,3 +154,12 @@ bool content_ingest_candidate(struct content *c, uint64_t work, struct reuse_sea
 	/* The entry may come from another device, so compare it with the stored block. */
 	return kind == SEAL_CHUNK && stored == ret->entry.stored;
 }
+
+struct bytes content_ingest_base(struct content *c, uint64_t work)
+{
+	const struct file *f = content_file_of_work(c, work);
+
+	if (!f || !f->sealing || f->sealing->no != work)
+		return (struct bytes){NULL, 0};
+	return wr_view(&f->manifest);
+}

@@ -359,6 +359,49 @@ bool node_query_address(struct node *n, const struct hash *name, uint64_t *ret)
 	return !mapping_piece(n->kv, name, ret, &kind, &stored);
 }
 
+bool node_query_base(struct node *n, uint64_t work, struct manifest *ret)
+{
+	const struct bytes base = content_ingest_base(n->content, work);
+
+	return base.len && !manifest_decode(base, ret) && !ret->is_inline;
+}
+
+enum err node_query_entry(struct node *n, const struct manifest *root, uint64_t off,
+			  struct piece *ret)
+{
+	struct sink sink = {.pieces = ret, .max = 1};
+	struct entry entry;
+	uint64_t start;
+
+	assert(!root->is_inline && off < root->size);
+	enum err e = mapping_find(n->kv, root, off, &entry, &start, &(struct missing){0});
+
+	if (e && e != ERR_AGAIN)
+		return e;
+	*ret = (struct piece){.len = start + entry.len - off};
+	if (!e)
+		e = mapping_range(n->kv, root, off, ret->len, &sink);
+	return !e && !sink.count ? ERR_AGAIN : e;
+}
+
+static bool map_first_chunk(struct node *n, struct content_range range, struct piece *ret)
+{
+	struct sink sink = {.pieces = ret, .max = 1};
+
+	return !content_map(n->content, &range, &sink) && sink.count && ret->kind == PIECE_CHUNK;
+}
+
+bool node_query_chunk(struct node *n, uint64_t file, uint64_t off, struct piece *ret)
+{
+	struct content_range range = {.file = file, .off = off, .len = 1};
+
+	/* A longer range would skip a missing chunk, and map the next one. */
+	if (!map_first_chunk(n, range, ret))
+		return false;
+	range.len = ret->entry.len - ret->from;
+	return map_first_chunk(n, range, ret);
+}
+
 enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
 {
 	const uint64_t reads_until = kv_disk_reads(n->kv) + KV_STEP_READS;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* node_query.h - the queries that only the sealer needs; node.h has the others */
+/* node_query.h - the queries that only the sealer and the search for holes need; node.h has the
+ * others */
 #ifndef NODE_QUERY_H
 #define NODE_QUERY_H
 
@@ -19,5 +20,15 @@ bool node_query_candidate(struct node *n, uint64_t work, struct reuse_search *se
 			  const struct entry *chunk, struct piece *ret);
 /* Get the address of a stored block, or return false. */
 bool node_query_address(struct node *n, const struct hash *name, uint64_t *ret);
+
+/* Get the manifest whose chunks a draft takes over.  Returns false if it has no tree of chunks. */
+bool node_query_base(struct node *n, uint64_t work, struct manifest *ret);
+/* Map the entry of such a manifest from a byte to its end.  ERR_AGAIN: the chunk or a manifest node
+ * is not here, and only ret->len is set. */
+enum err node_query_entry(struct node *n, const struct manifest *root, uint64_t off,
+			  struct piece *ret) MUST_USE;
+/* Map the stored chunk that an open file shows at an offset, as far as the file shows it.  Returns
+ * false if something else is there, or if the chunk is not here.  Nothing is fetched. */
+bool node_query_chunk(struct node *n, uint64_t file, uint64_t off, struct piece *ret);
 
 #endif

@@ -69,6 +69,26 @@ static void test_blocks(void **state)
 	pair_fini(&p);
 }
 
+static void test_zeros_in_a_hole_leave_blocks(void **state)
+{
+	static const uint8_t data[8 * PAIR_CHUNK] = {1};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_NONE);
+	const struct inode_id i = pair_put(&p.a, "f", BYTES_OF(data));
+	const uint64_t f = pair_open(&p.a, i, true);
+	struct event punch = {.kind = EV_ZERO, .zero = {f, PAIR_CHUNK, 4 * PAIR_CHUNK, true}};
+
+	assert_int_equal(blocks_of(&p.a, i), PAIR_CHUNK / 512);
+	assert_int_equal(pair_step(&p.a, &punch), ERR_OK);
+	assert_true(blocks_of(&p.a, i) > 0);
+	punch = (struct event){.kind = EV_ZERO, .zero = {f, 0, sizeof(data), true}};
+	assert_int_equal(pair_step(&p.a, &punch), ERR_OK);
+	assert_int_equal(blocks_of(&p.a, i), 0);
+	pair_fini(&p);
+}
+
 /* Only the work that is being sealed can be asked for by its number: not the one that is written
  * over it meanwhile, nor one that is done, nor one that never was. */
 static void test_works_by_number(void **state)
@@ -331,6 +351,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_blocks),
+		cmocka_unit_test(test_zeros_in_a_hole_leave_blocks),
 		cmocka_unit_test(test_works_by_number),
 		cmocka_unit_test(test_pieces_of_a_range),
 		cmocka_unit_test(test_few_pieces_of_a_range),
