@@ -23,6 +23,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/needed.c tests/sim/needed.h \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \
 	tests/sim/order.c tests/sim/order.h \
+	tests/sim/overtaking.c tests/sim/overtaking.h \
 	tests/sim/plan.c tests/sim/plan.h \
 	tests/sim/plan_checkpoints.c tests/sim/plan_checkpoints.h \
 	tests/sim/plan_hand_overs.c tests/sim/plan_hand_overs.h \

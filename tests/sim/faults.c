@@ -16,6 +16,7 @@
 #include "losing.h"
 #include "needed.h"
 #include "oracle.h"
+#include "overtaking.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simnode.h"
@@ -250,6 +251,8 @@ static void dispatch_by_range(struct simnode *n, const struct item *i)
 		theft_item(n, i);
 	else if (i->kind >= ITEM_SAVE)
 		deaths_item(n, i);
+	else if (i->kind == ITEM_SAVE_OVER)
+		overtaking_save(n, i);
 	else if (i->kind == ITEM_HAND_OVER)
 		simnode_hand_over(n);
 	else if (i->kind >= ITEM_TRUNCATE)

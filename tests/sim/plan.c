@@ -7,6 +7,7 @@
 #include "deciding.h"
 #include "liar.h"
 #include "losing.h"
+#include "overtaking.h"
 #include "plan_checkpoints.h"
 #include "replica/retention/cache.h"
 #include "theft.h"
@@ -72,6 +73,7 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_SECRET] = "secret",
 					      [ITEM_PURGE] = "purge",
 					      [ITEM_HAND_OVER] = "hand-over",
+					      [ITEM_SAVE_OVER] = "save-over",
 					      [ITEM_SAVE] = "save",
 					      [ITEM_DIE] = "die",
 					      [ITEM_BURY] = "bury",
@@ -742,6 +744,7 @@ void plan_draw(struct plan *p, const struct options *order)
 	if (o->checkpoints)
 		plan_checkpoints_draw(p, o);
 	losing_draw(p);
+	overtaking_draw(p);
 	qsort(p->items, p->items_count, sizeof(*p->items), by_time);
 }
 

@@ -102,6 +102,8 @@ enum item_kind {
 	ITEM_PURGE, /* peerfs purge, of any file */
 	/* worlds with hand-overs */
 	ITEM_HAND_OVER, /* peerfs daemon restart */
+	/* worlds with overtaken versions */
+	ITEM_SAVE_OVER, /* a program saves over a file that is open somewhere: overtaking.h */
 	/* worlds with deaths */
 	ITEM_SAVE, /* the document with the number len is saved, in place or by a rename */
 	ITEM_DIE, /* the device never starts again */

@@ -11,6 +11,7 @@ import s3
 from buckets import (MIB, Keeper, check_files, disk_usage, keeper_and_laptop, lone_keeper, put,
                      start_server)
 from devices import eventually, helper, read, write
+from hangs import cat_as
 
 pytestmark = pytest.mark.devices
 PACKS = "????????"  # cache_size does not count the tables of the uploaded packs
@@ -69,6 +70,8 @@ def members_read_through_the_keeper(make):
     assert "nothing to upload" in keeper.run("status")
     assert "in this device's bucket" in keeper.run("why", keeper.path("before"))
     assert keeper.about("before")["state"] != "local"
+    scan = cat_as(keeper, "clamscan", keeper.path("before"))
+    assert b"No route to host" in scan.stderr and not scan.stdout
     assert 'peerfs_bucket_objects{folder="docs"}' in keeper.run("metrics")
     assert "the last request to s3://" in keeper.run("doctor", code=None)
     keeper.run("fetch", "docs", code=6)

@@ -550,12 +550,15 @@ static void test_appends_make_no_copies(void **state)
 
 static void test_git_and_lock_files_get_no_copies(void **state)
 {
+	static const char *const paths[][2] = {
+		{".git", "config"}, {"office", "~$plan"}, {"office", ".plan.swp"}};
+
 	(void)state;
-	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
-		begin_in(cell % 2 ? ".git" : "office", cell % 2 ? "config" : "~$plan");
+	for (unsigned cell = 0; cell < ARRAY_LEN(paths) * WAYS; cell++) {
+		begin_in(paths[cell / WAYS][0], paths[cell / WAYS][1]);
 		(void)load(&p.a, true);
 		arrive(TRUNCATE, THEIRS);
-		save(&p.a, cell / 2, MINE);
+		save(&p.a, cell % WAYS, MINE);
 		expect(MINE);
 	}
 }
