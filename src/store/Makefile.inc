@@ -20,6 +20,10 @@ libsys_a_SOURCES += \
 	src/store/reserve.c src/store/reserve.h \
 	src/store/reclaim.c src/store/reclaim.h \
 	src/store/rewrite.c src/store/rewrite.h \
+	src/store/run.c src/store/run.h \
+	src/store/run_files.c src/store/run_files.h \
+	src/store/run_merge.c src/store/run_merge.h \
+	src/store/runset.c src/store/runset.h \
 	src/store/journal_salvage.c src/store/journal_salvage.h \
 	src/store/sealer.c src/store/sealer.h \
 	src/store/segments.c src/store/segments.h \

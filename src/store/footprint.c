@@ -7,6 +7,7 @@
 #include "store/files.h"
 #include "store/index_place.h"
 #include "store/reserve.h"
+#include "store/run_files.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -68,5 +69,9 @@ uint64_t footprint_index_size(const char *store)
 	struct stat st;
 
 	(void)index_place_file(store, &path);
-	return stat(path.text, &st) == 0 ? (uint64_t)st.st_size : 0;
+	if (stat(path.text, &st) < 0) /* Its runs are useless without it. */
+		return 0;
+	auto_fd dir = index_place_open_dir(store);
+
+	return (uint64_t)st.st_size + run_files_bytes(dir);
 }

@@ -16,7 +16,7 @@ struct footprint {
  * store/reclaim.h.  A file that cannot be examined counts as empty.  Any thread may call this. */
 struct footprint footprint_of_store(const char *store);
 
-/* Return the size of the index's file, without the space that is allocated beyond its end. */
+/* Return the size of the index's files, without the space that is allocated beyond their ends. */
 uint64_t footprint_index_size(const char *store);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * index.c - rows in memory in front of LMDB, and the one thread that drains them
  *
- *	step --> active --freeze--> frozen --drain--> LMDB
+ *	step --> active --freeze--> frozen --drain--> LMDB --merge--> sorted runs
  *
  * A row in a map ends in a byte that says whether it is a value or marks a deletion; whichever of
  * active, frozen and LMDB knows a key first, in that order, decides.  Freezing swaps two pointers
@@ -22,6 +22,8 @@
  *     renewed until that has ended: it could read a meta page that is being written.
  * I7  an unreadable page does not end the daemon, which has to tell the members about its disk.
  *     The interrupted call leaves LMDB's state unknown, so no further read or round begins.
+ * I8  the runs that readers use are those that their snapshot lists: both change under the node's
+ *     lock.  A run's file is removed only after a commit that no longer lists it.
  *
  * In LMDB rows stand in blocks with sums (store/shelf): the index is derived, and rot is a reason
  *to make it again, not to show a wrong file.
@@ -32,6 +34,10 @@
  *
  * LMDB never shortens its file, and its free pages keep their bytes.  The index thread therefore
  * copies the rows into a new file between two drains, and renames that over the old one.
+ *
+ * In a large table that is keyed by hashes, each new row would read and rewrite a random page.  So
+ * LMDB keeps only the young rows of such tables, and the older ones move to sorted runs
+ * (store/runset).  The index thread merges one part at a time, between two drains.
  *
  * The kv calls run under the node's lock; m guards what the index thread and flushers share.
  */
@@ -46,6 +52,7 @@
 #include "os/machine.h"
 #include "store/index_place.h"
 #include "store/preload.h"
+#include "store/run_merge.h"
 #include "store/shelf.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -70,6 +77,11 @@
 #define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
 #define SPARSE_FACTOR 4 /* a file that is so many times as large as its rows is compacted */
 #define SPARSE_BYTES_MIN (UINT64_C(2) << 20)
+#define LAYOUT_HAS_RUNS (UINT64_C(1) << 32) /* makes a release without runs rebuild the index */
+#define MERGE_RETRY_USEC UINT64_C(600000000)
+#define NO_PART RUNSET_PARTS
+
+static_assert(RUNSET_PARTS == 32, "a uint32_t has a bit for each part");
 
 enum compaction { COMPACT_IF_SPARSE, COMPACT_IF_HALVED, COMPACT_ALWAYS };
 
@@ -94,6 +106,7 @@ struct index {
 	size_t blocks_most; /* that one transaction of this environment has changed */
 	uint64_t freezes;
 	uint64_t live_bytes; /* of the pages that the last commit uses */
+	uint64_t paged_bytes; /* of all its pages, used or not */
 	uint64_t allocated; /* the file has blocks up to there, also beyond its end */
 	uint64_t failed_copy_bytes; /* the size of the file when a compaction last failed */
 	struct preload *preload; /* the index thread runs its passes without the lock */
@@ -101,12 +114,21 @@ struct index {
 	struct wr scratch;
 	MDB_txn *read;
 	struct shelf_reader shelf;
+	struct runset runs; /* only the index thread changes them (I8) */
+	struct run_reader run_reader;
+	uint64_t run_bytes; /* of their files */
+	uint64_t memory; /* of the machine */
 	bool reading; /* read is a snapshot, not reset */
 	_Atomic bool behind; /* active is full; read by any thread */
 	atomic_bool abandoned; /* the active map is not that of a whole step (I1) */
 	atomic_bool unreadable; /* a read has failed since index_start() */
 	atomic_bool has_faulted; /* I7 */
 	bool holds_lock; /* the index thread has the node's lock; only that thread uses this */
+	/* only for the index thread */
+	bool is_tidying; /* a merge or compaction is under way, and goes on without a round */
+	bool is_warming; /* warming is a scan that is under way */
+	struct run_merge_scan warming;
+	uint64_t merge_retry_usec; /* no merge starts by itself before */
 	/* under m */
 	pthread_mutex_t m;
 	pthread_cond_t wake, done;
@@ -118,6 +140,9 @@ struct index {
 	enum compaction compaction; /* for the next round */
 	uint64_t compacted; /* the last round that has replaced the file */
 	enum err compact_error; /* of the last attempt */
+	uint32_t forced_parts; /* a bit for each part that must be merged, however small */
+	uint64_t merge_failures;
+	enum err merge_error; /* of the last failure */
 	atomic_bool stop;
 	bool running, complained;
 	pthread_t thread;
@@ -267,6 +292,7 @@ static void read_close(struct index *x)
 		mdb_txn_abort(x->read);
 	x->shelf.cursor = NULL;
 	x->read = NULL;
+	run_reader_release(&x->run_reader);
 }
 
 /* An index may be deleted at any time: what is opened by its name then is not this one. */
@@ -323,11 +349,12 @@ static void look_up(void *arg)
 	if (!l->e)
 		l->e = shelf_err(x, l->ret_value ? shelf_get(&x->shelf, l->from->key, l->ret_value)
 						 : shelf_next(&x->shelf, l->from, l->ret_next));
-	if (x->shelf.disk_reads != reads && preload_missed(x->preload, l->from->key, x->live_bytes))
+	if (x->shelf.disk_reads != reads &&
+	    preload_missed(x->preload, l->from->key, x->paged_bytes))
 		ask_for(x, &x->wanted);
 }
 
-static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
+static enum err young_get(struct index *x, struct bytes key, struct bytes *ret)
 {
 	struct lookup l = {.x = x, .from = &(struct kv_from){.key = key}, .ret_value = ret};
 	const enum err e = use_mapping(x, look_up, &l);
@@ -335,12 +362,84 @@ static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
 	return e ? e : l.e;
 }
 
-static enum err stored_next(struct index *x, const struct kv_from *from, struct block_row *ret)
+static enum err young_next(struct index *x, const struct kv_from *from, struct block_row *ret)
 {
 	struct lookup l = {.x = x, .from = from, .ret_next = ret};
 	const enum err e = use_mapping(x, look_up, &l);
 
 	return e ? e : l.e;
+}
+
+/* Pass on the result of a search in the runs. */
+static enum err runs_err(struct index *x, enum err e)
+{
+	if (e == ERR_DAMAGED)
+		return damaged(x, "a sorted run is missing, unreadable or fails its checksum");
+	if (e == ERR_IO)
+		x->unreadable = x->running;
+	return e;
+}
+
+/* Get a committed row: from LMDB, or else from the runs. */
+static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
+{
+	uint8_t own[RUN_KEY_LEN];
+
+	if (!runset_takes(key))
+		return young_get(x, key, ret);
+	memcpy(own, key.at, RUN_KEY_LEN); /* the caller may have borrowed it from a run */
+	const enum err e = young_get(x, BYTES_OF(own), ret);
+
+	if (e == ERR_NOENT)
+		return runs_err(x, runset_get(&x->runs, &x->run_reader, BYTES_OF(own), ret));
+	return !e && !ret->len ? ERR_NOENT : e; /* a tombstone */
+}
+
+/* Find the first row of LMDB and the runs together.  It may be a tombstone. */
+static enum err layered_next(struct index *x, const struct kv_from *from, struct block_row *ret)
+{
+	struct block_row old;
+	const enum err in_lmdb = young_next(x, from, ret);
+
+	if (in_lmdb && in_lmdb != ERR_NOENT)
+		return in_lmdb;
+	const uint8_t last_table = in_lmdb ? UINT8_MAX : ret->key.at[0];
+	const enum err in_runs = runset_next(&x->runs, &x->run_reader, from, last_table, &old);
+
+	if (in_runs)
+		return in_runs == ERR_NOENT ? in_lmdb : runs_err(x, in_runs);
+	if (in_lmdb || bytes_compare(old.key, ret->key) < 0) /* a tie goes to LMDB */
+		*ret = old;
+	return ERR_OK;
+}
+
+/* Find the first committed row.  *ret is unchanged if there is none. */
+static enum err stored_next(struct index *x, const struct kv_from *where, struct block_row *ret)
+{
+	if (!x->run_bytes) /* Then there are no tombstones either. */
+		return young_next(x, where, ret);
+	if (where->within && !runset_has_table(where->key.at[0]))
+		return young_next(x, where, ret);
+	struct kv_from from = {.key = where->key, .beyond = where->beyond, .within = where->within};
+	uint8_t own[KV_KEY_MAX];
+	struct block_row row;
+
+	if (where->last)
+		*where->last = false;
+	for (;;) {
+		assert(from.key.len <= sizeof(own));
+		from.key.at = memcpy(own, from.key.at, from.key.len); /* it may be borrowed */
+		const enum err e = layered_next(x, &from, &row);
+
+		if (e)
+			return e;
+		if (row.value.len || !runset_takes(row.key))
+			break;
+		from.key = row.key; /* a tombstone hides the key: continue after it */
+		from.beyond = true;
+	}
+	*ret = row;
+	return ERR_OK;
 }
 
 static enum err index_get(void *self, struct bytes key, struct bytes *ret)
@@ -436,6 +535,8 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 
 static enum err index_put(void *self, struct bytes key, struct bytes value)
 {
+	if (!value.len && runset_takes(key)) /* It would be taken for a tombstone. */
+		return fail(ERR_INVAL);
 	return put_row(self, key, value, SHELF_PUT);
 }
 
@@ -454,7 +555,9 @@ static enum err index_del(void *self, struct bytes key)
 
 static uint64_t index_disk_reads(void *self)
 {
-	return ((struct index *)self)->shelf.disk_reads;
+	const struct index *x = self;
+
+	return x->shelf.disk_reads + x->run_reader.disk_reads;
 }
 
 static const struct kv_ops index_ops = {.get = index_get,
@@ -491,9 +594,10 @@ bool index_end_replay(struct index *x)
 	return was_new;
 }
 
+/* The runs count too, because deleting their rows adds tombstones to LMDB. */
 static uint64_t commit_margin(const struct index *x)
 {
-	return MIN(x->live_bytes, MARGIN_MAX) + MARGIN_MIN;
+	return MIN(x->live_bytes + x->run_bytes, MARGIN_MAX) + MARGIN_MIN;
 }
 
 /*
@@ -565,19 +669,23 @@ static enum err freeze(struct index *x)
 	return e;
 }
 
+/* Write the position of the last frozen map, and the list of runs. */
 static int put_position(struct index *x, MDB_txn *txn, const struct shelf *db,
-			const struct position *at)
+			const struct runset *runs)
 {
+	const struct position *at = &x->frozen_at;
 	uint8_t row[POSITION_LEN + SUM_LEN];
 	struct wr w = {.at = row, .room = sizeof(row)};
 	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"};
 
 	wr_u64(&w, at->journal);
 	wr_u64(&w, at->pack);
-	wr_u64(&w, x->layout);
+	wr_u64(&w, x->layout | (runset_bytes(runs) ? LAYOUT_HAS_RUNS : 0));
 	wr_u64(&w, at->boot);
 	wr_u32(&w, position_sum(row));
-	return mdb_put(txn, db->meta, &k, &(MDB_val){sizeof(row), row}, 0);
+	const int r = mdb_put(txn, db->meta, &k, &(MDB_val){sizeof(row), row}, 0);
+
+	return r ? r : runset_save(runs, db, txn);
 }
 
 /* The map is full: double it.  No transaction may be open then, so readers wait. */
@@ -627,7 +735,7 @@ static enum err drain_err(struct index *x, int r)
 	int fd;
 
 	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0) {
-		const uint64_t bytes = map_bytes(x->frozen) + x->live_bytes;
+		const uint64_t bytes = (x->frozen ? map_bytes(x->frozen) : 0) + x->live_bytes;
 
 		if (is_nearly_full(fd, bytes) || is_at_quota(x, fd, bytes))
 			return fail(ERR_NOSPC);
@@ -645,8 +753,46 @@ static uint64_t live_bytes(const struct shelf *db, MDB_txn *txn)
 	return (uint64_t)(s.ms_branch_pages + s.ms_leaf_pages + s.ms_overflow_pages) * s.ms_psize;
 }
 
-/* One transaction with the frozen map's rows and position (I1, I2). */
-static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool *map_full)
+static uint64_t file_bytes(const struct shelf *db)
+{
+	MDB_envinfo info;
+	MDB_stat pages;
+
+	if (!db->env || mdb_env_info(db->env, &info) || mdb_env_stat(db->env, &pages))
+		return 0;
+	return (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
+}
+
+/* Record the sizes of the last commit.  Call with the node's lock held. */
+static void set_sizes(struct index *x, uint64_t live)
+{
+	x->live_bytes = live;
+	x->paged_bytes = file_bytes(&x->db);
+	x->run_bytes = runset_bytes(&x->runs);
+	x->run_reader.fits_memory = x->run_bytes <= x->memory / 4 * 3;
+}
+
+struct commit { /* a drain of the frozen map, or the end of a merge */
+	unsigned merged_part; /* NO_PART for a drain */
+	struct run *merged_run; /* its new run, or NULL */
+	/* results */
+	struct runset runs;
+	size_t blocks;
+	uint64_t live;
+};
+
+static int change_rows(struct index *x, MDB_txn *txn, struct commit *c)
+{
+	c->runs = x->runs;
+	if (c->merged_part == NO_PART)
+		return runset_change(&c->runs, &x->db, txn, x->frozen, &c->blocks);
+	c->runs.runs[c->merged_part] = c->merged_run;
+	c->runs.young_bytes[c->merged_part] = 0;
+	return run_merge_remove(&x->db, txn, c->merged_part, &c->blocks);
+}
+
+/* One transaction with the rows and their position (I1, I2). */
+static enum err commit_once(struct index *x, struct commit *c, bool *map_full)
 {
 	const uint64_t stamp = x->place ? index_place_new_stamp() : 0;
 	MDB_txn *txn;
@@ -662,12 +808,12 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 
 	if (r)
 		return drain_err(x, r);
-	r = shelf_change(txn, x->db.rows, x->frozen, blocks);
+	r = change_rows(x, txn, c);
 	if (!r)
-		r = put_position(x, txn, &x->db, &x->frozen_at);
+		r = put_position(x, txn, &x->db, &c->runs);
 	if (!r && x->place)
 		r = shelf_stamp(&x->db, txn, stamp);
-	*live = live_bytes(&x->db, txn);
+	c->live = live_bytes(&x->db, txn);
 	e = r ? ERR_OK : x->before_commit(x->before_arg);
 	if (!r && !e && x->place)
 		e = index_place_accept(x->place, stamp);
@@ -689,18 +835,33 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 	return e;
 }
 
-static enum err drain(struct index *x)
+static enum err commit(struct index *x, struct commit *c)
 {
-	size_t blocks = 0;
-	uint64_t live = 0;
 	bool map_full;
 	enum err e;
 
 	do {
-		e = drain_once(x, &blocks, &live, &map_full);
+		e = commit_once(x, c, &map_full);
 		if (map_full)
 			e = grow(x);
 	} while (map_full && !e);
+	return e;
+}
+
+/* Let readers see a commit.  Call with the node's lock held. */
+static void publish(struct index *x, const struct commit *c)
+{
+	x->runs = c->runs; /* I8 */
+	set_sizes(x, c->live);
+	x->blocks_most = MAX(x->blocks_most, c->blocks);
+	read_end(x); /* I3: the next call reads what was just committed */
+}
+
+static enum err drain(struct index *x)
+{
+	struct commit c = {.merged_part = NO_PART};
+	const enum err e = commit(x, &c);
+
 	if (e)
 		return e; /* I4 */
 	(void)pthread_mutex_lock(&x->m);
@@ -710,10 +871,9 @@ static enum err drain(struct index *x)
 	lock_node(x);
 	struct map *old = x->frozen;
 	x->frozen = NULL;
-	x->live_bytes = live;
-	x->rows_max = INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(blocks, (size_t)1), (size_t)1);
-	x->blocks_most = MAX(x->blocks_most, blocks);
-	read_end(x); /* I3: the next call reads what was just committed */
+	x->rows_max =
+		INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(c.blocks, (size_t)1), (size_t)1);
+	publish(x, &c);
 	unlock_node(x);
 	map_free(old);
 	return ERR_OK;
@@ -731,17 +891,188 @@ static enum err round_of(struct index *x)
 	return e || !x->place ? e : index_place_accept(x->place, x->place->stamp);
 }
 
-/* ---- compacting: the index thread ---- */
+/* ---- merging: the index thread ---- */
 
-static uint64_t file_bytes(const struct shelf *db)
+static int open_directory(const struct index *x)
 {
-	MDB_envinfo info;
-	MDB_stat pages;
-
-	if (!db->env || mdb_env_info(db->env, &info) || mdb_env_stat(db->env, &pages))
-		return 0;
-	return (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
+	return open(x->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
+
+/* Keep the environment open until end_copying(), if the disk has that much free space. */
+static enum err begin_copying(struct index *x, uint64_t bytes)
+{
+	int fd;
+
+	lock_node(x);
+	enum err e = ensure_open(x);
+
+	if (!e && (mdb_env_get_fd(x->db.env, &fd) || is_nearly_full(fd, bytes)))
+		e = ERR_NOSPC;
+	x->is_copying = !e;
+	unlock_node(x);
+	return e;
+}
+
+static void end_copying(struct index *x)
+{
+	lock_node(x);
+	x->is_copying = false;
+	unlock_node(x);
+}
+
+/* Translate a code of store/run_merge.  It never becomes ERR_NOENT. */
+static enum err merge_err(struct index *x, int r)
+{
+	if (r == ECANCELED)
+		return ERR_AGAIN;
+	const enum err e = lmdb_err(r);
+
+	if (e == ERR_DAMAGED)
+		return damaged(x, "an entry is unreadable or fails its checksum");
+	return e == ERR_NOENT ? fail(ERR_IO) : e;
+}
+
+/*
+ * Read a few more of the rows that a merge or compaction needs.  Those block commits, so they must
+ * find their rows in the page cache.  Returns ERR_AGAIN until all have been read.
+ */
+static enum err warm(struct index *x, unsigned part)
+{
+	struct run_merge_scan *scan = &x->warming;
+	uint64_t reads;
+
+	if (!x->is_warming || scan->part != part)
+		*scan = (struct run_merge_scan){.part = part};
+	const enum err e = merge_err(x, run_merge_warm(&x->db, scan, &x->stop, &reads));
+
+	x->is_warming = !e && !scan->is_done;
+	lock_node(x);
+	while (reads--)
+		(void)preload_missed(x->preload, (struct bytes){scan->key, scan->key_len},
+				     x->paged_bytes);
+	unlock_node(x);
+	return x->is_warming ? ERR_AGAIN : e;
+}
+
+/* Return the transaction that the next reader would see. */
+static size_t visible_txn(const struct index *x)
+{
+	return x->db.env ? last_txn(&x->db) : x->closed_txn;
+}
+
+/* Write a part's new run, and replace its old run and young rows by that. */
+static enum err merge(struct index *x, unsigned part, int dir)
+{
+	struct commit c = {.merged_part = part};
+	struct run *old = x->runs.runs[part];
+	const size_t txn_before = visible_txn(x);
+
+	assert(!x->frozen); /* The position is that of the committed rows (I1). */
+	enum err e = merge_err(x, run_merge_write(&x->db, part, old, dir, &x->stop, &c.merged_run));
+
+	if (e)
+		return e;
+	e = commit(x, &c);
+	if (e && visible_txn(x) != txn_before) { /* LMDB may no longer match the runs (I8). */
+		x->has_faulted = true;
+		e = damaged(x, "a commit has failed halfway");
+	}
+	if (e) {
+		run_close(c.merged_run);
+		return e;
+	}
+	lock_node(x);
+	publish(x, &c);
+	unlock_node(x);
+	run_close(old);
+	return ERR_OK;
+}
+
+/* Merge a part whose young rows warm() has just measured, unless they are too few. */
+static enum err merge_if_large(struct index *x, unsigned part, bool is_forced)
+{
+	const uint64_t young = x->warming.bytes;
+
+	/* The estimate also counts rows that were replaced or deleted since. */
+	if (is_forced ? !young && !x->runs.runs[part]
+		      : young < runset_young_limit(&x->runs, part) / 2) {
+		x->runs.young_bytes[part] = young;
+		return ERR_OK;
+	}
+	auto_fd dir = open_directory(x);
+
+	if (dir < 0 || !is_in_place(x))
+		return fail(ERR_IO);
+	const enum err e = merge(x, part, dir);
+
+	(void)runset_remove_others(&x->runs, dir); /* compact() insists on it */
+	return e;
+}
+
+/*
+ * Take the next step of a part's merge.  Returns ERR_AGAIN if there are more.  A merge needs space
+ * for one run.  LMDB's file shrinks only after all due merges, so their rows must fit too.
+ */
+static enum err merge_part(struct index *x, unsigned part, bool is_forced)
+{
+	enum err e =
+		begin_copying(x, run_bytes(x->runs.runs[part]) + x->live_bytes + commit_margin(x));
+
+	if (e)
+		return e;
+	e = warm(x, part);
+	if (!e)
+		e = merge_if_large(x, part, is_forced);
+	end_copying(x);
+	if (!e || e == ERR_AGAIN)
+		return e;
+	x->merge_retry_usec = clock_usec() + MERGE_RETRY_USEC;
+	if (!x->unreadable)
+		report(REPORT_WARN, "cannot merge the index in %s: %s. It is tried again later.",
+		       x->dir, err_text(e));
+	return e;
+}
+
+/* Return the parts whose young rows have reached their limit, as bits. */
+static uint32_t due_parts(const struct index *x)
+{
+	uint32_t parts = 0;
+
+	for (unsigned part = 0; part < RUNSET_PARTS; part++)
+		if (x->runs.young_bytes[part] >= runset_young_limit(&x->runs, part))
+			parts |= UINT32_C(1) << part;
+	return parts;
+}
+
+/* Work on the first merge that is forced or due.  Returns false if none is, or if it has failed. */
+static bool merge_step(struct index *x)
+{
+	(void)pthread_mutex_lock(&x->m);
+	const uint32_t forced = x->forced_parts;
+
+	(void)pthread_mutex_unlock(&x->m);
+	const uint32_t parts = forced                                ? forced
+			       : clock_usec() >= x->merge_retry_usec ? due_parts(x)
+								     : 0;
+
+	if (!parts || x->stop)
+		return false;
+	const unsigned part = (unsigned)__builtin_ctz(parts);
+	const enum err e = merge_part(x, part, forced != 0);
+
+	if (e == ERR_AGAIN || !forced)
+		return !e || e == ERR_AGAIN;
+	(void)pthread_mutex_lock(&x->m);
+	x->forced_parts &= e ? 0 : ~(UINT32_C(1) << part);
+	if (e) {
+		x->merge_failures++;
+		x->merge_error = e;
+	}
+	(void)pthread_mutex_unlock(&x->m);
+	return !e;
+}
+
+/* ---- compacting: the index thread ---- */
 
 /* Return true if index_room() has allocated much more for some step than the usual margins. */
 static bool is_overallocated(const struct index *x)
@@ -773,7 +1104,7 @@ static int finish_copy(struct index *x, const struct shelf *copy, uint64_t *ret_
 
 	if (r)
 		return r;
-	r = put_position(x, txn, copy, &x->frozen_at);
+	r = put_position(x, txn, copy, &x->runs);
 	if (!r && x->place)
 		r = shelf_stamp(copy, txn, x->place->stamp);
 	*ret_live = live_bytes(copy, txn);
@@ -817,7 +1148,7 @@ static enum err swap_in(struct index *x, struct shelf *copy, uint64_t live)
 	read_close(x);
 	x->db = *copy;
 	*copy = old;
-	x->live_bytes = live;
+	set_sizes(x, live);
 	x->allocated = 0;
 	x->blocks_most = BLOCKS_KEPT + 1; /* the copy has had large transactions */
 	return ERR_OK;
@@ -826,16 +1157,26 @@ static enum err swap_in(struct index *x, struct shelf *copy, uint64_t live)
 /* Return ERR_NOENT if no compaction is due.  Otherwise keep the environment open for one. */
 static enum err begin_compaction(struct index *x, enum compaction when)
 {
-	int fd;
-
 	lock_node(x);
-	enum err e = is_worth_compacting(x, when) ? ensure_open(x) : ERR_NOENT;
+	const bool is_due = is_worth_compacting(x, when);
 
-	if (!e && (mdb_env_get_fd(x->db.env, &fd) ||
-		   is_nearly_full(fd, 2 * x->live_bytes + MIN(x->live_bytes, MARGIN_MAX))))
-		e = ERR_NOSPC;
-	x->is_copying = !e;
 	unlock_node(x);
+	if (!is_due)
+		return ERR_NOENT;
+	enum err e = begin_copying(x, 2 * x->live_bytes + MIN(x->live_bytes, MARGIN_MAX));
+
+	if (e)
+		return e;
+	if (when == COMPACT_IF_SPARSE) { /* Nobody waits for it. */
+		e = warm(x, RUN_MERGE_ALL_ROWS);
+		x->is_tidying = e == ERR_AGAIN;
+	} else { /* A run that a failure has left behind may have deleted rows too. */
+		auto_fd dir = open_directory(x);
+
+		e = runset_remove_others(&x->runs, dir);
+	}
+	if (e)
+		end_copying(x);
 	return e;
 }
 
@@ -864,7 +1205,7 @@ static enum err compact(struct index *x, enum compaction when)
 /* After a power failure, the old file must not come back in place of later commits. */
 static enum err sync_directory(const struct index *x)
 {
-	auto_fd dirfd = open(x->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd dirfd = open_directory(x);
 
 	return dirfd >= 0 && fsync(dirfd) == 0 ? ERR_OK : fail(ERR_IO);
 }
@@ -881,15 +1222,83 @@ static void complain(struct index *x, enum err e)
 	x->complained = e != ERR_OK;
 }
 
+struct round {
+	struct index *x;
+	enum compaction when;
+	enum err e, compacting;
+};
+
+/* Take one step of merging or compacting.  Merges go first: they leave less to copy. */
+static void tidy(void *arg)
+{
+	struct round *r = arg;
+	struct index *x = r->x;
+
+	x->is_tidying = merge_step(x);
+	if (x->has_faulted) {
+		r->e = ERR_IO;
+		return;
+	}
+	if (x->is_tidying && r->when != COMPACT_ALWAYS)
+		return;
+	r->compacting = compact(x, r->when);
+	if (!r->compacting)
+		r->e = sync_directory(x);
+}
+
+static void drain_and_tidy(void *arg)
+{
+	struct round *r = arg;
+
+	r->e = round_of(r->x);
+	if (!r->e)
+		tidy(r);
+}
+
+/* Call one of those two.  The caller holds m, which is released meanwhile. */
+static void work(struct round *r, void (*job)(void *arg))
+{
+	struct index *x = r->x;
+
+	(void)pthread_mutex_unlock(&x->m);
+	if (use_mapping(x, job, r))
+		r->e = ERR_IO;
+	if (x->holds_lock)
+		unlock_node(x);
+	(void)pthread_mutex_lock(&x->m);
+}
+
+/* Publish the result of work().  Call with m held. */
+static void end_work(struct index *x, enum err e)
+{
+	complain(x, e);
+	x->is_tidying &= !e;
+	x->last = e;
+	(void)pthread_cond_broadcast(&x->done);
+}
+
+/* Take one step of the work that needs no round.  Call with m held. */
+static void background_step(struct index *x)
+{
+	struct round r = {.x = x, .when = COMPACT_IF_SPARSE};
+
+	if (preload_is_running(x->preload)) {
+		(void)pthread_mutex_unlock(&x->m);
+		preload_step(x->preload);
+		(void)pthread_mutex_lock(&x->m);
+		return;
+	}
+	work(&r, tidy);
+	end_work(x, r.e);
+}
+
 static void wait_for_work(struct index *x)
 {
 	struct timespec until;
 
 	for (const uint64_t due = clock_usec() + INDEX_DRAIN_MS * UINT64_C(1000);
-	     preload_is_running(x->preload) && !x->wanted && !x->stop;) {
-		(void)pthread_mutex_unlock(&x->m);
-		preload_step(x->preload);
-		(void)pthread_mutex_lock(&x->m);
+	     (preload_is_running(x->preload) || x->is_tidying) && !x->wanted && !x->stop;) {
+		background_step(x);
 		x->wanted |= x->pending && clock_usec() >= due;
 	}
 	while (!x->pending && !x->wanted && !x->stop)
@@ -913,23 +1322,6 @@ static bool hopeless(enum err e)
 	return e == ERR_IO || e == ERR_DAMAGED;
 }
 
-struct round {
-	struct index *x;
-	enum compaction when;
-	enum err e, compacting;
-};
-
-static void drain_and_compact(void *arg)
-{
-	struct round *r = arg;
-
-	r->e = round_of(r->x);
-	if (!r->e)
-		r->compacting = compact(r->x, r->when);
-	if (!r->compacting)
-		r->e = sync_directory(r->x);
-}
-
 static void *run(void *arg)
 {
 	struct index *x = arg;
@@ -941,25 +1333,19 @@ static void *run(void *arg)
 		uint64_t this = ++x->begun;
 		struct round r = {x, x->compaction, x->last, ERR_NOENT};
 		x->compaction = COMPACT_IF_SPARSE;
-		(void)pthread_mutex_unlock(&x->m);
-		if (!hopeless(r.e) && use_mapping(x, drain_and_compact, &r))
-			r.e = ERR_IO;
-		if (x->holds_lock)
-			unlock_node(x);
+		if (!hopeless(r.e))
+			work(&r, drain_and_tidy);
 		const enum err e = r.e, compacting = r.compacting;
-		(void)pthread_mutex_lock(&x->m);
 		if (compacting != ERR_NOENT)
 			x->compact_error = compacting;
 		if (!compacting)
 			x->compacted = this;
-		complain(x, e);
 		if (!e && x->outdated_until && this >= x->outdated_until &&
 		    !chmod(x->path, FILE_MODE))
 			x->outdated_until = 0;
 		x->pending |= e && !hopeless(e);
-		x->last = e;
 		x->ended = this;
-		(void)pthread_cond_broadcast(&x->done);
+		end_work(x, e);
 		if (stop)
 			break;
 	}
@@ -984,9 +1370,53 @@ static enum err flush_once(struct index *x, enum compaction when)
 	return e;
 }
 
+/* Merge these parts, and wait for that.  Their rows must be committed already. */
+static enum err force_merges(struct index *x, uint32_t parts)
+{
+	(void)pthread_mutex_lock(&x->m);
+	const uint64_t failures = x->merge_failures;
+
+	x->forced_parts |= parts;
+	x->wanted = true;
+	(void)pthread_cond_signal(&x->wake);
+	while (x->forced_parts && !x->last)
+		(void)pthread_cond_wait(&x->done, &x->m);
+	const enum err e = x->merge_failures != failures ? x->merge_error : x->last;
+
+	(void)pthread_mutex_unlock(&x->m);
+	return e;
+}
+
+enum err index_merge(struct index *x)
+{
+	const enum err e = flush_once(x, COMPACT_IF_SPARSE);
+
+	return e ? e : force_merges(x, UINT32_MAX);
+}
+
+/* Rewrite every run.  One that is created after the flush never had the deleted rows. */
+static enum err rewrite_runs(struct index *x)
+{
+	const enum err e = flush_once(x, COMPACT_IF_SPARSE);
+	uint32_t parts = 0;
+
+	if (e)
+		return e;
+	x->lock(x->lock_arg);
+	for (unsigned part = 0; part < RUNSET_PARTS; part++)
+		if (x->runs.runs[part])
+			parts |= UINT32_C(1) << part;
+	x->unlock(x->lock_arg);
+	return parts ? force_merges(x, parts) : ERR_OK;
+}
+
 enum err index_compact(struct index *x, bool always)
 {
-	return flush_once(x, always ? COMPACT_ALWAYS : COMPACT_IF_HALVED);
+	if (!always)
+		return flush_once(x, COMPACT_IF_HALVED);
+	const enum err e = rewrite_runs(x);
+
+	return e ? e : flush_once(x, COMPACT_ALWAYS);
 }
 
 static bool is_marked_outdated(const struct index *x)
@@ -1081,6 +1511,7 @@ void index_lock_with(struct index *x, void (*lock)(void *arg), void (*unlock)(vo
 enum err index_start(struct index *x)
 {
 	assert(!x->running && x->lock && x->unlock);
+	x->pending |= due_parts(x) != 0; /* such as in the index of an earlier release */
 	if (pthread_create(&x->thread, NULL, run, x) != 0)
 		return fail(ERR_NOMEM);
 	(void)pthread_mutex_lock(&x->m);
@@ -1105,7 +1536,7 @@ bool index_rest(struct index *x)
 
 /* ---- opening ---- */
 
-static enum err read_position(struct index *x, MDB_txn *txn)
+static enum err read_position(struct index *x, MDB_txn *txn, bool *ret_has_runs)
 {
 	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"}, v;
 	int r = mdb_get(txn, x->db.meta, &k, &v);
@@ -1122,27 +1553,35 @@ static enum err read_position(struct index *x, MDB_txn *txn)
 	struct rd d = rd_of((struct bytes){row, POSITION_LEN});
 	x->committed.journal = rd_u64(&d);
 	x->committed.pack = rd_u64(&d);
-	if (rd_u64(&d) != x->layout)
+	const uint64_t layout = rd_u64(&d);
+
+	if ((layout & ~LAYOUT_HAS_RUNS) != x->layout)
 		return fail(ERR_VERSION);
+	*ret_has_runs = layout & LAYOUT_HAS_RUNS;
 	x->committed_boot = x->committed.boot = rd_u64(&d);
 	x->active_at = x->frozen_at = x->committed;
 	return ERR_OK;
 }
 
-static enum err find_position(struct index *x)
+static enum err find_position(struct index *x, int dirfd)
 {
+	bool has_runs = false;
 	MDB_txn *txn;
 	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
 
 	if (r)
 		return lmdb_fail("write", r);
-	enum err e = read_position(x, txn);
+	enum err e = read_position(x, txn, &has_runs);
+	const uint64_t live = live_bytes(&x->db, txn);
 
-	x->live_bytes = live_bytes(&x->db, txn);
+	if (!e)
+		e = runs_err(x, runset_open(&x->runs, dirfd, &x->db, txn, has_runs, live));
 	if (e) {
 		mdb_txn_abort(txn);
 		return e;
 	}
+	set_sizes(x, live);
+	(void)runset_remove_others(&x->runs, dirfd); /* of an interrupted merge */
 	r = shelf_commit(txn);
 	return r ? lmdb_fail("write", r) : ERR_OK;
 }
@@ -1177,7 +1616,7 @@ static void open_file(void *arg)
 	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
 		o->e = fail(ERR_DAMAGED);
 	if (!r)
-		o->e = is_marked_outdated(o->x) ? fail(ERR_DAMAGED) : find_position(o->x);
+		o->e = is_marked_outdated(o->x) ? fail(ERR_DAMAGED) : find_position(o->x, o->dirfd);
 }
 
 enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
@@ -1189,8 +1628,9 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 		return report_sys("create directory", dir);
 	auto_fd dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (dirfd >= 0)
-		fdio_overwrite_in_place(dirfd);
+	if (dirfd < 0)
+		return report_sys("open directory", dir);
+	fdio_overwrite_in_place(dirfd);
 	struct index *x = calloc(1, sizeof(*x));
 	if (!x)
 		return fail(ERR_NOMEM);
@@ -1208,7 +1648,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	clock_cond_init(&x->wake);
 	(void)pthread_cond_init(&x->done, NULL);
 	x->active = map_new();
-	x->preload = preload_new(x->path, machine_memory());
+	x->memory = machine_memory();
+	x->preload = preload_new(x->path, x->memory);
 	suspect_init();
 	struct opening opening = {x, dirfd, ERR_OK};
 	enum err e =
@@ -1237,6 +1678,7 @@ void index_close(struct index *x)
 	}
 	read_close(x);
 	shelf_close(&x->db);
+	runset_close(&x->runs);
 	index_place_close(x->place);
 	preload_free(x->preload);
 	map_free(x->active);

@@ -9,6 +9,9 @@
  * So no fsync happens under the lock, and after any crash LMDB is whole at a known position.  The
  * write transaction never crosses threads, or the next would hang; reads use a short read
  * transaction of their own inside the call.
+ *
+ * The older rows of the tables that are keyed by a hash move on into sorted runs (store/runset.h).
+ * Such a row must not have an empty value: kv_put() refuses it with ERR_INVAL.
  */
 #ifndef INDEX_H
 #define INDEX_H
@@ -25,7 +28,7 @@ struct index;
 /*
  * Open or create dir.  before_commit runs in the index thread, outside all locks, before each
  * commit: it must make journal and packs durable up to what the frozen map holds.
- * ERR_DAMAGED: LMDB cannot be read; ERR_VERSION: it holds rows of another layout; remove dir and
+ * ERR_DAMAGED: a file is unreadable; ERR_VERSION: it holds rows of another layout; remove dir and
  * call again to rebuild.  A row that is found damaged later is told as ERR_DAMAGED before
  * index_start(), as ERR_IO behind it, and the file is removed: the next start makes it again.
  */
@@ -67,11 +70,15 @@ enum err index_start(struct index *x) MUST_USE;
 enum err index_flush(struct index *x) MUST_USE;
 /*
  * Flush, and replace the file by a compact copy: always, or else only if that halves its size.  The
- * copy has no trace of deleted rows.  Call it like index_flush().  Rows can be read and written
- * meanwhile.  After ERR_NOSPC or ERR_AGAIN the index works as before.  The index also does this by
- * itself when most of its file is unused.
+ * copy has no trace of deleted rows.  With always, the sorted runs are rewritten too, so no file
+ * has one.  Call it like index_flush().  Rows can be read and written meanwhile.  After ERR_NOSPC
+ * or ERR_AGAIN the index works as before.  The index also does this by itself when most of its file
+ * is unused.
  */
 enum err index_compact(struct index *x, bool always) MUST_USE;
+/* Flush, and move all hashed rows into sorted runs, however few they are.  Call it like
+ * index_compact().  The index does this by itself when they are many. */
+enum err index_merge(struct index *x) MUST_USE;
 /* Make journal and packs durable, and mark the committed rows as outdated, which takes no space.
  * Until all present rows are committed, index_open() returns ERR_DAMAGED, so a start rebuilds them.
  * Call it like index_flush().  ERR_NOSPC: the file system cannot store the mark. */

@@ -18,6 +18,7 @@
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "os/report.h"
+#include "store/run_files.h"
 #include "store/shelf.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -70,6 +71,20 @@ static bool is_external(const char *store, char dir[PATHS_MAX])
 	return index_place_get(store, dir) && read_stub(store, (uint8_t[STUB_LEN]){0});
 }
 
+int index_place_open_dir(const char *store)
+{
+	char dir[PATHS_MAX];
+
+	return is_external(store, dir) ? aside_open_dir(dir, ".") : aside_open_dir(store, "index");
+}
+
+bool index_place_has_files(const char *dir)
+{
+	auto_fd fd = aside_open_dir(dir, ".");
+
+	return aside_has(dir, DATA_FILE) || run_files_bytes(fd) > 0;
+}
+
 bool index_place_file(const char *store, struct aside_path *ret)
 {
 	char dir[PATHS_MAX];
@@ -115,11 +130,15 @@ static bool is_writable(int dir, uint64_t bytes)
 static enum err copy_index(int from, int to)
 {
 	(void)unlinkat(to, COPY_FILE, 0);
-	enum err e = aside_copy_file(from, DATA_FILE, to, COPY_FILE);
+	enum err e = run_files_copy(from, to); /* before the file that lists them */
 
+	if (!e)
+		e = aside_copy_file(from, DATA_FILE, to, COPY_FILE);
 	if (!e && (renameat(to, COPY_FILE, to, DATA_FILE) < 0 || fsync(to) < 0))
 		e = report_sys("move the index", NULL);
 	(void)unlinkat(to, COPY_FILE, 0);
+	if (e)
+		(void)run_files_remove(to, NULL, 0);
 	return e;
 }
 
@@ -127,6 +146,7 @@ static void remove_files(int dir)
 {
 	(void)unlinkat(dir, DATA_FILE, 0);
 	(void)unlinkat(dir, COPY_FILE, 0);
+	(void)run_files_remove(dir, NULL, 0);
 }
 
 /* ---- stamps ---- */
@@ -241,7 +261,9 @@ static bool move_out(struct index_place *p, int local)
 	p->stamp = index_place_new_stamp();
 	if (unlinkat(p->lock_fd, DATA_FILE, 0) < 0 && errno != ENOENT)
 		return false;
-	if (!is_writable(p->lock_fd, bytes))
+	if (run_files_remove(p->lock_fd, NULL, 0))
+		return false;
+	if (!is_writable(p->lock_fd, bytes + run_files_bytes(local)))
 		return false;
 	fdio_overwrite_in_place(p->lock_fd);
 	fdio_overwrite_in_place(local);
@@ -283,6 +305,7 @@ struct index_place *index_place_open(const char *store)
 	if (p && prepare(&place, local))
 		place.stub_fd = openat(local, DATA_FILE, O_WRONLY | O_CLOEXEC);
 	if (place.stub_fd >= 0) {
+		(void)run_files_remove(local, NULL, 0); /* a later purge would not reach them */
 		*p = place;
 		return p;
 	}

@@ -24,6 +24,10 @@ struct index_place { /* of an open index on another disk */
 bool index_place_parse(struct bytes text, char dir[PATHS_MAX]);
 /* Get the directory that was chosen for the index.  Returns false if there is none. */
 bool index_place_get(const char *store, char dir[PATHS_MAX]);
+/* Open the directory that has the index now.  Returns -1 on failure. */
+int index_place_open_dir(const char *store);
+/* Return true if a directory has any file of an index. */
+bool index_place_has_files(const char *dir);
 /* Get the path of the index's file.  Returns true if that is outside the store. */
 bool index_place_file(const char *store, struct aside_path *ret);
 /* The same, but return the path, or "" if the file outside the store does not match the store. */

@@ -41,6 +41,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_claim \
 	tests/fuzz/fuzz_locks \
 	tests/fuzz/fuzz_index_place \
+	tests/fuzz/fuzz_run \
 	tests/fuzz/fuzz_sides \
 	tests/fuzz/fuzz_returning \
 	tests/fuzz/fuzz_ignore \
@@ -123,6 +124,7 @@ tests_fuzz_fuzz_presence_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_record_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_claim_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_index_place_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
+tests_fuzz_fuzz_run_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_locks_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_floor_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_returning_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)

@@ -4,12 +4,26 @@
 import contextlib
 import os
 import subprocess
+from pathlib import Path
 
-from devices import write
+from devices import PEERFS, write
+
+MERGE_INDEX = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "merge_index")
 
 
 def store_of(device):
     return os.path.join(device.home, "data", "folders", "docs")
+
+
+def runs_of(device):
+    """Return the files of the index's sorted runs."""
+    return sorted(Path(store_of(device), "index").glob("*.run"))
+
+
+def make_runs(device):
+    """Give the index of a stopped device the sorted runs that a large one has."""
+    subprocess.check_call([MERGE_INDEX, store_of(device) + "/index"])
+    assert runs_of(device)
 
 
 def store_on_disk(a):

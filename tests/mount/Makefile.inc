@@ -27,6 +27,11 @@ check_PROGRAMS += tests/mount/store_keys
 tests_mount_store_keys_SOURCES = tests/mount/store_keys.c
 tests_mount_store_keys_LDADD = $(SYS_LIBS)
 
+# Gives a small index sorted runs.
+check_PROGRAMS += tests/mount/merge_index
+tests_mount_merge_index_SOURCES = tests/mount/merge_index.c
+tests_mount_merge_index_LDADD = $(SYS_LIBS)
+
 # The client of peerfs-s3, without a daemon.
 check_PROGRAMS += tests/mount/s3_driver
 tests_mount_s3_driver_SOURCES = tests/mount/s3_driver.c
@@ -43,5 +48,5 @@ tests_mount_shim_so_LDADD = -ldl
 # Everything that the Python tests run.
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
-	tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so
+	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so
 .PHONY: mount-programs

@@ -41,6 +41,7 @@
 #include "store/aside.h"
 #include "store/index_place.h"
 #include "store/journal.h"
+#include "store/run_files.h"
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -760,7 +761,7 @@ static void host_free(struct host *h)
 	free(h);
 }
 
-/* Only LMDB's data: whoever reads the copy makes locks of its own. */
+/* Copy LMDB's data and the sorted runs.  The reader of the copy makes locks of its own. */
 enum err hoststart_copy_index(const char *store_dir, const char *to_dir)
 {
 	uint8_t buf[4096];
@@ -775,6 +776,11 @@ enum err hoststart_copy_index(const char *store_dir, const char *to_dir)
 	auto_fd to = openat(scratch, "data.mdb", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (to < 0)
 		return report_sys("create", "data.mdb");
+	auto_fd index = index_place_open_dir(store_dir);
+	const enum err e = run_files_copy(index, scratch);
+
+	if (e)
+		return e;
 	for (;;) {
 		ssize_t n = read(from, buf, sizeof(buf));
 		if (n < 0 && errno == EIO)

@@ -13,12 +13,13 @@ from devices import PEERFS, eventually, read, tree, write
 from disks import Disk
 from findings import await_problem, cure, examine
 from released import Released030
+from storage import make_runs, runs_of
 
 MISMATCH = "does not match its store"
 
 
 class Split:
-    """A running device with one file, and with its index on a disk of its own."""
+    """A running device with one file, and with its index and sorted runs on a disk of its own."""
 
     def __init__(self, device):
         self.device = device
@@ -28,8 +29,12 @@ class Split:
         write(device.path("photo"), random.randbytes(200_000))
         self.store = Path(device.status()["store"])
         self.local = self.store / "index/data.mdb"
+        device.stop()
+        make_runs(device)
+        device.start()
         self.ssd = Disk(device.home + "-ssd")
         self.file = Path(device.json("store", "move", "docs", self.ssd.dir, "--index")["index"])
+        assert list(self.file.parent.glob("*.run")) and not runs_of(device)
 
     def is_external(self):
         return self.local.stat().st_size < 4096 < self.file.stat().st_size
@@ -58,6 +63,9 @@ def commands_cover_it(make):
         a.run("store", "move", "docs", unfit, "--index", code=1)
     a.stop()
     assert a.json("fsck", "docs")["index"] == "ok"
+    a.run("store", "move", "docs", s.store, "--index")
+    assert runs_of(a) and a.json("fsck", "docs")["index"] == "ok"
+    s.file = Path(a.json("store", "move", "docs", s.ssd.dir, "--index")["index"])
     a.run("fsck", "docs", "--rebuild")
     moved = Disk(a.home + "-data").dir + "/store"
     a.run("store", "move", "docs", moved)

@@ -17,12 +17,12 @@ from daemons import stop
 from devices import FULL, eventually, helper, pair, read, same, tree, write
 from disks import Disk
 from stepped import Stepped
-from storage import store_of
+from storage import make_runs, store_of
 
 SEED = int(os.environ.get("SEED", "1"))
 FILES = ["journal", "segments/0*", "local.db", "index/data.mdb", "packs/0*", "data/0*", "cards",
          "rules", "seen", "private/journal", "private/local.db", "private/index/data.mdb",
-         "private/packs/0*"]
+         "private/packs/0*", "index/*.run"]
 WAYS = ["flip", "zero", "truncate", "remove", "older", "unreadable"]
 MATRIX = [case for case in itertools.product(FILES, WAYS, ["alone", "keeper"])
           if (case[0], case[2]) != ("seen", "alone")]
@@ -30,7 +30,8 @@ MATRIX += [("journal", "unwritten", company) for company in ("alone", "keeper")]
 SAMPLE = [("segments/0*", "zero", "keeper"), ("journal", "truncate", "alone"),
           ("local.db", "flip", "alone"), ("private/journal", "flip", "alone"),
           ("packs/0*", "flip", "keeper"), ("packs/0*", "unreadable", "alone"),
-          ("journal", "unreadable", "keeper"), ("journal", "unwritten", "alone")]
+          ("journal", "unreadable", "keeper"), ("journal", "unwritten", "alone"),
+          ("index/*.run", "truncate", "alone")]
 
 
 def save(device, directory, count=12):
@@ -149,6 +150,7 @@ def every_file_returns_or_is_named(make, pattern, way, company):
         save(a, name)
     a.run("gc")
     stop(a)
+    make_runs(a)
     shutil.copytree(store_of(a), a.home + "/older")
     disk = Disk(store_of(a)) if way in ("unreadable", "unwritten") else None
     rng = random.Random(f"{SEED} {pattern} {way} {company}")

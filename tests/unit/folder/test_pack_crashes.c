@@ -10,8 +10,10 @@
 #include "folder/host_impl.h"
 #include "folder/outgoing.h"
 #include "os/fdio.h"
+#include "replica/db/schema.h"
 #include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
+#include "store/aside.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -291,6 +293,116 @@ static void test_missing_sync_is_noticed(void **state)
 	witness_ignore_syncs(NULL);
 	assert_true(crashfix_explore(&x) > 0);
 }
+
+/* ---- the index's sorted runs ---- */
+
+/* A rebuild would hide a missing flush, so the index must open as it is. */
+static bool recovers_without_rebuild(void *arg, size_t calls, bool power_cut)
+{
+	struct aside_path dir;
+	struct index *index;
+
+	(void)arg;
+	(void)calls;
+	(void)power_cut;
+	witness_begin(NULL);
+	if (index_open(aside_join(&dir, crashfix_store(), "index"), SCHEMA_VERSION, NULL, NULL,
+		       &index))
+		return false;
+	index_close(index);
+	return !crashfix_open(&host) && is_complete() && !index_merge(host->index) && is_complete();
+}
+
+/* Leave runs, young rows and a tombstone.  Blocks 0 and 1 are in runs, and block 2 is young. */
+static void prepare_merge(void)
+{
+	(void)put(100);
+	(void)put(100);
+	OK(index_merge(host->index));
+	(void)put(100);
+	drop(0, false);
+	reopen(false);
+}
+
+static void test_every_step_of_a_merge(void **state)
+{
+	struct exploration x = {.check = recovers_without_rebuild,
+				.random_cuts = getenv("PEERFS_FULL") ? 10 : 0};
+
+	(void)state;
+	prepare_merge();
+	x.from = witness_count();
+	OK(index_merge(host->index));
+	close_folder();
+	x.to = witness_count();
+	assert_true(count_calls("unlink index/") >= 2);
+	const int states = crashfix_explore(&x);
+
+	print_message("%zu calls, %d states\n", x.to - x.from, states);
+	assert_true(states > 0);
+	x.quiet = true;
+	x.from = x.to;
+	witness_ignore_syncs("index/"); /* the runs, but not their directory */
+	assert_int_equal(crashfix_explore(&x), -1);
+}
+
+/* Merge while the n-th call of a kind fails.  Returns false if there are fewer calls. */
+static bool merge_with_failure(enum witness_failure what, uint64_t n)
+{
+	witness_again();
+	OK(crashfix_open(&host));
+	witness_fail(what, n);
+	const enum err e = index_merge(host->index);
+	const bool has_failed = witness_failed();
+
+	witness_fail(FAIL_NOTHING, 0);
+	assert_true(!e || has_failed);
+	if (!files_broken(host->files))
+		assert_true(is_complete());
+	reopen(false);
+	assert_true(is_complete());
+	close_folder();
+	return has_failed;
+}
+
+static void test_every_failing_call_of_a_merge(void **state)
+{
+	static const struct {
+		enum witness_failure what;
+		uint64_t stride;
+	} kinds[] = {{FAIL_WRITE, 3}, {FAIL_SYNC, 3}, {FAIL_ROOM, 201}, {FAIL_MEMORY, 41}};
+
+	(void)state;
+	prepare_merge();
+	close_folder();
+	witness_begin(NULL);
+	witness_begin(crashfix_store());
+	for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
+		uint64_t n = 1;
+
+		while (merge_with_failure(kinds[k].what, n))
+			n += getenv("PEERFS_FULL") ? 1 : kinds[k].stride;
+		assert_true(n > 1);
+	}
+}
+
+/* A rewrite of packs changes rows that are in runs. */
+static void test_rewrite_with_runs(void **state)
+{
+	(void)state;
+	for (unsigned k = 0; k < 20; k++)
+		(void)put(3000);
+	OK(index_merge(host->index));
+	for (unsigned k = 0; k < 20; k += 2)
+		drop(k, true);
+	OK(reclaim_now(host->reclaim));
+	reopen(false);
+	for (unsigned k = 0; k < 20; k++)
+		assert_int_equal(locate(k, &(struct pack_piece){0}), k % 2);
+	assert_true(is_complete());
+}
+
+/* ---- the model of crashes ---- */
 
 static bool has_old_or_new(void *arg, size_t calls, bool power_cut)
 {
@@ -584,6 +696,9 @@ int main(void)
 		TEST(test_every_step_with_holes),
 		TEST(test_every_step_without_holes),
 		TEST(test_missing_sync_is_noticed),
+		TEST(test_every_step_of_a_merge),
+		TEST(test_every_failing_call_of_a_merge),
+		TEST(test_rewrite_with_runs),
 		TEST(test_rename_is_modelled),
 		TEST(test_request_reports_what_it_returned),
 		TEST(test_space_of_earlier_runs_is_found),

@@ -15,6 +15,7 @@
 #include "folder/inbox.h"
 #include "replica/node_impl.h"
 #include <fcntl.h>
+#include <glob.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -251,7 +252,7 @@ static void remove_index(void)
  * next start is without it, and all is there. */
 static void every_bit(const char *file, uint64_t stride)
 {
-	const bool derived = strcmp(file, "index/data.mdb") == 0;
+	const bool derived = bytes_prefix(bytes_text(file), bytes_text("index/"));
 	unsigned tried = 0, refused = 0, ended = 0;
 	char path[300];
 	struct stat st;
@@ -304,6 +305,31 @@ static void test_flipped_bits(void **state)
 	remove_index();
 	begin_here();
 	every_bit("journal", 100);
+}
+
+static int merge_index(void)
+{
+	struct host *h;
+
+	return crashfix_open(&h) || index_merge(h->index);
+}
+
+/* Likewise in the index's sorted runs, and in the file that lists them. */
+static void test_flipped_bits_in_runs(void **state)
+{
+	char pattern[300];
+	glob_t runs;
+
+	(void)state;
+	witness_again();
+	assert_int_equal(apart(merge_index), 0);
+	begin_here();
+	(void)snprintf(pattern, sizeof(pattern), "%s/index/*.run", crashfix_store());
+	assert_int_equal(glob(pattern, 0, NULL, &runs), 0);
+	for (size_t k = 0; k < runs.gl_pathc; k++)
+		every_bit(runs.gl_pathv[k] + strlen(crashfix_store()) + 1, 100);
+	every_bit("index/data.mdb", 4000);
+	globfree(&runs);
 }
 
 /* Likewise where a killed daemon has left what is not sealed. */
@@ -534,6 +560,7 @@ int main(void)
 		cmocka_unit_test(test_flipped_bits),
 		cmocka_unit_test(test_flipped_bits_unsealed),
 		cmocka_unit_test(test_flipped_bits_in_the_data_log),
+		cmocka_unit_test(test_flipped_bits_in_runs),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -8,6 +8,7 @@ UNIT_TESTS += \
 	tests/unit/store/test_preload \
 	tests/unit/store/test_pool \
 	tests/unit/store/test_reader \
+	tests/unit/store/test_sorted_index \
 	tests/unit/store/test_voids
 
 tests_unit_store_test_aside_LDADD = $(TEST_SYS_LIBS)
@@ -25,4 +26,8 @@ tests_unit_store_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
 tests_unit_store_test_pool_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_reader_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_sorted_index_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_sorted_index_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=preadv64v2,--wrap=fstatvfs64,--wrap=run_merge_write,--wrap=run_merge_warm \
+	-Wl,--wrap=mdb_txn_commit
 tests_unit_store_test_voids_LDADD = $(TEST_SYS_LIBS)

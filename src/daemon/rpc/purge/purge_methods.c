@@ -378,7 +378,7 @@ static void add_state(struct folder *f, json_t *answer)
 
 	if (index_place_get(f->store, dir) &&
 	    !index_place_file(f->store, &(struct aside_path){0}) &&
-	    (!aside_has(dir, ".") || aside_has(dir, "data.mdb")))
+	    (!aside_has(dir, ".") || index_place_has_files(dir)))
 		tell_put(answer, "stale_index", dir);
 	tell_put(answer, "folder", f->name);
 	field_set(answer, "purge", purge_status_json(f->host));
