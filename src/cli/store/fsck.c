@@ -10,6 +10,7 @@
 #include "cli/term/terminal.h"
 #include "config/conf.h"
 #include "config/device.h"
+#include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
 #include "os/fdio.h"
 #include "os/program.h"
@@ -92,6 +93,8 @@ static int tell_digest(void *arg)
 
 	if (host_look(&c, s->scratch, true, &s->host))
 		return EXIT_NO_SUCH;
+	if (hostsalvage_check_open_index(s->host)) /* The tree is only a small part of it. */
+		return EXIT_FAILED;
 	return digest(s->host, &job->result) ? EXIT_FAILED : EXIT_DONE;
 }
 

@@ -39,6 +39,25 @@ static enum err check_row(void *salvage, struct bytes key, struct bytes value)
 	return ERR_OK;
 }
 
+static enum err check_rows(struct index *index, struct salvage *found)
+{
+	enum err e = ERR_OK;
+
+	for (unsigned table = 1; !e && table <= UINT8_MAX; table++)
+		e = kv_each(index_kv(index), (struct bytes){&(uint8_t){(uint8_t)table}, 1},
+			    check_row, found);
+	return e;
+}
+
+enum err hostsalvage_check_open_index(struct host *h)
+{
+	host_lock(h);
+	const enum err e = check_rows(h->index, &(struct salvage){0});
+
+	host_unlock(h);
+	return e;
+}
+
 static enum err copy_index(const char *store, const char *to, struct salvage *found, uint64_t *end)
 {
 	struct index *index = NULL;
@@ -52,9 +71,8 @@ static enum err copy_index(const char *store, const char *to, struct salvage *fo
 		e = paths_make(marker.text);
 	if (!e)
 		e = index_open(to, SCHEMA_VERSION, NULL, NULL, &index);
-	for (unsigned table = 1; !e && table <= UINT8_MAX; table++)
-		e = kv_each(index_kv(index), (struct bytes){&(uint8_t){(uint8_t)table}, 1},
-			    check_row, found);
+	if (!e)
+		e = check_rows(index, found);
 	if (!e)
 		index_position(index, end, &(uint64_t){0});
 	index_close(index);

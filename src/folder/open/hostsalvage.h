@@ -30,5 +30,7 @@ void hostsalvage_close(struct hostsalvage *s);
 /* Read all rows of a copy of a store's index, and get its position in the journal.  Damage may end
  * the process (store/suspect.h). */
 enum err hostsalvage_check_index(const char *store, const char *scratch, uint64_t *end) MUST_USE;
+/* Read every row of an open folder's index, which verifies all its checksums. */
+enum err hostsalvage_check_open_index(struct host *h) MUST_USE;
 
 #endif
