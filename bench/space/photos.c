@@ -2,13 +2,16 @@
 /*
  * photos.c - give the store of a stopped daemon the index of a photo library
  *
- * usage: PEERFS_HOME=HOME photos STORE COUNT
+ * usage: PEERFS_HOME=HOME photos STORE COUNT [BATCH]
  *
  * The manifests and the numbers of blocks and packs are those of received photos of 4 MiB.  Each
  * block is stored as a few bytes, so the files cannot be read.
  *
  * Adding the chunks file by file would rewrite a page of the index for each.  They are added in
  * runs of neighbouring hashes instead.  The runs are shuffled, so that the pages are scattered.
+ *
+ * With BATCH, the library has COUNT photos already.  For each line of input, the program adds BATCH
+ * photos in the order in which a keeper receives them, commits the index, and prints a line.
  */
 #include "base/cleanup.h"
 #include "config/device.h"
@@ -139,17 +142,61 @@ static void store_photo(struct host *h, struct inode_id album, uint64_t number)
 		   (struct make){.type = TYPE_FILE, .mode = 0644, .content = wr_view(&encoded)});
 }
 
+static void receive_photo(struct host *h, struct inode_id album, uint64_t number)
+{
+	for (uint64_t k = number * PHOTO_CHUNKS; k < (number + 1) * PHOTO_CHUNKS; k++) {
+		const struct hash name = name_of(k);
+
+		host_lock(h);
+		must(mapping_has(index_kv(h->index), &name) == ERR_NOENT ? ERR_OK : ERR_EXIST,
+		     "add a new chunk");
+		host_unlock(h);
+		store_block(h, k, (struct bytes){0});
+	}
+	store_photo(h, album, number);
+}
+
+static struct inode_id make_album(struct host *h, uint64_t number)
+{
+	return make(h, INODE_ROOT, number, (struct make){.type = TYPE_DIR, .mode = 0755});
+}
+
+static void generate(struct host *h, uint64_t count)
+{
+	struct inode_id album = INODE_ROOT;
+
+	store_chunks(h, count * PHOTO_CHUNKS);
+	for (uint64_t k = 0; k < count; k++) {
+		if (k % ALBUM_PHOTOS == 0)
+			album = make_album(h, k);
+		store_photo(h, album, k);
+	}
+}
+
+static void receive(struct host *h, uint64_t first, uint64_t batch)
+{
+	char line[8];
+
+	for (; fgets(line, sizeof(line), stdin); first += batch) {
+		const struct inode_id album = make_album(h, first);
+
+		for (uint64_t k = first; k < first + batch; k++)
+			receive_photo(h, album, k);
+		must(index_flush(h->index), "write the index");
+		must(puts("") < 0 || fflush(stdout) ? ERR_IO : ERR_OK, "answer");
+	}
+}
+
 int main(int argc, char **argv)
 {
 	static struct paths paths;
-	struct inode_id album = INODE_ROOT;
 	struct sign_pair device;
 	struct host *h;
 	char why[256];
 	bool made;
 
-	if (argc != 3) {
-		(void)fprintf(stderr, "usage: PEERFS_HOME=HOME photos STORE COUNT\n");
+	if (argc != 3 && argc != 4) {
+		(void)fprintf(stderr, "usage: PEERFS_HOME=HOME photos STORE COUNT [BATCH]\n");
 		return EXIT_FAILURE;
 	}
 	const struct host_config config = {
@@ -161,13 +208,10 @@ int main(int argc, char **argv)
 	must(paths_find(&paths, why, sizeof(why)), "find the device's directories");
 	must(device_load(&paths, &device, &made, why, sizeof(why)), "load the device key");
 	must(host_open(&config, &h), "open the store");
-	store_chunks(h, count * PHOTO_CHUNKS);
-	for (uint64_t k = 0; k < count; k++) {
-		if (k % ALBUM_PHOTOS == 0)
-			album = make(h, INODE_ROOT, k,
-				     (struct make){.type = TYPE_DIR, .mode = 0755});
-		store_photo(h, album, k);
-	}
+	if (argc == 4)
+		receive(h, count, strtoul(argv[3], NULL, 10));
+	else
+		generate(h, count);
 	host_close(h);
 	return EXIT_SUCCESS;
 }

@@ -3,16 +3,16 @@
 # mypy: allow-untyped-calls
 """Measure a keeper of a photo library on a modelled hard disk, with 1 GiB of memory.
 
-Missing libraries are generated in FIXTURE, and stay there.  A time is that of the modelled disk
-plus the keeper's CPU time.  $TMPDIR stands in for the SSD, whose own time is not counted.
-Run it as root, through bench/isolated.
+Missing libraries are generated in FIXTURE, and stay there.  If 0.5.0 has generated one, the run
+begins with the conversion of its index.  A time is that of the modelled disk plus the keeper's CPU
+time.  $TMPDIR stands in for the SSD, whose own time is not counted.  Run it as root, through
+bench/isolated.
 """
 
 import argparse
 import contextlib
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import time
@@ -25,6 +25,7 @@ from pair import Device, scratch, show, wait_for  # noqa: E402
 
 MEMORY_BYTES, PHOTO_BYTES, NEW_PHOTOS = 1 << 30, 4 << 20, 64
 LIMIT_SECONDS = 600
+CYCLES = 2
 STORE = "data/folders/bench"
 
 
@@ -57,6 +58,21 @@ def cpu_seconds(pid: int) -> float:
     return time.clock_gettime((~pid << 3) | 2)  # clock_getcpuclockid(3)
 
 
+def settle(nas: Member, desktop: Member, name: str) -> None:
+    """Wait until the keeper has checked its files and compacted its journal."""
+    desktop.cli("wait", desktop.dir, "--pulled", "--timeout", "1h")
+    (desktop.mount / name).write_bytes(os.urandom(PHOTO_BYTES))
+    desktop.cli("wait", desktop.mount / name, "--copies", "1", "--timeout", "1h")
+    journal, before = nas.home / STORE / "journal", -1
+    while journal.stat().st_size != before:
+        before = journal.stat().st_size
+        time.sleep(25)
+
+
+def index_mib(home: Path) -> float:
+    return sum(file.stat().st_size for file in (home / STORE / "index").iterdir()) / 2**20
+
+
 def generate(build: Path, top: Path, photos: int) -> None:
     """Create the homes of a keeper that has the photos, and of a desktop that has their names."""
     top.mkdir(parents=True, exist_ok=True)
@@ -70,13 +86,7 @@ def generate(build: Path, top: Path, photos: int) -> None:
         nas.start()
         desktop.cli("join", nas.cli("invite", "bench", "--print").strip(), desktop.dir,
                     "--on-demand")
-        desktop.cli("wait", desktop.dir, "--pulled", "--timeout", "1h")
-        (desktop.mount / "first").write_bytes(os.urandom(PHOTO_BYTES))
-        desktop.cli("wait", desktop.mount / "first", "--copies", "1", "--timeout", "1h")
-        pid, before = nas.json("status")["pid"], -1.0
-        while cpu_seconds(pid) - before > 0.2:  # until the journal has been compacted
-            before = cpu_seconds(pid)
-            time.sleep(25)
+        settle(nas, desktop, "first")
     finally:
         desktop.stop()
         nas.stop()
@@ -108,6 +118,7 @@ class Trial:
         self.nas.cgroup = self.group = group
         self.disk, self.ssd, self.suffix, self.pid, self.peak_kib = disk, top / "ssd", "", 0, 0
         self.ssd.mkdir()
+        self.build, self.photos, self.cycle_seconds = build, int(library.name), 0.0
 
     def clock(self) -> float:
         status = Path(f"/proc/{self.pid}/status").read_text("ascii")
@@ -117,7 +128,7 @@ class Trial:
     def boot(self) -> float:
         """Start with empty caches, and return the time until an album has been listed."""
         self.disk.remount()
-        for file in self.ssd.glob("*/data.mdb"):
+        for file in self.ssd.glob("*/*"):
             with file.open("rb") as index:
                 os.posix_fadvise(index.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         began = self.disk.counts().seconds
@@ -142,33 +153,121 @@ class Trial:
             child.kill()
         show(name + self.suffix, min(self.clock() - began, LIMIT_SECONDS), "s")
 
+    def confirm(self, name: str) -> None:
+        """Measure how long the keeper takes to confirm its copy of a new file."""
+        self.desktop.start()
+        file = self.desktop.mount / (name + self.suffix)
+        file.write_bytes(os.urandom(PHOTO_BYTES))
+        self.time_command(name, self.desktop, "wait", file, "--copies", "1", "--timeout", "1h")
+
+    def runs(self) -> set[Path]:
+        return set((self.nas.home / STORE / "index").glob("*.run"))
+
+    def convert(self) -> None:
+        """Start on an index of 0.5.0, and use the keeper while it converts that."""
+        if self.runs():
+            return
+        lmdb = self.nas.home / STORE / "index/data.mdb"
+        old = lmdb.stat().st_ino
+        started = self.boot()
+        began = self.clock() - started
+        show("convert-start" + self.suffix, started, "s")
+        wait_for("the first merge", self.runs, seconds=3600, pause=0.1)
+        self.confirm("convert-confirm")
+        self.disk.set_sleeping(False)
+        self.desktop.stop()
+        wait_for("the conversion", lambda: self.clock() and lmdb.stat().st_ino != old,
+                 seconds=3600, pause=0.1)
+        show("convert" + self.suffix, self.clock() - began, "s")
+        show("convert-memory" + self.suffix, self.peak_kib / 1024, "MiB")
+        show("converted-index" + self.suffix, index_mib(self.nas.home), "MiB")
+
+    def cycles(self) -> None:
+        """Average the index's disk time for NEW_PHOTOS over whole merge cycles.
+
+        A cycle replaces every sorted run once.  It needs about 30 GiB, so these photos have no
+        contents.  Half a cycle more leaves an average number of young rows for the other parts.
+        """
+        self.disk.remount()
+        command = self.nas.command(self.build / "bench/space/photos", self.nas.home / STORE,
+                                   self.photos, NEW_PHOTOS)
+        with subprocess.Popen(command, env=self.nas.env, bufsize=0, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as keeper:
+
+            def add_batch() -> None:
+                assert keeper.stdin and keeper.stdout
+                keeper.stdin.write(b"\n")
+                if not keeper.stdout.readline():
+                    sys.exit("cycles: the photos could not be added")
+
+            def run_cycle() -> int:
+                old, batches = self.runs(), 0
+                while old & self.runs():
+                    add_batch()
+                    batches += 1
+                return batches
+
+            add_batch()
+            began = self.disk.counts().seconds
+            batches = sum(run_cycle() for _ in range(CYCLES))
+            self.disk.sync()
+            self.cycle_seconds = (self.disk.counts().seconds - began) / batches
+            for _ in range(batches // CYCLES // 2):
+                add_batch()
+        show("cycle-photos" + self.suffix, batches * NEW_PHOTOS / CYCLES, "photos")
+        show("cycle" + self.suffix, self.cycle_seconds, "s")
+        self.disk.remount(modelled=False)
+        self.nas.cgroup = None  # this is not measured
+        self.nas.start()
+        self.nas.cgroup = self.group
+        self.desktop.start()
+        settle(self.nas, self.desktop, "settled")
+
     def start(self) -> None:
         show("start" + self.suffix, self.boot(), "s")
         self.time_command("status", self.nas, "status")
 
-    def receive(self) -> None:
-        """Compare the disk time alone with that of rsync."""
-        new = self.ssd.parent / f"new{self.suffix}"
+    def new_photos(self, name: str) -> Path:
+        new = self.ssd.parent / (name + self.suffix)
         new.mkdir()
         for number in range(NEW_PHOTOS):
             (new / str(number)).write_bytes(os.urandom(PHOTO_BYTES))
+        return new
+
+    def idle_disk_seconds(self) -> float:
+        """Wait until the keeper has committed its index and left the disk alone."""
+        before = -1.0
+        while self.disk.counts().seconds - before > 0.1:  # a sync alone takes a few flushes
+            before = self.disk.counts().seconds
+            time.sleep(3)
+            self.disk.sync()
+        return self.disk.counts().seconds
+
+    def send(self, new: Path) -> float:
+        """Return the keeper's disk time for photos that are ready on the desktop."""
+        self.desktop.cli("pause", "bench")
+        shutil.move(new, self.desktop.mount)
+        began = self.idle_disk_seconds()
+        self.desktop.cli("resume", "bench")
+        self.desktop.cli("wait", self.desktop.mount / new.name, "--copies", "1", "--timeout", "10m")
+        return self.idle_disk_seconds() - began
+
+    def receive(self) -> None:
+        """Compare the disk time alone with that of rsync, with empty caches and then again."""
+        first = self.new_photos("first")
         self.disk.remount()
         began = self.disk.counts().seconds
-        run("rsync", "-a", new, self.disk.dir)
+        run("rsync", "-a", first, self.disk.dir)
         self.disk.sync()
         show("rsync" + self.suffix, self.disk.counts().seconds - began, "s")
         self.desktop.start()
-        shutil.move(new, self.desktop.mount)
-        self.desktop.stop()
+        self.desktop.cli("pause", "bench")
         self.boot()
-        self.disk.sync()
-        began = self.disk.counts().seconds
-        self.desktop.start()
-        self.desktop.cli("wait", self.desktop.mount / new.name, "--copies", "1", "--timeout", "10m")
-        os.kill(self.pid, signal.SIGTERM)  # "daemon stop" would also search for uncopied files
-        wait_for("the keeper to stop", lambda: self.nas.ended(self.pid), pause=0.1)
-        self.disk.sync()
-        show("receive" + self.suffix, self.disk.counts().seconds - began, "s")
+        show("receive" + self.suffix, self.send(first), "s")
+        seconds = self.send(self.new_photos("second"))
+        show("receive-again" + self.suffix, seconds, "s")
+        if self.cycle_seconds:  # an upper bound: both terms include a commit of the index
+            show("receive-average" + self.suffix, seconds + self.cycle_seconds, "s")
 
     def collect(self) -> None:
         self.boot()
@@ -182,17 +281,14 @@ class Trial:
         self.nas.kill(self.pid)
         run("umount", "-l", self.nas.dir)
         show("crash-start" + self.suffix, self.boot(), "s")
-        self.desktop.start()
-        file = self.desktop.mount / f"next{self.suffix}"
-        file.write_bytes(os.urandom(PHOTO_BYTES))
-        self.time_command("confirm", self.desktop, "wait", file, "--copies", "1", "--timeout", "1h")
+        self.confirm("confirm")
 
     def measure(self, place: str, photos: int, parts: list[str]) -> None:
         self.suffix, self.peak_kib = f"-{place}-{photos}", 0
-        if parts and (place == "ssd") != any(self.ssd.iterdir()):
+        if place == "ssd":
+            self.cycle_seconds = 0.0
             self.disk.remount(modelled=False)
-            self.nas.cli("store", "move", "bench", "--index",
-                         self.ssd if place == "ssd" else self.nas.home / STORE)
+            self.nas.cli("store", "move", "bench", "--index", self.ssd)
         for part in parts:
             try:
                 getattr(self, part)()
@@ -203,31 +299,31 @@ class Trial:
 
 
 def main() -> None:
-    parts, places = ["start", "receive", "collect", "crash"], ["ssd", "disk"]
+    parts = ["cycles", "start", "receive", "collect", "crash"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the directory in which peerfs was built")
     parser.add_argument("--fixture", type=Path, help="default: $PEERFS_FIXTURE, or %(default)s",
                         default=os.environ.get("PEERFS_FIXTURE", "/var/tmp/peerfs-photos"))
+    parser.add_argument("--generator", type=Path, metavar="BUILD",
+                        help="generate missing libraries with this build, such as one of 0.5.0")
     parser.add_argument("--photos", type=int, nargs="+", default=[25_000, 250_000])
     parser.add_argument("--parts", nargs="*", choices=parts, default=parts)
-    parser.add_argument("--index", nargs="+", choices=places, default=places)
+    parser.add_argument("--index", choices=["disk", "ssd"], default="disk")
     options = parser.parse_args()
     build = options.build.resolve()
     for photos in options.photos:
         library = options.fixture.resolve() / str(photos)
         if not (library / "complete").exists():
-            generate(build, library, photos)
-        show(f"index-{photos}", (library / "nas" / STORE / "index/data.mdb").stat().st_size / 2**20,
-             "MiB")
+            generate((options.generator or build).resolve(), library, photos)
+        show(f"index-{photos}", index_mib(library / "nas"), "MiB")
         if not options.parts:
             continue
         with (scratch("peerfs-bench-") as top, memory_cgroup() as group,
               contextlib.closing(HardDisk(build, top / "disk")) as disk):
             trial = Trial(build, library, top, disk, group)
-            for last in False, True:  # after a crash, later starts would check the packs
-                for place in options.index[::-1 if last else 1]:
-                    trial.measure(place, photos,
-                                  [part for part in options.parts if (part == "crash") == last])
+            chosen = [part for part in parts if part in options.parts]  # a crash must be last
+            trial.measure("disk", photos, ["convert"] + [p for p in chosen if p == "cycles"])
+            trial.measure(options.index, photos, [p for p in chosen if p != "cycles"])
 
 
 if __name__ == "__main__":
