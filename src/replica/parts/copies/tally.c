@@ -3,6 +3,7 @@
 #include "replica/parts/copies/tally.h"
 #include "base/treewalk.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_downloads.h"
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
@@ -23,6 +24,7 @@ struct tally {
 	struct wr path;
 	struct tally_totals totals;
 	bool has_skipped;
+	bool trusts_downloads;
 
 	uint64_t steps;
 	uint64_t last_step_with[SYNC_STATES]; /* that has found a file in each state */
@@ -86,6 +88,11 @@ void tally_free(struct tally *t)
 	free(t);
 }
 
+void tally_trust_downloads(struct tally *t)
+{
+	t->trusts_downloads = true;
+}
+
 void tally_list_large(struct tally *t, uint64_t steps, struct wr *list)
 {
 	t->large_steps = steps;
@@ -135,20 +142,25 @@ static enum err leave(void *tally, void *dir)
 }
 
 /* Count some chunks of a version.  Returns ERR_AGAIN until the missing bytes are known. */
-static enum err count_missing(struct tally *t, struct kv *kv, struct bytes content, uint64_t *ret,
+static enum err count_missing(struct tally *t, struct node *n, struct bytes content, uint64_t *ret,
 			      uint64_t *ret_holes)
 {
+	struct kv *kv = n->kv;
 	const uint64_t reads_until = kv_disk_reads(kv) + KV_STEP_READS;
 	struct manifest m = {.is_inline = true};
 
 	if (content.len && manifest_decode(content, &m))
 		return fail(ERR_DAMAGED);
+	*ret_holes = m.holes;
+	if (t->trusts_downloads && node_downloads_has_everything(n)) {
+		*ret = 0;
+		return ERR_OK;
+	}
 	enum err e = ERR_AGAIN;
 
 	for (int i = 0; e == ERR_AGAIN && i < STEP_CHUNKS && kv_disk_reads(kv) < reads_until; i++)
 		e = mapping_count(kv, &m, 1, &t->count);
 	*ret = m.size - MIN(t->count.here, m.size);
-	*ret_holes = m.holes;
 	return e == ERR_AGAIN && t->count.chunks >= FILE_CHUNKS_MAX ? ERR_OK : e;
 }
 
@@ -186,7 +198,7 @@ static enum err judge_file(struct tally *t, struct node *n, struct tally_file *r
 
 	if (e)
 		return e;
-	e = count_missing(t, n->kv, st.a.content, &missing, &holes);
+	e = count_missing(t, n, st.a.content, &missing, &holes);
 	if (e == ERR_DAMAGED) /* An invalid manifest must not hide the other files. */
 		missing = st.size;
 	else if (e)

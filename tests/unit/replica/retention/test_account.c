@@ -248,6 +248,36 @@ static void a_loss_ends_the_rest_and_outlasts_a_pass(void **state)
 	assert_int_equal(describe().result->totals.all.files, 5);
 }
 
+static const struct tally_totals *count_afresh(void)
+{
+	census_fini(&census);
+	census = (struct census){.small_files = SMALL_FILES};
+	count(CENSUS_USER, 0);
+	return &describe().result->totals;
+}
+
+static void a_complete_keeper_looks_up_no_chunks(void **state)
+{
+	static uint8_t large[70 * PAIR_CHUNK]; /* more chunks than one step looks up */
+
+	(void)state;
+	memset(large, 1, sizeof(large));
+	(void)pair_put(desk, "large", BYTES_OF(large));
+	put("abcd");
+	pair_unlink(&p);
+	keep(desk, true);
+	seconds(1);
+	const struct tally_totals *totals = count_afresh();
+
+	assert_int_equal(totals->absent.files, 1); /* the laptop's file */
+	assert_true(totals->extra_steps > 0);
+	meet(desk, laptop);
+	seconds(60);
+	totals = count_afresh();
+	assert_int_equal(totals->absent.files, 0);
+	assert_int_equal(totals->extra_steps, 0);
+}
+
 static void the_timer_follows_changes_only(void **state)
 {
 	(void)state;
@@ -402,6 +432,7 @@ int main(void)
 		TEST(only_a_connected_keeper_must_pass),
 		TEST(a_small_folder_is_counted_on_request),
 		TEST(a_loss_ends_the_rest_and_outlasts_a_pass),
+		TEST(a_complete_keeper_looks_up_no_chunks),
 		TEST(the_timer_follows_changes_only),
 		TEST(an_outdated_result_is_not_safe),
 		TEST(promises_answer_without_a_pass),
