@@ -115,6 +115,27 @@ static void add_fix(json_t *message, const json_t *fix, const char *folder)
 	(void)json_array_append_new(fixes, json_deep_copy(fix));
 }
 
+/* A computer is given up as a whole, and one command retires it from all folders. */
+static void widen_retirements(const json_t *message)
+{
+	const json_t *fixes = json_object_get(message, "fixes");
+	const struct bytes suffix = bytes_text(" " PLACEHOLDER);
+
+	if (json_array_size(json_object_get(message, "folders")) < 2)
+		return;
+	for (size_t i = 0; i < json_array_size(fixes); i++) {
+		json_t *fix = json_array_get(fixes, i);
+		const struct bytes command = bytes_text(field_text(fix, "command"));
+
+		if (!bytes_prefix(command, bytes_text("peerfs retire ")))
+			continue;
+		const size_t len = command.len - suffix.len;
+
+		if (bytes_equal((struct bytes){command.at + len, suffix.len}, suffix))
+			field_set(fix, "command", json_stringn((const char *)command.at, len));
+	}
+}
+
 /* ---- merging ---- */
 
 static bool has_same_cause(const json_t *message, const json_t *item)
@@ -201,6 +222,8 @@ json_t *digest_merge(const json_t *items)
 	for (size_t i = 0; i < json_array_size(items); i++)
 		if (!causes_find(items, json_array_get(items, i))) /* I1 */
 			add_item(messages, json_array_get(items, i));
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		widen_retirements(json_array_get(messages, i));
 	return messages;
 }
 
