@@ -8,6 +8,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
+	tests/unit/cli/test_web_fix \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
@@ -21,6 +22,7 @@ tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms
+tests_unit_cli_test_web_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=web_backend_ask,--wrap=web_backend_run,--wrap=clock_usec,--wrap=adoption_status
