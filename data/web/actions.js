@@ -30,10 +30,6 @@ export function errorsOf(result) {
   return result.exit ? result.errors : undefined;
 }
 
-// The commands call "Keep" and "Undo" by their own names.
-const inPageWords = (line) =>
-  line.replace(/^accepted(?= the changes)/, "kept").replace(/^rejected(?= the changes)/, "undid");
-
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 // Return whether it succeeded.
 export async function act(label, operation, parameters) {
@@ -43,7 +39,7 @@ export async function act(label, operation, parameters) {
   const errors = errorsOf(result);
   if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
-  else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []].map(inPageWords));
+  else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []]);
   refresh({ afterAction: true });
   return !errors;
 }

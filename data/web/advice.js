@@ -53,7 +53,11 @@ export function instruction(introduction, command) {
   return `${lead}${/\b(can|then|or|and)$/i.test(lead) ? "" : ","} ${control}.`;
 }
 
-export const withoutCommands = (text) => text.replace(ADVICE, (whole, introduction, command) => {
+// The results of "Keep" and "Undo" use the names of their commands.
+const withButtonVerbs = (text) =>
+  text.replace(/^accepted(?= the changes from)/, "kept").replace(/^rejected(?= the changes from)/, "undid");
+
+export const withoutCommands = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
   const replacement = !ELSEWHERE.test(introduction) && instruction(introduction, command);
   return replacement ? introduction.match(/^\s*/)[0] + replacement : whole;
 });

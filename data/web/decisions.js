@@ -17,11 +17,16 @@ function keep(folder, decision) {
   return confirmAct({ label, effect: decision.problem.detail, verb: "Keep", dangerous: true }, "accept", parameters);
 }
 
+function effectOfUndoing({ set_aside: aside = [] }, { device, saved, problem: { detail } }) {
+  if (saved) return detail;
+  return aside.some((held) => held.device === device && !held.decided)
+    ? "Its changes are held back. All of them are set aside on every computer, including later work."
+    : "The files come back as they were before its latest large change, on every computer.";
+}
+
 const undo = (folder, decision) => confirmAct({
   label: ["Undo the changes of ", name(decision.name)],
-  effect: decision.saved ? decision.problem.detail
-    : "This undoes that computer's latest large change, on every computer. If its changes " +
-      "are held back, all of them are set aside, including later work.",
+  effect: effectOfUndoing(folder, decision),
   verb: "Undo",
   dangerous: true,
 }, "reject", target(folder, decision, "reject"));

@@ -13,7 +13,7 @@ import { deviceMap } from "./map.js";
 import { addComputerButton } from "./overview.js";
 import { hex } from "./paths.js";
 import { runJob } from "./questions.js";
-import { retire, revoke } from "./removal.js";
+import { retire, revoke, revokeInFolder } from "./removal.js";
 import { link } from "./route.js";
 import { badge, button, forScreenReaders, muted, name, table } from "./widgets.js";
 
@@ -63,8 +63,11 @@ function folderRow(overview, member) {
       el("a", { href: link("files", { folder: member.folder }) }, name(member.folder)),
       el("span", { title: ROLES[member.role] }, capital(member.role)),
       copyOf(member, folder),
-      canManage(overview, member) && member.role !== "helper" && button("Change role", () => chooseRole(member),
-        { class: "link quiet", "aria-label": `Change role of ${member.name} in ${member.folder}` }),
+      canManage(overview, member) && el("div", { class: "buttons end" },
+        member.role !== "helper" && button("Change role", () => chooseRole(member),
+          { class: "link quiet", "aria-label": `Change role of ${member.name} in ${member.folder}` }),
+        button("Stop sharing", () => revokeInFolder(member),
+          { class: "link quiet", "aria-label": `Stop sharing ${member.folder} with ${member.name}` })),
     ],
   };
 }

@@ -80,11 +80,20 @@ const section = (kind, title, controls, lines, remark) => el("section", { class:
   el("ul", { class: "card flush lines" }, lines),
   remark && el("p", { class: "muted remark" }, remark));
 
+// One view has the conflicts of all folders, so one message leads there.
+function withConflictsMerged({ digest, folders }) {
+  const [first, ...others] = digest.filter(({ id }) => id === "conflicts");
+  if (!others.length) return digest;
+  const total = folders.reduce((sum, folder) => sum + (folder.conflicts ?? 0), 0);
+  const merged = { ...first, text: `${count(total, "conflict")} need to be resolved`, folders: [first, ...others].flatMap((one) => one.folders) };
+  return digest.filter((message) => !others.includes(message)).map((message) => (message === first ? merged : message));
+}
+
 export function overviewView({ overview }) {
-  const { folders, digest, headline, jobs, outside, unopened = [] } = overview;
+  const { folders, headline, jobs, outside, unopened = [] } = overview;
   const pending = el("ul", { class: "problems jobs" }, jobs.map(pendingJob));
   if (!folders.length && !unopened.length) return [pending, welcome(overview)];
-  const messages = [...digest, ...overview.device_problems];
+  const messages = [...withConflictsMerged(overview), ...overview.device_problems];
   const isAlone = computersOf(overview).length === 1;
   return [
     el("h2", { class: `headline ${headline.tone}` }, icon(headline.tone), headline.text),

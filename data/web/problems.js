@@ -30,6 +30,8 @@ const REMOVALS = {
   REVOKE: async ({ fix }) => (await import("./removal.js")).revoke(fix),
   RETIRE: async ({ overview, fix }) => (await import("./removal.js")).retire(overview, fix.device),
 };
+// These concern the membership of one folder, and the device may belong in others.
+const ROSTER_DOUBTS = ["void_grant", "doubtful_join", "doubtful_removal"];
 
 const revealed = new Set(); // the commands that the user has asked for
 let showsNotes = false;
@@ -37,20 +39,20 @@ let showsNotes = false;
 // An offer is listed in the folder that carries it, which does not concern the user.
 const isOffer = (message) => message.id === "offer";
 
-const removalOf = (fix) => fix.device && REMOVALS[fix.action.kind];
+const removalOf = (fix, message) => fix.device && !ROSTER_DOUBTS.includes(message.id) && REMOVALS[fix.action.kind];
 
 // Buttons with the same purpose do the same.
-function purposeOf(fix) {
-  if (removalOf(fix)) return `${fix.action.kind} ${fix.device}`;
+function purposeOf(fix, message) {
+  if (removalOf(fix, message)) return `${fix.action.kind} ${fix.device}`;
   return FIX_VIEWS[fix.view]?.isShared ? fix.view : fix.id;
 }
 
 function control(overview, message, fix) {
   const { view, folder } = fix;
   const task = fix.subject ? `${fix.label}: ${fix.subject}` : fix.label;
-  const isForOneFolder = purposeOf(fix) === fix.id;
+  const isForOneFolder = purposeOf(fix, message) === fix.id;
   const label = isForOneFolder && message.folders?.length > 1 ? `${task} (${folder})` : task;
-  const open = removalOf(fix) || FIX_VIEWS[view]?.open;
+  const open = removalOf(fix, message) || FIX_VIEWS[view]?.open;
   if (view === "overview") return undefined; // that is where the problem is shown
   if (view && !open) return el("a", { class: "button small", href: link(view, { folder: isForOneFolder && folder }) }, label);
   const run = async () => (open
@@ -81,7 +83,7 @@ function advice({ text, command, obstacle }) {
 
 function fixesOf(overview, message) {
   const seen = new Set();
-  const isNew = (fix) => !seen.has(purposeOf(fix)) && seen.add(purposeOf(fix));
+  const isNew = (fix) => !seen.has(purposeOf(fix, message)) && seen.add(purposeOf(fix, message));
   return message.fixes.map((fix) => {
     if (!fix.buttons) return fix.obstacle !== "pointless" && el("p", { class: "fix advice" }, advice(fix));
     const controls = fix.buttons.filter(isNew).map((one) => control(overview, message, one));

@@ -2,6 +2,7 @@
 // The one dialog for commands: it shows their output, and each question with its default.
 // The page knows none of the questions. Closing the dialog answers nothing.
 
+import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -21,7 +22,7 @@ const buttons = (...children) => el("div", { class: "buttons end" }, children);
 function outputView(lines, hasFailed) {
   const blocks = [];
   for (const { text, warning } of lines.filter((line) => line.text)) {
-    const isAligned = !warning && text.includes("  ");
+    const isAligned = !warning && text.trim().includes("  ");
     if (isAligned && blocks.at(-1)?.isAligned) blocks.at(-1).text += `\n${text}`;
     else blocks.push({ text, warning, isAligned });
   }
@@ -29,7 +30,7 @@ function outputView(lines, hasFailed) {
   return blocks.map((block) => {
     if (block === error) return failure(block.text);
     if (block.warning) return el("ul", {}, problem({ severity: "warning", text: capital(block.text) }));
-    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, capital(block.text));
+    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, capital(withoutCommands(block.text.trim())));
   });
 }
 

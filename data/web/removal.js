@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Remove a computer from all folders.
+// Remove a computer from all folders, or from one.
 
 import { withoutCommands } from "./advice.js";
 import { administered, computersOf } from "./computers.js";
@@ -36,8 +36,9 @@ function resultView(sections) {
   ];
 }
 
-function remove(title, operation, device) {
-  const started = startJob(title, operation, { device: hex(device) });
+// Without a folder, the command acts on all.
+function remove(title, operation, device, folder = "") {
+  const started = startJob(title, operation, { device: hex(device), folder: hex(folder) });
   openDialog(title, () => {
     const { exit, output } = stateOf(started);
     const sections = exit === 0 && remarksByFolder(output);
@@ -47,6 +48,8 @@ function remove(title, operation, device) {
 
 // The command names the folders, and asks.
 export const revoke = ({ device }) => remove("Remove a lost or stolen computer", "revoke", device);
+
+export const revokeInFolder = ({ device, folder }) => remove(`Stop sharing ${folder}`, "revoke", device, folder);
 
 export function retire(overview, device) {
   const computer = computersOf(overview).find((one) => one.device === device);

@@ -349,8 +349,8 @@ static enum exits reject_event(const struct call *call, const char *at)
 		return client_fail(EXIT_USAGE, "--at \"%s\" is not a time: %s", at,
 				   when_refusal(at, now_ms));
 	const enum exits x = ask_about_device(
-		call, "Reject the changes of",
-		"Rejecting undoes the change that began at that time, on every member.");
+		call, "Undo the change of",
+		"This undoes the change that began at that time, on every member.");
 
 	return x ? x : decide_changes(call, false, json_integer(at_ms));
 }

@@ -4,8 +4,9 @@
 If PEERFS_SCREENSHOTS names a directory, each screen leaves a picture there.  1280-overview.png is
 the one in the manual.
 """
-# Not in the default check: each case needs Chromium, which only CI installs.
+# Not in the default check: the cases need Chromium, which only CI installs, or are slow.
 
+import json
 import os
 import re
 import shutil
@@ -13,10 +14,12 @@ import shutil
 import pytest
 
 from devices import SOURCE, eventually, helper, read, write
+from terminal import Terminal
 from web_layout import PHONE, close, look, shows
-from webpage import Browser, Server
+from webpage import Browser, Listener, Server, hexed
 
 SCREEN = 1280, 800
+USAGE = 2
 MEBIBYTES = {"Documents": 3, "Music": 5, "Pictures": 8, "Projects": 2, "Taxes": 1}
 # A message for a terminal, and what the page makes of it.
 ADVICE = [
@@ -163,6 +166,11 @@ def five_folders_and_four_computers(make):
         guest.run("join", "--file", "-", guest.dir, typed=choose_folders(browser))
         assert roles_of(desktop, "guest") == {"Music": "writer", "Taxes": "writer"}
 
+        go(browser, "studio", "Stop sharing Taxes")
+        browser.answer('Revoke "studio"', "Yes")
+        browser.activate("Done")
+        assert [name for name, role in roles_of(desktop, "studio").items()
+                if role == "none"] == ["Taxes"]
         go(browser, "Devices", "Revoke laptop")
         browser.wait_for("Revoke", ".question")
         see(browser, "lost-or-stolen")
@@ -183,6 +191,13 @@ def five_folders_and_four_computers(make):
 
 
 @helper
+def actions():
+    """Return the name of each action of the page, with its command."""
+    table = read(f"{SOURCE}/src/cli/web/web_action.c").decode()
+    return re.findall(r'\{"(\w+)",\s+\{"(\w+)"', table)
+
+
+@helper
 def commands_become_buttons(browser):
     """Every command that the page runs has words, and every view of a fix exists."""
     def rewritten(texts):
@@ -190,8 +205,7 @@ def commands_become_buttons(browser):
             arguments[0].map((text) => withoutCommands(text)))""", texts)
 
     assert rewritten([text for text, _ in ADVICE]) == [text for _, text in ADVICE]
-    actions = read(f"{SOURCE}/src/cli/web/web_action.c").decode()
-    commands = set(re.findall(r'\{"\w+",\s+\{"(\w+)"', actions))
+    commands = {command for _, command in actions()}
     assert {"revoke", "retire", "evict"} <= commands
     advice = [f"Run: peerfs {command} {FORMS.get(command, 'docs')}" for command in commands]
     assert [text for text in rewritten(advice) if "peerfs" in text] == []
@@ -221,6 +235,7 @@ def conflicts_and_activity_cover_all_folders(make):
         browser.open(server.url)
         browser.wait_for("1,101 files", ".problem")
         shows(browser, "header .badge", ["1", "2"])
+        shows(browser, ".problem a", ["Show the conflicts"])
         see(browser, "overview-with-problems")
         go(browser, "Documents", "Conflicts")  # That folder has none.
         shows(browser, ".conflict .scope", ["Folder: Projects", "Folder: Taxes"])
@@ -269,3 +284,83 @@ def a_new_user_and_a_reader(make):
             shows(browser, ".computer h2", ["laptop", "desktop"])
             assert not browser.texts("main button")
             see(browser, "computers-as-a-reader")
+
+
+@pytest.mark.slow(8)
+def my_own_computer_gets_all_folders_with_one_code(make):
+    desktop, laptop = make("desktop"), make("laptop")
+    for name in "Documents", "Music":
+        desktop.run("create", name, f"{desktop.dir}-{name}")
+    with Server(desktop) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Add a computer")
+        browser.until("$('[name=kind][value=own]')?.click() ?? $('[name=folder]:checked')")
+        browser.activate("Show a code")
+        browser.wait_for("-", ".words")
+        see(browser, "pairing-code")
+        joining = Terminal(laptop, "join", browser.texts(".words")[0], laptop.dir)
+        browser.wait_for("as admin", ".question")
+        see(browser, "pairing-question")
+        assert browser.answer("as admin", "Yes")[1] == ""  # Enter alone makes no admin.
+        joining.accept_defaults().finish()
+        browser.wait_for("recovery", ".question")
+        see(browser, "pairing-done")
+    assert roles_of(desktop, "laptop") == {"Documents": "admin", "Music": "admin"}
+
+
+@pytest.mark.slow(10)
+def an_offer_is_sent_declined_and_accepted(make):
+    desktop, nas = share(make, ["Documents"], "nas")
+    for name in "Music", "Taxes":
+        desktop.run("create", name, desktop.path(name))
+    os.mkdir(home := f"{nas.home}-user")
+    nas.environ["HOME"] = home
+    with Server(desktop) as sender, Server(nas) as receiver, Browser() as browser:
+        browser.open(sender.url)
+        go(browser, "nas", "Share a folder with nas")
+        shows(browser, "dialog .choice", ["Music", "Taxes"])
+        assert browser.texts("dialog .buttons :enabled") == []
+        browser.run("document.querySelectorAll('[name=folder]').forEach((box) => box.click())")
+        see(browser, "share-folders")
+        browser.activate("Send the offer")
+        eventually(lambda: browser.texts(".devices")[0].count("Offered") == 2, what="both offers")
+        browser.open(receiver.url)
+        for name in "Music", "Taxes":
+            browser.wait_for(f'desktop offers the folder "{name}"', ".problem")
+        shows(browser, ".problem button", ["Accept", "Decline"] * 2)
+        assert not browser.texts(".problem .scope")
+        see(browser, "overview-with-offers")
+        go(browser, "Decline", "Done")
+        shows(browser, ".problem button", ["Accept", "Decline"])
+        wanted = re.search(r'"(\w+)"', browser.texts(".problem .summary")[0])[1]
+        browser.activate("Accept")
+        browser.until("$('dialog .primary')")
+        see(browser, "accept-an-offer")
+        eventually(lambda: browser.run("document.querySelector('.question .primary')?.click();"
+                                       "return document.querySelector('[data-key=done]') !== null"),
+                   what="the join", pause=0.3)
+        browser.activate("Done")
+        shows(browser, ".folders .line .title", ["Documents", wanted])
+
+
+@pytest.mark.slow(3)
+def only_the_local_page_acts_on_computers(make):
+    desktop, _ = share(make, ["Documents"], "nas")
+    desktop.run("create", "docs", desktop.path("docs"))
+    names = {name for name, _ in actions()}
+    assert {"retire", "revoke", "offer", "pair"} <= names
+    target = {"device": hexed("nas"), "folder": [hexed("docs")], "own": True}
+    with Listener(desktop, "--edit", "--links") as listener:
+        for name in sorted(names):
+            for body in target, {**target, "questions": True}:
+                assert listener.request("POST", f"/api/{name}", json.dumps(body))[0] == 404, name
+        assert listener.call("overview") == {"files_only": True, "uploads": True, "edits": True,
+                                             "links": True,
+                                             "folders": [{"name": "docs", "name_hex": "646f6373"}]}
+    with Server(desktop) as local:
+        for folders in [], [""], ["zz"], [hexed("docs"), 1], None:
+            assert local.call("invite", role=hexed("writer"), folder=folders)["exit"] == USAGE
+        for name in "revoke", "retire":  # Without a question, nothing acts on all folders.
+            assert local.act(name, device="nas")["exit"] == USAGE
+    assert roles_of(desktop, "nas") == {"Documents": "writer"}
+    assert not desktop.json("invite", "docs", "--list")["folders"][0]["invitations"]

@@ -517,7 +517,7 @@ def buttons_and_settings_in_the_browser(make):
         browser.devtools("Emulation.setEmulatedMedia", media="")
         close(browser)
 
-        go("Settings", "Cache size")
+        go("docs", "Settings", "Cache size")
         browser.fill("[name=size]", "lots" + ENTER)
         browser.wait_for("expected a size", "dialog")
         browser.fill("[name=size]", "5 GB")
@@ -536,7 +536,7 @@ def buttons_and_settings_in_the_browser(make):
         assert all(row[1] in one["cause"] for one, row in zip(found, MISTAKES)), found
         for typed, label, saved in [(a.path("Private"), "Correct and save", b"/Private\n"),
                                     ("Doe, J", "Save as typed", b"Doe, J\n")]:
-            go("Settings", "Ignore rules for this")
+            go("Settings", "Rules for this")
             browser.fill("textarea", typed)
             go("Save")
             browser.wait_for("not saved", "dialog")
@@ -544,14 +544,14 @@ def buttons_and_settings_in_the_browser(make):
             go(label)
             browser.until("!$('dialog[open]')")
             assert read(a.path(".peerfsignore.local")) == saved
-        go("Settings", "Ignore rules for all")
+        go("Settings", "Rules for all")
         browser.fill("textarea", "*.o")
         write(a.path(".peerfsignore"), MARKUP.encode())
         go("Save")
         browser.wait_for(MARKUP, "dialog pre")
         look_twice(browser, "rules")
         go("Save")
-        browser.wait_for("all devices: saved", "#notice")
+        browser.wait_for("all computers: saved", "#notice")
         assert read(a.path(".peerfsignore")) == b"*.o\n"
 
         go("Settings", "Leave the folder")
@@ -562,7 +562,7 @@ def buttons_and_settings_in_the_browser(make):
         go("Leave anyway")
         browser.answer('Leave "docs"?', "Yes")
         go("Done")
-        browser.wait_for("No folders yet")
+        browser.wait_for("my first computer")
         assert read(a.path("large")) == read(b.path("large"))
         a.run("daemon", "stop")
         go("Start peerfs", "Done", "Join a folder", "Use a recovery key")

@@ -97,7 +97,7 @@ def acting_on_several_files(make):
     with Server(a) as server, Browser() as browser:
         browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=browser.home)
         browser.open(server.url)
-        browser.tap("nas")
+        browser.tap("beta")
         for width in DESKTOP, PHONE:
             browser.resize(width, 700)
             browser.wait_for("Lacks 1.0 MiB (1 file)", ".devices")

@@ -234,7 +234,7 @@ def opened_with_a_code(make):
         try:
             eventually(lambda: b"/#code=" in read(f"{opener}.link"))
             browser.open(read(f"{opener}.link").decode().strip())
-            browser.wait_for("docs", ".folder h2")
+            browser.wait_for("docs", ".folders .title")
         finally:
             web.terminate()
 
@@ -260,14 +260,14 @@ def set_up(first, second, a, b):
     second.fill("[name=at]", "127.0.0.1")
     second.fill("[name=path]", b.dir)
     for answer, result in (("No", "declined"), ("Yes", "Join the folder")):
-        first.activate("Invite")
+        first.activate("Add a computer")
+        first.until("$('[name=kind][value=writer]')?.click() ?? $('[name=folder]:checked')")
         first.activate("Show a code")
         first.wait_for("-", ".words")
         second.fill("[name=code]", first.texts(".words")[0] + ENTER)
         first.wait_for("has entered the code", "dialog")
         shows(second, ".words", first.texts(".words"))
         look(first, "pairing")
-        first.answer("your own computer", "No")
         first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
@@ -276,13 +276,13 @@ def set_up(first, second, a, b):
     second.activate("Done")
     eventually(lambda: read(b.path("mine")) == b"adopted")
     assert not b.status()["keeps"]
-    for labels, key, value in [(["Keep everything", "Done"], "keeps", True),
+    for labels, key, value in [(["docs", "Settings", "Keep a full", "Done"], "keeps", True),
                                (["Store on demand", "Stop keeping"], "keeps", False),
                                (["Pause"], "paused", True), (["Resume"], "paused", False)]:
         for label in labels:
             second.activate(label)
         eventually(lambda: b.status()[key] == value, what=labels[0])
-    look(second, "overview")
+    look(second, "settings")
 
 
 @pytest.mark.full
