@@ -302,7 +302,7 @@ static json_t *try_offer(struct keeper *k, const json_t *offer)
 			json_pack("{s:s, s:o}", "id", field_text(offer, "id"), "text",
 				  output_text(k->obstacle))));
 	return json_pack("{s:I, s:I}", "pause_ms", (json_int_t)pause_ms, "due_ms",
-			 (json_int_t)(clock_usec() / 1000 + pause_ms));
+			 (json_int_t)(clock_usec() / 1000) + (json_int_t)pause_ms);
 }
 
 /* Try all offers.  Returns the time until one of them is due again. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* offering.c - the user's own computers, and offers of folders */
 #include "cli/members/offering.h"
-#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/settings.h"
@@ -114,34 +113,40 @@ enum exits offering_set_own(const char *device, bool is_own)
 
 /* ---- making offers ---- */
 
-static enum exits ask_for_computer(const char *typed, json_t **ret)
+static enum exits add_computer(struct bytes name, const char *role, json_t *computers)
 {
-	return client_once(true, "computer", json_pack("{s:o}", "device", output_text(typed)), ret);
+	char text[2 * HASH_LEN + sizeof("id/") + 1]; /* A name that is cut off matches nothing. */
+	json_auto_t *computer = NULL;
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.at);
+	const enum exits x = client_once(
+		true, "computer", json_pack("{s:o}", "device", output_text(text)), &computer);
+
+	if (x)
+		return x;
+	if (role)
+		field_set_text(computer, "role", role);
+	(void)json_array_append(computers, computer);
+	return EXIT_DONE;
 }
 
 enum exits offering_find(const char *typed, const char *role, json_t *computers)
 {
-	auto_free char *list = strdup(typed);
 	enum role parsed = ROLE_NONE;
-	char *rest = list;
 
 	if (role && (!role_parse(role, &parsed) || parsed == ROLE_NONE))
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
 				   role);
-	if (!list)
-		return client_fail(EXIT_FAILED, "out of memory");
-	for (const char *one; (one = strsep(&rest, ","));) {
-		json_auto_t *computer = NULL;
-		const enum exits x = ask_for_computer(one + strspn(one, " "), &computer);
+	for (const char *rest = typed;; rest++) {
+		rest += strspn(rest, " ");
+		const struct bytes name = {(const uint8_t *)rest, strcspn(rest, ",")};
+		const enum exits x = add_computer(name, role, computers);
 
-		if (x)
+		rest += name.len;
+		if (x || !*rest)
 			return x;
-		if (role)
-			field_set_text(computer, "role", role);
-		(void)json_array_append(computers, computer);
 	}
-	return EXIT_DONE;
 }
 
 static void say_offered(const json_t *answer)

@@ -14,7 +14,10 @@ import pytest
 
 from devices import PATIENCE, eventually, helper, mounted, read, write
 from findings import apply_fix, expect_problem
+from logins import login_with_folder
+from machine import User, tmpfs
 from released import Released, Released050
+from webpage import Server, hexed
 
 USAGE, REFUSED, NO_SUCH, VERSION = 2, 9, 10, 12
 
@@ -133,6 +136,36 @@ def an_offer_is_announced_and_can_be_declined(make):
     eventually(lambda: not received(laptop), what="the end of the cancelled offer")
 
 
+@pytest.mark.slow(3)
+def the_page_accepts_and_declines(make):
+    desktop, laptop = team(make, "desktop", "laptop")
+    laptop.environ["HOME"] = laptop.home
+    create(desktop, "pics")
+
+    def press(server, label):
+        desktop.run("invite", "pics", "--to", "laptop")
+        await_offer(laptop, "pics")
+
+        def buttons():
+            return [one for one in server.call("overview")["buttons"] if one["label"] == label]
+
+        eventually(buttons, what=label)
+        job = server.call("fix", id=buttons()[0]["id"])
+        while "exit" not in (state := server.call("job", **job)):
+            if "question" in state:
+                server.call("job", **job, question=state["question"]["number"], answer=hexed("yes"))
+            eventually(lambda: {"question", "exit"} & set(server.call("job", **job)))
+        assert state["exit"] == 0, state
+        eventually(lambda: not received(laptop) + sent(desktop, "pics"), what="the offer's end")
+
+    with Server(laptop, cwd=laptop.home) as server:
+        press(server, "Decline")
+        assert "pics" not in folders(laptop)
+        eventually(lambda: "Accept" not in str(server.call("overview")["buttons"]))
+        press(server, "Accept")
+    assert folders(laptop)["pics"]["mount"] == laptop.home + "/mnt-desktop-pics"
+
+
 def a_revocation_ends_offers_in_both_directions(make):
     """The laptop stays a member of "work", so its sessions go on."""
     desktop, laptop = team(make, "desktop", "laptop", role="admin")
@@ -230,6 +263,31 @@ def a_nas_uses_the_chosen_disk_if_the_folder_fits(make):
     eventually(lambda: "it needs 100 MiB" in received(nas)[0].get("obstacle", ""), what="why")
     assert sorted(os.listdir(disk)) == [".peerfs-pics", "pics"]
     assert "not kept automatically" in nas.run("status")
+
+
+@pytest.mark.slow(6)
+@pytest.mark.machine(systemd=True)
+def a_nas_under_systemd_restarts_its_daemon_for_the_disk(make):
+    nas, desktop = login_with_folder(make), make("desktop", User)
+    desktop.run("config", "set", "device.name", "desktop")
+    nas.run("config", "set", "device.name", "nas")
+    desktop.run("join", nas.invite(), "--no-mount")
+    desktop.run("own", "nas", "yes")
+    nas.run("own", "desktop", "yes")
+    disk = nas.home + "/disk"
+    os.mkdir(disk)
+    tmpfs(disk)
+    os.chown(disk, nas.uid, nas.uid)
+    nas.run("config", "set", "device.keep_offers", disk)
+    nas.run("autostart", "on")
+    nas.log_out()
+    nas.log_in()
+    eventually(nas.in_unit, what="the unit")
+    desktop.shell("peerfs create pics pics && echo text >pics/f && peerfs invite pics --to nas")
+    eventually(lambda: mounted(disk + "/pics"), what="the mount")
+    assert nas.in_unit() and nas.status("pics")["store"] == disk + "/.peerfs-pics"
+    eventually(lambda: nas.shell("cat disk/pics/f || :") == "text", what="the file")
+    assert nas.status("pics")["keeps"] and nas.shell("cat docs/f") == "text"
 
 
 @pytest.mark.slow(4)

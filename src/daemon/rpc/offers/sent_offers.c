@@ -146,7 +146,7 @@ static const char *find_end(const struct sent_offer *offer, const struct compute
 
 void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list)
 {
-	auto_free struct folders_say *say = malloc(sizeof(*say));
+	struct folders_say unused;
 	size_t kept = 0;
 
 	for (size_t k = 0; k < list->count; k++) {
@@ -155,7 +155,7 @@ void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list)
 		const char *end = find_end(offer, &to);
 
 		/* If the cancellation fails, the offer stays listed so that it stays declined. */
-		if (end && say && !cancel(d, offer, say))
+		if (end && !cancel(d, offer, &unused))
 			report(REPORT_INFO, "%s: the offer has ended, because %s %s", offer->folder,
 			       to.name, end);
 		else
