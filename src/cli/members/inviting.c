@@ -446,6 +446,7 @@ enum exits inviting_pair(const struct inviting *options)
 					     .joining = report_joining,
 					     .arg = &terms});
 	(void)cancel_unused(&terms, 0); /* none are left after report_joining() */
+	pair_restore_signals();
 	if (!x && is_first_pairing)
 		recovery_offer(NULL);
 	return x;

@@ -243,6 +243,13 @@ static void await_list_used(struct end *e)
 	(void)hear_until(e, now_ms() + (uint64_t)LIST_MS, false);
 }
 
+void pair_restore_signals(void)
+{
+	(void)signal(SIGINT, SIG_DFL);
+	(void)signal(SIGTERM, SIG_DFL);
+	(void)signal(SIGHUP, SIG_DFL);
+}
+
 static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
 {
 	char where[NETS_ADDR_TEXT], invitation[INVITATION_TEXT_MAX];

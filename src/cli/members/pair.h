@@ -30,6 +30,8 @@ struct pair_offer {
 };
 /* Show a code, wait for who has it, and ask on standard input whether to let it in. */
 enum exits pair_invite(const struct pair_offer *o);
+/* After a list, signals do not end the process until this is called. */
+void pair_restore_signals(void);
 /*
  * Ask for the invitation as the device of that name.  host: where; NULL: on all links.  If a list
  * of folders is offered, it is added to the empty ret_list.  Its invitations are valid until

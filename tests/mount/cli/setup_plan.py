@@ -3,6 +3,7 @@
 
 import os
 import re
+import signal
 
 import pytest
 
@@ -131,6 +132,15 @@ def the_first_pairing_offers_the_recovery_page(make, has_paper):
     c.run("recovery", "--restore", "--at", f"127.0.0.1:{a.port}", c.dir,
           typed=page[page.index("# Anybody"):page.index("Put this page")])
     assert [folder["role"] for folder in c.json("status")["folders"]] == ["admin", "admin"]
+
+
+@pytest.mark.slow(2)
+def ctrl_c_ends_the_offer_of_the_page(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    inviting, joining = start_pairing(a, b, ["--all"], [b.dir])
+    joining.accept_defaults().finish()
+    inviting.answer("").expect("Enter to make no keys: ").type("\x03").finish(-signal.SIGINT)
 
 
 @pytest.mark.slow(2)
