@@ -28,7 +28,7 @@ function control(line, view, change) {
       el("label", { class: "choice" },
         el("input", { type: "checkbox", name: line.name, checked: line.on, "data-focus": hasFocus, onchange: () => change(line) }),
         el("span", {}, line.text)),
-      !line.on && hint(`Not selected: ${line.off_text}.`),
+      !line.on && hint(`Now: ${line.off_text}.`),
     ];
   }
   const isEdited = view.edited === line.number;
@@ -62,7 +62,7 @@ export function planView(question, view, answer, cancel) {
 
 // Show a recovery page. Its keys count only after the user has typed some of the words.
 export const sheetView = (question, answer) => [
-  el("pre", { class: "output sheet", translate: "no" }, question.sheet),
+  el("pre", { class: "output sheet", translate: "no" }, question.sheet.join("\n")),
   el("div", { class: "question", "data-key": `sheet ${question.number}` },
     el("div", { class: "buttons" },
       button("Print", () => window.print(), { "data-focus": true }), muted("Print it or write it down. It is shown only now.")),

@@ -12,6 +12,7 @@
 #include "cli/adopt/adopt_file.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
+#include "cli/term/dialog.h"
 #include "cli/term/progress.h"
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -164,11 +165,16 @@ enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 			"Free some space, or move that file elsewhere first.",
 			dir, size->largest_path, format_bytes(size->largest).text, store,
 			format_bytes(available).text);
+	const char *advice = "Free some space, or choose a larger disk with --store DIR or "
+			     "\"peerfs store move\".";
+
+	if (to_move <= available)
+		advice = "Add --move to remove each original once its copy is safe.";
+	if (dialog_is_open()) /* The page has no options. */
+		advice = to_move <= available ? "Try again, and clear the box \"The originals\"."
+					      : "Free some space, and try again.";
 	return client_fail(
 		EXIT_NO_SPACE,
 		"cannot adopt %s: it needs %s of free space, and the disk of %s has %s. %s", dir,
-		format_bytes(needed).text, store, format_bytes(available).text,
-		to_move <= available ? "Add --move to remove each original once its copy is safe."
-				     : "Free some space, or choose a larger disk with --store DIR "
-				       "or \"peerfs store move\".");
+		format_bytes(needed).text, store, format_bytes(available).text, advice);
 }

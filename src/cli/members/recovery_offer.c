@@ -8,7 +8,7 @@
  * can, because a stolen admin device could revoke an ordinary one.
  */
 #include "cli/members/recovery_offer.h"
-#include "base/cleanup.h"
+#include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet_words.h"
@@ -138,13 +138,23 @@ static bool matches(const struct page *page, char *typed)
 	return !word;
 }
 
+/* The server would escape a line break, as it does in all text. */
+static json_t *lines_of(const struct page *page)
+{
+	json_t *lines = json_array();
+
+	for (struct bytes rest = bytes_text(page->text), line; text_next_line(&rest, &line);)
+		(void)json_array_append_new(lines, json_stringn((const char *)line.at, line.len));
+	return lines;
+}
+
 /* Ask for the words.  Returns false if the user gives up. */
 static bool read_words(const struct page *page, char *ret, size_t size)
 {
 	if (dialog_is_open()) { /* The words stay out of the job's output, which the server keeps.
 				 */
-		(void)dialog_ask(json_pack("{s:s, s:s, s:s}", "text", page->question, "input",
-					   "WORDS", "sheet", page->text));
+		(void)dialog_ask(json_pack("{s:s, s:s, s:o}", "text", page->question, "input",
+					   "WORDS", "sheet", lines_of(page)));
 		dialog_read_answer(ret, size);
 		return strcmp(ret, "-") != 0;
 	}
