@@ -42,6 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct datagram asked, answer, none;
 	static struct offers sent = {2, {{INVITATION, "a", 1, true}, {"second", "b", 300, true}}},
 			     got;
+	static struct pairing_hint told = {"inviter", true, {"", "a", 1, true}}, heard;
 	struct rd in = rd_of((struct bytes){data, size});
 	const uint8_t flags = rd_u8(&in);
 	const struct words_code code = {7, {1, 2}}, typed = {7, {1, flags & 1 ? 2 : 3}};
@@ -51,6 +52,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	e = pairing_init(&joiner, &typed, "joiner", (const uint8_t[32]){2});
 	assert(!e);
 	got.count = 0;
+	inviter.hint = &told;
+	joiner.hint = memset(&heard, 0, sizeof(heard));
 	inviter.offers = flags & 4 ? &sent : NULL;
 	joiner.offers = flags & 8 ? &got : NULL;
 	for (int turn = 0; turn < 12; turn++) {
@@ -70,6 +73,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (joiner.state == PAIRING_YES)
 		assert((flags & 3) == 3 && strcmp(joiner.invitation, INVITATION) == 0);
+	assert(joiner.state != PAIRING_YES || (heard.is_own && heard.folder.size == 1));
+	assert(!heard.inviter[0] || ((flags & 3) == 3 && !strcmp(heard.inviter, told.inviter)));
 	assert(joiner.state != PAIRING_YES || got.count == ((flags & 12) == 12 ? sent.count : 0));
 	for (size_t k = 0; k < got.count; k++)
 		assert((flags & 3) == 3 && got.at[k].size == sent.at[k].size &&

@@ -141,7 +141,7 @@ def public_writer_waits_to_be_dialled(make):
     """Its own dials fail at once, which does not mean that the inviter is offline."""
     team = Team(make)
     joining = Terminal(team.server, "join", team.admin.invite(), team.server.dir)
-    joining.expect("Waiting for the inviting device")
+    joining.answer("").expect("Waiting for the inviting device")
     team.admin.run("peers", "add", SERVER)
     joining.accept_defaults().finish()
 

@@ -83,7 +83,7 @@ def packets_to_the_inviter_are_dropped(make):
     b.run("daemon", "start")
     subprocess.check_call(["nft", "table inet t { chain c { type filter hook input priority 0; "
                            f"tcp dport {a.port} drop; }}; }}"])
-    joining = Terminal(b, "join", a.invite(), b.dir)
+    joining = Terminal(b, "join", a.invite(), b.dir).answer("")
     joining.process.wait(18)  # the full wait is 20 s
     text = joining.finish(7)
     assert text.index("Waiting for the inviting device") < text.index("no answer")
