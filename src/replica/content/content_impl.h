@@ -87,7 +87,7 @@ struct overtaken_editor { /* a file that is open for writing, or was */
 	bool was_read; /* through the open file, before anything was written */
 	bool is_displaced; /* it has lost its name, or another device has changed a name of it */
 	bool was_outdated; /* at the close, it was displaced or another version was visible */
-	uint64_t closed_t; /* the clock at the close */
+	uint64_t closed_t; /* the clock at the close, or 0 if the close has ended a save */
 	uint64_t until_usec; /* the end of its grace period */
 };
 struct overtaken_vacancy { /* a name that a program has taken from an overtaken version */

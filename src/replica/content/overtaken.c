@@ -110,7 +110,8 @@ void overtaken_note_close(struct content *c, const struct event *ev)
 	uint64_t op;
 
 	editor.was_outdated = f->stale || editor.is_displaced;
-	outbox_clock(c->k.outbox, &op, &editor.closed_t);
+	if (!f->active) /* Otherwise this close ends its save, and no rename is to follow. */
+		outbox_clock(c->k.outbox, &op, &editor.closed_t);
 	editor.until_usec = c->overtaken.now_usec + OVERTAKEN_GRACE_USEC;
 	add_close(&c->overtaken, &editor);
 }
