@@ -15,6 +15,7 @@ import pytest
 
 import hangs
 from devices import eventually, helper, pair, read, same, write
+from released import Released050
 
 START, THEIRS, MINE = (word * 500 for word in (b"start", b"theirs", b"mine"))
 BOTH = {"plan": MINE, "plan (beta)": THEIRS}
@@ -110,6 +111,17 @@ def a_restart_in_the_middle_of_a_save(make):
         os.unlink(editor.name)
     a.run("daemon", "restart")
     write(editor.name, MINE)
+    expect(BOTH, "dir", a, b)
+
+
+@pytest.mark.slow(2)
+def an_editor_stays_open_over_an_upgrade(make):
+    a, b = make("alpha", Released050), make("beta")
+    a.create()
+    b.join(a.invite())
+    with overtake(a, b, "dir") as editor:
+        a.upgrade()
+        two_renames(editor.name)
     expect(BOTH, "dir", a, b)
 
 
