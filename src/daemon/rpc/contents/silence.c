@@ -7,9 +7,9 @@
  * for the keeper, only the silence of that member can be seen.
  */
 #include "daemon/rpc/contents/silence.h"
-#include "base/cleanup.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
+#include <stdlib.h>
 
 #define PING_MS 5000 /* for the answer to a PING */
 
@@ -80,21 +80,29 @@ static bool await_checks(struct host *h, uint64_t timeout_ms)
 	return host_wait(h, (struct eventcount_limits){.timeout_ms = timeout_ms}, is_checked, h);
 }
 
-enum err silence_check_keepers(struct loop *loop, struct folder *f)
+static void await_or_time_out(struct silence *s, struct loop *loop, struct folder *f)
 {
-	auto_free struct silence *s = calloc(1, sizeof(*s));
-	const enum err e =
-		s ? host_step(f->host, &(struct event){.kind = EV_CHECK_KEEPERS}) : fail(ERR_NOMEM);
-
-	if (e || !s)
-		return e;
 	silence_begin(s, loop, f);
 	if (await_checks(f->host, PING_MS))
-		return ERR_OK;
+		return;
 	silence_update(s, loop, true);
 	for (const struct silence_probe *p = s->probes; p < s->probes + s->probe_count; p++)
 		if (grade_is_silent(&s->keepers, &p->keeper))
 			loop_time_out(loop, p->session);
 	(void)await_checks(f->host, NODE_STORES_ANSWER_USEC / 1000 - PING_MS);
+}
+
+enum err silence_check_keepers(struct loop *loop, struct folder *f)
+{
+	const enum err e = host_step(f->host, &(struct event){.kind = EV_CHECK_KEEPERS});
+
+	if (e)
+		return e;
+	struct silence *s = calloc(1, sizeof(*s)); /* too large for the stack */
+
+	if (!s)
+		return fail(ERR_NOMEM);
+	await_or_time_out(s, loop, f);
+	free(s);
 	return ERR_OK;
 }
