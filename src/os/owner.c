@@ -2,13 +2,16 @@
 /*
  * owner.c - see owner.h
  *
- * A device belongs to the owner of its data directory.  If there is none yet, it belongs to the
- * user in whose directory the data or the configuration would be created.
+ * A device belongs to the owner of its data directory, unless it has root's key.  If there is no
+ * such directory yet, it belongs to the user in whose directory the data or the configuration would
+ * be created.
  *
  * I1  A path through a user's symbolic link is that user's, wherever the link leads.
  */
 #include "os/owner.h"
 #include "base/bytes.h"
+#include "os/dirlist.h"
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -73,18 +76,36 @@ static enum ending follow(const char *start, struct owner *ret)
 	return ENDS_AT_ENTRY;
 }
 
+/* Return true if root has made the device in a user's directory, as on a container's volume. */
+static bool is_made_by_root(const struct paths *p)
+{
+	auto_dirlist list = dirlist_open(AT_FDCWD, p->data);
+	struct stat st;
+
+	if (lstat(p->key, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid != 0)
+		return false;
+	/* The user can rename any file of root's to that of the key, so look for links too (I1). */
+	while (dirlist_next(&list))
+		if (fstatat(list.fd, list.name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_uid != 0 &&
+		    !S_ISREG(st.st_mode))
+			return false;
+	return !list.error;
+}
+
 static struct owner find_owner(const struct paths *p)
 {
 	struct owner data, config, run;
 	const enum ending data_ending = follow(p->data, &data);
 
-	if (follow(p->config, &config) == ENDS_AT_LINK && data.uid == 0) /* I1 */
-		return config;
-	if (follow(p->run, &run) == ENDS_AT_LINK && data.uid == 0) /* I1 */
-		return run;
-	if (data.uid != 0 || data_ending == ENDS_AT_ENTRY)
+	if (data_ending == ENDS_AT_LINK) /* I1 */
 		return data;
-	return config;
+	if (data.uid != 0 && !is_made_by_root(p))
+		return data;
+	if (follow(p->config, &config) == ENDS_AT_LINK) /* I1 */
+		return config;
+	if (follow(p->run, &run) == ENDS_AT_LINK) /* I1 */
+		return run;
+	return data_ending == ENDS_AT_ENTRY ? (struct owner){0} : config;
 }
 
 /* Return false for an owner from outside this user namespace, over whom its root has no power. */

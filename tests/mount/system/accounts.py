@@ -91,6 +91,23 @@ def root_does_not_follow_a_users_link(make, link):
     assert subprocess.check_output(listing) == before and foreign_entries(user) == ""
 
 
+def root_keeps_its_device_in_a_users_directory(make):
+    """Earlier releases made such devices.  A link of the user ends the trust."""
+    user = make("user", User)
+    home, victim = f"/run/volume{user.uid}", f"/run/victim{user.uid}"
+    for command in "init", "daemon start", "daemon stop":
+        assert as_root(*command.split(), PEERFS_HOME=home).returncode == 0
+    for directory in home, home + "/data":
+        os.chown(directory, user.uid, user.uid)
+    for command in "config set device.total_cache_size 10G", "daemon start", "daemon stop":
+        result = as_root(*command.split(), PEERFS_HOME=home)
+        assert result.returncode == 0, result
+    assert os.stat(home + "/peerfs.conf").st_uid == 0
+    user.shell(f"ln -sf {victim} {home}/data/daemon.log")
+    assert as_root("daemon", "start", PEERFS_HOME=home).returncode != 0
+    assert not os.path.exists(victim)
+
+
 def earlier_daemon(make):
     """A daemon that listens in the runtime directory is found, and stopped if that is gone."""
     user = with_folder(make)
