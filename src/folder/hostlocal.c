@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* hostlocal.c - whether an open file can be read without a download: see hostlocal.h */
 #include "folder/hostlocal.h"
-#include "base/cleanup.h"
 #include "folder/host_impl.h"
 #include "store/packs.h"
 
@@ -16,13 +15,10 @@ static bool is_only_in_bucket(struct host *h, const struct piece *p)
 	return !offload_is_cached(offload, p->addr, p->entry.stored);
 }
 
-enum err hostlocal_check(struct host *h, uint64_t file)
+static enum err check_pieces(struct host *h, uint64_t file, struct piece *pieces)
 {
-	auto_free struct piece *pieces = malloc(NODE_PIECES_MAX * sizeof(*pieces));
 	uint64_t off = 0;
 
-	if (!pieces)
-		return fail(ERR_NOMEM);
 	for (uint32_t steps = 0; steps < HOST_FILE_STEPS_MAX; steps++) {
 		struct event ev = {.kind = EV_READ,
 				   .read = {.file = file,
@@ -40,4 +36,13 @@ enum err hostlocal_check(struct host *h, uint64_t file)
 		off += ev.read.len;
 	}
 	return fail(ERR_UNREACHABLE); /* It is too large to check. */
+}
+
+enum err hostlocal_check(struct host *h, uint64_t file)
+{
+	struct piece *pieces = calloc(NODE_PIECES_MAX, sizeof(*pieces));
+	const enum err e = pieces ? check_pieces(h, file, pieces) : fail(ERR_NOMEM);
+
+	free(pieces);
+	return e;
 }
