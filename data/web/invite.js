@@ -73,7 +73,9 @@ export function offerButton(overview, computer) {
       el("div", { class: "buttons end" }, button("Send the offer", offer, { class: "primary", disabled: !chosen.size })),
     ]);
   }
-  return !computer.self && folders.length > 0 &&
+  // A revocation in any folder ends all offers to a computer.
+  const wasRemoved = overview.peers.some((peer) => peer.device === computer.device && peer.role === "none" && !peer.left);
+  return !computer.self && !wasRemoved && folders.length > 0 &&
     button("Share a folder", open, { class: "small", "aria-label": `Share a folder with ${computer.name}` });
 }
 

@@ -27,7 +27,9 @@ function resultView(sections) {
   const foldersOf = (list) => name(list.map(({ folder }) => folder).join(", "));
   const remarkView = (remark) => {
     const concerned = sections.filter(({ remarks }) => remarks.includes(remark));
-    return el("li", {}, concerned.length < sections.length && [foldersOf(concerned), ": "], withoutCommands(remark));
+    const isEqualCount = concerned.length > 1 && /\d files?\b/.test(remark); // it must not read as a total
+    const scope = isEqualCount ? ["In each of ", foldersOf(concerned)] : concerned.length < sections.length && foldersOf(concerned);
+    return el("li", {}, scope && [scope, ": "], withoutCommands(remark));
   };
   return [
     el("p", { class: "summary" }, name(sections[0].computer), " is no longer a member of ", foldersOf(sections), "."),

@@ -385,6 +385,8 @@ class Scenario(Observer):
         if self.since("0.6.0"):
             key = laptop.json("recovery", "--print", "own")["name"]
             self.act("owner_key", folder="own", key=key)
+            self.act("offer", device=self.nas.json("status")["device"], folder="own")
+            self.call(self.page, "retire", questions=True, device=hexed("nobody"))
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]

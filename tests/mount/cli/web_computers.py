@@ -185,6 +185,7 @@ def five_folders_and_four_computers(make):
         assert roles_of(desktop, "laptop") == dict.fromkeys(MEBIBYTES, "none")
         assert roles_of(desktop, "guest") == {"Music": "none", "Taxes": "none"}
         shows(browser, ".computer h2", ["desktop", "nas", "studio"])
+        assert "Share a folder" not in browser.texts("main button")  # studio would be refused.
         browser.run("scrollTo(0, 0)")
         see(browser, "computers")
         assert not (complaints := browser.complaints()), complaints

@@ -84,7 +84,7 @@ def only_the_page_and_its_operations(make):
             assert "unsafe" not in policy and "*" not in policy
             assert headers["X-Content-Type-Options"] == "nosniff" and "Set-Cookie" not in headers
         assert status_of(server, method="GET", body=None) == 404
-        for operation in ("stop", "restart", "retire", "status", "past_read", ""):
+        for operation in ("stop", "restart", "purge", "status", "past_read", ""):
             assert status_of(server, f"/api/{operation}") == 404, operation
         for body in ("", "[]", "{", "[" * 100000):
             assert status_of(server, body=body) == 400
