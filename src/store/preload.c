@@ -105,7 +105,9 @@ bool preload_missed(struct preload *p, struct bytes key, uint64_t index_bytes)
 	if (preload_is_running(p) || key.len < 2)
 		return false;
 	const bool fits = index_bytes <= p->memory / 4 * 3;
-	const bool is_fresh = clock_usec() < p->fresh_until;
+	/* Other files may evict a small index at any time, and reading it again displaces little.
+	 */
+	const bool is_fresh = index_bytes > p->memory / 4 && clock_usec() < p->fresh_until;
 
 	if (fits ? is_fresh : follow_scan(p, label_of(key)) < SCAN_MISSES_MIN)
 		return false;

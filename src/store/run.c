@@ -116,8 +116,10 @@ static struct entry entry_at(const struct run *run, uint32_t number)
 	assert(number < run->count);
 	const size_t at = run->fences[number].entry;
 	struct rd r = rd_of((struct bytes){run->directory + at, run->directory_len - at});
+	const struct entry entry = decode_entry(&r);
 
-	return decode_entry(&r);
+	assert(entry.filter.at); /* parse_directory() has checked every entry */
+	return entry;
 }
 
 static struct bytes high_at(const struct run *run, uint32_t number)
@@ -271,6 +273,7 @@ void run_reader_release(struct run_reader *reader)
  * Count a read that waits for the disk, and request its whole extent once the seeks in it have
  * cost as much as that.  If the runs do not fit into memory, the extent would be evicted before
  * further random searches reach it.  Only a scan counts then: consecutive misses of one table.
+ * It also gives up the extent before, or it would push LMDB's pages out of the cache.
  */
 static void note_miss(const struct run *run, struct run_reader *reader, uint32_t number)
 {
@@ -286,6 +289,9 @@ static void note_miss(const struct run *run, struct run_reader *reader, uint32_t
 	if (++*misses < EXTENT_MISSES)
 		return;
 	*misses = 0;
+	if (!reader->fits_memory && extent > 0)
+		(void)posix_fadvise(run->fd, (off_t)((extent - 1) * EXTENT_BYTES), EXTENT_BYTES,
+				    POSIX_FADV_DONTNEED);
 	for (uint64_t at = 0; at < EXTENT_BYTES; at += ADVICE_BYTES)
 		(void)posix_fadvise(run->fd, (off_t)(extent * EXTENT_BYTES + at), ADVICE_BYTES,
 				    POSIX_FADV_WILLNEED);

@@ -112,6 +112,20 @@ static void test_an_index_that_fits_is_read_whole(void **state)
 
 	miss(p, 0, 77);
 	assert_int_equal(requested_bytes, file_bytes);
+	miss(p, 0, 77);
+	assert_int_equal(requested_bytes, 0);
+	preload_free(p);
+}
+
+static void test_a_small_index_is_read_again_after_eviction(void **state)
+{
+	(void)state;
+	struct preload *p = preload_new(path, 4 * file_bytes);
+
+	for (int pass = 0; pass < 2; pass++) {
+		miss(p, 0, 77);
+		assert_int_equal(requested_bytes, file_bytes);
+	}
 	preload_free(p);
 }
 
@@ -140,6 +154,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_an_index_that_fits_is_read_whole),
+		cmocka_unit_test(test_a_small_index_is_read_again_after_eviction),
 		cmocka_unit_test(test_a_larger_index_is_read_ahead_of_scans),
 	};
 

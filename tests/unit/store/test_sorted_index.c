@@ -587,10 +587,11 @@ static void test_an_empty_value_is_refused(void **state)
 static int setup(void **state)
 {
 	static unsigned number;
+	const char *seed = getenv("SEED");
 
 	(void)state;
 	(void)snprintf(dir, sizeof(dir), "%s/%u", top, number++);
-	rng_init_number(&rng, getenv("SEED") ? strtoull(getenv("SEED"), NULL, 10) : 1);
+	rng_init_number(&rng, seed ? strtoull(seed, NULL, 10) : 1);
 	model = kv_new_map();
 	merges = 0;
 	start();
