@@ -253,7 +253,7 @@ class Trial:
         return self.idle_disk_seconds() - began
 
     def receive(self) -> None:
-        """Compare the disk time alone with that of rsync, with empty caches and then again."""
+        """Compare the disk time alone with that of rsync, after a collection and then again."""
         first = self.new_photos("first")
         self.disk.remount()
         began = self.disk.counts().seconds
@@ -263,6 +263,7 @@ class Trial:
         self.desktop.start()
         self.desktop.cli("pause", "bench")
         self.boot()
+        self.nas.cli("gc", "bench")  # or the collection after each start would be measured
         show("receive" + self.suffix, self.send(first), "s")
         seconds = self.send(self.new_photos("second"))
         show("receive-again" + self.suffix, seconds, "s")
