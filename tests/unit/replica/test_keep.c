@@ -4,6 +4,7 @@
 #include "fake_suite.h"
 #include "pair.h"
 #include "replica/parts/replay/node_tree.h"
+#include "replica/retention/duty.h"
 #include "replica/tree/merge/recent.h"
 #include "replica/tree/query/past.h"
 #include <setjmp.h>
@@ -386,17 +387,29 @@ static void test_a_directory_that_moves_during_the_walk_is_fetched(void **state)
 
 	(void)state;
 	pair_init(&p, ROLE_WRITER);
-	(void)make_dir(&p.a, "large", 300);
-	const struct inode_id last = make_dir(&p.a, "last", 0);
+	const struct inode_id large = make_dir(&p.a, "large", 0), last = make_dir(&p.a, "last", 0);
 
+	for (unsigned k = 0; k < DUTY_LOOKS; k++) {
+		char name[16];
+
+		(void)snprintf(name, sizeof(name), "%u", k);
+		struct event ev = {
+			.kind = EV_MAKE,
+			.make = {.dir = large, .name = bytes_text(name), .what.type = TYPE_FILE}};
+
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+	}
 	(void)make_dir(&p.a, "photos", 3);
 	move_entry(&p.a, INODE_ROOT, "photos", last);
-	pair_run(&p);
+	for (int k = 0; k < 10; k++) { /* so many records take several batches */
+		pair_wait(&p, SECOND_USEC);
+		pair_run(&p);
+	}
 	hold(&p.b, EV_KEEP, INODE_ROOT, true);
 	assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_TICK}), ERR_OK);
 	move_entry(&p.b, last, "photos", INODE_ROOT);
 	pair_run(&p);
-	assert_int_equal(p.b.pieces_count, 303);
+	assert_int_equal(p.b.pieces_count, 3);
 	pair_fini(&p);
 }
 

@@ -8,9 +8,13 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 
+#define NEW_BLOCKS 64 /* that are remembered */
+
 struct node_publish {
 	bool cut_all; /* EV_CUT was given: publish without waiting for acknowledgements */
 	uint64_t hurried_op; /* the operation counter at that time */
+	struct hash new_blocks[NEW_BLOCKS]; /* a ring of the last ones that were written here */
+	uint32_t next_block;
 };
 
 static uint64_t next_op(const struct node *n)
@@ -36,13 +40,34 @@ enum err node_publish_all(struct node *n)
 	return e;
 }
 
+static void note_new_blocks(struct node_publish *p, const struct event *ev)
+{
+	for (uint32_t k = 0; k < ev->sealed.pieces_count; k++)
+		p->new_blocks[p->next_block++ % NEW_BLOCKS] = ev->sealed.pieces[k].entry.name;
+}
+
+static bool asks_for_new_block(const struct node_publish *p, const struct event *ev)
+{
+	for (uint32_t k = 0; k < ev->names.count; k++)
+		for (uint32_t i = 0; i < NEW_BLOCKS; i++)
+			if (!memcmp(ev->names.at + (size_t)k * HASH_LEN, p->new_blocks[i].b,
+				    HASH_LEN))
+				return true;
+	return false;
+}
+
 bool node_publish_has_reader(const struct node *n, const struct event *ev)
 {
 	const bool is_urgent = ev->kind == EV_NEED || (ev->kind == EV_FORWARD && ev->names.number);
 	const struct peer *from = is_urgent ? spread_find(n->spread, ev->peer) : NULL;
 
+	if (!from)
+		return false;
 	/* A helper marks all requests that it passes on as urgent, also those of keepers. */
-	return from && roster_role(n->roster, &from->device) != ROLE_HELPER;
+	if (roster_role(n->roster, &from->device) == ROLE_HELPER)
+		return false;
+	/* A program that reads old files does not wait for the next save. */
+	return asks_for_new_block(n->publish, ev);
 }
 
 static bool is_hurry_over(struct node *n, const struct outbox_policy *p)
@@ -62,6 +87,8 @@ static enum err publish(struct node *n, const struct event *ev)
 				  .device = n->config.device.pub,
 				  .folder = n->config.folder};
 
+	if (ev->kind == EV_SEALED)
+		note_new_blocks(n->publish, ev);
 	if (!write_state_is_active(&n->write) || node_trust_waits(n, &node_publish_part))
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
 	/* A writer that has gone on without waiting for the reader stays batched. */

@@ -9,7 +9,8 @@
 void node_publish_hurry(struct node *n);
 /* Do the same, and commit all drafts. */
 enum err node_publish_all(struct node *n) MUST_USE;
-/* Return true if an event is a request for blocks that a program on another device waits for. */
+/* Return true if an event shows that a program on another device waits for a block that was just
+ * written here. */
 bool node_publish_has_reader(const struct node *n, const struct event *ev);
 
 extern const struct part node_publish_part;

@@ -740,16 +740,23 @@ static void test_a_keeper_does_not_refill_the_budget(void **state)
 	pair_fini(&p);
 }
 
-static void test_a_helper_does_not_refill_the_budget(void **state)
+static void test_helpers_and_old_blocks_do_not_refill_the_budget(void **state)
 {
+	static const uint8_t data[2 * INLINE_BYTES_MAX] = {1};
+	static const struct hash old = {{1}};
 	static struct pair p;
-	struct event need = {.kind = EV_NEED};
 
 	(void)state;
 	for (enum role role = ROLE_HELPER; role <= ROLE_READER; role++) {
 		pair_init(&p, role);
-		need.peer = p.session;
+		(void)pair_put(&p.a, "file", BYTES_OF(data));
+		struct event need = {.kind = EV_NEED,
+				     .peer = p.session,
+				     .names = {.at = p.a.pieces[0].name.b, .count = 1}};
+
 		assert_int_equal(node_publish_has_reader(p.a.node, &need), role == ROLE_READER);
+		need.names.at = old.b;
+		assert_false(node_publish_has_reader(p.a.node, &need));
 		pair_fini(&p);
 	}
 }
@@ -910,7 +917,7 @@ int main(void)
 		cmocka_unit_test(test_two_writers),
 		cmocka_unit_test(test_a_writer_and_a_reader),
 		cmocka_unit_test(test_a_keeper_does_not_refill_the_budget),
-		cmocka_unit_test(test_a_helper_does_not_refill_the_budget),
+		cmocka_unit_test(test_helpers_and_old_blocks_do_not_refill_the_budget),
 		cmocka_unit_test(test_batching_resumes_after_a_wait),
 		cmocka_unit_test(test_sustained_writing_is_batched),
 		cmocka_unit_test(test_sustained_writing_ends),
