@@ -123,5 +123,6 @@ enum err hostseek_find(struct host *h, struct inode_id inode, uint64_t file, boo
 
 	if (!buffer)
 		return fail(ERR_NOMEM);
+	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	return hole ? find_hole(&s, at) : find_data(&s, at);
 }

@@ -9,7 +9,6 @@
  * I1  the count of a manifest is never higher than the number of zeros in its holes
  */
 #include "store/holes.h"
-#include "base/cleanup.h"
 #include "replica/parts/query/node_query.h"
 #include <stdlib.h>
 
@@ -143,13 +142,14 @@ static uint64_t count_in_reused_chunks(struct holes_tally *tally, const struct h
 	base->unlock(base->arg);
 	if (!has_base || r.root.holes <= tally->reused_hole_bytes)
 		return 0;
-	auto_free uint8_t *buffer = malloc(CHUNK_BYTES_MAX);
 	uint64_t bytes = r.root.holes - tally->reused_hole_bytes;
 
 	add_replaced(tally, r.root.size);
-	if (!buffer || tally->replaced.bad)
+	if (tally->replaced.bad)
 		return 0;
-	r.buffer = buffer;
+	r.buffer = malloc(CHUNK_BYTES_MAX);
+	if (!r.buffer)
+		return 0;
 	for (struct rd list = rd_of(wr_view(&tally->replaced)); bytes && rd_left(&list);) {
 		struct span range;
 
@@ -158,6 +158,7 @@ static uint64_t count_in_reused_chunks(struct holes_tally *tally, const struct h
 
 		bytes -= MIN(bytes, replaced);
 	}
+	free(r.buffer);
 	return MIN(bytes, tally->reused_chunk_bytes); /* another device has stated the count */
 }
 
