@@ -189,9 +189,10 @@ static enum exits change(const char *key, const char *value)
 {
 	char why[CONF_WHY];
 	static struct paths paths; /* too large for the stack */
-	struct change c = {.paths = &paths, .key = key, .value = value};
+	static struct change c; /* likewise */
 	enum exits x = client_paths(&paths);
 
+	c = (struct change){.paths = &paths, .key = key, .value = value};
 	if (x)
 		return x;
 	/* If the file is refused, this change may be the repair.  conf_set() finds out. */

@@ -6,6 +6,7 @@
  * parsed.  The outcome is parsed before it replaces the file: what would be refused later is
  * refused now, and the file stays as it was.
  */
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "config/conf.h"
 #include "config/conf_impl.h"
@@ -256,10 +257,12 @@ static enum err rewrite(struct edit *edit, int dirfd, const char *name)
 /* Replace the file itself, not a symbolic link to it. */
 static enum err lock_and_rewrite(struct edit *edit)
 {
-	char real[PATH_MAX];
+	auto_free char *real = malloc(PATH_MAX);
 
+	if (!real)
+		return cannot_write(edit, fail(ERR_NOMEM), strerror(ENOMEM));
 	if (!realpath(edit->file, real)) {
-		if (errno != ENOENT || strlen(edit->file) >= sizeof(real))
+		if (errno != ENOENT || strlen(edit->file) >= PATH_MAX)
 			return cannot_write(edit, fail(fdio_errno(errno)), strerror(errno));
 		memcpy(real, edit->file, strlen(edit->file) + 1);
 	}

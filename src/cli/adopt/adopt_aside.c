@@ -71,7 +71,7 @@ enum exits adopt_aside_check(const char *dir)
 	struct search s = {.top = dir};
 	char why[CONF_WHY];
 	struct conf conf;
-	struct paths p;
+	static struct paths p; /* too large for the stack */
 	const enum exits x = client_paths(&p);
 
 	if (x)

@@ -39,7 +39,7 @@ static bool is_store(const char *path)
 
 static enum exits find_store(const char *name, struct store *s)
 {
-	struct paths p;
+	static struct paths p; /* too large for the stack */
 	struct conf conf;
 	struct located folder;
 	char why[CONF_WHY];
