@@ -147,10 +147,10 @@ static const char *list_paths(const struct adopt_paths *paths, uint64_t limit)
 
 static void add_ignored(enum item item, bool is_on, const char *what, const char *note)
 {
-	add(item, (struct form_line){.label = "Not shared",
+	add(item, (struct form_line){.label = "Ignore",
 				     .is_on = is_on,
-				     .text = what,
-				     .off_text = TEXT("no: %s are shared too", what),
+				     .text = TEXT("%s: not shared", what),
+				     .off_text = TEXT("%s: shared like all other files", what),
 				     .note = is_on ? note : NULL});
 }
 

@@ -13,6 +13,7 @@
 #include "cli/members/offering.h"
 #include "cli/members/pair.h"
 #include "cli/members/recovery_offer.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -297,6 +298,21 @@ static enum exits send_offers(const struct plan *p)
 	return x;
 }
 
+/* Say what a new folder lacks that the user's other folders have. */
+static void advise_new_folder(const struct plan *p)
+{
+	const char *name = p->folders->name;
+	const bool knows_none = !p->given->offer_to && !json_array_size(p->computers);
+
+	if (knows_none && !recovery_offer_is_alone())
+		output_say("\"%s\" was not offered, because no other computer is known as yours%s",
+			   name,
+			   dialog_advice(". To offer it, run: peerfs invite FOLDER --to DEVICE"));
+	if (recovery_offer_is_left_out(name))
+		output_say("your recovery keys do not cover \"%s\"%s", name,
+			   dialog_advice(". To add one, run: peerfs recovery --print FOLDER"));
+}
+
 /* ready is one of the folders that have been set up. */
 static enum exits set_up_computer(const struct plan *p, const struct plan_folder *ready)
 {
@@ -315,6 +331,8 @@ static enum exits set_up_computer(const struct plan *p, const struct plan_folder
 		has_failed |= setup_autostart(p->autostart, p->lingers) != EXIT_DONE;
 	if (plan_offers(p, NULL))
 		has_failed |= send_offers(p) != EXIT_DONE;
+	if (p->kind == PLAN_CREATE && p->is_typed)
+		advise_new_folder(p);
 	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
 		const struct setup setup = setup_of(p, f);
 

@@ -64,6 +64,19 @@ static bool has_key(const json_t *members, const char *folder)
 	return false;
 }
 
+bool recovery_offer_is_left_out(const char *folder)
+{
+	json_auto_t *peers = setup_peek("peers", NULL);
+	const json_t *members = json_object_get(peers, "peers");
+
+	if (has_key(members, folder))
+		return false;
+	for (size_t k = 0; k < json_array_size(members); k++)
+		if (has_key(members, field_text(json_array_get(members, k), "folder")))
+			return true;
+	return false;
+}
+
 static void make_keys(struct page *page, const json_t *folders)
 {
 	json_auto_t *peers = setup_peek("peers", NULL);

@@ -8,6 +8,9 @@
 /* Return true if this device has folders, and shares none of them with another device. */
 bool recovery_offer_is_alone(void);
 
+/* Return true if a folder has no recovery key, although another one has. */
+bool recovery_offer_is_left_out(const char *folder);
+
 /* If a person has typed the command, offer one page with a key for each administered folder that
  * has none.  reason is a sentence, or NULL.  A failure is a warning. */
 void recovery_offer(const char *reason);

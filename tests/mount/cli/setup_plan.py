@@ -152,3 +152,23 @@ def the_page_may_be_confirmed_before_the_plan(make):
     assert "the owner key" in inviting.type(recovery_words(inviting.text) + "\n").finish()
     joining.accept_defaults().finish()
     eventually(lambda: b.status()["role"] == "admin" and "owner_key" in b.status())
+
+
+@pytest.mark.slow(2)
+def a_later_folder_says_what_it_lacks(make):
+    a, b = make("alpha"), make("beta")
+    not_offered, not_covered = "was not offered", "recovery keys do not cover"
+
+    def create(name, *options):
+        return Terminal(a, "create", name, f"{a.dir}-{name}", *options).answer("")
+
+    assert not_offered not in create("docs").finish()
+    b.join(a.invite())
+    text = create("pics").finish()
+    assert not_offered in text and not_covered not in text
+    a.run("recovery", "--print", "docs")
+    creating = create("music", "--to", "beta")
+    assert RECOVERY_OFFER in creating.question() and "only admin" in creating.text
+    text = creating.answer("n").finish()
+    assert not_offered not in text and f'{not_covered} "music"' in text
+    eventually(lambda: [offer["role"] for offer in b.status()["offers"]] == ["writer"])
