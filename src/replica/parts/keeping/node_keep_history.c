@@ -8,6 +8,7 @@
  * when another source appears.
  *
  * I1  a scan skips no version as already requested
+ * I2  the requests are canceled only once after the last peer has gone
  */
 #include "replica/parts/keeping/node_keep_history.h"
 #include "codec/manifest.h"
@@ -31,6 +32,7 @@ struct node_keep_history {
 	struct map *touched; /* the files that have changed, by ids_key() */
 	const struct vector *done; /* versions that ended within it were requested; owned */
 	bool has_failed; /* no connected device had one of their blocks */
+	bool has_requested; /* blocks, since the requests were last canceled */
 	bool has_held; /* node_collect_has_held() after the last step */
 };
 
@@ -107,8 +109,10 @@ void node_keep_history_rescan(struct node *n)
 	struct node_keep_history *h = n->kept_history;
 
 	vector_unref(h->done);
-	*h = (struct node_keep_history){
-		.is_scanning = true, .touched = h->touched, .has_held = h->has_held};
+	*h = (struct node_keep_history){.is_scanning = true,
+					.touched = h->touched,
+					.has_requested = h->has_requested,
+					.has_held = h->has_held};
 }
 
 enum err node_keep_history_touched(struct node *n, struct inode_id file)
@@ -211,13 +215,26 @@ static uint64_t node_keep_history_deadline(const struct node *n)
 	return has_files_to_queue(n) ? 0 : duty_deadline(download);
 }
 
+/*
+ * Cancel the requests if no peer is left, because their versions may expire before one returns.
+ * That makes the other downloads request their blocks again in the next tick.  A block that a
+ * read or a save needs too stays requested, so repeating this would never end (I2).
+ */
+static void cancel_if_alone(struct node *n, const struct duty *download)
+{
+	if (fetch_peers(n->fetch) || !n->kept_history->has_requested)
+		return;
+	n->kept_history->has_requested = false;
+	if (duty_state(download).awaited)
+		fetch_drop_duties(n->fetch, &n->step);
+}
+
 enum err node_keep_history_tick(struct node *n)
 {
 	struct duty *download = n->keep->duties[DUTY_HISTORY];
 	enum err e = ERR_OK;
 
-	if (!fetch_peers(n->fetch) && duty_state(download).awaited)
-		fetch_drop_duties(n->fetch, &n->step); /* these versions may expire meanwhile */
+	cancel_if_alone(n, download);
 	if (node_keep_history_deadline(n) > n->now)
 		return ERR_OK;
 	const bool has_queued_files = duty_deadline(download) == 0;
@@ -226,6 +243,7 @@ enum err node_keep_history_tick(struct node *n)
 		e = queue_next_file(n);
 	if (!e)
 		e = duty_work(download, &n->step);
+	n->kept_history->has_requested |= duty_state(download).awaited > 0;
 	if (e || node_keep_history_is_busy(n))
 		return e;
 	vector_unref(n->kept_history->done);
