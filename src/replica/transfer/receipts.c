@@ -53,6 +53,13 @@ void receipts_add(struct receipts_batch *batch, const struct hash *name, uint64_
 		(struct receipts_block){.name = *name, .promisers = promisers};
 }
 
+void receipts_exclude(struct receipts_batch *batch, uint64_t keepers)
+{
+	assert(batch->phase == RECEIPTS_FILLING);
+	assert(batch->count > 0);
+	batch->blocks[batch->count - 1].excluded = keepers;
+}
+
 void receipts_start(struct receipts_batch *batch)
 {
 	for (uint32_t k = 0; k < batch->count; k++) {

@@ -30,6 +30,7 @@ struct receipts_block {
 	struct hash name;
 	uint64_t
 		promisers; /* keepers_promisers() of its file: only those count; 0: no such limit */
+	uint64_t excluded; /* a set of keepers_bit(): these keepers are not asked */
 	uint32_t count; /* of receipts */
 	bool has_promise_only; /* one of them is a promise: an older release was in the way */
 };
@@ -78,6 +79,8 @@ void receipts_end(struct receipts_batch *batch); /* accepts NULL */
 /* Add a block to a batch that is neither started nor full.  The name WIRE_STAYS gets a receipt
  * from every device that is not leaving and whose store works. */
 void receipts_add(struct receipts_batch *batch, const struct hash *name, uint64_t promisers);
+/* Ask none of a set of other keepers about the block that was added last. */
+void receipts_exclude(struct receipts_batch *batch, uint64_t keepers);
 bool receipts_is_full(const struct receipts_batch *batch);
 
 /* Start to ask at the end of this step, or in the next one.  Earlier receipts are forgotten. */

@@ -4,8 +4,9 @@
  *
  * A block is at stake if the subject has it and a version needs it.  It is lost unless it has a
  * receipt.  A device that leaves accepts any member's receipt.  For the removal of another device,
- * only the keepers and this device count.  A pass takes the blocks in batches, in the order of
- * their files, so that disks read sequentially:
+ * only this device and the keepers of the version count.  Any other copy is in a cache, which may
+ * still evict it on a receipt from the subject.  A pass takes the blocks in batches, in the order
+ * of their files, so that disks read sequentially:
  *
  *	FILL    collect blocks that have no receipt yet
  *	LOCATE  ask another subject which of them it has; if it does not answer, it may have all
@@ -34,6 +35,7 @@
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/transfer/mapping.h"
 #include "replica/transfer/receipts.h"
+#include "replica/tree/rows.h"
 
 #define ITEMS_MAX (RECEIPTS_BLOCKS_MAX - 1) /* LOCATE adds WIRE_STAYS */
 #define STEP_ROWS 512
@@ -48,8 +50,14 @@ enum block_flag {
 	WAS_REQUESTED = 1 << 2,
 };
 
+struct holders { /* of a version, among the keepers other than this device and the subject */
+	bool has_keeper; /* one of them keeps the version */
+	uint64_t caches; /* those that do not, as a set of keepers_bit() */
+};
+
 struct item {
 	struct missing block;
+	struct holders holders; /* zeros if the subject is this device */
 	enum loss_kind kind;
 	struct inode_id file;
 	uint64_t unit; /* numbers the file or earlier version, which is counted once */
@@ -65,6 +73,7 @@ struct cursor { /* zeroed for each pass */
 	enum { VERSIONS, STORE, EXHAUSTED } source;
 	struct loss_walk walk;
 	struct loss_version version;
+	struct holders holders;
 	bool is_in_version; /* some of its blocks are still to be added */
 	uint64_t offset, unit;
 	uint32_t slices;
@@ -170,13 +179,17 @@ static void count_loss(struct loss_scan *s, enum loss_kind kind, struct inode_id
 		s->pass.losses.example[kind] = file;
 }
 
-static bool has_receipt(const struct loss_scan *s, const struct hash *name)
+static bool has_receipt(const struct loss_scan *s, const struct item *item)
 {
-	const uint8_t flags = block_flags_get(&s->flags, name);
+	const uint8_t flags = block_flags_get(&s->flags, &item->block.name);
 
-	if ((flags & MUST_STAY_HERE) && mapping_has(s->n->kv, name))
+	if (!(flags & HAS_RECEIPT))
 		return false;
-	return flags & HAS_RECEIPT;
+	if (s->is_self)
+		return true;
+	if (flags & MUST_STAY_HERE)
+		return mapping_has(s->n->kv, &item->block.name) == ERR_OK;
+	return item->holders.has_keeper; /* The file may have been moved since the receipt. */
 }
 
 static bool is_suspect(const struct loss_scan *s, struct inode_id file)
@@ -207,6 +220,7 @@ static enum err add_block(void *scan, const struct missing *block)
 	const enum err absent = mapping_has(s->n->kv, &block->name);
 	struct item item = {
 		.block = {.name = block->name, .kind = block->kind, .stored = block->stored},
+		.holders = s->at.holders,
 		.kind = v->kind,
 		.file = v->file,
 		.unit = s->at.unit,
@@ -216,7 +230,7 @@ static enum err add_block(void *scan, const struct missing *block)
 
 	if (absent && absent != ERR_NOENT)
 		return absent;
-	if (!item.is_unread && has_receipt(s, &block->name))
+	if (!item.is_unread && has_receipt(s, &item))
 		return ERR_OK;
 	if (v->kind == LOSS_CURRENT && item.is_unread)
 		item.is_unpromised = !grade_count(s->n, v->file, COPY_PROMISED, &s->subject);
@@ -280,6 +294,35 @@ static bool has_only_older_keepers(const struct loss_scan *s)
 	return has_older;
 }
 
+/* Decide as the keeper itself does, before it evicts a file or drops an earlier version. */
+static bool keeps(struct view *view, const struct holding_rule *rule, const struct loss_version *v)
+{
+	if (v->kind == LOSS_CURRENT)
+		return holding_is_under(view, v->file, rule);
+	return !holding_stayed_outside(view, v->file, rule, v->timestamp);
+}
+
+static enum err find_holders(const struct loss_scan *s, const struct loss_version *v,
+			     struct holders *ret)
+{
+	const struct device_id *keeper;
+	struct holding_rule rule;
+
+	*ret = (struct holders){0};
+	for (uint32_t k = 0; (keeper = keepers_next(s->n->keepers, &k));) {
+		if (device_equal(keeper, &s->subject) ||
+		    !keepers_rule(s->n->keepers, keeper, &rule))
+			continue;
+		if (!rule.of || keeps(s->n->view, &rule, v))
+			ret->has_keeper = true;
+		else
+			ret->caches |= keepers_bit(s->n->keepers, keeper);
+		if (s->n->view->bad)
+			return s->n->view->bad;
+	}
+	return ERR_OK;
+}
+
 static enum err next_version(struct loss_scan *s)
 {
 	struct cursor *at = &s->at;
@@ -299,7 +342,7 @@ static enum err next_version(struct loss_scan *s)
 	at->version = next;
 	at->is_in_version = true;
 	at->offset = at->slices = 0;
-	return ERR_OK;
+	return s->is_self ? ERR_OK : find_holders(s, &next, &at->holders);
 }
 
 /* Find what any stored block may belong to.  Returns false if the versions account for all. */
@@ -336,7 +379,7 @@ static enum err add_stored_block(struct loss_scan *s)
 					      &item.block.kind, &item.block.stored);
 
 	item.block.name = at->store_position;
-	if (!e && !has_receipt(s, &item.block.name))
+	if (!e && !has_receipt(s, &item))
 		s->items[at->count++] = item;
 	return e;
 }
@@ -419,9 +462,12 @@ static enum err start_verify(struct loss_scan *s)
 
 	if (e)
 		return e;
-	for (uint32_t i = 0; i < s->at.count; i++)
-		if (s->items[i].is_at_stake)
-			receipts_add(s->at.batch, &s->items[i].block.name, 0);
+	for (const struct item *item = s->items; item < s->items + s->at.count; item++) {
+		if (!item->is_at_stake)
+			continue;
+		receipts_add(s->at.batch, &item->block.name, 0);
+		receipts_exclude(s->at.batch, item->holders.caches);
+	}
 	receipts_start(s->at.batch);
 	s->at.phase = VERIFY;
 	return ERR_BUSY;
@@ -494,7 +540,7 @@ static enum err request(struct loss_scan *s, struct item *item, uint64_t *room)
 
 static enum err judge(struct loss_scan *s, struct item *item, uint64_t *room)
 {
-	const bool is_lost = item->is_at_stake && !has_receipt(s, &item->block.name);
+	const bool is_lost = item->is_at_stake && !has_receipt(s, item);
 	const bool hides_blocks = item->is_unread && (item->is_at_stake || item->is_unpromised);
 	uint8_t key[INODE_ID_LEN];
 

@@ -9,7 +9,7 @@
 static enum err found(enum loss_kind kind, struct inode_id file, const struct head *head,
 		      struct loss_version *ret)
 {
-	*ret = (struct loss_version){kind, file, head->o.dot, head->content};
+	*ret = (struct loss_version){kind, file, head->o.dot, head->o.t, head->content};
 	return head->content.len ? ERR_OK : ERR_AGAIN;
 }
 

@@ -16,6 +16,7 @@ struct loss_version {
 	enum loss_kind kind; /* LOSS_CURRENT, LOSS_LAST_READABLE, LOSS_HELD or LOSS_HISTORY */
 	struct inode_id file; /* for LOSS_LAST_READABLE, the unreadable one */
 	struct dot dot;
+	uint64_t timestamp; /* of the record that wrote it */
 	struct bytes manifest; /* valid until the next call */
 };
 

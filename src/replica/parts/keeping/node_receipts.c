@@ -235,6 +235,8 @@ static void choose_blocks(struct node *n, struct receipts_batch *batch,
 			continue;
 		if (block->promisers && !(block->promisers & holder_bit))
 			continue;
+		if ((block->excluded & holder_bit) && !is_self(n, holder))
+			continue;
 		batch->request_names[request->count] = batch->blocks[k].name;
 		request->blocks[request->count++] = (uint16_t)k;
 	}

@@ -206,6 +206,64 @@ static void retire_fetches_what_only_a_cache_has(void **state)
 	assert_int_equal(local_bytes(desk), contents(1).len);
 }
 
+/* Make the NAS a keeper of one directory, which is empty. */
+static struct inode_id keep_one_directory(void)
+{
+	struct inode_id dir;
+
+	assert_int_equal(pair_mkdir(nas, "kept", &dir), ERR_OK);
+	pair_steps_pass(&p, 1);
+	step(nas, (struct event){.kind = EV_KEEP, .hold = {.inode = dir, .yes = true}});
+	pair_steps_pass(&p, 20);
+	return dir;
+}
+
+static void move_file(struct inode_id from, struct inode_id to)
+{
+	struct event ev = {.kind = EV_RENAME};
+
+	ev.rename.from_dir = from;
+	ev.rename.to_dir = to;
+	ev.rename.from = ev.rename.to = bytes_text("f");
+	step(desk, ev);
+	pair_steps_pass(&p, 5);
+}
+
+static void retire_fetches_what_a_keeper_only_caches(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	(void)keep_one_directory();
+	struct side *server = pair_add(&p, "server");
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	pair_let_in(desk, server, ROLE_WRITER);
+	pair_meet(desk, nas);
+	const uint64_t session = pair_connect(server, desk);
+
+	hold(server, EV_KEEP);
+	pair_disconnect(&p, session); /* The file's only keeper cannot be asked. */
+	assert_int_equal(local_bytes(nas), contents(1).len);
+	assert_int_equal(local_bytes(desk), 0);
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), contents(1).len);
+}
+
+static void retire_fetches_a_file_that_has_left_its_keeper(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	const struct inode_id dir = keep_one_directory();
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	move_file(INODE_ROOT, dir);
+	assert_int_equal(run(desk, &retire), LOSS_ACCEPTABLE);
+	assert_int_equal(local_bytes(desk), 0);
+	move_file(dir, INODE_ROOT);
+	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+	assert_int_equal(local_bytes(desk), contents(1).len);
+}
+
 static void retire_fetches_again_after_an_eviction(void **state)
 {
 	(void)state;
@@ -263,6 +321,8 @@ int main(void)
 		cmocka_unit_test(a_keeper_that_goes_away_has_declined_nothing),
 		PAIR_STEPS_TEST(only_one_of_two_holders_leaves, &p),
 		PAIR_STEPS_TEST(retire_fetches_what_only_a_cache_has, &p),
+		PAIR_STEPS_TEST(retire_fetches_what_a_keeper_only_caches, &p),
+		PAIR_STEPS_TEST(retire_fetches_a_file_that_has_left_its_keeper, &p),
 		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
 		PAIR_STEPS_TEST(only_one_of_two_admins_retires, &p),
 		PAIR_STEPS_TEST(retire_refuses_unpublished_writes, &p),
