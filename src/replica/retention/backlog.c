@@ -221,6 +221,19 @@ enum err backlog_add(struct backlog *b, const struct holding_file *file, enum ba
 	return e;
 }
 
+bool backlog_is_pending(const struct backlog *b, struct inode_id file)
+{
+	for (uint8_t size_class = 0; size_class < INTERIM_CLASSES; size_class++) {
+		const struct interim_key key = interim_key(size_class, file);
+		struct bytes value;
+
+		if (map_get(b->files[QUEUED], BYTES_OF(key.b), &value) ||
+		    map_get(b->files[STARTED], BYTES_OF(key.b), &value))
+			return true;
+	}
+	return false;
+}
+
 /* ---- lanes ---- */
 
 bool backlog_is_express(uint32_t lane)

@@ -41,6 +41,9 @@ enum err backlog_add(struct backlog *b, const struct holding_file *file, enum ba
 		     uint64_t now) MUST_USE;
 void backlog_remove(struct backlog *b, struct inode_id file);
 
+/* Return true if a file was queued, and has not arrived since. */
+bool backlog_is_pending(const struct backlog *b, struct inode_id file);
+
 /* ---- lanes ---- */
 
 bool backlog_is_express(uint32_t lane);

@@ -346,6 +346,15 @@ static bool is_walking(const struct duty *d)
 	return !inode_none(d->dir) || map_count(d->dirs);
 }
 
+bool duty_has_finished(const struct duty *d, struct inode_id file)
+{
+	if (d->lost)
+		return false;
+	if (is_walking(d) || map_count(d->todo)) /* The file may not be in the backlog yet. */
+		return false;
+	return !backlog_is_pending(duty_backlog(d), file); /* A failed file stays pending. */
+}
+
 /* Return true if a directory may contain covered files that have not been examined. */
 static bool must_enter_directory(const struct duty *d)
 {

@@ -48,6 +48,8 @@ enum err duty_add_below(struct duty *d,
 			struct inode_id dir) MUST_USE; /* if it is not covered itself */
 /* Return true if the last attempt found no connected device with all of the file. */
 bool duty_has_failed(const struct duty *d, struct inode_id id);
+/* Return true if a duty with lanes has found or fetched all blocks of a file that it covers. */
+bool duty_has_finished(const struct duty *d, struct inode_id file);
 /* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
 bool duty_next_failed(const struct duty *d, struct inode_id *id);
 const struct map *duty_failed(const struct duty *d); /* all such files, by ids_key() */

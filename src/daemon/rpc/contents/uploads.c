@@ -7,12 +7,14 @@
  * "active", and decides when to give up (cli/client/uploading.c).
  */
 #include "base/room.h"
+#include "daemon/rpc/cancel.h"
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
 #include "os/clock.h"
 #include "replica/parts/copies/verdict.h"
+#include "replica/parts/keeping/node_keep.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
@@ -23,6 +25,8 @@
 #define REST_MS 5
 
 struct scan {
+	struct daemon *daemon;
+	struct folder *folder;
 	struct host *host;
 	struct node_member members[MEMBERS_MAX];
 	uint32_t member_count;
@@ -84,10 +88,23 @@ static bool lacks_confirmation(const struct scan *s, const struct verdict *v)
 	return v->best < COPY_LAPSED;
 }
 
+/* Return true if a file is empty, or if some of it is on this device. */
+static bool has_contents(struct scan *s, struct inode_id shown, struct inode_id file)
+{
+	struct host_residency here;
+
+	host_lock(s->host);
+	const bool is_complete = node_keep_has_file(host_node(s->host), file);
+
+	host_unlock(s->host);
+	if (is_complete)
+		return true;
+	return !host_residency(s->host, shown, 0, &here) && (!here.size || here.local);
+}
+
 static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 {
 	struct node *n = host_node(s->host);
-	struct host_residency here;
 	struct node_stat st;
 
 	host_lock(s->host);
@@ -100,7 +117,7 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 	const bool is_unsent = is_left && s->is_connected && !node_is_pushed(n, file);
 
 	host_unlock(s->host);
-	if (!is_left || host_residency(s->host, shown, 0, &here) || (here.size && !here.local))
+	if (!is_left || !has_contents(s, shown, file))
 		return;
 	struct deposit_file *files = room_for_one(s->files, s->count, &s->room, sizeof(*files));
 
@@ -123,7 +140,7 @@ static void on_entry(void *scan, const struct tour_item *item)
 
 	if (item->a.type == TYPE_FILE)
 		examine(s, item->inode, item->file);
-	s->is_incomplete |= clock_usec() > s->until_usec;
+	s->is_incomplete |= clock_usec() > s->until_usec || cancel_is_due(s->daemon, s->folder);
 }
 
 static void on_skipped(void *scan, const char *path)
@@ -253,6 +270,8 @@ static bool scan_folder(struct scan *s, const char *path, bool wait)
 static void add_folder(const struct asked *a, struct folder *f, struct scan *s, json_t *folders)
 {
 	memset(s, 0, sizeof(*s));
+	s->daemon = a->d;
+	s->folder = f;
 	s->host = f->host;
 	s->since_ms = (int64_t)field_number(a->parameters, "since_ms");
 	s->until_ms = (int64_t)field_number(a->parameters, "until_ms");

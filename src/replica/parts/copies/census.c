@@ -265,8 +265,6 @@ bool census_request(struct census *c, struct node *n, enum census_reason reason,
 	c->pass = tally_new(n, NULL);
 	if (c->pass)
 		tally_list_large(c->pass, census_walk_limit(c), &c->partial.large);
-	if (c->pass && c->has_many_files)
-		tally_trust_downloads(c->pass);
 	c->partial.edition = c->edition;
 	c->cost_usec = c->first_change_usec = 0;
 	c->have_members_changed = false;

@@ -4,6 +4,7 @@
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_walk.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_keep.h"
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
@@ -61,6 +62,8 @@ static enum err next_version(struct loss_estimate *e, struct node *n)
 	if (inode_equal(next.file, e->counted))
 		return ERR_AGAIN;
 	if (grade_count(n, next.file, COPY_PROBABLE, &e->subject))
+		return ERR_AGAIN;
+	if (node_keep_has_file(n, next.file))
 		return ERR_AGAIN;
 	e->version = next;
 	e->is_in_version = true;

@@ -3,7 +3,7 @@
 #include "replica/parts/copies/tally.h"
 #include "base/treewalk.h"
 #include "replica/parts/core/core.h"
-#include "replica/parts/keeping/node_downloads.h"
+#include "replica/parts/keeping/node_keep.h"
 #include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
@@ -24,7 +24,6 @@ struct tally {
 	struct wr path;
 	struct tally_totals totals;
 	bool has_skipped;
-	bool trusts_downloads;
 
 	uint64_t steps;
 	uint64_t last_step_with[SYNC_STATES]; /* that has found a file in each state */
@@ -88,11 +87,6 @@ void tally_free(struct tally *t)
 	free(t);
 }
 
-void tally_trust_downloads(struct tally *t)
-{
-	t->trusts_downloads = true;
-}
-
 void tally_list_large(struct tally *t, uint64_t steps, struct wr *list)
 {
 	t->large_steps = steps;
@@ -152,7 +146,7 @@ static enum err count_missing(struct tally *t, struct node *n, struct bytes cont
 	if (content.len && manifest_decode(content, &m))
 		return fail(ERR_DAMAGED);
 	*ret_holes = m.holes;
-	if (t->trusts_downloads && node_downloads_has_everything(n)) {
+	if (!m.is_inline && node_keep_has_file(n, t->file)) {
 		*ret = 0;
 		return ERR_OK;
 	}

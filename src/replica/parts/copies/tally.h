@@ -48,10 +48,6 @@ void tally_free(struct tally *t); /* accepts NULL */
  * this many steps.  The list is borrowed. */
 void tally_list_large(struct tally *t, uint64_t steps, struct wr *list);
 
-/* Have the walk skip the chunks of a file while this device is known to have everything.  Looking
- * up all of them takes hours for a terabyte on a hard disk. */
-void tally_trust_downloads(struct tally *t);
-
 /* Take one step.  Returns ERR_OK with a file, ERR_AGAIN without one, and ERR_NOENT at the end.  Any
  * other error also ends the walk. */
 enum err tally_next(struct tally *t, struct node *n, struct tally_file *ret) MUST_USE;

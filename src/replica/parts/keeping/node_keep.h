@@ -8,6 +8,12 @@
 
 enum collect_class node_keep_class(void *node, struct inode_id file); /* struct collect_config */
 bool node_keep_is_held(struct node *n, struct inode_id id); /* pinned, or kept by this device */
+/*
+ * Return true if a kept or pinned file is known to be completely on this device.  False says
+ * nothing.  Walks of the tree ask this before they look up a file's chunks: each lookup may be a
+ * seek, so that a terabyte would keep a hard disk busy for a day.
+ */
+bool node_keep_has_file(struct node *n, struct inode_id file);
 void node_keep_touched(struct node *n, struct inode_id id); /* struct view_hooks */
 /* After a rebuild, find recreated directories by path.  A checkpoint may lack the history. */
 void node_keep_follow_paths(struct node *n, struct view *old);

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "brakefix.h"
 #include "pair_steps.h"
+#include "replica/db/schema.h"
 #include "replica/parts/copies/sync_probe.h"
 
 #define SMALL_FILES 3
@@ -248,34 +249,93 @@ static void a_loss_ends_the_rest_and_outlasts_a_pass(void **state)
 	assert_int_equal(describe().result->totals.all.files, 5);
 }
 
-static const struct tally_totals *count_afresh(void)
+static const struct kv_ops *plain_ops;
+static unsigned lookups; /* of chunks and manifest nodes that the desktop has */
+
+static enum err get_and_count(void *self, struct bytes key, struct bytes *ret)
 {
-	census_fini(&census);
-	census = (struct census){.small_files = SMALL_FILES};
-	count(CENSUS_USER, 0);
-	return &describe().result->totals;
+	const enum err e = plain_ops->get(self, key, ret);
+
+	lookups += !e && (key.at[0] == TABLE_PIECE || key.at[0] == TABLE_NODE);
+	return e;
 }
 
-static void a_complete_keeper_looks_up_no_chunks(void **state)
+/* Walk the desktop's tree as all reports do, and set lookups.  Returns the missing bytes. */
+static uint64_t missing_bytes(void)
 {
-	static uint8_t large[70 * PAIR_CHUNK]; /* more chunks than one step looks up */
+	struct kv_ops counting = *desk->kv->ops;
+	struct tally *tally = tally_new(desk->node, NULL);
+	enum err e = ERR_AGAIN;
 
+	plain_ops = desk->kv->ops;
+	counting.get = get_and_count;
+	desk->kv->ops = &counting;
+	lookups = 0;
+	for (struct tally_file f; !e || e == ERR_AGAIN;)
+		e = tally_next(tally, desk->node, &f);
+	desk->kv->ops = plain_ops;
+	assert_int_equal(e, ERR_NOENT);
+	const uint64_t bytes = tally_totals(tally)->absent.bytes;
+
+	tally_free(tally);
+	return bytes;
+}
+
+/* The desktop fetches the laptop's file by a rule, and then hears of another one from the NAS. */
+static void hold_and_fall_behind(enum event_kind rule)
+{
+	static const uint8_t photo[3 * PAIR_CHUNK] = {3, [PAIR_CHUNK] = 4, [2 * PAIR_CHUNK] = 5};
+
+	step(desk, (struct event){.kind = rule, .hold = {.inode = INODE_ROOT, .yes = true}});
+	assert_int_equal(missing_bytes(), sizeof(contents)); /* before the download has begun */
+	keep(nas, false);
+	seconds(20);
+	assert_int_equal(missing_bytes(), 0);
+	assert_int_equal(lookups, 0);
+	pair_unlink(&p);
+	(void)pair_put(laptop, "photo", BYTES_OF(photo));
+	meet(laptop, nas);
+	meet(desk, nas);
+	assert_int_equal(missing_bytes(), sizeof(photo));
+	assert_int_equal(lookups, 0);
+}
+
+static void a_keeper_that_is_behind_looks_up_no_old_chunks(void **state)
+{
 	(void)state;
-	memset(large, 1, sizeof(large));
-	(void)pair_put(desk, "large", BYTES_OF(large));
-	put("abcd");
+	hold_and_fall_behind(EV_KEEP);
+	(void)pair_put(desk, "note", bytes_text("text")); /* The download has yet to examine it. */
+	assert_int_equal(missing_bytes(), 3 * PAIR_CHUNK);
+	assert_int_equal(lookups, 0);
+}
+
+static void a_pin_that_is_behind_looks_up_no_old_chunks(void **state)
+{
+	(void)state;
+	hold_and_fall_behind(EV_PIN);
+}
+
+static void a_file_that_is_on_its_way_is_not_here(void **state)
+{
+	(void)state;
 	pair_unlink(&p);
 	keep(desk, true);
 	seconds(1);
-	const struct tally_totals *totals = count_afresh();
+	assert_int_equal(missing_bytes(), sizeof(contents));
+}
 
-	assert_int_equal(totals->absent.files, 1); /* the laptop's file */
-	assert_true(totals->extra_steps > 0);
-	meet(desk, laptop);
-	seconds(60);
-	totals = count_afresh();
-	assert_int_equal(totals->absent.files, 0);
-	assert_int_equal(totals->extra_steps, 0);
+static void a_damaged_block_is_missing_despite_the_promise(void **state)
+{
+	(void)state;
+	keep(desk, true);
+	seconds(20);
+	pair_unlink(&p);
+	const struct pair_piece *chunk = &desk->pieces[desk->pieces_count - 1];
+
+	assert_int_equal(chunk->kind, SEAL_CHUNK);
+	step(desk, (struct event){.kind = EV_DAMAGED,
+				  .piece = {.name = chunk->name, .addr = chunk->addr}});
+	assert_int_equal(missing_bytes(), PAIR_CHUNK);
 }
 
 static void the_timer_follows_changes_only(void **state)
@@ -432,7 +492,10 @@ int main(void)
 		TEST(only_a_connected_keeper_must_pass),
 		TEST(a_small_folder_is_counted_on_request),
 		TEST(a_loss_ends_the_rest_and_outlasts_a_pass),
-		TEST(a_complete_keeper_looks_up_no_chunks),
+		TEST(a_keeper_that_is_behind_looks_up_no_old_chunks),
+		TEST(a_pin_that_is_behind_looks_up_no_old_chunks),
+		TEST(a_file_that_is_on_its_way_is_not_here),
+		TEST(a_damaged_block_is_missing_despite_the_promise),
 		TEST(the_timer_follows_changes_only),
 		TEST(an_outdated_result_is_not_safe),
 		TEST(promises_answer_without_a_pass),
