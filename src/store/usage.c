@@ -366,3 +366,14 @@ bool usage_least_recent(struct usage *u, struct usage_pack *ret)
 	(void)pthread_mutex_unlock(&u->lock);
 	return oldest;
 }
+
+uint64_t usage_remote_part(const struct usage_totals *t, uint64_t bytes)
+{
+	if (!t->remote_live || t->cached >= t->remote_size)
+		return 0;
+	const double remote = (double)t->remote_live / (double)(t->live + t->remote_live);
+	/* The cache has dead blocks too, so it is compared with the packs' full size. */
+	const double uncached = 1 - (double)t->cached / (double)t->remote_size;
+
+	return MIN(bytes, (uint64_t)((double)bytes * remote * uncached));
+}

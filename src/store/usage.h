@@ -77,6 +77,9 @@ enum err usage_set_remote(struct usage *u, uint32_t no, uint64_t size, uint64_t 
 void usage_set_local(struct usage *u, uint32_t no, uint64_t size);
 void usage_set_cached(struct usage *u, uint32_t no, uint64_t bytes);
 
+/* Return the part of some stored bytes that is only in the bucket, by the store's average. */
+uint64_t usage_remote_part(const struct usage_totals *t, uint64_t bytes);
+
 /* Record a use of the cached copy, or find the copy that was used longest ago. */
 void usage_touch(struct usage *u, uint32_t no, int64_t wall_ms);
 bool usage_least_recent(struct usage *u, struct usage_pack *ret);

@@ -29,6 +29,7 @@
 #define CACHE_PACKS_MIN 4 /* packs are sized so that the cache holds this many */
 #define READ_TIMEOUT_MS 30000 /* if none is configured */
 #define DAMAGED_PACKS_MAX 256
+#define EXACT_COUNT_BYTES_MAX (UINT64_C(8) << 30) /* an exact count looks up every chunk */
 #define LOOKS_PER_STEP 256
 #define AUDIT_WAIT_MS 10000
 
@@ -509,6 +510,16 @@ enum err hostbucket_remote_bytes(struct host *h, struct inode_id inode, uint64_t
 	*ret = remote == stored ? here.local
 				: (uint64_t)((double)here.local * (double)remote / (double)stored);
 	return e;
+}
+
+uint64_t hostbucket_estimate_remote(struct host *h, struct inode_id inode, uint64_t stored)
+{
+	const struct usage_totals totals = usage_totals(packs_usage(files_packs(h->files)));
+	uint64_t bytes;
+
+	if (totals.live + totals.remote_live > EXACT_COUNT_BYTES_MAX)
+		return usage_remote_part(&totals, stored);
+	return hostbucket_remote_bytes(h, inode, &bytes) ? 0 : bytes;
 }
 
 /* ---- the rest of the host ---- */

@@ -76,6 +76,9 @@ struct hostbucket_status hostbucket_status(struct host *h);
 
 /* Count the bytes of a file's current version that are only in the bucket. */
 enum err hostbucket_remote_bytes(struct host *h, struct inode_id inode, uint64_t *ret) MUST_USE;
+/* The same for a walk of the whole folder, given the file's bytes in this store.  In a large store,
+ * the result is the share that applies to the store as a whole.  Returns 0 after an error. */
+uint64_t hostbucket_estimate_remote(struct host *h, struct inode_id inode, uint64_t stored);
 
 /* Free the unused space in the bucket, after reclaim_wait() for the request with this number.
  * ERR_TIMEDOUT: call it again.  ERR_UNREACHABLE: the status has the cause. */

@@ -34,8 +34,7 @@ static uint64_t step(struct host *h, struct census *c, bool has_bucket, uint64_t
 
 	if (census_step(c, h->node, began, &file) && has_bucket && file.local) {
 		host_unlock(h);
-		if (hostbucket_remote_bytes(h, file.shown, &in_bucket))
-			in_bucket = 0;
+		in_bucket = hostbucket_estimate_remote(h, file.shown, file.local);
 		host_lock(h);
 	}
 	census_charge(c, clock_usec() - began, MIN(in_bucket, file.local));

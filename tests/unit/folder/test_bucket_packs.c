@@ -1068,6 +1068,24 @@ static void test_a_crash_in_a_take_over_loses_no_object(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_a_large_store_estimates_its_remote_bytes(void **state)
+{
+	static const struct {
+		struct usage_totals store;
+		uint64_t remote; /* of 1000 bytes */
+	} cases[] = {
+		{{.live = 64}, 0},
+		{{.remote_size = 64, .remote_live = 32}, 1000},
+		{{.remote_size = 64, .remote_live = 32, .cached = 16}, 750},
+		{{.remote_size = 64, .remote_live = 32, .cached = 16, .live = 32}, 375},
+		{{.remote_size = 64, .remote_live = 32, .cached = 68}, 0},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(cases); k++)
+		assert_int_equal(usage_remote_part(&cases[k].store, 1000), cases[k].remote);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -1099,6 +1117,7 @@ int main(int argc, char **argv)
 		TEST(test_unset_leaves_no_forgotten_object),
 		TEST(test_a_running_copy_of_the_store_stops_this_one),
 		TEST(test_a_damaged_table_is_replaced_by_a_take_over),
+		cmocka_unit_test(test_a_large_store_estimates_its_remote_bytes),
 		cmocka_unit_test(test_any_request_may_fail),
 		TEST(test_a_crash_at_any_moment_loses_nothing),
 		TEST(test_a_crash_in_a_take_over_loses_no_object),
