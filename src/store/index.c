@@ -452,6 +452,25 @@ static enum err index_get(void *self, struct bytes key, struct bytes *ret)
 	return stored_get(x, key, ret);
 }
 
+bool index_fits_memory(const struct index *x)
+{
+	return x->run_reader.fits_memory;
+}
+
+enum err index_may_have(struct index *x, struct bytes key)
+{
+	struct bytes row;
+
+	assert(runset_takes(key));
+	if (map_get(x->active, key, &row) || (x->frozen && map_get(x->frozen, key, &row)))
+		return shelf_puts(row, &row) ? ERR_OK : ERR_NOENT;
+	const enum err e = young_get(x, key, &row);
+
+	if (e == ERR_NOENT)
+		return run_may_have(x->runs.runs[runset_part_of(key)], key) ? ERR_OK : ERR_NOENT;
+	return !e && !row.len ? ERR_NOENT : e; /* a tombstone */
+}
+
 /* The first row of a map from there on, if it is not behind *best, where that has a key.  Clears
  * *from->last if the two together have more than one. */
 static bool comes_first(const struct map *m, const struct kv_from *from, struct block_row *best)

@@ -35,6 +35,11 @@ struct index;
 enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
 		    void *arg, struct index **ret) MUST_USE;
 struct kv *index_kv(struct index *x); /* to be used under the node's lock */
+/* Return false if the page cache cannot hold the sorted runs.  Call it under the node's lock. */
+bool index_fits_memory(const struct index *x);
+/* Look for a hashed row without reading a sorted run.  Returns ERR_NOENT if the row is absent for
+ * certain.  About one absent row in 300 gives ERR_OK too.  Call it under the node's lock. */
+enum err index_may_have(struct index *x, struct bytes key) MUST_USE;
 /* Position stored with the last commit (0, 0 for a new index). */
 void index_position(struct index *x, uint64_t *journal, uint64_t *pack);
 /* Return false if the index was found half-built: its position says nothing about durability. */

@@ -82,7 +82,12 @@ static enum err append_snapshot(struct run *run, struct wr *snapshot)
 	return ERR_OK;
 }
 
-static enum err begin(struct run *run)
+static enum err may_have_row(void *host, struct bytes key)
+{
+	return index_may_have(((struct host *)host)->index, key);
+}
+
+static enum err begin(struct run *run, enum review review)
 {
 	struct host *h = run->host;
 	struct wr snapshot = {0};
@@ -90,6 +95,8 @@ static enum err begin(struct run *run)
 	host_lock(h);
 	const enum err e = append_snapshot(run, &snapshot);
 
+	if (!e && review != REVIEW_EVERY_BYTE && !index_fits_memory(h->index))
+		node_compact_avoid_lookups(run->compact, may_have_row, h);
 	host_unlock(h);
 	wr_fini(&snapshot);
 	return e ? e : files_sync(h->files);
@@ -236,7 +243,7 @@ static enum err compact_journal(struct host *h, enum review review)
 	run.segments = journal_segments(run.journal);
 	const struct segments_state before = segments_state(run.segments);
 	const bool thorough = review == REVIEW_THOROUGH;
-	enum err e = begin(&run);
+	enum err e = begin(&run, review);
 
 	if (!e)
 		e = compact_frames(&run);

@@ -52,6 +52,7 @@ tests_unit_folder_test_background_rebuild_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_claim_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_log_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_compaction_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=machine_memory,--wrap=run_next
 tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_arrivals_LDADD = $(TEST_SYS_LIBS)

@@ -11,6 +11,7 @@
 #include "folder/host_impl.h"
 #include "folder/jobs/hostjournal.h"
 #include "os/fdio.h"
+#include "os/machine.h"
 #include "os/paths.h"
 #include "os/rand.h"
 #include "replica/content/work.h"
@@ -18,6 +19,7 @@
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "store/journal.h"
+#include "store/run.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -41,6 +43,23 @@ static struct rng rng;
 static uint8_t buffer[FILE_MAX];
 static uint64_t handles[HANDLES];
 static struct inode_id dirs[DIRS];
+
+static atomic_bool is_memory_small;
+static _Thread_local unsigned run_searches;
+
+__typeof__(machine_memory) __real_machine_memory, __wrap_machine_memory;
+uint64_t __wrap_machine_memory(void)
+{
+	return is_memory_small ? 1024 : __real_machine_memory();
+}
+
+__typeof__(run_next) __real_run_next, __wrap_run_next;
+enum err __wrap_run_next(const struct run *run, struct run_reader *reader, struct bytes key,
+			 bool beyond, struct block_row *ret)
+{
+	run_searches++;
+	return __real_run_next(run, reader, key, beyond, ret);
+}
 
 static const char *in_store(const char *name)
 {
@@ -577,6 +596,43 @@ static void test_collected_blocks_do_not_come_back(void **state)
 	host_close(host);
 }
 
+static void drop_table(const char *table)
+{
+	host_lock(host);
+	OK(kv_each(index_kv(host->index), bytes_text(table), drop_row, index_kv(host->index)));
+	host_unlock(host);
+}
+
+static void test_a_large_index_is_searched_only_for_a_purge(void **state)
+{
+	(void)state;
+	is_memory_small = true;
+	begin(false, 1);
+	save(INODE_ROOT, "large", FILE_MAX);
+	assert_true(host_settle(host, 60000));
+	(void)compact();
+	const uint64_t known = count_rows(TABLE_KNOWN), with_nodes = journal_size();
+
+	OK(index_merge(host->index));
+	run_searches = 0;
+	(void)compact();
+	assert_int_equal(run_searches, 0);
+	assert_true(journal_size() > with_nodes - ENTRY_BYTES);
+	restart();
+	assert_int_equal(count_rows(TABLE_KNOWN), known);
+
+	OK(index_merge(host->index));
+	drop_table("N");
+	drop_table("k");
+	OK(index_flush(host->index));
+	assert_true(compact() > 16 * ENTRY_BYTES); /* the nodes */
+	OK(hostjournal_erase(host)); /* the fingerprints */
+	restart();
+	assert_int_equal(count_rows(TABLE_KNOWN), 0);
+	host_close(host);
+	is_memory_small = false;
+}
+
 static enum err compare_with_block(void *arg, struct bytes key, struct bytes value)
 {
 	const struct node_io *io = &host->node->config.io;
@@ -775,6 +831,7 @@ int main(void)
 		cmocka_unit_test(test_a_truncated_journal_does_not_grow),
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
+		cmocka_unit_test(test_a_large_index_is_searched_only_for_a_purge),
 		cmocka_unit_test(test_a_manifest_node_can_be_read_from_its_pack),
 		cmocka_unit_test(test_a_waiting_job_does_not_compact_again),
 		cmocka_unit_test(test_space_for_a_large_step_is_given_back),

@@ -105,6 +105,8 @@ struct compact {
 	struct wr body; /* of an entry that is rewritten */
 	compact_sink *sink;
 	void *arg;
+	compact_may_have *may_have; /* NULL: the rows are looked up */
+	void *may_have_arg;
 };
 
 /* ---- snapshots ---- */
@@ -177,6 +179,12 @@ enum err node_compact_begin(struct node *n, struct wr *snapshot, struct compact 
 		node_tidy_hold(n, true); /* I2 */
 	*ret = c;
 	return ERR_OK;
+}
+
+void node_compact_avoid_lookups(struct compact *c, compact_may_have *may_have, void *arg)
+{
+	c->may_have = may_have;
+	c->may_have_arg = arg;
 }
 
 void node_compact_end(struct compact *c)
@@ -587,7 +595,7 @@ static enum err keep_if_found(struct compact *c, const struct compact_entry *ent
  */
 static enum err filter_fingerprint(struct compact *c, const uint8_t *fingerprint, uint64_t at)
 {
-	const enum err e = find_known(c->node->kv, fingerprint);
+	const enum err e = c->may_have ? ERR_OK : find_known(c->node->kv, fingerprint);
 
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
@@ -613,6 +621,8 @@ static enum err filter_node(struct compact *c, const struct compact_entry *entry
 		return fail(ERR_DAMAGED);
 	step_key_init(&key, TABLE_NODE);
 	step_key_raw(&key, entry->body.at, HASH_LEN);
+	if (c->may_have)
+		return keep_if_found(c, entry, c->may_have(c->may_have_arg, step_key_view(&key)));
 	return keep_if_found(c, entry, kv_get(c->node->kv, step_key_view(&key), &row));
 }
 

@@ -32,6 +32,13 @@ typedef enum err compact_sink(void *arg, const struct compact_entry *entry);
  */
 enum err node_compact_begin(struct node *n, struct wr *snapshot, struct compact **ret) MUST_USE;
 void node_compact_end(struct compact *c); /* accepts NULL */
+/*
+ * Look up no stored block in this compaction, because each lookup would be a seek.  may_have() then
+ * decides about manifest nodes; it returns ERR_NOENT only for an absent row.  All fingerprints
+ * stay, at 12 bytes for each chunk.  Dead entries remain that way, so a purge must not use this.
+ */
+typedef enum err compact_may_have(void *arg, struct bytes key);
+void node_compact_avoid_lookups(struct compact *c, compact_may_have *may_have, void *arg);
 /* Set the offset of the snapshot's payload: after appending it, and before the first replay. */
 void node_compact_set_horizon(struct node *n, uint64_t at);
 /*
