@@ -9,9 +9,10 @@
  * members are told that the disk has failed.
  *
  * A keeper also checks when the disk of any other folder fails, because it may be the same disk.
- * It checks right after a start if its packs do not have their recorded size.  That record is only
- * a hint, because a wrong one merely causes a check.  Any other device only marks the lost blocks
- * as damaged then, and keeps running.
+ * It checks right after a start if its packs do not have their recorded size, and then scans the
+ * index for lost blocks.  A stale record merely causes that scan.  A matching one saves it, so that
+ * "wait --copies" does not wait for ten million rows after each start.  Any other device only marks
+ * the lost blocks as damaged, and keeps running.
  */
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
@@ -40,7 +41,7 @@ struct probe {
 	bool found_damage; /* since the last check that passed */
 	bool waits; /* for the bucket's answer */
 	bool is_broken; /* the store has become read-only, and that was counted as a failure */
-	bool has_scanned; /* for packs that were lost before the start */
+	bool has_scanned; /* for packs that were lost before the start, or there are none */
 	bool packs_are_known; /* none was lost before the start, or its blocks are marked */
 	struct host *host; /* for record_size(); set by the first run */
 };
@@ -321,6 +322,8 @@ static enum err check_after_start(struct host *h, struct probe *state)
 	host_lock(h);
 	if (is_unchanged) {
 		state->packs_are_known = true;
+		/* A single pack has no record, and its few blocks are quickly scanned. */
+		state->has_scanned = packs_last(files_packs(h->files)) > 1;
 		return ERR_OK;
 	}
 	if (is_keeper) /* Others rely on it, so a loss must stop it. */

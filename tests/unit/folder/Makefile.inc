@@ -16,6 +16,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_pack_crashes \
 	tests/unit/folder/test_plain \
 	tests/unit/folder/test_presence \
+	tests/unit/folder/test_probe \
 	tests/unit/folder/test_repair \
 	tests/unit/folder/test_troubles
 
@@ -51,6 +52,8 @@ tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_background_rebuild_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_claim_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_log_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_probe_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_probe_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=mapping_next_piece
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_compaction_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=machine_memory,--wrap=run_next
 tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
