@@ -10,8 +10,8 @@
  * Adding the chunks file by file would rewrite a page of the index for each.  They are added in
  * runs of neighbouring hashes instead.  The runs are shuffled, so that the pages are scattered.
  *
- * With BATCH, the library has COUNT photos already.  For each line of input, the program adds BATCH
- * photos in the order in which a keeper receives them, commits the index, and prints a line.
+ * With BATCH, the library has at least COUNT photos.  For each line of input, the program adds
+ * BATCH photos in the order in which a keeper receives them, commits the index, and prints a line.
  */
 #include "base/cleanup.h"
 #include "config/device.h"
@@ -173,10 +173,23 @@ static void generate(struct host *h, uint64_t count)
 	}
 }
 
+static bool has_photo(struct host *h, uint64_t number)
+{
+	const struct hash name = name_of(number * PHOTO_CHUNKS);
+
+	host_lock(h);
+	const enum err e = mapping_has(index_kv(h->index), &name);
+
+	host_unlock(h);
+	return !e;
+}
+
 static void receive(struct host *h, uint64_t first, uint64_t batch)
 {
 	char line[8];
 
+	while (has_photo(h, first))
+		first += batch;
 	for (; fgets(line, sizeof(line), stdin); first += batch) {
 		const struct inode_id album = make_album(h, first);
 

@@ -4,7 +4,8 @@
 """Measure a keeper of a photo library on a modelled hard disk, with 1 GiB of memory.
 
 Missing libraries are generated in FIXTURE, and stay there.  If 0.5.0 has generated one, the run
-begins with the conversion of its index.  A time is that of the modelled disk plus the keeper's CPU
+begins with the conversion of its index.  --save keeps the library as the merge cycles have left it,
+which shortens the runs that use it.  A time is that of the modelled disk plus the keeper's CPU
 time.  $TMPDIR stands in for the SSD, whose own time is not counted.  Run it as root, through
 bench/isolated.
 """
@@ -26,6 +27,7 @@ from pair import Device, scratch, show, wait_for  # noqa: E402
 MEMORY_BYTES, PHOTO_BYTES, NEW_PHOTOS = 1 << 30, 4 << 20, 64
 LIMIT_SECONDS = 600
 CYCLES = 2
+START_WORK_SECONDS = 62  # by then, the daemon has begun all scans that follow a start
 STORE = "data/folders/bench"
 
 
@@ -118,7 +120,9 @@ class Trial:
         self.nas.cgroup = self.group = group
         self.disk, self.ssd, self.suffix, self.pid, self.peak_kib = disk, top / "ssd", "", 0, 0
         self.ssd.mkdir()
-        self.build, self.photos, self.cycle_seconds = build, int(library.name), 0.0
+        self.build, self.photos = build, int(library.name)
+        self.is_aged = (library / "aged").exists()
+        self.cycle_seconds = self.receive_seconds = 0.0
 
     def clock(self) -> float:
         status = Path(f"/proc/{self.pid}/status").read_text("ascii")
@@ -186,7 +190,8 @@ class Trial:
         """Average the index's disk time for NEW_PHOTOS over whole merge cycles.
 
         A cycle replaces every sorted run once.  It needs about 30 GiB, so these photos have no
-        contents.  Half a cycle more leaves an average number of young rows for the other parts.
+        contents.  In a new library, half a cycle more leaves an average number of young rows for
+        the other parts.
         """
         self.disk.remount()
         command = self.nas.command(self.build / "bench/space/photos", self.nas.home / STORE,
@@ -212,10 +217,12 @@ class Trial:
             batches = sum(run_cycle() for _ in range(CYCLES))
             self.disk.sync()
             self.cycle_seconds = (self.disk.counts().seconds - began) / batches
-            for _ in range(batches // CYCLES // 2):
+            for _ in range(0 if self.is_aged else batches // CYCLES // 2):
                 add_batch()
         show("cycle-photos" + self.suffix, batches * NEW_PHOTOS / CYCLES, "photos")
         show("cycle" + self.suffix, self.cycle_seconds, "s")
+        if self.is_aged:
+            return
         self.disk.remount(modelled=False)
         self.nas.cgroup = None  # this is not measured
         self.nas.start()
@@ -223,9 +230,17 @@ class Trial:
         self.desktop.start()
         settle(self.nas, self.desktop, "settled")
 
+    def save(self, library: Path) -> None:
+        library.mkdir(parents=True)
+        self.disk.remount(modelled=False)
+        run("cp", "-a", self.nas.home, self.desktop.home, library)
+        (library / "aged").touch()
+        (library / "complete").touch()
+
     def start(self) -> None:
         show("start" + self.suffix, self.boot(), "s")
         self.time_command("status", self.nas, "status")
+        self.confirm("start-confirm")
 
     def new_photos(self, name: str) -> Path:
         new = self.ssd.parent / (name + self.suffix)
@@ -235,10 +250,10 @@ class Trial:
         return new
 
     def idle_disk_seconds(self) -> float:
-        """Wait until the keeper has committed its index and left the disk alone."""
+        """Wait until the keeper has committed its index and has stopped working."""
         before = -1.0
-        while self.disk.counts().seconds - before > 0.1:  # a sync alone takes a few flushes
-            before = self.disk.counts().seconds
+        while self.clock() - before > 0.2:  # a sync alone takes a few flushes
+            before = self.clock()
             time.sleep(3)
             self.disk.sync()
         return self.disk.counts().seconds
@@ -253,7 +268,7 @@ class Trial:
         return self.idle_disk_seconds() - began
 
     def receive(self) -> None:
-        """Compare the disk time alone with that of rsync, after a collection and then again."""
+        """Compare the disk time alone with that of rsync, for two batches after a start."""
         first = self.new_photos("first")
         self.disk.remount()
         began = self.disk.counts().seconds
@@ -263,12 +278,12 @@ class Trial:
         self.desktop.start()
         self.desktop.cli("pause", "bench")
         self.boot()
-        self.nas.cli("gc", "bench")  # or the collection after each start would be measured
+        began = self.disk.counts().seconds
+        time.sleep(START_WORK_SECONDS)
+        show("after-start" + self.suffix, self.idle_disk_seconds() - began, "s")
         show("receive" + self.suffix, self.send(first), "s")
-        seconds = self.send(self.new_photos("second"))
-        show("receive-again" + self.suffix, seconds, "s")
-        if self.cycle_seconds:  # an upper bound: both terms include a commit of the index
-            show("receive-average" + self.suffix, seconds + self.cycle_seconds, "s")
+        self.receive_seconds = self.send(self.new_photos("second"))
+        show("receive-again" + self.suffix, self.receive_seconds, "s")
 
     def collect(self) -> None:
         self.boot()
@@ -281,6 +296,8 @@ class Trial:
         (self.nas.mount / f"last{self.suffix}").write_bytes(b"last")
         self.nas.kill(self.pid)
         run("umount", "-l", self.nas.dir)
+        # A keeper that has run for long has added packs, which makes this record useless.
+        (self.nas.home / STORE / "packs.size").unlink(missing_ok=True)
         show("crash-start" + self.suffix, self.boot(), "s")
         self.confirm("confirm")
 
@@ -297,16 +314,21 @@ class Trial:
                 self.disk.set_sleeping(False)
                 self.desktop.stop()
                 self.nas.stop()
+        if self.receive_seconds and self.cycle_seconds:
+            # This is an upper bound: both terms include a commit of the index.
+            show("receive-average" + self.suffix, self.receive_seconds + self.cycle_seconds, "s")
 
 
 def main() -> None:
-    parts = ["cycles", "start", "receive", "collect", "crash"]
+    parts = ["start", "receive", "collect", "crash", "cycles"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the directory in which peerfs was built")
     parser.add_argument("--fixture", type=Path, help="default: $PEERFS_FIXTURE, or %(default)s",
                         default=os.environ.get("PEERFS_FIXTURE", "/var/tmp/peerfs-photos"))
     parser.add_argument("--generator", type=Path, metavar="BUILD",
                         help="generate missing libraries with this build, such as one of 0.5.0")
+    parser.add_argument("--save", type=Path, metavar="FIXTURE",
+                        help="copy new libraries there after their merge cycles")
     parser.add_argument("--photos", type=int, nargs="+", default=[25_000, 250_000])
     parser.add_argument("--parts", nargs="*", choices=parts, default=parts)
     parser.add_argument("--index", choices=["disk", "ssd"], default="disk")
@@ -322,9 +344,14 @@ def main() -> None:
         with (scratch("peerfs-bench-") as top, memory_cgroup() as group,
               contextlib.closing(HardDisk(build, top / "disk")) as disk):
             trial = Trial(build, library, top, disk, group)
-            chosen = [part for part in parts if part in options.parts]  # a crash must be last
-            trial.measure("disk", photos, ["convert"] + [p for p in chosen if p == "cycles"])
-            trial.measure(options.index, photos, [p for p in chosen if p != "cycles"])
+            chosen = [part for part in parts if part in options.parts]
+            trial.measure("disk", photos, ["convert"])
+            if "cycles" in chosen and not trial.is_aged:
+                chosen.remove("cycles")
+                trial.measure("disk", photos, ["cycles"])
+                if options.save:
+                    trial.save(options.save.resolve() / str(photos))
+            trial.measure(options.index, photos, chosen)
 
 
 if __name__ == "__main__":
