@@ -138,15 +138,16 @@ static void ask(const struct owner_recovery *r, const struct candidates *all)
 	for (struct candidate *c = all->at; c < all->at + all->count && !*r->is_interrupted; c++) {
 		has_former |= !c->is_member && !c->is_decided;
 		if (c->is_member && !c->is_decided)
-			c->is_kept = confirm_ask(CONFIRM_NO_DEFAULT, "Keep %s (%.16s, %s)?",
-						 c->name, c->id, role_text(c->role));
+			c->is_kept = confirm_ask(CONFIRM_NO_DEFAULT, "Keep %s (%.16s, %s)%s?",
+						 c->name, c->id, role_text(c->role), r->scope);
 	}
-	if (!has_former || *r->is_interrupted || !confirm("Bring back a former member?"))
+	if (!has_former || *r->is_interrupted ||
+	    !confirm("Bring back a former member%s?", r->scope))
 		return;
 	for (struct candidate *c = all->at; c < all->at + all->count && !*r->is_interrupted; c++)
 		if (!c->is_member && !c->is_decided)
-			c->is_kept = confirm("Bring back %s (%.16s, %s)?", c->name, c->id,
-					     role_text(c->role));
+			c->is_kept = confirm("Bring back %s (%.16s, %s)%s?", c->name, c->id,
+					     role_text(c->role), r->scope);
 }
 
 static enum exits sign(const struct owner_recovery *r, const struct candidates *all)
@@ -169,7 +170,8 @@ static enum exits sign(const struct owner_recovery *r, const struct candidates *
 		return client_fail(exits_of(e), "cannot sign the list of members: %s", err_text(e));
 	for (const struct candidate *c = all->at; c < all->at + all->count; c++)
 		if (c->is_kept != c->is_member)
-			output_say("%s %s", c->is_kept ? "brought back" : "revoked", c->name);
+			output_say("%s %s%s", c->is_kept ? "brought back" : "revoked", c->name,
+				   r->scope);
 	return EXIT_DONE;
 }
 

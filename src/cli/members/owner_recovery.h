@@ -18,6 +18,7 @@ struct owner_recovery {
 	struct owner_choice choice;
 	bool ignores_unknown; /* the choice is for several folders */
 	const _Atomic bool *is_interrupted;
+	const char *scope; /* ' in "FOLDER"' if several folders are restored, or "" */
 };
 
 /* Ask which devices to keep if somebody can answer, and write the records.  Errors are reported. */

@@ -197,6 +197,7 @@ static struct restoring {
 	bool is_admin; /* this device has become one */
 	char invitation[INVITATION_TEXT_MAX];
 	const char *name; /* for the folder on this device, or NULL */
+	char scope[MEMBER_NAME_MAX + 40]; /* see struct owner_recovery */
 	struct owner_choice choice;
 	struct joined *joined; /* NULL in the first round */
 	char at[WIRE_ADDR_MAX], scratch[PATHS_MAX + 32], store[PATHS_MAX + 48];
@@ -343,8 +344,9 @@ static enum exits recover(struct restoring *r, const struct device_id *device)
 	if (!has_roster)
 		return client_fail(EXIT_TIME, "%s has not sent its list of members. Try again",
 				   r->at);
-	const enum exits x = owner_recovery_run(&(struct owner_recovery){
-		r->f->host, r->pair.pub, *device, r->choice, page.count > 1, &r->interrupted});
+	const enum exits x = owner_recovery_run(
+		&(struct owner_recovery){r->f->host, r->pair.pub, *device, r->choice,
+					 page.count > 1, &r->interrupted, r->scope});
 
 	if (x || await(r, is_in_step))
 		return x;
@@ -448,6 +450,10 @@ static enum exits use_key(struct restoring *r, size_t index)
 				   strerror(errno));
 	(void)snprintf(r->store, sizeof(r->store), "%s/store", r->scratch);
 	unpack(index, &r->id, &r->pair);
+	if (page.count > 1 && page.keys[index].folder[0])
+		(void)snprintf(r->scope, sizeof(r->scope), " in \"%s\"", page.keys[index].folder);
+	else if (page.count > 1)
+		(void)snprintf(r->scope, sizeof(r->scope), " in the folder of key %zu", index + 1);
 	const enum err e = be_the_sheet(r);
 
 	paths_remove(r->scratch);

@@ -120,6 +120,25 @@ def the_paper_undoes_a_takeover(make):
 
 
 @pytest.mark.slow(3)
+def the_questions_name_their_folder(make):
+    desk, nas = make("desk"), make("nas")
+    paper = ""
+    for name in "docs", "pics":
+        desk.run("create", name, f"{desk.dir}-{name}")
+        nas.run("join", desk.run("invite", name, "--print").strip(), "--no-mount")
+        key = desk.json("recovery", "--print", "--owner", name)
+        paper += f'# Recovery key {key["name"]} of the peerfs folder "{name}"\n'
+        paper += " ".join(key["words"]) + "\n"
+    eventually(lambda: all("owner_key" in f for f in nas.json("status")["folders"]))
+    write(nas.home + "/key", paper.encode())
+    run = Terminal(nas, "recovery", "--restore", "--at", f"127.0.0.1:{nas.port}", "--file",
+                   nas.home + "/key")
+    for name in "docs", "pics":
+        run.expect(f'admin) in "{name}"? ').type("n\n").expect(f'revoked desk in "{name}"')
+    run.accept_defaults().finish()
+
+
+@pytest.mark.slow(3)
 def a_revoked_helper_answers_the_paper(make):
     desk, lap, nas, paper = household(make, "helper")
     shares(desk, lap, "thesis")
