@@ -132,6 +132,8 @@ static enum exits settle_leftovers(const struct call *call, const json_t *answer
 static enum exits change_member(const struct call *call, const char *role, const char *folder,
 				bool fetched)
 {
+	const bool revokes = strcmp(call->command->name, "revoke") == 0;
+	json_auto_t *offers = revokes && !folder ? leftovers_list_offers() : NULL;
 	json_t *answer, *result;
 	size_t i;
 	enum exits x = client_once(false, call->command->name,
@@ -144,7 +146,8 @@ static enum exits change_member(const struct call *call, const char *role, const
 	if (x)
 		return x;
 	request_print(answer, show_membership_change);
-	if (strcmp(call->command->name, "revoke") == 0)
+	leftovers_name_offers(offers, answer);
+	if (revokes)
 		x = settle_leftovers(call, answer);
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
 	{

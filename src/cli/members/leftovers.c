@@ -7,6 +7,7 @@
  */
 #include "cli/members/leftovers.h"
 #include "cli/client/client.h"
+#include "cli/client/locate.h"
 #include "cli/members/invitations.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -143,4 +144,51 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		invitations_warn_of_old_admins(folder);
 	}
 	return is_done ? EXIT_DONE : EXIT_PARTLY;
+}
+
+/* ---- folders that this device has not joined ---- */
+
+json_t *leftovers_list_offers(void)
+{
+	json_auto_t *answer = locate_ask_daemon("offers");
+
+	return json_incref(json_object_get(answer, "received"));
+}
+
+static bool is_recovery_key(const char *device)
+{
+	json_auto_t *answer = locate_ask_daemon("peers");
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "peers"), i, member)
+	{
+		if (field_is(member, "device", device))
+			return field_flag(member, "sheet");
+	}
+	return false;
+}
+
+void leftovers_name_offers(const json_t *offers, const json_t *revoked)
+{
+	const char *device = field_text(revoked, "device"), *name = field_text(revoked, "name");
+	const json_t *offer;
+	size_t i;
+
+	if (!json_array_size(offers) || is_recovery_key(device)) /* A key has only one folder. */
+		return;
+	json_array_foreach(offers, i, offer)
+	{
+		if (field_is(offer, "device", device))
+			output_warn(
+				"%s is still an admin of \"%s\", which it offered and this device "
+				"has not joined. On each computer that has that folder, run: "
+				"peerfs status",
+				name, field_text(offer, "folder"));
+		else
+			output_warn("%s may still be a member of \"%s\", which this device has not "
+				    "joined. On %s, run: peerfs revoke id/%.16s",
+				    name, field_text(offer, "folder"), field_text(offer, "from"),
+				    device);
+	}
 }

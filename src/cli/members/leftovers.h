@@ -22,4 +22,12 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
 /* Name the leftovers, and end them as chosen.  Returns EXIT_PARTLY if that fails. */
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
 
+/* Return the offers that this device has received, or NULL.  Ask before a revocation, which ends
+ * those of the revoked device. */
+json_t *leftovers_list_offers(void);
+
+/* Name the offered folders, which a revocation in "every folder" has not reached.  revoked has the
+ * "device" and its "name". */
+void leftovers_name_offers(const json_t *offers, const json_t *revoked);
+
 #endif

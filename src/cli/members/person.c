@@ -245,10 +245,26 @@ static enum exits revoke_member(const struct plan *p, const json_t *member, json
 	return EXIT_DONE;
 }
 
+/* results has an entry for each device and folder. */
+static void name_offers(const json_t *offers, const json_t *results)
+{
+	json_auto_t *seen = json_object();
+	const json_t *revoked;
+	size_t i;
+
+	json_array_foreach(results, i, revoked)
+	{
+		if (!field_flag(seen, field_text(revoked, "device")))
+			leftovers_name_offers(offers, revoked);
+		field_set_flag(seen, field_text(revoked, "device"), true);
+	}
+}
+
 /* A failure does not stop the other steps.  The invitations go first, so that no device follows. */
 static enum exits run_plan(const struct plan *p)
 {
 	json_auto_t *results = json_array(), *leftovers = json_object();
+	json_auto_t *offers = p->how->folder ? NULL : leftovers_list_offers();
 	enum exits failure = EXIT_DONE;
 	bool has_changed = false;
 	const json_t *entry;
@@ -268,6 +284,7 @@ static enum exits run_plan(const struct plan *p)
 		has_changed |= !x;
 		failure = x ? x : failure;
 	}
+	name_offers(offers, results);
 	output_set_text("person", p->how->person);
 	output_set("devices", json_incref(results));
 	output_set("recovery_keys", json_incref(p->keys));
