@@ -5,7 +5,7 @@
  * Each request gets one answer, of the form that os/ctl.h gives.  The daemon stays from one input
  * to the next, for it takes long to start; its mount is a socket on which no kernel ever speaks.
  */
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/server/serve.h"
 #include "os/ctl.h"
 #include "site.h"

@@ -303,14 +303,20 @@ static void advise_new_folder(const struct plan *p)
 {
 	const char *name = p->folders->name;
 	const bool knows_none = !p->given->offer_to && !json_array_size(p->computers);
+	char advice[512];
 
-	if (knows_none && !recovery_offer_is_alone())
+	if (knows_none && !recovery_offer_is_alone()) {
+		(void)snprintf(advice, sizeof(advice),
+			       ". To offer it, run: peerfs invite %s --to DEVICE",
+			       output_quote(name));
 		output_say("\"%s\" was not offered, because no other computer is known as yours%s",
-			   name,
-			   dialog_advice(". To offer it, run: peerfs invite FOLDER --to DEVICE"));
-	if (recovery_offer_is_left_out(name))
-		output_say("your recovery keys do not cover \"%s\"%s", name,
-			   dialog_advice(". To add one, run: peerfs recovery --print FOLDER"));
+			   name, dialog_advice(advice));
+	}
+	if (recovery_offer_is_left_out(name)) {
+		(void)snprintf(advice, sizeof(advice),
+			       ". To add one, run: peerfs recovery --print %s", output_quote(name));
+		output_say("your recovery keys do not cover \"%s\"%s", name, dialog_advice(advice));
+	}
 }
 
 /* ready is one of the folders that have been set up. */

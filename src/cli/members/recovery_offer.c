@@ -66,14 +66,12 @@ static bool has_key(const json_t *members, const char *folder)
 
 bool recovery_offer_is_left_out(const char *folder)
 {
-	json_auto_t *peers = setup_peek("peers", NULL);
-	const json_t *members = json_object_get(peers, "peers");
+	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	const json_t *folders = json_object_get(status, "folders");
 
-	if (has_key(members, folder))
-		return false;
-	for (size_t k = 0; k < json_array_size(members); k++)
-		if (has_key(members, field_text(json_array_get(members, k), "folder")))
-			return true;
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		if (field_is(json_array_get(folders, k), "name", folder))
+			return field_flag(json_array_get(folders, k), "recovery_key_missing");
 	return false;
 }
 
@@ -218,10 +216,13 @@ static bool is_wanted(const struct page *page, const char *reason)
 {
 	if (reason)
 		confirm_explain(reason);
-	confirm_explain("A recovery page is words on paper. It gets your folders back if your\n"
-			"computers are lost or stolen.");
+	confirm_explain(
+		"A recovery page is words on paper. If your admin computers are lost or\n"
+		"stolen, it gets your present folders back from a device that still has them.\n"
+		"Each later folder needs a key of its own.");
 	if (page->has_owner_key)
-		confirm_explain("Devices with peerfs 0.5.0 or older cannot join afterwards.");
+		confirm_explain(
+			"Once the page is made, new devices need peerfs 0.6.0 or later to join.");
 	return confirm_or(true, "Show the recovery page now?");
 }
 

@@ -891,7 +891,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		reach_diagnose(problems, folder, members);
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
-		doubts_diagnose(problems, folder);
+		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder);

@@ -265,6 +265,8 @@ json_t *digest_prefix(const json_t *message)
 	const size_t count = json_array_size(folders);
 	json_t *text = json_string("");
 
+	if (problem_kind_of(message) == PROBLEM_OFFER) /* Its folder has only carried it. */
+		return text;
 	for (size_t i = 0; i < count && i < NAMED_FOLDERS; i++)
 		wording_append(text, "%s%s", i ? ", " : "",
 			       json_string_value(json_array_get(folders, i)));

@@ -22,6 +22,7 @@ static const char *describe_invitation(const json_t *doubt)
 
 struct doubt {
 	const json_t *json;
+	const json_t *facts, *members; /* of the folder */
 	const char *folder, *name, *by;
 	char id[32]; /* The device chooses its name, and could make it ambiguous. */
 };
@@ -54,12 +55,87 @@ static void add_join(json_t *problems, const struct doubt *d)
 	offer_to_keep(p, d);
 }
 
+bool doubts_is_revoked(const json_t *folder, const json_t *member)
+{
+	const json_t *doubt;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "doubtful_members"), i, doubt)
+	{
+		if (field_is(doubt, "why", "revoked_elsewhere") &&
+		    field_is(doubt, "device", field_text(member, "device")))
+			return true;
+	}
+	return false;
+}
+
+static const json_t *find_trusted_admin(const struct doubt *d)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(d->members, i, member)
+	{
+		if (field_is(member, "role", "admin") && !doubts_is_revoked(d->facts, member))
+			return member;
+	}
+	return NULL;
+}
+
+static void advise_new_folder(json_t *p, const struct doubt *d)
+{
+	problem_explain(p,
+			"It still gets all changes. Nobody can revoke it, because the folder has "
+			"no other admin and no recovery key.");
+	if (field_is(d->facts, "role", "helper")) { /* It cannot read the files. */
+		fix_offer(p, "When a member has moved the files into a new folder, run",
+			  FIX_LEAVE_BY_FORCE, d->folder);
+		return;
+	}
+	problem_fix(p, "To leave the folder and keep its files, but not their history",
+		    "peerfs leave --keep-files --force %s", output_quote(d->folder));
+	problem_fix(p, "Then make a new folder of them", "peerfs create %s %s --adopt",
+		    output_quote(d->folder),
+		    field_text(d->facts, "last_mount")[0]
+			    ? output_quote(field_text(d->facts, "last_mount"))
+			    : "DIR");
+}
+
+/* Say how a member that is no admin gets rid of a device. */
+static void advise_removal(json_t *p, const struct doubt *d)
+{
+	const json_t *admin = find_trusted_admin(d);
+	char label[160];
+
+	if (admin) {
+		(void)snprintf(label, sizeof(label), "To remove it, run on %s",
+			       wording_member(admin));
+		problem_explain(p, "It still gets all changes.");
+		problem_fix(p, label, "peerfs revoke %s %s", d->id, output_quote(d->folder));
+		return;
+	}
+	if (!field_flag(d->facts, "recovery_key")) {
+		advise_new_folder(p, d);
+		return;
+	}
+	problem_explain(p, "It still gets all changes, and no other device is an admin.");
+	problem_fix(p, "To become an admin with the folder's recovery key",
+		    "peerfs recovery --restore --at localhost");
+	problem_fix(p, "Then remove it", "peerfs revoke %s %s", d->id, output_quote(d->folder));
+}
+
 static void add_revoked_elsewhere(json_t *problems, const struct doubt *d)
 {
-	offer_to_keep(problem_add(problems, PROBLEM_REVOKED_ELSEWHERE,
-				  "%s was revoked in \"%s\", but is still a member here", d->name,
-				  field_text(d->json, "revoked_in")),
-		      d);
+	json_t *p = problem_add(problems, PROBLEM_REVOKED_ELSEWHERE,
+				"%s was revoked in \"%s\", but is still a member here", d->name,
+				field_text(d->json, "revoked_in"));
+
+	if (field_is(d->facts, "role", "admin")) {
+		offer_to_keep(p, d);
+		return;
+	}
+	advise_removal(p, d);
+	fix_offer(p, "If you still trust it", FIX_DISMISS_HERE, d->id, d->folder);
 }
 
 static json_t *add_grant(json_t *problems, const struct doubt *d, const char *circumstance)
@@ -157,7 +233,7 @@ static void check_refusal(json_t *problems, const json_t *folder)
 		    "peerfs recovery --restore DIR --at HOST");
 }
 
-void doubts_diagnose(json_t *problems, const json_t *folder)
+void doubts_diagnose(json_t *problems, const json_t *folder, const json_t *members)
 {
 	json_auto_t *seen = json_object();
 	const json_t *json;
@@ -168,6 +244,8 @@ void doubts_diagnose(json_t *problems, const json_t *folder)
 	{
 		const char *device = field_text(json, "device");
 		struct doubt d = {.json = json,
+				  .facts = folder,
+				  .members = members,
 				  .folder = field_text(folder, "name"),
 				  .name = field_text(json, "name"),
 				  .by = field_text(json, "by")};

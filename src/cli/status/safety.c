@@ -10,6 +10,7 @@
 #include "base/duration.h"
 #include "cli/status/absence.h"
 #include "cli/status/disk_pool.h"
+#include "cli/status/doubts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -76,9 +77,15 @@ static void offer_copy_here(json_t *problem, const json_t *folder)
 
 static void offer_new_device(json_t *problem, const json_t *folder)
 {
+	const json_t *offer = json_array_get(json_object_get(folder, "offers_sent"), 0);
 	const char *name = field_text(folder, "name");
+	char label[160];
 
-	if (field_number(folder, "members") < 2)
+	(void)snprintf(label, sizeof(label), "The offer waits for %s. To accept it, run there",
+		       field_text(offer, "to"));
+	if (offer && !field_flag(offer, "too_old"))
+		problem_fix(problem, label, "peerfs join --offer %s", output_quote(name));
+	else if (field_number(folder, "members") < 2)
 		fix_offer(problem, "To add a second device", FIX_INVITE, name);
 	else if (field_is(folder, "role", "admin"))
 		fix_offer(problem, "To add another device", FIX_INVITE, name);
@@ -96,7 +103,8 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 
 	json_array_foreach(members, i, member)
 	{
-		if (!may_keep(member) || field_flag(member, "keeper"))
+		if (!may_keep(member) || field_flag(member, "keeper") ||
+		    doubts_is_revoked(folder, member))
 			continue;
 		count++;
 		candidate = member;
@@ -495,6 +503,8 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	const bool has_lapsed = absence_has_lapsed(member);
 	json_t *p;
 
+	if (doubts_is_revoked(folder, member)) /* Nobody should switch it on or repair it. */
+		return;
 	if (check_keeper_store(problems, folder, member, members))
 		return;
 	if (has_lapsed && needs_lapsed_keeper(folder, members)) {
@@ -543,9 +553,19 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 {
 	const char *admin = field_is(folder, "role", "admin") ? "this device" : NULL;
 
-	for (size_t i = 0; !admin && i < json_array_size(members); i++)
-		if (field_is(json_array_get(members, i), "role", "admin"))
-			admin = wording_member(json_array_get(members, i));
+	if (field_flag(folder, "recovery_key_missing")) {
+		json_t *p = problem_add(problems, PROBLEM_NO_RECOVERY_KEY,
+					"not covered by your recovery keys");
+
+		fix_offer(p, "To add a key", FIX_RECOVERY, field_text(folder, "name"));
+		return;
+	}
+	for (size_t i = 0; !admin && i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_is(member, "role", "admin") && !doubts_is_revoked(folder, member))
+			admin = wording_member(member);
+	}
 	if (!admin || field_number(json_object_get(folder, "safety"), "admins") != 1)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,

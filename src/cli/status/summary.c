@@ -8,6 +8,7 @@
  */
 #include "cli/status/summary.h"
 #include "cli/status/bucket_facts.h"
+#include "cli/status/doubts.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
@@ -45,6 +46,22 @@ static bool has_problem(const json_t *problems, enum problem_kind kind)
 	return false;
 }
 
+/* Return true if a keeper was revoked in another folder, and the files may not be in two places
+ * without it.  The daemon counts its copies like those of any member. */
+static bool relies_on_revoked(const json_t *folder, const json_t *members)
+{
+	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
+	const json_t *member;
+	uint64_t revoked = 0;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		revoked += field_flag(member, "keeper") && doubts_is_revoked(folder, member);
+	}
+	return revoked && copies + field_flag(folder, "has_everything") < revoked + 2;
+}
+
 /* Sum up the copies of a folder, for its verdict and for the page. */
 static const char *judge_copies(const json_t *safety, const json_t *problems)
 {
@@ -66,6 +83,13 @@ static const char *judge_copies(const json_t *safety, const json_t *problems)
 	return field_number(safety, "copies") ? "one_keeper" : "kept_here";
 }
 
+const char *summary_describe_unshared(const json_t *folder)
+{
+	if (json_array_size(json_object_get(folder, "offers_sent")))
+		return "offered, not accepted yet";
+	return field_number(folder, "former_members") ? "no longer shared" : "not shared yet";
+}
+
 /* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
  * every file is in two places. */
 void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
@@ -84,8 +108,7 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 		text = problem_verdict(worst);
 	} else if (field_number(folder, "members") < 2) {
 		id = "not_shared";
-		text = field_number(folder, "former_members") ? "no longer shared"
-							      : "not shared yet";
+		text = summary_describe_unshared(folder);
 	} else if (is_syncing(folder, members)) {
 		id = text = "syncing";
 	}
@@ -94,7 +117,12 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
 	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
 		field_set_flag(copies, "safe", false);
-	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
+	const bool is_at_risk = copies && relies_on_revoked(folder, members);
+
+	if (is_at_risk)
+		field_set_flag(copies, "safe", false);
+	field_set_text(folder, "copies_verdict",
+		       is_at_risk ? "not_safe" : judge_copies(copies, take_problems));
 	json_auto_t *single = safety_describe_single(folder);
 	const bool has_accident = show_alerts_has_recent(take_problems);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";

@@ -11,4 +11,7 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 /* Set "here" and "unsent" of an open folder.  peerfs-json(5) describes both. */
 void summary_set_contents(json_t *folder);
 
+/* Return the verdict of a folder that has no other member. */
+const char *summary_describe_unshared(const json_t *folder);
+
 #endif

@@ -12,6 +12,7 @@
 #include "cli/web/web_summary.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/summary.h"
 #include "os/field.h"
 
 static json_t *label(const char *tone, const char *text)
@@ -68,7 +69,7 @@ static json_t *state_label(const json_t *folder)
 	if (show_alerts_has_recent(problems))
 		return label("warning", "many files were changed");
 	if (field_is(folder, "verdict", "not_shared"))
-		return label("note", "not shared yet");
+		return label("note", summary_describe_unshared(folder));
 	if (unsent[0])
 		return label("note", unsent);
 	if (is_alone)
@@ -134,6 +135,8 @@ static bool is_folded(const json_t *message, const json_t *folders)
 	if (problem_kind_of(message) == PROBLEM_OFFLINE) /* It says why files cannot be opened. */
 		return !covers_any(message, folders, lacks_files);
 	if (problem_kind_of(message) == PROBLEM_OFFER) /* It waits for an answer. */
+		return false;
+	if (problem_kind_of(message) == PROBLEM_NO_RECOVERY_KEY) /* The user relies on the paper. */
 		return false;
 	/* A note that is worth a notification, such as a mass change, stays in view. */
 	return problem_row(problem_kind_of(message))->notify != ANNOUNCE_EACH;

@@ -2,6 +2,7 @@
 /* people_status.c - invitations, labels and doubtful members, as JSON */
 #include "daemon/rpc/people_status.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/offer_state.h"
 #include "folder/loop/loop_members.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
@@ -215,24 +216,34 @@ static json_t *warnings_json(const struct locked_folder *l)
 	return list;
 }
 
+/* An admin dismisses such a doubt for all members, and any other member only for itself. */
+static void append_revoked_elsewhere(json_t *list, const struct locked_folder *l,
+				     const struct wr *revocations, bool is_admin)
+{
+	const struct revocation *all = (const void *)revocations->at;
+
+	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
+		const struct roster_member *m = roster_find(l->roster, &all[k].device);
+
+		if (!m || m->role == ROLE_NONE)
+			continue;
+		if (!is_admin && offer_state_get(OFFERS_DISREGARDED, all[k].record.b, NULL))
+			continue;
+		field_set_text(append_doubt(list, l, m, "revoked_elsewhere", &all[k].record),
+			       "revoked_in", all[k].folder);
+	}
+}
+
 static json_t *doubts_json(const struct locked_folder *l, const struct wr *revocations)
 {
 	static const char *const reasons[BARS] = {
 		[BAR_USED_UP] = "used_up",           [BAR_CANCELLED] = "cancelled",
 		[BAR_USER_REMOVED] = "user_revoked", [BAR_ISSUER_DEMOTED] = "issuer_demoted",
 		[BAR_KEY_REVOKED] = "revoked",       [BAR_ROLE_EXCEEDED] = "role_exceeded"};
-	const struct revocation *all = (const void *)revocations->at;
 	json_t *list = warnings_json(l);
 	struct hash admission;
 
-	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
-		const struct roster_member *m = roster_find(l->roster, &all[k].device);
-
-		if (m && m->role != ROLE_NONE)
-			field_set_text(
-				append_doubt(list, l, m, "revoked_elsewhere", &all[k].record),
-				"revoked_in", all[k].folder);
-	}
+	append_revoked_elsewhere(list, l, revocations, true);
 	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
 		const struct roster_member *m = roster_at(l->roster, k);
 		const enum people_bar bar =
@@ -241,6 +252,17 @@ static json_t *doubts_json(const struct locked_folder *l, const struct wr *revoc
 		if (bar != BAR_NONE)
 			(void)append_doubt(list, l, m, reasons[bar], &admission);
 	}
+	return list;
+}
+
+/* List the doubts that also concern a member that is no admin.  No admin may be left. */
+static json_t *member_doubts_json(const struct locked_folder *l, const struct wr *revocations)
+{
+	const bool has_owner_key = roster_owner_key(l->roster, &(struct owner_key){.key = NULL});
+	json_t *list = has_owner_key ? warnings_json(l) : json_array();
+
+	if (l->people)
+		append_revoked_elsewhere(list, l, revocations, false);
 	return list;
 }
 
@@ -257,9 +279,8 @@ json_t *people_status_doubts(struct daemon *d)
 
 		if (l.people && roster_role(l.roster, &d->device.pub) == ROLE_ADMIN)
 			field_set(by_folder, f->name, doubts_json(&l, &revocations));
-		else if (roster_owner_key(l.roster, &(struct owner_key){.key = NULL}))
-			field_set(by_folder, f->name,
-				  warnings_json(&l)); /* No admin may be left. */
+		else
+			field_set(by_folder, f->name, member_doubts_json(&l, &revocations));
 		host_unlock(f->host);
 	}
 	return by_folder;

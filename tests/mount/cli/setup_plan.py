@@ -165,10 +165,11 @@ def a_later_folder_says_what_it_lacks(make):
     assert not_offered not in create("docs").finish()
     b.join(a.invite())
     text = create("pics").finish()
-    assert not_offered in text and not_covered not in text
+    assert not_offered in text and not_covered not in text and "invite pics --to" in text
     a.run("recovery", "--print", "docs")
     creating = create("music", "--to", "beta")
     assert RECOVERY_OFFER in creating.question() and "only admin" in creating.text
     text = creating.answer("n").finish()
     assert not_offered not in text and f'{not_covered} "music"' in text
+    assert "peerfs recovery --print music" in text
     eventually(lambda: [offer["role"] for offer in b.status()["offers"]] == ["writer"])

@@ -13,7 +13,7 @@ import threading
 import pytest
 
 from devices import PATIENCE, eventually, helper, mounted, read, write
-from findings import apply_fix, expect_problem
+from findings import apply_fix, examine, expect_problem
 from logins import login_with_folder
 from machine import User, tmpfs
 from released import Released, Released050
@@ -190,6 +190,124 @@ def a_revocation_ends_offers_in_both_directions(make):
     laptop.run("join", stolen, "--no-mount", code=REFUSED)
     desktop.run("invite", "pics", "--to", "laptop")
     await_offer(laptop, "pics")
+
+
+def problem_of(device, folder, key):
+    return next((p for p in folders(device)[folder]["problems"] if p["id"] == key), None)
+
+
+def await_warning(device, folder):
+    eventually(lambda: problem_of(device, folder, "revoked_elsewhere"), what="the warning")
+    return problem_of(device, folder, "revoked_elsewhere")
+
+
+@helper
+def share(admin, folder, device, role, *options):
+    admin.run("invite", folder, "--to", device.name, "--role", role)
+    await_offer(device, folder)
+    device.run("join", "--offer", folder, f"{device.dir}-{folder}", *options)
+
+
+@helper
+def laptop_with_diary(make, nas_role):
+    """Return three devices of "docs".  The laptop and the NAS also keep the laptop's "diary"."""
+    desktop, laptop, nas = team(make, "desktop", "laptop", "nas")
+    write(create(laptop, "diary", "--keep") + "/entry", b"x" * 5000)
+    share(laptop, "diary", nas, nas_role, "--keep")
+    eventually(lambda: folders(nas)["diary"]["copies_verdict"] == "safe", what="two copies")
+    return desktop, laptop, nas
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("nas_role", ["admin", "writer"])
+@pytest.mark.parametrize("on_desktop", ["joined", "offered", "unknown"])
+def a_revocation_misses_no_folder_silently(make, on_desktop, nas_role):
+    desktop, laptop, nas = laptop_with_diary(make, nas_role)
+    if on_desktop == "joined":
+        share(laptop, "diary", desktop, "admin")
+        eventually(lambda: folders(nas)["diary"]["members"] == 3, what="the desktop")
+        eventually(lambda: folders(desktop)["diary"]["connected"] == 2, what="the NAS")
+    if on_desktop == "offered":
+        (nas if nas_role == "admin" else laptop).run("invite", "diary", "--to", "desktop")
+        await_offer(desktop, "diary")
+    laptop.stop()
+    desktop.run("revoke", "laptop", "--yes")
+    assert ('"diary"' in desktop.error) == (on_desktop == "offered")
+    if on_desktop == "offered":
+        assert {"admin": "On nas, run: peerfs revoke id/",
+                "writer": 'laptop is still an admin of "diary"'}[nas_role] in desktop.error
+
+    if on_desktop != "joined":
+        fixes = await_warning(nas, "diary")["fixes"]
+        diary = folders(nas)["diary"]
+        assert diary["verdict_text"] == "needs attention, and not safe"
+        assert not diary["safety"]["safe"] and not problem_of(nas, "diary", "single_admin")
+        assert examine(nas)["revoked_elsewhere"]["severity"] == "warning"
+        for fix in fixes[:-1]:  # The last one dismisses the warning.
+            apply_fix(nas, fix)
+    eventually(lambda: "laptop" not in [m["name"] for m in folders(nas)["diary"]["other_members"]],
+               what="a diary without the laptop")
+    assert not problem_of(nas, "diary", "revoked_elsewhere")
+    assert read(nas.dir + "-diary/entry") == b"x" * 5000 and mounted(nas.dir + "-diary")
+
+
+@pytest.mark.slow(15)
+def a_writer_is_warned_everywhere_and_can_use_the_recovery_key(make):
+    desktop, laptop, nas = laptop_with_diary(make, "writer")
+    write(nas.home + "/key", laptop.run("recovery", "--print", "diary").encode())
+    eventually(lambda: folders(nas)["diary"]["recovery_key"], what="the key")
+    laptop.stop()
+    desktop.run("revoke", "laptop", "--yes")
+    restore, revoke, _ = expect_problem(nas, "revoked_elsewhere")["fixes"]
+    apply_fix(nas, restore, localhost=f"127.0.0.1:{nas.port} --file {nas.home}/key")
+    apply_fix(nas, revoke)
+    assert not folders(nas)["diary"]["other_members"]
+
+
+@pytest.mark.slow(4)
+def a_writer_is_sent_to_an_admin_or_dismisses_the_warning(make):
+    desktop, laptop, nas = team(make, "desktop", "laptop", "nas")
+    boss = make("boss")
+    create(boss, "work")
+    for device in laptop, nas:
+        device.run("join", boss.run("invite", "work", "--print").strip(), "--no-mount")
+    eventually(lambda: folders(nas)["work"]["members"] == 3, what="all members")
+    boss.run("revoke", "laptop", "--yes")
+    revoke, dismiss = await_warning(nas, "docs")["fixes"]
+    assert revoke["text"] == "To remove it, run on desktop"
+    apply_fix(nas, dismiss)
+    nas.stop()
+    nas.start()
+    assert not problem_of(nas, "docs", "revoked_elsewhere") and not own(nas)
+
+
+@pytest.mark.slow(3)
+def later_folders_lack_a_recovery_key_until_they_get_one(make):
+    desktop, laptop = team(make, "desktop", "laptop", role="admin")
+    create(desktop, "music")
+    create(desktop, "pics")
+    share(desktop, "pics", laptop, "admin")
+    assert "recovery keys" not in desktop.run("status")
+    desktop.run("recovery", "--print", "docs")
+    for text in desktop.run("status"), desktop.run("doctor", code=None):
+        assert text.count("music, pics: not covered by your recovery keys") == 1
+        assert "peerfs recovery --print FOLDER" in text and "only admin" not in text
+    fix, = expect_problem(laptop, "no_recovery_key", notifications=False)["fixes"]
+    apply_fix(laptop, fix)
+    eventually(lambda: not problem_of(desktop, "pics", "no_recovery_key"), what="the key")
+
+
+def both_sides_of_an_offer_are_worded_plainly(make):
+    desktop, laptop = team(make, "desktop", "laptop")
+    assert desktop.json("own", "laptop", "yes")["role"] == "writer"
+    write(create(desktop, "pics") + "/photo", b"x")
+    create(laptop, "music")
+    desktop.run("invite", "pics", "--to", "laptop")
+    await_offer(laptop, "pics")
+    text = desktop.run("status", "pics")
+    assert "pics: offered, not accepted yet" in text and "peerfs invite" not in text
+    assert "The offer waits for laptop. To accept it, run there: peerfs join --offer pics" in text
+    assert "note:    desktop offers the folder" in laptop.run("status")
 
 
 def own_computers_know_each_other_through_a_confirmed_one(make):

@@ -2,6 +2,7 @@
 /* people_methods.c - the control methods "label" and "approve" */
 #include "codec/people_record.h"
 #include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/people_status.h"
 
 /* Find the request's device, and begin the answer. */
@@ -25,18 +26,25 @@ static bool is_selected(const struct asked *a, const char *folder)
 	return !method_text(a, "folder") || field_is(a->parameters, "folder", folder);
 }
 
+static void list_folder(struct asked *a, const char *folder)
+{
+	json_t *done = json_object_get(a->result, "folders");
+	const char *last = json_string_value(json_array_get(done, json_array_size(done) - 1));
+
+	if (!last || strcmp(last, folder) != 0)
+		(void)json_array_append_new(done, json_string(folder));
+}
+
 /* Write a record, and list its folder in the answer. */
 static enum exits write_record(struct asked *a, const char *folder,
 			       const struct people_record *record)
 {
 	struct event ev = {.kind = EV_INVITE, .invite.record = record};
-	json_t *done = json_object_get(a->result, "folders");
-	const char *last = json_string_value(json_array_get(done, json_array_size(done) - 1));
 	struct folder_id id;
 	const enum exits x = folders_step(a->d, folder, &ev, &id, &a->say);
 
-	if (!x && (!last || strcmp(last, folder) != 0))
-		(void)json_array_append_new(done, json_string(folder));
+	if (!x)
+		list_folder(a, folder);
 	return x;
 }
 
@@ -81,6 +89,34 @@ static enum exits on_label(struct asked *a)
 	return has_written(a) ? EXIT_DONE : x;
 }
 
+static bool is_admin_of(struct daemon *d, const char *folder)
+{
+	struct folder *f = loop_get(d->loop, folder);
+
+	if (!f)
+		return false;
+	host_lock(f->host);
+	const enum role role = node_role(host_node(f->host), &d->device.pub);
+
+	host_unlock(f->host);
+	loop_put(d->loop, f);
+	return role == ROLE_ADMIN;
+}
+
+/* Only an admin can write an approval.  Another member stops counting the revocation itself. */
+static enum exits disregard(struct asked *a, const char *folder, const struct hash *revocation)
+{
+	enum err e = offer_state_put(OFFERS_DISREGARDED, revocation->b, bytes_text(""));
+
+	if (!e)
+		e = offer_state_save();
+	if (e)
+		return folders_failed(&a->say, exits_of(e), "cannot save that in %s: %s",
+				      a->d->paths.data, err_text(e));
+	list_folder(a, folder);
+	return EXIT_DONE;
+}
+
 static enum exits approve_in(struct asked *a, const char *folder, const json_t *doubts)
 {
 	struct people_record approval = {.action = PEOPLE_APPROVE};
@@ -94,7 +130,10 @@ static enum exits approve_in(struct asked *a, const char *folder, const json_t *
 		    !ids_unhex(field_text(doubt, "record"), approval.approved.b,
 			       sizeof(approval.approved.b)))
 			continue;
-		const enum exits x = write_record(a, folder, &approval);
+		const bool is_local =
+			field_is(doubt, "why", "revoked_elsewhere") && !is_admin_of(a->d, folder);
+		const enum exits x = is_local ? disregard(a, folder, &approval.approved)
+					      : write_record(a, folder, &approval);
 
 		if (x)
 			return x;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* computers.c - what all folders of this device together say about another device */
 #include "daemon/rpc/offers/computers.h"
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "replica/parts/peers/node_people.h"
 
 struct membership {

@@ -10,7 +10,7 @@
  */
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/own_computers.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"

@@ -9,7 +9,7 @@
  */
 #include "daemon/rpc/offers/own_computers.h"
 #include "base/cleanup.h"
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "os/clock.h"
 #include "replica/parts/peers/node_people.h"
 

@@ -7,7 +7,7 @@
  */
 #include "daemon/rpc/offers/received_offers.h"
 #include "base/cleanup.h"
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "daemon/unopened.h"
 #include "os/clock.h"
 

@@ -5,8 +5,8 @@
 #include "base/values.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/contents/survey.h"
+#include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/computers.h"
-#include "daemon/rpc/offers/offer_state.h"
 #include "os/clock.h"
 #include "replica/parts/peers/node_people.h"
 

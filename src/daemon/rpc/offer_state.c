@@ -6,7 +6,7 @@
  * value check it.  Losing the file loses no data: senders repeat their offers, and the user can
  * confirm the computers again.
  */
-#include "daemon/rpc/offers/offer_state.h"
+#include "daemon/rpc/offer_state.h"
 #include "base/cleanup.h"
 #include "base/map.h"
 #include "os/ctl.h"
