@@ -19,7 +19,9 @@ static const char *const kinds[] = {
 
 /* The states of a folder, and the commands that fail or wait in vain in each.  These lists come
  * from the manual, not from fixes.def. */
-#define ADMIN_COMMANDS " approve compatible invite retire revoke role RECOVERY COLLECT_ON_ADMIN "
+#define ADMIN_COMMANDS                                                                             \
+	" compatible invite retire revoke role APPROVE DISMISS REPEAT_GRANT RECOVERY "             \
+	"COLLECT_ON_ADMIN "
 #define WRITER_COMMANDS " accept keep reject resolve restore ADOPT ADOPT_AT "
 static const struct state {
 	const char *role;
