@@ -21,6 +21,7 @@ const CONTROLS = [
   [/^revoke\b/, "choose “Lost or stolen” under “Computers”"],
   [/^retire\b/, "choose “No longer used” under “Computers”"],
   [/^role\b/, "choose “Change role” under “Computers”"],
+  [/^own\b/, "open that computer under “Computers”"],
   [/^keep .* all$/, `choose “Keep a full copy” ${IN_SETTINGS}`],
   [/^keep .* none$/, `choose “Store on demand” ${IN_SETTINGS}`],
   [/^pause\b/, `choose “Pause” ${IN_SETTINGS}`],
@@ -53,9 +54,8 @@ export function instruction(introduction, command) {
   return `${lead}${/\b(can|then|or|and)$/i.test(lead) ? "" : ","} ${control}.`;
 }
 
-// The results of "Keep" and "Undo" use the names of their commands.
-const withButtonVerbs = (text) =>
-  text.replace(/^accepted(?= the changes from)/, "kept").replace(/^rejected(?= the changes from)/, "undid");
+// The result of "Undo" uses the name of its command.
+const withButtonVerbs = (text) => text.replace(/^rejected(?= the changes from)/, "undid");
 
 export const withoutCommands = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
   const replacement = !ELSEWHERE.test(introduction) && instruction(introduction, command);

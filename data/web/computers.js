@@ -28,8 +28,9 @@ function groupByDevice(members) {
 
 export const computersOf = ({ peers }) => groupByDevice(peers.filter((peer) => !peer.sheet && peer.role !== "none"));
 
-export const formerComputersOf = ({ peers }) =>
-  groupByDevice(peers.filter((peer) => !peer.sheet && !peer.self && peer.role === "none"));
+// Return the computers that are in none of the folders any more.
+export const formerComputersOf = ({ peers }) => groupByDevice(peers.filter((peer) => !peer.sheet && !peer.self))
+  .filter(({ members }) => members.every(({ role }) => role === "none"));
 
 export const computerIcon = ({ members }) => icon(members.every(({ role }) => role === "helper") ? "helper" : "device");
 
@@ -43,7 +44,7 @@ export function presenceOf(computer) {
   if (computer.self) return muted("this computer");
   if (isReachable(computer)) return el("span", { class: "state here" }, "connected");
   return el("span", { class: "state elsewhere" },
-    computer.last_seen_ms ? `last seen ${age(computer.last_seen_ms)}` : "not connected");
+    computer.last_seen_ms ? `offline, seen ${age(computer.last_seen_ms)}` : "offline");
 }
 
 function listFolders(members) {

@@ -44,18 +44,18 @@ function sidesOf(conflict, ownName) {
   return [
     other && (other.state ? removal(other) : byName(other)),
     byName(conflict),
-    base && { ...base, title: () => "Base", keep: hex("base"), isBase: true },
+    base && { ...base, title: () => "Earlier version", keep: hex("base"), isBase: true },
   ].filter(Boolean);
 }
 
 function sideCard(side, path, resolve) {
-  const what = side.isBase ? "the base" : side.state ? "the removal" : "this version";
+  const what = side.isBase ? "the earlier version" : side.state ? "the removal" : "this version";
   const keep = () => resolve(side.keep, side.isBase ? what : [what, " from ", side.title()]);
   return el("div", { class: "side" },
     el("strong", {}, side.title()),
     side.time_ms !== undefined &&
       muted(`${time(side.time_ms, true)}, ${side.state ?? bytes(side.size)}`),
-    muted(side.isBase ? "Both sides started from this." : name(side.path?.slice(1))),
+    muted(side.isBase ? "The file before either computer changed it." : name(side.path?.slice(1))),
     side.version && picture(path, side),
     el("div", { class: "buttons" },
       resolve && side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],

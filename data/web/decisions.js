@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Keep or undo a mass change, or changes that are held back.
+// Accept or undo a mass change, or changes that are held back.
 
 import { act, confirmAct } from "./actions.js";
 import { el } from "./dom.js";
@@ -10,11 +10,13 @@ import { button, muted, name, problem } from "./widgets.js";
 const target = (folder, { device, fingerprints }, verb) =>
   ({ device: hex(device), folder: hex(folder.name), fingerprint: fingerprints[verb] });
 
+const titleOf = (verb, folder, decision) => [`${verb} the changes of `, name(decision.name), " in ", name(folder.name)];
+
 function keep(folder, decision) {
-  const label = ["Keep the changes of ", name(decision.name)];
+  const label = titleOf("Accept", folder, decision);
   const parameters = target(folder, decision, "accept");
   if (!decision.saved) return act(label, "accept", parameters);
-  return confirmAct({ label, effect: decision.problem.detail, verb: "Keep", dangerous: true }, "accept", parameters);
+  return confirmAct({ label, effect: decision.problem.detail, verb: "Accept", dangerous: true }, "accept", parameters);
 }
 
 function effectOfUndoing({ set_aside: aside = [] }, { device, saved, problem: { detail } }) {
@@ -25,8 +27,8 @@ function effectOfUndoing({ set_aside: aside = [] }, { device, saved, problem: { 
 }
 
 const undo = (folder, decision) => confirmAct({
-  label: ["Undo the changes of ", name(decision.name)],
-  effect: effectOfUndoing(folder, decision),
+  label: titleOf("Undo", folder, decision),
+  effect: [el("strong", {}, decision.problem.text), el("br"), effectOfUndoing(folder, decision)],
   verb: "Undo",
   dangerous: true,
 }, "reject", target(folder, decision, "reject"));
@@ -44,6 +46,6 @@ export function decisionView(folder, decision, scope) {
   const canDecide = alert.fixes.some((fix) => fix.buttons);
   return el("ul", { class: "problems decision", "data-key": `${folder.name} ${device} ${alert.id} ${fingerprints.reject}` },
     problem({ ...alert, severity: alert.recent ? "warning" : alert.severity, scope }, el("div", { class: "buttons" }, canDecide
-      ? [button("Keep", () => keep(folder, decision)), button("Undo", () => undo(folder, decision))]
+      ? [button("Accept the changes", () => keep(folder, decision)), button("Undo", () => undo(folder, decision))]
       : muted("This computer's role does not allow a decision."))));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The computers, each with its folders; the recovery keys; and the map of connections.
 
-import { act } from "./actions.js";
+import { act, confirmAct, errorsOf } from "./actions.js";
 import {
   administered, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, presenceOf, shortId,
 } from "./computers.js";
@@ -15,7 +15,8 @@ import { hex } from "./paths.js";
 import { runJob } from "./questions.js";
 import { retire, revoke, revokeInFolder } from "./removal.js";
 import { link } from "./route.js";
-import { badge, button, forScreenReaders, muted, name, table } from "./widgets.js";
+import { query, UNTIL_ACTION } from "./store.js";
+import { badge, button, failure, forScreenReaders, muted, name, setting, table } from "./widgets.js";
 
 const ROLES = {
   reader: "only reads files",
@@ -86,16 +87,38 @@ function rolesOf({ members }) {
   return `${capital(roles.join(" or "))} in ${members.length === 1 ? members[0].folder : count(members.length, "folder")}`;
 }
 
+function removalsOf({ peers }, { device }) {
+  const folders = peers.filter((peer) => peer.device === device && peer.role === "none").map(({ folder }) => folder);
+  return folders.length > 0 && [" · no longer in ", name(folders.join(", "))];
+}
+
 const computerHead = (overview, computer, title) => el("div", { class: "computer-head" },
   computerIcon(computer),
   el("div", {},
     el("div", { class: "tags" }, el("h2", {}, title), presenceOf(computer),
       computer.person && badge(["belongs to ", name(computer.person)])),
-    muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview))),
+    muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview), removalsOf(overview, computer))),
   el("div", { class: "buttons" }, offerButton(overview, computer), removalButtons(overview, computer)));
 
 const computerRow = (overview, computer, all) => el("li", { class: "computer", "data-key": computer.device },
   computerHead(overview, computer, el("a", { href: link("devices", { device: computer.device }) }, computerName(computer, all))));
+
+function ownSetting(computer) {
+  const answer = query("own_get", {}, { once: UNTIL_ACTION });
+  if (!answer || errorsOf(answer)) return answer && el("li", {}, errorsOf(answer).map(failure));
+  const own = answer.printed.computers.find(({ device }) => device === computer.device);
+  const parameters = (word) => ({ device: hex(computer.device), answer: hex(word) });
+  if (own) {
+    return setting("One of your own computers", `Your new folders are offered to it as ${own.role}.`,
+      button("It is not mine", () => act(["Stop treating ", name(computer.name), " as your own"], "own_set", parameters("no"))));
+  }
+  return setting("Not one of your own computers", "Your new folders are offered to it only if you share them.",
+    button("It is mine", () => confirmAct({
+      label: ["Treat ", name(computer.name), " as your own computer"],
+      effect: "Your new folders are then offered to it, and this computer can be set to accept its offers without asking.",
+      verb: "Yes, it is mine",
+    }, "own_set", parameters("yes"))));
+}
 
 function computerPage(overview, computer, all) {
   const foreign = computer.self ? [] : computer.members.filter((member) => !canManage(overview, member));
@@ -107,6 +130,7 @@ function computerPage(overview, computer, all) {
         ...computer.members.map((member) => folderRow(overview, member)),
         ...offeredTo(overview, computer).map(offerRow),
       ])),
+    !computer.self && el("ul", { class: "card flush settings", "data-key": `own ${computer.device}` }, ownSetting(computer)),
     el("p", { class: "muted remark" }, `Its ID starts with ${shortId(computer)}.`,
       foreign.length > 0 && [" Only an admin can remove it from ", name(foreign.map(({ folder }) => folder).join(", ")), "."]),
   ];

@@ -34,7 +34,7 @@ const box = (kind, title, remark) =>
   el("div", { class: "node" }, icon(kind), el("div", {}, el("strong", {}, title), muted(remark)));
 
 function branch(member, children = []) {
-  const remark = isReachable(member) ? connectionOf(member) : `Last seen: ${lastSeenOf(member)}`;
+  const remark = isReachable(member) ? connectionOf(member) : `Offline, last seen: ${lastSeenOf(member)}`;
   return el("li", { class: stateOf(member), "data-key": member.device },
     box(member.role === "helper" ? "helper" : "device", name(member.name), remark),
     children.length > 0 && el("ul", {}, children));

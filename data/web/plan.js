@@ -24,11 +24,12 @@ function control(line, view, change) {
   const hasFocus = view.changed === `${line.name} ${line.number}`;
   if (line.kind === "fixed") return el("p", {}, line.text);
   if (line.kind === "switch") {
+    // As on a terminal, the first words after the label always say what will happen.
     return [
-      el("label", { class: "choice" },
+      !line.on && el("p", { "data-key": "off" }, line.off_text),
+      el("label", { class: line.on ? "choice" : "choice muted" },
         el("input", { type: "checkbox", name: line.name, checked: line.on, "data-focus": hasFocus, onchange: () => change(line) }),
-        el("span", {}, line.text)),
-      !line.on && hint(`Now: ${line.off_text}.`),
+        el("span", {}, !line.on && "Tick to change this to: ", line.text)),
     ];
   }
   const isEdited = view.edited === line.number;
@@ -38,22 +39,47 @@ function control(line, view, change) {
   };
   return [
     el("p", { class: "value" }, el("span", {}, line.text),
-      button(isEdited ? "Keep" : "Change…", toggle, { class: "small", "data-focus": hasFocus })),
+      button(isEdited ? "Do not change" : "Change…", toggle, { class: "small", "data-focus": hasFocus })),
     isEdited && editor(line, change),
   ];
 }
 
+// Ask about a switch that only the user can turn on, and that the user has not touched.
+function consentView(line, decide, cancel, inert) {
+  const choice = (label, isYes, isDefault) => button(label, ({ detail }) => detail > 1 || decide(line, isYes),
+    { class: isDefault && "primary", "data-focus": isDefault });
+  return el("div", { class: "question", "data-key": `${inert} ${line.question}`, inert },
+    el("p", { class: "summary" }, line.question),
+    el("div", { class: "buttons end" }, cancel, choice("No", false, line.proposes_no), choice("Yes", true, false)));
+}
+
 // Show a plan. view keeps the state of the form between drawings.
 export function planView(question, view, answer, cancel) {
+  const decided = view.decided ??= new Set(), inert = view.waiting === question;
+  const undecided = question.lines.find((line) => line.question && !line.on && !decided.has(line.question));
   function change(line, value) {
+    decided.add(line.question);
     Object.assign(view, { waiting: question, edited: undefined, changed: `${line.name} ${line.number}` });
     answer(hex(value === undefined ? `${line.number}` : `${line.number} ${value}`));
     redraw();
   }
-  const confirm = ({ detail }) => detail > 1 || answer(hex("yes")); // not the end of a double click
+  function decide(line, isYes) {
+    decided.add(line.question);
+    if (isYes) change(line);
+    view.changed = undefined; // the plan returns with the focus on its button
+    redraw();
+  }
+  function confirm({ detail }) {
+    if (detail > 1) return; // the end of a double click
+    view.asks = Boolean(undecided);
+    if (view.asks) redraw();
+    else answer(hex("yes"));
+  }
+  view.asks &&= Boolean(undecided);
+  if (view.asks) return consentView(undecided, decide, cancel, inert);
   const rows = question.lines.map((line) => el("div", { class: line.starts_group ? "row group" : "row" },
     el("dt", {}, line.label), el("dd", {}, control(line, view, change), hint(line.note))));
-  return el("div", { class: "question plan", "data-key": `plan ${question.number}`, inert: view.waiting === question },
+  return el("div", { class: "question plan", "data-key": `plan ${question.number}`, inert },
     el("p", { class: "summary" }, question.text),
     el("dl", {}, rows),
     el("div", { class: "buttons end" }, cancel,

@@ -6,12 +6,12 @@ import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage } from "./folder.js";
-import { exactBytes } from "./format.js";
+import { count, exactBytes } from "./format.js";
 import { hex, unhex } from "./paths.js";
 import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
-import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
+import { button, failure, field, form, loading, muted, problem, setting } from "./widgets.js";
 
 const EXIT_CONFLICT = 8;
 const EXIT_REFUSED = 9;
@@ -185,9 +185,6 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
   });
 }
 
-const setting = (title, meaning, ...controls) =>
-  el("li", {}, el("div", {}, el("strong", {}, title), el("p", { class: "muted" }, meaning)), buttons(controls));
-
 function copySetting({ name, keeps, mount_hex: path }) {
   const parameters = (what) => ({ path, what: hex(what) });
   const keep = () => runJob(`Keep all of ${name} here`, "keep", parameters("all"));
@@ -208,6 +205,14 @@ function pauseSetting({ name, paused }) {
     button(verb, () => act(`${verb} ${name}`, verb.toLowerCase(), { folder: hex(name) })));
 }
 
+function recoverySetting({ overview, folder }) {
+  const keys = overview.peers.filter((peer) => peer.folder === folder.name && peer.sheet && peer.role !== "none");
+  const names = keys.map((key) => key.name).join(", ");
+  return setting(keys.length ? `This folder has ${count(keys.length, "recovery key")}: ${names}` : "This folder has no recovery key",
+    "A printed key gets the folder back if your computers are lost.",
+    folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)));
+}
+
 export function settingsView(context) {
   const { folder } = context, mayWrite = folder.allowed.edits;
   return folderPage(context, el("ul", { class: "settings" },
@@ -217,8 +222,7 @@ export function settingsView(context) {
     Boolean(folder.mount) && setting("Ignored files", "Files that match a rule are not shared.",
       mayWrite && button("Rules for all computers", () => openRules(folder, false)),
       button("Rules for this computer", () => openRules(folder, true))),
-    folder.role === "admin" && setting("Recovery key", "A printed key gets the folder back if your computers are lost.",
-      button("Print a recovery key", () => openRecovery(folder))),
+    folder.role !== "helper" && recoverySetting(context),
     setting("Membership", "Stop sharing this folder on this computer. You can keep its files.",
       button("Leave the folder", () => openLeave(folder), { class: "danger" }))));
 }

@@ -13,10 +13,14 @@ const PARTS = {
   cache: "Cache",
   garbage: "To be freed",
   metadata: "Index and log",
-  recent_writes: "Recent writes",
+  recent_writes: "Just written",
   ignored: "Ignored files",
-  reserve: "Kept for a full disk",
+  reserve: "Reserve",
   unclassified: "Not measured yet",
+};
+const MEANINGS = {
+  recent_writes: "“Just written” is new data that peerfs has yet to move into its store.",
+  reserve: "The reserve lets peerfs free space even when the disk is full.",
 };
 
 function partsOf(space) {
@@ -45,7 +49,8 @@ function spacePanel({ space, store_free: free }) {
       el("span", {}, bytes(space.total), muted(` used, ${bytes(free ?? 0)} free`))),
     bar(parts),
     el("ul", { class: "legend" }, parts.map(({ key, label, size }) =>
-      el("li", {}, el("span", { class: `swatch part-${key}` }), label, muted(bytes(size))))));
+      el("li", {}, el("span", { class: `swatch part-${key}` }), label, muted(bytes(size))))),
+    el("p", { class: "muted remark" }, parts.flatMap(({ key }) => MEANINGS[key] ?? []).join(" ")));
 }
 
 const panels = (folder) => el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder));

@@ -89,6 +89,10 @@ export const table = (kind, columns, rows) =>
     el("tbody", {}, rows.map(({ key, cells }) => el("tr", { "data-key": key },
       cells.map((cell, i) => el("td", { class: columns[i][1] }, cell))))));
 
+// Make one row of a list of settings.
+export const setting = (title, meaning, ...controls) => el("li", {},
+  el("div", {}, el("strong", {}, title), el("p", { class: "muted" }, meaning)), el("div", { class: "buttons end" }, controls));
+
 export const field = (label, attributes) => el("label", { class: "field" }, label,
   el("input", { required: true, autocapitalize: "none", spellcheck: "false", ...attributes }));
 

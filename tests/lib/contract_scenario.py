@@ -386,6 +386,8 @@ class Scenario(Observer):
             key = laptop.json("recovery", "--print", "own")["name"]
             self.act("owner_key", folder="own", key=key)
             self.act("offer", device=self.nas.json("status")["device"], folder="own")
+            self.act("own_set", device=self.nas.json("status")["device"], answer="no")
+            self.act("own_get")
             self.call(self.page, "retire", questions=True, device=hexed("nobody"))
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")

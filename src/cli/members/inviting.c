@@ -344,9 +344,14 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1);
 
 	if (took_list) {
-		output_say("\"%s\" has used %zu of %s%s", device, used,
-			   format_count(offered, "invitation", "invitations").text,
-			   dialog_advice(SEE_MEMBERS));
+		const char *advice = dialog_advice(SEE_MEMBERS);
+
+		if (used == offered)
+			output_say("\"%s\" has joined %s%s", device,
+				   format_count(used, "folder", "folders").text, advice);
+		else
+			output_say("\"%s\" has joined %zu of %s%s", device, used,
+				   format_count(offered, "folder", "folders").text, advice);
 		return EXIT_DONE;
 	}
 	if (offered > 1)

@@ -102,10 +102,8 @@ enum exits offering_set_own(const char *device, bool is_own)
 		return x;
 	output_document(answer);
 	if (is_own)
-		output_say(
-			"%s is your own computer. \"peerfs create\" proposes to make it %s of new "
-			"folders.",
-			field_text(answer, "name"), wording_role(field_text(answer, "role")));
+		output_say("%s is your own computer. New folders are offered to it as %s.",
+			   field_text(answer, "name"), wording_role(field_text(answer, "role")));
 	else
 		output_say("%s is not your own computer", field_text(answer, "name"));
 	return EXIT_DONE;

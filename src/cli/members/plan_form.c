@@ -108,6 +108,10 @@ static void add_adoption(const struct plan_folder *f)
 	const struct adopt_start *a = &f->adoption;
 	const char *amount = TEXT("%s, %s", format_count(a->size.files, "file", "files").text,
 				  format_bytes(a->size.bytes).text);
+	const char *question =
+		TEXT("Share your files in %s with %s? If not, they stay private, and "
+		     "the folder gets another directory.",
+		     f->wanted_dir, members_of(f));
 
 	add_switch(ITEM_ADOPT, p->given->adopt,
 		   (struct form_line){
@@ -116,7 +120,9 @@ static void add_adoption(const struct plan_folder *f)
 			   .text = p->kind == PLAN_CREATE
 					   ? TEXT("go into the folder (%s)", amount)
 					   : TEXT("are shared with %s (%s)", members_of(f), amount),
-			   .off_text = TEXT("stay private in %s", f->wanted_dir)});
+			   .off_text = TEXT("stay private in %s", f->wanted_dir),
+			   .question = p->kind == PLAN_CREATE ? NULL : question,
+			   .proposes_no = !p->given->is_paired_as_own});
 	if (f->adopts == PLAN_OFF)
 		return;
 	/* A script's --adopt has always left the originals without a question. */
@@ -293,7 +299,11 @@ static void add_trust(const struct plan *p)
 		    .label = TEXT("\"%s\"", p->given->inviter),
 		    .is_on = p->trusts_inviter != PLAN_OFF,
 		    .text = "is your own computer: your new folders are offered to it, as admin",
-		    .off_text = "is not treated as your own computer"});
+		    .off_text = "is not treated as your own computer",
+		    .question =
+			    TEXT("Is \"%s\" your own computer? If so, the folders that you create "
+				 "here are offered to it, as admin.",
+				 p->given->inviter)});
 	if (p->can_keep_new && p->trusts_inviter != PLAN_OFF)
 		add(ITEM_KEEP_NEW,
 		    (struct form_line){.label = "Its new folders",

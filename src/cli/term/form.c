@@ -86,6 +86,10 @@ static json_t *line_json(const struct form_line *l, size_t number)
 		field_set_flag(o, "on", l->is_on);
 		field_set(o, "off_text", output_text(l->off_text));
 	}
+	if (l->question) {
+		field_set(o, "question", output_text(l->question));
+		field_set_flag(o, "proposes_no", l->proposes_no);
+	}
 	if (l->note)
 		field_set(o, "note", output_text(l->note));
 	return o;

@@ -22,6 +22,8 @@ struct form_line {
 	const char *text; /* the value, or what happens if the switch is on */
 	const char *off_text; /* what happens otherwise */
 	const char *note; /* or NULL */
+	const char *question; /* or NULL; the page asks it before it leaves this switch off */
+	bool proposes_no; /* otherwise that question has no default */
 	bool is_on;
 	bool starts_group;
 	int item; /* these two are for the user of the form */

@@ -13,6 +13,7 @@
 #include "cli/web/web_overview.h"
 #include "cli/web/web_settings.h"
 #include "cli/web/web_stale.h"
+#include "cli/web/web_summary.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
 
@@ -70,7 +71,7 @@ static json_t *local_overview(const struct asking *q)
 		field_set(folder, "allowed",
 			  json_pack("{s:b, s:b}", "uploads", may_write, "edits", may_write));
 	}
-	field_set(answer, "jobs", web_job_list());
+	web_summary_add_jobs(answer, web_job_list());
 	return answer;
 }
 

@@ -187,8 +187,11 @@ static json_t *headline(const json_t *digest, const json_t *folders)
 		return label("note", "Checking your files…");
 	if (safe < json_array_size(counted)) /* I2 */
 		return label("note", "Some files have only one full copy.");
-	return safe ? label("good", "Everything is safe.")
-		    : label("note", "Nothing needs attention.");
+	if (safe)
+		return label("good", "Everything is safe.");
+	if (any_has(digest, "id", "offer"))
+		return label("note", "An offer is waiting for your answer.");
+	return label("note", "Nothing needs attention.");
 }
 
 void web_summary_add(json_t *status)
@@ -200,4 +203,17 @@ void web_summary_add(json_t *status)
 	label_folders(json_object_get(status, "unopened"));
 	grade_messages(digest, folders);
 	field_set(status, "headline", headline(digest, folders));
+}
+
+void web_summary_add_jobs(json_t *status, json_t *take_jobs)
+{
+	const json_t *shown = json_object_get(status, "headline");
+	const bool is_calm = field_is(shown, "tone", "good") || field_is(shown, "tone", "note");
+
+	if (is_calm && any_has(take_jobs, "state", "asking"))
+		field_set(status, "headline",
+			  label("warning", "A question is waiting for your answer."));
+	else if (is_calm && any_has(take_jobs, "state", "failed"))
+		field_set(status, "headline", label("warning", "Something needs your attention."));
+	field_set(status, "jobs", take_jobs);
 }

@@ -12,4 +12,7 @@
  */
 void web_summary_add(json_t *status);
 
+/* Add the result of web_job_list().  A job that asks or has failed replaces a calm headline. */
+void web_summary_add_jobs(json_t *status, json_t *take_jobs);
+
 #endif

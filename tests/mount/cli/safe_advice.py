@@ -203,10 +203,10 @@ def the_page_asks_before_it_accepts_a_retired_device(make):
         browser.open(server.url)
         browser.activate("Activity")
         browser.wait_for("Undo", ".decision")
-        browser.activate("Keep")
+        browser.activate("Accept the changes")
         browser.wait_for("applies them twice", "dialog")
         assert not os.path.exists(a.path("offline"))
-        browser.activate("Keep")
+        browser.activate("Accept")
         eventually(lambda: os.path.exists(a.path("offline")), what="the accepted file")
 
 

@@ -94,7 +94,7 @@ def in_the_browser(make):
         first.fill("[name=path]", f"~/{place}" + ENTER)
         confirm(first, f'Create the folder "{place}"', "create")
 
-    def pair(*switches):
+    def pair():
         first.activate("Add a computer")
         first.until("$('[name=kind]')")
         first.run("document.querySelector('[name=kind][value=own]').click()")
@@ -104,9 +104,17 @@ def in_the_browser(make):
         second.fill("[name=at]", "127.0.0.1")
         second.fill("[name=code]", first.texts(".words")[0] + ENTER)
         first.answer("as admin", "Yes")
-        for name in switches:
-            switch(second, name, True)
-        confirm(second, 'Join 2 folders from "desktop"', "join")
+
+    def answer_the_unticked_lines():
+        second.wait_for("stay private", ".plan")
+        lines = second.texts(".plan dd:has([name=adopt], [name=own])")
+        assert [line.split()[:2] for line in lines] == [["stay", "private"], ["is", "not"]]
+        look(second, "unticked")
+        second.activate("Join")
+        second.wait_for("Share your files", ".question")
+        look(second, "consent")
+        for question in "Share your files", 'Is "desktop" your own computer?':
+            assert second.answer(question, "Yes")[1] == ""  # Enter alone answers nothing.
 
     desktop, laptop, nas = devices = [make(name) for name in ("desktop", "laptop", "nas")]
     for device in devices:
@@ -120,19 +128,30 @@ def in_the_browser(make):
         create("Documents")
         create("Pictures")
         second.open(pages[laptop])
-        pair("own")
+        put(laptop.path("Documents"), {"letter": b"from the laptop"})
+        pair()
+        answer_the_unticked_lines()
+        confirm(second, 'Join 2 folders from "desktop"', "join")
         first.answer(RECOVERY_OFFER)
         first.wait_for("Recovery key", ".sheet")
         look(first, "recovery-page")
         first.fill("[name=words]", recovery_words(first.texts("dialog[open]")[0]) + ENTER)
         finish(first, "paired")
         second.open(pages[nas])
-        pair("own", "keep_new")
+        pair()
+        for name in "own", "keep_new":  # A ticked line needs no question.
+            switch(second, name, True)
+        confirm(second, 'Join 2 folders from "desktop"', "join")
         finish(first, "paired")
         create("Videos")
         second.open(pages[laptop])
         second.activate("Accept")
         confirm(second, 'Join the folder "Videos" from "desktop"', "offer")
+        first.activate("Documents")
+        first.activate("Settings")
+        first.wait_for("has 1 recovery key: sheet-", ".settings")
+    assert "desktop" in [one["name"] for one in laptop.json("own")["computers"]]
+    eventually(lambda: read(desktop.path("Documents", "letter")) == b"from the laptop")
     assert all("owner_key" in desktop.status(name) for name in ("Documents", "Pictures"))
     for name in "Documents", "Pictures", "Videos":
         eventually(lambda name=name: desktop.status(name)["keepers"] == 2, what="the other keepers")

@@ -57,7 +57,7 @@ def a_new_laptop_with_five_folders():
             joining = laptop.start(f"peerfs join {CODE.search(inviting.text)[0]} {options}")
             inviting.answer("y", "y")
             joining.accept_defaults(autostart="").finish()
-            assert f"has used {len(places.split())} of" in inviting.finish()
+            assert f"has joined {len(places.split())} folder" in inviting.finish()
             assert inviting.answered + joining.answered <= 5
         machine.sh("ip", "link", "delete", "desktop")
         assert laptop.start("sha1sum */file").finish() == desktop.start("sha1sum */file").finish()
@@ -99,7 +99,7 @@ def interrupted_and_changed(make):
     inviting, joining = start_pairing(a, b)
     joining.change("Place", b.path("Other")).change("full copy").change('"music"')
     joining.accept_defaults().finish()
-    assert "has used 1 of 2" in inviting.finish()
+    assert "has joined 1 of 2 folders" in inviting.finish()
     assert folders_of(b) == {"docs": ("Other", False)}
     b.run("join", a.run("invite", "music", "--print"), "--no-mount", "--name", "songs")
     os.unlink(b.home + "/data/mounts/songs")  # as if it had ended right after joining

@@ -86,7 +86,7 @@ def first_screen(browser, others):
     shows(browser, ".folders .safety.good", ["Safe"] * 5)
     shows(browser, ".computers .line .title", ["desktop", "laptop", "nas", "studio"])
     others[-1].stop()
-    browser.wait_for("last seen", ".computers")
+    browser.wait_for("offline, seen", ".computers")
     shows(browser, ".headline", ["Everything is safe."])
     see(browser, "overview")
     assert fits_on_the_screen(browser)
@@ -107,9 +107,11 @@ def one_click_away(browser):
     browser.activate("all 8.0 MiB here")
     browser.wait_for("Current files", ".legend")
     assert browser.texts(".folder-head h2") == ["Pictures"] and len(browser.texts(".graph")) == 1
+    browser.wait_for("when the disk is full", ".space")
     see(browser, "folder-space")
     browser.activate("Settings")
     browser.wait_for("keeps a full copy", ".settings")
+    browser.wait_for("has no recovery key", ".settings")
     see(browser, "folder-settings")
     go(browser, "Overview", "Space and transfers")
     shows(browser, ".folder-head h2", list(MEBIBYTES))
@@ -125,6 +127,21 @@ def one_click_away(browser):
     go(browser, "Overview", "nas")
     shows(browser, ".computer h2", ["nas"])
     see(browser, "one-computer")
+
+
+@helper
+def say_whose_it_is(browser, desktop):
+    def own_computers():
+        return [one["name"] for one in desktop.json("own")["computers"]]
+
+    shows(browser, ".settings strong", ["Not one of your own computers"])
+    go(browser, "It is mine", "Yes, it is mine")
+    shows(browser, ".settings strong", ["One of your own computers"])
+    assert own_computers() == ["nas"]
+    see(browser, "own-computer")
+    browser.activate("It is not mine")
+    shows(browser, ".settings strong", ["Not one of your own computers"])
+    assert own_computers() == []
 
 
 @helper
@@ -162,6 +179,7 @@ def five_folders_and_four_computers(make):
         browser.open(server.url)
         first_screen(browser, others)
         one_click_away(browser)
+        say_whose_it_is(browser, desktop)
         guest = make("guest")
         guest.run("join", "--file", "-", guest.dir, typed=choose_folders(browser))
         assert roles_of(desktop, "guest") == {"Music": "writer", "Taxes": "writer"}
@@ -185,6 +203,8 @@ def five_folders_and_four_computers(make):
         assert roles_of(desktop, "laptop") == dict.fromkeys(MEBIBYTES, "none")
         assert roles_of(desktop, "guest") == {"Music": "none", "Taxes": "none"}
         shows(browser, ".computer h2", ["desktop", "nas", "studio"])
+        assert sorted(browser.texts(".former strong")) == ["guest", "laptop"]
+        assert "no longer in Taxes" in browser.texts(".computer")[2]
         assert "Share a folder" not in browser.texts("main button")  # studio would be refused.
         browser.run("scrollTo(0, 0)")
         see(browser, "computers")
@@ -237,6 +257,7 @@ def conflicts_and_activity_cover_all_folders(make):
         browser.wait_for("1,101 files", ".problem")
         shows(browser, "header .badge", ["1", "2"])
         shows(browser, ".problem a", ["Show the conflicts"])
+        assert {"Accept the changes", "Undo"} <= set(browser.texts(".problem button"))
         see(browser, "overview-with-problems")
         go(browser, "Documents", "Conflicts")  # That folder has none.
         shows(browser, ".conflict .scope", ["Folder: Projects", "Folder: Taxes"])
@@ -248,7 +269,8 @@ def conflicts_and_activity_cover_all_folders(make):
                    what="the changes of each folder")
         see(browser, "activity")
         go(browser, "Overview", "Undo")
-        browser.wait_for("Undo the changes of nas", "dialog")
+        browser.wait_for("Undo the changes of nas in Taxes", "dialog")
+        assert "1,101 files" in browser.texts("dialog[open]")[0]
         see(browser, "undo")
         browser.activate("Undo")
         browser.wait_for(": done", "#notice")
@@ -306,6 +328,8 @@ def my_own_computer_gets_all_folders_with_one_code(make):
         joining.accept_defaults().finish()
         browser.wait_for("recovery", ".question")
         see(browser, "pairing-done")
+        close(browser)
+        shows(browser, ".headline", ["A question is waiting for your answer."])
     assert roles_of(desktop, "laptop") == {"Documents": "admin", "Music": "admin"}
 
 
@@ -349,7 +373,7 @@ def only_the_local_page_acts_on_computers(make):
     desktop, _ = share(make, ["Documents"], "nas")
     desktop.run("create", "docs", desktop.path("docs"))
     names = {name for name, _ in actions()}
-    assert {"retire", "revoke", "offer", "pair"} <= names
+    assert {"retire", "revoke", "offer", "pair", "own_get", "own_set"} <= names
     target = {"device": hexed("nas"), "folder": [hexed("docs")], "own": True}
     with Listener(desktop, "--edit", "--links") as listener:
         for name in sorted(names):

@@ -134,14 +134,14 @@ def conflicts(browser, a, b):
     b.run("resume")
     eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
     browser.wait_for("<script>alert(1)</script>", ".diff")
-    assert sorted(browser.texts(".side strong")) == sorted(["alpha", DEVICE, "Base"])
+    assert sorted(browser.texts(".side strong")) == sorted(["alpha", DEVICE, "Earlier version"])
     eventually(lambda: sorted(browser.texts(".diff mark")) == ["<i>1</i>", "four", "one"])
-    browser.activate("Base and alpha")
+    browser.activate("Earlier version and alpha")
     eventually(lambda: browser.texts(".diff mark") == ["four"], what="the diff with the base")
     check_layout(browser)
 
     # The sides change while the question is open, and both are then from one device.
-    browser.activate("Keep the base")
+    browser.activate("Keep the earlier version")
     eventually(lambda: b.status()["conflicts"], what="the conflict on the other device")
     for name in set(os.listdir(b.dir)) - {MARKUP}:
         write(b.path(name), read(b.path(name)) + b"FRESH\n")

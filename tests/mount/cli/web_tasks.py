@@ -256,6 +256,8 @@ def set_up(first, second, a, b):
         first.activate(label)
     assert a.status()["keeps"]
 
+    os.mkdir(b.dir)
+    write(b.path("theirs"), b"shared by choice")
     second.activate("Join a folder")
     second.fill("[name=at]", "127.0.0.1")
     second.fill("[name=path]", b.dir)
@@ -271,10 +273,14 @@ def set_up(first, second, a, b):
         first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
+    second.answer("Join the folder")
+    assert second.answer("Share your files")[1] == "No"  # It is another person's folder.
+    switch(second, "adopt", True)
     switch(second, "keep", False)
     second.answer("Join the folder")
     second.activate("Done")
     eventually(lambda: read(b.path("mine")) == b"adopted")
+    eventually(lambda: read(a.path("theirs")) == b"shared by choice")
     assert not b.status()["keeps"]
     for labels, key, value in [(["docs", "Settings", "Keep a full", "Done"], "keeps", True),
                                (["Store on demand", "Stop keeping"], "keeps", False),
