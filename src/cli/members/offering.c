@@ -100,7 +100,8 @@ enum exits offering_set_own(const char *device, bool is_own)
 
 	if (x)
 		return x;
-	output_document(answer);
+	if (output_is_json())
+		output_document(answer);
 	if (is_own)
 		output_say("%s is your own computer. New folders are offered to it as %s.",
 			   field_text(answer, "name"), wording_role(field_text(answer, "role")));

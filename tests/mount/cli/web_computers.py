@@ -138,6 +138,8 @@ def say_whose_it_is(browser, desktop):
     go(browser, "It is mine", "Yes, it is mine")
     shows(browser, ".settings strong", ["One of your own computers"])
     assert own_computers() == ["nas"]
+    shows(browser, "#notice .line",
+          ["nas is your own computer. New folders are offered to it as a writer."])
     see(browser, "own-computer")
     browser.activate("It is not mine")
     shows(browser, ".settings strong", ["Not one of your own computers"])
