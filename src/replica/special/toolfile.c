@@ -20,7 +20,6 @@ static const struct toolfile table[] = {
 	{".*.kate-swp", TOOLFILE_SCRATCH, ANY_SIZE}, /* Kate's swap file */
 	{".#*", TOOLFILE_SCRATCH, LOCK_BYTES_MAX}, /* Emacs's lock */
 	{"#*#", TOOLFILE_SCRATCH, ANY_SIZE}, /* Emacs's auto-save file */
-	{"lu*.tmp", TOOLFILE_SCRATCH, ANY_SIZE}, /* LibreOffice, while it saves */
 	{NAME_UNNAMED_PREFIX "*", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs, for O_TMPFILE */
 	{".peerfs-sides", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs resolve --whole */
 	{".~lock.*#", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* LibreOffice */

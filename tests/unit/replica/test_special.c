@@ -30,7 +30,6 @@ static const struct {
 	{"a.swp", 0, ""},
 	{".swp", 0, ""},
 	{"4913", TOOLFILE_SCRATCH, ""},
-	{"lu5120a7kq3.tmp", TOOLFILE_SCRATCH, "5120a7kq3"},
 	{"49130", 0, ""},
 	{"#a#", TOOLFILE_SCRATCH, "a"},
 	{"#", 0, ""},
