@@ -88,6 +88,7 @@ def the_directory_is_given_back(make):
 def a_directory_that_cannot_be_protected(make):
     a = make("alpha", User)
     a.uid = 0
+    os.chown(a.home, 0, 0)  # In a user's home, root's command would run as that user.
     os.makedirs("/run/disk")
     tmpfs("/run/disk")
     os.mkdir("/run/disk/docs")
