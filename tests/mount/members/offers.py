@@ -17,6 +17,7 @@ from findings import apply_fix, examine, expect_problem
 from logins import login_with_folder
 from machine import User, tmpfs
 from released import Released, Released050
+from terminal import Terminal
 from webpage import Server, hexed
 
 USAGE, REFUSED, NO_SUCH, VERSION = 2, 9, 10, 12
@@ -299,6 +300,7 @@ def later_folders_lack_a_recovery_key_until_they_get_one(make):
 
 def both_sides_of_an_offer_are_worded_plainly(make):
     desktop, laptop = team(make, "desktop", "laptop")
+    assert "{" not in Terminal(desktop, "own", "laptop", "yes").finish()
     assert desktop.json("own", "laptop", "yes")["role"] == "writer"
     write(create(desktop, "pics") + "/photo", b"x")
     create(laptop, "music")
