@@ -350,8 +350,9 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 			output_say("\"%s\" has joined %s%s", device,
 				   format_count(used, "folder", "folders").text, advice);
 		else
-			output_say("\"%s\" has joined %zu of %s%s", device, used,
-				   format_count(offered, "folder", "folders").text, advice);
+			output_say("\"%s\" has joined %s. It declined or already had %zu more%s",
+				   device, format_count(used, "folder", "folders").text,
+				   offered - used, advice);
 		return EXIT_DONE;
 	}
 	if (offered > 1)

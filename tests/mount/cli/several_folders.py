@@ -99,7 +99,7 @@ def interrupted_and_changed(make):
     inviting, joining = start_pairing(a, b)
     joining.change("Place", b.path("Other")).change("full copy").change('"music"')
     joining.accept_defaults().finish()
-    assert "has joined 1 of 2 folders" in inviting.finish()
+    assert "has joined 1 folder. It declined or already had 1 more" in inviting.finish()
     assert folders_of(b) == {"docs": ("Other", False)}
     b.run("join", a.run("invite", "music", "--print"), "--no-mount", "--name", "songs")
     os.unlink(b.home + "/data/mounts/songs")  # as if it had ended right after joining
