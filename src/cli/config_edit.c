@@ -192,14 +192,15 @@ static enum exits change(const char *key, const char *value)
 	static struct change c; /* likewise */
 	enum exits x = client_paths(&paths);
 
-	c = (struct change){.paths = &paths, .key = key, .value = value};
 	if (x)
 		return x;
+	c = (struct change){.paths = &paths, .key = key, .value = value};
 	/* If the file is refused, this change may be the repair.  conf_set() finds out. */
 	const bool is_loaded = !conf_load(paths.config, &c.before, why, sizeof(why));
 
 	x = make_change(&c, is_loaded);
 	conf_free(&c.before);
+	c.value = NULL; /* it points into the caller's stack */
 	return x;
 }
 
