@@ -147,9 +147,11 @@ static void a_lost_store_is_a_loss(void **state)
 
 static void only_a_connected_keeper_must_pass(void **state)
 {
-	const struct grade_silent silent = {1, {*id_of(nas)}};
+	static struct grade_silent silent; /* too large for the stack */
 
 	(void)state;
+	silent.count = 1;
+	silent.keepers[0] = *id_of(nas);
 	upload();
 	step(desk, (struct event){.kind = EV_CHECK_KEEPERS});
 	assert_int_equal(grade_count_meeting(desk->node, file, GRADE_NOT_FAILING, NULL), 1);
