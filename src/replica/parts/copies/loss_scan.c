@@ -24,6 +24,7 @@
  *
  * I1  each block is fetched at most once, and each file becomes a suspect once, so the passes end
  * I2  a fetched block counts only after a later pass has got a receipt for it
+ * I3  a receipt counts only for versions with the same keepers as the one that it was given for
  */
 #include "replica/parts/copies/loss_scan.h"
 #include "base/cleanup.h"
@@ -50,14 +51,9 @@ enum block_flag {
 	WAS_REQUESTED = 1 << 2,
 };
 
-struct holders { /* of a version, among the keepers other than this device and the subject */
-	bool has_keeper; /* one of them keeps the version */
-	uint64_t caches; /* those that do not, as a set of keepers_bit() */
-};
-
 struct item {
 	struct missing block;
-	struct holders holders; /* zeros if the subject is this device */
+	uint64_t caches; /* see find_caches(); 0 if the subject is this device */
 	enum loss_kind kind;
 	struct inode_id file;
 	uint64_t unit; /* numbers the file or earlier version, which is counted once */
@@ -73,7 +69,7 @@ struct cursor { /* zeroed for each pass */
 	enum { VERSIONS, STORE, EXHAUSTED } source;
 	struct loss_walk walk;
 	struct loss_version version;
-	struct holders holders;
+	uint64_t caches; /* of that version */
 	bool is_in_version; /* some of its blocks are still to be added */
 	uint64_t offset, unit;
 	uint32_t slices;
@@ -179,17 +175,26 @@ static void count_loss(struct loss_scan *s, enum loss_kind kind, struct inode_id
 		s->pass.losses.example[kind] = file;
 }
 
+/* Return the key under which an item's receipt is noted.  It changes when the file is moved out of
+ * a keeper's directory, because that keeper may then evict it (I3). */
+static struct hash receipt_key(const struct item *item)
+{
+	struct hash key = item->block.name;
+
+	bytes_put_be64(key.b, bytes_get_be64(key.b) ^ item->caches);
+	return key;
+}
+
 static bool has_receipt(const struct loss_scan *s, const struct item *item)
 {
-	const uint8_t flags = block_flags_get(&s->flags, &item->block.name);
+	const struct hash key = receipt_key(item);
+	const uint8_t flags = block_flags_get(&s->flags, &key);
 
 	if (!(flags & HAS_RECEIPT))
 		return false;
-	if (s->is_self)
-		return true;
 	if (flags & MUST_STAY_HERE)
 		return mapping_has(s->n->kv, &item->block.name) == ERR_OK;
-	return item->holders.has_keeper; /* The file may have been moved since the receipt. */
+	return true;
 }
 
 static bool is_suspect(const struct loss_scan *s, struct inode_id file)
@@ -220,7 +225,7 @@ static enum err add_block(void *scan, const struct missing *block)
 	const enum err absent = mapping_has(s->n->kv, &block->name);
 	struct item item = {
 		.block = {.name = block->name, .kind = block->kind, .stored = block->stored},
-		.holders = s->at.holders,
+		.caches = s->at.caches,
 		.kind = v->kind,
 		.file = v->file,
 		.unit = s->at.unit,
@@ -302,21 +307,19 @@ static bool keeps(struct view *view, const struct holding_rule *rule, const stru
 	return !holding_stayed_outside(view, v->file, rule, v->timestamp);
 }
 
-static enum err find_holders(const struct loss_scan *s, const struct loss_version *v,
-			     struct holders *ret)
+/* Find the other keepers that do not keep a version, as a set of keepers_bit(). */
+static enum err find_caches(const struct loss_scan *s, const struct loss_version *v, uint64_t *ret)
 {
 	const struct device_id *keeper;
 	struct holding_rule rule;
 
-	*ret = (struct holders){0};
+	*ret = 0;
 	for (uint32_t k = 0; (keeper = keepers_next(s->n->keepers, &k));) {
 		if (device_equal(keeper, &s->subject) ||
 		    !keepers_rule(s->n->keepers, keeper, &rule))
 			continue;
-		if (!rule.of || keeps(s->n->view, &rule, v))
-			ret->has_keeper = true;
-		else
-			ret->caches |= keepers_bit(s->n->keepers, keeper);
+		if (rule.of && !keeps(s->n->view, &rule, v))
+			*ret |= keepers_bit(s->n->keepers, keeper);
 		if (s->n->view->bad)
 			return s->n->view->bad;
 	}
@@ -342,7 +345,7 @@ static enum err next_version(struct loss_scan *s)
 	at->version = next;
 	at->is_in_version = true;
 	at->offset = at->slices = 0;
-	return s->is_self ? ERR_OK : find_holders(s, &next, &at->holders);
+	return s->is_self ? ERR_OK : find_caches(s, &next, &at->caches);
 }
 
 /* Find what any stored block may belong to.  Returns false if the versions account for all. */
@@ -466,7 +469,7 @@ static enum err start_verify(struct loss_scan *s)
 		if (!item->is_at_stake)
 			continue;
 		receipts_add(s->at.batch, &item->block.name, 0);
-		receipts_exclude(s->at.batch, item->holders.caches);
+		receipts_exclude(s->at.batch, item->caches);
 	}
 	receipts_start(s->at.batch);
 	s->at.phase = VERIFY;
@@ -497,9 +500,10 @@ static enum err note_receipts(struct loss_scan *s)
 
 		if (!item->is_at_stake || !receipts_suffice(s->at.batch, position++))
 			continue;
-		const uint8_t old = block_flags_get(&s->flags, name);
+		const struct hash key = receipt_key(item);
+		const uint8_t old = block_flags_get(&s->flags, &key);
 		const bool may_be_own = !s->is_self && !mapping_has(s->n->kv, name);
-		const enum err e = block_flags_set(&s->flags, name,
+		const enum err e = block_flags_set(&s->flags, &key,
 						   HAS_RECEIPT | (old & WAS_REQUESTED) |
 							   (may_be_own ? MUST_STAY_HERE : 0));
 

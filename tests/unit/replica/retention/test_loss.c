@@ -229,20 +229,27 @@ static void move_file(struct inode_id from, struct inode_id to)
 	pair_steps_pass(&p, 5);
 }
 
-static void retire_fetches_what_a_keeper_only_caches(void **state)
+/* Add a keeper of the whole folder that cannot be asked. */
+static void add_absent_keeper(void)
 {
-	(void)state;
-	start(ROLE_WRITER);
-	(void)keep_one_directory();
 	struct side *server = pair_add(&p, "server");
-	struct loss_call retire = command(LOSS_RETIRE, laptop);
 
 	pair_let_in(desk, server, ROLE_WRITER);
 	pair_meet(desk, nas);
 	const uint64_t session = pair_connect(server, desk);
 
 	hold(server, EV_KEEP);
-	pair_disconnect(&p, session); /* The file's only keeper cannot be asked. */
+	pair_disconnect(&p, session);
+}
+
+static void retire_fetches_what_a_keeper_only_caches(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	(void)keep_one_directory();
+	struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+	add_absent_keeper();
 	assert_int_equal(local_bytes(nas), contents(1).len);
 	assert_int_equal(local_bytes(desk), 0);
 	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
@@ -252,16 +259,21 @@ static void retire_fetches_what_a_keeper_only_caches(void **state)
 static void retire_fetches_a_file_that_has_left_its_keeper(void **state)
 {
 	(void)state;
-	start(ROLE_WRITER);
-	const struct inode_id dir = keep_one_directory();
-	struct loss_call retire = command(LOSS_RETIRE, laptop);
+	for (int has_another_keeper = 0; has_another_keeper < 2; has_another_keeper++) {
+		start(ROLE_WRITER);
+		const struct inode_id dir = keep_one_directory();
+		struct loss_call retire = command(LOSS_RETIRE, laptop);
 
-	move_file(INODE_ROOT, dir);
-	assert_int_equal(run(desk, &retire), LOSS_ACCEPTABLE);
-	assert_int_equal(local_bytes(desk), 0);
-	move_file(dir, INODE_ROOT);
-	assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
-	assert_int_equal(local_bytes(desk), contents(1).len);
+		if (has_another_keeper)
+			add_absent_keeper();
+		move_file(INODE_ROOT, dir);
+		assert_int_equal(run(desk, &retire), LOSS_ACCEPTABLE);
+		assert_int_equal(local_bytes(desk), 0);
+		move_file(dir, INODE_ROOT);
+		assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+		assert_int_equal(local_bytes(desk), contents(1).len);
+		pair_fini(&p);
+	}
 }
 
 static void retire_fetches_again_after_an_eviction(void **state)
@@ -322,7 +334,7 @@ int main(void)
 		PAIR_STEPS_TEST(only_one_of_two_holders_leaves, &p),
 		PAIR_STEPS_TEST(retire_fetches_what_only_a_cache_has, &p),
 		PAIR_STEPS_TEST(retire_fetches_what_a_keeper_only_caches, &p),
-		PAIR_STEPS_TEST(retire_fetches_a_file_that_has_left_its_keeper, &p),
+		cmocka_unit_test(retire_fetches_a_file_that_has_left_its_keeper),
 		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
 		PAIR_STEPS_TEST(only_one_of_two_admins_retires, &p),
 		PAIR_STEPS_TEST(retire_refuses_unpublished_writes, &p),
