@@ -250,6 +250,8 @@ enum err node_removal_notice(struct node *n, const struct device_id *d, struct w
 enum removal node_own_removal(struct node *n, struct bytes notice);
 /* Whether something is written into inode that is no version yet. */
 bool node_is_written(struct node *n, struct inode_id inode);
+/* Return true if a committed draft of a file will soon be a version. */
+bool node_is_ingesting(struct node *n, struct inode_id inode);
 /* The display name of the device behind an incarnation, and whether it is this one. */
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
 struct device_id node_author_device(struct node *n, uint64_t inc); /* zeros: unknown */

@@ -83,6 +83,8 @@ static enum err visit(void *arg, struct treewalk *walk, void *dir)
 		return ERR_OK;
 	if (bytes_prefix(past_name(&entry), bytes_text(NAME_UNNAMED_PREFIX)))
 		return ERR_OK;
+	if (node_is_ingesting(s->cx->node, entry.inode))
+		return ERR_AGAIN;
 	past_path_include_merged(plan_context_view(s->cx), dir, &entry);
 	note_work(s, &entry);
 	if (entry.type == TYPE_DIR)

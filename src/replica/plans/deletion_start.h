@@ -14,7 +14,8 @@ struct deletion_start {
 };
 
 /* Find the start of the deletion that ended with the directory top.  This walks the history below
- * it.  Returns ERR_NOMEM or ERR_IO. */
+ * it.  Returns ERR_AGAIN while the last version of a removed file is being ingested, and ERR_NOMEM
+ * or ERR_IO. */
 enum err deletion_start_find(const struct plan_context *cx, const struct past_entry *top,
 			     struct deletion_start *ret) MUST_USE;
 

@@ -232,6 +232,9 @@ static enum err choose_on_route(struct search *s, struct past_route route)
 		e = ERR_OK;
 	if (e || c->entry.type != TYPE_FILE)
 		return e;
+	/* A file that was removed just after a save gets that version a moment later. */
+	if (c->entry.ended && node_is_ingesting(s->cx->node, c->entry.inode))
+		return ERR_AGAIN;
 	if (!at)
 		return choose_default_version(s);
 	e = choose_version_at(s, at);
@@ -370,6 +373,8 @@ enum version_verdict version_choice_by_path(const struct plan_context *cx,
 	if (!ret->entry.ended)
 		return VERSION_NEEDS_TIME;
 	e = choose_before_deletion(&s);
+	if (e == ERR_AGAIN)
+		return VERSION_BEING_WRITTEN;
 	return e ? version_choice_refuse(ret, query->at, e) : VERSION_CHOSEN;
 }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* core.c - the running step, and the queries that need no part */
 #include "replica/parts/core/core.h"
+#include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
+#include "replica/content/work.h"
 
 void core_begin_step(struct node *n, struct actions *acts, bool replaying)
 {
@@ -48,6 +50,13 @@ bool node_idle(struct node *n)
 bool node_is_written(struct node *n, struct inode_id inode)
 {
 	return content_is_written(n->content, inode);
+}
+
+bool node_is_ingesting(struct node *n, struct inode_id inode)
+{
+	const struct work *draft = barrier_ingesting(n->content, inode);
+
+	return draft && !work_is_stalled(draft);
 }
 
 struct device_id node_author_device(struct node *n, uint64_t inc)

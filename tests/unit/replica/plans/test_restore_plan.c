@@ -102,6 +102,24 @@ static void each_refusal_has_its_verdict(void **state)
 	assert_int_equal(choose("g", 0), VERSION_CHOSEN);
 }
 
+static void a_removed_file_returns_with_its_last_save(void **state)
+{
+	(void)state;
+	planfix_mkdir(a, "d");
+	planfix_save(a, "d/g", "old");
+	a->hold_seals = true;
+	planfix_save(a, "d/g", "last");
+	planfix_remove(a, "d/g");
+	assert_int_equal(choose("d/g", 0), VERSION_BEING_WRITTEN);
+	planfix_remove(a, "d");
+	assert_int_equal(choose("d", 0), VERSION_BEING_WRITTEN);
+	a->hold_seals = false;
+	pair_seal_now(a);
+	begin("d", 0);
+	finish(ERR_OK, 2, 0);
+	planfix_expect(a, "d/g", "last");
+}
+
 static void the_default_is_the_previous_different_version(void **state)
 {
 	(void)state;
@@ -368,6 +386,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(each_refusal_has_its_verdict),
+		TEST(a_removed_file_returns_with_its_last_save),
 		TEST(the_default_is_the_previous_different_version),
 		TEST(a_time_chooses_the_version_that_was_current),
 		TEST(a_directory_returns_as_it_was_before_its_deletion),
