@@ -90,13 +90,17 @@ int __wrap_run_merge_write(const struct shelf *db, unsigned part, const struct r
 
 /* ---- the index and its model ---- */
 
+static _Thread_local bool has_lock;
+
 static void lock(void *arg)
 {
 	(void)pthread_mutex_lock(arg);
+	has_lock = true;
 }
 
 static void unlock(void *arg)
 {
+	has_lock = false;
 	(void)pthread_mutex_unlock(arg);
 }
 
@@ -602,7 +606,8 @@ static int teardown(void **state)
 {
 	(void)state;
 	is_disk_full = is_disk_slow = loses_commit_result = false;
-	unlock(&node_lock); /* in case a failed assertion has left it locked */
+	if (has_lock) /* An assertion has failed. */
+		unlock(&node_lock);
 	stop();
 	kv_free_map(model);
 	return 0;
