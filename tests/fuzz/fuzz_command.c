@@ -2,6 +2,7 @@
 /* fuzz_command.c - parse a command line, one word on each line, without running the command */
 #include "cli/dispatch.h"
 #include "cli/members/address.h"
+#include "cli/term/form.h"
 #include "cli/term/output.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -22,6 +23,26 @@ static void try_address(const char *word)
 	assert(!x && strcmp(first, second) == 0);
 }
 
+/* An answer changes only a line that may be changed, and gives no switch a value. */
+static void try_form_answer(const char *text)
+{
+	static struct form form;
+	static struct form_answer answer;
+
+	while (form.count <= FORM_DIRECTORY)
+		form_add(&form, &(struct form_line){.kind = (enum form_kind)form.count,
+						    .name = "name",
+						    .label = "label",
+						    .text = "on",
+						    .off_text = "off"});
+	if (!form_parse_answer(&form, text, &answer) || answer.verdict != FORM_CHANGE)
+		return;
+	assert(answer.line >= form.lines && answer.line < form.lines + form.count);
+	assert(answer.line->kind != FORM_FIXED);
+	assert(answer.line->kind != FORM_SWITCH || !answer.value[0]);
+	assert(strcmp(text + strlen(text) - strlen(answer.value), answer.value) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static FILE *discard;
@@ -39,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const enum exits x = dispatch_parse(count, words, &call);
 
 	try_address(words[count - 1]);
+	try_form_answer(words[count - 1]);
 	(void)output_finish(x);
 	stdout = real_stdout;
 	stderr = real_stderr;

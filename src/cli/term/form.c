@@ -47,8 +47,7 @@ static const struct form_line *find_line(const struct form *f, unsigned long num
 	return NULL;
 }
 
-/* Read "yes", "no", or a line's number and perhaps its new value.  Returns false for other text. */
-static bool parse_answer(const struct form *f, const char *text, struct form_answer *ret)
+bool form_parse_answer(const struct form *f, const char *text, struct form_answer *ret)
 {
 	char *rest;
 
@@ -112,7 +111,7 @@ static void ask_in_dialog(const struct form *f, struct form_answer *ret)
 		(void)dialog_ask(json_pack("{s:o, s:s, s:s, s:o}", "text", output_text(f->title),
 					   "input", "FORM", "verb", f->verb, "lines", lines));
 		dialog_read_answer(answer, sizeof(answer));
-	} while (!parse_answer(f, answer, ret));
+	} while (!form_parse_answer(f, answer, ret));
 }
 
 /* ---- a terminal ---- */
@@ -193,7 +192,7 @@ static void ask_on_terminal(const struct form *f, struct form_answer *ret)
 			ret->verdict = FORM_NO_INPUT;
 			return;
 		}
-	} while (!parse_answer(f, answer[0] || f->consequence ? answer : "yes", ret));
+	} while (!form_parse_answer(f, answer[0] || f->consequence ? answer : "yes", ret));
 	if (ret->verdict != FORM_CHANGE || ret->line->kind == FORM_SWITCH || ret->value[0])
 		return;
 	(void)fputs(ret->line->kind == FORM_DIRECTORY ? "Directory: " : "Name: ", stderr);

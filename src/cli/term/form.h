@@ -51,6 +51,9 @@ const char *form_text(struct form *f, const char *format, ...) OUTPUT_PRINTF(2, 
 /* Append a line.  Lines after the first FORM_LINES_MAX are a bug. */
 void form_add(struct form *f, const struct form_line *line);
 
+/* Read "yes", "no", or a line's number and perhaps its new value.  Returns false for other text. */
+bool form_parse_answer(const struct form *f, const char *text, struct form_answer *ret);
+
 /* Show the form, and wait for a valid answer. */
 void form_ask(const struct form *f, struct form_answer *ret);
 
