@@ -6,7 +6,7 @@
 Missing libraries are generated in FIXTURE, and stay there.  If 0.5.0 has generated one, the run
 begins with the conversion of its index.  --save keeps the library as the merge cycles have left it,
 which shortens the runs that use it.  A time is that of the modelled disk plus the keeper's CPU
-time.  $TMPDIR stands in for the SSD, whose own time is not counted.  Run it as root, through
+time.  $TMPDIR represents the SSD, whose own time is not counted.  Run it as root, through
 bench/isolated.
 """
 

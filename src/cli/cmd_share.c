@@ -19,6 +19,7 @@
 #define KEEP_HELP "Keep a full copy of the folder on this device"
 #define ON_DEMAND_HELP "Store only the files that are used on this device"
 #define STORE_HELP "Put the folder's data into DIR, for example on a larger disk"
+#define OWN_MISUSE "--own makes an admin, so it needs a code and no --role"
 #define BOTH_CHOICES "--keep and --on-demand cannot be combined"
 
 static enum setup_choice choice_of(const struct call *call)
@@ -173,9 +174,10 @@ static enum exits run_invite(const struct call *call)
 	const bool is_own = command_flag(call, "own");
 	enum inviting_owner owner = is_own ? INVITING_OWNER_SELF : INVITING_OWNER_UNKNOWN;
 
-	if (is_own && (command_flag(call, "role") || !shows_code(call)))
-		return command_misuse(call->command,
-				      "--own makes an admin, so it needs a code and no --role");
+	if (is_own && command_flag(call, "role"))
+		return command_misuse(call->command, OWN_MISUSE);
+	if (is_own && !shows_code(call))
+		return command_misuse(call->command, OWN_MISUSE);
 	if (find_conflict_with_offer(call))
 		return command_misuse(call->command, "--to and --%s cannot be combined",
 				      find_conflict_with_offer(call));
@@ -214,8 +216,9 @@ static enum exits run_join(const struct call *call)
 	static struct join_input input; /* too large for the stack */
 	const char *offered = command_value(call, "offer");
 	const char *declined = command_value(call, "decline");
+	const bool has_input = call->count || offered || command_flag(call, "file");
 
-	if (declined && (call->count || offered || command_flag(call, "file")))
+	if (declined && has_input)
 		return command_misuse(call->command, "--decline takes no invitation or directory");
 	if (declined)
 		return offering_decline(declined);

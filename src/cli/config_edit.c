@@ -189,7 +189,7 @@ static enum exits change(const char *key, const char *value)
 {
 	char why[CONF_WHY];
 	static struct paths paths; /* too large for the stack */
-	static struct change c; /* likewise */
+	static struct change c; /* too large for the stack */
 	enum exits x = client_paths(&paths);
 
 	if (x)

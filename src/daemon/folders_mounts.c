@@ -53,8 +53,11 @@ static void match_mount(void *search, const struct mountinfo *mount)
 {
 	struct mount_search *s = search;
 
-	if (mount->ours && mount->id == s->id && mount->number == s->connection &&
-	    strlen(mount->on) < sizeof(s->dir))
+	if (!mount->ours || mount->id != s->id)
+		return;
+	if (mount->number != s->connection) /* The kernel reuses the ids of mounts. */
+		return;
+	if (strlen(mount->on) < sizeof(s->dir))
 		(void)snprintf(s->dir, sizeof(s->dir), "%s", mount->on);
 }
 

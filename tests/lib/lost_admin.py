@@ -115,7 +115,7 @@ class OldNas(Home):
 
 
 class OldSecondAdmin(Home):
-    """The NAS gives the new key to whoever the order of hashes makes a member."""
+    """The order of hashes decides which devices are members and get the new key from the NAS."""
 
     kinds = {"nas": Released050}
     nas_role = "admin"

@@ -12,7 +12,7 @@
  * that it becomes, which differs from what was written if the power failed before it was synced.
  *
  * A slow save writes half of a temporary file, and leaves it open until the device's next save.
- * That half is no save, so it never stands in for an earlier one.
+ * That half is no save, so it never replaces an earlier one.
  */
 #include "deaths.h"
 #include "base/duration.h"

@@ -311,8 +311,9 @@ enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
 		return x;
 	if (invitation)
 		f->invitation = *invitation;
-	if (given->adopt ||
-	    (p->asks && can_write && adopt_aside_inspect(dir) == ADOPT_DIR_HAS_FILES))
+	const bool may_propose = p->asks && can_write;
+
+	if (given->adopt || (may_propose && adopt_aside_inspect(dir) == ADOPT_DIR_HAS_FILES))
 		x = adopt_start_check(dir, given->move, &f->adoption);
 	if (x || !f->adoption.has_files)
 		return x ? x : prepare_dir(p, f, given->dir);
@@ -369,8 +370,8 @@ static enum exits propose_store(struct plan *p, struct plan_folder *f)
 	return x;
 }
 
-/* Derive the directory from the wanted one.  The store follows if that has changed, or if forced.
- */
+/* Derive the directory from the wanted one.  Propose the store again if the directory has changed,
+ * or if is_forced is set. */
 static enum exits update_place(struct plan *p, struct plan_folder *f, bool is_forced)
 {
 	char dir[PATHS_MAX];
@@ -379,13 +380,13 @@ static enum exits update_place(struct plan *p, struct plan_folder *f, bool is_fo
 	memcpy(dir, f->wanted_dir, sizeof(dir));
 	if (f->adoption.has_files && f->adopts == PLAN_OFF)
 		x = find_dir_beside(p, f, f->wanted_dir, dir);
-	if (x || (strcmp(dir, f->dir) == 0 && !is_forced))
+	if (x)
 		return x;
-	if (strcmp(dir, f->dir) != 0) {
-		point_unmake(f->dir, f->made_dir);
-		f->is_prepared = f->made_dir = false;
-		memcpy(f->dir, dir, sizeof(dir));
-	}
+	if (strcmp(dir, f->dir) == 0)
+		return is_forced ? propose_store(p, f) : EXIT_DONE;
+	point_unmake(f->dir, f->made_dir);
+	f->is_prepared = f->made_dir = false;
+	memcpy(f->dir, dir, sizeof(dir));
 	return propose_store(p, f);
 }
 
@@ -617,6 +618,16 @@ bool plan_offers(const struct plan *p, const char *role)
 	return false;
 }
 
+/* Return true if the plan may propose another disk for the stores. */
+static bool may_use_data_disk(const struct plan *p)
+{
+	if (p->given->choice != SETUP_KEEP)
+		return false;
+	if (p->given->store || p->given->dir) /* The user has chosen a place. */
+		return false;
+	return p->kind == PLAN_JOIN_LIST ? p->asks : p->is_typed;
+}
+
 static void propose_trust(struct plan *p)
 {
 	/* The inviter's word counts for nothing by itself: it is only a reason to ask (I4). */
@@ -642,8 +653,7 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 		p->status = client_status(&p->paths);
 	if (!x && is_list && given->store)
 		(void)mkdir(given->store, 0700); /* a failure is reported for the first store */
-	if (given->choice == SETUP_KEEP && !given->store && !given->dir &&
-	    (is_list ? p->asks : p->is_typed))
+	if (may_use_data_disk(p))
 		store_place_find_data_disk(p->data_disk);
 	for (size_t k = 0; !x && k < (offers ? offers->count : 1); k++)
 		x = propose_folder(p, offers ? &offers->at[k] : NULL);

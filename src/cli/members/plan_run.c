@@ -223,8 +223,9 @@ static enum exits set_up_single(const struct plan *p, struct plan_folder *f, str
 		return report_helper(p, f);
 	if (adopts(f))
 		return adopt(p, f, c);
-	if ((f->has_returned || (f->is_finished && !f->dir[0])) &&
-	    plan_find_mount(f->name, mounted)) {
+	const bool may_be_mounted = f->has_returned || (f->is_finished && !f->dir[0]);
+
+	if (may_be_mounted && plan_find_mount(f->name, mounted)) {
 		output_set_text("folder", f->name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", f->name, mounted);

@@ -230,7 +230,9 @@ void recovery_offer(const char *reason)
 {
 	static struct page page; /* too large for the stack */
 
-	if (!confirm_is_typed() || !(dialog_is_open() || isatty(STDOUT_FILENO)))
+	if (!confirm_is_typed())
+		return;
+	if (!dialog_is_open() && !isatty(STDOUT_FILENO)) /* The words would end up in a file. */
 		return;
 	json_auto_t *status = setup_peek("status", NULL);
 

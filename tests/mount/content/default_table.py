@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Whoever accepts every default survives the loss of either computer (lib/defaults).
+"""A user who accepts every default survives the loss of either computer (lib/defaults).
 
 A cell is named after the desktop's disk, the laptop's disk and the life.  PEERFS_FULL=1 runs all.
 """

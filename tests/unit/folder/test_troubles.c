@@ -314,7 +314,7 @@ static int merge_index(void)
 	return crashfix_open(&h) || index_merge(h->index);
 }
 
-/* Likewise in the index's sorted runs, and in the file that lists them. */
+/* Damage the index's sorted runs, and the file that lists them. */
 static void test_flipped_bits_in_runs(void **state)
 {
 	char pattern[300];
