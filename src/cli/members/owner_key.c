@@ -52,17 +52,30 @@ static bool shows_words(void)
 	return confirm_is_typed() && isatty(STDOUT_FILENO);
 }
 
-static bool accepts_proposal(const char *folder)
+/* Choose the kind of key for a user who has not asked for an owner key. */
+static enum exits propose(struct owner_plan *plan)
 {
-	json_auto_t *status = shows_words() ? status_of(folder) : NULL;
+	json_auto_t *status = shows_words() ? status_of(plan->folder) : NULL;
 
-	if (!field_flag(status, "owner_key_possible"))
-		return false;
+	if (!json_object_get(status, "owner_key_possible")) /* a script, or an older daemon */
+		return EXIT_DONE;
+	if (json_object_get(status, "owner_key"))
+		return EXIT_DONE;
+	if (!field_is(status, "role", "admin")) /* The daemon will refuse any key. */
+		return EXIT_DONE;
 	confirm_explain(
 		"A stolen admin device can revoke an ordinary recovery key. It cannot revoke\n"
 		"the owner key, so those words always get the folder back. Devices with peerfs\n"
 		"0.5.0 or older cannot join a folder that has an owner key.");
-	return confirm_or(true, "Make the new key the folder's owner key?");
+	/* A refusal is printed.  It names the device to use or to upgrade. */
+	if (ask_daemon(plan->folder, "first", NULL) == EXIT_DONE) {
+		if (confirm_or(true, "Make the new key the folder's owner key?"))
+			plan->action = "first";
+		return EXIT_DONE;
+	}
+	if (confirm_or(true, "Make an ordinary key instead?"))
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED, "no recovery key was made");
 }
 
 /* Read the words of the owner key that the daemon's answer names. */
@@ -99,10 +112,8 @@ enum exits owner_key_plan(const char *folder, const struct owner_options *option
 	json_auto_t *answer = NULL;
 
 	*ret = (struct owner_plan){.folder = folder, .is_required = options->owner};
-	if (!options->owner) {
-		ret->action = accepts_proposal(folder) ? "first" : NULL;
-		return EXIT_DONE;
-	}
+	if (!options->owner)
+		return propose(ret);
 	ret->action = "replace";
 	const enum exits x = ask_daemon(folder, ret->action, &answer);
 

@@ -298,6 +298,18 @@ def later_folders_lack_a_recovery_key_until_they_get_one(make):
     eventually(lambda: not problem_of(desktop, "pics", "no_recovery_key"), what="the key")
 
 
+@pytest.mark.slow(2)
+def a_later_admin_is_told_where_to_make_the_owner_key(make):
+    """An ordinary key would end the note about the missing key, but a thief could revoke it."""
+    desktop, laptop = team(make, "desktop", "laptop", role="admin")
+    printing = Terminal(laptop, "recovery", "--print", "docs")
+    assert "ordinary key" in (printing.question() or ""), printing.text
+    assert "Run the command on desktop" in printing.answer("n").finish(1)
+    assert not laptop.status()["recovery_key"]
+    assert "# Recovery key" in Terminal(laptop, "recovery", "--print", "docs").answer("").finish()
+    assert laptop.status()["recovery_key"] and "owner_key" not in laptop.status()
+
+
 def both_sides_of_an_offer_are_worded_plainly(make):
     desktop, laptop = team(make, "desktop", "laptop")
     assert "{" not in Terminal(desktop, "own", "laptop", "yes").finish()
