@@ -11,6 +11,7 @@
 #include "cli/members/bucket_recovery.h"
 #include "cli/members/last_copies.h"
 #include "cli/members/leaving.h"
+#include "cli/members/offering.h"
 #include "cli/members/person.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet.h"
@@ -134,6 +135,7 @@ static enum exits change_member(const struct call *call, const char *role, const
 {
 	const bool revokes = strcmp(call->command->name, "revoke") == 0;
 	json_auto_t *offers = revokes && !folder ? leftovers_list_offers() : NULL;
+	json_auto_t *own = offering_own_computers();
 	json_t *answer, *result;
 	size_t i;
 	enum exits x = client_once(false, call->command->name,
@@ -149,6 +151,7 @@ static enum exits change_member(const struct call *call, const char *role, const
 	leftovers_name_offers(offers, answer);
 	if (revokes)
 		x = settle_leftovers(call, answer);
+	leftovers_name_unconfirmed(own, answer);
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
 	{
 		if (json_object_get(result, "failed"))

@@ -9,7 +9,9 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/invitations.h"
+#include "cli/members/offering.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -114,7 +116,7 @@ static void name_admitted(const char *folder, const json_t *list)
 		output_say("  %.16s  %-6s  %s", field_text(member, "device"),
 			   field_text(member, "role"), field_text(member, "name"));
 	}
-	output_say("If you do not know one, run: peerfs revoke DEVICE %s", output_quote(folder));
+	output_say("If you do not know one, run: peerfs revoke DEVICE");
 }
 
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
@@ -190,5 +192,53 @@ void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 				    "joined. On %s, run: peerfs revoke id/%.16s",
 				    name, field_text(offer, "folder"), field_text(offer, "from"),
 				    device);
+	}
+}
+
+/* ---- own computers that only the removed device had confirmed ---- */
+
+static bool has_device(const json_t *list, const char *device)
+{
+	for (size_t k = 0; k < json_array_size(list); k++)
+		if (field_is(json_array_get(list, k), "device", device))
+			return true;
+	return false;
+}
+
+/* Return the ID of this device in a list of members, or "". */
+static const char *find_self(const json_t *members)
+{
+	for (size_t k = 0; k < json_array_size(members); k++)
+		if (field_flag(json_array_get(members, k), "self"))
+			return field_text(json_array_get(members, k), "device");
+	return "";
+}
+
+void leftovers_name_unconfirmed(const json_t *own_before, const json_t *changed)
+{
+	if (!json_array_size(own_before))
+		return;
+	json_auto_t *peers = locate_ask_daemon("peers"), *own = offering_own_computers();
+	const char *self = find_self(json_object_get(peers, "peers"));
+	const json_t *computer;
+	size_t i;
+
+	if (!self[0]) /* The daemon has ended, so the new list is empty too. */
+		return;
+	if (field_is(changed, "device", self)) /* This device may have no folder left. */
+		return;
+	json_array_foreach(own_before, i, computer)
+	{
+		const char *device = field_text(computer, "device");
+
+		if (field_is(changed, "device", device) || has_device(own, device))
+			continue;
+		output_say("%s is no longer known as your own computer, because only %s had "
+			   "confirmed it. It gets no new folders from this one.",
+			   field_text(computer, "name"), field_text(changed, "name"));
+		if (dialog_is_open()) /* The page has a button for that. */
+			continue;
+		output_say("  If it is yours, run here: peerfs own id/%.16s yes", device);
+		output_say("  Then run there: peerfs own id/%.16s yes", self);
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* leftovers.h - the invitations and recovery keys with which a revoked user could come back */
+/* leftovers.h - what a revocation leaves to do, such as invitations and recovery keys to cancel */
 #ifndef PEERFS_LEFTOVERS_H
 #define PEERFS_LEFTOVERS_H
 
@@ -29,5 +29,10 @@ json_t *leftovers_list_offers(void);
 /* Name the offered folders, which a revocation in "every folder" has not reached.  revoked has the
  * "device" and its "name". */
 void leftovers_name_offers(const json_t *offers, const json_t *revoked);
+
+/* Name the user's own computers that were known only through a device that has just been removed
+ * or demoted.  own_before is the result of offering_own_computers() before that change.  changed
+ * has the "device" and its "name". */
+void leftovers_name_unconfirmed(const json_t *own_before, const json_t *changed);
 
 #endif

@@ -5,6 +5,7 @@ import base64
 import hashlib
 import json
 import os
+import re
 import socket
 import struct
 import subprocess
@@ -343,6 +344,25 @@ def own_computers_know_each_other_through_a_confirmed_one(make):
     assert own(nas) == {"desktop": "admin"}
     laptop.run("role", "desktop", "reader", "docs")
     assert own(laptop) == {"desktop": "reader"}
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("removal", ["revoke desktop", "retire desktop --force",
+                                     "role desktop writer"])
+def losing_the_confirming_computer_names_the_others(make, removal):
+    """The advised commands let the laptop and the NAS share new folders again."""
+    desktop, laptop, nas, tablet = team(make, "desktop", "laptop", "nas", "tablet", role="admin")
+    for device in laptop, nas, tablet:
+        confirm_each_other(desktop, device)
+    laptop.run("own", "tablet", "yes")
+    eventually(lambda: "nas" in own(laptop) and "laptop" in own(nas), what="the introduction")
+    desktop.stop()
+    text = laptop.run(*removal.split())
+    assert re.findall(r"(\w+) is no longer known as your own", text) == ["nas"]
+    eventually(lambda: "laptop" not in own(nas), what="the removal on the NAS")
+    for device, command in zip((laptop, nas), re.findall(r"peerfs (own \S+ yes)", text)):
+        device.run(*command.split())
+    assert own(laptop)["nas"] == "admin" and own(nas)["laptop"] == "admin"
 
 
 @pytest.mark.slow(4)
