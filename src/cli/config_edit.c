@@ -103,6 +103,33 @@ static bool daemon_has_name(struct ctl *daemon, const char *name)
 	return same;
 }
 
+#define OLD_VALUE "the running daemon still uses the old value. Run: "
+
+static void say_how_to_apply(const struct change *c)
+{
+	const char *folder = output_quote(c->old.folder);
+
+	switch (conf_when_applies(c->key)) {
+	case CONF_AT_ONCE: /* but the daemon is too old for that */
+	case CONF_AT_RESTART:
+		output_warn(OLD_VALUE "peerfs daemon restart");
+		break;
+	case CONF_AT_MOUNT:
+		output_warn("this applies from the next mount on. Run: peerfs umount %s && peerfs "
+			    "mount %s",
+			    folder, folder);
+		break;
+	case CONF_AT_RESTART_AND_MOUNT:
+		output_warn(OLD_VALUE
+			    "peerfs daemon restart && peerfs umount %s && peerfs mount %s",
+			    folder, folder);
+		break;
+	case CONF_AT_START:
+		output_warn(OLD_VALUE "peerfs daemon stop && peerfs daemon start");
+		break;
+	}
+}
+
 static enum exits update_daemon(const struct change *c, const struct conf *after)
 {
 	struct ctl daemon;
@@ -111,7 +138,7 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 		output_set("restart_needed", json_false());
 		return EXIT_DONE;
 	}
-	bool applied = conf_is_live(c->key);
+	bool applied = conf_when_applies(c->key) == CONF_AT_ONCE;
 	const enum exits x = applied ? client_ask(&daemon, "reload", NULL, -1, NULL) : EXIT_DONE;
 
 	if (!x && strcmp(c->key, "device.name") == 0) {
@@ -129,8 +156,7 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 			    "First run: peerfs daemon restart");
 	output_set("restart_needed", json_boolean(x || !applied));
 	if (!applied)
-		output_warn(
-			"the running daemon still uses the old value. Run: peerfs daemon restart");
+		say_how_to_apply(c);
 	return x;
 }
 

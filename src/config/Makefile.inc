@@ -6,6 +6,7 @@ libsys_a_SOURCES += \
 	src/config/conf_line.c src/config/conf_line.h \
 	src/config/conf_literal.c src/config/conf_literal.h \
 	src/config/conf_normal.c src/config/conf_normal.h \
+	src/config/conf_applies.h \
 	src/config/conf_schema.h \
 	src/config/conf_set.c \
 	src/config/device.c src/config/device.h \

@@ -100,11 +100,11 @@ void conf_each_key(void (*visit)(void *arg, const struct conf_key_info *key), vo
 	}
 }
 
-bool conf_is_live(const char *key)
+enum conf_applies conf_when_applies(const char *key)
 {
 	struct conf_address a;
 
-	return !conf_address(key, &a) && conf_keys[a.no].live;
+	return conf_address(key, &a) ? CONF_AT_RESTART : conf_keys[a.no].applies;
 }
 
 /* Put a checked value into its field; what is wrong with it is said. */

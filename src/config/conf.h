@@ -10,6 +10,7 @@
 #define CONF_H
 
 #include "base/err.h"
+#include "config/conf_applies.h"
 #include "os/paths.h"
 #include "os/report.h"
 #include <stddef.h>
@@ -80,7 +81,8 @@ const struct conf_folder *conf_folder(const struct conf *c, const char *name);
 /* 1 to CONF_FOLDER_NAME_MAX letters, digits, '.', '_', '-' or bytes of UTF-8; no '.' first. */
 bool conf_folder_name_ok(const char *name);
 
-bool conf_is_live(const char *key); /* a running daemon can take it over */
+/* Return when a change of a key takes effect.  For an unknown key, return CONF_AT_RESTART. */
+enum conf_applies conf_when_applies(const char *key);
 
 struct conf_key_info {
 	const char *section; /* "device", "log" or "folder" */

@@ -3,6 +3,7 @@
 #ifndef CONF_SCHEMA_H
 #define CONF_SCHEMA_H
 
+#include "config/conf_applies.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,7 +33,7 @@ struct conf_key {
 	uint64_t unit_ms; /* of a NUMBER that is a duration */
 	bool zero_is_plain; /* 0 does not mean "unlimited" or "never", so those words are refused */
 	const char *hint; /* of a NUMBER: a sentence that follows a refusal; may be NULL */
-	bool live; /* conf_is_live() */
+	enum conf_applies applies;
 	const char *const *choices; /* CHOICE */
 	const char *doc;
 };

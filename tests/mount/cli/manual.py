@@ -13,11 +13,14 @@ PAGE = pathlib.Path(SOURCE, "man/peerfs.conf.5").read_text(encoding="utf-8")
 
 
 def keys_of_the_program():
-    """Return {(section, key): whether a change applies at once}."""
+    """Return {(section, key): when a change applies, in the manual's words}."""
     source = pathlib.Path(SOURCE, "src/config/conf_keys.c").read_text(encoding="utf-8")
     rows = re.findall(r'{\.section = "(\w+)",\s+\.name = "(\w+)",([^}]*)}', source)
     assert len(rows) == source.count(".section =") > 0
-    return {(section, key): ".live = true" in rest for section, key, rest in rows}
+    words = {"": "restart", "AT_ONCE": "at once", "AT_MOUNT": "mount",
+             "AT_RESTART_AND_MOUNT": "restart, then mount", "AT_START": "stop and start"}
+    return {(section, key): words["".join(re.findall(r"\.applies = CONF_(\w+)", rest))]
+            for section, key, rest in rows}
 
 
 def test_the_table_has_each_key_and_says_when_it_applies():
@@ -27,7 +30,7 @@ def test_the_table_has_each_key_and_says_when_it_applies():
         heading, keys, _, applies = row.split(" Ta ")
         section = (re.findall(r"\[(\w+)", heading) or [section])[0]
         for key in keys.removeprefix("Ic ").split(" , "):
-            listed[section, key] = applies == "at once"
+            listed[section, key] = applies
     assert listed == keys_of_the_program()
 
 

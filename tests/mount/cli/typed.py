@@ -65,6 +65,25 @@ def list_set_and_unset(make):
     assert a.json("status")["name"] == "laptop #2"
 
 
+def the_advice_applies_a_setting(make):
+    a = make("alpha")
+    a.create()
+    remount = "peerfs umount docs && peerfs mount docs"
+    for key, value, advice in [
+            ("device.confine", "no", "peerfs daemon stop && peerfs daemon start"),
+            ("folder.docs.read_timeout", "1m", "peerfs daemon restart"),
+            ("folder.docs.inotify", "no", "peerfs daemon restart && " + remount),
+            ("folder.docs.others", "yes", remount),
+            ("folder.docs.mount", a.dir + "-new", remount)]:
+        a.run("config", "set", key, value)
+        assert a.error.endswith(f"Run: {advice}\n"), a.error
+    a.run("config", "unset", "folder.docs.others")  # It needs a line in /etc/fuse.conf.
+    os.mkdir(a.dir + "-new")
+    for command in remount.split(" && "):
+        a.run(*command.split()[1:])
+    assert os.path.ismount(a.dir + "-new") and not os.path.ismount(a.dir)
+
+
 def simultaneous_changes(make):
     """Commands that run at the same time keep each other's changes."""
     a = make("alpha")

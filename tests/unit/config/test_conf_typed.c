@@ -254,7 +254,8 @@ static void test_relay_keys(void **state)
 	save("[folder docs]\nrelay = Off\nrelay_rate = 8 Mbit/s\n", utf8);
 	value_is("folder.docs.relay", "no", 0);
 	value_is("folder.docs.relay_rate", "1000000", 0);
-	assert_true(conf_is_live("folder.docs.relay") && conf_is_live("folder.docs.relay_rate"));
+	assert_int_equal(conf_when_applies("folder.docs.relay"), CONF_AT_ONCE);
+	assert_int_equal(conf_when_applies("folder.docs.relay_rate"), CONF_AT_ONCE);
 	assert_int_equal(conf_set(FILE_NAME, "folder.docs.relay", "some", why, sizeof(why)),
 			 ERR_INVAL);
 	assert_int_equal(conf_set(FILE_NAME, "folder.docs.relay_rate", "63K", why, sizeof(why)),
