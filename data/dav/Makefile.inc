@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # WebDAV: Apache's configuration, and the user unit that confines Apache.
-dist_pkgdata_DATA += data/dav/dav.conf
+dist_pkgdata_DATA += data/dav/dav.conf data/dav/dav-check.sh
 systemduserunit_DATA += data/dav/peerfs-dav@.service
 EXTRA_DIST += data/dav/peerfs-dav.service.in
 CLEANFILES += data/dav/peerfs-dav@.service

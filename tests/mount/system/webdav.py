@@ -28,8 +28,9 @@ def install():
     """Put the configuration and the unit where "make install" does."""
     for directory in "share/peerfs", "lib/systemd/user":
         os.makedirs("/usr/local/" + directory)
-    shutil.copy(CONFIGURATION, "/usr/local/share/peerfs")
-    text = re.sub(rb'"[^"]*/dav.conf"', b'"/usr/local/share/peerfs/dav.conf"',
+    for path in CONFIGURATION, SOURCE + "/data/dav/dav-check.sh":
+        shutil.copy(path, "/usr/local/share/peerfs")
+    text = re.sub(rb'"[^"]*/(dav.conf|dav-check.sh)"', rb'"/usr/local/share/peerfs/\1"',
                   read(BUILD + "/data/dav/peerfs-dav@.service"))
     output = b"StandardOutput=append:%h/.local/share/peerfs/daemon.log"  # a failed test shows it
     write("/usr/local/lib/systemd/user/peerfs-dav@.service",
@@ -174,11 +175,31 @@ def check_sandbox(alice):
     assert "vault" in inside("ls /served/files/phones")
     files = inside('find / -regextype egrep -regex "/(usr|bin|lib|lib64|served|tmp|dav-.*)" -prune '
                    "-o ! -type d -print 2>/dev/null; :").split()
-    assert set(files) - {"/etc/localtime"} == {"/dav.conf", "/dev/null", "/dev/urandom",
-                                               "/dev/zero"}
+    assert set(files) - {"/etc/localtime"} == {"/dav.conf", "/check.sh", "/dev/null",
+                                               "/dev/urandom", "/dev/zero"}
     assert inside("for d in / /dav* /usr/bin; do [ ! -w $d ] || echo $d; done") == ""
     calls = unit(alice, "SystemCallFilter").split()
     assert "read" in calls and not {"keyctl", "request_key", "ptrace"} & set(calls)
+
+
+def check_settings(alice):
+    def restart_with(text, port=f"127.0.0.1:{PORT}"):
+        write(alice.home + "/dav/team.env", f"{text}\nPORT={port}\n".encode())
+        before = len(alice.log_text())
+        alice.shell(f"systemctl --user reset-failed {UNIT}; systemctl --user restart {UNIT} || :")
+        return alice.log_text()[before:]
+
+    for text, message in [("\ufeffDIRECTORY=private", "line 1 of ~/dav/team.env"),
+                          ("# apps\nexport DIRECTORY=private", "line 2 of ~/dav/team.env"),
+                          ("directory=private", "line 1 of ~/dav/team.env"),
+                          ("DIRECTORY=../..", 'DIRECTORY must not contain ".."')]:
+        assert "cannot start: " + message in restart_with(text)
+        assert unit(alice, "MainPID") == "0"
+    assert "cannot start: PORT must be" in restart_with("", port="8444 # second")
+    assert 'has no directory "private # apps"' in restart_with("DIRECTORY=private # apps")
+    assert "has no directory" not in restart_with('\n; apps\r\n DIRECTORY = "private" \r')
+    await_port(PORT)
+    assert request(alice, "GET", "/f").body == b"PRIVATE\n"
 
 
 @in_machine
@@ -191,6 +212,7 @@ def the_recipe(make):
     check_links(alice)
     check_remount(alice)
     check_sandbox(alice)
+    check_settings(alice)
 
 
 @in_machine
