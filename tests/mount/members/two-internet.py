@@ -137,6 +137,31 @@ def commands_explain_a_missing_path(make):
     joining.finish()
 
 
+@pytest.mark.slow(8)
+def an_offer_through_a_relay_works_after_its_advice(make):
+    team = Team(make, RandomRouter).add_helper()
+    north, south = team.admin, team.add_member("south")
+    await_route(north, south, "server")
+    north.run("create", "plans", north.dir + "-plans")
+    write(north.dir + "-plans/f", b"text")
+
+    def offer(device):
+        north.run("invite", "plans", "--to", device.name)
+        eventually(lambda: device.status()["offers"], what="the offer")
+
+    def join(code):
+        south.run("join", "--offer", "plans", south.dir + "-plans", code=code)
+        return south.code == 0
+
+    offer(south)
+    join(TIMED_OUT)
+    assert "peerfs invite FOLDER --to HELPER" in south.error
+    offer(team.server)
+    team.server.run("join", "--offer", "plans")
+    eventually(lambda: join(None), what="the offer with the server's address")
+    eventually(lambda: read(south.dir + "-plans/f") == b"text")
+
+
 def public_writer_waits_to_be_dialled(make):
     """Its own dials fail at once, which does not mean that the inviter is offline."""
     team = Team(make)
