@@ -93,12 +93,22 @@ static bool shows_code(const struct call *call)
 	return true;
 }
 
-static enum exits offer(const struct call *call, const json_t *folders)
+/* --all includes the user's private folders, so ask before another person gets them. */
+static enum exits confirm_all(const struct call *call, json_t *folders, const char *recipient)
+{
+	if (!command_flag(call, "all") || !confirm_is_typed())
+		return EXIT_DONE;
+	return inviting_confirm_each(folders, recipient);
+}
+
+static enum exits offer(const struct call *call, json_t *folders)
 {
 	json_auto_t *computers = json_array();
-	const enum exits x =
-		offering_find(command_value(call, "to"), command_value(call, "role"), computers);
+	const char *to = command_value(call, "to");
+	enum exits x = offering_find(to, command_value(call, "role"), computers);
 
+	if (!x && !offering_are_own(computers))
+		x = confirm_all(call, folders, to);
 	return x ? x : offering_send_all(folders, computers);
 }
 
@@ -114,11 +124,10 @@ static const char *find_conflict_with_offer(const struct call *call)
 	return NULL;
 }
 
-static enum exits invite(const struct call *call, const json_t *folders, enum inviting_owner owner)
+static enum exits invite(const struct call *call, json_t *folders, enum inviting_owner owner)
 {
 	const struct inviting i = {.folders = folders,
-				   .is_list = json_array_size(folders) > 1 ||
-					      command_flag(call, "all"),
+				   .is_all = command_flag(call, "all"),
 				   .owner = owner,
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
@@ -141,8 +150,11 @@ static enum exits invite(const struct call *call, const json_t *folders, enum in
 		return offer(call, folders);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
-	if (print || i.out || i.qr)
-		return inviting_issue(&i);
+	if (print || i.out || i.qr) {
+		const enum exits x = i.person ? confirm_all(call, folders, i.person) : EXIT_DONE;
+
+		return x ? x : inviting_issue(&i);
+	}
 	if (i.expires || i.uses)
 		return command_misuse(call->command,
 				      "--expires and --uses need --print, --out or --qr");

@@ -31,6 +31,7 @@
 #define JOIN_WAIT_USEC (UINT64_C(20) * 1000 * 1000)
 #define JOIN_POLL_MS 50
 #define COUNT_TEXT_MAX 24
+#define NAMES_TEXT_MAX (OFFERS_MAX * (CONF_FOLDER_NAME_MAX + 4))
 #define SEE_MEMBERS ". To see the members, run: peerfs devices"
 
 struct terms {
@@ -46,6 +47,19 @@ static struct offers issued; /* in the order of the folders */
 static const char *name_at(const json_t *folders, size_t index)
 {
 	return json_string_value(json_array_get(folders, index));
+}
+
+/* Return the names in quotes, separated by commas.  The next call overwrites the text. */
+static const char *quote_names(const json_t *folders)
+{
+	static char text[NAMES_TEXT_MAX];
+
+	assert(json_array_size(folders) <= OFFERS_MAX);
+	text[0] = '\0';
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s\"%s\"",
+			       k ? ", " : "", name_at(folders, k));
+	return text;
 }
 
 static enum exits add_administered(json_t *names)
@@ -100,6 +114,19 @@ static enum inviting_owner ask_for_owner(void)
 									   : INVITING_OWNER_OTHER;
 }
 
+enum exits inviting_confirm_each(json_t *folders, const char *recipient)
+{
+	for (size_t k = 0; k < json_array_size(folders);) {
+		if (confirm("Share \"%s\" with %s?", name_at(folders, k), recipient))
+			k++;
+		else
+			(void)json_array_remove(folders, k);
+	}
+	if (!json_array_size(folders))
+		return client_fail(EXIT_FAILED, "nobody was invited: no folder was chosen");
+	return EXIT_DONE;
+}
+
 enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret)
 {
 	const enum exits x = inviting_select(NULL, 0, ret);
@@ -110,15 +137,9 @@ enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret
 		*ret_owner = ask_for_owner();
 	if (ret_owner && *ret_owner == INVITING_OWNER_SELF)
 		return x;
-	for (size_t k = 0; k < json_array_size(*ret);) {
-		if (confirm("Share \"%s\" with it?", name_at(*ret, k)))
-			k++;
-		else
-			(void)json_array_remove(*ret, k);
-	}
-	if (!json_array_size(*ret))
-		return client_fail(EXIT_FAILED, "nobody was invited: no folder was chosen");
-	return x;
+	const enum exits chosen = inviting_confirm_each(*ret, "it");
+
+	return chosen ? chosen : x;
 }
 
 static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
@@ -281,6 +302,36 @@ static void warn_if_local(const char *text)
 		    "public address and no helper. For other networks, see: peerfs help invite");
 }
 
+/* A recovery key counts as an admin. */
+static size_t count_admins(const json_t *members, const char *folder)
+{
+	const json_t *member;
+	size_t i, count = 0;
+
+	json_array_foreach(members, i, member)
+	{
+		count += field_is(member, "folder", folder) && field_is(member, "role", "admin");
+	}
+	return count;
+}
+
+/* Unlike a pairing, a printed invitation leads to no second admin and no recovery page. */
+static void warn_if_only_admin(const json_t *folders)
+{
+	json_auto_t *peers = setup_peek("peers", NULL);
+
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const char *name = name_at(folders, k);
+
+		if (count_admins(json_object_get(peers, "peers"), name) == 1)
+			output_warn(
+				"this device is the only admin of \"%s\", so nobody could revoke "
+				"it if it were stolen. Add a second admin, or run: peerfs "
+				"recovery --print %s",
+				name, output_quote(name));
+	}
+}
+
 enum exits inviting_issue(const struct inviting *options)
 {
 	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX)];
@@ -309,6 +360,10 @@ enum exits inviting_issue(const struct inviting *options)
 	explicit_bzero(text, sizeof(text));
 	if (x)
 		return x;
+	if (options->is_all)
+		output_warn("this invitation is for %s", quote_names(terms.folders));
+	if (terms.role != ROLE_HELPER && confirm_is_typed())
+		warn_if_only_admin(terms.folders);
 	firewall_warn();
 	output_set_text("role", role_text(terms.role));
 	output_set("uses", json_integer((json_int_t)terms.uses));
@@ -414,7 +469,8 @@ static void make_hint(const struct terms *t, struct pairing_hint *ret)
 
 enum exits inviting_pair(const struct inviting *options)
 {
-	static char words[OFFERS_MAX * (CONF_FOLDER_NAME_MAX + 4)], quoted[sizeof(words)];
+	static char words[NAMES_TEXT_MAX];
+	const bool is_list = options->is_all || json_array_size(options->folders) > 1;
 	json_auto_t *first = NULL;
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
@@ -424,12 +480,10 @@ enum exits inviting_pair(const struct inviting *options)
 		json_auto_t *other = NULL;
 
 		x = check_folder(name, k ? &other : &first);
-		if (!x && options->is_list && terms.role != ROLE_HELPER)
+		if (!x && is_list && terms.role != ROLE_HELPER)
 			describe(name, &issued.at[k]);
 		(void)snprintf(words + strlen(words), sizeof(words) - strlen(words), "%s%s",
 			       k ? " " : "", name);
-		(void)snprintf(quoted + strlen(quoted), sizeof(quoted) - strlen(quoted), "%s\"%s\"",
-			       k ? ", " : "", name);
 	}
 	if (x)
 		return x;
@@ -442,9 +496,9 @@ enum exits inviting_pair(const struct inviting *options)
 	terms.before = first;
 	x = pair_invite(&(struct pair_offer){.folder = words,
 					     .role = role_text(terms.role),
-					     .quoted = quoted,
+					     .quoted = quote_names(terms.folders),
 					     .count = json_array_size(terms.folders),
-					     .offers = options->is_list ? &issued : NULL,
+					     .offers = is_list ? &issued : NULL,
 					     .hint = &hint,
 					     .asks_owner = is_role_open && setup_is_interactive(),
 					     .is_own = options->owner == INVITING_OWNER_SELF,

@@ -17,7 +17,7 @@ enum inviting_owner { INVITING_OWNER_UNKNOWN, INVITING_OWNER_SELF, INVITING_OWNE
 
 struct inviting { /* options as typed; NULL if not given */
 	const json_t *folders; /* from inviting_select() */
-	bool is_list; /* several folders, or --all */
+	bool is_all; /* they were selected by --all */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
@@ -27,6 +27,10 @@ struct inviting { /* options as typed; NULL if not given */
 /* Make an array of the given folder names or, if count is 0, of the folders that this device
  * administers.  The caller releases *ret, also after an error.  EXIT_PARTLY: some are closed. */
 enum exits inviting_select(char *const *names, int count, json_t **ret);
+
+/* Ask for each folder whether to share it with the recipient, and remove the others from the array.
+ * Fails if none remains. */
+enum exits inviting_confirm_each(json_t *folders, const char *recipient);
 
 /* Make an array of folders by asking.  The user's own computer gets all that this device
  * administers, and any other only those that the user says yes to.  If ret_owner is NULL, the

@@ -29,16 +29,31 @@ json_t *offering_own_computers(void)
 	return ask_for_list("own");
 }
 
+static bool has_device(const json_t *computers, const char *id)
+{
+	for (size_t i = 0; i < json_array_size(computers); i++)
+		if (field_is(json_array_get(computers, i), "device", id))
+			return true;
+	return false;
+}
+
 bool offering_is_own(const struct device_id *device)
 {
 	json_auto_t *own = offering_own_computers();
 	char id[2 * sizeof(device->b) + 1];
 
 	ids_hex(BYTES_OF(device->b), id);
-	for (size_t i = 0; i < json_array_size(own); i++)
-		if (field_is(json_array_get(own, i), "device", id))
-			return true;
-	return false;
+	return has_device(own, id);
+}
+
+bool offering_are_own(const json_t *computers)
+{
+	json_auto_t *own = offering_own_computers();
+
+	for (size_t i = 0; i < json_array_size(computers); i++)
+		if (!has_device(own, field_text(json_array_get(computers, i), "device")))
+			return false;
+	return true;
 }
 
 /* The pairing has worked even if this fails. */

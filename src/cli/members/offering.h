@@ -20,6 +20,9 @@ json_t *offering_own_computers(void);
 
 bool offering_is_own(const struct device_id *device);
 
+/* Return true if all computers in an array from offering_find() are the user's own. */
+bool offering_are_own(const json_t *computers);
+
 /* Record that the device which uses an invitation of this device is the user's own. */
 void offering_note_own_joiner(const char *invitation);
 

@@ -147,6 +147,54 @@ def invite_defaults_to_the_only_folder(make):
     assert not invitations(ann)
 
 
+def all_folders_reach_another_person_only_after_a_question(make):
+    ann, pc, nas = make("ann"), make("pc"), make("nas")
+    ann.create()
+    for device in pc, nas:
+        device.join(ann.invite())
+    ann.run("own", "nas", "yes")
+    for name in "diary", "plans":
+        ann.run("create", name, f"{ann.dir}-{name}")
+
+    for options, recipient, expected in [
+            (["--print", "--for", "cat"], "cat", {"plans"}),
+            (["--out", ann.dir + ".txt", "--for", "cat"], "cat", {"plans"}),
+            (["--to", "pc"], "pc", {"plans"}),
+            (["--to", "nas,pc"], "nas,pc", {"plans"}),
+            (["--to", "nas"], None, {"diary", "plans"}),
+            (["--print"], None, {"docs", "diary", "plans"})]:
+        typed = Terminal(ann, "invite", "--all", *options)
+        while question := typed.question():
+            assert question.endswith(f" with {recipient}? [y/N] ")
+            typed.answer("y" if '"plans"' in question else "")
+        typed.finish()
+        listed = ann.json("invite", "--all", "--list")["folders"]
+        assert {f["name"] for f in listed if f["invitations"]} == expected, options
+        ann.run("invite", "--all", "--revoke")
+
+    # A script is not asked, but the invitation's folders are named.
+    assert ann.run("invite", "--all", "--print", "--for", "cat").count("peerfs1:") == 3
+    named = ann.error.strip().removeprefix("peerfs: this invitation is for ")
+    assert sorted(named.split(", ")) == ['"diary"', '"docs"', '"plans"']
+
+
+def the_only_admin_is_warned_when_it_invites(make):
+    ann, pc = make("ann"), make("pc")
+
+    def warns(*options):
+        return "the only admin of" in Terminal(ann, "invite", "docs", "--print", *options).finish()
+
+    ann.create()
+    assert warns() and warns("--role", "reader") and not warns("--role", "helper")
+    pc.join(ann.invite())
+    promote(ann, pc)
+    assert not warns()
+    ann.run("role", "pc", "writer", "docs")
+    assert warns()
+    ann.run("recovery", "--print", "docs")
+    assert not warns()
+
+
 def an_invalid_request_to_invite_names_the_parameter(make):
     ann = make("ann")
     ann.create()
