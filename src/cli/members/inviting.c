@@ -191,7 +191,7 @@ static enum exits issue(const struct terms *t, enum role role)
 
 /* Cancel the unused invitations from position first on, and forget all.  Returns how many of them
  * are known to have been used. */
-static size_t cancel_unused(const struct terms *t, size_t first)
+static size_t cancel_unused(const struct terms *t, size_t first, bool names_each)
 {
 	size_t used = 0;
 
@@ -205,10 +205,10 @@ static size_t cancel_unused(const struct terms *t, size_t first)
 			output_warn("the running daemon cannot cancel a single invitation. If it "
 				    "was not used, run: peerfs invite %s --revoke",
 				    folder);
-		else if (field_number(answer, "revoked"))
-			output_warn("cancelled the unused invitation to \"%s\"", folder);
-		else
+		else if (!field_number(answer, "revoked"))
 			used++;
+		else if (names_each)
+			output_warn("cancelled the unused invitation to \"%s\"", folder);
 	}
 	explicit_bzero(&issued, sizeof(issued));
 	return used;
@@ -351,7 +351,7 @@ enum exits inviting_issue(const struct inviting *options)
 	x = options->out ? issue_to_file(&terms, options->out, text)
 			 : issue_to_output(&terms, text);
 	if (x)
-		(void)cancel_unused(&terms, 0);
+		(void)cancel_unused(&terms, 0, true);
 	for (size_t k = 0; !x && draws && k < issued.count; k++)
 		x = qr_draw(issued.at[k].invitation);
 	if (!x)
@@ -396,7 +396,7 @@ static bool await_refusal(const struct terms *t, const char *device)
 static enum exits report_joining(const void *terms, const char *device, bool took_list)
 {
 	const struct terms *t = terms;
-	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1);
+	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1, !took_list);
 
 	if (took_list) {
 		const char *advice = dialog_advice(SEE_MEMBERS);
@@ -505,7 +505,7 @@ enum exits inviting_pair(const struct inviting *options)
 					     .make = issue_for_pairing,
 					     .joining = report_joining,
 					     .arg = &terms});
-	(void)cancel_unused(&terms, 0); /* none are left after report_joining() */
+	(void)cancel_unused(&terms, 0, true); /* none are left after report_joining() */
 	pair_restore_signals();
 	if (!x && is_first_pairing)
 		recovery_offer(NULL);

@@ -90,7 +90,8 @@ def interrupted_and_changed(make):
     a.invite()
     inviting, joining = start_pairing(a, b)
     joining.expect("Go ahead").type("\x03").finish(-signal.SIGINT)
-    assert inviting.finish().count("cancelled the unused") == 2
+    text = inviting.finish()
+    assert "declined or already had 2 more" in text and "cancelled" not in text
     inviting, joining = start_pairing(a, b)
     joining.expect("Go ahead")
     assert inviting.type("\x03").finish(7).count("cancelled the unused") == 2
