@@ -552,8 +552,9 @@ static void check_own_space(json_t *problems, const json_t *folder)
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const char *admin = field_is(folder, "role", "admin") ? "this device" : NULL;
+	const bool has_one_admin = field_number(json_object_get(folder, "safety"), "admins") == 1;
 
-	if (field_flag(folder, "recovery_key_missing")) {
+	if (field_flag(folder, "recovery_key_missing") && !has_one_admin) {
 		json_t *p = problem_add(problems, PROBLEM_NO_RECOVERY_KEY,
 					"not covered by your recovery keys");
 
@@ -566,7 +567,7 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 		if (field_is(member, "role", "admin") && !doubts_is_revoked(folder, member))
 			admin = wording_member(member);
 	}
-	if (!admin || field_number(json_object_get(folder, "safety"), "admins") != 1)
+	if (!admin || !has_one_admin)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,
 				"%s is the only admin, and there is no recovery key", admin);

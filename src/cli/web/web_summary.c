@@ -128,6 +128,11 @@ static bool lacks_files(const json_t *folder)
 	return !field_is(here, "state", "all") && !field_is(here, "state", "empty");
 }
 
+static bool lacks_recovery_key(const json_t *folder)
+{
+	return field_flag(folder, "recovery_key_missing");
+}
+
 static bool is_folded(const json_t *message, const json_t *folders)
 {
 	if (!field_is(message, "severity", "note"))
@@ -138,6 +143,8 @@ static bool is_folded(const json_t *message, const json_t *folders)
 		return false;
 	if (problem_kind_of(message) == PROBLEM_NO_RECOVERY_KEY) /* The user relies on the paper. */
 		return false;
+	if (problem_kind_of(message) == PROBLEM_SINGLE_ADMIN) /* The paper may leave it out, too. */
+		return !covers_any(message, folders, lacks_recovery_key);
 	/* A note that is worth a notification, such as a mass change, stays in view. */
 	return problem_row(problem_kind_of(message))->notify != ANNOUNCE_EACH;
 }

@@ -292,8 +292,10 @@ def later_folders_lack_a_recovery_key_until_they_get_one(make):
     assert "recovery keys" not in desktop.run("status")
     desktop.run("recovery", "--print", "docs")
     for text in desktop.run("status"), desktop.run("doctor", code=None):
-        assert text.count("music, pics: not covered by your recovery keys") == 1
-        assert "peerfs recovery --print FOLDER" in text and "only admin" not in text
+        assert text.count("not covered by your recovery keys") == text.count("only admin") == 1
+        assert "peerfs recovery --print pics" in text and "peerfs recovery --print music" in text
+    assert problem_of(desktop, "pics", "no_recovery_key")
+    assert problem_of(desktop, "music", "single_admin")
     fix, = expect_problem(laptop, "no_recovery_key", notifications=False)["fixes"]
     apply_fix(laptop, fix)
     eventually(lambda: not problem_of(desktop, "pics", "no_recovery_key"), what="the key")
