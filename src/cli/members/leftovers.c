@@ -197,14 +197,6 @@ void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 
 /* ---- own computers that only the removed device had confirmed ---- */
 
-static bool has_device(const json_t *list, const char *device)
-{
-	for (size_t k = 0; k < json_array_size(list); k++)
-		if (field_is(json_array_get(list, k), "device", device))
-			return true;
-	return false;
-}
-
 /* Return the ID of this device in a list of members, or "". */
 static const char *find_self(const json_t *members)
 {
@@ -231,7 +223,7 @@ void leftovers_name_unconfirmed(const json_t *own_before, const json_t *changed)
 	{
 		const char *device = field_text(computer, "device");
 
-		if (field_is(changed, "device", device) || has_device(own, device))
+		if (field_is(changed, "device", device) || offering_lists(own, device))
 			continue;
 		output_say("%s is no longer known as your own computer, because only %s had "
 			   "confirmed it. It gets no new folders from this one.",

@@ -29,7 +29,7 @@ json_t *offering_own_computers(void)
 	return ask_for_list("own");
 }
 
-static bool has_device(const json_t *computers, const char *id)
+bool offering_lists(const json_t *computers, const char *id)
 {
 	for (size_t i = 0; i < json_array_size(computers); i++)
 		if (field_is(json_array_get(computers, i), "device", id))
@@ -43,7 +43,7 @@ bool offering_is_own(const struct device_id *device)
 	char id[2 * sizeof(device->b) + 1];
 
 	ids_hex(BYTES_OF(device->b), id);
-	return has_device(own, id);
+	return offering_lists(own, id);
 }
 
 bool offering_are_own(const json_t *computers)
@@ -51,7 +51,7 @@ bool offering_are_own(const json_t *computers)
 	json_auto_t *own = offering_own_computers();
 
 	for (size_t i = 0; i < json_array_size(computers); i++)
-		if (!has_device(own, field_text(json_array_get(computers, i), "device")))
+		if (!offering_lists(own, field_text(json_array_get(computers, i), "device")))
 			return false;
 	return true;
 }

@@ -18,6 +18,9 @@
 /* Return them as a new array, each with the role that it gets in a new folder. */
 json_t *offering_own_computers(void);
 
+/* Return true if an array of computers has the one with this ID, in hexadecimal. */
+bool offering_lists(const json_t *computers, const char *id);
+
 bool offering_is_own(const struct device_id *device);
 
 /* Return true if all computers in an array from offering_find() are the user's own. */
