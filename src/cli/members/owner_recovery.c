@@ -135,16 +135,15 @@ static void ask(const struct owner_recovery *r, const struct candidates *all)
 {
 	bool has_former = false;
 
-	for (struct candidate *c = all->at; c < all->at + all->count && !*r->is_interrupted; c++) {
+	for (struct candidate *c = all->at; c < all->at + all->count; c++) {
 		has_former |= !c->is_member && !c->is_decided;
 		if (c->is_member && !c->is_decided)
 			c->is_kept = confirm_ask(CONFIRM_NO_DEFAULT, "Keep %s (%.16s, %s)%s?",
 						 c->name, c->id, role_text(c->role), r->scope);
 	}
-	if (!has_former || *r->is_interrupted ||
-	    !confirm("Bring back a former member%s?", r->scope))
+	if (!has_former || !confirm("Bring back a former member%s?", r->scope))
 		return;
-	for (struct candidate *c = all->at; c < all->at + all->count && !*r->is_interrupted; c++)
+	for (struct candidate *c = all->at; c < all->at + all->count; c++)
 		if (!c->is_member && !c->is_decided)
 			c->is_kept = confirm("Bring back %s (%.16s, %s)%s?", c->name, c->id,
 					     role_text(c->role), r->scope);
@@ -183,8 +182,10 @@ static enum exits decide(const struct owner_recovery *r, const struct candidates
 		x = decide_listed(r, all, r->choice.without, false);
 	if (x)
 		return x;
-	if (confirm_is_possible() && !r->choice.with && !r->choice.without)
+	*r->is_asking = true; /* before the check, so that no interrupt is missed */
+	if (!*r->is_interrupted && confirm_is_possible() && !r->choice.with && !r->choice.without)
 		ask(r, all);
+	*r->is_asking = false;
 	return *r->is_interrupted ? EXIT_FAILED : EXIT_DONE;
 }
 

@@ -18,6 +18,7 @@ struct owner_recovery {
 	struct owner_choice choice;
 	bool ignores_unknown; /* the choice is for several folders */
 	const _Atomic bool *is_interrupted;
+	_Atomic bool *is_asking; /* set during the questions, which do not notice an interrupt */
 	const char *scope; /* ' in "FOLDER"' if several folders are restored, or "" */
 };
 

@@ -14,6 +14,7 @@
 #include "cli/members/address.h"
 #include "cli/members/inviting.h"
 #include "cli/members/sheet_words.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "codec/words.h"
 #include "folder/loop/loop.h"
@@ -26,6 +27,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
@@ -205,7 +207,7 @@ static struct restoring {
 	struct sign_pair pair;
 	struct loop *loop;
 	struct folder *f;
-	_Atomic bool interrupted;
+	_Atomic bool interrupted, is_asking;
 	enum exits exit;
 } restoring;
 
@@ -346,7 +348,7 @@ static enum exits recover(struct restoring *r, const struct device_id *device)
 				   r->at);
 	const enum exits x = owner_recovery_run(
 		&(struct owner_recovery){r->f->host, r->pair.pub, *device, r->choice,
-					 page.count > 1, &r->interrupted, r->scope});
+					 page.count > 1, &r->interrupted, &r->is_asking, r->scope});
 
 	if (x || await(r, is_in_step))
 		return x;
@@ -415,6 +417,11 @@ static void on_signal(void *arg, int number)
 
 	(void)number;
 	r->interrupted = true;
+	if (!r->is_asking)
+		return;
+	/* The worker would wait for its answer for ever.  It has signed nothing with this key. */
+	paths_remove(r->scratch);
+	_exit(EXIT_FAILED);
 }
 
 static enum err be_the_sheet(struct restoring *r)
@@ -520,8 +527,11 @@ static enum exits restore(struct restoring *r, struct invite_join j)
 	else if (found.count && !r->is_admin)
 		x = invite_join(&j);
 	if (r->is_admin)
-		output_say("this device is now an admin. List the members with \"peerfs devices\", "
-			   "and remove the lost ones with \"peerfs revoke\".");
+		output_say("this device is now an admin. %s",
+			   dialog_is_open()
+				   ? "Remove the lost members under \"Computers\"."
+				   : "List the members with \"peerfs devices\", and remove "
+				     "the lost ones with \"peerfs revoke\".");
 	for (size_t k = 0; page.count > 1 && k < page.count; k++)
 		report_if_missed(k, missed);
 	if (x || !missed)

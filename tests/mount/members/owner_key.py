@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The owner key: making it, recovering with it, and replacing it."""
 
+import glob
 import json
 import os
 import re
@@ -11,7 +12,7 @@ from devices import eventually, helper, read, same, write
 from findings import apply_fix, expect_problem, problems_in
 from released import Released050
 from terminal import Terminal
-from webpage import Server
+from webpage import Server, hexed
 
 REFUSED, NO_SUCH = 9, 10
 
@@ -155,6 +156,24 @@ def a_revoked_helper_answers_the_paper(make):
                                  name_of(paper): "admin"}
     write(desk.path("after"), b"after")
     desk.run("wait", "docs", "--helper")
+
+
+@pytest.mark.slow(4)
+def a_recovery_ends_when_its_question_is_cancelled(make):
+    """Otherwise the key stays connected, and collides with the next attempt."""
+    desk, _, nas, paper = household(make)
+    new, at, before = make("new"), f"127.0.0.1:{nas.port}", roles(nas)
+    new.run("daemon", "start")
+    write(new.home + "/key", paper.encode())
+    run = Terminal(new, "recovery", "--restore", new.dir, "--at", at, "--file", new.home + "/key")
+    run.expect("[y/n] ").type("\x03").finish(1)
+    with Server(new) as server:
+        job = server.call("recover", questions=True, code=paper, at=hexed(at), path=hexed(new.dir))
+        eventually(lambda: "question" in server.call("job", **job), what="the question")
+        server.call("job", **job, cancel=True)
+        eventually(lambda: server.call("job", **job).get("exit") == 1, what="the command's end")
+    assert not glob.glob(f"{new.home}/data/sheet-*")
+    assert roles(nas) == roles(desk) == before
 
 
 @pytest.mark.slow(3)
