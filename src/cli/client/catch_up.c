@@ -2,7 +2,6 @@
 /* catch_up.c - wait until a folder has the changes of the members that are connected */
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
-#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "cli/term/terminal.h"
@@ -28,10 +27,8 @@ static void draw(struct progress *bar, const json_t *folder)
 									    : loading;
 
 	if (label == loading) { /* there are no figures */
-		if (dialog_is_open())
-			dialog_show_progress(loading, -1);
-		else if (bar->visible && bar->label != loading)
-			terminal_show_line(loading);
+		if (bar->label != loading)
+			progress_show_text(bar, loading);
 		bar->label = loading;
 		return;
 	}

@@ -13,7 +13,6 @@
 #include "cli/client/waiting.h"
 #include "cli/client/client.h"
 #include "cli/term/progress.h"
-#include "cli/term/terminal.h"
 #include "os/clock.h"
 #include "os/field.h"
 
@@ -102,7 +101,7 @@ static bool show_progress(struct waiting *w)
 
 	w->asked = e == ERR_TIMEDOUT;
 	if (w->asked && !w->next_count_usec)
-		terminal_show_line("Counting files");
+		progress_show_text(&w->bar, "Counting files");
 	if (e)
 		return w->asked;
 	const bool answered = !json_object_get(answer, "error");
@@ -180,7 +179,7 @@ static enum exits wait_until(struct waiting *w)
 		enum exits x = ask(w, !announces, &done);
 
 		if (done && announces) {
-			terminal_show_line("Checking the keepers' disks");
+			progress_show_text(&w->bar, "Checking the keepers' disks");
 			x = ask(w, true, &done);
 		}
 		if (x || done)

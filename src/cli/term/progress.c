@@ -112,6 +112,14 @@ void progress_draw(struct progress *p)
 		terminal_show_line(line);
 }
 
+void progress_show_text(const struct progress *p, const char *text)
+{
+	if (dialog_is_open())
+		dialog_show_progress(text, -1);
+	else if (p->visible)
+		terminal_show_line(text);
+}
+
 void progress_end(struct progress *p)
 {
 	if (dialog_is_open())

@@ -30,6 +30,9 @@ struct progress progress_start(const char *label);
 
 void progress_draw(struct progress *p);
 
+/* Show a text in the bar's place, for a step that has no figures. */
+void progress_show_text(const struct progress *p, const char *text);
+
 /* Erase the bar. */
 void progress_end(struct progress *p);
 

@@ -4,11 +4,12 @@
 import glob
 import json
 import os
+import socket
 import subprocess
 
 import pytest
 
-from devices import eventually, helper, pair, read, same, write
+from devices import PATIENCE, eventually, helper, pair, read, same, write
 from setting_up import switch
 from storage import store_on_disk
 from terminal import PLAN_LINE, Terminal
@@ -266,6 +267,20 @@ def a_fix_runs_only_while_its_problem_lasts(make):
         a.run("resume", "docs")
         for stale in (docs["id"], dashes["id"], "", "peerfs pause"):
             assert server.call("fix", id=stale).get("exit") == CONFLICT
+
+
+def a_transient_line_becomes_the_progress_of_a_dialog(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    with ours:
+        with theirs:
+            printed = subprocess.check_output(
+                a.command(a.program, "--dialog", "wait", "docs", "--copies=1"), env=a.environ,
+                stderr=theirs, timeout=PATIENCE)
+        assert printed == b""
+        shown = [json.loads(packet) for packet in iter(lambda: ours.recv(1 << 16), b"")]
+    assert {"progress": "Checking the keepers' disks"} in shown and shown[-1] == {}
 
 
 @pytest.mark.slow(3)
