@@ -2,10 +2,11 @@
 """Photos, batches of uploads, tidying up and links, in Chromium, on a desktop and a phone.
 
 Starting the browser is expensive, so each case does many tasks.  PEERFS_SCREENSHOTS works as in
-web_tasks.py.
+web_tasks.py.  Its web-files.png is the picture in the manual.
 """
 # Not in the default check: each case needs Chromium, which only CI installs.
 
+import base64
 import json
 import os
 import random
@@ -61,6 +62,37 @@ LOSE_A_REPLY = """
         XMLHttpRequest.prototype.send = send;
         send.call(Object.defineProperty(this, "status", { value: 0 }), body);
     };"""
+
+# A landscape that differs with the number k.
+LANDSCAPE = """
+    const [top, horizon, ...hills] = [
+        ["#48d", "#cef", "#7b7", "#494", "#253"], ["#e76", "#fda", "#b87", "#864", "#432"],
+        ["#2ab", "#dec", "#7ab", "#479", "#235"], ["#548", "#e96", "#a7b", "#749", "#325"]][k % 4];
+    const sky = pen.fillStyle = pen.createLinearGradient(0, 0, 0, 0.5);
+    sky.addColorStop(0, top);
+    sky.addColorStop(1, horizon);
+    pen.fillRect(0, 0, 1, 1);
+    pen.fillStyle = "#fff4d8";
+    pen.ellipse(0.3 + k * 0.17 % 0.4, 0.22, 0.06, 0.08, 0, 0, 7);
+    pen.fill();
+    hills.forEach((colour, i) => {
+        pen.fillStyle = colour;
+        pen.beginPath();
+        pen.moveTo(0, 1);
+        for (let x = 0; x < 1.01; x += 0.01)
+            pen.lineTo(x, 0.5 + i / 6 + Math.sin(x * (8 + i) + k * (i + 2)) / 18);
+        pen.lineTo(1, 1);
+        pen.fill();
+    });"""
+# Join screenshots into one picture.  All are PNG files in base64.
+SIDE_BY_SIDE = """
+    const GAP = 20, parts = await Promise.all(arguments[0].map((text) =>
+        createImageBitmap(new Blob([Uint8Array.from(atob(text), (c) => c.charCodeAt(0))]))));
+    const [{ width, height }] = parts;
+    const size = { width: parts.length * (width + GAP) - GAP, height };
+    const pen = Object.assign(document.createElement("canvas"), size).getContext("2d");
+    parts.forEach((part, i) => pen.drawImage(part, i * (width + GAP), 0));
+    return pen.canvas.toDataURL().split(",")[1];"""
 
 
 @helper
@@ -342,3 +374,45 @@ def uploading_tidying_and_sharing(make):
             browser.until("!window.isOld && $('[type=password]')")
             assert server.request("POST", "/api/overview", "{}", login)[0] == 403
         assert not [line for line in browser.complaints() if "Failed to load" not in line]
+
+
+@pytest.mark.full
+@pytest.mark.slow(10)
+def the_three_screens_of_the_manual(make):
+    a, screens = make("nas"), []
+    a.create()
+
+    def take(step):
+        browser.run("scrollTo(0, 0); document.activeElement.blur()")
+        look(browser, step)
+        screens.append(base64.b64encode(browser.screenshot()).decode())
+
+    for name, kib in [("Taxes/2026.pdf", 930), ("Birthday.mp4", 4300), ("Budget.ods", 30),
+                      ("Insurance.pdf", 215), ("Letter to school.odt", 17), ("Piano.mp3", 2700)]:
+        os.makedirs(os.path.dirname(a.path(name)), exist_ok=True)
+        write(a.path(name), bytes(kib << 10))
+    os.mkdir(a.path("Italy"))
+    with Listener(a, "--edit", "--links") as server, Browser() as browser:
+        for k in range(12):
+            write(a.path("Italy", f"IMG_{1340 + k}.jpg"),
+                  paint(browser, 800, 600, f"const k = {k}; {LANDSCAPE}"))
+        eventually(lambda: not a.status()["files_unsealed"])
+        browser.devtools("Emulation.setScrollbarsHidden", hidden=True)
+        browser.resize(PHONE, 700)
+        browser.open(server.url)
+        browser.fill("[type=password]", PASSWORD + ENTER)
+        browser.tap("Select")
+        browser.until("$('.opener[aria-pressed]')")
+        tap(browser, "Budget.ods", "Insurance.pdf")
+        browser.wait_for("2 selected")
+        take("selection")
+        browser.open(server.url)
+        browser.tap("Italy")
+        shows(browser, ".tiles canvas", [""] * 12)
+        take("photos")
+        browser.tap("IMG_1340.jpg")
+        browser.until("$('.current img')?.naturalWidth === 800")
+        take("photo")
+        if directory := os.environ.get("PEERFS_SCREENSHOTS"):
+            picture = browser.run(SIDE_BY_SIDE, screens)
+            write(f"{directory}/web-files.png", base64.b64decode(picture))
