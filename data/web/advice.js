@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Messages are written for a terminal. Where one advises a command that has a button, name the
-// button instead. This changes only words: no text ever becomes an action.
+// button instead. Only the wording changes: the text of a message never triggers an action.
 
 import { capital } from "./format.js";
 
 const IN_SETTINGS = "in the folder's settings";
-// The first row that matches the arguments applies. An option has a button only if its row names it.
+// The first row that matches a command's arguments applies. A command with an option has a button
+// only if a row names that option.
 const CONTROLS = [
   [/^recovery --print\b/, `choose “Print a recovery key” ${IN_SETTINGS}`],
   [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery key instead”"],
   [/^resolve\b/, "open “Conflicts”"],
+  [/^join --offer\b/, "choose “Accept” in the overview"],
   [/ --/, undefined],
   [/^(status|accept|reject|mount|autostart on|daemon start)\b/, "see the overview"],
   [/^(devices|peers)\b(?! add| remove)/, "open “Computers”"],
@@ -28,15 +30,23 @@ const CONTROLS = [
   [/^resume\b/, `choose “Resume” ${IN_SETTINGS}`],
   [/^leave\b/, `choose “Leave the folder” ${IN_SETTINGS}`],
   [/^config \w+ folder\.\S+\.cache_size\b/, `choose “Cache size” ${IN_SETTINGS}`],
+  [/^store move\b/, "choose “Move to a larger disk” in the overview"],
   [/^pin\b/, "choose “Always Keep Here” in its details"],
   [/^unpin\b/, "choose “Stop Keeping Here” in its details"],
   [/^evict\b/, "choose “Free Space” in its details"],
   [/^(holders|versions|restore)\b/, "open the details of a file"],
 ];
-// A command ends with its sentence. Quoted arguments may contain anything.
+// Match an introduction and its command. The command extends to the end of the sentence, but a quoted
+// argument may contain a full stop.
 const ADVICE = /([^.:]*): (peerfs (?:'[^']*'|[^'.]|\.(?! |$))+)\.?/g;
-// Such a device may have no screen, and a passing message has no room for both forms.
+// Match an introduction that refers to another computer. That computer may have no screen, so the
+// message keeps the command too.
 const ELSEWHERE = /\bthere\b|\bon (an?|another|that|each|one|the other)\b/i;
+
+// Match the verb of an introduction, and capture the place that follows it, such as " on an admin".
+const RUN = /(?:^| )run\b(?: here)?(?:,?( there| on [^,]+)$)?/i;
+// A message for several folders has the placeholder FOLDER at the end of the path.
+const SHOW_DISK = /^df -h (.*?)(?:FOLDER)?('?)$/;
 
 // Return the words for the control that does a command's job, or undefined if there is none.
 function controlFor(command) {
@@ -47,17 +57,24 @@ function controlFor(command) {
 // Join the words that introduce a command with the name of its control. Return undefined if the
 // command has none.
 export function instruction(introduction, command) {
+  if (SHOW_DISK.test(command) && introduction.endsWith(" shown by")) {
+    return `${introduction.replace(/shown by$/, "that holds")} ${command.replace(SHOW_DISK, "$1$2")}.`;
+  }
   const control = controlFor(command);
   if (!control) return undefined;
-  const lead = capital(introduction.replace(/(^| )run( here)?\b/i, "").replace(/,$/, "").trim());
-  if (!lead) return `${capital(control)}.`;
-  return `${lead}${/\b(can|then|or|and)$/i.test(lead) ? "" : ","} ${control}.`;
+  const [verb = "", place = ""] = introduction.match(RUN) ?? [];
+  const lead = capital(introduction.replace(verb, "").replace(/,$/, "").trim());
+  if (!lead) return `${capital(control)}${place}.`;
+  return `${lead}${/\b(can|then|or|and)$/i.test(lead) ? "" : ","} ${control}${place}.`;
 }
 
-// The result of "Undo" uses the name of its command.
+// The button "Undo" runs "peerfs reject", whose output says "rejected".
 const withButtonVerbs = (text) => text.replace(/^rejected(?= the changes from)/, "undid");
 
 export const withoutCommands = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
-  const replacement = !ELSEWHERE.test(introduction) && instruction(introduction, command);
-  return replacement ? introduction.match(/^\s*/)[0] + replacement : whole;
+  const words = instruction(introduction, command);
+  if (!words) return whole;
+  const [indent] = introduction.match(/^\s*/);
+  if (!ELSEWHERE.test(introduction)) return indent + words;
+  return `${indent}${words.slice(0, -1)}, or run${whole.slice(introduction.length)}`;
 });

@@ -71,7 +71,7 @@ function openMerge(path, title, fingerprint) {
     const result = query("merge_preview", target, { once: true });
     if (!result) return loading();
     return errorsOf(result)?.map(failure) ?? [
-      el("p", {}, "This text replaces the file on every device. Both sides stay in the history."),
+      el("p", {}, "This text replaces the file on every computer. Both sides stay in the history."),
       el("pre", { class: "preview", tabindex: 0 }, result.lines),
       el("div", { class: "buttons end" },
         button("Cancel", closeDialog),
@@ -102,8 +102,8 @@ const repository = ({ tips = [] }, resolve) => [
     el("strong", {}, name(tip.device)), muted(name(tip.ref)), el("code", {}, tip.commit)))),
   resolve && el("div", { class: "buttons" },
     button("Keep every tip as a branch", () => resolve(hex("both"), "every tip"), { class: "primary" }),
-    button("Keep this device's", () => resolve(hex("mine"), "this device's tips")),
-    button("Keep the other device's", () => resolve(hex("theirs"), "the other device's tips"))),
+    button("Keep this computer's", () => resolve(hex("mine"), "this computer's tips")),
+    button("Keep the other computer's", () => resolve(hex("theirs"), "the other computer's tips"))),
 ];
 
 const titleOf = (conflict) =>
@@ -114,7 +114,7 @@ function conflictBody(folder, conflict, ownName) {
   const merge = () => openMerge(pathTo(conflict), baseName(titleOf(conflict)), conflict.fingerprint);
   const confirm = (keep, what) => confirmAct({
     label: ["Resolve ", name(baseName(titleOf(conflict)))],
-    effect: ["This keeps ", what, " on every device. Replaced versions stay in the history."],
+    effect: ["This keeps ", what, " on every computer. Replaced versions stay in the history."],
     verb: "Resolve",
   }, "resolve", { path: pathTo(conflict).hex, keep, fingerprint: conflict.fingerprint });
   const resolve = folder.allowed.edits && confirm; // a reader can only compare

@@ -52,7 +52,7 @@ function versionRow(version, path) {
   const restore = () => confirmAct({
     label: ["Restore ", name(baseName(path.text))],
     effect: (version.unfinished ? "This version is unfinished: its program was still writing. " : "") +
-      `The version of ${when} becomes the current one on every device. ` +
+      `The version of ${when} becomes the current one on every computer. ` +
       "The version that it replaces stays in the history.",
     verb: "Restore",
   }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });
@@ -73,7 +73,7 @@ export function removedRow(entry, dir) {
     if ((await call("list_entry", { path_hex: path.hex })).entries) return openDetails(path);
     return confirmAct({
       label: ["Restore ", name(entry.name)],
-      effect: "It comes back on every device, as it was when it was removed.",
+      effect: "It comes back on every computer, as it was when it was removed.",
       verb: "Restore",
     }, "put_back", { path_hex: path.hex });
   }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
-// The tabs of a folder, and the frame of those that show no files.
+// The tabs of a folder, and the common layout of its Space and Settings pages.
 
 import { el } from "./dom.js";
 import { link } from "./route.js";
 import { labelled, muted, name } from "./widgets.js";
 
-// A phone has no room for the second word, if the local page adds its tabs.
+// Each row is a list and the two parts of its title. The local page has two more tabs, so on a narrow
+// screen it hides the second part.
 const LISTS = [["", "Browse"], ["changes", "Recent", " changes"], ["removed", "Removed", " files"], ["links", "Links"]];
 const PAGES = [["space", "Space"], ["settings", "Settings"]]; // only on the local page
 
-// linkTo(list) returns the address of a list of files.
+// Make the tabs. linkTo(list) returns the address of a list of files.
 export function folderTabs({ overview, folder, route }, linkTo = (list) => link("files", { folder: folder.name, list })) {
   const tab = (href, isCurrent, title) => el("a", { href, "aria-current": isCurrent && "page" }, title);
   const lists = LISTS.filter(([list]) => folder.role !== "helper" && (list !== "links" || overview.links));

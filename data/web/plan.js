@@ -87,11 +87,14 @@ export function planView(question, view, answer, cancel) {
 }
 
 // Show a recovery page. Its keys count only after the user has typed some of the words.
-export const sheetView = (question, answer) => [
+// After a wrong answer, complaint is the command's output.
+export const sheetView = (question, answer, complaint) => [
   el("pre", { class: "output sheet", translate: "no" }, question.sheet.join("\n")),
   el("div", { class: "question", "data-key": `sheet ${question.number}` },
     el("div", { class: "buttons" },
-      button("Print", () => window.print(), { "data-focus": true }), muted("Print it or write it down. It is shown only now.")),
-    form("Confirm", ({ words }) => answer(hex(words)), field(capital(question.text), { name: "words", autocomplete: "off" })),
+      button("Print", () => window.print(), { "data-focus": !complaint }), muted("Print it or write it down. It is shown only now.")),
+    complaint,
+    form("Confirm", ({ words }) => answer(hex(words)),
+      field(capital(question.text), { name: "words", autocomplete: "off", "data-focus": Boolean(complaint) })),
     el("div", { class: "buttons" }, button("Make no keys", () => answer(hex("-")), { class: "link" }))),
 ];

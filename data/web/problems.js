@@ -39,6 +39,9 @@ let showsNotes = false;
 // An offer is listed in the folder that carries it, which does not concern the user.
 const isOffer = (message) => message.id === "offer";
 
+// A command without operands changes a setting of the whole computer.
+const namesFolder = (fix) => Boolean(fix.view) || fix.action.operands.length > 0;
+
 const removalOf = (fix, message) => fix.device && !ROSTER_DOUBTS.includes(message.id) && REMOVALS[fix.action.kind];
 
 // Buttons with the same purpose do the same.
@@ -50,15 +53,15 @@ function purposeOf(fix, message) {
 function control(overview, message, fix) {
   const { view, folder } = fix;
   const task = fix.subject ? `${fix.label}: ${fix.subject}` : fix.label;
-  const isForOneFolder = purposeOf(fix, message) === fix.id;
+  const isForOneFolder = purposeOf(fix, message) === fix.id && namesFolder(fix);
   const label = isForOneFolder && message.folders?.length > 1 ? `${task} (${folder})` : task;
   const open = removalOf(fix, message) || FIX_VIEWS[view]?.open;
   if (view === "overview") return undefined; // that is where the problem is shown
   if (view && !open) return el("a", { class: "button small", href: link(view, { folder: isForOneFolder && folder }) }, label);
+  const title = isOffer(message) ? { label: message.text } : { label: task, folder: namesFolder(fix) && folder };
   const run = async () => (open
     ? open({ overview, message, fix, folder: overview.folders.find(({ name }) => name === folder) })
-    : (await import("./questions.js")).runFix({ ...fix, label: task, ...isOffer(message) && { folder: "", label: message.text } },
-      message.text));
+    : (await import("./questions.js")).runFix({ id: fix.id, ...title }, message.text));
   return button(label, run, { class: fix.dangerous && fix.label !== "Undo" ? "small danger" : "small", "data-key": fix.id });
 }
 
@@ -81,10 +84,17 @@ function advice({ text, command, obstacle }) {
   return [muted(words), revealed.has(command) ? copyable(command) : button("In a terminal", reveal, { class: "link quiet" })];
 }
 
+// A message for several folders may repeat a fix for each. Put the repetitions after the first.
+function groupedByLabel(fixes) {
+  const labelOf = (fix) => fix.buttons?.[0].label ?? fix;
+  const rank = (fix) => fixes.findIndex((other) => labelOf(other) === labelOf(fix));
+  return [...fixes].sort((a, b) => rank(a) - rank(b));
+}
+
 function fixesOf(overview, message) {
   const seen = new Set();
   const isNew = (fix) => !seen.has(purposeOf(fix, message)) && seen.add(purposeOf(fix, message));
-  return message.fixes.map((fix) => {
+  return groupedByLabel(message.fixes).map((fix) => {
     if (!fix.buttons) return fix.obstacle !== "pointless" && el("p", { class: "fix advice" }, advice(fix));
     const controls = fix.buttons.filter(isNew).map((one) => control(overview, message, one));
     return controls.length > 0 && el("p", { class: "fix" }, leadIn(fix), controls);

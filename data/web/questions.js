@@ -19,7 +19,7 @@ const EXIT_PARTLY = 3;
 const buttons = (...children) => el("div", { class: "buttons end" }, children);
 
 // Show what a command has printed. Lines that are aligned with spaces stay together.
-function outputView(lines, hasFailed) {
+export function outputView(lines, hasFailed) {
   const blocks = [];
   for (const { text, warning } of lines.filter((line) => line.text)) {
     const isAligned = !warning && text.trim().includes("  ");
@@ -80,7 +80,7 @@ export function jobView(started) {
   if (question && question.number !== view.waiting?.number) view.waiting = undefined;
   const asked = view.waiting ?? question;
   if (asked?.lines) return [lines, planView(asked, view, answer, cancel)];
-  if (asked?.sheet) return [lines, sheetView(asked, answer)];
+  if (asked?.sheet) return sheetView(asked, answer, output.some(({ warning }) => warning) && lines);
   return [
     code && [el("p", {}, code.caption), el("p", { class: "words" }, code.words)],
     lines,

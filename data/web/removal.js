@@ -6,24 +6,32 @@ import { administered, computersOf } from "./computers.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { hex } from "./paths.js";
-import { jobView, startJob, stateOf } from "./questions.js";
+import { jobView, outputView, startJob, stateOf } from "./questions.js";
 import { button, name } from "./widgets.js";
 
-// Group the output of a removal, which has a heading and indented remarks for each folder. Return
-// undefined if it has any other line.
-function remarksByFolder(output) {
-  const sections = [];
-  for (const { text } of output.filter((line) => line.text)) {
-    const [, computer, folder] = text.match(/^(\S.*) \(\w+\) is no longer a member of (\S+)$/) ?? [];
-    if (folder) sections.push({ computer, folder, remarks: [] });
-    else if (text.startsWith("  ") && sections.length) sections.at(-1).remarks.push(text.trim());
-    else return undefined;
+// Split the output of a removal into a section for each folder, which has a heading and indented
+// remarks, and the other lines.
+function parseOutput(output) {
+  const sections = [], others = [];
+  let section;
+  for (const line of output.filter(({ text }) => text)) {
+    const [, computer, folder] = line.text.match(/^(\S.*) \(\w+\) is no longer a member of (\S+)$/) ?? [];
+    if (folder) {
+      section = { computer, folder, remarks: [] };
+      sections.push(section);
+    } else if (section && line.text.startsWith("  ")) {
+      section.remarks.push(line.text.trim());
+    } else {
+      section = undefined;
+      others.push(line);
+    }
   }
-  return sections.length ? sections : undefined;
+  return { sections, others };
 }
 
-// Show each remark once, with the folders that it holds for.
-function resultView(sections) {
+// Show each remark once, with the folders that it holds for. The other lines come first, because
+// they say what is left to do.
+function resultView({ sections, others }) {
   const foldersOf = (list) => name(list.map(({ folder }) => folder).join(", "));
   const remarkView = (remark) => {
     const concerned = sections.filter(({ remarks }) => remarks.includes(remark));
@@ -33,6 +41,7 @@ function resultView(sections) {
   };
   return [
     el("p", { class: "summary" }, name(sections[0].computer), " is no longer a member of ", foldersOf(sections), "."),
+    others.length > 0 && el("div", { class: "transcript" }, outputView(others)),
     el("ul", { class: "remarks" }, [...new Set(sections.flatMap(({ remarks }) => remarks))].map(remarkView)),
     el("div", { class: "buttons end" }, button("Done", closeDialog, { class: "primary", "data-focus": true, "data-key": "done" })),
   ];
@@ -43,8 +52,8 @@ function remove(title, operation, device, folder = "") {
   const started = startJob(title, operation, { device: hex(device), folder: hex(folder) });
   openDialog(title, () => {
     const { exit, output } = stateOf(started);
-    const sections = exit === 0 && remarksByFolder(output);
-    return sections ? resultView(sections) : jobView(started);
+    const result = exit === 0 && parseOutput(output);
+    return result.sections?.length ? resultView(result) : jobView(started);
   });
 }
 

@@ -86,7 +86,7 @@ function openRules({ name: folder, mount_hex: mount }, local) {
         el("label", { class: "field" }, "One pattern on each line, as in .gitignore",
           el("textarea", { name: "text", rows: 8, oninput, spellcheck: "false", placeholder: "node_modules/\n*.tmp" }, unhex(shown.text_hex))),
         muted("*.log matches every name that ends in .log, and /Private that entry at the top of the folder. Case matters. " +
-          "A new file that matches stays on the device that created it, with no history and no second copy.")),
+          "A new file that matches stays on the computer that created it, with no history and no second copy.")),
       doubted && doubtsView(doubted),
       error && failure(error),
       theirs?.fingerprint && [
@@ -117,8 +117,8 @@ function ownerProposal(folder, lines) {
     if (result) return errorsOf(result)?.map(failure) ?? el("p", { role: "status" }, `${key} is now the owner key.`);
     return [
       form("Make it the owner key", submit,
-        el("p", {}, "A stolen admin device can revoke this key, unless you make it the folder's owner key. ",
-          "Devices with peerfs 0.5.0 or older then cannot join. To do so, type three words from your paper."),
+        el("p", {}, "A stolen admin computer can revoke this key, unless you make it the folder's owner key. ",
+          "Computers with peerfs 0.5.0 or older then cannot join. To do so, type three words from your paper."),
         OWNER_WORDS.map(([line, column]) => el("label", { class: "field" }, `Line ${line}, word ${column}`,
           el("input", { name: `line${line}`, required: true, autocomplete: "off", spellcheck: "false" })))),
       isWrong && failure("Those are not the words on the paper."),
@@ -139,7 +139,7 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
   openDialog(`Recovery key of ${name}`, () => {
     if (!isRequested) {
       return [
-        el("p", {}, "A recovery key makes a new device an admin if yours are lost. Anybody who has it can read the folder."),
+        el("p", {}, "A recovery key makes a new computer an admin if yours are lost. Anybody who has it can read the folder."),
         buttons(button("Cancel", closeDialog), button("Create a key", create, { class: "primary" })),
       ];
     }
@@ -170,9 +170,9 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
   openDialog(title, () => {
     if (!started) {
       return form("Leave", submit,
-        el("p", {}, "This device stops being a member, and needs a new invitation to come back."),
+        el("p", {}, "This computer stops being a member, and needs a new invitation to come back."),
         canRead && choice("keep", true, "Keep the files.", "They become a plain directory, without their history."),
-        choice("delete", !canRead, "Delete them here.", "Files that no other device has would be lost, so that is checked first."));
+        choice("delete", !canRead, "Delete them here.", "Files that no other computer has would be lost, so that is checked first."));
     }
     return [
       jobView(started),

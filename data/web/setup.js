@@ -31,10 +31,10 @@ export const openCreate = (home) => openSetup("Create", home, () => [
 ]);
 
 const openRecover = (home) => openSetup("Recover", home, () => [
-  el("label", { class: "field" }, "The words of the recovery key",
+  el("label", { class: "field" }, "The words of a recovery key, or of all keys on a recovery page",
     el("textarea", { name: "code", rows: 6, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "none" })),
-  field("Address of a device that still has the folder", { name: "at" }),
-  directoryField("Directory on this computer", "path", home),
+  field("Name or address of a computer that still has the files", { name: "at" }),
+  directoryField("Directory, if not the usual one", "path", home, { required: false, placeholder: "" }),
 ]);
 
 export const openJoin = (home) => openSetup("Join", home, () => [

@@ -102,9 +102,9 @@ function confirmDelete(items) {
   const sum = (key) => seen.reduce((total, item) => total + (item[key] ?? 0), 0);
   const amount = `${count(sum("files"), "file")} (${bytes(sum("size"))})`;
   const effect = items.length > 1
-    ? `This deletes ${amount} on every device. You can restore them from “Removed files” until their history expires.`
+    ? `This deletes ${amount} on every computer. You can restore them from “Removed files” until their history expires.`
     : [items[0].entry.type === "dir" && `It holds ${amount}. `,
-      "It is deleted on every device. You can restore it from “Removed files” until its history expires."];
+      "It is deleted on every computer. You can restore it from “Removed files” until its history expires."];
   return [
     el("p", {}, effect),
     refused.map((item) => el("p", { class: "failure" }, icon("error"), el("span", {}, "Cannot delete ", errorOf(item)))),

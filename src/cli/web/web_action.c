@@ -70,7 +70,7 @@ static const struct action {
 static const struct action dialogs[] = {
 	{"create", {"create", "--", "$folder", "$path"}, NULL},
 	{"join", {"join", "--file=-", "?--at=$at", "--", "?$path"}, NULL},
-	{"recover", {"recovery", "--restore", "--at=$at", "--", "$path"}, NULL},
+	{"recover", {"recovery", "--restore", "--at=$at", "--", "?$path"}, NULL},
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},

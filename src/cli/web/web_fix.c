@@ -170,7 +170,7 @@ static const json_t *find_action(const json_t *overview, const char *id)
 
 static json_t *ask_for(const char *input)
 {
-	const char *text = "Name or address of the device";
+	const char *text = "Name or address of the computer";
 
 	if (strcmp(input, "DIR") == 0)
 		text = "New or empty directory";

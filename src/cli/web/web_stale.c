@@ -150,7 +150,7 @@ static json_t *check_conflict(const struct web_backend *backend, const json_t *l
 		return NULL;
 	return web_backend_error(EXIT_CONFLICT,
 				 "Nothing was changed, because a side of this conflict is being "
-				 "written on this device. Close the file, then choose again.");
+				 "written on this computer. Close the file, then choose again.");
 }
 
 json_t *web_stale_check_resolve(const struct web_backend *backend, const json_t *request)
@@ -240,9 +240,9 @@ static json_t *check_decision(const struct web_backend *backend, const json_t *r
 	json_decref(present);
 	if (matches)
 		return NULL;
-	return web_backend_error(EXIT_CONFLICT,
-				 "Nothing was decided, because that device's changes have grown or "
-				 "been decided since the page showed them. Look at them again.");
+	return web_backend_error(
+		EXIT_CONFLICT, "Nothing was decided, because that computer's changes have grown or "
+			       "been decided since the page showed them. Look at them again.");
 }
 
 json_t *web_stale_check_accept(const struct web_backend *backend, const json_t *request)

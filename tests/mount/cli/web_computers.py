@@ -14,9 +14,10 @@ import shutil
 import pytest
 
 from devices import SOURCE, eventually, helper, read, write
+from setting_up import recovery_words, switch
 from terminal import Terminal
 from web_layout import PHONE, close, look, shows
-from webpage import Browser, Listener, Server, hexed
+from webpage import ENTER, Browser, Listener, Server, hexed
 
 SCREEN = 1280, 800
 USAGE = 2
@@ -28,10 +29,25 @@ ADVICE = [
      '"b" is joining. To see the members, open “Computers”.'),
     ("it is a keeper. Run: peerfs keep /a.b none. Then wait.",
      "it is a keeper. Choose “Store on demand” in the folder's settings. Then wait."),
+    ("On each computer that has it, run: peerfs status",
+     "On each computer that has it, see the overview, or run: peerfs status"),
     *((text, text) for text in ["To free it now, run: peerfs evict --force a",
-                                "On an admin, run: peerfs role a writer",
+                                "On an admin, run: peerfs fsck docs",
                                 "Run: peerfs daemon start && peerfs fsck docs",
                                 "Run: peerfs peers add HOST", "Run: peerfs doctor"])]
+# A fix that has no button here, and the words that replace its command.
+FIXES = [
+    ("The offer waits for nas. To accept it, run there", "peerfs join --offer Music",
+     "The offer waits for nas. To accept it, choose “Accept” in the overview there."),
+    ("To use a larger disk, run there", "peerfs store move FOLDER DIR",
+     "To use a larger disk, choose “Move to a larger disk” in the overview there."),
+    ("To see its limits, run on laptop", "peerfs status",
+     "To see its limits, see the overview on laptop."),
+    ("Free other space on the disk shown by", "df -h /data/folders/FOLDER",
+     "Free other space on the disk that holds /data/folders/."),
+    ("Free some space on the disk shown by", "df -h '/a b/docs'",
+     "Free some space on the disk that holds '/a b/docs'."),
+]
 # The arguments of the commands whose buttons cover only one form.
 FORMS = {"keep": "docs all", "recovery": "--print docs", "autostart": "on", "daemon": "start",
          "config": "set folder.docs.cache_size 1G"}
@@ -228,6 +244,8 @@ def commands_become_buttons(browser):
             arguments[0].map((text) => withoutCommands(text)))""", texts)
 
     assert rewritten([text for text, _ in ADVICE]) == [text for _, text in ADVICE]
+    assert browser.run("""return import("/advice.js").then(({ instruction }) =>
+        arguments[0].map((fix) => instruction(...fix)))""", FIXES) == [fix[2] for fix in FIXES]
     commands = {command for _, command in actions()}
     assert {"revoke", "retire", "evict"} <= commands
     advice = [f"Run: peerfs {command} {FORMS.get(command, 'docs')}" for command in commands]
@@ -311,8 +329,57 @@ def a_new_user_and_a_reader(make):
             see(browser, "computers-as-a-reader")
 
 
-@pytest.mark.slow(8)
+@helper
+def confirm_the_recovery_page(browser):
+    """Return its words as a person would type them: without the comments and the numbers."""
+    browser.answer("Show the recovery page")
+    browser.wait_for("Recovery key", ".sheet")
+    page, = browser.texts(".sheet")
+    browser.fill("[name=words]", "apple apple apple" + ENTER)
+    browser.wait_for("not the words", ".question")
+    browser.until("document.activeElement.name === 'words'")
+    browser.fill("[name=words]", recovery_words(browser.texts("dialog[open]")[0]) + ENTER)
+    browser.activate("Done")
+    return " ".join(re.findall("[a-z]+", re.sub("#.*", "", page)))
+
+
+@helper
+def confirm_a_later_key(browser, folder):
+    go(browser, folder, "Settings", "Print a recovery key", "Create a key")
+    browser.wait_for("Recovery key", ".sheet")
+    rows = [row.split() for row in re.findall(r"(?m)^ ?\d+ .*", browser.texts(".sheet")[0])]
+    places = re.findall(r"Line (\d+), word (\d+)", browser.texts("dialog form")[0])
+    assert len(places) == 3
+    for line, _ in places:
+        browser.fill(f"[name=line{line}]", "wrong")
+    browser.activate("Make it the owner key")
+    browser.wait_for("not the words", "dialog")
+    for line, word in places:
+        browser.fill(f"[name=line{line}]", rows[int(line) - 1][int(word)])
+    browser.activate("Make it the owner key")
+    browser.wait_for("is now the owner key", "dialog")
+
+
+@helper
+def recover_without_the_desktop(browser, words, survivor):
+    go(browser, "Join a folder", "Use a recovery key")
+    browser.fill("[name=code]", words)
+    browser.fill("[name=at]", f"127.0.0.1:{survivor.port}" + ENTER)
+    for key in 1, 2:
+        browser.wait_for(f"of key {key}?", ".question")
+        browser.answer("Keep desktop", "No")
+    browser.wait_for("Join 2 folders", ".plan")
+    if browser.texts(".plan [name=autostart]:checked"):
+        switch(browser, "autostart", False)
+    browser.activate("Join")
+    browser.wait_for("Done", "dialog")
+    assert '"peerfs' not in browser.texts("dialog[open]")[0]
+    browser.activate("Done")
+
+
+@pytest.mark.slow(20)
 def my_own_computer_gets_all_folders_with_one_code(make):
+    """The recovery page that follows the pairing gets them back."""
     desktop, laptop = make("desktop"), make("laptop")
     for name in "Documents", "Music":
         desktop.run("create", name, f"{desktop.dir}-{name}")
@@ -332,10 +399,43 @@ def my_own_computer_gets_all_folders_with_one_code(make):
         see(browser, "pairing-done")
         close(browser)
         shows(browser, ".headline", ["A question is waiting for your answer."])
-    assert roles_of(desktop, "laptop") == {"Documents": "admin", "Music": "admin"}
+        assert roles_of(desktop, "laptop") == {"Documents": "admin", "Music": "admin"}
+        browser.activate("Continue")
+        words = confirm_the_recovery_page(browser)
+        for name in "Documents", "Music":
+            eventually(lambda name=name: "owner_key" in laptop.status(name), what="the owner key")
+        desktop.run("create", "Taxes", f"{desktop.dir}-Taxes")
+        confirm_a_later_key(browser, "Taxes")
+        assert "owner_key" in desktop.status("Taxes")
+
+        desktop.stop()
+        spare = make("spare")
+        os.mkdir(spare.dir)
+        spare.environ["HOME"] = spare.dir
+        spare.run("daemon", "start")
+        with Server(spare) as replacement:
+            browser.open(replacement.url)
+            recover_without_the_desktop(browser, words, laptop)
+    assert sorted(folder["mount"] for folder in spare.json("status")["folders"]) == [
+        spare.path("Documents"), spare.path("Music")]
+    assert roles_of(laptop, "desktop") == {"Documents": "none", "Music": "none"}
 
 
-@pytest.mark.slow(10)
+@helper
+def revoke_with_a_pending_offer(browser, nas):
+    """The warning about the folder that was only offered comes before the other remarks."""
+    nas.run("create", "Notes", f"{nas.dir}-Notes")
+    nas.run("invite", "Notes", "--to", "desktop")
+    browser.wait_for('offers the folder "Notes"')
+    go(browser, "nas", "Revoke nas")
+    browser.answer('Revoke "nas"', "Yes")
+    browser.wait_for("no longer a member of Documents, ", "dialog")
+    warning, = browser.texts("dialog .transcript:has(+ .remarks) .problem")
+    assert 'still an admin of "Notes"' in warning and "see the overview" in warning
+    look(browser, "revoked-with-an-offer")
+
+
+@pytest.mark.slow(12)
 def an_offer_is_sent_declined_and_accepted(make):
     desktop, nas = share(make, ["Documents"], "nas")
     for name in "Music", "Taxes":
@@ -368,6 +468,8 @@ def an_offer_is_sent_declined_and_accepted(make):
                    what="the join", pause=0.3)
         browser.activate("Done")
         shows(browser, ".folders .line .title", ["Documents", wanted])
+        browser.open(sender.url)
+        revoke_with_a_pending_offer(browser, nas)
 
 
 @pytest.mark.slow(3)
