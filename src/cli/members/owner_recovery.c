@@ -182,10 +182,15 @@ static enum exits decide(const struct owner_recovery *r, const struct candidates
 		x = decide_listed(r, all, r->choice.without, false);
 	if (x)
 		return x;
+	clearerr(stdin); /* The words may have ended with Ctrl-D. */
 	*r->is_asking = true; /* before the check, so that no interrupt is missed */
 	if (!*r->is_interrupted && confirm_is_possible() && !r->choice.with && !r->choice.without)
 		ask(r, all);
 	*r->is_asking = false;
+	if (feof(stdin) || ferror(stdin)) /* That reads as "no", which would revoke the members. */
+		return client_fail(EXIT_FAILED,
+				   "a question was not answered, so no member was changed%s",
+				   r->scope);
 	return *r->is_interrupted ? EXIT_FAILED : EXIT_DONE;
 }
 

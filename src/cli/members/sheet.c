@@ -32,6 +32,7 @@
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
 #define WORDS_PER_LINE 4
+#define REMOVE_TRIES 100
 
 /* ---- printing ---- */
 
@@ -419,8 +420,10 @@ static void on_signal(void *arg, int number)
 	r->interrupted = true;
 	if (!r->is_asking)
 		return;
-	/* The worker would wait for its answer for ever.  It has signed nothing with this key. */
-	paths_remove(r->scratch);
+	/* The worker would wait for its answer for ever.  It has signed nothing with this key.
+	 * The store is still open, so its threads may create a file during the removal. */
+	for (int k = 0; k < REMOVE_TRIES && access(r->scratch, F_OK) == 0; k++)
+		paths_remove(r->scratch);
 	_exit(EXIT_FAILED);
 }
 

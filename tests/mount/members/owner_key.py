@@ -165,8 +165,10 @@ def a_recovery_ends_when_its_question_is_cancelled(make):
     new, at, before = make("new"), f"127.0.0.1:{nas.port}", roles(nas)
     new.run("daemon", "start")
     write(new.home + "/key", paper.encode())
-    run = Terminal(new, "recovery", "--restore", new.dir, "--at", at, "--file", new.home + "/key")
-    run.expect("[y/n] ").type("\x03").finish(1)
+    for key in "\x03", "\x04":  # Ctrl-C and Ctrl-D
+        run = Terminal(new, "recovery", "--restore", new.dir, "--at", at, "--file",
+                       new.home + "/key")
+        assert "revoked" not in run.expect("[y/n] ").type(key).finish(1)
     with Server(new) as server:
         job = server.call("recover", questions=True, code=paper, at=hexed(at), path=hexed(new.dir))
         eventually(lambda: "question" in server.call("job", **job), what="the question")
