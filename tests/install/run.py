@@ -115,7 +115,7 @@ def clone(system, exchange):
                         "lintian --no-override --display-info --fail-on error,warning *.changes")
 
     system.run("alice", f"cd peerfs; sed -i '/^AC_INIT/s/{VERSION}/{LATER}/' configure.ac; "
-                        f"sed -i '1s/{VERSION}/{LATER}/' debian/changelog; {install}; "
+                        f"sed -i '1s/{VERSION}/{LATER}/' debian/changelog; {install}\n"
                         f"cp peerfs_{LATER}_*.deb {EXCHANGE}", online=True)
     system.run("alice", "peerfs daemon restart")
     assert daemon_version(system, "alice") == LATER
