@@ -226,10 +226,11 @@ static enum exits attach(struct ctl *c, const struct paths *p, const char *name,
 	enum exits x = client_ask(c, "mount", what, fd, NULL);
 
 	(void)close(fd);
-	if (!x && !is_set(p, name, "mount", dir))
-		remember(p, name, dir);
+	/* The state comes first.  A mount point with the state MOUNT_UNWANTED is never mounted. */
 	if (!x)
 		save_state(p, name, dir, *state);
+	if (!x && !is_set(p, name, "mount", dir))
+		remember(p, name, dir);
 	if (!x)
 		virtual_look_up(dir);
 	if (!x && !is_set(p, name, "inotify", "no"))

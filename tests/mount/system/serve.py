@@ -7,7 +7,8 @@ import subprocess
 
 import pytest
 
-from devices import PATIENCE, PEERFS, Device, eventually, helper, write
+from devices import PATIENCE, PEERFS, Device, eventually, helper, read, write
+from stepped import Stepped
 
 NAMESPACES = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 UNPRIVILEGED = ["setpriv", "--bounding-set=-sys_admin", "--no-new-privs"]
@@ -93,6 +94,22 @@ def an_interrupted_first_start_is_completed(make):
     box.stop()
     box.launch()
     assert box.status()["keeps"]
+    box.terminate()
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("saved", ["mount point", "state"])
+def an_interrupted_first_mount_is_completed(make, saved):
+    """The join has recorded that the folder stays unmounted."""
+    _, box = invited(make)
+    box.run("join", "--file", box.file, "--no-mount")
+    path = box.home + ("/peerfs.conf" if saved == "mount point" else "/data/mounts/docs")
+    before = read(path)
+    os.makedirs(box.dir, exist_ok=True)
+    Stepped(box, "mount", "docs", box.path("docs")).until(lambda: read(path) != before).kill()
+    box.stop()
+    box.launch()
+    assert box.status()["mount"] == box.path("docs"), box.log_text()
     box.terminate()
 
 
