@@ -411,8 +411,9 @@ def a_nas_uses_the_chosen_disk_if_the_folder_fits(make):
     write(create(desktop, "pics") + "/photo", b"x" * 5000)
     eventually(lambda: not folders(desktop)["films"]["files_unsealed"], what="the film")
     desktop.run("invite", "films", "pics", "--to", "nas")
-    await_kept(nas, "pics")
+    # The daemon restarts for the new disk, so a command could fail until the folder is mounted.
     eventually(lambda: read(disk + "/pics/photo") == b"x" * 5000, what="the mount")
+    await_kept(nas, "pics")
     assert folders(nas)["pics"]["store"] == disk + "/.peerfs-pics" and mounted(nas.dir)
     eventually(lambda: "it needs 100 MiB" in received(nas)[0].get("obstacle", ""), what="why")
     assert sorted(os.listdir(disk)) == [".peerfs-pics", "pics"]
