@@ -272,6 +272,7 @@ def a_fix_runs_only_while_its_problem_lasts(make):
 def a_transient_line_becomes_the_progress_of_a_dialog(make):
     a, b = pair(make)
     b.run("keep", "docs", "all")
+    eventually(lambda: any(peer["keeper"] for peer in a.json("peers")["peers"]), what="the keeper")
     ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
     with ours:
         with theirs:
