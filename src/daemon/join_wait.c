@@ -206,8 +206,8 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 			advice, sizeof(advice),
 			"the folder needs a running helper with a public address. To add the "
 			"helper of another folder, run there: peerfs invite FOLDER --to HELPER. "
-			"Once that has joined, an offer works, but a printed invitation must be "
-			"made again. See also: peerfs help invite");
+			"Once that has joined, an offer works, but you need a new printed "
+			"invitation. See also: peerfs help invite");
 	(void)snprintf(text, size,
 		       "cannot join: no answer from the inviting device at %s. Check that its "
 		       "daemon is running%s. A firewall there must allow that TCP port. "

@@ -668,7 +668,8 @@ enum exits undo_restore_unreadable(const char *path)
 			EXIT_PARTLY,
 			"cannot restore %s, such as %s: no connected device has an earlier version "
 			"that this one knows of. A keeper may know more, so try there too. "
-			"If there is none and the file's device is gone for good, remove the file.",
+			"If no keeper has a version, and the device that wrote the file is lost, "
+			"remove the file.",
 			format_count(failed - git_objects, "unreadable file", "unreadable files")
 				.text,
 			output_quote(field_text(answer, "first_failed")));

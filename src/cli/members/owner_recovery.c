@@ -174,6 +174,13 @@ static enum exits sign(const struct owner_recovery *r, const struct candidates *
 	return EXIT_DONE;
 }
 
+static bool needs_questions(const struct owner_recovery *r)
+{
+	if (r->choice.with || r->choice.without) /* The options have decided. */
+		return false;
+	return confirm_is_possible();
+}
+
 static enum exits decide(const struct owner_recovery *r, const struct candidates *all)
 {
 	enum exits x = decide_listed(r, all, r->choice.with, true);
@@ -184,7 +191,7 @@ static enum exits decide(const struct owner_recovery *r, const struct candidates
 		return x;
 	clearerr(stdin); /* The words may have ended with Ctrl-D. */
 	*r->is_asking = true; /* before the check, so that no interrupt is missed */
-	if (!*r->is_interrupted && confirm_is_possible() && !r->choice.with && !r->choice.without)
+	if (!*r->is_interrupted && needs_questions(r))
 		ask(r, all);
 	*r->is_asking = false;
 	if (feof(stdin) || ferror(stdin)) /* That reads as "no", which would revoke the members. */
