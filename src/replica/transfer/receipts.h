@@ -70,6 +70,8 @@ struct receipts_batch { /* the owner only reads it */
 
 struct receipts { /* a zeroed struct is valid */
 	struct receipts_batch *first;
+	struct device_id departing; /* an admin is checking whether it can remove this device */
+	uint64_t departing_until_usec; /* until then, no block is dropped on its receipts */
 };
 
 /* Return an empty batch, or NULL without memory.  End it before the replica is freed. */

@@ -135,6 +135,14 @@ static bool needs_copies(const struct check *c)
 	return loss_policy(c->call.command, LOSS_CURRENT) != LOSS_PROCEED;
 }
 
+/* Return true if the command removes another device, and promises that no file is lost by that. */
+static bool is_checked_removal(const struct node *n, const struct check *c)
+{
+	const enum loss_action action = loss_policy(c->call.command, LOSS_CURRENT);
+
+	return !is_self(n, c) && (action == LOSS_FETCH || action == LOSS_REFUSE);
+}
+
 /* Return true if the report has a loss of this kind that stops the command. */
 static bool is_refused(const struct check *c, enum loss_kind kind)
 {
@@ -237,8 +245,9 @@ static enum err begin_round(struct node *n, struct check *c)
 	losses->count[LOSS_UNPUBLISHED] = is_self(n, c) && has_unpublished(n);
 	if (finds_refusal(c))
 		return retry(n, c, LOSS_UNACCEPTABLE);
-	c->roll =
-		(struct roll_call){.subject = c->call.subject, .givers = loss_scan_givers(c->scan)};
+	c->roll = (struct roll_call){.subject = c->call.subject,
+				     .givers = loss_scan_givers(c->scan),
+				     .warns_keepers = is_checked_removal(n, c)};
 	c->stage = CALLING;
 	return ERR_BUSY;
 }

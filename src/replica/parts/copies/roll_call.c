@@ -3,6 +3,7 @@
 #include "replica/parts/copies/roll_call.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_stores.h"
 
 static const struct peer *working_peer(struct node *n, const struct device_id *device)
 {
@@ -24,9 +25,23 @@ static bool is_giver(const struct roll_call *r, const struct roster_member *m)
 	return map_get(r->givers, BYTES_OF(m->device.b), &(struct bytes){NULL, 0});
 }
 
+static bool must_warn(const struct roll_call *r, struct node *n, const struct roster_member *m)
+{
+	if (!r->warns_keepers || device_equal(&m->device, &r->subject))
+		return false;
+	if (!keepers_contact(n->keepers, &m->device))
+		return false;
+	const struct peer *route = node_stores_route(n, &m->device);
+
+	/* An older helper would try to download the id as a block. */
+	return route && (route->features & FEATURE_RECEIPTS);
+}
+
 /* Each question may wake a disk, so ask only the members whose answer matters. */
 static bool must_ask(const struct roll_call *r, struct node *n, const struct roster_member *m)
 {
+	if (must_warn(r, n, m))
+		return true;
 	if (is_giver(r, m) || device_equal(&m->device, &r->subject))
 		return grade_is_reachable(n, &m->device);
 	const struct peer *p = working_peer(n, &m->device);
@@ -58,6 +73,12 @@ static enum err ask(struct roll_call *r, struct node *n, const struct roster_mem
 	if (!r->ping)
 		return fail(ERR_NOMEM);
 	receipts_add(r->ping, &WIRE_STAYS, 0);
+	if (must_warn(r, n, m)) {
+		struct hash subject;
+
+		memcpy(subject.b, r->subject.b, HASH_LEN);
+		receipts_add(r->ping, &subject, 0);
+	}
 	receipts_start(r->ping);
 	return ERR_AGAIN;
 }

@@ -5,6 +5,11 @@
  * A member stays if it gives a receipt for WIRE_STAYS.  It gives none if its disk fails, or while
  * it is itself about to leave or to retire a device.  A command stops this device's receipts before
  * its last roll call.  So of two simultaneous commands, at least one notices the other.
+ *
+ * A removal counts on the copies of the other keepers.  Before it arrives there, a keeper may stop
+ * keeping a file, and evict it on the subject's receipt.  The question to a keeper therefore lists
+ * the subject's id after WIRE_STAYS, and the keeper does without the subject's receipts for a
+ * while.
  */
 #ifndef ROLL_CALL_H
 #define ROLL_CALL_H
@@ -13,9 +18,10 @@
 #include "replica/node.h"
 #include "replica/transfer/receipts.h"
 
-struct roll_call { /* it starts zeroed, except for the first two fields */
+struct roll_call { /* it starts zeroed, except for the first three fields */
 	struct device_id subject; /* the device that goes; it may be this one */
 	const struct map *givers; /* the devices whose receipts the caller holds, by their ids */
+	bool warns_keepers; /* of the subject's removal */
 	/* The results: */
 	uint32_t givers_staying;
 	uint32_t members, admins; /* other devices, including absent ones, that may stay */

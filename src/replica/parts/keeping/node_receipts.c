@@ -15,6 +15,7 @@
  *
  * I1  each device is asked at most once after receipts_start(), so it counts at most once
  * I2  a receipt ends with its session, and with any change of the members or keepers
+ * I3  no block is dropped on the receipt of a device whose removal an admin has just announced
  */
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/core/core.h"
@@ -23,6 +24,8 @@
 #include "replica/parts/keeping/node_vouch.h"
 
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
+#define DEPARTING_USEC                                                                             \
+	(600 * SECOND_USEC) /* for the admin's last pass, and the removal to arrive */
 
 static bool is_self(const struct node *n, const struct device_id *device)
 {
@@ -171,6 +174,12 @@ static void on_lack(struct node *n, const struct event *ev)
 
 /* ---- whom to ask ---- */
 
+static bool is_departing(const struct node *n, const struct device_id *device)
+{
+	return n->now < n->receipts.departing_until_usec &&
+	       device_equal(device, &n->receipts.departing);
+}
+
 /* Return this device, then the other keepers, then the other members, and then NULL.  I1 */
 static const struct device_id *next_candidate(struct node *n, struct receipts_batch *batch)
 {
@@ -254,6 +263,8 @@ static enum err ask_next(struct node *n, struct receipts_batch *batch)
 		return ERR_OK;
 	if (has_one_holder(&batch->terms) && !device_equal(holder, &batch->terms.only))
 		return ERR_OK;
+	if (batch->terms.gives_up && is_departing(n, holder)) /* I3 */
+		return ERR_OK;
 	choose_blocks(n, batch, holder);
 	if (!batch->request.count)
 		return ERR_OK;
@@ -275,12 +286,36 @@ static enum err ask_next(struct node *n, struct receipts_batch *batch)
 
 /* ---- messages ---- */
 
+/* Note the device that an admin's roll call names (roll_call.h). */
+static void note_departure(struct node *n, const struct receipt_ask *ask)
+{
+	struct device_id subject;
+
+	static_assert(sizeof(subject) == HASH_LEN, "a device id takes the place of a block id");
+	if (ask->names.len != 2 * (size_t)HASH_LEN)
+		return;
+	if (memcmp(ask->names.at, &WIRE_STAYS, HASH_LEN) != 0)
+		return;
+	if (roster_role(n->roster, &ask->head.asker) != ROLE_ADMIN)
+		return;
+	memcpy(&subject, ask->names.at + HASH_LEN, HASH_LEN);
+	const bool is_new = !is_departing(n, &subject);
+
+	n->receipts.departing = subject;
+	n->receipts.departing_until_usec = n->now + DEPARTING_USEC;
+	for (struct receipts_batch *batch = n->receipts.first; is_new && batch; batch = batch->next)
+		if (batch->terms.gives_up && batch->phase != RECEIPTS_FILLING) /* I3 */
+			receipts_start(batch);
+}
+
 static enum err on_ask(struct node *n, const struct peer *from, const struct wire_message *m)
 {
 	const struct receipt_head *head = &m->receipt_ask.head;
 
-	if (is_self(n, &head->holder))
+	if (is_self(n, &head->holder)) {
+		note_departure(n, &m->receipt_ask);
 		return node_vouch_on_ask(n, from->session, &m->receipt_ask);
+	}
 	if (!device_equal(&head->asker, &from->device)) /* it has been passed on already */
 		return ERR_OK;
 	const struct peer *holder = node_stores_session(n, &head->holder);

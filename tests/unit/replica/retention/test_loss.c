@@ -276,6 +276,41 @@ static void retire_fetches_a_file_that_has_left_its_keeper(void **state)
 	}
 }
 
+static void evict_all(struct side *s)
+{
+	step(s,
+	     (struct event){.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = UINT64_MAX}});
+	pair_steps_pass(&p, 5);
+}
+
+/* The retirement has not arrived yet when the NAS stops keeping the file, in one of two ways. */
+static void a_keeper_evicts_nothing_on_a_retiring_device_s_receipt(void **state)
+{
+	(void)state;
+	for (int is_moved = 0; is_moved < 2; is_moved++) {
+		start(ROLE_WRITER);
+		const struct inode_id dir = keep_one_directory();
+		struct loss_call retire = command(LOSS_RETIRE, laptop);
+
+		hold(laptop, EV_KEEP);
+		move_file(INODE_ROOT, dir);
+		assert_int_equal(finish(desk, &retire), PERMIT_CHECKED);
+		assert_int_equal(local_bytes(desk), 0);
+		if (is_moved)
+			move_file(dir, INODE_ROOT);
+		else
+			step(nas, (struct event){.kind = EV_KEEP, .hold.inode = dir});
+		pair_steps_pass(&p, 60);
+		evict_all(nas);
+		assert_int_equal(local_bytes(nas), contents(1).len);
+		/* The admin has given up, so the laptop counts again. */
+		pair_steps_pass(&p, 600);
+		evict_all(nas);
+		assert_int_equal(local_bytes(nas), 0);
+		pair_fini(&p);
+	}
+}
+
 static void retire_fetches_again_after_an_eviction(void **state)
 {
 	(void)state;
@@ -335,6 +370,7 @@ int main(void)
 		PAIR_STEPS_TEST(retire_fetches_what_only_a_cache_has, &p),
 		PAIR_STEPS_TEST(retire_fetches_what_a_keeper_only_caches, &p),
 		cmocka_unit_test(retire_fetches_a_file_that_has_left_its_keeper),
+		cmocka_unit_test(a_keeper_evicts_nothing_on_a_retiring_device_s_receipt),
 		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
 		PAIR_STEPS_TEST(only_one_of_two_admins_retires, &p),
 		PAIR_STEPS_TEST(retire_refuses_unpublished_writes, &p),
