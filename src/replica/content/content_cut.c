@@ -101,6 +101,21 @@ static enum err mark_beside(struct content *c, struct step *s, struct work *w,
 	return work_put_beside(c->k.kv, w, at);
 }
 
+/* Let a closed draft that waits for an earlier version precede this device's removal of the file,
+ * so that the history has the last save. */
+static void reserve_last_save(struct content *c, struct step *s, struct file *f)
+{
+	if (!f->active || f->writers || f->stale || f->held)
+		return;
+	if (!f->sealing || !f->sealing->at.t)
+		return;
+	struct reserved *at = &f->sealing->next_at;
+
+	outbox_reserve(c->k.outbox, s, at);
+	vector_unref(at->vec);
+	at->vec = NULL;
+}
+
 enum err content_beside(struct content *c, struct step *s, struct inode_id inode,
 			const struct place *at)
 {
@@ -111,6 +126,8 @@ enum err content_beside(struct content *c, struct step *s, struct inode_id inode
 			continue;
 		f->robbed = false;
 		e = content_cut_delayed(c, s, f);
+		if (!e)
+			reserve_last_save(c, s, f);
 		if (e || !f->stale)
 			continue;
 		e = mark_beside(c, s, f->sealing, at);
@@ -554,6 +571,21 @@ static void retry_later(struct content *c, const struct step *s, struct work *w)
 	content_note_due(c, w->retry_usec);
 }
 
+/* Return true if the place that reserve_last_save() has chosen still suits the active draft. */
+static bool has_last_save(struct content *c, const struct file *f)
+{
+	const struct work *w = f->sealing;
+
+	if (w->next_at.dot.inc != w->at.dot.inc || w->next_at.dot.op <= w->at.dot.op)
+		return false; /* There is none, or w has been committed again. */
+	if (!f->active || f->active->beside || f->writers || f->held)
+		return false;
+	return !c->ended && content_is_gone(c, f->inode);
+}
+
+static enum err commit_last_save(struct content *c, struct step *s, struct file *f,
+				 const struct reserved *at);
+
 static enum err finish_live(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, const struct event *ev)
 {
@@ -572,6 +604,8 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		retry_later(c, s, f->sealing);
 		return ev ? content_journal_pieces(c, s, ev) : ERR_OK;
 	}
+	const bool precedes_last_save = !staged && !beside && has_last_save(c, f);
+	const struct reserved next_at = w->next_at;
 	enum err e = journal_sealed(c, s, staged ? J_STAGED : J_SEALED, w, manifest, ev);
 
 	if (!e && beside)
@@ -588,6 +622,8 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		e = content_finish(c, f);
 	barrier_ingested(s, f);
 	content_wake(c, s, f->inode); /* what was written over other versions meanwhile */
+	if (!e && precedes_last_save)
+		return commit_last_save(c, s, f, &next_at);
 	/* A closed draft needs the vector of this version: see vector_at_close(). */
 	const bool is_urgent = was_robbed && f->active && f->active->closed;
 
@@ -814,6 +850,40 @@ static void mark_version(struct content *c, const struct step *s, struct file *f
 							.start_t = c->start_t});
 }
 
+/* Start the ingestion of the active draft, which has its dot, clock and vector. */
+static enum err start_ingestion(struct content *c, struct step *s, struct file *f)
+{
+	struct work *w = f->active;
+
+	mark_version(c, s, f);
+	w->cut = true;
+	f->sealing = w;
+	f->opened = c->opened;
+	f->active = NULL;
+	enum err e = note_cut(c, s, w);
+	if (!e)
+		e = barrier_committed(c, s, f);
+	return e ? e : content_ask_to_seal(c, s, w);
+}
+
+/* Commit the draft of a removed file at a reserved place, just after the previous version. */
+static enum err commit_last_save(struct content *c, struct step *s, struct file *f,
+				 const struct reserved *at)
+{
+	struct work *w = f->active;
+	const enum err e = find_bases(c, f);
+
+	if (e)
+		return e;
+	assert(f->seen_known); /* It is the vector of the previous version. */
+	w->at = *at;
+	w->at.vec = vector_ref(f->seen);
+	w->delayed = false;
+	if (w->changed_ms)
+		w->at.wall_ms = w->changed_ms;
+	return start_ingestion(c, s, f);
+}
+
 /* Give the active draft its dot, clock and vector, and start its ingestion. */
 static enum err commit(struct content *c, struct step *s, struct file *f, bool gone)
 {
@@ -848,17 +918,9 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 		outbox_reserve(c->k.outbox, s, &w->at);
 	if (e)
 		return e;
-	mark_version(c, s, f);
 	if (w->changed_ms) /* closing changes no file's ctime */
 		w->at.wall_ms = MAX(w->changed_ms, MIN(ctime_ms(c, f->inode), s->wall_ms));
-	w->cut = true;
-	f->sealing = w;
-	f->opened = c->opened;
-	f->active = NULL;
-	e = note_cut(c, s, w);
-	if (!e)
-		e = barrier_committed(c, s, f);
-	return e ? e : content_ask_to_seal(c, s, w);
+	return start_ingestion(c, s, f);
 }
 
 /* Turn what was written since the last version into one; nothing to do without.
