@@ -2,7 +2,6 @@
 /* claims.c - see claims.h */
 #include "replica/claims.h"
 #include "base/room.h"
-#include "replica/content/barrier.h"
 #include "replica/content/open_files.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_trust.h"
@@ -291,9 +290,4 @@ static void add_written(void *inodes, const struct open_file *file)
 void claims_list_written(struct node *n, struct wr *inodes)
 {
 	open_files_each(n->content, add_written, inodes);
-}
-
-bool claims_is_ingesting(struct node *n, int64_t until_ms)
-{
-	return barrier_is_ingesting(n->content, until_ms);
 }

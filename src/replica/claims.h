@@ -87,7 +87,4 @@ bool claims_has_witness(struct node *n, const struct node_member *m, struct wher
 /* Append the struct inode_id of each file that is open for writing. */
 void claims_list_written(struct node *n, struct wr *inodes);
 
-/* Return barrier_is_ingesting(). */
-bool claims_is_ingesting(struct node *n, int64_t until_ms);
-
 #endif

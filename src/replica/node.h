@@ -252,6 +252,8 @@ enum removal node_own_removal(struct node *n, struct bytes notice);
 bool node_is_written(struct node *n, struct inode_id inode);
 /* Return true if a committed draft of a file will soon be a version. */
 bool node_is_ingesting(struct node *n, struct inode_id inode);
+/* Return true if that is so for any file that has not changed after a time. */
+bool node_is_ingesting_until(struct node *n, int64_t until_ms);
 /* The display name of the device behind an incarnation, and whether it is this one. */
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
 struct device_id node_author_device(struct node *n, uint64_t inc); /* zeros: unknown */

@@ -83,6 +83,8 @@ void deciding_decide(struct simnode *n, bool accept)
 
 	world_say(n->w, "node %u %s an alert: %s", n->no, accept ? "accepts" : "rejects",
 		  err_text(e));
+	if (e == ERR_AGAIN && node_is_ingesting_until(n->node, alert.latest.last_ms))
+		return;
 	if (e && e != ERR_NOSPC && e != ERR_ROFS)
 		world_fail(n->w, "node %u: a decision on an alert says %s", n->no, err_text(e));
 	if (!e && n->node && !n->dying && !alerts_find(node_view(n->node), &alert.device, &after) &&

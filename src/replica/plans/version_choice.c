@@ -358,6 +358,9 @@ enum version_verdict version_choice_by_path(const struct plan_context *cx,
 
 	assert(!query->may_go_back || past_is_time(query->at));
 	*ret = (struct version_choice){.at = 0};
+	/* The history of that time still lacks a save. */
+	if (past_is_time(query->at) && node_is_ingesting_until(cx->node, hlc_ms(query->at)))
+		return VERSION_BEING_WRITTEN;
 	enum err e = query->may_go_back ? choose_complete(&s) : choose_exact(&s);
 
 	if (e == ERR_AGAIN)

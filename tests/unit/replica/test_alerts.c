@@ -188,6 +188,48 @@ static void test_every_damage_is_undone(void **state)
 	}
 }
 
+static void assert_rejection_waits(struct side *author)
+{
+	const struct alert alert = alert_about(author, author);
+	struct event ev = {.kind = EV_DECIDE, .decide = {&alert, revert_new(&alert)}};
+
+	assert_int_equal(pair_step(author, &ev), ERR_AGAIN);
+	revert_free(ev.decide.revert);
+}
+
+/* Files are removed while their last saves are being ingested.  One such save is ordinary work, and
+ * many are damage.  The author and the other device come to the same result. */
+static void test_removal_during_ingestion(void **state)
+{
+	struct pair p;
+	char name[16];
+
+	(void)state;
+	name_of(0, name);
+	for (unsigned k = 0; k < 4; k++) {
+		struct side *const decider = k & 1 ? &p.b : &p.a;
+		const unsigned saved = k & 2 ? MASS : 1;
+
+		begin_with(&p, true);
+		p.b.hold_seals = true;
+		for (unsigned file = 0; file < saved; file++) {
+			pair_seal_now(&p.b);
+			damage(&p.b, SHRED, file, file + 1);
+		}
+		damage(&p.b, REMOVE, saved, MASS);
+		assert_rejection_waits(&p.b);
+		p.b.hold_seals = false;
+		pair_seal_now(&p.b);
+		pair_run(&p);
+		assert_int_equal(reject(decider, &p.b)->brought_back.count, MASS);
+		pair_run(&p);
+		pair_same(&p);
+		assert_file(&p.b, name, saved == 1 ? "ransom" : name);
+		assert_original(&p.b, 1, FILES);
+		pair_fini(&p);
+	}
+}
+
 /* A file that is being written keeps its name, so the rejection is published before its close. */
 static void test_open_file_does_not_delay_a_rejection(void **state)
 {
@@ -1205,6 +1247,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_damage_is_undone),
+		cmocka_unit_test(test_removal_during_ingestion),
 		cmocka_unit_test(test_open_file_does_not_delay_a_rejection),
 		cmocka_unit_test(test_limits_and_window),
 		cmocka_unit_test(test_pending),

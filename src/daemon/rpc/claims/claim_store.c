@@ -77,7 +77,7 @@ static bool is_ingested(void *saving)
 	const struct saving *s = saving;
 
 	host_lock(s->host);
-	const bool is_ingesting = claims_is_ingesting(host_node(s->host), s->until_ms);
+	const bool is_ingesting = node_is_ingesting_until(host_node(s->host), s->until_ms);
 
 	host_unlock(s->host);
 	return !is_ingesting;

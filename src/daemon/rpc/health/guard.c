@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define WORD_MAX (4 * MEMBER_NAME_MAX + 16)
+#define INGESTION_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 
 static const struct node_member *find_member(const struct node_member *members, uint32_t count,
 					     const struct device_id *d)
@@ -166,16 +167,33 @@ static json_t *list_json(const struct revert_list *l)
 	return json_pack("{s:I, s:o}", "count", (json_int_t)l->count, "paths", paths);
 }
 
+struct undoing {
+	struct host *host;
+	const struct alert *alert;
+	struct revert *revert;
+	enum err error;
+};
+
+static bool try_undo_step(void *undoing)
+{
+	struct undoing *u = undoing;
+	struct event ev = {.kind = EV_DECIDE, .by_daemon = true, .decide = {u->alert, u->revert}};
+
+	u->error = host_step(u->host, &ev);
+	return u->error != ERR_AGAIN;
+}
+
 static enum err undo(struct folder *f, const struct alert *alert, json_t *result)
 {
 	struct revert *revert = revert_new(alert);
 	enum err e = revert ? ERR_OK : fail(ERR_NOMEM);
 
 	while (!e && !revert_is_done(revert)) {
-		struct event ev = {.kind = EV_DECIDE, .by_daemon = true, .decide = {alert, revert}};
+		struct undoing u = {f->host, alert, revert, ERR_AGAIN};
 
 		(void)host_pace(f->host, 0);
-		e = host_step(f->host, &ev);
+		(void)host_wait(f->host, INGESTION_WAIT, try_undo_step, &u);
+		e = u.error;
 	}
 	if (!e) {
 		const struct revert_result *r = revert_result(revert);
@@ -198,6 +216,11 @@ static enum exits explain(const struct folder *f, const char *verb, enum err e,
 		return folders_failed(say, EXIT_REFUSED,
 				      "cannot %s the mass change in \"%s\": this device may not "
 				      "write. Run the command on a writer's or an admin's device",
+				      verb, f->name);
+	if (e == ERR_AGAIN)
+		return folders_failed(say, exits_of(ERR_BUSY),
+				      "cannot %s the mass change in \"%s\" yet: earlier saves are "
+				      "still being stored. Run the command again in a moment",
 				      verb, f->name);
 	if (e)
 		return folders_failed(say, exits_of(e),

@@ -50,8 +50,9 @@ enum exits version_request_refuse(struct asked *a, enum version_verdict verdict,
 		return EXIT_DONE;
 	case VERSION_BEING_WRITTEN:
 		return folders_failed(&a->say, exits_of(ERR_BUSY),
-				      "cannot read the history of %s: it is being written. Close "
-				      "the file and try again.",
+				      "cannot read the history of %s: it is being written, or a "
+				      "recent save is still being stored. Close the file if it is "
+				      "open, and try again.",
 				      a->path);
 	case VERSION_UNKNOWN_PATH:
 		return say_absent(a, "no such file or directory, now or in the history");

@@ -526,6 +526,13 @@ static enum err emit_decision(struct node *n, const struct alert *alert, struct 
 	return emitter.emit(emitter.arg, &record);
 }
 
+/* Return true if this device is still ingesting a save from before the end of its own change. */
+static bool lacks_own_save(struct node *n, const struct alert *alert)
+{
+	return device_equal(&alert->device, &n->config.device.pub) &&
+	       node_is_ingesting_until(n, alert->latest.last_ms);
+}
+
 enum err node_guard_on_decide(struct node *n, struct event *ev)
 {
 	const struct alert *alert = ev->decide.alert;
@@ -535,6 +542,8 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 		return fail(ERR_ROFS);
 	if (revert && view_inodes(n->view) >= node_inodes_max(n))
 		return fail(ERR_NOSPC);
+	if (revert && lacks_own_save(n, alert))
+		return ERR_AGAIN;
 	const bool is_mass = covers_mass_change(n, alert, !revert);
 	enum err e = node_begin_write(n);
 

@@ -59,6 +59,11 @@ bool node_is_ingesting(struct node *n, struct inode_id inode)
 	return draft && !work_is_stalled(draft);
 }
 
+bool node_is_ingesting_until(struct node *n, int64_t until_ms)
+{
+	return barrier_is_ingesting(n->content, until_ms);
+}
+
 struct device_id node_author_device(struct node *n, uint64_t inc)
 {
 	struct device_id d = {{0}};

@@ -3,10 +3,10 @@
  * revert.c - undo a mass change by ordinary operations: see revert.h
  *
  * There are four passes over the entries.  SCAN lists them with their runs, and then chooses the
- * runs that make up the change.  SURVEY counts the reused names and the renames.  RESTORE writes
- * the records.  REPORT lists what is still not as it was.  The tree may change between two steps,
- * so each entry is judged by the tree as it is at that moment.  SCAN must come to the same result
- * after a revert was interrupted.
+ * runs that make up the change.  SURVEY counts the reused names, the renames and the late saves.
+ * RESTORE writes the records.  REPORT lists what is still not as it was.  The tree may change
+ * between two steps, so each entry is judged by the tree as it is at that moment.  SCAN must come
+ * to the same result after a revert was interrupted.
  */
 #include "replica/tree/undo/revert.h"
 #include "base/map.h"
@@ -39,7 +39,8 @@ struct revert {
 	uint32_t next; /* SURVEY goes up through the items, and the later passes go down */
 	enum revert_reason *reasons; /* for each item: why it was left, or REVERT_RESTORED */
 	enum revert_reason reporting; /* REPORT goes through the items once for each reason */
-	uint64_t removed, reused, renamed, overwritten;
+	uint64_t removed, reused, renamed, overwritten, late_saves;
+	bool undoes_saves; /* an item that overwrites a file is chosen */
 	struct map *restored; /* the places in result.restored */
 	struct map *listed; /* the paths in result.left */
 	struct map *copies; /* removed inode -> the inode that stands for it now */
@@ -552,13 +553,47 @@ static bool free_name(struct revert *r, const struct alert_entry *e, const struc
 	return true;
 }
 
+/*
+ * A device applies its own save only after the ingestion, and so perhaps after the removal that
+ * followed it.  The save then has no entry, and the removal's entry names the version before.
+ * Return true in that case, and give the entry the save's version.
+ */
+static bool take_late_save(struct revert *r, struct alert_entry *e)
+{
+	struct past_version last = {0};
+
+	if (e->type != TYPE_FILE || !succeeds(r, past_version(r->v, e->inode, PAST_LATEST, &last)))
+		return false;
+	const bool precedes_removal = last.dot.inc == e->dot.inc && last.dot.op < e->dot.op;
+	const bool is_late = precedes_removal && dot_compare(last.dot, e->version) != 0;
+
+	if (is_late) {
+		e->version = last.dot;
+		e->mtime_ns = last.mtime_ns;
+	}
+	past_version_fini(&last);
+	return is_late;
+}
+
+/* Return true if such saves are part of the change, as when a program shreds files.  Otherwise they
+ * are ordinary work, as in rules 5 and 7 of revert_scope.h. */
+static bool are_late_saves_damage(const struct revert *r)
+{
+	if (r->undoes_saves)
+		return true;
+	return scope_are_many(&r->scope, r->late_saves) && 4 * r->late_saves >= r->removed;
+}
+
 static void undo_removal(struct revert *r, const struct alert_entry *e, struct inode_id dir)
 {
 	const struct bytes name = name_of(&e->place);
+	struct alert_entry saved = *e;
 	auto_recreation o = {0};
 	struct shown s;
 
-	if (!get_original(r, e, &o)) {
+	if (!e->version.inc || !are_late_saves_damage(r))
+		(void)take_late_save(r, &saved);
+	if (!get_original(r, &saved, &o)) {
 		leave(r, REVERT_EXPIRED);
 		return;
 	}
@@ -797,9 +832,11 @@ static void survey_next(struct revert *r)
 		return;
 	if (e.kind == ALERT_MOVED)
 		r->renamed += is_undoable_move(r, &e, &s);
+	r->undoes_saves |= item->effect == SCOPE_OVERWRITES;
 	if (item->effect != SCOPE_REMOVES || item->is_dir)
 		return;
 	r->removed++;
+	r->late_saves += take_late_save(r, &e);
 	/* An interrupted revert has already taken some of the new files away. */
 	r->reused +=
 		find_occupant(r, &e, &s) && (reuses_name(r, &e, &s) || find_successors(r, &e).any);

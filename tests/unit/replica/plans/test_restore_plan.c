@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_restore_plan.c - which version a restore chooses, and what it does with a changing tree */
+#include "base/duration.h"
 #include "replica/plans/restore_plan.h"
 #include "replica/plans/unreadable_plan.h"
 #include <setjmp.h>
@@ -117,6 +118,48 @@ static void a_removed_file_returns_with_its_last_save(void **state)
 	pair_seal_now(a);
 	begin("d", 0);
 	finish(ERR_OK, 2, 0);
+	planfix_expect(a, "d/g", "last");
+}
+
+/* The last save is still uncommitted at the removal, because it waits for the one before. */
+static void a_removed_file_returns_with_a_waiting_save(void **state)
+{
+	(void)state;
+	planfix_mkdir(a, "d");
+	planfix_save(a, "d/g", "old");
+	a->hold_seals = true;
+	planfix_save(a, "d/g", "previous");
+	planfix_save(a, "d/g", "last");
+	planfix_remove(a, "d/g");
+	planfix_remove(a, "d");
+	a->hold_seals = false;
+	pair_seal_now(a);
+	pair_run(&pair);
+	pair_same(&pair);
+	assert_false(planfix_exists(b, "d"));
+	begin("d", 0);
+	finish(ERR_OK, 2, 0);
+	planfix_expect(a, "d/g", "last");
+}
+
+static void a_time_waits_for_the_saves_before_it(void **state)
+{
+	(void)state;
+	planfix_mkdir(a, "d");
+	planfix_save(a, "d/g", "old");
+	const uint64_t before = time_of("d/g"), after = hlc_last_of_ms(hlc_ms(before) + 10000);
+
+	a->hold_seals = true;
+	pair_wait(&pair, SECOND_USEC);
+	planfix_save(a, "d/g", "last");
+	pair_wait(&pair, 20 * SECOND_USEC);
+	planfix_remove(a, "d/g");
+	assert_int_equal(choose("d", before), VERSION_CHOSEN);
+	assert_int_equal(choose("d", after), VERSION_BEING_WRITTEN);
+	a->hold_seals = false;
+	pair_seal_now(a);
+	begin("d", after);
+	finish(ERR_OK, 1, 1);
 	planfix_expect(a, "d/g", "last");
 }
 
@@ -387,6 +430,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(each_refusal_has_its_verdict),
 		TEST(a_removed_file_returns_with_its_last_save),
+		TEST(a_removed_file_returns_with_a_waiting_save),
+		TEST(a_time_waits_for_the_saves_before_it),
 		TEST(the_default_is_the_previous_different_version),
 		TEST(a_time_chooses_the_version_that_was_current),
 		TEST(a_directory_returns_as_it_was_before_its_deletion),
