@@ -12,6 +12,8 @@
 #include "base/duration.h"
 #include "blocks.h"
 #include "keeping.h"
+#include "replica/content/barrier.h"
+#include "replica/content/work.h"
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/cells.h"
@@ -21,7 +23,7 @@
 
 struct replaced {
 	struct dot version;
-	const struct block_list *blocks;
+	const struct block_list *blocks; /* NULL if it was replaced during its ingestion */
 	uint32_t node;
 	uint64_t at;
 	bool is_shared; /* another device has replaced it too, and that end may count */
@@ -36,13 +38,10 @@ static struct replaced *end_of(const struct world *w)
 	return (struct replaced *)(void *)(w->replaced.at + w->replaced.len);
 }
 
-static void add(struct simnode *n, const struct head *version)
+static void add(struct simnode *n, struct dot version, const struct block_list *blocks)
 {
 	struct world *w = n->w;
-	struct replaced added = {.version = version->o.dot,
-				 .blocks = blocks_of(w, version->content),
-				 .node = n->no,
-				 .at = w->now};
+	struct replaced added = {.version = version, .blocks = blocks, .node = n->no, .at = w->now};
 
 	for (struct replaced *r = (void *)w->replaced.at; r && r < end_of(w); r++)
 		if (dot_compare(r->version, added.version) == 0 && r->node != n->no)
@@ -59,7 +58,12 @@ void last_days_replaces(struct simnode *n, const char *name)
 	if (view_lookup(v, INODE_ROOT, bytes_text(name), &old) || !cells_inode(v, old.file, &file))
 		return;
 	for (uint32_t k = 0; k < file.heads_count; k++)
-		add(n, &file.heads[k]);
+		add(n, file.heads[k].o.dot, blocks_of(n->w, file.heads[k].content));
+	/* The user has also seen the last save here, even if it is not in the tree yet. */
+	const struct work *saved = barrier_ingesting(n->node->content, old.file);
+
+	if (saved)
+		add(n, saved->at.dot, NULL);
 }
 
 static bool has_block(const struct simnode *n, const struct block *block)
@@ -85,6 +89,8 @@ static bool must_stay(const struct world *w, const struct replaced *r, uint64_t 
 {
 	const struct simnode *by = &w->nodes[r->node];
 
+	if (!r->blocks)
+		return false;
 	return !r->is_shared && !is_living(by, notice_usec) && r->at + LAST_DAYS_USEC > by->died_at;
 }
 

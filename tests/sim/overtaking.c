@@ -4,7 +4,7 @@
  *
  * One device holds a file open for writing, another edits it, and the first saves over it.  If an
  * open descriptor has another size than the other device's version, nobody here can have loaded
- * that version.  Its file must then still be visible after a save that replaces the file.
+ * that version.  Its contents must then still be visible after a save that replaces the file.
  */
 #include "overtaking.h"
 #include "codec/manifest.h"
@@ -130,6 +130,21 @@ static void edit_held_files(struct simnode *n)
 				simfile_write(n, m->shadows[i].inode);
 }
 
+/* Return true if a file in a directory has these contents. */
+static bool shows_contents(struct view *v, struct inode_id dir, struct bytes manifest)
+{
+	struct shown entry = {.name_len = 0}, previous;
+	struct view_attr attr;
+
+	for (;;) {
+		previous = entry;
+		if (view_next(v, dir, (struct bytes){previous.name, previous.name_len}, &entry))
+			return false;
+		if (!view_stat(v, entry.id, &attr) && manifest_equal(attr.content, manifest))
+			return true;
+	}
+}
+
 void overtaking_save(struct simnode *n, const struct item *item)
 {
 	const enum way way = (enum way)(item->len % WAYS);
@@ -151,7 +166,14 @@ void overtaking_save(struct simnode *n, const struct item *item)
 		simfile_write(n, entry.id);
 		return;
 	}
-	if (replace(n, &entry, way) && n->node && !view_is_shown(node_view(n->node), entry.id))
+	struct view_attr attr;
+	auto_wr contents = {0};
+
+	if (view_stat(node_view(n->node), entry.id, &attr))
+		return;
+	wr_bytes(&contents, attr.content);
+	if (replace(n, &entry, way) && n->node &&
+	    !shows_contents(node_view(n->node), entry.at, wr_view(&contents)))
 		world_fail(n->w,
 			   "node %u: a save hides the version of %s that arrived while it was open",
 			   n->no, (const char *)entry.name);
