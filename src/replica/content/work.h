@@ -57,9 +57,7 @@ struct work {
 	bool expendable; /* its file is removed: it is dropped if the disk has no space for it */
 	uint32_t lacks; /* pieces of the base that are being fetched */
 	uint64_t begun_usec; /* sealing began */
-	/* If its file was removed here: an earlier place for the closed draft over it.  No vector.
-	 */
-	struct reserved next_at;
+	struct reserved next_at; /* for the closed draft over it, before a removal; has no vector */
 };
 
 /* Return true if the ingestion of a committed draft has failed, or waits for parts of its base. */
