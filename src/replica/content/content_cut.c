@@ -101,13 +101,24 @@ static enum err mark_beside(struct content *c, struct step *s, struct work *w,
 	return work_put_beside(c->k.kv, w, at);
 }
 
+/* Return true if a file has a closed draft that waits only for the ingestion of its previous one.
+ */
+static bool has_waiting_save(const struct file *f)
+{
+	if (!f->active || f->writers)
+		return false;
+	if (f->held) /* The database needs its journal. */
+		return false;
+	return f->sealing && f->sealing->at.t;
+}
+
 /* Let a closed draft that waits for an earlier version precede this device's removal of the file,
  * so that the history has the last save. */
 static void reserve_last_save(struct content *c, struct step *s, struct file *f)
 {
-	if (!f->active || f->writers || f->stale || f->held)
+	if (!has_waiting_save(f))
 		return;
-	if (!f->sealing || !f->sealing->at.t)
+	if (f->stale) /* Its drafts become conflict copies. */
 		return;
 	struct reserved *at = &f->sealing->next_at;
 
@@ -576,9 +587,13 @@ static bool has_last_save(struct content *c, const struct file *f)
 {
 	const struct work *w = f->sealing;
 
-	if (w->next_at.dot.inc != w->at.dot.inc || w->next_at.dot.op <= w->at.dot.op)
-		return false; /* There is none, or w has been committed again. */
-	if (!f->active || f->active->beside || f->writers || f->held)
+	if (!w->next_at.t)
+		return false;
+	if (w->next_at.dot.inc != w->at.dot.inc || w->next_at.dot.op < w->at.dot.op)
+		return false; /* The previous version has got a later dot since. */
+	if (!has_waiting_save(f))
+		return false;
+	if (f->active->beside) /* It becomes a conflict copy. */
 		return false;
 	return !c->ended && content_is_gone(c, f->inode);
 }

@@ -24,8 +24,7 @@
 #include "replica/parts/keeping/node_vouch.h"
 
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
-#define DEPARTING_USEC                                                                             \
-	(600 * SECOND_USEC) /* for the admin's last pass, and the removal to arrive */
+#define DEPARTING_USEC (600 * SECOND_USEC) /* from the admin's last roll call to the removal */
 
 static bool is_self(const struct node *n, const struct device_id *device)
 {
