@@ -130,17 +130,29 @@ static void edit_held_files(struct simnode *n)
 				simfile_write(n, m->shadows[i].inode);
 }
 
-/* Return true if a file in a directory has these contents. */
-static bool shows_contents(struct view *v, struct inode_id dir, struct bytes manifest)
+static bool shows_contents(struct view *v, struct inode_id file, struct bytes manifest)
 {
-	struct shown entry = {.name_len = 0}, previous;
 	struct view_attr attr;
 
+	return view_is_shown(v, file) && !view_stat(v, file, &attr) &&
+	       manifest_equal(attr.content, manifest);
+}
+
+/* Return true if an entry's former contents are under a name of its file, or in a copy beside it.
+ */
+static bool is_visible(struct view *v, const struct shown *former, struct bytes manifest)
+{
+	struct shown entry = {.name_len = 0};
+
+	if (shows_contents(v, former->id, manifest))
+		return true;
 	for (;;) {
-		previous = entry;
-		if (view_next(v, dir, (struct bytes){previous.name, previous.name_len}, &entry))
+		const struct shown previous = entry;
+
+		if (view_next(v, former->at, (struct bytes){previous.name, previous.name_len},
+			      &entry))
 			return false;
-		if (!view_stat(v, entry.id, &attr) && manifest_equal(attr.content, manifest))
+		if (shows_contents(v, entry.id, manifest))
 			return true;
 	}
 }
@@ -173,7 +185,7 @@ void overtaking_save(struct simnode *n, const struct item *item)
 		return;
 	wr_bytes(&contents, attr.content);
 	if (replace(n, &entry, way) && n->node &&
-	    !shows_contents(node_view(n->node), entry.at, wr_view(&contents)))
+	    !is_visible(node_view(n->node), &entry, wr_view(&contents)))
 		world_fail(n->w,
 			   "node %u: a save hides the version of %s that arrived while it was open",
 			   n->no, (const char *)entry.name);
