@@ -123,6 +123,7 @@ static void reserve_last_save(struct content *c, struct step *s, struct file *f)
 	struct reserved *at = &f->sealing->next_at;
 
 	outbox_reserve(c->k.outbox, s, at);
+	saving_leave_room(c->k.outbox);
 	vector_unref(at->vec);
 	at->vec = NULL;
 }
@@ -893,7 +894,7 @@ static enum err commit_last_save(struct content *c, struct step *s, struct file 
 	assert(f->seen_known); /* It is the vector of the previous version. */
 	w->at = *at;
 	w->at.vec = vector_ref(f->seen);
-	w->delayed = false;
+	w->delayed = w->is_due = false;
 	if (w->changed_ms)
 		w->at.wall_ms = w->changed_ms;
 	return start_ingestion(c, s, f);

@@ -81,9 +81,17 @@ static void set_mark(const struct saving_commit *c, unsigned flags)
 	uint64_t op, t;
 
 	outbox_clock(c->outbox, &op, &t);
-	assert(t == c->draft->at.t);
-	c->draft->at.t = save_mark_next(t, flags);
-	outbox_set_clock(c->outbox, op, c->draft->at.t);
+	assert(t == c->draft->at.t || t >= c->draft->at.t + SAVE_MARK_PERIOD);
+	c->draft->at.t = save_mark_next(c->draft->at.t, flags);
+	outbox_set_clock(c->outbox, op, MAX(t, c->draft->at.t));
+}
+
+void saving_leave_room(struct outbox *outbox)
+{
+	uint64_t op, t;
+
+	outbox_clock(outbox, &op, &t);
+	outbox_set_clock(outbox, op, t + SAVE_MARK_PERIOD);
 }
 
 void saving_mark(struct saving *s, const struct saving_commit *c)

@@ -34,7 +34,7 @@ struct saving { /* of one file; a zeroed struct is valid */
 struct saving_commit { /* a draft that is being committed, and its file */
 	struct view *view;
 	struct outbox *outbox;
-	struct work *draft; /* its timestamp has just been reserved */
+	struct work *draft; /* its timestamp is the latest, or has room for a mark */
 	struct dot version; /* of the file, or zeros */
 	struct bytes base; /* the manifest under the draft */
 	bool has_writers, is_database;
@@ -49,5 +49,7 @@ void saving_note_close(struct saving *s);
 void saving_note_crash(struct saving *s);
 /* Advance the timestamp of the draft, and the clock, to a mark if the version needs one. */
 void saving_mark(struct saving *s, const struct saving_commit *c);
+/* Advance the clock, so that the timestamp that was just reserved can still get any mark later. */
+void saving_leave_room(struct outbox *outbox);
 
 #endif

@@ -562,6 +562,32 @@ static void a_removed_file_returns_as_it_was(void **state)
 	check_restore(newest, none);
 }
 
+/* The program closes and removes the file while its fragment is still being ingested. */
+static void a_removed_file_returns_with_the_end_of_its_save(void **state)
+{
+	auto_version_choice c = {.at = 0};
+
+	(void)state;
+	begin();
+	open_truncated();
+	write_bytes(PART);
+	p.b.hold_seals = true;
+	pass(4000);
+	assert_int_equal(p.b.works_count, 1);
+	finish();
+	ok(pair_unlink_name(&p.b, "f"));
+	p.b.hold_seals = false;
+	pair_seal_now(&p.b);
+	pass(8000);
+	pair_same(&p);
+	assert_int_equal(version_choice_by_path(&(struct plan_context){.node = p.a.node},
+						&(struct version_query){.path = "f"}, &c),
+			 VERSION_CHOSEN);
+	assert_int_equal(manifest_size(past_bytes(&c.version)), 2 * PART);
+	assert_true(save_mark_has(c.version.t, SAVE_MARK_CONTINUES));
+	assert_false(c.version.is_unfinished);
+}
+
 static void a_new_file_falls_back_to_its_newest_fragment(void **state)
 {
 	(void)state;
@@ -664,6 +690,7 @@ int main(void)
 		cmocka_unit_test_teardown(
 			a_finished_version_is_tried_before_a_fragment_that_is_here, end),
 		cmocka_unit_test_teardown(a_removed_file_returns_as_it_was, end),
+		cmocka_unit_test_teardown(a_removed_file_returns_with_the_end_of_its_save, end),
 		cmocka_unit_test_teardown(a_closed_file_gets_no_mark, end),
 		cmocka_unit_test(marks_can_be_told_from_other_timestamps),
 	};
