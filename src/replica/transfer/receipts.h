@@ -68,10 +68,14 @@ struct receipts_batch { /* the owner only reads it */
 	struct receipts_batch *next, **link; /* *link points to this batch */
 };
 
+struct receipts_departure { /* an admin is checking whether it can remove a device */
+	struct device_id device;
+	uint64_t until_usec; /* until then, no block is dropped on the device's receipts */
+};
+
 struct receipts { /* a zeroed struct is valid */
 	struct receipts_batch *first;
-	struct device_id departing; /* an admin is checking whether it can remove this device */
-	uint64_t departing_until_usec; /* until then, no block is dropped on its receipts */
+	struct receipts_departure departures[8]; /* a further one replaces the oldest */
 };
 
 /* Return an empty batch, or NULL without memory.  End it before the replica is freed. */

@@ -173,10 +173,25 @@ static void on_lack(struct node *n, const struct event *ev)
 
 /* ---- whom to ask ---- */
 
-static bool is_departing(const struct node *n, const struct device_id *device)
+/* Return the entry of a device, or else the oldest one. */
+static struct receipts_departure *find_departure(struct node *n, const struct device_id *device)
 {
-	return n->now < n->receipts.departing_until_usec &&
-	       device_equal(device, &n->receipts.departing);
+	struct receipts_departure *const all = n->receipts.departures, *oldest = all;
+
+	for (size_t k = 0; k < ARRAY_LEN(n->receipts.departures); k++) {
+		if (device_equal(device, &all[k].device))
+			return &all[k];
+		if (all[k].until_usec < oldest->until_usec)
+			oldest = &all[k];
+	}
+	return oldest;
+}
+
+static bool is_departing(struct node *n, const struct device_id *device)
+{
+	const struct receipts_departure *departure = find_departure(n, device);
+
+	return device_equal(device, &departure->device) && n->now < departure->until_usec;
 }
 
 /* Return this device, then the other keepers, then the other members, and then NULL.  I1 */
@@ -300,8 +315,8 @@ static void note_departure(struct node *n, const struct receipt_ask *ask)
 	memcpy(&subject, ask->names.at + HASH_LEN, HASH_LEN);
 	const bool is_new = !is_departing(n, &subject);
 
-	n->receipts.departing = subject;
-	n->receipts.departing_until_usec = n->now + DEPARTING_USEC;
+	*find_departure(n, &subject) =
+		(struct receipts_departure){subject, n->now + DEPARTING_USEC};
 	for (struct receipts_batch *batch = n->receipts.first; is_new && batch; batch = batch->next)
 		if (batch->terms.gives_up && batch->phase != RECEIPTS_FILLING) /* I3 */
 			receipts_start(batch);

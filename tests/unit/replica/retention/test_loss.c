@@ -311,6 +311,32 @@ static void a_keeper_evicts_nothing_on_a_retiring_device_s_receipt(void **state)
 	}
 }
 
+static void a_keeper_remembers_two_retiring_devices(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct side *spare = pair_add(&p, "spare");
+
+	spare->features = FEATURES;
+	pair_let_in(desk, spare, ROLE_WRITER);
+	(void)pair_connect(spare, desk);
+	const struct inode_id dir = keep_one_directory();
+	struct loss_call first = command(LOSS_RETIRE, laptop), second = command(LOSS_RETIRE, spare);
+
+	hold(laptop, EV_KEEP);
+	move_file(INODE_ROOT, dir);
+	assert_int_equal(finish(desk, &first), PERMIT_CHECKED);
+	second.ticket++;
+	assert_int_equal(finish(desk, &second), PERMIT_CHECKED);
+	move_file(dir, INODE_ROOT);
+	pair_steps_pass(&p, 60);
+	evict_all(nas);
+	assert_int_equal(local_bytes(nas), contents(1).len);
+	pair_steps_pass(&p, 600);
+	evict_all(nas);
+	assert_int_equal(local_bytes(nas), 0);
+}
+
 static void retire_fetches_again_after_an_eviction(void **state)
 {
 	(void)state;
@@ -371,6 +397,7 @@ int main(void)
 		PAIR_STEPS_TEST(retire_fetches_what_a_keeper_only_caches, &p),
 		cmocka_unit_test(retire_fetches_a_file_that_has_left_its_keeper),
 		cmocka_unit_test(a_keeper_evicts_nothing_on_a_retiring_device_s_receipt),
+		PAIR_STEPS_TEST(a_keeper_remembers_two_retiring_devices, &p),
 		PAIR_STEPS_TEST(retire_fetches_again_after_an_eviction, &p),
 		PAIR_STEPS_TEST(only_one_of_two_admins_retires, &p),
 		PAIR_STEPS_TEST(retire_refuses_unpublished_writes, &p),
