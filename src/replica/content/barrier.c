@@ -196,11 +196,25 @@ enum err barrier_oldest(struct content *c, uint64_t now, uint64_t *ret)
 	return e;
 }
 
+static bool is_ingesting_until(const struct file *f, int64_t until_ms)
+{
+	if (!f->sealing || !f->sealing->at.t || work_is_stalled(f->sealing))
+		return false;
+	return (f->active ? f->active : f->sealing)->changed_ms <= until_ms;
+}
+
 bool barrier_is_ingesting(struct content *c, int64_t until_ms)
 {
 	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
-		if (f->sealing && f->sealing->at.t && !work_is_stalled(f->sealing) &&
-		    (f->active ? f->active : f->sealing)->changed_ms <= until_ms)
+		if (is_ingesting_until(f, until_ms))
+			return true;
+	return false;
+}
+
+bool barrier_is_ingesting_file(struct content *c, struct inode_id inode, int64_t until_ms)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (inode_equal(f->inode, inode) && is_ingesting_until(f, until_ms))
 			return true;
 	return false;
 }

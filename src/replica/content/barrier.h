@@ -61,5 +61,7 @@ enum err barrier_oldest(struct content *c, uint64_t now, uint64_t *ret) MUST_USE
 
 /* Return true if a file, open or closed, is being ingested and has not changed after a time. */
 bool barrier_is_ingesting(struct content *c, int64_t until_ms);
+/* Return true if that is so for a given file. */
+bool barrier_is_ingesting_file(struct content *c, struct inode_id inode, int64_t until_ms);
 
 #endif

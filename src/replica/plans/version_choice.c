@@ -13,6 +13,7 @@
 #include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/plans/deletion_start.h"
+#include "replica/plans/past_files.h"
 #include "replica/plans/past_path.h"
 #include "replica/plans/thinned_time.h"
 
@@ -209,6 +210,23 @@ static bool choose_renamed(struct search *s, uint64_t at)
 	return true;
 }
 
+static enum err check_ingested(struct node *n, struct inode_id file, uint64_t at)
+{
+	return node_is_ingesting_save(n, file, hlc_ms(at)) ? ERR_AGAIN : ERR_OK;
+}
+
+/* Return ERR_AGAIN if the history of a time still lacks a save in or below the chosen entry. */
+static enum err check_saves_before(const struct search *s, uint64_t at)
+{
+	const struct past_entry *entry = &s->choice->entry;
+
+	if (!past_is_time(at) || !node_is_ingesting_until(s->cx->node, hlc_ms(at)))
+		return ERR_OK;
+	if (entry->type == TYPE_DIR)
+		return past_files_walk(s->cx, &entry->dir, at, check_ingested);
+	return check_ingested(s->cx->node, entry->inode, at);
+}
+
 static enum err choose_on_route(struct search *s, struct past_route route)
 {
 	struct view *v = plan_context_view(s->cx);
@@ -223,13 +241,15 @@ static enum err choose_on_route(struct search *s, struct past_route route)
 		c->entry.type = TYPE_DIR;
 		c->entry.inode = INODE_ROOT;
 		past_root(&c->entry.dir);
-		return ERR_OK;
+		return check_saves_before(s, route.at);
 	}
 	const uint64_t at = past_path_moment(v, &s->parent, s->name, route.at);
 
 	e = past_lookup(v, &s->parent, s->name, at ? at : PAST_NOW, &c->entry);
 	if (e == ERR_NOENT && past_is_time(at) && !route.is_historic && choose_renamed(s, at))
 		e = ERR_OK;
+	if (!e)
+		e = check_saves_before(s, at);
 	if (e || c->entry.type != TYPE_FILE)
 		return e;
 	/* A file that was removed just after a save gets that version a moment later. */
@@ -293,7 +313,7 @@ static enum err choose_complete(struct search *s)
 		c->is_thinned = instant != s->query->at;
 		enum err e = choose_at(s, instant);
 
-		if (e && is_thinned_file(s))
+		if (e && e != ERR_AGAIN && is_thinned_file(s))
 			continue;
 		if (e || c->entry.type != TYPE_DIR)
 			return e;
@@ -358,9 +378,6 @@ enum version_verdict version_choice_by_path(const struct plan_context *cx,
 
 	assert(!query->may_go_back || past_is_time(query->at));
 	*ret = (struct version_choice){.at = 0};
-	/* The history of that time still lacks a save. */
-	if (past_is_time(query->at) && node_is_ingesting_until(cx->node, hlc_ms(query->at)))
-		return VERSION_BEING_WRITTEN;
 	enum err e = query->may_go_back ? choose_complete(&s) : choose_exact(&s);
 
 	if (e == ERR_AGAIN)

@@ -59,6 +59,11 @@ bool node_is_ingesting(struct node *n, struct inode_id inode)
 	return draft && !work_is_stalled(draft);
 }
 
+bool node_is_ingesting_save(struct node *n, struct inode_id inode, int64_t until_ms)
+{
+	return barrier_is_ingesting_file(n->content, inode, until_ms);
+}
+
 bool node_is_ingesting_until(struct node *n, int64_t until_ms)
 {
 	return barrier_is_ingesting(n->content, until_ms);

@@ -163,6 +163,35 @@ static void a_time_waits_for_the_saves_before_it(void **state)
 	planfix_expect(a, "d/g", "last");
 }
 
+static void a_time_waits_for_no_other_file(void **state)
+{
+	static const char *const waiting[] = {"", "d", "d/sub", "d/sub/saved", "new", "new/first"};
+	static const char *const ready[] = {"f", "other", "d/untouched"};
+
+	(void)state;
+	planfix_mkdir(a, "d");
+	planfix_mkdir(a, "d/sub");
+	planfix_mkdir(a, "new");
+	planfix_mkdir(a, "other");
+	planfix_save(a, "d/untouched", "old");
+	planfix_save(a, "other/g", "old");
+	planfix_save(a, "d/sub/saved", "old");
+	const uint64_t after = hlc_last_of_ms(hlc_ms(time_of("d/sub/saved")) + 10000);
+
+	a->hold_seals = true;
+	planfix_save(a, "d/sub/saved", "last");
+	planfix_save(a, "new/first", "only");
+	pair_wait(&pair, 20 * SECOND_USEC);
+	for (size_t k = 0; k < ARRAY_LEN(waiting); k++)
+		assert_int_equal(choose(waiting[k], after), VERSION_BEING_WRITTEN);
+	for (size_t k = 0; k < ARRAY_LEN(ready); k++)
+		assert_int_equal(choose(ready[k], after), VERSION_CHOSEN);
+	a->hold_seals = false;
+	pair_seal_now(a);
+	for (size_t k = 0; k < ARRAY_LEN(waiting); k++)
+		assert_int_equal(choose(waiting[k], after), VERSION_CHOSEN);
+}
+
 static void the_default_is_the_previous_different_version(void **state)
 {
 	(void)state;
@@ -432,6 +461,7 @@ int main(void)
 		TEST(a_removed_file_returns_with_its_last_save),
 		TEST(a_removed_file_returns_with_a_waiting_save),
 		TEST(a_time_waits_for_the_saves_before_it),
+		TEST(a_time_waits_for_no_other_file),
 		TEST(the_default_is_the_previous_different_version),
 		TEST(a_time_chooses_the_version_that_was_current),
 		TEST(a_directory_returns_as_it_was_before_its_deletion),
