@@ -10,7 +10,8 @@
 #include <stdlib.h>
 
 #define WORD_MAX (4 * MEMBER_NAME_MAX + 16)
-#define INGESTION_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
+/* The wait is only for earlier saves whose ingestion makes progress, so it needs no deadline. */
+#define INGESTION_WAIT ((struct eventcount_limits){.timeout_ms = EVENTCOUNT_FOREVER, .rest_ms = 20})
 
 static const struct node_member *find_member(const struct node_member *members, uint32_t count,
 					     const struct device_id *d)
@@ -216,11 +217,6 @@ static enum exits explain(const struct folder *f, const char *verb, enum err e,
 		return folders_failed(say, EXIT_REFUSED,
 				      "cannot %s the mass change in \"%s\": this device may not "
 				      "write. Run the command on a writer's or an admin's device",
-				      verb, f->name);
-	if (e == ERR_AGAIN)
-		return folders_failed(say, exits_of(ERR_BUSY),
-				      "cannot %s the mass change in \"%s\" yet: earlier saves are "
-				      "still being stored. Run the command again in a moment",
 				      verb, f->name);
 	if (e)
 		return folders_failed(say, exits_of(e),
