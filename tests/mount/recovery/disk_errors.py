@@ -90,6 +90,36 @@ def accepted_writes_survive_a_restart_that_comes_too_early(make):
     assert read(a.path("file")) == data
 
 
+@pytest.mark.parametrize("wanted", [True, False], ids=["mounted", "unmounted"])
+def a_restart_mounts_the_folder_that_opens_again(make, wanted):
+    a, disk = alone(make)
+    data = save(a, "file")
+    if not wanted:
+        a.run("umount", "docs")
+    a.run("daemon", "stop")
+    eventually(lambda: not subprocess.call(["mount", "-o", "remount,ro", disk.dir]))
+    a.run("daemon", "start")
+    assert "peerfs daemon restart" in a.error
+    subprocess.check_call(["mount", "-o", "remount,rw", disk.dir])
+    a.run("daemon", "restart")
+    assert a.status()["mount"] == (a.dir if wanted else "")
+    assert not wanted or read(a.path("file")) == data
+
+
+def a_restart_replaces_the_mount_that_an_earlier_one_lost(make):
+    a, disk = alone(make)
+    data = save(a, "file")
+    disk.fail_writes()
+    with pytest.raises(OSError), open(a.path("new"), "wb", buffering=0) as file:
+        file.write(b"work")
+        os.fsync(file.fileno())
+    a.run("daemon", "restart")
+    assert "cannot open" in a.error
+    disk.accept_writes()
+    a.run("daemon", "restart")
+    assert read(a.path("file")) == data
+
+
 def a_read_only_disk_is_named(make):
     a, disk = alone(make)
     stop(a)
