@@ -37,13 +37,14 @@ def killed(p):
 def a_thousand_parked(make):
     """A peer is stopped: a thousand reads wait, hold up nobody, and end with their process."""
     a, b = pair(make, read_timeout=HOUR)
-    paths = far(a, b, 1002)
+    # The session with the stopped peer lasts 45 seconds, and ThreadSanitizer would need longer.
+    paths = far(a, b, 102 if b"libtsan" in read(f"/proc/{b.pid()}/maps") else 1002)
     with contextlib.ExitStack() as ends:
         with stopped(a):
             crowd = ends.enter_context(readers("plain", *paths[2:]))
             others = [ends.enter_context(readers(how, path))
                       for how, path in zip(("direct", "mapped"), paths)]
-            life_goes_on(b, 1002)
+            life_goes_on(b, len(paths))
             for p in crowd, *others:
                 killed(p)
             before = waiting(b)

@@ -116,18 +116,20 @@ def threat_21_a_flood_of_names(make):
 
 
 @pytest.mark.slow(15)
-def threat_21_too_large_or_too_deep(make):
+@pytest.mark.parametrize("does, said", [(("log", 70_000, 65_536), "in one piece"),
+                                        (("deep", 20_000, 2000), "too deeply")],
+                         ids=["large", "deep"])
+def threat_21_too_large_or_too_deep(make, does, said):
     """It is held on each member, and named; the folder goes on, and a member's word takes it in."""
     a, b = pair(make)
     rogue = Rogue(make, a)
-    for does, said in (("log", 70_000, 65_536), "in one piece"), (("deep", 20_000, 2000), "too deeply"):
-        # The rogue answers no pings, so a slow daemon ends its session.
-        assert rogue.does(*does) or "did not answer in time" in a.log_text()
-        eventually(lambda s=said: s in a.run("status") and s in b.run("status"), what="the note")
-        goes_on(b, a)
-        if does[0] == "log":
-            b.run("accept", rogue.name)
-            eventually(lambda: a.status()["files"] > 34_000, what="the names")
+    # The rogue answers no pings, so a slow daemon ends its session.
+    assert rogue.does(*does) or "did not answer in time" in a.log_text()
+    eventually(lambda: said in a.run("status") and said in b.run("status"), what="the note")
+    goes_on(b, a)
+    if does[0] == "log":
+        b.run("accept", rogue.name)
+        eventually(lambda: a.status()["files"] > 34_000, what="the names")
 
 
 @pytest.mark.slow(5)

@@ -731,10 +731,14 @@ def ordinary_user(make):
                   "from inotify import Watch\nimport os, time\n"
                   "while not os.path.isdir(sys.argv[2]): time.sleep(.005)\n"
                   "w = Watch(sys.argv[2]); print('ready', flush=True)\n"
+                  "w.until([('CREATE', sys.argv[2], 'marker/')]); print('marked', flush=True)\n"
                   "print([(k, n) for k, _, n in w.until([('DELETE', sys.argv[2], 'f')])])\n",
                   os.path.join(SOURCE, "tests", "lib"), b.path("d")),
         stdout=subprocess.PIPE, text=True)
     assert watcher.stdout.readline() == "ready\n", log
+    eventually(a.settled)
+    os.mkdir(a.path("d", "marker"))  # Events of the changes above may still come before this one.
+    assert watcher.stdout.readline() == "marked\n", log
     for change in (lambda: write(a.path("d", "new"), b""), lambda: write(a.path("d", "f"), b"22"),
                    lambda: os.chmod(a.path("d", "f"), 0o400),
                    lambda: os.rename(a.path("d", "new"), a.path("d", "newer")),
