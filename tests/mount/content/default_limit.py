@@ -86,6 +86,8 @@ def the_advice_after_an_upgrade_makes_the_folder_safe(make):
         connect(nas, laptop, {})
         files = keeping.put(laptop, nas, sizes_in("own", 12))
         laptop.run("wait", "--copies", "1")
+        # The data log holds the files a second time, and would free its space after the filling.
+        eventually(lambda: free_bytes(disk) > 44 * MIB, what="the end of the data log")
         fill(disk, 8 * MIB)
         laptop.run("daemon", "restart")
         eventually(lambda: keeping.local(laptop) < 12 * MIB, what="that release's eviction")
