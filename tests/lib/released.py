@@ -73,6 +73,12 @@ class Released050(Released):
     version, build = "0.5.0", find_build("PEERFS_RELEASED_050", "0.5.0")
 
 
+class Released060(Released):
+    """A device with 0.6.0."""
+
+    version, build = "0.6.0", find_build("PEERFS_RELEASED_060", "0.6.0")
+
+
 def versions_among(values):
     """Return the versions of the classes of released devices among some values."""
     return {v.version for v in values if isinstance(v, type) and issubclass(v, Released)}
