@@ -6,6 +6,8 @@ import re
 from terminal import Terminal
 
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
+# Each was once taken for a yes or a no.
+UNCLEAR_ANSWERS = ["ok", "keep", "Yes.", "yy", "no problem", "x" * 79 + "y"]
 
 
 def start_pairing(inviter, joiner, invite_words, join_words, own=True, **options):

@@ -183,6 +183,10 @@ enum exits adopt_foreign_offer_rules(const char *dir, bool is_new_folder)
 	const bool wants_rules = adopt_foreign_has_rules(dir) &&
 				 confirm_or(true, "Copy the rules of .stignore to " RULES_LOCAL
 						  ", so that those files stay on this device?");
+
+	if (confirm_has_ended()) /* That reads as "no", which would share the files. */
+		return client_fail(EXIT_FAILED,
+				   "a question was not answered, so nothing was adopted");
 	const enum exits x = wants_rules ? adopt_foreign_copy_rules(dir) : EXIT_DONE;
 
 	return x ? x : adopt_gitignore_offer(dir, is_new_folder);

@@ -142,8 +142,9 @@ static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 	const bool shares = confirm_action(plan, "share", "Share", "with all members");
 	const bool unshares = confirm_action(plan, "unshare", "Delete", "from all other devices");
 
-	return shares || unshares ? move_all(plan, shares, unshares)
-				  : client_fail(EXIT_FAILED, "nothing was changed");
+	return (shares || unshares) && !confirm_has_ended()
+		       ? move_all(plan, shares, unshares)
+		       : client_fail(EXIT_FAILED, "nothing was changed");
 }
 
 /* Keep the first folder, and return true at a second one. */

@@ -209,9 +209,9 @@ static enum exits ask_before_erasing(const char *name, int64_t older_than_ms, bo
 		return EXIT_DONE;
 	return client_fail(
 		EXIT_LAST_COPY,
-		"nothing was erased. Connect the other devices. If one is gone for good, "
+		"nothing was erased in \"%s\". Connect the other devices. If one is gone for good, "
 		"run: peerfs restore --unreadable %s",
-		output_quote(name));
+		name, output_quote(name));
 }
 
 /* History within its retention time is not asked for, so it is no failure that it stays. */
@@ -249,18 +249,36 @@ static enum exits outcome(json_t *result, bool has_spared)
 		       : EXIT_DONE;
 }
 
+/* Ask about all folders before any is collected.  Remove those that must be left alone from names,
+ * and add those whose versions the user gives up to the object agreed. */
+static enum exits ask_about_folders(json_t *names, int64_t older_than_ms, json_t *agreed)
+{
+	enum exits worst = EXIT_DONE;
+
+	for (size_t i = 0; i < json_array_size(names);) {
+		const char *name = json_string_value(json_array_get(names, i));
+		bool has_agreed = false;
+		const enum exits x = ask_before_erasing(name, older_than_ms, &has_agreed);
+
+		field_set_flag(agreed, name, has_agreed);
+		worst = worst ? worst : x;
+		if (x)
+			(void)json_array_remove(names, i);
+		else
+			i++;
+	}
+	if (worst && confirm_has_ended())
+		(void)json_array_clear(names);
+	return worst;
+}
+
 /* Collect the folder that result names, and add the result to a list. */
 static enum exits run_folder(json_t *result, json_t *list, int64_t older_than_ms, bool dry_run,
-			     bool force)
+			     bool force, bool has_agreed)
 {
 	const bool has_age = older_than_ms >= 0;
-	bool has_agreed = false;
-	enum exits x = EXIT_DONE;
+	const enum exits x = collect(result, older_than_ms, dry_run, force || has_agreed);
 
-	if (has_age && !dry_run && !force && confirm_is_typed())
-		x = ask_before_erasing(field_text(result, "name"), older_than_ms, &has_agreed);
-	if (!x)
-		x = collect(result, older_than_ms, dry_run, force || has_agreed);
 	if (x)
 		return x;
 	const bool has_spared = has_age && !force && !has_agreed && needs_force(result);
@@ -288,14 +306,17 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run, bool
 
 	if (worst)
 		return worst;
-	json_auto_t *all = json_pack("{s:[]}", "folders");
+	json_auto_t *all = json_pack("{s:[]}", "folders"), *agreed = json_object();
 	const int64_t older_than_ms = older_than ? (int64_t)MIN(ms, INT64_MAX / 2) : -1;
 
+	if (older_than && !dry_run && !force && confirm_is_typed())
+		worst = ask_about_folders(names, older_than_ms, agreed);
 	json_array_foreach(names, i, name)
 	{
 		json_t *result = json_pack("{s:O}", "name", name);
-		const enum exits x = run_folder(result, json_object_get(all, "folders"),
-						older_than_ms, dry_run, force);
+		const enum exits x =
+			run_folder(result, json_object_get(all, "folders"), older_than_ms, dry_run,
+				   force, field_flag(agreed, json_string_value(name)));
 
 		json_decref(result);
 		worst = worst ? worst : x;

@@ -8,6 +8,7 @@
 #include "cli/client/client.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
+#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
@@ -17,7 +18,6 @@
 #include "os/field.h"
 #include "os/nets.h"
 #include "os/rand.h"
-#include <ctype.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
@@ -180,36 +180,41 @@ static void put_fingerprint(const struct pairing *p, const char *caption)
 /* ---- the inviter ---- */
 
 #define NO_ANSWER (-1) /* the other device has stopped waiting */
+#define END_OF_INPUT (-2)
 
-/* Read a line while the pairing goes on.  Return its first character in lower case, 0 at the end of
- * the input, or NO_ANSWER. */
+/* Read a line while the pairing goes on.  Return an enum answer, END_OF_INPUT or NO_ANSWER. */
 static int read_answer(struct end *e, uint64_t until_ms)
 {
-	unsigned char line[256];
+	char line[4096 + 1] = ""; /* the longest line of a terminal */
 
 	(void)fflush(screen());
 	if (!hear_until(e, until_ms, true))
 		return NO_ANSWER;
-	if (dialog_is_open()) {
-		dialog_read_answer((char *)line, sizeof(line));
-		return line[0];
-	}
-	return read(STDIN_FILENO, line, sizeof(line)) > 0 ? tolower(line[0]) : 0;
+	if (dialog_is_open())
+		dialog_read_answer(line, sizeof(line));
+	else if (read(STDIN_FILENO, line, sizeof(line) - 1) <= 0)
+		return END_OF_INPUT;
+	return (int)answer_parse(line);
 }
 
-/* Ask a question that has no default.  Return 'y', 'n', 0 or NO_ANSWER. */
-static int insist(struct end *e, const char *question, uint64_t until_ms)
+/* Ask until the answer is clear.  Return 'y', 'n', END_OF_INPUT or NO_ANSWER. */
+static int insist(struct end *e, const char *question, bool defaults_to_no, uint64_t until_ms)
 {
-	int answer;
-
-	do {
+	for (const char *hint = "";; hint = ANSWER_HINT " ") {
 		if (dialog_is_open())
 			e->answer_fd = dialog_ask(json_pack("{s:s}", "text", question));
 		else
-			(void)fprintf(screen(), "%s [y/n] ", question);
-		answer = read_answer(e, until_ms);
-	} while (answer > 0 && answer != 'y' && answer != 'n');
-	return answer;
+			(void)fprintf(screen(), "%s%s [y/%c] ", hint, question,
+				      defaults_to_no ? 'N' : 'n');
+		const int answer = read_answer(e, until_ms);
+
+		if (answer < 0)
+			return answer;
+		if (answer == ANSWER_YES)
+			return 'y';
+		if (answer == ANSWER_NO || (answer == ANSWER_EMPTY && defaults_to_no))
+			return 'n';
+	}
 }
 
 static int ask_owner(struct end *e, uint64_t until_ms)
@@ -217,7 +222,7 @@ static int ask_owner(struct end *e, uint64_t until_ms)
 	(void)fputs("If the device is yours, it becomes an admin, so it can take over if this one "
 		    "is lost.\n",
 		    screen());
-	return insist(e, "Is it your own computer?", until_ms);
+	return insist(e, "Is it your own computer?", false, until_ms);
 }
 
 /* On a terminal, Enter neither admits the device nor wastes the code. */
@@ -226,10 +231,7 @@ static int ask_to_admit(struct end *e, const char *folders, const char *role, ui
 	static char question[OFFERS_MAX * 80];
 
 	(void)snprintf(question, sizeof(question), "Let it join %s as %s?", folders, role);
-	if (dialog_is_open() || isatty(STDIN_FILENO))
-		return insist(e, question, until_ms);
-	(void)fprintf(screen(), "%s [y/N] ", question);
-	return read_answer(e, until_ms);
+	return insist(e, question, !dialog_is_open() && !isatty(STDIN_FILENO), until_ms);
 }
 
 /* A signal only ends the wait, so that the caller can cancel the invitations. */

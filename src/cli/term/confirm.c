@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* confirm.c - questions, on a terminal or in the dialog of "peerfs web" */
 #include "cli/term/confirm.h"
+#include "base/cleanup.h"
+#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "os/field.h"
 #include <stdlib.h>
-#include <strings.h>
 #include <unistd.h>
 
 bool confirm_is_possible(void)
@@ -24,39 +25,50 @@ bool confirm_is_typed(void)
 
 static bool ask_in_dialog(enum confirm_default by_default, const char *text)
 {
-	json_t *question = json_pack("{s:o}", "text", output_text(text));
-	char answer[8];
+	enum answer answer;
 
-	if (by_default != CONFIRM_NO_DEFAULT)
-		field_set_flag(question, "default", by_default == CONFIRM_YES);
-	(void)dialog_ask(question);
-	dialog_read_answer(answer, sizeof(answer));
-	return answer[0] == 'y';
+	do {
+		json_t *question = json_pack("{s:o}", "text", output_text(text));
+		char typed[8];
+
+		if (by_default != CONFIRM_NO_DEFAULT)
+			field_set_flag(question, "default", by_default == CONFIRM_YES);
+		(void)dialog_ask(question);
+		dialog_read_answer(typed, sizeof(typed));
+		answer = answer_parse(typed);
+	} while (answer != ANSWER_YES && answer != ANSWER_NO);
+	return answer == ANSWER_YES;
 }
 
 static bool ask_on_terminal(enum confirm_default by_default, const char *question)
 {
 	static const char *const choices[] = {
 		[CONFIRM_NO] = "y/N", [CONFIRM_YES] = "Y/n", [CONFIRM_NO_DEFAULT] = "y/n"};
-	char line[80], *rest;
+	auto_free char *line = NULL;
+	size_t room = 0;
 
 	terminal_erase_line();
 	(void)fflush(stdout);
-	output_escaped(stderr, bytes_text(question));
 	for (;;) {
+		output_escaped(stderr, bytes_text(question));
 		(void)fprintf(stderr, " [%s] ", choices[by_default]);
-		if (!fgets(line, sizeof(line), stdin)) {
+		if (getline(&line, &room, stdin) < 0) {
 			(void)fputc('\n', stderr);
 			return false;
 		}
-		const char *word = strtok_r(line, " \t\r\n", &rest);
+		const enum answer answer = answer_parse(line);
 
-		if (word)
-			return strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0;
-		if (by_default != CONFIRM_NO_DEFAULT)
+		if (answer == ANSWER_YES || answer == ANSWER_NO)
+			return answer == ANSWER_YES;
+		if (answer == ANSWER_EMPTY && by_default != CONFIRM_NO_DEFAULT)
 			return by_default == CONFIRM_YES;
-		(void)fputs("Answer yes or no.", stderr);
+		(void)fputs(ANSWER_HINT " ", stderr);
 	}
+}
+
+bool confirm_has_ended(void)
+{
+	return feof(stdin) || ferror(stdin);
 }
 
 bool confirm_ask(enum confirm_default by_default, const char *format, ...)

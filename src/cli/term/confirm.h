@@ -16,12 +16,19 @@ bool confirm_is_typed(void);
 
 enum confirm_default { CONFIRM_NO, CONFIRM_YES, CONFIRM_NO_DEFAULT };
 
-/* Show a question and read the answer.  An empty line gives the default, or
- * repeats the question if there is none.  Anything else except yes is no. */
+/*
+ * Show a question until the answer is yes or no (answer.h), or an empty line for its default.  The
+ * end of the input counts as no, also for every later question.
+ *
+ * Ask all questions first, and only then do what cannot be undone.
+ */
 bool confirm_ask(enum confirm_default by_default, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 #define confirm_or(is_yes, ...) confirm_ask((is_yes) ? CONFIRM_YES : CONFIRM_NO, __VA_ARGS__)
 #define confirm(...) confirm_or(false, __VA_ARGS__)
+
+/* Return true if the input ended instead of an answer.  Check this wherever "no" has an effect. */
+bool confirm_has_ended(void);
 
 /* Print a paragraph that explains the next question.  Its line breaks are for a terminal. */
 void confirm_explain(const char *text);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* form.c - a summary with one question, whose lines can be changed: see form.h */
 #include "cli/term/form.h"
+#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
 #include "os/field.h"
 #include <assert.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #define LABEL_WIDTH_MAX 24 /* a longer label pushes only its own text to the right */
 
@@ -49,13 +49,11 @@ static const struct form_line *find_line(const struct form *f, unsigned long num
 
 bool form_parse_answer(const struct form *f, const char *text, struct form_answer *ret)
 {
+	const enum answer answer = answer_parse(text);
 	char *rest;
 
-	*ret = (struct form_answer){.verdict = FORM_YES};
-	if (strcasecmp(text, "y") == 0 || strcasecmp(text, "yes") == 0)
-		return true;
-	ret->verdict = FORM_NO;
-	if (strcasecmp(text, "n") == 0 || strcasecmp(text, "no") == 0)
+	*ret = (struct form_answer){.verdict = answer == ANSWER_NO ? FORM_NO : FORM_YES};
+	if (answer == ANSWER_YES || answer == ANSWER_NO)
 		return true;
 	ret->verdict = FORM_CHANGE;
 	ret->line = find_line(f, strtoul(text, &rest, 10));

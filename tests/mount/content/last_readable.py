@@ -255,3 +255,19 @@ def gc_asks_before_it_erases_a_last_readable_version(make, answer):
     desk.stop()
     nas.run("restore", "--unreadable", "docs", code=3 if answer else 0)
     assert answer or read(nas.path("book")) == second
+
+
+@pytest.mark.slow(4)
+def gc_erases_no_folder_before_its_last_question(make):
+    desk, nas, _ = lose_the_third_version(make)
+    nas.start()
+    meet(desk, nas)
+    nas.run("create", "a-first", nas.dir + "-first")
+    for text in b"old", b"new":
+        write(nas.dir + "-first/note", text)
+        eventually(lambda: not nas.status("a-first")["files_unsealed"], what="the version")
+    versions = nas.run("versions", nas.dir + "-first/note")
+    collecting = Terminal(nas, "gc", "--older-than", "0")
+    assert "Erase anyway?" in collecting.question() and "a-first" not in collecting.text
+    assert "a-first" not in collecting.type("\x04").finish(13)
+    assert nas.run("versions", nas.dir + "-first/note") == versions

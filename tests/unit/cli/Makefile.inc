@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/cli/test_answer \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
@@ -12,6 +13,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
+tests_unit_cli_test_answer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
