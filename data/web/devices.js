@@ -46,6 +46,7 @@ function lackOf(member, { lacking, lacking_known: isKnown } = {}) {
   if (!lacking || member.self) return undefined;
   const lack = lacking.find(({ device }) => device === member.device);
   if (lack) return `Lacks ${bytes(lack.bytes)} (${count(lack.files, "file")})`;
+  if (member.distrusted) return "Does not count: revoked in another folder";
   if (member.silent) return "Not confirmed lately";
   return isKnown ? "Up to date" : "Checking…";
 }

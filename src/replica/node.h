@@ -233,6 +233,7 @@ struct node_member {
 	bool relayed; /* its contents arrive through another member */
 	bool keeps; /* it is a keeper of something */
 	bool is_silent; /* another keeper whose copies do not count; see KEEPERS_SILENT */
+	bool is_distrusted; /* see node_distrust.h; such a keeper is not called silent */
 	bool is_replaced; /* silent because another device has answered at its address */
 	int64_t contact_ms; /* the last contact with another keeper, also through a member; or 0 */
 	bool is_full; /* another keeper that is online has no space for some files */

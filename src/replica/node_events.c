@@ -383,6 +383,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_KEEP_HELPER] = {node_keep_on_helper, .room = ROOM_ROSTER},
 	[EV_REPLACED] = {node_contact_on_replaced, .room = NEVER_WRITES},
+	[EV_DISTRUST] = {node_contact_on_distrust, .room = NEVER_WRITES},
 	[EV_EVICT] = {node_evict_on_event, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},

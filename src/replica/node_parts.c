@@ -15,6 +15,7 @@
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/gc/node_manifest.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
 #include "replica/parts/keeping/node_receipts.h"
@@ -37,7 +38,7 @@ const struct part *const node_parts[] = {
 	&node_roster_part, &node_floor_part, &node_floor_start_part, &node_purge_part,
 	&node_compact_part, &node_manifest_part, &node_accept_part, &node_notes_part,
 	&node_local_part, &node_git_part, &node_keep_history_part, &node_keep_part,
-	&node_rules_part, &node_people_part, &node_loss_part,
+	&node_rules_part, &node_people_part, &node_distrust_part, &node_loss_part,
 	/* Changes are reported first.  The clock sets the time before other parts begin a step. */
 	&node_changes_part, &node_clock_part,
 	/* Peers get roster records before the cards and bundles that depend on them. */

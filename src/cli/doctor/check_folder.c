@@ -44,7 +44,7 @@ static bool has_enough_keepers(const json_t *folder)
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
 		keepers += field_flag(member, "keeper") && !field_flag(member, "full") &&
-			   !field_flag(member, "silent");
+			   !field_flag(member, "silent") && !field_flag(member, "distrusted");
 	}
 	return keepers >= MAX(field_number(safety, "copies_wanted"), (uint64_t)1) &&
 	       (keeps || !field_flag(safety, "needs_keeper"));

@@ -102,9 +102,10 @@ static void print_device(const json_t *member)
 		   field_is(member, "role", "none") ? "former" : field_text(member, "role"),
 		   field_text(member, "name"),
 		   field_flag(member, "self") ? " (this device)" : remark,
-		   field_flag(member, "silent")   ? ", keeper (silent)"
-		   : field_flag(member, "keeper") ? ", keeper"
-						  : "",
+		   field_flag(member, "distrusted") ? ", its copies do not count"
+		   : field_flag(member, "silent")   ? ", keeper (silent)"
+		   : field_flag(member, "keeper")   ? ", keeper"
+						    : "",
 		   person[0] ? ", belongs to " : "", person);
 }
 

@@ -57,7 +57,8 @@ static bool relies_on_revoked(const json_t *folder, const json_t *members)
 
 	json_array_foreach(members, i, member)
 	{
-		revoked += field_flag(member, "keeper") && doubts_is_revoked(folder, member);
+		revoked += field_flag(member, "keeper") && !field_flag(member, "distrusted") &&
+			   doubts_is_revoked(folder, member);
 	}
 	return revoked && copies + field_flag(folder, "has_everything") < revoked + 2;
 }
@@ -114,9 +115,6 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 	}
 	json_t *copies = json_object_get(folder, "safety");
 
-	/* An error, such as damage or a lost bucket, puts this device's copy in doubt. */
-	if (field_is(worst, "severity", "error") && field_number(copies, "copies") < 2)
-		field_set_flag(copies, "safe", false);
 	const bool is_at_risk = copies && relies_on_revoked(folder, members);
 
 	if (is_at_risk)

@@ -587,6 +587,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_flag(o, "self", m->self);
 	field_set_flag(o, "keeper", m->keeps);
 	field_set_flag(o, "silent", m->is_silent);
+	field_set_flag(o, "distrusted", m->is_distrusted);
 	field_set_flag(o, "replaced", m->is_replaced);
 	field_set_signed(o, "contact_ms", m->contact_ms);
 	field_set_flag(o, "full", m->is_full);

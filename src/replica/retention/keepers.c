@@ -439,6 +439,8 @@ static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enu
 	const struct holding_rule rule = rule_of(one);
 	const struct ack_promise *p = how == COPY_PROMISED ? promised(k, one) : NULL;
 
+	if (one->contact.is_distrusted)
+		return false;
 	if (how == COPY_PROMISED)
 		return p && one->contact.store < STORE_STOPPED &&
 		       one->contact.check != CHECK_OVERDUE && cover_of(k, one, p, id);

@@ -157,6 +157,7 @@ enum event_kind {
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
 	EV_REPLACED, /* member.subject: another device has answered at its address */
+	EV_DISTRUST, /* distrust: all members whose copies do not count; see node_distrust.h */
 	EV_EVICT, /* hold.{inode, bytes}: node_evict.h; hold.yes: promises replace receipts;
 		     ERR_NODATA: no other device keeps anything */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
@@ -417,6 +418,10 @@ struct event {
 			struct device_id subject;
 			enum role role;
 		} member;
+		struct {
+			const struct device_id *devices; /* borrowed */
+			uint32_t count;
+		} distrust;
 		struct owner_request *owner;
 		struct {
 			struct bytes text; /* "host:port,..." */

@@ -22,6 +22,7 @@ struct receipts_terms {
 	bool gives_up; /* this device means to drop the blocks, so it gives no receipts for them */
 	bool is_history; /* the blocks belong only to earlier versions */
 	bool counts_self; /* this device reads its own copy first */
+	bool trusts_all; /* nothing relies on the answer, so a distrusted member is asked too */
 	struct device_id without; /* a device that is not asked, or zeros */
 	struct device_id only; /* the only device that is asked, or zeros */
 };

@@ -97,6 +97,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_keepers \
 	tests/unit/replica/retention/test_receipts \
 	tests/unit/replica/retention/test_loss \
+	tests/unit/replica/retention/test_distrust \
 	tests/unit/replica/retention/test_store_states \
 	tests/unit/replica/retention/test_working_set \
 	tests/unit/replica/test_admit \

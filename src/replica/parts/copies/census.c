@@ -17,6 +17,7 @@
 #include "base/duration.h"
 #include "base/hash.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_downloads.h"
 
 #define SMALL_EXTRA_STEPS 2000
@@ -91,6 +92,7 @@ static uint64_t members_mark(struct node *n)
 	uint64_t mark = mix(roster_records(n->roster), node_settled(n));
 	const struct device_id *keeper;
 
+	mark = mix(mark, node_distrust_changes(n));
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
 		const struct keepers_contact *c = keepers_contact(n->keepers, keeper);
 		const struct ack_promise *p = stable_promise_of(n->stable, keeper);
@@ -161,7 +163,8 @@ void census_note_step(struct census *c, struct node *n, const struct event *ev,
 		      const struct actions *a)
 {
 	const bool may_change_marks = ev->kind == EV_ACK || ev->kind == EV_ROSTER ||
-				      ev->kind == EV_ADMIT || ev->kind == EV_KEEP_MESSAGE;
+				      ev->kind == EV_ADMIT || ev->kind == EV_KEEP_MESSAGE ||
+				      ev->kind == EV_DISTRUST;
 
 	/* The operations of programs read no row here: their results may borrow one. */
 	if (ev->kind == EV_START || ev->kind == EV_BUNDLE || ev->kind == EV_BUNDLE_SEALED)
@@ -406,13 +409,17 @@ static enum census_safety safety_of(struct node *n, const struct census_report *
 /* Return true if another member is known to have all applied bundles of a log. */
 static bool is_delivered(struct node *n, const struct log_inc *own)
 {
-	for (uint32_t i = 0; i < spread_count(n->spread); i++)
-		if (vector_get(spread_at(n->spread, i)->theirs, own->inc) >= own->applied)
+	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
+		const struct peer *p = spread_at(n->spread, i);
+
+		if (!node_distrust_has(n, &p->device) &&
+		    vector_get(p->theirs, own->inc) >= own->applied)
 			return true;
+	}
 	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
 		const struct roster_member *m = roster_at(n->roster, i);
 
-		if (core_is_other_member(n, m) &&
+		if (core_is_other_member(n, m) && !node_distrust_has(n, &m->device) &&
 		    vector_get(stable_known(n->stable, &m->device), own->inc) >= own->applied)
 			return true;
 	}
@@ -464,4 +471,13 @@ struct census_report census_report(struct census *c, struct node *n, bool is_fre
 	r.has_everything = node_downloads_has_everything(n);
 	r.has_unsent_changes = has_unsent_changes(n);
 	return r;
+}
+
+void census_doubt_own_copy(struct census_report *r)
+{
+	if (r->safety != CENSUS_SAFE)
+		return;
+	if (r->copies >= 2) /* The folder is safe without this device. */
+		return;
+	r->safety = CENSUS_UNKNOWN;
 }

@@ -110,4 +110,7 @@ struct census_report {
  * pass, so that changes during the pass do not outdate it. */
 struct census_report census_report(struct census *c, struct node *n, bool is_fresh);
 
+/* Correct a report for a device whose own store is damaged or cannot be reached. */
+void census_doubt_own_copy(struct census_report *r);
+
 #endif

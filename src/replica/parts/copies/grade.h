@@ -2,8 +2,9 @@
 /*
  * grade.h - how well this replica knows that another device has a file
  *
- * Only keepers report their contents, so every other device has the grade COPY_NONE.  Grades are
- * for reports and for choosing candidates.  None of them shows that the file's blocks were read.
+ * Only keepers report their contents, so every other device has the grade COPY_NONE, as has a
+ * distrusted keeper.  Grades are for reports and for choosing candidates.  None of them shows that
+ * the file's blocks were read.
  */
 #ifndef GRADE_H
 #define GRADE_H

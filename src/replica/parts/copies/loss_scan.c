@@ -423,7 +423,7 @@ static enum err begin_batch(struct loss_scan *s, const struct receipts_terms *te
 static enum err start_locate(struct loss_scan *s)
 {
 	const struct receipts_terms terms = {
-		.from = RECEIPTS_FROM_MEMBERS, .needed = 1, .only = s->subject};
+		.from = RECEIPTS_FROM_MEMBERS, .needed = 1, .trusts_all = true, .only = s->subject};
 	const enum err e = begin_batch(s, &terms);
 
 	if (e)

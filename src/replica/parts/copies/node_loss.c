@@ -12,7 +12,8 @@
  * while a keeper is fetching history.
  *
  * I1  every receipt was requested after the check began
- * I2  receipts are forgotten when the roster changes, or when a device that gave one does not stay
+ * I2  receipts are forgotten when the roster or the distrusted members change, or when a device
+ *     that gave one does not stay
  * I3  a device that leaves forgets its receipts when it has given one, because the other device may
  *     drop its copy in return
  * I4  a permit needs a whole round in which this device gave no receipts
@@ -24,6 +25,7 @@
 #include "replica/parts/copies/roll_call.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_vouch.h"
 #include "replica/retention/rescue_list.h"
 
@@ -39,7 +41,7 @@
 #define STUCK_USEC (3600 * SECOND_USEC) /* for a keeper that fetches, but none of the history */
 
 struct basis { /* the state on which a round rests; each number only rises */
-	uint64_t roster, given; /* for I2 and I3 */
+	uint64_t members, given; /* for I2 and I3 */
 	uint64_t bundles; /* of the subject */
 	uint64_t keeper_changes;
 	uint64_t evicted; /* by this device, if that may have happened on the subject's receipts */
@@ -95,9 +97,14 @@ static bool misses_keeper(const struct check *c)
 	return c->keepers.now < c->keepers.most;
 }
 
+static uint64_t count_member_changes(const struct node *n)
+{
+	return roster_records(n->roster) + node_distrust_changes(n);
+}
+
 static struct basis basis_of(struct node *n, const struct check *c)
 {
-	struct basis basis = {.roster = roster_records(n->roster),
+	struct basis basis = {.members = count_member_changes(n),
 			      .keeper_changes = c->keepers.changes};
 	struct node_keeping keeping;
 
@@ -221,7 +228,7 @@ static enum err begin_round(struct node *n, struct check *c)
 	c->keepers.most = MIN(c->keepers.most, keepers_others(n->keepers));
 	if (misses_keeper(c) && n->now < c->keepers.changed_usec + PATIENCE_USEC)
 		return repeat(n, c, REST_USEC); /* It may be restarting. */
-	if (now.roster != c->basis.roster || now.given != c->basis.given) { /* I2, I3 */
+	if (now.members != c->basis.members || now.given != c->basis.given) { /* I2, I3 */
 		const enum err e = forget_receipts(n, c);
 
 		if (e)
@@ -377,7 +384,7 @@ static enum err advance(struct node *n, struct check *c)
 		return ERR_AGAIN;
 	if (c->stage == RESTING)
 		return n->now < c->round_usec ? ERR_AGAIN : begin_round(n, c);
-	if (c->basis.roster != roster_records(n->roster))
+	if (c->basis.members != count_member_changes(n))
 		return retry(n, c, LOSS_UNSETTLED);
 	if (c->basis.keeper_changes != c->keepers.changes)
 		return retry(n, c, LOSS_UNSETTLED);

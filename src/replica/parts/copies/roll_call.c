@@ -3,13 +3,14 @@
 #include "replica/parts/copies/roll_call.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_stores.h"
 
 static const struct peer *working_peer(struct node *n, const struct device_id *device)
 {
 	const struct keepers_contact *keeper = keepers_contact(n->keepers, device);
 
-	if (keeper && keeper->state != KEEPERS_REACHABLE)
+	if (keeper && !keeper->is_distrusted && keeper->state != KEEPERS_REACHABLE)
 		return NULL;
 	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
 		const struct peer *p = spread_at(n->spread, i);
@@ -59,8 +60,10 @@ static bool must_ask(const struct roll_call *r, struct node *n, const struct ros
 
 static enum err ask(struct roll_call *r, struct node *n, const struct roster_member *m)
 {
-	const struct receipts_terms terms = {
-		.from = RECEIPTS_FROM_MEMBERS, .needed = 1, .only = m->device};
+	const struct receipts_terms terms = {.from = RECEIPTS_FROM_MEMBERS,
+					     .needed = 1,
+					     .trusts_all = device_equal(&m->device, &r->subject),
+					     .only = m->device};
 	const struct peer *p = working_peer(n, &m->device);
 
 	r->had_all_bundles = p && p->greeted && !log_lacks(n->log, p->theirs);
@@ -106,6 +109,16 @@ static void note_answer(struct roll_call *r, struct node *n, const struct roster
 	}
 }
 
+static bool is_called(const struct roll_call *r, struct node *n, const struct roster_member *m)
+{
+	if (!core_is_other_member(n, m))
+		return false;
+	if (device_equal(&m->device, &r->subject)) /* It may have unpublished changes. */
+		return true;
+	/* A distrusted member is no witness, and no admin to leave the folder to. */
+	return !node_distrust_has(n, &m->device);
+}
+
 enum err roll_call_step(struct roll_call *r, struct node *n)
 {
 	if (receipts_is_waiting(r->ping))
@@ -116,7 +129,7 @@ enum err roll_call_step(struct roll_call *r, struct node *n)
 	}
 	for (; r->position < roster_count(n->roster); r->position++) {
 		const struct roster_member *m = roster_at(n->roster, r->position);
-		const enum err e = core_is_other_member(n, m) ? ask(r, n, m) : ERR_OK;
+		const enum err e = is_called(r, n, m) ? ask(r, n, m) : ERR_OK;
 
 		if (e)
 			return e;

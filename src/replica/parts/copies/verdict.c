@@ -2,6 +2,7 @@
 /* verdict.c - see verdict.h */
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_distrust.h"
 
 /* What can be inferred about copies on devices that report nothing. */
 enum inference {
@@ -9,12 +10,23 @@ enum inference {
 	INFERRED_HELPER, /* it was written here, and a helper may have stored it */
 	INFERRED_COPY,
 	INFERRED_UNKNOWN,
-	INFERRED_AUTHOR_LEFT,
+	INFERRED_AUTHOR_LEFT, /* and no other member is known to have it */
 };
 
 static bool is_excluded(const struct verdict_scope *scope, const struct device_id *device)
 {
 	return scope->without && device_equal(scope->without, device);
+}
+
+/* Return true if a device is a member on whose store this one may rely. */
+static bool is_relied_on(struct node *n, const struct verdict_scope *scope,
+			 const struct device_id *device)
+{
+	if (is_excluded(scope, device))
+		return false;
+	if (node_role(n, device) == ROLE_NONE)
+		return false;
+	return !node_distrust_has(n, device);
 }
 
 struct verdict_scope verdict_scope(struct node *n, const struct device_id *without)
@@ -27,7 +39,7 @@ struct verdict_scope verdict_scope(struct node *n, const struct device_id *witho
 	for (uint32_t at = 0; (m = roster_next_said(n->roster, &at, &hash));) {
 		if (m->kind != MEMBER_KEEP)
 			continue;
-		const bool is_still_keeper = !is_excluded(&scope, &m->subject) &&
+		const bool is_still_keeper = is_relied_on(n, &scope, &m->subject) &&
 					     keepers_rule(n->keepers, &m->subject, &rule);
 
 		if (!m->keeps || !is_still_keeper)
@@ -62,7 +74,7 @@ static bool is_delivered(struct node *n, const struct verdict_scope *scope, stru
 
 		if (!known || !core_is_other_member(n, m))
 			continue;
-		if (is_excluded(scope, &m->device) || has_stopped(n, &m->device))
+		if (!is_relied_on(n, scope, &m->device) || has_stopped(n, &m->device))
 			continue;
 		if (holding_was_under(n->view, file, &everything, known))
 			return true;
@@ -75,7 +87,7 @@ static bool has_helper(struct node *n, const struct verdict_scope *scope)
 	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
 		const struct roster_member *m = roster_at(n->roster, i);
 
-		if (m->role == ROLE_HELPER && !is_excluded(scope, &m->device))
+		if (m->role == ROLE_HELPER && is_relied_on(n, scope, &m->device))
 			return true;
 	}
 	return false;
@@ -104,9 +116,14 @@ static enum inference infer(struct node *n, const struct verdict_scope *scope,
 			return INFERRED_HELPER;
 		return INFERRED_NONE;
 	}
-	if (is_excluded(scope, &author) || node_role(n, &author) == ROLE_NONE) {
+	if (!is_relied_on(n, scope, &author)) {
 		if (manifest.is_inline && is_delivered(n, scope, f.file))
 			return INFERRED_COPY;
+		if (f.is_local && has_helper(n, scope)) /* as for a file of this device */
+			return INFERRED_UNKNOWN;
+		if (!f.is_local &&
+		    node_distrust_has(n, &author)) /* It may still supply the file. */
+			return INFERRED_UNKNOWN;
 		return INFERRED_AUTHOR_LEFT;
 	}
 	if (has_stopped(n, &author))
@@ -136,6 +153,8 @@ static enum verdict_kind kind_without_promise(const struct verdict *v, bool is_l
 		return others == INFERRED_AUTHOR_LEFT ? VERDICT_NO_HOLDER : VERDICT_AUTHOR_ONLY;
 	if (others == INFERRED_NONE)
 		return VERDICT_ONLY_HERE;
+	if (others == INFERRED_AUTHOR_LEFT) /* A departed author is no copy. */
+		return VERDICT_ONLY_HERE;
 	if (v->is_kept_here)
 		return VERDICT_KEPT_HERE;
 	return others == INFERRED_COPY ? VERDICT_ALSO_ELSEWHERE : VERDICT_MAYBE_ELSEWHERE;
@@ -145,10 +164,10 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 			  struct verdict_file file)
 {
 	const struct device_id *self = &n->config.device.pub, *keeper;
-	const bool is_local = file.is_local && !is_excluded(scope, self);
 	struct verdict v = {.best = COPY_NONE};
 	struct holding_rule rule;
 
+	file.is_local &= !is_excluded(scope, self);
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
 		if (is_excluded(scope, keeper))
 			continue;
@@ -165,7 +184,7 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 	v.is_kept_here = keepers_rule(n->keepers, self, &rule) &&
 			 holding_is_under(n->view, file.file, &rule);
 	if (v.promised) {
-		const uint32_t places = v.promised + is_local;
+		const uint32_t places = v.promised + file.is_local;
 
 		v.kind = places >= 2 ? VERDICT_SAFE : VERDICT_ONE_KEEPER;
 		return v;
@@ -174,7 +193,7 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 	const enum inference others = infer(n, scope, file, v.is_kept_here);
 
 	v.needs_upload = others == INFERRED_NONE || others == INFERRED_HELPER;
-	v.kind = kind_without_promise(&v, is_local, others);
+	v.kind = kind_without_promise(&v, file.is_local, others);
 	return v;
 }
 
@@ -188,6 +207,7 @@ struct verdict_sources verdict_sources(struct node *n, struct inode_id file, str
 
 		s.has_direct_author |= device_equal(peer, &author);
 		s.has_candidate = s.has_candidate || node_role(n, peer) == ROLE_HELPER ||
+				  node_distrust_has(n, peer) ||
 				  grade_of(n, file, peer) != COPY_NONE;
 	}
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {

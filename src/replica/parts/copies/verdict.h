@@ -11,6 +11,7 @@
  *    keeper has confirmed a copy.  This is an assumption: a file that was copied or restored inside
  *    the folder can refer to contents that its author never fetched.
  *
+ * Neither inference applies to a device that has left or is distrusted (node_distrust.h).
  * Nothing is known about contents that another device has fetched for a read or a pin.
  */
 #ifndef VERDICT_H
@@ -26,7 +27,7 @@ enum verdict_kind {
 	VERDICT_UNCONFIRMED, /* the best copy is COPY_LAPSED: not confirmed lately, but not lost */
 
 	/* The file is here, and no other keeper has confirmed it. */
-	VERDICT_ONLY_HERE, /* it was written here, and no other copy is known */
+	VERDICT_ONLY_HERE, /* its author is this device or has left, and no other copy is known */
 	VERDICT_ALSO_ELSEWHERE, /* another member has it, by inference */
 	VERDICT_MAYBE_ELSEWHERE,
 	VERDICT_KEPT_HERE, /* one of the last two, and this device is its keeper */
@@ -69,7 +70,7 @@ struct verdict_sources {
 	bool has_author; /* its author is reachable */
 	bool has_direct_author; /* without a relay */
 	bool has_keeper; /* a keeper whose copy counts is reachable */
-	bool has_candidate; /* a helper, or any keeper of the file, is connected directly */
+	bool has_candidate; /* a helper, a keeper of the file or a distrusted member is connected */
 	const struct device_id *absent_keeper; /* unreachable, at least COPY_PROBABLE; or NULL */
 	const struct device_id *unasked_keeper; /* unreachable, a lower grade, not the author */
 };

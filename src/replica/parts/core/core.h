@@ -91,6 +91,7 @@ struct node {
 	struct node_lists *lists;
 	struct node_dial *dial;
 	struct node_stores *stores;
+	struct node_distrust *distrust;
 	struct node_contact *contact;
 	struct node_cache *cache;
 	struct node_keep_history *kept_history;

@@ -9,6 +9,7 @@
 /* The last byte of the key of a STATE_CONTACT row.  CONTACT_KEEPER has no such byte. */
 enum contact_row {
 	CONTACT_KEEPER,
+	CONTACT_DISTRUSTED = 'd',
 	CONTACT_FULL = 'f',
 	CONTACT_HEARD = 'h',
 	CONTACT_LATE = 'l',

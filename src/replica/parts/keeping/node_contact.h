@@ -13,6 +13,7 @@ void node_contact_load(struct node *n);
 bool node_contact_end_step(struct node *n, const struct event *ev);
 
 enum err node_contact_on_replaced(struct node *n, struct event *ev) MUST_USE; /* EV_REPLACED */
+enum err node_contact_on_distrust(struct node *n, struct event *ev) MUST_USE; /* EV_DISTRUST */
 
 /* Handle an EV_KEEP_MESSAGE of FEATURE_STORE_STATES. */
 enum err node_contact_on_message(struct node *n, struct event *ev) MUST_USE;

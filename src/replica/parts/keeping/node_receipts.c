@@ -16,10 +16,12 @@
  * I1  each device is asked at most once after receipts_start(), so it counts at most once
  * I2  a receipt ends with its session, and with any change of the members or keepers
  * I3  no block is dropped on the receipt of a device whose removal an admin has just announced
+ * I4  a distrusted member is asked only what would be lost with it
  */
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
 
@@ -230,6 +232,8 @@ static enum standing standing_of(struct node *n, const struct receipts_terms *te
 
 	if (!route || route->store.has_stopped)
 		return ABSENT;
+	if (node_distrust_has(n, holder)) /* I4 */
+		return terms->trusts_all ? PRESENT : ABSENT;
 	if (keeper && keeper->check == CHECK_OVERDUE)
 		return SILENT;
 	if (keeper)
@@ -436,8 +440,17 @@ static void review_request(struct node *n, struct receipts_batch *batch)
 	}
 }
 
+static void restart_all(struct node *n)
+{
+	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next)
+		if (batch->phase != RECEIPTS_FILLING) /* I2 */
+			receipts_start(batch);
+}
+
 static void note_step(struct node *n, const struct event *ev)
 {
+	if (ev->kind == EV_DISTRUST) /* I2 */
+		restart_all(n);
 	if (ev->kind == EV_LACK)
 		on_lack(n, ev);
 	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
@@ -461,13 +474,6 @@ static enum err end_step(struct node *n, const struct event *ev)
 	return ERR_OK;
 }
 
-static void roster_grew(struct node *n)
-{
-	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next)
-		if (batch->phase != RECEIPTS_FILLING) /* I2 */
-			receipts_start(batch);
-}
-
 static uint64_t deadline(const struct node *n)
 {
 	uint64_t due = UINT64_MAX;
@@ -482,7 +488,7 @@ static uint64_t deadline(const struct node *n)
 }
 
 const struct part node_receipts_part = {
-	.roster_grew = roster_grew,
+	.roster_grew = restart_all,
 	.note_step = note_step,
 	.end_step = end_step,
 	.deadline = deadline,

@@ -10,6 +10,7 @@
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_heard.h"
+#include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_pieces.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/admit.h"
@@ -261,6 +262,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
 	ret->keeps = keepers_rule(n->keepers, &m->device, &(struct holding_rule){NULL, NULL});
+	ret->is_distrusted = node_distrust_has(n, &m->device);
 	ret->is_first_release = !m->rules;
 	ret->self = device_equal(&m->device, &n->config.device.pub);
 	ret->store = ret->keeps ? node_stores_state(n, &m->device) : STORE_WORKS;
@@ -268,7 +270,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	if (ret->keeps && !ret->self) {
 		const struct keepers_contact *c = keepers_contact(n->keepers, &m->device);
 
-		ret->is_silent = c->state == KEEPERS_SILENT;
+		ret->is_silent = c->state == KEEPERS_SILENT && !c->is_distrusted;
 		ret->is_replaced = c->is_replaced;
 		ret->is_full = c->is_online && c->store == STORE_FULL && m->role != ROLE_HELPER;
 		ret->contact_ms = c->is_online ? node_clock_wall_ms(n) : c->last_ms;

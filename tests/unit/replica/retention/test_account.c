@@ -102,7 +102,7 @@ static void verdicts_without_a_promise(void **state)
 	assert_int_equal(verdict(desk, false, NULL), VERDICT_AUTHOR_ONLY);
 	assert_int_equal(verdict(desk, false, laptop), VERDICT_NO_HOLDER);
 	assert_int_equal(verdict(desk, true, NULL), VERDICT_ALSO_ELSEWHERE);
-	assert_int_equal(verdict(desk, true, laptop), VERDICT_MAYBE_ELSEWHERE);
+	assert_int_equal(verdict(desk, true, laptop), VERDICT_ONLY_HERE);
 }
 
 static void verdicts_with_a_promise(void **state)
@@ -115,6 +115,7 @@ static void verdicts_with_a_promise(void **state)
 	assert_int_equal(verdict(laptop, true, laptop), VERDICT_ONE_KEEPER);
 	assert_int_equal(verdict(desk, false, NULL), VERDICT_ONE_KEEPER);
 	assert_int_equal(verdict(nas, true, NULL), VERDICT_KEPT_HERE);
+	assert_int_equal(verdict(nas, true, laptop), VERDICT_ONLY_HERE);
 	pair_unlink(&p);
 	keep(desk, true);
 	keep(desk, false);
