@@ -10,22 +10,13 @@
 #include "cli/dispatch.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/fstab.h"
+#include "cli/mounts/root_command.h"
 #include "cli/mounts/service.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/rand.h"
 #include "os/report.h"
 #include <sys/resource.h>
-
-/* Return true if a command names the user or the unit that it is about. */
-static bool stays_root(const struct call *call)
-{
-	if (strcmp(call->command->name, "daemon hook") == 0)
-		return command_flag(call, "user");
-	if (strcmp(call->command->name, "log") == 0)
-		return command_flag(call, "unit");
-	return false;
-}
 
 static enum exits run(int count, char **words)
 {
@@ -36,7 +27,7 @@ static enum exits run(int count, char **words)
 	(void)getrlimit(RLIMIT_CORE, &core);
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, core.rlim_max});
 	if (count > 0 && strcmp(words[0], COMPLETE_OPTION) == 0) {
-		if (!account_become_owner())
+		if (!account_become_owner(false))
 			complete_words(count - 1, words + 1);
 		return EXIT_DONE;
 	}
@@ -54,7 +45,7 @@ static enum exits run(int count, char **words)
 		return x;
 	if (strcmp(call.command->name, "claim") == 0)
 		(void)setrlimit(RLIMIT_CORE, &core);
-	x = stays_root(&call) ? EXIT_DONE : account_become_owner();
+	x = root_command_begin(&call, count, words);
 	return x ? x : dispatch_run(&call);
 }
 

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "bucket/s3_profile.h"
 #include "bucket/s3_sources.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -190,12 +191,12 @@ static enum err gather_proxy(struct s3_settings *s, const struct s3_settings *sa
 	const char *const names[] = {is_plain ? "http_proxy" : "https_proxy",
 				     is_plain ? "http_proxy" : "HTTPS_PROXY", "all_proxy",
 				     "ALL_PROXY"};
-	const char *proxy = saved ? saved->proxy : "", *exceptions = getenv("no_proxy");
+	const char *proxy = saved ? saved->proxy : "", *exceptions = caller_getenv("no_proxy");
 
 	if (!exceptions || !exceptions[0])
-		exceptions = getenv("NO_PROXY");
+		exceptions = caller_getenv("NO_PROXY");
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		const char *value = getenv(names[i]);
+		const char *value = caller_getenv(names[i]);
 
 		if (value && value[0])
 			return set_proxy(s, given(value, names[i]), given(exceptions, "no_proxy"),

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "bucket/s3_profile.h"
 #include "bucket/s3_values.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <pwd.h>
@@ -13,7 +14,7 @@
 static struct s3_value from_environment(const char *const variables[])
 {
 	for (; *variables; variables++) {
-		const char *text = getenv(*variables);
+		const char *text = caller_getenv(*variables);
 
 		if (text && text_trim(bytes_text(text)).len)
 			return (struct s3_value){bytes_text(text), *variables, NULL};
@@ -25,7 +26,7 @@ static struct s3_value from_environment(const char *const variables[])
 
 static void expand_home(const char *path, char ret[S3_SOURCES_PATH_MAX])
 {
-	const char *home = getenv("HOME");
+	const char *home = caller_getenv("HOME");
 
 	if (strncmp(path, "~/", 2) != 0) {
 		(void)snprintf(ret, S3_SOURCES_PATH_MAX, "%s", path);
@@ -42,7 +43,7 @@ static void expand_home(const char *path, char ret[S3_SOURCES_PATH_MAX])
 /* Read until the end or until the buffer is full.  Returns the length, or -1 and sets errno. */
 static ssize_t read_all(const char *path, uint8_t *buffer, size_t size)
 {
-	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	auto_fd fd = caller_open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY, 0);
 	size_t len = 0;
 
 	if (fd < 0)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
 	src/os/addresses.c src/os/addresses.h \
+	src/os/caller.c src/os/caller.h \
 	src/os/clock.c src/os/clock.h \
 	src/os/confine.c src/os/confine.h \
 	src/os/ctl.c src/os/ctl.h \

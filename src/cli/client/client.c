@@ -11,6 +11,7 @@
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -46,6 +47,18 @@ enum exits client_fail(enum exits code, const char *format, ...)
 	output_verror(code, format, args);
 	va_end(args);
 	return code;
+}
+
+bool client_is_roots(const char *path)
+{
+	if (!caller_is_other())
+		return false;
+	if (caller_owns(path))
+		return true;
+	output_warn("using %s as user %u, who owns the device and can change that path. To use it "
+		    "as root, choose a directory in which that user cannot write.",
+		    path, (unsigned)geteuid());
+	return false;
 }
 
 enum exits client_paths(struct paths *ret)

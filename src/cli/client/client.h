@@ -15,6 +15,9 @@ void client_put(FILE *to, struct bytes text);
 /* "peerfs: ..." to stderr, likewise; returns code. */
 enum exits client_fail(enum exits code, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Return caller_owns() for a path that the command line names.  If root has run the command in
+ * another user's device and the answer is no, warn that the path is used as that user. */
+bool client_is_roots(const char *path);
 /* Paths of this device; says what is wrong. */
 enum exits client_paths(struct paths *ret);
 /* If a killed daemon cannot end: free it, or say why not and what to do. */

@@ -8,6 +8,7 @@
 #include "base/format.h"
 #include "base/text.h"
 #include "cli/client/client.h"
+#include "os/caller.h"
 #include <fcntl.h>
 #include <termios.h>
 #include <unistd.h>
@@ -215,8 +216,10 @@ enum exits prompt_file(const char *path, prompt_is_complete *is_complete, struct
 {
 	if (strcmp(path, "-") == 0)
 		return read_all(STDIN_FILENO, "standard input", is_complete, ret);
+	caller_use_rights(client_is_roots(path));
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 
+	caller_use_rights(false);
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot read %s: %s", path, strerror(errno));
 	const enum exits x = read_all(fd, path, is_complete, ret);

@@ -9,6 +9,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -222,16 +223,34 @@ static pid_t guard_locks(pid_t process)
 	_exit(0);
 }
 
+/* Root's command runs as root, also in another user's device. */
+static void return_to_caller(const char *path)
+{
+	const unsigned user = geteuid();
+
+	if (!caller_is_other())
+		return;
+	caller_restore();
+	if (access(path, F_OK) < 0 && errno == EACCES)
+		output_warn(
+			"the command runs as root, who cannot enter the mount of user %u. To use "
+			"the file, put this before the command: setpriv --reuid %u --regid "
+			"\"$(id -g %u)\" --init-groups",
+			user, user, user);
+}
+
 /* Return the command's status as a shell reports it. */
-static enum exits run_command(char **command)
+static enum exits run_command(char **command, const char *path)
 {
 	int status = 0;
 
 	(void)signal(SIGCHLD, SIG_DFL);
 	const pid_t child = fork();
 
-	if (child == 0)
+	if (child == 0) {
+		return_to_caller(path);
 		(void)execvp(command[0], command);
+	}
 	if (child <= 0) {
 		status = errno == ENOENT ? 127 : 126;
 		(void)client_fail(EXIT_FAILED, "cannot run %s: %s", command[0], strerror(errno));
@@ -294,7 +313,7 @@ static enum exits use_claim(const struct job *j, const json_t *answer)
 	(void)fflush(stdout);
 	const enum exits x = fetch(j);
 
-	return x || !j->command ? x : run_command(j->command);
+	return x || !j->command ? x : run_command(j->command, j->path);
 }
 
 enum exits claiming_claim(const struct call *call)

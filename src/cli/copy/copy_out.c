@@ -6,6 +6,7 @@
 #include "cli/term/output.h"
 #include "codec/xattr_list.h"
 #include "fuse/acl.h"
+#include "os/caller.h"
 #include "os/disk.h"
 #include "os/fdio.h"
 #include <fcntl.h>
@@ -94,7 +95,8 @@ static int set_attributes(struct copy_out *c, const struct copy_out_entry *e, in
 	/* These need write permission, which the ACL may take away. */
 	const bool has_xattrs = set_xattrs(fd, e->xattrs, false, &mode) && !e->lacks_xattrs;
 	const bool has_owner = set_owner(c, e, fd);
-	const bool has_lost_owner = !has_owner && geteuid() == 0; /* Only root expects it. */
+	const bool is_root = c->as_root || geteuid() == 0;
+	const bool has_lost_owner = !has_owner && is_root; /* Only root expects it. */
 	/* With another owner or group, an ACL would mean something else. */
 	const bool has_acls = set_xattrs(has_owner ? fd : -1, e->xattrs, true, &mode);
 
@@ -116,8 +118,10 @@ static int create_file(struct copy_out *c, const struct copy_out_entry *e)
 	if (fd < 0)
 		return errno;
 	c->failed_to = "write";
+	caller_use_rights(false); /* The source is the user's. */
 	int error = c->fill(c->arg, &file);
 
+	caller_use_rights(c->as_root);
 	/* NFS reports a failed write when a descriptor of the file is closed. */
 	if (!error &&
 	    (ftruncate(fd, (off_t)file.size) < 0 || close(fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0))
@@ -148,7 +152,7 @@ static int create_inode(struct copy_out *c, const struct copy_out_entry *e)
 	}
 }
 
-int copy_out_create(struct copy_out *c, const struct copy_out_entry *e)
+static int create_or_link(struct copy_out *c, const struct copy_out_entry *e)
 {
 	struct bytes first;
 
@@ -168,12 +172,25 @@ int copy_out_create(struct copy_out *c, const struct copy_out_entry *e)
 	return error;
 }
 
+int copy_out_create(struct copy_out *c, const struct copy_out_entry *e)
+{
+	caller_use_rights(c->as_root);
+	const int error = create_or_link(c, e);
+
+	caller_use_rights(false);
+	return error;
+}
+
 int copy_out_finish_dir(struct copy_out *c, const struct copy_out_entry *e)
 {
+	caller_use_rights(c->as_root);
 	auto_fd fd = openat(c->dir, e->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	c->failed_to = "open";
-	return fd < 0 ? errno : set_attributes(c, e, fd);
+	const int error = fd < 0 ? errno : set_attributes(c, e, fd);
+
+	caller_use_rights(false);
+	return error;
 }
 
 enum exits copy_out_flush(int dir, const char *path)

@@ -21,6 +21,7 @@ struct copy_out_file {
 
 struct copy_out {
 	int dir; /* paths are relative to it */
+	bool as_root; /* the destination is root's, although the source is not (os/caller.h) */
 	int (*fill)(void *arg, struct copy_out_file *file); /* write the current entry's contents */
 	void *arg;
 	const char *failed_to; /* after an error: a verb for "cannot %s PATH" */

@@ -20,6 +20,7 @@
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "codec/hlc.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -207,7 +208,11 @@ static enum exits write_entry(struct out *o, const json_t *entry)
 
 	if (type_of(entry) != TYPE_FILE)
 		return x;
-	if (!x && lstat(o->to, &st) == 0) { /* a hard link has a size, but is not fetched */
+	caller_use_rights(o->copy.as_root);
+	const bool exists = !x && lstat(o->to, &st) == 0;
+
+	caller_use_rights(false);
+	if (exists) { /* a hard link has a size, but is not fetched */
 		o->files++;
 		o->bytes += (uint64_t)st.st_size;
 		o->bar.bytes = bytes_before + (uint64_t)st.st_size;
@@ -273,6 +278,9 @@ static enum exits take_child(struct out *o, const struct level *l, const json_t 
 
 	if (named)
 		treewalk_advance(&o->walk, bytes_text(name));
+	if (named && strchr(name, '/')) /* Root must not trust a user's daemon with its paths. */
+		return client_fail(EXIT_FAILED,
+				   "cannot restore an entry of %s: its name is invalid", o->from);
 	if (!named || !add_part(o->from, l->from_len, name) || !add_part(o->to, l->to_len, name))
 		return client_fail(EXIT_FAILED,
 				   "cannot restore an entry of %s: its path is too long", o->from);
@@ -350,7 +358,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 {
 	struct out *o = calloc(1, sizeof(*o));
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-	auto_fd dir = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd dir = caller_open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
 	enum exits x = EXIT_DONE;
 
 	if (!o || treewalk_init(&o->walk, sizeof(struct level), DEPTH_MAX)) {
@@ -361,6 +369,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	o->at = at;
 	o->bar = *bar;
 	o->copy = (struct copy_out){.dir = AT_FDCWD, .fill = fetch_bytes, .arg = o};
+	o->copy.as_root = client_is_roots(to);
 	if (snprintf(o->from, PATHS_ENTRY_MAX, "%s", path) >= PATHS_ENTRY_MAX ||
 	    snprintf(o->to, PATHS_ENTRY_MAX, "%s/%s", to, name) >= PATHS_ENTRY_MAX)
 		x = client_fail(EXIT_USAGE, "cannot restore into %s: the path is too long", to);
@@ -513,15 +522,19 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 /* A directory that is there, as an absolute path; the caller frees it.  NULL and said. */
 static char *directory(const char *to, enum exits *x)
 {
-	char *dir = realpath(to, NULL);
 	struct stat st;
 
+	caller_use_rights(caller_owns(to));
+	char *dir = realpath(to, NULL);
+	const bool is_directory = dir && stat(dir, &st) == 0 && S_ISDIR(st.st_mode);
+
+	caller_use_rights(false);
 	*x = EXIT_NO_SUCH;
 	if (!dir) {
 		(void)client_fail(*x, "cannot restore into %s: %s", to, strerror(errno));
 		return NULL;
 	}
-	if (stat(dir, &st) == 0 && S_ISDIR(st.st_mode) && strlen(dir) < PATHS_ENTRY_MAX)
+	if (is_directory && strlen(dir) < PATHS_ENTRY_MAX)
 		return dir;
 	*x = client_fail(EXIT_USAGE, "cannot restore into %s: it is not a directory", to);
 	free(dir);

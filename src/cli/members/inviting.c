@@ -19,6 +19,7 @@
 #include "cli/term/output.h"
 #include "codec/pasted.h"
 #include "config/conf.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -251,9 +252,13 @@ static enum exits issue_line(const struct terms *terms, bool with_count, char *l
 
 static enum exits issue_to_file(const struct terms *terms, const char *path, char *text)
 {
+	const bool as_root = client_is_roots(path);
+
+	caller_use_rights(as_root);
 	/* An existing file may be readable by others. */
 	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
+	caller_use_rights(false);
 	if (fd < 0)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s. Name a new file.", path,
 				   strerror(errno));
@@ -261,10 +266,13 @@ static enum exits issue_to_file(const struct terms *terms, const char *path, cha
 
 	if (!x && (dprintf(fd, "%s\n", text) < 0 || fsync(fd) < 0))
 		x = client_fail(EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
-	if (x)
-		(void)unlink(path);
-	else
+	if (!x) {
 		output_set_text("file", path);
+		return EXIT_DONE;
+	}
+	caller_use_rights(as_root);
+	(void)unlink(path);
+	caller_use_rights(false);
 	return x;
 }
 

@@ -19,6 +19,7 @@
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "mount/letgo.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -126,7 +127,11 @@ static enum exits set_up(const struct call *call)
 	if (parent)
 		(void)mkdir(parent, 0755);
 	(void)service_start_with(&paths, &(struct mount_selection){0});
-	if (file && (!has_folders() || (stat(file, &st) == 0 && st.st_size)))
+	caller_use_rights(file && caller_owns(file));
+	const bool has_invitation = file && stat(file, &st) == 0 && st.st_size;
+
+	caller_use_rights(false);
+	if (has_invitation || (file && !has_folders()))
 		x = join_all(call);
 	if (x && !has_folders())
 		return x;

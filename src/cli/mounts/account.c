@@ -2,6 +2,7 @@
 /* account.c - act for a user when mount(8), a system unit or root has run this command */
 #include "cli/mounts/account.h"
 #include "cli/client/client.h"
+#include "os/caller.h"
 #include "os/owner.h"
 #include <grp.h>
 #include <limits.h>
@@ -78,7 +79,7 @@ static void set_owner_environment(uid_t uid, const struct passwd *user)
 	(void)unsetenv("XDG_DATA_HOME");
 }
 
-enum exits account_become_owner(void)
+enum exits account_become_owner(bool keeps_rights)
 {
 	static struct paths p; /* too large for the stack */
 	struct owner owner;
@@ -90,6 +91,9 @@ enum exits account_become_owner(void)
 	/* An ID without an account, as in a container, must not get root's group. */
 	const gid_t gid = user ? user->pw_gid : owner.gid ? owner.gid : owner.uid;
 
+	if (!caller_remember(keeps_rights))
+		return client_fail(EXIT_FAILED, "cannot switch to user %u: %s", (unsigned)owner.uid,
+				   strerror(errno));
 	account_trim_environment();
 	set_owner_environment(owner.uid, user);
 	/* The user's daemon must not inherit root's files.  This command may still need them. */

@@ -4,6 +4,7 @@
 #define ACCOUNT_H
 
 #include "config/exits.h"
+#include <stdbool.h>
 #include <sys/types.h>
 
 /* Return the name of the current user, or "USER" if it has none. */
@@ -14,11 +15,11 @@ enum exits account_become(uid_t uid);
 enum exits account_become_named(const char *name);
 
 /*
- * If root runs this command in another user's device, become that user for good.  Everything that
- * the command creates or starts is then the user's, and the user's links lead only where the user
- * may go.  Call it before any file of the device is opened.
+ * If root runs this command in another user's device, become that user.  Everything that the
+ * command creates or starts is then the user's, and the user's links lead only where the user may
+ * go.  Call it before any file of the device is opened.  See os/caller.h for keeps_rights.
  */
-enum exits account_become_owner(void);
+enum exits account_become_owner(bool keeps_rights);
 
 /* Set HOME to the current user's home directory, unless it names a directory of that user. */
 void account_correct_home(void);

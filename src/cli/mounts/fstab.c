@@ -77,7 +77,7 @@ enum exits fstab_mount(int count, char **words)
 	if (!x)
 		x = choose_user(request.name, dir);
 	if (!x)
-		x = account_become_owner();
+		x = account_become_owner(false);
 	if (!x)
 		x = client_paths(&p);
 	return x ? x : service_mount(&p, &request);

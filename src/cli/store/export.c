@@ -11,6 +11,7 @@
 #include "folder/loop/presence.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
+#include "os/caller.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "replica/parts/accept/node_accept.h"
@@ -219,8 +220,11 @@ static void export_older(void *arg, const struct tour_item *e)
 
 static enum exits export_host(struct export *x, const char *dir)
 {
+	x->copy.as_root = client_is_roots(dir);
+	caller_use_rights(x->copy.as_root);
 	const enum exits done = empty_dir(dir, &x->copy.dir);
 
+	caller_use_rights(false);
 	x->host = x->store->host;
 	return done ? done : export_tree(x, dir);
 }

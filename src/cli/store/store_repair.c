@@ -6,6 +6,7 @@
 #include "cli/term/output.h"
 #include "folder/open/hostrepair.h"
 #include "folder/open/hostsalvage.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include "os/program.h"
 #include "replica/parts/repair/node_salvage.h"
@@ -125,14 +126,13 @@ enum err store_repair_run(const struct host_config *c, const char *scratch, bool
 struct import {
 	struct files *from, *to;
 	struct host *known; /* the tree of the store before the import */
+	bool as_root; /* the source is root's, although the store is not (os/caller.h) */
 	struct wr block;
 	uint64_t blocks, bytes;
 };
 
-static enum err import_block(void *import, uint64_t addr, const struct pack_head *head)
+static enum err import_block(struct import *i, uint64_t addr, const struct pack_head *head)
 {
-	struct import *i = import;
-
 	host_lock(i->known);
 	const bool has = node_salvage_has_block(host_node(i->known), &head->name);
 
@@ -141,13 +141,27 @@ static enum err import_block(void *import, uint64_t addr, const struct pack_head
 		return ERR_OK;
 	wr_reset(&i->block);
 	uint8_t *to = wr_span(&i->block, head->len);
+
+	caller_use_rights(i->as_root);
 	const enum err e = to ? files_pack_read(i->from, addr, to, head->len) : fail(ERR_NOMEM);
 
+	caller_use_rights(false);
 	if (e == ERR_DAMAGED) /* its sector has failed since the walk read it */
 		return ERR_OK;
 	i->blocks++;
 	i->bytes += head->len;
 	return e ? e : files_pack_write(i->to, head->kind, &head->name, wr_view(&i->block), &addr);
+}
+
+static enum err import_as_user(void *import, uint64_t addr, const struct pack_head *head)
+{
+	struct import *i = import;
+
+	caller_use_rights(false);
+	const enum err e = import_block(i, addr, head);
+
+	caller_use_rights(i->as_root);
+	return e;
 }
 
 /* The walk verifies each block.  The next start finds the copies after the index's position. */
@@ -160,23 +174,27 @@ static enum err import_packs(const struct host_config *c, struct import *i)
 	enum err e = hostsalvage_open(c, &own);
 
 	i->known = own.host;
+	caller_use_rights(i->as_root);
 	if (!e)
-		e = files_pack_walk(i->from, 0, import_block, i, &(uint64_t){0});
+		e = files_pack_walk(i->from, 0, import_as_user, i, &(uint64_t){0});
+	caller_use_rights(false);
 	hostsalvage_close(&own);
 	return e ? e : files_pack_sync(i->to);
 }
 
 enum err store_repair_import(const struct host_config *c, const char *from)
 {
-	struct import i = {0};
+	struct import i = {.as_root = client_is_roots(from)};
 	enum err e = files_open(c->store, &i.to);
 
 	if (!e)
-		e = hostrepair_check_folder(from, &files_local(i.to)->folder);
-	if (!e)
 		e = packs_redo_writes(files_packs(i.to), 0);
+	caller_use_rights(i.as_root);
+	if (!e)
+		e = hostrepair_check_folder(from, &files_local(i.to)->folder);
 	if (!e) /* its own journal is not needed, and may be damaged */
 		e = files_look_apart(from, from, c->store, files_local(i.to), &i.from);
+	caller_use_rights(false);
 	if (!e)
 		e = import_packs(c, &i);
 	files_close(i.from);

@@ -17,6 +17,7 @@
 #include "cli/status/digest.h"
 #include "cli/term/output.h"
 #include "cli/watch/desktop.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/program.h"
@@ -62,6 +63,9 @@ struct notification {
 static enum exits find_program(struct notifier *n, const char *program)
 {
 	(void)snprintf(n->program, sizeof(n->program), "%s", program);
+	/* access() would ask for the device's user, but root's program runs as root. */
+	if (strchr(program, '/') && caller_is_other())
+		return EXIT_DONE;
 	if (program[0] && (strchr(program, '/') ? access(n->program, X_OK) == 0
 						: program_find(program, n->program)))
 		return EXIT_DONE;
@@ -195,8 +199,9 @@ static void clear_burst(struct notifier *n)
 	n->total = 0;
 }
 
-static void set_locale(void)
+static void prepare_program(void)
 {
+	caller_restore();
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
 }
 
@@ -207,7 +212,7 @@ static pid_t start_program(const struct notifier *n, const struct notification *
 	if (n->is_desktop)
 		return desktop_notify(n->program, summary, body);
 	return program_start((const char *[]){n->program, summary, body, NULL},
-			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, set_locale);
+			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, prepare_program);
 }
 
 static void send_burst(struct notifier *n)

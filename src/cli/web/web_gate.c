@@ -16,6 +16,7 @@
 #include "cli/web/web_password.h"
 #include "cli/web/web_state.h"
 #include "cli/web/web_text.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/paths.h"
@@ -154,8 +155,11 @@ static json_t *certificate(const struct web_call *call)
 		auto_free char *raw = NULL;
 		auto_wr text = {0};
 		size_t len;
+
+		caller_use_rights(caller_owns(files[i]));
 		const enum err e = fdio_slurp(AT_FDCWD, files[i], PROMPT_FILE_MAX, &raw, &len);
 
+		caller_use_rights(false);
 		if (e)
 			return web_backend_error(EXIT_FAILED, "cannot read %s: %s", files[i],
 						 err_text(e));

@@ -18,6 +18,7 @@
 #include "cli/web/web_gate.h"
 #include "cli/web/web_password.h"
 #include "cli/web/web_server.h"
+#include "os/caller.h"
 #include "os/fdio.h"
 #include "os/program.h"
 #include "os/report.h"
@@ -68,6 +69,7 @@ static enum exits parse_share(const struct call *call, struct web_access_share *
 
 static _Noreturn void run_child(struct web_server_options options, int fd)
 {
+	caller_give_up_rights();
 	options.gate_fd = fd;
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* The parent sends a byte once it has found the password. */

@@ -15,6 +15,7 @@
 #include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
 #include "cli/web/web_state.h"
+#include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/report.h"
@@ -74,11 +75,13 @@ static enum exits store(const char *path, struct bytes password)
 	if (crypto_pwhash_argon2id_str(hash, (const char *)password.at, password.len, HASH_PASSES,
 				       HASH_MEMORY) < 0)
 		return client_fail(EXIT_FAILED, "out of memory");
+	caller_use_rights(path && client_is_roots(path));
 	auto_fd dir = open_directory(path, true);
 	const enum err e = dir < 0 ? fdio_errno(errno)
 				   : fdio_replace(dir, path ? basename(path) : FILE_NAME,
 						  bytes_text(hash), 0600);
 
+	caller_use_rights(false);
 	if (e)
 		return client_fail(exits_of(e), "cannot store the password: %s", err_text(e));
 	output_say("the password is set, and all earlier logins and links have ended");
@@ -105,7 +108,11 @@ enum exits web_password_set(const char *file, const char *path)
 {
 	struct wr text = {0};
 
-	if (path && access(path, F_OK) == 0 && !web_password_key(path, &(struct hash){0}))
+	caller_use_rights(path && caller_owns(path));
+	const bool exists = path && faccessat(AT_FDCWD, path, F_OK, AT_EACCESS) == 0;
+
+	caller_use_rights(false);
+	if (exists && !web_password_key(path, &(struct hash){0}))
 		return client_fail(EXIT_REFUSED,
 				   "cannot store the password: %s exists, and is not a password "
 				   "hash. Name a new file.",
@@ -122,10 +129,12 @@ enum exits web_password_set(const char *file, const char *path)
 
 static bool load(const char *path, char ret[crypto_pwhash_STRBYTES], struct hash *ret_key)
 {
+	caller_use_rights(path && caller_owns(path));
 	auto_fd dir = open_directory(path, false);
 	auto_fd fd = openat(dir, path ? basename(path) : FILE_NAME, O_RDONLY | O_CLOEXEC);
 	size_t len = 0;
 
+	caller_use_rights(false);
 	if (fd < 0 || fdio_read_some(fd, ret, crypto_pwhash_STRBYTES - 1, 0, &len))
 		return false;
 	ret[len] = 0;
