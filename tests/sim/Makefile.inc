@@ -14,6 +14,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/drafts.c tests/sim/drafts.h \
 	tests/sim/dice.h \
+	tests/sim/excuses.c tests/sim/excuses.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/forging.c tests/sim/forging.h \
 	tests/sim/helping.c tests/sim/helping.h \

@@ -16,11 +16,11 @@ struct block {
 	uint64_t lost_at; /* the same, but not counting copies that a helper had not promised */
 	uint64_t author_freed_at; /* w->steps when its author first freed it, or 0 */
 	uint32_t dropped_by;
+	uint32_t excused; /* EXCUSE_BIT() of each reason why no collector could know of a need */
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	uint64_t restored_on; /* the nodes that showed it after they had undone a mass change */
 	uint64_t freed_by_keepers; /* the present or former keepers that have freed it */
 	bool lost; /* a member has dropped the last copy, and none has published it since */
-	bool excused; /* no collector could know that it is needed */
 	bool supplied; /* a member got it from a backup, after no member had had it */
 	bool promised; /* the helper has given a promise or a receipt for it, and still has it */
 	bool vanished; /* with the helper's store, so members may evict it before they hear of that

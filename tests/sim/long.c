@@ -56,6 +56,7 @@ struct campaign {
 	struct tally of[KINDS];
 	struct job jobs[JOBS_MAX];
 	FILE *file;
+	uint64_t excuses[EXCUSES], worlds; /* of this run alone; the file does not have them */
 };
 
 static volatile sig_atomic_t stopped;
@@ -123,6 +124,9 @@ static void note(struct campaign *c, const struct job *j, uint64_t ms)
 		perror(c->o->file);
 		stopped = 1;
 	}
+	for (unsigned k = 0; k < EXCUSES; k++)
+		c->excuses[k] += s->excuses[k];
+	c->worlds += s->done;
 	c->of[j->kind].given -= kinds[j->kind].batch; /* as the line says */
 	(void)take_line(c, line);
 }
@@ -221,6 +225,7 @@ static int tell(const struct campaign *c)
 		all.ms += t->ms;
 	}
 	tell_line("all", &all);
+	excuses_print(c->excuses, c->worlds);
 	return all.failed ? 1 : 0;
 }
 

@@ -31,6 +31,7 @@
 #include "base/duration.h"
 #include "blocks.h"
 #include "codec/hlc.h"
+#include "excuses.h"
 #include "oracle_impl.h"
 #include "purging.h"
 #include "replica/content/content_impl.h"
@@ -309,6 +310,17 @@ enum use {
 	USE_SHOWN /* the same, and the node may evict it */
 };
 
+static bool may_have_dropped(struct simnode *n, const struct block_list *list,
+			     const struct block *block, enum use use)
+{
+	if (excuses_use(EXCUSE_RELIED_ON_AUTHOR, has_relied_on_author(n, list, block)))
+		return true;
+	if (excuses_use(EXCUSE_DISMISSED_CACHE, is_dismissed_cache(n)))
+		return true;
+	return use == USE_SHOWN &&
+	       excuses_use(EXCUSE_RELIED_ON_KEEPER, has_relied_on_keeper(n, block));
+}
+
 /* Return a block of a version that a node needs and cannot get, or NULL. */
 static const struct block *find_lost(struct simnode *n, struct bytes manifest, enum use use)
 {
@@ -319,9 +331,10 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, e
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
 		const bool own = was_just_lost(n->w, block) && block->dropped_by == n->no &&
-				 !has_relied_on_author(n, list, block) && !is_dismissed_cache(n) &&
-				 !(use == USE_SHOWN && has_relied_on_keeper(n, block));
+				 !may_have_dropped(n, list, block, use);
 
+		if (block->lost && !own && use != USE_PRIVATE)
+			excuses_use_all(block->excused);
 		if (block->lost && (own || (use != USE_PRIVATE && !block->excused && !n->stale)) &&
 		    !blocks_has_copy(n, block))
 			return block;
@@ -513,10 +526,16 @@ void needed_check(struct simnode *n)
 	}
 }
 
-static void excuse(const struct block_list *list)
+static void excuse_if(bool applies, struct block *block, enum excuse reason)
+{
+	if (applies)
+		block->excused |= EXCUSE_BIT(reason);
+}
+
+static void excuse(const struct block_list *list, enum excuse reason)
 {
 	for (uint32_t k = 0; k < list->count; k++)
-		list->at[k]->excused = true;
+		excuse_if(true, list->at[k], reason);
 }
 
 /* Return true if a file was removed by a bundle that another bundle has not seen. */
@@ -555,7 +574,7 @@ static void excuse_removed(struct simnode *n, struct inode_id id)
 		const struct block_list *list = blocks_of(n->w, file.heads[k].content);
 
 		for (uint32_t j = 0; j < list->count; j++)
-			list->at[j]->excused |= list->at[j]->lost;
+			excuse_if(list->at[j]->lost, list->at[j], EXCUSE_STALE_EDIT);
 	}
 }
 
@@ -566,7 +585,7 @@ static void excuse_record(struct world *w, const struct seen *in, const struct r
 {
 	const struct oracle *o = w->oracle;
 
-	excuse(blocks_of(w, contents_of(r)));
+	excuse(blocks_of(w, contents_of(r)), EXCUSE_STALE_EDIT);
 	const bool names = r->kind == REC_LINK && r->link.has_place;
 	const bool disputes = r->kind == REC_LINK && has_old_device(w);
 	const bool edits = r->kind == REC_CONTENT && !r->content.dropped;
@@ -580,7 +599,7 @@ static void excuse_record(struct world *w, const struct seen *in, const struct r
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
 			if (inode_equal(x->inode, r->inode))
-				excuse(blocks_of(w, contents_of(x)));
+				excuse(blocks_of(w, contents_of(x)), EXCUSE_STALE_EDIT);
 }
 
 /* A restore can fetch an expired block from a helper that had not promised it. */
@@ -626,6 +645,8 @@ void needed_missing(struct simnode *n, const struct hash *name)
 	if (block->lost && !block->excused && !n->stale && is_judged(n) &&
 	    !blocks_has_copy(n, block))
 		report_loss(n, "an edit", block);
+	if (block->lost)
+		excuses_use_all(block->excused);
 	supply_later(n, name);
 }
 
@@ -651,7 +672,7 @@ static void excuse_dropped_below(struct world *w, const struct block *node)
 			for (uint32_t k = 0; k < list->count; k++)
 				has_node |= list->at[k] == node;
 			for (uint32_t k = 0; k < list->count && has_node; k++)
-				list->at[k]->excused |= list->at[k]->lost;
+				excuse_if(list->at[k]->lost, list->at[k], EXCUSE_UNKNOWN_MANIFEST);
 		}
 	}
 }
@@ -682,7 +703,7 @@ void needed_roster_changed(struct simnode *by)
 	struct hash hash;
 
 	if (by->stale)
-		excuse(blocks_all(by->w));
+		excuse(blocks_all(by->w), EXCUSE_STALE_DECISION);
 	if (!by->node)
 		return;
 	o->deciders |= UINT64_C(1) << by->no;
@@ -696,7 +717,7 @@ void needed_removed(struct simnode *by, struct simnode *n)
 
 	if (by->node && (o->deciders >> n->no & 1) &&
 	    !roster_has(by->node->roster, &o->last_decision[n->no]))
-		excuse(blocks_all(by->w));
+		excuse(blocks_all(by->w), EXCUSE_STALE_DECISION);
 }
 
 /* Return true if a version is gone from a node's history, or is there only to await collection. */
@@ -749,7 +770,7 @@ void needed_reverts(struct simnode *by)
 		limits_differ |= p->nodes[k].role != ROLE_HELPER &&
 				 p->nodes[k].brake != p->nodes[by->no].brake;
 	for (uint32_t k = 0; k < all->count && p->collects; k++)
-		all->at[k]->excused |= limits_differ || all->at[k]->lost;
+		excuse_if(limits_differ || all->at[k]->lost, all->at[k], EXCUSE_OTHER_ALERTS);
 }
 
 void needed_reverted(struct simnode *by)
@@ -1076,7 +1097,8 @@ void needed_store_lost(struct simnode *n)
 		if (!block->promised)
 			continue;
 		block->promised = false;
-		block->vanished = block->excused = block->lost = n->w->needed->any_lost = true;
+		block->vanished = block->lost = n->w->needed->any_lost = true;
+		excuse_if(true, block, EXCUSE_HELPER_LOST);
 	}
 	n->promise = 0;
 }
@@ -1114,10 +1136,11 @@ void needed_freed(struct simnode *n, const struct action *a)
 		block->author_freed_at = w->steps;
 	block->freed_by_keepers |= (uint64_t)n->has_kept << n->no;
 	/* The simulator lets a disk keep the blocks that belong to a lost part of its journal. */
-	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
+	excuse_if(n->role != ROLE_HELPER && (n->restored || n->removed), block,
+		  EXCUSE_STALE_COLLECTOR);
 	if (n->role == ROLE_HELPER ? !judge_on_helper(n, block) : blocks_has_copy(n, block))
 		return;
-	block->excused |= precedes_rejection(n, block);
+	excuse_if(precedes_rejection(n, block), block, EXCUSE_LATE_REJECTION);
 	world_say(w, "node %u: drops %s of block %02x%02x", n->no,
 		  n->role == ROLE_HELPER ? "its copy" : "the last copy", block->name.b[0],
 		  block->name.b[1]);

@@ -3,6 +3,7 @@
 #include "purging.h"
 #include "blocks.h"
 #include "compacting.h"
+#include "excuses.h"
 #include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
@@ -400,7 +401,8 @@ void purging_finale(struct world *w, world_run_until *run_until)
 		return;
 	await_erasure(w, run_until);
 	/* A rejection of the removal, as a mass change, has brought the file back. */
-	if (w->failed || view_is_shown(node_view(admin->node), w->secret) || has_spread(w))
+	if (w->failed || view_is_shown(node_view(admin->node), w->secret) ||
+	    excuses_use(EXCUSE_SURVIVES_PURGE, has_spread(w)))
 		return;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (world_is_member(n))

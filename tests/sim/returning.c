@@ -8,6 +8,7 @@
 #include "returning.h"
 #include "checkpointing.h"
 #include "codec/rescue_entry.h"
+#include "excuses.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/agree/node_base.h"
@@ -360,6 +361,15 @@ static bool awaits_next_load(const struct world *w, const struct seen *s)
 	       (s->was_applied_at_load && oracle_quarantines(&w->nodes[0], s));
 }
 
+static bool needs_no_copy(struct world *w, const struct seen *in, const struct record *version)
+{
+	if (excuses_use(EXCUSE_ENDED_BY_AUTHOR, is_given_up(w->oracle, in->node, version)))
+		return true;
+	if (excuses_use(EXCUSE_REMOVED_KNOWINGLY, is_removed_knowingly(w, in, version)))
+		return true;
+	return excuses_use(EXCUSE_QUARANTINED_EDIT, is_under_quarantined_edit(w, in, version));
+}
+
 bool returning_explains(struct world *w, const struct closed *c)
 {
 	const struct oracle *o = w->oracle;
@@ -373,9 +383,9 @@ bool returning_explains(struct world *w, const struct closed *c)
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
 			if (s->precedes_load && !awaits_next_load(w, s)
-				    ? is_given_up(o, c->node, r) || is_removed_knowingly(w, s, r) ||
-					      is_under_quarantined_edit(w, s, r)
-				    : w->nodes[c->node].was_only_retired)
+				    ? needs_no_copy(w, s, r)
+				    : excuses_use(EXCUSE_RETIRED_AUTHOR,
+						  w->nodes[c->node].was_only_retired))
 				return true;
 		}
 	}
@@ -476,7 +486,8 @@ void returning_skipped(struct simnode *n, uint64_t inc, uint64_t seq)
 {
 	struct oracle *o = n->w->oracle;
 
-	if (may_be_outdated(n->w, inc) || is_lost_outside_base(n, inc, seq))
+	if (may_be_outdated(n->w, inc) ||
+	    excuses_use(EXCUSE_UNSYNCED_BUNDLE, is_lost_outside_base(n, inc, seq)))
 		return;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (s->b->head.inc == inc && n->w->p->nodes[s->node].late &&
@@ -526,8 +537,9 @@ bool returning_has_saved(struct world *w, const struct seen *in, const struct re
 	if (!may_be_outdated(w, in->b->head.inc))
 		return false;
 	/* Its author writes the copy after the load, so that may come later than the record. */
-	return !w->healed || is_ended_by_author(w->oracle, in->node, version) ||
-	       returning_has_copy(w, version);
+	return !w->healed || returning_has_copy(w, version) ||
+	       excuses_use(EXCUSE_ENDED_BY_AUTHOR,
+			   is_ended_by_author(w->oracle, in->node, version));
 }
 
 bool returning_lacks_history(const struct simnode *n)
@@ -572,7 +584,8 @@ bool returning_is_settled(const struct simnode *n)
 	node_rescue_status(n->node, &rescue);
 	return !checkpointing_is_behind(n) && !node_floor_is_busy(n->node) &&
 	       !rescue.is_read_only && (!rescue.unchecked || rescue.needs_write_access) &&
-	       (!returning_lacks_history(n) || may_history_stall(n->w));
+	       (!returning_lacks_history(n) ||
+		excuses_use(EXCUSE_LIAR_STALLS, may_history_stall(n->w)));
 }
 
 bool returning_needs_absent_member(const struct world *w)

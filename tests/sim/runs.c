@@ -75,6 +75,7 @@ static int once(const struct order *r, uint64_t seed, uint64_t *trace)
 	r->shared->applied += sum.applied;
 	for (unsigned k = 0; k < WORLD_COUNTS; k++)
 		r->shared->counts[k] += sum.counts[k];
+	excuses_collect(r->shared->excuses);
 	*trace = sum.trace;
 	if (r->o.verbose)
 		printf("trace %016llx\n", (unsigned long long)*trace);

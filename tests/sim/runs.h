@@ -8,6 +8,7 @@
 #ifndef RUNS_H
 #define RUNS_H
 
+#include "excuses.h"
 #include "world.h"
 
 #define RUNS_FAILED_MAX 64
@@ -16,6 +17,7 @@ struct shared { /* with the children */
 	uint64_t seed, done, bad;
 	uint64_t applied; /* records */
 	uint64_t counts[WORLD_COUNTS];
+	uint64_t excuses[EXCUSES];
 	uint64_t failed[RUNS_FAILED_MAX]; /* the first seeds that did */
 };
 struct order {

@@ -166,6 +166,8 @@ int main(int argc, char **argv)
 	printf("%llu of %llu seeds failed\n", (unsigned long long)s->bad,
 	       (unsigned long long)s->done);
 	tell_rate(s, r.here ? RUSAGE_SELF : RUSAGE_CHILDREN);
+	if (s->done > 1)
+		excuses_print(s->excuses, r.twice ? 2 * s->done : s->done);
 	if (r.o.checkpoints && !tell_counts(s) && s->done >= COVERING_RUNS) {
 		printf("these worlds do not exercise every part of checkpoints\n");
 		return 1;

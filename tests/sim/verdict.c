@@ -8,6 +8,7 @@
  */
 #include "checkpointing.h"
 #include "codec/manifest.h"
+#include "excuses.h"
 #include "needed.h"
 #include "oracle_impl.h"
 #include "purging.h"
@@ -503,8 +504,9 @@ static bool remembered(const struct simnode *n, const struct record *r)
 	struct past_version v;
 
 	if (past_content(node_view(n->node), r->inode, r->dot, &v) != ERR_OK)
-		return may_lack_history(n->w, n->no) || returning_lacks_history(n) ||
-		       purging_concerns(n->w, r);
+		return excuses_use(EXCUSE_LESS_HISTORY, may_lack_history(n->w, n->no) ||
+								returning_lacks_history(n) ||
+								purging_concerns(n->w, r));
 	bool same = bytes_equal(past_bytes(&v), r->content.content);
 	past_version_fini(&v);
 	return same;
@@ -698,9 +700,11 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    equals_promoted_copy(n, r, &sum) || is_unsaved_in_history(n, version) ||
-	    precedes_all_history(n, t, r, &sum) ||
-	    (returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
+	    excuses_use(EXCUSE_EQUAL_COPY, equals_promoted_copy(n, r, &sum)) ||
+	    excuses_use(EXCUSE_NEVER_RESCUED, is_unsaved_in_history(n, version)) ||
+	    excuses_use(EXCUSE_LOST_HISTORY, precedes_all_history(n, t, r, &sum)) ||
+	    excuses_use(EXCUSE_JOINER,
+			returning_awaits_joiner(n, version->in, r->inode) && remembered(n, r)))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
@@ -847,7 +851,8 @@ static void check_versions(const struct simnode *n, const struct tree *t)
 {
 	for (struct told y = {0}; !n->w->failed && next_told(n, &y);)
 		if (!y.in->lie && y.r->kind == REC_CONTENT && !y.r->content.dropped &&
-		    !(lacks_earlier_name(n, &y) && remembered(n, y.r)))
+		    !excuses_use(EXCUSE_NAME_HELD_BACK,
+				 lacks_earlier_name(n, &y) && remembered(n, y.r)))
 			check_version(n, t, &y);
 	check_moves(n);
 }

@@ -15,6 +15,7 @@
 #include "blocks.h"
 #include "checkpointing.h"
 #include "deciding.h"
+#include "excuses.h"
 #include "fake_suite.h"
 #include "faults.h"
 #include "helping.h"
@@ -623,8 +624,8 @@ static bool retire_the_unheard(struct world *w)
 
 static bool settles_after_retirement(struct world *w)
 {
-	return !w->failed && returning_needs_absent_member(w) && retire_the_unheard(w) &&
-	       settles(w);
+	return !w->failed && excuses_use(EXCUSE_ABSENT_MEMBER, returning_needs_absent_member(w)) &&
+	       retire_the_unheard(w) && settles(w);
 }
 
 static bool any_down(const struct world *w)
