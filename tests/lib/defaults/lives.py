@@ -9,7 +9,7 @@ from typing import Callable, NamedTuple, Optional
 
 from buckets import check_files
 from defaults.home import take_space
-from released import Released040, Released050
+from released import Released040, Released050, Released060
 from small_disks import MIB, free_bytes
 
 LIVES = {}
@@ -96,3 +96,4 @@ def upgrade(home):
 
 LIVES["from_0.4.0"] = Life(upgrade, Released040)
 LIVES["from_0.5.0"] = Life(upgrade, Released050)
+LIVES["from_0.6.0"] = Life(upgrade, Released060)

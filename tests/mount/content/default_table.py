@@ -16,7 +16,7 @@ from defaults.lives import LIVES
 USUAL_CELLS = """
     enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
     small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
-    enough-enough-from_0.5.0 enough-small-quiet small-roomy-reading
+    enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
 """.split()
 
 

@@ -14,12 +14,12 @@ from buckets import MIB, Keeper, check_files, put, start_server
 from busy_programs import go_on_over, works
 from devices import eventually, same, tree, write
 from git_workload import apart
-from released import Released020, Released030, Released040, Released050
+from released import Released020, Released030, Released040, Released050, Released060
 
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
 each_release = pytest.mark.parametrize("release", [
-    Released020, pytest.param(Released030, marks=pytest.mark.old_release),
-    pytest.param(Released040, marks=pytest.mark.old_release), Released050])
+    Released020, Released030, Released040,
+    pytest.param(Released050, marks=pytest.mark.old_release), Released060])
 
 
 def daemon_version(device):
