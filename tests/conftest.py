@@ -26,6 +26,11 @@ import pytest
 TESTS = pathlib.Path(__file__).parent
 FIXTURES = ("make", "node", "where")
 BASIC = tuple(re.findall(r"(?m)^\w\S*", (TESTS / "mount/basic").read_text()))
+# All cases in these places count as checks for lost data.  Others can have the marker.
+DATA_LOSS = re.compile(r"""stores/ | chaos/ | mount/(bucket|content|history|recovery|sync)/
+    | mount/cli/(adopt|originals|safe_advice|store_move|two-safety|web_edits|web_files)
+    | mount/members/(coming_back|last_copies|leave_keep_files|lost_admin|owner_key|verified_copies)
+    | mount/posix/(differ|preserve|programs) | mount/system/(backups|disk_accidents)""", re.VERBOSE)
 
 # Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
 if not sys.dont_write_bytecode:
@@ -108,6 +113,9 @@ def pytest_itemcollected(item):
         item.add_marker("basic")
     if item.path.name.startswith("two-"):
         item.add_marker("devices")
+    if DATA_LOSS.match(item.nodeid):
+        item.add_marker("data_loss")
+    item.user_properties.append(("repeatable", not item.get_closest_marker("data_loss")))
 
 
 def slow_first(items):

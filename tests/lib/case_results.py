@@ -6,7 +6,7 @@ import pathlib
 
 def pytest_addoption(parser):
     parser.addoption("--results", metavar="FILE",
-                     help="append the result, name, CPU seconds and skip reason of each case")
+                     help="append the result, name, CPU seconds and reason of each case")
     parser.addoption("--only", metavar="FILE",
                      help="run only the cases that FILE names, or all if it is empty")
 
@@ -22,7 +22,11 @@ def pytest_collection_modifyitems(config, items):
 
 
 class Writer:
-    """Write one line for each case.  A failure in its setup or teardown counts as its own."""
+    """Write one line for each case.  A failure in its setup or teardown counts as its own.
+
+    The reason of a failure is "repeatable" if scripts/check may run the case again.  It may not if
+    the case checks for lost data, or if its teardown found that a daemon had crashed.
+    """
 
     def __init__(self, path):
         self.path, self.outcomes = path, {}
@@ -37,7 +41,8 @@ class Writer:
 
     def pytest_runtest_logreport(self, report):
         if report.failed:
-            self.outcomes[report.nodeid] = "fail", ""
+            repeatable = report.when == "call" and ("repeatable", True) in report.user_properties
+            self.outcomes[report.nodeid] = "fail", "repeatable" if repeatable else ""
         elif report.skipped:
             reason = report.longrepr[2].removeprefix("Skipped: ")
             self.outcomes.setdefault(report.nodeid, ("skip", " ".join(reason.split())))

@@ -26,14 +26,29 @@ PROJECT = {
 }
 
 
+def write_old(path, text):
+    """The file looks older than the build, as after unpacking an archive."""
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+    os.utime(path, (1, 1))
+
+
+def make_project(changes):
+    if not shutil.which("autoreconf"):
+        skip("no autoreconf")
+    top = pathlib.Path(tempfile.mkdtemp())
+    for name, text in {**PROJECT, **changes}.items():
+        write_old(top / name, text)
+    for name in ("check", "check-workspace"):
+        shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
+    return top
+
+
 @pytest.mark.slow(10)
 def test_kept_builds_and_reruns():
     def edit(name, text):
-        """The file looks older than the build, as after unpacking an archive."""
-        (top / name).parent.mkdir(exist_ok=True)
-        (top / name).write_text(text)
-        (top / name).chmod(0o755)
-        os.utime(top / name, (1, 1))
+        write_old(top / name, text)
 
     def check(*options, passed, failed=None):
         done = subprocess.run([top / "scripts/check", *options], stdout=subprocess.PIPE, text=True,
@@ -42,13 +57,7 @@ def test_kept_builds_and_reruns():
         assert done.stdout.endswith(f"{passed} passed, {done.returncode} failed\n")
         assert not failed or f"\nfailed: unit: {failed}\n" in done.stdout, done.stdout
 
-    if not shutil.which("autoreconf"):
-        skip("no autoreconf")
-    top = pathlib.Path(tempfile.mkdtemp())
-    for name, text in PROJECT.items():
-        edit(name, text)
-    for name in ("check", "check-workspace"):
-        shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
+    top = make_project({})
     check(passed=4)  # with autoreconf and configure
 
     edit("tests/result.h", "#define RESULT 1\n")
@@ -64,3 +73,34 @@ def test_kept_builds_and_reruns():
 
     edit("Makefile.am", PROJECT["Makefile.am"].replace("FLAG=0", "FLAG=1"))
     check(passed=3, failed="tests/b")
+
+
+# Each case fails in the runs whose numbers its line lists.
+FAKE_PYTEST = """#!/bin/bash
+results=${1#--results=} only=${2#--only=}
+[ "$1" != --collect-only ] || exit 0
+while read -r name reason failing; do
+	[ ! -s "$only" ] || grep -qx "tests/$name" "$only" || continue
+	echo >>"$name.runs"
+	[[ $failing = *$(wc -l <"$name.runs")* ]] && result=fail || result=pass reason=
+	printf '%s\\ttests/%s\\t0\\t%s\\n' $result "$name" "$reason" >>"$results"
+done <<END
+once repeatable 1
+twice repeatable 14
+loses_data final 1
+END
+! grep -q ^fail "$results"
+"""
+
+
+@pytest.mark.slow(5)
+def test_a_failed_case_passes_only_if_it_is_repeatable_and_passes_three_times():
+    top = make_project({
+        "Makefile.am": "mount-programs:\nprint-tests:\n", "tests/mount/run": FAKE_PYTEST,
+        "scripts/check-stages": PROJECT["scripts/check-stages"].replace("tests gcc .",
+                                                                        "mount_tests gcc")})
+    done = subprocess.run([top / "scripts/check"], stdout=subprocess.PIPE, text=True,
+                          timeout=2 * PATIENCE)
+    assert done.stdout.splitlines()[-4:] == [
+        "flaky, to be fixed: unit: tests/once", "failed: unit: tests/twice",
+        "failed: unit: tests/loses_data", "3 passed, 2 failed"], done.stdout

@@ -37,6 +37,10 @@ def fails(make):
         log.write("last" + " words\\n")
     assert 6 * 7 == len("four")
 
+@pytest.mark.data_loss
+def loses_data(make):
+    assert False
+
 def sanitizer_reports(make):
     with open(mounted(make).log, "a") as log:
         log.write("ERROR: AddressSanitizer\\n")
@@ -83,7 +87,8 @@ def start_pytest(top, text):
         shutil.copy(os.path.join(tests, name), f"{top}/tests/{name}")
     write(top + "/tests/mount/sample/sample.py", text.encode())
     return subprocess.Popen(
-        [sys.executable, "-m", "pytest", "--junitxml", top + "/results.xml", top + "/tests"],
+        [sys.executable, "-m", "pytest", "--junitxml", top + "/results.xml",
+         "--results=" + top + "/results", top + "/tests"],
         env=dict(os.environ, TMPDIR=top + "/tmp", PEERFS_FULL="", STARTED=top + "/started"),
         stdout=subprocess.PIPE, text=True)
 
@@ -106,7 +111,12 @@ def test_outcomes():
     assert outcomes == {
         "leaves_things_behind": "passed", "starts_afresh": "passed", "fails": "failure",
         "sanitizer_reports": "error", "hangs_in_the_mount": "failure", "exits": "failure",
-        "returns_a_value": "failure", "misspelled_argument": "error", "skips": "skipped"}, outcomes
+        "returns_a_value": "failure", "misspelled_argument": "error", "skips": "skipped",
+        "loses_data": "failure"}, outcomes
+    with open(top + "/results", encoding="utf-8") as results:
+        repeatable = {line.split("\t")[1].split("::")[1] for line in results
+                      if line.endswith("\trepeatable\n")}
+    assert repeatable == {"fails", "hangs_in_the_mount", "returns_a_value"}
     assert run.returncode == 1
     for text in "last words", "AddressSanitizer", "not done after 2 s", "a reason", "where 4 =":
         assert text in output, text
