@@ -14,6 +14,7 @@ libcore_a_SOURCES += \
 	src/replica/members/roster_owner.c src/replica/members/roster_owner.h \
 	src/replica/members/roster_quota.c \
 	src/replica/members/roster_removal.c src/replica/members/roster_removal.h \
+	src/replica/members/roster_departures.c src/replica/members/roster_departures.h \
 	src/replica/members/roster_people.c src/replica/members/roster_people.h \
 	src/replica/members/roster_rules.c \
 	src/replica/members/roster_undo.c src/replica/members/roster_undo.h \

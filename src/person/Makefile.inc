@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/person/membership.c src/person/membership.h \
+	src/person/mine.c src/person/mine.h \
+	src/person/revocations.c src/person/revocations.h \
+	src/person/coverage.c src/person/coverage.h

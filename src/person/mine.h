@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * mine.h - which computers are the user's own
+ *
+ * mine_decide() is a function of struct mine_facts.  The caller stores the answers and endings of
+ * the result, and passes them in again next time.  README.md has the rules.
+ */
+#ifndef PEERFS_MINE_H
+#define PEERFS_MINE_H
+
+#include "person/membership.h"
+
+#define MINE_COMPUTERS_MAX 64
+
+/* How an answer was given.  These numbers are stored. */
+enum mine_origin {
+	MINE_TYPED, /* with "peerfs own", or in release 0.6.0 */
+	MINE_INVITED, /* while this computer was inviting the other */
+	MINE_JOINED, /* while the other was inviting this one */
+	MINE_SERVED, /* by the other's printed invitation; nobody was asked here (R9) */
+	MINE_INHERITED, /* on a computer that has been retired since (R7) */
+	MINE_ORIGINS
+};
+
+struct mine_answer { /* to the question "Is it your own computer?" */
+	struct device_id device;
+	enum role role; /* that it gets in new folders; ROLE_NONE: it is not the user's */
+	/* Of a yes: the time of the newest objection that was known.  Of a no: its own time. */
+	uint64_t stamp_ms;
+	enum mine_origin origin;
+	struct device_id source; /* MINE_INHERITED: the retired computer */
+};
+
+struct mine_report { /* one answer in the latest message of another computer */
+	struct device_id from, device;
+	enum role role;
+	uint64_t stamp_ms;
+};
+
+/* These numbers are stored. */
+enum mine_cause {
+	MINE_REVOKED, /* by one of the user's computers (R3) */
+	MINE_PARTED, /* it no longer shares a folder with this computer (R4) */
+	MINE_CAUSES
+};
+
+struct mine_ending { /* a removal that has ended "mine", and that outlasts its folder here */
+	struct device_id device; /* the other computer, even if this one was removed */
+	enum mine_cause cause;
+	struct folder_id folder;
+	char folder_name[LOCAL_TEXT_MAX + 1];
+	struct membership_removal removal;
+};
+
+struct mine_facts {
+	struct device_id self;
+	const struct device_id *paper; /* the public key of the user's paper, or NULL */
+	bool keeps_offers; /* this computer joins offered folders unasked, as a NAS does */
+	bool lacks_folders; /* some could not be opened */
+	const struct membership *folders;
+	const struct mine_answer *answers; /* at most one for each device */
+	const struct mine_report *reports;
+	const struct mine_ending *endings;
+	const struct hash *dismissed; /* the revocations that the user has overruled here */
+	size_t folders_count, answers_count, reports_count, endings_count, dismissed_count;
+};
+
+/* If several apply, the last counts.  Offers need STANDING_MEMBER. */
+enum mine_standing {
+	STANDING_UNKNOWN, /* to the open folders */
+	STANDING_FORMER, /* it has shared a folder with this computer */
+	STANDING_MEMBER, /* it shares one */
+	STANDING_REVOKED, /* in some folder, even if it is still a member of others */
+};
+
+struct mine_device { /* what all folders together say about a device */
+	struct device_id device;
+	enum mine_standing standing;
+	const char *name, *folder; /* the first folder that gives it this standing; or "" */
+	enum role lowest_role, highest_role; /* in the shared folders */
+};
+
+struct mine_computer {
+	struct device_id device;
+	enum role role; /* as answered, but no higher than it is now in some folder */
+	const struct mine_answer *answer; /* NULL if another computer has introduced it */
+	bool is_only_served; /* R9 */
+	uint64_t stamp_ms;
+	/* The computer that has invited this one, and from which this knowledge comes; or NULL. */
+	const struct device_id *inviter;
+};
+
+struct mine_set {
+	size_t count;
+	struct mine_computer at[MINE_COMPUTERS_MAX];
+};
+
+struct mine {
+	struct mine_facts facts; /* with the new answers and endings; the rest is borrowed */
+	bool is_shared; /* this computer may serve several people (R6) */
+	struct mine_set own; /* the user's other computers */
+	struct mine_set voices; /* those whose removals count; some may have left since (R3) */
+	struct wr answers, endings; /* the memory of those two arrays */
+};
+
+/* Apply the rules.  Returns NULL if memory runs out. */
+struct mine *mine_decide(const struct mine_facts *facts);
+void mine_free(struct mine *m); /* accepts NULL */
+
+/* Returns NULL if the device is not in the set. */
+const struct mine_computer *mine_find(const struct mine_set *set, const struct device_id *device);
+
+/* Return true if a device is this computer, or one that may get the user's private folders. */
+bool mine_includes(const struct mine *m, const struct device_id *device);
+
+/* Describe a device.  This computer and recovery keys have STANDING_UNKNOWN. */
+struct mine_device mine_describe(const struct mine *m, const struct device_id *device);
+
+/* Return true if the user has overruled a revocation on this computer. */
+bool mine_is_dismissed(const struct mine *m, const struct hash *record);
+
+/* Make the answer that the user gives now.  It overrules the objections that are known (R1). */
+struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
+				    enum role role, enum mine_origin origin, uint64_t now_ms);
+
+/* Get the next answer that another device is told.  *cursor starts at 0. */
+const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,
+					 size_t *cursor);
+
+#endif

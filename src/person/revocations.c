@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+/* revocations.c - what a revocation in one folder means in another: R10 to R12 in README.md */
+#include "person/revocations.h"
+
+struct visitor {
+	const struct mine *m;
+	const struct membership *folder;
+	const struct membership_seat *member;
+	enum revocations_effect wanted;
+	void (*visit)(void *arg, const struct revocations_finding *finding);
+	void *arg;
+};
+
+static bool is_same_record(const struct hash *a, const struct hash *b)
+{
+	return memcmp(a->b, b->b, sizeof(a->b)) == 0;
+}
+
+/* R12 */
+static bool is_dismissed(const struct visitor *v, const struct membership_removal *r)
+{
+	for (size_t k = 0; k < v->folder->approvals_count; k++) {
+		const struct membership_approval *a = &v->folder->approvals[k];
+
+		if (device_equal(&a->author, &r->subject)) /* Its thief may be an admin here. */
+			continue;
+		if (is_same_record(&a->record, &r->record))
+			return true;
+	}
+	/* An admin decides for all members, with an approval. */
+	return v->folder->own_role != ROLE_ADMIN && mine_is_dismissed(v->m, &r->record);
+}
+
+static bool is_by_user(const struct mine *m, const struct membership_removal *r)
+{
+	for (size_t k = 0; k < m->facts.endings_count; k++) {
+		const struct mine_ending *e = &m->facts.endings[k];
+
+		if (e->cause == MINE_REVOKED && is_same_record(&e->removal.record, &r->record))
+			return true;
+	}
+	return false;
+}
+
+static enum revocations_effect judge(const struct visitor *v, const struct membership_removal *r)
+{
+	if (!r->is_in_force)
+		return REVOCATION_IGNORED;
+	if (is_dismissed(v, r))
+		return REVOCATION_IGNORED;
+	if (is_by_user(v->m, r))
+		return REVOCATION_COUNTS;
+	if (membership_role(v->folder, &r->author) == ROLE_ADMIN)
+		return REVOCATION_COUNTS;
+	if (v->folder->own_role != ROLE_ADMIN)
+		return REVOCATION_IGNORED;
+	if (mine_find(&v->m->own, &r->subject)) /* Its user has left a team, for example. */
+		return REVOCATION_IGNORED;
+	return REVOCATION_WARNS;
+}
+
+static void visit_removal(const struct visitor *v, const struct membership_removal *r,
+			  const char *revoked_in)
+{
+	if (judge(v, r) == v->wanted)
+		v->visit(v->arg, &(struct revocations_finding){v->member, v->wanted, r->record,
+							       revoked_in});
+}
+
+static void visit_member(const struct visitor *v)
+{
+	const struct mine_facts *facts = &v->m->facts;
+	const struct device_id *device = &v->member->device;
+
+	/* These outlast their folders. */
+	for (size_t k = 0; k < facts->endings_count; k++) {
+		const struct mine_ending *e = &facts->endings[k];
+
+		if (e->cause == MINE_REVOKED && device_equal(&e->device, device))
+			visit_removal(v, &e->removal, e->folder_name);
+	}
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		const struct membership *other = &facts->folders[k];
+		const struct membership_removal *r = NULL;
+
+		while ((r = membership_next_removal(other, device, r)))
+			if (!is_by_user(v->m, r))
+				visit_removal(v, r, other->name);
+	}
+}
+
+void revocations_each(const struct mine *m, const struct membership *folder,
+		      void (*visit)(void *arg, const struct revocations_finding *finding),
+		      void *arg)
+{
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		struct visitor v = {m, folder, &folder->seats[k], REVOCATION_COUNTS, visit, arg};
+
+		if (v.member->role == ROLE_NONE || device_equal(&v.member->device, &m->facts.self))
+			continue;
+		visit_member(&v);
+		v.wanted = REVOCATION_WARNS;
+		visit_member(&v);
+	}
+}
