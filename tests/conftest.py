@@ -106,8 +106,8 @@ def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
     releases = (released.versions_among(parameters)
                 or released.versions_among(globals_used(item.function)))
-    # CI builds the last two releases.
-    if releases - {released.Released050.version, released.Released060.version}:
+    # CI also builds 0.3.0 to 0.5.0, for the rules about a member that lacks a later feature.
+    if releases & {released.Released.version, released.Released020.version}:
         item.add_marker("old_release")
     if not releases and is_basic(item):
         item.add_marker("basic")

@@ -61,7 +61,8 @@ def answers_match_the_recordings(make):
 
 
 @pytest.mark.slow(20)
-@pytest.mark.parametrize("release", [Released060, Released040,
+@pytest.mark.parametrize("release", [Released060,
+                                     pytest.param(Released040, marks=pytest.mark.old_release),
                                      pytest.param(Released050, marks=pytest.mark.old_release)])
 def the_released_command_works_with_this_daemon(make, release):
     """The command uses the control methods as they were released."""

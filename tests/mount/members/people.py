@@ -232,7 +232,8 @@ def a_subdirectory_is_not_the_folder(make):
 
 
 @pytest.mark.slow(10)
-@pytest.mark.parametrize("release", [Released, Released020, Released030, Released040])
+@pytest.mark.parametrize("release", [
+    Released, Released020, pytest.param(Released030, marks=pytest.mark.old_release), Released040])
 def every_release_carries_the_records(make, release):
     """The old admin is the only path between two new ones, and restarts in between."""
     ann, old, bob, hire = make("ann"), make("old", release), make("bob"), make("hire")

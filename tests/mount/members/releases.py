@@ -18,8 +18,8 @@ from released import Released020, Released030, Released040, Released050, Release
 
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
 each_release = pytest.mark.parametrize("release", [
-    Released020, Released030, Released040,
-    pytest.param(Released050, marks=pytest.mark.old_release), Released060])
+    Released020, *(pytest.param(release, marks=pytest.mark.old_release)
+                   for release in (Released030, Released040, Released050)), Released060])
 
 
 def daemon_version(device):
