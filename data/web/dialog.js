@@ -18,9 +18,10 @@ export function openDialog(title, body, style = "") {
   dialog.replaceChildren();
   dialog.className = style;
   current = { title, body };
+  focused = undefined;
   dialog.showModal();
   redraw();
-  dialog.querySelector("button").focus();
+  if (!focused) dialog.querySelector("button").focus();
 }
 
 export const closeDialog = () => dialog.close();
@@ -44,6 +45,10 @@ overlay.addEventListener("cancel", (event) => {
   closeOverlay();
 });
 
+// Only the fields of a form count, because other ones are replaced while the user works on them.
+const firstField = () => [...dialog.querySelectorAll("form[data-fixed] :is(input, textarea, select):enabled")]
+  .find((one) => one.offsetParent);
+
 export function drawDialog() {
   drawOverlay();
   if (!dialog.open) return;
@@ -52,7 +57,7 @@ export function drawDialog() {
       el("h2", { id: "dialog-title" }, current.title),
       button("×", closeDialog, { class: "plain", "aria-label": "Close" })),
     current.body());
-  const wanted = dialog.querySelector("[data-focus]"); // it gets the focus when it appears
+  const wanted = dialog.querySelector("[data-focus]") ?? firstField(); // it gets the focus when it appears
   if (wanted !== focused) wanted?.focus();
   focused = wanted;
 }

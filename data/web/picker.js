@@ -6,9 +6,9 @@ import { el, patch } from "./dom.js";
 import { hex, unhex } from "./paths.js";
 import { button, failure, field, icon, muted, name } from "./widgets.js";
 
-// Make a typed path absolute.
+// Make a typed path absolute. It may be quoted, as a file manager copies it.
 export function absolute(text, home) {
-  const typed = text.trim();
+  const typed = text.trim().replace(/^(["'])(.*)\1$/, (_, quote, path) => (quote === "'" ? path.replaceAll("'\\''", "'") : path));
   return typed.startsWith("/") ? typed : `${home}/${typed.replace(/^~(\/|$)/, "")}`;
 }
 

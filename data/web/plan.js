@@ -12,29 +12,33 @@ import { button, field, form, muted } from "./widgets.js";
 const hint = (text) => text && el("p", { class: "muted" }, text);
 
 function editor(line, change) {
+  const current = { value: line.text, "data-focus": true };
   if (line.kind === "text") {
-    return form("Use this name", ({ name }) => change(line, name.trim()), field("New name", { name: "name", value: line.text }));
+    return form("Use this name", ({ name }) => change(line, name.trim()), field("New name", { name: "name", ...current }));
   }
   const { home } = query("overview", { first_paint: true }, { once: true }) ?? {};
   return home && form("Use this directory", ({ place }) => change(line, absolute(place, home)),
-    directoryField("Another directory", "place", home, { value: line.text }));
+    directoryField("Another directory", "place", home, current));
+}
+
+// A step that can be left out is a checkbox. A choice between two outcomes is two radio buttons.
+function switchView(line, hasFocus, change) {
+  const choice = (type, text, checked, isFocused) => el("label", { class: "choice" },
+    el("input", { type, name: line.name, checked, "data-focus": isFocused, onchange: () => change(line) }), el("span", {}, text));
+  if (line.checkbox) return [choice("checkbox", line.checkbox, line.on, hasFocus), !line.on && hint(line.off_note)];
+  // Each folder of a list has radio buttons with the same name, and a form keeps them apart.
+  return el("form", { role: "radiogroup", "aria-label": line.label, onsubmit: (event) => event.preventDefault() },
+    choice("radio", capital(line.text), line.on, hasFocus && line.on),
+    choice("radio", capital(line.off_text), !line.on, hasFocus && !line.on));
 }
 
 function control(line, view, change) {
-  const hasFocus = view.changed === `${line.name} ${line.number}`;
+  const hasFocus = view.edited === undefined && view.changed === `${line.name} ${line.number}`;
   if (line.kind === "fixed") return el("p", {}, line.text);
-  if (line.kind === "switch") {
-    // As on a terminal, the first words after the label always say what will happen.
-    return [
-      !line.on && el("p", { "data-key": "off" }, line.off_text),
-      el("label", { class: line.on ? "choice" : "choice muted" },
-        el("input", { type: "checkbox", name: line.name, checked: line.on, "data-focus": hasFocus, onchange: () => change(line) }),
-        el("span", {}, !line.on && "Tick to change this to: ", line.text)),
-    ];
-  }
+  if (line.kind === "switch") return switchView(line, hasFocus, change);
   const isEdited = view.edited === line.number;
   const toggle = () => {
-    view.edited = isEdited ? undefined : line.number;
+    Object.assign(view, { edited: isEdited ? undefined : line.number, changed: `${line.name} ${line.number}` });
     redraw();
   };
   return [
@@ -44,46 +48,25 @@ function control(line, view, change) {
   ];
 }
 
-// Ask about a switch that only the user can turn on, and that the user has not touched.
-function consentView(line, decide, cancel, inert) {
-  const choice = (label, isYes, isDefault) => button(label, ({ detail }) => detail > 1 || decide(line, isYes),
-    { class: isDefault && "primary", "data-focus": isDefault });
-  return el("div", { class: "question", "data-key": `${inert} ${line.question}`, inert },
-    el("p", { class: "summary" }, line.question),
-    el("div", { class: "buttons end" }, cancel, choice("No", false, line.proposes_no), choice("Yes", true, false)));
-}
-
 // Show a plan. view keeps the state of the form between drawings.
 export function planView(question, view, answer, cancel) {
-  const decided = view.decided ??= new Set(), inert = view.waiting === question;
-  const undecided = question.lines.find((line) => line.question && !line.on && !decided.has(line.question));
+  const { consequence, verb } = question;
   function change(line, value) {
-    decided.add(line.question);
     Object.assign(view, { waiting: question, edited: undefined, changed: `${line.name} ${line.number}` });
     answer(hex(value === undefined ? `${line.number}` : `${line.number} ${value}`));
     redraw();
   }
-  function decide(line, isYes) {
-    decided.add(line.question);
-    if (isYes) change(line);
-    view.changed = undefined; // the plan returns with the focus on its button
-    redraw();
-  }
-  function confirm({ detail }) {
-    if (detail > 1) return; // the end of a double click
-    view.asks = Boolean(undecided);
-    if (view.asks) redraw();
-    else answer(hex("yes"));
-  }
-  view.asks &&= Boolean(undecided);
-  if (view.asks) return consentView(undecided, decide, cancel, inert);
+  // The second half of a double click on the previous question must not confirm the plan.
+  const confirm = ({ detail }) => detail > 1 || answer(hex("yes"));
   const rows = question.lines.map((line) => el("div", { class: line.starts_group ? "row group" : "row" },
     el("dt", {}, line.label), el("dd", {}, control(line, view, change), hint(line.note))));
-  return el("div", { class: "question plan", "data-key": `plan ${question.number}`, inert },
-    el("p", { class: "summary" }, question.text),
+  // A plan that shares or removes existing files has no default button, so Enter does not confirm it.
+  return el("div", { class: "question plan", "data-key": `plan ${question.number}`, inert: view.waiting === question },
+    el("p", { class: "summary", tabindex: -1, "data-focus": Boolean(consequence) && !view.changed }, question.text),
     el("dl", {}, rows),
+    consequence && el("p", { class: "consequence" }, `Choose ${verb} to ${consequence}.`),
     el("div", { class: "buttons end" }, cancel,
-      view.edited === undefined && button(question.verb, confirm, { class: "primary", "data-focus": true })));
+      view.edited === undefined && button(verb, confirm, { class: !consequence && "primary", "data-focus": !consequence })));
 }
 
 // Show a recovery page. Its keys count only after the user has typed some of the words.

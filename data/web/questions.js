@@ -64,7 +64,7 @@ export function jobView(started) {
   const { error, exit, hasFailed, cancelled, output = [], code, progress, fraction, question } = stateOf(started);
   if (error) return failure(error);
   if (!job) return loading();
-  const lines = el("div", { class: "transcript" }, outputView(output, hasFailed && !cancelled));
+  const lines = el("div", { class: "transcript" }, outputView(output, Boolean(exit) && !cancelled));
   if (hasFailed) return [lines, (cancelled || !output.length) && failure("the command was stopped")];
   if (exit !== undefined) {
     return [lines, !output.length && el("p", {}, "Finished."),

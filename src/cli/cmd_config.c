@@ -4,6 +4,8 @@
 #include "cli/config_edit.h"
 #include "cli/config_show.h"
 #include "cli/families.h"
+#include "cli/members/setup.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 
 static enum exits run_list(const struct call *call)
@@ -19,7 +21,12 @@ static enum exits run_get(const struct call *call)
 
 static enum exits run_set(const struct call *call)
 {
-	return config_edit_set(call->args[0], call->args[1]);
+	const enum exits x = config_edit_set(call->args[0], call->args[1]);
+	const bool opens_port =
+		strcmp(call->args[0], SETUP_PORT_KEY) == 0 && strcmp(call->args[1], "yes") == 0;
+
+	/* The page's button promises an open port, not a changed setting. */
+	return !x && opens_port && dialog_is_open() ? setup_await_router() : x;
 }
 
 static enum exits run_unset(const struct call *call)

@@ -332,8 +332,35 @@ static enum exits find_saved_edits(const struct call *call, bool *ret)
 	return x;
 }
 
+/* "status" says that an offer can be accepted, so users try this command. */
+static bool names_only_an_offer(const char *word)
+{
+	json_auto_t *offers = leftovers_list_offers();
+	json_auto_t *members = json_array_size(offers) ? setup_peek("peers", NULL) : NULL;
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(members, "peers"), i, entry)
+	{
+		if (has_name_or_id(entry, word))
+			return false;
+	}
+	json_array_foreach(offers, i, entry)
+	{
+		if (field_is(entry, "folder", word) || field_is(entry, "id", word))
+			return true;
+	}
+	return false;
+}
+
 static enum exits run_accept(const struct call *call)
 {
+	if (names_only_an_offer(call->args[0]))
+		return client_fail(
+			EXIT_NO_SUCH,
+			"\"%s\" is an offered folder, not a device. To accept the offer, "
+			"run: peerfs join --offer %s",
+			call->args[0], output_quote(call->args[0]));
 	bool saved;
 	enum exits x = find_saved_edits(call, &saved);
 

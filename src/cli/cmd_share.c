@@ -5,6 +5,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
+#include "cli/members/create.h"
 #include "cli/members/invitations.h"
 #include "cli/members/invite.h"
 #include "cli/members/inviting.h"
@@ -31,8 +32,10 @@ static enum setup_choice choice_of(const struct call *call)
 
 static enum exits run_create(const struct call *call)
 {
-	const struct invite_join given = {.name = call->args[0],
-					  .dir = call->args[1],
+	const char *first = call->args[0];
+	const bool is_dir = call->count == 1 && (first[0] == '.' || strchr(first, '/'));
+	const struct invite_join given = {.name = is_dir ? NULL : first,
+					  .dir = is_dir ? first : command_arg(call, 1),
 					  .store = command_value(call, "store"),
 					  .choice = choice_of(call),
 					  .adopt = command_flag(call, "adopt"),
@@ -40,11 +43,13 @@ static enum exits run_create(const struct call *call)
 					  .compatible = command_flag(call, "compatible"),
 					  .offer_to = command_value(call, "to")};
 
+	if (!given.dir && (given.adopt || !first[0] || !confirm_is_typed()))
+		return command_misuse(call->command, "missing argument DIR");
 	if (given.move && !given.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
-	return invite_create(&given);
+	return create_run(&given);
 }
 
 static enum exits run_compatible(const struct call *call)
@@ -306,12 +311,13 @@ static const struct command_option join_options[] = {
 const struct command cmd_share_commands[] = {
 	{
 		.name = "create",
-		.arguments = "NAME DIR",
+		.arguments = "NAME|DIR [DIR]",
+		.usage = "[NAME] DIR [OPTIONS]",
 		.summary = "Create a folder and mount it",
 		.details = "On a terminal, create shows its plan, which adopts the files in DIR, "
 			   "and asks once. To "
 			   "continue an adoption that was interrupted, run the same command again.",
-		.example = "peerfs create notes ~/notes\n"
+		.example = "peerfs create ~/Music\n"
 			   "peerfs create docs ~/Documents --adopt --keep",
 		.options = create_options,
 		.run = run_create,

@@ -2,6 +2,7 @@
 /* fuzz_command.c - parse a command line, one word on each line, without running the command */
 #include "cli/dispatch.h"
 #include "cli/members/address.h"
+#include "cli/members/place.h"
 #include "cli/term/form.h"
 #include "cli/term/output.h"
 #include <assert.h>
@@ -43,6 +44,17 @@ static void try_form_answer(const char *text)
 	assert(strcmp(text + strlen(text) - strlen(answer.value), answer.value) == 0);
 }
 
+/* A typed place never starts with a directory named "~", and a plain one stays as it is. */
+static void try_place(const char *text)
+{
+	char path[PATHS_MAX];
+
+	if (!place_parse_typed(text, "/home", path))
+		return;
+	assert(path[0] != '~');
+	assert(strpbrk(text, "~'\"\\") || strcmp(path, text) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static FILE *discard;
@@ -61,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	try_address(words[count - 1]);
 	try_form_answer(words[count - 1]);
+	try_place(words[count - 1]);
 	(void)output_finish(x);
 	stdout = real_stdout;
 	stderr = real_stderr;

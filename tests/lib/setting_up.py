@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Steps of set-up: a pairing on terminals, the recovery page, and a switch of the page's plan."""
+"""The table of set-up, and its steps: a pairing on terminals, the recovery page, and a switch of
+the page's plan.  tests/mount/cli/setup_table.py and answers.py run the rows."""
 
 import re
 
@@ -8,6 +9,39 @@ from terminal import Terminal
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
 # Each was once taken for a yes or a no.
 UNCLEAR_ANSWERS = ["ok", "keep", "Yes.", "yy", "no problem", "x" * 79 + "y"]
+# An offered folder's name and its directory on the sender.  Then the place that is proposed if the
+# sender is another person's computer, and if it is the user's own.  ~/Music exists and is empty,
+# and ~/tools/x86 is in $PATH.
+PROPOSED_PLACES = [
+    ("photos", "bin", "~/photos", "~/bin"),
+    ("bin", "scripts", "~/bin-2", "~/scripts"),
+    ("tools", "tools", "~/tools-2", "~/tools"),
+    ("Music", "Music", "~/Music-2", "~/Music"),
+    ("keys", ".ssh", "~/keys", "~/keys"),
+]
+# What is typed as the place of the folder "pics", and the place in the next plan.
+TYPED_PLACES = [
+    ("~", "~/pics"),
+    ("~/My Pictures", "~/My Pictures"),
+    ("'HOME/Bob'\\''s photos' ", "~/Bob's photos"),
+    ("'~/not closed", "~/Bob's photos"),
+    ('"~/Photos"', "~/Photos"),
+]
+# The only argument of "create" in ~/peerfs, which has a directory "docs".  Then the name and place.
+CREATED_PLACES = [
+    ("~/Music", "Music", "~/Music"),
+    ("~/Team Files/", "Team-Files", "~/Team Files"),
+    ("docs", "docs", "~/docs"),
+    ("./docs", "docs", "~/peerfs/docs"),
+]
+# A command, the MiB of each file in its directory on a disk of 32 MiB, and what happens to them.
+SPACE = [
+    ("create", [1] * 4, "copied"),
+    ("create", [1] * 18, "moved"),
+    ("join", [1] * 18, "moved"),
+    ("create", [18], "refused"),
+    ("join", [18], "left out"),
+]
 
 
 def start_pairing(inviter, joiner, invite_words, join_words, own=True, **options):
@@ -27,8 +61,9 @@ def recovery_words(text):
 
 
 def switch(browser, name, on):
-    """Click a checkbox of the plan, and wait for the changed plan."""
-    box = f"$('.plan:not([inert]) [name={name}]')"
-    browser.until(f"{box}?.defaultChecked === {str(not on).lower()}")
-    browser.run(f"document.querySelector('.plan [name={name}]').click()")
-    browser.until(f"{box}?.defaultChecked === {str(on).lower()}")
+    """Click a checkbox or a radio button of the plan, and wait for the changed plan."""
+    first = f"$('.plan:not([inert]) [name={name}]')"  # of two radio buttons, the one for "on"
+    browser.until(f"{first}?.defaultChecked === {str(not on).lower()}")
+    browser.run(f"const all = document.querySelectorAll('.plan [name={name}]');"
+                f"all[{0 if on else 'all.length - 1'}].click()")
+    browser.until(f"{first}?.defaultChecked === {str(on).lower()}")

@@ -140,20 +140,43 @@ static bool share_space(const char *a, const char *b)
 		disk_a.f_bfree == disk_b.f_bfree);
 }
 
+struct adopt_need adopt_space_need(const char *dir, const struct adopt_size *size,
+				   const char *store)
+{
+	struct adopt_need need = {.available = UINT64_MAX};
+	struct statfs disk;
+
+	paths_nearest(store, need.store);
+	if (statfs(need.store, &disk) < 0 || disk.f_blocks == 0)
+		return need;
+	const uint64_t block = (uint64_t)disk.f_frsize;
+
+	need.available = disk.f_bavail * block;
+	need.reserve = adopt_space_reserve(disk.f_blocks * block, size->largest);
+	need.to_copy = size->to_copy + need.reserve;
+	need.to_move = share_space(dir, need.store) ? size->to_move + need.reserve : need.to_copy;
+	return need;
+}
+
 enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 			     const struct adopt_size *size)
 {
 	char store[PATHS_MAX];
-	struct statfs disk;
 	const enum exits x = find_store(r->folder, store);
 
-	if (x || statfs(store, &disk) < 0 || disk.f_blocks == 0)
+	if (x)
 		return x;
-	const uint64_t block = (uint64_t)disk.f_frsize, available = disk.f_bavail * block;
-	const uint64_t reserve = adopt_space_reserve(disk.f_blocks * block, size->largest);
-	const uint64_t to_copy = size->to_copy + reserve;
-	const uint64_t to_move = share_space(dir, store) ? size->to_move + reserve : to_copy;
-	const uint64_t needed = r->move ? to_move : to_copy;
+	const struct adopt_need need = adopt_space_need(dir, size, store);
+
+	return adopt_space_require(&need, r->move, dir, size);
+}
+
+enum exits adopt_space_require(const struct adopt_need *need, bool moves, const char *dir,
+			       const struct adopt_size *size)
+{
+	const uint64_t needed = moves ? need->to_move : need->to_copy;
+	const uint64_t available = need->available, reserve = need->reserve;
+	const char *store = need->store;
 
 	if (needed <= available)
 		return EXIT_DONE;
@@ -168,11 +191,10 @@ enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 	const char *advice = "Free some space, or choose a larger disk with --store DIR or "
 			     "\"peerfs store move\".";
 
-	if (to_move <= available)
+	if (need->to_move <= available)
 		advice = "Add --move to remove each original once its copy is safe.";
 	if (dialog_is_open()) /* The page has no options. */
-		advice = to_move <= available ? "Try again, and clear the box \"The originals\"."
-					      : "Free some space, and try again.";
+		advice = "Free some space, and try again.";
 	return client_fail(
 		EXIT_NO_SPACE,
 		"cannot adopt %s: it needs %s of free space, and the disk of %s has %s. %s", dir,

@@ -3,6 +3,7 @@ libcli_a_SOURCES += \
 	src/cli/members/address.c src/cli/members/address.h \
 	src/cli/members/adopt_start.c src/cli/members/adopt_start.h \
 	src/cli/members/bucket_recovery.c src/cli/members/bucket_recovery.h \
+	src/cli/members/create.c src/cli/members/create.h \
 	src/cli/members/full_copy.c src/cli/members/full_copy.h \
 	src/cli/members/invite.c src/cli/members/invite.h \
 	src/cli/members/inviting.c src/cli/members/inviting.h \
@@ -16,6 +17,7 @@ libcli_a_SOURCES += \
 	src/cli/members/offer_keeper.c src/cli/members/offer_keeper.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
+	src/cli/members/place.c src/cli/members/place.h \
 	src/cli/members/plan.c src/cli/members/plan.h \
 	src/cli/members/plan_form.c src/cli/members/plan_form.h \
 	src/cli/members/plan_run.c src/cli/members/plan_run.h \

@@ -8,7 +8,7 @@
 #include "cli/client/nesting.h"
 #include "cli/client/point.h"
 #include "cli/mounts/mounting.h"
-#include "cli/term/dialog.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/fdio.h"
@@ -266,7 +266,7 @@ enum exits adopt_start_run(struct adopt_start *s, struct ctl *c, const struct pa
 			r->folder, r->folder, output_quote(r->dir));
 	(void)point_tell(EXIT_DONE, did, r->folder, r->dir);
 	s->is_mounted = true;
-	if (!dialog_is_open()) /* The page keeps its lines until the end. */
+	if (!confirm_is_typed()) /* Otherwise the plan has said so. */
 		output_say("your files are in %s, and are being %s from there", r->source,
 			   r->move ? "moved" : "copied");
 	(void)fflush(stdout);

@@ -211,17 +211,22 @@ static enum exits from_arguments(const struct call *call, struct wr *text, struc
 
 /* ---- offers ---- */
 
-static enum exits from_offers(const char *which, struct join_input *ret)
+enum exits join_input_take_offer(const char *which, struct join_input *ret)
 {
 	const enum exits x = offering_choose(which, &ret->list, ret->sender);
 
 	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
+	/* An offer has the size that its folder had when it was made, which is usually none. */
+	for (size_t k = 0; k < ret->list.count; k++) {
+		ret->list.at[k].has_size = false;
+		ret->list.at[k].size = 0;
+	}
 	return x;
 }
 
 static enum exits from_nothing(struct join_input *ret)
 {
-	const enum exits x = confirm_is_typed() ? from_offers(NULL, ret) : EXIT_DONE;
+	const enum exits x = confirm_is_typed() ? join_input_take_offer(NULL, ret) : EXIT_DONE;
 
 	if (x || ret->list.count)
 		return x;
@@ -255,7 +260,7 @@ enum exits join_input_read_offer(const struct call *call, const char *which, str
 		return command_misuse(call->command,
 				      "give either an invitation or --offer, not both");
 	ret->dir = command_arg(call, 0);
-	const enum exits x = from_offers(which, ret);
+	const enum exits x = join_input_take_offer(which, ret);
 
 	if (!setup_is_interactive()) /* as for a pasted invitation */
 		ret->list.at[0].place[0] = 0;

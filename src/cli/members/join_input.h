@@ -26,4 +26,8 @@ enum exits join_input_read(const struct call *call, struct join_input *ret);
 enum exits join_input_read_offer(const struct call *call, const char *which,
 				 struct join_input *ret);
 
+/* Fill in *ret from the offer that has an ID or a folder name, or from all of one sender if which
+ * is NULL.  ret->dir is left alone. */
+enum exits join_input_take_offer(const char *which, struct join_input *ret);
+
 #endif

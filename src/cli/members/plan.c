@@ -2,12 +2,12 @@
 /* plan.c - work out what "create" and "join" are going to do: see plan.h */
 #include "cli/members/plan.h"
 #include "base/cleanup.h"
-#include "base/escape.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/offering.h"
+#include "cli/members/place.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -133,13 +133,19 @@ static enum occupancy inspect(const struct plan *p, const struct plan_folder *f,
 	return occupant == ADOPT_DIR_VACANT ? PLACE_VACANT : PLACE_UNUSABLE;
 }
 
+static bool is_inviter_own(const struct plan *p)
+{
+	return p->trusts_inviter != PLAN_OFF || offering_is_own(&p->folders->invitation.admin);
+}
+
 static enum plan_consent propose_adoption(const struct plan *p)
 {
 	if (p->given->adopt)
 		return PLAN_ON;
 	if (p->kind == PLAN_CREATE) /* The folder has no other member yet. */
 		return PLAN_ON;
-	return dialog_is_open() ? PLAN_OFF : PLAN_PROPOSED; /* I1 */
+	/* On the page, one click confirms the plan, so sharing with another person takes two. */
+	return dialog_is_open() && !is_inviter_own(p) ? PLAN_OFF : PLAN_PROPOSED; /* I1 */
 }
 
 /* Make an absolute path the wanted directory.  Returns false if it cannot be mounted on. */
@@ -159,6 +165,7 @@ static bool want_dir(const struct plan *p, struct plan_folder *f, const char *di
 	adopt_start_fini(&f->adoption);
 	f->adoption = found;
 	f->adopts = found.has_files ? propose_adoption(p) : PLAN_OFF;
+	f->moves = PLAN_OFF;
 	(void)snprintf(f->wanted_dir, sizeof(f->wanted_dir), "%s", dir);
 	return true;
 }
@@ -176,36 +183,20 @@ static enum exits find_dir_beside(const struct plan *p, const struct plan_folder
 			   f->name, other);
 }
 
-/* Return true if a name from the inviter may become a directory (I1). */
-static bool is_safe_place(const char *place)
-{
-	char escaped[sizeof(((struct offer *)0)->place) * ESCAPE_CHAR_MAX];
-
-	if (!place[0])
-		return false;
-	if (place[0] == '.') /* It could be "..", or configure a program, as ".ssh" does. */
-		return false;
-	if (strchr(place, '/')) /* It would not be directly in the parent. */
-		return false;
-	/* The plan must show the name as it is. */
-	return escape_text(bytes_text(place), escaped, sizeof(escaped)) == strlen(place);
-}
-
-static const char *default_parent(const struct plan *p)
+const char *plan_home(void)
 {
 	const char *home = getenv("HOME");
 	struct located folder;
 
-	if (!home || !p->is_typed)
+	if (!home || home[0] != '/' || locate_by_path(home, &folder))
 		return ".";
-	if (dialog_is_open()) /* The page has no current directory. */
-		return home;
-	return locate_by_path(".", &folder) || access(".", W_OK) < 0 ? home : ".";
+	return access(home, W_OK) == 0 ? home : "."; /* The user of a service may have none. */
 }
 
 static enum exits find_parent(struct plan *p)
 {
-	const char *dir = p->given->dir ? p->given->dir : default_parent(p);
+	const char *usual = p->is_typed ? plan_home() : ".";
+	const char *dir = p->given->dir ? p->given->dir : usual;
 	struct located folder;
 
 	if (locate_by_path(dir, &folder))
@@ -222,21 +213,40 @@ static enum exits find_parent(struct plan *p)
 	return EXIT_DONE;
 }
 
-/* Propose the directory that the folder has on the inviting device. */
-static enum exits propose_dir(struct plan *p, struct plan_folder *f, const char *place)
+/* Choose the name of a folder's directory (I1, I5). */
+static const char *choose_place(const struct plan *p, const struct plan_folder *f, bool is_foreign)
 {
+	const char *place = p->given->name ? p->given->name : f->place;
+
+	if (!is_foreign && place_is_valid_name(place))
+		return place;
+	return conf_folder_name_ok(f->name) ? f->name : "folder";
+}
+
+static enum exits propose_dir(struct plan *p, struct plan_folder *f)
+{
+	const bool is_foreign = p->is_typed && !p->given->name && !is_inviter_own(p);
 	char dir[PATHS_MAX];
 
 	assert(!f->is_finished); /* I2 */
-	if (!is_safe_place(place))
-		place = conf_folder_name_ok(f->name) ? f->name : "folder";
 	const enum exits x = find_parent(p);
 
 	if (x)
 		return x;
-	if (snprintf(dir, sizeof(dir), "%s/%s", p->parent, place) < PATHS_MAX &&
-	    want_dir(p, f, dir))
+	if (snprintf(dir, sizeof(dir), "%s/%s", p->parent, choose_place(p, f, is_foreign)) >=
+	    PATHS_MAX)
+		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", dir);
+	const bool exists = !f->known && access(dir, F_OK) == 0;
+	const bool is_vacant = inspect(p, f, dir) == PLACE_VACANT; /* Files get a question (I1). */
+	const bool is_reserved =
+		is_foreign && place_is_reserved(dir, exists && is_vacant, getenv("PATH"));
+
+	f->is_dir_proposed = true;
+	if (!is_reserved && (strcmp(dir, f->wanted_dir) == 0 || want_dir(p, f, dir)))
 		return EXIT_DONE;
+	adopt_start_fini(&f->adoption);
+	f->adoption = (struct adopt_start){0};
+	f->adopts = f->moves = PLAN_OFF;
 	return find_dir_beside(p, f, dir, f->wanted_dir);
 }
 
@@ -319,7 +329,6 @@ enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
 		return x ? x : prepare_dir(p, f, given->dir);
 	if (p->asks)
 		adopt_start_propose_rules(&f->adoption);
-	f->adopts = propose_adoption(p);
 	memcpy(f->wanted_dir, dir, sizeof(dir));
 	return EXIT_DONE;
 }
@@ -336,19 +345,21 @@ static enum exits take_named_dir(const struct plan *p, struct plan_folder *f)
 	return p->given->is_by_code ? EXIT_DONE : f->dir_error; /* a code works only once */
 }
 
-static enum exits choose_dir(struct plan *p, struct plan_folder *f, const char *place)
+static enum exits choose_dir(struct plan *p, struct plan_folder *f)
 {
 	const struct invite_join *given = p->given;
 
-	if (is_helper(f) || f->is_finished)
+	if (p->kind != PLAN_JOIN_LIST && given->dir) { /* plan_check_dir() has taken it */
+		f->adopts = f->adoption.has_files ? propose_adoption(p) : PLAN_OFF;
 		return EXIT_DONE;
-	if (p->kind != PLAN_JOIN_LIST && given->dir) /* plan_check_dir() has taken it */
+	}
+	if (is_helper(f) || f->is_finished)
 		return EXIT_DONE;
 	if (!given->dir && (given->no_mount || !mount_is_possible()))
 		return EXIT_DONE;
 	if (p->kind == PLAN_JOIN && !p->is_typed)
 		return take_named_dir(p, f);
-	return propose_dir(p, f, given->name ? given->name : place);
+	return propose_dir(p, f);
 }
 
 /* ---- stores ---- */
@@ -390,12 +401,58 @@ static enum exits update_place(struct plan *p, struct plan_folder *f, bool is_fo
 	return propose_store(p, f);
 }
 
-/* ---- full copies ---- */
+/* ---- originals ---- */
 
 static uint64_t adopted_bytes(const struct plan_folder *f)
 {
 	return f->adopts == PLAN_OFF ? 0 : f->adoption.size.bytes;
 }
+
+static bool removes_originals(const struct plan_folder *f)
+{
+	return f->adoption.record.move || f->moves != PLAN_OFF;
+}
+
+/* Work out the space for an adoption, after those of the earlier folders on its disk. */
+static struct adopt_need find_need(const struct plan *p, const struct plan_folder *folder)
+{
+	struct adopt_need need = adopt_space_need(folder->wanted_dir, &folder->adoption.size,
+						  store_place_path(&folder->store));
+	uint64_t taken = NEW_STORE_BYTES;
+	struct disk disk;
+
+	disk_find(need.store, &disk);
+	for (const struct plan_folder *f = p->folders; f < folder; f++) {
+		if (f->is_skipped || f->adopts == PLAN_OFF || f->disk.device != disk.device)
+			continue;
+		const struct adopt_need other = adopt_space_need(f->wanted_dir, &f->adoption.size,
+								 store_place_path(&f->store));
+
+		taken += (removes_originals(f) ? other.to_move : other.to_copy) - other.reserve;
+	}
+	need.available -= MIN(need.available, taken);
+	return need;
+}
+
+/* Propose to remove the originals if they cannot stay.  If the files do not fit even then, leave
+ * them out of a joined folder, and fail for a new one (I6). */
+static enum exits update_originals(struct plan *p, struct plan_folder *f)
+{
+	f->moves = PLAN_OFF;
+	if (!p->is_typed || f->is_skipped || f->adopts == PLAN_OFF)
+		return EXIT_DONE;
+	const struct adopt_need need = find_need(p, f);
+	const enum exits x = adopt_space_require(&need, true, f->wanted_dir, &f->adoption.size);
+
+	if (!x && need.to_copy > need.available)
+		f->moves = p->given->move ? PLAN_ON : PLAN_PROPOSED; /* I4 */
+	if (!x || p->kind == PLAN_CREATE || p->given->adopt)
+		return x;
+	f->adopts = PLAN_OFF;
+	return update_place(p, f, false);
+}
+
+/* ---- full copies ---- */
 
 uint64_t plan_copy_bytes(const struct plan_folder *f)
 {
@@ -420,7 +477,7 @@ uint64_t plan_other_bytes(const struct plan *p, const struct plan_folder *folder
 
 static bool is_copy_proposed(const struct plan *p, const struct plan_folder *f, uint64_t keepers)
 {
-	const uint64_t freed = f->adoption.record.move ? adopted_bytes(f) : 0;
+	const uint64_t freed = removes_originals(f) ? adopted_bytes(f) : 0;
 
 	return full_copy_is_proposed(
 		&(struct full_copy){.bytes = plan_copy_bytes(f) + NEW_STORE_BYTES,
@@ -442,9 +499,18 @@ static enum setup_choice propose_copy(const struct plan *p, const struct plan_fo
 	return is_copy_proposed(p, f, UINT64_MAX) ? SETUP_KEEP : SETUP_UNDECIDED;
 }
 
+bool plan_must_measure(const struct plan *p, const struct plan_folder *f)
+{
+	if (!p->asks || p->kind == PLAN_CREATE)
+		return false;
+	if (f->is_choice_final)
+		return false;
+	return f->choice == SETUP_UNDECIDED || f->choice == SETUP_KEEP;
+}
+
 void plan_decide_copy(const struct plan *p, struct plan_folder *f, const json_t *survey)
 {
-	assert(p->asks && f->choice == SETUP_UNDECIDED);
+	assert(plan_must_measure(p, f));
 	f->size = MIN(full_copy_absent(survey), SIZE_MAX_BYTES);
 	f->has_size = true;
 	f->choice =
@@ -496,8 +562,10 @@ static void propose_new_folders_dir(struct plan *p)
 enum exits plan_update(struct plan *p)
 {
 	for (struct plan_folder *f = p->folders; f < p->end; f++) {
-		const enum exits x = update_place(p, f, false);
+		enum exits x = update_place(p, f, false);
 
+		if (!x)
+			x = update_originals(p, f);
 		if (x)
 			return x;
 		if (!p->asks)
@@ -524,20 +592,59 @@ enum exits plan_set_name(struct plan *p, struct plan_folder *f, const char *name
 	return propose_store(p, f);
 }
 
-enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed)
+enum exits plan_set_trust(struct plan *p, bool is_own)
+{
+	enum exits x = EXIT_DONE;
+
+	assert(p->can_trust_inviter);
+	p->trusts_inviter = is_own ? PLAN_ON : PLAN_OFF;
+	for (struct plan_folder *f = p->folders; !x && f < p->end; f++)
+		if (f->is_dir_proposed)
+			x = propose_dir(p, f);
+	return x;
+}
+
+/* Make a typed directory absolute.  The home directory itself means a place in it. */
+static enum exits resolve_typed(const struct plan *p, const struct plan_folder *f,
+				const char *typed, char ret[PATHS_MAX])
 {
 	const char *home = getenv("HOME");
-	const bool in_home = home && strncmp(typed, "~/", 2) == 0;
-	char path[2 * PATHS_MAX], dir[PATHS_MAX];
+	char path[PATHS_MAX];
 
-	(void)snprintf(path, sizeof(path), "%s%s", in_home ? home : "", typed + in_home);
-	const enum exits x = client_absolute(path, dir);
+	if (!place_parse_typed(typed, home, path))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot read the path %.200s. Close its quotes, and use \"~\" only "
+			"for your own home directory.",
+			typed);
+	const enum exits x = client_absolute(path, ret);
+	auto_free char *real = x ? NULL : realpath(ret, NULL);
+	auto_free char *real_home = real && home ? realpath(home, NULL) : NULL;
 
-	if (x || want_dir(p, f, dir))
+	if (!real_home || strcmp(real, real_home) != 0)
 		return x;
-	return client_fail(
-		EXIT_USAGE,
-		"cannot use %s. Name a new or empty directory outside the other folders.", dir);
+	if (snprintf(path, PATHS_MAX, "%s/%s", real, choose_place(p, f, true)) >= PATHS_MAX)
+		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", real);
+	if (p->kind != PLAN_CREATE && place_is_reserved(path, false, getenv("PATH"))) /* I5 */
+		return find_dir_beside(p, f, path, ret);
+	memcpy(ret, path, PATHS_MAX);
+	return EXIT_DONE;
+}
+
+enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed)
+{
+	char dir[PATHS_MAX];
+	const enum exits x = resolve_typed(p, f, typed, dir);
+
+	if (x)
+		return x;
+	if (!want_dir(p, f, dir))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot use %s. Name a new or empty directory outside the other folders.",
+			dir);
+	f->is_dir_proposed = false;
+	return EXIT_DONE;
 }
 
 /* Note what an earlier command has done for a folder that this device has (I2, I3). */
@@ -559,6 +666,24 @@ static void recall(const struct plan *p, struct plan_folder *f)
 		memcpy(f->wanted_dir, folder.dir, sizeof(f->wanted_dir));
 	f->is_finished =
 		f->wanted_dir[0] || mount_state_load(&p->paths, name).origin == MOUNT_UNWANTED;
+}
+
+static void propose_trust(struct plan *p)
+{
+	/* The inviter's word counts for nothing by itself: it is only a reason to ask (I4). */
+	p->can_trust_inviter =
+		p->given->is_paired_as_own && !offering_is_own(&p->folders->invitation.admin);
+	p->can_keep_new = p->can_trust_inviter && !offering_keeps();
+	p->keeps_new = p->given->choice == SETUP_KEEP; /* as on a NAS */
+	if (!p->can_trust_inviter)
+		return;
+	if (!dialog_is_open()) /* A terminal asks about that and the plan at once. */
+		p->trusts_inviter = PLAN_PROPOSED;
+	else if (confirm_ask(CONFIRM_NO_DEFAULT,
+			     "Is \"%s\" your own computer? If so, the folders that you create here "
+			     "are offered to it, as admin.",
+			     p->given->inviter))
+		p->trusts_inviter = PLAN_ON;
 }
 
 /* Add the next folder.  offer is NULL for PLAN_CREATE. */
@@ -584,7 +709,10 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 	if (p->kind == PLAN_JOIN_LIST && !may_choose_copy(p, f))
 		f->choice = SETUP_NONE;
 	f->is_choice_final = f->choice != SETUP_UNDECIDED;
-	const enum exits x = choose_dir(p, f, offer ? offer->place : "");
+	f->place = offer ? offer->place : "";
+	if (f == p->folders && offer && p->is_typed) /* The directories depend on the answer. */
+		propose_trust(p);
+	const enum exits x = choose_dir(p, f);
 
 	return x ? x : update_place(p, f, true);
 }
@@ -628,17 +756,6 @@ static bool may_use_data_disk(const struct plan *p)
 	return p->kind == PLAN_JOIN_LIST ? p->asks : p->is_typed;
 }
 
-static void propose_trust(struct plan *p)
-{
-	/* The inviter's word counts for nothing by itself: it is only a reason to ask (I4). */
-	p->can_trust_inviter =
-		p->given->is_paired_as_own && !offering_is_own(&p->folders->invitation.admin);
-	if (p->can_trust_inviter && !dialog_is_open())
-		p->trusts_inviter = PLAN_PROPOSED;
-	p->can_keep_new = p->can_trust_inviter && !offering_keeps();
-	p->keeps_new = p->given->choice == SETUP_KEEP; /* as on a NAS */
-}
-
 enum exits plan_propose(struct plan *p, const struct offers *offers)
 {
 	const struct invite_join *given = p->given;
@@ -661,8 +778,6 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 		x = propose_offers(p);
 	if (x)
 		return x;
-	if (offers && p->is_typed)
-		propose_trust(p);
 	if (p->asks) {
 		p->autostart = p->can_autostart = setup_can_autostart(&p->can_linger);
 		p->lingers = p->can_linger;

@@ -11,7 +11,11 @@
  * I2  In a list, mounting a folder, or noting that it stays unmounted, is its last step.  A later
  *     run finishes the folders that lack it, and leaves the user's choices for the others alone.
  * I3  A removal ends a full copy, so a device that returns chooses again.  Its mount stays.
- * I4  Enter alone neither opens the router nor makes the inviter an admin of later folders.
+ * I4  Enter alone does not open the router, remove originals, or make the inviter an admin of
+ *     later folders.
+ * I5  Another person does not choose where their folder is proposed (place.h).
+ * I6  A plan that is shown fits the disk.  A full copy that it proposes is measured again after
+ *     joining, because only members know the folder's present size.
  */
 #ifndef PEERFS_PLAN_H
 #define PEERFS_PLAN_H
@@ -40,8 +44,11 @@ struct plan_folder {
 	bool is_finished; /* an earlier command has mounted it, or left it unmounted */
 
 	char wanted_dir[PATHS_MAX]; /* typed or proposed; "": no mount */
+	bool is_dir_proposed;
+	const char *place; /* the name of its directory on the inviting device, or "" */
 	struct adopt_start adoption; /* of the files in wanted_dir */
 	enum plan_consent adopts;
+	enum plan_consent moves; /* the originals, because they cannot stay */
 	char dir[PATHS_MAX]; /* wanted_dir, or a place beside it if its files are not adopted */
 	bool is_prepared, made_dir; /* by point_prepare() */
 	enum exits dir_error; /* the folder is joined without a mount, to save the code */
@@ -95,6 +102,12 @@ enum exits plan_check_dir(struct plan *p, const struct invitation *invitation);
 /* Work out the plan.  offers are the folders to join, or NULL for PLAN_CREATE. */
 enum exits plan_propose(struct plan *p, const struct offers *offers);
 
+/* Return the directory in which a typed command proposes its folders. */
+const char *plan_home(void);
+
+/* Say whether the inviter is the user's own computer, and propose the directories again. */
+enum exits plan_set_trust(struct plan *p, bool is_own);
+
 /* Change a folder's name or its wanted directory.  After an error, the plan is as before. */
 enum exits plan_set_name(struct plan *p, struct plan_folder *f, const char *name);
 enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed);
@@ -102,7 +115,10 @@ enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed
 /* Work out again what depends on the user's choices. */
 enum exits plan_update(struct plan *p);
 
-/* Make an open choice of a full copy from an answer to "survey". */
+/* Return true if the full copy of a joined folder depends on its present size (I6). */
+bool plan_must_measure(const struct plan *p, const struct plan_folder *f);
+
+/* Make that choice from an answer to "survey". */
 void plan_decide_copy(const struct plan *p, struct plan_folder *f, const json_t *survey);
 
 /* Return the space that a full copy needs, and what the other full copies on its disk need. */

@@ -9,6 +9,7 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/mounts/autostart.h"
+#include "cli/term/dialog.h"
 #include "cli/term/form.h"
 #include "os/field.h"
 
@@ -108,29 +109,33 @@ static void add_adoption(const struct plan_folder *f)
 	const struct adopt_start *a = &f->adoption;
 	const char *amount = TEXT("%s, %s", format_count(a->size.files, "file", "files").text,
 				  format_bytes(a->size.bytes).text);
-	const char *question =
-		TEXT("Share your files in %s with %s? If not, they stay private, and "
-		     "the folder gets another directory.",
-		     f->wanted_dir, members_of(f));
+	const bool is_new = p->kind == PLAN_CREATE;
 
 	add_switch(ITEM_ADOPT, p->given->adopt,
 		   (struct form_line){
 			   .label = "Your files",
 			   .is_on = f->adopts != PLAN_OFF,
-			   .text = p->kind == PLAN_CREATE
-					   ? TEXT("go into the folder (%s)", amount)
-					   : TEXT("are shared with %s (%s)", members_of(f), amount),
+			   .text = is_new ? TEXT("go into the folder (%s)", amount)
+					  : TEXT("are shared with %s (%s)", members_of(f), amount),
 			   .off_text = TEXT("stay private in %s", f->wanted_dir),
-			   .question = p->kind == PLAN_CREATE ? NULL : question,
-			   .proposes_no = !p->given->is_paired_as_own});
+			   .checkbox = is_new ? TEXT("Put them into the folder (%s)", amount)
+					      : TEXT("Share the files in %s with %s (%s)",
+						     f->wanted_dir, members_of(f), amount),
+			   .off_note = TEXT("They stay private in %s.", f->wanted_dir)});
 	if (f->adopts == PLAN_OFF)
 		return;
+	const bool must_move = f->moves != PLAN_OFF;
+
 	/* A script's --adopt has always left the originals without a question. */
-	add_switch(ITEM_MOVE, p->given->move || !p->is_typed,
-		   (struct form_line){.label = "The originals",
-				      .is_on = !a->record.move,
-				      .text = TEXT("stay in %s", a->record.source),
-				      .off_text = "are removed, each when its copy is safe"});
+	add_switch(ITEM_MOVE, p->given->move || !p->is_typed || must_move,
+		   (struct form_line){
+			   .label = "The originals",
+			   .is_on = !a->record.move && !must_move,
+			   .text = TEXT("stay in %s", a->record.source),
+			   .off_text = "are removed, each when its copy is safe",
+			   .note = must_move
+					   ? "The disk has too little free space to keep them too."
+					   : NULL});
 }
 
 static const char *list_paths(const struct adopt_paths *paths, uint64_t limit)
@@ -157,6 +162,7 @@ static void add_ignored(enum item item, bool is_on, const char *what, const char
 				     .is_on = is_on,
 				     .text = TEXT("%s: not shared", what),
 				     .off_text = TEXT("%s: shared like all other files", what),
+				     .checkbox = TEXT("Do not share %s", what),
 				     .note = is_on ? note : NULL});
 }
 
@@ -179,7 +185,9 @@ static void add_rules(const struct adopt_start *a)
 	    (struct form_line){.label = "Ignored by git",
 			       .is_on = a->ignoring != ADOPT_IGNORE_LISTED,
 			       .text = TEXT("%s: shared, as results may be there", listed),
-			       .off_text = TEXT("%s: not shared, and no second copy", listed)});
+			       .off_text = TEXT("%s: not shared, and no second copy", listed),
+			       .checkbox = TEXT("Share %s, as results may be there", listed),
+			       .off_note = "They stay on this computer, and get no second copy."});
 }
 
 static const char *describe_store(const char *path)
@@ -252,7 +260,8 @@ static void add_folder(const struct plan_folder *f)
 		add(ITEM_JOIN, (struct form_line){.label = TEXT("\"%s\"", f->name),
 						  .is_on = !f->is_skipped,
 						  .text = "is joined",
-						  .off_text = "is skipped"});
+						  .off_text = "is skipped",
+						  .checkbox = "Join this folder"});
 	if (f->is_skipped)
 		return;
 	if (has_new_name(f))
@@ -281,12 +290,14 @@ static void add_offers(const struct plan *p)
 		const json_t *computer = json_array_get(p->computers, view.index);
 		const char *name = field_text(computer, "name");
 
-		add_switch(ITEM_OFFER, p->given->offer_to != NULL,
-			   (struct form_line){
-				   .label = "Offered to",
-				   .is_on = p->is_offered[view.index],
-				   .text = TEXT("%s, as %s", name, field_text(computer, "role")),
-				   .off_text = TEXT("not to %s", name)});
+		add_switch(
+			ITEM_OFFER, p->given->offer_to != NULL,
+			(struct form_line){
+				.label = "Offered to",
+				.is_on = p->is_offered[view.index],
+				.text = TEXT("%s, as %s", name, field_text(computer, "role")),
+				.off_text = TEXT("not to %s", name),
+				.checkbox = TEXT("%s, as %s", name, field_text(computer, "role"))});
 	}
 }
 
@@ -294,16 +305,12 @@ static void add_trust(const struct plan *p)
 {
 	if (!p->can_trust_inviter)
 		return;
-	add(ITEM_TRUST,
-	    (struct form_line){
-		    .label = TEXT("\"%s\"", p->given->inviter),
-		    .is_on = p->trusts_inviter != PLAN_OFF,
-		    .text = "is your own computer: your new folders are offered to it, as admin",
-		    .off_text = "is not treated as your own computer",
-		    .question =
-			    TEXT("Is \"%s\" your own computer? If so, the folders that you create "
-				 "here are offered to it, as admin.",
-				 p->given->inviter)});
+	add_switch(ITEM_TRUST, dialog_is_open(), /* The page has asked before. */
+		   (struct form_line){.label = TEXT("\"%s\"", p->given->inviter),
+				      .is_on = p->trusts_inviter != PLAN_OFF,
+				      .text = "is your own computer: your new folders are offered "
+					      "to it, as admin",
+				      .off_text = "is not treated as your own computer"});
 	if (p->can_keep_new && p->trusts_inviter != PLAN_OFF)
 		add(ITEM_KEEP_NEW,
 		    (struct form_line){.label = "Its new folders",
@@ -332,24 +339,33 @@ static void add_computer(const struct plan *p)
 		    (struct form_line){.label = "peerfs starts",
 				       .is_on = p->autostart,
 				       .text = "automatically",
-				       .off_text =
-					       "only by hand; until then, the folder is closed"});
+				       .off_text = "only by hand; until then, the folder is closed",
+				       .checkbox = "Automatically",
+				       .off_note =
+					       "Until you start peerfs, the folder is closed."});
 	if (p->autostart && p->can_linger && serves_others(p))
 		add(ITEM_LINGER,
 		    (struct form_line){
 			    .label = "peerfs runs",
 			    .is_on = p->lingers,
 			    .text = "also without a login, since other devices rely on it",
-			    .off_text = "only while you are logged in"});
+			    .off_text = "only while you are logged in",
+			    .checkbox = "Also without a login, since other devices rely on it"});
 	if (p->can_open_port && plan_makes_keeper(p))
 		add(ITEM_ROUTER, (struct form_line){.label = "The router",
 						    .is_on = p->opens_port,
 						    .text = "opens a port for peerfs",
 						    .off_text = "stays closed",
+						    .checkbox = "Open a port for peerfs",
 						    .note = SETUP_PORT_EFFECTS});
 }
 
 /* ---- asking ---- */
+
+static const char *and_also(const char *steps, const char *step)
+{
+	return steps ? TEXT("%s, and %s", steps, step) : step;
+}
 
 /* Name the proposed steps that need an explicit yes (I1 and I4 in plan.h).  Returns NULL for none.
  */
@@ -358,14 +374,17 @@ static const char *find_consequence(const struct plan *p)
 	const char *text = NULL;
 
 	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
-		if (f->is_skipped || f->adopts != PLAN_PROPOSED)
+		if (f->is_skipped)
 			continue;
-		text = TEXT("%s%sshare your files in %s with %s", text ? text : "",
-			    text ? ", and " : "", f->wanted_dir, members_of(f));
+		if (f->adopts == PLAN_PROPOSED)
+			text = and_also(text, TEXT("share your files in %s with %s", f->wanted_dir,
+						   members_of(f)));
+		if (f->moves == PLAN_PROPOSED)
+			text = and_also(text, TEXT("remove the originals in %s as they are copied",
+						   f->wanted_dir));
 	}
 	if (p->trusts_inviter == PLAN_PROPOSED)
-		text = TEXT("%s%streat \"%s\" as your own computer", text ? text : "",
-			    text ? ", and " : "", p->given->inviter);
+		text = and_also(text, TEXT("treat \"%s\" as your own computer", p->given->inviter));
 	return text;
 }
 
@@ -387,16 +406,43 @@ static void build_form(const struct plan *p)
 		add_folder(f);
 	add_computer(p);
 	view.form.consequence = find_consequence(p);
+	view.has_open_line |= view.form.consequence != NULL;
 }
 
-/* Give the steps that the question has named the user's answer. */
-static void settle_proposals(struct plan *p, enum plan_consent answer)
+/* Agree to the steps that the question has named. */
+static void accept_proposals(struct plan *p)
 {
-	for (struct plan_folder *f = p->folders; f < p->end; f++)
-		if (f->adopts == PLAN_PROPOSED && !f->is_skipped)
-			f->adopts = answer;
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f->is_skipped)
+			continue;
+		if (f->adopts == PLAN_PROPOSED)
+			f->adopts = PLAN_ON;
+		if (f->moves == PLAN_PROPOSED)
+			f->moves = PLAN_ON;
+		f->adoption.record.move |= f->moves == PLAN_ON;
+	}
 	if (p->trusts_inviter == PLAN_PROPOSED)
-		p->trusts_inviter = answer;
+		p->trusts_inviter = PLAN_ON;
+}
+
+static enum exits cancel(const struct plan *p)
+{
+	return client_fail(EXIT_FAILED, "cancelled; no folder was %s",
+			   p->kind == PLAN_CREATE ? "created" : "joined");
+}
+
+/* Take those steps out of the plan, or cancel a command that is pointless without them. */
+static enum exits refuse_proposals(struct plan *p)
+{
+	const bool must_adopt = p->kind == PLAN_CREATE || p->given->adopt;
+
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (f->moves == PLAN_PROPOSED && must_adopt)
+			return cancel(p);
+		if (!f->is_skipped && (f->adopts == PLAN_PROPOSED || f->moves == PLAN_PROPOSED))
+			f->adopts = PLAN_OFF;
+	}
+	return p->trusts_inviter == PLAN_PROPOSED ? plan_set_trust(p, false) : EXIT_DONE;
 }
 
 /* Apply a change to a folder.  An invalid value is reported, and changes nothing. */
@@ -432,7 +478,7 @@ static void change_folder(struct plan *p, const struct form_answer *answer)
 	}
 }
 
-static void change(struct plan *p, const struct form_answer *answer)
+static enum exits change(struct plan *p, const struct form_answer *answer)
 {
 	const bool is_on = !answer->line->is_on;
 
@@ -441,8 +487,7 @@ static void change(struct plan *p, const struct form_answer *answer)
 		p->is_offered[answer->line->index] = is_on;
 		break;
 	case ITEM_TRUST:
-		p->trusts_inviter = is_on ? PLAN_ON : PLAN_OFF;
-		break;
+		return plan_set_trust(p, is_on);
 	case ITEM_KEEP_NEW:
 		p->keeps_new = is_on;
 		break;
@@ -458,6 +503,7 @@ static void change(struct plan *p, const struct form_answer *answer)
 	default:
 		change_folder(p, answer);
 	}
+	return EXIT_DONE;
 }
 
 static enum exits ask(struct plan *p)
@@ -465,20 +511,21 @@ static enum exits ask(struct plan *p)
 	struct form_answer answer;
 
 	for (;; build_form(p)) {
+		enum exits x;
+
 		form_ask(&view.form, &answer);
 		if (answer.verdict == FORM_YES) {
-			settle_proposals(p, PLAN_ON);
+			accept_proposals(p);
 			return EXIT_DONE;
 		}
 		if (answer.verdict == FORM_CHANGE)
-			change(p, &answer);
+			x = change(p, &answer);
 		else if (answer.verdict == FORM_NO && view.form.consequence)
-			settle_proposals(p, PLAN_OFF); /* and ask about the rest */
+			x = refuse_proposals(p); /* and ask about the rest */
 		else
-			return client_fail(EXIT_FAILED, "cancelled; no folder was %s",
-					   p->kind == PLAN_CREATE ? "created" : "joined");
-		const enum exits x = plan_update(p);
-
+			x = cancel(p);
+		if (!x)
+			x = plan_update(p);
 		if (x)
 			return x;
 	}

@@ -20,6 +20,7 @@
 static bool adopts(const struct plan_folder *f)
 {
 	assert(f->adopts != PLAN_PROPOSED); /* I1 in plan.h */
+	assert(f->moves != PLAN_PROPOSED); /* I4 */
 	return f->adopts == PLAN_ON;
 }
 
@@ -149,10 +150,10 @@ static struct setup setup_of(const struct plan *p, const struct plan_folder *f)
 			      .is_listed = p->kind == PLAN_JOIN_LIST};
 }
 
-/* Make the choice that the plan has left open, now that the folder's size and keepers are known. */
+/* Choose the full copy, now that the folder's size and keepers are known. */
 static void decide_copy(const struct plan *p, struct plan_folder *f, struct ctl *c)
 {
-	if (f->choice != SETUP_UNDECIDED || !p->asks || catch_up(c, f->name))
+	if (!plan_must_measure(p, f) || catch_up(c, f->name))
 		return;
 	json_auto_t *survey = client_peek(c, "survey", json_pack("{s:s}", "path", f->name));
 
@@ -161,6 +162,15 @@ static void decide_copy(const struct plan *p, struct plan_folder *f, struct ctl 
 		output_say("a full copy of \"%s\" needs %s, which is too much of the free %s",
 			   f->name, format_bytes(plan_copy_bytes(f)).text,
 			   format_bytes(f->disk.free_bytes).text);
+}
+
+/* A keeper's store that was taken over holds a full copy already. */
+static void note_old_store(struct plan_folder *f)
+{
+	if (!setup_note_old_store(f->name) || f->choice == SETUP_NONE)
+		return;
+	f->choice = SETUP_KEEP;
+	f->is_choice_final = true;
 }
 
 static enum exits apply_copy(const struct plan *p, struct plan_folder *f)
@@ -237,7 +247,7 @@ static enum exits set_up_single(const struct plan *p, struct plan_folder *f, str
 	if (x)
 		return x;
 	if (p->kind == PLAN_JOIN)
-		setup_note_old_store(f->name, &f->choice);
+		note_old_store(f);
 	decide_copy(p, f, c);
 	return apply_copy(p, f);
 }
@@ -255,7 +265,7 @@ static enum exits set_up_listed(const struct plan *p, struct plan_folder *f, str
 	if (f->is_finished && is_returning)
 		output_say("joined \"%s\" again", f->name);
 	if (!f->is_finished)
-		setup_note_old_store(f->name, &f->choice);
+		note_old_store(f);
 	if (adopts(f))
 		return adopt(p, f, c);
 	decide_copy(p, f, c);
@@ -340,29 +350,46 @@ static enum exits set_up_computer(const struct plan *p, const struct plan_folder
 		has_failed |= send_offers(p) != EXIT_DONE;
 	if (p->kind == PLAN_CREATE && p->is_typed)
 		advise_new_folder(p);
-	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
-		const struct setup setup = setup_of(p, f);
-
-		if (p->asks && f->is_ready && !f->exit)
-			setup_download(&setup);
-	}
 	return has_failed ? EXIT_PARTLY : EXIT_DONE;
 }
 
+static bool is_newly_mounted(const struct plan *p, const struct plan_folder *f)
+{
+	if (f->adoption.is_mounted) /* A backup has covered these files so far. */
+		return true;
+	return p->is_typed && f->is_ready && !f->exit && f->dir[0] && !f->is_finished;
+}
+
+/* A backup that runs as root, or stays on one file system, does not enter a mount. */
 static void advise_backups(const struct plan *p)
 {
 	const struct plan_folder *first = NULL;
 	size_t count = 0;
 
 	for (const struct plan_folder *f = p->folders; f < p->end; f++)
-		if (f->adoption.is_mounted && !count++)
+		if (is_newly_mounted(p, f) && !count++)
 			first = f;
 	if (first)
-		output_say(
-			"backups that run as root or with --one-file-system now miss %s%s. Add %s "
-			"to your backup by name, and run that as this user.",
-			first->dir, count > 1 ? " and the other folders" : "",
-			count > 1 ? "them" : "it");
+		output_say("backups may skip %s%s. Add %s by name, and run them as this user.",
+			   first->dir, count > 1 ? " and the other folders" : "",
+			   count > 1 ? "them" : "it");
+}
+
+/* Name the next step, and then wait for the full copies, which the user may cut short. */
+static void conclude(const struct plan *p)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		const struct setup setup = setup_of(p, f);
+
+		if (f->is_ready && f->choice != SETUP_NONE)
+			setup_report_choice(&setup);
+	}
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		const struct setup setup = setup_of(p, f);
+
+		if (p->asks && f->is_ready && !f->exit)
+			setup_download(&setup);
+	}
 }
 
 /* Report the result for each folder of a list, and return that of the command. */
@@ -405,5 +432,6 @@ enum exits plan_run(struct plan *p)
 	const enum exits finished = ready ? set_up_computer(p, ready) : EXIT_DONE;
 
 	advise_backups(p);
+	conclude(p);
 	return x ? x : finished;
 }

@@ -9,6 +9,7 @@
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
 #include "cli/status/firewall.h"
+#include "cli/status/reach.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -20,8 +21,10 @@
 #include "os/machine.h"
 #include "store/aside.h"
 #include <assert.h>
+#include <poll.h>
 
 #define STALL_USEC 20000000
+#define ROUTER_POLL_MS 200
 
 static struct paths paths; /* too large for the stack */
 
@@ -107,18 +110,17 @@ static json_t *peek_status(const char *name)
 	return NULL;
 }
 
-void setup_note_old_store(const char *name, enum setup_choice *choice)
+bool setup_note_old_store(const char *name)
 {
 	json_auto_t *folder = peek_status(name);
 	struct aside_path ignored;
 
 	if (!folder)
-		return;
-	if (field_flag(folder, "keeps") && *choice != SETUP_NONE)
-		*choice = SETUP_KEEP;
+		return false;
 	if (aside_find_ignored(field_text(folder, "store"), &ignored))
 		output_say("the old device's ignored files stay in %s. Only its key can read them.",
 			   ignored.text);
+	return field_flag(folder, "keeps");
 }
 
 uint64_t setup_pending_bytes(const struct disk *disk, const char *except)
@@ -195,8 +197,6 @@ enum exits setup_confirm_keep(const char *path)
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }
 
-#define PORT_KEY "device.port_mapping"
-
 bool setup_can_open_port(void)
 {
 	char why[CONF_WHY], address[NETS_ADDR_TEXT];
@@ -216,20 +216,51 @@ bool setup_can_open_port(void)
 	if (!json_object_get(status, "port_mapping")) /* An older daemon would refuse the key. */
 		return false;
 	const bool is_undecided = !conf_load(paths.config, &conf, why, sizeof(why)) &&
-				  conf_lookup(&conf, PORT_KEY, &setting, why, sizeof(why)) &&
+				  conf_lookup(&conf, SETUP_PORT_KEY, &setting, why, sizeof(why)) &&
 				  !setting.is_given;
 
 	conf_free(&conf);
 	return is_undecided;
 }
 
+enum exits setup_await_router(void)
+{
+	const uint64_t deadline = clock_usec() + STALL_USEC;
+	struct progress bar = progress_start(NULL);
+	json_auto_t *status = NULL, *problems = json_array();
+	const json_t *mapping;
+
+	progress_show_text(&bar, "Asking the router");
+	do {
+		(void)poll(NULL, 0, ROUTER_POLL_MS); /* No control method waits for this. */
+		json_decref(status);
+		status = setup_peek("status", json_pack("{s:b}", "quick", true));
+		mapping = json_object_get(json_object_get(status, "port_mapping"), "ipv4");
+	} while (field_is(mapping, "state", "asking") && clock_usec() < deadline);
+	progress_end(&bar);
+	if (field_is(mapping, "state", "mapped")) {
+		output_say("the router has opened %s", field_text(mapping, "address"));
+		return EXIT_DONE;
+	}
+	reach_check_mapping(problems, mapping);
+	const json_t *problem = json_array_get(problems, 0);
+
+	if (!problem)
+		return client_fail(EXIT_TIME, "the router has not opened a port yet");
+	return client_fail(EXIT_FAILED, "%s. %s", field_text(problem, "text"),
+			   field_text(problem, "detail"));
+}
+
 void setup_open_port(bool wanted)
 {
-	if (client_paths(&paths) || settings_set(&paths, PORT_KEY, wanted ? "yes" : "no"))
+	if (client_paths(&paths) || settings_set(&paths, SETUP_PORT_KEY, wanted ? "yes" : "no"))
 		return;
 	if (!wanted || client_once(false, "reload", NULL, NULL))
 		return;
-	output_say("asking the router%s", dialog_advice(". To see the result, run: peerfs doctor"));
+	if (dialog_is_open())
+		(void)setup_await_router();
+	else
+		output_say("asking the router. To see the result, run: peerfs doctor");
 	firewall_warn();
 }
 
@@ -270,8 +301,19 @@ enum exits setup_apply_choice(const struct setup *s)
 		return client_fail(EXIT_PARTLY,
 				   "this device does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
+	return EXIT_DONE;
+}
+
+void setup_report_choice(const struct setup *s)
+{
+	const char *command = "keep";
+
+	assert(s->choice != SETUP_NONE);
 	if (s->is_listed && s->choice == SETUP_KEEP) /* one line for each folder is enough */
-		return EXIT_DONE;
+		return;
+	(void)find_command(s, &command);
+	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
+
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
 	if (dialog_is_open()) /* The overview has buttons for the commands below. */
 		output_say("this device %s", s->choice == SETUP_KEEP ? "keeps a full copy"
@@ -280,7 +322,8 @@ enum exits setup_apply_choice(const struct setup *s)
 		output_say("this device keeps a full copy. For a second one, run: peerfs invite %s",
 			   s->folder);
 	else if (s->choice == SETUP_KEEP)
-		output_say("this device keeps a full copy");
+		output_say("this device keeps a full copy. To see if the files are safe, run: "
+			   "peerfs status");
 	else if (s->choice == SETUP_ON_DEMAND)
 		output_say(
 			"this device stores files on demand. For a full copy, run: peerfs %s %s%s",
@@ -293,7 +336,6 @@ enum exits setup_apply_choice(const struct setup *s)
 			"this device stores files on demand, so it is not a second copy. To make "
 			"it one, run: peerfs %s %s%s",
 			command, s->folder, all);
-	return EXIT_DONE;
 }
 
 static bool starts_by_itself(struct autostart_state *ret)
@@ -346,7 +388,7 @@ enum exits setup_offer_autostart(void)
 static bool await_download(struct ctl *c, const struct setup *s)
 {
 	uint64_t fetched = folder_number(c, s, "fetched_bytes");
-	struct progress bar = progress_start("Downloading");
+	struct progress bar = progress_start("Downloading (continues after Ctrl-C)");
 	bool is_done = false;
 
 	bar.total_bytes = absent_bytes(c, s);
@@ -379,12 +421,9 @@ void setup_download(const struct setup *s)
 		return;
 	if (s->is_new || s->choice != SETUP_KEEP || !setup_is_interactive() || !connect_daemon(&c))
 		return;
-	output_say("downloading %s; after Ctrl-C this continues in the background",
-		   s->is_listed ? s->folder : "the files");
+	(void)fflush(stdout);
 	if (!await_download(&c, s))
 		output_warn("some files have not arrived yet. Run: peerfs status %s", s->folder);
-	else if (!s->is_listed)
-		output_say("all files are on this device");
 	ctl_close(&c);
 }
 
@@ -396,6 +435,7 @@ enum exits setup_finish(const struct setup *s)
 
 	if (x)
 		return x;
+	setup_report_choice(s);
 	x = setup_offer_autostart();
 	setup_download(s);
 	return x;

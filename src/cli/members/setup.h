@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define SETUP_PORT_KEY "device.port_mapping"
 #define SETUP_PORT_EFFECTS                                                                         \
 	"An open port lets you sync away from home, but exposes peerfs to the internet."
 
@@ -34,9 +35,9 @@ bool setup_is_interactive(void);
 /* If a typed name is invalid and a similar one is valid, store that and return true. */
 bool setup_correct_name(const char *typed, char ret[CONF_FOLDER_NAME_MAX + 1]);
 
-/* If the folder has taken over another device's store, say where its ignored files are.  If that
- * has made this device a keeper, update *choice. */
-void setup_note_old_store(const char *name, enum setup_choice *choice);
+/* If the folder has taken over another device's store, say where its ignored files are.  Returns
+ * true if this device is a keeper already. */
+bool setup_note_old_store(const char *name);
 
 /* Add up what the kept folders on a disk have yet to download, except for the named one. */
 uint64_t setup_pending_bytes(const struct disk *disk, const char *except);
@@ -44,8 +45,11 @@ uint64_t setup_pending_bytes(const struct disk *disk, const char *except);
 /* Before a typed "keep PATH all", ask if set-up would not propose that copy. */
 enum exits setup_confirm_keep(const char *path);
 
-/* Carry out the choice and say what it means.  It must not be SETUP_NONE. */
+/* Carry out the choice.  It must not be SETUP_NONE. */
 enum exits setup_apply_choice(const struct setup *s);
+
+/* Say what that choice means, and name the next step. */
+void setup_report_choice(const struct setup *s);
 
 /* Carry out the choice for a command that has no plan, such as one that continues an adoption.  On
  * a terminal, also offer autostart and wait for the full copy. */
@@ -63,6 +67,9 @@ bool setup_can_open_port(void);
 
 /* Record that decision, so that it is asked for only once. */
 void setup_open_port(bool wanted);
+
+/* Wait until the router has opened the port, or report why it has not. */
+enum exits setup_await_router(void);
 
 /* On a terminal, ask for it after "keep". */
 void setup_offer_port_mapping(void);

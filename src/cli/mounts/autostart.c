@@ -100,15 +100,15 @@ void autostart_query(const struct paths *p, struct autostart_state *ret)
 	unit_file_program(ret->on ? unit.file.text : "", ret->program);
 }
 
-static void explain_on(const struct paths *p)
+static void explain_on(const struct paths *p, bool is_planned)
 {
 	const bool lingering = is_lingering();
 
 	output_set("autostart", json_true());
 	output_set("lingering", json_boolean(lingering));
-	if (lingering) {
+	if (!is_planned && lingering) {
 		output_say("autostart is on: peerfs starts at boot, because lingering is enabled");
-	} else {
+	} else if (!is_planned) {
 		output_say("autostart is on: peerfs starts when you log in and stops when you log "
 			   "out");
 		if (!dialog_is_open())
@@ -127,7 +127,7 @@ void autostart_show(const struct paths *p)
 	char unit[SYSTEM_UNIT_MAX];
 
 	if (is_on(p)) {
-		explain_on(p);
+		explain_on(p, false);
 		return;
 	}
 	output_set("autostart", json_false());
@@ -189,7 +189,7 @@ static bool is_set(const char *variable)
 }
 
 /* Start notifications in a desktop session.  Returns true if they are on. */
-static bool enable_notifications(const struct paths *p)
+static bool enable_notifications(const struct paths *p, bool is_planned)
 {
 	struct systemctl_output output;
 	char path[PATHS_MAX];
@@ -209,6 +209,8 @@ static bool enable_notifications(const struct paths *p)
 		output_warn("cannot enable " UNIT_NOTIFY ": %s", output.text);
 		return false;
 	}
+	if (is_planned)
+		return true;
 	output_say(
 		"Desktop notifications are on%s",
 		dialog_advice(
@@ -298,8 +300,10 @@ enum exits autostart_enable_as(const struct paths *p, enum autostart_start start
 			"autostart is on, but " UNIT_NAME
 			" did not start this device's daemon. Run: journalctl --user -u peerfs");
 	enable_lingering(p, start);
-	explain_on(p);
-	output_set("notifications", json_boolean(enable_notifications(p)));
+	const bool is_planned = start != AUTOSTART_ASK; /* The plan has explained it. */
+
+	explain_on(p, is_planned);
+	output_set("notifications", json_boolean(enable_notifications(p, is_planned)));
 	return EXIT_DONE;
 }
 

@@ -43,7 +43,7 @@ static void consider(struct best *best, const json_t *member, const char *list)
 	}
 }
 
-static void check_mapping(json_t *problems, const json_t *mapping)
+void reach_check_mapping(json_t *problems, const json_t *mapping)
 {
 	static const char by_hand[] = "Allow UPnP or PCP in the router's settings, or forward the "
 				      "port there and set device.public_name.";
@@ -138,7 +138,8 @@ void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 
 	mark_devices(folder, members);
 	field_set_text(folder, "outside", "unknown");
-	check_mapping(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
+	reach_check_mapping(problems,
+			    json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
 	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv4"));
 	check_removal(problems, json_object_get(json_object_get(folder, "port_mapping"), "ipv6"));
 	for (size_t i = 0; i < json_array_size(members); i++) {

@@ -11,6 +11,9 @@
  */
 void reach_diagnose(json_t *problems, json_t *folder, const json_t *members);
 
+/* Add a problem if the object "ipv4" of "port_mapping" tells of a failure. */
+void reach_check_mapping(json_t *problems, const json_t *mapping);
+
 /* Return a new object "outside" for a list of diagnosed folders: see peerfs-json(5). */
 json_t *reach_sum_up(const json_t *folders);
 

@@ -11,7 +11,8 @@
  *	progress	a line of text
  *	fraction	of the work that is done, if that is known
  *
- * The input "FORM" comes with "verb" and "lines" (form.c), and "WORDS" with the "sheet" to print.
+ * The input "FORM" comes with "verb", "lines" and perhaps a "consequence" (form.c), and "WORDS"
+ *with the "sheet" to print.
  *
  * Each packet from the server is the answer to one question, as a user would type it.
  */

@@ -83,10 +83,10 @@ static json_t *line_json(const struct form_line *l, size_t number)
 		field_set_flag(o, "on", l->is_on);
 		field_set(o, "off_text", output_text(l->off_text));
 	}
-	if (l->question) {
-		field_set(o, "question", output_text(l->question));
-		field_set_flag(o, "proposes_no", l->proposes_no);
-	}
+	if (l->checkbox)
+		field_set(o, "checkbox", output_text(l->checkbox));
+	if (l->off_note)
+		field_set(o, "off_note", output_text(l->off_note));
 	if (l->note)
 		field_set(o, "note", output_text(l->note));
 	return o;
@@ -96,8 +96,6 @@ static void ask_in_dialog(const struct form *f, struct form_answer *ret)
 {
 	char answer[2 * PATHS_MAX];
 
-	/* A checkbox is its own confirmation, and the page's button is the default. */
-	assert(!f->consequence);
 	do {
 		json_t *lines = json_array();
 		size_t number = 0;
@@ -106,8 +104,10 @@ static void ask_in_dialog(const struct form *f, struct form_answer *ret)
 			number += l->kind != FORM_FIXED;
 			(void)json_array_append_new(lines, line_json(l, number));
 		}
-		(void)dialog_ask(json_pack("{s:o, s:s, s:s, s:o}", "text", output_text(f->title),
-					   "input", "FORM", "verb", f->verb, "lines", lines));
+		(void)dialog_ask(json_pack("{s:o, s:s, s:s, s:o, s:o*}", "text",
+					   output_text(f->title), "input", "FORM", "verb", f->verb,
+					   "lines", lines, "consequence",
+					   f->consequence ? output_text(f->consequence) : NULL));
 		dialog_read_answer(answer, sizeof(answer));
 	} while (!form_parse_answer(f, answer, ret));
 }

@@ -2,8 +2,8 @@
 /*
  * form.h - a summary with one question, whose lines can be changed
  *
- * A terminal shows numbered lines.  The page shows checkboxes and fields.  A form holds no
- * decisions: its user applies a change, and then builds a new form.
+ * A terminal shows numbered lines.  The page shows checkboxes, radio buttons and fields.  A form
+ * holds no decisions: its user applies a change, and then builds a new form.
  */
 #ifndef PEERFS_FORM_H
 #define PEERFS_FORM_H
@@ -22,8 +22,9 @@ struct form_line {
 	const char *text; /* the value, or what happens if the switch is on */
 	const char *off_text; /* what happens otherwise */
 	const char *note; /* or NULL */
-	const char *question; /* or NULL; the page asks it before it leaves this switch off */
-	bool proposes_no; /* otherwise that question has no default */
+	const char *checkbox; /* its label on the page, or NULL for two radio buttons */
+	const char
+		*off_note; /* or NULL; the page shows it below the checkbox while that is clear */
 	bool is_on;
 	bool starts_group;
 	int item; /* these two are for the user of the form */
@@ -33,7 +34,7 @@ struct form_line {
 struct form { /* zeroed: empty */
 	const char *title;
 	const char *verb; /* on the page's button */
-	const char *consequence; /* if not NULL, the question names it and has no default */
+	const char *consequence; /* if not NULL, the question names it, and Enter is no answer */
 	struct form_line lines[FORM_LINES_MAX];
 	size_t count;
 	json_t *texts; /* from form_text() */

@@ -23,6 +23,8 @@ DISKS = {
     "enough": ((80, 44), (64, 44)),
     "small": ((200, 44), (32, 24)),
 }
+# A desktop on which the originals cannot stay.  Without them, it is "enough".
+TIGHT_DESKTOP = (80, 20)
 
 
 def readme_words(name):
@@ -81,7 +83,8 @@ class Home:
     def __init__(self, make, disks, release=None):
         if b"san_init" in read(PEERFS):
             skip("a sanitizer must be the first library")
-        sizes = [DISKS[name][position] for position, name in enumerate(disks)]
+        sizes = [TIGHT_DESKTOP if name == "tight" else DISKS[name][position]
+                 for position, name in enumerate(disks)]
         self.desktop = make("desktop", computer(release, sizes[0][0]))
         self.laptop = make("laptop", computer(release, sizes[1][0]))
         self.computers = self.desktop, self.laptop
@@ -109,7 +112,8 @@ class Home:
         print(*self.said.values(), sep="\n")
         self.write(laptop, "letter")
         self.settle()
-        shutil.rmtree(desktop.dir + ".before-peerfs")
+        if "remove the originals" not in self.said[desktop]:
+            shutil.rmtree(desktop.dir + ".before-peerfs")
         self.clock.run(STEP)
 
     def write(self, device, name):

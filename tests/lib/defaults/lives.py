@@ -9,8 +9,10 @@ from typing import Callable, NamedTuple, Optional
 
 from buckets import check_files
 from defaults.home import take_space
+from devices import write
 from released import Released040, Released050, Released060
 from small_disks import MIB, free_bytes
+from terminal import Terminal
 
 LIVES = {}
 
@@ -86,6 +88,22 @@ def laptop_full(home):
     home.pass_days(2)
     yield
     os.unlink(laptop.home + "/film")
+
+
+@life
+def grown_offer(home):
+    """A folder that is offered while it is empty then outgrows the laptop, which accepts it."""
+    desktop, laptop = home.computers
+    films = desktop.home + "-films"
+    desktop.run("create", "films", films, "--keep", "--store", films + "-store", "--to", "laptop")
+    home.until(lambda: laptop.status()["offers"], "the offer")
+    for number in range(free_bytes(laptop.home) // MIB + 1):
+        write(f"{films}/{number}", os.urandom(MIB))
+    home.until(lambda: not desktop.status("films")["files_unsealed"], "the films")
+    Terminal(laptop, "join", "--offer", "films", laptop.home + "/Films").accept_defaults().finish()
+    assert not laptop.status("films")["keeps"]
+    home.write(desktop, "new")
+    yield from ()
 
 
 def upgrade(home):

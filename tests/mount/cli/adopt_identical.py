@@ -82,7 +82,7 @@ def differing_files_are_listed(make):
     text = b.run("join", a.invite(), b.dir, "--adopt")
     assert "  dir/new.txt and dir/new (from beta).txt [newer]\n" in text, text
     assert "  old.txt [newer] and old (from beta).txt\n" in text, text
-    assert text.count("--one-file-system") == 1
+    assert text.count("backups may skip") == 1
     assert read(b.path("dir/new (from beta).txt")) == changed
 
 

@@ -85,13 +85,13 @@ def in_the_browser(make):
         for size in (PHONE, 700), (1280, 800):
             browser.resize(*size)
             look(browser, step)
-        browser.answer(title)
+        browser.answer(title, title.split()[0])
         finish(browser, step + "-done")
 
     def create(place):
         put(f"{desktop.dir}/{place}", {"file": place.encode()})
         first.activate("Create a folder")
-        first.fill("[name=path]", f"~/{place}" + ENTER)
+        first.press(f"'~/{place}'" + ENTER)  # The first field has the focus.
         confirm(first, f'Create the folder "{place}"', "create")
 
     def pair():
@@ -105,16 +105,10 @@ def in_the_browser(make):
         second.fill("[name=code]", first.texts(".words")[0] + ENTER)
         first.answer("as admin", "Yes")
 
-    def answer_the_unticked_lines():
-        second.wait_for("stay private", ".plan")
-        lines = second.texts(".plan dd:has([name=adopt], [name=own])")
-        assert [line.split()[:2] for line in lines] == [["stay", "private"], ["is", "not"]]
-        look(second, "unticked")
-        second.activate("Join")
-        second.wait_for("Share your files", ".question")
-        look(second, "consent")
-        for question in "Share your files", 'Is "desktop" your own computer?':
-            assert second.answer(question, "Yes")[1] == ""  # Enter alone answers nothing.
+    def say_whose_computer_it_is():
+        second.wait_for("your own computer?", ".question")
+        look(second, "whose")
+        assert second.answer('Is "desktop" your own computer?', "Yes")[1] == ""  # no default
 
     desktop, laptop, nas = devices = [make(name) for name in ("desktop", "laptop", "nas")]
     for device in devices:
@@ -130,7 +124,10 @@ def in_the_browser(make):
         second.open(pages[laptop])
         put(laptop.path("Documents"), {"letter": b"from the laptop"})
         pair()
-        answer_the_unticked_lines()
+        say_whose_computer_it_is()
+        second.wait_for(f"Choose Join to share your files in {laptop.path('Documents')}", ".plan")
+        second.press(ENTER)  # That alone shares nothing.
+        assert second.texts(".plan [name=adopt]:checked") and not second.texts(".plan .primary")
         confirm(second, 'Join 2 folders from "desktop"', "join")
         first.answer(RECOVERY_OFFER)
         first.wait_for("Recovery key", ".sheet")
@@ -139,8 +136,8 @@ def in_the_browser(make):
         finish(first, "paired")
         second.open(pages[nas])
         pair()
-        for name in "own", "keep_new":  # A ticked line needs no question.
-            switch(second, name, True)
+        say_whose_computer_it_is()
+        switch(second, "keep_new", True)
         confirm(second, 'Join 2 folders from "desktop"', "join")
         finish(first, "paired")
         create("Videos")

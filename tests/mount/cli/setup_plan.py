@@ -47,14 +47,14 @@ def enter_adopts_for_create_but_not_for_join(make):
 
 
 @pytest.mark.slow(2)
-def join_proposes_the_inviters_directory(make):
-    """It names the inviter.  A script gets the folder's name, and no question."""
+def join_proposes_the_folders_name(make):
+    """It names the inviter.  A script gets the current directory, and no question."""
     a, b, c = make("alpha"), make("beta"), make("gamma")
     put(a.dir + "/Documents", {"plan": b"plan"})
     a.run("create", "docs", a.dir + "/Documents", "--adopt", "--keep")
-    put(b.dir, {"Documents/mine": b"mine"})
-    inviting, joining = start_pairing(a, b, ["docs"], [], own=False, cwd=b.dir)
-    assert f"Place {b.dir}/Documents\n" in joining.plan()
+    put(b.dir, {"docs/mine": b"mine"})
+    inviting, joining = start_pairing(a, b, ["docs"], [], own=False, environ={"HOME": b.dir})
+    assert f"Place {b.dir}/docs\n" in joining.plan()
     assert 'with "alpha" and all other members of "docs"? ' in joining.question()
     joining.answer("y").finish()
     inviting.finish()

@@ -166,7 +166,7 @@ def a_list_is_pasted_at_the_prompt(make):
     eventually(lambda: not any(f["files_unsealed"] for f in a.json("status")["folders"]))
     line = a.run("invite", "--all", "--print", "--uses", "3").strip()
     os.makedirs(b.dir, exist_ok=True)
-    joining = Terminal(b, "join", cwd=b.dir).expect("Code: ")
+    joining = Terminal(b, "join", environ={"HOME": b.dir}).expect("Code: ")
     joining.type(line[:70] + "\n\n").expect("incomplete or damaged")
     middle = line.index(" ") + 30
     joining.type(f"> {line[:70]}\n> {line[70:middle]}\n> {line[middle:]}\n")

@@ -164,7 +164,7 @@ def the_same_answers_give_the_same_setup(make):
         browser.activate("Continue")
         browser.wait_for("Team-Files", ".question")
         assert all(f" {label} " in typed for label in browser.texts(".plan dt"))
-        assert len(browser.texts(".plan :is(input, .value)")) == len(PLAN_LINE.findall(typed))
+        assert len(browser.texts(".plan dd:has(input, .value)")) == len(PLAN_LINE.findall(typed))
         switch(browser, "keep", False)
         browser.answer("Create the folder")
         browser.wait_for("Done", "dialog")

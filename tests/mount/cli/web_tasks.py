@@ -273,8 +273,8 @@ def set_up(first, second, a, b):
         first.answer("as writer", answer)
         second.wait_for(result, "dialog")
         close(first)
-    second.answer("Join the folder")
-    assert second.answer("Share your files")[1] == "No"  # It is another person's folder.
+    second.wait_for("They stay private", ".plan")  # It is another person's folder.
+    look(second, "foreign-plan")
     switch(second, "adopt", True)
     switch(second, "keep", False)
     second.answer("Join the folder")

@@ -17,11 +17,12 @@ USUAL_CELLS = """
     enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
     small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
     enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
+    tight-enough-grown_offer
 """.split()
 
 
 def cells():
-    for desktop, laptop, life in itertools.product(DISKS, DISKS, LIVES):
+    for desktop, laptop, life in itertools.product([*DISKS, "tight"], DISKS, LIVES):
         name = f"{desktop}-{laptop}-{life}"
         marks = [pytest.mark.slow(6), *(() if name in USUAL_CELLS else [pytest.mark.full])]
         yield pytest.param((desktop, laptop), life, id=name, marks=marks)
@@ -35,5 +36,6 @@ def nothing_safe_is_lost(make, disks, life):
 @pytest.mark.no_mount
 def the_usual_cells_cover_each_row_and_column():
     cells = [name.split("-") for name in USUAL_CELLS]
-    assert {tuple(cell[:2]) for cell in cells} == set(itertools.product(DISKS, DISKS))
+    assert {tuple(cell[:2]) for cell in cells} == {*itertools.product(DISKS, DISKS),
+                                                   ("tight", "enough")}
     assert {cell[2] for cell in cells} == set(LIVES)

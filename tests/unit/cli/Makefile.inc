@@ -6,6 +6,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
+	tests/unit/cli/test_place \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
@@ -20,6 +21,7 @@ tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

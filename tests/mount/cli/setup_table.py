@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: MIT
+"""The table of set-up (lib/setting_up.py): where a folder lands, and whether its plan fits."""
+
+import os
+import re
+import subprocess
+
+import pytest
+
+from adopting import put
+from devices import eventually, helper, pair, read, write
+from setting_up import CREATED_PLACES, PROPOSED_PLACES, SPACE, TYPED_PLACES, start_pairing
+from small_disks import MIB
+from terminal import QUESTION, Terminal
+
+
+@helper
+def give_home(device):
+    """Give the device's user a home directory.  Return a directory of sources in it."""
+    device.user = device.environ["HOME"] = device.home + "-user"
+    put(device.user, {"peerfs/docs/guide.md": b"guide"})
+    return device.user + "/peerfs"
+
+
+@helper
+def place_in(terminal, device):
+    return re.search(r"Place (.*)", terminal.plan())[1].replace(device.user, "~")
+
+
+@helper
+def ending(text):
+    """Return the lines after a command's last question, without the progress."""
+    return re.sub(r"[^\n]*\r|\x1b\[\d*[A-Za-z]", "", QUESTION.split(text)[-1]).splitlines()[1:]
+
+
+@helper
+def await_offer(device, name):
+    eventually(lambda: name in [offer["folder"] for offer in device.status()["offers"]],
+               what="the offer")
+
+
+@pytest.mark.slow(3)
+def an_offer_is_proposed_in_the_home_directory(make):
+    a, b = pair(make)
+    sources = give_home(b)
+    os.mkdir(b.user + "/Music")
+    b.environ["PATH"] += f":{b.user}/tools/x86"
+    os.mkdir(there := a.home + "-user")
+    for name, place, *_ in PROPOSED_PLACES:
+        a.run("create", name, f"{there}/{place}", "--to", "beta")
+        await_offer(b, name)
+    for column, is_own in (2, "no"), (3, "yes"):
+        b.run("own", "alpha", is_own)
+        for row in PROPOSED_PLACES:
+            joining = Terminal(b, "join", "--offer", row[0], cwd=sources)
+            assert place_in(joining, b) == row[column], row
+            joining.answer("n").finish(1)
+
+
+@pytest.mark.slow(2)
+def the_place_follows_the_answer_about_the_inviter(make):
+    """Its claim to be the user's own computer does not let it choose the place."""
+    a, b = make("alpha"), make("beta")
+    sources = give_home(b)
+    os.mkdir(a.dir)
+    a.run("create", "photos", a.path("bin"))
+    inviting, joining = start_pairing(a, b, ["photos"], [], cwd=sources)
+    assert place_in(joining.answer(""), b) == "~/bin"
+    assert place_in(joining.answer("n"), b) == "~/photos"
+    assert place_in(joining.change('"alpha"'), b) == "~/bin"
+    lines = ending(joining.change('"alpha"').accept_defaults().finish())
+    inviting.finish()
+    assert sorted(os.listdir(b.user)) == ["peerfs", "photos"]
+    assert [line.split()[0] for line in lines] == ["joined", "autostart", "backups", "this"], lines
+
+
+def a_typed_place_may_have_a_tilde_or_quotes(make):
+    a = make("alpha")
+    sources = give_home(a)
+    creating = Terminal(a, "create", "pics", a.dir, cwd=sources)
+    for typed, expected in TYPED_PLACES:
+        assert place_in(creating.change("Place", typed.replace("HOME", a.user)), a) == expected
+    creating.answer("n").finish(1)
+    assert os.listdir(a.user) == ["peerfs"] and os.listdir(sources) == ["docs"]
+
+
+@pytest.mark.slow(2)
+def create_needs_only_a_name_or_a_directory(make):
+    a = make("alpha")
+    sources = give_home(a)
+    for typed, name, expected in CREATED_PLACES:
+        creating = Terminal(a, "create", typed.replace("~", a.user), cwd=sources)
+        assert place_in(creating, a) == expected and f'folder "{name}"' in creating.plan()
+        assert ("peerfs create ./docs" in creating.answer("n").finish(1)) == (typed == "docs")
+    a.run("create", "docs", code=2)
+    assert a.json("create", a.user + "/Team Files")["folder"] == "Team-Files"
+
+
+@pytest.mark.slow(2)
+def create_proposes_only_an_offer_from_an_own_computer(make):
+    a, b = pair(make)
+    a.run("create", "pics", a.dir + "-pics", "--to", "beta")
+    write(a.dir + "-pics/beach", b"photo")
+    await_offer(b, "pics")
+    b.run("accept", "pics", code=10)
+    assert "peerfs join --offer pics" in b.error
+    put(b.dir + "-pics", {"private": b"mine"})
+    words = "create", "pics", b.dir + "-pics", "--adopt"
+    creating = Terminal(b, *words)
+    assert "Create the folder" in creating.plan()
+    assert "alpha, which is not one of your own computers, offers" in creating.answer("n").finish(1)
+    b.run("own", "alpha", "yes")
+    assert "Create the folder" in (creating := Terminal(b, *words).answer("n")).plan()
+    creating.answer("n").finish(1)
+    creating = Terminal(b, *words).answer("", "")
+    assert "share your files" in creating.question()  # --adopt was not meant for that folder.
+    creating.answer("y").accept_defaults().finish()
+    assert b.status("pics")["id"] == a.status("pics")["id"]
+    eventually(lambda: read(b.dir + "-pics/beach") == b"photo")
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("command, files, outcome", SPACE)
+def a_plan_that_is_shown_fits(make, command, files, outcome):
+    a = make("alpha")
+    os.mkdir(disk := a.home + "-disk")
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", disk])
+    pictures = {f"{number}.jpg": os.urandom(size * MIB) for number, size in enumerate(files)}
+    put(place := disk + "/Pictures", pictures)
+    what = "docs"
+    if command == "join":
+        (b := make("beta")).create()
+        what = b.invite()
+
+    def start():
+        return Terminal(a, command, what, place, "--store", disk + "/store")
+
+    def is_untouched():
+        return {name: read(f"{place}/{name}") for name in os.listdir(place)} == pictures
+
+    if outcome == "refused":
+        assert "Go ahead" not in (text := start().finish(None)) and "free space" in text
+    elif outcome == "left out":
+        assert "stay private" in start().accept_defaults().finish()
+        assert a.status()["mount"] == place + "-2"
+    elif outcome == "moved":
+        asking = start().answer("", "ok")
+        assert "remove the originals" in asking.question()
+        asking.answer(*"n" * (1 + (command == "join"))).finish(1)
+        assert is_untouched() and not a.json("status")["folders"]
+        start().answer("y").finish()
+        assert a.status()["keeps"] and not os.path.exists(place + ".before-peerfs")
+    else:
+        lines = ending(start().answer("").finish())
+        assert len(lines) <= 6 and lines[-1].endswith("peerfs invite docs"), lines
+        assert len(os.listdir(place + ".before-peerfs")) == len(files)
+    assert is_untouched()
