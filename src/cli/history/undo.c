@@ -16,6 +16,7 @@
 #include "cli/client/stream.h"
 #include "cli/copy/copy_out.h"
 #include "cli/status/show.h"
+#include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
@@ -629,6 +630,23 @@ static enum exits report_unchecked(const json_t *answer)
 	return EXIT_DONE;
 }
 
+static enum exits report_lost(const json_t *answer, uint64_t count)
+{
+	json_auto_t *deletions = show_lost_describe_deletions(answer);
+
+	if (json_string_length(deletions))
+		output_say("%s", json_string_value(deletions));
+	show_lost_print_fixes(answer, "  ");
+	return client_fail(
+		EXIT_PARTLY,
+		"cannot restore %s, such as %s: no connected device has an earlier version "
+		"that this one knows of. A keeper may know more, so try there too. "
+		"If no keeper has a version, and the device that wrote the file is lost, "
+		"remove the file.",
+		format_count(count, "unreadable file", "unreadable files").text,
+		output_quote(field_text(answer, "first_failed")));
+}
+
 enum exits undo_restore_unreadable(const char *path)
 {
 	enum exits x = EXIT_DONE;
@@ -677,15 +695,7 @@ enum exits undo_restore_unreadable(const char *path)
 	if (git_objects)
 		x = report_git_objects(answer);
 	if (failed > git_objects)
-		x = client_fail(
-			EXIT_PARTLY,
-			"cannot restore %s, such as %s: no connected device has an earlier version "
-			"that this one knows of. A keeper may know more, so try there too. "
-			"If no keeper has a version, and the device that wrote the file is lost, "
-			"remove the file.",
-			format_count(failed - git_objects, "unreadable file", "unreadable files")
-				.text,
-			output_quote(field_text(answer, "first_failed")));
+		x = report_lost(answer, failed - git_objects);
 	if (waiting)
 		x = client_fail(
 			EXIT_PARTLY,

@@ -13,6 +13,7 @@
 #include "cli/status/doubts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "codec/manifest.h"
@@ -91,7 +92,8 @@ static void offer_new_device(json_t *problem, const json_t *folder)
 		fix_offer(problem, "To add another device", FIX_INVITE, name);
 	else
 		fix_offer(problem, "To add another device, run on an admin", FIX_INVITE, name);
-	problem_fix(problem, "Then run on that device", "peerfs keep %s all", output_quote(name));
+	problem_fix(problem, "If it then stores files on demand, run there", "peerfs keep %s all",
+		    output_quote(name));
 }
 
 /* Advise one more keeper.  A device that is a keeper already is no candidate. */
@@ -190,6 +192,7 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 
 	if (problem_kind_of(problem) == PROBLEM_NO_HOLDER) {
 		fix_offer(problem, "To ask the connected members", FIX_FETCH, name);
+		show_lost_offer_fixes(problem, safety);
 		safety_offer_restore(problem, name);
 		return;
 	}
@@ -203,40 +206,10 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 		offer_all_directories(problem, folder);
 }
 
-json_t *safety_describe_lost(const json_t *paths, uint64_t count)
-{
-	const size_t listed = json_array_size(paths);
-
-	if (!listed)
-		return NULL;
-	json_t *names = json_string("");
-
-	for (size_t i = 0; names && i < listed; i++) {
-		json_t *longer =
-			json_sprintf("%s%s%s", json_string_value(names), i ? ", " : "",
-				     output_quote(field_text(json_array_get(paths, i), "path")));
-
-		json_decref(names);
-		names = longer;
-	}
-	const bool has_more = count > listed;
-	json_t *text =
-		!names ? NULL
-		       : json_sprintf("Not readable here: %s%s%s%s. If no member has a "
-				      "file, copy it from the device that wrote it, or invite that "
-				      "device again if it was retired. Otherwise restore an "
-				      "earlier version, if there is one, or remove the file.",
-				      json_string_value(names), has_more ? " and " : "",
-				      has_more ? format_number(count - listed).text : "",
-				      has_more ? " more" : "");
-
-	json_decref(names);
-	return text;
-}
-
 static void name_lost_files(json_t *problem, const json_t *safety, uint64_t count)
 {
-	json_auto_t *text = safety_describe_lost(json_object_get(safety, "no_holder_paths"), count);
+	json_auto_t *text =
+		show_lost_describe(safety, json_object_get(safety, "no_holder_paths"), count);
 	const char *detail = field_text(problem, "detail");
 
 	if (text)

@@ -4,7 +4,6 @@
 #define SAFETY_H
 
 #include <jansson.h>
-#include <stdint.h>
 
 /* Add the problems of a folder from the answer of "status".  members lists the other members. */
 void safety_check_folder(json_t *problems, const json_t *folder, const json_t *members);
@@ -15,12 +14,6 @@ json_t *safety_describe_single(const json_t *folder);
 
 /* Add the command that returns the unreadable files below a path to their last readable version. */
 void safety_offer_restore(json_t *problem, const char *path);
-
-/*
- * Return a new string that names files which no member may have, and says what to do about them.
- * `paths` lists the first of `count` files.  Returns NULL if it is empty, as from an older daemon.
- */
-json_t *safety_describe_lost(const json_t *paths, uint64_t count);
 
 /* Print a line for each class in the "unkept" of an answer about a path. */
 void safety_print(const json_t *answer, const char *indent);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_members.c - the text of peers, devices, role, revoke and retire */
-#include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -153,7 +153,8 @@ static void print_exposure(const json_t *folder)
 {
 	const uint64_t stranded = field_number(folder, "stranded_files");
 	const bool was_helper = field_is(folder, "former_role", "helper");
-	json_t *lost = safety_describe_lost(json_object_get(folder, "stranded_paths"), stranded);
+	json_t *lost =
+		show_lost_describe(folder, json_object_get(folder, "stranded_paths"), stranded);
 
 	if (stranded)
 		output_say("  It may have the only copy of %s neither here nor on a keeper.%s",
@@ -163,6 +164,7 @@ static void print_exposure(const json_t *folder)
 		output_say("    %s", json_string_value(lost));
 		output_say("    To ask the connected members: peerfs fetch %s",
 			   output_quote(field_text(folder, "name")));
+		show_lost_print_fixes(folder, "    ");
 	}
 	json_decref(lost);
 	if (field_flag(folder, "undecided"))

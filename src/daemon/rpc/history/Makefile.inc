@@ -4,7 +4,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/version_request.c src/daemon/rpc/history/version_request.h \
 	src/daemon/rpc/history/versions_method.c \
 	src/daemon/rpc/history/change_list.c src/daemon/rpc/history/change_list.h \
-	src/daemon/rpc/history/change_walk.c \
+	src/daemon/rpc/history/change_walk.c src/daemon/rpc/history/change_walk.h \
+	src/daemon/rpc/history/last_deletions.c src/daemon/rpc/history/last_deletions.h \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \
 	src/daemon/rpc/history/file_read.c \
 	src/daemon/rpc/history/restore_method.c src/daemon/rpc/history/restore_method.h \

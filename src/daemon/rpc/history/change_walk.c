@@ -8,9 +8,10 @@
  * Most renames stay in their directory.  To find the other half of those that concern the path
  * itself, the names next to it are read too.
  */
+#include "daemon/rpc/history/change_walk.h"
+#include "base/cleanup.h"
 #include "base/treewalk.h"
 #include "daemon/rpc/candidates.h"
-#include "daemon/rpc/history/change_list.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
@@ -251,6 +252,27 @@ static enum exits walk_all_folders(struct search *s, struct daemon *d, struct fo
 		   : folders_failed(say, EXIT_NO_SUCH,
 				    "this device can read no folder. To list the folders, run: "
 				    "peerfs status");
+}
+
+bool change_walk_list(struct daemon *d, struct folder *f, const struct device_id *device,
+		      int64_t since_ms, struct change_list *ret)
+{
+	const struct change_walk_request request = {.device = "", .since_ms = since_ms};
+	auto_free struct search *s = calloc(1, sizeof(*s));
+	struct folders_where where;
+	struct folders_say unused;
+
+	if (!s)
+		return false;
+	s->request = &request;
+	s->device = *device;
+	folders_where(d, f, &where);
+	const char *root = where.dir[0] ? where.dir : f->name;
+	const enum exits x = walk_folder(s, f, root, root + strlen(root), &unused);
+
+	change_list_finish(&s->list);
+	*ret = s->list;
+	return x == EXIT_DONE;
 }
 
 /* Find the device of the request among the members of one folder, or of all if only is NULL. */

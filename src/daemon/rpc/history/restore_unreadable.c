@@ -5,6 +5,7 @@
  * It runs replica/plans/unreadable_plan.h for each file, and counts the outcomes.
  */
 #include "base/cleanup.h"
+#include "daemon/rpc/history/last_deletions.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
@@ -20,6 +21,7 @@ struct job {
 	uint64_t unfinished; /* of the restored files */
 	bool has_author_failed;
 	struct inode_id repository; /* the git directory of the first git object, or zeros */
+	struct inode_id lost[LAST_DELETIONS_FILES_MAX]; /* the first of UNREADABLE_LOST */
 	json_t *answer;
 	enum err error;
 	bool stop;
@@ -79,6 +81,9 @@ static void note_outcome(struct job *job, const struct unreadable_plan *plan, st
 	note_passed_over(job, &plan->passed_over, id);
 	if (plan->outcome == UNREADABLE_AWAITS_KEEPER)
 		tell_put(job->answer, "keeper", plan->keeper);
+	if (plan->outcome == UNREADABLE_LOST &&
+	    job->counts[UNREADABLE_LOST] <= ARRAY_LEN(job->lost))
+		job->lost[job->counts[UNREADABLE_LOST] - 1] = id;
 	if (plan->outcome == UNREADABLE_LOST && is_first)
 		put_path(job, "first_failed", id);
 	if (plan->outcome == UNREADABLE_GIT_OBJECT && is_first) {
@@ -182,6 +187,7 @@ static enum exits on_restore_unreadable(struct asked *a)
 	field_set_flag(a->result, "author_failed", job.has_author_failed);
 	if (!inode_none(job.repository))
 		add_git_command(a, job.repository);
+	last_deletions_add(a->d, a->folder, job.lost, counts[UNREADABLE_LOST], a->result);
 	field_set_number(a->result, "restored", count_restored(&job));
 	field_set_number(a->result, "failed",
 			 counts[UNREADABLE_LOST] + counts[UNREADABLE_GIT_OBJECT]);

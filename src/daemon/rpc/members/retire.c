@@ -10,6 +10,7 @@
 #include "base/format.h"
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/survey.h"
+#include "daemon/rpc/history/last_deletions.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/members/loss_check.h"
 #include "daemon/rpc/owner_status.h"
@@ -132,6 +133,7 @@ static bool put_estimate(const struct member_change *c, json_t *result)
 	host_unlock(h);
 	field_set_number(result, "stranded_files", files);
 	field_set(result, "stranded_paths", paths);
+	last_deletions_add(c->a->d, c->f, examples, MIN(files, LOSS_EXAMPLES_MAX), result);
 	field_set_flag(result, "stranded_by_others",
 		       files && !e && !loss_estimate_has_own_file(estimate));
 	loss_estimate_free(estimate);

@@ -301,6 +301,17 @@ static void add_lacking(struct wr *list, struct node *n, const struct tally_file
 			add_to_keeper(list, keeper, f->size);
 }
 
+static void add_lost(struct census_result *r, const struct tally_file *f)
+{
+	const uint64_t count = r->totals.by_verdict[VERDICT_NO_HOLDER].files;
+
+	assert(count > 0); /* The totals include this file. */
+	if (count > CENSUS_LOST_MAX)
+		return;
+	wr_raw(&r->lost, f->path, strlen(f->path) + 1);
+	r->lost_files[count - 1] = f->shown;
+}
+
 bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_file *ret)
 {
 	struct census_result *r = &c->partial;
@@ -327,9 +338,8 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 	add_lacking(&c->partial_lacking, n, ret);
 	if (ret->verdict.kind == VERDICT_ONE_KEEPER)
 		add_to_keeper(&r->only_on, &ret->verdict.best_keeper, ret->size);
-	if (ret->verdict.kind == VERDICT_NO_HOLDER &&
-	    r->totals.by_verdict[VERDICT_NO_HOLDER].files <= CENSUS_LOST_MAX)
-		wr_raw(&r->lost, ret->path, strlen(ret->path) + 1);
+	if (ret->verdict.kind == VERDICT_NO_HOLDER)
+		add_lost(r, ret);
 	return true;
 }
 

@@ -24,6 +24,8 @@ struct census_result {
 	struct wr only_on; /* struct census_keeper: the files of VERDICT_ONE_KEEPER that it has */
 	struct wr large; /* struct tally_directory */
 	struct wr lost; /* the first CENSUS_LOST_MAX paths of VERDICT_NO_HOLDER, each with a NUL */
+	struct inode_id
+		lost_files[CENSUS_LOST_MAX]; /* the same files, as far as they are counted */
 	uint64_t edition; /* of the folder when the pass began */
 };
 
