@@ -8,6 +8,7 @@ const IN_SETTINGS = "in the folder's settings";
 // The first row that matches a command's arguments applies. A command with an option has a button
 // only if a row names that option.
 const CONTROLS = [
+  [/^recovery --print .*--replace\b/, "choose “Replace the owner key” in the overview"],
   [/^recovery --print\b/, `choose “Print a recovery key” ${IN_SETTINGS}`],
   [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery key instead”"],
   [/^resolve\b/, "open “Conflicts”"],

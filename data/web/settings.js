@@ -153,6 +153,32 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
   }, "wide");
 }
 
+// The old words are not needed, so a key that was not printed can simply be replaced again.
+export function openKeyReplacement({ name }) {
+  let result, isRequested;
+  async function replace() {
+    isRequested = true;
+    redraw();
+    result = await call("replace_key", { folder: hex(name) });
+    redraw();
+  }
+  openDialog(`Replace the owner key of ${name}`, () => {
+    if (!isRequested) {
+      return [
+        el("p", {}, "You get new words to print. The old words stop working on each computer that trusts the new key."),
+        buttons(button("Cancel", closeDialog), button("Replace the key", replace, { class: "primary danger" })),
+      ];
+    }
+    if (!result) return loading();
+    return errorsOf(result)?.map(failure) ?? [
+      el("p", {}, "Print it now, because it is shown only once."),
+      el("p", {}, "Then choose “Trust that owner key” in the overview of every other computer, and remove any computer that you do not know."),
+      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
+      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
+    ];
+  }, "wide");
+}
+
 export function openLeave({ name, role, keeps, other_members: others = [] }) {
   const title = `Leave ${name}`;
   let started, keepsFiles;

@@ -183,7 +183,9 @@ static void print_approval(const json_t *answer)
 		const char *name = field_text(answer, "name"), *in = json_string_value(folder);
 		const char *role = field_text(json_object_get(answer, "roles"), in);
 
-		if (role[0])
+		if (field_flag(answer, "owner_key"))
+			output_say("%s stays the owner key of \"%s\"", name, in);
+		else if (role[0])
 			output_say("%s is %s of \"%s\"", name, wording_role(role), in);
 		else
 			output_say("%s stays a member of \"%s\"", name, in);

@@ -10,6 +10,7 @@
 #include "cli/client/locate.h"
 #include "cli/members/invitations.h"
 #include "cli/members/offering.h"
+#include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -119,6 +120,91 @@ static void name_admitted(const char *folder, const json_t *list)
 	output_say("If you do not know one, run: peerfs revoke DEVICE");
 }
 
+/* ---- owner keys ---- */
+
+/* Return a new object that has, for each doubtful owner key, the list of its folders' answers. */
+static json_t *group_by_owner_key(json_t *by_folder)
+{
+	json_t *by_key = json_object(), *folder;
+	const char *name;
+
+	json_object_foreach(by_folder, name, folder)
+	{
+		const char *key =
+			field_text(json_object_get(folder, "doubtful_owner_key"), "device");
+
+		if (!key[0])
+			continue;
+		if (!json_object_get(by_key, key))
+			field_set(by_key, key, json_array());
+		(void)json_array_append(json_object_get(by_key, key), folder);
+	}
+	return by_key;
+}
+
+static bool confirm_owner_key(const char *id, const json_t *folders)
+{
+	bool is_done = true;
+
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const char *folder = field_text(json_array_get(folders, k), "name");
+
+		if (client_once(false, "approve",
+				json_pack("{s:s, s:s}", "device", id, "folder", folder), NULL))
+			is_done = false;
+	}
+	return is_done;
+}
+
+static void advise_replacement(const json_t *folders)
+{
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		output_say("To shut those words out, run: peerfs recovery --print --owner "
+			   "--replace %s",
+			   output_quote(field_text(json_array_get(folders, k), "name")));
+}
+
+/* Only the admin knows who has the paper, so no option answers this question. */
+static bool settle_owner_key(const json_t *folders)
+{
+	const json_t *key = json_object_get(json_array_get(folders, 0), "doubtful_owner_key");
+	json_auto_t *names = json_string("");
+	char id[sizeof("id/") + 16];
+
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		wording_append(names, "%s\"%s\"", k ? ", " : "",
+			       field_text(json_array_get(folders, k), "name"));
+	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
+	output_warn("%s made the owner key %s, which cannot be revoked. Anybody who has its words "
+		    "can still read and control %s.",
+		    field_text(key, "by"), field_text(key, "name"),
+		    names ? json_string_value(names) : "its folders");
+	const bool can_ask = confirm_is_typed();
+
+	if (can_ask &&
+	    confirm("Do you have the paper with %s, and does nobody else have its words?",
+		    field_text(key, "name")))
+		return confirm_owner_key(id, folders);
+	advise_replacement(folders);
+	if (!can_ask)
+		output_say("If only you have that paper, run instead: peerfs approve %s", id);
+	return true;
+}
+
+static bool settle_owner_keys(json_t *by_folder)
+{
+	json_auto_t *by_key = group_by_owner_key(by_folder);
+	const json_t *folders;
+	bool is_done = true;
+	const char *key;
+
+	json_object_foreach(by_key, key, folders)
+	{
+		is_done &= settle_owner_key(folders);
+	}
+	return is_done;
+}
+
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 {
 	const json_t *folder, *key;
@@ -141,10 +227,14 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		is_done &= settle_invitations(name, json_object_get(folder, "invitations"), choice);
 		json_array_foreach(json_object_get(folder, "recovery_keys"), i, key)
 		{
-			is_done &= leftovers_settle_key(name, key, choice);
+			/* An older daemon does not judge the owner key. */
+			if (!field_flag(key, "owner_key") ||
+			    !json_object_get(folder, "doubtful_owner_key"))
+				is_done &= leftovers_settle_key(name, key, choice);
 		}
 		invitations_warn_of_old_admins(folder);
 	}
+	is_done &= settle_owner_keys(by_folder);
 	return is_done ? EXIT_DONE : EXIT_PARTLY;
 }
 

@@ -19,7 +19,8 @@ void leftovers_collect(json_t *by_folder, const json_t *answer);
 /* Name one recovery key, and offer to revoke it as chosen.  Returns false if that fails. */
 bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_choice choice);
 
-/* Name the leftovers, and end them as chosen.  Returns EXIT_PARTLY if that fails. */
+/* Name the leftovers, and end them as chosen.  Whatever the choice, a user who can answer is asked
+ * about a doubtful owner key.  Returns EXIT_PARTLY if something fails. */
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
 
 /* Return the offers that this device has received, or NULL.  Ask before a revocation, which ends

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* show_owner.c - the problems about a folder's owner key */
+/* show_owner.c - the problems about a folder's owner key, and its other ways to recover */
 #include "cli/status/show_owner.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
@@ -24,12 +24,75 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 		  field_text(folder, "name"));
 }
 
+static void check_doubt(json_t *problems, const json_t *folder)
+{
+	const json_t *key = json_object_get(folder, "doubtful_owner_key");
+	const char *name = field_text(folder, "name");
+	char id[sizeof("id/") + 16];
+
+	if (!json_is_object(key))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_DOUBTFUL_OWNER_KEY,
+				"%s made the owner key %s, and was revoked", field_text(key, "by"),
+				field_text(key, "name"));
+
+	problem_explain(p, "Anybody who has its words can still read all files and remove all "
+			   "members. No device can revoke that key.");
+	if (!field_is(folder, "role", "admin")) {
+		problem_fix(p, "To decide, run on an admin", "peerfs status %s",
+			    output_quote(name));
+		return;
+	}
+	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
+	fix_offer(p, "If you have that paper, and nobody else has its words, run",
+		  FIX_CONFIRM_PAPER, id, name);
+	fix_offer(p, "Otherwise, run", FIX_REPLACE_OWNER_KEY, name);
+}
+
+static void check_revocable_keys(json_t *problems, const json_t *folder)
+{
+	if (!field_flag(folder, "recovery_key_revocable"))
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_REVOCABLE_KEY,
+			    "a stolen admin could cancel the recovery key, which is no owner key");
+
+	if (field_flag(folder, "owner_key_possible"))
+		fix_offer(p, "To make a key that no device can cancel, run", FIX_OWNER_KEY,
+			  field_text(folder, "name"));
+	else
+		problem_fix(
+			p, "Once all members have 0.6.0 or later, run on the longest-serving admin",
+			"peerfs recovery --print --owner %s",
+			output_quote(field_text(folder, "name")));
+}
+
+static void check_second_admin(json_t *problems, const json_t *folder)
+{
+	if (!field_flag(folder, "lacks_second_admin"))
+		return;
+	if (!field_flag(folder, "recovery_key")) /* PROBLEM_SINGLE_ADMIN gives the same advice. */
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_ONE_ADMIN_COMPUTER, "no other computer is an admin");
+
+	problem_explain(p, "While this one is away, nobody can join or be revoked without the "
+			   "recovery key. A team should have two admins.");
+	problem_fix(p, "To appoint a second admin, run", "peerfs role DEVICE admin %s",
+		    output_quote(field_text(folder, "name")));
+}
+
 void show_owner_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *owner = json_object_get(folder, "owner_key"), *theirs;
 	json_auto_t *seen = json_object();
 	size_t i;
 
+	check_doubt(problems, folder);
+	if (field_is(folder, "role", "admin")) { /* Other members can do nothing about these. */
+		check_revocable_keys(problems, folder);
+		check_second_admin(problems, folder);
+	}
 	if (field_flag(owner, "new"))
 		problem_explain(problem_add(problems, PROBLEM_NEW_OWNER_KEY,
 					    "%s has made %s the folder's owner key",

@@ -60,6 +60,7 @@ static const struct action {
 	{"pair", {"invite", "--json", "--role=$role", "--", "$folder"}, NULL},
 	/* This is no job, so the key is only in one reply. */
 	{"recovery", {"recovery", "--print", "--", "$folder"}, NULL},
+	{"replace_key", {"recovery", "--print", "--owner", "--replace", "--", "$folder"}, NULL},
 	{"owner_key", {"recovery", "--make-owner=$key", "--", "$folder"}, NULL},
 	{"cache_get", {"config", "--json", "get", "--", "folder.$folder.cache_size"}, NULL},
 	{"cache_set", {"config", "set", "--", "folder.$folder.cache_size", "$size"}, NULL},

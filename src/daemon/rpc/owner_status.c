@@ -3,6 +3,7 @@
 #include "daemon/rpc/owner_status.h"
 #include "os/field.h"
 #include "replica/members/roster_owner.h"
+#include "replica/members/roster_recovery.h"
 #include "replica/parts/peers/node_people.h"
 
 #define NEW_MS (INT64_C(3) * 24 * 3600 * 1000) /* for so long, a new owner key is announced */
@@ -34,6 +35,51 @@ static json_t *rivals_json(const struct roster *r)
 	return list;
 }
 
+/* Call it under the lock. */
+static bool find_doubt(const struct folder *f, struct owner_doubt *ret)
+{
+	struct node *n = host_node(f->host);
+	const struct people *people = node_people_get(n);
+
+	return people && roster_recovery_find_doubt(node_people_roster(n), people, ret);
+}
+
+static json_t *doubt_json(const struct owner_doubt *doubt)
+{
+	char id[2 * sizeof(doubt->key->device.b) + 1];
+	json_t *o = json_object();
+
+	ids_hex(BYTES_OF(doubt->key->device.b), id);
+	field_set_text(o, "name", doubt->key->name);
+	field_set_text(o, "device", id);
+	field_set_text(o, "by", doubt->maker->name);
+	return o;
+}
+
+void owner_status_add_doubt(const struct folder *f, json_t *folder)
+{
+	struct owner_doubt doubt;
+
+	host_lock(f->host);
+	field_set(folder, "doubtful_owner_key",
+		  find_doubt(f, &doubt) ? doubt_json(&doubt) : json_null());
+	host_unlock(f->host);
+}
+
+bool owner_status_find_doubt(const struct folder *f, const struct device_id *key,
+			     struct hash *ret_approval)
+{
+	struct owner_doubt doubt;
+
+	host_lock(f->host);
+	const bool is_found = find_doubt(f, &doubt) && device_equal(&doubt.key->device, key);
+
+	host_unlock(f->host);
+	if (is_found)
+		*ret_approval = doubt.approval;
+	return is_found;
+}
+
 void owner_status_add(const struct folder *f, json_t *folder)
 {
 	const int64_t now_ms = host_wall_ms(f->host);
@@ -53,7 +99,11 @@ void owner_status_add(const struct folder *f, json_t *folder)
 	field_set_flag(folder, "owner_key_possible",
 		       roster_owner_obstacle(r, OWNER_FIRST, &unused) == OBSTACLE_NONE);
 	field_set(folder, "other_owner_keys", rivals_json(r));
+	field_set_flag(folder, "recovery_key_revocable",
+		       roster_recovery_cover(r) == RECOVERY_REVOCABLE);
+	field_set_flag(folder, "lacks_second_admin", roster_recovery_lacks_second_admin(r));
 	host_unlock(f->host);
+	owner_status_add_doubt(f, folder);
 }
 
 bool owner_status_is_key(const struct folder *f, const struct device_id *device)

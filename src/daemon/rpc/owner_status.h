@@ -6,8 +6,15 @@
 #include "folder/loop/loop.h"
 #include <jansson.h>
 
-/* Add "owner_key", "owner_key_possible" and "other_owner_keys" to a folder's object. */
+/* Add the facts about the owner key and the other ways to recover to a folder's object. */
 void owner_status_add(const struct folder *f, json_t *folder);
+
+/* Add only "doubtful_owner_key", which is null if there is no doubt. */
+void owner_status_add_doubt(const struct folder *f, json_t *folder);
+
+/* Return true if a device is the owner key and is in doubt, and set the approval that ends that. */
+bool owner_status_find_doubt(const struct folder *f, const struct device_id *key,
+			     struct hash *ret_approval);
 
 /* Return true if a device is the folder's owner key. */
 bool owner_status_is_key(const struct folder *f, const struct device_id *device);

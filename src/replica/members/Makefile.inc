@@ -13,6 +13,7 @@ libcore_a_SOURCES += \
 	src/replica/members/roster_names.c \
 	src/replica/members/roster_owner.c src/replica/members/roster_owner.h \
 	src/replica/members/roster_quota.c \
+	src/replica/members/roster_recovery.c src/replica/members/roster_recovery.h \
 	src/replica/members/roster_removal.c src/replica/members/roster_removal.h \
 	src/replica/members/roster_departures.c src/replica/members/roster_departures.h \
 	src/replica/members/roster_people.c src/replica/members/roster_people.h \

@@ -313,7 +313,7 @@ def a_revoked_device_is_told_to_use_the_paper(make):
     desk, lap, nas, paper = household(make)
     nas.stop()
     said = lap.run("revoke", "desk", "--yes")
-    assert "recovery --print --owner docs" in said and "To cancel it" not in said
+    assert "--print --owner --replace docs" in said and "To cancel it" not in said
     assert "recovery --restore --at" in expect_problem(desk, "revoked")["fixes"][0]["command"]
     restore(desk, desk, paper, "--without", "lap")
     assert roles(desk)["desk"] == "admin" and roles(desk)["lap"] == "none"

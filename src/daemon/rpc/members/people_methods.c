@@ -3,6 +3,7 @@
 #include "codec/people_record.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
+#include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
 
 /* Find the request's device, and begin the answer. */
@@ -146,11 +147,34 @@ static enum exits approve_in(struct asked *a, const char *folder, const json_t *
 	return EXIT_DONE;
 }
 
+/* Record that the words of a doubtful owner key are in the right hands. */
+static enum exits confirm_owner_key(struct asked *a, const struct device_id *key)
+{
+	struct people_record approval = {.action = PEOPLE_APPROVE};
+	enum exits x = EXIT_DONE;
+	struct folder *f;
+
+	for (uint32_t i = 0; !x && (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
+		if (!is_selected(a, f->name))
+			continue;
+		/* Each revoked maker needs a record. */
+		for (uint32_t k = 0; !x && k < MEMBERS_MAX; k++) {
+			if (!owner_status_find_doubt(f, key, &approval.approved))
+				break;
+			x = write_record(a, f->name, &approval);
+			field_set_flag(a->result, "owner_key", true);
+		}
+	}
+	return x;
+}
+
 static enum exits on_approve(struct asked *a)
 {
 	struct device_id device;
 	enum exits x = find_target(a, true, &device);
 
+	if (!x)
+		x = confirm_owner_key(a, &device);
 	if (x)
 		return x;
 	json_auto_t *by_folder = people_status_doubts(a->d);

@@ -5,6 +5,7 @@
 #include "fake_suite.h"
 #include "replica/members/ancestry.h"
 #include "replica/members/roster_owner.h"
+#include "replica/members/roster_recovery.h"
 #include "replica/members/roster_warning.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +13,7 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 
-enum name { DESK, LAP, NAS, KEY, SECOND_KEY, GUEST, NAMES };
+enum name { DESK, LAP, NAS, KEY, SECOND_KEY, GUEST, LATER_KEY, NAMES };
 
 static struct device {
 	struct sign_pair pair;
@@ -53,7 +54,7 @@ static struct hash say(enum name author, struct member_record m)
 
 static struct hash decide(enum name author, uint8_t kind, enum name subject, enum role role)
 {
-	const bool is_key = subject == KEY || subject == SECOND_KEY;
+	const bool is_key = subject == KEY || subject == SECOND_KEY || subject == LATER_KEY;
 
 	return say(author,
 		   (struct member_record){.kind = kind,
@@ -91,6 +92,15 @@ static enum name pin_of(enum name device)
 	while (key < NAMES && !roster_owner_is(all[device].roster, id(key)))
 		key++;
 	return key;
+}
+
+static bool find_doubt(enum name on, struct owner_doubt *ret)
+{
+	struct people *people = roster_people_new(all[on].roster);
+	const bool is_found = roster_recovery_find_doubt(all[on].roster, people, ret);
+
+	roster_people_free(people);
+	return is_found;
 }
 
 /* DESK and LAP are admins, NAS is a writer, and both keys are ordinary ones. */
@@ -640,11 +650,192 @@ static void any_records_are_accepted_by_all_and_survive_a_restart(void **state)
 		for (int k = 0; k < 30; k++)
 			forge_any(&rng, &owners);
 		expect_same_after_restart();
-		for (enum name k = DESK; k < NAMES; k++)
+		for (enum name k = DESK; k < NAMES; k++) {
+			struct owner_doubt doubt;
+
 			tell(NAS, k);
+			if (find_doubt(k, &doubt))
+				assert_int_equal(doubt.maker->role, ROLE_NONE);
+		}
 		assert_int_equal(tear_down(state), 0);
 		assert_int_equal(set_up(state), 0);
 	}
+}
+
+/* ---- an owner key that a thief may have ---- */
+
+/* Return the revoked maker of the owner key that a device doubts, or NAMES. */
+static enum name doubt_of(enum name on)
+{
+	struct owner_doubt doubt;
+	enum name maker = DESK;
+
+	if (!find_doubt(on, &doubt))
+		return NAMES;
+	assert_true(device_equal(&doubt.key->device, id(pin_of(on))));
+	while (!device_equal(&doubt.maker->device, id(maker)))
+		maker++;
+	return maker;
+}
+
+static void confirm_paper(enum name author)
+{
+	struct owner_doubt doubt;
+	auto_wr body = {0};
+
+	assert_true(find_doubt(author, &doubt));
+	people_record_encode(&body, &(struct people_record){.action = PEOPLE_APPROVE,
+							    .approved = doubt.approval});
+	(void)say(author, (struct member_record){.kind = MEMBER_PEOPLE,
+						 .subject = *id(author),
+						 .unknown = wr_view(&body)});
+}
+
+/* DESK makes the owner key, and is revoked by LAP. */
+static struct hash lose_the_maker(void)
+{
+	const struct hash owner = make_key(DESK, OWNER_FIRST, KEY);
+
+	tell(DESK, LAP);
+	assert_int_equal(doubt_of(LAP), NAMES);
+	(void)decide(LAP, MEMBER_REMOVE, DESK, ROLE_NONE);
+	tell(LAP, NAS);
+	assert_int_equal(doubt_of(LAP), DESK);
+	assert_int_equal(doubt_of(NAS), DESK);
+	return owner;
+}
+
+static void appoint(enum name author, const struct hash *owner)
+{
+	struct owner_record o = {.under = *owner, .key = *id(LATER_KEY)};
+	auto_wr record = {0};
+
+	owner_record_appoint(&o, id(author), &all[KEY].pair);
+	assert_int_equal(roster_owner_write_key(all[author].roster, OWNER_SUCCEED, &o, 1, &record),
+			 ERR_OK);
+	(void)add(author, wr_view(&record));
+}
+
+static void only_an_earlier_admin_confirms_the_paper(void **state)
+{
+	(void)state;
+	(void)lose_the_maker();
+	tell(LAP, KEY);
+	confirm_paper(KEY);
+	(void)decide(KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	tell(KEY, GUEST);
+	confirm_paper(GUEST);
+	assert_int_equal(doubt_of(GUEST), NAMES);
+	tell(GUEST, LAP);
+	assert_int_equal(doubt_of(LAP), DESK);
+	confirm_paper(LAP);
+	tell(LAP, NAS);
+	assert_int_equal(doubt_of(LAP), NAMES);
+	assert_int_equal(doubt_of(NAS), NAMES);
+}
+
+static void a_confirmation_covers_one_revocation(void **state)
+{
+	(void)state;
+	(void)lose_the_maker();
+	confirm_paper(LAP);
+	(void)decide(LAP, MEMBER_ADD, DESK, ROLE_ADMIN);
+	assert_int_equal(doubt_of(LAP), NAMES);
+	(void)decide(LAP, MEMBER_REMOVE, DESK, ROLE_NONE);
+	assert_int_equal(doubt_of(LAP), DESK);
+}
+
+static void a_retirement_or_a_recovery_raises_no_doubt(void **state)
+{
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, LAP);
+	tell(DESK, KEY);
+	(void)decide(LAP, MEMBER_RETIRE, DESK, ROLE_NONE);
+	assert_int_equal(doubt_of(LAP), NAMES);
+	(void)decide(KEY, MEMBER_REMOVE, DESK, ROLE_NONE);
+	tell(KEY, NAS);
+	assert_int_equal(roster_role(all[NAS].roster, id(DESK)), ROLE_NONE);
+	assert_int_equal(doubt_of(NAS), NAMES);
+}
+
+static void the_admin_that_printed_the_key_is_a_maker(void **state)
+{
+	(void)state;
+	(void)decide(LAP, MEMBER_ADD, LATER_KEY, ROLE_ADMIN);
+	tell(LAP, DESK);
+	(void)make_key(DESK, OWNER_FIRST, LATER_KEY);
+	(void)decide(DESK, MEMBER_REMOVE, LAP, ROLE_NONE);
+	assert_int_equal(doubt_of(DESK), LAP);
+}
+
+static void a_replacement_ends_the_doubt_where_it_is_trusted(void **state)
+{
+	(void)state;
+	(void)lose_the_maker();
+	(void)decide(LAP, MEMBER_ADD, LATER_KEY, ROLE_ADMIN);
+	const struct hash replacement = make_key(LAP, OWNER_REPLACE, LATER_KEY);
+
+	trust(LAP, &replacement);
+	tell(LAP, NAS);
+	assert_int_equal(doubt_of(LAP), NAMES);
+	assert_int_equal(doubt_of(NAS), DESK);
+	trust(NAS, &replacement);
+	assert_int_equal(doubt_of(NAS), NAMES);
+}
+
+static void the_owners_successor_ends_the_doubt(void **state)
+{
+	(void)state;
+	const struct hash owner = lose_the_maker();
+
+	(void)decide(LAP, MEMBER_ADD, LATER_KEY, ROLE_ADMIN);
+	appoint(LAP, &owner);
+	tell(LAP, NAS);
+	assert_int_equal(pin_of(NAS), LATER_KEY);
+	assert_int_equal(doubt_of(NAS), NAMES);
+}
+
+static void a_thiefs_successor_inherits_the_doubt(void **state)
+{
+	(void)state;
+	const struct hash owner = lose_the_maker();
+
+	tell(LAP, KEY);
+	(void)decide(KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	tell(KEY, GUEST);
+	(void)decide(GUEST, MEMBER_ADD, LATER_KEY, ROLE_ADMIN);
+	appoint(GUEST, &owner);
+	tell(GUEST, LAP);
+	assert_int_equal(pin_of(LAP), LATER_KEY);
+	assert_int_equal(doubt_of(LAP), DESK);
+}
+
+static void a_recovery_key_is_no_second_admin(void **state)
+{
+	const struct roster *r = all[DESK].roster;
+
+	(void)state;
+	assert_false(roster_recovery_lacks_second_admin(r));
+	(void)decide(DESK, MEMBER_ROLE, LAP, ROLE_WRITER);
+	assert_true(roster_recovery_lacks_second_admin(r));
+	(void)decide(DESK, MEMBER_RETIRE, LAP, ROLE_NONE);
+	assert_false(roster_recovery_lacks_second_admin(r));
+	(void)decide(DESK, MEMBER_ADD, GUEST, ROLE_HELPER);
+	assert_true(roster_recovery_lacks_second_admin(r));
+	(void)decide(DESK, MEMBER_ROLE, NAS, ROLE_HELPER);
+	assert_false(roster_recovery_lacks_second_admin(r));
+}
+
+static void only_an_owner_key_cannot_be_cancelled(void **state)
+{
+	(void)state;
+	assert_int_equal(roster_recovery_cover(all[DESK].roster), RECOVERY_REVOCABLE);
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	assert_int_equal(roster_recovery_cover(all[DESK].roster), RECOVERY_OWNER_KEY);
+	(void)decide(LAP, MEMBER_REMOVE, KEY, ROLE_NONE);
+	(void)decide(LAP, MEMBER_REMOVE, SECOND_KEY, ROLE_NONE);
+	assert_int_equal(roster_recovery_cover(all[LAP].roster), RECOVERY_NO_KEY);
 }
 
 int main(void)
@@ -668,6 +859,15 @@ int main(void)
 		CASE(no_statement_switches_the_rule_off),
 		CASE(a_void_admin_is_reported),
 		CASE(a_later_list_keeps_the_quarantine_of_an_approved_guest),
+		CASE(only_an_earlier_admin_confirms_the_paper),
+		CASE(a_confirmation_covers_one_revocation),
+		CASE(a_retirement_or_a_recovery_raises_no_doubt),
+		CASE(the_admin_that_printed_the_key_is_a_maker),
+		CASE(a_replacement_ends_the_doubt_where_it_is_trusted),
+		CASE(the_owners_successor_ends_the_doubt),
+		CASE(a_thiefs_successor_inherits_the_doubt),
+		CASE(a_recovery_key_is_no_second_admin),
+		CASE(only_an_owner_key_cannot_be_cancelled),
 		CASE(landmarks_tell_the_ancestors),
 		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
 	};

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: MIT
+"""What peerfs says after a computer is lost: about its paper, its files and its deletions."""
+
+import os
+import re
+import shutil
+
+import pytest
+
+from devices import eventually, helper, read, write
+from findings import apply_fix, expect_problem, problems_in
+from terminal import Terminal
+from webpage import Browser, Server
+
+PARTLY = 3
+WARNING = "doubtful_owner_key"
+
+
+@helper
+def problems(device):
+    return problems_in(device.json("status"))
+
+
+@helper
+def await_end(device, key):
+    eventually(lambda: key not in problems(device), what=f"the end of {key} on {device.name}")
+
+
+@helper
+def name_of(paper):
+    return re.search(r"sheet-[0-9a-f]{4}", paper)[0]
+
+
+@helper
+def stolen_founder(make):
+    """Return a desktop, a NAS, and the owner key that a laptop made before it was lost."""
+    laptop, desktop, nas = make("laptop"), make("desktop"), make("nas")
+    laptop.create()
+    desktop.join(laptop.invite())
+    nas.join(laptop.invite())
+    laptop.run("role", "desktop", "admin")
+    paper = laptop.run("recovery", "--print", "--owner", "docs")
+    for device in desktop, nas:
+        eventually(lambda d=device: "owner_key" in d.status(), what="the owner key")
+    laptop.stop()
+    return desktop, nas, paper
+
+
+@helper
+def assert_shut_out(make, paper, desktop, nas):
+    write(desktop.path("later"), b"secret")
+    eventually(lambda: read(nas.path("later")) == b"secret", what="the later file")
+    thief = make("thief")
+    for device in desktop, nas:
+        thief.run("recovery", "--restore", thief.dir, "--at", f"127.0.0.1:{device.port}",
+                  typed=paper, code=None)
+        assert thief.code != 0 and not os.path.exists(thief.path("later"))
+
+
+@pytest.mark.slow(4)
+def the_manual_shuts_a_thiefs_words_out(make):
+    desktop, nas, paper = stolen_founder(make)
+    revoking = Terminal(desktop, "revoke", "laptop", "--yes")
+    assert f"Do you have the paper with {name_of(paper)}" in revoking.question()
+    replace = re.search(r"peerfs recovery .*", revoking.answer("").finish())[0]
+    assert name_of(paper) in expect_problem(nas, WARNING, notifications=False)["text"]
+    assert problems(desktop)[WARNING]["fixes"][1]["command"] == replace
+    desktop.run(*replace.split()[1:])
+    trust = re.search(r"peerfs (recovery --trust \w+)", desktop.error)[1]
+    assert WARNING not in problems(desktop)
+    eventually(lambda: "other_owner_key" in problems(nas), what="the new key")
+    assert WARNING in problems(nas)
+    nas.run(*trust.split(), "docs")
+    assert WARNING not in problems(nas)
+    assert_shut_out(make, paper, desktop, nas)
+
+
+@pytest.mark.parametrize("asked", [pytest.param(True, marks=pytest.mark.slow(2)), False])
+def the_admin_has_the_paper(make, asked):
+    desktop, nas, paper = stolen_founder(make)
+    if asked:
+        Terminal(desktop, "revoke", "laptop").answer("y", "y").finish()
+    else:
+        desktop.run("revoke", "laptop", "--yes")
+        assert f"made the owner key {name_of(paper)}" in desktop.error
+        eventually(lambda: WARNING in problems(nas), what="the warning")
+        nas.run("approve", name_of(paper), code=9)
+        apply_fix(desktop, problems(desktop)[WARNING]["fixes"][0])
+    assert WARNING not in problems(desktop)
+    eventually(lambda: nas.status()["former_members"], what="the revocation")
+    await_end(nas, WARNING)
+
+
+@pytest.mark.slow(8)
+def the_page_asks_and_replaces_the_key(make):
+    desktop, nas, paper = stolen_founder(make)
+    with Server(desktop) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Devices")
+        browser.activate("Revoke laptop")
+        browser.answer("Revoke", "Yes")
+        browser.answer(f"paper with {name_of(paper)}", "No")
+        browser.activate("Done")
+        browser.activate("Overview")
+        browser.wait_for("I have that paper")
+        browser.activate("Replace the owner key")
+        browser.activate("Replace the key")
+        browser.wait_for("Recovery key", ".sheet")
+        assert name_of(browser.texts(".sheet")[0]) == desktop.status()["owner_key"]["name"]
+        assert WARNING not in problems(desktop) and not browser.complaints()
+
+
+def a_team_is_advised_an_owner_key_and_a_second_admin(make):
+    boss, ann, bob = make("boss"), make("ann"), make("bob")
+    boss.create()
+    for device in ann, bob:
+        device.join(boss.invite())
+    notes = {"single_admin", "revocable_key", "one_admin_computer"}
+    assert notes & problems(boss).keys() == {"single_admin"}
+    boss.run("recovery", "--print", "docs")
+    assert notes & problems(boss).keys() == {"revocable_key", "one_admin_computer"}
+    eventually(lambda: boss.status()["owner_key_possible"], what="the members' versions")
+    apply_fix(boss, problems(boss)["revocable_key"]["fixes"][0])
+    assert notes & problems(boss).keys() == {"one_admin_computer"}
+    apply_fix(boss, problems(boss)["one_admin_computer"]["fixes"][0], DEVICE="ann")
+    assert not notes & problems(boss).keys()
+
+
+@pytest.mark.slow(3)
+def the_advice_finds_the_originals_in_another_folder(make):
+    desktop, laptop = make("desktop"), make("laptop")
+    desktop.create()
+    laptop.join(desktop.invite())
+    desktop.run("keep", "docs", "all")
+    desktop.run("create", "pics", desktop.dir + "-pics", "--on-demand")
+    laptop.run("join", desktop.run("invite", "pics", "--print").strip(), laptop.dir + "-pics")
+    desktop.run("config", "set", "folder.pics.working_set", "0")
+    photo = os.urandom(300_000)
+    os.mkdir(laptop.path("our trip"))
+    for name in "our trip/1.jpg", "our trip/2.jpg", "junk", "renamed", "not by it":
+        write(laptop.path(name), photo + name.encode())
+    laptop.run("wait", "docs", "--copies", "1")
+    os.remove(desktop.path("not by it"))
+    shutil.move(laptop.path("our trip"), laptop.dir + "-pics")
+    os.rename(laptop.path("renamed"), laptop.path("new name"))
+    os.remove(laptop.path("junk"))
+    for folder in "docs", "pics":
+        laptop.run("wait", folder, "--pushed")
+    laptop.stop()
+
+    said = [desktop.run("retire", "laptop"), desktop.run("status"),
+            desktop.run("restore", "--unreadable", "pics", code=PARTLY) + desktop.error]
+    listing = (f"last deletions: '{desktop.path('our trip')}'/ (in \"docs\"), "
+               f"{desktop.path('junk')} (in \"docs\").")
+    for text in (" ".join(text.split()) for text in said):
+        assert 0 <= text.find(listing) < text.find("remove the file"), text
+    fixes = {fix["command"].split()[1]: fix
+             for fix in reversed(problems(desktop)["no_holder"]["fixes"])}
+    apply_fix(desktop, fixes["changes"])
+    apply_fix(desktop, fixes["restore"])
+    assert read(desktop.path("our trip/2.jpg")) == photo + b"our trip/2.jpg"
+
+
+@pytest.mark.slow(2)
+def the_files_of_a_retired_author_are_not_safe(make):
+    laptop, desktop = make("laptop"), make("desktop")
+    laptop.create()
+    desktop.join(laptop.invite())
+    laptop.run("keep", "docs", "all")
+    write(desktop.path("thesis"), os.urandom(50_000))
+    desktop.run("wait", "docs", "--copies", "1")
+    desktop.stop()
+    laptop.run("retire", "desktop")
+    assert laptop.status()["copies_verdict"] == "not_safe"
+    assert "1 file" in problems(laptop)["this_device_only"]["text"]
