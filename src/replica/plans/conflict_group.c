@@ -13,6 +13,18 @@ static struct conflict_author author_of(struct node *n, uint64_t writer)
 	return author;
 }
 
+static uint64_t timestamp_of(struct node *n, const struct conflict_member *member)
+{
+	struct past_version version = {0};
+
+	if (past_content(node_view(n), member->entry.file, member->seen.version, &version))
+		return 0;
+	const uint64_t t = version.t;
+
+	past_version_fini(&version);
+	return t;
+}
+
 static void add_member(struct conflict_group *g, struct node *n, const struct shown *entry)
 {
 	const struct bytes name = {entry->name, entry->name_len};
@@ -32,6 +44,8 @@ static void add_member(struct conflict_group *g, struct node *n, const struct sh
 	const uint64_t writer = member->seen.version.inc ? member->seen.version.inc : entry->id.inc;
 
 	member->author.is_own = git_conflict_author(n, name, writer, member->author.name);
+	member->device = node_author_device(n, writer);
+	member->t = timestamp_of(n, member);
 }
 
 static void add_listed(struct conflict_group *g, struct node *n, const struct listed_conflict *c)

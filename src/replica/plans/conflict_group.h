@@ -17,6 +17,8 @@ struct conflict_member {
 	struct shown entry;
 	struct plan_entry seen; /* what actions on it expect */
 	struct conflict_author author;
+	struct device_id device; /* that wrote its version; names need not be unique */
+	uint64_t t; /* the timestamp of that version, or 0 if it has none */
 };
 
 struct conflict_group { /* it is too large for the stack */

@@ -5,8 +5,9 @@
  * I1  The name of an entry takes precedence over the name of a device.
  * I2  A file is removed only if --keep names the side that removed it, and cannot also mean the
  *     side that edited it.
- * I3  If --keep matches several members, none is chosen.  Only a whole git repository has a rule
- *     for that, because its files must all come from one side.
+ * I3  A side means its latest version.  If --keep matches versions of several devices, or several
+ *     tips of a git ref, none is chosen.  Only a whole git repository has a rule for the former,
+ *     because its files must all come from one side.
  */
 #include "replica/plans/resolve_choice.h"
 
@@ -127,23 +128,42 @@ static struct resolve_choice choose_with_repo(const struct conflict_group *g,
 
 /* ---- one member ---- */
 
-/* Return the only member that the named device wrote, or -1. */
-static int32_t find_by_device(const struct conflict_group *g, struct keep_option keep)
+/* Return true if the later of two members may stand for both (I3). */
+static bool are_successive(const struct conflict_group *g, const struct conflict_member *a,
+			   const struct conflict_member *b)
+{
+	if (g->listed.is_ref) /* An earlier tip may have commits that the later one lacks. */
+		return false;
+	if (!device_equal(&a->device, &b->device))
+		return false;
+	return a->t && b->t && a->t != b->t;
+}
+
+/* Return the latest member that the side or device wrote, or -1 if there is no single one. */
+static int32_t find_latest(const struct conflict_group *g, struct keep_option keep)
 {
 	int32_t found = -1;
 
-	if (has_no_sides(g))
-		return -1;
 	for (int32_t k = 0; k < (int32_t)g->count; k++) {
-		if (has_name(&g->members[k], keep.text)) /* I1 */
-			return -1;
 		if (!names_author(keep, &g->members[k].author))
 			continue;
-		if (found >= 0) /* I3 */
+		if (found >= 0 && !are_successive(g, &g->members[found], &g->members[k]))
 			return -1;
-		found = k;
+		if (found < 0 || g->members[k].t > g->members[found].t)
+			found = k;
 	}
 	return found;
+}
+
+/* Return the member that the name of a device means, or -1. */
+static int32_t find_by_device(const struct conflict_group *g, struct keep_option keep)
+{
+	if (has_no_sides(g))
+		return -1;
+	for (uint32_t k = 0; k < g->count; k++)
+		if (has_name(&g->members[k], keep.text)) /* I1 */
+			return -1;
+	return find_latest(g, keep);
 }
 
 static struct resolve_choice choose_by_side_or_name(const struct conflict_group *g,
@@ -166,9 +186,9 @@ static struct resolve_choice choose_by_side_or_name(const struct conflict_group 
 		return refuse(RESOLVE_NO_SIDES);
 	if (!matches)
 		return refuse(RESOLVE_NO_MATCH);
-	if (matches > 1) /* I3 */
-		return refuse(RESOLVE_SEVERAL_MATCH);
-	return keep_member(g, found);
+	if (matches > 1)
+		found = is_side ? find_latest(g, keep) : -1;
+	return found >= 0 ? keep_member(g, found) : refuse(RESOLVE_SEVERAL_MATCH);
 }
 
 static struct resolve_choice choose_side(const struct conflict_group *g, struct keep_option keep)

@@ -23,8 +23,12 @@ static void add(const char *name, const char *device)
 {
 	if (strcmp(name, "f") == 0)
 		group.holder = (int32_t)group.count;
-	group.members[group.count++] = (struct conflict_member){
-		.seen.name = plan_name_of(bytes_text(name)), .author = author(device)};
+	struct conflict_member *member = &group.members[group.count++];
+
+	*member = (struct conflict_member){.seen.name = plan_name_of(bytes_text(name)),
+					   .author = author(device),
+					   .t = group.count};
+	memcpy(&member->device, device, strlen(device));
 }
 
 static void begin(const char *name, const char *device)
@@ -69,7 +73,27 @@ static void two_versions(void **state)
 	REFUSES("mine", RESOLVE_CLAIMED);
 }
 
-static void several_matches_choose_nothing(void **state)
+static void a_side_means_its_latest_version(void **state)
+{
+	(void)state;
+	begin("f", "there");
+	add("second", "here");
+	add("third", "there");
+	add("fourth", "here");
+	add("fifth", "here");
+	group.members[3].t = 9;
+	KEEPS("mine", 3);
+	KEEPS("here", 3);
+	KEEPS("theirs", 2);
+	KEEPS("there", 2);
+	group.members[4].t = 0; /* Its time is unknown. */
+	REFUSES("mine", RESOLVE_SEVERAL_MATCH);
+	memset(&group.members[2].device, 1, sizeof(struct device_id)); /* a namesake */
+	REFUSES("theirs", RESOLVE_SEVERAL_MATCH);
+	REFUSES("there", RESOLVE_NO_MATCH);
+}
+
+static void several_devices_choose_nothing(void **state)
 {
 	(void)state;
 	begin("f", "there");
@@ -77,7 +101,7 @@ static void several_matches_choose_nothing(void **state)
 	add("third", "elsewhere");
 	REFUSES("theirs", RESOLVE_SEVERAL_MATCH);
 	REFUSES("mine", RESOLVE_NO_MATCH);
-	REFUSES("there", RESOLVE_NO_MATCH);
+	KEEPS("there", 1);
 	KEEPS("elsewhere", 2);
 }
 
@@ -217,7 +241,7 @@ static void a_ref_is_never_guessed(void **state)
 	begin_in_repo("copy", "there", true); /* This side has packed or deleted its ref. */
 	GIVES("mine", RESOLUTION_REMOVE);
 	KEEPS("theirs", 0);
-	add("third", "elsewhere");
+	add("third", "there");
 	REFUSES("theirs", RESOLVE_SEVERAL_MATCH);
 }
 
@@ -227,7 +251,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(two_versions),
-		TEST(several_matches_choose_nothing),
+		TEST(a_side_means_its_latest_version),
+		TEST(several_devices_choose_nothing),
 		TEST(an_entry_takes_precedence_over_a_device),
 		TEST(a_location_has_no_sides),
 		TEST(a_removal_is_a_side),
