@@ -813,7 +813,7 @@ bool needed_is_excused(struct world *w, struct bytes manifest)
 
 struct ending { /* of a version */
 	int64_t written_ms, ended_ms; /* true times; ended_ms is INT64_MAX if nothing ends it */
-	bool replaced; /* by another version or file, so it may be thinned */
+	bool replaced; /* by another version or file of its device, so it may be thinned */
 	bool in_alert;
 	bool has_rival; /* another device has also ended it, so a rejection leaves the file */
 };
@@ -895,7 +895,8 @@ static struct ending ending_of(struct simnode *n, const struct seen *in,
 			end.ended_ms = MIN(end.ended_ms, MAX(written_ms(w, s, x), began_ms));
 			first = first ? first : s;
 			end.has_rival |= s->node != first->node;
-			end.replaced |= in_place || name_is_taken_over(o, x);
+			end.replaced |= (in_place || name_is_taken_over(o, x)) &&
+					device_equal(&s->b->head.device, &in->b->head.device);
 			end.in_alert |= in_place && inode_equal(x->inode, version->inode) &&
 					dot_compare(x->content.bases[0], version->dot) == 0 &&
 					is_in_alert(n, s, x);

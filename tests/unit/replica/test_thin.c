@@ -236,6 +236,84 @@ static void test_the_last_ten_stay(void **state)
 	}
 }
 
+/* A save of B lives at no full hour, and A saves over it many times. */
+static void test_a_version_that_another_device_replaced_stays(void **state)
+{
+	(void)state;
+	for (size_t k = 0; k < 2 * ARRAY_LEN(ways); k++) {
+		struct pair p;
+
+		begin(&p, ROLE_WRITER, 30 * DAY);
+		wait_until(&p, MIDNIGHT + MINUTE);
+		save_often(&p.b, "f", ways[k % 2], 1);
+		const int64_t saved = now(&p);
+
+		save_often(&p.b, "f", ways[k % 2], 1);
+		save_often(&p.a, "f", ways[k / 2], 1);
+		restart(&p.a, 30 * DAY); /* It is still the same device. */
+		pair_link(&p);
+		save_often(&p.a, "f", ways[k / 2], 1);
+		save_ten(&p.a, "f", ways[k / 2]);
+		wait_until(&p, MIDNIGHT + 29 * DAY);
+		assert_int_equal(version_at(&p.a, "f", saved), saved);
+		assert_int_equal(version_at(&p.b, "f", saved), saved);
+		assert_int_equal(count_versions(&p.a, "f"), 1 + THIN_LAST_VERSIONS + 1);
+		pair_fini(&p);
+	}
+}
+
+static uint64_t turn_size;
+
+/* Replace the contents by a hole, which is cheap at any size. */
+static void edit_with_size(struct side *s, const char *name)
+{
+	const uint64_t size = ++turn_size; /* Each version differs from the previous one. */
+	const struct manifest hole = {
+		.size = size, .holes = size, .count = 1, .at = {{.kind = ENTRY_HOLE, .len = size}}};
+	struct wr contents = {0};
+
+	manifest_encode(&contents, &hole);
+	const struct make what = {.type = TYPE_FILE,
+				  .mode = 0644,
+				  .content = wr_view(&contents),
+				  .mtime_ns = now(s->pair) * 1000000};
+	struct event ev = {.kind = EV_RESTORE, .restore = {INODE_ROOT, bytes_text(name), what}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	wr_fini(&contents);
+}
+
+/* Return how many versions remain of some turns on each of two days, without the current one. */
+static uint32_t count_kept_turns(void (*save)(struct side *, const char *), int turns)
+{
+	struct pair p;
+
+	begin(&p, ROLE_WRITER, 30 * DAY);
+	for (int turn = 0; turn < 2 * turns; turn++) {
+		wait_until(&p, MIDNIGHT + turn / turns * DAY + (1 + turn % turns) * MINUTE / 4);
+		save(turn % 2 ? &p.a : &p.b, "f");
+		pair_run(&p);
+	}
+	wait_until(&p, MIDNIGHT + 3 * DAY);
+	const uint32_t count = count_versions(&p.a, "f");
+
+	restart(&p.b, 30 * DAY);
+	assert_int_equal(count_versions(&p.b, "f"), count);
+	pair_fini(&p);
+	return count - 1;
+}
+
+static void test_many_turns_are_bounded(void **state)
+{
+	(void)state;
+	assert_int_equal(count_kept_turns(edit, 110), 2 * THIN_TURNS_MAX);
+	assert_int_equal(count_kept_turns(save_by_rename, 110), 2 * THIN_TURNS_MAX);
+	turn_size = THIN_TURNS_BYTES / 16;
+	assert_int_equal(count_kept_turns(edit_with_size, 20), 2 * 16);
+	turn_size = THIN_TURNS_BYTES;
+	assert_int_equal(count_kept_turns(edit_with_size, 20), 2 * THIN_TURNS_MIN);
+}
+
 static void test_a_wrong_clock_thins_nothing(void **state)
 {
 	(void)state;
@@ -425,6 +503,8 @@ int main(void)
 		cmocka_unit_test(test_schedule),
 		cmocka_unit_test(test_older_versions_and_deletions_stay),
 		cmocka_unit_test(test_the_last_ten_stay),
+		cmocka_unit_test(test_a_version_that_another_device_replaced_stays),
+		cmocka_unit_test(test_many_turns_are_bounded),
 		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
 		cmocka_unit_test(test_conflict_bases_stay),
 		cmocka_unit_test(test_a_version_that_a_resolution_replaced_stays),

@@ -13,6 +13,7 @@
  * is still open, so a replay of the journal leads to the same decisions.
  */
 #include "replica/tree/view/thin.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/tree/history/alert_rows.h"
 #include "replica/tree/history/history_rows.h"
@@ -25,6 +26,7 @@
 #define ALL_VERSIONS ((struct dot){0, 0})
 #define RENAME_RECORDS_MAX 16 /* the records of one operation have consecutive timestamps */
 #define BASE_SEARCH_MAX 1000 /* versions among which the base of a removal is sought */
+#define TURN_SEARCH_MAX 1000 /* versions and files among which later turns are sought */
 
 /* The end of a version's life. */
 struct ending {
@@ -366,6 +368,86 @@ static bool is_among_last(struct view *v, const struct history_version *h)
 	return later <= THIN_LAST_VERSIONS;
 }
 
+/* Return true unless the writer that ended a version is known to be the device that wrote it. */
+static bool is_turn(struct view *v, const struct origin *version, uint64_t ender)
+{
+	struct device_id author, successor;
+
+	if (ender == version->dot.inc)
+		return false;
+	if (!v->hooks.author || !v->hooks.author(v->hooks.arg, version->dot.inc, &author) ||
+	    !v->hooks.author(v->hooks.arg, ender, &successor))
+		return true;
+	return !device_equal(&author, &successor);
+}
+
+struct turns { /* of one file, with timestamps in (after_t, until_t] */
+	uint64_t after_t, until_t;
+	uint32_t count, looks;
+	uint64_t bytes;
+};
+
+static bool is_over_limit(const struct turns *turns)
+{
+	if (turns->count < THIN_TURNS_MIN)
+		return false;
+	return turns->count >= THIN_TURNS_MAX || turns->bytes >= THIN_TURNS_BYTES;
+}
+
+static bool may_search_on(struct turns *turns)
+{
+	return !is_over_limit(turns) && turns->looks++ < TURN_SEARCH_MAX;
+}
+
+static void count_turn(struct view *v, struct turns *turns, const struct head *h, uint64_t ender)
+{
+	if (h->o.t <= turns->after_t || h->o.t > turns->until_t || !is_turn(v, &h->o, ender))
+		return;
+	turns->count++;
+	turns->bytes += MIN(manifest_size(h->content), THIN_TURNS_BYTES);
+}
+
+/* Count the turns of one inode.  save is the rename over it, or NULL. */
+static void count_turns_of(struct view *v, struct turns *turns, struct inode_id inode,
+			   const struct save *save)
+{
+	struct walk w = history_versions(inode, turns->until_t);
+	auto_inode i = {0};
+	auto_past h = {0};
+
+	if (save && cells_inode(v, inode, &i) && i.heads_count)
+		count_turn(v, turns, &i.heads[0], save->end.by.inc);
+	while (history_versions_next(v, &w, &h) && h.h.o.t > turns->after_t &&
+	       may_search_on(turns)) {
+		if (h.end == HISTORY_REPLACED)
+			count_turn(v, turns, &h.h, h.by);
+		else if (h.end == HISTORY_GONE && save && !i.heads_count)
+			count_turn(v, turns, &h.h, save->end.by.inc);
+	}
+}
+
+/* Return true if a version is one of the last turns of its day.  Those stay, so the result does not
+ * change when other versions are thinned. */
+static bool is_kept_turn(struct view *v, const struct history_version *h, const struct ending *end)
+{
+	const int64_t day_ms = thin_round_down(hlc_ms(h->h.o.t), DAY_MS);
+	struct turns later = {.after_t = h->h.o.t, .until_t = hlc_last_of_ms(day_ms + DAY_MS - 1)};
+	struct inode_id inode = h->inode;
+
+	if (!is_turn(v, &h->h.o, end->by.inc))
+		return false;
+	while (may_search_on(&later)) {
+		struct save save;
+		const bool was_saved_over = get_save(v, inode, &save);
+
+		count_turns_of(v, &later, inode, was_saved_over ? &save : NULL);
+		if (!was_saved_over || save.end.by.t > later.until_t)
+			break;
+		inode = save.successor;
+	}
+	return !is_over_limit(&later);
+}
+
 static bool is_dropped(struct view *v, const struct history_version *h, const struct thin_state *s)
 {
 	struct ending end;
@@ -377,7 +459,7 @@ static bool is_dropped(struct view *v, const struct history_version *h, const st
 		return false;
 	return !is_among_last(v, h) && !spared_has(v, h->inode, &h->h.o.dot) &&
 	       !has_conflict_mark(v, h) && !history_was_copy(v, h) &&
-	       !alert_rows_protects(v, h->inode, end.by) && !v->bad;
+	       !alert_rows_protects(v, h->inode, end.by) && !is_kept_turn(v, h, &end) && !v->bad;
 }
 
 bool thin_is_due(struct view *v, const struct history_version *h, int64_t now_ms)

@@ -12,6 +12,8 @@
  * - the THIN_LAST_VERSIONS versions before a file's current one, and its last readable version;
  * - the last version of a file that was deleted, and conflict copies;
  * - versions that were written concurrently with another change of the file, and their bases;
+ * - versions that another device replaced, because it may not have read them.  If devices take
+ *   very many turns at a file, this holds only for the last ones of each day (THIN_TURNS_MIN);
  * - versions that were replaced by one with an earlier modification time, as by a restore;
  * - versions that an undecided mass change replaced, or that a hold covers (holds.h);
  * - versions from before the store was first opened by a program that thins.
@@ -26,6 +28,11 @@
 #include "replica/tree/history/history.h"
 
 #define THIN_LAST_VERSIONS 10
+/* A *turn* is a version that another device replaced.  Of a file's turns in one UTC day, the last
+ * THIN_TURNS_MAX stay.  Fewer stay if they exceed THIN_TURNS_BYTES, but at least THIN_TURNS_MIN. */
+#define THIN_TURNS_MIN 10
+#define THIN_TURNS_MAX 100
+#define THIN_TURNS_BYTES (UINT64_C(64) << 20)
 #define THIN_HOURLY_AFTER_MS DAY_MS
 #define THIN_DAILY_AFTER_MS (7 * DAY_MS)
 
