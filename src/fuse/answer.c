@@ -162,6 +162,13 @@ uint64_t answer_program(struct mount *m)
 	return callers_program(m->callers, (pid_t)request->pid, request->uid, clock_usec());
 }
 
+struct process_id answer_caller(struct mount *m)
+{
+	const struct fuse_in_header *request = context_request();
+
+	return callers_process(m->callers, (pid_t)request->pid, request->uid, clock_usec());
+}
+
 /* Return true if tar may look at a file's times without first sending another request. */
 static bool tar_may_look(struct mount *m, struct inode_id inode, const struct stat *st,
 			 struct inode_id dir)

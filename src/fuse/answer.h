@@ -37,6 +37,8 @@ mode_t answer_set_ids(fuse_req_t req, const struct stat *is);
 enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret) MUST_USE;
 /* Return event.program for the current request. */
 uint64_t answer_program(struct mount *m);
+/* Return event.caller for the current request. */
+struct process_id answer_caller(struct mount *m);
 /* Show a file that another device has claimed as read-only, and give tar the ctime that it needs.
  * Call it for each reply that the kernel may cache.  Return the lifetime of *st. */
 double answer_protect(struct mount *m, struct inode_id inode, struct stat *st);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "replica/step/event.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -44,7 +45,7 @@ struct counted {
 	uint64_t turn; /* of its next open */
 };
 struct named { /* a cached result of callers_find() */
-	pid_t thread;
+	pid_t thread, pid, parent;
 	uint64_t name_hash, since, until;
 	bool is_scanner;
 };
@@ -192,6 +193,8 @@ static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 		callers_find(c, thread, &who);
 		slot->name_hash = hash_xxh(bytes_text(who.name), 0);
 		slot->is_scanner = who.is_scanner;
+		slot->pid = who.pid;
+		slot->parent = who.parent;
 		/* A new process may be about to execute another program. */
 		slot->until = now + MIN((now - slot->since) / 4, NAME_CACHE_USEC);
 	}
@@ -201,11 +204,18 @@ static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 	return result;
 }
 
+struct process_id callers_process(struct callers *c, pid_t thread, uid_t user, uint64_t now)
+{
+	const struct named who = name_of(c, thread, now);
+	const uint64_t program = who.name_hash + user;
+
+	return (struct process_id){program ? program : UINT64_MAX, (uint32_t)who.pid,
+				   (uint32_t)who.parent};
+}
+
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now)
 {
-	const uint64_t program = name_of(c, thread, now).name_hash + user;
-
-	return program ? program : UINT64_MAX;
+	return callers_process(c, thread, user, now).program;
 }
 
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now)

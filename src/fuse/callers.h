@@ -40,6 +40,7 @@ struct caller_reads {
 };
 
 struct callers;
+struct process_id;
 /* polite: names beside the built-in ones, separated by commas, or NULL; copied.  files_max: absent
  * files a minute that one process may read; 0: any number.  NULL: no memory. */
 struct callers *callers_new(const char *polite, uint32_t files_max);
@@ -50,6 +51,8 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
 /* Return a number, never 0, for the program that a thread belongs to.  The sandbox hides the
  * executable, so a program is a user's processes of one name. */
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now);
+/* Return that number together with the thread's process. */
+struct process_id callers_process(struct callers *c, pid_t thread, uid_t user, uint64_t now);
 /* Return is_scanner of a thread's process.  This is cheaper than callers_find(). */
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now);
 /* Return true if such a number stands for tar. */

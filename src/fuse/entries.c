@@ -9,6 +9,7 @@
 #include "fuse/acl.h"
 #include "fuse/checkouts.h"
 #include "fuse/dotpeerfs.h"
+#include "fuse/exits.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "replica/content/sidecars.h"
@@ -297,7 +298,10 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 		return ERR_OK;
 	if (unionfs_check_names(m->fs, &operands))
 		return ERR_REFUSED;
-	ev->program = answer_program(m);
+	ev->caller = answer_caller(m);
+	ev->program = ev->caller.program;
+	if (ev->kind == EV_RENAME || ev->kind == EV_UNLINK)
+		exits_check_siblings(m, ev->caller);
 	lists_touched(m->lists, dir->nodeid);
 	memcpy(operands.inodes, named, sizeof(operands.inodes));
 	context_set_operands(&operands);

@@ -14,6 +14,7 @@
 #include "fuse/atime.h"
 #include "fuse/callers.h"
 #include "fuse/entries.h"
+#include "fuse/exits.h"
 #include "fuse/journals.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
@@ -120,9 +121,24 @@ static void note_writer(struct mount *m, struct inode_id inode)
 		m->on_writer();
 }
 
+/* Step an EV_OPEN, with what the replica needs to know about the versions that programs read. */
+static enum err step_open(struct mount *m, struct event *ev, struct process_id caller, int flags)
+{
+	if (unionfs_is_shared(m->fs, ev->open.inode))
+		ev->caller = caller;
+	ev->open.may_load = (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC);
+	if (ev->open.write)
+		exits_check_siblings(m, ev->caller);
+	const enum err e = unionfs_step(m->fs, ev->open.inode, ev);
+
+	if (!e && ev->open.needs_exits)
+		exits_check_all(m);
+	return e;
+}
+
 /* take_file: it is open already, and released on error; or 0. */
 static enum err open_file(struct mount *m, const struct known *k, uint64_t take_file,
-			  struct fuse_file_info *fi, struct handle **ret)
+			  struct process_id caller, struct fuse_file_info *fi, struct handle **ret)
 {
 	const bool write = writes(fi);
 	struct event ev = {.kind = EV_OPEN};
@@ -135,7 +151,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	ev.open.inode = k->inode;
 	ev.open.write = write;
 	ev.open.file = take_file;
-	enum err e = take_file ? ERR_OK : unionfs_step(m->fs, k->inode, &ev);
+	enum err e = take_file ? ERR_OK : step_open(m, &ev, caller, fi->flags);
 	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -150,14 +166,14 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	}
 	if (e) {
 		unionfs_release(m->fs, (struct nodes_file){k->inode, ev.open.file}, write);
-		return e == ERR_AGAIN ? open_file(m, k, 0, fi, ret) : e;
+		return e == ERR_AGAIN ? open_file(m, k, 0, caller, fi, ret) : e;
 	}
 	nodes_note_handle(m->nodes, h, opened.version, context_request_number());
 	__atomic_store_n(&h->write_only, (fi->flags & O_ACCMODE) == O_WRONLY, __ATOMIC_RELAXED);
 	__atomic_store_n(&h->opened_usec, clock_usec(), __ATOMIC_RELAXED);
 	__atomic_store_n(&h->opener, context_thread(), __ATOMIC_RELAXED);
 	fi->fh = h->number;
-	fi->keep_cache = keep;
+	fi->keep_cache = keep && !ev.open.needs_reads;
 	if (!take_file)
 		parked_opened(m, h, &ev, fi);
 	/* This handle would read its own appends from the wrong pages: see note_write(). */
@@ -206,9 +222,12 @@ static enum err touch(struct mount *m, const struct known *k, uint64_t file)
 enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct event ev = {.kind = EV_TRUNCATE, .program = answer_program(m)};
+	const struct process_id caller = answer_caller(m);
+	struct event ev = {.kind = EV_TRUNCATE, .program = caller.program, .caller = caller};
 	uint64_t was = 0;
 
+	if (!file)
+		exits_check_siblings(m, caller);
 	ev.truncate.inode = k->inode;
 	ev.truncate.file = file;
 	ev.truncate.size = size;
@@ -267,10 +286,11 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		answer_error(req, e);
 		return;
 	}
+	const struct process_id caller = answer_caller(m);
 	struct journals_use use = {.flags = fi->flags};
 	e = journals_before_open(m, k.inode, &use);
 	if (!e)
-		e = open_file(m, &k, 0, fi, &h);
+		e = open_file(m, &k, 0, caller, fi, &h);
 	journals_end_use(m, &use);
 	if (!e && (fi->flags & O_TRUNC)) {
 		e = handles_truncate(req, &h->is, h->file, 0);
@@ -284,7 +304,7 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	/* Of reads from pages that the kernel has kept nothing is heard here. */
 	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
 		notify_attr_now(m->notify, nodeid);
-	if (!e && !h->write && callers_is_tar(answer_program(m), fuse_req_ctx(req)->uid))
+	if (!e && !h->write && callers_is_tar(caller.program, fuse_req_ctx(req)->uid))
 		note_tar_open(m, h);
 	const uint64_t now = clock_usec();
 	const uint64_t turn =
@@ -334,7 +354,7 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 		answer_error(req, e);
 		return;
 	}
-	e = open_file(m, &(struct known){entry.ino, made.inode}, ev.make.file, fi, &h);
+	e = open_file(m, &(struct known){entry.ino, made.inode}, ev.make.file, ev.caller, fi, &h);
 	bool taken = !e && fuse_reply_create(req, &entry, fi) == 0;
 	if (!taken) { /* its creator is gone, or is told so now */
 		if (h)

@@ -331,6 +331,7 @@ static const struct event_type types[] = {
 	[EV_ACCESS] = {node_notes_access, .room = NEVER_WRITES},
 	[EV_READ] = {on_read, .room = NEVER_WRITES},
 	[EV_READ_CANCEL] = {on_read_cancel, .room = NEVER_WRITES},
+	[EV_EXITED] = {node_local_on_exited, .room = NEVER_WRITES},
 	[EV_FOLLOW] = {on_follow, .room = NEVER_WRITES},
 	/* completions */
 	[EV_SEALED] = {on_sealed, .room = ROOM_STEP, .extra_room = sealed_room},

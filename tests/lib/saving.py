@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""The ways in which programs save a file."""
+"""The ways in which programs save a file, and the table of what such saves do to others' edits."""
 
+import contextlib
 import os
+import shutil
+import subprocess
+import sys
 
-from devices import write
+from devices import PATIENCE, eventually, read, skip, write
 
 
 def append(path, data):
@@ -26,3 +30,256 @@ def put(device, name, size):
     contents = os.urandom(size)
     write(device.path(name), contents)
     return contents
+
+
+# The table of saving.  In each row, programs on device a save while device b edits.
+
+START, THEIRS = b"start\n" * 300, b"theirs\n" * 300
+INTERPRETER = """
+import os, sys
+def load(name="doc"):
+    with open(name) as f:
+        return f.read()
+def overwrite(text, name="doc"):
+    with open(name, "w") as f:
+        f.write(text)
+def replace(text, name="doc"):
+    overwrite(text, name + ".new")
+    os.rename(name + ".new", name)
+for line in sys.stdin:
+    exec(line)
+    print(flush=True)
+"""
+
+
+class Scene:
+    """A new directory with the file "doc".  The process of the test never reads it on a."""
+
+    def __init__(self, a, b, name):
+        self.a, self.b, self.name, self.marks = a, b, name, 0
+        self.dir = a.path(name)
+        self.environ = {"PATH": os.environ["PATH"], "HOME": a.home}
+        os.mkdir(b.path(name))
+        self.edit(START)
+
+    def sync(self):
+        for device in (self.a, self.b, self.a):
+            device.run("wait", "--pushed")
+        eventually(lambda: self.a.settled() and self.b.settled())
+
+    def edit(self, contents=THEIRS, name="doc"):
+        """Let b write a file, and wait until a shows that version."""
+        self.sync()
+        write(path := self.b.path(self.name, name), contents)
+        self.b.run("wait", "--pushed")
+        eventually(lambda: os.stat(f"{self.dir}/{name}").st_mtime_ns == os.stat(path).st_mtime_ns)
+
+    def shell(self, script):
+        subprocess.run(["sh", "-ec", script], cwd=self.dir, env=self.environ, check=True,
+                       stdin=subprocess.DEVNULL, timeout=PATIENCE)
+
+    @contextlib.contextmanager
+    def running(self, *command, stdout=None):
+        if not shutil.which(command[0]):
+            skip("no " + command[0])
+        with subprocess.Popen(command, cwd=self.dir, env=self.environ, bufsize=0,
+                              stdin=subprocess.PIPE, stdout=stdout) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    @contextlib.contextmanager
+    def program(self, *prefix):
+        """Yield a function that runs a line of Python in one process of a."""
+        with self.running(*prefix, sys.executable, "-c", INTERPRETER,
+                          stdout=subprocess.PIPE) as process:
+            def run(line):
+                process.stdin.write(line.encode() + b"\n")
+                assert process.stdout.readline() == b"\n", line
+            yield run
+
+    @contextlib.contextmanager
+    def application(self, command, touch):
+        """Yield a function that types a line.  touch is a command that creates the file {}."""
+        with self.running(*command) as process:
+            def run(line):
+                self.marks += 1
+                mark = f"{self.a.home}/{self.name}-{self.marks}.svg"
+                process.stdin.write(f"{line}\n{touch.format(mark)}\n".encode())
+                eventually(lambda: os.path.exists(mark), what=line)
+            yield run
+
+    def copies(self):
+        """Return the contents of the conflict copies."""
+        self.sync()
+        return [read(f"{top}/{name}") for top, _, names in os.walk(self.b.path(self.name))
+                for name in names if "(conflict " in name]
+
+
+def story(*steps, prefix=()):
+    """Make a row for one program.  A step is a line of Python for it, or a function of the scene."""
+    def row(scene):
+        with scene.program(*prefix) as run:
+            for step in steps:
+                (step(scene) if callable(step) else run(step))
+    return row
+
+
+def edit(scene):
+    scene.edit()
+
+
+def preview(scene):
+    scene.shell("cat doc >/dev/null")
+
+
+def restart(scene):
+    scene.a.run("daemon", "restart")
+
+
+def rewrite_in_turns(name, *first):
+    """Both devices rewrite a file five times.  The program starts with the lines in first."""
+    def row(scene):
+        scene.shell(f"mkdir -p $(dirname {name}); echo 0 >{name}")
+        with scene.program() as run:
+            for line in first:
+                run(line)
+            for _ in range(5):
+                scene.edit(name=name)
+                run(f"replace(str(os.urandom(8)), {name!r})")
+    return row
+
+
+def commands_in_turns(script):
+    """A script runs after each of two edits.  The user looks at its results."""
+    def row(scene):
+        for turn in range(2):
+            scene.shell("cat doc >/dev/null; seq 400 >source; " + script)
+            scene.edit(THEIRS * (1 + turn))
+        scene.shell(script)
+    return row
+
+
+def two_workers(reloads):
+    """One process of a server reads, and another one saves."""
+    def row(scene):
+        with scene.program() as first, scene.program() as second:
+            first("load()")
+            scene.edit()
+            if reloads:
+                second("load()")
+            (first if reloads else second)("replace('mine')")
+    return row
+
+
+def successor(scene):
+    story("load()")(scene)
+    scene.edit()
+    story("replace('mine')")(scene)
+
+
+def ignored_temporary_file(scene):
+    scene.shell("echo '*.ignored' >../.peerfsignore")
+    story("load()", edit, "overwrite('mine', 'x.ignored'); os.rename('x.ignored', 'doc')")(scene)
+
+
+def vim_reloads(scene):
+    with scene.application(["vim", "-es", "-n", "-u", "NONE", "-i", "NONE"],
+                           "call writefile([], '{}')") as run:
+        run("edit doc")
+        scene.edit()
+        run("edit! | call setline(1, 'mine') | write")
+    assert read(scene.dir + "/doc").startswith(b"mine\ntheirs")
+
+
+def gimp(reloads):
+    load = '(define image (car (gimp-file-load RUN-NONINTERACTIVE "{0}" "{0}")))'
+    save = ('(gimp-file-save RUN-NONINTERACTIVE image'
+            ' (car (gimp-image-get-active-layer image)) "{0}" "{0}")')
+    draw = '(gimp-image-insert-layer image (car (gimp-layer-new image 8 8 1 "{}" 100 0)) 0 0)'
+
+    def row(scene):
+        path, theirs = scene.dir + "/doc.xcf", scene.a.home + "/theirs.xcf"
+        with scene.application(["gimp-console", "-i", "-d", "-f", "-b", "-"],
+                               '(close-output-port (open-output-file "{}"))') as run:
+            run("(define image (car (gimp-image-new 8 8 0)))" + draw.format("start"))
+            run(save.format(path) + draw.format("theirs") + save.format(theirs))
+            run(load.format(path))
+            scene.edit(read(theirs), "doc.xcf")
+            run(load.format(path) if reloads else "")
+            run(draw.format("mine") + save.format(path))
+        scene.sync()
+        assert b"mine" in read(scene.b.path(scene.name, "doc.xcf"))
+    return row
+
+
+def inkscape(scene):
+    drawing = b'<svg xmlns="http://www.w3.org/2000/svg"><rect id="%s" width="1" height="1"/></svg>'
+    scene.edit(drawing % b"start", "doc.svg")
+    with scene.application(["inkscape", "--shell"], "export-filename:{}; export-do") as run:
+        run("file-open:doc.svg")
+        scene.edit(drawing % b"theirs", "doc.svg")
+        scene.shell("cat doc.svg >/dev/null")
+        run("export-filename:doc.svg; export-do")
+    scene.sync()
+    assert b'"start"' in read(scene.b.path(scene.name, "doc.svg"))
+
+
+# The rows, each with the number of conflict copies that it leaves.
+KEPT_EDITS = {
+    "rename": (story("load()", edit, "replace('mine')"), 1),
+    "in-place": (story("load()", edit, "overwrite('mine')"), 1),
+    "truncate": (story("load()", edit, "os.truncate('doc', 0); overwrite('mine')"), 1),
+    "remove-first": (story("load()", edit, "os.unlink('doc'); overwrite('mine')"), 1),
+    "cached-load": (story(preview, "load()", edit, "replace('mine')"), 1),
+    "preview": (story("load()", edit, preview, "replace('mine')"), 1),
+    "open-without-read": (story("load()", edit, "open('doc').close(); replace('mine')"), 1),
+    "many-other-reads": (story("load()", "[(overwrite('x', str(n)), load(str(n))) "
+                               "for n in range(200)]", edit, "replace('mine')"), 1),
+    "many-other-programs": (story("load()", lambda scene: scene.shell(
+        "for n in $(seq 200); do cat doc; done >/dev/null"), edit, "replace('mine')"), 1),
+    "restart": (story("load()", restart, edit, "replace('mine')"), 1),
+    "pid-namespace": (story("load()", edit, "replace('mine')",
+                            prefix=["unshare", "--pid", "--kill-child"]), 1),
+    "upload": (story("upload = open('.tmp', 'w')", edit,
+                     "upload.write('mine'); upload.close(); os.rename('.tmp', 'doc')"), 1),
+    "another-worker": (two_workers(reloads=False), 1),
+    "state-with-a-visible-name": (rewrite_in_turns("doc", "load()"), 3),
+    "ignored-temporary-file": (ignored_temporary_file, 1),
+}
+NO_FALSE_COPIES = {
+    "cp-rsync-tar": commands_in_turns("cp source doc; rsync -I source doc; "
+                                      "tar -c --transform s/source/doc/ source | tar -x"),
+    "cp-after-cp": commands_in_turns("cp source doc; cp doc backup"),
+    "make": commands_in_turns("printf 'doc: source\\n\\tsort <$< >$@' | make -sBf -"),
+    "git": commands_in_turns("git init -q; git add source; git show :source >x; "
+                             "git update-index --add --cacheinfo "
+                             "100644,$(git hash-object -w x),doc; git checkout -q doc"),
+    "shell": commands_in_turns("read line <doc; echo $line >>doc; echo $line >doc"),
+    "reload": story("load()", edit, "replace(load() + 'mine')"),
+    "reload-after-a-preview": story("load()", edit, preview, "replace(load() + 'mine')"),
+    "reload-by-another-worker": two_workers(reloads=True),
+    "successor": successor,
+    "prepared-file": story("overwrite('mine', 'new')", edit, "os.rename('new', 'doc')"),
+    "watcher-output": rewrite_in_turns("doc"),
+    "hidden-state": rewrite_in_turns(".state/doc", "load('.state/doc')"),
+    "identical-contents": story("load()", edit, f"replace({THEIRS.decode()!r})"),
+    "identical-in-place": story("load()", edit, f"overwrite({THEIRS.decode()!r})"),
+}
+APPLICATIONS = {
+    "vim-reloads": (vim_reloads, 0),
+    "gimp": (gimp(reloads=False), 1),
+    "gimp-reloads": (gimp(reloads=True), 0),
+    "inkscape": (inkscape, 1),
+}
+# Scripts for a device that is offline and lacks the contents of "doc".
+OFFLINE = {
+    "cp": ("seq 3 >new; cp new doc", 0),
+    "mv": ("seq 3 >new; mv new doc", 0),
+    "rsync": ("seq 3 >new; rsync new doc", 0),
+    "redirection": ("seq 3 >doc", 0),
+    "perl": ("perl -pi -e s/a/b/ doc", 1),
+    "two-processes": ("sort doc >new || :; mv new doc", 1),
+    "in-place": ("text=$(cat doc) || :; echo $text >doc", 1),
+}

@@ -5,6 +5,9 @@
  * One device holds a file open for writing, another edits it, and the first saves over it.  If an
  * open descriptor has another size than the other device's version, nobody here can have loaded
  * that version.  Its contents must then still be visible after a save that replaces the file.
+ *
+ * The same holds for the *painter*, a program that reads a file, closes it, and later saves it.  A
+ * hand-over may come between, but after a crash nothing is promised.
  */
 #include "overtaking.h"
 #include "codec/manifest.h"
@@ -12,13 +15,20 @@
 #include "replica/node_impl.h"
 #include "simfile.h"
 #include "simnode.h"
+#include "tree.h"
 
 #define EPISODES_MAX 8
 #define OLD_NAME "moved aside"
 #define NEW_NAME "being saved"
 
 enum way { IN_PLACE, RENAME_OVER, TWO_RENAMES, UNLINK_CREATE, BACKUP_RENAME, WAYS };
-#define RIVAL_EDIT WAYS /* as the len of an item: edit the files that other devices hold */
+enum { /* Further values for the len of an item. */
+       RIVAL_EDIT = WAYS, /* edit the files that other devices hold or have loaded */
+       PAINTER_LOAD,
+       PAINTER_SAVE, /* plus a way that replaces the file */
+};
+
+static const struct process_id painter = {.program = 1, .pid = 2, .parent = 1};
 
 static struct item *add(struct plan *p, uint64_t at, enum item_kind kind, uint32_t node,
 			uint64_t arg)
@@ -46,6 +56,13 @@ void overtaking_draw(struct plan *p)
 
 		if (during.early)
 			continue;
+		if (file % 3 == 0) {
+			add(p, during.at, ITEM_SAVE_OVER, editor, file)->len = PAINTER_LOAD;
+			add(p, during.at + 1, ITEM_SAVE_OVER, other, file)->len = RIVAL_EDIT;
+			add(p, saved, ITEM_SAVE_OVER, editor, file)->len =
+				PAINTER_SAVE + RENAME_OVER + dice_below(&d, WAYS - RENAME_OVER);
+			continue;
+		}
 		add(p, during.at, ITEM_HOLD, editor, file);
 		add(p, during.at + 1, ITEM_SAVE_OVER, other, file)->len = RIVAL_EDIT;
 		add(p, saved, ITEM_SAVE_OVER, editor, file)->len = dice_below(&d, WAYS);
@@ -93,31 +110,34 @@ static bool create(struct simnode *n, struct inode_id dir, struct bytes name)
 	return true;
 }
 
-static bool move(struct simnode *n, struct inode_id dir, struct bytes from, struct bytes to)
+static bool move(struct simnode *n, struct process_id by, struct inode_id dir, struct bytes from,
+		 struct bytes to)
 {
-	return step(n, &(struct event){.kind = EV_RENAME, .rename = {dir, dir, from, to, 0}});
+	return step(n, &(struct event){
+			       .kind = EV_RENAME, .caller = by, .rename = {dir, dir, from, to, 0}});
 }
 
-static bool erase(struct simnode *n, struct inode_id dir, struct bytes name)
+static bool erase(struct simnode *n, struct process_id by, struct inode_id dir, struct bytes name)
 {
-	return step(n, &(struct event){.kind = EV_UNLINK, .name = {dir, name}});
+	return step(n, &(struct event){.kind = EV_UNLINK, .caller = by, .name = {dir, name}});
 }
 
 /* Put a new file at the name of an entry.  Return false if a step has failed. */
-static bool replace(struct simnode *n, const struct shown *entry, enum way way)
+static bool replace(struct simnode *n, struct process_id by, const struct shown *entry,
+		    enum way way)
 {
 	const struct bytes name = {entry->name, entry->name_len};
 	const struct bytes old = bytes_text(OLD_NAME), new = bytes_text(NEW_NAME);
 	const struct inode_id dir = entry->at;
 
 	if (way == RENAME_OVER)
-		return create(n, dir, new) && move(n, dir, new, name);
+		return create(n, dir, new) && move(n, by, dir, new, name);
 	if (way == TWO_RENAMES)
-		return create(n, dir, new) && move(n, dir, name, old) && move(n, dir, new, name) &&
-		       erase(n, dir, old);
+		return create(n, dir, new) && move(n, by, dir, name, old) &&
+		       move(n, by, dir, new, name) && erase(n, by, dir, old);
 	if (way == UNLINK_CREATE)
-		return erase(n, dir, name) && create(n, dir, name);
-	return move(n, dir, name, old) && create(n, dir, name) && erase(n, dir, old);
+		return erase(n, by, dir, name) && create(n, dir, name);
+	return move(n, by, dir, name, old) && create(n, dir, name) && erase(n, by, dir, old);
 }
 
 static void edit_held_files(struct simnode *n)
@@ -128,6 +148,30 @@ static void edit_held_files(struct simnode *n)
 			if (m->shadows[i].held &&
 			    view_is_shown(node_view(n->node), m->shadows[i].inode))
 				simfile_write(n, m->shadows[i].inode);
+}
+
+static bool find_loaded(const struct simnode *n, const struct simnode *loader, struct shown *ret)
+{
+	const struct shown *at = &loader->loaded;
+
+	return loader->loaded_size &&
+	       !view_lookup(node_view(n->node), at->at, (struct bytes){at->name, at->name_len},
+			    ret) &&
+	       ret->kind == SHOWN_LINK && ret->type == TYPE_FILE;
+}
+
+static void edit_loaded_files(struct simnode *n, bool by_rename)
+{
+	struct shown entry;
+
+	for (const struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++) {
+		if (m == n || !n->node || n->w->failed || !find_loaded(n, m, &entry))
+			continue;
+		if (by_rename)
+			(void)replace(n, (struct process_id){0}, &entry, RENAME_OVER);
+		else
+			simfile_write(n, entry.id);
+	}
 }
 
 static bool shows_contents(struct view *v, struct inode_id file, struct bytes manifest)
@@ -157,36 +201,129 @@ static bool is_visible(struct view *v, const struct shown *former, struct bytes 
 	}
 }
 
-void overtaking_save(struct simnode *n, const struct item *item)
+static void replace_and_check(struct simnode *n, struct process_id by, const struct shown *entry,
+			      enum way way)
 {
-	const enum way way = (enum way)(item->len % WAYS);
+	struct view_attr attr;
+	auto_wr contents = {0};
+
+	if (view_stat(node_view(n->node), entry->id, &attr))
+		return;
+	wr_bytes(&contents, attr.content);
+	if (replace(n, by, entry, way) && n->node &&
+	    !is_visible(node_view(n->node), entry, wr_view(&contents)))
+		world_fail(n->w, "node %u: a save hides the version of %s that arrived %s", n->no,
+			   (const char *)entry->name,
+			   by.pid ? "after it was read" : "while it was open");
+}
+
+/* Return the size of a file that the painter may load, or 0. */
+static uint64_t size_for_painter(struct simnode *n, const struct leaf *l)
+{
+	if (l->s.type != TYPE_FILE || l->s.kind != SHOWN_LINK || l->nlink != 1)
+		return 0;
+	if (l->path[0] == '.' || strstr(l->path, "/.") || content_busy(n->node->content, l->s.id))
+		return 0;
+	return manifest_size((struct bytes){l->content, l->content_len});
+}
+
+/* Start the painter anew.  Its first open of a file counts as a read. */
+static void painter_load(struct simnode *n, uint64_t choice)
+{
+	struct event open = {.kind = EV_OPEN, .caller = painter, .open.may_load = true};
+	char why[256];
+	struct tree *t = tree_of(n, why, sizeof(why));
+	uint64_t size = 0;
+
+	n->loaded_size = 0;
+	for (uint32_t i = 0; t && !size && i < t->count; i++) {
+		const struct leaf *l = &t->at[(choice % t->count + i) % t->count];
+
+		n->loaded = l->s;
+		size = size_for_painter(n, l);
+	}
+	tree_drop(t);
+	open.open.inode = n->loaded.id;
+	if (!size || !step(n, &(struct event){.kind = EV_EXITED, .exited = {&painter.pid, 1}}) ||
+	    !step(n, &open))
+		return;
+	struct event close = {.kind = EV_RELEASE, .file = {.file = open.open.file, .full = true}};
+
+	if (step(n, &close))
+		n->loaded_size = size;
+}
+
+/* Return true if this device has written a version with these contents at an entry's name. */
+static bool was_written_here(struct simnode *n, const struct shown *entry, struct bytes manifest)
+{
+	const struct past_dir dir = {.count = 1, .at = {entry->at}};
+	struct past_versions list = {0};
+	bool found = past_versions(node_view(n->node), &dir,
+				   (struct bytes){entry->name, entry->name_len}, &list) != ERR_OK;
+
+	for (uint32_t i = 0; !found && i < list.count; i++)
+		found = log_is_own(n->node->log, list.at[i].dot.inc, &n->config.device.pub) &&
+			manifest_equal(past_bytes(&list.at[i]), manifest);
+	past_versions_fini(&list);
+	return found;
+}
+
+/* Save the loaded document, if it now has another device's contents of another size. */
+static void painter_save(struct simnode *n, enum way way)
+{
+	auto_wr contents = {0};
+	struct view_attr attr;
+	struct shown entry;
+	char path[TREE_PATH_MAX];
+
+	if (!find_loaded(n, n, &entry) || !inode_equal(entry.at, n->loaded.at) ||
+	    view_stat(node_view(n->node), entry.id, &attr))
+		return;
+	const uint64_t size = manifest_size(attr.content);
+
+	if (!size || size == n->loaded_size ||
+	    log_is_own(n->node->log, attr.version.inc, &n->config.device.pub))
+		return;
+	wr_bytes(&contents, attr.content);
+	if (was_written_here(n, &entry, wr_view(&contents)))
+		return;
+	if (view_path(node_view(n->node), entry.at, path, sizeof(path)) || strstr(path, "/."))
+		return;
+	n->loaded_size = 0;
+	world_say(n->w, "node %u: the painter saves over %s, in way %d", n->no,
+		  (const char *)entry.name, way);
+	replace_and_check(n, painter, &entry, way);
+}
+
+static void save_held_file(struct simnode *n, enum way way)
+{
 	struct shown entry;
 
-	if (!n->node || n->stopping || n->role == ROLE_HELPER || !node_is_member(n->node))
-		return;
-	simfile_prune(n);
-	needed_check(n);
-	if (item->len == RIVAL_EDIT) {
-		edit_held_files(n);
-		return;
-	}
 	if (!find_overtaken(n, &entry))
 		return;
 	world_say(n->w, "node %u: saves over the overtaken %s, in way %d", n->no,
 		  (const char *)entry.name, way);
-	if (way == IN_PLACE) {
+	if (way == IN_PLACE)
 		simfile_write(n, entry.id);
-		return;
-	}
-	struct view_attr attr;
-	auto_wr contents = {0};
+	else
+		replace_and_check(n, (struct process_id){0}, &entry, way);
+}
 
-	if (view_stat(node_view(n->node), entry.id, &attr))
+void overtaking_save(struct simnode *n, const struct item *item)
+{
+	if (!n->node || n->stopping || n->role == ROLE_HELPER || !node_is_member(n->node))
 		return;
-	wr_bytes(&contents, attr.content);
-	if (replace(n, &entry, way) && n->node &&
-	    !is_visible(node_view(n->node), &entry, wr_view(&contents)))
-		world_fail(n->w,
-			   "node %u: a save hides the version of %s that arrived while it was open",
-			   n->no, (const char *)entry.name);
+	simfile_prune(n);
+	needed_check(n);
+	if (item->len < WAYS) {
+		save_held_file(n, (enum way)item->len);
+	} else if (item->len == RIVAL_EDIT) {
+		edit_held_files(n);
+		edit_loaded_files(n, item->arg % 2);
+	} else if (item->len == PAINTER_LOAD) {
+		painter_load(n, item->arg);
+	} else {
+		painter_save(
+			n, (enum way)MAX((item->len - PAINTER_SAVE) % WAYS, (uint64_t)RENAME_OVER));
+	}
 }

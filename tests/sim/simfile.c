@@ -828,4 +828,5 @@ void simfile_forget(struct simnode *n)
 	for (uint32_t k = 0; k < n->shadows_count; k++)
 		wr_fini(&n->shadows[k].bytes);
 	n->shadows_count = n->late_count = 0;
+	n->loaded_size = 0;
 }

@@ -12,6 +12,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/content/overtaken.h"
+#include "replica/content/reads.h"
 #include "replica/node_impl.h"
 #include "replica/parts/fs/node_absent.h"
 #include "replica/tree/names.h"
@@ -228,7 +229,8 @@ static void must_show(struct act *a, const char *what, const struct leaf *dir, s
 }
 
 /* A file that is replaced although this device cannot read it may get a conflict name.  So may
- * another device's version, which a program may have missed while it had the file open. */
+ * another device's version, which a program may have missed while it had the file open, and any
+ * version of which a read has failed. */
 static void allow_copy_if_unseen(struct act *a, const struct leaf *replaced)
 {
 	struct node *node = a->n->node;
@@ -239,7 +241,8 @@ static void allow_copy_if_unseen(struct act *a, const struct leaf *replaced)
 	if (node_absent_is_unreadable(node, replaced->s.id))
 		a->inode = replaced->s.id;
 	if (!view_stat(node_view(node), replaced->s.id, &attr) &&
-	    !outbox_is_own(node->outbox, attr.version.inc))
+	    (!outbox_is_own(node->outbox, attr.version.inc) ||
+	     failed_reads_find(reads_failed_versions(node->reads), attr.version)))
 		a->spared[0] = replaced->s.id;
 }
 

@@ -118,6 +118,8 @@ struct simnode {
 	bool was_only_retired; /* it is limited by nothing but such retirements */
 	bool awaits_rescue; /* it has loaded no checkpoint since it was removed */
 	struct inode_id last_read; /* by simfile_read() */
+	struct shown loaded; /* the document that overtaking.c's program has read and closed */
+	uint64_t loaded_size; /* 0: there is none */
 	bool erases; /* a TIMER_ERASE is set */
 	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
 	bool has_objected; /* it has falsely reported a mismatch, at some time */

@@ -312,6 +312,7 @@ static enum err give_name(struct crossing *c)
 	enum err e = route_dir(c->u, c->at.parent, cross_to_private(c), &dir);
 	struct event link = {.kind = EV_LINK, .link = {c->to.inode, dir, c->at.name}};
 	struct event over = {.kind = EV_RENAME,
+			     .caller = c->caller,
 			     .rename = {dir, dir, interim, c->at.name, c->flags}};
 
 	if (!e)
@@ -607,6 +608,7 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 {
 	return !route_step(c->u,
 			   &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
+					   .caller = c->caller,
 					   .name = {dir, name}});
 }
 
@@ -692,7 +694,7 @@ static enum err end_all(struct crossing *top)
 
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy)
 {
-	struct crossing c = {.u = u, .top = &c, .flags = LOCAL_NOREPLACE};
+	struct crossing c = {.u = u, .top = &c, .flags = LOCAL_NOREPLACE, .caller = ev->caller};
 	struct ledger_entry *left = context_recovered(u->ledger, LEDGER_CROSS);
 
 	if (ev->kind == EV_LINK) {

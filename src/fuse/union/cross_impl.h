@@ -16,6 +16,7 @@ struct crossing {
 	struct end from, to;
 	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
 	unsigned flags; /* of the rename */
+	struct process_id caller; /* of the rename */
 	struct node_stat is; /* the original; what it borrows stands in target */
 	struct wr target;
 	char interim[CROSS_NAME_TEXT];

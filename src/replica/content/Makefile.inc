@@ -15,9 +15,12 @@ libcore_a_SOURCES += \
 	src/replica/content/content_replay.c src/replica/content/content_replay.h \
 	src/replica/content/content_sidecar.c src/replica/content/content_sidecar.h \
 	src/replica/content/content_states.c src/replica/content/content_states.h \
+	src/replica/content/duplicates.c src/replica/content/duplicates.h \
 	src/replica/content/extents.c src/replica/content/extents.h \
+	src/replica/content/failed_reads.c src/replica/content/failed_reads.h \
 	src/replica/content/follow.c src/replica/content/follow.h \
 	src/replica/content/image.c src/replica/content/image.h \
+	src/replica/content/loads.c src/replica/content/loads.h \
 	src/replica/content/overtaken.c src/replica/content/overtaken.h \
 	src/replica/content/pattern.c src/replica/content/pattern.h \
 	src/replica/content/quiet.h \

@@ -191,7 +191,8 @@ struct content *content_new(const struct content_config *k)
 	c->next_work = 1;
 	c->extents = extents_new(k->kv);
 	c->sidecars = sidecars_new();
-	if (!c->extents || !c->sidecars) {
+	c->loads = loads_new();
+	if (!c->extents || !c->sidecars || !c->loads) {
 		content_free(c);
 		return NULL;
 	}
@@ -210,6 +211,7 @@ void content_free(struct content *c)
 		wr_fini(&c->recent[k]);
 	extents_free(c->extents);
 	sidecars_free(c->sidecars);
+	loads_free(c->loads);
 	wr_fini(&c->changed_databases);
 	map_free(c->barriers.by_clock);
 	free(c);
@@ -646,6 +648,8 @@ enum err content_truncate(struct content *c, struct step *s, struct event *ev)
 		e = content_file_get(c, ev->truncate.inode, &f);
 	if (e)
 		return e;
+	if (!f->writers && !f->active) /* It is truncate(2), which opens nothing. */
+		f->writer = ev->caller;
 	if (!f->writers && is_taken(c, f)) {
 		e = fail(ERR_STALE);
 	} else if (content_size(f) != ev->truncate.size || !f->version.inc) {

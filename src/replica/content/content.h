@@ -145,6 +145,7 @@ struct content_range {
 	uint64_t file, off, len;
 	uint64_t size; /* result: of the file */
 	struct inode_id inode; /* result */
+	struct dot version; /* result: the one that the file is based on */
 };
 enum err content_map(struct content *c, struct content_range *r, struct sink *sink) MUST_USE;
 enum err content_work_map(struct content *c, uint64_t work, uint64_t off, uint64_t len,
@@ -189,6 +190,8 @@ bool content_get_draft(struct content *c, uint64_t file, struct content_draft *r
 bool content_take_relinked(struct content *c);
 /* Return true if a version is open for writing, or is the base of a draft. */
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
+/* Return the table of the versions that programs have read. */
+struct loads *content_loads(struct content *c);
 /* Return true if a version is open in any way, as its file or as a conflict copy. */
 bool content_is_open_at(struct content *c, struct inode_id inode, struct dot version);
 /* Return true if an attempt to seal a version is under way that began at usec or before. */

@@ -187,6 +187,7 @@ enum err content_map(struct content *c, struct content_range *r, struct sink *si
 		return fail(ERR_STALE);
 	r->size = content_size(f);
 	r->inode = f->inode;
+	r->version = f->version;
 	if (r->off >= r->size)
 		return ERR_OK;
 	const struct layers l = {f->active ? f->active : f->sealing, f->active ? f->sealing : NULL,
@@ -537,6 +538,11 @@ bool content_borrows(struct content *c, bool *ret_edits_replaced)
 			return true;
 	}
 	return false;
+}
+
+struct loads *content_loads(struct content *c)
+{
+	return c->loads;
 }
 
 bool content_is_outdated(struct content *c, uint64_t file)

@@ -19,6 +19,11 @@
  * The entries of overtaken.h come first, as stale files that nobody has open, with IS_CLOSED or
  * IS_VACANCY.  The ctime of the former is the clock at the close.  Daemons before 0.6.0 ignore
  * those flags, and free such files when they start.
+ *
+ * The table of loads.h comes last, if it is not empty, as one more such file with IS_CLOSED and the
+ * inode {0, 0}.  In place of a manifest it has loads_encode(), and then for each file that is being
+ * written: its number u64, and its writer's program u64, pid u32 and parent u32.  Daemons before
+ * 0.7.0 take it for the close of a file that does not exist.
  */
 #include "base/cleanup.h"
 #include "replica/content/content_impl.h"
@@ -160,17 +165,39 @@ static void put_overtaken(struct content *c, struct wr *to)
 		put_vacancy(c, &o->vacancies[i], to);
 }
 
+static void put_loads(struct content *c, struct wr *to)
+{
+	if (loads_is_empty(c->loads) || !content_has_room(c))
+		return;
+	struct file table = unused_file(c, (struct inode_id){0, 0});
+
+	loads_encode(c->loads, &table.manifest);
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		if (!f->writer.pid)
+			continue;
+		wr_u64(&table.manifest, f->no);
+		wr_u64(&table.manifest, f->writer.program);
+		wr_u32(&table.manifest, f->writer.pid);
+		wr_u32(&table.manifest, f->writer.parent);
+	}
+	to->bad |= table.manifest.bad;
+	put_file(&table, IS_CLOSED, to);
+	wr_fini(&table.manifest);
+}
+
 void content_hand_over(struct content *c, struct wr *to)
 {
-	auto_wr entries = {0};
+	auto_wr entries = {0}, loads = {0};
 
 	put_overtaken(c, &entries);
-	to->bad |= entries.bad;
+	put_loads(c, &loads);
+	to->bad |= entries.bad || loads.bad;
 	wr_u64(to, c->next_file);
 	wr_bytes(to, wr_view(&entries));
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
 		if (!f->image) /* the successor makes a new one */
 			put_file(f, 0, to);
+	wr_bytes(to, wr_view(&loads));
 }
 
 /* The file that the rows have made for its works, or a new one. */
@@ -248,6 +275,30 @@ static enum err take_extension(struct file *f, uint8_t flags, struct rd *r)
 	return ERR_OK;
 }
 
+/* Read the file that put_loads() has written, and free it. */
+static enum err take_loads(struct content *c, struct file *table)
+{
+	struct rd r = rd_of(wr_view(&table->manifest));
+
+	if (table->opens || !loads_is_empty(c->loads))
+		return fail(ERR_DAMAGED);
+	const enum err e = loads_decode(c->loads, &r);
+
+	if (e)
+		return e;
+	while (!r.bad && rd_left(&r)) {
+		struct file *f = content_file(c, rd_u64(&r));
+
+		if (!f)
+			return fail(ERR_DAMAGED);
+		f->writer.program = rd_u64(&r);
+		f->writer.pid = rd_u32(&r);
+		f->writer.parent = rd_u32(&r);
+	}
+	content_settle(c, table);
+	return r.bad ? fail(ERR_DAMAGED) : ERR_OK;
+}
+
 /* Turn a file that put_overtaken() has written back into its entry, and free it. */
 static enum err take_overtaken(struct content *c, struct file *f, uint8_t flags)
 {
@@ -320,7 +371,11 @@ static enum err take_one(struct content *c, struct rd *r)
 		e = take_extension(f, extension, r);
 	if (!e)
 		e = content_file_base(f, manifest, version);
-	return e || !(extension & (IS_CLOSED | IS_VACANCY)) ? e : take_overtaken(c, f, extension);
+	if (e || !(extension & (IS_CLOSED | IS_VACANCY)))
+		return e;
+	/* 0.6.0 passes the table on as a close without contents. */
+	return inode_none(inode) && manifest.len ? take_loads(c, f)
+						 : take_overtaken(c, f, extension);
 }
 
 enum err content_take_over(struct content *c, struct bytes files)

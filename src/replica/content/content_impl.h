@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "replica/content/content.h"
 #include "replica/content/image.h"
+#include "replica/content/loads.h"
 #include "replica/content/quiet.h"
 #include "replica/content/saving.h"
 
@@ -16,6 +17,7 @@
 #define CONTENT_RECENT 512
 #define OVERTAKEN_CLOSES_MAX 256
 #define OVERTAKEN_VACANCIES_MAX 32
+#define DUPLICATES_MAX 32
 
 struct import { /* content_ingest.c */
 	uint64_t no, begun_usec, until_usec; /* until_usec is 0 unless it is running */
@@ -48,6 +50,7 @@ struct file { /* content_states.c says which combinations of its flags are legal
 	/* Since it was opened for writing (overtaken.c): */
 	bool was_read; /* a program has read its version */
 	bool was_relinked; /* another device has changed one of its names */
+	struct process_id writer; /* the last process that prepared to replace its contents */
 	struct sidecar *sidecar; /* it is a SQLite journal file; owned */
 	struct image *image; /* it only gives the sealer an image of a database; owned */
 	/* A database; content_database.c sets these. */
@@ -102,6 +105,16 @@ struct overtaken { /* overtaken.c */
 	uint64_t now_usec; /* of the last step */
 	bool was_taken_over; /* the grace periods start again with the next step */
 };
+struct watched_copy { /* a conflict copy whose save has not ended */
+	struct inode_id dir;
+	struct dot version; /* of the copy */
+	uint8_t saved_len, saved[NAME_BYTES_MAX];
+	uint8_t copy_len, copy[NAME_BYTES_MAX]; /* empty: it is a version of the saved file */
+};
+struct duplicates { /* duplicates.c */
+	struct watched_copy copies[DUPLICATES_MAX];
+	uint32_t count;
+};
 struct content {
 	struct content_config k;
 	content_base_hook *spares_base; /* or NULL */
@@ -110,6 +123,8 @@ struct content {
 	struct barriers barriers;
 	struct flushed flushed;
 	struct overtaken overtaken;
+	struct loads *loads;
+	struct duplicates duplicates;
 	struct wr recent[CONTENT_RECENT]; /* a ring of the manifests that were opened last */
 	uint64_t recent_sizes[CONTENT_RECENT], opened; /* their files' sizes; their count */
 	struct file *by_inode[CONTENT_BUCKETS];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * overtaken.c - versions that arrive while a program has an earlier one open for writing
+ * overtaken.c - versions that arrive while a program works on an earlier one
  *
  * Word and similar programs keep a document open, but save it through another descriptor or by
  * rename.  The records of that save have seen every version that has arrived, although the user has
@@ -17,6 +17,15 @@
  * A document is *reloaded* when the visible version is opened for writing and read.  An open alone
  * proves nothing, and neither does a read-only one: previews and scanners do that, too.
  *
+ * Most other programs read a document and close it (loads.c).  Another device's version is also
+ * overtaken if the program that replaces all of it has last read other contents at that name.  Two
+ * limits protect from programs that rewrite their state all day: hidden paths are exempt, and one
+ * load causes at most LOADS_COPIES_MAX copies.
+ *
+ * A server may receive an upload into a new file without reading the old one.  A version is
+ * therefore also overtaken if it has arrived while its replacement was being filled, unless the
+ * program has read it or the path is hidden.
+ *
  * Some saves take two steps: they remove the document or move it aside, and then put a new file at
  * its name.  The first step leaves a *vacancy*, and only the second one makes a copy.
  *
@@ -24,16 +33,21 @@
  * I2  The state is only in memory.  A hand-over carries it, and a crash loses it.
  */
 #include "replica/content/overtaken.h"
+#include "base/hash.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/outdated.h"
 #include "replica/special/toolfile.h"
+#include "replica/tree/merge/reg.h"
+#include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 
 struct save { /* over the visible version of a file */
 	struct inode_id file, replacement;
 	struct place at;
+	struct process_id saver; /* zeros: unknown, or it replaces only a part */
 	uint64_t begun_usec;
 	struct dot version; /* the visible one */
+	bool is_concurrent; /* that version has arrived while the replacement was being filled */
 	struct wr manifest; /* of that version */
 	struct past_versions history; /* of the location */
 };
@@ -53,6 +67,7 @@ void overtaken_note_read(struct content *c, uint64_t file)
 
 	if (f && f->writers && !f->active)
 		f->was_read = true;
+	loads_note_read(c->loads, file);
 }
 
 void overtaken_note_link(struct content *c, struct inode_id inode)
@@ -116,6 +131,44 @@ void overtaken_note_close(struct content *c, const struct event *ev)
 	add_close(&c->overtaken, &editor);
 }
 
+/* ---- loads ---- */
+
+static uint64_t hash_of_place(const struct place *at)
+{
+	return hash_xxh(at->name, at->parent.inc * 31 + at->parent.op);
+}
+
+/* Return true if no save needs a copy of the version that a file shows. */
+static bool is_dispensable(struct content *c, const struct file *f)
+{
+	return content_size(f) == 0 || !f->version.inc ||
+	       outbox_is_own(c->k.outbox, f->version.inc);
+}
+
+void overtaken_note_open(struct content *c, struct event *ev)
+{
+	struct file *f = content_file(c, ev->open.file);
+	struct shown entry;
+
+	assert(f);
+	if (ev->open.write && !f->active)
+		f->writer = ev->caller;
+	if (!ev->caller.pid || !ev->open.may_load || outdated_is_database(f))
+		return;
+	if (view_find(c->k.view, f->inode, &entry))
+		return;
+	const struct loads_open open = {
+		.by = ev->caller,
+		.place = hash_of_place(&(struct place){entry.at, {entry.name, entry.name_len}}),
+		.file = f->no,
+		.version = {f->inode, f->version},
+		.needs_no_proof = is_dispensable(c, f)};
+	const struct loads_requests requests = loads_note_open(c->loads, &open);
+
+	ev->open.needs_reads = requests.reads;
+	ev->open.needs_exits = requests.exits;
+}
+
 /* ---- the decision ---- */
 
 static bool has_editors(const struct content *c, uint64_t begun_usec)
@@ -137,6 +190,53 @@ static bool is_tool_file(struct bytes name, uint64_t size)
 	return row && size <= row->max_size;
 }
 
+static bool find_load(struct content *c, const struct save *save, struct loads_version *ret)
+{
+	return save->saver.pid && loads_find(c->loads, save->saver, hash_of_place(&save->at), ret);
+}
+
+/* Return true if the saver has last read another version than the visible one. */
+static bool has_other_load(struct content *c, const struct save *save)
+{
+	struct loads_version loaded;
+
+	return find_load(c, save, &loaded) && dot_compare(loaded.dot, save->version) != 0;
+}
+
+/* Return true if this device had a version when it gave a file its present name. */
+static bool was_named_after(struct view *v, struct inode_id file, const struct origin *version)
+{
+	auto_link link = {0};
+	struct shown entry;
+
+	if (view_find(v, file, &entry) || !cells_link(v, file, entry.n, &link))
+		return true;
+	for (uint32_t i = 0; i < link.count; i++)
+		if (reg_saw(v, &link.heads[i].o, version))
+			return true;
+	return false;
+}
+
+/* Return true if the visible version has arrived between the creation of the replacement and its
+ * last write. */
+static bool arrived_during_save(struct content *c, const struct save *save)
+{
+	auto_past arrived = {0}, written = {0};
+	struct view *v = c->k.view;
+	struct view_attr attr;
+
+	if (inode_none(save->replacement) || !outbox_is_own(c->k.outbox, save->replacement.inc))
+		return false;
+	if (!ancestor_version(v, save->file, save->version, &arrived) ||
+	    was_named_after(v, save->replacement, &arrived.h.o))
+		return false;
+	if (content_is_written(c, save->replacement))
+		return true;
+	return !view_stat(v, save->replacement, &attr) &&
+	       ancestor_version(v, save->replacement, attr.version, &written) &&
+	       reg_saw(v, &written.h.o, &arrived.h.o);
+}
+
 /* Fill in the visible version and the history.  Return false if that version needs no copy. */
 static bool load_save(struct content *c, struct save *save)
 {
@@ -152,10 +252,11 @@ static bool load_save(struct content *c, struct save *save)
 
 	if (size == 0 || is_tool_file(save->at.name, size)) /* It holds nobody's work. */
 		return false;
-	if (!has_editors(c, save->begun_usec))
-		return false;
 	save->version = attr.version;
 	wr_bytes(&save->manifest, attr.content);
+	save->is_concurrent = arrived_during_save(c, save);
+	if (!save->is_concurrent && !has_other_load(c, save) && !has_editors(c, save->begun_usec))
+		return false;
 	if (gitdir_enclosing(c->k.view, save->at.parent, &repository)) /* git merges its files. */
 		return false;
 	/* Without the history, only the editors of the same inode are found. */
@@ -183,6 +284,8 @@ static bool has_same_contents(struct content *c, const struct save *save,
 
 	if (dot_compare(editor->version, save->version) == 0)
 		return true;
+	if (!editor->version.inc) /* It has loaded a new file, or nothing. */
+		return false;
 	if (past_content(c->k.view, editor->inode, editor->version, &loaded))
 		return false;
 	const bool same = manifest_equal(past_bytes(&loaded), wr_view(&save->manifest));
@@ -229,6 +332,64 @@ static bool find_closed_editor(struct content *c, const struct save *save,
 	return false;
 }
 
+/* Return true if the name, or that of a directory above it, starts with a dot. */
+static bool is_hidden(struct content *c, const struct place *at)
+{
+	struct shown dir = {.at = at->parent};
+
+	if (at->name.at[0] == '.')
+		return true;
+	while (!view_find(c->k.view, dir.at, &dir) && dir.kind != SHOWN_ROOT)
+		if (dir.name[0] == '.')
+			return true;
+	return false;
+}
+
+/* Return true if the visible version only repeats the last one that this device saved before it. */
+static bool repeats_own_save(struct content *c, const struct save *save)
+{
+	bool is_earlier = false;
+
+	for (uint32_t i = 0; i < save->history.count; i++) {
+		const struct past_version *v = &save->history.at[i];
+
+		if (is_earlier && outbox_is_own(c->k.outbox, v->dot.inc))
+			return manifest_equal(past_bytes(v), wr_view(&save->manifest));
+		is_earlier |= dot_compare(v->dot, save->version) == 0;
+	}
+	return false;
+}
+
+/* Return true if the saver has loaded other contents, and charge the copy to that load. */
+static bool has_outdated_load(struct content *c, const struct save *save,
+			      struct overtaken_editor *ret)
+{
+	struct loads_version loaded;
+
+	if (!find_load(c, save, &loaded)) /* It replaces the file blindly, as cp and builds do. */
+		return false;
+	*ret = (struct overtaken_editor){.inode = loaded.inode, .version = loaded.dot};
+	if (has_same_contents(c, save, ret))
+		return false;
+	if (repeats_own_save(c, save)) /* The other device has added nothing. */
+		return false;
+	if (is_hidden(c, &save->at)) /* Programs keep their state there. */
+		return false;
+	return loads_charge_copy(c->loads, save->saver, hash_of_place(&save->at), save->version);
+}
+
+/* Return true for a save that began before the visible version arrived, and has read nothing. */
+static bool is_blind_upload(struct content *c, const struct save *save)
+{
+	struct loads_version loaded;
+
+	if (!save->is_concurrent)
+		return false;
+	if (find_load(c, save, &loaded)) /* has_outdated_load() decides. */
+		return false;
+	return !is_hidden(c, &save->at);
+}
+
 /* Find the editor whose save would replace a version that it has not seen. */
 static bool find_editor(struct content *c, struct save *save, struct overtaken_editor *ret)
 {
@@ -236,6 +397,9 @@ static bool find_editor(struct content *c, struct save *save, struct overtaken_e
 
 	if (!load_save(c, save))
 		return false;
+	*ret = (struct overtaken_editor){0};
+	if (has_outdated_load(c, save, ret) || is_blind_upload(c, save))
+		return true;
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
 		if (!f->writers || !is_document(f))
 			continue;
@@ -250,11 +414,12 @@ static bool find_editor(struct content *c, struct save *save, struct overtaken_e
 }
 
 bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
-		     struct inode_id replacement)
+		     struct inode_id replacement, struct process_id saver)
 {
 	auto_save save = {.file = file,
 			  .replacement = replacement,
 			  .at = *at,
+			  .saver = saver,
 			  .begun_usec = c->overtaken.now_usec};
 	struct overtaken_editor editor;
 
@@ -291,6 +456,7 @@ bool overtaken_spares_base(struct content *c, const struct file *f, bool overwri
 		return false;
 	auto_save save = {.file = f->inode,
 			  .at = {entry.at, {entry.name, entry.name_len}},
+			  .saver = overwrites_all ? f->writer : (struct process_id){0},
 			  .begun_usec = f->active->first_usec};
 
 	if (!find_editor(c, &save, &editor))

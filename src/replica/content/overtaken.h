@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* overtaken.h - versions that arrive while a program has an earlier one open for writing */
+/* overtaken.h - versions that arrive while a program works on an earlier one */
 #ifndef PEERFS_OVERTAKEN_H
 #define PEERFS_OVERTAKEN_H
 
@@ -11,6 +11,8 @@ struct file;
 struct overtaken_editor;
 
 void overtaken_begin_step(struct content *c, uint64_t now_usec);
+/* Note an EV_OPEN that has succeeded, and set its results needs_reads and needs_exits. */
+void overtaken_note_open(struct content *c, struct event *ev);
 /* Note that a program has read from an open file. */
 void overtaken_note_read(struct content *c, uint64_t file);
 /* Note that a record of another device is about to change a name of an inode. */
@@ -20,10 +22,11 @@ void overtaken_note_close(struct content *c, const struct event *ev);
 
 /*
  * Return true if a save at this location would now replace an overtaken version of the file.
- * replacement is the file that takes its place, or {0, 0} if that is not known.
+ * replacement is the file that takes its place, or {0, 0} if that is not known.  If the saver is
+ * known, the copy is counted against what it has loaded.
  */
 bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
-		     struct inode_id replacement);
+		     struct inode_id replacement, struct process_id saver);
 /*
  * Return true if the active draft of f is a save over an overtaken version.  *ret_base receives the
  * version that the editor had, or zeros if that was one of another inode.

@@ -7,13 +7,15 @@
  * first but for those parked while nobody was connected, so all deadlines are looked at
  */
 #include "replica/content/reads.h"
+#include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
 
 #define SCAN_NEAR_BYTES (8u << 20)
 
 struct parked {
-	uint64_t tag, deadline;
+	uint64_t tag, deadline, file;
 	struct inode_id inode;
+	struct dot version;
 	uint32_t lacks;
 	bool damaged; /* some of it was here */
 	struct parked *prev, *next;
@@ -35,6 +37,7 @@ struct reads {
 	uint32_t count;
 	struct failure failures[READS_FAILURES];
 	uint32_t failures_next;
+	struct failed_reads failed_versions;
 	struct view *names; /* NULL: none are told */
 	bool (*damaged)(void *arg, const struct hash *name); /* or NULL */
 	void *arg;
@@ -76,6 +79,8 @@ void reads_free(struct reads *r)
 		r->first = p->next;
 		free(p);
 	}
+	if (r)
+		failed_reads_fini(&r->failed_versions);
 	free(r);
 }
 
@@ -102,9 +107,17 @@ static void unpark(struct reads *r, struct parked *p)
 	r->count--;
 }
 
-static void note_failure(struct reads *r, const struct step *s, struct inode_id inode, enum err e)
+static void note_failure(struct reads *r, const struct step *s, const struct parked *p, enum err e)
 {
-	r->failures[r->failures_next++ % READS_FAILURES] = (struct failure){inode, e, s->wall_ms};
+	r->failures[r->failures_next++ % READS_FAILURES] =
+		(struct failure){p->inode, e, s->wall_ms};
+	failed_reads_note_failure(&r->failed_versions, p->version);
+	loads_note_miss(content_loads(r->content), p->file);
+}
+
+const struct failed_reads *reads_failed_versions(const struct reads *r)
+{
+	return &r->failed_versions;
 }
 
 bool reads_failed_since(const struct reads *r, struct inode_id inode, int64_t wall_ms)
@@ -166,7 +179,7 @@ static void wake(struct reads *r, struct step *s, struct parked *p, enum err err
 		a->read.err = err;
 	}
 	if (err) {
-		note_failure(r, s, p->inode, err);
+		note_failure(r, s, p, err);
 		say_failure(r, s, p->inode, err);
 		fetch_leave(r->fetch, (struct waiter){WAITER_READ, p->tag});
 	}
@@ -182,8 +195,8 @@ static uint64_t join_outage(struct reads *r, uint64_t now)
 	return MAX(r->alone_deadline, now);
 }
 
-static enum err park(struct reads *r, struct step *s, const struct event *ev, struct inode_id inode,
-		     const struct sink *sink)
+static enum err park(struct reads *r, struct step *s, const struct event *ev,
+		     const struct content_range *range, const struct sink *sink)
 {
 	bool alone = fetch_peers(r->fetch) == 0;
 	struct parked *p = r->count < READS_PARKED_MAX ? calloc(1, sizeof(*p)) : NULL;
@@ -191,7 +204,9 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 	if (!p)
 		return fail(ERR_FULL);
 	p->tag = ev->read.tag;
-	p->inode = inode;
+	p->file = range->file;
+	p->inode = range->inode;
+	p->version = range->version;
 	p->deadline = alone ? join_outage(r, s->now) : s->now + r->timeout_usec;
 	p->prev = r->last;
 	if (r->last)
@@ -322,11 +337,12 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 	if (sink.missing_count) {
 		if (ev->read.polite) /* No device was asked, so none has failed. */
 			return fail(ERR_UNREACHABLE);
+		loads_note_miss(content_loads(r->content), range.file); /* It may be interrupted. */
 		if (!ev->read.tag || find(r, ev->read.tag))
 			return ERR_AGAIN;
 		if (!fetch_is_wanted(r->fetch, &sink.missing[0].name))
 			ahead_missed(r->siblings, range.inode);
-		e = park(r, s, ev, range.inode, &sink);
+		e = park(r, s, ev, &range, &sink);
 	} else {
 		ev->read.count = sink.count;
 		ev->read.len = (uint32_t)sink.len;
@@ -335,6 +351,7 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 		if (ev->read.polite) /* It must not start a download of what follows. */
 			return ERR_OK;
 		overtaken_note_read(r->content, ev->read.file);
+		failed_reads_note_success(&r->failed_versions, range.version);
 	}
 	enum err e2 = fetch_ahead(r, s, ev, range.inode, sink.missing_count > 0);
 	return e ? e : e2;

@@ -11,6 +11,7 @@
 
 #include "replica/content/ahead.h"
 #include "replica/content/content.h"
+#include "replica/content/failed_reads.h"
 
 #define READS_ALONE_USEC (900u * 1000)
 #define READS_OUTAGE_USEC (UINT64_C(60) * 1000 * 1000) /* without reads; then one waits again */
@@ -47,5 +48,7 @@ bool reads_last_failure(const struct reads *r, struct inode_id inode, enum err *
 			int64_t *wall_ms);
 /* Return true if a read of the file has waited in vain, at that time or later. */
 bool reads_failed_since(const struct reads *r, struct inode_id inode, int64_t wall_ms);
+/* Return the versions of which a read has waited in vain. */
+const struct failed_reads *reads_failed_versions(const struct reads *r);
 
 #endif

@@ -179,6 +179,7 @@ enum event_kind {
 	EV_DISPLAY_NAME, /* display_name: announce it if it changed; ERR_INVAL, ERR_FULL */
 	EV_TRUNCATE_LOGS, /* truncation: make a checkpoint, and truncate now: node_floor.h */
 	EV_PURGE, /* purge: node_purge.h */
+	EV_EXITED, /* exited: processes that have read files are gone; see content/loads.h */
 	EV_TICK /* the last kind */
 };
 #define EVENT_KINDS (EV_TICK + 1) /* size of an array that is indexed by kind */
@@ -195,6 +196,11 @@ enum follow_op {
 	FOLLOW_GROW
 };
 
+struct process_id { /* of a process that uses the mount; zeros: unknown */
+	uint64_t program; /* as in struct event */
+	uint32_t pid, parent;
+};
+
 struct event {
 	enum event_kind kind;
 	uint64_t now_usec; /* monotonic */
@@ -203,6 +209,7 @@ struct event {
 	uint64_t journal_at; /* file offset at which this step's journal payload will stand */
 	uint64_t peer; /* network events: the session */
 	uint64_t program; /* a number for the program that changes contents or names, or 0 */
+	struct process_id caller; /* of EV_OPEN, EV_TRUNCATE, EV_RENAME and EV_UNLINK */
 	bool by_daemon; /* an operation that no program on the mount asked for */
 	bool is_intended; /* EV_UNLINK, EV_RMDIR: raises no alert (tree/view/harm.h) */
 	union {
@@ -271,7 +278,10 @@ struct event {
 			bool write;
 			struct dot version; /* {0, 0}: that which is shown; else that one, which
 					       may be past, to be read */
+			bool may_load; /* it allows reading, and does not truncate */
 			uint64_t file; /* result: a number never 0 */
+			bool needs_reads; /* result: the page cache must not serve this open */
+			bool needs_exits; /* result: look for exited processes (EV_EXITED) */
 			bool is_written; /* result: the file has writes that are no version yet */
 			bool needs_use; /* result: send EV_USE, unless an indexer opens it */
 		} open;
@@ -441,6 +451,10 @@ struct event {
 			uint64_t off; /* all blocks before it are here */
 			struct hash awaited; /* the block at off, which was requested */
 		} load;
+		struct {
+			const uint32_t *pids;
+			uint32_t count;
+		} exited;
 		struct loss_call *loss;
 		struct bytes display_name;
 		struct bytes body;

@@ -80,6 +80,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_follow \
 	tests/unit/replica/content/test_handover \
 	tests/unit/replica/content/test_handover_samples \
+	tests/unit/replica/content/test_loads \
 	tests/unit/replica/content/test_overtaken \
 	tests/unit/replica/content/test_pattern \
 	tests/unit/replica/content/test_ranges \

@@ -12,15 +12,17 @@
  *  - A version that overwrites the whole file does not name the unread one as its base.  That one
  *    stays a head of the register, and is shown as a conflict copy.
  *
- * A version that is here can be just as unseen, if it has arrived while a program had an earlier
- * one open for writing (content/overtaken.c).  It is preserved in the same ways, and also when a
- * program removes the file or moves it aside, and then puts another at its name.
+ * A version that is here can be just as unseen, if it has arrived while a program worked on an
+ * earlier one (content/overtaken.c).  So can any version of which a read has failed, because a
+ * program may have taken the failure for an empty file.  Both are preserved in the same ways, and
+ * also when a program removes the file or moves it aside, and then puts another at its name.
  *
  * The decision depends on what this device stores and who is connected.  Only its records travel.
  */
 #include "replica/parts/fs/node_absent.h"
 #include "base/cleanup.h"
 #include "codec/hlc.h"
+#include "replica/content/duplicates.h"
 #include "replica/content/overtaken.h"
 #include "replica/content/reads.h"
 #include "replica/parts/copies/verdict.h"
@@ -223,19 +225,53 @@ static bool is_unread(struct node *n, struct inode_id file, const struct place *
 	return find_older(n, file, at, working_set_contains(n->working_set, file), ret);
 }
 
+/* Return true if a read of the visible version has failed, and nobody can have read it all since.
+ */
+static bool has_failed_read(struct node *n, struct inode_id file, struct inode_id dir)
+{
+	const struct failed_reads *failures = reads_failed_versions(n->reads);
+	struct inode_id repository;
+	struct view_attr attr;
+
+	if (failed_reads_is_empty(failures) || view_stat(n->view, file, &attr) || !attr.version.inc)
+		return false;
+	const enum failed_read failed = failed_reads_find(failures, attr.version);
+
+	if (failed == FAILED_READ_NONE) /* Replacing a file without reading it is intended. */
+		return false;
+	if (failed == FAILED_READ_EARLIER && !is_absent(n, file))
+		return false;
+	return !gitdir_enclosing(n->view, dir, &repository); /* git checks for errors. */
+}
+
+/* Return true if the event's program may save over a version of the file that it has not seen. */
+static bool is_unseen(struct node *n, const struct event *ev, struct inode_id file,
+		      const struct place *at, struct inode_id replacement)
+{
+	return has_failed_read(n, file, at->parent) ||
+	       overtaken_is_at(n->content, file, at, replacement, ev->caller);
+}
+
 bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base)
 {
 	struct node *n = node;
 	struct older older;
 	struct shown entry;
 
-	if (!node_absent_is_unreadable(n, file) || view_find(n->view, file, &entry))
+	if (failed_reads_is_empty(reads_failed_versions(n->reads)) &&
+	    !node_absent_is_unreadable(n, file))
+		return false;
+	if (view_find(n->view, file, &entry))
 		return false;
 	const struct place at = place_of(&entry);
 
-	if (!is_unread(n, file, &at, &older))
+	if (is_unread(n, file, &at, &older)) {
+		*ret_base = older.base;
+		return true;
+	}
+	if (!has_failed_read(n, file, at.parent))
 		return false;
-	*ret_base = older.base;
+	*ret_base = (struct dot){0};
 	return true;
 }
 
@@ -293,7 +329,10 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 		return e;
 	emitter->next(emitter->arg, &dot, &t);
 	pin_put(&op, (struct name_id){t, dot.inc, 0}, file, &at, NULL, true);
-	return pin_ok(&op) ? ERR_OK : op.bad;
+	if (!pin_ok(&op))
+		return op.bad;
+	duplicates_note_copy(n->content, beside, at.name, attr.version);
+	return ERR_OK;
 }
 
 bool node_absent_is_overtaken(struct node *n, struct inode_id file)
@@ -304,7 +343,8 @@ bool node_absent_is_overtaken(struct node *n, struct inode_id file)
 		return false;
 	const struct place at = place_of(&entry);
 
-	return overtaken_is_at(n->content, file, &at, (struct inode_id){0, 0});
+	return overtaken_is_at(n->content, file, &at, (struct inode_id){0, 0},
+			       (struct process_id){0});
 }
 
 /* Return true if an earlier step of the save has already made a copy of the entry's file. */
@@ -324,13 +364,13 @@ static bool has_copy(struct node *n, const struct shown *entry)
 }
 
 /* Note that a program moves or removes an entry, which may be the first step of a save. */
-static void note_departure(struct node *n, const struct shown *entry)
+static void note_departure(struct node *n, const struct event *ev, const struct shown *entry)
 {
 	const struct place at = place_of(entry);
 
 	if (entry->kind != SHOWN_LINK)
 		return;
-	if (overtaken_is_at(n->content, entry->id, &at, (struct inode_id){0, 0}))
+	if (is_unseen(n, ev, entry->id, &at, (struct inode_id){0, 0}))
 		overtaken_note_vacancy(n->content, entry->id, &at);
 }
 
@@ -370,7 +410,7 @@ static enum err before_rename(struct node *n, const struct emitter *emitter, con
 	if (view_lookup(n->view, to.parent, to.name, &target)) {
 		if (ev->by_daemon)
 			return ERR_OK;
-		note_departure(n, &source);
+		note_departure(n, ev, &source);
 		return preserve_departed(n, emitter, &to, source.id);
 	}
 	if (ev->rename.flags || target.type == TYPE_DIR) /* The rename will fail. */
@@ -378,14 +418,14 @@ static enum err before_rename(struct node *n, const struct emitter *emitter, con
 	if (inode_equal(source.file, target.id)) /* It will change nothing. */
 		return ERR_OK;
 	if (!ev->by_daemon)
-		note_departure(n, &source);
+		note_departure(n, ev, &source);
 	if (target.kind != SHOWN_LINK)
 		return ERR_OK;
 	const struct place at = place_of(&target);
 
 	if (is_unread(n, target.id, &at, &older))
 		return link_as_copy(n, emitter, target.id, &at);
-	if (ev->by_daemon || !overtaken_is_at(n->content, target.id, &at, source.id))
+	if (ev->by_daemon || !is_unseen(n, ev, target.id, &at, source.id))
 		return ERR_OK;
 	return has_copy(n, &target) ? ERR_OK : link_as_copy(n, emitter, target.id, &at);
 }
@@ -401,18 +441,18 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	if (view_stat(n->view, entry.id, &attr) || attr.type != TYPE_FILE)
 		return ERR_OK;
-	if (log_is_own(n->log, attr.version.inc, &n->config.device.pub))
+	if (log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
+	    !has_failed_read(n, entry.id, entry.at))
 		return ERR_OK;
 	if (!find_heir(n, emitter, &removed, &heir)) {
-		note_departure(n, &entry);
+		note_departure(n, ev, &entry);
 		return ERR_OK;
 	}
 	if (has_copy(n, &entry))
 		return ERR_OK;
 	const struct place at = place_of(&heir);
 
-	if (is_unread(n, entry.id, &at, &older) ||
-	    overtaken_is_at(n->content, entry.id, &at, heir.id))
+	if (is_unread(n, entry.id, &at, &older) || is_unseen(n, ev, entry.id, &at, heir.id))
 		return link_as_copy(n, emitter, entry.id, &at);
 	return ERR_OK;
 }

@@ -9,7 +9,9 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
+#include "replica/content/duplicates.h"
 #include "replica/content/flushed.h"
+#include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_notes.h"
@@ -301,7 +303,11 @@ enum err node_local_on_open(struct node *n, struct event *ev)
 	if (ev->open.write && node_late_guards_file(n, ev->open.inode))
 		return refuse_late(n);
 	enum err e = node_keep_opened(n, ev);
-	return e ? e : content_open(n->content, ev);
+	if (!e)
+		e = content_open(n->content, ev);
+	if (!e)
+		overtaken_note_open(n->content, ev);
+	return e;
 }
 
 static enum err change_content(struct node *n, struct event *ev,
@@ -344,7 +350,11 @@ enum err node_local_on_copy(struct node *n, struct event *ev)
 	if (content_is_outdated(n->content, ev->copy.from) ||
 	    node_late_guards_file(n, content_shown_inode(n->content, ev->copy.from)))
 		return ERR_NOTSUP; /* its blocks may be gone elsewhere */
-	return change_content(n, ev, content_copy);
+	const enum err e = change_content(n, ev, content_copy);
+
+	if (!e)
+		loads_note_read(content_loads(n->content), ev->copy.from);
+	return e;
 }
 
 enum err node_local_on_release(struct node *n, struct event *ev)
@@ -372,13 +382,50 @@ enum err node_local_on_sidecar(struct node *n, struct event *ev)
 	return e ? e : content_sidecar_adopt(n->content, &n->step, &ev->sidecar.at);
 }
 
+enum err node_local_on_exited(struct node *n, struct event *ev)
+{
+	for (uint32_t i = 0; i < ev->exited.count; i++)
+		loads_note_exit(content_loads(n->content), ev->exited.pids[i]);
+	return ERR_OK;
+}
+
+uint32_t node_local_list_readers(struct node *n, const struct process_id *sibling, uint32_t *ret)
+{
+	return loads_list_running(content_loads(n->content), sibling, ret);
+}
+
+static bool may_end_save(enum event_kind kind)
+{
+	return kind == EV_SEALED || kind == EV_RELEASE || kind == EV_RENAME || kind == EV_LINK ||
+	       kind == EV_UNLINK;
+}
+
+/* Remove a conflict copy that has the same contents as the save which has caused it. */
+static enum err remove_duplicate(struct node *n)
+{
+	struct shown copy;
+
+	if (!duplicates_take(n->content, &copy) || !node_may_write(n))
+		return ERR_OK;
+	outbox_begin(n->outbox, &n->step);
+	const struct emitter em = node_guard_intending_emitter(n);
+	const enum err e =
+		local_unlink(n->view, &em, copy.at, (struct bytes){copy.name, copy.name_len});
+	const enum err ended = outbox_end(n->outbox);
+
+	/* If the removal is refused, the copy stays and the save has still succeeded. */
+	return e == ERR_NOMEM || e == ERR_IO ? e : ended;
+}
+
 enum err node_local_finish(struct node *n, const struct event *ev)
 {
 	const bool may_publish = !n->write.cuts_due && log_life(n->log);
-	const enum err e =
-		n->may_journal && may_publish ? flushed_commit(n->content, &n->step) : ERR_OK;
+	enum err e = n->may_journal && may_publish ? flushed_commit(n->content, &n->step) : ERR_OK;
 	const bool names = ev->kind == EV_MAKE || ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
 			   ev->kind == EV_LINK;
+
+	if (!e && n->may_journal && may_publish && may_end_save(ev->kind))
+		e = remove_duplicate(n);
 	const struct database_step step = {.may_journal = n->may_journal,
 					   .may_publish = may_publish,
 					   .by_program = names,
@@ -399,6 +446,8 @@ static void begin_step(struct node *n, const struct event *ev)
 {
 	flushed_begin_step(n->content, ev->program);
 	overtaken_begin_step(n->content, ev->now_usec);
+	if (ev->caller.pid && (ev->kind != EV_OPEN || ev->open.write))
+		loads_note_running(content_loads(n->content), ev->caller);
 }
 
 static enum err rebuilt(struct node *n)

@@ -12,8 +12,12 @@ enum err node_local_on_truncate(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_zero(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_copy(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_release(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_exited(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_on_sidecar(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_finish(struct node *n, const struct event *ev) MUST_USE;
+
+/* Call loads_list_running().  ret has room for LOADS_PROCESSES_MAX. */
+uint32_t node_local_list_readers(struct node *n, const struct process_id *sibling, uint32_t *ret);
 
 extern const struct part node_local_part;
 

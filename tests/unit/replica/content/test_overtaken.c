@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * test_overtaken.c - a save does not hide a version that arrived while the document was open
+ * test_overtaken.c - a save does not hide a version that its program has not seen
  *
  * The editor runs on A, and other versions come from B.  Each test ends by comparing the contents
  * of all visible files, on both devices.
@@ -50,10 +50,13 @@ static struct pair p;
 static struct inode_id dir; /* of the document */
 static const char *doc;
 static bool restarts; /* A is restarted between the steps */
+static struct process_id caller; /* of the steps on A; zeros: unknown */
 static char label[80];
 
 static void step(struct side *s, struct event ev)
 {
+	if (s == &p.a)
+		ev.caller = caller;
 	OK(pair_step(s, &ev));
 }
 
@@ -63,6 +66,16 @@ static struct inode_id id_of(struct side *s, const char *name)
 
 	OK(view_lookup(node_view(s->node), dir, bytes_text(name), &entry));
 	return entry.id;
+}
+
+static uint64_t open_document(struct side *s, bool write)
+{
+	struct event ev = {.kind = EV_OPEN,
+			   .caller = s == &p.a ? caller : (struct process_id){0},
+			   .open = {.inode = id_of(s, doc), .write = write, .may_load = !write}};
+
+	OK(pair_step(s, &ev));
+	return ev.open.file;
 }
 
 static void write_and_close(struct side *s, uint64_t file, const char *text)
@@ -114,7 +127,7 @@ static void pause_between_steps(struct side *s)
 
 static void save_in_place(struct side *s, bool truncates, const char *text)
 {
-	const uint64_t file = pair_open(s, id_of(s, doc), true);
+	const uint64_t file = open_document(s, true);
 
 	if (truncates)
 		OK(pair_truncate(s, file, 0));
@@ -165,7 +178,7 @@ static void read_start(struct side *s, uint64_t file, struct wr *ret)
 /* Open the document and read it. */
 static uint64_t load(struct side *s, bool write)
 {
-	const uint64_t file = pair_open(s, id_of(s, doc), write);
+	const uint64_t file = open_document(s, write);
 	auto_wr text = {0};
 
 	read_start(s, file, &text);
@@ -178,6 +191,7 @@ static void begin_in(const char *dir_name, const char *name)
 	pair_init(&p, ROLE_WRITER);
 	OK(pair_mkdir(&p.a, dir_name, &dir));
 	doc = name;
+	caller = (struct process_id){0};
 	create(&p.a, doc, START);
 	pair_run(&p);
 }
@@ -595,6 +609,269 @@ static void test_other_closes_do_not_push_an_editor_out(void **state)
 	expect(MINE "(" THEIRS ") z");
 }
 
+/* ---- programs that close what they have read ---- */
+
+static const struct process_id painter = {.program = 1, .pid = 10, .parent = 2};
+static const struct process_id worker = {.program = 1, .pid = 11, .parent = 2};
+static const struct process_id viewer = {.program = 2, .pid = 12, .parent = 2};
+
+static void read_as(struct process_id who)
+{
+	caller = who;
+	OK(pair_close(&p.a, load(&p.a, false), false));
+}
+
+static void exit_of(struct process_id who)
+{
+	step(&p.a, (struct event){.kind = EV_EXITED, .exited = {&who.pid, 1}});
+}
+
+static void save_as(struct process_id who, enum way way, const char *text)
+{
+	caller = who;
+	save(&p.a, way, text);
+}
+
+enum story {
+	KEEPS_IT_LOADED,
+	ANOTHER_PROGRAM_READS,
+	OPENS_WITHOUT_READING,
+	A_WORKER_SAVES,
+	RELOADS, /* From here on, no copy is needed. */
+	A_WORKER_RELOADS,
+	ANOTHER_PROGRAM_SAVES,
+	A_SUCCESSOR_SAVES,
+	STORIES
+};
+
+static void run_story(enum story story, enum way theirs, enum way mine)
+{
+	(void)snprintf(label, sizeof(label), "story %d, theirs %d, mine %d, restarts %d", story,
+		       theirs, mine, restarts);
+	begin();
+	read_as(painter);
+	pause_between_steps(&p.a);
+	arrive(theirs, THEIRS);
+	pair_wait(&p, LATE_USEC);
+	if (story == ANOTHER_PROGRAM_READS)
+		read_as(viewer);
+	if (story == OPENS_WITHOUT_READING)
+		OK(pair_close(&p.a, open_document(&p.a, false), false));
+	if (story == RELOADS || story == A_WORKER_RELOADS)
+		read_as(story == RELOADS ? painter : worker);
+	if (story == A_SUCCESSOR_SAVES)
+		exit_of(painter);
+	const bool by_worker = story == A_WORKER_SAVES || story == A_SUCCESSOR_SAVES;
+
+	save_as(story == ANOTHER_PROGRAM_SAVES ? viewer : by_worker ? worker : painter, mine, MINE);
+	expect(story < RELOADS ? MINE "(" THEIRS ")" : MINE);
+}
+
+static void test_what_the_program_has_read_decides(void **state)
+{
+	unsigned cell = 0;
+
+	(void)state;
+	for (enum story story = 0; story < STORIES; story++) {
+		for (unsigned i = 0; i < 2 * WAYS; i++) {
+			restarts = i % 2;
+			run_story(story, cell++ / 3 % WAYS, i / 2);
+		}
+	}
+}
+
+static void test_a_save_is_judged_after_its_program_has_exited(void **state)
+{
+	(void)state;
+	begin();
+	read_as(painter);
+	arrive(TRUNCATE, THEIRS);
+	const uint64_t file = open_document(&p.a, true);
+
+	OK(pair_truncate(&p.a, file, 0));
+	exit_of(painter);
+	caller = (struct process_id){0};
+	write_and_close(&p.a, file, MINE);
+	expect(MINE "(" THEIRS ")");
+}
+
+static void test_hidden_paths_are_exempt(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
+		begin_in(cell % 2 ? ".state" : "office", cell % 2 ? "plan" : ".plan");
+		read_as(painter);
+		arrive(TRUNCATE, THEIRS);
+		save_as(painter, cell / 2, MINE);
+		expect(MINE);
+	}
+}
+
+static void test_one_load_causes_three_copies(void **state)
+{
+	(void)state;
+	for (enum way way = 0; way < WAYS; way++) {
+		begin();
+		read_as(painter);
+		for (char text[] = "0"; text[0] < '6'; text[0]++) {
+			pair_wait(&p, LATE_USEC);
+			arrive(RENAME_OVER, text);
+			save_as(painter, way, MINE);
+			pair_run(&p);
+		}
+		expect(MINE "(0)(1)(2)");
+	}
+}
+
+static void test_identical_contents_make_no_copy(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
+		const enum way way = cell / 2;
+
+		(void)snprintf(label, sizeof(label), "cell %u", cell);
+		begin();
+		read_as(painter);
+		arrive(RENAME_OVER, START); /* as it was loaded */
+		save_as(painter, way, "draft");
+		expect("draft");
+		pair_wait(&p, LATE_USEC);
+		arrive(RENAME_OVER, "draft"); /* as it was last saved */
+		save_as(painter, way, MINE);
+		expect(MINE);
+		pair_wait(&p, LATE_USEC);
+		arrive(RENAME_OVER, THEIRS); /* as it is saved now */
+		p.a.hold_seals = cell % 2;
+		save_as(painter, way, THEIRS);
+		p.a.hold_seals = false;
+		pair_seal_now(&p.a);
+		expect(THEIRS);
+	}
+}
+
+enum upload_timing { BEFORE_UPLOAD, DURING_UPLOAD, AFTER_UPLOAD, UPLOAD_TIMINGS };
+
+static void run_upload(enum upload_timing arrival, enum way theirs, bool is_sealed)
+{
+	(void)snprintf(label, sizeof(label), "arrival %d, theirs %d, sealed %d", arrival, theirs,
+		       is_sealed);
+	begin();
+	caller = worker;
+	if (arrival == BEFORE_UPLOAD)
+		arrive(theirs, THEIRS);
+	create(&p.a, "upload", "m");
+	const uint64_t file = pair_open(&p.a, id_of(&p.a, "upload"), true);
+
+	if (arrival == DURING_UPLOAD)
+		arrive(theirs, THEIRS);
+	p.a.hold_seals = !is_sealed && arrival != AFTER_UPLOAD;
+	write_and_close(&p.a, file, MINE);
+	if (arrival == AFTER_UPLOAD) {
+		pair_wait(&p, LATE_USEC);
+		arrive(theirs, THEIRS);
+	}
+	move(&p.a, "upload", doc);
+	p.a.hold_seals = false;
+	pair_seal_now(&p.a);
+	expect(arrival == DURING_UPLOAD ? MINE "(" THEIRS ")" : MINE);
+}
+
+static void test_an_arrival_during_an_upload(void **state)
+{
+	(void)state;
+	for (enum upload_timing arrival = 0; arrival < UPLOAD_TIMINGS; arrival++)
+		for (unsigned cell = 0; cell < 4; cell++)
+			run_upload(arrival, cell / 2 ? TRUNCATE : RENAME_OVER, cell % 2);
+}
+
+/* ---- failed reads ---- */
+
+#define LARGE_SIZE (2 * INLINE_BYTES_MAX)
+
+/* Begin with a document that A has never had, and without a connection. */
+static void begin_offline(void)
+{
+	char large[LARGE_SIZE + 1] = "";
+
+	begin();
+	doc = "list";
+	memset(large, 'x', LARGE_SIZE);
+	create(&p.b, doc, large);
+	pair_run(&p);
+	pair_unlink(&p);
+}
+
+/* Start a read of the absent document, and let it end. */
+static void read_absent(struct process_id who, bool is_online)
+{
+	auto_wr text = {0};
+
+	caller = who;
+	const uint64_t file = open_document(&p.a, false);
+
+	assert_int_equal(pair_read(&p.a, file, 0, 20, 1, &text), ERR_AGAIN);
+	if (is_online) {
+		pair_run(&p);
+		read_start(&p.a, file, &text);
+	} else {
+		pair_wait(&p, LATE_USEC);
+	}
+	OK(pair_close(&p.a, file, false));
+}
+
+static void expect_copies(uint32_t count)
+{
+	pair_link(&p);
+	pair_run(&p);
+	pair_same(&p);
+	if (pair_conflicts(&p.b) != count)
+		print_error("%s\n", label);
+	assert_int_equal(pair_conflicts(&p.b), count);
+	assert_true(shows(&p.b, MINE));
+	assert_int_equal(shows(&p.b, "(xxx"), count);
+}
+
+enum failure {
+	ONLY_FAILS,
+	FAILS_IN_ANOTHER_PROGRAM,
+	ARRIVES_LATER,
+	ANOTHER_PROGRAM_READS_LATER,
+	NOBODY_READS, /* From here on, no copy is needed. */
+	IS_READ_LATER,
+	FAILURES
+};
+
+static void run_failure(enum failure story, enum way way)
+{
+	(void)snprintf(label, sizeof(label), "failure %d, way %d", story, way);
+	begin_offline();
+	if (story != NOBODY_READS)
+		read_absent(painter, false);
+	if (story == ARRIVES_LATER || story == ANOTHER_PROGRAM_READS_LATER ||
+	    story == IS_READ_LATER) {
+		pair_link(&p);
+		pair_run(&p);
+		if (story == ARRIVES_LATER)
+			step(&p.a, (struct event){.kind = EV_FETCH, .hold.inode = dir});
+		else
+			read_absent(story == IS_READ_LATER ? painter : viewer, true);
+		pair_run(&p);
+		pair_unlink(&p);
+	}
+	const bool by_other = story == FAILS_IN_ANOTHER_PROGRAM || story == ARRIVES_LATER;
+
+	save_as(by_other ? viewer : painter, way, MINE);
+	expect_copies(story < NOBODY_READS);
+}
+
+static void test_a_save_after_a_failed_read(void **state)
+{
+	(void)state;
+	for (enum failure story = 0; story < FAILURES; story++)
+		for (enum way way = 0; way < WAYS; way++)
+			run_failure(story, way);
+}
+
 static int reset(void **state)
 {
 	(void)state;
@@ -630,6 +907,13 @@ int main(void)
 		TEST(test_git_and_lock_files_get_no_copies),
 		TEST(test_a_database_is_no_editor),
 		TEST(test_other_closes_do_not_push_an_editor_out),
+		TEST(test_what_the_program_has_read_decides),
+		TEST(test_a_save_is_judged_after_its_program_has_exited),
+		TEST(test_hidden_paths_are_exempt),
+		TEST(test_one_load_causes_three_copies),
+		TEST(test_identical_contents_make_no_copy),
+		TEST(test_an_arrival_during_an_upload),
+		TEST(test_a_save_after_a_failed_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+/* loads.h - the table of the versions that running programs have read */
+#ifndef PEERFS_LOADS_H
+#define PEERFS_LOADS_H
+
+#include "replica/step/event.h"
+
+#define LOADS_MAX 4096
+#define LOADS_PROCESSES_MAX 128
+#define LOADS_COPIES_MAX 3 /* that one load may cause */
+#define LOADS_CHECK_INTERVAL 16 /* new processes between two searches for those that have exited   \
+				 */
+
+struct loads;
+
+struct loads_version {
+	struct inode_id inode;
+	struct dot dot; /* zeros: the file was new, or could not be read */
+};
+
+struct loads_open { /* an open that allows reading */
+	struct process_id by; /* its pid is not 0 */
+	uint64_t place; /* a hash of the directory and the name */
+	uint64_t file; /* the open file, which several processes may share */
+	struct loads_version version;
+	bool needs_no_proof; /* the open counts as a read, even if the program has another version
+			      */
+};
+
+struct loads_requests { /* what the table needs to be told after an open */
+	bool reads; /* the reads of this file, also those that the page cache could serve */
+	bool exits; /* which of all its processes have exited */
+};
+
+/* Create an empty table.  Returns NULL if memory is short. */
+struct loads *loads_new(void);
+void loads_free(struct loads *l); /* accepts NULL */
+
+/* Note an open.  If memory is short, it is not noted. */
+struct loads_requests loads_note_open(struct loads *l, const struct loads_open *open);
+/* Note that bytes of an open file have been read. */
+void loads_note_read(struct loads *l, uint64_t file);
+/* Note that a read of an open file has not got its bytes. */
+void loads_note_miss(struct loads *l, uint64_t file);
+
+/* Find the version that a process's program has last read at a place.  Returns false if none. */
+bool loads_find(const struct loads *l, struct process_id who, uint64_t place,
+		struct loads_version *ret);
+/* Count a conflict copy of a version against the load that loads_find() has found.  Returns false
+ * if the load has caused LOADS_COPIES_MAX copies of other versions. */
+bool loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied);
+
+/* List the processes that are believed to run.  If sibling is not NULL, list only the other
+ * processes of its program.  Returns their count. */
+uint32_t loads_list_running(const struct loads *l, const struct process_id *sibling,
+			    uint32_t ret[LOADS_PROCESSES_MAX]);
+void loads_note_exit(struct loads *l, uint32_t pid);
+/* Note that a process runs.  If one with its id has exited, that one is forgotten. */
+void loads_note_running(struct loads *l, struct process_id who);
+
+/* Append the table, for a hand-over. */
+void loads_encode(const struct loads *l, struct wr *to);
+/* Fill an empty table from loads_encode().  Returns ERR_DAMAGED or ERR_NOMEM. */
+enum err loads_decode(struct loads *l, struct rd *from) MUST_USE;
+bool loads_is_empty(const struct loads *l);
+
+#endif

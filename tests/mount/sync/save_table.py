@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: MIT
+"""A save keeps the edits that its program has not read, and makes no other conflict copies.
+
+The rows are in tests/lib/saving.py.  tests/unit/replica/content/test_overtaken.c has each way of
+saving; these cases add real processes, the page cache and the restart of a daemon.
+"""
+
+import pytest
+
+from devices import eventually, helper, pair, read, write
+from released import Released050, Released060
+from saving import (APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, edit,
+                    restart, story)
+
+
+@helper
+def run_row(a, b, name, row):
+    print("row", name)
+    row(scene := Scene(a, b, name))
+    return scene.copies()
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(6)
+def unread_edits_are_kept(make):
+    a, b = pair(make)
+    for name, (row, count) in KEPT_EDITS.items():
+        assert run_row(a, b, name, row) == [THEIRS] * count, name
+
+
+@pytest.mark.slow(6)
+def other_saves_make_no_copies(make):
+    a, b = pair(make)
+    for name, row in NO_FALSE_COPIES.items():
+        assert run_row(a, b, name, row) == [], name
+
+
+@pytest.mark.data_loss
+@pytest.mark.parametrize("name", [
+    pytest.param(name, marks=[] if name.startswith("vim") else pytest.mark.full)
+    for name in APPLICATIONS])
+def real_applications(make, name):
+    row, count = APPLICATIONS[name]
+    copies = run_row(*pair(make), name, row)
+    assert [b"theirs" in copy for copy in copies] == [True] * count
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(3)
+def saves_after_failed_reads(make):
+    a, b = pair(make)
+    scenes = {name: Scene(a, b, name) for name in OFFLINE}
+    a.run("pause")
+    for name, (script, _) in OFFLINE.items():
+        scenes[name].shell(script)
+    a.run("resume")
+    eventually(lambda: a.connected() == 1)
+    for name, (_, count) in OFFLINE.items():
+        assert scenes[name].copies() == [START] * count, name
+
+
+@pytest.mark.data_loss
+def a_failed_read_of_an_own_evicted_file(make):
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    scene = Scene(a, b, "dir")
+    for name in ("renamed", "overwritten"):
+        write(a.path("dir", name), name.encode() * 500)
+    a.run("wait", "--copies", "1")
+    a.run("evict", a.path("dir"))
+    a.run("pause")
+    scene.shell("perl -pi -e s/a/b/ renamed; cat overwritten || echo new >overwritten")
+    a.run("resume")
+    eventually(lambda: a.connected() == 1)
+    assert sorted(scene.copies()) == [b"overwritten" * 500, b"renamed" * 500]
+    assert read(b.path("dir/overwritten")) == b"new\n"
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("release", [Released050, Released060])
+def an_older_daemon_takes_over_despite_the_table(make, release):
+    def downgrade(_):
+        a.install(release.build)
+        a.run("daemon", "restart")
+
+    a, b = make("alpha", release), make("beta")
+    a.create()
+    b.join(a.invite())
+    a.upgrade()
+    row = story("held = open('doc'); load()", downgrade, "assert held.read()", restart,
+                lambda _: a.upgrade(), "load()", edit, "replace('mine')")
+    assert run_row(a, b, "dir", row) == [THEIRS]
