@@ -22,6 +22,12 @@
 
 #define ACTION "default" /* the name that desktops give to a click on the notification itself */
 
+/*
+ * This must not be the name of a desktop file.  GNOME would then group the notifications, and
+ * remove all of them when the sender of the first one exits.
+ */
+#define APP_NAME "--app-name=peerfs folders"
+
 static const int discarded[] = {-1, -1, -1}; /* I1 */
 
 /* Run the page as a unit of its own.  It then has the display of the current login, and the browser
@@ -89,15 +95,9 @@ static void set_locale(void)
 static bool send_with_action(const char *program, const char *summary, const char *body)
 {
 	static const char action[] = "--action=" ACTION "=Open";
-	const char *argv[] = {program,
-			      "--app-name=peerfs",
-			      "--icon=peerfs",
-			      "--print-id",
-			      action,
-			      "--",
-			      summary,
-			      body,
-			      NULL};
+	const char *argv[] = {program,      APP_NAME, "--icon=peerfs",
+			      "--print-id", action,   "--",
+			      summary,      body,     NULL};
 	FILE *output = fdopen(posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC), "r");
 	char name[64], line[64];
 
@@ -119,8 +119,7 @@ static bool send_with_action(const char *program, const char *summary, const cha
 
 static bool send_plain(const char *program, const char *summary, const char *body)
 {
-	const char *argv[] = {program, "--app-name=peerfs", "--icon=peerfs", "--", summary, body,
-			      NULL};
+	const char *argv[] = {program, APP_NAME, "--icon=peerfs", "--", summary, body, NULL};
 
 	return program_wait(program_start(argv, (int[]){-1, -1, STDERR_FILENO}, set_locale)) == 0;
 }
