@@ -149,6 +149,13 @@ def check_links(alice):
     alice.shell("cd team; rm phones; mv away phones")
 
 
+def check_htaccess(alice):
+    alice.shell("cd team/phones; mkdir site; echo welcome >site/index.html; "
+                "echo 'ErrorDocument 404 /missing.html' >site/.htaccess")
+    assert status(alice, "PROPFIND", "/site/", headers={"Depth": "1"}) == 207
+    assert request(alice, "GET", "/site/index.html").body == b"welcome\n"
+
+
 def check_remount(alice):
     pid = unit(alice, "MainPID")
     for stop in ["umount", "team"], ["daemon", "stop"]:
@@ -210,6 +217,7 @@ def the_recipe(make):
     check_broken_upload(alice)
     check_stale_save(alice)
     check_links(alice)
+    check_htaccess(alice)
     check_remount(alice)
     check_sandbox(alice)
     check_settings(alice)
