@@ -77,6 +77,18 @@ static void add_actions(struct plan_actions *list, struct node *n,
 		add_excess_xattrs(list);
 }
 
+/* Leave the entry at a place as it is.  Returns false if there is none. */
+static bool leave_existing(struct plan_actions *list, struct view *v, struct place at)
+{
+	struct shown now;
+
+	if (view_lookup(v, at.parent, at.name, &now))
+		return false;
+	list->inode = now.id;
+	list->is_unchanged = true;
+	return true;
+}
+
 static enum err fill(struct plan_actions *list, struct node *n, const struct put_request *request,
 		     struct past_version *at_moment)
 {
@@ -93,8 +105,14 @@ static enum err fill(struct plan_actions *list, struct node *n, const struct put
 
 	if (is_file && !request->version)
 		e = past_version(v, request->inode, request->moment, at_moment);
-	if (e && e != ERR_NOENT)
+	if (e == ERR_NODATA && request->is_in_history &&
+	    past_was_unwritten(v, request->inode, request->moment)) {
+		/* Its contents have come since the moment, so they stay like a new file. */
+		if (leave_existing(list, v, request->at))
+			return ERR_OK;
+	} else if (e && e != ERR_NOENT) {
 		return e;
+	}
 	e = is_file ? describe_contents(v, request->inode, version, &list->source) : ERR_OK;
 	if (e)
 		return e;

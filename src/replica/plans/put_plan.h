@@ -11,6 +11,7 @@ struct put_request {
 	struct inode_id inode; /* in the tree or the history; it gives the type and attributes */
 	const struct past_version *version; /* of a file; NULL: the one that it had at the moment */
 	uint64_t moment;
+	bool is_in_history; /* no version of that moment has expired */
 	bool is_exclusive; /* replace nothing */
 	bool keeps_current; /* keep the replaced version as node_unread_plan() says */
 };

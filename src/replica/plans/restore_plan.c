@@ -61,6 +61,7 @@ static enum err plan_next_entry(void *arg, struct treewalk *walk, void *dir)
 		&(struct put_request){.at = {level->dir, name},
 				      .inode = p->entry.inode,
 				      .moment = past_path_moment(v, &level->past, name, moment),
+				      .is_in_history = p->request.is_in_history,
 				      .is_exclusive = p->request.is_exclusive});
 	p->stage = RESTORE_ENTRY;
 	return SUSPEND;

@@ -12,6 +12,7 @@ struct restore_request { /* the pointers are borrowed for the life of the plan *
 	const char *path; /* where the entry was, relative to the folder's root */
 	const char *target; /* another directory to restore it into, or NULL */
 	bool is_exclusive; /* replace nothing */
+	bool is_in_history; /* no version of the chosen moment has expired */
 };
 
 enum restore_refusal {

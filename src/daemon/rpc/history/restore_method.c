@@ -2,11 +2,13 @@
 /* restore_method.c - the control method "restore"; replica/plans/restore_plan.c decides */
 #include "daemon/rpc/history/restore_method.h"
 #include "base/format.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "replica/plans/past_path.h"
 #include "replica/plans/restore_plan.h"
 
@@ -112,9 +114,10 @@ static enum exits run(struct asked *a, struct restore_plan *plan, struct meter *
 static enum exits restore(struct asked *a, const struct version_choice *choice, const char *target,
 			  struct meter *meter)
 {
-	const struct restore_request request = {
-		choice, a->rest, target, .is_exclusive = field_flag(a->parameters, "exclusive")};
 	struct host *h = a->folder->host;
+	const struct restore_request request = {
+		choice, a->rest, target, .is_exclusive = field_flag(a->parameters, "exclusive"),
+		.is_in_history = hlc_ms(choice->at) >= hosthistory_start_ms(h)};
 	struct restore_plan plan;
 
 	host_lock(h);

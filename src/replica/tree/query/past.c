@@ -720,18 +720,34 @@ static bool was_made(struct view *v, struct inode_id inode, uint64_t t)
 	       past_reached(t, i.born.t, i.made_ms);
 }
 
-/* Return true if a new file was still open for its first version at a time.  next is its oldest
- * known version.  Outside a hold, an earlier one may have expired. */
-static bool was_unwritten(struct view *v, uint64_t t, const struct history_version *next)
+/* Return true if next, the oldest known version of a file, was written soon after its creation. */
+static bool may_be_first(struct view *v, const struct history_version *next)
 {
 	const int64_t writing_max_ms = 60 * 1000L;
 	const struct origin *version = &next->h.o;
 
 	if (version->dot.inc != next->inode.inc)
 		return false;
-	if (was_made(v, next->inode, hlc_last_of_ms(version->time_ms - writing_max_ms)))
+	return !was_made(v, next->inode, hlc_last_of_ms(version->time_ms - writing_max_ms));
+}
+
+/* Return true if a new file was still open for its first version at a time.  Outside a hold, an
+ * earlier version may have expired. */
+static bool was_unwritten(struct view *v, uint64_t t, const struct history_version *next)
+{
+	return may_be_first(v, next) && holds_cover_time(v, next->h.o.dot, hlc_ms(t) + 1);
+}
+
+bool past_was_unwritten(struct view *v, struct inode_id inode, uint64_t t)
+{
+	auto_past h = {0};
+
+	begin(v);
+	if (!past_is_time(t) || thin_may_affect(v, hlc_ms(t)))
 		return false;
-	return holds_cover_time(v, version->dot, hlc_ms(t) + 1);
+	if (version_at(v, inode, t, &h) || !version_after(v, inode, t, &h))
+		return false;
+	return may_be_first(v, &h) && !v->bad;
 }
 
 enum err past_version(struct view *v, struct inode_id inode, uint64_t t, struct past_version *ret)

@@ -144,6 +144,9 @@ enum err past_version(struct view *v, struct inode_id inode, uint64_t t,
 		      struct past_version *ret) MUST_USE;
 /* Return true if the version that a file showed at t may have been thinned (thin.h). */
 bool past_is_thinned(struct view *v, struct inode_id inode, uint64_t t);
+/* Return true if a new file was still open for its first version at the time t.  The caller must
+ * know that nothing of that time has expired. */
+bool past_was_unwritten(struct view *v, struct inode_id inode, uint64_t t);
 /* The version with that dot, head or past; ERR_NOENT. */
 enum err past_content(struct view *v, struct inode_id inode, struct dot dot,
 		      struct past_version *ret) MUST_USE;

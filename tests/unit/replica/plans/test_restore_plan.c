@@ -236,6 +236,34 @@ static void make_and_delete_directory(void)
 		planfix_remove(a, removed[k]);
 }
 
+static void a_file_that_was_being_created_is_no_failure(void **state)
+{
+	(void)state;
+	const struct restore_request complete = {.path = "/", .is_in_history = true};
+	struct inode_id download;
+
+	planfix_save(a, "g", "in the same millisecond");
+	assert_int_equal(pair_make(a, "download", &download), ERR_OK);
+	const uint64_t file = pair_open(a, download, true), at = time_of("g");
+
+	pair_wait(&pair, PLANFIX_SECOND / 10);
+	assert_int_equal(pair_write(a, file, 0, bytes_text("whole")), ERR_OK);
+	assert_int_equal(pair_close(a, file, true), ERR_OK);
+	planfix_remove(a, "f");
+	assert_int_equal(begin_as(complete, at), RESTORE_ALLOWED);
+	finish(ERR_OK, 1, 3);
+	planfix_expect(a, "download", "whole");
+	planfix_expect(a, "f", "new");
+
+	begin("/", at); /* an earlier version may have expired */
+	finish(ERR_NODATA, 0, 3);
+
+	planfix_remove(a, "download");
+	assert_int_equal(begin_as(complete, at), RESTORE_ALLOWED);
+	finish(ERR_OK, 1, 3);
+	planfix_expect(a, "download", "");
+}
+
 static void a_directory_returns_as_it_was_before_its_deletion(void **state)
 {
 	(void)state;
@@ -464,6 +492,7 @@ int main(void)
 		TEST(a_time_waits_for_no_other_file),
 		TEST(the_default_is_the_previous_different_version),
 		TEST(a_time_chooses_the_version_that_was_current),
+		TEST(a_file_that_was_being_created_is_no_failure),
 		TEST(a_directory_returns_as_it_was_before_its_deletion),
 		TEST(missing_parents_are_created),
 		TEST(one_changed_file_does_not_stop_a_directory),
