@@ -576,7 +576,6 @@ bool trees_is_itself(struct trees *t, struct inode_id dir)
 
 enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file, struct node_stat *ret)
 {
-	struct node_stat twin;
 	struct twins in;
 	enum err e =
 		host_stat(trees_is_private(t, inode) ? t->private : t->shared, inode, file, ret);
@@ -584,16 +583,8 @@ enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file, struc
 	if (e || !t->private || ret->a.type != TYPE_DIR)
 		return e;
 	e = trees_twins(t, inode, &in);
-	if (e || inode_none(in.shared) || inode_none(in.private))
-		return e;
-	const bool private = trees_is_private(t, inode);
-	e = node_stat(host_node(private ? t->shared : t->private), private ? in.shared : in.private,
-		      0, &twin);
-	if (!e && twin.ctime_ns > ret->ctime_ns) {
-		ret->mtime_ns = twin.mtime_ns;
-		ret->ctime_ns = twin.ctime_ns;
-	}
-	ret->a.nlink = 1;
+	if (!e && !inode_none(in.shared) && !inode_none(in.private))
+		ret->a.nlink = 1;
 	return e;
 }
 

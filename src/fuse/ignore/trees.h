@@ -71,8 +71,8 @@ enum err trees_next(struct trees *t, struct inode_id dir, struct bytes after,
 		    struct shown *ret) MUST_USE;
 enum err trees_find(struct trees *t, struct inode_id id, uint32_t k, struct shown *ret) MUST_USE;
 bool trees_is_itself(struct trees *t, struct inode_id dir);
-/* As node_stat().  A directory with a twin has the times of the one that changed last, and one
- * link: that is how file systems say that they do not count directories. */
+/* As node_stat().  A directory with a twin has one link: that is how file systems say that they do
+ * not count directories. */
 enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file,
 		    struct node_stat *ret) MUST_USE;
 /* Before a private entry leaves its name: if it hides a shared one, that stays hidden for

@@ -195,23 +195,26 @@ enum err route_dir(struct unionfs *u, struct inode_id dir, bool private, struct 
 	return e;
 }
 
-/* Keep the time that a directory shows because of its twin (trees_stat()), which is about to be
- * removed. */
-static void keep_time(struct unionfs *u, struct inode_id dir)
+/*
+ * Give a shared directory the time of its twin, in which a program has just changed an entry.  The
+ * twin's own times are not shown, because they also change when twins below it come and go.
+ */
+static void copy_time(struct unionfs *u, const struct twins *dir)
 {
-	struct node_stat own, shown;
+	struct node_stat shared, twin;
 
 	trees_lock(u->trees);
-	const bool is_known = !node_stat(host_node(u->host), dir, 0, &own) &&
-			      !trees_stat(u->trees, dir, 0, &shown);
+	const bool is_known =
+		!node_stat(host_node(u->host), dir->shared, 0, &shared) &&
+		!node_stat(host_node(trees_private(u->trees)), dir->private, 0, &twin);
 
 	trees_unlock(u->trees);
-	if (!is_known || shown.ctime_ns <= own.ctime_ns)
+	if (!is_known || twin.ctime_ns <= shared.ctime_ns)
 		return;
 	struct event ev = {.kind = EV_ACCESS,
-			   .access = {.inode = dir, .touched_ns = shown.ctime_ns}};
+			   .access = {.inode = dir->shared, .touched_ns = twin.ctime_ns}};
 
-	(void)!host_step(u->host, &ev); /* the entry is gone, so its removal must not fail */
+	(void)!host_step(u->host, &ev); /* the entry has changed, so the request must not fail */
 }
 
 /* I2.  Whether it went; *dir is its parent then. */
@@ -230,8 +233,6 @@ static bool prune(struct unionfs *u, struct inode_id *dir)
 		is_empty && !inode_equal(in.private, INODE_ROOT) && !view_find(v, in.private, &s);
 	const bool up = spare && view_parent(node_view(host_node(u->host)), in.shared, dir);
 	trees_unlock(u->trees);
-	if (is_empty) /* an empty root goes too, at the unmount */
-		keep_time(u, in.shared);
 	return up && !host_step(h, &(struct event){.kind = EV_RMDIR,
 						   .name = {s.at, {s.name, s.name_len}}});
 }
@@ -247,6 +248,8 @@ static void leave(struct unionfs *u, struct inode_id dir, struct bytes name)
 	trees_unlock(u->trees);
 	if (inode_none(in.private))
 		return;
+	if (!inode_none(in.shared))
+		copy_time(u, &in);
 	if (inode_equal(in.shared, dir)) {
 		while (prune(u, &dir))
 			continue;
