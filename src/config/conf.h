@@ -29,6 +29,7 @@
 
 enum conf_owner { CONF_OWNER_MOUNTER = 0, CONF_OWNER_PRESERVE };
 enum conf_yes { CONF_NO = 0, CONF_YES };
+enum conf_others { CONF_OTHERS_NO = 0, CONF_OTHERS_YES, CONF_OTHERS_ROOT };
 enum conf_brake { CONF_BRAKE_NO = 0, CONF_BRAKE_YES, CONF_BRAKE_WARN };
 struct conf_folder {
 	char name[CONF_FOLDER_NAME_MAX + 1];
@@ -40,7 +41,7 @@ struct conf_folder {
 	uint32_t brake; /* enum conf_brake */
 	uint32_t purge_wait; /* enum conf_yes */
 	uint32_t owner; /* enum conf_owner */
-	uint32_t others; /* enum conf_yes: other users may come into the mount */
+	uint32_t others; /* enum conf_others: who else may come into the mount */
 	uint32_t inotify; /* enum conf_yes: programs hear of changes from elsewhere */
 	char polite[CONF_TEXT]; /* comma list of programs, or "" */
 	char cache_size[CONF_TEXT], keep_free[CONF_TEXT]; /* values_size(), or "" */

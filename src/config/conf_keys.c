@@ -7,6 +7,7 @@
 static const char *const levels[] = {"error", "warn", "info", "debug", NULL};
 static const char *const no_yes[] = {"no", "yes", NULL};
 static const char *const brakes[] = {"no", "yes", "warn", NULL};
+static const char *const other_users[] = {"no", "yes", "root", NULL};
 static const char *const owners[] = {"mounter", "preserve", NULL};
 
 const struct conf_key conf_keys[] = {
@@ -155,9 +156,9 @@ const struct conf_key conf_keys[] = {
 	 .kind = CHOICE,
 	 .offset = offsetof(struct conf_folder, others),
 	 .fallback = "no",
-	 .choices = no_yes,
+	 .choices = other_users,
 	 .applies = CONF_AT_MOUNT,
-	 .doc = "Whether other users may access the mount"},
+	 .doc = "Whether other users, or only root, may access the mount"},
 	{.section = "folder",
 	 .name = "inotify",
 	 .kind = CHOICE,

@@ -214,13 +214,13 @@ static void on_gone(void *arg, struct mount *mount)
 }
 
 /* The command that mounts reads this from the file, which may be newer than d->conf. */
-static bool allows_others(const struct daemon *d, const char *name)
+static bool others_is(const struct daemon *d, const char *name, const char *wanted)
 {
 	char key[LOCAL_TEXT_MAX + 32], value[CONF_TEXT], why[CONF_WHY];
 
 	(void)snprintf(key, sizeof(key), "folder.%s.others", name);
 	return !conf_get(d->paths.config, key, value, sizeof(value), why, sizeof(why)) &&
-	       strcmp(value, "yes") == 0;
+	       strcmp(value, wanted) == 0;
 }
 
 static enum exits mount_one(struct daemon *d, struct folder *f, const struct mounting *how,
@@ -230,7 +230,8 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 	const bool goes_on = how->state.len || how->take_ledger;
 	const struct conf_folder *c = conf_folder(&d->conf, f->name);
 	struct mount_options o = {.preserve_owner = c && c->owner == CONF_OWNER_PRESERVE,
-				  .others = allows_others(d, f->name),
+				  .others = others_is(d, f->name, "yes"),
+				  .only_root = geteuid() != 0 && others_is(d, f->name, "root"),
 				  .uid = geteuid(),
 				  .gid = getegid(),
 				  .privileged = geteuid() == 0,

@@ -131,6 +131,11 @@ static void fill_current(struct mount *m, struct inode_id inode, const struct no
 		ret->st_uid = s->a.uid;
 		ret->st_gid = s->a.gid;
 	}
+	/* The kernel answers from its caches without asking, so it must turn others away itself. */
+	if (m->only_root && inode_equal(inode, INODE_ROOT)) {
+		ret->st_uid = m->uid;
+		ret->st_mode &= ~(mode_t)(S_IRWXG | S_IRWXO);
+	}
 }
 
 enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)

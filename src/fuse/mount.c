@@ -96,14 +96,14 @@ static void on_request(void *arg, const struct fuse_buf *buf)
 	loadwait_process(arg, buf, process_request);
 }
 
-enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
+enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8, ONLY_ROOT = 16 };
 
 /* Options and INIT request: see put_state(). */
 static void put_begin(const struct mount *m, bool has_private, struct wr *to)
 {
 	wr_u8(to, (uint8_t)((m->preserve_owner ? PRESERVE_OWNER : 0) |
 			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0) |
-			    (has_private ? HAS_PRIVATE : 0)));
+			    (has_private ? HAS_PRIVATE : 0) | (m->only_root ? ONLY_ROOT : 0)));
 	wr_u32(to, m->uid);
 	wr_u32(to, m->gid);
 	wr_u32(to, m->link->init_len);
@@ -463,8 +463,10 @@ static void mount_free(struct mount *m)
 /* The session takes fd only if this succeeds. */
 static enum err new_session(struct mount *m, int fd)
 {
-	char name[] = "peerfs", *argv[] = {name, NULL};
-	struct fuse_args args = FUSE_ARGS_INIT(1, argv);
+	/* With this option, libfuse refuses the requests of all users except the owner and root. */
+	char name[] = "peerfs", only_root[] = "-oallow_root";
+	char *argv[] = {name, m->only_root ? only_root : NULL, NULL};
+	struct fuse_args args = FUSE_ARGS_INIT(m->only_root ? 2 : 1, argv);
 	const struct fuse_custom_io io = {.read = io_read, .writev = io_writev};
 
 	m->session = fuse_session_new(&args, &ops, sizeof(ops), m);
@@ -567,6 +569,8 @@ static void take_options(struct begun *b, struct mount_options *ret)
 	ret->preserve_owner = flags & PRESERVE_OWNER;
 	ret->privileged = flags & PRIVILEGED;
 	ret->events = flags & EVENTS;
+	ret->only_root = flags & ONLY_ROOT;
+	ret->others &= !ret->only_root;
 	ret->uid = rd_u32(r);
 	ret->gid = rd_u32(r);
 	b->init = rd_bytes(r, rd_u32(r));
@@ -687,6 +691,7 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	numbers_init(&m->open);
 	m->preserve_owner = o->preserve_owner;
 	m->others = o->others;
+	m->only_root = o->only_root;
 	m->on_writer = o->on_writer;
 	m->privileged = o->privileged;
 	m->uid = o->uid;

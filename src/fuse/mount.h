@@ -16,6 +16,7 @@
 struct mount;
 struct mount_options {
 	bool others; /* others = yes: local accounts own what they create */
+	bool only_root; /* others = root: the kernel admits everybody, so the daemon must not */
 	bool preserve_owner; /* owner = preserve */
 	uint32_t uid, gid; /* owner = mounter: whose everything is */
 	bool privileged; /* mounted by root: device nodes, trusted xattrs */

@@ -43,7 +43,7 @@ struct mount {
 	struct spacewait *spacewait;
 	struct poke *poke; /* NULL: nobody is told of changes */
 	struct fuse_session *session;
-	bool preserve_owner, others, privileged;
+	bool preserve_owner, others, only_root, privileged;
 	bool acl; /* access control lists are kept, and the kernel checks by them */
 	bool expires; /* the kernel can be told to look up an absent name again */
 	bool direct_writes_are_coherent; /* a write with direct_io drops the cached pages */

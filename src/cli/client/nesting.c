@@ -78,7 +78,8 @@ enum exits nesting_check(const char *dir)
 		return client_fail(
 			EXIT_FAILED,
 			"cannot mount on %s: fusermount3 cannot enter the peerfs folder %.*s. "
-			"Choose a place outside that folder, or mount it with \"others = yes\".",
+			"Choose a place outside that folder, or mount it with \"others = root\" or "
+			"\"others = yes\".",
 			dir, (int)n.outer_len, dir);
 	if (is_safe)
 		return EXIT_DONE;

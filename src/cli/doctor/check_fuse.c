@@ -32,7 +32,7 @@ static bool mounts_nothing(const struct inputs *in)
 static bool allows_others(const struct conf *conf)
 {
 	for (size_t i = 0; i < conf->folder_count; i++)
-		if (conf->folders[i].others == CONF_YES)
+		if (conf->folders[i].others != CONF_OTHERS_NO)
 			return true;
 	return false;
 }
@@ -89,6 +89,39 @@ static void check_privileges(struct check *c)
 	}
 }
 
+/* A snap's launcher opens the working directory as root. */
+static void check_snaps(struct check *c)
+{
+	const json_t *folder;
+	json_t *p = NULL;
+	size_t i;
+
+	if (access("/usr/lib/snapd/snap-confine", F_OK) < 0 &&
+	    access("/usr/libexec/snapd/snap-confine", F_OK) < 0)
+		return;
+	json_array_foreach(c->inputs->folders, i, folder)
+	{
+		const char *name = field_text(folder, "name");
+		const struct conf_folder *settings = conf_folder(&c->inputs->conf, name);
+
+		if (!field_text(folder, "mount")[0] ||
+		    (settings && settings->others != CONF_OTHERS_NO))
+			continue;
+		if (!p) {
+			p = problem_add(c->problems, PROBLEM_SNAPS,
+					"snaps cannot start in a folder without \"others = root\"");
+			problem_explain(p,
+					"That setting also lets root's backups and scans in, which "
+					"download all that they read. It needs the line "
+					"user_allow_other in /etc/fuse.conf.");
+		}
+		problem_fix(p, "To admit root, run",
+			    "peerfs config set folder.%s.others root && peerfs umount %s && peerfs "
+			    "mount %s",
+			    name, name, name);
+	}
+}
+
 void check_fuse_system(struct check *c)
 {
 	const struct attach_options options = {.allow_other = allows_others(&c->inputs->conf)};
@@ -111,8 +144,10 @@ void check_fuse_system(struct check *c)
 		return;
 	}
 	try_device(c);
-	if (geteuid() != 0)
-		check_privileges(c);
+	if (geteuid() == 0)
+		return;
+	check_privileges(c);
+	check_snaps(c);
 }
 
 /* Return true if a path means itself between double quotes in a profile and single quotes in a
